@@ -34,14 +34,14 @@ type Answer struct {
 	// prepaid goods. PayerWarningZH is the same in Chinese. Both are usually empty.
 	PayerWarning   string `json:"payerWarning"`
 	PayerWarningZH string `json:"payerWarningZh"`
-	// Unenforced means that your institution has not gone live on the network yet. Let your
+	// AdvisoryOnly means that your institution has not gone live on the network yet. Let your
 	// existing system decide, and log the advice.
-	Unenforced bool `json:"unenforced"`
+	AdvisoryOnly bool `json:"unenforced"`
 	// Stale means that the node has lost contact with the other nodes and may be missing recent
 	// blacklist entries. The advice is then at least as strict as the stale.advice setting in
 	// node.yaml.
 	Stale bool `json:"stale"`
-	// ResponseCode is the ISO 8583 response code (data element 39) for the advice. While Unenforced
+	// ResponseCode is the ISO 8583 response code (data element 39) for the advice. While AdvisoryOnly
 	// is set, it is the code for Allow.
 	ResponseCode string `json:"responseCode"`
 	// DecisionID identifies the stored answer. Log it, so that you can look the answer up later
@@ -65,13 +65,13 @@ type Reason struct {
 	// Subject is an index into Payment.Subjects, or -1 if the reason concerns no particular
 	// subject.
 	Subject int `json:"subject"`
-	// Exit explains how to appeal the listing. It is nil for a rule.
-	Exit *Exit `json:"exit"`
+	// Appeal explains how to appeal the listing. It is nil for a rule.
+	Appeal *Appeal `json:"exit"`
 }
 
-// Exit explains how to appeal a listing, in English and Chinese. Custom text from the reporting
+// Appeal explains how to appeal a listing, in English and Chinese. Custom text from the reporting
 // institution appears untranslated in both fields. Older nodes leave the Chinese fields empty.
-type Exit struct {
+type Appeal struct {
 	Steps   string `json:"how"`
 	Papers  string `json:"papers"`
 	Contact string `json:"whom"` // the institution to appeal to
@@ -83,7 +83,7 @@ type Exit struct {
 }
 
 // Authorize reports whether the payment can be authorized unconditionally: the advice is Allow or
-// Observe, and the answer is not stale. It ignores Unenforced, so test that field first. To accept
+// Observe, and the answer is not stale. It ignores AdvisoryOnly, so test that field first. To accept
 // stale answers too, inspect Advice directly.
 //
 // Authorize is only about the payment. Settlement may still advise you to pay the merchant later.

@@ -62,7 +62,7 @@ var (
 // Client queries the nodes of one institution. It is safe for concurrent use.
 type Client struct {
 	config       Config
-	files        *identity.OwnFiles
+	files        *identity.ClientTLSFiles
 	institutions []string // always exactly one name
 	nodes        atomic.Pointer[[]*node]
 
@@ -112,7 +112,7 @@ func New(config Config) (*Client, error) {
 
 // institutionName returns the institution named in the certificate, or the configured name if the
 // certificate has none. It is an error for the two to differ.
-func institutionName(files *identity.OwnFiles, configured string) (string, error) {
+func institutionName(files *identity.ClientTLSFiles, configured string) (string, error) {
 	id, _ := identity.FromCertificate(files.Current().Certificate.Leaf)
 	switch {
 	case id.Institution == "" && configured == "":

@@ -36,19 +36,19 @@ func TestCheckSendsDocumentedJSON(t *testing.T) {
 	})
 }
 
-// The field Exit holds the instructions for appealing a blacklist entry. A reason that comes from a
+// The field Appeal holds the instructions for appealing a blacklist entry. A reason that comes from a
 // rule has none. Older nodes omit the Chinese fields.
 func TestCheckDecodesExit(t *testing.T) {
 	runWithNodes(t, 1, func(t *testing.T, network *testNetwork) {
 		c := network.newClient(network.newConfig())
-		for reason, want := range map[string]*Exit{
+		for reason, want := range map[string]*Appeal{
 			`{"rule":"payee-black-grave","textZh":"收款方在黑名单上"}`:                                   nil,
 			`{"listing":"9.0","exit":{"how":"Ask.","whom":"Your bank.","days":7}}`:               {Steps: "Ask.", Contact: "Your bank.", Days: 7},
 			`{"listing":"9.0","exit":{"how":"Ask.","howZh":"请提出复核申请。","whomZh":"开户行","days":7}}`: {Steps: "Ask.", StepsZH: "请提出复核申请。", ContactZH: "开户行", Days: 7},
 		} {
 			network.nodes[0].setAnswer(0, `{"advice":"deny","reasons":[`+reason+`]}`, true)
 			answer, _, err := checkPayment(t.Context(), c)
-			if err != nil || len(answer.Reasons) != 1 || !reflect.DeepEqual(answer.Reasons[0].Exit, want) {
+			if err != nil || len(answer.Reasons) != 1 || !reflect.DeepEqual(answer.Reasons[0].Appeal, want) {
 				t.Errorf("%s: got %+v, %v", reason, answer, err)
 			}
 		}
@@ -124,7 +124,7 @@ func TestIdentifiersAreSentOnlyToOwnNodes(t *testing.T) {
 func TestCheckFailsOverFromUnresponsiveNode(t *testing.T) {
 	runWithNodes(t, 2, func(t *testing.T, network *testNetwork) {
 		c := network.newClient(network.newConfig())
-		network.net.Dark(hostName(0), true)
+		network.net.SetUnresponsive(hostName(0), true)
 		if answer, elapsed, err := checkPayment(t.Context(), c); err != nil || !answer.Authorize() || elapsed != nodeTimeout {
 			t.Errorf("got %+v, %v after %s", answer, err, elapsed)
 		}
@@ -134,7 +134,7 @@ func TestCheckFailsOverFromUnresponsiveNode(t *testing.T) {
 			}
 			time.Sleep(100 * time.Millisecond)
 		}
-		network.net.Dark(hostName(0), false)
+		network.net.SetUnresponsive(hostName(0), false)
 		time.Sleep(10 * time.Second)
 		oldCount := network.nodes[0].requestCount()
 		if _, elapsed, err := checkPayment(t.Context(), c); err != nil || elapsed != 0 || network.nodes[0].requestCount() != oldCount+1 {
@@ -162,7 +162,7 @@ func TestNodeDiscovery(t *testing.T) {
 func TestShortTimeoutIsSplitAmongNodes(t *testing.T) {
 	runWithNodes(t, 2, func(t *testing.T, network *testNetwork) {
 		c := network.newClient(network.newConfig())
-		network.net.Dark(hostName(0), true)
+		network.net.SetUnresponsive(hostName(0), true)
 		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 		defer cancel()
 		if answer, elapsed, err := checkPayment(ctx, c); err != nil || !answer.Authorize() || elapsed != 50*time.Millisecond {
@@ -200,7 +200,7 @@ func TestStaleAnswerIsReturnedIfNoneIsFresh(t *testing.T) {
 		c := network.newClient(network.newConfig())
 		network.nodes[0].setAnswer(0, staleAnswer, false)
 		network.nodes[1].setAnswer(0, `{"advice":"deny","stale":true,"ageMs":"39000"}`, false)
-		network.net.Dark(hostName(2), true)
+		network.net.SetUnresponsive(hostName(2), true)
 		for _, wait := range []time.Duration{nodeTimeout, 0, 0} {
 			answer, elapsed, err := checkPayment(t.Context(), c)
 			if err != nil || !answer.Stale || answer.Authorize() || elapsed != wait {
@@ -213,8 +213,8 @@ func TestStaleAnswerIsReturnedIfNoneIsFresh(t *testing.T) {
 func TestErrorIsReturnedWithinTimeout(t *testing.T) {
 	runWithNodes(t, 2, func(t *testing.T, network *testNetwork) {
 		c := network.newClient(network.newConfig())
-		network.net.Dark(hostName(0), true)
-		network.net.Dark(hostName(1), true)
+		network.net.SetUnresponsive(hostName(0), true)
+		network.net.SetUnresponsive(hostName(1), true)
 		answer, elapsed, err := checkPayment(t.Context(), c)
 		if !errors.Is(err, ErrNoAnswer) || answer.Authorize() || elapsed != requestTimeout {
 			t.Errorf("got %+v, %v after %s", answer, err, elapsed)
@@ -276,7 +276,7 @@ func TestPaymentsWaitBrieflyWhileAllNodesHang(t *testing.T) {
 	runWithNodes(t, 2, func(t *testing.T, network *testNetwork) {
 		c := network.newClient(network.newConfig())
 		for i := range network.nodes {
-			network.net.Dark(hostName(i), true)
+			network.net.SetUnresponsive(hostName(i), true)
 		}
 		if _, _, err := checkPayment(t.Context(), c); !errors.Is(err, ErrNoAnswer) {
 			t.Errorf("the first payment: %v", err)
@@ -287,7 +287,7 @@ func TestPaymentsWaitBrieflyWhileAllNodesHang(t *testing.T) {
 			}
 		}
 		for i := range network.nodes {
-			network.net.Dark(hostName(i), false)
+			network.net.SetUnresponsive(hostName(i), false)
 		}
 		time.Sleep(3 * time.Second) // fake time; lets the client notice the recovery
 		if answer, _, err := checkPayment(t.Context(), c); err != nil || !answer.Authorize() {

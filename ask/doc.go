@@ -7,7 +7,7 @@
 //		Subjects: []ask.Subject{ask.Payee("merchant", "0102/4711")},
 //	})
 //	switch {
-//	case err == nil && answer.Unenforced:
+//	case err == nil && answer.AdvisoryOnly:
 //		// your institution is still in its trial period: only log the advice
 //	case err == nil && answer.Authorize():
 //		// authorize, and pay the merchant later if answer.Settlement is set

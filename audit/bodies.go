@@ -50,7 +50,7 @@ func gaps(one *store.Replayed) (missing uint64) {
 		kept := i >= len(leaf.Outcomes)
 		if !kept {
 			status := leaf.Outcomes[i].Status
-			kept = status == risk.Created || status == risk.CreatedParallel || status == risk.Revised || status == risk.WasRenewed
+			kept = status == risk.Created || status == risk.CreatedAdditional || status == risk.Revised || status == risk.WasRenewed
 		}
 		if kept && body.Erased() {
 			missing++

@@ -23,7 +23,7 @@ type Span struct {
 // ReadBackwards reads a span of the ledger from newest to oldest, and returns a line for each leaf that
 // matches the filter. It stops after limit lines or maxLeaves leaves. The result rest is the unread
 // part of the span.
-func (l *Log) ReadBackwards(ctx context.Context, signed *Signed, span Span, filter Filter, limit, maxLeaves int) (lines []*Line, rest Span, err error) {
+func (l *Log) ReadBackwards(ctx context.Context, signed *SignedCheckpoint, span Span, filter Filter, limit, maxLeaves int) (lines []*Line, rest Span, err error) {
 	rest = Span{span.From, min(span.Until, signed.Size)}
 	lowest := rest.Until - min(rest.Until, uint64(maxLeaves))
 	stride := uint64(ledger.TileWidth) // start small: one bundle of leaves can be 16 MiB
@@ -42,7 +42,7 @@ func (l *Log) ReadBackwards(ctx context.Context, signed *Signed, span Span, filt
 }
 
 // readLines returns up to limit of the newest matching lines in a span, newest first.
-func (l *Log) readLines(ctx context.Context, signed *Signed, span Span, filter Filter, limit int) ([]*Line, error) {
+func (l *Log) readLines(ctx context.Context, signed *SignedCheckpoint, span Span, filter Filter, limit int) ([]*Line, error) {
 	type matchingLine struct {
 		line    *Line
 		leaf    *risk.Leaf // set only if addNote must fetch the command's note
@@ -88,7 +88,7 @@ func (l *Log) readLines(ctx context.Context, signed *Signed, span Span, filter F
 // SizeAt returns the size of the ledger at a time, using a binary search that reads about twenty
 // leaves. Leaf times come from the leader's clock, so the result can be off by a few seconds' worth
 // of leaves.
-func (l *Log) SizeAt(ctx context.Context, signed *Signed, at time.Time) (uint64, error) {
+func (l *Log) SizeAt(ctx context.Context, signed *SignedCheckpoint, at time.Time) (uint64, error) {
 	var readErr error
 	isLater := func(index uint64) bool {
 		if readErr != nil {
@@ -112,7 +112,7 @@ func (l *Log) SizeAt(ctx context.Context, signed *Signed, at time.Time) (uint64,
 }
 
 // Entry returns the line that describes the leaf at index, verified against signed.
-func (l *Log) Entry(ctx context.Context, signed *Signed, index uint64) (*Line, error) {
+func (l *Log) Entry(ctx context.Context, signed *SignedCheckpoint, index uint64) (*Line, error) {
 	if index >= signed.Size {
 		return nil, fmt.Errorf("leaf: %d is not in the ledger, which has %d", index, signed.Size)
 	}

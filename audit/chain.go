@@ -21,7 +21,7 @@ type chain struct {
 }
 
 type nodeRecord struct {
-	*risk.PutNode
+	*risk.NodeRecord
 	signed SignedHeader
 	later  bool // later than the replacement of the hub's keys
 }
@@ -36,7 +36,7 @@ func (c *chain) take(command *risk.Command, signed SignedHeader) {
 		if p.Reporter == c.hub && !c.replaced {
 			c.keys = append(c.keys, signed)
 		}
-	case *risk.PutNode:
+	case *risk.NodeRecord:
 		same := func(r nodeRecord) bool {
 			return r.Node == p.Node && r.LogKey == p.LogKey && r.Institution == p.Institution
 		}
@@ -48,10 +48,10 @@ func (c *chain) take(command *risk.Command, signed SignedHeader) {
 }
 
 // nodes gives all nodes that there ever were, one for each key.
-func (c *chain) nodes() []*risk.PutNode {
-	nodes := make([]*risk.PutNode, len(c.records))
+func (c *chain) nodes() []*risk.NodeRecord {
+	nodes := make([]*risk.NodeRecord, len(c.records))
 	for i, r := range c.records {
-		nodes[i] = r.PutNode
+		nodes[i] = r.NodeRecord
 	}
 	return nodes
 }
@@ -84,7 +84,7 @@ func (c *chain) complete(e *Evidence, network risk.Hash, leaf []byte) error {
 		return err
 	}
 	for _, r := range records {
-		if all.heard[r.PutNode] {
+		if all.heard[r.NodeRecord] {
 			e.Nodes = append(e.Nodes, r.signed)
 		}
 	}
@@ -97,7 +97,7 @@ func (c *chain) complete(e *Evidence, network risk.Hash, leaf []byte) error {
 
 // onlyLinesOf takes the lines of other nodes out of a checkpoint's note. The plain
 // signature has the origin for its name, and stays.
-func onlyLinesOf(note, origin string, nodes map[*risk.PutNode]bool) string {
+func onlyLinesOf(note, origin string, nodes map[*risk.NodeRecord]bool) string {
 	text, lines, ok := strings.Cut(note, "\n\n")
 	if !ok {
 		return note

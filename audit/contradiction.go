@@ -22,7 +22,7 @@ import (
 type ChangedError struct {
 	Before            uint64 // number of leaves that the earlier audit verified
 	dir               string
-	currentCheckpoint *Signed
+	currentCheckpoint *SignedCheckpoint
 }
 
 func (e *ChangedError) Error() string {
@@ -40,7 +40,7 @@ func (e *ShorterError) Error() string {
 // extend is like [Replica.Extend] for a signed checkpoint. If the replica is kept for the next
 // audit, extend also saves the checkpoint and an inclusion proof for the last leaf. They serve as
 // evidence if the node later changes its history.
-func (r *Replica) extend(ctx context.Context, signed *Signed, size uint64) error {
+func (r *Replica) extend(ctx context.Context, signed *SignedCheckpoint, size uint64) error {
 	if err := r.saveCheckpoint(signed); err != nil {
 		return err
 	}
@@ -64,7 +64,7 @@ func (r *Replica) extend(ctx context.Context, signed *Signed, size uint64) error
 
 // compareWithSavedCheckpoint verifies that signed extends the checkpoint that an earlier audit
 // saved in dir, if any.
-func (l *Log) compareWithSavedCheckpoint(ctx context.Context, dir string, signed *Signed) error {
+func (l *Log) compareWithSavedCheckpoint(ctx context.Context, dir string, signed *SignedCheckpoint) error {
 	note, err := os.ReadFile(filepath.Join(dir, keptCheckpoint))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -139,7 +139,7 @@ var errChainComplete = errors.New("the chain is complete")
 // network's founding, the additions of the administrator's (hub's) keys, and the node's
 // registration. These are usually near the start of the ledger, so readChain stops as soon as it
 // has them all.
-func (m *Monitor) readChain(ctx context.Context, signed *Signed, e *Evidence) error {
+func (m *Monitor) readChain(ctx context.Context, signed *SignedCheckpoint, e *Evidence) error {
 	chainLength := 0
 	err := m.Log.Leaves(ctx, 0, signed.Size, func(first uint64, leaves [][]byte) error {
 		for i, data := range leaves {

@@ -50,8 +50,8 @@ func publicOf(key ed25519.PrivateKey) risk.PublicKey {
 	return risk.PublicKey{Algorithm: risk.Ed25519, Bytes: [32]byte(key.Public().(ed25519.PublicKey))}
 }
 
-func (c *testCourt) record(i int) *risk.PutNode {
-	return &risk.PutNode{Node: risk.ID{2, byte(i)}, Name: fmt.Sprintf("node-%d", i), Institution: fmt.Sprintf("bank-%d", i),
+func (c *testCourt) record(i int) *risk.NodeRecord {
+	return &risk.NodeRecord{Node: risk.ID{2, byte(i)}, Name: fmt.Sprintf("node-%d", i), Institution: fmt.Sprintf("bank-%d", i),
 		Raft: "192.0.2.1:7001", API: "192.0.2.1:7002", HTTP: "192.0.2.1:7003", Suffrage: risk.Voter, LogKey: publicOf(c.nodes[i])}
 }
 

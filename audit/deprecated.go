@@ -27,23 +27,37 @@ type Reading = NodeMessages
 // Deprecated: Use [PastState].
 type Then = PastState
 
+// Deprecated: Use [AuditedMessage].
+type ProvenMessage = AuditedMessage
+
+// Deprecated: Use [SignedCheckpoint].
+type Signed = SignedCheckpoint
+
+// Deprecated: Use [NodeDirectory].
+type Signers = NodeDirectory
+
 // Deprecated: Use [NewMessageReader].
 func AskAs(profile *client.Profile) MessageReader { return NewMessageReader(profile) }
 
-// Deprecated: Use [LoadSavedSigners].
-func KeptSigners(dir string) *Signers { return LoadSavedSigners(dir) }
+// Deprecated: Use [LoadNodeDirectory].
+func KeptSigners(dir string) *NodeDirectory { return LoadNodeDirectory(dir) }
+
+// Deprecated: Use [ReadNodeDirectory].
+func ReadSigners(ctx context.Context, log *Log, o Options) (*NodeDirectory, error) {
+	return ReadNodeDirectory(ctx, log, o)
+}
 
 // Deprecated: Use [Correspondence.HasOpeningMessage].
 func (c *Correspondence) Whole() bool { return c.HasOpeningMessage() }
 
-// Deprecated: Use [Exchange.RetainThreads].
-func (e *Exchange) Only(threads []*Correspondence) { e.RetainThreads(threads) }
+// Deprecated: Use [Exchange.RetainCorrespondences].
+func (e *Exchange) Only(threads []*Correspondence) { e.RetainCorrespondences(threads) }
 
 // Deprecated: Use [Exchange.DescribeReadErrors].
 func (e *Exchange) WhyNot(institution string) string { return e.DescribeReadErrors(institution) }
 
 // Deprecated: Use [Log.ReadBackwards].
-func (l *Log) Back(ctx context.Context, signed *Signed, span Span, filter Filter, limit, maxLeaves int) (lines []*Line, rest Span, err error) {
+func (l *Log) Back(ctx context.Context, signed *SignedCheckpoint, span Span, filter Filter, limit, maxLeaves int) (lines []*Line, rest Span, err error) {
 	return l.ReadBackwards(ctx, signed, span, filter, limit, maxLeaves)
 }
 
@@ -56,21 +70,23 @@ func (r *Replica) Then(ctx context.Context, keys []node.TokenKey, at time.Time) 
 }
 
 // Deprecated: Use [Session.StateAt].
-func (s *Session) Then(ctx context.Context, signed *Signed, size uint64, at time.Time, keys []node.TokenKey, o Options) (*PastState, *Report, error) {
+func (s *Session) Then(ctx context.Context, signed *SignedCheckpoint, size uint64, at time.Time, keys []node.TokenKey, o Options) (*PastState, *Report, error) {
 	return s.StateAt(ctx, signed, size, at, keys, o)
 }
 
-// Deprecated: Use [Signers.GroupMessages].
-func (s *Signers) Correspond(e *Exchange) (result []*Correspondence) { return s.GroupMessages(e) }
+// Deprecated: Use [NodeDirectory.GroupMessages].
+func (s *NodeDirectory) Correspond(e *Exchange) (result []*Correspondence) { return s.GroupMessages(e) }
 
-// Deprecated: Use [Signers.CoversExchange].
-func (s *Signers) Know(e *Exchange) bool { return s.CoversExchange(e) }
+// Deprecated: Use [NodeDirectory.CoversExchange].
+func (s *NodeDirectory) Know(e *Exchange) bool { return s.CoversExchange(e) }
 
-// Deprecated: Use [Signers.VerifyMessage].
-func (s *Signers) Message(stored *apiv1.KeptMessage) ProvenMessage { return s.VerifyMessage(stored) }
+// Deprecated: Use [NodeDirectory.VerifyMessage].
+func (s *NodeDirectory) Message(stored *apiv1.KeptMessage) AuditedMessage {
+	return s.VerifyMessage(stored)
+}
 
-// Deprecated: Use [Signers.ReadBothSides].
-func (s *Signers) ReadBoth(ctx context.Context, address, threadID string, read MessageReader) (*Exchange, error) {
+// Deprecated: Use [NodeDirectory.ReadBothSides].
+func (s *NodeDirectory) ReadBoth(ctx context.Context, address, threadID string, read MessageReader) (*Exchange, error) {
 	return s.ReadBothSides(ctx, address, threadID, read)
 }
 

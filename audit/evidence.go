@@ -120,14 +120,14 @@ func VerifyEvidence(data []byte, network risk.Hash, leaf []byte) (*Finding, erro
 type court struct {
 	*Evidence
 	origin string
-	nodes  []*risk.PutNode
+	nodes  []*risk.NodeRecord
 	leaf   []byte
-	heard  map[*risk.PutNode]bool // on whose word or about whom it has judged
+	heard  map[*risk.NodeRecord]bool // on whose word or about whom it has judged
 }
 
 // judge gives what the evidence shows.
 func (c *court) judge() (*Finding, error) {
-	c.heard = map[*risk.PutNode]bool{}
+	c.heard = map[*risk.NodeRecord]bool{}
 	find := map[EvidenceKind]func() (*Finding, error){BrokenPromise: c.brokenPromise, TwoRoots: c.twoRoots,
 		TwoHistories: c.twoHistories, Backdated: c.backdated}[c.Kind]
 	if find == nil {
@@ -154,7 +154,7 @@ func newCourt(e *Evidence, network risk.Hash) (*court, error) {
 		if err != nil {
 			return nil, fmt.Errorf("nodes[%d]: %w", i, err)
 		}
-		record, ok := command.Params.(*risk.PutNode)
+		record, ok := command.Params.(*risk.NodeRecord)
 		if !ok {
 			return nil, fmt.Errorf("nodes[%d]: is a %s command", i, command.Params.Kind())
 		}
@@ -164,7 +164,7 @@ func newCourt(e *Evidence, network risk.Hash) (*court, error) {
 }
 
 // node gives the one whose key verifies something.
-func (c *court) node(verify func(key ledger.Verifier) error) (*risk.PutNode, error) {
+func (c *court) node(verify func(key ledger.Verifier) error) (*risk.NodeRecord, error) {
 	for _, n := range c.nodes {
 		key, err := ledger.NewVerifier(c.origin, n.LogKey.Bytes[:])
 		if err != nil {
@@ -178,7 +178,7 @@ func (c *court) node(verify func(key ledger.Verifier) error) (*risk.PutNode, err
 	return nil, errors.New("is signed by none of the nodes that the evidence names")
 }
 
-func (c *court) head(i int) (head ledger.Checkpoint, by *risk.PutNode, err error) {
+func (c *court) head(i int) (head ledger.Checkpoint, by *risk.NodeRecord, err error) {
 	if i < 0 || i >= len(c.Heads) {
 		return head, nil, fmt.Errorf("there is no checkpoint %d", i)
 	}
@@ -203,7 +203,7 @@ func (c *court) brokenPromise() (*Finding, error) {
 		return nil, fmt.Errorf("promise: %w", err)
 	}
 	itself := false
-	var others []*risk.PutNode
+	var others []*risk.NodeRecord
 	for i, note := range c.Absence {
 		var absence ledger.Absence
 		by, err := c.node(func(key ledger.Verifier) (err error) {
@@ -236,8 +236,8 @@ func (c *court) brokenPromise() (*Finding, error) {
 }
 
 // addInstitution counts each institution once, and not the leader's own.
-func addInstitution(list []*risk.PutNode, n, leader *risk.PutNode) []*risk.PutNode {
-	for _, other := range append([]*risk.PutNode{leader}, list...) {
+func addInstitution(list []*risk.NodeRecord, n, leader *risk.NodeRecord) []*risk.NodeRecord {
+	for _, other := range append([]*risk.NodeRecord{leader}, list...) {
 		if other.Institution == n.Institution {
 			return list
 		}
@@ -261,7 +261,7 @@ func (c *court) twoRoots() (*Finding, error) {
 }
 
 // contradiction: who signs both lies; of two, one is wrong.
-func contradiction(a, b *risk.PutNode, what string) *Finding {
+func contradiction(a, b *risk.NodeRecord, what string) *Finding {
 	if a.Node == b.Node {
 		return &Finding{Accused: []string{a.Name}, Text: a.Name + " signed two histories: " + what}
 	}
@@ -272,7 +272,7 @@ func (c *court) twoHistories() (*Finding, error) {
 	if len(c.Leaves) != 2 || c.Leaves[0].Head == c.Leaves[1].Head {
 		return nil, errors.New("needs a leaf in each of two checkpoints")
 	}
-	var by [2]*risk.PutNode
+	var by [2]*risk.NodeRecord
 	for i := range c.Leaves {
 		var err error
 		if by[i], err = c.holds(&c.Leaves[i]); err != nil {
@@ -286,7 +286,7 @@ func (c *court) twoHistories() (*Finding, error) {
 }
 
 // holds verifies that a leaf is in its checkpoint, and says who signed that.
-func (c *court) holds(l *EvidenceLeaf) (*risk.PutNode, error) {
+func (c *court) holds(l *EvidenceLeaf) (*risk.NodeRecord, error) {
 	head, by, err := c.head(l.Head)
 	if err != nil {
 		return nil, err
@@ -341,7 +341,7 @@ func (c *court) backdated() (*Finding, error) {
 }
 
 // byID gives the newest record of a node.
-func (c *court) byID(id risk.ID) (newest *risk.PutNode) {
+func (c *court) byID(id risk.ID) (newest *risk.NodeRecord) {
 	for _, n := range c.nodes {
 		if n.Node == id {
 			newest = n
@@ -355,7 +355,7 @@ func (c *court) byID(id risk.ID) (newest *risk.PutNode) {
 
 // witnesses gives nodes of two other institutions than the leader's that cosigned
 // the first checkpoint not before some time, and the earlier of their times.
-func (c *court) witnesses(head ledger.Checkpoint, leader *risk.PutNode, since time.Time) (by []*risk.PutNode, at time.Time) {
+func (c *court) witnesses(head ledger.Checkpoint, leader *risk.NodeRecord, since time.Time) (by []*risk.NodeRecord, at time.Time) {
 	for _, n := range c.nodes {
 		seen, said, ok := cosignedBy([]byte(c.Heads[0]), c.origin, n)
 		if !ok || seen != head || said.Before(since) {
@@ -377,7 +377,7 @@ func (c *court) witnesses(head ledger.Checkpoint, leader *risk.PutNode, since ti
 }
 
 // cosignedBy gives the checkpoint in a note that a node has cosigned, and when.
-func cosignedBy(note []byte, origin string, n *risk.PutNode) (ledger.Checkpoint, time.Time, bool) {
+func cosignedBy(note []byte, origin string, n *risk.NodeRecord) (ledger.Checkpoint, time.Time, bool) {
 	key, err := ledger.NewCosignatureVerifier(cosignerName(origin, n), n.LogKey.Bytes[:])
 	if err != nil {
 		return ledger.Checkpoint{}, time.Time{}, false
@@ -390,11 +390,11 @@ func cosignedBy(note []byte, origin string, n *risk.PutNode) (ledger.Checkpoint,
 }
 
 // cosignerName is the key name under which a node cosigns.
-func cosignerName(origin string, n *risk.PutNode) string { return origin + "/" + n.Node.String() }
+func cosignerName(origin string, n *risk.NodeRecord) string { return origin + "/" + n.Node.String() }
 
 func clock(ms int64) string { return time.UnixMilli(ms).UTC().Format("2006-01-02 15:04:05.000 MST") }
 
-func names(nodes []*risk.PutNode) string {
+func names(nodes []*risk.NodeRecord) string {
 	var b bytes.Buffer
 	for i, n := range nodes {
 		if i > 0 {

@@ -66,7 +66,7 @@ func NewMessageReader(profile *client.Profile) MessageReader {
 //
 // It returns an error if the first node fails or ctx is done. Errors from other nodes are recorded
 // in [NodeMessages.Error].
-func (s *Signers) ReadBothSides(ctx context.Context, address, threadID string, read MessageReader) (*Exchange, error) {
+func (s *NodeDirectory) ReadBothSides(ctx context.Context, address, threadID string, read MessageReader) (*Exchange, error) {
 	first := NodeMessages{Node: address}
 	if err := read(ctx, address, threadID, func(msg *apiv1.KeptMessage) { first.Messages = append(first.Messages, msg) }); err != nil {
 		return nil, err
@@ -103,7 +103,7 @@ func decodeUnverified(msg *apiv1.KeptMessage) *apiv1.PartnerMessage {
 
 // currentNodesByInstitution returns the current nodes of each institution, except the node at
 // excludedAddress.
-func (s *Signers) currentNodesByInstitution(institutions map[string]bool, excludedAddress string) map[string][]*Signer {
+func (s *NodeDirectory) currentNodesByInstitution(institutions map[string]bool, excludedAddress string) map[string][]*Signer {
 	nodes := map[string][]*Signer{}
 	for institution := range institutions {
 		nodes[institution] = slices.DeleteFunc(s.currentNodes(institution), func(n *Signer) bool { return n.API == excludedAddress })
@@ -204,8 +204,8 @@ func (e *Exchange) findMissing() (messages map[ledger.Hash]bool, lackingInstitut
 	return messages, lackingInstitutions
 }
 
-// RetainThreads removes all messages that are not about the given holds and warnings.
-func (e *Exchange) RetainThreads(threads []*Correspondence) {
+// RetainCorrespondences removes all messages that are not about the given holds and warnings.
+func (e *Exchange) RetainCorrespondences(threads []*Correspondence) {
 	threadIDs := map[string]bool{}
 	for _, c := range threads {
 		threadIDs[c.About] = true

@@ -10,7 +10,7 @@ import (
 
 // bodyReader reads the ledger and the payloads (bodies) of its entries. [Log] implements it.
 type bodyReader interface {
-	Checkpoint(ctx context.Context) (*Signed, error)
+	Checkpoint(ctx context.Context) (*SignedCheckpoint, error)
 	Bodies(ctx context.Context, leaf uint64) ([]risk.Body, error)
 }
 

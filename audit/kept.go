@@ -132,7 +132,7 @@ func (r *Replica) closeKept() error {
 
 // saveCheckpoint writes signed to the directory of a kept replica. It must be called before leaves
 // are applied, so that the saved checkpoint always covers all applied leaves.
-func (r *Replica) saveCheckpoint(signed *Signed) error {
+func (r *Replica) saveCheckpoint(signed *SignedCheckpoint) error {
 	if r.options.Keep == "" {
 		return nil
 	}
@@ -142,7 +142,7 @@ func (r *Replica) saveCheckpoint(signed *Signed) error {
 // resume verifies that the replica matches a new checkpoint. The ledger must begin with the leaves
 // that the replica has applied, and the last of those leaves must contain the digest of the
 // replica's state.
-func (r *Replica) resume(ctx context.Context, signed *Signed, size uint64) error {
+func (r *Replica) resume(ctx context.Context, signed *SignedCheckpoint, size uint64) error {
 	head := r.Head()
 	if head.Size == 0 {
 		return nil

@@ -83,14 +83,14 @@ func (l *Log) Close() {
 // Origin returns the name of the ledger.
 func (l *Log) Origin() string { return l.origin }
 
-// Signed is a checkpoint that a node has signed.
-type Signed struct {
+// SignedCheckpoint is a checkpoint that a node has signed.
+type SignedCheckpoint struct {
 	ledger.Checkpoint
 	Note []byte
 }
 
 // Checkpoint reads the node's newest checkpoint and verifies its signature.
-func (l *Log) Checkpoint(ctx context.Context) (*Signed, error) {
+func (l *Log) Checkpoint(ctx context.Context) (*SignedCheckpoint, error) {
 	note, err := l.get(ctx, "checkpoint", ledger.MaxCheckpointBytes)
 	if err != nil {
 		return nil, err
@@ -99,7 +99,7 @@ func (l *Log) Checkpoint(ctx context.Context) (*Signed, error) {
 	if err != nil {
 		return nil, l.explain(err)
 	}
-	return &Signed{c, note}, nil
+	return &SignedCheckpoint{c, note}, nil
 }
 
 // explain adds the possible reasons if a profile's key did not sign the checkpoint.
@@ -111,9 +111,9 @@ func (l *Log) explain(err error) error {
 }
 
 // open decodes and verifies a checkpoint that was saved earlier.
-func (l *Log) open(note []byte) (*Signed, error) {
+func (l *Log) open(note []byte) (*SignedCheckpoint, error) {
 	c, _, err := ledger.OpenCheckpoint(note, l.origin, l.verifier)
-	return &Signed{c, note}, err
+	return &SignedCheckpoint{c, note}, err
 }
 
 // Tile returns the bytes of a hash tile.

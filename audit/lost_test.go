@@ -28,11 +28,11 @@ func TestPastCheckReportsLostListings(t *testing.T) {
 	}
 	pastSize := network.signedSize()
 
-	network.liftAll("member-1", risk.LiftError, id("error"), id("phone"))
+	network.liftAll("member-1", risk.LiftWrongReport, id("error"), id("phone"))
 	network.liftAll("member-1", risk.LiftWithdrawn, id("erased"))
 	network.execute("hub", &risk.Erase{Listings: []risk.ListingID{id("erased")}}, nil, nil)
 	laterLeaf := network.reportFile("merchant,note\nacq/revised,b\nacq/later,a\n")
-	network.liftAll("member-1", risk.LiftError, risk.ListingID{Leaf: laterLeaf, Item: 1})
+	network.liftAll("member-1", risk.LiftWrongReport, risk.ListingID{Leaf: laterLeaf, Item: 1})
 
 	checks := []struct{ kind, value, want string }{
 		{"merchant", "acq/error", "error " + id("error").String()},

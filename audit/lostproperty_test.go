@@ -42,7 +42,7 @@ func TestLostListingsAreAlwaysReported(t *testing.T) {
 		history := &randomLedger{T: r, Ledger: ledgertest.New(t), sent: map[uint64][]risk.Body{}}
 		history.Store = history.open(filepath.Join(dir, "original"))
 		defer history.Store.Close()
-		history.Found([32]byte{1})
+		history.CreateNetwork([32]byte{1})
 		history.index = history.Store.Position().Index
 		for range rapid.IntRange(5, 40).Draw(r, "commands") {
 			history.applyRandom()
@@ -158,7 +158,7 @@ func (history *randomLedger) applyRandom() {
 	case 0:
 		history.At = history.At.Add(rapid.SampledFrom([]time.Duration{time.Minute, 24 * time.Hour, 8 * 24 * time.Hour, 200 * 24 * time.Hour}).Draw(history.T, "later"))
 	case 1, 2:
-		reason := rapid.SampledFrom([]risk.LiftReason{risk.LiftError, risk.LiftWithdrawn, risk.LiftAlone}).Draw(history.T, "reason")
+		reason := rapid.SampledFrom([]risk.LiftReason{risk.LiftWrongReport, risk.LiftWithdrawn, risk.LiftKeepingCase}).Draw(history.T, "reason")
 		body := risk.NewBody(nil)
 		history.execute(member, &risk.Listings{}, []risk.Item{{Op: risk.ItemLift, Target: id, Reason: reason, Commitment: body.Commit()}}, []risk.Body{body})
 	case 3:
@@ -182,7 +182,7 @@ func (history *randomLedger) report(author ledgertest.Author) {
 	var bodies []risk.Body
 	for i, kind := range kinds {
 		token := risk.Token{rapid.ByteRange(1, 2).Draw(history.T, "token"), uint8(kind)}
-		content := risk.ListingBody{Token: token, Epoch: 1, Part: risk.PartSuspect, Action: risk.Deny, Purposes: risk.AllPurposes, Tier: 2, Note: note}
+		content := risk.ListingBody{Token: token, Epoch: 1, Part: risk.CaseRoleSuspect, Action: risk.Deny, Purposes: risk.AllPurposes, Tier: 2, Note: note}
 		data, err := content.Encode()
 		if err != nil {
 			history.Fatal(err)
@@ -219,7 +219,7 @@ func (history *randomLedger) execute(author ledgertest.Author, p risk.Params, it
 	}
 	history.sent[applied.Leaf] = slices.Clone(bodies)
 	for i, out := range applied.Result.Outcomes {
-		if out.Status == risk.Created || out.Status == risk.CreatedParallel {
+		if out.Status == risk.Created || out.Status == risk.CreatedAdditional {
 			history.ids = append(history.ids, risk.ListingID{Leaf: applied.Leaf, Item: uint16(i)})
 		}
 	}

@@ -127,7 +127,7 @@ func (m *Monitor) decodeState(data []byte) bool {
 		if err != nil {
 			return false
 		}
-		record, ok := command.Params.(*risk.PutNode)
+		record, ok := command.Params.(*risk.NodeRecord)
 		if !ok {
 			return false
 		}
@@ -146,14 +146,14 @@ func (m *Monitor) decodeState(data []byte) bool {
 
 // openSavedCheckpoint verifies and decodes the saved checkpoint. It accepts the signature of any
 // node, because the monitor may have been following a different node before.
-func (m *Monitor) openSavedCheckpoint(note []byte) *Signed {
+func (m *Monitor) openSavedCheckpoint(note []byte) *SignedCheckpoint {
 	for _, n := range m.chain.nodes() {
 		key, err := ledger.NewVerifier(m.Log.origin, n.LogKey.Bytes[:])
 		if err != nil {
 			continue
 		}
 		if c, _, err := ledger.OpenCheckpoint(note, m.Log.origin, key); err == nil {
-			return &Signed{c, note}
+			return &SignedCheckpoint{c, note}
 		}
 	}
 	return nil

@@ -16,9 +16,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// ProvenMessage is a message between two institutions, with the results of verifying its signature
+// AuditedMessage is a message between two institutions, with the results of verifying its signature
 // and receipt.
-type ProvenMessage struct {
+type AuditedMessage struct {
 	partner.Message
 	Hash       [sha256.Size]byte
 	SignedBy   string    // the node that signed the message
@@ -29,9 +29,9 @@ type ProvenMessage struct {
 }
 
 // VerifyMessage verifies one message and its receipt.
-func (s *Signers) VerifyMessage(stored *apiv1.KeptMessage) ProvenMessage {
+func (s *NodeDirectory) VerifyMessage(stored *apiv1.KeptMessage) AuditedMessage {
 	signed, receipt := stored.GetSigned(), stored.GetReceipt()
-	m := ProvenMessage{Message: partner.Message{PartnerMessage: &apiv1.PartnerMessage{}, Encoded: signed.GetMessage()}, Hash: sha256.Sum256(signed.GetMessage())}
+	m := AuditedMessage{Message: partner.Message{PartnerMessage: &apiv1.PartnerMessage{}, Encoded: signed.GetMessage()}, Hash: sha256.Sum256(signed.GetMessage())}
 	if err := m.UnmarshalVT(m.Encoded); err != nil || m.About == "" {
 		m.PartnerMessage, m.Err = &apiv1.PartnerMessage{}, errors.New("this message cannot be read")
 		return m
@@ -76,7 +76,7 @@ type Correspondence struct {
 	About    string                // id of the hold or warning
 	Hold     *partner.HoldState    // nil for a warning, or if the request is missing
 	Warning  *partner.WarningState // nil for a hold, or if the first message is missing
-	Messages []ProvenMessage       // begins with the request or warning, if it was found
+	Messages []AuditedMessage      // begins with the request or warning, if it was found
 	NotAsked []string              // institutions with no reachable node
 }
 
@@ -107,25 +107,25 @@ func (c *Correspondence) MayBeAbout(order string) bool {
 
 // messageCopies combines the copies of one message from all institutions.
 type messageCopies struct {
-	ProvenMessage
+	AuditedMessage
 	firstCopy *apiv1.KeptMessage
 	isProven  bool            // at least one copy is valid
 	heldBy    map[string]bool // the institutions that have a copy
 }
 
 // add merges another copy. An error in any copy is kept in Err, even if other copies are valid.
-func (c *messageCopies) add(s *Signers, stored *apiv1.KeptMessage, institution string) {
+func (c *messageCopies) add(s *NodeDirectory, stored *apiv1.KeptMessage, institution string) {
 	c.heldBy[institution] = true
 	if c.firstCopy != nil && (proto.Equal(c.firstCopy, stored) || proto.Equal(c.firstCopy.Signed, stored.Signed) && stored.Receipt == nil) {
 		return
 	}
-	m, oldCopy := s.VerifyMessage(stored), c.ProvenMessage
+	m, oldCopy := s.VerifyMessage(stored), c.AuditedMessage
 	if m.Err != nil && institution != "" {
 		m.Err = fmt.Errorf("%w (in the copy of %s)", m.Err, institution)
 	}
 	c.isProven = c.isProven || m.Err == nil
 	if c.firstCopy == nil || oldCopy.Received.IsZero() && m.Err == nil {
-		c.ProvenMessage, c.firstCopy = m, stored
+		c.AuditedMessage, c.firstCopy = m, stored
 	}
 	c.Err = cmp.Or(oldCopy.Err, m.Err)
 }
@@ -133,7 +133,7 @@ func (c *messageCopies) add(s *Signers, stored *apiv1.KeptMessage, institution s
 // GroupMessages groups messages by hold or warning, and compares the two institutions' copies. It
 // computes the state of each hold or warning as of e.AtMs, ignoring invalid messages and an
 // institution's messages to itself.
-func (s *Signers) GroupMessages(e *Exchange) (result []*Correspondence) {
+func (s *NodeDirectory) GroupMessages(e *Exchange) (result []*Correspondence) {
 	copiesByHash, threads := map[ledger.Hash]*messageCopies{}, map[string][]*messageCopies{}
 	for _, r := range e.Readings {
 		for _, stored := range r.Messages {
@@ -183,7 +183,7 @@ func newCorrespondence(threadID string, thread []*messageCopies, e *Exchange) *C
 		if !deleted {
 			copies.MissingAt = missingAt(copies.PartnerMessage, !copies.Received.IsZero(), copies.heldBy, answered, e.unreadInstitutions())
 		}
-		c.Messages = append(c.Messages, copies.ProvenMessage)
+		c.Messages = append(c.Messages, copies.AuditedMessage)
 	}
 	return c
 }

@@ -43,7 +43,7 @@ func newTestMessages(t *testing.T) *testMessages {
 
 func (l *testMessages) addNode(name, institution string) {
 	l.t.Helper()
-	l.propose(hubID, &risk.PutNode{Node: nodeID(name), Name: name, Institution: institution, Raft: name + ":1", API: name + ":2", HTTP: name + ":3",
+	l.propose(hubID, &risk.NodeRecord{Node: nodeID(name), Name: name, Institution: institution, Raft: name + ":1", API: name + ":2", HTTP: name + ":3",
 		Suffrage: risk.NonVoter, LogKey: publicOf(testKey(name))}, nil, nil, l.hub[:]...)
 	l.apply()
 }
@@ -109,9 +109,9 @@ func (l *testMessages) readNode(_ context.Context, address, threadID string, yie
 	return l.nodeErrors[address]
 }
 
-func (l *testMessages) signers() *Signers {
+func (l *testMessages) signers() *NodeDirectory {
 	l.t.Helper()
-	s, err := ReadSigners(l.t.Context(), l.log(), Options{Network: l.id, Keep: l.keepDir})
+	s, err := ReadNodeDirectory(l.t.Context(), l.log(), Options{Network: l.id, Keep: l.keepDir})
 	l.must(err)
 	return s
 }
@@ -218,12 +218,14 @@ func TestHoldWithoutItsRequestIsFound(t *testing.T) {
 
 func TestSavedSignersIncludeRemovedNodes(t *testing.T) {
 	for name, change := range map[string]func(file string) error{
-		"the saved nodes are complete":       func(string) error { return nil },
-		"the file is missing":                os.Remove,
-		"the file is damaged":                func(file string) error { return os.WriteFile(file, []byte("0\n{}"), 0o600) },
-		"the file belongs to another ledger": func(file string) error { return (&Signers{Size: 3, Root: []byte("another")}).save(filepath.Dir(file)) },
+		"the saved nodes are complete": func(string) error { return nil },
+		"the file is missing":          os.Remove,
+		"the file is damaged":          func(file string) error { return os.WriteFile(file, []byte("0\n{}"), 0o600) },
+		"the file belongs to another ledger": func(file string) error {
+			return (&NodeDirectory{Size: 3, Root: []byte("another")}).save(filepath.Dir(file))
+		},
 		"the file belongs to another, longer ledger": func(file string) error {
-			return (&Signers{Size: 999, Root: []byte("another")}).save(filepath.Dir(file))
+			return (&NodeDirectory{Size: 999, Root: []byte("another")}).save(filepath.Dir(file))
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -242,7 +244,7 @@ func TestSavedSignersIncludeRemovedNodes(t *testing.T) {
 			if text, leftAt := c.Messages[2].Err.Error(), apiv1.FormatMillis(l.requestTime+4000); !strings.Contains(text, "a1 of acquirer signed this at") || !strings.Contains(text, "had left the network at "+leftAt) {
 				t.Errorf("got error %q, want one saying that a1 left at %s", text, leftAt)
 			}
-			if s := LoadSavedSigners(l.keepDir); s.Size != l.store.Head().Size || len(s.Nodes) != 4 {
+			if s := LoadNodeDirectory(l.keepDir); s.Size != l.store.Head().Size || len(s.Nodes) != 4 {
 				t.Errorf("the saved file has %d leaves and %d nodes", s.Size, len(s.Nodes))
 			}
 		})
@@ -272,7 +274,7 @@ func TestChangedMessagesFileIsRefused(t *testing.T) {
 	l.must(err)
 	decoded, err := ReadExchange(data)
 	l.must(err)
-	if got := listFaults(LoadSavedSigners(l.keepDir).GroupMessages(decoded)[0]); !slices.Equal(got, []string{"returned is missing at wallet"}) {
+	if got := listFaults(LoadNodeDirectory(l.keepDir).GroupMessages(decoded)[0]); !slices.Equal(got, []string{"returned is missing at wallet"}) {
 		t.Errorf("the decoded file has the faults %q", got)
 	}
 	for i := range data {

@@ -36,8 +36,8 @@ type Monitor struct {
 	Outbox   func() (map[risk.Hash]*client.Sent, error)
 
 	replica     *Replica
-	savedSize   uint64  // leaves that the saved memory covers; see memory
-	last        *Signed // from Log; the leaves of the replica match it
+	savedSize   uint64            // leaves that the saved memory covers; see memory
+	last        *SignedCheckpoint // from Log; the leaves of the replica match it
 	chain       chain
 	stamps      stamps
 	ownCommands map[risk.Hash]uint64 // leaves of Reporter, by the hash of their command
@@ -49,10 +49,10 @@ type Monitor struct {
 // Nodes connects to the other nodes of the network.
 type Nodes interface {
 	// Ledger opens the ledger of a node, which signs with its own key.
-	Ledger(n *risk.PutNode, key ledger.Verifier) *Log
+	Ledger(n *risk.NodeRecord, key ledger.Verifier) *Log
 	// Absent asks a node to confirm that a promised command is not in the ledger. The answer is a
 	// signed note. It is empty if the command is a leaf.
-	Absent(ctx context.Context, n *risk.PutNode, promise string) (note string, err error)
+	Absent(ctx context.Context, n *risk.NodeRecord, promise string) (note string, err error)
 }
 
 // Alarm is a violation of the rules. Evidence is empty if there is no evidence that a third party
@@ -111,7 +111,7 @@ func (m *Monitor) poll(ctx context.Context) error {
 // nodePatience is the time limit for the comparison with one node.
 const nodePatience = time.Minute
 
-func (m *Monitor) compareWithTimeout(ctx context.Context, n *risk.PutNode) error {
+func (m *Monitor) compareWithTimeout(ctx context.Context, n *risk.NodeRecord) error {
 	ctx, cancel := context.WithTimeout(ctx, nodePatience)
 	defer cancel()
 	return m.compare(ctx, n)
@@ -204,7 +204,7 @@ func (m *Monitor) own(ctx context.Context) error {
 }
 
 // compare compares another node's checkpoint with our replica.
-func (m *Monitor) compare(ctx context.Context, n *risk.PutNode) error {
+func (m *Monitor) compare(ctx context.Context, n *risk.NodeRecord) error {
 	key, err := ledger.NewVerifier(m.Log.origin, n.LogKey.Bytes[:])
 	if err != nil {
 		return err
@@ -227,7 +227,7 @@ func (m *Monitor) compare(ctx context.Context, n *risk.PutNode) error {
 
 // contradicts reports whether a checkpoint contradicts the leaves that we have read. If so, it
 // records an alarm.
-func (m *Monitor) contradicts(ctx context.Context, log *Log, signed *Signed) (bool, error) {
+func (m *Monitor) contradicts(ctx context.Context, log *Log, signed *SignedCheckpoint) (bool, error) {
 	size := min(signed.Size, m.Size())
 	if size == 0 {
 		return false, nil
@@ -257,7 +257,7 @@ func (m *Monitor) contradicts(ctx context.Context, log *Log, signed *Signed) (bo
 	return true, nil
 }
 
-func (m *Monitor) sameRoot(ctx context.Context, size uint64, signed *Signed, theirs ledger.HashReader) (bool, error) {
+func (m *Monitor) sameRoot(ctx context.Context, size uint64, signed *SignedCheckpoint, theirs ledger.HashReader) (bool, error) {
 	ours, err := ledger.RootAt(size, m.replica.tree(ctx))
 	if err != nil {
 		return false, err
@@ -270,7 +270,7 @@ func (m *Monitor) sameRoot(ctx context.Context, size uint64, signed *Signed, the
 }
 
 // twoHistories finds the first leaf that differs, and proves it in both trees.
-func (m *Monitor) twoHistories(ctx context.Context, size uint64, signed *Signed, theirs ledger.HashReader) (*Evidence, error) {
+func (m *Monitor) twoHistories(ctx context.Context, size uint64, signed *SignedCheckpoint, theirs ledger.HashReader) (*Evidence, error) {
 	ours := m.replica.tree(ctx)
 	same, different := uint64(0), size // the first same leaves are equal, the first different are not
 	for different-same > 1 {
@@ -300,7 +300,7 @@ func (m *Monitor) twoHistories(ctx context.Context, size uint64, signed *Signed,
 }
 
 // promises finds out whether the promises to this institution were kept.
-func (m *Monitor) promises(ctx context.Context, nodes []*risk.PutNode) error {
+func (m *Monitor) promises(ctx context.Context, nodes []*risk.NodeRecord) error {
 	if m.Outbox == nil {
 		return nil
 	}
@@ -351,7 +351,7 @@ func (m *Monitor) inOurName(sent map[risk.Hash]*client.Sent) {
 }
 
 // promised asks the nodes about a promised command that is not a leaf.
-func (m *Monitor) promised(ctx context.Context, id risk.Hash, note string, nodes []*risk.PutNode) error {
+func (m *Monitor) promised(ctx context.Context, id risk.Hash, note string, nodes []*risk.NodeRecord) error {
 	promise, leader := openPromise(note, m.Log.origin, m.chain.nodes())
 	if leader == nil || risk.Hash(promise.Command) != id {
 		m.alarm(Alarm{Text: fmt.Sprintf("the promise of command %s is signed by no node of the network, or is about another", id)})
@@ -378,8 +378,8 @@ func (m *Monitor) promised(ctx context.Context, id risk.Hash, note string, nodes
 // denials collects signed notes that a promised command is not in the ledger, until there are
 // enough: one of the leader that made the promise, or those of nodes of two other institutions. It
 // ignores invalid answers, because they would spoil the evidence.
-func (m *Monitor) denials(ctx context.Context, note string, promise ledger.Promise, leader *risk.PutNode, nodes []*risk.PutNode) (said []string, enough bool, err error) {
-	var others []*risk.PutNode
+func (m *Monitor) denials(ctx context.Context, note string, promise ledger.Promise, leader *risk.NodeRecord, nodes []*risk.NodeRecord) (said []string, enough bool, err error) {
+	var others []*risk.NodeRecord
 	for _, n := range nodes {
 		absence, err := m.Nodes.Absent(ctx, n, note)
 		if ctx.Err() != nil {
@@ -399,7 +399,7 @@ func (m *Monitor) denials(ctx context.Context, note string, promise ledger.Promi
 }
 
 // denies reports whether a note is valid evidence that the promise was broken.
-func denies(note string, promise ledger.Promise, origin string, by *risk.PutNode) bool {
+func denies(note string, promise ledger.Promise, origin string, by *risk.NodeRecord) bool {
 	key, err := ledger.NewVerifier(origin, by.LogKey.Bytes[:])
 	if err != nil {
 		return false
@@ -409,7 +409,7 @@ func denies(note string, promise ledger.Promise, origin string, by *risk.PutNode
 }
 
 // openPromise decodes a promise, and returns the node that signed it, or nil if none did.
-func openPromise(note, origin string, nodes []*risk.PutNode) (ledger.Promise, *risk.PutNode) {
+func openPromise(note, origin string, nodes []*risk.NodeRecord) (ledger.Promise, *risk.NodeRecord) {
 	for _, n := range nodes {
 		key, err := ledger.NewVerifier(origin, n.LogKey.Bytes[:])
 		if err != nil {

@@ -193,7 +193,7 @@ type muddle struct {
 	node string
 }
 
-func (o muddle) Absent(ctx context.Context, n *risk.PutNode, promise string) (string, error) {
+func (o muddle) Absent(ctx context.Context, n *risk.NodeRecord, promise string) (string, error) {
 	if n.Name == o.node {
 		return strings.Repeat("nonsense ", 2000), nil
 	}
@@ -207,7 +207,7 @@ type otherLedger struct {
 	log  *Log
 }
 
-func (o otherLedger) Ledger(n *risk.PutNode, key ledger.Verifier) *Log {
+func (o otherLedger) Ledger(n *risk.NodeRecord, key ledger.Verifier) *Log {
 	if n.Name == o.node {
 		return o.log
 	}

@@ -85,7 +85,7 @@ func (d *complaintDecrypter) read(ctx context.Context, params risk.Params, bodie
 }
 
 // complaintID returns the complaint that an item belongs to. It returns false for any other item,
-// and for a [risk.Share] item, which contains keys but no text.
+// and for a [risk.ShareKeys] item, which contains keys but no text.
 func complaintID(params risk.Params, item int) (id risk.ID, ok bool) {
 	switch p := params.(type) {
 	case *risk.Complain:
@@ -94,7 +94,7 @@ func complaintID(params risk.Params, item int) (id risk.ID, ok bool) {
 		}
 	case *risk.AnswerComplaints:
 		if item < len(p.Answers) {
-			return p.Answers[item].Complaint, p.Answers[item].Act != risk.Share
+			return p.Answers[item].Complaint, p.Answers[item].Act != risk.ShareKeys
 		}
 	}
 	return id, false

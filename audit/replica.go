@@ -52,7 +52,7 @@ type Replica struct {
 	one       sync.Mutex
 	startSize uint64            // leaves that an earlier audit has applied
 	held      ledger.Checkpoint // the last checkpoint that leaves were verified against
-	signed    *Signed           // the same checkpoint, if a node has signed it
+	signed    *SignedCheckpoint // the same checkpoint, if a node has signed it
 	lock      *os.File          // nil if the replica is not kept
 	// Missing is the number of bodies that no node keeps any more.
 	Missing uint64

@@ -14,7 +14,7 @@ const maxBehind = 64
 
 // SameRoot compares another node's newest checkpoint with the ledger of the log, and
 // gives the head that both have.
-func SameRoot(ctx context.Context, log *Log, nodes Nodes, n *risk.PutNode) (risk.Head, error) {
+func SameRoot(ctx context.Context, log *Log, nodes Nodes, n *risk.NodeRecord) (risk.Head, error) {
 	key, err := ledger.NewVerifier(log.origin, n.LogKey.Bytes[:])
 	if err != nil {
 		return risk.Head{}, err

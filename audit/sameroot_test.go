@@ -17,12 +17,12 @@ func TestRootsOfTwoNodesAreCompared(t *testing.T) {
 	}
 	network.settle()
 	nodes := Network{TLS: network.tls}
-	records := map[string]*risk.PutNode{}
+	records := map[string]*risk.NodeRecord{}
 	for _, planned := range network.net.Plan.Nodes {
 		key, err := nodeKey(planned.Dir)
 		network.must(err)
 		public := key.Public().(ed25519.PublicKey)
-		records[planned.Name] = &risk.PutNode{Name: planned.Name, HTTP: planned.HTTP, LogKey: risk.PublicKey{Algorithm: risk.Ed25519, Bytes: [32]byte(public)}}
+		records[planned.Name] = &risk.NodeRecord{Name: planned.Name, HTTP: planned.HTTP, LogKey: risk.PublicKey{Algorithm: risk.Ed25519, Bytes: [32]byte(public)}}
 	}
 	other := *records["n2"]
 	other.LogKey.Bytes[0] ^= 1

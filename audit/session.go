@@ -71,10 +71,10 @@ type Verification struct {
 
 // VerificationResult holds the results of a verification. After an error, it may be incomplete.
 type VerificationResult struct {
-	Signed *Signed      // the checkpoint that was verified
-	Report *Report      // nil if the ledger did not pass
-	Nodes  []NodeReport // results for the records of each node
-	Alarms []Alarm      // see [Verification.Evidence]
+	Signed *SignedCheckpoint // the checkpoint that was verified
+	Report *Report           // nil if the ledger did not pass
+	Nodes  []NodeReport      // results for the records of each node
+	Alarms []Alarm           // see [Verification.Evidence]
 }
 
 // Verify verifies the current ledger. On error, it returns the partial results, or nil if it could
@@ -122,7 +122,7 @@ func (s *Session) Verify(ctx context.Context, v Verification) (*VerificationResu
 // StateAt rebuilds the state at a past ledger size, so that payments can be checked against it; see
 // [Replica.StateAt]. Data erased since then is missing. The report describes the applied part of the
 // ledger.
-func (s *Session) StateAt(ctx context.Context, signed *Signed, size uint64, at time.Time, keys []node.TokenKey, o Options) (*PastState, *Report, error) {
+func (s *Session) StateAt(ctx context.Context, signed *SignedCheckpoint, size uint64, at time.Time, keys []node.TokenKey, o Options) (*PastState, *Report, error) {
 	o.Network, o.Bodies = s.Network, true
 	replica, report, err := VerifyAt(ctx, s.Log, signed, size, o)
 	if err != nil {

@@ -18,12 +18,12 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// keptSigners is the file in an audit directory that stores [Signers] and a checksum.
+// keptSigners is the file in an audit directory that stores [NodeDirectory] and a checksum.
 const keptSigners = "signers"
 
-// Signers lists every node ever registered in the ledger, with the keys that it used to sign
+// NodeDirectory lists every node ever registered in the ledger, with the keys that it used to sign
 // messages between institutions.
-type Signers struct {
+type NodeDirectory struct {
 	Network string    `json:"network"`
 	Origin  string    `json:"origin"`
 	Size    uint64    `json:"size"` // number of ledger entries (leaves) read
@@ -41,13 +41,13 @@ type Signer struct {
 	LeftMs      int64  `json:"left_ms,omitempty"` // when the node left the network
 }
 
-// ReadSigners verifies the ledger and collects its nodes. If [Options.Keep] is set, it saves the
+// ReadNodeDirectory verifies the ledger and collects its nodes. If [Options.Keep] is set, it saves the
 // nodes in that directory, so that the next call reads only new leaves. If the saved file is
 // missing or damaged, it rereads and verifies all leaves.
-func ReadSigners(ctx context.Context, log *Log, o Options) (*Signers, error) {
-	s := &Signers{}
+func ReadNodeDirectory(ctx context.Context, log *Log, o Options) (*NodeDirectory, error) {
+	s := &NodeDirectory{}
 	if o.Keep != "" && !o.Anew {
-		s = LoadSavedSigners(o.Keep)
+		s = LoadNodeDirectory(o.Keep)
 	}
 	signed, err := log.Checkpoint(ctx)
 	if err != nil {
@@ -71,7 +71,7 @@ func ReadSigners(ctx context.Context, log *Log, o Options) (*Signers, error) {
 // readSkippedLeaves reads the leaves that s still lacks after VerifyAt, which skips the leaves that
 // an earlier audit applied. If the saved nodes belong to a different ledger, it starts over from
 // the first leaf.
-func (s *Signers) readSkippedLeaves(ctx context.Context, log *Log, signed *Signed, saved Signers) error {
+func (s *NodeDirectory) readSkippedLeaves(ctx context.Context, log *Log, signed *SignedCheckpoint, saved NodeDirectory) error {
 	isSameLedger := saved.Size <= signed.Size
 	if isSameLedger && saved.Size > 0 {
 		root, err := ledger.RootAt(saved.Size, log.Hashes(ctx, signed.Checkpoint))
@@ -81,7 +81,7 @@ func (s *Signers) readSkippedLeaves(ctx context.Context, log *Log, signed *Signe
 		isSameLedger = bytes.Equal(root[:], saved.Root)
 	}
 	if !isSameLedger {
-		*s = Signers{}
+		*s = NodeDirectory{}
 	}
 	if s.Size == signed.Size {
 		return nil
@@ -97,22 +97,22 @@ func (s *Signers) readSkippedLeaves(ctx context.Context, log *Log, signed *Signe
 	})
 }
 
-// LoadSavedSigners returns the nodes that [ReadSigners] saved in a directory. The result is empty
+// LoadNodeDirectory returns the nodes that [ReadNodeDirectory] saved in a directory. The result is empty
 // if the file is missing or damaged.
-func LoadSavedSigners(dir string) *Signers {
+func LoadNodeDirectory(dir string) *NodeDirectory {
 	data, err := os.ReadFile(filepath.Join(dir, keptSigners))
 	if err != nil {
-		return &Signers{}
+		return &NodeDirectory{}
 	}
 	savedSum, data, _ := bytes.Cut(data, []byte("\n"))
-	sum, s := sha256.Sum256(data), &Signers{}
+	sum, s := sha256.Sum256(data), &NodeDirectory{}
 	if string(savedSum) != hex.EncodeToString(sum[:]) || json.Unmarshal(data, s) != nil {
-		return &Signers{}
+		return &NodeDirectory{}
 	}
 	return s
 }
 
-func (s *Signers) save(dir string) error {
+func (s *NodeDirectory) save(dir string) error {
 	data, err := json.Marshal(s)
 	if err != nil {
 		return err
@@ -123,7 +123,7 @@ func (s *Signers) save(dir string) error {
 
 // addLeaf records the node that a leaf adds or removes. It ignores the leaf unless it is the next
 // one, at index s.Size.
-func (s *Signers) addLeaf(index uint64, raw []byte) {
+func (s *NodeDirectory) addLeaf(index uint64, raw []byte) {
 	if index != s.Size {
 		return
 	}
@@ -137,7 +137,7 @@ func (s *Signers) addLeaf(index uint64, raw []byte) {
 		return
 	}
 	switch p := command.Params.(type) {
-	case *risk.PutNode:
+	case *risk.NodeRecord:
 		s.addRecord(&Signer{ID: p.Node.String(), Name: p.Name, Institution: p.Institution, API: p.API, Key: p.LogKey.Bytes[:]})
 	case *risk.RemoveNode:
 		for _, n := range s.Nodes {
@@ -150,14 +150,14 @@ func (s *Signers) addLeaf(index uint64, raw []byte) {
 
 // addRecord adds a node's record, replacing an earlier record with the same node, key and
 // institution.
-func (s *Signers) addRecord(record *Signer) {
+func (s *NodeDirectory) addRecord(record *Signer) {
 	s.Nodes = append(slices.DeleteFunc(s.Nodes, func(n *Signer) bool {
 		return n.ID == record.ID && n.LeftMs == 0 && n.Institution == record.Institution && bytes.Equal(n.Key, record.Key)
 	}), record)
 }
 
 // currentNodes returns the newest record of each of an institution's current nodes.
-func (s *Signers) currentNodes(institution string) (nodes []*Signer) {
+func (s *NodeDirectory) currentNodes(institution string) (nodes []*Signer) {
 	newest := map[string]*Signer{}
 	for _, n := range s.Nodes {
 		newest[n.ID] = n
@@ -172,7 +172,7 @@ func (s *Signers) currentNodes(institution string) (nodes []*Signer) {
 
 // nodeAt returns the node with an address, or nil. It prefers a current node, and otherwise returns
 // the last node that had the address.
-func (s *Signers) nodeAt(address string) (match *Signer) {
+func (s *NodeDirectory) nodeAt(address string) (match *Signer) {
 	for _, n := range s.Nodes {
 		if n.API == address && (match == nil || n.LeftMs == 0 || match.LeftMs != 0) {
 			match = n
@@ -183,7 +183,7 @@ func (s *Signers) nodeAt(address string) (match *Signer) {
 
 // CoversExchange reports whether s contains all nodes that signed the messages and receipts in e.
 // If not, s may be out of date.
-func (s *Signers) CoversExchange(e *Exchange) bool {
+func (s *NodeDirectory) CoversExchange(e *Exchange) bool {
 	knownIDs := map[string]bool{"": true}
 	for _, n := range s.Nodes {
 		knownIDs[n.ID] = true
@@ -200,7 +200,7 @@ func (s *Signers) CoversExchange(e *Exchange) bool {
 
 // findSigner returns the record of nodeID whose key passes verify. If that node left the network
 // before signedAt, findSigner returns both the record and an error.
-func (s *Signers) findSigner(nodeID string, signedAt int64, verify func(ledger.Verifier) error) (signer *Signer, err error) {
+func (s *NodeDirectory) findSigner(nodeID string, signedAt int64, verify func(ledger.Verifier) error) (signer *Signer, err error) {
 	err = fmt.Errorf("node %s is not in the ledger", nodeID)
 	for _, n := range s.Nodes {
 		if n.ID != nodeID {

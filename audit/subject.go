@@ -34,7 +34,7 @@ func describeSubject(params risk.Params) (about Phrase, comment string) {
 		return phrase("%s as %s", p.Reporter, p.Role), ""
 	case *risk.RecordApplication:
 		return phrase("%s as %s", p.Reporter, p.Role), ""
-	case *risk.Advance:
+	case *risk.ChangeStage:
 		return phrase("%s to %s", p.Reporter, p.To), p.Comment
 	case *risk.SetPurposes:
 		return phrase("%s for %s, before for %s", p.Reporter, p.To, p.From), p.Comment
@@ -44,7 +44,7 @@ func describeSubject(params risk.Params) (about Phrase, comment string) {
 		return phrase("%s of %s", p.Key.String(), p.Reporter), ""
 	case *risk.ReplaceHubKeys:
 		return phrase("%d new keys, by the word of %d nodes", len(p.Keys), len(p.Consent)), ""
-	case *risk.PutNode:
+	case *risk.NodeRecord:
 		return phrase("%s of %s", p.Name, p.Institution), ""
 	case *risk.RemoveNode:
 		return phrase("%s", p.Node.String()), ""
@@ -75,7 +75,7 @@ func describeVersion(params risk.Params) Phrase {
 	switch p := params.(type) {
 	case *risk.ActivateRules:
 		return phrase("rule set %d", p.Version)
-	case *risk.StageRules:
+	case *risk.SetRulesStage:
 		if p.Stage == risk.RulesAtSomeInstitutions {
 			return phrase("rule set %d at %s", p.Version, strings.Join(p.Institutions, ", "))
 		}

@@ -63,7 +63,7 @@ type Count struct {
 }
 
 // statuses are the possible results of an item, in the order in which people read them.
-var statuses = []risk.Status{risk.Created, risk.CreatedParallel, risk.Shared, risk.Revised, risk.WasRenewed, risk.Extended, risk.Unchanged,
+var statuses = []risk.Status{risk.Created, risk.CreatedAdditional, risk.TooManyListings, risk.Revised, risk.WasRenewed, risk.Extended, risk.Unchanged,
 	risk.WasSuspended, risk.WasResumed, risk.Lifted, risk.StatusUndone, risk.StatusRestored, risk.Erased, risk.Kept, risk.Noted, risk.Refused}
 
 // Counts returns the number of items for each result.
@@ -80,7 +80,7 @@ func (l *Line) Counts() (counts []Count) {
 func (l *Line) Listings() []risk.ListingID {
 	list := make([]risk.ListingID, len(l.Results))
 	for i, o := range l.Results {
-		if list[i] = o.Target; o.Status == risk.Created || o.Status == risk.CreatedParallel {
+		if list[i] = o.Target; o.Status == risk.Created || o.Status == risk.CreatedAdditional {
 			list[i] = risk.ListingID{Leaf: l.Leaf, Item: uint16(i)}
 		}
 	}
@@ -150,7 +150,7 @@ func Tail(ctx context.Context, log *Log, from uint64, follow bool, filter Filter
 	}
 }
 
-func (l *Log) show(ctx context.Context, signed *Signed, from uint64, filter Filter, show func(*Line) error) error {
+func (l *Log) show(ctx context.Context, signed *SignedCheckpoint, from uint64, filter Filter, show func(*Line) error) error {
 	return l.Leaves(ctx, from, signed.Size, func(first uint64, leaves [][]byte) error {
 		if err := l.verifyLeaves(ctx, signed.Checkpoint, first, leaves); err != nil {
 			return err

@@ -57,7 +57,7 @@ func newTestLedger(t testing.TB) *testLedger {
 		HubKeys: []risk.PublicKey{publicOf(l.hub[0]), publicOf(l.hub[1])}, EpochKey: risk.Hash{9}}
 	l.id = l.propose(hubID, founding, nil, nil, l.hub[:]...).ID()
 	l.propose(hubID, &risk.Admit{Reporter: memberID, Role: risk.RoleMember, Keys: []risk.PublicKey{publicOf(l.member)}}, nil, nil, l.hub[:]...)
-	l.propose(hubID, &risk.PutNode{Node: risk.ID{'n'}, Name: "n1", Institution: "bank", Raft: "127.0.0.1:1", API: "127.0.0.1:2", HTTP: "127.0.0.1:3",
+	l.propose(hubID, &risk.NodeRecord{Node: risk.ID{'n'}, Name: "n1", Institution: "bank", Raft: "127.0.0.1:1", API: "127.0.0.1:2", HTTP: "127.0.0.1:3",
 		Suffrage: risk.Voter, LogKey: publicOf(l.node)}, nil, nil, l.hub[:]...)
 	l.apply()
 	return l
@@ -126,7 +126,7 @@ func (l *testLedger) newListing() (risk.Item, risk.Body) {
 	l.subject++
 	token := risk.Token{2}
 	binary.BigEndian.PutUint32(token[1:], l.subject*2654435761) // spread the tokens evenly, like hashes
-	content := risk.ListingBody{Token: token, Epoch: 1, Part: risk.PartSuspect, Action: risk.Deny, Purposes: risk.AllPurposes, Tier: 1}
+	content := risk.ListingBody{Token: token, Epoch: 1, Part: risk.CaseRoleSuspect, Action: risk.Deny, Purposes: risk.AllPurposes, Tier: 1}
 	data, err := content.Encode()
 	l.must(err)
 	body := risk.NewBody(data)

@@ -51,7 +51,7 @@ func Verify(ctx context.Context, log *Log, o Options) (*Replica, *Report, error)
 }
 
 // VerifyAt is [Verify] for the first leaves of a checkpoint's ledger, up to the given size.
-func VerifyAt(ctx context.Context, log *Log, signed *Signed, size uint64, o Options) (*Replica, *Report, error) {
+func VerifyAt(ctx context.Context, log *Log, signed *SignedCheckpoint, size uint64, o Options) (*Replica, *Report, error) {
 	if size == 0 || size > signed.Size {
 		return nil, nil, fmt.Errorf("size: %d is not one of the checkpoint's; give 1 to %d", size, signed.Size)
 	}
@@ -66,7 +66,7 @@ func VerifyAt(ctx context.Context, log *Log, signed *Signed, size uint64, o Opti
 	return r, report, nil
 }
 
-func (r *Replica) verify(ctx context.Context, signed *Signed, size uint64) (*Report, error) {
+func (r *Replica) verify(ctx context.Context, signed *SignedCheckpoint, size uint64) (*Report, error) {
 	if r.options.Keep != "" {
 		if err := r.resume(ctx, signed, size); err != nil {
 			return nil, err
@@ -90,12 +90,12 @@ func (r *Replica) verify(ctx context.Context, signed *Signed, size uint64) (*Rep
 }
 
 // signers verifies the checkpoint's signatures with the keys in the node records.
-func (r *Replica) signers(signed *Signed, report *Report) error {
+func (r *Replica) signers(signed *SignedCheckpoint, report *Report) error {
 	nodes, err := r.store.Nodes()
 	if err != nil {
 		return err
 	}
-	var own *risk.PutNode
+	var own *risk.NodeRecord
 	for _, n := range nodes {
 		plain, err := ledger.NewVerifier(report.Origin, n.LogKey.Bytes[:])
 		if err != nil {

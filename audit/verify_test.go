@@ -209,7 +209,7 @@ func (network *testNetwork) checkAt(size uint64, value string) string {
 	network.must(err)
 	ring, err := client.NewKeyring(said)
 	network.must(err)
-	lines, err := client.NewRowReader(strings.NewReader(value+"\n"), client.QuestionRows(client.RowOptions{Format: client.FormatValues, Identity: "ip"}))
+	lines, err := client.NewRowReader(strings.NewReader(value+"\n"), client.PaymentRowOptions(client.RowOptions{Format: client.FormatValues, Identity: "ip"}))
 	network.must(err)
 	advice := ""
 	checker := &client.Checker{Answer: func(a client.Answer) error {

@@ -54,7 +54,7 @@ type sighting struct {
 // cosigned notes a checkpoint before the leaves behind it are read. Of several the
 // one counts that a second institution has seen last: a clock that is far ahead must
 // not keep an old one in its place for ever.
-func (s *stamps) cosigned(r *Replica, signed *Signed) {
+func (s *stamps) cosigned(r *Replica, signed *SignedCheckpoint) {
 	nodes, err := r.store.Nodes()
 	if err != nil {
 		return
@@ -99,7 +99,7 @@ func (s *stamps) leaf(index uint64, leaf *risk.Leaf, leader string, data []byte)
 }
 
 // backdated raises the alarm for what was read last.
-func (m *Monitor) backdated(signed *Signed) {
+func (m *Monitor) backdated(signed *SignedCheckpoint) {
 	suspect := m.stamps.suspect
 	m.stamps.suspect.data = nil
 	if suspect.data == nil {
@@ -128,10 +128,12 @@ const maxInline = 2 << 10
 type Network struct{ TLS *tls.Config }
 
 // Ledger opens the ledger of a node.
-func (o Network) Ledger(n *risk.PutNode, key ledger.Verifier) *Log { return newLog(n.HTTP, key, o.TLS) }
+func (o Network) Ledger(n *risk.NodeRecord, key ledger.Verifier) *Log {
+	return newLog(n.HTTP, key, o.TLS)
+}
 
 // Absent asks a node about a promised command.
-func (o Network) Absent(ctx context.Context, n *risk.PutNode, promise string) (string, error) {
+func (o Network) Absent(ctx context.Context, n *risk.NodeRecord, promise string) (string, error) {
 	conn, err := client.DialNode(n.API, o.TLS)
 	if err != nil {
 		return "", err

@@ -80,7 +80,7 @@ func (c *Checker) compileRules(old *activeRules, b *Batch) *nextRules {
 	switch {
 	case program == nil:
 	case index == 0:
-		sets.activeSince, sets.stopLimit, sets.formerSet, sets.formerRulesOff = b.ActiveSince, b.StopLimit, b.FormerSet, b.FormerRulesOff
+		sets.activeSince, sets.stopLimit, sets.formerSet, sets.formerRulesOff = b.ActiveSince, b.StopLimitPPM, b.FormerSet, b.FormerRulesOff
 	case program == old.program: // same program: keep its first-day settings
 		sets.activeSince, sets.stopLimit, sets.formerSet, sets.formerRulesOff = old.activeSince, old.stopLimit, old.formerSet, old.formerRulesOff
 	case index+1 < len(b.Rules):

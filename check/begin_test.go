@@ -18,7 +18,7 @@ func newStartedChecker(t *testing.T, source *testSource, config Config) *Checker
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.SetFresh(time.Now())
+	c.MarkViewComplete(time.Now())
 	c.Begin(source, Batch{Version: source.last, Head: risk.Head{Size: source.last}})
 	return c
 }
@@ -39,8 +39,8 @@ func TestChecksWorkBeforeTheFilterIsBuilt(t *testing.T) {
 		}
 	}
 	says("at the start", true, true, false, false)
-	c.Absorb(source.list(keyNumber(10)))
-	c.Absorb(source.unlist(keyNumber(0)))
+	c.ApplyBatch(source.list(keyNumber(10)))
+	c.ApplyBatch(source.unlist(keyNumber(0)))
 	says("after batches", false, true, true, false)
 	if err := c.Rebuild(context.Background()); err != nil {
 		t.Fatal(err)
@@ -74,7 +74,7 @@ func TestDamageIsReportedBeforeTheFilterIsBuilt(t *testing.T) {
 	source := newTestSource()
 	c := newStartedChecker(t, source, Config{})
 	k := keyNumber(1)
-	c.Absorb(source.list(k))
+	c.ApplyBatch(source.list(k))
 	source.pages.Store(&map[uint64]map[Key][]risk.ListingDetail{source.last: {}})
 	if v := mustCheck(t, c, queryFor(k)); v.Advice != risk.Deny || c.Stats().Damage != 1 {
 		t.Errorf("a listing that came in is not there: %+v", v)
@@ -94,7 +94,7 @@ type buildHook struct {
 	losesListing bool
 }
 
-func (d *buildHook) Tokens(version uint64, yield func(risk.Kind, risk.Token, Sum) error) error {
+func (d *buildHook) Tokens(version uint64, yield func(risk.Kind, risk.Token, ListingChecksum) error) error {
 	if do := d.onBuild; do != nil {
 		d.onBuild = nil
 		do()
@@ -102,7 +102,7 @@ func (d *buildHook) Tokens(version uint64, yield func(risk.Kind, risk.Token, Sum
 	return d.testSource.Tokens(version, yield)
 }
 
-func (d *buildHook) Standing(version uint64, kind risk.Kind, token risk.Token) ([]risk.ListingDetail, Sum, error) {
+func (d *buildHook) Standing(version uint64, kind risk.Kind, token risk.Token) ([]risk.ListingDetail, ListingChecksum, error) {
 	list, sum, err := d.testSource.Standing(version, kind, token)
 	if d.losesListing && len(list) > 1 {
 		list = list[:1]
@@ -122,10 +122,10 @@ func TestListingsAddedDuringTheFirstBuildGetTheirSumInTheNext(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.SetFresh(time.Now())
+	c.MarkViewComplete(time.Now())
 	c.Begin(source, Batch{Version: b.last, Head: risk.Head{Size: b.last}})
 	source.onBuild = func() {
-		c.Absorb(b.write(func(page map[Key][]risk.ListingDetail) {
+		c.ApplyBatch(b.write(func(page map[Key][]risk.ListingDetail) {
 			second := authorityListing(k, b.last+1)
 			second.Body.Action = risk.Observe
 			page[k] = append(slices.Clone(page[k]), second)
@@ -134,7 +134,7 @@ func TestListingsAddedDuringTheFirstBuildGetTheirSumInTheNext(t *testing.T) {
 	if err := c.Rebuild(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	c.Absorb(b.list(keyNumber(2)))
+	c.ApplyBatch(b.list(keyNumber(2)))
 	if err := c.updateBase(t.Context()); err != nil {
 		t.Fatal(err)
 	}

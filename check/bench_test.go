@@ -51,7 +51,7 @@ func changeTokens(q *Query, i int) {
 func BenchmarkListedCheck(b *testing.B) {
 	book := newTestSource()
 	c := newChecker(b, book, 0, Config{})
-	c.Absorb(book.list(keysFrom(0, 1000)...))
+	c.ApplyBatch(book.list(keysFrom(0, 1000)...))
 	q, v := queryFor(keyNumber(7)), &risk.Verdict{}
 	b.ReportAllocs()
 	for b.Loop() {
@@ -99,14 +99,14 @@ func toTouched(keys []Key) []KeySum {
 // BenchmarkAbsorb adds 512 listings when the newest layer is nearly full.
 func BenchmarkAbsorb(b *testing.B) {
 	c := newChecker(b, numberedSource(1_000_000), 0, Config{})
-	c.Absorb(Batch{Version: 1, Linked: toTouched(keysFrom(1<<40, 60_000))})
+	c.ApplyBatch(Batch{Version: 1, Linked: toTouched(keysFrom(1<<40, 60_000))})
 	full := c.Load()
 	batch := Batch{Version: 2, Linked: toTouched(keysFrom(1<<41, risk.MaxItems))}
 	b.ReportAllocs()
 	for b.Loop() {
 		c.view.Store(full)
 		full.next = make(chan struct{})
-		c.Absorb(batch)
+		c.ApplyBatch(batch)
 	}
 }
 
@@ -116,7 +116,7 @@ func BenchmarkGatheredIndex(b *testing.B) {
 	for b.Loop() {
 		var g indexBuilder
 		for i := range uint64(n) {
-			g.add((i+1)*0x9e3779b97f4a7c15, Sum(i|1))
+			g.add((i+1)*0x9e3779b97f4a7c15, ListingChecksum(i|1))
 		}
 		x := g.build()
 		if err := g.verify(x); err != nil {
@@ -135,7 +135,7 @@ func BenchmarkFirstDayCheck(b *testing.B) {
 			c, query := newUnlistedCheck(b, numberedSource(10_000))
 			if first {
 				c.config.OnFirstDayPayment = func(*FirstDayPayment) {}
-				c.Absorb(Batch{Rules: []RuleSet{{2, industry.Source}}, FormerSet: RuleSet{1, industry.Source}, ActiveSince: c.config.Now().UnixMilli()})
+				c.ApplyBatch(Batch{Rules: []RuleSet{{2, industry.Source}}, FormerSet: RuleSet{1, industry.Source}, ActiveSince: c.config.Now().UnixMilli()})
 			}
 			q, v := query(), &risk.Verdict{}
 			b.ReportAllocs()

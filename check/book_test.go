@@ -42,7 +42,7 @@ func (source *testSource) batchSince(version uint64, linked, unlinked []Key) Bat
 	pages := *source.pages.Load()
 	batch := Batch{Version: source.last, Head: risk.Head{Size: source.last}}
 	seen := map[Key]bool{}
-	delta := func(k Key) (sum Sum) {
+	delta := func(k Key) (sum ListingChecksum) {
 		if !seen[k] {
 			sum = sumOf(pages[source.last][k]) - sumOf(pages[version][k])
 		}
@@ -58,9 +58,9 @@ func (source *testSource) batchSince(version uint64, linked, unlinked []Key) Bat
 	return batch
 }
 
-func sumOf(list []risk.ListingDetail) (sum Sum) {
+func sumOf(list []risk.ListingDetail) (sum ListingChecksum) {
 	for i := range list {
-		sum += Sum(40_503 * (list[i].Listing.ID.Leaf + 1))
+		sum += ListingChecksum(40_503 * (list[i].Listing.ID.Leaf + 1))
 	}
 	return sum
 }
@@ -96,7 +96,7 @@ func (source *testSource) page(version uint64) (map[Key][]risk.ListingDetail, er
 	return page, nil
 }
 
-func (source *testSource) Standing(version uint64, kind risk.Kind, token risk.Token) ([]risk.ListingDetail, Sum, error) {
+func (source *testSource) Standing(version uint64, kind risk.Kind, token risk.Token) ([]risk.ListingDetail, ListingChecksum, error) {
 	if fault := source.onRead.Load(); fault != nil {
 		if err := (*fault)(version, Key{kind, token}); err != nil {
 			return nil, 0, err
@@ -107,7 +107,7 @@ func (source *testSource) Standing(version uint64, kind risk.Kind, token risk.To
 	return list, sumOf(list), err
 }
 
-func (source *testSource) Tokens(version uint64, yield func(kind risk.Kind, token risk.Token, sum Sum) error) error {
+func (source *testSource) Tokens(version uint64, yield func(kind risk.Kind, token risk.Token, sum ListingChecksum) error) error {
 	page, err := source.page(version)
 	for k, list := range page {
 		if err = yield(k.Kind, k.Token, sumOf(list)); err != nil {
@@ -140,7 +140,7 @@ func authorityListing(k Key, leaf uint64) risk.ListingDetail {
 		Listing: risk.Listing{ID: risk.ListingID{Leaf: leaf}, Reporter: risk.ID{1}, State: risk.Active,
 			Item: risk.Item{Kind: k.Kind, Code: 2, Level: 1, List: risk.ListBlack, Expiry: farFuture,
 				Origin: risk.OriginNamed(risk.OriginAuthority, "a court")}},
-		Body: risk.ListingBody{Token: k.Token, Part: risk.PartSuspect, Purposes: risk.AllPurposes, Action: risk.Deny, Note: "fraud", NoteZH: "欺诈"},
+		Body: risk.ListingBody{Token: k.Token, Part: risk.CaseRoleSuspect, Purposes: risk.AllPurposes, Action: risk.Deny, Note: "fraud", NoteZH: "欺诈"},
 	}
 }
 
@@ -163,7 +163,7 @@ func newChecker(t testing.TB, source Source, version uint64, config Config) *Che
 	if err := c.Reset(context.Background(), source, Batch{Version: version, Head: risk.Head{Size: version}}); err != nil {
 		t.Fatal(err)
 	}
-	c.SetFresh(c.config.Now())
+	c.MarkViewComplete(c.config.Now())
 	return c
 }
 

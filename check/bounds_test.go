@@ -19,8 +19,8 @@ rules:
 func TestRuleAboutTwoListingsIsLimitedByTheWeakerOne(t *testing.T) {
 	source, payee, payer := newTestSource(), keyNumber(1), keyNumber(2)
 	c := newChecker(t, source, 0, Config{})
-	c.Absorb(Batch{Rules: []RuleSet{{1, []byte(bothListed)}}})
-	c.Absorb(source.write(func(page map[Key][]risk.ListingDetail) {
+	c.ApplyBatch(Batch{Rules: []RuleSet{{1, []byte(bothListed)}}})
+	c.ApplyBatch(source.write(func(page map[Key][]risk.ListingDetail) {
 		word := authorityListing(payee, source.last+1)
 		word.Body.Action, word.Listing.Item.List = risk.Observe, risk.ListWatch
 		page[payee] = []risk.ListingDetail{word}

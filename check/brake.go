@@ -21,10 +21,10 @@ type FirstDayPayment struct {
 	// the payment anyway.
 	Stops []string
 
-	Version   uint32 // of the active rule set
-	TextHash  risk.Hash
-	Since     int64  // when the set was activated, in Unix milliseconds
-	StopLimit uint32 // see [View.StopLimit]
+	Version      uint32 // of the active rule set
+	TextHash     risk.Hash
+	Since        int64  // when the set was activated, in Unix milliseconds
+	StopLimitPPM uint32 // see [View.StopLimitPPM]
 }
 
 // Brake reverts the rules with the given ids to their versions in the former rule set, starting with the
@@ -34,7 +34,7 @@ type FirstDayPayment struct {
 //
 // Each call replaces the ids of the previous call, so an empty list releases the brake. The brake also
 // ends when a set with a different text is activated, or when the limit on stopped payments is raised; see
-// [View.StopLimit].
+// [View.StopLimitPPM].
 //
 // Brake does nothing if textHash is not the hash of the active set, or if there is no former set.
 // It takes milliseconds for a large set.
@@ -68,9 +68,9 @@ func (a *activeRules) withBraked(ids []string, now int64) *activeRules {
 // BrakedRules returns the ids of the braked rules. The caller must not change the list.
 func (c *Checker) BrakedRules() []string { return c.Load().rules.brakedRules }
 
-// StopLimit returns the share of payments, in parts per million, that the active set may stop
+// StopLimitPPM returns the share of payments, in parts per million, that the active set may stop
 // beyond what the former set stops. See [Batch].
-func (v *View) StopLimit() uint32 { return v.rules.stopLimit }
+func (v *View) StopLimitPPM() uint32 { return v.rules.stopLimit }
 
 // reportFirstDay calls [Config.OnFirstDayPayment] if q is a payment of this node's own institution.
 func (w *work) reportFirstDay(q *Query) {
@@ -81,7 +81,7 @@ func (w *work) reportFirstDay(q *Query) {
 	payment.Query, payment.Payer, payment.Payee = q, q.PayerIndex(), q.partyIndex(risk.RolePayee)
 	payment.Time, payment.Stops = w.now, payment.Stops[:0]
 	payment.Version, payment.TextHash = w.verdict.RulesVersion, w.verdict.RulesHash
-	payment.Since, payment.StopLimit = w.view.rules.activeSince, w.view.rules.stopLimit
+	payment.Since, payment.StopLimitPPM = w.view.rules.activeSince, w.view.rules.stopLimit
 	if w.verdict.Advice > risk.Observe && w.beforeRules <= risk.Observe && !w.isStoppedByFormer() {
 		payment.Stops = w.appendStoppingRules(payment.Stops)
 	}
@@ -96,7 +96,7 @@ func (w *work) isStoppedByFormer() bool {
 	stopped := decision.Advice > risk.Observe
 	if !stopped && len(decision.Unknown) > 0 && former.OnError(w.phase) > risk.Observe {
 		w.dropAcceptedFieldValues(decision)
-		stopped = former.RuleMissedBySpelling(&w.facts, decision) != nil
+		stopped = former.RuleAffectedByUnknownWords(&w.facts, decision) != nil
 	}
 	clear(decision.Unknown) // release the strings of the caller's query
 	return stopped

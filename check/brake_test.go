@@ -47,9 +47,9 @@ func newFirstDayTest(t testing.TB, b Batch, listed ...Key) *firstDayTest {
 			checker.reported = append(checker.reported, copied)
 		}})
 	// Absorb applies a batch of state changes to the checker.
-	checker.Absorb(source.list(listed...))
+	checker.ApplyBatch(source.list(listed...))
 	b.Version, b.ActiveSince = source.last, checker.now.UnixMilli()
-	checker.Absorb(b)
+	checker.ApplyBatch(b)
 	return checker
 }
 
@@ -72,8 +72,8 @@ func newPaymentQuery(amount int64, payee Key) *Query {
 func TestFirstDayReportsRulesThatStopMorePayments(t *testing.T) {
 	former := newRuleSet(1, "", "large deny payment.amount >= 100000", "odd limit payment.amount == 777", "gone deny payment.amount == 999")
 	active := newRuleSet(2, "", "large deny payment.amount >= 1000", "odd limit payment.amount == 777", "fails deny 1 / (payment.amount - 5) > 2", "seen observe true")
-	// StopLimit is how many more payments per million the active set may stop than the former set.
-	checker := newFirstDayTest(t, Batch{Rules: []RuleSet{active, former}, FormerSet: former, StopLimit: 10_000}, listedPayee)
+	// StopLimitPPM is how many more payments per million the active set may stop than the former set.
+	checker := newFirstDayTest(t, Batch{Rules: []RuleSet{active, former}, FormerSet: former, StopLimitPPM: 10_000}, listedPayee)
 	foreign, lookup, post, onboarding := newPaymentQuery(5000, testPayee), newPaymentQuery(0, testPayee), newPaymentQuery(5000, testPayee), newPaymentQuery(5000, testPayee)
 	foreign.Foreign, lookup.Payment.Phase, post.Payment.Phase = &ForeignDetails{}, risk.PhasePre, risk.PhasePost
 	onboarding.Payment.Phase, onboarding.Payment.Purpose = risk.PhasePre, risk.PurposeOnboarding
@@ -110,7 +110,7 @@ func TestFirstDayReportsRulesThatStopMorePayments(t *testing.T) {
 			t.Errorf("%s: reported %+v, want %v", test.name, checker.reported, test.stops)
 			continue
 		}
-		if payment := checker.reported[0]; payment.Query != test.query || payment.Payer != 2 || payment.Payee != 0 || payment.Version != 2 || payment.Since != startTime || payment.StopLimit != 10_000 || payment.TextHash != checker.Load().Program.Hash() {
+		if payment := checker.reported[0]; payment.Query != test.query || payment.Payer != 2 || payment.Payee != 0 || payment.Version != 2 || payment.Since != startTime || payment.StopLimitPPM != 10_000 || payment.TextHash != checker.Load().Program.Hash() {
 			t.Errorf("%s: reported %+v", test.name, payment)
 		}
 	}
@@ -184,7 +184,7 @@ func TestBrakeRevertsRulesToFormerSet(t *testing.T) {
 func TestRulesReplacedByABrakedRuleRunAgain(t *testing.T) {
 	former := newRuleSet(1, "", "large deny payment.amount >= 100000", "odd limit payment.amount == 777")
 	active := newRuleSet(2, "", "everything deny true", "odd limit payment.amount == 778")
-	checker := newFirstDayTest(t, Batch{Rules: []RuleSet{active, former}, FormerSet: former, StopLimit: 10_000})
+	checker := newFirstDayTest(t, Batch{Rules: []RuleSet{active, former}, FormerSet: former, StopLimitPPM: 10_000})
 	checker.Brake(checker.Load().Program.Hash(), []string{"everything"})
 	for amount, want := range map[int64]risk.Advice{100: risk.Allow, 100_000: risk.Deny, 777: risk.Allow, 778: risk.Limit} {
 		if v := mustCheck(t, checker.Checker, newPaymentQuery(amount, testPayee)); v.Advice != want || !slices.Equal(v.BrakedRules, []string{"everything"}) {
@@ -196,7 +196,7 @@ func TestRulesReplacedByABrakedRuleRunAgain(t *testing.T) {
 func TestBrakeEndsWithANewTextOrAHigherStopLimit(t *testing.T) {
 	former, active := newRuleSet(1, "", "large deny payment.amount >= 100000"), newRuleSet(2, "", "large deny payment.amount >= 1000", "odd limit payment.amount == 777")
 	next := newRuleSet(3, "", "large deny payment.amount >= 2000")
-	batch := Batch{Rules: []RuleSet{active, former}, FormerSet: former, StopLimit: 10_000}
+	batch := Batch{Rules: []RuleSet{active, former}, FormerSet: former, StopLimitPPM: 10_000}
 	editBatch := func(edit func(*Batch)) Batch {
 		b := batch
 		b.Version, b.ActiveSince = 1, startTime
@@ -211,8 +211,8 @@ func TestBrakeEndsWithANewTextOrAHigherStopLimit(t *testing.T) {
 		{"a batch with only listings", Batch{Version: 1}, true},
 		{"another rule is turned off", editBatch(func(b *Batch) { b.Off = []RuleOff{{"odd", farFuture}} }), true},
 		{"the set becomes active at all institutions", editBatch(func(b *Batch) { b.ActiveSince += 1000 }), true},
-		{"a lower stop limit", editBatch(func(b *Batch) { b.StopLimit = 5000 }), true},
-		{"a higher stop limit", editBatch(func(b *Batch) { b.StopLimit = 50_000 }), false},
+		{"a lower stop limit", editBatch(func(b *Batch) { b.StopLimitPPM = 5000 }), true},
+		{"a higher stop limit", editBatch(func(b *Batch) { b.StopLimitPPM = 50_000 }), false},
 		{"a set with different text", editBatch(func(b *Batch) { b.Rules, b.FormerSet = []RuleSet{next, active}, active }), false},
 		{"the former set becomes active again", editBatch(func(b *Batch) { b.Rules, b.FormerSet = []RuleSet{former}, RuleSet{} }), false},
 		{"a set that does not compile here", editBatch(func(b *Batch) { b.Rules, b.FormerSet = []RuleSet{{4, []byte("no set")}, active, former}, active }), true},
@@ -220,7 +220,7 @@ func TestBrakeEndsWithANewTextOrAHigherStopLimit(t *testing.T) {
 		checker := newFirstDayTest(t, batch)
 		checker.Brake(checker.Load().Program.Hash(), []string{"large"})
 		checker.now = checker.now.Add(72 * time.Hour) // the brake stays after the first day
-		checker.Absorb(test.batch)
+		checker.ApplyBatch(test.batch)
 		v := mustCheck(t, checker.Checker, newPaymentQuery(5000, testPayee))
 		if keepsBrake := len(v.BrakedRules) == 1 && v.Advice == risk.Allow; keepsBrake != test.keepsBrake || !keepsBrake && len(v.BrakedRules) > 0 {
 			t.Errorf("%s: unexpected advice %s with braked rules %v", test.name, v.Advice, v.BrakedRules)
@@ -247,15 +247,15 @@ func TestRulesBrakedDuringCompilationStayBraked(t *testing.T) {
 func TestRulesCanBeBrakedAfterARestart(t *testing.T) {
 	former, active := newRuleSet(1, "", "large deny payment.amount >= 100000"), newRuleSet(2, "", "large deny payment.amount >= 1000")
 	for name, state := range map[string]Batch{
-		"on the first day":                   {Rules: []RuleSet{active, former}, FormerSet: former, StopLimit: 10_000, ActiveSince: startTime},
-		"after the first day":                {Rules: []RuleSet{active, former}, FormerSet: former, StopLimit: 10_000, ActiveSince: startTime - 2*firstDay},
+		"on the first day":                   {Rules: []RuleSet{active, former}, FormerSet: former, StopLimitPPM: 10_000, ActiveSince: startTime},
+		"after the first day":                {Rules: []RuleSet{active, former}, FormerSet: former, StopLimitPPM: 10_000, ActiveSince: startTime - 2*firstDay},
 		"while a newer set does not compile": {Rules: []RuleSet{{3, []byte("no set")}, active, former}, FormerSet: active, ActiveSince: startTime},
 	} {
 		c, err := New(Config{Now: func() time.Time { return time.UnixMilli(startTime) }})
 		if err != nil {
 			t.Fatal(err)
 		}
-		c.SetFresh(time.UnixMilli(startTime))
+		c.MarkViewComplete(time.UnixMilli(startTime))
 		c.Begin(newTestSource(), state)
 		for range 2 { // a restored state has the same rules, so the brake stays
 			c.Brake(c.Load().Program.Hash(), []string{"large"})
@@ -288,7 +288,7 @@ func TestDisabledBrakedRuleDoesNotRun(t *testing.T) {
 func TestOlderSetIsComparedIfTheNewestDoesNotCompile(t *testing.T) {
 	former, active := newRuleSet(1, "", "large deny payment.amount >= 100000"), newRuleSet(2, "", "large deny payment.amount >= 1000")
 	checker := newFirstDayTest(t, Batch{Rules: []RuleSet{active, former}, FormerSet: former})
-	checker.Absorb(Batch{Version: 1, Rules: []RuleSet{{3, []byte("no set")}, active, former}, FormerSet: active, ActiveSince: startTime})
+	checker.ApplyBatch(Batch{Version: 1, Rules: []RuleSet{{3, []byte("no set")}, active, former}, FormerSet: active, ActiveSince: startTime})
 	mustCheck(t, checker.Checker, newPaymentQuery(5000, testPayee))
 	if len(checker.reported) != 1 || checker.reported[0].Version != 2 || !slices.Equal(checker.reported[0].Stops, []string{"large"}) {
 		t.Errorf("reported %+v", checker.reported)
@@ -344,7 +344,7 @@ func TestStagedSetDoesNotChangeTheAdvice(t *testing.T) {
 			t.Errorf("amount %d: got %s %v, want %s", want.amount, describeVerdict(v), v.Shadow, want.verdict)
 		}
 	}
-	checker.Absorb(Batch{Version: 1, Rules: []RuleSet{staged, active}, FormerSet: active, ActiveSince: startTime})
+	checker.ApplyBatch(Batch{Version: 1, Rules: []RuleSet{staged, active}, FormerSet: active, ActiveSince: startTime})
 	if v := mustCheck(t, checker.Checker, newPaymentQuery(5000, testPayee)); v.Advice != risk.Deny || len(v.Shadow) > 0 {
 		t.Errorf("after the staged set has become active: %+v", v)
 	}

@@ -72,10 +72,10 @@ func newTestChecker(t *rapid.T, b Batch) *Checker {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.SetFresh(time.UnixMilli(startTime))
+	c.MarkViewComplete(time.UnixMilli(startTime))
 	source := newTestSource()
 	c.Begin(source, b)
-	c.Absorb(source.list(listedPayee))
+	c.ApplyBatch(source.list(listedPayee))
 	return c
 }
 

@@ -31,7 +31,7 @@ func (c *Checker) Run(ctx context.Context) {
 	}
 }
 
-// Rebuild builds a new base from the Source, at the version of the newest view. Checks and Absorb
+// Rebuild builds a new base from the Source, at the version of the newest view. Checks and ApplyBatch
 // continue meanwhile. Only one build can run at a time.
 func (c *Checker) Rebuild(ctx context.Context) error {
 	if !c.building.CompareAndSwap(false, true) {
@@ -179,10 +179,10 @@ func (c *Checker) build(ctx context.Context, source Source, version uint64) (*in
 }
 
 // stopIfDone wraps a function for a scan, so that the scan stops soon after ctx ends.
-func stopIfDone(ctx context.Context, do func(KeySum) error) func(risk.Kind, risk.Token, Sum) error {
+func stopIfDone(ctx context.Context, do func(KeySum) error) func(risk.Kind, risk.Token, ListingChecksum) error {
 	const often = 1024
 	n := 0
-	return func(kind risk.Kind, token risk.Token, sum Sum) error {
+	return func(kind risk.Kind, token risk.Token, sum ListingChecksum) error {
 		if n++; n%often == 0 && ctx.Err() != nil {
 			return ctx.Err()
 		}

@@ -17,12 +17,12 @@ func TestRunFoldsChangesAtTheLimit(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())
 		done := make(chan struct{})
 		go func() { c.Run(ctx); close(done) }()
-		c.Absorb(source.list(keysFrom(0, 9)...))
+		c.ApplyBatch(source.list(keysFrom(0, 9)...))
 		synctest.Wait()
 		if s := c.Stats(); s.Recent != 9 || s.Builds != 1 {
 			t.Errorf("below the limit: %+v", s)
 		}
-		c.Absorb(source.list(keysFrom(9, 1)...))
+		c.ApplyBatch(source.list(keysFrom(9, 1)...))
 		synctest.Wait()
 		if s := c.Stats(); s.Recent != 0 || s.Tokens != 10 || s.Builds != 2 {
 			t.Errorf("at the limit: %+v", s)
@@ -38,7 +38,7 @@ type failingSource struct {
 	fails int
 }
 
-func (s *failingSource) Tokens(version uint64, yield func(kind risk.Kind, token risk.Token, sum Sum) error) error {
+func (s *failingSource) Tokens(version uint64, yield func(kind risk.Kind, token risk.Token, sum ListingChecksum) error) error {
 	if s.fails > 0 {
 		s.fails--
 		return errors.New("the disk is busy")
@@ -55,7 +55,7 @@ func TestFailedBuildIsRetriedAfterAPause(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())
 		done := make(chan struct{})
 		go func() { c.Run(ctx); close(done) }()
-		c.Absorb(b.list(keysFrom(0, 20)...))
+		c.ApplyBatch(b.list(keysFrom(0, 20)...))
 		begin := time.Now()
 		for c.Stats().Recent > 0 {
 			<-time.After(time.Second) // of the bubble's time
@@ -76,7 +76,7 @@ func TestFailedBuildIsRetriedAfterAPause(t *testing.T) {
 func TestStoppedBuildLosesNoChange(t *testing.T) {
 	source := newTestSource()
 	c := newChecker(t, source, 0, Config{})
-	c.Absorb(source.list(keysFrom(0, 2000)...))
+	c.ApplyBatch(source.list(keysFrom(0, 2000)...))
 	ctx, stop := context.WithCancel(context.Background())
 	stop()
 	if err := c.Rebuild(ctx); !errors.Is(err, context.Canceled) || c.Stats().BuildsFailed != 0 {
@@ -93,7 +93,7 @@ type hookedSource struct {
 	onBuild func()
 }
 
-func (s *hookedSource) Tokens(version uint64, yield func(kind risk.Kind, token risk.Token, sum Sum) error) error {
+func (s *hookedSource) Tokens(version uint64, yield func(kind risk.Kind, token risk.Token, sum ListingChecksum) error) error {
 	if act := s.onBuild; act != nil {
 		s.onBuild = nil
 		act()
@@ -105,13 +105,13 @@ func TestChangesDuringABuildAreKept(t *testing.T) {
 	b := newTestSource()
 	source := &hookedSource{testSource: b}
 	c := newChecker(t, source, 0, Config{})
-	c.Absorb(b.list(keysFrom(0, 10)...))
+	c.ApplyBatch(b.list(keysFrom(0, 10)...))
 	source.onBuild = func() {
 		if err := c.Rebuild(context.Background()); !errors.Is(err, ErrBusy) {
 			t.Errorf("a second build: %v", err)
 		}
-		c.Absorb(b.list(keysFrom(10, 10)...))
-		c.Absorb(b.unlist(keysFrom(0, 5)...))
+		c.ApplyBatch(b.list(keysFrom(10, 10)...))
+		c.ApplyBatch(b.unlist(keysFrom(0, 5)...))
 	}
 	if err := c.Rebuild(context.Background()); err != nil {
 		t.Fatal(err)
@@ -130,7 +130,7 @@ func TestResetReplacesTheSourceAtOnce(t *testing.T) {
 	before, after := newTestSource(), newTestSource()
 	kept, lost, found := keyNumber(1), keyNumber(2), keyNumber(3)
 	c := newChecker(t, before, 0, Config{})
-	c.Absorb(before.list(kept, lost))
+	c.ApplyBatch(before.list(kept, lost))
 	after.list(kept, found)
 	source := &hookedSource{testSource: after}
 	source.onBuild = func() { // the old view serves on
@@ -152,7 +152,7 @@ func TestBuildIsDiscardedAfterAReset(t *testing.T) {
 	b, after := newTestSource(), newTestSource()
 	source := &hookedSource{testSource: b}
 	c := newChecker(t, source, 0, Config{})
-	c.Absorb(b.list(keyNumber(1)))
+	c.ApplyBatch(b.list(keyNumber(1)))
 	after.list(keyNumber(2))
 	source.onBuild = func() {
 		if err := c.Reset(context.Background(), after, Batch{Version: 1}); err != nil {

@@ -47,10 +47,10 @@ func (d *VelocityCounters) TrackChanges() {
 	}
 }
 
-// Groups returns the number of groups. A group is a range of table entries that are saved together.
+// GroupCount returns the number of groups. A group is a range of table entries that are saved together.
 // The first groups hold the counters of 64 subjects (payers or payees) each. They are followed by
 // groups of 512 payments, and then by groups of 64 habits.
-func (d *VelocityCounters) Groups() int {
+func (d *VelocityCounters) GroupCount() int {
 	return len(d.changed) + len(d.payments.setsWithAdditions) + d.habits.groups()
 }
 

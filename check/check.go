@@ -217,7 +217,7 @@ func (w *work) canSkip(fingerprint uint64) bool {
 
 // findKey reports whether a key is listed, and returns its sum. It counts the lookups that the bloom
 // filters cannot decide.
-func (w *work) findKey(fingerprint uint64, key Key) (sum Sum, listed bool) {
+func (w *work) findKey(fingerprint uint64, key Key) (sum ListingChecksum, listed bool) {
 	known, sum := w.view.filter.lookup(fingerprint, key)
 	if known == miss {
 		return 0, false

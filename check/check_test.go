@@ -47,7 +47,7 @@ func TestAgeGrowsWhenTheWallClockIsSetBackOrTheMachineSleeps(t *testing.T) {
 		"the wall clock alone went on":      fresh.Round(0).Add(time.Minute),
 	} {
 		c := newChecker(t, newTestSource(), 0, Config{Now: func() time.Time { return now }})
-		c.SetFresh(fresh)
+		c.MarkViewComplete(fresh)
 		if c.Age() != time.Minute {
 			t.Errorf("%s: the age is %v", name, c.Age())
 		}
@@ -116,12 +116,12 @@ func TestCheckContinuesWithTheNewestViewIfItsVersionIsGone(t *testing.T) {
 	source := newTestSource()
 	k := keyNumber(1)
 	c := newChecker(t, source, 0, Config{})
-	c.Absorb(source.list(k))
+	c.ApplyBatch(source.list(k))
 	moved := false
 	fault := func(uint64, Key) error {
 		if !moved {
 			moved = true
-			c.Absorb(source.list(keyNumber(2)))
+			c.ApplyBatch(source.list(keyNumber(2)))
 			source.dropOldVersions()
 		}
 		return nil
@@ -141,7 +141,7 @@ func TestUnreadableListingIsDamage(t *testing.T) {
 		source := newTestSource()
 		var alarm error
 		c := newChecker(t, source, 0, Config{DamageAdvice: risk.HoldFunds, Alarm: func(err error) { alarm = err }})
-		c.Absorb(source.list(keyNumber(1)))
+		c.ApplyBatch(source.list(keyNumber(1)))
 		say := func(uint64, Key) error { return fault }
 		source.onRead.Store(&say)
 		v := mustCheck(t, c, queryFor(keyNumber(1)))
@@ -161,10 +161,10 @@ func TestUnreadableListingIsDamage(t *testing.T) {
 func TestUnconfirmedUnlinkKeepsTheKey(t *testing.T) {
 	source := newTestSource()
 	c := newChecker(t, source, 0, Config{})
-	c.Absorb(source.list(keyNumber(1)))
+	c.ApplyBatch(source.list(keyNumber(1)))
 	say := func(uint64, Key) error { return errors.New("the disk is slow") }
 	source.onRead.Store(&say)
-	c.Absorb(source.unlist(keyNumber(1)))
+	c.ApplyBatch(source.unlist(keyNumber(1)))
 	k := keyNumber(1)
 	if known, _ := c.Load().filter.lookup(c.hasher.fingerprint(k), k); known != hit {
 		t.Error("the key is gone from the filter")
@@ -185,14 +185,14 @@ func TestWaitEndsWithTheSizeOrTheContext(t *testing.T) {
 			got <- v.Head.Size
 		}()
 		synctest.Wait()
-		c.Absorb(source.list(keyNumber(1)))
+		c.ApplyBatch(source.list(keyNumber(1)))
 		synctest.Wait()
 		select {
 		case size := <-got:
 			t.Errorf("the wait ended at size %d", size)
 		default:
 		}
-		c.Absorb(source.list(keyNumber(2)))
+		c.ApplyBatch(source.list(keyNumber(2)))
 		if size := <-got; size != 2 {
 			t.Errorf("the wait ended at size %d", size)
 		}
@@ -208,8 +208,8 @@ func TestOldBatchIsIgnored(t *testing.T) {
 	source := newTestSource()
 	c := newChecker(t, source, 0, Config{})
 	old := source.list(keyNumber(1))
-	c.Absorb(source.list(keyNumber(2)))
-	c.Absorb(old)
+	c.ApplyBatch(source.list(keyNumber(2)))
+	c.ApplyBatch(old)
 	if c.Load().Version != 2 {
 		t.Errorf("the version is %d", c.Load().Version)
 	}
@@ -220,14 +220,14 @@ func TestExplainUsesTheFactsOfTheCheck(t *testing.T) {
 	c := newChecker(t, source, 0, Config{})
 	batch := source.list(keyNumber(1))
 	batch.Rules = []RuleSet{{1, []byte(ruleTexts["cautious"])}}
-	c.Absorb(batch)
+	c.ApplyBatch(batch)
 	q := queryFor(keyNumber(1))
 	if _, err := c.Explain(q); err == nil {
 		t.Error("a query was explained before it was checked")
 	}
 	q.Payment.Amount = 5000
 	v := mustCheck(t, c, q)
-	c.Absorb(source.unlist(keyNumber(1)))
+	c.ApplyBatch(source.unlist(keyNumber(1)))
 	traces, err := c.Explain(q)
 	if err != nil || len(v.Reasons) != 2 {
 		t.Fatalf("%v, the verdict is %+v", err, v)
@@ -246,7 +246,7 @@ type editedSource struct {
 	edit func(list []risk.ListingDetail) []risk.ListingDetail
 }
 
-func (p *editedSource) Standing(version uint64, kind risk.Kind, token risk.Token) ([]risk.ListingDetail, Sum, error) {
+func (p *editedSource) Standing(version uint64, kind risk.Kind, token risk.Token) ([]risk.ListingDetail, ListingChecksum, error) {
 	list, _, err := p.testSource.Standing(version, kind, token)
 	list = p.edit(list)
 	return list, sumOf(list), err
@@ -268,8 +268,8 @@ func TestFewerOrOlderListingsAreDamage(t *testing.T) {
 			source := &editedSource{newTestSource(), all}
 			var alarms []error
 			c := newChecker(t, source, 0, Config{Alarm: func(err error) { alarms = append(alarms, err) }})
-			c.Absorb(source.list(keyNumber(1)))
-			c.Absorb(source.list(keyNumber(1), keyNumber(2)))
+			c.ApplyBatch(source.list(keyNumber(1)))
+			c.ApplyBatch(source.list(keyNumber(1), keyNumber(2)))
 			if rebuilt {
 				if err := c.Rebuild(t.Context()); err != nil {
 					t.Fatal(err)
@@ -294,7 +294,7 @@ func TestFactsAreResetAfterEachCheck(t *testing.T) {
 	listed := keysFrom(0, 4)
 	b := book.list(listed...)
 	b.Rules = []RuleSet{{Version: 1, Text: []byte(velocityRules)}}
-	c.Absorb(b)
+	c.ApplyBatch(b)
 	for _, asked := range [][]Key{listed, keysFrom(100, 4)} {
 		requireNoFactLeft(t, c, asked)
 	}

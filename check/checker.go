@@ -70,9 +70,9 @@ type Batch struct {
 	// ActiveSince is the time when Rules[0] came into force, in Unix milliseconds. It is zero
 	// without FormerSet.
 	ActiveSince int64
-	// StopLimit is the share of all payments, in millionths, that Rules[0] is allowed to stop in
+	// StopLimitPPM is the share of all payments, in millionths, that Rules[0] is allowed to stop in
 	// addition to the payments that FormerSet stops.
-	StopLimit uint32
+	StopLimitPPM uint32
 	// StagedSet is a set that runs in shadow beside Rules[0]; version 0 means none.
 	StagedSet RuleSet
 
@@ -89,7 +89,7 @@ type Batch struct {
 // KeySum is a key with its sum, or with the change of its sum.
 type KeySum struct {
 	Key
-	Sum Sum
+	Sum ListingChecksum
 }
 
 // RuleSet is the text of a rule set, with the version that the network has given to it.
@@ -98,9 +98,9 @@ type RuleSet struct {
 	Text    []byte
 }
 
-// Absorb updates the view with a batch. Batches must come in the order of their versions. A batch
+// ApplyBatch updates the view with a batch. Batches must come in the order of their versions. A batch
 // that is older than the view has no effect.
-func (c *Checker) Absorb(b Batch) {
+func (c *Checker) ApplyBatch(b Batch) {
 	old := c.Load()
 	if b.Version < old.Version {
 		return
@@ -141,7 +141,7 @@ func (c *Checker) needsBuild() bool {
 // computeChanges returns the keys of a batch with their new sums, and separately the keys that have no
 // listings any more.
 func (c *Checker) computeChanges(old *View, b *Batch) (listed []KeySum, gone []Key) {
-	added := make(map[Key]Sum, len(b.Linked)+len(b.Unlinked))
+	added := make(map[Key]ListingChecksum, len(b.Linked)+len(b.Unlinked))
 	for _, t := range b.Linked {
 		added[t.Key] += t.Sum
 	}
@@ -196,9 +196,9 @@ func (v *View) update(b *Batch, sets *nextRules) {
 	}
 }
 
-// SetFresh records the last time when the view was known to be complete. It is complete if it has
+// MarkViewComplete records the last time when the view was known to be complete. It is complete if it has
 // everything that a leader with a quorum had committed.
-func (c *Checker) SetFresh(at time.Time) { c.completeAt.Store(&at) }
+func (c *Checker) MarkViewComplete(at time.Time) { c.completeAt.Store(&at) }
 
 // Age returns the time since the view was known to be complete. If it never was, Age returns the
 // longest duration.

@@ -47,7 +47,7 @@ type Config struct {
 	Now func() time.Time
 
 	// MaxAge is the age from which a view is stale. The age counts from the last time when the view
-	// was known to be complete; see [Checker.SetFresh]. Zero means 30 s.
+	// was known to be complete; see [Checker.MarkViewComplete]. Zero means 30 s.
 	MaxAge time.Duration
 	// StaleAdvice is the least advice for an answer from a stale view. Its reason is "stale". Zero
 	// means step_up.

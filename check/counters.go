@@ -42,7 +42,7 @@ type Stats struct {
 	Bytes  int // memory of the filter
 
 	Seen     int    // subjects with counts of payments
-	Unlearnt uint64 // payments that were not counted; see VelocityCounters.Lost
+	Unlearnt uint64 // payments that were not counted; see VelocityCounters.UncountedPayments
 }
 
 // Stats returns counters and sizes for metrics.
@@ -63,7 +63,7 @@ func (c *Checker) Stats() Stats {
 		}
 	}
 	if d := c.config.Dynamics; d != nil {
-		s.Seen, s.Unlearnt = d.Subjects(), d.Lost()
+		s.Seen, s.Unlearnt = d.Subjects(), d.UncountedPayments()
 	}
 	return s
 }

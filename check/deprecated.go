@@ -23,6 +23,12 @@ type Restoring = Restorer
 // Deprecated: Use [KeySum].
 type Touched = KeySum
 
+// Deprecated: Use [ListingChecksum].
+type Sum = ListingChecksum
+
+// Deprecated: Use [Undetermined].
+const Unread = Undetermined
+
 // Deprecated: Use [IsPaymentsPortion].
 func IsOfPayments(portion []byte) bool { return IsPaymentsPortion(portion) }
 
@@ -69,3 +75,23 @@ func (x *Exceptions) Of(k Key) *Exception { return x.Lookup(k) }
 func (v *View) Advises(kind risk.Kind, token risk.Token, all []*risk.ListingDetail, now int64) risk.Advice {
 	return v.StrictestAdvice(kind, token, all, now)
 }
+
+// Deprecated: Use [Checker.ApplyBatch].
+func (c *Checker) Absorb(b Batch) { c.ApplyBatch(b) }
+
+// Deprecated: Use [Checker.IsUnlisted].
+func (c *Checker) Lacks(version uint64, k Key) bool { return c.IsUnlisted(version, k) }
+
+// Deprecated: Use [Checker.MarkViewComplete].
+func (c *Checker) SetFresh(at time.Time) { c.MarkViewComplete(at) }
+
+// Deprecated: Use [Checker.ListingChecksum].
+func (c *Checker) Sum(version uint64, k Key) (ListingChecksum, bool) {
+	return c.ListingChecksum(version, k)
+}
+
+// Deprecated: Use [VelocityCounters.GroupCount].
+func (d *VelocityCounters) Groups() int { return d.GroupCount() }
+
+// Deprecated: Use [VelocityCounters.UncountedPayments].
+func (d *VelocityCounters) Lost() uint64 { return d.UncountedPayments() }

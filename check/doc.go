@@ -11,7 +11,7 @@
 // filter never misses a listed token, because each build verifies all keys. If the filter has a
 // token and the Source does not, the data is damaged, and the check reports that.
 //
-// One goroutine calls [Checker.Absorb] and [Checker.Reset], in the order of the ledger. Another one
+// One goroutine calls [Checker.ApplyBatch] and [Checker.Reset], in the order of the ledger. Another one
 // runs [Checker.Run], which builds the base again. Any number of goroutines may call Check, each
 // with its own [Query], and all other methods of Checker. Those that change the view replace it
 // with a compare-and-swap.

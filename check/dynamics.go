@@ -19,7 +19,7 @@ import (
 // replaces the one that was idle longest.
 //
 // No check waits for another. A slot has one writer at a time. If a check finds it in use, it gives
-// up after a few tries, and Lost counts the payment. The same checks in the same order have the
+// up after a few tries, and UncountedPayments counts the payment. The same checks in the same order have the
 // same result on every machine, so that a replay is reliable.
 type VelocityCounters struct {
 	slots           []slot
@@ -97,9 +97,9 @@ func NewVelocityCountersWithPayments(subjects, payments int) *VelocityCounters {
 	return &VelocityCounters{slots: hugepages.Make[slot](sets * slotsPerSet), sets: uint64(sets), payments: newPaymentTable(cmp.Or(payments, sets*slotsPerSet*paymentsEach))}
 }
 
-// Lost returns the number of payments that were not counted, because other checks were using the
+// UncountedPayments returns the number of payments that were not counted, because other checks were using the
 // slots.
-func (d *VelocityCounters) Lost() uint64 { return d.lost.Load() }
+func (d *VelocityCounters) UncountedPayments() uint64 { return d.lost.Load() }
 
 // Subjects returns the number of subjects in memory.
 func (d *VelocityCounters) Subjects() int { return int(d.subjectCount.Load()) }

@@ -112,8 +112,8 @@ func TestConcurrentPaymentsAreCountedOnce(t *testing.T) {
 	}
 	all.Wait()
 	m := velocityAt(d, k, startTime, 1)
-	if got := m.Count[0] + int64(d.Lost()); got != each*writers || m.Amount[0] != 3*m.Count[0] || m.Payments != m.Count[0] {
-		t.Errorf("%d of %d payments: %+v, %d lost", got, each*writers, m, d.Lost())
+	if got := m.Count[0] + int64(d.UncountedPayments()); got != each*writers || m.Amount[0] != 3*m.Count[0] || m.Payments != m.Count[0] {
+		t.Errorf("%d of %d payments: %+v, %d lost", got, each*writers, m, d.UncountedPayments())
 	}
 }
 
@@ -132,7 +132,7 @@ func TestNewSubjectGetsOneSlot(t *testing.T) {
 		}
 		close(start)
 		all.Wait()
-		if got := velocityAt(d, k, startTime, 1).Count[0] + int64(d.Lost()); got != writers || d.Subjects() > 1 {
+		if got := velocityAt(d, k, startTime, 1).Count[0] + int64(d.UncountedPayments()); got != writers || d.Subjects() > 1 {
 			t.Fatalf("round %d: %d of %d payments, %d subjects", round, got, writers, d.Subjects())
 		}
 	}
@@ -153,7 +153,7 @@ func TestRulesReadTheCountersOfTheNode(t *testing.T) {
 	now := time.UnixMilli(startTime)
 	c := newChecker(t, newTestSource(), 0, Config{Dynamics: NewVelocityCounters(100), Now: func() time.Time { return now }, MaxAge: 1000 * time.Hour})
 	b := Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(velocityRules)}}}
-	c.Absorb(b)
+	c.ApplyBatch(b)
 	payments := 0
 	pay := func(amount int64, payee int, phase risk.Phase) risk.Advice {
 		payments++
@@ -197,7 +197,7 @@ func TestRulesReadTheCountersOfTheNode(t *testing.T) {
 func TestAllSubjectsOfARoleAreCounted(t *testing.T) {
 	now := time.UnixMilli(startTime)
 	c := newChecker(t, newTestSource(), 0, Config{Dynamics: NewVelocityCounters(1000), Now: func() time.Time { return now }, MaxAge: 1000 * time.Hour})
-	c.Absorb(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(velocityRules)}}})
+	c.ApplyBatch(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(velocityRules)}}})
 	payments := byte(0)
 	pay := func(amount int64) risk.Advice {
 		payments++ // each from another address
@@ -225,7 +225,7 @@ func TestAllSubjectsOfARoleAreCounted(t *testing.T) {
 
 func TestChecksWithDynamicsAllocateNothing(t *testing.T) {
 	c := newChecker(t, newTestSource(), 0, Config{Dynamics: newTrackedDynamics(1000), MaxAge: time.Hour})
-	c.Absorb(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(velocityRules)}}})
+	c.ApplyBatch(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(velocityRules)}}})
 	q, v := queryFor(keysFrom(0, 6)...), &risk.Verdict{}
 	q.Subjects[0].Role = risk.RolePayer
 	q.Payment = risk.Payment{Amount: 100, Currency: "CNY", Phase: risk.PhaseIn, TransactionID: "t"}
@@ -254,7 +254,7 @@ func BenchmarkDynamics(b *testing.B) {
 	}{{"without", "", nil}, {"with", "", newTrackedDynamics(32_768)}, {"identified", "T-20261222-00000001", newTrackedDynamics(32_768)}} {
 		b.Run(bench.name, func(b *testing.B) {
 			c := newChecker(b, newTestSource(), 0, Config{Dynamics: bench.dynamics, MaxAge: time.Hour})
-			c.Absorb(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(velocityRules)}}})
+			c.ApplyBatch(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(velocityRules)}}})
 			q, v := queryFor(keysFrom(0, 6)...), &risk.Verdict{}
 			q.Subjects[0].Role = risk.RolePayer
 			q.Payment = risk.Payment{Amount: 100, Currency: "CNY", Phase: risk.PhaseIn, TransactionID: bench.id}

@@ -69,7 +69,7 @@ func TestTiedExceptionNeverWeakensAdvice(t *testing.T) {
 		c := newChecker(t, source, 0, Config{})
 		memberListing := authorityListing(keyNumber(7), 1)
 		memberListing.ByHub, memberListing.Listing.Item.Origin = false, risk.Origin{Kind: risk.OriginOwn}
-		c.Absorb(source.write(func(listings map[Key][]risk.ListingDetail) {
+		c.ApplyBatch(source.write(func(listings map[Key][]risk.ListingDetail) {
 			listings[keyNumber(7)] = []risk.ListingDetail{memberListing}
 		}, []Key{keyNumber(7)}, nil))
 		q, v := queryFor(keyNumber(7)), &risk.Verdict{}
@@ -117,7 +117,7 @@ func TestExceptionEndsWithItsListing(t *testing.T) {
 		listing.Body.Action, listing.ByHub, listing.Listing.Item.Origin = risk.Observe, false, risk.Origin{Kind: risk.OriginOwn}
 		listing.Body.Phases = 1 << risk.PhasePost // the listing has no advice in this phase
 		c.edit(&listing.Listing)
-		checker.Absorb(source.write(func(listings map[Key][]risk.ListingDetail) { listings[k] = []risk.ListingDetail{listing} }, []Key{k}, nil))
+		checker.ApplyBatch(source.write(func(listings map[Key][]risk.ListingDetail) { listings[k] = []risk.ListingDetail{listing} }, []Key{k}, nil))
 		set, _ := checker.EmptyExceptions().With(0, []ExceptionChange{{Exception{Kind: k.Kind, Advice: risk.Deny, Expires: farFuture, Keep: farFuture,
 			Reporter: risk.ID{1}, Leaf: c.leaf, Changed: hour}, []risk.Token{k.Token}}})
 		checker.SetExceptions(set)

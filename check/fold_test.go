@@ -16,7 +16,7 @@ type countingSource struct {
 	scans int
 }
 
-func (s *countingSource) Tokens(version uint64, yield func(kind risk.Kind, token risk.Token, sum Sum) error) error {
+func (s *countingSource) Tokens(version uint64, yield func(kind risk.Kind, token risk.Token, sum ListingChecksum) error) error {
 	s.scans++
 	return s.testSource.Tokens(version, yield)
 }
@@ -31,7 +31,7 @@ func TestGrowingSetIsReadAgainAtSixteenTimesItsSize(t *testing.T) {
 		before := source.scans
 		const all = 640
 		for from := 0; from < all; from += 10 {
-			c.Absorb(source.list(keysFrom(from, 10)...))
+			c.ApplyBatch(source.list(keysFrom(from, 10)...))
 			synctest.Wait()
 			if s := c.Stats(); s.Recent != 0 || s.Tokens != from+10 {
 				t.Fatalf("after %d keys: %+v", from+10, s)
@@ -54,11 +54,11 @@ func TestGrowingSetIsReadAgainAtSixteenTimesItsSize(t *testing.T) {
 func TestRemovedKeyPreventsFolding(t *testing.T) {
 	source := newTestSource()
 	c := newChecker(t, source, 0, Config{})
-	c.Absorb(source.list(keysFrom(0, 100)...))
+	c.ApplyBatch(source.list(keysFrom(0, 100)...))
 	if err := c.Rebuild(context.Background()); err != nil {
 		t.Fatal(err)
 	}
-	c.Absorb(source.unlist(keyNumber(7)))
+	c.ApplyBatch(source.unlist(keyNumber(7)))
 	if c.fold() {
 		t.Error("it was folded")
 	}
@@ -77,12 +77,12 @@ func TestFoldedBaseEqualsANewBase(t *testing.T) {
 		entries := func(n int, what string) []entry {
 			var list []entry
 			for _, p := range rapid.SliceOfN(rapid.Uint64Range(0, 4096), 0, n).Draw(t, what) {
-				list = append(list, entry{p << 52, Sum(1 + p%7)})
+				list = append(list, entry{p << 52, ListingChecksum(1 + p%7)})
 			}
 			return sortEntries(list)
 		}
 		first := entries(300, "base")
-		base, all := newIndex(first, baseBlocks(len(first))), map[uint64]Sum{}
+		base, all := newIndex(first, baseBlocks(len(first))), map[uint64]ListingChecksum{}
 		for _, e := range first {
 			all[e.fingerprint] = e.sum
 		}
@@ -107,20 +107,20 @@ func TestFoldedBaseEqualsANewBase(t *testing.T) {
 func TestLacksIsFalseForListedKeys(t *testing.T) {
 	source := newTestSource()
 	c := newChecker(t, source, 0, Config{})
-	c.Absorb(source.list(keyNumber(1), keyNumber(2)))
-	c.Absorb(source.unlist(keyNumber(2)))
+	c.ApplyBatch(source.list(keyNumber(1), keyNumber(2)))
+	c.ApplyBatch(source.unlist(keyNumber(2)))
 	for _, at := range []struct {
 		version uint64
 		key     Key
 		lacks   bool
 	}{{source.last, keyNumber(1), false}, {source.last, keyNumber(2), true}, {source.last, keyNumber(3), true},
 		{source.last - 1, keyNumber(3), false}, {source.last + 1, keyNumber(3), false}} {
-		if got := c.Lacks(at.version, at.key); got != at.lacks {
+		if got := c.IsUnlisted(at.version, at.key); got != at.lacks {
 			t.Errorf("%v at version %d of %d: %v", at.key, at.version, source.last, got)
 		}
 	}
 	empty, err := New(Config{})
-	if err != nil || empty.Lacks(0, keyNumber(1)) {
+	if err != nil || empty.IsUnlisted(0, keyNumber(1)) {
 		t.Errorf("without a state something is certain: %v", err)
 	}
 }
@@ -130,12 +130,12 @@ func BenchmarkFold(b *testing.B) {
 	const keys = 1 << 20
 	list := make([]entry, keys)
 	for i := range list {
-		list[i] = entry{uint64(i) * 0x9e3779b97f4a7c15, Sum(i)}
+		list[i] = entry{uint64(i) * 0x9e3779b97f4a7c15, ListingChecksum(i)}
 	}
 	list = sortEntries(list)
 	more := make([]entry, keys/64)
 	for i := range more {
-		more[i] = entry{uint64(keys+i) * 0x9e3779b97f4a7c15, Sum(i)}
+		more[i] = entry{uint64(keys+i) * 0x9e3779b97f4a7c15, ListingChecksum(i)}
 	}
 	base, layer := newIndex(list, baseBlocks(keys)), newIndex(sortEntries(more), bloomBlocks(len(more)))
 	for b.Loop() {

@@ -20,10 +20,10 @@ const (
 
 type builderPart struct {
 	fingerprints [][]uint64
-	sums         [][]Sum // in the same chunks as the fingerprints
+	sums         [][]ListingChecksum // in the same chunks as the fingerprints
 }
 
-func (b *indexBuilder) add(fingerprint uint64, sum Sum) {
+func (b *indexBuilder) add(fingerprint uint64, sum ListingChecksum) {
 	b.count++
 	p := &b.parts[fingerprint>>(64-partBits)]
 	last := len(p.fingerprints) - 1
@@ -32,7 +32,7 @@ func (b *indexBuilder) add(fingerprint uint64, sum Sum) {
 		if last >= 0 {
 			size = min(maxChunk, 2*cap(p.fingerprints[last]))
 		}
-		p.fingerprints, p.sums = append(p.fingerprints, make([]uint64, 0, size)), append(p.sums, make([]Sum, 0, size))
+		p.fingerprints, p.sums = append(p.fingerprints, make([]uint64, 0, size)), append(p.sums, make([]ListingChecksum, 0, size))
 		last++
 	}
 	p.fingerprints[last], p.sums[last] = append(p.fingerprints[last], fingerprint), append(p.sums[last], sum)
@@ -51,7 +51,7 @@ func (p *builderPart) appendTo(list []entry) []entry {
 // build returns an index of all collected keys.
 func (b *indexBuilder) build() *index {
 	x := emptyIndex(baseBlocks(b.count))
-	x.fingerprints, x.sums = make([]uint64, 0, b.count), make([]Sum, 0, b.count)
+	x.fingerprints, x.sums = make([]uint64, 0, b.count), make([]ListingChecksum, 0, b.count)
 	var list []entry
 	for i := range b.parts {
 		list = sortEntries(b.parts[i].appendTo(list[:0]))

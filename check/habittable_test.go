@@ -110,7 +110,7 @@ func TestUsualAmountsSurviveTableGrowth(t *testing.T) {
 	for i := range workers * subjects {
 		remembered += velocityAt(d, newPhoneKey(i), startTime+payments, 1).Payments
 	}
-	if remembered += int64(d.Lost()); remembered < workers*payments*98/100 || remembered > workers*payments {
+	if remembered += int64(d.UncountedPayments()); remembered < workers*payments*98/100 || remembered > workers*payments {
 		t.Errorf("%d of %d payments are remembered or counted as lost", remembered, workers*payments)
 	}
 }
@@ -132,7 +132,7 @@ func TestFindMemoryShortage(t *testing.T) {
 				d.SetMaxHabits(c.habits)
 			}
 			checker := newChecker(t, newTestSource(), 0, Config{Dynamics: d, Now: func() time.Time { return time.UnixMilli(now) }, MaxAge: time.Hour})
-			checker.Absorb(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte("name: one\non_error: {pre: step_up, in: step_up, post: observe}\nrules:\n  - {id: one, phase: in, when: " + c.rule + ", advice: step_up, reason: {en: One., zh: 一。}}\n")}}})
+			checker.ApplyBatch(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte("name: one\non_error: {pre: step_up, in: step_up, post: observe}\nrules:\n  - {id: one, phase: in, when: " + c.rule + ", advice: step_up, reason: {en: One., zh: 一。}}\n")}}})
 			for i := range 2000 {
 				now += 200
 				countInUsualAmounts(d, newPhoneKey(i), now, 100)

@@ -79,8 +79,8 @@ func newCheckerWithListedPayee(t *testing.T, now time.Time, q *Query, edit func(
 	}
 	batch := source.write(func(listings map[Key][]risk.ListingDetail) { listings[key] = []risk.ListingDetail{listing} }, []Key{key}, nil)
 	batch.Rules = []RuleSet{{1, []byte(verifyRules)}}
-	c.Absorb(batch)
-	c.SetFresh(now)
+	c.ApplyBatch(batch)
+	c.MarkViewComplete(now)
 	return c
 }
 
@@ -132,7 +132,7 @@ func TestIdentityCheckReplacesStepUp(t *testing.T) {
 		"the identity check has expired":                      {editQuery: func(c *Checker, q *Query) { saveIdentityCheck(c, newPayerQuery(1, 2, 3, 0), 8, now.UnixMilli()) }, want: risk.StepUp},
 		"a query of another institution":                      {editQuery: func(_ *Checker, q *Query) { q.Institution = "bank" }, want: risk.StepUp},
 		"another institution's node":                          {editQuery: func(_ *Checker, q *Query) { q.Foreign = &ForeignDetails{} }, want: risk.StepUp},
-		"stale data":                                          {editQuery: func(c *Checker, _ *Query) { c.SetFresh(now.Add(-time.Hour)) }, want: risk.StepUp},
+		"stale data":                                          {editQuery: func(c *Checker, _ *Query) { c.MarkViewComplete(now.Add(-time.Hour)) }, want: risk.StepUp},
 		"an exception with the advice step_up":                {editQuery: addException(risk.StepUp), want: risk.StepUp},
 	} {
 		q := newPayerQuery(1, 2, 3, 4)
@@ -163,7 +163,7 @@ func TestPlaceholderNeedsNoIdentityCheck(t *testing.T) {
 	}})
 	batch := source.list()
 	batch.Rules = []RuleSet{{1, []byte(verifyRules)}}
-	c.Absorb(batch)
+	c.ApplyBatch(batch)
 	saveIdentityCheck(c, newPayerQuery(1, 0, 3, 0), 7, farFuture)
 	if q.Payment.Amount = 600; mustCheck(t, c, q).Advice != risk.Allow {
 		t.Error("the card is a placeholder: got another advice, want allow")
@@ -179,7 +179,7 @@ func BenchmarkIdentifiedCheck(b *testing.B) {
 	c := newChecker(b, source, 0, Config{})
 	batch := source.list()
 	batch.Rules = []RuleSet{{1, []byte(largeRule)}}
-	c.Absorb(batch)
+	c.ApplyBatch(batch)
 	saveIdentityCheck(c, newPayerQuery(1, 2, 3, 0), 7, farFuture)
 	q, v := newPayerQuery(1, 2, 3, 4), &risk.Verdict{}
 	q.Payment.Amount = 600

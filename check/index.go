@@ -22,7 +22,7 @@ const (
 // entry is a listed key in an index.
 type entry struct {
 	fingerprint uint64
-	sum         Sum
+	sum         ListingChecksum
 }
 
 // sortEntries sorts entries. Keys with the same fingerprint become one entry. Its sum is 0, which
@@ -47,10 +47,10 @@ type index struct {
 	bloom  *bloom.BloomFilter
 	blocks uint64
 
-	fingerprints []uint64 // sorted, each once
-	sums         []Sum    // of the fingerprints, in the same order
-	bucketStarts []uint32 // index of the first fingerprint of each bucket, and the end
-	shift        uint     // the highest 64-shift bits of a fingerprint are its bucket
+	fingerprints []uint64          // sorted, each once
+	sums         []ListingChecksum // of the fingerprints, in the same order
+	bucketStarts []uint32          // index of the first fingerprint of each bucket, and the end
+	shift        uint              // the highest 64-shift bits of a fingerprint are its bucket
 
 	readCount int  // number of fingerprints that the last build has read; see updateBase
 	isUnknown bool // the set was not read yet, so it may have any key
@@ -73,7 +73,7 @@ func bloomBlocks(n int) uint64 {
 // newIndex returns an index of sorted entries.
 func newIndex(list []entry, blocks uint64) *index {
 	x := emptyIndex(blocks)
-	x.fingerprints, x.sums = make([]uint64, 0, len(list)), make([]Sum, 0, len(list))
+	x.fingerprints, x.sums = make([]uint64, 0, len(list)), make([]ListingChecksum, 0, len(list))
 	x.appendEntries(list)
 	x.buildBuckets()
 	return x
@@ -114,7 +114,7 @@ func (x *index) with(more []entry) *index {
 // merge makes x the union of an index and a short list. It copies whole ranges of the index.
 func (x *index) merge(old *index, more []entry) {
 	n := len(old.fingerprints) + len(more)
-	x.fingerprints, x.sums = make([]uint64, 0, n), make([]Sum, 0, n)
+	x.fingerprints, x.sums = make([]uint64, 0, n), make([]ListingChecksum, 0, n)
 	fingerprints, sums := old.fingerprints, old.sums
 	for _, e := range more {
 		at, found := slices.BinarySearch(fingerprints, e.fingerprint)
@@ -215,7 +215,7 @@ func (x *index) bloomMayContain(p uint64) bool {
 
 // find looks up a fingerprint and returns the sum of its key. A set that was not read yet has every
 // fingerprint, with an unknown sum.
-func (x *index) find(p uint64) (Sum, bool) {
+func (x *index) find(p uint64) (ListingChecksum, bool) {
 	if x.isUnknown {
 		return 0, true
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // entriesFor returns an entry with the given sum for each fingerprint.
-func entriesFor(fingerprints []uint64, sum Sum) []entry {
+func entriesFor(fingerprints []uint64, sum ListingChecksum) []entry {
 	list := make([]entry, len(fingerprints))
 	for i, p := range fingerprints {
 		list[i] = entry{p, sum}
@@ -25,7 +25,7 @@ func TestIndexHasExactlyItsFingerprints(t *testing.T) {
 		first := entriesFor(rapid.SliceOfN(fingerprint, 0, 300).Draw(t, "first"), 1)
 		more := entriesFor(rapid.SliceOfN(fingerprint, 0, 300).Draw(t, "more"), 2)
 		x := newIndex(first, bloomBlocks(len(first))).with(more)
-		want := map[uint64]Sum{}
+		want := map[uint64]ListingChecksum{}
 		for _, e := range slices.Concat(first, more) {
 			want[e.fingerprint] = e.sum
 		}

@@ -109,7 +109,7 @@ func (f *filter) prefetch(fingerprints []uint64) (sum uint64) {
 
 // lookup finds the newest layer with the fingerprint of a key. The key is not listed if this layer
 // or a newer one has removed it. For a hit, lookup returns the key's sum.
-func (f *filter) lookup(p uint64, k Key) (answer, Sum) {
+func (f *filter) lookup(p uint64, k Key) (answer, ListingChecksum) {
 	known := miss
 	if f.recent.added.mayContain(p) {
 		known = falseHit

@@ -34,22 +34,22 @@ func TestNoListedKeyIsMissed(t *testing.T) {
 		t.Repeat(map[string]func(*rapid.T){
 			"": func(t *rapid.T) { compareWithSource(t, c, source) },
 			"link": func(t *rapid.T) {
-				c.Absorb(source.list(draw(t, "keys")...))
+				c.ApplyBatch(source.list(draw(t, "keys")...))
 			},
 			"unlink": func(t *rapid.T) {
-				c.Absorb(source.unlist(draw(t, "keys")...))
+				c.ApplyBatch(source.unlist(draw(t, "keys")...))
 			},
 			"link and unlink in one batch": func(t *rapid.T) {
 				linked, unlinked := draw(t, "linked"), draw(t, "unlinked")
 				before := source.last
 				source.list(linked...)
 				source.unlist(unlinked...)
-				c.Absorb(source.batchSince(before, linked, unlinked))
+				c.ApplyBatch(source.batchSince(before, linked, unlinked))
 			},
 			"unlink one of several": func(t *rapid.T) {
 				keys, before := draw(t, "keys"), source.last
 				source.list(keys...)
-				c.Absorb(source.batchSince(before, keys, keys))
+				c.ApplyBatch(source.batchSince(before, keys, keys))
 			},
 			"begin a build, or end it": func(t *rapid.T) {
 				if pinned != nil {
@@ -114,9 +114,9 @@ type lossySource struct {
 	damaged bool
 }
 
-func (f *lossySource) Tokens(version uint64, yield func(kind risk.Kind, token risk.Token, sum Sum) error) error {
+func (f *lossySource) Tokens(version uint64, yield func(kind risk.Kind, token risk.Token, sum ListingChecksum) error) error {
 	n := 0
-	err := f.testSource.Tokens(version, func(kind risk.Kind, token risk.Token, sum Sum) error {
+	err := f.testSource.Tokens(version, func(kind risk.Kind, token risk.Token, sum ListingChecksum) error {
 		if n++; f.damaged && n%10 == 0 {
 			return nil
 		}
@@ -133,7 +133,7 @@ func TestBuildThatMissesAKeyFails(t *testing.T) {
 	source := &lossySource{testSource: b}
 	var alarm error
 	c := newChecker(t, source, 0, Config{Alarm: func(err error) { alarm = err }})
-	c.Absorb(b.list(keysFrom(0, 100)...))
+	c.ApplyBatch(b.list(keysFrom(0, 100)...))
 	source.damaged = true
 	if err := c.Rebuild(context.Background()); err == nil {
 		t.Fatal("the build passed its test")

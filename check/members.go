@@ -180,9 +180,9 @@ func (c *Checker) Member(q *Query, v *risk.Verdict) (listed, stale bool, err err
 type TokenStatus uint8
 
 const (
-	Unlisted TokenStatus = iota // no listing in force
-	Unread                      // there may be one: call Member
-	Listed                      // a listing in force
+	Unlisted     TokenStatus = iota // no listing in force
+	Undetermined                    // there may be one: call Member
+	Listed                          // a listing in force
 )
 
 // recalledAtOnce is the number of tokens whose memory is loaded at the same time. A cache miss
@@ -207,7 +207,7 @@ func (c *Checker) LookupTokens(asked []risk.TokenLookup, known []TokenStatus) (s
 		for i, fingerprint := range fingerprints[:n] {
 			known[i] = Unlisted
 			if view.filter.mayContain(fingerprint) {
-				known[i] = Unread
+				known[i] = Undetermined
 			}
 		}
 		for i, fingerprint := range fingerprints[:n] {
@@ -233,7 +233,7 @@ func (c *Checker) findMember(q *Query, v *risk.Verdict) (listed, stale bool, err
 	}
 	w := q.work
 	for _, f := range w.inForce {
-		if f.Body.Part == risk.PartVictim {
+		if f.Body.Part == risk.CaseRoleVictim {
 			continue
 		}
 		key := Key{f.Listing.Item.Kind, f.Body.Token}
@@ -249,7 +249,7 @@ func (c *Checker) findMember(q *Query, v *risk.Verdict) (listed, stale bool, err
 // suspect.
 func isMember(v *risk.Verdict) bool {
 	return slices.ContainsFunc(v.Reasons, func(r risk.Reason) bool {
-		return r.Rule == risk.ReasonDamage || r.Rule == "" && r.Part != risk.PartVictim
+		return r.Rule == risk.ReasonDamage || r.Rule == "" && r.Part != risk.CaseRoleVictim
 	})
 }
 

@@ -47,19 +47,19 @@ func TestListedTokenIsCachedUntilABatchTouchesIt(t *testing.T) {
 		}
 	}
 	expect("nobody has listed it", false, 0)
-	c.Absorb(source.list(k))
+	c.ApplyBatch(source.list(k))
 	expect("listed", true, 1)
 	expect("listed still", true, 0)
-	c.Absorb(source.list(keyNumber(2)))
+	c.ApplyBatch(source.list(keyNumber(2)))
 	expect("somebody else was listed", true, 0)
-	c.Absorb(source.list(k))
+	c.ApplyBatch(source.list(k))
 	expect("listed again", true, 1)
-	c.Absorb(source.unlist(k))
+	c.ApplyBatch(source.unlist(k))
 	expect("gone", false, 0)
 
 	soon := authorityListing(k, 9)
 	soon.Listing.Item.Expiry = now + 3*unitMillis
-	c.Absorb(source.write(func(page map[Key][]risk.ListingDetail) { page[k] = []risk.ListingDetail{soon} }, []Key{k}, nil))
+	c.ApplyBatch(source.write(func(page map[Key][]risk.ListingDetail) { page[k] = []risk.ListingDetail{soon} }, []Key{k}, nil))
 	expect("for an hour", true, 1)
 	now += unitMillis
 	expect("for the rest of it", true, 0)
@@ -80,7 +80,7 @@ func TestMemberReportsAStaleView(t *testing.T) {
 	source, k := newTestSource(), keyNumber(1)
 	now := time.UnixMilli(1_700_000_000_000)
 	c := newChecker(t, source, 0, Config{Members: 1000, Now: func() time.Time { return now }})
-	c.Absorb(source.list(k))
+	c.ApplyBatch(source.list(k))
 	now = now.Add(time.Hour)
 	if listed, _, err := c.Member(queryFor(k), &risk.Verdict{}); !listed || err != nil {
 		t.Errorf("what was listed is listed: %t, %v", listed, err)
@@ -123,9 +123,9 @@ func TestMembersFollowEachBatchWhileOthersAsk(t *testing.T) {
 	for range 300 {
 		k := keys[dice.IntN(len(keys))]
 		if listed[k] {
-			c.Absorb(source.unlist(k))
+			c.ApplyBatch(source.unlist(k))
 		} else {
-			c.Absorb(source.list(k))
+			c.ApplyBatch(source.list(k))
 		}
 		listed[k] = !listed[k]
 		for _, k := range keys {
@@ -141,7 +141,7 @@ func TestMembersFollowEachBatchWhileOthersAsk(t *testing.T) {
 func TestWarmCacheAvoidsReads(t *testing.T) {
 	source, keys := newTestSource(), keysFrom(1, 600)
 	c := newChecker(t, source, 0, Config{Members: 10_000, MaxAge: time.Hour})
-	c.Absorb(source.list(keys...))
+	c.ApplyBatch(source.list(keys...))
 	c.members.allocate() // Warm waits for the first question
 	if err := c.warm(t.Context()); err != nil {
 		t.Fatal(err)
@@ -163,7 +163,7 @@ func TestWarmCacheAvoidsReads(t *testing.T) {
 func BenchmarkMember(b *testing.B) {
 	book, keys := newTestSource(), keysFrom(1, 1000)
 	c := newChecker(b, book, 0, Config{Members: 100_000, MaxAge: time.Hour})
-	c.Absorb(book.list(keys...))
+	c.ApplyBatch(book.list(keys...))
 	q, v := queryFor(keys[0]), &risk.Verdict{}
 	b.ReportAllocs()
 	for i := 0; b.Loop(); i++ {
@@ -179,9 +179,9 @@ func BenchmarkMember(b *testing.B) {
 func TestRecallAgreesWithMember(t *testing.T) {
 	book := newTestSource()
 	c := newChecker(t, book, 0, Config{Members: 1 << 12, MaxAge: time.Hour})
-	c.SetFresh(time.Now())
+	c.MarkViewComplete(time.Now())
 	keys := keysFrom(0, 400)
-	c.Absorb(book.list(keys[:200]...))
+	c.ApplyBatch(book.list(keys[:200]...))
 	look := func() (listed, unread int) {
 		asked, known := make([]risk.TokenLookup, len(keys)), make([]TokenStatus, len(keys))
 		for i, k := range keys {
@@ -198,7 +198,7 @@ func TestRecallAgreesWithMember(t *testing.T) {
 			}
 			if known[i] == Listed {
 				listed++
-			} else if known[i] == Unread {
+			} else if known[i] == Undetermined {
 				unread++
 			}
 		}

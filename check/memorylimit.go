@@ -21,9 +21,9 @@ func (c *Checker) limitMemory(source Source) Source {
 	return limitedSource{source, c.config.Room}
 }
 
-func (s limitedSource) Tokens(version uint64, yield func(risk.Kind, risk.Token, Sum) error) error {
+func (s limitedSource) Tokens(version uint64, yield func(risk.Kind, risk.Token, ListingChecksum) error) error {
 	keyCount := 0
-	return s.Source.Tokens(version, func(kind risk.Kind, token risk.Token, sum Sum) error {
+	return s.Source.Tokens(version, func(kind risk.Kind, token risk.Token, sum ListingChecksum) error {
 		if keyCount++; keyCount%keysPerMemoryCheck == 0 {
 			if err := s.ensureMemory(keyCount); err != nil {
 				return err

@@ -27,7 +27,7 @@ func TestUnusualAmountIsNoticedForAMonth(t *testing.T) {
 	// A habit is the statistics of a customer's usual amounts.
 	counters.SetMaxHabits(counters.HabitCapacity(2_500_000_000 / 8 / simulationDivisor))
 	checker := newChecker(t, newTestSource(), 0, Config{Dynamics: counters, Now: func() time.Time { return time.UnixMilli(now) }, MaxAge: 1000 * time.Hour})
-	checker.Absorb(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: industry.Source}}})
+	checker.ApplyBatch(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: industry.Source}}})
 
 	// Some customers pay often, others about once a week. weights is their cumulative distribution.
 	var weights [customers]float64

@@ -128,7 +128,7 @@ func mergeVelocity(all, one *rules.Velocity) {
 		all.Amount[i] = max(all.Amount[i], one.Amount[i])
 		all.Parties[i] = max(all.Parties[i], one.Parties[i])
 	}
-	all.Signs = max(all.Signs, one.Signs)
+	all.StolenCardSigns = max(all.StolenCardSigns, one.StolenCardSigns)
 	better := one.Payments > all.Payments
 	if all.Payments >= minUsualAmounts {
 		better = one.Payments >= minUsualAmounts && one.Excess > all.Excess
@@ -199,6 +199,6 @@ func (w *work) wants() *rules.NeededFacts {
 
 // ownKey returns the key under which the payments of a subject are counted.
 func ownKey(s *Subject) Key {
-	own := risk.OwnToken(s.Kind, s.Asked)
+	own := risk.PrimaryToken(s.Kind, s.Asked)
 	return Key{own.Kind, own.Token}
 }

@@ -11,7 +11,7 @@ import (
 // only one epoch.
 func formerHash(s *Subject) uint64 {
 	// s.Asked lists the subject's tokens in all open epochs.
-	newest := risk.OwnToken(s.Kind, s.Asked)
+	newest := risk.PrimaryToken(s.Kind, s.Asked)
 	for i := range s.Asked {
 		if lookup := &s.Asked[i]; lookup.Epoch != newest.Epoch && lookup.Kind == newest.Kind && lookup.Scope == newest.Scope {
 			return hashKey(Key{lookup.Kind, lookup.Token})

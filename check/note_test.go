@@ -30,7 +30,7 @@ func TestNotesAreInTheAnswer(t *testing.T) {
 	if v := mustCheck(t, c, q); v.Advice != risk.StepUp {
 		t.Fatalf("without rules: got %s, want step_up", v.Advice)
 	}
-	c.Absorb(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(noteRules)}}}) // installs the rule set
+	c.ApplyBatch(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(noteRules)}}}) // installs the rule set
 	for phase, want := range map[risk.Phase]risk.Advice{risk.PhasePre: risk.Deny, risk.PhaseIn: risk.Limit, risk.PhasePost: risk.Observe} {
 		q.Payment.Phase = phase
 		if v := mustCheck(t, c, q); v.Advice != want {

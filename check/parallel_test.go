@@ -16,7 +16,7 @@ import (
 // six unlisted subjects.
 func newUnlistedCheck(t testing.TB, source Source) (*Checker, func() *Query) {
 	c := newChecker(t, source, 0, Config{MaxAge: time.Hour})
-	c.Absorb(Batch{Rules: []RuleSet{{1, industry.Source}}})
+	c.ApplyBatch(Batch{Rules: []RuleSet{{1, industry.Source}}})
 	if c.Load().ProgramVersion != 1 {
 		t.Fatal("the starter rules do not compile")
 	}
@@ -31,11 +31,11 @@ func newUnlistedCheck(t testing.TB, source Source) (*Checker, func() *Query) {
 // numberedSource is a Source of n numbered keys, without their listings.
 type numberedSource int
 
-func (n numberedSource) Standing(uint64, risk.Kind, risk.Token) ([]risk.ListingDetail, Sum, error) {
+func (n numberedSource) Standing(uint64, risk.Kind, risk.Token) ([]risk.ListingDetail, ListingChecksum, error) {
 	return nil, 0, nil
 }
 
-func (n numberedSource) Tokens(_ uint64, yield func(kind risk.Kind, token risk.Token, sum Sum) error) error {
+func (n numberedSource) Tokens(_ uint64, yield func(kind risk.Kind, token risk.Token, sum ListingChecksum) error) error {
 	for i := range int(n) {
 		if k := keyNumber(i); yield(k.Kind, k.Token, 0) != nil {
 			break
@@ -117,7 +117,7 @@ func TestVerdictsMatchTheirHeadDuringChangesAndBuilds(t *testing.T) {
 			if err := c.SetOverrides([]Override{{Kind: risk.KindIP, Advice: risk.Allow, Expires: farFuture}}); err != nil {
 				t.Error(err)
 			}
-			c.SetFresh(time.Now())
+			c.MarkViewComplete(time.Now())
 			runtime.Gosched()
 		}
 	})
@@ -127,9 +127,9 @@ func TestVerdictsMatchTheirHeadDuringChangesAndBuilds(t *testing.T) {
 	// Version n lists key n and purges key n-100.
 	for n := 1; n <= versions; n++ {
 		if n <= 100 {
-			c.Absorb(source.list(keyNumber(n)))
+			c.ApplyBatch(source.list(keyNumber(n)))
 		} else {
-			c.Absorb(source.write(func(page map[Key][]risk.ListingDetail) {
+			c.ApplyBatch(source.write(func(page map[Key][]risk.ListingDetail) {
 				page[keyNumber(n)] = []risk.ListingDetail{authorityListing(keyNumber(n), uint64(n))}
 				delete(page, keyNumber(n-100))
 			}, []Key{keyNumber(n)}, []Key{keyNumber(n - 100)}))

@@ -79,7 +79,7 @@ func listingsAt(list []risk.ListingDetail, paymentTime int64, ledgerSize uint64)
 			detail.Listing.State, detail.Listing.EndedAt = risk.Active, 0
 		}
 		// Loss records when the reporter lost its credibility. Undo a loss that came after ledgerSize.
-		if loss := &detail.Reputation.Loss; loss.Reason != 0 && loss.Leaf >= ledgerSize {
+		if loss := &detail.Reputation.WeightLoss; loss.Reason != 0 && loss.Leaf >= ledgerSize {
 			detail.Reputation = risk.Reputation{Reporter: detail.Reputation.Reporter, Reported: loss.GoodReports + loss.Errors, Errors: loss.Errors}
 		}
 	}

@@ -24,7 +24,7 @@ func newPayerTest(t *testing.T, rules string) *payerTest {
 	test := &payerTest{t: t, now: time.UnixMilli(startTime)}
 	// Dynamics is the table of per-subject payment counters.
 	test.c = newChecker(t, newTestSource(), 0, Config{Dynamics: NewVelocityCounters(1000), Now: func() time.Time { return test.now }, MaxAge: 1000 * time.Hour})
-	test.c.Absorb(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(rules)}}})
+	test.c.ApplyBatch(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(rules)}}})
 	return test
 }
 
@@ -236,8 +236,8 @@ func TestConcurrentQueriesCountOnePayment(t *testing.T) {
 		}
 		close(start)
 		wg.Wait()
-		if velocity := velocityAt(d, k, startTime, 1); velocity.Count[0] > 5 || velocity.Count[0] < 5 && d.Lost() == 0 {
-			t.Fatalf("round %d: %d of 5 payments are counted, %d are lost", round, velocity.Count[0], d.Lost())
+		if velocity := velocityAt(d, k, startTime, 1); velocity.Count[0] > 5 || velocity.Count[0] < 5 && d.UncountedPayments() == 0 {
+			t.Fatalf("round %d: %d of 5 payments are counted, %d are lost", round, velocity.Count[0], d.UncountedPayments())
 		}
 	}
 }

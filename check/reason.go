@@ -29,7 +29,7 @@ func listingReason(f subjectListing, role risk.Role, advice risk.Advice, state r
 	if r.TextZH == "" {
 		r.TextZH = fmt.Sprintf("%s，风险等级%d，类型%02d", listZH[min(int(r.List), len(listZH)-1)], r.Level, r.Code)
 	}
-	if b.Exit != (risk.Exit{}) {
+	if b.Exit != (risk.AppealInstructions{}) {
 		r.Exit = &b.Exit
 	}
 	return r

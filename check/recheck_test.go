@@ -25,7 +25,7 @@ func TestCheckAgainUsesOriginalCounters(t *testing.T) {
 	counters, unknownValues := NewVelocityCounters(100), 0
 	// Dynamics is the table of per-subject payment counters. Noted is called for each unknown field value.
 	c := newChecker(t, source, 0, Config{Dynamics: counters, Noted: func(string) { unknownValues++ }})
-	c.Absorb(Batch{Rules: []RuleSet{{1, []byte(busyPayerRules)}}})
+	c.ApplyBatch(Batch{Rules: []RuleSet{{1, []byte(busyPayerRules)}}})
 	q, v, earlierFacts := queryFor(key), &risk.Verdict{}, &rules.Facts{}
 	q.Subjects[0].Role = risk.RolePayer
 	q.Payment = risk.Payment{Phase: risk.PhaseIn, Amount: 100, Currency: "CNY", TransactionID: "T-1", Channel: "kiosk"}
@@ -40,7 +40,7 @@ func TestCheckAgainUsesOriginalCounters(t *testing.T) {
 	expectAdvice(risk.HoldFunds)
 	earlierFacts.ByRole[risk.RolePayer].Moves.Count[2] = 0
 	expectAdvice(risk.Allow)
-	c.Absorb(source.list(key))
+	c.ApplyBatch(source.list(key))
 	expectAdvice(risk.Deny)
 	if counters.Subjects() != 0 || unknownValues != 0 {
 		t.Errorf("CheckAgain counted %d subjects and %d unknown values, want none", counters.Subjects(), unknownValues)

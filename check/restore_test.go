@@ -20,7 +20,7 @@ type savedPortions struct {
 // save saves the changes since the last call, or everything if isFull is true.
 func (s *savedPortions) save(d *VelocityCounters, now int64, isFull bool) {
 	// A group is a range of table entries that are saved together.
-	for next, end := 0, d.Groups(); next < end; {
+	for next, end := 0, d.GroupCount(); next < end; {
 		for group := next; isFull && group < end; group++ {
 			d.MarkGroupChanged(group)
 		}
@@ -311,7 +311,7 @@ func TestConcurrentCheckSaveAndRestore(t *testing.T) {
 	wg.Wait()
 	// Lost counts the payments that were skipped, because a concurrent check was using the subject's
 	// counters.
-	payments := int64(restarted.Lost())
+	payments := int64(restarted.UncountedPayments())
 	for i := range 10 {
 		payments += velocityAt(restarted, keyNumber(i), startTime, 1).Count[5]
 	}

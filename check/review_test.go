@@ -22,7 +22,7 @@ func TestReviewIgnoresRulesAndCountsNoPayment(t *testing.T) {
 	source, k := newTestSource(), keyNumber(1)
 	dynamics := NewVelocityCounters(100)
 	c := newChecker(t, source, 0, Config{Dynamics: dynamics})
-	c.Absorb(Batch{Rules: []RuleSet{{1, []byte(newPayer)}}})
+	c.ApplyBatch(Batch{Rules: []RuleSet{{1, []byte(newPayer)}}})
 	q := queryFor(k)
 	q.Subjects[0].Role = risk.RolePayer
 	q.Payment = risk.Payment{Phase: risk.PhaseIn, Amount: 100, Currency: "CNY", TransactionID: "T-1"}
@@ -30,7 +30,7 @@ func TestReviewIgnoresRulesAndCountsNoPayment(t *testing.T) {
 	if err := c.Review(q, v); err != nil || v.Listed || dynamics.Subjects() != 0 {
 		t.Errorf("%v: %+v; %d subjects were learned of", err, v, dynamics.Subjects())
 	}
-	c.Absorb(source.list(k))
+	c.ApplyBatch(source.list(k))
 	if err := c.Review(q, v); err != nil || len(v.Reasons) != 1 || v.Reasons[0].Listing != (risk.ListingID{Leaf: 1}) || v.Reasons[0].Advice != risk.Deny {
 		t.Errorf("%v: %+v", err, v)
 	}

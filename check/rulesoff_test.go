@@ -10,7 +10,7 @@ import (
 func TestCheckAllocatesNothingWhileARuleIsOff(t *testing.T) {
 	c := newChecker(t, newTestSource(), 0, Config{})
 	// Absorb applies a batch of state changes to the checker.
-	c.Absorb(Batch{Rules: []RuleSet{{Version: 1, Text: industry.Source}}, Off: []RuleOff{{Rule: "payee-hint", Until: risk.MaxTimeMillis}}})
+	c.ApplyBatch(Batch{Rules: []RuleSet{{Version: 1, Text: industry.Source}}, Off: []RuleOff{{Rule: "payee-hint", Until: risk.MaxTimeMillis}}})
 	q, v := queryFor(keyNumber(7)), &risk.Verdict{}
 	check := func() {
 		if err := c.Check(q, v); err != nil {
@@ -29,13 +29,13 @@ func TestCheckAllocatesNothingWhileARuleIsOff(t *testing.T) {
 func TestDisablingRuleDoesNotRecompile(t *testing.T) {
 	c := newChecker(t, newTestSource(), 0, Config{})
 	set := []RuleSet{{Version: 1, Text: industry.Source}}
-	c.Absorb(Batch{Rules: set})
+	c.ApplyBatch(Batch{Rules: set})
 	program := c.Load().Program
-	c.Absorb(Batch{Rules: set, Off: []RuleOff{{Rule: "payee-hint", Until: risk.MaxTimeMillis}}})
+	c.ApplyBatch(Batch{Rules: set, Off: []RuleOff{{Rule: "payee-hint", Until: risk.MaxTimeMillis}}})
 	if v := c.Load(); v.Program != program || len(v.rules.periodAt(v.Time).program.Rules()) != len(program.Rules())-1 {
 		t.Error("the program was compiled again, or still runs the rule")
 	}
-	c.Absorb(Batch{Rules: []RuleSet{{Version: 1, Text: []byte(ruleTexts["cautious"])}}}) // same version, different text
+	c.ApplyBatch(Batch{Rules: []RuleSet{{Version: 1, Text: []byte(ruleTexts["cautious"])}}}) // same version, different text
 	if c.Load().Program.Hash() == program.Hash() {
 		t.Error("a different text with the same version was not compiled")
 	}

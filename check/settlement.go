@@ -56,7 +56,7 @@ func (w *work) addDelayStarts(s *Subject, list []risk.ListingDetail) {
 func (w *work) weighPrepayments(maxAdvice risk.Advice) {
 	list := w.payee.prepaymentListings[:0]
 	for _, detail := range w.matching {
-		if risk.EndangersPrepayments(detail.Listing.Item.Code) && detail.Body.Part != risk.PartVictim && detail.ActiveAt(w.now) && detail.Body.Category != risk.CategoryName {
+		if risk.EndangersPrepayments(detail.Listing.Item.Code) && detail.Body.Part != risk.CaseRoleVictim && detail.ActiveAt(w.now) && detail.Body.Category != risk.CategoryName {
 			list = append(list, detail)
 		}
 	}
@@ -97,16 +97,16 @@ func (w *work) setSettlement() risk.Advice {
 	for i := range v.Reasons {
 		r := &v.Reasons[i]
 		if r.Advice > risk.Observe && w.view.protocol >= risk.FirstProtocolWithSettlement {
-			r.OfPayer = w.isOfPayer(r)
+			r.NotAboutPayee = w.isOfPayer(r)
 		}
-		measures.AddReason(r.Advice, r.OfPayer)
+		measures.AddReason(r.Advice, r.NotAboutPayee)
 	}
 	v.Settlement, v.SettlementUntil = measures.Settlement()
 	v.WarnsPayer = measures.WarnsPayer()
 	return measures.Advice()
 }
 
-// isOfPayer reports whether r concerns the payer rather than the payee; see [risk.Reason.OfPayer].
+// isOfPayer reports whether r concerns the payer rather than the payee; see [risk.Reason.NotAboutPayee].
 func (w *work) isOfPayer(r *risk.Reason) bool {
 	switch {
 	case slices.Contains(faultReasons, r.Rule):
@@ -116,7 +116,7 @@ func (w *work) isOfPayer(r *risk.Reason) bool {
 	case r.Subject != noSubject:
 		return !w.subjects[r.Subject].isOnPayeesSide()
 	}
-	return r.OfPayer // see firedReason
+	return r.NotAboutPayee // see firedReason
 }
 
 var faultReasons = []string{risk.ReasonStale, risk.ReasonDamage, risk.ReasonError, risk.ReasonInput}
@@ -127,8 +127,8 @@ func (w *work) firedReason(d *rules.Decision, i int) risk.Reason {
 	if r.Advice <= risk.Observe || w.view.protocol < risk.FirstProtocolWithSettlement {
 		return r
 	}
-	if d.Grounds[i].AreOnlyThePayment() { // the rule read no listing or counter
-		r.OfPayer = !r.Advice.IsAboutMoney()
+	if d.Grounds[i].UseOnlyPaymentFields() { // the rule read no listing or counter
+		r.NotAboutPayee = !r.Advice.IsAboutMoney()
 		return r
 	}
 	var payee rules.Party
@@ -137,7 +137,7 @@ func (w *work) firedReason(d *rules.Decision, i int) risk.Reason {
 			payee.Add(s.Role, s.Kind)
 		}
 	}
-	r.OfPayer = !d.Grounds[i].AreAbout(payee, w.payee.listed)
+	r.NotAboutPayee = !d.Grounds[i].AreAbout(payee, w.payee.listed)
 	return r
 }
 

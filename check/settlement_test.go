@@ -31,7 +31,7 @@ func newProvenReport(k Key, reporter byte, code uint16, advice risk.Advice, chan
 	detail := risk.ListingDetail{
 		Listing: risk.Listing{ID: risk.ListingID{Item: uint16(k.Kind)<<8 | uint16(reporter)}, Reporter: risk.ID{reporter}, State: risk.Active, ReportedAt: reportTime, ChangedAt: reportTime,
 			Item: risk.Item{Kind: k.Kind, Code: code, Level: 2, List: risk.ListBlack, Expiry: farFuture, Origin: risk.Origin{Kind: risk.OriginOwn}}},
-		Body: risk.ListingBody{Token: k.Token, Part: risk.PartSuspect, Purposes: risk.AllPurposes, Action: advice, Tier: 2},
+		Body: risk.ListingBody{Token: k.Token, Part: risk.CaseRoleSuspect, Purposes: risk.AllPurposes, Action: advice, Tier: 2},
 	}
 	if risk.EndangersPrepayments(code) {
 		detail.Listing.DelayFrom = reportTime
@@ -80,7 +80,7 @@ func settlementCases() []settlementCase {
 		{name: "own exception", listings: prepaymentReport(), exception: risk.Allow, want: "allow"},
 		{name: "own exception that holds funds", exception: risk.HoldFunds, want: "hold_funds hold_funds"},
 		{name: "suspended", listings: prepaymentReport(func(detail *risk.ListingDetail) { detail.Listing.State = risk.Suspended }), want: "allow"},
-		{name: "victim", listings: prepaymentReport(func(detail *risk.ListingDetail) { detail.Body.Part = risk.PartVictim }), want: "step_up"},
+		{name: "victim", listings: prepaymentReport(func(detail *risk.ListingDetail) { detail.Body.Part = risk.CaseRoleVictim }), want: "step_up"},
 		{name: "other purpose", listings: prepaymentReport(func(detail *risk.ListingDetail) { detail.Body.Purposes = risk.PurposeOnboarding }), want: "allow"},
 		{name: "other phase", listings: prepaymentReport(func(detail *risk.ListingDetail) { detail.Body.Phases = 1 << risk.PhasePost }), amount: 1000, want: "step_up"},
 		// "observe" is the mildest advice after "allow".
@@ -122,7 +122,7 @@ func (c *settlementCase) check(t *testing.T) *risk.Verdict {
 	if c.isProtected {
 		batch.Protected = []*risk.ProtectionDetail{{Protection: risk.Protection{Kind: merchantKey.Kind, Expiry: farFuture}, Body: risk.ProtectionBody{Token: merchantKey.Token}}}
 	}
-	checker.Absorb(batch)
+	checker.ApplyBatch(batch)
 	if c.exception != 0 {
 		if err := checker.SetOverrides([]Override{{Kind: merchantKey.Kind, Token: merchantKey.Token, Advice: c.exception, Expires: farFuture}}); err != nil {
 			t.Fatal(err)

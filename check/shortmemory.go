@@ -12,9 +12,9 @@ import (
 // MemoryShortage describes a situation in which the node evicts payment data that an active rule
 // still needs. That rule then sees too few payments.
 type MemoryShortage struct {
-	Needed     time.Duration // how far the rule looks back
-	Remembered time.Duration // roughly how long an idle subject is remembered
-	OfHabits   bool          // the rule reads usual amounts (habits), not counts
+	Needed      time.Duration // how far the rule looks back
+	Remembered  time.Duration // roughly how long an idle subject is remembered
+	ReadsHabits bool          // the rule reads usual amounts (habits), not counts
 }
 
 // maxRetention is the idle time after which a subject is forgotten even if there is enough memory.
@@ -37,7 +37,7 @@ func (c *Checker) FindMemoryShortage() *MemoryShortage {
 	var worst *MemoryShortage
 	for _, candidate := range []MemoryShortage{
 		{Needed: longestWindow(needed.Windows), Remembered: d.countRetention(now)},
-		{Needed: habitWindow(needed.Habits), Remembered: d.usualAmountRetention(now), OfHabits: true},
+		{Needed: habitWindow(needed.Habits), Remembered: d.usualAmountRetention(now), ReadsHabits: true},
 	} {
 		// Windows are only accurate to one bucket, so allow that much slack.
 		if candidate.Remembered < candidate.Needed-candidate.Needed/bucketsPerWindow && (worst == nil || candidate.Remembered < worst.Remembered) {

@@ -54,7 +54,7 @@ func (s signs) set(last, paidAt int64, isSign bool) signs {
 
 // filledFacts stores the number of signs as of now in facts.
 func (s signs) setFacts(last, now int64, facts *rules.Velocity) {
-	facts.Signs = int64(bits.OnesCount32(uint32(s.moveTo(last, now))))
+	facts.StolenCardSigns = int64(bits.OnesCount32(uint32(s.moveTo(last, now))))
 }
 
 // addOrRemoveSign adds or removes a sign in a slot that the caller has locked.

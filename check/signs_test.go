@@ -35,7 +35,7 @@ func newSignTest(t *testing.T) *signTest {
 	st := &signTest{T: t, now: startTime}
 	d := newCountersWithHabits(4, 1000) // counters for 4 subjects, usual amounts for 1000
 	st.checker = newChecker(t, newTestSource(), 0, Config{Dynamics: d, Now: func() time.Time { return time.UnixMilli(st.now) }, MaxAge: 1000 * time.Hour})
-	st.checker.Absorb(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(signRules)}}})
+	st.checker.ApplyBatch(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(signRules)}}})
 	k := newPhoneKey(1)
 	st.payer = Subject{Kind: k.Kind, Role: risk.RolePayer, Asked: []risk.TokenLookup{{Kind: k.Kind, Token: k.Token}}}
 	return st
@@ -134,7 +134,7 @@ func TestClearedPaymentIsNotASign(t *testing.T) {
 		payment.isUsual = isUsual
 		payment.place = d.payments.find(payment.hash, payment.now, true)
 		d.countPayment(hashKey(k), &payment)
-		return velocityAt(d, k, payment.now, 1).Signs
+		return velocityAt(d, k, payment.now, 1).StolenCardSigns
 	}
 	if signs := count(false); signs != 1 {
 		t.Errorf("stopped payment: got %d signs, want 1", signs)
@@ -171,8 +171,8 @@ func TestSignsSurviveRestart(t *testing.T) {
 	for i := range payers {
 		want := int64(3 - i%2*3)
 		for name, counters := range map[string]*VelocityCounters{"before": d, "after": restarted} {
-			if velocity := velocityAt(counters, newPhoneKey(i), now, 1000); velocity.Signs != want || velocity.Payments != 3 || velocity.Mean != 1000 {
-				t.Errorf("payer %d %s the restart: got %d signs, want %d; got %d payments with mean %d, want 3 and 1000", i, name, velocity.Signs, want, velocity.Payments, velocity.Mean)
+			if velocity := velocityAt(counters, newPhoneKey(i), now, 1000); velocity.StolenCardSigns != want || velocity.Payments != 3 || velocity.Mean != 1000 {
+				t.Errorf("payer %d %s the restart: got %d signs, want %d; got %d payments with mean %d, want 3 and 1000", i, name, velocity.StolenCardSigns, want, velocity.Payments, velocity.Mean)
 			}
 		}
 	}

@@ -18,30 +18,30 @@ type Key struct {
 type Source interface {
 	// Standing returns all listings of a token, in every state, and the sum over the listings that
 	// it has read. The caller keeps the list, so the Source must not change it.
-	Standing(version uint64, kind risk.Kind, token risk.Token) ([]risk.ListingDetail, Sum, error)
+	Standing(version uint64, kind risk.Kind, token risk.Token) ([]risk.ListingDetail, ListingChecksum, error)
 	// Tokens yields each token with listings once, in any order, with its sum. It stops at the
 	// first error of yield. If it cannot yield all tokens, it returns an error.
-	Tokens(version uint64, yield func(kind risk.Kind, token risk.Token, sum Sum) error) error
+	Tokens(version uint64, yield func(kind risk.Kind, token risk.Token, sum ListingChecksum) error) error
 }
 
 // timedSource is a Source that leaves some listings out if a token has many. It gets the time of
 // the check, and returns the listings in force first.
 type timedSource interface {
-	StandingAt(version uint64, kind risk.Kind, token risk.Token, now int64) ([]risk.ListingDetail, Sum, error)
+	StandingAt(version uint64, kind risk.Kind, token risk.Token, now int64) ([]risk.ListingDetail, ListingChecksum, error)
 }
 
 // readListings reads the listings of a token for a check at a time in Unix milliseconds.
-func readListings(s Source, version uint64, k Key, now int64) ([]risk.ListingDetail, Sum, error) {
+func readListings(s Source, version uint64, k Key, now int64) ([]risk.ListingDetail, ListingChecksum, error) {
 	if timed, ok := s.(timedSource); ok {
 		return timed.StandingAt(version, k.Kind, k.Token, now)
 	}
 	return s.Standing(version, k.Kind, k.Token)
 }
 
-// Sum is a checksum over all listings of a token. Each change of a listing adds to it, and without
+// ListingChecksum is a checksum over all listings of a token. Each change of a listing adds to it, and without
 // listings it is 0. If a Source reads only a part of the listings, or an older state, the sum is
 // another one. If it is 0 although there are listings, it counts as not known.
-type Sum = uint16
+type ListingChecksum = uint16
 
 var (
 	// ErrGone means that a Source no longer has a version. A check then tries the newest view.

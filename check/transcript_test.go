@@ -97,7 +97,7 @@ func (s *scene) do(words []string) {
 	case "clock":
 		s.now = time.UnixMilli(s.number(words[1]))
 	case "fresh":
-		s.checker.SetFresh(s.now)
+		s.checker.MarkViewComplete(s.now)
 	case "list":
 		s.list(words[1], s.key(words[2]), options)
 	case "state":
@@ -107,7 +107,7 @@ func (s *scene) do(words []string) {
 	case "network-time":
 		b := s.book.list()
 		b.Time = s.number(words[1])
-		s.checker.Absorb(b)
+		s.checker.ApplyBatch(b)
 	case "rules":
 		s.rules(words[1:])
 	case "lose":
@@ -131,7 +131,7 @@ func (s *scene) do(words []string) {
 
 func (s *scene) absorb(b Batch) {
 	b.Time = s.checker.Load().Time
-	s.checker.Absorb(b)
+	s.checker.ApplyBatch(b)
 }
 
 func (s *scene) list(id string, k Key, options map[string]string) {
@@ -169,14 +169,14 @@ func (s *scene) list(id string, k Key, options map[string]string) {
 		case "list":
 			it.List, _ = risk.ParseList(value)
 		case "part":
-			body.Part, _ = risk.ParsePart(value)
+			body.Part, _ = risk.ParseCaseRole(value)
 		case "action":
 			body.Action, _ = risk.ParseAdvice(value)
 		case "phase":
 			phase, _ := risk.ParsePhase(value)
 			body.Phases = 1 << phase
 		case "exit":
-			body.Exit = risk.Exit{How: value, Days: 15}
+			body.Exit = risk.AppealInstructions{How: value, Days: 15}
 		default:
 			s.t.Fatalf("list: no such option: %s", name)
 		}
@@ -317,7 +317,7 @@ func TestReasonHasATextIfTheListingHasNone(t *testing.T) {
 	source := newTestSource()
 	c := newChecker(t, source, 0, Config{})
 	k := keyNumber(0)
-	c.Absorb(source.write(func(page map[Key][]risk.ListingDetail) { page[k] = []risk.ListingDetail{st} }, []Key{k}, nil))
+	c.ApplyBatch(source.write(func(page map[Key][]risk.ListingDetail) { page[k] = []risk.ListingDetail{st} }, []Key{k}, nil))
 	r := mustCheck(t, c, queryFor(k)).Reasons[0]
 	if want := "merchant is on the black list, level 1, code 02"; r.Text != want {
 		t.Errorf("the text is %q, want %q", r.Text, want)
@@ -325,7 +325,7 @@ func TestReasonHasATextIfTheListingHasNone(t *testing.T) {
 	if want := "黑名单，风险等级1，类型02"; r.TextZH != want {
 		t.Errorf("the Chinese text is %q, want %q", r.TextZH, want)
 	}
-	if r.List != risk.ListBlack || r.Part != risk.PartSuspect || r.Reporter != (risk.ID{1}) || r.Expires != farFuture {
+	if r.List != risk.ListBlack || r.Part != risk.CaseRoleSuspect || r.Reporter != (risk.ID{1}) || r.Expires != farFuture {
 		t.Errorf("the reason is %+v", r)
 	}
 }

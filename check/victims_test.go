@@ -30,12 +30,12 @@ func listWithReporters(k Key, templates ...risk.ListingDetail) func(map[Key][]ri
 	}
 }
 
-func newListing(code uint16, part risk.Part, advice risk.Advice) risk.ListingDetail {
+func newListing(code uint16, part risk.CaseRole, advice risk.Advice) risk.ListingDetail {
 	return risk.ListingDetail{Listing: risk.Listing{Item: risk.Item{Code: code}}, Body: risk.ListingBody{Part: part, Action: advice}}
 }
 
 func TestVictimsAreWarnedAndNotRefused(t *testing.T) {
-	victimListing := newListing(1004, risk.PartVictim, risk.Deny)
+	victimListing := newListing(1004, risk.CaseRoleVictim, risk.Deny)
 	for name, c := range map[string]struct {
 		listings   []risk.ListingDetail
 		wantAdvice risk.Advice
@@ -43,20 +43,20 @@ func TestVictimsAreWarnedAndNotRefused(t *testing.T) {
 		wantListed bool
 	}{
 		"a victim on one list":                    {[]risk.ListingDetail{victimListing}, risk.StepUp, true, false},
-		"a victim on three lists":                 {[]risk.ListingDetail{victimListing, victimListing, newListing(1010, risk.PartVictim, risk.Deny)}, risk.StepUp, true, false},
-		"a victim under a risk code for suspects": {[]risk.ListingDetail{newListing(4, risk.PartVictim, risk.Deny)}, risk.StepUp, true, false},
-		"a victim, and a suspect on another list": {[]risk.ListingDetail{victimListing, newListing(4, risk.PartSuspect, risk.Observe)}, risk.Deny, false, true},
-		"a suspect, and a victim on another list": {[]risk.ListingDetail{newListing(4, risk.PartSuspect, risk.Observe), victimListing}, risk.Deny, false, true},
+		"a victim on three lists":                 {[]risk.ListingDetail{victimListing, victimListing, newListing(1010, risk.CaseRoleVictim, risk.Deny)}, risk.StepUp, true, false},
+		"a victim under a risk code for suspects": {[]risk.ListingDetail{newListing(4, risk.CaseRoleVictim, risk.Deny)}, risk.StepUp, true, false},
+		"a victim, and a suspect on another list": {[]risk.ListingDetail{victimListing, newListing(4, risk.CaseRoleSuspect, risk.Observe)}, risk.Deny, false, true},
+		"a suspect, and a victim on another list": {[]risk.ListingDetail{newListing(4, risk.CaseRoleSuspect, risk.Observe), victimListing}, risk.Deny, false, true},
 		// Risk type 1013 is one of the types that apply only to persons.
-		"a suspect with a person's risk type":          {[]risk.ListingDetail{newListing(1013, risk.PartSuspect, risk.Observe)}, risk.Deny, false, true},
-		"a suspect, and a victim of another risk type": {[]risk.ListingDetail{newListing(4, risk.PartSuspect, risk.Observe), newListing(99, risk.PartVictim, risk.Deny)}, risk.Deny, true, true},
-		"a suspect on one list, and a victim on two":   {[]risk.ListingDetail{victimListing, newListing(99, risk.PartVictim, risk.Deny), newListing(4, risk.PartSuspect, risk.Observe)}, risk.Deny, true, true},
+		"a suspect with a person's risk type":          {[]risk.ListingDetail{newListing(1013, risk.CaseRoleSuspect, risk.Observe)}, risk.Deny, false, true},
+		"a suspect, and a victim of another risk type": {[]risk.ListingDetail{newListing(4, risk.CaseRoleSuspect, risk.Observe), newListing(99, risk.CaseRoleVictim, risk.Deny)}, risk.Deny, true, true},
+		"a suspect on one list, and a victim on two":   {[]risk.ListingDetail{victimListing, newListing(99, risk.CaseRoleVictim, risk.Deny), newListing(4, risk.CaseRoleSuspect, risk.Observe)}, risk.Deny, true, true},
 	} {
 		source, k := newTestSource(), Key{risk.KindCard, risk.Token{7}}
 		checker := newChecker(t, source, 0, Config{Members: 1000, MaxAge: time.Hour})
 		batch := source.write(listWithReporters(k, c.listings...), []Key{k}, nil)
 		batch.Rules = []RuleSet{{1, []byte(denyListedRules)}}
-		checker.Absorb(batch)
+		checker.ApplyBatch(batch)
 		q := queryFor(k)
 		q.Payment.Phase = risk.PhaseIn
 		if v := mustCheck(t, checker, q); v.Advice != c.wantAdvice {

@@ -45,9 +45,9 @@ func (v *View) Exceptions() *Exceptions {
 // Load returns the newest view.
 func (c *Checker) Load() *View { return c.view.Load() }
 
-// Lacks reports whether a token has no listings in a version. true is certain. false may also mean
+// IsUnlisted reports whether a token has no listings in a version. true is certain. false may also mean
 // that the newest view has another version.
-func (c *Checker) Lacks(version uint64, k Key) bool {
+func (c *Checker) IsUnlisted(version uint64, k Key) bool {
 	v := c.Load()
 	if v.Version != version || v.source == nil {
 		return false
@@ -56,9 +56,9 @@ func (c *Checker) Lacks(version uint64, k Key) bool {
 	return known != hit
 }
 
-// Sum returns the sum over a token's listings in a version. It returns false if the sum is not
+// ListingChecksum returns the sum over a token's listings in a version. It returns false if the sum is not
 // known.
-func (c *Checker) Sum(version uint64, k Key) (Sum, bool) {
+func (c *Checker) ListingChecksum(version uint64, k Key) (ListingChecksum, bool) {
 	v := c.Load()
 	if v.Version != version || v.source == nil {
 		return 0, false

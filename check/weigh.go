@@ -44,7 +44,7 @@ func (w *work) weighListings(s *Subject, first int, isReplaced bool) {
 			w.addReason(protectedReason(p, found[0].subject))
 		}
 		w.verdict.Listed = true
-		if slices.ContainsFunc(found, func(f subjectListing) bool { return f.Body.Part != risk.PartVictim }) {
+		if slices.ContainsFunc(found, func(f subjectListing) bool { return f.Body.Part != risk.CaseRoleVictim }) {
 			w.verdict.Weights = append(w.verdict.Weights, risk.SubjectWeight{Subject: found[0].subject, Weight: weight})
 			if s.isOnPayeesSide() && !isProtected && (!isReplaced || hard) {
 				w.weighPrepayments(weight.AtMost)
@@ -119,7 +119,7 @@ func (w *work) addListing(s *Subject, st *risk.ListingDetail, advice risk.Advice
 func (w *work) addListingTo(t *tally, about *rules.SubjectFacts, st *risk.ListingDetail, advice risk.Advice, weight *risk.Weight) {
 	about.Listed = true
 	about.Advice = max(about.Advice, advice)
-	if st.Body.Part == risk.PartVictim {
+	if st.Body.Part == risk.CaseRoleVictim {
 		about.AtMost = max(about.AtMost, risk.StepUp)
 		t.victim = t.victim || !risk.IsVictimType(st.Listing.Item.Code)
 		about.Victim = t.victim || !about.Suspect
@@ -141,7 +141,7 @@ func adviceOf(s *risk.ListingDetail, now int64, phase risk.Phase, most risk.Advi
 	if s.Body.Phases != 0 && s.Body.Phases&(1<<phase) == 0 {
 		return risk.Allow
 	}
-	if s.Body.Part == risk.PartVictim {
+	if s.Body.Part == risk.CaseRoleVictim {
 		most = risk.StepUp
 	}
 	if s.Listing.IsLimitedToStepUpAt(now) {

@@ -22,13 +22,13 @@ var noRules = &rules.Program{}
 func (w *work) addUnknownWords(program *rules.Program) {
 	decision := &w.decision
 	w.dropAcceptedFieldValues(decision)
-	matchingRule, advice := program.RuleMissedBySpelling(&w.facts, decision), w.errorAdvice()
+	matchingRule, advice := program.RuleAffectedByUnknownWords(&w.facts, decision), w.errorAdvice()
 	w.missedRule = matchingRule
 	// A rule that stops too many payments is braked: its former version runs instead. Test those versions
 	// too.
 	if replacements := w.programs.brakeFallback; replacements != nil {
 		w.brakedDecision.Unknown = append(w.brakedDecision.Unknown[:0], decision.Unknown...)
-		if r, onError := replacements.RuleMissedBySpelling(&w.facts, &w.brakedDecision), replacements.OnError(w.phase); r != nil && (matchingRule == nil || onError > advice) {
+		if r, onError := replacements.RuleAffectedByUnknownWords(&w.facts, &w.brakedDecision), replacements.OnError(w.phase); r != nil && (matchingRule == nil || onError > advice) {
 			matchingRule, advice = r, onError
 		}
 		clear(w.brakedDecision.Unknown)

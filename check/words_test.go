@@ -41,7 +41,7 @@ func TestUnknownWordAddsReason(t *testing.T) {
 	if v := check("qrcode", "", 100); v.Advice != risk.Allow || len(v.Reasons) != 1 || len(notedFields) != 1 {
 		t.Errorf("without rules: %s, %+v", v.Advice, v.Reasons)
 	}
-	c.Absorb(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(wordRules)}}})
+	c.ApplyBatch(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(wordRules)}}})
 	for _, test := range []struct {
 		name, channel, scene string
 		amount               int64
@@ -72,8 +72,8 @@ func TestUnknownWordAddsReason(t *testing.T) {
 func TestPaymentTimeDefaultsToNow(t *testing.T) {
 	night := time.Date(2026, 3, 1, 3, 30, 0, 0, time.FixedZone("", 8*3600))
 	c := newChecker(t, newTestSource(), 0, Config{Now: func() time.Time { return night }})
-	c.Absorb(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(wordRules)}}})
-	c.SetFresh(night)
+	c.ApplyBatch(Batch{Version: 1, Rules: []RuleSet{{Version: 1, Text: []byte(wordRules)}}})
+	c.MarkViewComplete(night)
 	for phase, want := range map[risk.Phase]risk.Advice{risk.PhasePre: risk.Observe, risk.PhaseIn: risk.Observe, risk.PhasePost: risk.Allow} {
 		q := queryFor(keysFrom(0, 1)...)
 		q.Payment.Phase = phase

@@ -32,7 +32,7 @@ func Draft(author *Author, a Admission) (*Application, error) {
 	_, _ = rand.Read(app.Salt[:])
 	app.Reporter = reporter.String()
 	now := wallclock.Now()
-	c := &risk.Command{Network: author.Network, Author: author.Reporter, Time: now.UnixMilli(), NotAfter: now.UnixMilli() + risk.MaxNotAfterMillis,
+	c := &risk.Command{Network: author.Network, Author: author.Reporter, Time: now.UnixMilli(), NotAfter: now.UnixMilli() + risk.MaxCommandValidityMillis,
 		Params: &risk.RecordApplication{Reporter: reporter, Role: a.Role, Keys: a.Keys, Commitment: risk.CommitInstitution(app.Salt, reporter, a.Name)}}
 	for _, key := range author.Keys {
 		c.Signers = append(c.Signers, risk.Signer{Reporter: author.Reporter, Key: publicKey(key.Public().(ed25519.PublicKey)).ID(), Algorithm: risk.Ed25519})
@@ -174,7 +174,7 @@ func (c *Client) FindInstitution(ctx context.Context, reporter string) (*apiv1.I
 
 // ItsNode returns the record of a node, and an error if the node does not belong to the institution. The record names
 // an institution, and the opening proves that the applicant has committed to this name.
-func (c *Client) ItsNode(ctx context.Context, institution Opening, name string) (*apiv1.Node, error) {
+func (c *Client) ItsNode(ctx context.Context, institution CommitmentOpening, name string) (*apiv1.Node, error) {
 	network, err := c.Network(ctx)
 	if err != nil {
 		return nil, err
@@ -188,7 +188,7 @@ func (c *Client) ItsNode(ctx context.Context, institution Opening, name string) 
 	if err != nil {
 		return nil, err
 	}
-	named := NamedOpening{institution, node.Institution}
+	named := NamedCommitmentOpening{institution, node.Institution}
 	if !slices.ContainsFunc(list, named.Matches) {
 		return nil, fmt.Errorf("node: %s is a node of %s, and %s has applied under another name: name its own node, and its own salt", node.Name, node.Institution, institution.Reporter)
 	}
@@ -241,11 +241,11 @@ func (r *Conformance) Text() ([]byte, error) {
 }
 
 // NodeRecord returns the part of a node's record that an audit needs.
-func NodeRecord(n *apiv1.Node) (*risk.PutNode, error) {
+func NodeRecord(n *apiv1.Node) (*risk.NodeRecord, error) {
 	if len(n.LogKey) != ed25519.PublicKeySize {
 		return nil, fmt.Errorf("node: the record of %s has no log key", n.Name)
 	}
-	return &risk.PutNode{Name: n.Name, HTTP: n.Http, LogKey: publicKey(n.LogKey)}, nil
+	return &risk.NodeRecord{Name: n.Name, HTTP: n.Http, LogKey: publicKey(n.LogKey)}, nil
 }
 
 // ReadPublicKey reads an Ed25519 public key from the text of a PEM file of that name.

@@ -15,21 +15,21 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Amounts is the unit of the amounts in a text or a file.
-type Amounts string
+// AmountUnit is the unit of the amounts in a text or a file.
+type AmountUnit string
 
 const (
 	// AmountsFen means minor units, such as cents or fen (hundredths of a yuan). Rules and nodes
 	// use this unit.
-	AmountsFen Amounts = "fen"
+	AmountsFen AmountUnit = "fen"
 	// AmountsYuan means major units, such as yuan, each worth 100 minor units.
-	AmountsYuan Amounts = "yuan"
+	AmountsYuan AmountUnit = "yuan"
 )
 
-// ParseAmounts parses the name of a unit. With an empty name, amounts are read as minor units, but
+// ParseAmountUnit parses the name of a unit. With an empty name, amounts are read as minor units, but
 // an amount with decimals is rejected, because 12500.00 could be in either unit.
-func ParseAmounts(name string) (Amounts, error) {
-	switch a := Amounts(name); a {
+func ParseAmountUnit(name string) (AmountUnit, error) {
+	switch a := AmountUnit(name); a {
 	case "", AmountsFen, AmountsYuan:
 		return a, nil
 	}
@@ -40,7 +40,7 @@ func ParseAmounts(name string) (Amounts, error) {
 var errNoUnit = bilingual.Errorf("可能以元为单位，也可能以分为单位，请使用 --amounts yuan 或 --amounts fen", "so it may be in yuan or in fen; say --amounts yuan or --amounts fen")
 
 // parseMinor parses an amount in unit a and returns it in minor units.
-func (a Amounts) parseMinor(text string) (int64, error) {
+func (a AmountUnit) parseMinor(text string) (int64, error) {
 	normalised := strings.TrimSpace(norm.NFKC.String(text))
 	number := strings.TrimSpace(strings.TrimRight(strings.TrimLeft(normalised, "¥$€£ "), "元 "))
 	whole, decimals, ok := splitAmount(number)
@@ -88,7 +88,7 @@ var (
 )
 
 // explainInvalid returns an error that says why number is not a valid amount, and how to fix it.
-func (a Amounts) explainInvalid(number string) error {
+func (a AmountUnit) explainInvalid(number string) error {
 	_, decimals, _ := strings.Cut(number, ".")
 	switch {
 	case negativeAmount.MatchString(number):
@@ -106,7 +106,7 @@ func (a Amounts) explainInvalid(number string) error {
 const useAmountDecimal = "give it as amount_decimal, which takes amounts of any currency as they are written"
 
 // validateCurrency rejects AmountsYuan for a currency that does not have two decimal places.
-func (a Amounts) validateCurrency(p *apiv1.Payment) error {
+func (a AmountUnit) validateCurrency(p *apiv1.Payment) error {
 	if a != AmountsYuan || p.GetAmount() == 0 || p.Currency == "" {
 		return nil
 	}
@@ -173,7 +173,7 @@ func findAmbiguousAmount(columns []Column, row *Row) error {
 		if columns[i].Field != "amount" || strings.Trim(row.Cells[i], "0123456789") == "" {
 			continue
 		}
-		if _, err := Amounts("").parseMinor(row.Cells[i]); errors.Is(err, errNoUnit) {
+		if _, err := AmountUnit("").parseMinor(row.Cells[i]); errors.Is(err, errNoUnit) {
 			return bilingual.Errorf("第 %d 行：金额：%v", "line %d: amount: %w", row.Line, err)
 		}
 	}

@@ -12,7 +12,7 @@ import (
 func TestParseAmount(t *testing.T) {
 	for _, c := range []struct {
 		text      string
-		unit      client.Amounts
+		unit      client.AmountUnit
 		want      int64
 		wantError string
 	}{
@@ -108,7 +108,7 @@ func TestDecimalAmountWithoutUnitStopsRun(t *testing.T) {
 				t.Errorf("got error %v; want a warning about earlier answers only if there were any", err)
 			}
 			openRows := func() *client.RowReader {
-				rows, err := client.NewRowReader(strings.NewReader(test.text), client.QuestionRows(o))
+				rows, err := client.NewRowReader(strings.NewReader(test.text), client.PaymentRowOptions(o))
 				if err != nil {
 					t.Fatal(err)
 				}

@@ -63,13 +63,13 @@ func TestALoneCheckWaitsForNobody(t *testing.T) {
 func TestANodeThatHangsIsPassedOver(t *testing.T) {
 	runWithNodes(t, 2, func(t *testing.T, w *fakeNodes) {
 		a := w.startAsker(client.AskerConfig{AnswerWithin: 300 * time.Millisecond, Streams: 1})
-		w.net.Dark(host(0), true)
+		w.net.SetUnresponsive(host(0), true)
 		checkTimed(t.Context(), a, deviceQuestion(t, "bad")).expect(t, "deny", codes.OK, 300*time.Millisecond)
 		for range 20 { // and nobody else waits for it
 			checkTimed(t.Context(), a, deviceQuestion(t, "bad")).expect(t, "deny", codes.OK, 0)
 			time.Sleep(100 * time.Millisecond)
 		}
-		w.net.Dark(host(0), false)
+		w.net.SetUnresponsive(host(0), false)
 		time.Sleep(10 * time.Second)
 		before := w.nodes[0].answered()
 		checkTimed(t.Context(), a, deviceQuestion(t, "good")).expect(t, "allow", codes.OK, 0)
@@ -224,7 +224,7 @@ func TestAHedgeCutsTheTail(t *testing.T) {
 			for range 20 * callers { // earns the hedges
 				checkTimed(t.Context(), a, deviceQuestion(t, "bad")).expect(t, "deny", codes.OK, 0)
 			}
-			w.net.Dark(host(0), true)
+			w.net.SetUnresponsive(host(0), true)
 			took := make([]time.Duration, callers)
 			var group sync.WaitGroup
 			for i := range callers {
@@ -292,7 +292,7 @@ func TestWithoutAnAnswerThereIsAnErrorOrTheDeclaredAdvice(t *testing.T) {
 	runWithNodes(t, 1, func(t *testing.T, w *fakeNodes) {
 		a := w.startAsker(client.AskerConfig{Timeout: 3 * time.Second})
 		cautious := w.startAsker(client.AskerConfig{NoAnswer: risk.HoldFunds})
-		w.net.Dark(host(0), true)
+		w.net.SetUnresponsive(host(0), true)
 		checkTimed(t.Context(), a, deviceQuestion(t, "good")).expect(t, "", codes.DeadlineExceeded, 3*time.Second)
 		short, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 		defer cancel()
@@ -446,7 +446,7 @@ func TestOtherInstitutionsAreAskedWhereThatIsAllowed(t *testing.T) {
 	runWithNodes(t, 1, func(t *testing.T, w *fakeNodes) {
 		other := w.add(w.pki.certificate(t, "net/rival/node/n1"))
 		shy, open := w.startAsker(client.AskerConfig{Timeout: time.Second}), w.startAsker(client.AskerConfig{OtherInstitutions: true})
-		w.net.Dark(host(0), true)
+		w.net.SetUnresponsive(host(0), true)
 		checkTimed(t.Context(), shy, deviceQuestion(t, "bad")).expect(t, "", codes.DeadlineExceeded, time.Second)
 		if other.answered() > 0 {
 			t.Errorf("%d questions went to another institution", other.answered())
@@ -462,15 +462,15 @@ func TestANodeThatHelpedOutDoesNotMakeItselfOneOfOurs(t *testing.T) {
 		rival.institution, rival.peers = "rival", []string{w.nodes[0].address}
 		c := w.client()
 		for _, dark := range []bool{false, true} { // in the second round, only the rival answers
-			w.net.Dark(host(0), dark)
+			w.net.SetUnresponsive(host(0), dark)
 			if _, err := c.Network(t.Context()); err != nil {
 				t.Fatal(err)
 			}
 		}
-		w.net.Dark(host(0), false)
+		w.net.SetUnresponsive(host(0), false)
 		a := newAsker(t, c, client.AskerConfig{Timeout: time.Second})
 		synctest.Wait()
-		w.net.Dark(host(0), true)
+		w.net.SetUnresponsive(host(0), true)
 		checkTimed(t.Context(), a, deviceQuestion(t, "bad")).expect(t, "", codes.DeadlineExceeded, time.Second)
 		if rival.answered() > 0 {
 			t.Errorf("%d questions went to another institution", rival.answered())
@@ -481,7 +481,7 @@ func TestANodeThatHelpedOutDoesNotMakeItselfOneOfOurs(t *testing.T) {
 func TestCloseAnswersWhoWaits(t *testing.T) {
 	runWithNodes(t, 1, func(t *testing.T, w *fakeNodes) {
 		a := w.startAsker(client.AskerConfig{NoAnswer: risk.Deny})
-		w.net.Dark(host(0), true)
+		w.net.SetUnresponsive(host(0), true)
 		var group sync.WaitGroup
 		for range 5 {
 			group.Go(func() {

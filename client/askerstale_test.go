@@ -17,7 +17,7 @@ func TestStaleAnswerOfStartingNodeIsReturned(t *testing.T) {
 				fake.nodes[0].setAnswerChange(func(out *apiv1.CheckResponse) { out.Advice, out.Stale, out.AgeMs = "step_up", true, 9_223_372_036_854 })
 				a := fake.startAsker(client.AskerConfig{})
 				if otherNodes > 0 {
-					fake.net.Dark(host(1), true) // the host stops responding
+					fake.net.SetUnresponsive(host(1), true) // the host stops responding
 				}
 				start := time.Now()
 				answer, err := a.Check(t.Context(), deviceQuestion(t, "good"))

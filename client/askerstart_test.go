@@ -15,7 +15,7 @@ import (
 func TestAskerStartsWhileNodeIsDown(t *testing.T) {
 	t.Run("waits for the node", func(t *testing.T) {
 		runWithNodes(t, 1, func(t *testing.T, fake *fakeNodes) {
-			fake.net.Dark(host(0), true) // the host stops responding
+			fake.net.SetUnresponsive(host(0), true) // the host stops responding
 			a := fake.startAsker(client.AskerConfig{Timeout: 3 * time.Second})
 			got := checkTimed(t.Context(), a, deviceQuestion(t, "good"))
 			got.expect(t, "", codes.DeadlineExceeded, 3*time.Second)
@@ -27,7 +27,7 @@ func TestAskerStartsWhileNodeIsDown(t *testing.T) {
 			if err := a.Await(shortCtx); err == nil || !strings.Contains(err.Error(), "token key: ") {
 				t.Errorf("Await with the node down: got %v, want a token key error", err)
 			}
-			fake.net.Dark(host(0), false)
+			fake.net.SetUnresponsive(host(0), false)
 			if err := a.Await(t.Context()); err != nil {
 				t.Error(err)
 			}
@@ -39,7 +39,7 @@ func TestAskerStartsWhileNodeIsDown(t *testing.T) {
 			foreignNode := fake.add(fake.pki.certificate(t, "net/rival/node/n2"))
 			secondNode := fake.add(fake.pki.certificate(t, "net/acme/node/n3"))
 			secondNode.peers, secondNode.ownPeers = []string{fake.nodes[0].address}, []string{secondNode.address}
-			fake.net.Dark(host(0), true)
+			fake.net.SetUnresponsive(host(0), true)
 			a := fake.startAsker(client.AskerConfig{Nodes: []string{foreignNode.address, secondNode.address}})
 			got := checkTimed(t.Context(), a, deviceQuestion(t, "bad"))
 			got.expect(t, "deny", codes.OK, got.took)

@@ -51,8 +51,8 @@ func newFile(path string, block *pem.Block, mode os.FileMode) error {
 	return errors.Join(pem.Encode(f, block), f.Sync(), f.Close())
 }
 
-// LoadEitherKey returns the public key from a PEM file, which may have the private or the public key.
-func LoadEitherKey(path string) (risk.PublicKey, error) {
+// PublicKeyFromPEMFile returns the public key from a PEM file, which may have the private or the public key.
+func PublicKeyFromPEMFile(path string) (risk.PublicKey, error) {
 	if key, err := LoadSigningKey(path); err == nil {
 		return publicKey(key.Public().(ed25519.PublicKey)), nil
 	}

@@ -401,9 +401,9 @@ func streamEndError(err error) error {
 	return err
 }
 
-// QuestionRows sets the columns that a file of checks may have. The caller sets Identity, the kind of the identifiers
+// PaymentRowOptions sets the columns that a file of checks may have. The caller sets Identity, the kind of the identifiers
 // in a file without columns.
-func QuestionRows(o RowOptions) RowOptions {
+func PaymentRowOptions(o RowOptions) RowOptions {
 	o.Fields, o.Repeat = QuestionFields(), true
 	return o
 }

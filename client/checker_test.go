@@ -24,7 +24,7 @@ func tokenOf(t testing.TB, kind risk.Kind, value string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	asked, err := ring.List(kind, value)
+	asked, err := ring.TokenForListing(kind, value)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -42,12 +42,12 @@ func checkPatiently(t testing.TB, c *client.Client, text string, o client.RowOpt
 }
 
 func newLines(text string) (*client.RowReader, error) {
-	return client.NewRowReader(strings.NewReader(text), client.QuestionRows(deviceLines))
+	return client.NewRowReader(strings.NewReader(text), client.PaymentRowOptions(deviceLines))
 }
 
 func runChecker(t testing.TB, checker *client.Checker, text string, o client.RowOptions) (answers []string, err error) {
 	t.Helper()
-	rows, err := client.NewRowReader(strings.NewReader(text), client.QuestionRows(o))
+	rows, err := client.NewRowReader(strings.NewReader(text), client.PaymentRowOptions(o))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -262,7 +262,7 @@ func TestACheckerEndsWhenTheCallerHasEnough(t *testing.T) {
 	p := newPKI(t)
 	c := dialNode(t, p, p.startNode(t, listed).address, "")
 	enough := errors.New("enough")
-	rows, err := client.NewRowReader(strings.NewReader(text), client.QuestionRows(deviceLines))
+	rows, err := client.NewRowReader(strings.NewReader(text), client.PaymentRowOptions(deviceLines))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -276,7 +276,7 @@ func TestACheckerEndsWhenTheCallerHasEnough(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
-	rows, _ = client.NewRowReader(strings.NewReader(text), client.QuestionRows(deviceLines))
+	rows, _ = client.NewRowReader(strings.NewReader(text), client.PaymentRowOptions(deviceLines))
 	checker.Answer = func(a client.Answer) error {
 		if a.Line == 1000 {
 			cancel()

@@ -77,7 +77,7 @@ func (c *Client) undisputedAge(ctx context.Context, now time.Time) (time.Duratio
 		}
 		return nil
 	})
-	delay, _ := blame.DisputeTime(delays)
+	delay, _ := blame.DiscoveryDelay(delays)
 	return delay, err
 }
 
@@ -98,7 +98,7 @@ func (c *Client) reportedPlaces(ctx context.Context, now time.Time, undisputedAf
 				places = append(places, placesByKey[key])
 			}
 			p := stoppedPayment(d, now, undisputedAfter)
-			if p.Outcome == blame.OutcomeUnknown && p.Usual { // the amount is usual for the payer
+			if p.Outcome == blame.OutcomeUnknown && p.HasUsualAmount { // the amount is usual for the payer
 				if p.Outcome, err = c.outcomeFromIdentityCheck(ctx, d); err != nil {
 					return err
 				}
@@ -147,7 +147,7 @@ func stoppedPayment(d *apiv1.Decision, now time.Time, undisputedAfter time.Durat
 	}
 	for _, f := range d.Facts {
 		if f.About == risk.RolePayer.String() {
-			p.Usual = p.Payer != "" && blame.IsUsualAmount(f.HabitPayments, f.HabitMean, d.Payment.GetAmount())
+			p.HasUsualAmount = p.Payer != "" && blame.IsUsualAmount(f.HabitPayments, f.HabitMean, d.Payment.GetAmount())
 		}
 	}
 	switch finding := d.LastFinding().GetResult(); {

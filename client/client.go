@@ -23,7 +23,7 @@ import (
 // to other institutions. Any node accepts commands, so commands always go on to another node if one does not answer.
 type Client struct {
 	profile *Profile
-	files   *identity.OwnFiles
+	files   *identity.ClientTLSFiles
 	tls     *tls.Config       // from the files as they were in Dial
 	caller  identity.Identity // in the certificate of tls
 	reach   Reach

@@ -53,14 +53,14 @@ func TestALiftNamesItsListing(t *testing.T) {
 		t.Fatal(got.counts())
 	}
 	id := risk.ListingID{Leaf: 1}
-	if _, err := client.Lift(t.Context(), n.author(), risk.LiftError, "", id); err != nil {
+	if _, err := client.Lift(t.Context(), n.author(), risk.LiftWrongReport, "", id); err != nil {
 		t.Fatal(err)
 	}
-	_, err := client.Lift(t.Context(), n.author(), risk.LiftError, "", id)
+	_, err := client.Lift(t.Context(), n.author(), risk.LiftWrongReport, "", id)
 	if err == nil || !strings.Contains(err.Error(), "listing 1.0: ended: ") {
 		t.Errorf("a second lift: %v", err)
 	}
-	if _, err := client.Lift(t.Context(), n.author(), risk.LiftError, ""); err == nil {
+	if _, err := client.Lift(t.Context(), n.author(), risk.LiftWrongReport, ""); err == nil {
 		t.Error("a lift of nothing was sent")
 	}
 }

@@ -28,7 +28,7 @@ func NewCodesChange(current *risk.InstitutionCodes) *CodesChange {
 
 // Add adds names and identifier kinds to an institution. If the institution is new, the first name
 // becomes its code. Adding a retired name reactivates it.
-func (c *CodesChange) Add(kinds risk.KindSet, names ...string) (*risk.InstitutionCode, error) {
+func (c *CodesChange) Add(kinds risk.KindSet, names ...string) (*risk.InstitutionCodeEntry, error) {
 	names, err := normaliseNames(kinds, names)
 	if err != nil {
 		return nil, err
@@ -42,7 +42,7 @@ func (c *CodesChange) Add(kinds risk.KindSet, names ...string) (*risk.Institutio
 			"kind: is missing; %q is a new code, so give the kinds of identifiers that begin with it: merchant, terminal, store, account", names[0])
 	case index < 0:
 		index = len(c.After.List)
-		c.After.List = append(c.After.List, risk.InstitutionCode{})
+		c.After.List = append(c.After.List, risk.InstitutionCodeEntry{})
 	}
 	institution := &c.After.List[index]
 	institution.Kinds |= kinds
@@ -78,7 +78,7 @@ func (c *CodesChange) MoveToSuccessor(oldName, successor string) error {
 
 // Retire marks a name as retired at the given time, in Unix milliseconds. Retiring an institution's
 // code retires all its names. Checks still find listings under retired names.
-func (c *CodesChange) Retire(name string, retiredAt int64) (*risk.InstitutionCode, error) {
+func (c *CodesChange) Retire(name string, retiredAt int64) (*risk.InstitutionCodeEntry, error) {
 	index, err := c.findExisting(name)
 	if err != nil {
 		return nil, err
@@ -93,7 +93,7 @@ func (c *CodesChange) Retire(name string, retiredAt int64) (*risk.InstitutionCod
 
 // Remove removes a name that was assigned by mistake. Checks for the institution then no longer
 // find listings under that name. Removing an institution's code removes the whole institution.
-func (c *CodesChange) Remove(name string) (*risk.InstitutionCode, error) {
+func (c *CodesChange) Remove(name string) (*risk.InstitutionCodeEntry, error) {
 	index, err := c.findExisting(name)
 	if err != nil {
 		return nil, err
@@ -126,14 +126,14 @@ func normaliseNames(kinds risk.KindSet, texts []string) (names []string, err err
 	return names, nil
 }
 
-func nameIndex(institution *risk.InstitutionCode, name string) int {
+func nameIndex(institution *risk.InstitutionCodeEntry, name string) int {
 	return slices.IndexFunc(institution.Names, func(n risk.InstitutionName) bool { return n.Name == name })
 }
 
 // find returns the index of the institution with this code, or with this alias for one of the
 // kinds. It returns -1 if there is none.
 func (c *CodesChange) find(kinds risk.KindSet, name string) (int, error) {
-	if index := slices.IndexFunc(c.After.List, func(i risk.InstitutionCode) bool { return i.Code() == name }); index >= 0 {
+	if index := slices.IndexFunc(c.After.List, func(i risk.InstitutionCodeEntry) bool { return i.Code() == name }); index >= 0 {
 		return index, nil
 	}
 	if kinds == 0 {
@@ -163,7 +163,7 @@ func (c *CodesChange) findExisting(raw string) (int, error) {
 	return index, err
 }
 
-func validateNameCount(institution *risk.InstitutionCode) error {
+func validateNameCount(institution *risk.InstitutionCodeEntry) error {
 	if len(institution.Names) > risk.MaxInstitutionNames {
 		return bilingual.Errorf("%s 将有 %d 个名称，最多 %d 个，请用 risknet institution code retire --wrong 去掉一个",
 			"name: %s would have %d names; at most %d are allowed, so remove one with risknet institution code retire --wrong", institution.Code(), len(institution.Names), risk.MaxInstitutionNames)
@@ -195,9 +195,9 @@ func (c *CodesChange) Send(ctx context.Context, sender Sender) (receipt *apiv1.R
 
 // differences returns the changed entries. Removals come first, so that their names are free for
 // reuse.
-func (c *CodesChange) differences() (changes []risk.InstitutionCode) {
-	byCode := func(codes *risk.InstitutionCodes) map[string]*risk.InstitutionCode {
-		index := map[string]*risk.InstitutionCode{}
+func (c *CodesChange) differences() (changes []risk.InstitutionCodeEntry) {
+	byCode := func(codes *risk.InstitutionCodes) map[string]*risk.InstitutionCodeEntry {
+		index := map[string]*risk.InstitutionCodeEntry{}
 		for i := range codes.List {
 			index[codes.List[i].Code()] = &codes.List[i]
 		}
@@ -206,7 +206,7 @@ func (c *CodesChange) differences() (changes []risk.InstitutionCode) {
 	before, after := byCode(c.before), byCode(c.After)
 	for i := range c.before.List {
 		if code := c.before.List[i].Code(); after[code] == nil {
-			changes = append(changes, risk.InstitutionCode{Names: []risk.InstitutionName{{Name: code}}})
+			changes = append(changes, risk.InstitutionCodeEntry{Names: []risk.InstitutionName{{Name: code}}})
 		}
 	}
 	for _, institution := range c.After.List {

@@ -42,7 +42,7 @@ func listRowOptions(format client.Format, mappings ...string) client.RowOptions 
 }
 
 func paymentRowOptions(format client.Format, mappings ...string) client.RowOptions {
-	return client.QuestionRows(client.RowOptions{Format: format, Columns: columns(mappings...)})
+	return client.PaymentRowOptions(client.RowOptions{Format: format, Columns: columns(mappings...)})
 }
 
 // Mapping one column explicitly must not disable detection of the others.
@@ -135,8 +135,8 @@ func TestRowsWithEndedStateAreSkipped(t *testing.T) {
 			if skipped := slices.Collect(maps.Values(reader.SkippedByReason())); !slices.Equal(skipped, []int{1}) {
 				t.Errorf("%s: left out %v", text, reader.SkippedByReason())
 			}
-			if isReported := len(reader.UnknownStates) > 0; isReported != strings.Contains(states[2], "复核") && isReported != strings.Contains(states[2], "review") {
-				t.Errorf("%s: unknown states %q", text, reader.UnknownStates)
+			if isReported := len(reader.UnknownStatusValues) > 0; isReported != strings.Contains(states[2], "复核") && isReported != strings.Contains(states[2], "review") {
+				t.Errorf("%s: unknown states %q", text, reader.UnknownStatusValues)
 			}
 		}
 	}

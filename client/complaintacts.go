@@ -39,7 +39,7 @@ func (s *Sealer) PrepareAct(author *Author, c *apiv1.Complaint, answer risk.Comp
 // the content keys for our newest key, for the hub, and for the institutions in others.
 // Institutions without a key are skipped.
 func (s *Sealer) PrepareShare(p *Profile, c *apiv1.Complaint, others ...string) (act PreparedAct, err error) {
-	act.Act = risk.Share
+	act.Act = risk.ShareKeys
 	if act.Complaint, err = risk.ParseID(c.Id); err != nil {
 		return act, err
 	}
@@ -150,9 +150,9 @@ func openComplaints(ctx context.Context, author Sender, list []Objection) (size 
 
 // HandledRequest is the result of [HandleRequest].
 type HandledRequest struct {
-	Opened []Objection // without receipts; only the filer knows them
-	Acts   []ActResult
-	Size   uint64 // ledger size; zero if nothing was sent
+	Opened     []Objection // without receipts; only the filer knows them
+	Acts       []ActResult
+	LedgerSize uint64 // zero if nothing was sent
 }
 
 // HandleRequest is run by the hub. It opens the complaints in a request and then sends its actions.
@@ -171,7 +171,7 @@ func HandleRequest(ctx context.Context, author *Author, text []byte) (result Han
 		for i := range list {
 			opened[i].Complaining = list[i]
 		}
-		if result.Size, err = openComplaints(ctx, author, opened); err != nil {
+		if result.LedgerSize, err = openComplaints(ctx, author, opened); err != nil {
 			return result, err
 		}
 		result.Opened = opened
@@ -179,7 +179,7 @@ func HandleRequest(ctx context.Context, author *Author, text []byte) (result Han
 	if len(acts) > 0 {
 		var size uint64
 		result.Acts, size, err = SendActs(ctx, author, acts...)
-		result.Size = max(result.Size, size)
+		result.LedgerSize = max(result.LedgerSize, size)
 	}
 	return result, err
 }

@@ -77,16 +77,16 @@ func TestHandleRequest(t *testing.T) {
 	network := &refusingNetwork{}
 	author := &Author{Network: risk.Hash{7}, Reporter: risk.ID{1}, To: network, Keys: []ed25519.PrivateKey{key}}
 	request := NewComplaintRequest(author.Network, "2", AcceptableComplaints(makeComplaints(1, 2)))
-	receipt, id := NewReceipt()
+	receipt, id := NewComplaintReceipt()
 	body := risk.NewBody(nil)
-	request.Answers = []AnswerToSend{{Receipt: receipt, Act: "send_papers", Salt: body.Salt[:]}}
+	request.Answers = []ForwardedAct{{Receipt: receipt, Act: "send_papers", Salt: body.Salt[:]}}
 	text, err := json.Marshal(request)
 	if err != nil {
 		t.Fatal(err)
 	}
 	result, err := HandleRequest(t.Context(), author, text)
-	if err != nil || result.Size != 43 || len(network.sent) != 2 {
-		t.Fatalf("size %d, %d commands, %v", result.Size, len(network.sent), err)
+	if err != nil || result.LedgerSize != 43 || len(network.sent) != 2 {
+		t.Fatalf("size %d, %d commands, %v", result.LedgerSize, len(network.sent), err)
 	}
 	if len(result.Opened) != 2 || result.Opened[0].Refusal != "" || result.Opened[1].Refusal != risk.AlreadyExists.String() {
 		t.Errorf("opened %+v", result.Opened)
@@ -94,7 +94,7 @@ func TestHandleRequest(t *testing.T) {
 	if len(result.Acts) != 1 || result.Acts[0].Complaint != id || result.Acts[0].Act != risk.SendPapers || result.Acts[0].Refusal != "" {
 		t.Errorf("got acts %+v", result.Acts)
 	}
-	if result, err := HandleRequest(t.Context(), &Author{Network: risk.Hash{8}, To: network}, text); err == nil || result.Size != 0 || len(network.sent) != 2 {
+	if result, err := HandleRequest(t.Context(), &Author{Network: risk.Hash{8}, To: network}, text); err == nil || result.LedgerSize != 0 || len(network.sent) != 2 {
 		t.Errorf("a request for another network: %+v, %v", result, err)
 	}
 }

@@ -22,12 +22,12 @@ type ComplaintRequest struct {
 	Network    string            `json:"network"`
 	From       string            `json:"from"` // reporting id of the institution
 	Complaints []ComplaintToOpen `json:"complaints,omitempty"`
-	Answers    []AnswerToSend    `json:"answers,omitempty"`
+	Answers    []ForwardedAct    `json:"answers,omitempty"`
 }
 
-// AnswerToSend is an action on a complaint that the hub opened for the institution. Receipt is the
+// ForwardedAct is an action on a complaint that the hub opened for the institution. Receipt is the
 // complaint's secret, which authorizes the action.
-type AnswerToSend struct {
+type ForwardedAct struct {
 	Receipt string `json:"receipt"`
 	Act     string `json:"act"` // send_papers or cancel
 	Words   []byte `json:"words,omitempty"`
@@ -55,16 +55,16 @@ func (r *ComplaintRequest) PreparedActs() (list []PreparedAct, err error) {
 	return list, nil
 }
 
-// ValidatePassedAct checks an action that the filer wants to pass to the hub. It returns an error
+// ValidateForwardedAct checks an action that the filer wants to pass to the hub. It returns an error
 // if the complaint has ended, or if the action sends documents ("papers") that nobody requested.
-func ValidatePassedAct(c *apiv1.Complaint, act risk.ComplaintAct) error {
+func ValidateForwardedAct(c *apiv1.Complaint, act risk.ComplaintAct) error {
 	state, err := risk.ParseComplaintState(c.State)
 	switch {
 	case err != nil: // a newer state; let the hub decide
 		return nil
 	case state.Closed():
 		return bilingual.Errorf("该异议申诉已结束，无法再补充材料或撤回", "receipt: the complaint has ended, so no papers can be sent and it cannot be cancelled")
-	case act == risk.SendPapers && state != risk.MorePapers:
+	case act == risk.SendPapers && state != risk.AwaitingDocuments:
 		return bilingual.Errorf("报送机构目前没有要求补充材料，无法提交；请用 risknet complaint show --receipt 查看由谁处理、何时到期",
 			"receipt: the reporter has not asked for papers, so none can be sent; risknet complaint show --receipt shows who has to act next, and by when")
 	}
@@ -83,7 +83,7 @@ func VerifyReceipt(c *apiv1.Complaint, receipt string) error {
 // PassAct asks the hub to act on a complaint that it opened for us. The receipt authorizes the
 // action. PassAct returns the name of the hub node that received the request.
 func (s *Sealer) PassAct(ctx context.Context, hub HubNode, network risk.Hash, c *apiv1.Complaint, receipt string, act risk.ComplaintAct, content ComplaintContent) (node string, err error) {
-	if err := errors.Join(VerifyReceipt(c, receipt), ValidatePassedAct(c, act)); err != nil {
+	if err := errors.Join(VerifyReceipt(c, receipt), ValidateForwardedAct(c, act)); err != nil {
 		return "", err
 	}
 	body, _, err := s.Seal(content, c.Reporter)
@@ -91,7 +91,7 @@ func (s *Sealer) PassAct(ctx context.Context, hub HubNode, network risk.Hash, c 
 		return "", err
 	}
 	request := NewComplaintRequest(network, hub.Profile().Reporter, nil)
-	request.Answers = []AnswerToSend{{Receipt: receipt, Act: act.String(), Words: body.Data, Salt: body.Salt[:]}}
+	request.Answers = []ForwardedAct{{Receipt: receipt, Act: act.String(), Words: body.Data, Salt: body.Salt[:]}}
 	return hub.PassToHub(ctx, request)
 }
 
@@ -138,7 +138,7 @@ func (c *Client) sendSealedToHub(ctx context.Context, hub string, text []byte, r
 	if keys[hub] == nil {
 		return "", ErrNoHubKey
 	}
-	if request.Sealed, err = sealed.SealLetter(text, keys[hub]); err != nil {
+	if request.Sealed, err = sealed.SealLongText(text, keys[hub]); err != nil {
 		return "", err
 	}
 	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.PassToHubResponse, error) {
@@ -147,8 +147,8 @@ func (c *Client) sendSealedToHub(ctx context.Context, hub string, text []byte, r
 	return out.GetNode(), err
 }
 
-// PassedRequest is a request that is waiting to be handled by the hub.
-type PassedRequest struct {
+// ForwardedRequest is a request that is waiting to be handled by the hub.
+type ForwardedRequest struct {
 	ID          string
 	Institution string // the sender
 	Text        []byte // for [ParseComplaintRequest]
@@ -158,11 +158,11 @@ type PassedRequest struct {
 
 // PassedToHub reads the hub's queue of requests from [Client.PassToHub]. It removes the requests
 // whose IDs are in handledIDs, and returns those still waiting.
-func (c *Client) PassedToHub(ctx context.Context, handledIDs ...string) (list []PassedRequest, err error) {
+func (c *Client) PassedToHub(ctx context.Context, handledIDs ...string) (list []ForwardedRequest, err error) {
 	return c.passedToHub(ctx, "", handledIDs)
 }
 
-func (c *Client) passedToHub(ctx context.Context, topic string, handledIDs []string) (list []PassedRequest, err error) {
+func (c *Client) passedToHub(ctx context.Context, topic string, handledIDs []string) (list []ForwardedRequest, err error) {
 	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.PassedToHubResponse, error) {
 		return apiv1.NewComplaintsClient(conn).PassedToHub(ctx, &apiv1.PassedToHubRequest{Drop: handledIDs, About: topic})
 	})
@@ -174,7 +174,7 @@ func (c *Client) passedToHub(ctx context.Context, topic string, handledIDs []str
 		return nil, err
 	}
 	for _, passed := range out.Passed {
-		r := PassedRequest{ID: passed.Id, Institution: passed.Institution, sentAt: passed.AtMs}
+		r := ForwardedRequest{ID: passed.Id, Institution: passed.Institution, sentAt: passed.AtMs}
 		r.Text, r.Err = sealed.Open(passed.Sealed, keys...)
 		list = append(list, r)
 	}

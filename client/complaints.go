@@ -23,12 +23,12 @@ import (
 // ComplaintContent is the content of a complaint or a reply: a text and a list of documents. It is always sent
 // encrypted.
 type ComplaintContent struct {
-	Text   string  `json:"text,omitempty"`
-	Papers []Paper `json:"papers,omitempty"`
+	Text   string         `json:"text,omitempty"`
+	Papers []DocumentInfo `json:"papers,omitempty"`
 }
 
-// Paper describes a document. The document itself is not sent.
-type Paper struct {
+// DocumentInfo describes a document. The document itself is not sent.
+type DocumentInfo struct {
 	Name   string `json:"name"`
 	SHA256 string `json:"sha256,omitempty"`
 	Holder string `json:"holder,omitempty"` // institution or office that has the document
@@ -40,9 +40,9 @@ func (c *Client) Complaint(ctx context.Context, id string, minLedgerSize uint64)
 	return c.complaint(ctx, &apiv1.GetComplaintRequest{Id: id, MinSize: minLedgerSize})
 }
 
-// ComplaintOf returns the state and deadlines of a complaint, without its texts. receipt is the
-// secret from [NewReceipt].
-func (c *Client) ComplaintOf(ctx context.Context, receipt string) (*apiv1.Complaint, error) {
+// ComplaintByReceipt returns the state and deadlines of a complaint, without its texts. receipt is the
+// secret from [NewComplaintReceipt].
+func (c *Client) ComplaintByReceipt(ctx context.Context, receipt string) (*apiv1.Complaint, error) {
 	id, err := ParseReceipt(receipt)
 	if err != nil {
 		return nil, err
@@ -167,9 +167,9 @@ func (p *Profile) DecryptContent(body []byte) (*ComplaintContent, error) {
 	return parseComplaintContent(text)
 }
 
-// NewReceipt generates a receipt, the random secret given to the complainant. It also returns the
+// NewComplaintReceipt generates a receipt, the random secret given to the complainant. It also returns the
 // complaint ID derived from it.
-func NewReceipt() (receipt string, id risk.ID) {
+func NewComplaintReceipt() (receipt string, id risk.ID) {
 	var random risk.ID
 	_, _ = rand.Read(random[:]) // Read never returns an error
 	return random.String(), risk.ComplaintID(random)

@@ -46,7 +46,7 @@ func decryptSteps(c *apiv1.Complaint, privateKeys [][]byte, keysErr error) []Dec
 				text, err = opened, nil
 			}
 		}
-		if step.Act == risk.Share.String() {
+		if step.Act == risk.ShareKeys.String() {
 			keys := &sharedKeys{}
 			if err == nil && json.Unmarshal(text, keys) == nil {
 				contentKeys = append(contentKeys, keys.Keys...)
@@ -83,7 +83,7 @@ func (p *Profile) ShareContent(c *apiv1.Complaint, readers ...[]byte) (risk.Body
 		if len(step.Words) == 0 {
 			continue
 		}
-		if key, err := sealed.ContentKey(step.Words, privateKeys...); err == nil && step.Act != risk.Share.String() {
+		if key, err := sealed.ContentKey(step.Words, privateKeys...); err == nil && step.Act != risk.ShareKeys.String() {
 			share.Keys = append(share.Keys, key)
 		} else if text, err := sealed.Open(step.Words, privateKeys...); err == nil {
 			earlierShare := &sharedKeys{}

@@ -103,7 +103,7 @@ func (s *Sealer) PrepareComplaints(ids []risk.ListingID, ground risk.Ground, con
 			list = append(list, Objection{Complaining: PreparedComplaint{Filing: risk.Filing{Listing: id}}, Refusal: s.Refusals[i]})
 			continue
 		}
-		receipt, complaint := NewReceipt()
+		receipt, complaint := NewComplaintReceipt()
 		body, keyless, err := s.Seal(content, s.Reporters[i])
 		for _, reader := range keyless {
 			addMissing(reader)
@@ -142,14 +142,14 @@ func ContributingListings(d *apiv1.Decision) (ids []risk.ListingID, err error) {
 	return ids, nil
 }
 
-// NewPaper describes a document by its name and content hash. holder is the institution or office
+// NewDocumentInfo describes a document by its name and content hash. holder is the institution or office
 // that keeps the document.
-func NewPaper(name string, content io.Reader, holder string) (Paper, error) {
+func NewDocumentInfo(name string, content io.Reader, holder string) (DocumentInfo, error) {
 	hash := sha256.New()
 	if _, err := io.Copy(hash, content); err != nil {
-		return Paper{}, fmt.Errorf("paper: %w", err)
+		return DocumentInfo{}, fmt.Errorf("paper: %w", err)
 	}
-	return Paper{Name: name, SHA256: fmt.Sprintf("%x", hash.Sum(nil)), Holder: holder}, nil
+	return DocumentInfo{Name: name, SHA256: fmt.Sprintf("%x", hash.Sum(nil)), Holder: holder}, nil
 }
 
 // ReceiptText formats a receipt in groups of eight digits, for copying by hand.
@@ -180,10 +180,10 @@ func AllowedActs(c *apiv1.Complaint, institution, hub string, reporterIsLive boo
 		return nil
 	}
 	hasAskedForPapers := slices.ContainsFunc(c.Steps, func(s *apiv1.ComplaintStep) bool { return s.Act == risk.AskPapers.String() })
-	isUnanswered := state == risk.Open || state == risk.MorePapers
+	isUnanswered := state == risk.Open || state == risk.AwaitingDocuments
 	if institution == c.Reporter && reporterIsLive {
 		if acts = append(acts, risk.Concede); isUnanswered {
-			acts = append(acts, risk.Confirm)
+			acts = append(acts, risk.ConfirmListing)
 		}
 		if state == risk.Open && !hasAskedForPapers && !c.Late {
 			acts = append(acts, risk.AskPapers)
@@ -193,7 +193,7 @@ func AllowedActs(c *apiv1.Complaint, institution, hub string, reporterIsLive boo
 		acts = append(acts, risk.Uphold, risk.Amend, risk.Overturn)
 	}
 	if institution == c.Filer {
-		if state == risk.MorePapers && reporterIsLive {
+		if state == risk.AwaitingDocuments && reporterIsLive {
 			acts = append(acts, risk.SendPapers)
 		}
 		acts = append(acts, risk.Cancel)
@@ -201,17 +201,17 @@ func AllowedActs(c *apiv1.Complaint, institution, hub string, reporterIsLive boo
 	return acts
 }
 
-// PassedNode is the part of [Client] that fetches the requests that members have sent to the hub.
-type PassedNode interface {
-	PassedToHub(ctx context.Context, handled ...string) ([]PassedRequest, error)
+// ForwardedRequestSource is the part of [Client] that fetches the requests that members have sent to the hub.
+type ForwardedRequestSource interface {
+	PassedToHub(ctx context.Context, handled ...string) ([]ForwardedRequest, error)
 }
 
-// HandlePassedRequests calls handle for each request waiting at the hub, and returns how many there were.
+// HandleForwardedRequests calls handle for each request waiting at the hub, and returns how many there were.
 //
-// If handle returns a [CallError], HandlePassedRequests stops and leaves the request for the next call.
+// If handle returns a [CallError], HandleForwardedRequests stops and leaves the request for the next call.
 // Otherwise it removes the request, even if it was unreadable or refused. A failed removal is
 // harmless: the request is handled again, and the network refuses the duplicate complaints.
-func HandlePassedRequests(ctx context.Context, node PassedNode, handle func(*PassedRequest) error) (waiting int, err error) {
+func HandleForwardedRequests(ctx context.Context, node ForwardedRequestSource, handle func(*ForwardedRequest) error) (waiting int, err error) {
 	list, err := node.PassedToHub(ctx)
 	if err != nil {
 		return 0, err

@@ -52,7 +52,7 @@ func TestAllowedActs(t *testing.T) {
 
 func TestMoneyLaunderingListingsAreNotDisclosed(t *testing.T) {
 	d := &apiv1.Decision{Answer: &apiv1.CheckResponse{Reasons: []*apiv1.Reason{{Listing: "7.0", Code: 29}, {Rule: "large"}}}}
-	if _, err := DisclosableListings(d); !errors.Is(err, ErrNoNotice) { // the law forbids a notice
+	if _, err := DisclosableListings(d); !errors.Is(err, ErrNoticeForbidden) { // the law forbids a notice
 		t.Errorf("got %v", err)
 	}
 	d.Answer.Reasons = append(d.Answer.Reasons, &apiv1.Reason{Listing: "9.1", Code: 12}, &apiv1.Reason{Listing: "9.1", Code: 12})
@@ -98,11 +98,11 @@ func TestOnlyAuditorMayCosignHubDecision(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			_, err := a.DraftingWith(c.signer).Do(t.Context(), c.params, c.items, c.bodies)
-			drafted, ok := errors.AsType[*DraftedError](err)
+			drafted, ok := errors.AsType[*AddedToDraftError](err)
 			if !ok {
 				t.Fatal(err)
 			}
-			if err := drafted.Draft.VerifyAmong(a.Network, institutions, time.Now()); (err == nil) != c.isAccepted {
+			if err := drafted.Draft.VerifyAllowingAuditors(a.Network, institutions, time.Now()); (err == nil) != c.isAccepted {
 				t.Errorf("got %v", err)
 			}
 			if err := drafted.Draft.Verify(a.Network, hub.AuthorKeys, time.Now()); err == nil {

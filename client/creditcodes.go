@@ -19,10 +19,10 @@ import (
 // CreditCodes lists the merchants of a table together with their credit codes (company registration
 // numbers). Nodes receive only their tokens (keyed hashes).
 type CreditCodes struct {
-	// Unread is the number of credit codes that cannot be read, and FirstUnread is the error of the
+	// Unreadable is the number of credit codes that cannot be read, and FirstError is the error of the
 	// first one. The merchants on those lines are still monitored for new blacklist entries.
-	Unread      int
-	FirstUnread error
+	Unreadable int
+	FirstError error
 
 	merchants []merchantWithCode
 }
@@ -42,8 +42,8 @@ func (list *CreditCodes) add(keys *Keyring, row Row, merchantColumn, companyColu
 	number, err := token.Normalise(risk.KindMerchant, row.Cells[merchantColumn])
 	company, companyErr := token.Normalise(risk.KindCompany, row.Cells[companyColumn])
 	if err = errors.Join(err, companyErr); err != nil {
-		if list.Unread++; list.Unread == 1 { // counts unreadable codes
-			list.FirstUnread = fmt.Errorf("line %d: %w", row.Line, asFieldError(err))
+		if list.Unreadable++; list.Unreadable == 1 { // counts unreadable codes
+			list.FirstError = fmt.Errorf("line %d: %w", row.Line, asFieldError(err))
 		}
 		return
 	}
@@ -97,7 +97,7 @@ func (c *Client) WatchCreditCodes(ctx context.Context, list *CreditCodes) (quest
 		out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.LinkList, error) {
 			return apiv1.NewLinksClient(conn).WatchMerchants(ctx, in)
 		})
-		if LacksLinks(err) && len(batch) == 0 {
+		if IsLinksServiceUnavailable(err) && len(batch) == 0 {
 			return nil, numbers, nil
 		}
 		if err != nil {
@@ -111,9 +111,9 @@ func (c *Client) WatchCreditCodes(ctx context.Context, list *CreditCodes) (quest
 	return questions, numbers, nil
 }
 
-// LacksLinks reports whether a call failed because the node is too old, or belongs to another
+// IsLinksServiceUnavailable reports whether a call failed because the node is too old, or belongs to another
 // institution. It applies to the Links service, which asks whether two merchants are the same.
-func LacksLinks(err error) bool {
+func IsLinksServiceUnavailable(err error) bool {
 	callErr, ok := errors.AsType[*CallError](err)
 	return ok && (callErr.Status.Code() == codes.Unimplemented || callErr.Status.Code() == codes.PermissionDenied)
 }

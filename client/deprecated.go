@@ -50,6 +50,39 @@ type UnreadError = UnreadableLinesError
 // Deprecated: Use [ComplaintContent].
 type Words = ComplaintContent
 
+// Deprecated: Use [AmountUnit].
+type Amounts = AmountUnit
+
+// Deprecated: Use [ForwardedAct].
+type AnswerToSend = ForwardedAct
+
+// Deprecated: Use [AddedToDraftError].
+type DraftedError = AddedToDraftError
+
+// Deprecated: Use [ClosedDaySource].
+type MonthNode = ClosedDaySource
+
+// Deprecated: Use [NamedCommitmentOpening].
+type NamedOpening = NamedCommitmentOpening
+
+// Deprecated: Use [CommitmentOpening].
+type Opening = CommitmentOpening
+
+// Deprecated: Use [DocumentInfo].
+type Paper = DocumentInfo
+
+// Deprecated: Use [ForwardedRequestSource].
+type PassedNode = ForwardedRequestSource
+
+// Deprecated: Use [ForwardedRequest].
+type PassedRequest = ForwardedRequest
+
+// Deprecated: Use [RiskCodeCounts].
+type UnnamedCodes = RiskCodeCounts
+
+// Deprecated: Use [ErrNoticeForbidden].
+var ErrNoNotice = ErrNoticeForbidden
+
 // Deprecated: Use [FindAcquirer].
 func AcquirerNamed(directory *risk.InstitutionCodes, name string) (string, error) {
 	return FindAcquirer(directory, name)
@@ -87,12 +120,12 @@ func ListingsBehind(d *apiv1.Decision) (ids []risk.ListingID, err error) {
 }
 
 // Deprecated: Use [BuildMonthReport].
-func MonthOf(ctx context.Context, node MonthNode, month string, now time.Time) (*figures.Month, error) {
+func MonthOf(ctx context.Context, node ClosedDaySource, month string, now time.Time) (*figures.Month, error) {
 	return BuildMonthReport(ctx, node, month, now)
 }
 
 // Deprecated: Use [InstitutionName].
-func NameOf(openings []NamedOpening, institution *apiv1.Institution) string {
+func NameOf(openings []NamedCommitmentOpening, institution *apiv1.Institution) string {
 	return InstitutionName(openings, institution)
 }
 
@@ -102,17 +135,19 @@ func NothingClosed(report *figures.Month) error { return ExplainEmptyMonth(repor
 // Deprecated: Use [DisclosableListings].
 func OpenListings(d *apiv1.Decision) (ids []risk.ListingID, err error) { return DisclosableListings(d) }
 
-// Deprecated: Use [HandlePassedRequests].
-func OpenPassed(ctx context.Context, node PassedNode, handle func(*PassedRequest) error) (waiting int, err error) {
-	return HandlePassedRequests(ctx, node, handle)
+// Deprecated: Use [HandleForwardedRequests].
+func OpenPassed(ctx context.Context, node ForwardedRequestSource, handle func(*ForwardedRequest) error) (waiting int, err error) {
+	return HandleForwardedRequests(ctx, node, handle)
 }
 
-// Deprecated: Use [ParseOpenings].
-func OpeningsIn(comment string) (list []NamedOpening, rest string) { return ParseOpenings(comment) }
+// Deprecated: Use [ParseCommitmentOpenings].
+func OpeningsIn(comment string) (list []NamedCommitmentOpening, rest string) {
+	return ParseCommitmentOpenings(comment)
+}
 
-// Deprecated: Use [NewPaper].
-func PaperOf(name string, content io.Reader, holder string) (Paper, error) {
-	return NewPaper(name, content, holder)
+// Deprecated: Use [NewDocumentInfo].
+func PaperOf(name string, content io.Reader, holder string) (DocumentInfo, error) {
+	return NewDocumentInfo(name, content, holder)
 }
 
 // Deprecated: Use [RefusePersonalOrderNumber].
@@ -138,6 +173,27 @@ func TellsOthers(entry *apiv1.InboxEntry) bool { return IsSharedEntry(entry) }
 
 // Deprecated: Use [ValidateTitleCurrency].
 func TitleFits(title, currency string) error { return ValidateTitleCurrency(title, currency) }
+
+// Deprecated: Use [RefuseInspectionFile].
+func AreInspections(unusedTitles []string) error { return RefuseInspectionFile(unusedTitles) }
+
+// Deprecated: Use [PublicKeyFromPEMFile].
+func LoadEitherKey(path string) (risk.PublicKey, error) { return PublicKeyFromPEMFile(path) }
+
+// Deprecated: Use [NewComplaintReceipt].
+func NewReceipt() (receipt string, id risk.ID) { return NewComplaintReceipt() }
+
+// Deprecated: Use [ParseAmountUnit].
+func ParseAmounts(name string) (AmountUnit, error) { return ParseAmountUnit(name) }
+
+// Deprecated: Use [PaymentRowOptions].
+func QuestionRows(o RowOptions) RowOptions { return PaymentRowOptions(o) }
+
+// Deprecated: Use [TranslateOldRejection].
+func RejectInChinese(reason string) string { return TranslateOldRejection(reason) }
+
+// Deprecated: Use [SettlementRowOptions].
+func SettledRows(o RowOptions) RowOptions { return SettlementRowOptions(o) }
 
 // Deprecated: Use [Application.CommitsToName].
 func (a *Application) Fits(name string) bool { return a.CommitsToName(name) }
@@ -172,7 +228,7 @@ func (c *Client) NameRows(ctx context.Context, kind risk.Kind, rows *RowReader, 
 }
 
 // Deprecated: Use [CodesChange.Remove].
-func (c *CodesChange) Forget(name string) (*risk.InstitutionCode, error) { return c.Remove(name) }
+func (c *CodesChange) Forget(name string) (*risk.InstitutionCodeEntry, error) { return c.Remove(name) }
 
 // Deprecated: Use [CodesChange.MoveToSuccessor].
 func (c *CodesChange) Succeed(oldName, successor string) error {
@@ -190,8 +246,10 @@ func (k *Keyring) Listed(kind risk.Kind, raw string) (risk.TokenLookup, error) {
 // Deprecated: Use [IdentifiersByToken.Lookup].
 func (n IdentifiersByToken) Of(e *apiv1.InboxEntry) string { return n.Lookup(e) }
 
-// Deprecated: Use [NamedOpening.Matches].
-func (o *NamedOpening) Opens(institution *apiv1.Institution) bool { return o.Matches(institution) }
+// Deprecated: Use [NamedCommitmentOpening.Matches].
+func (o *NamedCommitmentOpening) Opens(institution *apiv1.Institution) bool {
+	return o.Matches(institution)
+}
 
 // Deprecated: Use [Profile.KeyCoverage].
 func (p *Profile) KeyLacks(c *apiv1.Complaint, public []byte) (needsOtherKey, hasUnreadable bool, err error) {
@@ -245,3 +303,22 @@ func (s *SettlementReader) Take(rows *RowReader) error { return s.ReadPayments(r
 
 // Deprecated: Use [UnlistedCode.Suggestion].
 func (u UnlistedCode) Cure(codes *token.Codes) string { return u.Suggestion(codes) }
+
+// Deprecated: Use [Author.WithoutDraft].
+func (a *Author) Sending() *Author { return a.WithoutDraft() }
+
+// Deprecated: Use [Client.ComplaintByReceipt].
+func (c *Client) ComplaintOf(ctx context.Context, receipt string) (*apiv1.Complaint, error) {
+	return c.ComplaintByReceipt(ctx, receipt)
+}
+
+// Deprecated: Use [Client.VerifyNetworkID].
+func (c *Client) OwnNetwork(id risk.Hash) error { return c.VerifyNetworkID(id) }
+
+// Deprecated: Use [CommandDraft.VerifyAllowingAuditors].
+func (d *CommandDraft) VerifyAmong(network risk.Hash, institutions []*apiv1.Institution, now time.Time) error {
+	return d.VerifyAllowingAuditors(network, institutions, now)
+}
+
+// Deprecated: Use [Notice.AddContact].
+func (n *Notice) Contact(contact string, chinese bool) { n.AddContact(contact, chinese) }

@@ -34,7 +34,7 @@ func (p *Profile) TLS() (*tls.Config, error) {
 	return configOf(files), nil
 }
 
-func configOf(f *identity.OwnFiles) *tls.Config {
+func configOf(f *identity.ClientTLSFiles) *tls.Config {
 	b := f.Current()
 	return &tls.Config{MinVersion: tls.VersionTLS13, RootCAs: b.CAs, Certificates: []tls.Certificate{b.Certificate}, GetClientCertificate: f.GetCertificate}
 }
@@ -100,7 +100,7 @@ func (c *Client) dialNode(address string, config *tls.Config) (*grpc.ClientConn,
 	return dialNode(address, config, c.files, c.reach)
 }
 
-func dialNode(address string, config *tls.Config, files *identity.OwnFiles, reach Reach) (*grpc.ClientConn, error) {
+func dialNode(address string, config *tls.Config, files *identity.ClientTLSFiles, reach Reach) (*grpc.ClientConn, error) {
 	options := []grpc.DialOption{
 		grpc.WithTransportCredentials(&nodeCredentials{credentials.NewTLS(config), config, files}),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxReceiveBytes), grpc.ForceCodecV2(newCodec())),

@@ -68,8 +68,8 @@ func (n *threeKeyNetwork) writeDraft(t testing.TB) []byte {
 	t.Helper()
 	items, bodies := makeProtection(t)
 	_, err := n.author().Drafting(keyID(n.secondKey)).Do(t.Context(), &risk.Protect{}, items, bodies)
-	// A DraftedError means success here: the command was saved in a draft instead of being sent.
-	drafted, ok := errors.AsType[*client.DraftedError](err)
+	// An AddedToDraftError means success here: the command was saved in a draft instead of being sent.
+	drafted, ok := errors.AsType[*client.AddedToDraftError](err)
 	if !ok || len(n.sent) != 0 {
 		t.Fatalf("%v; %d commands were sent", err, len(n.sent))
 	}
@@ -146,7 +146,7 @@ func TestAllCommandsOfDraftAreSent(t *testing.T) {
 		items, bodies := makeProtection(t)
 		_, lastErr = author.Do(t.Context(), &risk.Protect{}, items, bodies)
 	}
-	drafted, _ := errors.AsType[*client.DraftedError](lastErr)
+	drafted, _ := errors.AsType[*client.AddedToDraftError](lastErr)
 	text, err := drafted.Draft.Encode()
 	if err != nil {
 		t.Fatal(err)
@@ -294,7 +294,7 @@ func TestAttachTrial(t *testing.T) {
 			author.AttachTrial(&client.DraftTrial{Set: strings.Repeat("a", 64), Text: text})
 			items, bodies := makeProtection(t)
 			_, err := author.Do(t.Context(), &risk.Protect{}, items, bodies)
-			drafted, ok := errors.AsType[*client.DraftedError](err)
+			drafted, ok := errors.AsType[*client.AddedToDraftError](err)
 			if !ok {
 				t.Fatal(err)
 			}

@@ -17,22 +17,22 @@ import (
 // draftWriter collects an author's commands in a draft, for other people to cosign.
 type draftWriter struct {
 	cosigners []risk.Signer
-	lifetime  time.Duration // the original Author.Lifetime, restored by Sending
+	lifetime  time.Duration // the original Author.Lifetime, restored by WithoutDraft
 	mu        sync.Mutex
 	draft     CommandDraft
 }
 
-// DraftedError reports that a command was added to a draft instead of being sent. If a change needs
+// AddedToDraftError reports that a command was added to a draft instead of being sent. If a change needs
 // several commands, all their errors refer to the same draft.
-type DraftedError struct{ Draft *CommandDraft }
+type AddedToDraftError struct{ Draft *CommandDraft }
 
-func (e *DraftedError) Error() string {
+func (e *AddedToDraftError) Error() string {
 	_, missing := e.Draft.Signers()
 	return fmt.Sprintf("the command was not sent: key %s has to sign it too", joinIDs(missing))
 }
 
-// Drafting returns an author that signs commands without sending them. [Author.Do] then returns a
-// [DraftedError], and the cosigners have a day to sign. The cosigner keys must belong to the same
+// Drafting returns an author that signs commands without sending them. [Author.Do] then returns an
+// [AddedToDraftError], and the cosigners have a day to sign. The cosigner keys must belong to the same
 // institution.
 func (a *Author) Drafting(cosigners ...risk.ID) *Author {
 	var signers []risk.Signer
@@ -46,7 +46,7 @@ func (a *Author) Drafting(cosigners ...risk.ID) *Author {
 // example, an auditor cosigns when the hub decides a complaint about its own listing.
 func (a *Author) DraftingWith(cosigners ...risk.Signer) *Author {
 	clone := *a
-	clone.draftWriter, clone.Lifetime = &draftWriter{cosigners: cosigners, lifetime: a.Lifetime}, time.Duration(risk.MaxNotAfterMillis)*time.Millisecond
+	clone.draftWriter, clone.Lifetime = &draftWriter{cosigners: cosigners, lifetime: a.Lifetime}, time.Duration(risk.MaxCommandValidityMillis)*time.Millisecond
 	return &clone
 }
 
@@ -73,8 +73,8 @@ func (a *Author) KeyIDs() (ids []risk.ID) {
 	return ids
 }
 
-// Sending returns a copy of the author that sends its commands instead of writing them to a draft.
-func (a *Author) Sending() *Author {
+// WithoutDraft returns a copy of the author that sends its commands instead of writing them to a draft.
+func (a *Author) WithoutDraft() *Author {
 	clone := *a
 	if a.draftWriter != nil {
 		clone.draftWriter, clone.Lifetime = nil, a.draftWriter.lifetime
@@ -82,7 +82,7 @@ func (a *Author) Sending() *Author {
 	return &clone
 }
 
-// addToDraft adds a command to the draft and returns a [DraftedError] on success. A cosigner may
+// addToDraft adds a command to the draft and returns an [AddedToDraftError] on success. A cosigner may
 // send the command later, so addToDraft records it now in the outbox, the local log of sent
 // commands.
 func (a *Author) addToDraft(signed *risk.Signed) error {
@@ -97,11 +97,11 @@ func (a *Author) addToDraft(signed *risk.Signed) error {
 	if err := a.Outbox.recordSending(signed); err != nil {
 		return err
 	}
-	return &DraftedError{Draft: &a.draftWriter.draft}
+	return &AddedToDraftError{Draft: &a.draftWriter.draft}
 }
 
 func isSavedForCosigning(err error) bool {
-	_, ok := errors.AsType[*DraftedError](err)
+	_, ok := errors.AsType[*AddedToDraftError](err)
 	return ok
 }
 
@@ -151,9 +151,9 @@ func AuditorKeys(institutions []*apiv1.Institution, now time.Time) (signers []ri
 	return signers, nil
 }
 
-// VerifyAmong is like [CommandDraft.Verify], but also accepts auditors' keys if the draft contains
+// VerifyAllowingAuditors is like [CommandDraft.Verify], but also accepts auditors' keys if the draft contains
 // only complaint decisions.
-func (d *CommandDraft) VerifyAmong(network risk.Hash, institutions []*apiv1.Institution, now time.Time) error {
+func (d *CommandDraft) VerifyAllowingAuditors(network risk.Hash, institutions []*apiv1.Institution, now time.Time) error {
 	return d.verify(network, now, func(reporter risk.ID) []*apiv1.AuthorKey {
 		index := slices.IndexFunc(institutions, func(i *apiv1.Institution) bool { return i.Reporter == reporter.String() })
 		if index < 0 {
@@ -198,7 +198,7 @@ func (d *CommandDraft) Send(ctx context.Context, author *Author) (receipts []*ap
 	if _, missing := d.Signers(); len(missing) > 0 {
 		return nil, fmt.Errorf("is not signed by key %s yet; its holder must run risknet sign", joinIDs(missing))
 	}
-	sender, duplicates := author.Sending(), 0
+	sender, duplicates := author.WithoutDraft(), 0
 	for _, signed := range d.signed {
 		detector := &duplicateDetector{to: author.To}
 		sender.To = detector

@@ -127,7 +127,7 @@ func (c *EarlierTotalsChange) Send(ctx context.Context, sender Sender, now time.
 	if err != nil {
 		return err
 	}
-	encrypted, err := sealed.SealLetter(text, c.recipientKeys...)
+	encrypted, err := sealed.SealLongText(text, c.recipientKeys...)
 	if err != nil {
 		return err
 	}
@@ -156,7 +156,7 @@ func decryptEarlierTotals(stored *apiv1.ClosedDay, keys [][]byte) *figures.Earli
 // readEarlierTotals returns the earlier totals if the caller is the hub or an auditor. Members may
 // not see them, because they cover all institutions. isUnreadable is true if the ledger has a hash
 // but no matching totals can be decrypted.
-func readEarlierTotals(ctx context.Context, node MonthNode) (totals *figures.EarlierTotals, isUnreadable bool, err error) {
+func readEarlierTotals(ctx context.Context, node ClosedDaySource) (totals *figures.EarlierTotals, isUnreadable bool, err error) {
 	ledger, hasLedger := node.(commitmentNode)
 	if role := node.Profile().Role(); !hasLedger || role != identity.RoleHub && role != identity.RoleAuditor {
 		return nil, false, nil
@@ -185,7 +185,7 @@ func readEarlierTotals(ctx context.Context, node MonthNode) (totals *figures.Ear
 const maxDaysPerRequest = 800
 
 // closedDaysUntil returns all closed days up to a date, the oldest first.
-func closedDaysUntil(ctx context.Context, node MonthNode, until string) (days []*apiv1.ClosedDay, err error) {
+func closedDaysUntil(ctx context.Context, node ClosedDaySource, until string) (days []*apiv1.ClosedDay, err error) {
 	from, fromErr := time.Parse(time.DateOnly, risk.EarlierTotalsDate)
 	lastDay, err := time.Parse(time.DateOnly, until)
 	if err := errors.Join(fromErr, err); err != nil {

@@ -24,8 +24,8 @@ var earlierTotalsTable = []listfile.Field{
 	railField, {Name: "channel"}, {Name: "scene"}, {Name: "country"}, {Name: "payer_country"}, walletNameField,
 }
 
-// EarlierTotalsRows returns the options for reading a file with earlier totals.
-func EarlierTotalsRows(o RowOptions) RowOptions { return o.WithFields(earlierTotalsTable) }
+// EarlierTotalsRowOptions returns the options for reading a file with earlier totals.
+func EarlierTotalsRowOptions(o RowOptions) RowOptions { return o.WithFields(earlierTotalsTable) }
 
 // countMultiplierPattern matches a multiplier such as "thousands" or 万 in the count column's title.
 var countMultiplierPattern = regexp.MustCompile(`(?i)[百千万亿萬億]|thousand|million|billion|000|\b(k|m|mn|bn)\b`)
@@ -85,7 +85,7 @@ func isUnlabelledSum(columns []Column, row *Row, figure figures.Figure, previous
 	return false
 }
 
-func (s *SettlementReader) readTotal(columns []Column, row *Row, unit Amounts) (figure figures.Figure, err error) {
+func (s *SettlementReader) readTotal(columns []Column, row *Row, unit AmountUnit) (figure figures.Figure, err error) {
 	if row.Fault != "" {
 		return figure, row.Err()
 	}

@@ -56,9 +56,9 @@ func itemAndBody(listing *apiv1.Listing) (risk.Item, risk.ListingBody, error) {
 		Scope: risk.Scope{Family: risk.Family(listing.Scope.GetFamily()), Length: uint8(listing.Scope.GetLength())}}
 	body := risk.ListingBody{Epoch: risk.Epoch(listing.Epoch), Category: listing.Category, LegalBasis: listing.LegalBasis, OccurredFrom: listing.OccurredFromMs, OccurredTo: listing.OccurredToMs,
 		Found: listing.FoundMs, Effective: listing.EffectiveMs, Review: listing.ReviewMs, Channel: listing.Channel, Reference: listing.Reference, Tier: risk.Tier(listing.Tier), Handling: uint16(listing.Handling),
-		Exit: risk.Exit{How: listing.Exit.GetHow(), Papers: listing.Exit.GetPapers(), Whom: listing.Exit.GetWhom(), Days: uint16(listing.Exit.GetDays())}, Note: listing.Note, NoteZH: listing.NoteZh}
+		Exit: risk.AppealInstructions{How: listing.Exit.GetHow(), Papers: listing.Exit.GetPapers(), Whom: listing.Exit.GetWhom(), Days: uint16(listing.Exit.GetDays())}, Note: listing.Note, NoteZH: listing.NoteZh}
 	errs := []error{parseInto(&item.Kind, listing.Kind, risk.ParseKind), parseInto(&item.List, listing.List, risk.ParseList), parseInto(&item.Origin.Kind, listing.Origin, risk.ParseOriginKind),
-		parseInto(&body.Action, listing.Advice, risk.ParseAdvice), parseInto(&body.Part, listing.Role, risk.ParsePart), parseInto(&body.Purposes, listing.Purposes, parsePurposes)}
+		parseInto(&body.Action, listing.Advice, risk.ParseAdvice), parseInto(&body.Part, listing.Role, risk.ParseCaseRole), parseInto(&body.Purposes, listing.Purposes, parsePurposes)}
 	if listing.OriginRef != "" {
 		errs = append(errs, parseInto(&item.Origin.Ref, listing.OriginRef, risk.ParseID))
 	}

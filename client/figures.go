@@ -21,9 +21,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// MonthNode is the part of [Client] that fetches closed days for a monthly report. A closed day is
+// ClosedDaySource is the part of [Client] that fetches closed days for a monthly report. A closed day is
 // an institution's final, encrypted payment statistics for one day.
-type MonthNode interface {
+type ClosedDaySource interface {
 	KeptDays(ctx context.Context, from, to string, ownOnly bool) ([]*apiv1.ClosedDay, error)
 	Profile() *Profile
 }
@@ -166,9 +166,9 @@ type CloseDayResult struct {
 	// Amounts and AmountsBefore are the totals by currency of the new and the previous version.
 	Amounts       []figures.Sum `json:"amounts"`
 	AmountsBefore []figures.Sum `json:"amounts_before"`
-	// LacksWalletNames means that only the brands of the payers' wallets, such as K PLUS, are
+	// StoredWithoutWalletNames means that only the brands of the payers' wallets, such as K PLUS, are
 	// missing from the stored version. A correction adds them.
-	LacksWalletNames bool `json:"lacks_wallet_names,omitempty"`
+	StoredWithoutWalletNames bool `json:"lacks_wallet_names,omitempty"`
 }
 
 // CloseDays encrypts and stores our institution's figures for the given days.
@@ -211,7 +211,7 @@ func CloseDays(ctx context.Context, node FigureNode, days []figures.Day, allowCo
 		if err != nil {
 			return nil, err
 		}
-		encrypted, err := sealed.SealLetter(text, readers...)
+		encrypted, err := sealed.SealLongText(text, readers...)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", result.Date, err)
 		}
@@ -224,7 +224,7 @@ func CloseDays(ctx context.Context, node FigureNode, days []figures.Day, allowCo
 }
 
 // previousDays returns our stored days in the date range of days.
-func previousDays(ctx context.Context, node MonthNode, days []figures.Day) ([]figures.Day, error) {
+func previousDays(ctx context.Context, node ClosedDaySource, days []figures.Day) ([]figures.Day, error) {
 	closedDays, err := node.KeptDays(ctx, days[0].Date, days[len(days)-1].Date, true)
 	if err != nil {
 		return nil, err
@@ -241,7 +241,7 @@ func previousDays(ctx context.Context, node MonthNode, days []figures.Day) ([]fi
 var dryRunStates = map[string]string{"closed": "not closed", "corrected": "would be corrected", "sealed again": "would be sealed again"}
 
 // CompareDays is a dry run of [CloseDays].
-func CompareDays(ctx context.Context, node MonthNode, days []figures.Day, allowCorrection bool, now time.Time) ([]CloseDayResult, error) {
+func CompareDays(ctx context.Context, node ClosedDaySource, days []figures.Day, allowCorrection bool, now time.Time) ([]CloseDayResult, error) {
 	if len(days) == 0 {
 		return []CloseDayResult{}, nil
 	}
@@ -310,7 +310,7 @@ func compareDay(day *figures.Day, previousVersions []figures.Day, allowCorrectio
 		case allowCorrection:
 			result.Version, result.State = previous.Version+1, "corrected"
 		case previous.Equal(day.WithoutWallets()): // only wallet names were added
-			result.State, result.LacksWalletNames = "unchanged", true
+			result.State, result.StoredWithoutWalletNames = "unchanged", true
 		default:
 			result.State = "differs"
 		}
@@ -376,7 +376,7 @@ func readersOfFigures(ctx context.Context, node FigureNode) ([][]byte, error) {
 }
 
 // BuildMonthReport builds the report for a month from the node's closed days.
-func BuildMonthReport(ctx context.Context, node MonthNode, month string, now time.Time) (*figures.Month, error) {
+func BuildMonthReport(ctx context.Context, node ClosedDaySource, month string, now time.Time) (*figures.Month, error) {
 	_, to, err := figures.Span(month)
 	if err != nil {
 		return nil, err
@@ -400,7 +400,7 @@ func BuildMonthReport(ctx context.Context, node MonthNode, month string, now tim
 	if err != nil {
 		return nil, err
 	}
-	report.Launch.EarlierUnread = isUnreadable
+	report.Launch.EarlierUnreadable = isUnreadable
 	if err := addInstitutionsWithoutDays(ctx, node, report, now); err != nil {
 		return nil, err
 	}
@@ -420,7 +420,7 @@ func ExplainEmptyMonth(report *figures.Month) error {
 
 // addInstitutionsWithoutDays adds the institutions that run nodes but closed no days. It applies
 // only to the hub's report.
-func addInstitutionsWithoutDays(ctx context.Context, node MonthNode, report *figures.Month, now time.Time) error {
+func addInstitutionsWithoutDays(ctx context.Context, node ClosedDaySource, report *figures.Month, now time.Time) error {
 	ledger, ok := node.(commitmentNode)
 	if profile := node.Profile(); !ok || profile.Role() != identity.RoleHub || report.Closed == 0 {
 		return nil
@@ -440,7 +440,7 @@ func addInstitutionsWithoutDays(ctx context.Context, node MonthNode, report *fig
 }
 
 // markUncommitted flags each day of the month that has no matching hash in the ledger.
-func markUncommitted(ctx context.Context, node MonthNode, report *figures.Month, last string, days []figures.Day) error {
+func markUncommitted(ctx context.Context, node ClosedDaySource, report *figures.Month, last string, days []figures.Day) error {
 	ledger, ok := node.(commitmentNode)
 	if !ok {
 		return nil

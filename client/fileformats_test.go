@@ -78,7 +78,7 @@ func sameCells(a, b []map[string]string) bool {
 func TestListIsReadInEachFormat(t *testing.T) {
 	// Identity is the field that gets the identifiers of a file without columns.
 	listOptions := client.RowOptions{Format: client.FormatValues, Fields: client.ReportFields(), Identity: "value", Guess: true}
-	paymentOptions := client.QuestionRows(client.RowOptions{Format: client.FormatCSV})
+	paymentOptions := client.PaymentRowOptions(client.RowOptions{Format: client.FormatCSV})
 	wantRows := []map[string]string{{"phone": "13800138000", "note": "骗子, 甲"}, {"phone": "13900139000", "note": "乙"}}
 	for name, c := range map[string]struct {
 		text    string

@@ -142,7 +142,7 @@ func TestLoadOpenings(t *testing.T) {
 	}
 	reporter, salt := risk.ID{1}, [16]byte{2}
 	line := reporter.String() + " " + risk.ID(salt).String() + " Acme Pay\n"
-	loadOpenings := func(text string) ([]client.NamedOpening, error) {
+	loadOpenings := func(text string) ([]client.NamedCommitmentOpening, error) {
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}

@@ -97,7 +97,7 @@ func (f *FraudFinder) handleCardPresent(ctx context.Context, field subjectField,
 func (f *FraudFinder) reportedSince(listings []*apiv1.Listing, confirmedAt int64, finding *blame.Finding) string {
 	for _, l := range listings {
 		needsNoReport := l.Epoch == uint32(f.keys.ring.Newest()) || !InForce(l, wallclock.Now())
-		needsCorrection := finding != nil && InForce(l, wallclock.Now()) && !f.UserFields["tier"] && l.Code == uint32(finding.Code) && l.Tier != uint32(finding.Tier)
+		needsCorrection := finding != nil && InForce(l, wallclock.Now()) && !f.UserFields["tier"] && l.Code == uint32(finding.Code) && l.Tier != uint32(finding.EvidenceTier)
 		if l.Reporter == f.Reporter.String() && l.ChangedAtMs >= confirmedAt && needsNoReport && !needsCorrection {
 			return fmt.Sprintf("has been reported since then: listing %s, %s", l.Id, l.State)
 		}
@@ -113,7 +113,7 @@ func (f *FraudFinder) explain(finding *blame.Finding) (english, chinese string) 
 		english, chinese = fmt.Sprintf("%s; code %d", english, finding.Code), fmt.Sprintf("%s；代码 %d", chinese, finding.Code)
 	}
 	if !f.UserFields["tier"] {
-		english, chinese = fmt.Sprintf("%s; proof %d", english, finding.Tier), fmt.Sprintf("%s；证据等级 %d", chinese, finding.Tier)
+		english, chinese = fmt.Sprintf("%s; proof %d", english, finding.EvidenceTier), fmt.Sprintf("%s；证据等级 %d", chinese, finding.EvidenceTier)
 	}
 	return english, chinese
 }
@@ -121,7 +121,7 @@ func (f *FraudFinder) explain(finding *blame.Finding) (english, chinese string) 
 // addPlace appends an import record for a place to f.rows.
 func (f *FraudFinder) addPlace(kind risk.Kind, value string, confirmedAt int64, finding *blame.Finding) {
 	timeText := func(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }
-	record := map[string]string{"tier": strconv.Itoa(int(finding.Tier)), "occurred_from": timeText(finding.From), "occurred_to": timeText(finding.To),
+	record := map[string]string{"tier": strconv.Itoa(int(finding.EvidenceTier)), "occurred_from": timeText(finding.From), "occurred_to": timeText(finding.To),
 		"found": timeText(max(finding.To, confirmedAt))}
 	if finding.Code != 0 {
 		record["code"] = strconv.Itoa(int(finding.Code))
@@ -186,14 +186,14 @@ func (b *blamer) describeFraud(ctx context.Context, d *apiv1.Decision) (*blame.F
 	}
 	payer := payerOf(d)
 	if payer == nil {
-		fraud.LacksAnswers = true // the payer's history is unknown
+		fraud.HasDeletedRecords = true // the payer's history is unknown
 		return fraud, nil
 	}
 	history, err := b.loadHistory(ctx, payer, fraud.At)
 	if err != nil {
 		return nil, err
 	}
-	fraud.LacksAnswers = history.isIncomplete
+	fraud.HasDeletedRecords = history.isIncomplete
 	addIfElsewhere := func(other *apiv1.Decision) {
 		if samePayer(payer, other) && !samePayee(d, other) {
 			fraud.OtherFrauds = append(fraud.OtherFrauds, paidAt(other))

@@ -27,7 +27,7 @@ func maskListing(body *risk.ListingBody) (firstField string) {
 		text *string
 		mask func(string) string
 	}{
-		{"note", &body.Note, mask.Text}, {"note_zh", &body.NoteZH, mask.Text}, {"reference", &body.Reference, mask.WholeNumber},
+		{"note", &body.Note, mask.Text}, {"note_zh", &body.NoteZH, mask.Text}, {"reference", &body.Reference, mask.IfPersonalNumber},
 		{"category", &body.Category, mask.Text}, {"channel", &body.Channel, mask.Text}, {"legal_basis", &body.LegalBasis, mask.Text},
 	} {
 		if masked := field.mask(*field.text); masked != *field.text {
@@ -64,7 +64,7 @@ func (run *importRun) countMasked(report *Report, previousField string) error {
 // maskParams masks the text in a command's parameters, which stay in the ledger forever.
 func maskParams(params risk.Params) risk.Params {
 	switch p := params.(type) {
-	case *risk.Advance:
+	case *risk.ChangeStage:
 		masked := *p
 		masked.Comment = mask.Text(p.Comment)
 		return &masked

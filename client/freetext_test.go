@@ -62,8 +62,8 @@ func TestStrictImportRejectsPersonalNumbers(t *testing.T) {
 // Masking happens when a command is signed, so it covers every caller and every kind of command.
 func TestAllSignedTextsAreMasked(t *testing.T) {
 	author := newNetwork(t).author()
-	note, listing := risk.NewBody([]byte("错报，联系13800138000")), risk.ListingBody{Part: risk.PartSuspect, Purposes: risk.AllPurposes, Action: risk.Deny,
-		Note: "zhang.san@example.com", Exit: risk.Exit{Whom: "13900139000"}}
+	note, listing := risk.NewBody([]byte("错报，联系13800138000")), risk.ListingBody{Part: risk.CaseRoleSuspect, Purposes: risk.AllPurposes, Action: risk.Deny,
+		Note: "zhang.san@example.com", Exit: risk.AppealInstructions{Whom: "13900139000"}}
 	data, err := listing.Encode()
 	if err != nil {
 		t.Fatal(err)
@@ -75,7 +75,7 @@ func TestAllSignedTextsAreMasked(t *testing.T) {
 		items  []risk.Item
 		bodies []risk.Body
 	}{
-		{params: &risk.Advance{Comment: "approved by 13800138000"}},
+		{params: &risk.ChangeStage{Comment: "approved by 13800138000"}},
 		{params: &risk.RevokeCertificate{Reason: "lost by zhang.san@example.com"}},
 		{&risk.Listings{}, items, []risk.Body{note, body}},
 	} {

@@ -19,7 +19,7 @@ import (
 type nodeCredentials struct {
 	credentials.TransportCredentials
 	config *tls.Config
-	files  *identity.OwnFiles // our TLS files; nil if they are never reloaded
+	files  *identity.ClientTLSFiles // our TLS files; nil if they are never reloaded
 }
 
 func (c *nodeCredentials) ClientHandshake(ctx context.Context, authority string, rawConn net.Conn) (net.Conn, credentials.AuthInfo, error) {

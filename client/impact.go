@@ -32,9 +32,9 @@ type ImportForecast struct {
 	// IsUnusual is set if PaidSubjects is at least 20 and ten times as high as in earlier imports
 	// of the list, either in absolute terms or relative to Subjects.
 	IsUnusual bool
-	// StopsPrograms is set if unusual imports by unattended programs must be aborted. The
+	// BlocksUnattendedImports is set if unusual imports by unattended programs must be aborted. The
 	// institution configures that.
-	StopsPrograms bool
+	BlocksUnattendedImports bool
 	// LargestImport is the number of subjects in the largest earlier import, or zero.
 	LargestImport uint64
 
@@ -83,7 +83,7 @@ func (c *Client) ForecastImport(ctx context.Context, im *Importer, open func() (
 	response, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.JudgeImportResponse, error) {
 		return apiv1.NewImportsClient(conn).JudgeImport(ctx, forecast.toImportShare())
 	})
-	forecast.IsUnusual, forecast.StopsPrograms, forecast.LargestImport = response.GetUnusual(), response.GetStop(), response.GetLargest()
+	forecast.IsUnusual, forecast.BlocksUnattendedImports, forecast.LargestImport = response.GetUnusual(), response.GetStop(), response.GetLargest()
 	return forecast, err
 }
 
@@ -189,7 +189,7 @@ func (s *forecastSearch) readList(ctx context.Context, im *Importer, rows *RowRe
 
 // canStopPayments reports whether a listing with these fields can stop payments.
 func (r *Report) canStopPayments() bool {
-	return r.Item.List != risk.ListWatch && r.Body.Part != risk.PartVictim && !risk.IsVictimType(r.Item.Code) &&
+	return r.Item.List != risk.ListWatch && r.Body.Part != risk.CaseRoleVictim && !risk.IsVictimType(r.Item.Code) &&
 		(r.Body.Action == 0 || r.Body.Action > risk.Observe)
 }
 

@@ -88,7 +88,7 @@ type Importer struct {
 
 	// AskCodeTable is called once if a list names only persons and its risk types are bare numbers, because a number may
 	// mean one type for persons and another for merchants. It asks the user which table the numbers are from. If
-	// AskCodeTable is nil, they are read as types of merchants, and ImportResult.Unsure counts them.
+	// AskCodeTable is nil, they are read as types of merchants, and ImportResult.AmbiguousCodes counts them.
 	AskCodeTable func(*AmbiguousTypeError) (risk.CodeTable, error)
 
 	types   typeCheck
@@ -130,10 +130,10 @@ type ImportResult struct {
 	// Stale counts the records of a copy that has not changed for longer than its listings live. They renew no listing.
 	Stale int
 	// Unnamed counts the records with a risk code that has no name; nil if there were none.
-	Unnamed *UnnamedCodes
-	// Unsure counts the records of persons whose risk type was a number that means one type for persons and another for
+	Unnamed *RiskCodeCounts
+	// AmbiguousCodes counts the records of persons whose risk type was a number that means one type for persons and another for
 	// merchants. It was read as a type of merchants.
-	Unsure *UnnamedCodes
+	AmbiguousCodes *RiskCodeCounts
 	// Unlisted are institution codes that the directory does not have; nil if there were none.
 	Unlisted *UnlistedCodes
 	// Own counts the records for which the import has set an exception of the institution. An exception that was set by
@@ -194,7 +194,7 @@ type importRun struct {
 	isPublicList    bool    // the file is a public list, compiled from other lists
 
 	mu       sync.Mutex
-	drafted  error // a [DraftedError] if commands are drafted, not sent
+	drafted  error // an [AddedToDraftError] if commands are drafted, not sent
 	result   ImportResult
 	inFlight map[listingKey]*pendingCommand
 	// ledgerSizeAfterExtend is the size of the ledger after the last [risk.Extend] command; zero if there was none.
@@ -202,7 +202,7 @@ type importRun struct {
 }
 
 // Run reads all records, and returns when each has its outcome. The result is also valid together with an error. If To
-// drafts the commands instead of sending them, the error is a [DraftedError].
+// drafts the commands instead of sending them, the error is an [AddedToDraftError].
 func (im *Importer) Run(ctx context.Context, rows *RowReader) (ImportResult, error) {
 	if unread := rows.UnreadTables(); im.Sync && !im.Anyway && len(unread) > 0 {
 		return ImportResult{}, bilingual.Errorf("工作表 %s 未读取，其中的主体将被撤销报送；请使用 --sheet all，如不属于该名单请使用 --yes",
@@ -416,9 +416,9 @@ func (run *importRun) enqueueItem(row Row, key listingKey, item risk.Item, body 
 	return nil
 }
 
-// UnnamedCodes counts the records with each risk code that [risk.RiskTypeOf] does not
+// RiskCodeCounts counts the records with each risk code that [risk.RiskTypeOf] does not
 // know.
-type UnnamedCodes struct{ Records map[uint16]int }
+type RiskCodeCounts struct{ Records map[uint16]int }
 
 // countUnnamedCode counts a risk code without a name. Only the reading goroutine may call it.
 func (run *importRun) countUnnamedCode(code uint16) {
@@ -426,7 +426,7 @@ func (run *importRun) countUnnamedCode(code uint16) {
 		return
 	}
 	if run.result.Unnamed == nil {
-		run.result.Unnamed = &UnnamedCodes{Records: map[uint16]int{}}
+		run.result.Unnamed = &RiskCodeCounts{Records: map[uint16]int{}}
 	}
 	run.result.Unnamed.Records[code]++
 }

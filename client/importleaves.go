@@ -71,7 +71,7 @@ func (run *importRun) finalResult() ImportResult {
 // count.
 func canBeUndone(outcome *apiv1.Outcome) bool {
 	switch outcome.Status {
-	case risk.Created.String(), risk.CreatedParallel.String(), risk.Revised.String(), risk.WasRenewed.String(), risk.Lifted.String():
+	case risk.Created.String(), risk.CreatedAdditional.String(), risk.Revised.String(), risk.WasRenewed.String(), risk.Lifted.String():
 		return true
 	}
 	return false

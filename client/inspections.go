@@ -239,9 +239,9 @@ func InspectionRows(list []Inspection) (*RowReader, error) {
 	return OpenInspections(&rows, RowOptions{Format: FormatNDJSON})
 }
 
-// AreInspections returns an error if a file's unused column titles suggest that it contains
+// RefuseInspectionFile returns an error if a file's unused column titles suggest that it contains
 // inspection results. Importing it as a blacklist would also blacklist the merchants that passed.
-func AreInspections(unusedTitles []string) error {
+func RefuseInspectionFile(unusedTitles []string) error {
 	score := 0
 	for _, title := range unusedTitles {
 		title = strings.ToLower(strings.TrimSpace(title))

@@ -33,7 +33,7 @@ func decodeCodes(in *apiv1.InstitutionCodes) (*risk.InstitutionCodes, error) {
 		if len(institution.Names) == 0 {
 			return nil, fmt.Errorf("institution codes: an institution has no name; use the same version for client and node")
 		}
-		entry := risk.InstitutionCode{}
+		entry := risk.InstitutionCodeEntry{}
 		for _, name := range institution.Kinds {
 			if kind, err := risk.ParseKind(name); err == nil {
 				entry.Kinds |= 1 << kind

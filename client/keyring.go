@@ -116,8 +116,8 @@ func addWhyNoFailover(err error) error {
 
 // checkTokens returns the tokens that a check looks up for an identifier.
 func (k *Keyring) checkTokens(s token.Subject, room []risk.TokenLookup) []risk.TokenLookup {
-	s = token.SubstituteNonIdentifying(s)
-	room = k.ring.AskSubject(room[:0], s, k.scopes)
+	s = token.SubjectForLookup(s)
+	room = k.ring.AppendSubjectLookups(room[:0], s, k.scopes)
 	if len(room) == 0 { // nothing of this family is listed; ask for itself all the same
 		room = append(room, k.ring.ListSubject(s))
 	}
@@ -204,7 +204,7 @@ func (k *Keyring) widerTokens(kind risk.Kind, raw string) ([]risk.TokenLookup, e
 	if err != nil {
 		return nil, err
 	}
-	return slices.DeleteFunc(k.ring.AskSubject(nil, s, k.scopes), func(a risk.TokenLookup) bool {
+	return slices.DeleteFunc(k.ring.AppendSubjectLookups(nil, s, k.scopes), func(a risk.TokenLookup) bool {
 		return a.Kind == s.Kind && a.Scope == s.Scope
 	}), nil
 }

@@ -18,7 +18,7 @@ func (run *importRun) liftWithdrawn(ctx context.Context, ids []risk.ListingID, n
 	return run.liftWithReason(ctx, risk.LiftWithdrawn, ids, note)
 }
 
-// liftWithReason lifts listings using concurrent commands. The reason LiftAlone removes one listing
+// liftWithReason lifts listings using concurrent commands. The reason LiftKeepingCase removes one listing
 // from a group of listings that were reported together. The next command may refer to that group,
 // so such commands are sent one at a time.
 func (run *importRun) liftWithReason(ctx context.Context, reason risk.LiftReason, ids []risk.ListingID, note string) error {
@@ -32,7 +32,7 @@ func (run *importRun) liftWithReason(ctx context.Context, reason risk.LiftReason
 	})
 	group, groupCtx := errgroup.WithContext(ctx)
 	group.SetLimit(cmp.Or(run.InFlight, defaultInFlight))
-	if reason == risk.LiftAlone {
+	if reason == risk.LiftKeepingCase {
 		group.SetLimit(1)
 	}
 	reportProgress := run.beginStage("lift", len(ids))

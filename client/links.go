@@ -143,7 +143,7 @@ func (c *Client) newLinkItem(ctx context.Context, request *apiv1.MerchantLink) (
 	}
 	content := risk.ListingBody{Epoch: risk.Epoch(request.Merchant.GetEpoch()), Part: sourceBody.Part, Action: risk.StepUp, Phases: sourceBody.Phases, Purposes: sourceBody.Purposes,
 		OccurredFrom: sourceBody.OccurredFrom, OccurredTo: sourceBody.OccurredTo, Effective: sourceBody.Effective, Tier: sourceBody.Tier,
-		Exit: risk.DefaultExit(), Note: linkNote, NoteZH: linkNoteZH}
+		Exit: risk.DefaultAppealInstructions(), Note: linkNote, NoteZH: linkNoteZH}
 	copy(content.Token[:], request.Merchant.GetToken())
 	data, err := content.Encode()
 	if err != nil {

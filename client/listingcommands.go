@@ -13,9 +13,9 @@ import (
 
 // ListingOutcomes holds the per-listing results of one or more commands.
 type ListingOutcomes struct {
-	Outcomes  []*apiv1.Outcome // in the order of the listings
-	FirstLeaf uint64           // ledger index of the first command
-	Size      uint64           // ledger size after the last command
+	Outcomes   []*apiv1.Outcome // in the order of the listings
+	FirstLeaf  uint64           // ledger index of the first command
+	LedgerSize uint64           // ledger size after the last command
 }
 
 // IsRefusedAsEnded reports whether a command was refused because the listing had already ended.
@@ -51,7 +51,7 @@ func SendInCommands(ids []risk.ListingID, maxItems int, send func(batch []risk.L
 		if len(result.Outcomes) == 0 {
 			result.FirstLeaf = receipt.Leaf
 		}
-		result.Outcomes, result.Size = append(result.Outcomes, receipt.Outcomes...), receipt.Leaf+1
+		result.Outcomes, result.LedgerSize = append(result.Outcomes, receipt.Outcomes...), receipt.Leaf+1
 		for i, outcome := range receipt.Outcomes {
 			if outcome.Status == risk.Refused.String() && (len(ids) == 1 || !isRefusedAsNoOp(outcome)) {
 				return result, refusalOf(batch[i], outcome)
@@ -68,11 +68,11 @@ func refusalOf(id risk.ListingID, outcome *apiv1.Outcome) error {
 	return bilingual.Errorf("网络拒绝了对名单记录 %s 的操作：%v", "listing %s: %w", id, refusal(outcome.Refusal))
 }
 
-// maxReporterWait is how long ReportersOf waits for a new listing to replicate.
+// maxReporterWait is how long LookupReporters waits for a new listing to replicate.
 const maxReporterWait = 2 * time.Second
 
-// ReportersOf returns the reporter ID of each listing. It returns an error if a listing is unknown.
-func (c *Client) ReportersOf(ctx context.Context, ids ...risk.ListingID) (reporters []string, err error) {
+// LookupReporters returns the reporter ID of each listing. It returns an error if a listing is unknown.
+func (c *Client) LookupReporters(ctx context.Context, ids ...risk.ListingID) (reporters []string, err error) {
 	for batch := range slices.Chunk(ids, risk.MaxItems) {
 		batchReporters, unknownIndex := []string(nil), 0
 		for start := time.Now(); ; {

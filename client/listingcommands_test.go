@@ -54,8 +54,8 @@ func TestListingsAreSplitIntoCommands(t *testing.T) {
 		if !slices.Equal(c.refusingSender.commands, c.commands) || len(result.Outcomes) != c.outcomes || (err == nil) != (c.wantError == "") || err != nil && !strings.HasPrefix(err.Error(), c.wantError) {
 			t.Errorf("%s: got command sizes %v, %d outcomes, %v", name, c.refusingSender.commands, len(result.Outcomes), err)
 		}
-		if err == nil && (done != len(ids) || result.Size != 104) {
-			t.Errorf("%s: got progress %d and ledger size %d, want 10 and 104", name, done, result.Size)
+		if err == nil && (done != len(ids) || result.LedgerSize != 104) {
+			t.Errorf("%s: got progress %d and ledger size %d, want 10 and 104", name, done, result.LedgerSize)
 		}
 	}
 	sender := refusingSender{refusals: map[uint16]risk.Refusal{0: risk.Ended}}

@@ -101,7 +101,7 @@ func BenchmarkCheckFile(b *testing.B) {
 		fmt.Fprintf(&text, "11.%d.%d.%d,someone%d@mail.example.org\n", i>>16&255, i>>8&255, i&255, i)
 	}
 	c := dialNode(b, p, n.address, "")
-	rows, err := client.NewRowReader(strings.NewReader(text.String()), client.QuestionRows(client.RowOptions{Format: client.FormatCSV}))
+	rows, err := client.NewRowReader(strings.NewReader(text.String()), client.PaymentRowOptions(client.RowOptions{Format: client.FormatCSV}))
 	if err != nil {
 		b.Fatal(err)
 	}

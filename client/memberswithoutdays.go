@@ -10,15 +10,15 @@ import (
 	"github.com/risknet/risknet/internal/identity"
 )
 
-// AddMembersWithoutDays completes an auditor's monthly report with the institutions that run nodes
+// AddMembersWithoutFigures completes an auditor's monthly report with the institutions that run nodes
 // but submitted no daily figures. It does nothing unless the profile is an auditor's.
 //
 // The hub (the network operator) submits no figures and is left out. Its name is looked up in
 // openings. Each opening reveals the name of the institution behind a reporter ID.
-func AddMembersWithoutDays(ctx context.Context, node interface {
+func AddMembersWithoutFigures(ctx context.Context, node interface {
 	Profile() *Profile
 	Network(ctx context.Context) (*apiv1.NetworkResponse, error)
-}, report *figures.Month, openings []NamedOpening, now time.Time) error {
+}, report *figures.Month, openings []NamedCommitmentOpening, now time.Time) error {
 	// Closed is the number of days with submitted figures.
 	if node.Profile().Role() != identity.RoleAuditor || report.Closed == 0 {
 		return nil
@@ -27,7 +27,7 @@ func AddMembersWithoutDays(ctx context.Context, node interface {
 	if err != nil {
 		return err
 	}
-	hubIndex := slices.IndexFunc(openings, func(o NamedOpening) bool { return o.Reporter.String() == network.Hub })
+	hubIndex := slices.IndexFunc(openings, func(o NamedCommitmentOpening) bool { return o.Reporter.String() == network.Hub })
 	if hubIndex < 0 {
 		return nil
 	}

@@ -160,7 +160,7 @@ func (m *monthCounter) countComplaints(ctx context.Context) error {
 		_, err := m.node.Complaints(ctx, &apiv1.ListComplaintsRequest{Reporter: m.reporter, States: states}, func(page *apiv1.ListComplaintsResponse) error {
 			holidays := &risk.Holidays{}
 			for _, p := range page.Closed { // periods in which offices are closed
-				holidays.Periods = append(holidays.Periods, risk.ClosedPeriod{From: p.FromMs, To: p.ToMs})
+				holidays.Periods = append(holidays.Periods, risk.Holiday{From: p.FromMs, To: p.ToMs})
 			}
 			for _, c := range page.Complaints {
 				if len(c.Steps) == 0 || !m.isInMonth(c.Steps[0].AtMs) {
@@ -175,10 +175,10 @@ func (m *monthCounter) countComplaints(ctx context.Context) error {
 		})
 		return err
 	})
-	m.counts = append(m.counts, figures.RiskStatistic{What: figures.Complained, Count: opened, Least: timedOut}, figures.RiskStatistic{What: figures.AnsweredDue, Count: answered, Least: timedOut})
+	m.counts = append(m.counts, figures.RiskStatistic{What: figures.Complained, Count: opened, Least: timedOut}, figures.RiskStatistic{What: figures.AnsweredInTime, Count: answered, Least: timedOut})
 	return err
 }
 
 func isAnswer(act string) bool {
-	return slices.Contains([]string{risk.Concede.String(), risk.Confirm.String(), risk.AskPapers.String()}, act)
+	return slices.Contains([]string{risk.Concede.String(), risk.ConfirmListing.String(), risk.AskPapers.String()}, act)
 }

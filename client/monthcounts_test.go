@@ -44,9 +44,9 @@ func (n *fakeRiskNode) CountHits(context.Context, *apiv1.CountHitsRequest) (*api
 }
 
 func TestRiskStatistics(t *testing.T) {
-	// Least marks a count as a lower bound. AnsweredDue counts the complaints answered on time.
+	// Least marks a count as a lower bound. AnsweredInTime counts the complaints answered on time.
 	want := []figures.RiskStatistic{{What: figures.Checked, Count: 100}, {What: figures.Stopped, Count: 6}, {What: figures.Frauds, Least: true},
-		{What: figures.Listed, Count: 3}, {What: figures.Lifted, Count: 1}, {What: figures.Undone, Count: 2}, {What: figures.Complained, Count: 3}, {What: figures.AnsweredDue, Count: 2}}
+		{What: figures.Listed, Count: 3}, {What: figures.Lifted, Count: 1}, {What: figures.Undone, Count: 2}, {What: figures.Complained, Count: 3}, {What: figures.AnsweredInTime, Count: 2}}
 	got, err := riskStatistics(t.Context(), &fakeRiskNode{Profile{Reporter: "r"}}, "2026-03", true)
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("%+v (%v)\nwant %+v", got, err, want)

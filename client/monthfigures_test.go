@@ -39,7 +39,7 @@ func (n *fakeFigureNode) DayCommitments(context.Context, string, string) (map[ri
 func TestMissingFiguresAreExplained(t *testing.T) {
 	profile, _ := newDecryptingProfile(t)
 	_, otherPublic := newDecryptingProfile(t)
-	sealedDay, err := sealed.SealLetter([]byte("{}"), otherPublic)
+	sealedDay, err := sealed.SealLongText([]byte("{}"), otherPublic)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,7 +70,7 @@ func TestReportMarksDaysWithoutHashInLedger(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		sealedDay, err := sealed.SealLetter(text, public)
+		sealedDay, err := sealed.SealLongText(text, public)
 		if err != nil {
 			t.Fatal(err)
 		}

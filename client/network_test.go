@@ -107,10 +107,10 @@ func (n *fakeNetwork) receipt(result *risk.Result) *apiv1.Receipt {
 		if out.Status == risk.Refused {
 			o.Refusal = out.Refusal.String()
 		}
-		if out.Status == risk.Shared {
+		if out.Status == risk.TooManyListings {
 			o.Status = risk.Unchanged.String()
 		}
-		if out.Status == risk.Created || out.Status == risk.CreatedParallel {
+		if out.Status == risk.Created || out.Status == risk.CreatedAdditional {
 			o.Status = risk.Created.String()
 			o.Listing = risk.ListingID{Leaf: r.Leaf, Item: uint16(i)}.String()
 		}

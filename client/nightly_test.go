@@ -203,7 +203,7 @@ func compareRandomNights(t *testing.T, random *rand.Rand, hasLongFile bool) {
 		time.Sleep(time.Minute)
 		for range 10 {
 			listing, op := gotListings[random.IntN(len(gotListings))], []risk.ItemOp{risk.ItemSuspend, risk.ItemLift}[random.IntN(2)]
-			reason := []risk.LiftReason{risk.LiftWithdrawn, risk.LiftError, risk.LiftAlone}[random.IntN(3)]
+			reason := []risk.LiftReason{risk.LiftWithdrawn, risk.LiftWrongReport, risk.LiftKeepingCase}[random.IntN(3)]
 			withComparer.changeListing(t, op, reason, gotIDs[listing])
 			withoutComparer.changeListing(t, op, reason, wantIDs[listing])
 		}
@@ -230,7 +230,7 @@ func TestListingChangedAfterComparisonIsResent(t *testing.T) {
 			result, err := n.compareReports(ctx, c)
 			if len(c.Items) == risk.MaxItems {
 				n.changeListing(t, risk.ItemLift, risk.LiftWithdrawn, risk.ListingID{Leaf: firstLeaf, Item: 3})
-				n.changeListing(t, risk.ItemLift, risk.LiftError, risk.ListingID{Leaf: firstLeaf, Item: 5})
+				n.changeListing(t, risk.ItemLift, risk.LiftWrongReport, risk.ListingID{Leaf: firstLeaf, Item: 5})
 				n.changeListing(t, risk.ItemSuspend, 0, risk.ListingID{Leaf: firstLeaf, Item: 7})
 			}
 			return result, err

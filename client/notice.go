@@ -26,11 +26,11 @@ type NoticeSection struct {
 	Lines   []string `json:"lines"`
 }
 
-// ErrNoNotice means that the law forbids a notice to the subject.
-var ErrNoNotice = errors.New("decision: its only reasons are about money laundering, and the law forbids telling the subject of such a report")
+// ErrNoticeForbidden means that the law forbids a notice to the subject.
+var ErrNoticeForbidden = errors.New("decision: its only reasons are about money laundering, and the law forbids telling the subject of such a report")
 
 // DisclosableListings returns the listings behind a decision that may be disclosed to the subject. It
-// returns [ErrNoNotice] if all of them are secret by law.
+// returns [ErrNoticeForbidden] if all of them are secret by law.
 func DisclosableListings(d *apiv1.Decision) (ids []risk.ListingID, err error) {
 	if ids, err = ContributingListings(d); err != nil {
 		return nil, err
@@ -41,7 +41,7 @@ func DisclosableListings(d *apiv1.Decision) (ids []risk.ListingID, err error) {
 		}
 	}
 	if len(ids) == 0 {
-		return nil, ErrNoNotice
+		return nil, ErrNoticeForbidden
 	}
 	return ids, nil
 }
@@ -66,7 +66,7 @@ func NoticeOf(d *apiv1.Decision, institution string, receipts []string, chinese 
 		reasons = append(reasons, r)
 	}
 	if len(reasons) == 0 && hasSecret {
-		return nil, ErrNoNotice
+		return nil, ErrNoticeForbidden
 	}
 	w := noticeWriter{chinese: chinese}
 	n := &Notice{Title: w.choose("Notice about a payment that was not carried out as asked", "交易风险处置告知书")}
@@ -87,8 +87,8 @@ func NoticeOf(d *apiv1.Decision, institution string, receipts []string, chinese 
 	return n, nil
 }
 
-// Contact adds the address at which the person can object.
-func (n *Notice) Contact(contact string, chinese bool) {
+// AddContact adds the address at which the person can object.
+func (n *Notice) AddContact(contact string, chinese bool) {
 	for i := range n.Sections {
 		if heading := n.Sections[i].Heading; heading == "If you object" || heading == "四、异议申诉" {
 			n.Sections[i].Lines = append(n.Sections[i].Lines, noticeWriter{chinese}.choose("You can object here: ", "异议受理地点和联系方式：")+contact)

@@ -15,7 +15,7 @@ func newDenyDecision(reasons ...*apiv1.Reason) *apiv1.Decision {
 }
 
 func TestNoticeExplainsAppealAndHidesReporter(t *testing.T) {
-	appeal := risk.DefaultExit()
+	appeal := risk.DefaultAppealInstructions()
 	listing := &apiv1.Reason{Listing: "41.7", Code: 12, Advice: "deny", Text: "merchant is on the black list", Reporter: "5a386e6b68a2007898b5d3ce4845ae65",
 		Exit: &apiv1.Exit{How: appeal.How, Papers: appeal.Papers, Whom: appeal.Whom, Days: 7}}
 	for _, c := range []struct {
@@ -42,7 +42,7 @@ func TestNoticeExplainsAppealAndHidesReporter(t *testing.T) {
 
 func TestNoNoticeAboutMoneyLaundering(t *testing.T) {
 	moneyLaundering := &apiv1.Reason{Listing: "41.7", Code: 29, Advice: "deny"}
-	if n, err := NoticeOf(newDenyDecision(moneyLaundering), "acme", nil, false); !errors.Is(err, ErrNoNotice) {
+	if n, err := NoticeOf(newDenyDecision(moneyLaundering), "acme", nil, false); !errors.Is(err, ErrNoticeForbidden) {
 		t.Errorf("got %v, %v", n, err)
 	}
 	n, err := NoticeOf(newDenyDecision(moneyLaundering, &apiv1.Reason{Listing: "42.0", Code: 12, Advice: "deny"}), "acme", nil, false)

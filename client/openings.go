@@ -16,16 +16,16 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// NamedOpening reveals which institution is behind a reporter ID. The ledger stores only a
+// NamedCommitmentOpening reveals which institution is behind a reporter ID. The ledger stores only a
 // commitment: a salted hash of the institution's name. The opening is the name and the salt.
-type NamedOpening struct {
-	Opening
-	Name string
+type NamedCommitmentOpening struct {
+	Opening // a CommitmentOpening under its released name
+	Name    string
 }
 
 // LoadOpenings reads the hub's file of admitted institutions, with one line "REPORTER SALT NAME"
 // for each. A missing file yields an empty list.
-func LoadOpenings(path string) (openings []NamedOpening, err error) {
+func LoadOpenings(path string) (openings []NamedCommitmentOpening, err error) {
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -48,9 +48,9 @@ func LoadOpenings(path string) (openings []NamedOpening, err error) {
 	return openings, scanner.Err()
 }
 
-// ParseOpenings splits the comment that is sent to the cosigners of a command into openings and
-// remaining text. The openings are unverified; see [NamedOpening.Matches].
-func ParseOpenings(comment string) (openings []NamedOpening, rest string) {
+// ParseCommitmentOpenings splits the comment that is sent to the cosigners of a command into openings and
+// remaining text. The openings are unverified; see [NamedCommitmentOpening.Matches].
+func ParseCommitmentOpenings(comment string) (openings []NamedCommitmentOpening, rest string) {
 	var otherLines []string
 	for line := range strings.SplitSeq(comment, "\n") {
 		if opening, ok := parseOpening(strings.TrimSpace(line)); ok {
@@ -63,9 +63,11 @@ func ParseOpenings(comment string) (openings []NamedOpening, rest string) {
 }
 
 // String returns the line that [LoadOpenings] reads.
-func (o *NamedOpening) String() string { return fmt.Sprintf("%s %x %s", o.Reporter, o.Salt, o.Name) }
+func (o *NamedCommitmentOpening) String() string {
+	return fmt.Sprintf("%s %x %s", o.Reporter, o.Salt, o.Name)
+}
 
-func parseOpening(line string) (opening NamedOpening, ok bool) {
+func parseOpening(line string) (opening NamedCommitmentOpening, ok bool) {
 	reporter, rest, _ := strings.Cut(line, " ")
 	salt, name, _ := strings.Cut(strings.TrimSpace(rest), " ")
 	id, err := risk.ParseID(reporter)
@@ -78,13 +80,13 @@ func parseOpening(line string) (opening NamedOpening, ok bool) {
 }
 
 // Matches reports whether the opening matches the institution's commitment.
-func (o *NamedOpening) Matches(institution *apiv1.Institution) bool {
+func (o *NamedCommitmentOpening) Matches(institution *apiv1.Institution) bool {
 	want := risk.CommitInstitution(o.Salt, o.Reporter, o.Name)
 	return institution.Reporter == o.Reporter.String() && bytes.Equal(institution.Commitment, want[:])
 }
 
 // InstitutionName returns the name of an institution, or "" if no opening matches.
-func InstitutionName(openings []NamedOpening, institution *apiv1.Institution) string {
+func InstitutionName(openings []NamedCommitmentOpening, institution *apiv1.Institution) string {
 	for _, o := range openings {
 		if o.Matches(institution) {
 			return o.Name
@@ -94,7 +96,7 @@ func InstitutionName(openings []NamedOpening, institution *apiv1.Institution) st
 }
 
 // AddOpening appends an opening to the file, unless it is already there.
-func AddOpening(path string, opening NamedOpening) error {
+func AddOpening(path string, opening NamedCommitmentOpening) error {
 	opening.Name = strings.TrimSpace(opening.Name)
 	if opening.Name == "" || strings.ContainsFunc(opening.Name, unicode.IsControl) {
 		return errors.New("name: is missing, or is not a single line of text; give the institution's name")

@@ -48,5 +48,5 @@ func RefusePersonalOrderNumber(order string) error {
 // MaskRequestText returns a request's text and reference as a node would store them, with personal
 // numbers masked.
 func MaskRequestText(text, reference string) (string, string) {
-	return mask.Text(strings.TrimSpace(text)), mask.WholeNumber(strings.TrimSpace(reference))
+	return mask.Text(strings.TrimSpace(text)), mask.IfPersonalNumber(strings.TrimSpace(reference))
 }

@@ -7,9 +7,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// OwnNetwork returns an error if id is not the ID of the profile's network. Comparing the network's
+// VerifyNetworkID returns an error if id is not the ID of the profile's network. Comparing the network's
 // name and CA would not be enough, because two networks can share them.
-func (c *Client) OwnNetwork(id risk.Hash) error {
+func (c *Client) VerifyNetworkID(id risk.Hash) error {
 	if p := c.profile; p.Network != "" && p.Network != id.String() {
 		return bilingual.Errorf("该地址不是本网络的节点（%s 属于 %.16s…，配置文件属于 %.16s…）：请更正地址，或改用对应网络的配置文件（--profile）",
 			"profile: %s is a node of another network, %.16s…, and this profile is of %.16s…; correct the address, or take that network's profile", c.Endpoint(), id, p.Network)
@@ -23,7 +23,7 @@ func (c *Client) Author(ctx context.Context) (*Author, error) {
 	if err != nil {
 		return nil, err
 	}
-	return a, c.OwnNetwork(a.Network)
+	return a, c.VerifyNetworkID(a.Network)
 }
 
 // Cosigner is like [NewCosigner], with the keys of the profile.

@@ -28,7 +28,7 @@ func FuzzPayments(f *testing.F) {
 	}
 	formats := []Format{FormatCSV, FormatNDJSON, FormatValues}
 	f.Fuzz(func(t *testing.T, text string, format uint8) {
-		options := QuestionRows(RowOptions{Format: formats[int(format)%len(formats)], Identity: "ip"})
+		options := PaymentRowOptions(RowOptions{Format: formats[int(format)%len(formats)], Identity: "ip"})
 		rows, err := NewRowReader(strings.NewReader(text), options)
 		if err != nil {
 			return

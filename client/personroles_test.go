@@ -54,7 +54,7 @@ func readList(text string, o client.RowOptions) string {
 }
 
 func readPayments(text string, o client.RowOptions) string {
-	return rowsAsText(client.NewRowReader(strings.NewReader(text), client.QuestionRows(o)))
+	return rowsAsText(client.NewRowReader(strings.NewReader(text), client.PaymentRowOptions(o)))
 }
 
 func TestImportPicksSuspectColumns(t *testing.T) {

@@ -55,8 +55,8 @@ type PolicyText struct {
 	Hold     uint16            `yaml:"hold_funds" json:"hold_funds"`
 	Deny     uint16            `yaml:"deny" json:"deny"`
 	Cases    []CaseText        `yaml:"cases" json:"cases"`
-	// Rest is the number of institutions that put a case to rest. A file may leave it out, and then no case rests.
-	Rest uint16 `yaml:"rest,omitempty" json:"rest"`
+	// RestThreshold is the number of institutions that put a case to rest. A file may leave it out, and then no case rests.
+	RestThreshold uint16 `yaml:"rest,omitempty" json:"rest"`
 }
 
 // policyFields are the keys of a policy's text.
@@ -72,7 +72,7 @@ type CaseText struct {
 // WritePolicy gives the text of a policy.
 func WritePolicy(p *risk.Policy) PolicyText {
 	t := PolicyText{Version: p.Version, Tiers: p.Tiers[:], Copied: p.Copied, Kinds: map[string]uint16{}, Name: p.Name,
-		FadeDays: p.Fade, Trust: p.Trust, Penalty: p.Penalty, Least: p.Least, StepUp: p.StepUp, Hold: p.Hold, Deny: p.Deny, Rest: p.Rest}
+		FadeDays: p.Fade, Trust: p.Trust, Penalty: p.Penalty, Least: p.Least, StepUp: p.StepUp, Hold: p.Hold, Deny: p.Deny, RestThreshold: p.RestThreshold}
 	for _, k := range risk.AllKinds() {
 		t.Kinds[k.String()] = p.Kinds[k]
 	}
@@ -109,7 +109,7 @@ func ReadPolicy(in io.Reader) (*risk.Policy, error) {
 		return nil, fmt.Errorf("tiers: %d are given; there are %d, from 0 to %d", len(t.Tiers), len(risk.Policy{}.Tiers), risk.MaxTier)
 	}
 	p := &risk.Policy{Version: t.Version, Tiers: [risk.MaxTier + 1]uint16(t.Tiers), Copied: t.Copied, Name: t.Name, Fade: t.FadeDays,
-		Trust: t.Trust, Penalty: t.Penalty, Least: t.Least, StepUp: t.StepUp, Hold: t.Hold, Deny: t.Deny, Rest: t.Rest}
+		Trust: t.Trust, Penalty: t.Penalty, Least: t.Least, StepUp: t.StepUp, Hold: t.Hold, Deny: t.Deny, RestThreshold: t.RestThreshold}
 	for name, share := range t.Kinds {
 		kind, err := risk.ParseKind(name)
 		if err != nil {

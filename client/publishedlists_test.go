@@ -138,7 +138,7 @@ func isListed(t *testing.T, listings map[risk.Token]*apiv1.Listing, keys *token.
 		return false
 	}
 	// As in a real check, dummy values such as NULL are replaced by a standard dummy value.
-	for _, lookup := range keys.AskSubject(nil, token.SubstituteNonIdentifying(s), token.ScopesInUse{}) {
+	for _, lookup := range keys.AppendSubjectLookups(nil, token.SubjectForLookup(s), token.ScopesInUse{}) {
 		if listings[lookup.Token] != nil {
 			return true
 		}

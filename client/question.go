@@ -30,7 +30,7 @@ type Question struct {
 	// least the advice that the rule set declares for errors.
 	NoSubjects bool
 	// Amounts says how Set and SetLenient read amounts.
-	Amounts  Amounts
+	Amounts  AmountUnit
 	subjects []askedSubject
 }
 
@@ -49,7 +49,7 @@ var paymentFields = map[string]func(*apiv1.Payment, string) error{
 		return setText(&p.TransactionId, listfile.NormaliseOrderNumber(v), risk.MaxNameBytes)
 	},
 	"time":           func(p *apiv1.Payment, v string) error { return parseInto(&p.TimeMs, v, localTime) },
-	"amount":         func(p *apiv1.Payment, v string) error { return parseInto(&p.Amount, v, Amounts("").parseMinor) },
+	"amount":         func(p *apiv1.Payment, v string) error { return parseInto(&p.Amount, v, AmountUnit("").parseMinor) },
 	"amount_decimal": func(p *apiv1.Payment, v string) error { return setText(&p.AmountDecimal, v, risk.MaxNameBytes) },
 	"currency": func(p *apiv1.Payment, v string) error {
 		return newAcquirerSource(&p.Currency, v, risk.IsCurrency, errCurrency)

@@ -100,10 +100,10 @@ var placeholderHintsInChinese = map[token.NonIdentifyingReason]string{
 	token.PublicSuffix: "请逐个报送其下的域名", token.MailProvider: "请逐个报送邮箱地址",
 }
 
-// RejectInChinese translates an error from the second release, or returns "" if it has no
+// TranslateOldRejection translates an error from the second release, or returns "" if it has no
 // translation. It is not needed for a [Reject] or any other current error, which already includes
 // Chinese.
-func RejectInChinese(reason string) string {
+func TranslateOldRejection(reason string) string {
 	field, text, hasField := strings.Cut(reason, ": ")
 	if refusal, err := risk.ParseRefusal(field); err == nil {
 		return refusalsInChinese[refusal]

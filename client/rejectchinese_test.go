@@ -17,7 +17,7 @@ func TestErrorsOfOldNodesAreTranslated(t *testing.T) {
 		"cleared: it was lifted as an error; to list it again, give news": refusalsInChinese[risk.Cleared],
 		"an error that has no translation":                                "",
 	} {
-		if got := RejectInChinese(reason); got != want {
+		if got := TranslateOldRejection(reason); got != want {
 			t.Errorf("%q: got %q, want %q", reason, got, want)
 		}
 	}
@@ -40,7 +40,7 @@ func TestEachRecordErrorHasChineseText(t *testing.T) {
 			t.Errorf("%s %s: %v: got Chinese text %q, want %q", c.field, c.text, err, got, c.want)
 		}
 	}
-	if _, err := ParseAmounts("pounds"); bilingual.Chinese(err) == "" {
+	if _, err := ParseAmountUnit("pounds"); bilingual.Chinese(err) == "" {
 		t.Errorf("%v has no Chinese text", err)
 	}
 }

@@ -61,7 +61,7 @@ func NewReport(kind risk.Kind, now time.Time) Report {
 		Kind: kind,
 		Item: risk.Item{Op: risk.ItemPublish, Code: 99, Level: 2, List: risk.ListBlack,
 			Origin: risk.Origin{Kind: risk.OriginOwn}, Expiry: now.Add(720 * time.Hour).UnixMilli()},
-		Body: risk.ListingBody{Part: risk.PartSuspect, Purposes: risk.AllPurposes, Tier: 2, Exit: risk.DefaultExit()},
+		Body: risk.ListingBody{Part: risk.CaseRoleSuspect, Purposes: risk.AllPurposes, Tier: 2, Exit: risk.DefaultAppealInstructions()},
 		now:  now,
 	}
 }

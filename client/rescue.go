@@ -250,7 +250,7 @@ func (r *Rescue) Send(ctx context.Context, c *Client, keys []ed25519.PrivateKey)
 }
 
 // Draft is like Send, but creates a draft for the holders of the other new keys to cosign. On
-// success it returns a [DraftedError].
+// success it returns an [AddedToDraftError].
 func (r *Rescue) Draft(ctx context.Context, c *Client, keys []ed25519.PrivateKey, cosigners ...risk.ID) error {
 	_, err := r.signAndSend(ctx, c, keys, cosigners)
 	return err

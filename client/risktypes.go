@@ -60,7 +60,7 @@ func (r *Report) setRiskType(text string) error {
 
 // setRole parses the listed person's role in the crime: suspect, victim or linked.
 func (r *Report) setRole(text string) error {
-	err := parseInto(&r.Body.Part, listfile.NormaliseRole(text), risk.ParsePart) // Part is the role
+	err := parseInto(&r.Body.Part, listfile.NormaliseRole(text), risk.ParseCaseRole) // Part is the role
 	r.hasRole = r.hasRole || err == nil
 	return err
 }
@@ -87,13 +87,13 @@ func (r *Report) protectVictim(body *risk.ListingBody) error {
 	if !risk.IsVictimType(r.Item.Code) {
 		return nil
 	}
-	if r.hasRole && body.Part != risk.PartVictim {
+	if r.hasRole && body.Part != risk.CaseRoleVictim {
 		riskType, _ := risk.RiskTypeOf(r.Item.Code)
 		return bilingual.Errorf("涉案角色：填写为 %[1]s，而风险类型 %[2]d（%[4]s）为受害人类型，请去掉涉案角色，或改用嫌疑人类型",
 			"role: is %s, but risk type %d describes victims: %s (%s); leave the role out, or give the type of a suspect",
 			body.Part, r.Item.Code, riskType.English, riskType.Chinese)
 	}
-	body.Part, body.Action = risk.PartVictim, min(body.Action, risk.StepUp)
+	body.Part, body.Action = risk.CaseRoleVictim, min(body.Action, risk.StepUp)
 	return nil
 }
 
@@ -160,10 +160,10 @@ func (run *importRun) validateType(r *Report) error {
 	if r.AmbiguousType(run.types.kinds...) == nil {
 		return nil
 	}
-	if run.result.Unsure == nil {
-		run.result.Unsure = &UnnamedCodes{Records: map[uint16]int{}} // counts by ambiguous code
+	if run.result.AmbiguousCodes == nil {
+		run.result.AmbiguousCodes = &RiskCodeCounts{Records: map[uint16]int{}} // counts by ambiguous code
 	}
-	run.result.Unsure.Records[r.Item.Code]++
+	run.result.AmbiguousCodes.Records[r.Item.Code]++
 	return nil
 }
 

@@ -112,8 +112,8 @@ func TestRiskTypeTableIsResolved(t *testing.T) {
 			t.Errorf("%s: the error %q has no Chinese text", name, errText)
 		}
 		ambiguous := 0
-		if got.Unsure != nil {
-			ambiguous = got.Unsure.Records[4]
+		if got.AmbiguousCodes != nil {
+			ambiguous = got.AmbiguousCodes.Records[4]
 		}
 		if ambiguous != c.unsure {
 			t.Errorf("%s: got %d ambiguous records, want %d", name, ambiguous, c.unsure)

@@ -148,16 +148,16 @@ type Admission struct {
 	Keys []risk.PublicKey
 }
 
-// Opening has the data that, together with the name of an institution, open the commitment of its reporting id. The
+// CommitmentOpening has the data that, together with the name of an institution, open the commitment of its reporting id. The
 // hub keeps it, and shows it only to the auditor.
-type Opening struct {
+type CommitmentOpening struct {
 	Reporter risk.ID
 	Salt     [16]byte
 }
 
 // Admit admits an institution under a new reporting id.
-func Admit(ctx context.Context, author *Author, a Admission) (Opening, *apiv1.Receipt, error) {
-	var opening Opening
+func Admit(ctx context.Context, author *Author, a Admission) (CommitmentOpening, *apiv1.Receipt, error) {
+	var opening CommitmentOpening
 	_, _ = rand.Read(opening.Reporter[:]) // never fails since Go 1.24
 	_, _ = rand.Read(opening.Salt[:])
 	receipt, err := author.Do(ctx, &risk.Admit{Reporter: opening.Reporter, Role: a.Role, Keys: a.Keys,

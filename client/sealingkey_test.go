@@ -67,7 +67,7 @@ func TestUnpublishedSealingKeyIsReused(t *testing.T) {
 }
 
 func TestComplaintReceiptIsParsedWithAnySeparators(t *testing.T) {
-	digits, id := NewReceipt()
+	digits, id := NewComplaintReceipt()
 	for _, text := range []string{digits, ReceiptText(digits), " " + strings.ToUpper(ReceiptText(digits)) + "\n", strings.ReplaceAll(ReceiptText(digits), "-", " ")} {
 		if got, err := ParseReceipt(text); err != nil || got != id {
 			t.Errorf("%q: got %v, %v", text, got, err)

@@ -83,7 +83,7 @@ const maxGroupDigits = 4
 // case the text was copied from a sentence.
 func cleanSearchLine(line string) string {
 	for {
-		cleaned := strings.TrimRight(listfile.NormaliseText(line), ".,;:!?…、 ")
+		cleaned := strings.TrimRight(listfile.NormaliseNumberOrID(line), ".,;:!?…、 ")
 		if cleaned = strings.TrimSuffix(cleaned, "。"); cleaned == line {
 			return cleaned
 		}

@@ -18,9 +18,9 @@ import (
 
 // SettlementReader accumulates the payments in settlement files for a monthly report.
 type SettlementReader struct {
-	Amounts  Amounts // unit of the amounts in the file
-	Currency string  // default for rows without a currency
-	Rail     string  // default clearing network, such as "unionpay"
+	Amounts  AmountUnit // unit of the amounts in the file
+	Currency string     // default for rows without a currency
+	Rail     string     // default clearing network, such as "unionpay"
 	// Several is set when more than one file is read. Every payment must then have a number, so
 	// that duplicates across files can be detected.
 	Several  bool
@@ -44,8 +44,8 @@ var settlementColumns = append([]listfile.Field{
 	{Name: "transaction_type", Titles: "交易类型 type trade_type"}, {Name: "business_type", Titles: "业务类型"},
 }, partyFields()...)
 
-// SettledRows returns the options for reading a settlement file.
-func SettledRows(o RowOptions) RowOptions { return o.WithFields(settlementColumns) }
+// SettlementRowOptions returns the options for reading a settlement file.
+func SettlementRowOptions(o RowOptions) RowOptions { return o.WithFields(settlementColumns) }
 
 // refundWords mark a transaction type as a refund or reversal.
 var refundWords = []string{"退款", "退货", "撤销", "冲正", "refund", "revers", "void", "cancel"}
@@ -103,7 +103,7 @@ func (s *SettlementReader) ReadPayments(rows *RowReader) error {
 // amountUnit returns the unit of the amount column. The plain title "amount" means fen (cents). Any
 // other title without a unit is an error, because a wrong guess would silently change the totals by
 // a factor of 100.
-func (s *SettlementReader) amountUnit(columns []Column) (Amounts, error) {
+func (s *SettlementReader) amountUnit(columns []Column) (AmountUnit, error) {
 	index := slices.IndexFunc(columns, func(c Column) bool { return c.Field == "amount" })
 	if s.Amounts != "" || index < 0 {
 		return s.Amounts, nil
@@ -122,7 +122,7 @@ func (s *SettlementReader) amountUnit(columns []Column) (Amounts, error) {
 		"amount: the column %q does not say whether it is in yuan or in fen; say --amounts yuan or --amounts fen", columns[index].Name)
 }
 
-func (s *SettlementReader) add(columns []Column, row *Row, unit Amounts) error {
+func (s *SettlementReader) add(columns []Column, row *Row, unit AmountUnit) error {
 	// A Question is a payment check. Here it only serves to parse the payment's fields.
 	q, dimensions := Question{Amounts: unit, Payment: &apiv1.Payment{}}, figures.Dimensions{Rail: s.Rail, Wallet: walletBrand(columns, row)}
 	result, hasAmount, amountText := "", false, ""

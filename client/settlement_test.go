@@ -78,7 +78,7 @@ func TestSettlementFilesAreRead(t *testing.T) {
 func readSettled(file string, isOneOfSeveral bool) string {
 	var lineErrors []string
 	s := &client.SettlementReader{Currency: "CNY", Several: isOneOfSeveral, Reject: func(line int, err error) { lineErrors = append(lineErrors, fmt.Sprintf("line %d: %v", line, err)) }}
-	rows, err := client.NewRowReader(strings.NewReader(file), client.SettledRows(client.RowOptions{Format: client.FormatCSV}))
+	rows, err := client.NewRowReader(strings.NewReader(file), client.SettlementRowOptions(client.RowOptions{Format: client.FormatCSV}))
 	if err == nil {
 		err = s.ReadPayments(rows)
 	}

@@ -9,8 +9,8 @@ import (
 
 func TestFooterUnitMustMatchGivenUnit(t *testing.T) {
 	table := "订单号,交易时间,金额,币种\n" + strings.Repeat("S-1,2026-12-20 12:00:00,5.00,CNY\n", 100) + "单位：元,,,\n"
-	for givenUnit, wantError := range map[client.Amounts]bool{client.AmountsYuan: false, client.AmountsFen: true} {
-		rows, err := client.NewRowReader(strings.NewReader(table), client.SettledRows(client.RowOptions{Format: client.FormatCSV}))
+	for givenUnit, wantError := range map[client.AmountUnit]bool{client.AmountsYuan: false, client.AmountsFen: true} {
+		rows, err := client.NewRowReader(strings.NewReader(table), client.SettlementRowOptions(client.RowOptions{Format: client.FormatCSV}))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -93,7 +93,7 @@ func NewWalletNamer(ctx context.Context, node WalletNode) (*WalletNamer, error) 
 
 // reportedWalletName returns the canonical name for a directory entry: the built-in name if there
 // is one, or else its first non-numeric name.
-func reportedWalletName(entry *risk.InstitutionCode) string {
+func reportedWalletName(entry *risk.InstitutionCodeEntry) string {
 	for _, name := range entry.Names {
 		if operator, isKnown := token.WalletOperator(name.Name); isKnown {
 			return operator

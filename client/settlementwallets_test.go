@@ -24,7 +24,7 @@ func (n fakeWalletNode) Network(context.Context) (*apiv1.NetworkResponse, error)
 }
 
 func (fakeWalletNode) InstitutionCodes(context.Context) (*risk.InstitutionCodes, error) {
-	return &risk.InstitutionCodes{List: []risk.InstitutionCode{
+	return &risk.InstitutionCodes{List: []risk.InstitutionCodeEntry{
 		{Kinds: 1 << risk.KindAccount, Names: []risk.InstitutionName{{Name: "48060001"}, {Name: "K PLUS"}}},
 		{Kinds: 1 << risk.KindAccount, Names: []risk.InstitutionName{{Name: "48060002"}, {Name: "NEW PAY"}}},
 		{Kinds: 1 << risk.KindMerchant, Names: []risk.InstitutionName{{Name: "ACME"}}}}}, nil
@@ -53,7 +53,7 @@ func TestWalletNamer(t *testing.T) {
 		{"an older protocol", "钱包名称,钱包国家", "K PLUS,TH|TrueMoney,TH", "inbound/TH/ 2", "they need protocol 8 and the network has 7", 7},
 	} {
 		const payment = "\n2026-12-03 10:00:00,100,"
-		rows, err := NewRowReader(strings.NewReader("time,amount,"+c.titles+payment+strings.ReplaceAll(c.rows, "|", payment)), SettledRows(RowOptions{Format: FormatCSV}))
+		rows, err := NewRowReader(strings.NewReader("time,amount,"+c.titles+payment+strings.ReplaceAll(c.rows, "|", payment)), SettlementRowOptions(RowOptions{Format: FormatCSV}))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -103,7 +103,7 @@ func TestReadTotals(t *testing.T) {
 	} {
 		got := ""
 		s := &SettlementReader{Currency: "CNY", Reject: func(line int, err error) { got += fmt.Sprintf("line %d: %v", line, err) }}
-		rows, err := NewRowReader(strings.NewReader(c.file), EarlierTotalsRows(RowOptions{Format: FormatCSV}))
+		rows, err := NewRowReader(strings.NewReader(c.file), EarlierTotalsRowOptions(RowOptions{Format: FormatCSV}))
 		var list []figures.Figure
 		if err == nil {
 			list, err = s.ReadTotals(rows)

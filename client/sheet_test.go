@@ -61,7 +61,7 @@ func TestInvalidWorkbookIsRefused(t *testing.T) {
 		"an empty workbook":    {writeWorkbook(t), "no sheet with cells"},
 		"a truncated workbook": {writeWorkbook(t, []any{"phone"}, []any{"13800138000"})[:3000], "unpack it"},
 	} {
-		_, err := client.NewRowReader(strings.NewReader(c.text), client.QuestionRows(client.RowOptions{Format: client.FormatCSV}))
+		_, err := client.NewRowReader(strings.NewReader(c.text), client.PaymentRowOptions(client.RowOptions{Format: client.FormatCSV}))
 		if err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: got %v", name, err)
 		}
@@ -69,7 +69,7 @@ func TestInvalidWorkbookIsRefused(t *testing.T) {
 }
 
 func TestEmptyRowsBelowTableAreIgnored(t *testing.T) {
-	paymentOptions := client.QuestionRows(client.RowOptions{Format: client.FormatCSV})
+	paymentOptions := client.PaymentRowOptions(client.RowOptions{Format: client.FormatCSV})
 	if rows, _ := readCells(t, "ip,amount\n192.0.2.1,100\n,\n192.0.2.2,100\n,\n , \n", paymentOptions); len(rows) != 3 || len(rows[1]) != 0 {
 		t.Errorf("payments: %v", rows)
 	}

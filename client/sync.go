@@ -95,7 +95,7 @@ func (run *importRun) liftTakenBack(ctx context.Context) error {
 		left = &UnreadableLinesError{Lines: run.unread.lines, Count: run.unread.count, Dropped: lost}
 		found.dropped, found.parts = nil, nil
 	}
-	if err := run.liftWithReason(ctx, risk.LiftAlone, found.parts, "The source does not name it any more."); err != nil {
+	if err := run.liftWithReason(ctx, risk.LiftKeepingCase, found.parts, "The source does not name it any more."); err != nil {
 		return err
 	}
 	if run.Template.inspections != nil {

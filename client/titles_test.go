@@ -28,7 +28,7 @@ func TestColumnTitlesAreRecognised(t *testing.T) {
 	personOptions.Columns = columns("法人证件号=person")
 	noteOptions := listOptions
 	noteOptions.Columns = columns("why=note")
-	paymentOptions := client.QuestionRows(client.RowOptions{Format: client.FormatCSV})
+	paymentOptions := client.PaymentRowOptions(client.RowOptions{Format: client.FormatCSV})
 	amountOptions := paymentOptions
 	amountOptions.Columns = columns("Amount=amount")
 	for _, c := range []struct {
@@ -58,7 +58,7 @@ func TestColumnTitlesAreRecognised(t *testing.T) {
 
 func TestAmountUnitIsReadFromColumnTitle(t *testing.T) {
 	for title, want := range map[string]bool{"金额(元)": true, "交易金额（元）": true, "金额(分)": false, "amount": false} {
-		rows, err := client.NewRowReader(strings.NewReader("ip,"+title+"\n"), client.QuestionRows(client.RowOptions{Format: client.FormatCSV}))
+		rows, err := client.NewRowReader(strings.NewReader("ip,"+title+"\n"), client.PaymentRowOptions(client.RowOptions{Format: client.FormatCSV}))
 		if err != nil || rows.InYuan() != want || !slices.ContainsFunc(rows.Columns, func(c client.Column) bool { return c.Field == "amount" }) {
 			t.Errorf("%s: got %v, %v", title, rows, err)
 		}

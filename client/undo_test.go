@@ -123,8 +123,8 @@ func TestInterruptedImportHasOpenRange(t *testing.T) {
 		}
 		im := client.Importer{Template: report, Keys: testKeyring(t, 1), InFlight: 1, To: &interruptingSender{Sender: network.author(), cancel: cancel}}
 		result, err := im.Run(ctx, rows)
-		if err == nil || result.Accepted != risk.MaxItems || result.Undo() != "1-" {
-			t.Errorf("%d accepted, %q, %v", result.Accepted, result.Undo(), err)
+		if err == nil || result.Accepted != risk.MaxItems || result.LedgerRange() != "1-" {
+			t.Errorf("%d accepted, %q, %v", result.Accepted, result.LedgerRange(), err)
 		}
 	})
 }
@@ -181,12 +181,12 @@ func TestInterruptedUndoCanBeContinued(t *testing.T) {
 		t.Fatal(plan.Changes(), err, wrongImport.err)
 	}
 	networkErr := errors.New("the network is gone")
-	firstRun := client.UndoRun{To: &failingSender{Sender: network.author(), remaining: 1, err: networkErr}, InFlight: 1}
+	firstRun := client.UndoRun{Sender: &failingSender{Sender: network.author(), remaining: 1, err: networkErr}, InFlight: 1}
 	if result, err := firstRun.Undo(t.Context(), plan, false); !errors.Is(err, networkErr) || result.Ended != risk.MaxItems || result.Done() != risk.MaxItems {
 		t.Errorf("interrupted undo: %+v, %v", result, err)
 	}
 	progress := 0
-	secondRun := client.UndoRun{To: network.author(), Progress: func(done int) { progress = max(progress, done) }}
+	secondRun := client.UndoRun{Sender: network.author(), Progress: func(done int) { progress = max(progress, done) }}
 	result, err := secondRun.Undo(t.Context(), plan, false)
 	if err != nil || result.Unchanged != risk.MaxItems || result.Ended != 3*risk.MaxItems || len(result.Refused) != 0 || progress != 4*risk.MaxItems {
 		t.Errorf("second undo: %+v, progress %d, %v", result, progress, err)
@@ -212,7 +212,7 @@ func TestUndoSurvivesLostReceipt(t *testing.T) {
 		isLost = true
 		return status.Error(codes.Unavailable, "the node has ended")
 	}
-	u := client.UndoRun{To: network.author()}
+	u := client.UndoRun{Sender: network.author()}
 	if result, err := u.Undo(t.Context(), plan, false); err != nil || !isLost || result.Ended != 2 {
 		t.Errorf("got %+v, %v", result, err)
 	}
@@ -230,9 +230,9 @@ func TestLargeUndoNeedsSeveralDrafts(t *testing.T) {
 	if remaining == 0 || remaining+plan.Changes() != 100*risk.MaxItems {
 		t.Fatalf("%d reports in the draft, %d remaining", plan.Changes(), remaining)
 	}
-	u := client.UndoRun{To: network.author().Drafting(risk.ID{9})}
+	u := client.UndoRun{Sender: network.author().Drafting(risk.ID{9})}
 	_, err = u.Undo(t.Context(), plan, false)
-	if _, drafted := errors.AsType[*client.DraftedError](err); !drafted {
-		t.Errorf("got %v, want a DraftedError", err)
+	if _, drafted := errors.AsType[*client.AddedToDraftError](err); !drafted {
+		t.Errorf("got %v, want an AddedToDraftError", err)
 	}
 }

@@ -7,9 +7,9 @@ func UndoCommand(from, to uint64) string { return "risknet list undo " + undoRan
 
 func undoRange(from, to uint64) string { return fmt.Sprintf("%d-%d", from, to) }
 
-// Undo returns the import's ledger range as text, such as "51-57", or "" if nothing changed. If
+// LedgerRange returns the import's ledger range as text, such as "51-57", or "" if nothing changed. If
 // some commands were never answered, the range is open: "51-".
-func (r *ImportResult) Undo() string {
+func (r *ImportResult) LedgerRange() string {
 	switch {
 	case !r.CanUndo:
 		return ""
@@ -22,7 +22,7 @@ func (r *ImportResult) Undo() string {
 // UndoCommand returns the command line that undoes the import, or "" if nothing changed.
 func (r *ImportResult) UndoCommand() string {
 	if r.CanUndo {
-		return "risknet list undo " + r.Undo()
+		return "risknet list undo " + r.LedgerRange()
 	}
 	return ""
 }

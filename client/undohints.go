@@ -30,10 +30,10 @@ type UndoHints struct {
 
 // ImportSummary describes an import or a single report.
 type ImportSummary struct {
-	From, To   uint64 // ledger indexes, as in [UndoRange]
-	At         time.Time
-	Listings   int // changed listings; those of one report count once
-	lastSentAt time.Time
+	From, To       uint64 // ledger indexes, as in [UndoRange]
+	At             time.Time
+	ChangedReports int // changed listings; those of one report count once
+	lastSentAt     time.Time
 }
 
 // importFinder is the part of [changeCollector] that groups changes into imports.
@@ -89,7 +89,7 @@ func (c *changeCollector) recordChange(report *changedReport, change *apiv1.List
 	}
 	if c.current != nil && report.lastImport != c.current {
 		report.lastImport = c.current
-		c.current.Listings++
+		c.current.ChangedReports++
 	}
 }
 
@@ -120,7 +120,7 @@ func (c *changeCollector) addImports() {
 	p := &c.plan
 	for _, summary := range c.allImports {
 		switch {
-		case summary.Listings > 0:
+		case summary.ChangedReports > 0:
 			p.Imports = append(p.Imports, summary)
 		case slices.ContainsFunc(p.laterContentLeaves, func(leaf uint64) bool { return leaf >= summary.From && leaf < summary.To }):
 			p.UndoFirst = append(p.UndoFirst, summary)

@@ -22,7 +22,7 @@ func TestUndoPlanListsImportsInRange(t *testing.T) {
 		changesOfCommand(52, time.Second, "a", listingChange("52.0", "created", "active", "", 52), listingChange("51.0", "unchanged", "", "", 0)),
 		changesOfCommand(60, time.Minute, "b", listingChange("51.1", "unchanged", "", "", 0)),
 		&apiv1.ListChangesResponse{Precision: 833, PrecisionAfter: 500})
-	if err != nil || len(plan.Imports) != 1 || plan.Imports[0].From != 51 || plan.Imports[0].To != 53 || plan.Imports[0].Listings != 3 {
+	if err != nil || len(plan.Imports) != 1 || plan.Imports[0].From != 51 || plan.Imports[0].To != 53 || plan.Imports[0].ChangedReports != 3 {
 		t.Fatalf("%+v, %v", plan, err)
 	}
 	if plan.RepeatedReports != 1 || plan.LastRepeatedAt.UnixMilli() != 1+time.Minute.Milliseconds() || plan.NewListings.Total() != 3 || len(plan.UndoFirst) != 0 {

@@ -16,9 +16,9 @@ import (
 // UndoRun executes an [UndoPlan]. After an interruption, run it again with a fresh plan for the
 // same range.
 type UndoRun struct {
-	// To signs and sends the commands. To undo another institution's changes, it must sign with as
+	// Sender signs and sends the commands. Sender undo another institution's changes, it must sign with as
 	// many of the hub's keys as the threshold requires.
-	To Sender
+	Sender Sender
 	// InFlight limits concurrent commands. Zero means 8.
 	InFlight int
 	// Progress, if set, is called with the number of listings processed so far.
@@ -42,22 +42,22 @@ type postponedUndo struct {
 
 // UndoResult counts reports by outcome. A report with several identifiers counts once.
 type UndoResult struct {
-	Ended     int // also counts the changes made by Suspend
-	Restored  int // reverted to their earlier content
-	Returned  int // had been ended, and are in force again
-	Unchanged int // already undone
+	Ended      int // also counts the changes made by Suspend
+	Restored   int // reverted to their earlier content
+	Reinstated int // had been ended, and are in force again
+	Unchanged  int // already undone
 	// Refused counts the network's refusals by reason.
 	Refused map[risk.Refusal]int
 	// Unanswered counts the reports that were in flight when the undo was interrupted. They may or
 	// may not have changed.
 	Unanswered int
-	// Size is the ledger size after the last outcome.
-	Size uint64
+	// LedgerSize is the ledger size after the last outcome.
+	LedgerSize uint64
 }
 
 // Done returns the number of reports that have an outcome.
 func (r *UndoResult) Done() int {
-	n := r.Ended + r.Restored + r.Returned + r.Unchanged
+	n := r.Ended + r.Restored + r.Reinstated + r.Unchanged
 	for _, count := range r.Refused {
 		n += count
 	}
@@ -77,7 +77,7 @@ func (u *UndoRun) Undo(ctx context.Context, p *UndoPlan, isAbuse bool) (UndoResu
 	steps := []struct {
 		ids     []risk.ListingID
 		counter *int
-	}{{toEnd, &u.result.Ended}, {p.toRestore, &u.result.Restored}, {p.toReinstate, &u.result.Returned}}
+	}{{toEnd, &u.result.Ended}, {p.toRestore, &u.result.Restored}, {p.toReinstate, &u.result.Reinstated}}
 	for _, step := range steps {
 		if err := u.sendAll(ctx, step.ids, step.counter, send); err != nil {
 			return u.result, err
@@ -102,8 +102,8 @@ func (u *UndoRun) Undo(ctx context.Context, p *UndoPlan, isAbuse bool) (UndoResu
 // and each counts as a false report in the reporter's record.
 func (u *UndoRun) EndAsErrors(ctx context.Context, p *UndoPlan) (UndoResult, error) {
 	err := u.sendAll(ctx, p.toEnd, &u.result.Ended, func(ctx context.Context, ids []risk.ListingID) (*apiv1.Receipt, error) {
-		items, bodies := liftItems(risk.LiftError, "The import was a mistake.", ids)
-		return sendItems(ctx, u.To, items, bodies)
+		items, bodies := liftItems(risk.LiftWrongReport, "The import was a mistake.", ids)
+		return sendItems(ctx, u.Sender, items, bodies)
 	})
 	return u.result, cmp.Or(err, u.draftErr)
 }
@@ -122,7 +122,7 @@ func (u *UndoRun) Suspend(ctx context.Context, p *UndoPlan, op risk.ItemOp, note
 			bodies[i] = risk.NewBody([]byte(note))
 			items[i] = risk.Item{Op: op, Target: id, Commitment: bodies[i].Commit()}
 		}
-		return sendItems(ctx, u.To, items, bodies)
+		return sendItems(ctx, u.Sender, items, bodies)
 	})
 	return u.result, cmp.Or(err, u.draftErr)
 }
@@ -130,7 +130,7 @@ func (u *UndoRun) Suspend(ctx context.Context, p *UndoPlan, op risk.ItemOp, note
 // sendUndo sends one Undo command. Listings that the network refuses because the command is too
 // large are retried in smaller batches.
 func (u *UndoRun) sendUndo(ctx context.Context, p *risk.Undo) (*apiv1.Receipt, error) {
-	receipt, err := u.To.Do(ctx, p, nil, nil)
+	receipt, err := u.Sender.Do(ctx, p, nil, nil)
 	if err != nil || len(p.Listings) <= safeBatchSize || len(receipt.Outcomes) != len(p.Listings) {
 		return receipt, err
 	}
@@ -146,7 +146,7 @@ func (u *UndoRun) sendUndo(ctx context.Context, p *risk.Undo) (*apiv1.Receipt, e
 		for _, i := range indexes {
 			retry.Listings = append(retry.Listings, p.Listings[i])
 		}
-		retryReceipt, err := u.To.Do(ctx, &retry, nil, nil)
+		retryReceipt, err := u.Sender.Do(ctx, &retry, nil, nil)
 		if err != nil || len(retryReceipt.Outcomes) != len(indexes) {
 			return receipt, err
 		}
@@ -222,7 +222,7 @@ func (u *UndoRun) countOutcomes(ids []risk.ListingID, counter *int, receipt *api
 			*counter++
 		}
 	}
-	u.result.Size = max(u.result.Size, receipt.Leaf+1)
+	u.result.LedgerSize = max(u.result.LedgerSize, receipt.Leaf+1)
 	if u.done += len(ids) - (len(u.postponed) - postponedBefore); u.Progress != nil {
 		u.Progress(u.done)
 	}

@@ -403,7 +403,7 @@ func TestInspectReadsOnlyTheEndsOfALog(t *testing.T) {
 	if err := os.WriteFile(names[0], data, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if held, err := InspectEnds(dir); err != nil || held != want {
+	if held, err := InspectFirstAndLast(dir); err != nil || held != want {
 		t.Errorf("a glance sees %+v (%v), want %+v", held, err, want)
 	}
 	if _, err := Inspect(dir); !errors.Is(err, ErrDamaged) {

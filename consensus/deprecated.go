@@ -14,5 +14,5 @@ type Seen = PeerProgress
 // Deprecated: Use [PreviewRecovery].
 func Foresee(dir string, at Position) (Prospect, error) { return PreviewRecovery(dir, at) }
 
-// Deprecated: Use [InspectEnds].
-func Glance(dir string) (held LogSummary, err error) { return InspectEnds(dir) }
+// Deprecated: Use [InspectFirstAndLast].
+func Glance(dir string) (held LogSummary, err error) { return InspectFirstAndLast(dir) }

@@ -29,9 +29,9 @@ func Inspect(dir string) (held LogSummary, err error) {
 	return held, err
 }
 
-// InspectEnds is a quick Inspect, for use before Start. It reads only the first and the last entry,
+// InspectFirstAndLast is a quick Inspect, for use before Start. It reads only the first and the last entry,
 // because Start reads the rest.
-func InspectEnds(dir string) (held LogSummary, err error) {
+func InspectFirstAndLast(dir string) (held LogSummary, err error) {
 	unread := func(raft.LogStore) error { return nil }
 	err = inspect(dir, unread, func(log logStore) (err error) { held, err = holdings(log); return asDamageOf(err) })
 	return held, err

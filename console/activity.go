@@ -184,5 +184,5 @@ func (h *searchHandlers) alertGroupsForListings(pc *pageContext, list []*apiv1.L
 // isActiveAccusation reports whether a listing is in force and treats its subject as a suspect rather
 // than a victim.
 func isActiveAccusation(l *apiv1.Listing) bool {
-	return !listingHasEnded(l) && l.State != risk.Suspended.String() && l.Role != risk.PartVictim.String()
+	return !listingHasEnded(l) && l.State != risk.Suspended.String() && l.Role != risk.CaseRoleVictim.String()
 }

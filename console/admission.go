@@ -75,10 +75,10 @@ func (c *Console) writeApplicationOrAdmit(pc *pageContext, name, fileName string
 	if pc.PostForm.Get("do") == "admit" {
 		return c.submitHubCommand(pc, &hubCommand{needsQuorum: true, resultURL: "institutions"}, func(author *client.Author) error {
 			opening, _, err := client.Admit(pc.Context(), author, admission)
-			if _, isDraft := errors.AsType[*client.DraftedError](err); err != nil && !isDraft {
+			if _, isDraft := errors.AsType[*client.AddedToDraftError](err); err != nil && !isDraft {
 				return err
 			}
-			if openingErr := client.AddOpening(c.openingsPath, client.NamedOpening{Opening: opening, Name: name}); openingErr != nil {
+			if openingErr := client.AddOpening(c.openingsPath, client.NamedCommitmentOpening{Opening: opening, Name: name}); openingErr != nil {
 				return openingErr // nothing else links the name to the reporter id
 			}
 			return err
@@ -119,7 +119,7 @@ func (c *Console) sendApplication(pc *pageContext, name string, text []byte) err
 	if _, err := application.Send(pc.Context(), author); err != nil {
 		return err
 	}
-	opening := client.NamedOpening{Opening: client.Opening{Reporter: params.Reporter, Salt: application.Salt}, Name: name}
+	opening := client.NamedCommitmentOpening{Opening: client.CommitmentOpening{Reporter: params.Reporter, Salt: application.Salt}, Name: name}
 	if err := client.AddOpening(c.openingsPath, opening); err != nil {
 		return err
 	}

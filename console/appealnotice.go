@@ -47,7 +47,7 @@ func (h *complaintHandlers) showNotice(pc *pageContext, decision *apiv1.Decision
 	}
 	page := &noticeView{Language: noticeLocale.languageTag(), OtherLanguageURL: pageURL(noticeURL, otherQuery)}
 	notice, err := client.NoticeOf(decision, h.node.Profile().Institution, receipts, noticeLocale.chinese)
-	if errors.Is(err, client.ErrNoNotice) {
+	if errors.Is(err, client.ErrNoticeForbidden) {
 		page.IsForbidden = true
 		return pc.render(http.StatusOK, "wayout.html", "Notice for the person", sharedURL, page)
 	}

@@ -14,20 +14,20 @@ import (
 // page or task opens its own auditLedger and closes it when done.
 type auditLedger interface {
 	// Checkpoint returns the ledger's current size and root hash, signed by a node.
-	Checkpoint(ctx context.Context) (*audit.Signed, error)
+	Checkpoint(ctx context.Context) (*audit.SignedCheckpoint, error)
 	// Nodes returns the network's nodes as reported by one node.
 	Nodes(ctx context.Context) ([]*apiv1.Node, error)
 	Verify(ctx context.Context, v audit.Verification) (*audit.VerificationResult, error)
 	// ReadBackwards reads a span of the ledger backwards and returns the entries that match the
 	// filter. It stops once it has found maxMatches matches or scanned maxScanned entries. It also
 	// returns the part of the span that it did not read.
-	ReadBackwards(ctx context.Context, checkpoint *audit.Signed, span audit.Span, filter audit.Filter, maxMatches, maxScanned int) ([]*audit.Line, audit.Span, error)
-	SizeAt(ctx context.Context, checkpoint *audit.Signed, at time.Time) (uint64, error)
-	Entry(ctx context.Context, checkpoint *audit.Signed, index uint64) (*audit.Line, error)
+	ReadBackwards(ctx context.Context, checkpoint *audit.SignedCheckpoint, span audit.Span, filter audit.Filter, maxMatches, maxScanned int) ([]*audit.Line, audit.Span, error)
+	SizeAt(ctx context.Context, checkpoint *audit.SignedCheckpoint, at time.Time) (uint64, error)
+	Entry(ctx context.Context, checkpoint *audit.SignedCheckpoint, index uint64) (*audit.Line, error)
 	Prove(ctx context.Context, index uint64) ([]byte, error)
 	// Then rebuilds the past state of the network at the given ledger size and time. keyFile is
 	// needed only if identifiers were then hashed with a key that has since been retired.
-	Then(ctx context.Context, checkpoint *audit.Signed, size uint64, at time.Time, keyFile string, progress func(done, total uint64)) (restoredNetwork, error)
+	Then(ctx context.Context, checkpoint *audit.SignedCheckpoint, size uint64, at time.Time, keyFile string, progress func(done, total uint64)) (restoredNetwork, error)
 	Close()
 }
 
@@ -58,7 +58,7 @@ func (l *profileLedger) Prove(ctx context.Context, index uint64) ([]byte, error)
 	return audit.Prove(ctx, l.Log, &index, nil)
 }
 
-func (l *profileLedger) Then(ctx context.Context, checkpoint *audit.Signed, size uint64, at time.Time, keyFile string, progress func(done, total uint64)) (restoredNetwork, error) {
+func (l *profileLedger) Then(ctx context.Context, checkpoint *audit.SignedCheckpoint, size uint64, at time.Time, keyFile string, progress func(done, total uint64)) (restoredNetwork, error) {
 	keys, err := l.TokenKeys(ctx, keyFile)
 	if err != nil {
 		return nil, err

@@ -52,11 +52,11 @@ type fakeLedger struct {
 	rebuiltHeads []risk.Head // one per past state that was rebuilt
 }
 
-func (l *fakeLedger) signed() *audit.Signed {
-	return &audit.Signed{Checkpoint: tree.Checkpoint{Origin: "risk.example", Size: uint64(len(l.lines))}}
+func (l *fakeLedger) signed() *audit.SignedCheckpoint {
+	return &audit.SignedCheckpoint{Checkpoint: tree.Checkpoint{Origin: "risk.example", Size: uint64(len(l.lines))}}
 }
 
-func (l *fakeLedger) Checkpoint(context.Context) (*audit.Signed, error) {
+func (l *fakeLedger) Checkpoint(context.Context) (*audit.SignedCheckpoint, error) {
 	return l.signed(), l.checkpointError
 }
 func (l *fakeLedger) Nodes(context.Context) ([]*apiv1.Node, error) { return l.nodes, nil }
@@ -74,23 +74,23 @@ func (l *fakeLedger) Verify(_ context.Context, v audit.Verification) (*audit.Ver
 	return &result, errors.Join(l.verifyError, os.MkdirAll(v.Keep, 0o700))
 }
 
-func (l *fakeLedger) ReadBackwards(_ context.Context, _ *audit.Signed, span audit.Span, _ audit.Filter, maxMatches, _ int) ([]*audit.Line, audit.Span, error) {
+func (l *fakeLedger) ReadBackwards(_ context.Context, _ *audit.SignedCheckpoint, span audit.Span, _ audit.Filter, maxMatches, _ int) ([]*audit.Line, audit.Span, error) {
 	size := uint64(len(l.lines))
 	lines := l.lines[size-span.Until : size-span.From]
 	lines = lines[:min(maxMatches, len(lines))]
 	return lines, audit.Span{From: span.From, Until: span.Until - uint64(len(lines))}, nil
 }
 
-func (l *fakeLedger) SizeAt(context.Context, *audit.Signed, time.Time) (uint64, error) {
+func (l *fakeLedger) SizeAt(context.Context, *audit.SignedCheckpoint, time.Time) (uint64, error) {
 	return uint64(len(l.lines)), nil
 }
 
-func (l *fakeLedger) Entry(_ context.Context, _ *audit.Signed, index uint64) (*audit.Line, error) {
+func (l *fakeLedger) Entry(_ context.Context, _ *audit.SignedCheckpoint, index uint64) (*audit.Line, error) {
 	return l.lines[uint64(len(l.lines))-1-index], nil
 }
 
 // Then pretends to rebuild the past state of the network at the given ledger size.
-func (l *fakeLedger) Then(_ context.Context, _ *audit.Signed, size uint64, _ time.Time, _ string, progress func(done, total uint64)) (console.RestoredNetwork, error) {
+func (l *fakeLedger) Then(_ context.Context, _ *audit.SignedCheckpoint, size uint64, _ time.Time, _ string, progress func(done, total uint64)) (console.RestoredNetwork, error) {
 	progress(size, size)
 	l.rebuiltHeads = append(l.rebuiltHeads, risk.Head{Size: size})
 	return &fakePastState{l}, nil

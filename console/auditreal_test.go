@@ -127,7 +127,7 @@ func withdrawAsFalseReport(t *testing.T, network *testnet.Local, listing string)
 	author, err := client.NewAuthor(t.Context(), hub)
 	id, parseErr := risk.ParseItemID(listing)
 	if err = errors.Join(err, parseErr); err == nil {
-		_, err = client.Lift(t.Context(), author, risk.LiftError, "the wrong shop", id)
+		_, err = client.Lift(t.Context(), author, risk.LiftWrongReport, "the wrong shop", id)
 	}
 	if err != nil {
 		t.Fatal(err)

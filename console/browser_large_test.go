@@ -80,7 +80,7 @@ func (node *fakeNode) addDailyFigures(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			sealedFigures, err := sealed.SealLetter(text, sealingKey)
+			sealedFigures, err := sealed.SealLongText(text, sealingKey)
 			if err != nil {
 				t.Fatal(err)
 			}

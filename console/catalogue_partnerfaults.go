@@ -138,7 +138,7 @@ func translatePartnerFault(text string) string {
 			if number := chineseVerbs.FindStringSubmatch(verb)[2]; number != "" {
 				_, _ = fmt.Sscan(number, &valueIndex)
 			}
-			return cmp.Or(partner.Word(values[valueIndex]).Chinese(), values[valueIndex])
+			return cmp.Or(partner.StateLabel(values[valueIndex]).Chinese(), values[valueIndex])
 		})
 	}
 	return ""

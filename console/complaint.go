@@ -41,7 +41,7 @@ type complaintView struct {
 type complaintStep struct {
 	Title, Text, DecryptionNote string
 	AtMS                        int64
-	Papers                      []client.Paper
+	Papers                      []client.DocumentInfo
 }
 
 var stepLabels = []field{{Name: "open", Label: "Somebody objects"}, {Name: "concede", Label: "The reporter accepts the objection"}, {Name: "confirm", Label: "The reporter stands by the listing"},
@@ -173,7 +173,7 @@ func (l locale) missingAnswerText(complaint *apiv1.Complaint) string {
 			return l.translate("The answer is late. The listing now only advises to verify the person, and does not support other listings. Without an answer, it ends on %s.", formatTime(complaint.EndsMs))
 		}
 		return l.translate("If nobody answers by %s, the listing only advises to verify the person from then on. It ends on %s.", formatTime(complaint.DueMs), formatTime(complaint.EndsMs))
-	case risk.MorePapers.String():
+	case risk.AwaitingDocuments.String():
 		return l.translate("The reporter's deadline is paused for 7 days at most. If no papers come, the reporter answers without them.")
 	case risk.Confirmed.String(), risk.Referred.String():
 		return l.translate("The listing stays as it is. If the hub is %d days late, the listing only advises to verify the person from then on.", risk.HubLateDays)
@@ -197,7 +197,7 @@ func (h *complaintHandlers) possibleAnswers(pc *pageContext, complaint *apiv1.Co
 		switch act {
 		case risk.Concede:
 			answers = append(answers, option{act.String(), pc.translate("Accept the objection: the listing ends")})
-		case risk.Confirm:
+		case risk.ConfirmListing:
 			for _, basis := range basisLabels {
 				answers = append(answers, option{act.String() + " " + basis.Name, pc.translate("Stand by the listing: %s", pc.translate(basis.Label))})
 			}
@@ -234,7 +234,7 @@ func parseComplaintAnswer(text string) (answer risk.ComplaintAnswer, err error) 
 	if name == "" {
 		return answer, newPageError("请选择答复方式", "act: is missing; choose what to answer")
 	}
-	if answer.Act, err = risk.ParseComplaintAct(name); err == nil && answer.Act == risk.Confirm {
+	if answer.Act, err = risk.ParseComplaintAct(name); err == nil && answer.Act == risk.ConfirmListing {
 		answer.Basis, err = risk.ParseBasis(detail)
 	} else if err == nil && answer.Act == risk.Amend && detail != "" {
 		answer.AtMost, err = risk.ParseAdvice(detail)
@@ -251,7 +251,7 @@ func (l locale) describeEffects(complaint *apiv1.Complaint, answer risk.Complain
 			falseReports++
 		}
 		return append(l.describeLiftEffects(complaint), l.falseReportText(complaint, falseReports))
-	case risk.Confirm:
+	case risk.ConfirmListing:
 		return []string{l.translate("The listing stays as it is. The hub decides within 14 days, and reads your text."), l.translate("If the hub ends the listing:") + " " + l.falseReportText(complaint, 3)}
 	case risk.AskPapers:
 		return []string{l.translate("The listing stays as it is. Your deadline is paused until the papers come, for 7 days at most. You can ask for papers only once.")}
@@ -273,9 +273,9 @@ func (l locale) describeEffects(complaint *apiv1.Complaint, answer risk.Complain
 }
 
 // falseReportText states that the network will count n false reports against the reporter. The
-// count is one less for the ground risk.Cured, which means that the listing was originally correct.
+// count is one less for the ground risk.NoLongerApplies, which means that the listing was originally correct.
 func (l locale) falseReportText(complaint *apiv1.Complaint, n int) string {
-	if complaint.Ground == risk.Cured.String() {
+	if complaint.Ground == risk.NoLongerApplies.String() {
 		n--
 	}
 	return l.translate("Errors that count against its reporter: %d.", n)

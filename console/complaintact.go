@@ -270,7 +270,7 @@ func (h *complaintHandlers) withAuditor(pc *pageContext, author *client.Author) 
 // too.
 func (h *complaintHandlers) draftDecision(pc *pageContext, author *client.Author, answer client.PreparedAct) error {
 	_, err := client.AnswerComplaints(pc.Context(), author, []client.PreparedAct{answer})
-	draftedErr, ok := errors.AsType[*client.DraftedError](err)
+	draftedErr, ok := errors.AsType[*client.AddedToDraftError](err)
 	if !ok {
 		return err
 	}
@@ -384,7 +384,7 @@ func (h *complaintHandlers) parseDecisionDraft(pc *pageContext, page *countersig
 			}
 		}
 	}
-	_, page.Comment = client.ParseOpenings(draft.Comment) // strips the lines that name institutions
+	_, page.Comment = client.ParseCommitmentOpenings(draft.Comment) // strips the lines that name institutions
 	encodedText, err := json.Marshal(text)
 	page.DraftJSON = string(encodedText)
 	return draft, err

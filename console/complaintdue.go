@@ -19,7 +19,7 @@ func lastDeadline(complaint *apiv1.Complaint, holidays *risk.Holidays) (due int6
 	waitedForReporter, papersDue := complaint.State == risk.Lapsed.String(), int64(0)
 	for _, step := range complaint.Steps[1:] {
 		switch step.Act {
-		case risk.Confirm.String(): // the reporter stands firm, so the hub's deadline starts
+		case risk.ConfirmListing.String(): // the reporter stands firm, so the hub's deadline starts
 			return holidays.AddDays(step.AtMs, risk.DecisionDays), false
 		case risk.Concede.String():
 			waitedForReporter = true
@@ -40,13 +40,13 @@ func lastDeadline(complaint *apiv1.Complaint, holidays *risk.Holidays) (due int6
 // recorded yet. That can happen when a deadline is missed: the complaint closes immediately, but
 // the closing step reaches the ledger later.
 func closingTime(complaint *apiv1.Complaint) int64 {
-	// A Share step only gives another institution access to the texts. It can follow the closing
+	// A ShareKeys step only gives another institution access to the texts. It can follow the closing
 	// step, so it is skipped.
 	for i, step := range slices.Backward(complaint.Steps) {
 		switch {
-		case i == 0 || complaint.State == risk.Lapsed.String() && step.Act != "" && step.Act != risk.Share.String():
+		case i == 0 || complaint.State == risk.Lapsed.String() && step.Act != "" && step.Act != risk.ShareKeys.String():
 			return 0
-		case step.Act != risk.Share.String():
+		case step.Act != risk.ShareKeys.String():
 			return step.AtMs
 		}
 	}
@@ -62,7 +62,7 @@ func (r *complaintRow) addLastDeadline(l locale, complaint *apiv1.Complaint, hol
 	}
 	holidays := &risk.Holidays{}
 	for _, p := range holidayPeriods {
-		holidays.Periods = append(holidays.Periods, risk.ClosedPeriod{From: p.FromMs, To: p.ToMs})
+		holidays.Periods = append(holidays.Periods, risk.Holiday{From: p.FromMs, To: p.ToMs})
 	}
 	due, isUpperBound := lastDeadline(complaint, holidays)
 	if r.DueMS, r.Due = due, formatTime(due); isUpperBound {

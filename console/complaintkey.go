@@ -149,7 +149,7 @@ func (h *complaintHandlers) submitForwardedRequests(pc *pageContext) error {
 	report := &forwardingResults{}
 	h.keysMu.RLock()
 	defer h.keysMu.RUnlock()
-	_, err = client.HandlePassedRequests(pc.Context(), h.node, func(request *client.PassedRequest) error {
+	_, err = client.HandleForwardedRequests(pc.Context(), h.node, func(request *client.ForwardedRequest) error {
 		result, err := client.HandleRequest(pc.Context(), author, request.Text)
 		for _, c := range result.Opened {
 			report.add(request.Institution, c.Complaint, c.Listing.String(), pc.complaintRefusalText(c.Refusal))

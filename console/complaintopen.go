@@ -23,8 +23,8 @@ const maxObjections = 50
 // institution that may read it.
 type objection struct {
 	decision, ground, note string
-	papers                 []client.Paper // attached files
-	keylessReaders         []string       // institutions that should read it but have no key
+	papers                 []client.DocumentInfo // attached files
+	keylessReaders         []string              // institutions that should read it but have no key
 	complaints             []client.Objection
 
 	mu      sync.Mutex
@@ -177,7 +177,7 @@ func (h *complaintHandlers) disputedListings(pc *pageContext, form url.Values) (
 	}
 	ids, err = client.DisclosableListings(decision)
 	switch {
-	case errors.Is(err, client.ErrNoNotice):
+	case errors.Is(err, client.ErrNoticeForbidden):
 		err = errors.New(pc.translate("decision: its only reasons are about money laundering. The law forbids telling the person of such a report, so there is no receipt for an objection either; ask your compliance officer"))
 	case errors.Is(err, client.ErrNoListing):
 		err = errors.New(pc.translate("decision: no listing is among its reasons. Your own rules or exceptions have stopped the payment, so your own institution decides about the objection"))
@@ -227,7 +227,7 @@ func (h *complaintHandlers) prepareObjection(pc *pageContext, form url.Values) e
 // objectionView previews an objection, and shows its receipts once it has been sent.
 type objectionView struct {
 	Number, Decision, Ground, Note string
-	Papers                         []client.Paper
+	Papers                         []client.DocumentInfo
 	KeylessReaders                 []string
 	Listings                       string
 	IsSent                         bool

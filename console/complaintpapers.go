@@ -31,11 +31,11 @@ const (
 // hiddenPaper carries a paper's name and hash over to the next form, so that the user need not
 // select the file again. JSON is the value of the hidden field.
 type hiddenPaper struct {
-	client.Paper
+	client.DocumentInfo
 	JSON string
 }
 
-func toHiddenPapers(papers []client.Paper) (hidden []hiddenPaper) {
+func toHiddenPapers(papers []client.DocumentInfo) (hidden []hiddenPaper) {
 	for _, p := range papers {
 		text, _ := json.Marshal(p) // cannot fail, because a paper has only strings
 		hidden = append(hidden, hiddenPaper{p, string(text)})
@@ -44,9 +44,9 @@ func toHiddenPapers(papers []client.Paper) (hidden []hiddenPaper) {
 }
 
 // parseHiddenPapers parses the papers in the hidden fields of a form.
-func parseHiddenPapers(form url.Values) (papers []client.Paper, err error) {
+func parseHiddenPapers(form url.Values) (papers []client.DocumentInfo, err error) {
 	for _, text := range form["kept"] {
-		p := client.Paper{}
+		p := client.DocumentInfo{}
 		if json.Unmarshal([]byte(text), &p) != nil || p.Name == "" {
 			return nil, errUnreadableForm
 		}
@@ -86,11 +86,11 @@ func readFormWithAttachments(pc *pageContext, holder string) (form url.Values, e
 		if part.FileName() == "" {
 			continue // no file was chosen
 		}
-		paper, err := client.NewPaper(cleanFileName(part.FileName()), part, holder)
+		paper, err := client.NewDocumentInfo(cleanFileName(part.FileName()), part, holder)
 		if err != nil {
 			return form, explainPapersError(err)
 		}
-		form.Add("kept", toHiddenPapers([]client.Paper{paper})[0].JSON)
+		form.Add("kept", toHiddenPapers([]client.DocumentInfo{paper})[0].JSON)
 	}
 	return form, errUnreadableForm
 }

@@ -26,7 +26,7 @@ func (h *complaintHandlers) answersNeedingReceipt(pc *pageContext, complaint *ap
 		{risk.Cancel.String(), pc.translate("Take the complaint back, as the person wishes")},
 	} {
 		act, err := risk.ParseComplaintAct(answer.Value)
-		if err != nil || client.ValidatePassedAct(complaint, act) != nil || act == risk.Cancel && pc.Method == http.MethodGet && !pc.URL.Query().Has("shown") { // skip answers that cannot be forwarded now
+		if err != nil || client.ValidateForwardedAct(complaint, act) != nil || act == risk.Cancel && pc.Method == http.MethodGet && !pc.URL.Query().Has("shown") { // skip answers that cannot be forwarded now
 			continue
 		}
 		answers = append(answers, option{answer.Value + receiptSuffix, answer.Text})

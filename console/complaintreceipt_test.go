@@ -13,7 +13,7 @@ import (
 // Although the hub filed the complaint on this institution's behalf, the institution can submit
 // documents by presenting the receipt.
 func TestReceiptAllowsSendingDocuments(t *testing.T) {
-	receipt, id := client.NewReceipt()
+	receipt, id := client.NewComplaintReceipt()
 	node := withRole(t, &fakeNode{}, "member")
 	node.profile.Reporter, node.network = "1", &apiv1.NetworkResponse{Hub: "2"}
 	node.institutions = []*apiv1.Institution{{Reporter: "3", Role: "member", Stage: "live"}}
@@ -30,10 +30,10 @@ func TestReceiptAllowsSendingDocuments(t *testing.T) {
 		t.Error("sending papers is offered although none were requested")
 	}
 
-	c.State = risk.MorePapers.String() // waiting for supporting documents, called papers
+	c.State = risk.AwaitingDocuments.String() // waiting for supporting documents, called papers
 	wantTexts(t, web.get(200, "complaints/"+c.Id), `value="send_papers receipt"`, "The 32 digits of the receipt")
 	fields := []string{"do", "answer", "id", c.Id, "act", "send_papers receipt"}
-	otherReceipt, _ := client.NewReceipt()
+	otherReceipt, _ := client.NewComplaintReceipt()
 	wantTexts(t, web.postWithDocument(400, "complaints/papers", "lease.pdf", "a lease", append(fields, "receipt", otherReceipt)...), "belongs to another complaint")
 	wantTexts(t, web.postWithDocument(200, "complaints/papers", "lease.pdf", "a lease", append(fields, "receipt", receipt)...), "lease.pdf", receipt)
 	wantTexts(t, web.post(200, "complaints/"+c.Id, "act", "send_papers receipt", "receipt", receipt, "seen", c.State), "The hub has received your answer")

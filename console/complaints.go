@@ -18,7 +18,7 @@ import (
 // complaintNode is the part of the node API that the complaint pages use.
 type complaintNode interface {
 	client.SealingNode
-	client.PassedNode // reads the requests that were forwarded to the hub
+	client.ForwardedRequestSource // reads the requests that were forwarded to the hub
 	Complaint(ctx context.Context, id string, size uint64) (*apiv1.Complaint, error)
 	Complaints(ctx context.Context, filter *apiv1.ListComplaintsRequest, visitPage func(*apiv1.ListComplaintsResponse) error) (next string, err error)
 	PassToHub(ctx context.Context, r *client.ComplaintRequest) (node string, err error)
@@ -243,7 +243,7 @@ func (h *complaintHandlers) readComplaints(pc *pageContext) (rows []complaintRow
 	case "":
 		if isMember { // complaints against us, and ours that await documents
 			// Passed adds the complaints that this institution forwarded to the hub.
-			filters = []*apiv1.ListComplaintsRequest{{Reporter: ownReporter, Passed: true}, {States: []string{risk.MorePapers.String()}}}
+			filters = []*apiv1.ListComplaintsRequest{{Reporter: ownReporter, Passed: true}, {States: []string{risk.AwaitingDocuments.String()}}}
 		}
 	case "all":
 	case viewClosed:

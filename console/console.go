@@ -40,7 +40,7 @@ type Console struct {
 	// names. It is empty for members, which may not learn the names.
 	openingsPath string
 	profilePath  string      // path of the profile; empty if unknown
-	isPractice   bool        // see [Console.MarkPractice]
+	isPractice   bool        // see [Console.MarkDemo]
 	role         string      // role in the user's certificate
 	menu         []menuEntry // menu of this role
 	hasSearch    bool        // the role's pages include a search
@@ -121,5 +121,5 @@ func (c *Console) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// MarkPractice labels every page as showing sample data.
-func (c *Console) MarkPractice() { c.isPractice = true }
+// MarkDemo labels every page as showing sample data.
+func (c *Console) MarkDemo() { c.isPractice = true }

@@ -113,7 +113,7 @@ func (c *Console) decideEscrow(pc *pageContext) error {
 	}
 	request := &apiv1.ChangeEscrowRequest{Id: record.Id, Change: pc.PostForm.Get("decision"), Words: pc.PostForm.Get("words")} // Words: the user's note
 	switch {
-	case request.Change == escrow.Keep:
+	case request.Change == escrow.Postpone:
 		if request.UntilMs, err = client.ParseUntil(pc.PostForm.Get("until")); err != nil || request.UntilMs == 0 {
 			return c.showEscrow(pc, errEscrowDate)
 		}

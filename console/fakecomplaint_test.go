@@ -13,7 +13,7 @@ import (
 type fakeComplaintData struct {
 	complaints      []*apiv1.Complaint
 	sealingKeys     map[string][]byte
-	waitingRequests []client.PassedRequest
+	waitingRequests []client.ForwardedRequest
 	forwardedToHub  []*client.ComplaintRequest // recorded by PassToHub
 	hubError        error
 	refusals        []string // returned by ComplaintRefusals
@@ -28,7 +28,7 @@ func (n *fakeComplaintData) SealingKeys(_ context.Context, listings ...risk.List
 }
 
 // PassedToHub returns the forwarded requests that the hub has not handled yet.
-func (n *fakeComplaintData) PassedToHub(_ context.Context, answeredIDs ...string) ([]client.PassedRequest, error) {
+func (n *fakeComplaintData) PassedToHub(_ context.Context, answeredIDs ...string) ([]client.ForwardedRequest, error) {
 	if len(answeredIDs) > 0 {
 		n.waitingRequests = n.waitingRequests[1:]
 	}

@@ -97,7 +97,7 @@ func (n *fakeHubData) DropAnswered(context.Context, []risk.PermitChange) error {
 }
 
 // ItsNode looks up an institution's node. The fake has no nodes.
-func (n *fakeHubData) ItsNode(context.Context, client.Opening, string) (*apiv1.Node, error) {
+func (n *fakeHubData) ItsNode(context.Context, client.CommitmentOpening, string) (*apiv1.Node, error) {
 	return nil, errors.New("node: there is none")
 }
 

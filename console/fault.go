@@ -91,7 +91,7 @@ func (l locale) explainFieldErrors(text string) string {
 	for line := range strings.SplitSeq(text, "\n") {
 		hint := chineseTexts[line]
 		if hint == "" {
-			hint = l.replaceFieldName(line, client.RejectInChinese(line))
+			hint = l.replaceFieldName(line, client.TranslateOldRejection(line))
 		}
 		if hint != "" {
 			hints = append(hints, hint)

@@ -46,8 +46,8 @@ type entryCounts struct {
 
 // Command kinds that change the active rules, and kinds that belong to an institution's admission.
 var (
-	ruleChangeKinds = []string{risk.KindActivateRules.String(), risk.KindStageRules.String(), risk.KindRestoreRules.String(), risk.KindSwitchRule.String()}
-	admissionKinds  = []string{risk.KindRecordApplication.String(), risk.KindAdmit.String(), risk.KindAdvance.String()}
+	ruleChangeKinds = []string{risk.KindActivateRules.String(), risk.KindSetRulesStage.String(), risk.KindRestoreRules.String(), risk.KindSwitchRule.String()}
+	admissionKinds  = []string{risk.KindRecordApplication.String(), risk.KindAdmit.String(), risk.KindChangeStage.String()}
 )
 
 // add counts an entry by the kind of its command.

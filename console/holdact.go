@@ -103,7 +103,7 @@ func (l locale) requesterForms(hold *apiv1.Hold, values url.Values) (forms []hol
 		Explanation: l.translate("Do this as soon as the suspicion is gone. The money is then released.")})
 }
 
-func (l locale) reasonField(reasons fields.Words) field {
+func (l locale) reasonField(reasons fields.EnumValues) field {
 	return field{Name: "reason", Label: "The reason", Options: l.wordOptions(reasons, option{"", l.translate("Choose one")})}
 }
 

@@ -81,7 +81,7 @@ func readHoldRequest(form url.Values) (*apiv1.AskHoldRequest, error) {
 	}
 	// The node masks personal numbers, and the preview must match. The reference is masked only if
 	// it consists of nothing but such a number.
-	request.Words, request.Reference = mask.Text(request.Words), mask.WholeNumber(request.Reference)
+	request.Words, request.Reference = mask.Text(request.Words), mask.IfPersonalNumber(request.Reference)
 	return request, fields.ValidHoldRequest(request)
 }
 

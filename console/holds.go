@@ -60,7 +60,7 @@ type holdsView struct {
 }
 
 // partnerFilter returns the filter fields shared by the lists of holds and warnings.
-func (c *Console) partnerFilter(pc *pageContext, states fields.Words) ([]field, error) {
+func (c *Console) partnerFilter(pc *pageContext, states fields.EnumValues) ([]field, error) {
 	query := pc.URL.Query()
 	partners, err := pc.partnerChoices(query.Get("partner"))
 	return []field{
@@ -71,7 +71,7 @@ func (c *Console) partnerFilter(pc *pageContext, states fields.Words) ([]field, 
 }
 
 // wordOptions appends one option per word to options.
-func (l locale) wordOptions(words fields.Words, options ...option) []option {
+func (l locale) wordOptions(words fields.EnumValues, options ...option) []option {
 	for _, w := range words {
 		options = append(options, option{w.Name, l.localize(w.English, w.Chinese)})
 	}

@@ -24,14 +24,14 @@ func hostileComplaintNode(t *testing.T) *fakeNode {
 		t.Fatal(err)
 	}
 	node.profile.SealingKeys, node.sealingKeys = []string{file}, map[string][]byte{"1": public}
-	statement, _, err := client.Seal(client.ComplaintContent{Text: hostileText, Papers: []client.Paper{{Name: hostileText, Holder: hostileText, SHA256: hostileText}}}, node.sealingKeys, "1")
+	statement, _, err := client.Seal(client.ComplaintContent{Text: hostileText, Papers: []client.DocumentInfo{{Name: hostileText, Holder: hostileText, SHA256: hostileText}}}, node.sealingKeys, "1")
 	if err != nil {
 		t.Fatal(err)
 	}
 	c := fillHostile(&apiv1.Complaint{})
 	c.Id, c.Steps[0].Words = complaintID, statement.Data // Words: the encrypted statement
 	node.complaints = []*apiv1.Complaint{c}
-	node.waitingRequests = []client.PassedRequest{{ID: hostileText, Institution: hostileText, Text: []byte(hostileText)}, {ID: hostileText, Institution: hostileText, Text: []byte(hostileText)}} // forwarded to the hub
+	node.waitingRequests = []client.ForwardedRequest{{ID: hostileText, Institution: hostileText, Text: []byte(hostileText)}, {ID: hostileText, Institution: hostileText, Text: []byte(hostileText)}} // forwarded to the hub
 	return node
 }
 

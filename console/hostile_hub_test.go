@@ -48,7 +48,7 @@ func newDraft(t *testing.T, node *fakeNode, params risk.Params, comment string) 
 	}
 	author := (&client.Author{Network: network, Reporter: hub, Keys: []ed25519.PrivateKey{authorKey}, To: node}).Drafting(cosigner)
 	_, err = author.Do(t.Context(), params, nil, nil)
-	draftedErr, ok := errors.AsType[*client.DraftedError](err)
+	draftedErr, ok := errors.AsType[*client.AddedToDraftError](err)
 	if !ok {
 		t.Fatal(err)
 	}
@@ -73,7 +73,7 @@ func hostileHubNode(t *testing.T) (*fakeNode, *client.CommandDraft) {
 	permit.Product = "app"
 	node.permits = &apiv1.ListPermitsResponse{Products: []*apiv1.Product{{Id: "app", Name: hostileText, NameZh: hostileText}}, Permits: []*apiv1.Permit{permit}}
 	node.permitRequests = []client.WaitingPermit{{PermitRequest: client.PermitRequest{Product: "app", Acquirer: hostileText}, Institution: hostileText}}
-	node.codes.List = []risk.InstitutionCode{{Kinds: 1 << risk.KindMerchant, Names: []risk.InstitutionName{{Name: "0102"}}}}
+	node.codes.List = []risk.InstitutionCodeEntry{{Kinds: 1 << risk.KindMerchant, Names: []risk.InstitutionName{{Name: "0102"}}}}
 	otherInstitution := fillHostile(&apiv1.Institution{})
 	otherInstitution.Reporter, otherInstitution.Stage, otherInstitution.AuthorKeys = otherReporter, "sandbox", nil
 	node.institutions = []*apiv1.Institution{otherInstitution}

@@ -324,7 +324,7 @@ func (c *Console) draftComment(pc *pageContext, draft *client.CommandDraft) stri
 	reporter := risk.ID{}
 	commands, _ := draft.Commands()
 	switch p := commands[0].Params.(type) {
-	case *risk.Advance:
+	case *risk.ChangeStage:
 		reporter = p.Reporter
 	case *risk.SetPurposes:
 		reporter = p.Reporter
@@ -343,7 +343,7 @@ func (c *Console) draftComment(pc *pageContext, draft *client.CommandDraft) stri
 // saveInstitutionNames takes the lines that draftComment appended to a draft's comment and adds them to the
 // local openings.txt. It skips lines that do not match the ledger.
 func (c *Console) saveInstitutionNames(pc *pageContext, draft *client.CommandDraft) error {
-	draftOpenings, _ := client.ParseOpenings(draft.Comment)
+	draftOpenings, _ := client.ParseCommitmentOpenings(draft.Comment)
 	if len(draftOpenings) == 0 || c.openingsPath == "" {
 		return nil
 	}
@@ -380,7 +380,7 @@ func (c *Console) submitHubCommand(pc *pageContext, cmd *hubCommand, send func(*
 		}
 	}
 	err = send(author)
-	draftedErr, isDraft := errors.AsType[*client.DraftedError](err)
+	draftedErr, isDraft := errors.AsType[*client.AddedToDraftError](err)
 	switch {
 	case isDraft: // the draft is saved below
 	case err != nil:

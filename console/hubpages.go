@@ -42,8 +42,8 @@ type draftNode interface {
 
 type admissionNode interface {
 	// ItsNode returns the named node, or an error if it belongs to another institution. A
-	// client.Opening identifies the institution and proves its name.
-	ItsNode(ctx context.Context, institution client.Opening, name string) (*apiv1.Node, error)
+	// client.CommitmentOpening identifies the institution and proves its name.
+	ItsNode(ctx context.Context, institution client.CommitmentOpening, name string) (*apiv1.Node, error)
 	// KnowsItsReporter returns an error if the named node lacks its institution's reporter id.
 	KnowsItsReporter(ctx context.Context, name string) error
 	// ProveNode verifies that the node passed the conformance test, and returns the report's hash.

@@ -123,14 +123,14 @@ func (c *Console) conformanceReportPath(reporter string) string {
 
 // findOpening returns an institution's opening: the line of openings.txt that links its
 // pseudonymous reporter id to its name.
-func (c *Console) findOpening(pc *pageContext, reporter string) (client.NamedOpening, error) {
+func (c *Console) findOpening(pc *pageContext, reporter string) (client.NamedCommitmentOpening, error) {
 	openings, err := client.LoadOpenings(c.openingsPath)
 	if err != nil {
-		return client.NamedOpening{}, err
+		return client.NamedCommitmentOpening{}, err
 	}
-	index := slices.IndexFunc(openings, func(o client.NamedOpening) bool { return o.Reporter.String() == reporter })
+	index := slices.IndexFunc(openings, func(o client.NamedCommitmentOpening) bool { return o.Reporter.String() == reporter })
 	if index < 0 {
-		return client.NamedOpening{}, errors.New(pc.translate("name: openings.txt beside the profile has no line for this institution; get the line from the colleague who has taken it in"))
+		return client.NamedCommitmentOpening{}, errors.New(pc.translate("name: openings.txt beside the profile has no line for this institution; get the line from the colleague who has taken it in"))
 	}
 	return openings[index], nil
 }
@@ -222,7 +222,7 @@ func (c *Console) buildStageCommand(pc *pageContext, values url.Values) (*hubCom
 	if err != nil {
 		return nil, errPageNotFound
 	}
-	params := &risk.Advance{Reporter: reporter, Comment: strings.TrimSpace(values.Get("comment"))}
+	params := &risk.ChangeStage{Reporter: reporter, Comment: strings.TrimSpace(values.Get("comment"))}
 	if params.To, err = risk.ParseStage(values.Get("to")); err != nil {
 		return nil, errPageNotFound
 	}

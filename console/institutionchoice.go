@@ -112,7 +112,7 @@ func (pc *pageContext) unavailablePartnerText(name string) (string, error) {
 	partners, err := pc.partners()
 	for _, p := range partners {
 		if p.Institution == name && p.Departure != "" {
-			return pc.format(explain.Departure(name, p.Departure)), nil
+			return pc.format(explain.DepartureWarning(name, p.Departure)), nil
 		}
 	}
 	return "", err

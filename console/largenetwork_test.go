@@ -41,7 +41,7 @@ func largeNetworkNode(t *testing.T) *fakeNode {
 		node.partners = append(node.partners, &apiv1.Partner{Institution: name, Received: &apiv1.PartnerRecord{Holds: 1234, Right: 1100, Wrong: 12}, Sent: &apiv1.PartnerRecord{}, Acceptances: []*apiv1.Acceptance{{Currency: "CNY", Amount: 1_234_567_89, Hours: 72, By: "Li", AtMs: fromNowMs(-time.Hour)}}})
 		node.institutions = append(node.institutions, &apiv1.Institution{Reporter: reporter.String(), Commitment: commitment[:], Role: "member", Stage: []string{"live", "live", "live", "shadow", "sandbox"}[i%5], AdmittedAtMs: fromNowMs(-time.Hour), Reported: 123_456, Errors: 789, Precision: 993})
 		node.status.Rows = append(node.status.Rows, &apiv1.StatusRow{Name: fmt.Sprintf("n%d", i+1), Institution: name, Role: []string{"follower", "down"}[i%9/8], Size: 123_456_789, Root: make([]byte, 32), Lag: uint64(i % 80), AgeMs: 40, RulesVersion: 14})
-		node.codes.List = append(node.codes.List, risk.InstitutionCode{Kinds: 1 << risk.KindMerchant, Names: []risk.InstitutionName{{Name: fmt.Sprintf("%04d", 4800+i)}, {Name: fmt.Sprintf("RURAL BANK %d", i)}, {Name: name}}})
+		node.codes.List = append(node.codes.List, risk.InstitutionCodeEntry{Kinds: 1 << risk.KindMerchant, Names: []risk.InstitutionName{{Name: fmt.Sprintf("%04d", 4800+i)}, {Name: fmt.Sprintf("RURAL BANK %d", i)}, {Name: name}}})
 		node.permits.Permits = append(node.permits.Permits, &apiv1.Permit{Product: "app", Acquirer: fmt.Sprintf("%04d", 4800+i), Names: []string{name}, State: "granted", UntilMs: time.Date(now.Year()+1, 3, 31, 0, 0, 0, 0, time.Local).UnixMilli()})
 		node.warnings = append(node.warnings, &apiv1.OrderWarning{Id: fmt.Sprintf("%032x", i), Cursor: uint64(i), Partner: name, Received: i%2 == 0, State: "delivered", Orders: strings.Fields(strings.Repeat("4200002817202600576 ", 10)), Code: 12, Words: "ten alike", SentAtMs: fromNowMs(-time.Hour)})
 		node.complaints = append(node.complaints, &apiv1.Complaint{Id: fmt.Sprintf("%032x", i), Listing: "41.7", Reporter: reporter.String(), Ground: "wrong_facts", State: "open", DueMs: fromNowMs(50 * time.Hour), WaitsFor: "reporter"})
@@ -77,7 +77,7 @@ func startLargeNetworkConsole(t *testing.T, role string, modifiers ...func(*fake
 	if role != "member" {
 		var namesFile strings.Builder
 		for i := range institutionCount {
-			fmt.Fprintln(&namesFile, &client.NamedOpening{Opening: client.Opening{Reporter: bankReporterID(i)}, Name: bankName(i)})
+			fmt.Fprintln(&namesFile, &client.NamedCommitmentOpening{Opening: client.CommitmentOpening{Reporter: bankReporterID(i)}, Name: bankName(i)})
 		}
 		if err := os.WriteFile(filepath.Join(dir, "openings.txt"), []byte(namesFile.String()), 0o600); err != nil {
 			t.Fatal(err)

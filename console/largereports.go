@@ -23,7 +23,7 @@ func createdListings(line *audit.Line) int {
 	if line.Kind != risk.KindListings.String() {
 		return 0
 	}
-	return line.Outcomes[risk.Created.String()] + line.Outcomes[risk.CreatedParallel.String()]
+	return line.Outcomes[risk.Created.String()] + line.Outcomes[risk.CreatedAdditional.String()]
 }
 
 func isLargeReport(line *audit.Line) bool { return createdListings(line) >= minLargeReportSize }
@@ -31,7 +31,7 @@ func isLargeReport(line *audit.Line) bool { return createdListings(line) >= minL
 // readBaseline loads the older reports that describeLargeReports compares against. remainingSpan is
 // the part of the ledger that has not been fetched yet. readBaseline does nothing unless a recent
 // report is large.
-func (n *newestEntries) readBaseline(ctx context.Context, ledger auditLedger, checkpoint *audit.Signed, remainingSpan audit.Span) {
+func (n *newestEntries) readBaseline(ctx context.Context, ledger auditLedger, checkpoint *audit.SignedCheckpoint, remainingSpan audit.Span) {
 	if !slices.ContainsFunc(n.lines, isLargeReport) || remainingSpan.Until == 0 {
 		return
 	}

@@ -143,7 +143,7 @@ func normalizeQuery(query url.Values) url.Values {
 }
 
 // read returns the matching entries and the span of older entries that it did not scan.
-func (s *ledgerSearch) read(pc *pageContext, ledger auditLedger, checkpoint *audit.Signed, maxMatches, maxScanned int) (lines []*audit.Line, remainingSpan audit.Span, err error) {
+func (s *ledgerSearch) read(pc *pageContext, ledger auditLedger, checkpoint *audit.SignedCheckpoint, maxMatches, maxScanned int) (lines []*audit.Line, remainingSpan audit.Span, err error) {
 	span := audit.Span{Until: checkpoint.Size}
 	if s.to != 0 {
 		if span.Until, err = ledger.SizeAt(pc.Context(), checkpoint, time.UnixMilli(s.to)); err != nil {

@@ -14,7 +14,7 @@ import (
 
 // leafReader reads ledger entries, called leaves. [audit.Log] implements it.
 type leafReader interface {
-	Checkpoint(ctx context.Context) (*audit.Signed, error)
+	Checkpoint(ctx context.Context) (*audit.SignedCheckpoint, error)
 	Leaves(ctx context.Context, from, size uint64, visit func(first uint64, leaves [][]byte) error) error
 	Bodies(ctx context.Context, leaf uint64) ([]risk.Body, error)
 	Close()
@@ -109,9 +109,9 @@ func (c *ledgerCounts) add(index uint64, leaf *risk.Leaf, command *risk.Command)
 	case *risk.Undo:
 		c.addListings(leaf, command)
 		c.addEvent(&c.undone, event)
-	case *risk.Admit, *risk.RecordApplication, *risk.Advance, *risk.SetPurposes:
+	case *risk.Admit, *risk.RecordApplication, *risk.ChangeStage, *risk.SetPurposes:
 		c.addEvent(&c.stageChanges, event)
-	case *risk.PublishRules, *risk.ActivateRules, *risk.RollbackRules, *risk.RestoreRules, *risk.SwitchRule, *risk.StageRules:
+	case *risk.PublishRules, *risk.ActivateRules, *risk.RollbackRules, *risk.RestoreRules, *risk.SwitchRule, *risk.SetRulesStage:
 		c.addEvent(&c.rules, event)
 	case *risk.Permits, *risk.SetProducts:
 		c.addEvent(&c.products, event)
@@ -134,12 +134,12 @@ func (c *ledgerCounts) addListings(leaf *risk.Leaf, command *risk.Command) {
 			c.listings[key] = count
 		}
 		switch outcome.Status {
-		case risk.Created, risk.CreatedParallel:
+		case risk.Created, risk.CreatedAdditional:
 			count.Created++
 			reports.Reported++
 		case risk.Lifted, risk.Erased, risk.StatusUndone:
 			count.Lifted++
-			if i < len(command.Items) && command.Items[i].Reason == risk.LiftError { // withdrawn as a false report
+			if i < len(command.Items) && command.Items[i].Reason == risk.LiftWrongReport { // withdrawn as a false report
 				reports.Errors++
 			}
 		case risk.Refused:

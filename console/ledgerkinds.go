@@ -29,10 +29,10 @@ type commandGroup struct {
 const otherCommandsGroup = "others"
 
 var commandGroups = []commandGroup{
-	{name: "rules", title: phrase{"Rules", "规则"}, kinds: []risk.CommandKind{risk.KindPublishRules, risk.KindActivateRules, risk.KindStageRules, risk.KindRollbackRules, risk.KindRestoreRules, risk.KindSwitchRule}},
+	{name: "rules", title: phrase{"Rules", "规则"}, kinds: []risk.CommandKind{risk.KindPublishRules, risk.KindActivateRules, risk.KindSetRulesStage, risk.KindRollbackRules, risk.KindRestoreRules, risk.KindSwitchRule}},
 	{name: "reports", title: phrase{"Listings", "名单记录"}, kinds: []risk.CommandKind{risk.KindListings, risk.KindExtend, risk.KindFeedback, risk.KindFindings, risk.KindUndo, risk.KindProtect, risk.KindErase}},
 	{name: "complaints", title: phrase{"Complaints", "异议申诉"}, kinds: []risk.CommandKind{risk.KindComplain, risk.KindAnswerComplaints, risk.KindSetHolidays}},
-	{name: "institutions", title: phrase{"Institutions", "机构"}, kinds: []risk.CommandKind{risk.KindRecordApplication, risk.KindAdmit, risk.KindAdvance, risk.KindSetPurposes, risk.KindSetInstitutionCodes, risk.KindCloseDays}},
+	{name: "institutions", title: phrase{"Institutions", "机构"}, kinds: []risk.CommandKind{risk.KindRecordApplication, risk.KindAdmit, risk.KindChangeStage, risk.KindSetPurposes, risk.KindSetInstitutionCodes, risk.KindCloseDays}},
 	{name: "products", title: phrase{"Products", "产品"}, kinds: []risk.CommandKind{risk.KindSetProducts, risk.KindPermits}},
 	{name: "policy", title: phrase{"Policy", "共享策略"}, kinds: []risk.CommandKind{risk.KindSetPolicy, risk.KindRollbackPolicy, risk.KindSetMaxLifetimes}},
 	{name: "keys", title: phrase{"Keys and certificates", "密钥和证书"}, kinds: []risk.CommandKind{risk.KindAddKey, risk.KindRetireKey, risk.KindReplaceHubKeys, risk.KindSetSealingKey, risk.KindRevokeCertificate, risk.KindOpenEpoch, risk.KindCloseEpoch}},
@@ -59,7 +59,7 @@ func (g *commandGroup) contains(kind string) bool {
 
 // readGroup returns the entries that belong to s.group, newest first, and the span that it did not
 // scan. An audit.Line is one ledger entry, and its Leaf is the entry's number.
-func (s *ledgerSearch) readGroup(ctx context.Context, ledger auditLedger, checkpoint *audit.Signed, span audit.Span, maxMatches, maxScanned int) (matches []*audit.Line, _ audit.Span, err error) {
+func (s *ledgerSearch) readGroup(ctx context.Context, ledger auditLedger, checkpoint *audit.SignedCheckpoint, span audit.Span, maxMatches, maxScanned int) (matches []*audit.Line, _ audit.Span, err error) {
 	for start := span.Until; span.From < span.Until && start-span.Until < uint64(maxScanned); {
 		lines, olderSpan, err := ledger.ReadBackwards(ctx, checkpoint, span, s.filter, entriesPerRead, maxScanned-int(start-span.Until))
 		if err != nil {

@@ -85,7 +85,7 @@ func (c *Console) readMonth(pc *pageContext, month string) (*figures.Month, erro
 		if openingsErr != nil {
 			return nil, openingsErr
 		}
-		err = client.AddMembersWithoutDays(pc.Context(), c.node, m, openings, wallclock.Now())
+		err = client.AddMembersWithoutFigures(pc.Context(), c.node, m, openings, wallclock.Now())
 	}
 	if err != nil && len(c.node.Profile().SealingKeys) == 0 {
 		if _, isCallError := errors.AsType[*client.CallError](err); !isCallError {

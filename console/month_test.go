@@ -32,7 +32,7 @@ func dayFiguresJSON(t *testing.T, date string) []byte {
 // newClosedDay returns one day's final figures, encrypted for publicKey.
 func newClosedDay(t *testing.T, publicKey []byte, date string) *apiv1.ClosedDay {
 	t.Helper()
-	ciphertext, err := sealed.SealLetter(dayFiguresJSON(t, date), publicKey)
+	ciphertext, err := sealed.SealLongText(dayFiguresJSON(t, date), publicKey)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -49,7 +49,7 @@ func hostileDays(t *testing.T, publicKey []byte) (days []*apiv1.ClosedDay) {
 		if number == 3 {
 			text = []byte(hostileText)
 		}
-		ciphertext, err := sealed.SealLetter(text, publicKey)
+		ciphertext, err := sealed.SealLongText(text, publicKey)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -19,7 +19,7 @@ func (c *Console) loadNames(pc *pageContext) (nameMap, error) {
 	if err != nil {
 		return nil, err
 	}
-	var openings []client.NamedOpening
+	var openings []client.NamedCommitmentOpening
 	if c.openingsPath != "" {
 		if openings, err = client.LoadOpenings(c.openingsPath); err != nil {
 			return nil, err
@@ -28,11 +28,11 @@ func (c *Console) loadNames(pc *pageContext) (nameMap, error) {
 	return pc.buildNames(institutions, openings, c.node.Profile()), nil
 }
 
-func (l locale) buildNames(institutions []*apiv1.Institution, openings []client.NamedOpening, profile *client.Profile) nameMap {
+func (l locale) buildNames(institutions []*apiv1.Institution, openings []client.NamedCommitmentOpening, profile *client.Profile) nameMap {
 	reporterNames, letters := nameMap{}, client.InstitutionLetters(institutions)
 	for _, institution := range institutions {
 		reporterNames[institution.Reporter] = l.translate("institution %s", letters[institution.Reporter])
-		if index := slices.IndexFunc(openings, func(o client.NamedOpening) bool { return o.Matches(institution) }); index >= 0 {
+		if index := slices.IndexFunc(openings, func(o client.NamedCommitmentOpening) bool { return o.Matches(institution) }); index >= 0 {
 			reporterNames[institution.Reporter] = openings[index].Name
 		}
 		if institution.Reporter == profile.Reporter {

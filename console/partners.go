@@ -130,7 +130,7 @@ func (l locale) partnerTables(list []*apiv1.Partner) []partnerTable {
 // values.
 func partnerFormFields[M any](l locale, form fields.Form[M], values url.Values, partners []institutionChoice) (list []field) {
 	for _, f := range form {
-		input := field{Name: f.Name, Label: f.English, Type: f.Type, Value: f.Default, Example: f.Example}
+		input := field{Name: f.Name, Label: f.EnglishLabel, Type: f.Type, Value: f.Default, Example: f.Example}
 		switch f.Name {
 		case "partner":
 			input.Institutions = partners
@@ -140,7 +140,7 @@ func partnerFormFields[M any](l locale, form fields.Form[M], values url.Values, 
 		if values.Has(f.Name) {
 			input.Value = values.Get(f.Name)
 		}
-		if f.English != "" {
+		if f.EnglishLabel != "" {
 			list = append(list, input)
 		}
 	}

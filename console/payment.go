@@ -314,7 +314,7 @@ func (l locale) weightText(w *apiv1.AnswerWeight) string {
 // newCallerInfo returns what staff may tell the customer, or nil if the payment was not stopped.
 func (c *Console) newCallerInfo(pc *pageContext, decision *apiv1.Decision, a *answerView) *callerInfo {
 	_, err := client.NoticeOf(decision, c.node.Profile().Institution, nil, pc.chinese)
-	if errors.Is(err, client.ErrNoNotice) {
+	if errors.Is(err, client.ErrNoticeForbidden) {
 		return &callerInfo{IsForbidden: true}
 	}
 	if err != nil || slices.Contains([]string{"", risk.Allow.String(), risk.Observe.String()}, a.Advice) {

@@ -16,7 +16,7 @@ import (
 func nodeWithProducts(t *testing.T, role string) *fakeNode {
 	node := withRole(t, &fakeNode{}, role)
 	node.profile.Institution, node.receipt = "member-1", &apiv1.Receipt{Result: "accepted"}
-	node.codes.List = []risk.InstitutionCode{{Kinds: 1 << risk.KindMerchant, Names: []risk.InstitutionName{{Name: "0102"}, {Name: "MEMBER-1"}}},
+	node.codes.List = []risk.InstitutionCodeEntry{{Kinds: 1 << risk.KindMerchant, Names: []risk.InstitutionName{{Name: "0102"}, {Name: "MEMBER-1"}}},
 		{Kinds: 1 << risk.KindMerchant, Names: []risk.InstitutionName{{Name: "0103"}}}}
 	node.permits = &apiv1.ListPermitsResponse{Products: []*apiv1.Product{{Id: "app", Name: "App payment", NameZh: "App 支付"}, {Id: "palm", Name: "Palm payment", NameZh: "刷掌支付"}},
 		Permits: []*apiv1.Permit{{Product: "app", Acquirer: "0102", Names: []string{"MEMBER-1"}, State: "granted", UntilMs: 4_102_444_800_000},
@@ -48,7 +48,7 @@ func TestHubGrantsRequestedProduct(t *testing.T) {
 
 func TestSuspensionWarnsOfGrantedProducts(t *testing.T) {
 	node := nodeWithProducts(t, "hub")
-	member := client.NamedOpening{Name: "member-1"} // links the name to a reporter id
+	member := client.NamedCommitmentOpening{Name: "member-1"} // links the name to a reporter id
 	member.Reporter = risk.ID{7}
 	node.network, node.institution = &apiv1.NetworkResponse{Protocol: client.PermitsProtocol}, &apiv1.Institution{Reporter: member.Reporter.String(), Role: "member", Stage: "live"}
 	node.institutions = []*apiv1.Institution{node.institution}

@@ -89,7 +89,7 @@ func (c *Console) rememberReportedIdentifier(ctx context.Context, kind risk.Kind
 
 // recordFormat records how the file was interpreted. Call it after the file has been read.
 func (r *importResult) recordFormat(rows *client.RowReader) {
-	r.SkippedSheets, r.UnknownStates = rows.OtherSheets, rows.UnknownStates
+	r.SkippedSheets, r.UnknownStates = rows.OtherSheets, rows.UnknownStatusValues
 	r.FileFormat, r.UnusedColumns, r.SkippedByReason, r.Columns = rows.DescribeLayout(), rows.Unused, rows.SkippedByReason(), rows.Columns
 	slices.SortFunc(r.Rejects, func(a, b client.Reject) int { return cmp.Compare(a.Line, b.Line) })
 }
@@ -111,7 +111,7 @@ func (c *Console) prepareImport(ctx context.Context, r *report, isDryRun bool) (
 	if template.Kind == 0 && (rows.Format() == client.FormatValues || rows.Format() == client.FormatIPsum) {
 		return nil, nil, newPageError("文件每行为一个标识，请选择其主体类型", "kind: is missing; each line is an identifier, so choose their kind")
 	}
-	if err := client.AreInspections(rows.Unused); err != nil { // rejects files of inspection results
+	if err := client.RefuseInspectionFile(rows.Unused); err != nil { // rejects files of inspection results
 		return nil, nil, err
 	}
 	hasColumn := func(field string) bool {

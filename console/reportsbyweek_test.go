@@ -15,8 +15,8 @@ func TestWeeklyReportCounts(t *testing.T) {
 	}
 	publish := risk.Item{Op: risk.ItemPublish, Code: 12}
 	addEntry(&counts, sunday, []risk.Item{publish, publish, publish}, risk.Outcome{Status: risk.Created}, risk.Outcome{Status: risk.Refused}, risk.Outcome{Status: risk.Created})
-	addEntry(&older, sunday.AddDate(0, 0, -6), []risk.Item{publish}, risk.Outcome{Status: risk.CreatedParallel})
-	addEntry(&counts, sunday.Add(2*time.Hour), []risk.Item{{Op: risk.ItemLift, Reason: risk.LiftError}, {Op: risk.ItemLift, Reason: risk.LiftWithdrawn}}, risk.Outcome{Status: risk.Lifted}, risk.Outcome{Status: risk.Lifted})
+	addEntry(&older, sunday.AddDate(0, 0, -6), []risk.Item{publish}, risk.Outcome{Status: risk.CreatedAdditional})
+	addEntry(&counts, sunday.Add(2*time.Hour), []risk.Item{{Op: risk.ItemLift, Reason: risk.LiftWrongReport}, {Op: risk.ItemLift, Reason: risk.LiftWithdrawn}}, risk.Outcome{Status: risk.Lifted}, risk.Outcome{Status: risk.Lifted})
 	counts.merge(&older)
 	for day, want := range map[int]weekCounts{14: {3, 0}, 21: {0, 1}} {
 		week := reporterWeek{risk.ID{1}, time.Date(2026, 12, day, 0, 0, 0, 0, time.Local).UnixMilli()}

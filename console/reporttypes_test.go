@@ -28,7 +28,7 @@ func TestAmbiguousRiskCodesNeedCodeTable(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if command.Items[0].Code != 1004 || body.Part != risk.PartVictim || body.Action != risk.StepUp { // Part: the subject's role in the fraud
+	if command.Items[0].Code != 1004 || body.Part != risk.CaseRoleVictim || body.Action != risk.StepUp { // Part: the subject's role in the fraud
 		t.Errorf("got code %d, role %s, advice %s; want 1004, victim, step_up", command.Items[0].Code, body.Part, body.Action)
 	}
 }

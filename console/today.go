@@ -200,7 +200,7 @@ func (l locale) eventText(params risk.Params, names nameMap) string {
 		return l.translate("%s has applied.", names.displayName(p.Reporter.String()))
 	case *risk.Admit:
 		return l.translate("%s was taken in.", names.displayName(p.Reporter.String()))
-	case *risk.Advance:
+	case *risk.ChangeStage:
 		return l.translate("%s has reached the stage: %s.", names.displayName(p.Reporter.String()), l.stageTitle(p.To))
 	case *risk.SetPurposes:
 		return l.translate("%s may use the data for: %s.", names.displayName(p.Reporter.String()), l.purposesText(p.To))
@@ -208,7 +208,7 @@ func (l locale) eventText(params risk.Params, names nameMap) string {
 		return l.decisionsText(p)
 	case *risk.ActivateRules:
 		return l.translate("Rule set %d was put in force.", p.Version)
-	case *risk.StageRules:
+	case *risk.SetRulesStage:
 		switch p.Stage {
 		case risk.RulesInShadow:
 			return l.translate("Rule set %d runs in shadow.", p.Version)

@@ -26,8 +26,8 @@ func (l *memoryLedger) Close() {}
 
 func (l *memoryLedger) Bodies(context.Context, uint64) ([]risk.Body, error) { return l.bodies, nil }
 
-func (l *memoryLedger) Checkpoint(context.Context) (*audit.Signed, error) {
-	return &audit.Signed{Checkpoint: ledger.Checkpoint{Size: uint64(len(l.leaves))}}, nil
+func (l *memoryLedger) Checkpoint(context.Context) (*audit.SignedCheckpoint, error) {
+	return &audit.SignedCheckpoint{Checkpoint: ledger.Checkpoint{Size: uint64(len(l.leaves))}}, nil
 }
 
 func (l *memoryLedger) Leaves(ctx context.Context, from, size uint64, visit func(uint64, [][]byte) error) error {

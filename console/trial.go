@@ -129,7 +129,7 @@ func (pc *pageContext) newTrialView(r *trialResult) *trialView {
 	view.Charts = pc.newTrialCharts(r.Stopped)
 	view.Tallies = append(pc.changeRows(pc.translate("would stop"), r.Stopped), pc.changeRows(pc.translate("would let through"), r.Released)...)
 	if r.GetStopped().GetAll().GetAll().GetFew()+r.GetReleased().GetAll().GetAll().GetFew() > 0 {
-		view.SuppressionNote = pc.format(explain.FewMeans) // the text that defines "few"
+		view.SuppressionNote = pc.format(explain.ExplanationOfFew) // the text that defines "few"
 	}
 	for _, e := range r.Examples {
 		view.Examples = append(view.Examples, exampleRow{e.DecisionId, e.Advice, e.TransactionId, client.AmountText(e.Amount, e.Currency), strings.Join(e.Rules, " "), e.Outcome, e.AtMs})
@@ -230,7 +230,7 @@ func (pc *pageContext) newHitsView(r *apiv1.HitsResult) *hitsView {
 	}
 	slices.SortStableFunc(view.Rows, func(a, b tallyRow) int { return cmp.Compare(b.count, a.count) })
 	if suppressedCount > 0 {
-		view.SuppressionNote = pc.format(explain.FewMeans)
+		view.SuppressionNote = pc.format(explain.ExplanationOfFew)
 	}
 	view.Refusals = pc.networkRefusals()
 	return view

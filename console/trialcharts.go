@@ -48,7 +48,7 @@ func (l locale) newTrialCharts(stopped *apiv1.Change) *trialCharts {
 }
 
 // tallyBars returns a bar for each tally with a non-zero count. Counts that institutions suppressed
-// for privacy get no bar; see [explain.FewMeans].
+// for privacy get no bar; see [explain.ExplanationOfFew].
 func (l locale) tallyBars(tallies []*apiv1.Tally) (bars []bar) {
 	maxPayments := uint64(1)
 	for _, t := range tallies {

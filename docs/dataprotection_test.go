@@ -52,7 +52,7 @@ func TestDocumentedPeriodsMatchCode(t *testing.T) {
 	retention, defaults := millis(risk.RetentionMillis), config.Default()
 	dataProtectionPeriods := []time.Duration{
 		millis(risk.MaxListingMillis), retention, // blacklist entry
-		risk.TokenDays * oneDay, retention, // a false report keeps its hashed identifier this long
+		risk.ClearedTokenRetentionDays * oneDay, retention, // a false report keeps its hashed identifier this long
 		risk.SealedTextDays * oneDay,       // text of a complaint
 		partner.Retention,                  // hold or warning
 		escrow.Retention, escrow.Retention, // escrow, and confirmation of a delivery
@@ -63,7 +63,7 @@ func TestDocumentedPeriodsMatchCode(t *testing.T) {
 		inbox.Retention, inbox.DoneRetention, // inbox
 		risk.AnswerDays * oneDay, risk.DecisionDays * oneDay, // deadlines of a complaint
 	}
-	complaintPeriods := []time.Duration{risk.TokenDays * oneDay, retention, risk.SealedTextDays * oneDay, retention}
+	complaintPeriods := []time.Duration{risk.ClearedTokenRetentionDays * oneDay, retention, risk.SealedTextDays * oneDay, retention}
 	for _, page := range []struct {
 		file, from, to string
 		periods        []time.Duration

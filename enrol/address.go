@@ -122,7 +122,7 @@ func refuseUsedAddresses(network *apiv1.NetworkResponse, terms Terms, r Request)
 
 // CheckMove refuses new addresses of a node if other machines cannot dial them, or if another node
 // has them.
-func CheckMove(network *apiv1.NetworkResponse, record *risk.PutNode) error {
+func CheckMove(network *apiv1.NetworkResponse, record *risk.NodeRecord) error {
 	if err := checkAddresses(record.Raft, record.API, record.HTTP); err != nil {
 		return err
 	}

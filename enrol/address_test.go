@@ -109,7 +109,7 @@ func TestMoveNeedsUnusedAddresses(t *testing.T) {
 		"192.0.2.1:7002":  "are not three different addresses",
 		"192.0.2.2:7001":  "is an address of node n2; give this node its own",
 	} {
-		err := CheckMove(network, &risk.PutNode{Name: "n1", Institution: "hub", Raft: raft, API: "192.0.2.1:7002", HTTP: "192.0.2.1:7003"})
+		err := CheckMove(network, &risk.NodeRecord{Name: "n1", Institution: "hub", Raft: raft, API: "192.0.2.1:7002", HTTP: "192.0.2.1:7003"})
 		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", raft, err, want)
 		}

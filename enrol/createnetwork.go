@@ -179,7 +179,7 @@ func (f *founder) commands() ([]*risk.Signed, error) {
 	commandParams := []risk.Params{
 		&risk.FoundNetwork{Name: f.Name, Origin: f.origin(), Protocol: risk.ProtocolVersion, Threshold: uint8(f.Threshold), HubKeys: hubKeys,
 			HubCommitment: risk.CommitInstitution(f.salt, f.reporter, f.Institution), EpochKey: risk.CommitEpochKey(f.tokenKey)},
-		&risk.PutNode{Node: f.node, Name: f.Node, Institution: f.Institution, Raft: f.Raft, API: f.API, HTTP: f.HTTP, Suffrage: risk.Voter, LogKey: publicKey(f.checkpointKey)},
+		&risk.NodeRecord{Node: f.node, Name: f.Node, Institution: f.Institution, Raft: f.Raft, API: f.API, HTTP: f.HTTP, Suffrage: risk.Voter, LogKey: publicKey(f.checkpointKey)},
 	}
 	if len(f.Rules) > 0 {
 		commandParams = append(commandParams, &risk.PublishRules{Hash: sha256.Sum256(f.Rules)}, &risk.ActivateRules{Version: 1})
@@ -199,7 +199,7 @@ func (f *founder) commands() ([]*risk.Signed, error) {
 
 func (f *founder) sign(params risk.Params) (*risk.Signed, error) {
 	now := f.Now.UnixMilli()
-	c := &risk.Command{Network: f.network, Author: f.reporter, Time: now, NotAfter: now + risk.MaxNotAfterMillis, Params: params}
+	c := &risk.Command{Network: f.network, Author: f.reporter, Time: now, NotAfter: now + risk.MaxCommandValidityMillis, Params: params}
 	var bodies []risk.Body
 	if params.Kind() == risk.KindPublishRules {
 		bodies = []risk.Body{risk.NewBody(f.Rules)}

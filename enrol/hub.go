@@ -106,7 +106,7 @@ func (h *Hub) Register(ctx context.Context, terms Terms, r Request) (Membership,
 		}
 	}
 	_, _ = rand.Read(m.Node[:]) // never fails since Go 1.24
-	_, err = h.Author.Do(ctx, &risk.PutNode{Node: m.Node, Name: terms.Name, Institution: terms.Institution,
+	_, err = h.Author.Do(ctx, &risk.NodeRecord{Node: m.Node, Name: terms.Name, Institution: terms.Institution,
 		Raft: r.Raft, API: r.API, HTTP: r.HTTP, Suffrage: terms.Suffrage, LogKey: r.LogKey}, nil, nil)
 	return m, err
 }

@@ -21,7 +21,7 @@ type Listings struct {
 // payment screening, and advise at least extra verification (step-up). Finally, a complaint against
 // the listing may forbid delaying the merchant's money.
 func canJustifyEscrow(detail *risk.ListingDetail, now int64) bool {
-	return risk.EndangersPrepayments(detail.Listing.Item.Code) && detail.Body.Part != risk.PartVictim && detail.Body.Purposes&risk.PurposeScreening != 0 &&
+	return risk.EndangersPrepayments(detail.Listing.Item.Code) && detail.Body.Part != risk.CaseRoleVictim && detail.Body.Purposes&risk.PurposeScreening != 0 &&
 		detail.Body.Action >= risk.StepUp && detail.Listing.MayDelayMoneyAt(now)
 }
 
@@ -48,14 +48,14 @@ func (l *Listings) suffices(weight risk.Weight) bool {
 	return !weight.Named && (weight.Authority || weight.Origins >= 2 && weight.AtMost >= risk.StepUp && !l.IsProtected)
 }
 
-// PermitEscrow reports whether the listings justify an escrow. They do if an authority, or two
+// JustifiesEscrow reports whether the listings justify an escrow. They do if an authority, or two
 // independent sources (origins), report that the merchant endangers prepaid money.
-func (l *Listings) PermitEscrow() bool { return l.suffices(l.weigh(false)) }
+func (l *Listings) JustifiesEscrow() bool { return l.suffices(l.weigh(false)) }
 
 // ExpireAt returns the time at which the listings will stop permitting an escrow because too many
 // have expired. It returns zero if the listings do not permit one now.
 func (l *Listings) ExpireAt() int64 {
-	if !l.PermitEscrow() {
+	if !l.JustifiesEscrow() {
 		return 0
 	}
 	var expiries []int64
@@ -67,7 +67,7 @@ func (l *Listings) ExpireAt() int64 {
 	slices.Sort(expiries)
 	later := *l
 	for _, later.Now = range expiries {
-		if !later.PermitEscrow() {
+		if !later.JustifiesEscrow() {
 			return later.Now
 		}
 	}
@@ -76,10 +76,10 @@ func (l *Listings) ExpireAt() int64 {
 
 // AreSuspended reports whether the listings do not permit an escrow now, but would if the suspended
 // ones were resumed.
-func (l *Listings) AreSuspended() bool { return !l.PermitEscrow() && l.suffices(l.weigh(true)) }
+func (l *Listings) AreSuspended() bool { return !l.JustifiesEscrow() && l.suffices(l.weigh(true)) }
 
-// Code returns the risk type of the most severe listing that is in force and can justify an escrow, or zero.
-func (l *Listings) Code() uint32 {
+// WorstRiskCode returns the risk type of the most severe listing that is in force and can justify an escrow, or zero.
+func (l *Listings) WorstRiskCode() uint32 {
 	var mostSevere *risk.Item
 	for _, detail := range l.All {
 		if item := &detail.Listing.Item; canJustifyEscrow(detail, l.Now) && detail.ActiveAt(l.Now) && (mostSevere == nil || item.Level < mostSevere.Level || item.Level == mostSevere.Level && item.Code < mostSevere.Code) {
@@ -118,7 +118,7 @@ func (l *Listings) ValidateForEscrow() error {
 // EndReason returns why the listings no longer permit an escrow that started at startedAt. If
 // several listings have ended since then, it returns the reason why the last of them ended.
 func (l *Listings) EndReason(startedAt int64) string {
-	reason, lastEndedAt := TooFewOrigins, startedAt
+	reason, lastEndedAt := TooFewSources, startedAt
 	for _, detail := range l.All {
 		if !risk.EndangersPrepayments(detail.Listing.Item.Code) {
 			continue

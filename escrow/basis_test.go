@@ -48,7 +48,7 @@ func TestEscrowNeedsTwoOriginsOrAnAuthority(t *testing.T) {
 		"a suspended second origin":            {listingsOf(newListing(1, 9), newListing(2, 9, inState(risk.Suspended))), "has suspended"},
 		"a protected merchant":                 {protected(listingsOf(newListing(1, 9), newListing(2, 9))), "the hub protects it"},
 	} {
-		if err := c.listings.ValidateForEscrow(); (err == nil) != (c.wantError == "") || c.listings.PermitEscrow() != (err == nil) || err != nil && !strings.Contains(err.Error(), c.wantError) {
+		if err := c.listings.ValidateForEscrow(); (err == nil) != (c.wantError == "") || c.listings.JustifiesEscrow() != (err == nil) || err != nil && !strings.Contains(err.Error(), c.wantError) {
 			t.Errorf("%s: got error %v, want %q", name, err, c.wantError)
 		}
 	}
@@ -60,7 +60,7 @@ func TestEndReason(t *testing.T) {
 		ListingUndone:    {inState(risk.Undone)},
 		ListingLifted:    {inState(risk.LiftedError)},
 		ListingExpired:   {func(detail *risk.ListingDetail) { detail.Listing.Item.Expiry = testNow }},
-		TooFewOrigins:    {func(detail *risk.ListingDetail) { detail.Reputation.Errors = 1000 }},
+		TooFewSources:    {func(detail *risk.ListingDetail) { detail.Reputation.Errors = 1000 }},
 		Complaint: {
 			func(detail *risk.ListingDetail) {
 				inState(risk.LiftedError)(detail)
@@ -79,10 +79,10 @@ func TestEndReason(t *testing.T) {
 	} {
 		for _, change := range changes {
 			l := listingsOf(newListing(1, 9), newListing(2, 9, change))
-			if got := l.EndReason(testNow - 2000); l.PermitEscrow() || l.AreSuspended() || got != want {
-				t.Errorf("want reason %s and no escrow; got PermitEscrow %t, reason %s", want, l.PermitEscrow(), got)
+			if got := l.EndReason(testNow - 2000); l.JustifiesEscrow() || l.AreSuspended() || got != want {
+				t.Errorf("want reason %s and no escrow; got JustifiesEscrow %t, reason %s", want, l.JustifiesEscrow(), got)
 			}
-			if !listingsOf(newListing(1, 9), newListing(2, 9, change), newListing(3, 9)).PermitEscrow() {
+			if !listingsOf(newListing(1, 9), newListing(2, 9, change), newListing(3, 9)).JustifiesEscrow() {
 				t.Errorf("%s: escrow not permitted although two other origins remain", want)
 			}
 		}

@@ -21,7 +21,7 @@ func (o *Order) Admit(e *Event) (isNew bool, err error) {
 	case Refunded:
 		return o.admitRefund(e)
 	case Remove:
-		if o.State != Kept || o.Open != o.Amount || o.events >= maxOrderEvents {
+		if o.State != Withheld || o.Open != o.Amount || o.events >= maxOrderEvents {
 			return false, bilingual.Errorf("订单 %s 已有后续记录，不能删除", "orders: %s cannot be removed, because it has changed since it was added", o.Order)
 		}
 		return true, nil
@@ -29,11 +29,11 @@ func (o *Order) Admit(e *Event) (isNew bool, err error) {
 	return false, bilingual.Errorf("没有 %q 这种操作", "change: %q is not known", e.What)
 }
 
-// admitRelease validates an event that moves an order from the state Kept to nextState. The event
+// admitRelease validates an event that moves an order from the state Withheld to nextState. The event
 // is a duplicate if the order is already in nextState or has gone on to finalState.
 func (o *Order) admitRelease(nextState, finalState string) (bool, error) {
-	if o.State == Kept || o.State == nextState || o.State == finalState {
-		return o.State == Kept, nil
+	if o.State == Withheld || o.State == nextState || o.State == finalState {
+		return o.State == Withheld, nil
 	}
 	return false, o.wrongStateError()
 }
@@ -84,7 +84,7 @@ func (o *Order) formatAmount(minor int64) string { return partner.Amount(minor, 
 // wrongStateError returns the error for an event that does not fit the state of the order.
 func (o *Order) wrongStateError() error {
 	switch o.State {
-	case Kept:
+	case Withheld:
 		return bilingual.Errorf("订单 %s 仍在监管中：付款人机构或承运方尚未确认送达，也无人作出决定；请勿划转资金",
 			"orders: %s is still kept, because neither the buyer's institution nor the carrier has confirmed its delivery, and no person has decided; move no money", o.Order)
 	case Due:

@@ -26,12 +26,12 @@ type Event = apiv1.EscrowEvent
 
 // The kinds of events about a whole escrow. They are stored, so they never change.
 const (
-	Start   = "start"
-	Rekey   = "rekey" // adds new tokens (keyed hashes) that identify the merchant
-	Keep    = "keep"
-	Suspend = "suspend"
-	Resume  = "resume"
-	End     = "end"
+	Start    = "start"
+	Rekey    = "rekey" // adds new tokens (keyed hashes) that identify the merchant
+	Postpone = "keep"
+	Suspend  = "suspend"
+	Resume   = "resume"
+	End      = "end"
 )
 
 // The kinds of events about an order. PaidOut, Refunded and Returned are also the final states of
@@ -59,7 +59,7 @@ const (
 
 // The states of an order with open money, that is, money not yet paid out, refunded or returned.
 const (
-	Kept     = "kept"
+	Withheld = "kept"
 	Due      = "due"
 	ToReturn = "to_return"
 )
@@ -70,13 +70,13 @@ const (
 	ToDoReturn = "return"
 )
 
-// The reasons why an order's money is no longer kept. ByDecision is also a reason for the end of an
+// The reasons why an order's money is no longer kept. ByManualDecision is also a reason for the end of an
 // escrow.
 const (
-	ByBuyer    = "buyer"
-	ByCarrier  = "carrier"
-	ByDecision = "decided"
-	ByEnd      = "escrow_ended"
+	ByBuyer          = "buyer"
+	ByCarrier        = "carrier"
+	ByManualDecision = "decided"
+	ByEnd            = "escrow_ended"
 )
 
 // The reasons why the listings of a merchant do not permit an escrow any more.
@@ -87,7 +87,7 @@ const (
 	ListingLifted    = "listing_lifted"
 	ListingSuspended = "listing_suspended"
 	Complaint        = "complaint"
-	TooFewOrigins    = "too_few_origins"
+	TooFewSources    = "too_few_origins"
 )
 
 // The states of a confirmation that an order was delivered.
@@ -106,12 +106,12 @@ const day = 24 * time.Hour
 const (
 	// DecideAfter is the time from the start of an escrow until a person has to decide about its orders.
 	DecideAfter = 30 * day
-	// DecideAhead is how long before that deadline the acquirer is reminded to decide.
-	DecideAhead = 3 * day
+	// DecisionReminderLead is how long before that deadline the acquirer is reminded to decide.
+	DecisionReminderLead = 3 * day
 	// ExpiryAhead is how long before the expiry of an escrow's listings the acquirer is warned.
 	ExpiryAhead = 7 * day
-	// MaxKeep is how far into the future a person can postpone the decision.
-	MaxKeep = 90 * day
+	// MaxPostponement is how far into the future a person can postpone the decision.
+	MaxPostponement = 90 * day
 	// MaxSuspension is how long the money stays in escrow while one of the required listings is
 	// suspended. A payout cannot be reversed, so the network's operator gets this time to review
 	// the listing. It equals the maximum duration of a hold that no police or court has ordered.

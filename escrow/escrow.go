@@ -19,9 +19,9 @@ type State struct {
 	Tokens   []*apiv1.AskedToken
 	Acquirer string
 	// DecideBy is the time by which a person has to decide about the kept orders. If a person chose
-	// that time, Words is the reason they gave.
-	DecideBy int64
-	Words    string
+	// that time, PostponeReason is the reason they gave.
+	DecideBy       int64
+	PostponeReason string
 	// SuspendedUntil is zero unless the escrow is suspended.
 	SuspendedUntil int64
 	// LedgerSize is the largest ledger size recorded in the events. A node with a shorter ledger
@@ -47,8 +47,8 @@ func StateOf(events []*Event) *State {
 		switch e.What {
 		case Start, Rekey:
 			s.Tokens, s.Acquirer = append(s.Tokens, s.NewTokens(e.Tokens)...), e.Acquirer
-		case Keep:
-			s.DecideBy, s.Words = e.UntilMs, e.Words
+		case Postpone:
+			s.DecideBy, s.PostponeReason = e.UntilMs, e.Words
 		case Suspend:
 			if s.SuspendedUntil == 0 { // several nodes may have recorded the suspension
 				s.SuspendedUntil = e.UntilMs
@@ -92,7 +92,7 @@ func NewestToken(tokens []*apiv1.AskedToken) (newest *apiv1.AskedToken) {
 // View returns the escrow with the sums of its orders.
 func (s *State) View(orders []*Order) *apiv1.Escrow {
 	view := &apiv1.Escrow{Id: s.Start.Escrow, State: Running, Token: NewestToken(s.Tokens), Code: s.Start.Code, Clause: s.Start.Words, StartedBy: s.Start.By, StartedAtMs: s.Start.AtMs,
-		DecideByMs: s.DecideBy, Words: s.Words, SuspendedUntilMs: s.SuspendedUntil, Orders: uint32(len(orders))}
+		DecideByMs: s.DecideBy, Words: s.PostponeReason, SuspendedUntilMs: s.SuspendedUntil, Orders: uint32(len(orders))}
 	if s.SuspendedUntil != 0 {
 		view.State = Suspended
 	}
@@ -111,7 +111,7 @@ func (s *State) View(orders []*Order) *apiv1.Escrow {
 		sum.Refunded += o.Refunded
 		sum.Returned += o.Returned
 		sum.Excess += o.Excess
-		if o.State == Kept {
+		if o.State == Withheld {
 			view.KeptOrders++
 		}
 		if o.ToDo != "" {
@@ -124,7 +124,7 @@ func (s *State) View(orders []*Order) *apiv1.Escrow {
 
 // NeedsDecision reports whether a person has to decide about the kept orders of an escrow now.
 func NeedsDecision(v *apiv1.Escrow, now int64) bool {
-	return v.State != Ended && v.KeptOrders > 0 && now >= v.DecideByMs-DecideAhead.Milliseconds()
+	return v.State != Ended && v.KeptOrders > 0 && now >= v.DecideByMs-DecisionReminderLead.Milliseconds()
 }
 
 // ExpiresSoon reports whether the escrow's listings expire soon, which would make its kept orders
@@ -155,7 +155,7 @@ func (s *State) ValidateTakesOrders() error {
 // escrow's listings expire, or zero. Expiry releases all the money to the merchant, so a decision
 // is also allowed from ExpiryAhead before it.
 func (s *State) ValidateDecision(now, expiresAt int64) error {
-	earliest := min(s.Start.AtMs+DecideAfter.Milliseconds(), s.DecideBy) - DecideAhead.Milliseconds()
+	earliest := min(s.Start.AtMs+DecideAfter.Milliseconds(), s.DecideBy) - DecisionReminderLead.Milliseconds()
 	if expiresAt != 0 {
 		earliest = min(earliest, expiresAt-ExpiryAhead.Milliseconds())
 	}
@@ -168,8 +168,8 @@ func (s *State) ValidateDecision(now, expiresAt int64) error {
 
 // ValidateUntil validates the time of the next decision.
 func ValidateUntil(until, now int64) error {
-	if until <= now+DecideAhead.Milliseconds() || until > now+(MaxKeep+day).Milliseconds() { // one extra day, because a date means the end of that day
-		return bilingual.Errorf("请填写下次决定的日期：须在 %d 天之后、%d 天之内", "until: give the date of the next decision, more than %d and at most %d days ahead", int(DecideAhead/day), int(MaxKeep/day))
+	if until <= now+DecisionReminderLead.Milliseconds() || until > now+(MaxPostponement+day).Milliseconds() { // one extra day, because a date means the end of that day
+		return bilingual.Errorf("请填写下次决定的日期：须在 %d 天之后、%d 天之内", "until: give the date of the next decision, more than %d and at most %d days ahead", int(DecisionReminderLead/day), int(MaxPostponement/day))
 	}
 	return nil
 }

@@ -121,7 +121,7 @@ func (o *Order) release(e *Event) {
 	case Delivered:
 		o.Reason, o.Reference = ByCarrier, e.Reference
 	case Pay, Return:
-		o.Reason, o.Reference = ByDecision, e.Words
+		o.Reason, o.Reference = ByManualDecision, e.Words
 	case End:
 		o.Reason = ByEnd
 	}
@@ -187,7 +187,7 @@ func (o *Order) setState() {
 	case o.Open == 0:
 		o.State = Refunded
 	case o.Release == nil:
-		o.State = Kept
+		o.State = Withheld
 	case o.Release.What == Return:
 		o.State, o.ToDo = ToReturn, ToDoReturn
 	default:

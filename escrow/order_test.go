@@ -66,7 +66,7 @@ func TestOrderStateTransitions(t *testing.T) {
 		"a refunded order is not removed": {nil, []*Event{{What: Refunded, Amount: 1, Reference: "a"}, {What: Remove}}, "kept 999+0+1+0", "cannot be removed"},
 		"a hold blocks the payout":        {hold(partner.PartlyHeld, "", ""), []*Event{{What: Delivered}, {What: PaidOut}}, "due 1000+0+0+0", "under the hold"},
 		"an approved hold blocks payout":  {hold(partner.Asked, "", partner.ToHold), []*Event{{What: Delivered}, {What: PaidOut}}, "due 1000+0+0+0", "under the hold"},
-		"a hold request blocks nothing":   {hold(partner.Asked, "", partner.ToLookUp), []*Event{{What: Delivered}}, "due 1000+0+0+0 pay_out", ""},
+		"a hold request blocks nothing":   {hold(partner.Asked, "", partner.ToLookUpOrder), []*Event{{What: Delivered}}, "due 1000+0+0+0 pay_out", ""},
 		"an expired hold delays nothing":  {hold(partner.Expired, "", ""), []*Event{{What: Delivered}}, "due 1000+0+0+0 pay_out", ""},
 		"returned under a hold":           {hold(partner.Returned, "", ""), []*Event{{What: Return}, {What: Returned}}, "returned 0+0+0+1000", ""},
 		"only the rest is paid out":       {hold(partner.Returned, "", ""), []*Event{{What: Pay}, {What: PaidOut}}, "paid_out 0+600+0+400", ""},

@@ -83,7 +83,7 @@ type Explainer struct {
 	institutions []*apiv1.Institution
 	// openings reveal the institutions' names. The network stores only a salted hash of each name,
 	// and an opening holds the name and the salt.
-	openings []client.NamedOpening
+	openings []client.NamedCommitmentOpening
 	subjects []*Subject
 	trial    *client.DraftTrial // trial result attached to the draft
 }
@@ -100,7 +100,7 @@ type Subject struct {
 //
 // The network stores only a salted hash of each institution's name. Each of the openings holds a
 // name and its salt, so the name can be verified against that hash.
-func New(ctx context.Context, node Node, openings []client.NamedOpening, subjects ...*Subject) (*Explainer, error) {
+func New(ctx context.Context, node Node, openings []client.NamedCommitmentOpening, subjects ...*Subject) (*Explainer, error) {
 	e := &Explainer{node: node, openings: openings, subjects: subjects}
 	var err error
 	if e.network, err = node.Network(ctx); err != nil {
@@ -117,11 +117,11 @@ func (e *Explainer) Draft(ctx context.Context, draft *client.CommandDraft) ([]Ef
 	if err != nil {
 		return nil, err
 	}
-	if err := draft.VerifyAmong(id, e.institutions, wallclock.Now()); err != nil {
+	if err := draft.VerifyAllowingAuditors(id, e.institutions, wallclock.Now()); err != nil {
 		return nil, err
 	}
 	e.trial = draft.Trial
-	draftOpenings, _ := client.ParseOpenings(draft.Comment) // untrusted; admittedName and NameInstitution verify them
+	draftOpenings, _ := client.ParseCommitmentOpenings(draft.Comment) // untrusted; admittedName and NameInstitution verify them
 	e.openings = slices.Concat(e.openings, draftOpenings)
 	commands, signed := draft.Commands()
 	effects := make([]Effect, len(commands))
@@ -166,7 +166,7 @@ func (e *Explainer) Command(ctx context.Context, command *risk.Command, bodies [
 	effect := Effect{Kind: command.Params.Kind().String()}
 	var err error
 	switch p := command.Params.(type) {
-	case *risk.Admit, *risk.Advance, *risk.AddKey, *risk.RetireKey, *risk.ReplaceHubKeys:
+	case *risk.Admit, *risk.ChangeStage, *risk.AddKey, *risk.RetireKey, *risk.ReplaceHubKeys:
 		e.explainInstitutions(&effect, p)
 	case *risk.SetPurposes:
 		e.explainPurposes(&effect, p)
@@ -174,7 +174,7 @@ func (e *Explainer) Command(ctx context.Context, command *risk.Command, bodies [
 		err = e.explainSettings(ctx, &effect, p)
 	case *risk.ActivateRules:
 		err = e.explainActivateCommand(ctx, &effect, p.Version)
-	case *risk.RestoreRules, *risk.SwitchRule, *risk.StageRules:
+	case *risk.RestoreRules, *risk.SwitchRule, *risk.SetRulesStage:
 		err = e.explainRules(ctx, &effect, p)
 	case *risk.SetHolidays, *risk.AnswerComplaints, *risk.Erase, *risk.Undo:
 		err = e.explainComplaints(ctx, &effect, p, bodies)
@@ -237,11 +237,11 @@ func (e *Explainer) explainInstitutions(effect *Effect, params risk.Params) {
 			effect.addEffect("new key %s", "新密钥 %s", key.ID())
 		}
 	case *risk.Admit:
-		effect.addEffect("admits %s as %s, live at once, with the reporting id %s", "接入%s，角色为%s，立即正式上线，报送机构编号 %s", e.admittedName(p), Word(p.Role.String()), p.Reporter)
+		effect.addEffect("admits %s as %s, live at once, with the reporting id %s", "接入%s，角色为%s，立即正式上线，报送机构编号 %s", e.admittedName(p), Keyword(p.Role.String()), p.Reporter)
 		for _, key := range p.Keys {
 			effect.addEffect("key %s signs for it", "由密钥 %s 代表该机构签名", key.ID())
 		}
-	case *risk.Advance:
+	case *risk.ChangeStage:
 		e.explainAdvance(effect, p)
 	}
 }
@@ -257,12 +257,12 @@ func (e *Explainer) admittedName(p *risk.Admit) Text {
 	return Textf("an institution that is not in openings.txt of this profile", "一家机构（本机 openings.txt 中没有其名称）")
 }
 
-func (e *Explainer) explainAdvance(effect *Effect, p *risk.Advance) {
+func (e *Explainer) explainAdvance(effect *Effect, p *risk.ChangeStage) {
 	stage := Textf("its stage", "当前阶段")
 	if institution := e.institution(p.Reporter); institution != nil {
-		stage = Textf("%s", "“%s”", Word(institution.Stage))
+		stage = Textf("%s", "“%s”", Keyword(institution.Stage))
 	}
-	effect.addEffect("moves %s from %s to %s", "将%s由%s变更为“%s”", e.NameInstitution(p.Reporter), stage, Word(p.To.String()))
+	effect.addEffect("moves %s from %s to %s", "将%s由%s变更为“%s”", e.NameInstitution(p.Reporter), stage, Keyword(p.To.String()))
 	switch p.To {
 	case risk.StageLive:
 		effect.addEffect("its reports count, and its systems act on answers", "其报送开始生效，其系统可依据应答处置交易")

@@ -64,7 +64,7 @@ func (e *Explainer) explainAnswer(ctx context.Context, effect *Effect, answer ri
 		if err != nil {
 			return err
 		}
-		complaint = Textf("complaint %s about listing %s of %s, ground %s", "申诉 %s，名单记录 %s（报送机构：%s），理由：%s", answer.Complaint, c.Listing, e.NameInstitution(reporter), Word(c.Ground))
+		complaint = Textf("complaint %s about listing %s of %s, ground %s", "申诉 %s，名单记录 %s（报送机构：%s），理由：%s", answer.Complaint, c.Listing, e.NameInstitution(reporter), Keyword(c.Ground))
 		if err := e.markSubjectsFound(ctx, node, c.Listing); err != nil {
 			return err
 		}
@@ -73,9 +73,9 @@ func (e *Explainer) explainAnswer(ctx context.Context, effect *Effect, answer ri
 	case answer.Act == risk.Amend && answer.AtMost == 0:
 		effect.addEffect("%s: the subject is a victim", "%s：认定该主体为受害人", complaint)
 	case answer.Act == risk.Amend:
-		effect.addEffect("%s: the listing advises %s at most", "%s：该名单记录最多建议 %s", complaint, Word(answer.AtMost.String()))
+		effect.addEffect("%s: the listing advises %s at most", "%s：该名单记录最多建议 %s", complaint, Keyword(answer.AtMost.String()))
 	default:
-		effect.addEffect("%s: %s", "%s：%s", complaint, Word(answer.Act.String()))
+		effect.addEffect("%s: %s", "%s：%s", complaint, Keyword(answer.Act.String()))
 	}
 	return nil
 }

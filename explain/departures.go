@@ -2,10 +2,10 @@ package explain
 
 import "github.com/risknet/risknet/risk"
 
-// Departure warns that a partner institution has been suspended or has left the network. Such a
+// DepartureWarning warns that a partner institution has been suspended or has left the network. Such a
 // partner may never answer a fraud warning or a request to withhold a payment. The stage is
 // "suspended" or "exited".
-func Departure(partner, stage string) Text {
+func DepartureWarning(partner, stage string) Text {
 	if stage == risk.StageExited.String() {
 		return Textf("%s has left the network, and might not answer holds and warnings; call it or the hub", "%s 已退出网络，可能不再答复止付请求和风险交易通知；请致电该机构或清算机构", partner)
 	}

@@ -14,8 +14,14 @@ import (
 // Deprecated: Use [Effect].
 type Deed = Effect
 
+// Deprecated: Use [Keyword].
+type Word = Keyword
+
 // Deprecated: Use [NodeDownWarningSuffix].
 const ExceptionsUnasked = NodeDownWarningSuffix
+
+// Deprecated: Use [ExplanationOfFew].
+var FewMeans = ExplanationOfFew
 
 // Deprecated: Use [ReenabledRuleWarnings].
 func ComeBack(sets *apiv1.RuleSetsResponse, version uint32, after []*rules.Rule) (texts []Text) {
@@ -45,7 +51,7 @@ func Many[N ~int | ~int64 | ~uint64](n N) string { return FormatNumber(n) }
 func Named(ids []string) Text { return RuleList(ids) }
 
 // Deprecated: Use [VerifyNoListingInEpoch].
-func NothingLeftBehind(ctx context.Context, node Node, openings []client.NamedOpening, epoch uint32) error {
+func NothingLeftBehind(ctx context.Context, node Node, openings []client.NamedCommitmentOpening, epoch uint32) error {
 	return VerifyNoListingInEpoch(ctx, node, openings, epoch)
 }
 

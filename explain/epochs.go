@@ -126,7 +126,7 @@ func (l *lostListings) String() string {
 // It does not matter whether the same identifier is also listed in the newer epoch, because only
 // the reporter can match the two tokens. Importing a list again removes its listings from the older
 // epoch.
-func VerifyNoListingInEpoch(ctx context.Context, node Node, institutionNames []client.NamedOpening, epoch uint32) error {
+func VerifyNoListingInEpoch(ctx context.Context, node Node, institutionNames []client.NamedCommitmentOpening, epoch uint32) error {
 	testListings, byReporter, now := lostListings{}, map[string]*lostListings{}, wallclock.Now()
 	err := node.Export(ctx, false, func(listing *apiv1.Listing) error {
 		switch {
@@ -161,7 +161,7 @@ func VerifyNoListingInEpoch(ctx context.Context, node Node, institutionNames []c
 }
 
 // describe summarizes the listings of one reporter and explains how to keep them in force.
-func (l *lostListings) describe(reporter string, institutions []*apiv1.Institution, institutionNames []client.NamedOpening) string {
+func (l *lostListings) describe(reporter string, institutions []*apiv1.Institution, institutionNames []client.NamedCommitmentOpening) string {
 	institution, stage := InstitutionText("", reporter), ""
 	if index := slices.IndexFunc(institutions, func(i *apiv1.Institution) bool { return i.Reporter == reporter }); index >= 0 {
 		institution, stage = InstitutionText(client.InstitutionName(institutionNames, institutions[index]), reporter), institutions[index].Stage

@@ -12,8 +12,8 @@ var escrowEndReasons = map[string]Text{
 	escrow.ListingLifted:    Textf("a listing of the merchant was lifted as an error", "该商户的名单记录因误报被解除"),
 	escrow.ListingSuspended: Textf("a listing of the merchant was suspended, and not resumed in time", "该商户的名单记录被暂停，且未按期恢复"),
 	escrow.Complaint:        Textf("a listing of the merchant no longer counts after a complaint", "经申诉，该商户的名单记录已不再有效"),
-	escrow.TooFewOrigins:    Textf("the merchant is no longer reported by two independent sources or an authority", "已不再有两个独立来源或有权机关报送该商户"),
-	escrow.ByDecision:       Textf("it was ended manually", "已由人工结束"),
+	escrow.TooFewSources:    Textf("the merchant is no longer reported by two independent sources or an authority", "已不再有两个独立来源或有权机关报送该商户"),
+	escrow.ByManualDecision: Textf("it was ended manually", "已由人工结束"),
 }
 
 // EscrowEnd explains why an escrow has ended.
@@ -21,7 +21,7 @@ func EscrowEnd(reason string) Text {
 	if text, isKnown := escrowEndReasons[reason]; isKnown {
 		return text
 	}
-	return Textf("%[1]s", "%[1]s", Word(reason)) // unknown reason from a newer node
+	return Textf("%[1]s", "%[1]s", Keyword(reason)) // unknown reason from a newer node
 }
 
 // explainEscrow explains an inbox entry about an escrow, and suggests the command for the next

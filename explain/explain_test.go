@@ -64,8 +64,8 @@ func (*testNetwork) Export(context.Context, bool, func(*apiv1.Listing) error) er
 func TestEachCommandIsExplainedInBothLanguages(t *testing.T) {
 	n := &testNetwork{sets: &apiv1.RuleSetsResponse{Active: 1, Off: []*apiv1.RuleOff{{Rule: "payee-black-grave", UntilMs: 1}},
 		RuleSets: []*apiv1.RuleSet{{Version: 1, Hash: []byte("1")}, {Version: 2, Hash: []byte("2")}}}}
-	// A NamedOpening links an institution's name to its pseudonymous id.
-	explainer, err := explain.New(t.Context(), n, []client.NamedOpening{{Opening: client.Opening{Reporter: acme, Salt: [16]byte{7}}, Name: "acme"}})
+	// A NamedCommitmentOpening links an institution's name to its pseudonymous id.
+	explainer, err := explain.New(t.Context(), n, []client.NamedCommitmentOpening{{Opening: client.CommitmentOpening{Reporter: acme, Salt: [16]byte{7}}, Name: "acme"}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -77,8 +77,8 @@ func TestEachCommandIsExplainedInBothLanguages(t *testing.T) {
 		want   string
 	}{
 		{&risk.Admit{Reporter: acme, Role: risk.RoleMember, Keys: []risk.PublicKey{key}, Commitment: risk.CommitInstitution([16]byte{7}, acme, "acme")}, "admits acme as member"},
-		{&risk.Advance{Reporter: acme, To: risk.StageLive, Comment: "x"}, "moves acme (" + acme.String() + ") from signed to live"},
-		{&risk.Advance{Reporter: acme, To: risk.StageSigned, Purposes: 3}, "it may use shared data for "},
+		{&risk.ChangeStage{Reporter: acme, To: risk.StageLive, Comment: "x"}, "moves acme (" + acme.String() + ") from signed to live"},
+		{&risk.ChangeStage{Reporter: acme, To: risk.StageSigned, Purposes: 3}, "it may use shared data for "},
 		{&risk.AddKey{Reporter: hub, Key: key}, "to the hub: its holder can sign"},
 		{&risk.RetireKey{Reporter: acme}, "at once"},
 		{&risk.ReplaceHubKeys{Keys: []risk.PublicKey{key}}, "gives the hub 1 new keys"},
@@ -92,12 +92,12 @@ func TestEachCommandIsExplainedInBothLanguages(t *testing.T) {
 		{risk.StopOlderPrograms(), "makes programs that know only protocols 1 and 2 refuse"},
 		{&risk.ActivateRules{Version: 2}, "rule payee-black-grave advises limit instead of deny"},
 		{&risk.ActivateRules{Version: 2}, "the new set may stop an extra 1% of all payments, compared with rule set 1"},
-		{&risk.StageRules{Version: 2, Stage: risk.RulesInShadow}, "runs rule set 2 in shadow on every node"},
-		{&risk.StageRules{Version: 2, Stage: risk.RulesNotStaged}, "ends the rollout of rule set 2"},
-		{&risk.StageRules{Version: 2, Stage: risk.RulesAtSomeInstitutions, StopLimit: 25_000, Institutions: []string{"acme", "bank"}}, "in force at acme, bank, in place of 1; all other nodes run it in shadow"},
-		{&risk.StageRules{Version: 2, Stage: risk.RulesAtSomeInstitutions, StopLimit: 25_000, Institutions: []string{"acme", "bank"}}, "the new set may stop an extra 2.5% of all payments"},
-		{&risk.StageRules{Version: 2, Stage: risk.RulesAtSomeInstitutions, StopLimit: 25_000, Institutions: []string{"acme", "bank"}}, "no node belongs to acme, bank"},
-		{&risk.StageRules{Version: 1, Stage: risk.RulesEverywhere, StopLimit: 30_000}, "rule set 1, which is in force, may stop an extra 3% of all payments"},
+		{&risk.SetRulesStage{Version: 2, Stage: risk.RulesInShadow}, "runs rule set 2 in shadow on every node"},
+		{&risk.SetRulesStage{Version: 2, Stage: risk.RulesNotStaged}, "ends the rollout of rule set 2"},
+		{&risk.SetRulesStage{Version: 2, Stage: risk.RulesAtSomeInstitutions, StopLimitPPM: 25_000, Institutions: []string{"acme", "bank"}}, "in force at acme, bank, in place of 1; all other nodes run it in shadow"},
+		{&risk.SetRulesStage{Version: 2, Stage: risk.RulesAtSomeInstitutions, StopLimitPPM: 25_000, Institutions: []string{"acme", "bank"}}, "the new set may stop an extra 2.5% of all payments"},
+		{&risk.SetRulesStage{Version: 2, Stage: risk.RulesAtSomeInstitutions, StopLimitPPM: 25_000, Institutions: []string{"acme", "bank"}}, "no node belongs to acme, bank"},
+		{&risk.SetRulesStage{Version: 1, Stage: risk.RulesEverywhere, StopLimitPPM: 30_000}, "rule set 1, which is in force, may stop an extra 3% of all payments"},
 		{&risk.RestoreRules{From: 2, To: 1}, "brings rule set 1 back"},
 		{&risk.SwitchRule{Version: 1, Rule: "payee-black-grave", Millis: 3_600_000}, "off for 1h"},
 		{&risk.SwitchRule{Version: 1, Rule: "payee-black-grave"}, "on again"},
@@ -141,7 +141,7 @@ func TestTrialsAndRuleChangesAreInBothLanguages(t *testing.T) {
 	if want := "would stop 3,930+few (100.0%) of 3,930+few payments that pass today: few proved fraudulent, 0 good; would let few through"; !strings.HasPrefix(text.String(), want) {
 		t.Errorf("got trial text %s", text)
 	}
-	requireChinese(t, append(explain.Gaps(result.Reach), text, explain.NewlyStopped(result), explain.NewlyAllowed(result), explain.TrialCoverage(result.Reach), explain.FewMeans)...)
+	requireChinese(t, append(explain.Gaps(result.Reach), text, explain.NewlyStopped(result), explain.NewlyAllowed(result), explain.TrialCoverage(result.Reach), explain.ExplanationOfFew)...)
 
 	before, err := rules.Parse(industry.Source)
 	if err != nil {
@@ -156,7 +156,7 @@ func TestTrialsAndRuleChangesAreInBothLanguages(t *testing.T) {
 	if summary := explain.Strings(explain.Summary(before, after)); summary[0] != "1 rule ends: payee-corroborated" || summary[1] != "1 rule is new: payee-two-origins" {
 		t.Errorf("got summary %q", summary)
 	}
-	for _, row := range risk.Authors() { // one row per kind of command
+	for _, row := range risk.CommandPermissions() { // one row per kind of command
 		requireChinese(t, explain.Kind(row.Kind))
 	}
 }
@@ -169,7 +169,7 @@ func TestDraftOfAnotherNetworkIsRefused(t *testing.T) {
 	}
 	author := (&client.Author{Network: risk.Hash{3}, Reporter: hub}).Drafting(risk.ID{4})
 	_, err = author.Do(t.Context(), &risk.SwitchRule{Version: 1, Rule: "x"}, nil, nil)
-	drafted, isDraft := errors.AsType[*client.DraftedError](err)
+	drafted, isDraft := errors.AsType[*client.AddedToDraftError](err)
 	if !isDraft {
 		t.Fatal(err)
 	}

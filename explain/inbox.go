@@ -17,8 +17,8 @@ var weightLossReasons = map[string]Text{
 	risk.LostByComplaint.String():  Textf("a complaint was decided against you", "有申诉裁定贵机构报送有误"),
 	risk.LostByError.String():      Textf("one or more listings of yours were lifted as errors", "贵机构报送的记录因误报被解除"),
 	risk.LostByUndo.String():       Textf("reports of yours were undone", "贵机构报送的记录被撤回"),
-	risk.LostBySecondUndo.String(): Textf("reports of yours were undone again within %[1]d days, so each of them counts as an error", "贵机构报送的记录在 %[1]d 天内再次被撤回，因此逐条计为误报", risk.SecondUndoDays),
-	risk.LostByWithdrawal.String(): Textf("you withdrew reports less than %[1]d days after making them; either there were many, or it happened twice in %[2]d days", "贵机构在报送后 %[1]d 天内撤销了记录，且数量较多或在 %[2]d 天内再次撤销", risk.EarlyLiftDays, risk.SecondUndoDays),
+	risk.LostBySecondUndo.String(): Textf("reports of yours were undone again within %[1]d days, so each of them counts as an error", "贵机构报送的记录在 %[1]d 天内再次被撤回，因此逐条计为误报", risk.UndoProbationDays),
+	risk.LostByWithdrawal.String(): Textf("you withdrew reports less than %[1]d days after making them; either there were many, or it happened twice in %[2]d days", "贵机构在报送后 %[1]d 天内撤销了记录，且数量较多或在 %[2]d 天内再次撤销", risk.RetractionGraceDays, risk.UndoProbationDays),
 	risk.LostByAbuse.String():      Textf("the hub has marked an import of yours as abuse, so each of its reports counts as an error", "清算机构认定贵机构的一次导入属于滥用，因此逐条计为误报"),
 }
 
@@ -37,7 +37,7 @@ func Entry(e *apiv1.InboxEntry) (texts []Text) {
 	case e.What == "word_lost_weight":
 		reason, ok := weightLossReasons[e.Reason]
 		if !ok { // unknown reason from a newer node
-			reason = Textf("%[1]s", "%[1]s", Word(e.Reason))
+			reason = Textf("%[1]s", "%[1]s", Keyword(e.Reason))
 		}
 		texts = append(texts, Textf("the weight of your reports is now %[1]s and no longer %[2]s, because %[3]s", "贵机构报送的权重由 %[2]s 降至 %[1]s，原因：%[3]s", formatShare(e.Share), formatShare(e.UsualShare), reason))
 	case e.What == "reports_undone":
@@ -47,7 +47,7 @@ func Entry(e *apiv1.InboxEntry) (texts []Text) {
 	case e.Reason == "undone":
 		texts = append(texts, explainUndone(e))
 	case e.What == "subject_suspended" && e.Action != "":
-		texts = append(texts, Textf("the hub has suspended this; review the restriction that you applied: %[1]s", "清算机构已暂停该记录；请重新评估贵机构采取的措施：%[1]s", Word(e.Action)))
+		texts = append(texts, Textf("the hub has suspended this; review the restriction that you applied: %[1]s", "清算机构已暂停该记录；请重新评估贵机构采取的措施：%[1]s", Keyword(e.Action)))
 	case (e.What == "subject_listed" || e.What == "subject_suspended") && e.UndoTo > 0:
 		texts = append(texts, explainImport(e))
 	case e.What == "payments_passed" && e.UndoFrom < e.UndoTo:
@@ -60,7 +60,7 @@ func Entry(e *apiv1.InboxEntry) (texts []Text) {
 		texts = append(texts, Textf("auditor %[1]s has had a new sealing key since %[2]s, and reads your later complaints, answers and daily figures with it; if you did not expect that, ask the auditor",
 			"审计机构 %[1]s 自 %[2]s 起启用新的加密密钥，可据此查看贵机构此后的申诉、答复和日结数据；如有疑问，请向审计机构核实", e.Reporter, formatUTC(e.SinceMs)))
 	case e.What == "partner_suspended" || e.What == "partner_exited":
-		texts = append(texts, Departure(e.Partner, strings.TrimPrefix(e.What, "partner_")))
+		texts = append(texts, DepartureWarning(e.Partner, strings.TrimPrefix(e.What, "partner_")))
 	case e.What == "import_hits_payees":
 		kind, _ := risk.ParseKind(e.Kind) // zero if there are several kinds
 		texts = append(texts, PaidSubjects(uint64(e.Count), e.Subjects, kind, time.UnixMilli(e.SinceMs), wallclock.Now()))

@@ -38,7 +38,7 @@ func (e *Explainer) explainItems(ctx context.Context, effect *Effect, items []ri
 		case risk.ItemUnprotect:
 			effect.addEffect("ends protection %s%s; note: %q", "终止保护 %s%s；备注：%q", item.Target, describeProtection(protections, item.Target), note)
 		case risk.ItemLift:
-			effect.addEffect("lifts listing %s (%s); note: %q", "解除名单记录 %s（%s）；备注：%q", item.Target, Word(item.Reason.String()), note)
+			effect.addEffect("lifts listing %s (%s); note: %q", "解除名单记录 %s（%s）；备注：%q", item.Target, Keyword(item.Reason.String()), note)
 		case risk.ItemSuspend:
 			effect.addEffect("suspends listing %s; note: %q", "暂停名单记录 %s；备注：%q", item.Target, note)
 		case risk.ItemResume:
@@ -74,11 +74,11 @@ func (e *Explainer) explainReport(effect *Effect, item *risk.Item, data []byte) 
 		note = Textf("; note: %q", "；备注：%q", body.Note+body.NoteZH)
 	}
 	victimNote := Textf("", "")
-	if body.Part == risk.PartVictim {
+	if body.Part == risk.CaseRoleVictim {
 		victimNote = Textf("; it is a victim, who is warned and never refused", "；该主体为受害人，只作提醒，不予拒绝")
 	}
 	effect.addEffect("lists %s on the %s list until %s: code %02d, level %d, advice %s, origin %s%s%s",
 		"将%s列入%s名单，至 %s 止：风险类型代码 %02d，等级 %d，建议措施 %s，信息来源 %s%s%s",
-		subject, Word(item.List.String()), formatUTC(item.Expiry), item.Code, item.Level, Word(body.Action.String()), Word(item.Origin.Kind.String()), victimNote, note)
+		subject, Keyword(item.List.String()), formatUTC(item.Expiry), item.Code, item.Level, Keyword(body.Action.String()), Keyword(item.Origin.Kind.String()), victimNote, note)
 	return nil
 }

@@ -13,7 +13,7 @@ func TestVictimReportIsExplained(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for part, wantVictimNote := range map[risk.Part]bool{risk.PartVictim: true, risk.PartSuspect: false} {
+	for part, wantVictimNote := range map[risk.CaseRole]bool{risk.CaseRoleVictim: true, risk.CaseRoleSuspect: false} {
 		content := risk.ListingBody{Epoch: 1, Part: part, Action: risk.StepUp, Purposes: risk.AllPurposes}
 		data, err := content.Encode()
 		if err != nil {

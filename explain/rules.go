@@ -93,7 +93,7 @@ func Summary(before, after *rules.Set) (texts []Text) {
 	}
 	for phase := risk.PhasePre; phase < risk.Phases; phase++ {
 		if oldAdvice, newAdvice := before.OnError[phase], after.OnError[phase]; oldAdvice != newAdvice {
-			add("a rule that fails in phase %s advises %s instead of %s", "%s阶段规则执行出错时，建议措施为“%s”，原为“%s”", Word(phase.String()), Word(newAdvice.String()), Word(oldAdvice.String()))
+			add("a rule that fails in phase %s advises %s instead of %s", "%s阶段规则执行出错时，建议措施为“%s”，原为“%s”", Keyword(phase.String()), Keyword(newAdvice.String()), Keyword(oldAdvice.String()))
 		}
 	}
 	if before.UTCOffset != after.UTCOffset {
@@ -123,7 +123,7 @@ func ruleChanges(before, after *rules.Rule) (changes commaList) {
 			changes = append(changes, Textf(english, chinese, args...))
 		}
 	}
-	add(before.Advice != after.Advice, "advises %s instead of %s", "建议措施改为“%s”，原为“%s”", Word(after.Advice.String()), Word(before.Advice.String()))
+	add(before.Advice != after.Advice, "advises %s instead of %s", "建议措施改为“%s”，原为“%s”", Keyword(after.Advice.String()), Keyword(before.Advice.String()))
 	add(before.Mode != after.Mode && after.Mode == rules.Shadow, "now runs in shadow mode, without effect", "改为影子模式，不再影响结果")
 	add(before.Mode != after.Mode && after.Mode == rules.On, "now takes effect instead of running in shadow mode", "由影子模式转为正式生效")
 	add(before.Phases != after.Phases, "runs in phase %s instead of %s", "执行阶段改为%s，原为%s", wordList(after.PhaseNames()), wordList(before.PhaseNames()))
@@ -152,11 +152,11 @@ func (e *Explainer) explainActivateCommand(ctx context.Context, effect *Effect, 
 	if err != nil {
 		return err
 	}
-	return e.explainActivation(ctx, effect, sets, &risk.StageRules{Version: version, Stage: risk.RulesEverywhere, StopLimit: risk.DefaultStopLimit})
+	return e.explainActivation(ctx, effect, sets, &risk.SetRulesStage{Version: version, Stage: risk.RulesEverywhere, StopLimitPPM: risk.DefaultStopLimit})
 }
 
 // explainActivation explains the activation of a rule set and how it differs from the current set.
-func (e *Explainer) explainActivation(ctx context.Context, effect *Effect, sets *apiv1.RuleSetsResponse, params *risk.StageRules) error {
+func (e *Explainer) explainActivation(ctx context.Context, effect *Effect, sets *apiv1.RuleSetsResponse, params *risk.SetRulesStage) error {
 	version := params.Version
 	source, err := e.node.RuleSource(ctx, version)
 	if err != nil {
@@ -207,7 +207,7 @@ func (e *Explainer) explainChanges(ctx context.Context, effect *Effect, source [
 	}
 	for _, rule := range after.Rules {
 		if oldCondition, existed := oldConditions[rule.ID]; !existed || oldCondition != rule.When {
-			effect.addEffect("rule %s advises %s when %s", "规则 %s 的建议措施为“%s”，触发条件：%s", rule.ID, Word(rule.Advice.String()), rule.When)
+			effect.addEffect("rule %s advises %s when %s", "规则 %s 的建议措施为“%s”，触发条件：%s", rule.ID, Keyword(rule.Advice.String()), rule.When)
 		}
 	}
 	return nil
@@ -263,7 +263,7 @@ func RuleInForce(ctx context.Context, node Node, version uint32, id string) (*ru
 // explainRules explains commands that switch a rule on or off, restore an earlier rule set, or
 // change the rollout stage of a rule set.
 func (e *Explainer) explainRules(ctx context.Context, effect *Effect, params risk.Params) error {
-	if p, ok := params.(*risk.StageRules); ok {
+	if p, ok := params.(*risk.SetRulesStage); ok {
 		return e.explainStage(ctx, effect, p)
 	}
 	if p, ok := params.(*risk.RestoreRules); ok {
@@ -279,7 +279,7 @@ func (e *Explainer) explainRules(ctx context.Context, effect *Effect, params ris
 		time.Duration(p.Millis*int64(time.Millisecond)).Hours())
 	rule, err := RuleInForce(ctx, e.node, p.Version, p.Rule)
 	if err == nil {
-		effect.addEffect("the rule advises %s when %s", "该规则的建议措施为“%s”，触发条件：%s", Word(rule.Advice.String()), rule.When)
+		effect.addEffect("the rule advises %s when %s", "该规则的建议措施为“%s”，触发条件：%s", Keyword(rule.Advice.String()), rule.When)
 	}
 	return err
 }

@@ -140,7 +140,7 @@ func (e *Explainer) explainCodes(ctx context.Context, effect *Effect, p *risk.Se
 			effect.addEffect("%s is removed, with all its names", "删除 %s 及其全部名称", code.Code())
 			continue
 		}
-		index := slices.IndexFunc(before.List, func(o risk.InstitutionCode) bool { return o.Code() == code.Code() })
+		index := slices.IndexFunc(before.List, func(o risk.InstitutionCodeEntry) bool { return o.Code() == code.Code() })
 		previous := Textf("; it is new", "；为新增")
 		if index >= 0 {
 			previous = Textf("; before, %s", "；原为 %s", codeText(&before.List[index]))
@@ -157,7 +157,7 @@ func (e *Explainer) explainCodes(ctx context.Context, effect *Effect, p *risk.Se
 	return nil
 }
 
-func codeText(code *risk.InstitutionCode) Text {
+func codeText(code *risk.InstitutionCodeEntry) Text {
 	var names, namesZH, kinds, kindsZH []string
 	for _, name := range code.Names {
 		suffix, suffixZH := "", ""

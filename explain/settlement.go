@@ -12,7 +12,7 @@ func Settlement(settlement, until string) Text {
 	case settlement == risk.HoldFunds.String():
 		return Textf("hold the payee's money until the case is decided", "请冻结收款方资金，待调查结束后处理")
 	case settlement != risk.DelaySettlement.String(): // unknown advice from a newer node
-		return Textf("the advice for the payee's money is %[1]s", "对收款方资金的建议：%[1]s", Word(settlement))
+		return Textf("the advice for the payee's money is %[1]s", "对收款方资金的建议：%[1]s", Keyword(settlement))
 	case until == "":
 		return Textf("settle with the payee later", "请延迟向收款方结算")
 	}

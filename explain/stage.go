@@ -45,7 +45,7 @@ func institutionList(names []string) (list commaList) {
 }
 
 // explainStage explains a command that changes the rollout stage of a rule set.
-func (e *Explainer) explainStage(ctx context.Context, effect *Effect, p *risk.StageRules) error {
+func (e *Explainer) explainStage(ctx context.Context, effect *Effect, p *risk.SetRulesStage) error {
 	switch p.Stage {
 	case risk.RulesNotStaged:
 		effect.addEffect("ends the rollout of rule set %d on every node: it is in force nowhere, and does not run in shadow", "在所有节点结束规则集 %d 的分阶段启用：不再生效，也不再影子运行", p.Version)
@@ -59,7 +59,7 @@ func (e *Explainer) explainStage(ctx context.Context, effect *Effect, p *risk.St
 		return err
 	}
 	if p.Stage == risk.RulesEverywhere && p.Version == sets.Active {
-		effect.addEffect("rule set %d, which is in force, may stop an extra %s of all payments, compared with the previous set", "允许生效中的规则集 %d 比此前的规则集多拦截全部交易的 %s", p.Version, FormatMillionths(p.StopLimit))
+		effect.addEffect("rule set %d, which is in force, may stop an extra %s of all payments, compared with the previous set", "允许生效中的规则集 %d 比此前的规则集多拦截全部交易的 %s", p.Version, FormatMillionths(p.StopLimitPPM))
 		return nil
 	}
 	if missing, err := InstitutionsWithoutNodes(ctx, e.node, p.Institutions); err == nil && len(missing) > 0 {
@@ -87,13 +87,13 @@ func InstitutionsWithoutNodes(ctx context.Context, node Node, names []string) (m
 }
 
 // addStopLimit explains how many more payments a rule set may stop than its predecessor.
-func (effect *Effect) addStopLimit(p *risk.StageRules, previousVersion uint32) {
+func (effect *Effect) addStopLimit(p *risk.SetRulesStage, previousVersion uint32) {
 	effect.addEffect("the new set may stop an extra %s of all payments, compared with rule set %d; if it stops more at a node, this node goes back to the previous version of the rules that cause it",
-		"允许比规则集 %[2]d 多拦截全部交易的 %[1]s；某节点超出时，造成超限的规则在该节点恢复原状", FormatMillionths(p.StopLimit), previousVersion)
+		"允许比规则集 %[2]d 多拦截全部交易的 %[1]s；某节点超出时，造成超限的规则在该节点恢复原状", FormatMillionths(p.StopLimitPPM), previousVersion)
 }
 
 // addReplacement explains which rule set becomes active, and which one it replaces.
-func (effect *Effect) addReplacement(p *risk.StageRules, name string, ruleCount int, previousVersion uint32) {
+func (effect *Effect) addReplacement(p *risk.SetRulesStage, name string, ruleCount int, previousVersion uint32) {
 	set := Textf("rule set %d (%q, %s)", "规则集 %d（%q，%s）", p.Version, name, countText(ruleCount, "rule", "条规则"))
 	if p.Stage == risk.RulesAtSomeInstitutions {
 		effect.addEffect("puts %[1]s in force at %[2]s, in place of %[3]d; all other nodes run it in shadow", "在%[2]s的节点启用%[1]s，取代规则集 %[3]d；其他节点影子运行", set, institutionList(p.Institutions), previousVersion)

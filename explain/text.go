@@ -15,24 +15,24 @@ type Text struct {
 	args             []any
 }
 
-// Word is a protocol keyword, such as hold_funds. The command line prints it unchanged, and the
+// Keyword is a protocol keyword, such as hold_funds. The command line prints it unchanged, and the
 // console translates it.
-type Word string
+type Keyword string
 
 // commaList is a list of values that is printed with commas between them.
 type commaList []any
 
-// Textf returns a text from an English and a Chinese format. Arguments of type [Text] or [Word] are
+// Textf returns a text from an English and a Chinese format. Arguments of type [Text] or [Keyword] are
 // printed in the language of the whole text.
 func Textf(english, chinese string, args ...any) Text { return Text{english, chinese, args} }
 
 // String returns the English text.
 func (t Text) String() string { return t.In(false, func(w string) string { return w }) }
 
-// Chinese returns the Chinese text, leaving each [Word] untranslated.
+// Chinese returns the Chinese text, leaving each [Keyword] untranslated.
 func (t Text) Chinese() string { return t.In(true, func(w string) string { return w }) }
 
-// In renders the text in Chinese or English. It calls translate for each [Word].
+// In renders the text in Chinese or English. It calls translate for each [Keyword].
 func (t Text) In(isChinese bool, translate func(string) string) string {
 	format := t.english
 	if isChinese {
@@ -52,7 +52,7 @@ func render(arg any, isChinese bool, translate func(string) string) any {
 	switch arg := arg.(type) {
 	case Text:
 		return arg.In(isChinese, translate)
-	case Word:
+	case Keyword:
 		return translate(string(arg))
 	case commaList:
 		parts := make([]string, len(arg))
@@ -66,7 +66,7 @@ func render(arg any, isChinese bool, translate func(string) string) any {
 
 func wordList(names []string) (list commaList) {
 	for _, name := range names {
-		list = append(list, Word(name))
+		list = append(list, Keyword(name))
 	}
 	return list
 }

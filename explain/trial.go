@@ -77,10 +77,10 @@ func PaymentOutcomes(t *apiv1.Tally) Text {
 	return Textf("%s proved fraudulent, %s good", "其中确认欺诈 %s 笔，确认正常 %s 笔", Payments(t.GetConfirmedFraud()), Payments(t.GetConfirmedGood()))
 }
 
-// FewMeans explains the word "few". A member says "few" for fewer than 20 payments, including none,
+// ExplanationOfFew explains the word "few". A member says "few" for fewer than 20 payments, including none,
 // or for fewer than 5 payees. Even a large count is reported as "few" if it would expose a single
 // merchant.
-var FewMeans = Textf("few: under 20 payments or 5 payees at a member, or half of them of one payee; perhaps none",
+var ExplanationOfFew = Textf("few: under 20 payments or 5 payees at a member, or half of them of one payee; perhaps none",
 	"少量：某成员机构的交易不足 20 笔或收款方不足 5 个，或半数属于同一收款方；也可能没有")
 
 // currentlyAllowed returns the number of payments that the current rules allow, capped at the total
@@ -131,7 +131,7 @@ func Trial(result *apiv1.TrialResult) Text {
 		remarks = Textf("; %s", "；%s", unknown)
 	}
 	if result.GetStopped().GetAll().GetAll().GetFew() > 0 {
-		remarks = Textf("%s; %s", "%s；%s", remarks, FewMeans)
+		remarks = Textf("%s; %s", "%s；%s", remarks, ExplanationOfFew)
 	}
 	released := Textf("would let %s through that are stopped today", "将放行现在拦截的 %s 笔", Payments(result.GetReleased().GetAll().GetAll()))
 	if result.GetUnknown() != nil { // policy trials also show how many were fraudulent

@@ -24,7 +24,7 @@ func explainUndone(entry *apiv1.InboxEntry) Text {
 		text = Textf("its reporter has undone this %[1]s as a mistake", "报送机构已将该%[1]s作为误报撤回", noun)
 	}
 	isStillListed := entry.What == "subject_listed" || entry.What == "payments_passed"
-	switch measure := Word(entry.Action); { // Word marks the action for translation
+	switch measure := Keyword(entry.Action); { // Word marks the action for translation
 	case entry.State == "done":
 		return text
 	case isStillListed && measure != "":

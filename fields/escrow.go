@@ -18,19 +18,19 @@ type (
 
 // Labels for the states of an escrow, of its orders, and of the confirmation of a delivery.
 var (
-	EscrowStates = Words{{escrow.Running, "running", "监管中"}, {escrow.Suspended, "suspended", "已暂停"}, {escrow.Ended, "ended", "已结束"}}
+	EscrowStates = EnumValues{{escrow.Running, "running", "监管中"}, {escrow.Suspended, "suspended", "已暂停"}, {escrow.Ended, "ended", "已结束"}}
 	// An order is "kept" while the acquirer still withholds its money.
-	OrderStates = Words{{escrow.Kept, "kept", "监管中"}, {escrow.Due, "due to the merchant", "应结算给商户"}, {escrow.ToReturn, "to be returned to the buyer", "应退回付款人"},
+	OrderStates = EnumValues{{escrow.Withheld, "kept", "监管中"}, {escrow.Due, "due to the merchant", "应结算给商户"}, {escrow.ToReturn, "to be returned to the buyer", "应退回付款人"},
 		{escrow.PaidOut, "paid out", "已结算"}, {escrow.Refunded, "refunded", "已退款"}, {escrow.Returned, "returned to the buyer", "已退回付款人"}}
-	OrderReasons = Words{{escrow.ByBuyer, "the buyer's institution has confirmed the delivery", "付款人机构已确认送达"}, {escrow.ByCarrier, "the carrier has confirmed the delivery", "承运方已确认送达"},
-		{escrow.ByDecision, "a person has decided", "人工决定"}, {escrow.ByEnd, "the escrow has ended", "资金监管已结束"}}
-	ConfirmationStates = Words{{escrow.Waiting, "the acquirer does not have it yet; your node keeps trying", "收单机构尚未收到，节点将继续发送"}, {escrow.Accepted, "accepted", "已接受"},
+	OrderReasons = EnumValues{{escrow.ByBuyer, "the buyer's institution has confirmed the delivery", "付款人机构已确认送达"}, {escrow.ByCarrier, "the carrier has confirmed the delivery", "承运方已确认送达"},
+		{escrow.ByManualDecision, "a person has decided", "人工决定"}, {escrow.ByEnd, "the escrow has ended", "资金监管已结束"}}
+	ConfirmationStates = EnumValues{{escrow.Waiting, "the acquirer does not have it yet; your node keeps trying", "收单机构尚未收到，节点将继续发送"}, {escrow.Accepted, "accepted", "已接受"},
 		{escrow.UnknownOrder, "refused: the acquirer has no such order from your customers in escrow", "未接受：对方的资金监管中没有本机构客户的该笔订单"},
 		{escrow.TooLate, "refused: the money goes or went back to the buyer", "未接受：资金已退回或将退回付款人"}}
 )
 
 // wordValue returns the Value function for a field that contains a protocol keyword, such as a state.
-func wordValue[M any](words Words, get func(M) string) func(M) Value {
+func wordValue[M any](words EnumValues, get func(M) string) func(M) Value {
 	return func(m M) Value { return Value{get(m), words.Text(get(m))} }
 }
 
@@ -107,12 +107,12 @@ var Confirmation = Table[confirmation]{
 // EscrowOrderForm has the fields of an order that is added to an escrow. The order number accepts the same column
 // titles as in a hold request, because both refer to the same order.
 var EscrowOrderForm = Form[newOrder]{
-	{Field: HoldRequestForm[0].Field, English: "Order", Chinese: "订单号", Advice: "give the number of the order",
+	{Field: HoldRequestForm[0].Field, EnglishLabel: "Order", ChineseLabel: "订单号", Advice: "give the number of the order",
 		Set: func(order newOrder, text string) (err error) { order.Order, err = client.OrderNumber(text); return err }},
 	{Field: listfile.Field{Name: "paid_by", Required: true, Hint: "or give --paid-by for all lines", Titles: "buyer_institution payer_institution 付款机构 付款人机构 付款方机构 买家机构", FallbackTitles: "institution 机构"},
-		English: "Buyer's institution", Chinese: "付款机构", Advice: "name the institution whose customer paid, or write other if it has no node", Set: setText(func(order newOrder) *string { return &order.PaidBy })},
+		EnglishLabel: "Buyer's institution", ChineseLabel: "付款机构", Advice: "name the institution whose customer paid, or write other if it has no node", Set: setText(func(order newOrder) *string { return &order.PaidBy })},
 	{Field: listfile.Field{Name: "currency", Required: true, Hint: "or give --currency for all lines"},
-		English: "Currency", Chinese: "币种", Default: "CNY", Set: setCurrency(func(order newOrder) *string { return &order.Currency })},
+		EnglishLabel: "Currency", ChineseLabel: "币种", Default: "CNY", Set: setCurrency(func(order newOrder) *string { return &order.Currency })},
 	{Field: listfile.Field{Name: "amount", Required: true, Titles: "amount_decimal 订单金额 支付金额"},
-		English: "Amount", Chinese: "金额", Example: "12.50", Set: setAmount(func(order newOrder) *int64 { return &order.Amount }, newOrder.GetCurrency)},
+		EnglishLabel: "Amount", ChineseLabel: "金额", Example: "12.50", Set: setAmount(func(order newOrder) *int64 { return &order.Amount }, newOrder.GetCurrency)},
 }

@@ -165,7 +165,7 @@ func riskTypeValue[M any](get func(M) uint32) func(M) Value {
 }
 
 // Directions holds the labels for received and sent messages.
-var Directions = Words{{"received", "received", "本机构收到"}, {"sent", "sent", "本机构发出"}}
+var Directions = EnumValues{{"received", "received", "本机构收到"}, {"sent", "sent", "本机构发出"}}
 
 // directionValue returns a Field.Value that shows whether a message was received or sent.
 func directionValue[M any](isReceived func(M) bool) func(M) Value {
@@ -178,19 +178,19 @@ func directionValue[M any](isReceived func(M) bool) func(M) Value {
 	}
 }
 
-// Word is an enumerated protocol value with its display labels.
-type Word struct{ Name, English, Chinese string }
+// EnumValue is an enumerated protocol value with its display labels.
+type EnumValue struct{ Name, English, Chinese string }
 
-// Words lists the possible values of a field.
-type Words []Word
+// EnumValues lists the possible values of a field.
+type EnumValues []EnumValue
 
 // Text returns the label for name. An unknown name, such as one from a newer version, is returned
 // unchanged.
-func (w Words) Text(name string) explain.Text {
+func (w EnumValues) Text(name string) explain.Text {
 	for _, word := range w {
 		if word.Name == name {
 			return explain.Textf(word.English, word.Chinese)
 		}
 	}
-	return explain.Textf("%s", "%s", explain.Word(name))
+	return explain.Textf("%s", "%s", explain.Keyword(name))
 }

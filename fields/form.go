@@ -21,12 +21,12 @@ type Form[M any] []Input[M]
 
 // Input is a field that a user sets with a flag, in a table column, or on a console page.
 type Input[M any] struct {
-	listfile.Field                // field name and accepted column titles
-	English, Chinese       string // label; empty if web forms omit the field or render it specially
-	Type, Default, Example string // for web forms; Type is "number", "date" or ""
-	Flag                   string // the flag's help text; empty if there is no flag
-	Advice                 string // hint for a missing required field; default "fill it in"
-	Set                    func(M, string) error
+	listfile.Field                    // field name and accepted column titles
+	EnglishLabel, ChineseLabel string // label; empty if web forms omit the field or render it specially
+	Type, Default, Example     string // for web forms; Type is "number", "date" or ""
+	FlagUsage                  string // the flag's help text; empty if there is no flag
+	Advice                     string // hint for a missing required field; default "fill it in"
+	Set                        func(M, string) error
 }
 
 // Texts holds a user's input, keyed by field name.
@@ -47,9 +47,9 @@ func (f Form[M]) Read(m M, texts interface{ Get(name string) string }) error {
 		case input.Required:
 			name := input.Name
 			if _, isWebForm := texts.(url.Values); isWebForm {
-				name = cmp.Or(input.English, name)
+				name = cmp.Or(input.EnglishLabel, name)
 			}
-			return bilingual.Errorf("请填写%s", "%s: is missing; %s", explain.Textf(name, input.Chinese), cmp.Or(input.Advice, "fill it in"))
+			return bilingual.Errorf("请填写%s", "%s: is missing; %s", explain.Textf(name, input.ChineseLabel), cmp.Or(input.Advice, "fill it in"))
 		}
 	}
 	return nil
@@ -73,8 +73,8 @@ func (f Form[M]) Columns() (columns []listfile.Field) {
 func (f Form[M]) Labels() map[string]string {
 	labels := map[string]string{}
 	for _, input := range f {
-		if input.English != "" {
-			labels[input.English] = input.Chinese
+		if input.EnglishLabel != "" {
+			labels[input.EnglishLabel] = input.ChineseLabel
 		}
 	}
 	return labels

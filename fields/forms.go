@@ -25,24 +25,24 @@ var HoldRequestForm = Form[holdRequest]{
 	// know it. The merchant's order number may be known only to its acquirer.
 	{Field: listfile.Field{Name: "order", Required: true, Titles: "transaction_id order_number trade_no 订单 订单编号 交易订单号 交易单号 支付订单号 支付单号 平台订单号 微信支付订单号 微信订单号 支付宝交易号",
 		FallbackTitles: "商户订单号 商户订单编号 商户单号 商户交易号 商户流水号 商家订单号 商家订单编号 merchant_order merchant_order_no merchant_order_id merchant_order_number out_trade_no"},
-		English: "Order", Chinese: "订单号", Advice: "give the number of the order", Set: func(req holdRequest, text string) (err error) { req.Order, err = client.OrderNumber(text); return err }},
+		EnglishLabel: "Order", ChineseLabel: "订单号", Advice: "give the number of the order", Set: func(req holdRequest, text string) (err error) { req.Order, err = client.OrderNumber(text); return err }},
 	{Field: listfile.Field{Name: "partner", Required: true, Hint: "or give --partner for all lines", Titles: "acquirer 收单机构 收款机构 合作机构", FallbackTitles: "institution 机构"},
-		English: "Partner", Chinese: "合作机构", Flag: "the `institution` that has the money (required)", Set: setText(func(req holdRequest) *string { return &req.Partner })},
+		EnglishLabel: "Partner", ChineseLabel: "合作机构", FlagUsage: "the `institution` that has the money (required)", Set: setText(func(req holdRequest) *string { return &req.Partner })},
 	{Field: listfile.Field{Name: "currency", Required: true, Hint: "or give --currency for all lines"},
-		English: "Currency", Chinese: "币种", Default: "CNY", Flag: "ISO 4217 `code`, such as CNY (required)", Set: setCurrency(func(req holdRequest) *string { return &req.Currency })},
+		EnglishLabel: "Currency", ChineseLabel: "币种", Default: "CNY", FlagUsage: "ISO 4217 `code`, such as CNY (required)", Set: setCurrency(func(req holdRequest) *string { return &req.Currency })},
 	{Field: listfile.Field{Name: "amount", Required: true, Hint: "or give --amount-decimal for all lines", PreferredTitles: "止付金额 请求止付金额 申请止付金额 应止付金额 amount_asked_for amount_to_hold hold_amount",
 		Titles: "amount_decimal 订单金额 支付金额 涉案金额 被骗金额"},
-		English: "Amount", Chinese: "金额", Example: "12.50", Set: setAmount(func(req holdRequest) *int64 { return &req.Amount }, holdRequest.GetCurrency)},
-	{Field: listfile.Field{Name: "code", Required: true, Hint: "or give --code for all lines"}, English: "Risk type", Chinese: "风险类型", Set: setCode(func(req holdRequest) *uint32 { return &req.Code })},
-	{Field: listfile.Field{Name: "merchant"}, English: "Merchant, if you know it", Chinese: "商户号（选填）", Example: "0102/4711",
-		Flag: "the merchant's `identifier`, such as 0102/4711; the partner receives only a hash of it", Set: func(req holdRequest, text string) error { req.Merchant = text; return client.ValidMerchant(text) }},
+		EnglishLabel: "Amount", ChineseLabel: "金额", Example: "12.50", Set: setAmount(func(req holdRequest) *int64 { return &req.Amount }, holdRequest.GetCurrency)},
+	{Field: listfile.Field{Name: "code", Required: true, Hint: "or give --code for all lines"}, EnglishLabel: "Risk type", ChineseLabel: "风险类型", Set: setCode(func(req holdRequest) *uint32 { return &req.Code })},
+	{Field: listfile.Field{Name: "merchant"}, EnglishLabel: "Merchant, if you know it", ChineseLabel: "商户号（选填）", Example: "0102/4711",
+		FlagUsage: "the merchant's `identifier`, such as 0102/4711; the partner receives only a hash of it", Set: func(req holdRequest, text string) error { req.Merchant = text; return client.ValidMerchant(text) }},
 	{Field: listfile.Field{Name: "note", Titles: "words 补充说明"},
-		English: "Words for the partner", Chinese: "给对方的说明", Flag: "what you know, for the partner; personal numbers are masked", Set: setNote(func(req holdRequest) *string { return &req.Words })},
-	{Field: listfile.Field{Name: "hours"}, English: "Hours, 72 at most", Chinese: "止付时长（小时，最多 72）", Type: "number", Default: "72", Flag: "hours for which to hold it, at most 72 (default 72)", Set: setHours(func(req holdRequest) *uint32 { return &req.Hours })},
+		EnglishLabel: "Words for the partner", ChineseLabel: "给对方的说明", FlagUsage: "what you know, for the partner; personal numbers are masked", Set: setNote(func(req holdRequest) *string { return &req.Words })},
+	{Field: listfile.Field{Name: "hours"}, EnglishLabel: "Hours, 72 at most", ChineseLabel: "止付时长（小时，最多 72）", Type: "number", Default: "72", FlagUsage: "hours for which to hold it, at most 72 (default 72)", Set: setHours(func(req holdRequest) *uint32 { return &req.Hours })},
 	{Field: listfile.Field{Name: "reference", Titles: "文书编号 法律文书号 法律文书编号 公安文号 文号 公安机关或法院文书编号 reference_of_police_or_court", FallbackTitles: "case_no case_id 案件编号 案件号"},
-		English: "Reference of police or court", Chinese: "公安机关或法院文书编号", Flag: "`number` of the police or court document; required for holds of more than 72 hours", Set: setText(func(req holdRequest) *string { return &req.Reference })},
+		EnglishLabel: "Reference of police or court", ChineseLabel: "公安机关或法院文书编号", FlagUsage: "`number` of the police or court document; required for holds of more than 72 hours", Set: setText(func(req holdRequest) *string { return &req.Reference })},
 	{Field: listfile.Field{Name: "until", Titles: "截止日期 冻结至 止付至 冻结截止日期 止付截止日期"},
-		English: "End date in the document", Chinese: "文书载明的截止日期", Type: "date", Flag: "the last `date` in that document, such as 2027-03-31", Set: setUntil(func(req holdRequest) *int64 { return &req.UntilMs })},
+		EnglishLabel: "End date in the document", ChineseLabel: "文书载明的截止日期", Type: "date", FlagUsage: "the last `date` in that document, such as 2027-03-31", Set: setUntil(func(req holdRequest) *int64 { return &req.UntilMs })},
 	{Field: listfile.Field{Name: "direction", Titles: "方向"}, Set: rejectReceivedHold},
 }
 
@@ -58,18 +58,18 @@ func rejectReceivedHold(_ holdRequest, direction string) error {
 // WarningRequestForm is the form for a warning about suspicious orders. It does not include the
 // order numbers.
 var WarningRequestForm = Form[warningRequest]{
-	{Field: listfile.Field{Name: "partner", Required: true}, English: "Partner", Chinese: "合作机构", Flag: "the `institution` to warn (required)", Set: setText(func(req warningRequest) *string { return &req.Partner })},
-	{Field: listfile.Field{Name: "code", Required: true}, English: "Risk type", Chinese: "风险类型", Set: setCode(func(req warningRequest) *uint32 { return &req.Code })},
-	{Field: listfile.Field{Name: "note"}, English: "Words for the partner", Chinese: "给对方的说明", Flag: "what you know, for the partner; personal numbers are masked", Set: setNote(func(req warningRequest) *string { return &req.Words })},
+	{Field: listfile.Field{Name: "partner", Required: true}, EnglishLabel: "Partner", ChineseLabel: "合作机构", FlagUsage: "the `institution` to warn (required)", Set: setText(func(req warningRequest) *string { return &req.Partner })},
+	{Field: listfile.Field{Name: "code", Required: true}, EnglishLabel: "Risk type", ChineseLabel: "风险类型", Set: setCode(func(req warningRequest) *uint32 { return &req.Code })},
+	{Field: listfile.Field{Name: "note"}, EnglishLabel: "Words for the partner", ChineseLabel: "给对方的说明", FlagUsage: "what you know, for the partner; personal numbers are masked", Set: setNote(func(req warningRequest) *string { return &req.Words })},
 }
 
 // AcceptanceForm is the form that sets the limits for approving a partner's holds automatically:
 // the largest amount and the longest duration.
 var AcceptanceForm = Form[acceptanceRequest]{
-	{Field: listfile.Field{Name: "partner", Required: true}, English: "Partner", Chinese: "合作机构", Set: setText(func(req acceptanceRequest) *string { return &req.Partner })},
-	{Field: listfile.Field{Name: "currency", Required: true}, English: "Currency", Chinese: "币种", Default: "CNY", Flag: "ISO 4217 `code`, such as CNY (required)", Set: setCurrency(func(req acceptanceRequest) *string { return &req.Currency })},
-	{Field: listfile.Field{Name: "amount", Required: true}, English: "Up to this amount", Chinese: "金额上限", Example: "500.00", Set: setAmount(func(req acceptanceRequest) *int64 { return &req.Amount }, acceptanceRequest.GetCurrency)},
-	{Field: listfile.Field{Name: "hours"}, English: "For so many hours at most", Chinese: "时长上限（小时）", Type: "number", Default: "72", Flag: "the longest hold (default 72)", Set: setHours(func(req acceptanceRequest) *uint32 { return &req.Hours })},
+	{Field: listfile.Field{Name: "partner", Required: true}, EnglishLabel: "Partner", ChineseLabel: "合作机构", Set: setText(func(req acceptanceRequest) *string { return &req.Partner })},
+	{Field: listfile.Field{Name: "currency", Required: true}, EnglishLabel: "Currency", ChineseLabel: "币种", Default: "CNY", FlagUsage: "ISO 4217 `code`, such as CNY (required)", Set: setCurrency(func(req acceptanceRequest) *string { return &req.Currency })},
+	{Field: listfile.Field{Name: "amount", Required: true}, EnglishLabel: "Up to this amount", ChineseLabel: "金额上限", Example: "500.00", Set: setAmount(func(req acceptanceRequest) *int64 { return &req.Amount }, acceptanceRequest.GetCurrency)},
+	{Field: listfile.Field{Name: "hours"}, EnglishLabel: "For so many hours at most", ChineseLabel: "时长上限（小时）", Type: "number", Default: "72", FlagUsage: "the longest hold (default 72)", Set: setHours(func(req acceptanceRequest) *uint32 { return &req.Hours })},
 }
 
 // ValidHoldRequest applies the node's validation to a hold request before it is sent.

@@ -49,12 +49,12 @@ var Hold = Table[hold]{
 
 // Labels for the states of a hold, and for the reasons of refusals and releases.
 var (
-	HoldStates = Words{{partner.Asked, "Waits for an answer", "待答复"}, {partner.Held, "The money is held", "资金已止付"}, {partner.PartlyHeld, "A part of the money is held", "部分资金已止付"},
+	HoldStates = EnumValues{{partner.Asked, "Waits for an answer", "待答复"}, {partner.Held, "The money is held", "资金已止付"}, {partner.PartlyHeld, "A part of the money is held", "部分资金已止付"},
 		{partner.Refused, "Not held: refused", "已拒绝止付"}, {partner.Lapsed, "Lapsed without an answer", "逾期未答复，已失效"}, {partner.Released, "Released to the merchant", "已解除止付"},
 		{partner.Returned, "Returned to the payer", "已退回付款人"}, {partner.Expired, "Ended: the time of the hold was over", "止付期限届满，已结束"}}
-	RefusalReasons = Words{{"already_settled", "the merchant has the money already", "资金已结算给商户"}, {"no_balance", "the merchant has no balance", "商户余额不足"},
+	RefusalReasons = EnumValues{{"already_settled", "the merchant has the money already", "资金已结算给商户"}, {"no_balance", "the merchant has no balance", "商户余额不足"},
 		{"unknown_order", "there is no such order", "订单不存在"}, {"not_your_customer", "the payer is no customer of the institution that asks", "付款人不是请求机构的客户"}}
-	ReleaseReasons = Words{{"delivered", "the goods were delivered", "商品已送达"}, {"refunded", "the merchant has refunded the payer", "商户已退款给付款人"},
+	ReleaseReasons = EnumValues{{"delivered", "the goods were delivered", "商品已送达"}, {"refunded", "the merchant has refunded the payer", "商户已退款给付款人"},
 		{"cleared", "the suspicion was cleared", "已排除嫌疑"}, {"court", "police or a court have ended the hold", "公安机关或法院已解除止付"}}
 )
 

@@ -30,8 +30,8 @@ var Warning = Table[warning]{
 }
 
 // WarningStates holds the labels for the states of a warning.
-// Its type, Words, is a table of labels. It is unrelated to the free-text field "words".
-var WarningStates = Words{{partner.Sent, "On its way to the partner", "尚未送达"}, {partner.Delivered, "The partner has it", "已送达"}, {partner.Seen, "Somebody examines it", "正在核查"},
+// Its type, EnumValues, is a table of labels. It is unrelated to the free-text field "words".
+var WarningStates = EnumValues{{partner.Sent, "On its way to the partner", "尚未送达"}, {partner.Delivered, "The partner has it", "已送达"}, {partner.Seen, "Somebody examines it", "正在核查"},
 	{partner.Done, "Settled: something was done", "已办结：已采取措施"}, {partner.NotConfirmed, "Settled: nothing wrong was found", "已办结：未发现异常"}}
 
 // WaitsForAnswer reports whether this institution has to answer a warning.

@@ -10,6 +10,9 @@ type Known = RiskStatistic
 // Deprecated: Use [Dimensions].
 type Words = Dimensions
 
+// Deprecated: Use [AnsweredInTime].
+const AnsweredDue = AnsweredInTime
+
 // Deprecated: Use [MergeRemarks].
 func Join(remarks []Remark) []Remark { return MergeRemarks(remarks) }
 

@@ -62,8 +62,8 @@ type Launch struct {
 	// Both are zero if the report has no earlier totals.
 	EarlierUntil   string `json:"earlier_until,omitempty"`
 	EarlierVersion int    `json:"earlier_version,omitempty"`
-	// EarlierUnread is set if earlier totals exist but cannot be read.
-	EarlierUnread bool `json:"earlier_unread,omitempty"`
+	// EarlierUnreadable is set if earlier totals exist but cannot be read.
+	EarlierUnreadable bool `json:"earlier_unread,omitempty"`
 }
 
 // launchNote returns a footnote that explains which period the totals since launch cover.
@@ -71,7 +71,7 @@ func (m *Month) launchNote(l Language) string {
 	launch := m.Launch
 	if launch.EarlierUntil == "" {
 		text := l.format("Totals since launch begin with the first closed day, %s.", "上线以来累计数自首个报送日 %s 起计算，不含此前的交易。", launch.From)
-		if launch.EarlierUnread {
+		if launch.EarlierUnreadable {
 			text += l.format(" The hub's earlier totals cannot be read or do not match the ledger, so they are left out.", "清算机构录入的期初累计数无法读取或与账本不一致，未计入。")
 		}
 		return text

@@ -11,20 +11,20 @@ type RiskStatistic struct {
 // Values of [RiskStatistic.What]. Checked, Stopped and Frauds count payments. The others count
 // blacklist entries (listings) or complaints about them.
 const (
-	Checked     = "checked"
-	Stopped     = "stopped"
-	Frauds      = "frauds"
-	Listed      = "listed"
-	Lifted      = "lifted" // removed or expired, excluding Undone
-	Undone      = "undone" // retracted as mistakes
-	Complained  = "complaints"
-	AnsweredDue = "answered_in_time"
+	Checked        = "checked"
+	Stopped        = "stopped"
+	Frauds         = "frauds"
+	Listed         = "listed"
+	Lifted         = "lifted" // removed or expired, excluding Undone
+	Undone         = "undone" // retracted as mistakes
+	Complained     = "complaints"
+	AnsweredInTime = "answered_in_time"
 )
 
 var riskStatisticNames = map[string]localizedName{Checked: {"Payments checked", "风险查询交易笔数"}, Stopped: {"Payments limited, held or refused", "限额、暂缓或拒绝的交易笔数"},
 	Frauds: {"Frauds confirmed", "确认欺诈笔数"}, Listed: {"New listings (replaced ones not counted)", "新增名单记录（不含已被替换的）"}, Lifted: {"Ended listings (replaced ones not counted)", "终止名单记录（不含已被替换的）"},
 	Undone:     {"Listings that were reported by mistake and taken back", "误报后已整批撤回的名单记录"},
-	Complained: {"Complaints about listings", "名单异议申诉"}, AnsweredDue: {"Complaints answered in time", "按期答复的申诉"}}
+	Complained: {"Complaints about listings", "名单异议申诉"}, AnsweredInTime: {"Complaints answered in time", "按期答复的申诉"}}
 
 // RiskTable returns the table of the risk statistics in m.Known. It returns nil if there are none.
 func (m *Month) RiskTable(l Language) *Table {

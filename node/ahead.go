@@ -130,7 +130,7 @@ const snapshotComparisonTimeout = 15 * time.Second
 // if the snapshot's ledger is missing commands of this node, or if the ledgers cannot be compared.
 // Any node may serve the snapshot's ledger, because the response is verified against the snapshot's
 // root hash.
-func (r *recovery) verifyReplacement(snapshotHead risk.Head, nodes []*risk.PutNode) error {
+func (r *recovery) verifyReplacement(snapshotHead risk.Head, nodes []*risk.NodeRecord) error {
 	localHead := r.store.Head()
 	if localHead.Size == 0 || localHead == snapshotHead {
 		return nil
@@ -161,14 +161,14 @@ func (r *recovery) verifyReplacement(snapshotHead risk.Head, nodes []*risk.PutNo
 
 // compareWithAny compares the local ledger with the ledger identified by head. It reads that ledger
 // from all other nodes concurrently, and returns the first successful result.
-func (r *recovery) compareWithAny(ctx context.Context, head risk.Head, nodes []*risk.PutNode) (*aheadError, error) {
+func (r *recovery) compareWithAny(ctx context.Context, head risk.Head, nodes []*risk.NodeRecord) (*aheadError, error) {
 	type result struct {
 		alarm *aheadError
 		err   error
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	others := slices.DeleteFunc(slices.Clone(nodes), func(n *risk.PutNode) bool { return n.Node == r.id })
+	others := slices.DeleteFunc(slices.Clone(nodes), func(n *risk.NodeRecord) bool { return n.Node == r.id })
 	results := make(chan result, len(others))
 	for _, record := range others {
 		go func() {
@@ -221,7 +221,7 @@ func (r *recovery) watchAhead(ctx context.Context, checker *check.Checker) error
 			r.raiseAheadAlarm(alarm)
 		}
 		if loadError(&r.aheadOfNetworkAlarm) != nil {
-			checker.SetFresh(time.Time{}) // makes all answers stale
+			checker.MarkViewComplete(time.Time{}) // makes all answers stale
 		}
 	}
 	return nil
@@ -375,7 +375,7 @@ func removeIfExists(path string) error {
 
 // openPeerLedger returns a reader for another node's ledger. The reader accepts only data that
 // matches the root hash in head.
-func (r *recovery) openPeerLedger(record *risk.PutNode, head risk.Head) *peerledger.KnownLedger {
+func (r *recovery) openPeerLedger(record *risk.NodeRecord, head risk.Head) *peerledger.KnownLedger {
 	return peerledger.New(r.creds, r.peers.reach, record).LedgerWithHead(head)
 }
 
@@ -423,7 +423,7 @@ func (r *recovery) readyLedgers(ctx context.Context) ([]*peerledger.KnownLedger,
 
 // fetchNodeRecord asks the node at address for its membership record. It fills in only the fields
 // needed to read the node's ledger.
-func (r *recovery) fetchNodeRecord(ctx context.Context, address nodeAddress) (*risk.PutNode, error) {
+func (r *recovery) fetchNodeRecord(ctx context.Context, address nodeAddress) (*risk.NodeRecord, error) {
 	conn, err := r.peers.dial(address)
 	if err != nil {
 		return nil, err
@@ -436,7 +436,7 @@ func (r *recovery) fetchNodeRecord(ctx context.Context, address nodeAddress) (*r
 	}
 	for _, node := range resp.Nodes {
 		if node.Name == address.name && node.Institution == address.institution {
-			return &risk.PutNode{Name: address.name, Institution: address.institution, HTTP: node.Http}, nil
+			return &risk.NodeRecord{Name: address.name, Institution: address.institution, HTTP: node.Http}, nil
 		}
 	}
 	return nil, fmt.Errorf("%s has no record of itself", address.name)

@@ -12,10 +12,10 @@ import (
 
 // alarms returns this node's problems that require an operator. Each message says what to do.
 func (n *Node) alarms() (messages []string) {
-	// ClosedEpochAlarm is raised if a change of the hash key has disabled some of the institution's
+	// KeyRotationAlarm is raised if a change of the hash key has disabled some of the institution's
 	// custom advice. brake.Alarm is raised if the node has reverted a new rule that stopped too
 	// many good payments.
-	for _, problem := range []error{n.disk.readOnlyReason(), renewal.ExpiryWarning(n.creds, n.now()), loadError(&n.creds.ReloadError), loadError(&n.creds.RefusalError), n.features.exceptions.ClosedEpochAlarm(), n.rules.brake.Alarm(), loadError(&n.rules.memory.tooSmall), loadError(&n.replication.clocks.wrong), n.institution.hasLeft(), loadError(&n.recovery.cloneAlarm), loadError(&n.recovery.aheadOfNetworkAlarm), loadError(&n.recovery.otherLeader)} {
+	for _, problem := range []error{n.disk.readOnlyReason(), renewal.ExpiryWarning(n.creds, n.now()), loadError(&n.creds.ReloadError), loadError(&n.creds.RefusalError), n.features.exceptions.KeyRotationAlarm(), n.rules.brake.Alarm(), loadError(&n.rules.memory.tooSmall), loadError(&n.replication.clocks.wrong), n.institution.hasLeft(), loadError(&n.recovery.cloneAlarm), loadError(&n.recovery.aheadOfNetworkAlarm), loadError(&n.recovery.otherLeader)} {
 		if problem != nil {
 			messages = append(messages, problem.Error())
 		}

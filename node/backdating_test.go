@@ -22,7 +22,7 @@ type fakeAuditNetwork struct {
 	address string
 }
 
-func (network fakeAuditNetwork) Ledger(n *risk.PutNode, key ledger.Verifier) *audit.Log {
+func (network fakeAuditNetwork) Ledger(n *risk.NodeRecord, key ledger.Verifier) *audit.Log {
 	text, err := ledger.VerifierKey(key.Name(), n.LogKey.Bytes[:])
 	if err != nil {
 		network.t.Fatal(err)

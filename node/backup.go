@@ -44,7 +44,7 @@ func VerifyBackup(ctx context.Context, backup *os.File, scratch string) (BackupI
 
 // explainArchiveError adds the name of the file to an error if the file is damaged or not a backup.
 func explainArchiveError(backup *os.File, err error) error {
-	if errors.Is(err, store.ErrArchive) || errors.Is(err, store.ErrImage) || errors.Is(err, store.ErrChunk) {
+	if errors.Is(err, store.ErrArchive) || errors.Is(err, store.ErrDamagedImage) || errors.Is(err, store.ErrChunk) {
 		return fmt.Errorf("BACKUP: %s is not a complete backup of this network (%w); use another copy, or an older backup", backup.Name(), err)
 	}
 	return err

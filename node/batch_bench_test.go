@@ -43,10 +43,10 @@ func newNodeWithRules(b *testing.B, dynamics *check.VelocityCounters, more strin
 	if err := d.checker.Rebuild(b.Context()); err != nil { // it begins without a filter
 		b.Fatal(err)
 	}
-	d.checker.SetFresh(d.at)
+	d.checker.MarkViewComplete(d.at)
 	d.metrics = d.newMetrics()
 	view := d.checker.Load()
-	d.checker.Absorb(check.Batch{Version: view.Version, Head: view.Head, Time: view.Time, Rules: []check.RuleSet{{Version: 1, Text: []byte(text.String())}}})
+	d.checker.ApplyBatch(check.Batch{Version: view.Version, Head: view.Head, Time: view.Time, Rules: []check.RuleSet{{Version: 1, Text: []byte(text.String())}}})
 	if d.checker.Load().Program == nil {
 		b.Fatal("the rules do not compile")
 	}
@@ -68,7 +68,7 @@ func (d *testNode) unlistedBatches(raw bool) (messages [][]byte) {
 			} {
 				subject := &apiv1.Subject{Kind: s.kind, Role: s.role, Value: s.value}
 				if kind, _ := risk.ParseKind(s.kind); !raw {
-					tokens, err := keys.Ring.Ask(nil, kind, s.value, token.ScopesInUse{})
+					tokens, err := keys.Ring.AppendLookups(nil, kind, s.value, token.ScopesInUse{})
 					if err != nil {
 						d.t.Fatal(err)
 					}

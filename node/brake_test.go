@@ -37,7 +37,7 @@ rules:
 // advanceClock moves the clock forward without making the node's data stale.
 func (node *testNode) advanceClock(duration time.Duration) {
 	node.at = node.at.Add(duration)
-	node.checker.SetFresh(node.at)
+	node.checker.MarkViewComplete(node.at)
 }
 
 // checkPayment checks a payment and returns the node's answer.
@@ -149,8 +149,8 @@ func TestPastCheckReproducesStagedRuleSet(t *testing.T) {
 	node := newTestNode(t)
 	node.activateLimit(1000)
 	node.activateLimit(200)
-	node.command(node.hub, &risk.PutNode{Node: risk.ID{5}, Name: "n5", Institution: "Bank", Raft: "r:1", API: "a:1", HTTP: "h:1", Suffrage: risk.NonVoter, LogKey: newReporter('n', 1).publicKey(0)}, nil, nil)
-	node.command(node.hub, &risk.StageRules{Version: node.publishLimit(100), Stage: risk.RulesAtSomeInstitutions, StopLimit: risk.DefaultStopLimit, Institutions: []string{"Bank"}}, nil, nil)
+	node.command(node.hub, &risk.NodeRecord{Node: risk.ID{5}, Name: "n5", Institution: "Bank", Raft: "r:1", API: "a:1", HTTP: "h:1", Suffrage: risk.NonVoter, LogKey: newReporter('n', 1).publicKey(0)}, nil, nil)
+	node.command(node.hub, &risk.SetRulesStage{Version: node.publishLimit(100), Stage: risk.RulesAtSomeInstitutions, StopLimitPPM: risk.DefaultStopLimit, Institutions: []string{"Bank"}}, nil, nil)
 	past, err := NewPast(t.Context(), node.store, []TokenKey{{Epoch: 1, Secret: [32]byte{1, 31: 9}}}, node.at)
 	if err != nil {
 		t.Fatal(err)

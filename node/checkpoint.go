@@ -55,7 +55,7 @@ type checkpoints struct {
 	diverged atomic.Pointer[error] // why nothing is signed any more
 
 	// ask sends the note of a checkpoint to another node.
-	ask       func(ctx context.Context, of *risk.PutNode, note []byte) (*apiv1.CosignResponse, error)
+	ask       func(ctx context.Context, of *risk.NodeRecord, note []byte) (*apiv1.CosignResponse, error)
 	lastAsked risk.ID // the last node that was asked in turn; only run uses it
 
 	cosigned cosignedFile
@@ -239,7 +239,7 @@ func (c *checkpoints) isFreshlyCosigned(h *signedHead) bool {
 
 // cosignerReply is the answer of another node to our checkpoint.
 type cosignerReply struct {
-	node     *risk.PutNode
+	node     *risk.NodeRecord
 	line     string // of its cosignature
 	conflict []byte // its own signed checkpoint with another root
 }
@@ -326,7 +326,7 @@ func (c *checkpoints) markDiverged(reason error) {
 }
 
 // askAll asks nodes at the same time, and returns the replies that came in time.
-func (c *checkpoints) askAll(ctx context.Context, head *signedHead, nodes []*risk.PutNode) []cosignerReply {
+func (c *checkpoints) askAll(ctx context.Context, head *signedHead, nodes []*risk.NodeRecord) []cosignerReply {
 	ctx, cancel := context.WithTimeout(ctx, cosignerPatience)
 	defer cancel()
 	var wait sync.WaitGroup
@@ -340,7 +340,7 @@ func (c *checkpoints) askAll(ctx context.Context, head *signedHead, nodes []*ris
 
 // askOne asks one node, and verifies its reply with that node's log key. It returns an empty reply if the
 // verification fails.
-func (c *checkpoints) askOne(ctx context.Context, record *risk.PutNode, head *signedHead) cosignerReply {
+func (c *checkpoints) askOne(ctx context.Context, record *risk.NodeRecord, head *signedHead) cosignerReply {
 	answer, err := c.ask(ctx, record, head.note)
 	if err != nil {
 		return cosignerReply{}
@@ -367,7 +367,7 @@ func (c *checkpoints) askOne(ctx context.Context, record *risk.PutNode, head *si
 }
 
 // askCosigner asks a node over the network.
-func (c *checkpoints) askCosigner(ctx context.Context, record *risk.PutNode, note []byte) (*apiv1.CosignResponse, error) {
+func (c *checkpoints) askCosigner(ctx context.Context, record *risk.NodeRecord, note []byte) (*apiv1.CosignResponse, error) {
 	conn, err := c.peers.dial(addressOf(record))
 	if err != nil {
 		return nil, err
@@ -386,7 +386,7 @@ func (s *peerService) Cosign(ctx context.Context, req *apiv1.CosignRequest) (*ap
 	return c.cosign(ctx, asker, origin, req.Checkpoint)
 }
 
-func (c *checkpoints) cosign(ctx context.Context, asker *risk.PutNode, origin string, note []byte) (*apiv1.CosignResponse, error) {
+func (c *checkpoints) cosign(ctx context.Context, asker *risk.NodeRecord, origin string, note []byte) (*apiv1.CosignResponse, error) {
 	theirs, err := peerledger.OpenSigned(note, origin, asker)
 	if err != nil {
 		return nil, status.Errorf(codes.InvalidArgument, "checkpoint: %v", err)
@@ -426,7 +426,7 @@ func (c *checkpoints) cosign(ctx context.Context, asker *risk.PutNode, origin st
 
 // callerRecord finds the record of the node that asks, by its certificate. It also returns the origin of
 // the ledger.
-func (c *checkpoints) callerRecord(ctx context.Context) (*risk.PutNode, string, error) {
+func (c *checkpoints) callerRecord(ctx context.Context) (*risk.NodeRecord, string, error) {
 	net, err := c.store.Network()
 	if err != nil || net == nil {
 		return nil, "", errors.Join(errNoState, err)

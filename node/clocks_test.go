@@ -13,7 +13,7 @@ func TestMedianIgnoresOneWrongClock(t *testing.T) {
 	newVoters := func(names ...string) func() []knownVoter {
 		return func() (list []knownVoter) {
 			for _, name := range names {
-				list = append(list, knownVoter{record: &risk.PutNode{Institution: "bank", Name: name}})
+				list = append(list, knownVoter{record: &risk.NodeRecord{Institution: "bank", Name: name}})
 			}
 			return list
 		}

@@ -116,7 +116,7 @@ func (r *replication) verifyClaimedAddress(key claimedAddress) error {
 	if err != nil {
 		return err
 	}
-	index := slices.IndexFunc(nodes, func(r *risk.PutNode) bool { return r.Node == id })
+	index := slices.IndexFunc(nodes, func(r *risk.NodeRecord) bool { return r.Node == id })
 	if index < 0 {
 		return nil // raftPeer.SpeaksFor handles servers without a record
 	}

@@ -90,7 +90,7 @@ func (c *cloneDetector) historyOf(node risk.ID) *processHistory {
 // isDuplicateCaller reports whether conn comes from a different process than the process at the
 // node's recorded address. It may query that address.
 func (r *replication) isDuplicateCaller(ctx context.Context, nodeIdentity Identity, callerProcess process, began uint64, conn *tls.Conn) bool {
-	record := r.findPeerRecord(func(record *risk.PutNode) bool {
+	record := r.findPeerRecord(func(record *risk.NodeRecord) bool {
 		return record.Name == nodeIdentity.Name && record.Institution == nodeIdentity.Institution
 	})
 	if record == nil {
@@ -117,12 +117,12 @@ func (c *cloneDetector) rememberConn(node risk.ID, conn net.Conn) {
 }
 
 // findPeerRecord returns the first record of another node that satisfies matches, or nil.
-func (r *replication) findPeerRecord(matches func(*risk.PutNode) bool) *risk.PutNode {
+func (r *replication) findPeerRecord(matches func(*risk.NodeRecord) bool) *risk.NodeRecord {
 	nodes, err := r.store.Nodes()
 	if err != nil {
 		return nil // treated like a missing record
 	}
-	index := slices.IndexFunc(nodes, func(record *risk.PutNode) bool { return record.Node != r.id && matches(record) })
+	index := slices.IndexFunc(nodes, func(record *risk.NodeRecord) bool { return record.Node != r.id && matches(record) })
 	if index < 0 {
 		return nil
 	}
@@ -131,7 +131,7 @@ func (r *replication) findPeerRecord(matches func(*risk.PutNode) bool) *risk.Put
 
 // isDuplicateProcess reports whether callerProcess differs from the process at the node's recorded
 // address. callerProcess is known to have been alive after the logical time afterMoment.
-func (r *replication) isDuplicateProcess(ctx context.Context, record *risk.PutNode, callerProcess process, afterMoment uint64, from net.Addr) (isDuplicate bool) {
+func (r *replication) isDuplicateProcess(ctx context.Context, record *risk.NodeRecord, callerProcess process, afterMoment uint64, from net.Addr) (isDuplicate bool) {
 	c := &r.cloneDetector
 	c.mu.Lock()
 	history := c.historyOf(record.Node)
@@ -161,7 +161,7 @@ func (r *replication) isDuplicateProcess(ctx context.Context, record *risk.PutNo
 
 // queryRecordedProcess queries which process answers at the recorded address. It reports whether
 // that process has reappeared after a different process was seen.
-func (r *replication) queryRecordedProcess(ctx context.Context, record *risk.PutNode) (hasReappeared bool, err error) {
+func (r *replication) queryRecordedProcess(ctx context.Context, record *risk.NodeRecord) (hasReappeared bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, nodeStatusTimeout)
 	defer cancel()
 	conn, err := r.peers.dial(addressOf(record))
@@ -196,7 +196,7 @@ func (history *processHistory) setDuplicate(err error) {
 	}
 }
 
-func runsTwiceError(record *risk.PutNode, recorded, second process, from net.Addr) error {
+func runsTwiceError(record *risk.NodeRecord, recorded, second process, from net.Addr) error {
 	host, _, err := net.SplitHostPort(from.String())
 	if err != nil {
 		host = from.String()
@@ -244,7 +244,7 @@ func (r *replication) retryRecordedProcess(history *processHistory, node risk.ID
 	if !history.assumed || time.Since(history.askedAt) < cloneCheckInterval || c.runningChecks >= maxAddressChecks {
 		return
 	}
-	record := r.findPeerRecord(func(record *risk.PutNode) bool { return record.Node == node })
+	record := r.findPeerRecord(func(record *risk.NodeRecord) bool { return record.Node == node })
 	if record == nil {
 		return
 	}

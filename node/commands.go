@@ -88,7 +88,7 @@ func (r *replication) wasPromised(req *apiv1.SubmitRequest, signed *risk.Signed,
 	if err != nil {
 		return false
 	}
-	return slices.ContainsFunc(nodes, func(record *risk.PutNode) bool {
+	return slices.ContainsFunc(nodes, func(record *risk.NodeRecord) bool {
 		key, err := ledger.NewVerifier(net.Origin, record.LogKey.Bytes[:])
 		if err != nil {
 			return false

@@ -14,7 +14,7 @@ import (
 // restart simulates a restart of m while all other nodes are down.
 func (m *Member) restart(dataSource *testNode) *Member {
 	restarted := &Member{Record: m.Record, checkpoints: newCheckpoints(m.base, newRecovery(m.base, nil, nil), nil, nil, m.key)}
-	restarted.ask = func(context.Context, *risk.PutNode, []byte) (*apiv1.CosignResponse, error) {
+	restarted.ask = func(context.Context, *risk.NodeRecord, []byte) (*apiv1.CosignResponse, error) {
 		return nil, errors.New("no other node is up")
 	}
 	restarted.useStateOf(dataSource)

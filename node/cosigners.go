@@ -27,16 +27,16 @@ const (
 )
 
 // cosignersToAsk returns the nodes to ask in this round. Each node is given by its membership
-// record, a risk.PutNode. A voter asks other voters first, so that a voter with a diverged ledger
+// record, a risk.NodeRecord. A voter asks other voters first, so that a voter with a diverged ledger
 // is detected before it becomes leader.
-func (c *checkpoints) cosignersToAsk(nodes []*risk.PutNode) (cosigners []*risk.PutNode) {
-	ring := slices.SortedFunc(slices.Values(nodes), func(a, b *risk.PutNode) int { return bytes.Compare(a.Node[:], b.Node[:]) })
+func (c *checkpoints) cosignersToAsk(nodes []*risk.NodeRecord) (cosigners []*risk.NodeRecord) {
+	ring := slices.SortedFunc(slices.Values(nodes), func(a, b *risk.NodeRecord) int { return bytes.Compare(a.Node[:], b.Node[:]) })
 	last := c.lastAsked
 	if last.IsZero() {
 		last = c.id
 	}
 	voters := filterVoters(ring)
-	if slices.ContainsFunc(voters, func(r *risk.PutNode) bool { return r.Node == c.id }) {
+	if slices.ContainsFunc(voters, func(r *risk.NodeRecord) bool { return r.Node == c.id }) {
 		cosigners = nextInRing(last, c.remainingCandidates(nil, voters), maxVotersPerRound)
 	}
 	peers := nextInRing(last, c.remainingCandidates(cosigners, ring), maxPeersPerRound)
@@ -47,22 +47,22 @@ func (c *checkpoints) cosignersToAsk(nodes []*risk.PutNode) (cosigners []*risk.P
 }
 
 // nextInRing returns up to limit nodes that follow last in id order, wrapping around at the end.
-func nextInRing(last risk.ID, ring []*risk.PutNode, limit int) []*risk.PutNode {
-	start, found := slices.BinarySearchFunc(ring, last, func(r *risk.PutNode, id risk.ID) int { return bytes.Compare(r.Node[:], id[:]) })
+func nextInRing(last risk.ID, ring []*risk.NodeRecord, limit int) []*risk.NodeRecord {
+	start, found := slices.BinarySearchFunc(ring, last, func(r *risk.NodeRecord, id risk.ID) int { return bytes.Compare(r.Node[:], id[:]) })
 	if found {
 		start++
 	}
 	return slices.Concat(ring[start:], ring[:start])[:min(limit, len(ring))]
 }
 
-func filterVoters(nodes []*risk.PutNode) []*risk.PutNode {
-	return slices.DeleteFunc(slices.Clone(nodes), func(r *risk.PutNode) bool { return r.Suffrage != risk.Voter })
+func filterVoters(nodes []*risk.NodeRecord) []*risk.NodeRecord {
+	return slices.DeleteFunc(slices.Clone(nodes), func(r *risk.NodeRecord) bool { return r.Suffrage != risk.Voter })
 }
 
 // remainingCandidates returns a copy of nodes that excludes this node and the nodes already
 // selected.
-func (c *checkpoints) remainingCandidates(selected, nodes []*risk.PutNode) []*risk.PutNode {
-	return slices.DeleteFunc(slices.Clone(nodes), func(r *risk.PutNode) bool { return r.Node == c.id || slices.Contains(selected, r) })
+func (c *checkpoints) remainingCandidates(selected, nodes []*risk.NodeRecord) []*risk.NodeRecord {
+	return slices.DeleteFunc(slices.Clone(nodes), func(r *risk.NodeRecord) bool { return r.Node == c.id || slices.Contains(selected, r) })
 }
 
 // hasConflict reports whether any reply shows a ledger that differs from this node's. If so, the

@@ -18,7 +18,7 @@ import (
 )
 
 // A checkpoint is a signed text that states the size and root hash of a node's ledger. Each
-// cosignature is one line of that text. A risk.PutNode is the membership record of a node.
+// cosignature is one line of that text. A risk.NodeRecord is the membership record of a node.
 
 // verifyCheckpoint verifies the node's signature on its checkpoint, and returns the names of the
 // cosigners.
@@ -115,9 +115,9 @@ func TestSelectedCosignaturesCoverAllInstitutions(t *testing.T) {
 }
 
 func TestCosignersAreChosenRoundRobin(t *testing.T) {
-	var records []*risk.PutNode
+	var records []*risk.NodeRecord
 	for i := range 50 {
-		records = append(records, &risk.PutNode{Node: risk.ID{byte(i * 5), 1}, Suffrage: risk.NonVoter})
+		records = append(records, &risk.NodeRecord{Node: risk.ID{byte(i * 5), 1}, Suffrage: risk.NonVoter})
 	}
 	c := &checkpoints{base: &base{id: records[20].Node}}
 	var order []risk.ID
@@ -133,8 +133,8 @@ func TestCosignersAreChosenRoundRobin(t *testing.T) {
 	}
 	// The order is stable when one node leaves and another joins.
 	next := order[0]
-	records = slices.DeleteFunc(records, func(r *risk.PutNode) bool { return r.Node == c.lastAsked })
-	records = append(records, &risk.PutNode{Node: risk.ID{0, 0, 1}, Suffrage: risk.NonVoter})
+	records = slices.DeleteFunc(records, func(r *risk.NodeRecord) bool { return r.Node == c.lastAsked })
+	records = append(records, &risk.NodeRecord{Node: risk.ID{0, 0, 1}, Suffrage: risk.NonVoter})
 	if cosigners := c.cosignersToAsk(records); cosigners[0].Node != next {
 		t.Errorf("want %s to be asked next, got %s", next, cosigners[0].Node)
 	}
@@ -142,9 +142,9 @@ func TestCosignersAreChosenRoundRobin(t *testing.T) {
 
 // In each round, a voter asks maxVotersPerRound other voters first, and then other nodes.
 func TestVotersAlsoAskOtherVoters(t *testing.T) {
-	var records []*risk.PutNode
+	var records []*risk.NodeRecord
 	for i := range 40 {
-		records = append(records, &risk.PutNode{Node: risk.ID{byte(i), 1}, Suffrage: []risk.Suffrage{risk.Voter, risk.NonVoter}[i%2]})
+		records = append(records, &risk.NodeRecord{Node: risk.ID{byte(i), 1}, Suffrage: []risk.Suffrage{risk.Voter, risk.NonVoter}[i%2]})
 	}
 	c := &checkpoints{base: &base{id: records[0].Node}}
 	selected := map[risk.ID]bool{}
@@ -203,7 +203,7 @@ func TestRepeatedCosignatureIsIgnored(t *testing.T) {
 	cluster := NewFakeCluster(t, 3, 3)
 	m := cluster.Members[0]
 	originalAsk := m.ask
-	m.ask = func(ctx context.Context, record *risk.PutNode, note []byte) (*apiv1.CosignResponse, error) {
+	m.ask = func(ctx context.Context, record *risk.NodeRecord, note []byte) (*apiv1.CosignResponse, error) {
 		resp, err := originalAsk(ctx, record, note)
 		if err == nil && record.Node == cluster.Members[1].id {
 			resp.Line += strings.Repeat(resp.Line, 99)
@@ -225,7 +225,7 @@ func TestCheckpointWaitsForBusyCosigner(t *testing.T) {
 				cluster := NewFakeCluster(t, 3, 3)
 				m := cluster.Members[0]
 				originalAsk, refused := m.ask, 0
-				m.ask = func(ctx context.Context, record *risk.PutNode, note []byte) (*apiv1.CosignResponse, error) {
+				m.ask = func(ctx context.Context, record *risk.NodeRecord, note []byte) (*apiv1.CosignResponse, error) {
 					if record.Node == cluster.Members[1].id && refused < test.refusals {
 						refused++
 						return nil, fmt.Errorf("%s is busy", record.Name)

@@ -28,7 +28,7 @@ func TestAnswerHasIDAndResponseCode(t *testing.T) {
 	}
 	answer := check("acme")
 	id, err := decisions.ParseID(answer.DecisionId)
-	if err != nil || id.Time() != node.at.UnixMilli() || id.Node() != decisions.NodePartOf(node.id) {
+	if err != nil || id.Time() != node.at.UnixMilli() || id.Node() != decisions.NodeIDPrefixOf(node.id) {
 		t.Errorf("id %q of %s: %v", answer.DecisionId, time.UnixMilli(id.Time()), err)
 	}
 	if answer.Advice != "allow" || answer.ResponseCode != "00" {
@@ -37,7 +37,7 @@ func TestAnswerHasIDAndResponseCode(t *testing.T) {
 	if other := check("bank"); other.DecisionId != "" || other.ResponseCode != "00" {
 		t.Errorf("another institution got the id %q and the code %q", other.DecisionId, other.ResponseCode)
 	}
-	node.checker.SetFresh(node.at.Add(-time.Hour))
+	node.checker.MarkViewComplete(node.at.Add(-time.Hour))
 	if stale := check("acme"); stale.Advice != "step_up" || stale.ResponseCode != "01" {
 		t.Errorf("got advice %s, response code %q; want step_up, 01", stale.Advice, stale.ResponseCode)
 	}

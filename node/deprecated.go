@@ -7,6 +7,9 @@ import "time"
 // Deprecated: Use [PeerSurvey].
 type Asked = PeerSurvey
 
+// Deprecated: Use [AccessScope].
+type Extent = AccessScope
+
 // Deprecated: Use [AdvanceClock].
 func SetAhead(faultControl string, duration time.Duration) error {
 	return AdvanceClock(faultControl, duration)

@@ -90,7 +90,7 @@ func (d *testNode) openState() {
 	d.rules.brake, err = brake.New(d.features.env, d.features.shared, d.checker, d.store, d.features.inbox)
 	must(err)
 	must(d.reloadState())
-	d.checker.SetFresh(d.at)
+	d.checker.MarkViewComplete(d.at)
 	d.metrics = d.newMetrics()
 }
 
@@ -149,11 +149,11 @@ func (d *testNode) addListings(by reporter, level risk.Level, phones ...string) 
 	var items []risk.Item
 	var bodies []risk.Body
 	for _, phone := range phones {
-		tokens, err := d.keys.Current().Ring.Ask(nil, risk.KindPhone, phone, d.keys.Current().Scopes)
+		tokens, err := d.keys.Current().Ring.AppendLookups(nil, risk.KindPhone, phone, d.keys.Current().Scopes)
 		if err != nil {
 			d.t.Fatal(err)
 		}
-		content := risk.ListingBody{Token: tokens[0].Token, Epoch: 1, Part: risk.PartSuspect, Action: risk.Deny, Purposes: risk.AllPurposes, Tier: 2}
+		content := risk.ListingBody{Token: tokens[0].Token, Epoch: 1, Part: risk.CaseRoleSuspect, Action: risk.Deny, Purposes: risk.AllPurposes, Tier: 2}
 		data, err := content.Encode()
 		if err != nil {
 			d.t.Fatal(err)

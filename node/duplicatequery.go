@@ -61,7 +61,7 @@ func (r *replication) answerDuplicateQuery(ctx context.Context, req *apiv1.NodeS
 	if !ok || nodeIdentity.Role != RoleNode || callerProcess == (process{}) {
 		return
 	}
-	record := r.findPeerRecord(func(node *risk.PutNode) bool {
+	record := r.findPeerRecord(func(node *risk.NodeRecord) bool {
 		return node.Node.String() == req.Node && node.Name == nodeIdentity.Name && node.Institution == nodeIdentity.Institution
 	})
 	if record == nil {

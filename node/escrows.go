@@ -12,8 +12,8 @@ func (f *features) openEscrows(merchants *escrows.Network, ready func() error) (
 	holds := f.partners
 	// holds.HasLeft returns an error if the institution has left the network.
 	f.escrows, err = escrows.Open(holds.Env, f.shared, escrows.Dependencies{Merchants: merchants, Inbox: f.inbox.Box, Holds: holds, Signer: holds.Signer, Ready: ready,
-		IsLive: func() bool { return holds.IsLive() && holds.HasLeft() == nil },
-		Origin: func() (string, error) {
+		IsLive: func() bool { return holds.IsLive() && holds.MembershipError() == nil },
+		LedgerName: func() (string, error) {
 			net, err := merchants.Store.Network()
 			if err != nil || net == nil {
 				return "", errors.Join(err, errors.New("this node knows no network yet"))

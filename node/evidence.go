@@ -132,7 +132,7 @@ type logPosition struct{ index, term uint64 }
 // logPosition returns the last position in the raft log or in the store, whichever is later. It
 // must be called before raft starts.
 func (r *recovery) logPosition() (logPosition, error) {
-	stored, err := consensus.InspectEnds(filepath.Join(r.cfg.Data, "raft")) // reads the log's first and last position
+	stored, err := consensus.InspectFirstAndLast(filepath.Join(r.cfg.Data, "raft")) // reads the log's first and last position
 	if err != nil {
 		return logPosition{}, err
 	}

@@ -128,7 +128,7 @@ func newStoppedNode(t testing.TB) *stoppedNode {
 	n.access, n.institution = newAccess(&n.base, nil), newOwnInstitution(&n.base)
 	// These empty services can be registered, but cannot handle calls.
 	n.features = features{shared: &shared.Store{}, closedDays: &closeddays.Keeper{}, cluster: &cluster.Service{}, inbox: &inbox.Keeper{}, complaints: &complaints.Service{}, trials: &trials.Service{}, paymentCounts: &usual.Keeper{},
-		answers: &answers.Service{Env: n.newEnv(), Recorder: decisions.NewRecorder(decisions.NodePartOf(n.id), nil, 0)}, drafts: &drafts.Keeper{}, permits: &permits.Service{}, registry: &registry.Service{}, imports: &imports.Service{},
+		answers: &answers.Service{Env: n.newEnv(), Recorder: decisions.NewRecorder(decisions.NodeIDPrefixOf(n.id), nil, 0)}, drafts: &drafts.Keeper{}, permits: &permits.Service{}, registry: &registry.Service{}, imports: &imports.Service{},
 		exceptions: &exceptions.Keeper{}, identities: &exceptions.IdentityChecks{}}
 	n.rules.brake = &brake.Keeper{}
 	n.features.checkService = sync.OnceValue(n.newChecks)

@@ -30,7 +30,7 @@ func TestNewExceptionScopeInvalidatesKeyring(t *testing.T) {
 	}
 	addException := func(prefix string) {
 		t.Helper()
-		listingToken, err := node.keys.Current().Ring.List(risk.KindIP, prefix)
+		listingToken, err := node.keys.Current().Ring.TokenForListing(risk.KindIP, prefix)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -33,7 +33,7 @@ type FakeCluster struct {
 // Member is one node of a FakeCluster.
 type Member struct {
 	*checkpoints
-	Record   *risk.PutNode
+	Record   *risk.NodeRecord
 	Sent     atomic.Int64 // cosignature requests sent
 	Received atomic.Int64 // cosignature requests received
 }
@@ -49,7 +49,7 @@ func NewFakeCluster(t testing.TB, nodes, voters int) *FakeCluster {
 		var seed [ed25519.SeedSize]byte
 		binary.BigEndian.PutUint32(seed[:], uint32(i))
 		key, id := ed25519.NewKeyFromSeed(seed[:]), sha256.Sum256(seed[:])
-		record := &risk.PutNode{Node: risk.ID(id[:16]), Name: fmt.Sprintf("n%d", i+1), Institution: fmt.Sprintf("bank-%d", i+1),
+		record := &risk.NodeRecord{Node: risk.ID(id[:16]), Name: fmt.Sprintf("n%d", i+1), Institution: fmt.Sprintf("bank-%d", i+1),
 			Raft: "192.0.2.1:7001", API: "192.0.2.1:7002", HTTP: "192.0.2.1:7003", Suffrage: risk.NonVoter,
 			LogKey: risk.PublicKey{Algorithm: risk.Ed25519, Bytes: [32]byte(key.Public().(ed25519.PublicKey))}}
 		if i < voters {
@@ -59,7 +59,7 @@ func NewFakeCluster(t testing.TB, nodes, voters int) *FakeCluster {
 		b := &base{id: record.Node, cfg: Config{Data: dir, Anchor: dir}, log: c.log, now: c.now,
 			creds: &Credentials{Identity: Identity{Institution: record.Institution, Role: RoleNode, Name: record.Name}}}
 		m := &Member{Record: record, checkpoints: newCheckpoints(b, newRecovery(b, nil, nil), nil, nil, key)}
-		m.ask = func(ctx context.Context, callee *risk.PutNode, note []byte) (*apiv1.CosignResponse, error) {
+		m.ask = func(ctx context.Context, callee *risk.NodeRecord, note []byte) (*apiv1.CosignResponse, error) {
 			return c.ask(ctx, m, callee, note)
 		}
 		binary.BigEndian.PutUint64(m.lastAsked[:], rng.Uint64())
@@ -81,7 +81,7 @@ func (m *Member) useStateOf(node *testNode) {
 	}
 }
 
-func (c *FakeCluster) ask(ctx context.Context, caller *Member, callee *risk.PutNode, note []byte) (*apiv1.CosignResponse, error) {
+func (c *FakeCluster) ask(ctx context.Context, caller *Member, callee *risk.NodeRecord, note []byte) (*apiv1.CosignResponse, error) {
 	for _, m := range c.Members {
 		if m.id == callee.Node {
 			caller.Sent.Add(1)

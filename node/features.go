@@ -63,8 +63,10 @@ type features struct {
 // function Env.Nodes must not be called before the state is open.
 func (n *Node) newEnv() *env.Env {
 	return &env.Env{Config: &n.cfg, ID: n.id, Identity: n.creds.Identity, Log: n.log, Now: n.now, Closing: n.closing, Caller: callerOf,
-		Nodes:  func() ([]*risk.PutNode, error) { return n.store.Nodes() },
-		Dial:   func(record *risk.PutNode) (grpc.ClientConnInterface, error) { return n.peers.dial(addressOf(record)) },
+		Nodes: func() ([]*risk.NodeRecord, error) { return n.store.Nodes() },
+		Dial: func(record *risk.NodeRecord) (grpc.ClientConnInterface, error) {
+			return n.peers.dial(addressOf(record))
+		},
 		MayUse: func(caller Identity, resource string) error { return n.access.mayUse(caller, resource) }}
 }
 
@@ -111,7 +113,7 @@ func (n *Node) openFeatures() (err error) {
 		f.answers.Archive.OnFinding = newFindingRecorder(n.checker)
 	}
 	f.trials = trials.NewService(f.env, f.answers, n.checker, n.store)
-	if err = f.trials.OpenNetwork(f.shared, f.inbox); err != nil {
+	if err = f.trials.OpenMemberRefusals(f.shared, f.inbox); err != nil {
 		return err
 	}
 	f.stopped = lookback.NewStoppedPayments(f.lookback, f.answers, f.trials.NewRechecker(n.keys.CoversAllListings))
@@ -150,7 +152,7 @@ func (n *Node) openPartners() (*partners.Service, error) {
 		}
 		return n.replication.clocks.correctedNow()
 	}
-	return partners.Open(&e, n.recovery.self.Number, partners.Dependencies{State: n.store, Inbox: n.features.inbox.Box, HasLeft: n.institution.hasLeft,
+	return partners.Open(&e, n.recovery.self.Number, partners.Dependencies{State: n.store, Inbox: n.features.inbox.Box, MembershipError: n.institution.hasLeft,
 		Answers: n.features.answers, Tokenize: n.keys.ExactTokens, Complaints: n.store, ReporterID: n.institution.reporterID,
 		Listing: func(id risk.ListingID) (*risk.ListingDetail, error) {
 			return n.store.Reader().ByID(n.store.Version(), id)
@@ -162,7 +164,7 @@ func (n *Node) openPartners() (*partners.Service, error) {
 			}
 			return s.signer, nil
 		},
-		IsLive:           func() bool { return !n.institution.stage.Unenforced() },
+		IsLive:           func() bool { return !n.institution.stage.IsAdvisoryOnly() },
 		IsClockConfirmed: func() bool { return n.ready() == nil }})
 }
 

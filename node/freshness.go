@@ -60,7 +60,7 @@ func (n *Node) trackFreshness(ctx context.Context) error {
 			}
 			return
 		}
-		n.checker.SetFresh(at)
+		n.checker.MarkViewComplete(at)
 		if !hasCaughtUp {
 			return
 		}

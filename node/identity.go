@@ -76,7 +76,7 @@ func LoadCredentials(caFile, certFile, keyFile string) (*Credentials, error) {
 
 // loadCredentials reads the files that a node's settings name.
 func loadCredentials(files TLSConfig) (*Credentials, error) {
-	return identity.Load(identity.Files{CA: files.CA, Certificate: files.Certificate, Key: files.Key, Programs: files.Programs}, rolesAt)
+	return identity.Load(identity.Files{CA: files.CA, Certificate: files.Certificate, Key: files.Key, ProgramCAs: files.Programs}, rolesAt)
 }
 
 // KeyPEM writes a private key as PEM PKCS#8.

@@ -22,7 +22,7 @@ func TestRunningCheckIsNotAnsweredWithoutATokenKey(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	listingToken, err := ring.List(risk.KindPhone, phone)
+	listingToken, err := ring.TokenForListing(risk.KindPhone, phone)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -33,7 +33,7 @@ func TestRunningCheckIsNotAnsweredWithoutATokenKey(t *testing.T) {
 	for range 20 {
 		d := newTestNode(t)
 		d.fatal = make(chan error, 1)
-		content := risk.ListingBody{Token: listingToken.Token, Epoch: 2, Part: risk.PartSuspect, Action: risk.Deny, Purposes: risk.AllPurposes, Tier: 2}
+		content := risk.ListingBody{Token: listingToken.Token, Epoch: 2, Part: risk.CaseRoleSuspect, Action: risk.Deny, Purposes: risk.AllPurposes, Tier: 2}
 		data, err := content.Encode()
 		if err != nil {
 			t.Fatal(err)

@@ -19,7 +19,7 @@ type knownPeer struct {
 	Voter       bool   `json:"voter"`
 }
 
-func knownPeerOf(record *risk.PutNode) knownPeer {
+func knownPeerOf(record *risk.NodeRecord) knownPeer {
 	return knownPeer{Institution: record.Institution, Name: record.Name, API: record.API, Voter: record.Suffrage == risk.Voter}
 }
 
@@ -100,7 +100,7 @@ func foundingPeers(founding []*risk.Signed, self risk.ID) []knownPeer {
 		if err != nil {
 			continue
 		}
-		if p, ok := command.Params.(*risk.PutNode); ok && p.Node != self {
+		if p, ok := command.Params.(*risk.NodeRecord); ok && p.Node != self {
 			peers = append(peers, knownPeerOf(p))
 		}
 	}

@@ -59,7 +59,7 @@ func (node *testNode) restoreFromBackup(b *testing.B) {
 	if err := node.checker.Rebuild(b.Context()); err != nil {
 		b.Fatal(err)
 	}
-	node.checker.SetFresh(node.at)
+	node.checker.MarkViewComplete(node.at)
 }
 
 // listedBatches returns encoded batches of checks, each for a blacklisted phone number.
@@ -68,7 +68,7 @@ func (node *testNode) listedBatches() (batches [][]byte) {
 	for batch := range 32 {
 		req := &apiv1.CheckBatchRequest{}
 		for i := range benchBatch {
-			tokens, err := keys.Ring.Ask(nil, risk.KindPhone, benchPhone((batch*benchBatch+i)*47), keys.Scopes)
+			tokens, err := keys.Ring.AppendLookups(nil, risk.KindPhone, benchPhone((batch*benchBatch+i)*47), keys.Scopes)
 			if err != nil {
 				node.t.Fatal(err)
 			}

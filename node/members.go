@@ -15,7 +15,7 @@ const nodeStatusTimeout = 500 * time.Millisecond
 
 // wantedServers returns the configuration that raft should have: a server for each node record, with the
 // node's current incarnation.
-func (r *replication) wantedServers(ctx context.Context, nodes []*risk.PutNode) []consensus.Server {
+func (r *replication) wantedServers(ctx context.Context, nodes []*risk.NodeRecord) []consensus.Server {
 	want, clashes := serversFor(nodes, r.raft.Servers(), r.askServers(ctx, nodes))
 	for _, record := range clashes {
 		r.log.Error("alarm", "error", "a node record has the raft address of another node and is ignored; the hub has to correct it", "node", record.Name, "raft", record.Raft)
@@ -27,7 +27,7 @@ func (r *replication) wantedServers(ctx context.Context, nodes []*risk.PutNode) 
 // is used. If none is known, the node is left out. The hub may by mistake give two nodes one address, and
 // raft would refuse the whole configuration. So the server that has the address keeps it, and the other
 // node keeps its old one, or is left out if it has none.
-func serversFor(nodes []*risk.PutNode, present []consensus.Server, numbers []uint64) (want []consensus.Server, clashes []*risk.PutNode) {
+func serversFor(nodes []*risk.NodeRecord, present []consensus.Server, numbers []uint64) (want []consensus.Server, clashes []*risk.NodeRecord) {
 	known, addressByNode, owner := map[risk.ID]uint64{}, map[risk.ID]string{}, map[string]risk.ID{}
 	for _, server := range present {
 		if node, number, err := splitServer(server.ID); err == nil {
@@ -54,7 +54,7 @@ func serversFor(nodes []*risk.PutNode, present []consensus.Server, numbers []uin
 }
 
 // askServers asks each node for its incarnation. The result is 0 for a node that does not answer.
-func (r *replication) askServers(ctx context.Context, nodes []*risk.PutNode) []uint64 {
+func (r *replication) askServers(ctx context.Context, nodes []*risk.NodeRecord) []uint64 {
 	ctx, cancel := context.WithTimeout(ctx, nodeStatusTimeout)
 	defer cancel()
 	numbers := make([]uint64, len(nodes))

@@ -89,7 +89,7 @@ func (m *metrics) registerView(view *check.Checker, own *ownInstitution) {
 	m.gauge("risknet_rules_braked", "Rules that run as in the previous rule set on this node, because they stopped too many good payments.",
 		func() float64 { return float64(len(view.BrakedRules())) })
 	m.gauge("risknet_unenforced", "1 while this node's institution is not live: its answers must not be enforced.",
-		func() float64 { return boolValue(own.stage.Unenforced()) })
+		func() float64 { return boolValue(own.stage.IsAdvisoryOnly()) })
 	m.gauge("risknet_filter_listings", "Tokens in the filter in memory, which answers most checks.",
 		func() float64 { return float64(view.Stats().Tokens) })
 	m.gauge("risknet_filter_bytes", "Memory of the filter and of its exact part, the fingerprints.",
@@ -167,9 +167,9 @@ func (m *metrics) registerDecisions(f *features) {
 	m.gauge("risknet_decisions_bytes", "Disk space of the stored decisions; see decisions.bytes.",
 		func() float64 { return float64(f.answers.Stats().Bytes) })
 	m.gauge("risknet_decisions_reach_seconds", "Age of the oldest stored decision above allow.",
-		func() float64 { return f.answers.Stats().Advised.Now.Seconds() })
+		func() float64 { return f.answers.Stats().Advised.Current.Seconds() })
 	m.gauge("risknet_decisions_allowed_reach_seconds", "Age of the oldest stored decision of allow.",
-		func() float64 { return f.answers.Stats().Allowed.Now.Seconds() })
+		func() float64 { return f.answers.Stats().Allowed.Current.Seconds() })
 	m.gauge("risknet_decisions_expected_seconds", "How long decisions above allow are expected to be kept: decisions.keep, or less if they need more than decisions.bytes.",
 		func() float64 { return f.answers.Stats().Advised.Expected.Seconds() })
 	m.gauge("risknet_decisions_allowed_expected_seconds", "The same for decisions of allow, which are kept for decisions.keep_allowed.",

@@ -24,7 +24,7 @@ type MissingData struct {
 	Node        string    // the other node; empty if no node has more data
 	Institution string    // institution that runs the other node
 	Size        uint64    // number of entries (leaves) in its ledger
-	Confirmed   string    // names of the institutions that cosigned Size
+	Cosigners   string    // names of the institutions that cosigned Size
 	Leaves      uint64    // number of those entries that this node lacks
 	Since       time.Time // time of the first missing entry; zero if unknown
 	// Forked is true if the two ledgers diverge after a common prefix. Leaves then counts the other
@@ -35,16 +35,16 @@ type MissingData struct {
 // MissingDataError returns an error if another node has proven that it has more data. In that case
 // the network must not be recovered from this node. The error says what to do instead.
 func (info *RecoverInfo) MissingDataError() error {
-	missing := &info.ProvenData
+	missing := &info.MissingData
 	switch {
 	case missing.Node == "":
 		return nil
 	case missing.Forked:
 		return fmt.Errorf("data: node %s (%s) has a ledger of %d leaves, confirmed by %s. That ledger conflicts with the local one: the histories differ since %s. Find out which ledger is the network's. To continue from the other ledger, restore a backup of that node here. To continue from the local ledger, add --without-it",
-			missing.Node, missing.Institution, missing.Size, missing.Confirmed, missing.since())
+			missing.Node, missing.Institution, missing.Size, missing.Cosigners, missing.since())
 	}
 	return fmt.Errorf("data: %s of %s holds %d leaves, confirmed by %s. That is %d more than this node has. The oldest missing leaf dates from %s. Add --fetch-from %s to fetch the missing leaves first, or --without-it to lose them",
-		missing.Node, missing.Institution, missing.Size, missing.Confirmed, missing.Leaves, missing.since(), missing.Node)
+		missing.Node, missing.Institution, missing.Size, missing.Cosigners, missing.Leaves, missing.since(), missing.Node)
 }
 
 func (missing *MissingData) since() string {
@@ -67,7 +67,7 @@ func (info *RecoverInfo) findMissingData(ctx context.Context, cfg *Config, creds
 	for _, peerLedger := range ledgers {
 		defer peerLedger.Close()
 		missing := findMissingInPeer(ctx, peerLedger, s, unapplied)
-		best := &info.ProvenData
+		best := &info.MissingData
 		if !peerLedger.IsCosigned() {
 			best = &info.ClaimedData
 		}
@@ -141,7 +141,7 @@ func (unapplied unappliedCommands) has(leaf *risk.Leaf) bool {
 // the local raft log.
 func findMissingInPeer(ctx context.Context, peerLedger *peerledger.SignedLedger, s *store.Store, unapplied unappliedCommands) MissingData {
 	localHead := s.Head()
-	missing := MissingData{Node: peerLedger.Node.Name, Institution: peerLedger.Node.Institution, Size: peerLedger.Size, Confirmed: strings.Join(peerLedger.Cosigners, ", ")}
+	missing := MissingData{Node: peerLedger.Node.Name, Institution: peerLedger.Node.Institution, Size: peerLedger.Size, Cosigners: strings.Join(peerLedger.Cosigners, ", ")}
 	from := localHead.Size
 	switch relation, err := peerLedger.Compare(ctx, localHead, s.Hashes); {
 	case err != nil && peerLedger.Size > localHead.Size:

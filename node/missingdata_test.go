@@ -45,8 +45,8 @@ func TestForkedLedgerIsRecognised(t *testing.T) {
 	if !missing.Forked || missing.Leaves != peerLedger.Size-commonLeaves {
 		t.Errorf("peer has %d leaves, %d in common: got %+v, want a fork", peerLedger.Size, commonLeaves, missing)
 	}
-	// ProvenData is the missing data that a peer has proven with a cosigned checkpoint.
-	if err := (&RecoverInfo{ProvenData: missing}).MissingDataError(); err == nil || !strings.Contains(err.Error(), "the histories differ") {
+	// MissingData is the missing data that a peer has proven with a cosigned checkpoint.
+	if err := (&RecoverInfo{MissingData: missing}).MissingDataError(); err == nil || !strings.Contains(err.Error(), "the histories differ") {
 		t.Errorf("got %v, want an error about differing histories", err)
 	}
 }

@@ -141,7 +141,7 @@ func (n *Node) open(ctx context.Context) (err error) {
 		return err
 	}
 	n.checkpoints = newCheckpoints(&n.base, n.recovery, n.store, n.checker, logKey)
-	n.ledger = &ledgerhttp.Server{Env: n.features.env, State: n.store, Head: n.Head, Checkpoint: n.checkpoints.freshText, Hold: n.disk.readOnlyReason}
+	n.ledger = &ledgerhttp.Server{Env: n.features.env, State: n.store, Head: n.Head, Checkpoint: n.checkpoints.freshText, WriteError: n.disk.readOnlyReason}
 	n.replication = newReplication(&n.base, n.recovery, n.disk, n.store, n.checker, n.checkpoints, n.keys.Secrets(), n.institution.hasLeft)
 	return n.recovery.convertDamage(n.replication.startRaft(n.listeners.raft))
 }
@@ -157,7 +157,7 @@ func (n *Node) openState() error {
 		Dynamics: dynamics, Members: n.cachedMembers(), Alarm: n.recovery.alarm, Nobody: n.keys.NonIdentifyingNote, Products: n.keys.Products, Known: n.cfg.Words.Contains,
 		Room:              system.NewMemoryCheck(n.env.Memory()),
 		OnFirstDayPayment: func(j *check.FirstDayPayment) { n.rules.brake.CountPayment(j) },
-		Noted:             func(field string) { n.metrics.checks.CountNote(field) }})
+		Noted:             func(field string) { n.metrics.checks.CountIgnoredField(field) }})
 	if err != nil {
 		return err
 	}

@@ -11,10 +11,10 @@ import (
 )
 
 // nodeRecords indexes the network's membership records by certificate identity. A record has the
-// type of the command that stored it, risk.PutNode.
+// type of the command that stored it, risk.NodeRecord.
 type nodeRecords struct {
 	nodes map[Identity][]risk.ID
-	self  *risk.PutNode // this node's record, or nil
+	self  *risk.NodeRecord // this node's record, or nil
 }
 
 // loadRecords reloads the node records from the store. It is called whenever a record changes.
@@ -38,7 +38,7 @@ func (a *access) loadRecords() error {
 }
 
 // ownRecord returns the record of this node, or nil if there is none.
-func (a *access) ownRecord() *risk.PutNode {
+func (a *access) ownRecord() *risk.NodeRecord {
 	if r := a.records.Load(); r != nil {
 		return r.self
 	}

@@ -20,7 +20,7 @@ func (n *Node) openStore() (err error) {
 	if n.store, err = store.Open(dir, options); err != nil || !n.store.IgnoredAllCommands() {
 		return err
 	}
-	raftLog, err := consensus.InspectEnds(filepath.Join(n.cfg.Data, "raft"))
+	raftLog, err := consensus.InspectFirstAndLast(filepath.Join(n.cfg.Data, "raft"))
 	if err != nil {
 		return err
 	}

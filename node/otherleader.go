@@ -67,7 +67,7 @@ func (r *replication) watchLeaders(ctx context.Context) error {
 			alarm.Store(&conflict)
 		}
 		if errors.Is(loadError(alarm), errTwoNetworks) {
-			r.checker.SetFresh(time.Time{}) // makes all answers stale
+			r.checker.MarkViewComplete(time.Time{}) // makes all answers stale
 		}
 	}
 	return nil
@@ -128,7 +128,7 @@ func (r *replication) nodeName(server string) string {
 	if err == nil && id == r.id {
 		return r.cfg.Name
 	}
-	if record := r.findPeerRecord(func(n *risk.PutNode) bool { return n.Node == id }); err == nil && record != nil {
+	if record := r.findPeerRecord(func(n *risk.NodeRecord) bool { return n.Node == id }); err == nil && record != nil {
 		return record.Name
 	}
 	return server

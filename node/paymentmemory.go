@@ -52,7 +52,7 @@ func (m *paymentMemory) alarmIfTooSmall() {
 		return
 	}
 	setting := "dynamics.subjects"
-	if shortage.OfHabits {
+	if shortage.ReadsHabits {
 		setting = "dynamics.habits"
 	}
 	err := fmt.Errorf("the memory for payments is full: a subject is remembered for %s, so rules in force count too few payments; raise %s in node.yaml, or give the node more memory", shortage, setting)

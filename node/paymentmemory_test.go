@@ -31,7 +31,7 @@ func TestPaymentMemoryShortageRaisesAlarm(t *testing.T) {
 		t.Fatal(err)
 	}
 	view := checker.Load()
-	checker.Absorb(check.Batch{Version: view.Version, Head: view.Head, Time: view.Time, Rules: []check.RuleSet{{Version: 1, Text: industry.Source}}})
+	checker.ApplyBatch(check.Batch{Version: view.Version, Head: view.Head, Time: view.Time, Rules: []check.RuleSet{{Version: 1, Text: industry.Source}}})
 	var out bytes.Buffer
 	m := &paymentMemory{base: &base{log: slog.New(slog.NewTextHandler(&out, nil))}, checker: checker}
 	if m.alarmIfTooSmall(); m.tooSmall.Load() != nil {
@@ -48,7 +48,7 @@ func TestPaymentMemoryShortageRaisesAlarm(t *testing.T) {
 	}
 	for phone := range byte(8) {
 		now = now.Add(time.Minute)
-		checker.SetFresh(now)
+		checker.MarkViewComplete(now)
 		pay(phone)
 	}
 	for range 2 {

@@ -28,7 +28,7 @@ func (s ledgerTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 // records returns the membership record of each node.
-func (c *FakeCluster) records() (all []*risk.PutNode) {
+func (c *FakeCluster) records() (all []*risk.NodeRecord) {
 	for _, m := range c.Members {
 		all = append(all, m.Record)
 	}
@@ -128,7 +128,7 @@ func TestIsCosignedRequiresAnotherInstitution(t *testing.T) {
 			t.Errorf("%s: proven %v, %v", test.name, l != nil && l.IsCosigned(), err)
 		}
 	}
-	if l, err := peerledger.Open([]byte(text), fakeClusterOrigin, []*risk.PutNode{record}, record); err != nil || l.IsCosigned() {
+	if l, err := peerledger.Open([]byte(text), fakeClusterOrigin, []*risk.NodeRecord{record}, record); err != nil || l.IsCosigned() {
 		t.Errorf("cosigned by nodes without a record: %+v, %v", l, err)
 	}
 	if l, err := peerledger.Open([]byte(text), fakeClusterOrigin, c.records(), c.Members[0].Record); err == nil {

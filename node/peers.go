@@ -63,7 +63,7 @@ func (p *peers) dial(address nodeAddress) (*grpc.ClientConn, error) {
 	return conn, nil
 }
 
-func addressOf(record *risk.PutNode) nodeAddress {
+func addressOf(record *risk.NodeRecord) nodeAddress {
 	return nodeAddress{record.Institution, record.Name, record.API}
 }
 

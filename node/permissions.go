@@ -61,23 +61,25 @@ const (
 	doorRedis = "the Redis door"
 )
 
-// Extent says from which institutions the programs of a role may use a door.
-type Extent uint8
+// AccessScope says from which institutions the programs of a role may use a door.
+type AccessScope uint8
 
 const (
-	no       Extent = iota
-	own             // of the institution that runs the node
-	served          // these, and of institutions in the node's setting serves
-	all             // of every institution
-	recorded        // of every institution, and the ledger has a record of the node
+	no       AccessScope = iota
+	own                  // of the institution that runs the node
+	served               // these, and of institutions in the node's setting serves
+	all                  // of every institution
+	recorded             // of every institution, and the ledger has a record of the node
 )
 
-func (e Extent) String() string { return [...]string{"–", "own", "served", "all", "recorded"}[e] }
+func (e AccessScope) String() string {
+	return [...]string{"–", "own", "served", "all", "recorded"}[e]
+}
 
 // Permission is one row of the table.
 type Permission struct {
 	Door                                 string
-	hub, member, auditor, operator, node Extent
+	hub, member, auditor, operator, node AccessScope
 }
 
 // Permissions returns the whole table.
@@ -262,8 +264,8 @@ var permissions = []Permission{
 var Roles = []string{RoleHub, RoleMember, RoleAuditor, RoleOperator, RoleNode}
 
 // Extent returns the field of a role. It returns no for a text that is not a role.
-func (p *Permission) Extent(role string) Extent {
-	columns := [...]Extent{p.hub, p.member, p.auditor, p.operator, p.node}
+func (p *Permission) Extent(role string) AccessScope {
+	columns := [...]AccessScope{p.hub, p.member, p.auditor, p.operator, p.node}
 	if i := slices.Index(Roles, role); i >= 0 {
 		return columns[i]
 	}

@@ -114,7 +114,7 @@ func permissionsPage() string {
 
 `)
 	page.WriteString("| command | may be sent by | hub keys |\n|---|---|---|\n")
-	for _, a := range risk.Authors() {
+	for _, a := range risk.CommandPermissions() {
 		keys := "–"
 		if a.Quorum {
 			keys = "the founding threshold"

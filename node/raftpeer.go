@@ -164,7 +164,7 @@ func (r *replication) learnNewcomers() map[newcomer]bool {
 // knownVoter is a voter of the configuration that this node knows, other than itself.
 type knownVoter struct {
 	server string
-	record *risk.PutNode
+	record *risk.NodeRecord
 }
 
 func (v *knownVoter) hasIdentity(nodeIdentity Identity) bool {
@@ -186,7 +186,7 @@ func (r *replication) knownVoters() (others []knownVoter) {
 		if err != nil || !server.Voter || id == r.id {
 			continue
 		}
-		index := slices.IndexFunc(nodes, func(r *risk.PutNode) bool { return r.Node == id })
+		index := slices.IndexFunc(nodes, func(r *risk.NodeRecord) bool { return r.Node == id })
 		if index >= 0 {
 			others = append(others, knownVoter{server.ID, nodes[index]})
 		}

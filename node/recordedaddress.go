@@ -30,7 +30,7 @@ const (
 // its certificate covers the recorded hosts. If not, peers cannot connect, so it raises an alarm.
 // While the node is not ready, watchRecord also asks the peers whether a second process is running
 // as this node.
-func (r *recovery) watchRecord(ctx context.Context, ownRecord func() *risk.PutNode, ready func() error) error {
+func (r *recovery) watchRecord(ctx context.Context, ownRecord func() *risk.NodeRecord, ready func() error) error {
 	if r.cfg.Reporter == "" {
 		r.log.Error("alarm", "error", errNoReporter)
 	}
@@ -61,7 +61,7 @@ func (r *recovery) watchRecord(ctx context.Context, ownRecord func() *risk.PutNo
 var errNoReporter = errors.New("reporter: is missing in node.yaml, so this node cannot tell whether its institution is live or still testing, and never marks its answers as unenforced; write the institution's reporting id there (risknet institution list) and restart the node")
 
 // compareAddresses returns an error if this node is unreachable at one of its recorded addresses.
-func (r *recovery) compareAddresses(ctx context.Context, record *risk.PutNode, uptime time.Duration, ready func() error) error {
+func (r *recovery) compareAddresses(ctx context.Context, record *risk.NodeRecord, uptime time.Duration, ready func() error) error {
 	var mismatches []string
 	moveCommand := "risknet node move --node " + record.Name
 	for _, port := range []struct{ key, listen, recorded string }{
@@ -112,7 +112,7 @@ func (r *recovery) isReachableAt(ctx context.Context, address string) bool {
 }
 
 // hostsOf returns the distinct hosts in a node's record.
-func hostsOf(record *risk.PutNode) (hosts []string) {
+func hostsOf(record *risk.NodeRecord) (hosts []string) {
 	for _, address := range []string{record.Raft, record.API, record.HTTP} {
 		if host, _, err := net.SplitHostPort(address); err == nil && !slices.Contains(hosts, host) {
 			hosts = append(hosts, host)

@@ -24,7 +24,7 @@ type RecoverInfo struct {
 	Root        risk.Hash
 	Listings    uint64
 	Asked       PeerSurvey
-	ProvenData  MissingData // data that another node proves to have beyond this one's
+	MissingData MissingData // data that another node proves to have beyond this one's
 	ClaimedData MissingData // the same, but no node of another institution confirms it
 	Record      Addresses
 	Listen      Addresses // where the node will listen, by its settings

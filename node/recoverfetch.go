@@ -66,7 +66,7 @@ func fetchState(ctx context.Context, cfg *Config, name string) error {
 // extends the local ledger. It returns nil if the peer has nothing new, for example because an
 // earlier call already fetched its data.
 //
-// Each peer is described by its membership record, a risk.PutNode.
+// Each peer is described by its membership record, a risk.NodeRecord.
 func findSource(ctx context.Context, cfg *Config, creds *Credentials, s *store.Store, name string) (*peerledger.SignedLedger, error) {
 	network, err := s.Network()
 	if err != nil || network == nil {
@@ -76,7 +76,7 @@ func findSource(ctx context.Context, cfg *Config, creds *Credentials, s *store.S
 	if err != nil {
 		return nil, err
 	}
-	index := slices.IndexFunc(nodes, func(r *risk.PutNode) bool { return r.Name == name && r.Node.String() != cfg.ID })
+	index := slices.IndexFunc(nodes, func(r *risk.NodeRecord) bool { return r.Name == name && r.Node.String() != cfg.ID })
 	if index < 0 {
 		return nil, fmt.Errorf("fetch-from: the data here has no record of another node %q; choose one of %s, or restore a backup of that node", name, peerNames(nodes, cfg.ID))
 	}
@@ -100,7 +100,7 @@ func findSource(ctx context.Context, cfg *Config, creds *Credentials, s *store.S
 	return peerLedger, nil
 }
 
-func peerNames(nodes []*risk.PutNode, self string) string {
+func peerNames(nodes []*risk.NodeRecord, self string) string {
 	var names []string
 	for _, n := range nodes {
 		if n.Node.String() != self {
@@ -175,7 +175,7 @@ func (f *reservingFile) Write(data []byte) (int, error) {
 	return f.File.Write(data)
 }
 
-func downloadState(ctx context.Context, record *risk.PutNode, creds *Credentials, w io.Writer) error {
+func downloadState(ctx context.Context, record *risk.NodeRecord, creds *Credentials, w io.Writer) error {
 	peers := newPeers(creds, Environment{}.withDefaults().Dial)
 	defer peers.closeAll()
 	conn, err := peers.dial(addressOf(record))

@@ -55,5 +55,5 @@ func (n *Node) cachedMembers() int {
 	if n.cfg.Listen.Redis == "" {
 		return 0
 	}
-	return serving.CachedMembers
+	return serving.ListedTokenCacheSize
 }

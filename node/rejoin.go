@@ -42,13 +42,13 @@ type MissingCount struct {
 // RejoinInfo describes the commands that are missing from the network, and where the node's old
 // data was saved.
 type RejoinInfo struct {
-	Commands     int              // total for all institutions
-	OwnCommands  []MissingCommand // commands of this node's institution
-	Others       []MissingCount   // other institutions, ordered by first missing command
-	Server       string           // raft id for the next start; empty if nothing changed
-	SavedDir     string           // where the old data was moved
-	File         string           // file with OwnCommands, or ""; see ReadMissingCommands
-	EarlierFiles []string         // the File of each earlier Rejoin
+	Commands          int              // total for all institutions
+	OwnCommands       []MissingCommand // commands of this node's institution
+	OtherInstitutions []MissingCount   // other institutions, ordered by first missing command
+	Server            string           // raft id for the next start; empty if nothing changed
+	SavedDir          string           // where the old data was moved
+	File              string           // file with OwnCommands, or ""; see ReadMissingCommands
+	EarlierFiles      []string         // the File of each earlier Rejoin
 }
 
 // CompareWithNetwork is a dry run of Rejoin. If the node has not started since the last Rejoin, it
@@ -137,7 +137,7 @@ func commitRejoin(cfg *Config, info *RejoinInfo) (*rejoinRecord, error) {
 	if err := removeUncommittedRejoins(cfg.Data); err != nil {
 		return nil, err
 	}
-	record := &rejoinRecord{Number: self.Number, Commands: info.Commands, Others: info.Others}
+	record := &rejoinRecord{Number: self.Number, Commands: info.Commands, Others: info.OtherInstitutions}
 	if err := os.Mkdir(record.savedDir(cfg), 0o700); err != nil {
 		return nil, err
 	}
@@ -204,12 +204,12 @@ func (info *RejoinInfo) compare(ctx context.Context, r *recovery, reporter risk.
 }
 
 func (info *RejoinInfo) addOther(reporter string, at time.Time) {
-	i := slices.IndexFunc(info.Others, func(o MissingCount) bool { return o.Reporter == reporter })
+	i := slices.IndexFunc(info.OtherInstitutions, func(o MissingCount) bool { return o.Reporter == reporter })
 	if i < 0 {
-		i = len(info.Others)
-		info.Others = append(info.Others, MissingCount{Reporter: reporter, Since: at})
+		i = len(info.OtherInstitutions)
+		info.OtherInstitutions = append(info.OtherInstitutions, MissingCount{Reporter: reporter, Since: at})
 	}
-	info.Others[i].Commands++
+	info.OtherInstitutions[i].Commands++
 }
 
 // maxLeaderWait is how long to wait for a peer to become ready. If this node was the leader, the

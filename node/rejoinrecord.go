@@ -141,7 +141,7 @@ func (record *rejoinRecord) info(cfg *Config) (info RejoinInfo, err error) {
 		return info, err
 	}
 	earlierFiles = slices.DeleteFunc(earlierFiles, func(path string) bool { return path == record.unreportedPath(cfg) })
-	info = RejoinInfo{EarlierFiles: earlierFiles, Commands: record.Commands, Others: record.Others, Server: self.server(), SavedDir: record.savedDir(cfg)}
+	info = RejoinInfo{EarlierFiles: earlierFiles, Commands: record.Commands, OtherInstitutions: record.Others, Server: self.server(), SavedDir: record.savedDir(cfg)}
 	info.OwnCommands, err = ReadMissingCommands(record.unreportedPath(cfg))
 	if errors.Is(err, os.ErrNotExist) {
 		return info, nil

@@ -24,7 +24,7 @@ func newCommittedRejoin(t *testing.T) (*Config, *rejoinRecord) {
 			t.Fatal(err)
 		}
 	}
-	record, err := commitRejoin(cfg, &RejoinInfo{Commands: 3, OwnCommands: []MissingCommand{{Leaf: 7}}, Others: []MissingCount{{Reporter: "other", Commands: 2}}})
+	record, err := commitRejoin(cfg, &RejoinInfo{Commands: 3, OwnCommands: []MissingCommand{{Leaf: 7}}, OtherInstitutions: []MissingCount{{Reporter: "other", Commands: 2}}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -42,7 +42,7 @@ func verifyRejoined(cfg *Config, info RejoinInfo) error {
 	if !strings.HasPrefix(filepath.Base(info.SavedDir), keptPrefix) {
 		return fmt.Errorf("the data is in %s", info.SavedDir)
 	}
-	if info.Server == "" || info.Commands != 3 || len(info.Others) != 1 || len(info.OwnCommands) != 1 || info.OwnCommands[0].Leaf != 7 {
+	if info.Server == "" || info.Commands != 3 || len(info.OtherInstitutions) != 1 || len(info.OwnCommands) != 1 || info.OwnCommands[0].Leaf != 7 {
 		return fmt.Errorf("got unexpected result %+v", info)
 	}
 	if _, err := os.Stat(info.File); err != nil {

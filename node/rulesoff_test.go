@@ -30,7 +30,7 @@ func TestTurnedOffRulesAreLoggedOnce(t *testing.T) {
 		out.Reset()
 	}
 	expectLog("", 0, 0)
-	checker.Absorb(check.Batch{Rules: []check.RuleSet{{Version: 1, Text: industry.Source}},
+	checker.ApplyBatch(check.Batch{Rules: []check.RuleSet{{Version: 1, Text: industry.Source}},
 		Off: []check.RuleOff{{Rule: "payee-hint", Until: now.Add(time.Hour).UnixMilli()}}})
 	expectLog(`turned a rule off: checks ignore it" rule=payee-hint until=2026-03-01T11:00:00Z`, 1, 1)
 	now = now.Add(time.Hour)

@@ -11,7 +11,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A risk.PutNode is the membership record of a node.
+// A risk.NodeRecord is the membership record of a node.
 
 // validateConfigChange validates one change of the raft configuration. It returns an error unless
 // the change is justified by the node records (the network's replicated membership list). It
@@ -31,7 +31,7 @@ func (r *replication) validateConfigChange(before, after []consensus.Server, pen
 // requireVoters rejects a change that removes a voter if the remaining voters would not be a
 // majority of the voters in the node records. Otherwise a leader could remove the voters one by one
 // and then decide alone.
-func requireVoters(nodes []*risk.PutNode, before, after []consensus.Server) error {
+func requireVoters(nodes []*risk.NodeRecord, before, after []consensus.Server) error {
 	recordedVoters, votersBefore, votersAfter := 0, 0, 0
 	for _, record := range nodes {
 		if record.Suffrage != risk.Voter {
@@ -62,7 +62,7 @@ func hasVote(servers []consensus.Server, node risk.ID) bool {
 // verifyAgainstRecords returns an error if a change contradicts the node records. Removing a server
 // is always allowed, even if its node still has a record. This is necessary because a node that
 // loses its data rejoins under a new server id, and its old server must then be removed.
-func verifyAgainstRecords(nodes []*risk.PutNode, before, after []consensus.Server) error {
+func verifyAgainstRecords(nodes []*risk.NodeRecord, before, after []consensus.Server) error {
 	if len(nodes) == 0 {
 		return nil // the network is being founded
 	}
@@ -75,7 +75,7 @@ func verifyAgainstRecords(nodes []*risk.PutNode, before, after []consensus.Serve
 		if err != nil {
 			return err
 		}
-		index := slices.IndexFunc(nodes, func(r *risk.PutNode) bool { return r.Node == id })
+		index := slices.IndexFunc(nodes, func(r *risk.NodeRecord) bool { return r.Node == id })
 		switch {
 		case isKnown && !s.Voter && previous.Voter && (index < 0 || nodes[index].Suffrage != risk.Voter):
 			continue
@@ -111,7 +111,7 @@ func hasAddress(servers []consensus.Server, node risk.ID, address string) bool {
 // validateSnapshotServers validates a snapshot's raft configuration against the node records in the
 // same snapshot. A node without data accepts any configuration, because a recovered network may
 // legitimately have a single server.
-func (r *replication) validateSnapshotServers(position consensus.Position, nodes []*risk.PutNode) error {
+func (r *replication) validateSnapshotServers(position consensus.Position, nodes []*risk.NodeRecord) error {
 	if r.head().Size == 0 {
 		return nil
 	}
@@ -130,11 +130,11 @@ func (r *replication) validateSnapshotServers(position consensus.Position, nodes
 // verifyServers validates a configuration without knowing the changes that led to it. The
 // configuration must contain a majority of the recorded voters. Each of its voters must appear
 // either in the records or in current, this node's present configuration.
-func verifyServers(nodes []*risk.PutNode, current, servers []consensus.Server) error {
+func verifyServers(nodes []*risk.NodeRecord, current, servers []consensus.Server) error {
 	if sameServers(current, servers) {
 		return nil
 	}
-	recordedVoters, present := map[risk.ID]*risk.PutNode{}, map[risk.ID]bool{}
+	recordedVoters, present := map[risk.ID]*risk.NodeRecord{}, map[risk.ID]bool{}
 	for _, record := range nodes {
 		if record.Suffrage == risk.Voter {
 			recordedVoters[record.Node] = record

@@ -11,7 +11,7 @@ import (
 
 func TestConfigurationStepMustFollowFromTheRecords(t *testing.T) {
 	a, b, c := risk.ID{1}, risk.ID{2}, risk.ID{3}
-	nodes := []*risk.PutNode{
+	nodes := []*risk.NodeRecord{
 		{Node: a, Name: "a", Raft: "a:1", Suffrage: risk.Voter},
 		{Node: b, Name: "b", Raft: "b:2", Suffrage: risk.NonVoter},
 	}
@@ -51,10 +51,10 @@ func TestConfigurationStepMustFollowFromTheRecords(t *testing.T) {
 }
 
 func TestServersOfASnapshotMustFollowFromItsRecords(t *testing.T) {
-	var nodes []*risk.PutNode
+	var nodes []*risk.NodeRecord
 	var all []consensus.Server
 	for i := range 5 {
-		record := &risk.PutNode{Node: risk.ID{byte(i + 1)}, Raft: string(rune('a'+i)) + ":1", Suffrage: risk.Voter}
+		record := &risk.NodeRecord{Node: risk.ID{byte(i + 1)}, Raft: string(rune('a'+i)) + ":1", Suffrage: risk.Voter}
 		nodes = append(nodes, record)
 		all = append(all, consensus.Server{ID: serverID(record.Node, 1), Address: record.Raft, Voter: true})
 	}
@@ -107,16 +107,16 @@ func TestLeaderMustStampInItsOwnName(t *testing.T) {
 // One voter at a time may begin a new incarnation. The remaining ones must be a majority of the recorded
 // voters.
 func TestLeaderCannotRemoveTheVotersOneByOne(t *testing.T) {
-	record := func(id byte, s risk.Suffrage) *risk.PutNode {
-		return &risk.PutNode{Node: risk.ID{id}, Name: string('a' + id), Suffrage: s}
+	record := func(id byte, s risk.Suffrage) *risk.NodeRecord {
+		return &risk.NodeRecord{Node: risk.ID{id}, Name: string('a' + id), Suffrage: s}
 	}
 	server := func(id byte, voter bool) consensus.Server {
 		return consensus.Server{ID: risk.ID{id}.String(), Voter: voter}
 	}
-	three := []*risk.PutNode{record(1, risk.Voter), record(2, risk.Voter), record(3, risk.Voter)}
+	three := []*risk.NodeRecord{record(1, risk.Voter), record(2, risk.Voter), record(3, risk.Voter)}
 	all := []consensus.Server{server(1, true), server(2, true), server(3, true)}
 	for name, c := range map[string]struct {
-		nodes         []*risk.PutNode
+		nodes         []*risk.NodeRecord
 		before, after []consensus.Server
 		allowed       bool
 	}{
@@ -124,7 +124,7 @@ func TestLeaderCannotRemoveTheVotersOneByOne(t *testing.T) {
 		"remove one of the remaining two":           {three, all[:2], all[:1], false},
 		"take the vote of one of the remaining two": {three, all[:2], []consensus.Server{all[0], server(2, false)}, false},
 		"one of two": {three[:2], all[:2], all[:1], false},
-		"remove a node that has lost its vote in the records": {[]*risk.PutNode{three[0], record(2, risk.NonVoter)}, all[:2], all[:1], true},
+		"remove a node that has lost its vote in the records": {[]*risk.NodeRecord{three[0], record(2, risk.NonVoter)}, all[:2], all[:1], true},
 		"a network that is being founded":                     {three, all[:1], []consensus.Server{all[0], server(2, false)}, true},
 		"a server without a vote":                             {three, append(all[:2:2], server(4, false)), all[:2], true},
 		"add a new incarnation of the removed voter":          {three, all[:2], append(all[:2:2], consensus.Server{ID: risk.ID{3}.String() + "+1", Voter: true}), true},

@@ -18,7 +18,7 @@ type ownInstitution struct {
 	reporter risk.ID // from the configuration; zero if it is not there
 	learned  learnedReporter
 
-	stage     serving.Stage
+	stage     serving.AnswerUsage
 	left      atomic.Pointer[error] // why it has no part in the network any more
 	leftStage atomic.Uint32         // its stage then; zero while it has not left
 }

@@ -25,7 +25,7 @@ func (n *Node) Status() *apiv1.NodeStatusResponse {
 		Listings: n.store.Count(), RulesVersion: view.ProgramVersion, Leader: stats.LeaderID,
 		Ready: n.ready() == nil, Server: n.recovery.self.server(), LedgerFrom: n.store.LedgerFrom(),
 		TokenEpochs: epochs, Term: stats.Term, CertificateExpiresAtMs: n.creds.Expires().UnixMilli(),
-		ExceptionsLeftBehind: n.features.exceptions.CountOldEpochOnly(n.keys.Current().Epochs()), AppliesProtocol: risk.ProtocolVersion,
+		ExceptionsLeftBehind: n.features.exceptions.CountWithoutNewestToken(n.keys.Current().Epochs()), AppliesProtocol: risk.ProtocolVersion,
 		ExceptionsAlone:  n.features.exceptions.OutdatedAlarm() != nil,
 		TokenCommitments: commitments, ReporterMissing: n.cfg.Reporter == "", Departure: n.institution.departure(),
 		Alarms: n.alarms(), Raft: n.cfg.Listen.Raft, Process: n.process.String(),

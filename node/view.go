@@ -28,7 +28,7 @@ func (n *Node) applyStoreChanges(cut store.TransactionChanges) {
 	batch := serving.BatchOf(cut)
 	if cut.RulesChanged {
 		err := serving.FillRules(&batch, n.store, n.creds.Identity.Institution)
-		if err := errors.Join(err, n.rules.brake.CorrectFormerSet(&batch)); err != nil {
+		if err := errors.Join(err, n.rules.brake.AdjustBaseline(&batch)); err != nil {
 			n.log.Error("alarm", "error", err)
 		}
 	}
@@ -54,11 +54,11 @@ func (n *Node) applyStoreChanges(cut store.TransactionChanges) {
 			n.log.Error("alarm", "error", err)
 		}
 	}
-	n.checker.Absorb(batch)
+	n.checker.ApplyBatch(batch)
 	n.rules.brake.Follow(&batch)
-	n.features.lookback.Absorb(&cut)
-	n.features.inbox.Absorb(&cut)
-	n.features.links.Absorb(&cut)
+	n.features.lookback.HandleTransaction(&cut)
+	n.features.inbox.HandleTransaction(&cut)
+	n.features.links.HandleTransaction(&cut)
 	if cut.RulesChanged {
 		n.rules.off.logChanges()
 	}
@@ -78,12 +78,12 @@ func (n *Node) applyStoreChanges(cut store.TransactionChanges) {
 // lacks reports whether a token had no linked listing at a version. The filter has every linked token, so
 // a token that is not in it has none.
 func (n *Node) lacks(version uint64, k store.Key) bool {
-	return n.checker.Lacks(version, check.Key{Kind: k.Kind, Token: k.Token})
+	return n.checker.IsUnlisted(version, check.Key{Kind: k.Kind, Token: k.Token})
 }
 
 // sum returns the filter's sum over a token's links at a version.
 func (n *Node) sum(version uint64, k store.Key) (uint16, bool) {
-	return n.checker.Sum(version, check.Key{Kind: k.Kind, Token: k.Token})
+	return n.checker.ListingChecksum(version, check.Key{Kind: k.Kind, Token: k.Token})
 }
 
 // BatchOf converts the changes of a transaction for package check, without rules and policy.
@@ -113,11 +113,11 @@ func (n *Node) resetView() error {
 	if n.keys.Current() == nil { // it has never had any
 		return n.keys.Err()
 	}
-	view, err := serving.StateAt(n.store, n.creds.Identity.Institution)
+	view, err := serving.StateForInstitution(n.store, n.creds.Identity.Institution)
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(n.rules.brake.CorrectFormerSet(&view), n.keys.Permits.Load(n.store), n.access.load(), n.institution.load(n.store), n.recovery.known.save()); err != nil {
+	if err := errors.Join(n.rules.brake.AdjustBaseline(&view), n.keys.Permits.Load(n.store), n.access.load(), n.institution.load(n.store), n.recovery.known.save()); err != nil {
 		return err
 	}
 	if n.checker.Load().Head.Size == 0 {

@@ -22,6 +22,12 @@ const MaxWords = MaxNoteBytes
 // Deprecated: Use [WarningAnswerPeriod].
 const WarningOpen = WarningAnswerPeriod
 
+// Deprecated: Use [MaxOfficialHoldDuration].
+const MaxReference = MaxOfficialHoldDuration
+
+// Deprecated: Use [ToLookUpOrder].
+const ToLookUp = ToLookUpOrder
+
 // Deprecated: Use [ValidateEffect].
 func Counts(list []Message, encoded []byte) error { return ValidateEffect(list, encoded) }
 

@@ -22,9 +22,9 @@ const (
 	AnswerWithin = 2 * time.Hour
 	// MaxHours is the longest hold, in hours, without a police or court order.
 	MaxHours = 72
-	// MaxReference is the maximum duration of a hold that cites a police or court order. It matches
+	// MaxOfficialHoldDuration is the maximum duration of a hold that cites a police or court order. It matches
 	// the period for which bank deposits can be frozen. The hold can be extended later.
-	MaxReference = 366 * 24 * time.Hour
+	MaxOfficialHoldDuration = 366 * 24 * time.Hour
 	// WarningAnswerPeriod is how long a warning can be answered.
 	WarningAnswerPeriod = 30 * 24 * time.Hour
 	// Retention is how long messages are kept after the end of their hold or warning.
@@ -76,10 +76,10 @@ const (
 
 // Tasks for the settlement system of the holder; see apiv1.Hold.ToDo.
 const (
-	ToLookUp  = "look_up" // find the order, and refuse if it cannot be held
-	ToHold    = "hold"
-	ToExtend  = "extend"
-	ToRelease = "release"
+	ToLookUpOrder = "look_up" // find the order, and refuse if it cannot be held
+	ToHold        = "hold"
+	ToExtend      = "extend"
+	ToRelease     = "release"
 )
 
 // Refusals lists the reasons for refusing a hold, and Releases the reasons for releasing the money.

@@ -104,7 +104,7 @@ func (h *HoldState) ViewFor(institution string) *apiv1.Hold {
 	return view
 }
 
-// nextTask returns what the holder's settlement system has to do: one of [ToLookUp], [ToHold],
+// nextTask returns what the holder's settlement system has to do: one of [ToLookUpOrder], [ToHold],
 // [ToExtend] and [ToRelease]. It is empty if there is nothing to do.
 func (h *HoldState) nextTask() string {
 	switch {
@@ -113,7 +113,7 @@ func (h *HoldState) nextTask() string {
 	case h.State == Refused && h.isAllowedAfterRefusal:
 		return ToHold
 	case h.State == Asked:
-		return ToLookUp
+		return ToLookUpOrder
 	case h.isHeld() && h.Withdrawn:
 		return ToRelease
 	case h.WantsLonger() && h.AllowedBy != "", h.isHeld() && h.isAllowedAfterRefusal:
@@ -394,7 +394,7 @@ func (h *HoldState) wrongStateError(sender string) error {
 	case h.isHeld():
 		return bilingual.Errorf("资金已止付至 %s，请解除止付或退回付款人", "id: the money is held until %s; release or return it", formatTime(h.HeldUntilMs))
 	case h.State != Asked && h.State != Lapsed:
-		return bilingual.Errorf("该请求已于 %[2]s 办结（%[1]s）", "id: the hold is %s since %s, so it has ended", Word(h.State), formatTime(h.EndedAtMs))
+		return bilingual.Errorf("该请求已于 %[2]s 办结（%[1]s）", "id: the hold is %s since %s, so it has ended", StateLabel(h.State), formatTime(h.EndedAtMs))
 	case h.Withdrawn && isAsker:
 		return bilingual.Errorf("该请求已于 %s 撤回，如仍需要请重新提出", "id: you have withdrawn the request at %s; ask again if you need it", formatTime(h.EndedAtMs))
 	case h.Withdrawn:

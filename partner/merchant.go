@@ -34,9 +34,9 @@ func SameMerchant(a, b []*apiv1.AskedToken) bool {
 	})
 }
 
-// ShareEpoch reports whether both lists have a token made with the same key. If they do not, their
+// HaveCommonEpoch reports whether both lists have a token made with the same key. If they do not, their
 // tokens differ even for the same merchant.
-func ShareEpoch(a, b []*apiv1.AskedToken) bool {
+func HaveCommonEpoch(a, b []*apiv1.AskedToken) bool {
 	return slices.ContainsFunc(a, func(x *apiv1.AskedToken) bool {
 		return slices.ContainsFunc(b, func(y *apiv1.AskedToken) bool { return x.Epoch == y.Epoch })
 	})

@@ -32,7 +32,7 @@ func Notice(state *HoldState, holder, contact string, now time.Time, chinese boo
 	case !h.Received:
 		return "", bilingual.Errorf("由持有资金的机构通知商户", "id: only the institution that has the money writes the notice to the merchant")
 	case h.State != Held && h.State != PartlyHeld:
-		return "", bilingual.Errorf("只有在资金止付期间才有商户通知（当前状态：%s）", "id: the hold is %s; there is a notice only while money is held", Word(h.State))
+		return "", bilingual.Errorf("只有在资金止付期间才有商户通知（当前状态：%s）", "id: the hold is %s; there is a notice only while money is held", StateLabel(h.State))
 	}
 	kind, isKnown := risk.RiskTypeOf(uint16(h.Code))
 	texts, end := englishNotice, time.UnixMilli(h.HeldUntilMs).In(now.Location()).Format("2 January 2006, 15:04 MST")

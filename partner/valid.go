@@ -102,9 +102,9 @@ func validateReference(m *apiv1.PartnerMessage) error {
 			"reference: is missing; a hold of more than %d hours needs the reference of a police or court order", MaxHours)
 	case m.UntilMs <= m.AtMs:
 		return bilingual.Errorf("请填写文书载明的截止日期，且不得早于今天", "until: is missing or has passed; give the end date of the police or court order")
-	case m.UntilMs > m.AtMs+MaxReference.Milliseconds():
+	case m.UntilMs > m.AtMs+MaxOfficialHoldDuration.Milliseconds():
 		return bilingual.Errorf("%s 距今超过 %d 天；届时请由公安机关或法院续期",
-			"until: %s is more than %d days ahead; give an earlier date, and have the order extended later", formatTime(m.UntilMs), int(MaxReference.Hours()/24))
+			"until: %s is more than %d days ahead; give an earlier date, and have the order extended later", formatTime(m.UntilMs), int(MaxOfficialHoldDuration.Hours()/24))
 	}
 	return nil
 }

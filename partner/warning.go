@@ -55,7 +55,7 @@ func (w *WarningState) Apply(m *apiv1.PartnerMessage) error {
 	case !slices.Contains([]string{Seen, Done, NotConfirmed}, m.What):
 		return bilingual.Errorf("没有 %q 这种答复", "answer: %q must be seen, done or not_confirmed", m.What)
 	case w.State == Done || w.State == NotConfirmed:
-		return bilingual.Errorf("该通知已于 %[2]s 办结（%[1]s）", "id: the warning is %s since %s, so it cannot be answered again", Word(w.State), formatTime(w.EndedAtMs))
+		return bilingual.Errorf("该通知已于 %[2]s 办结（%[1]s）", "id: the warning is %s since %s, so it cannot be answered again", StateLabel(w.State), formatTime(w.EndedAtMs))
 	case m.AtMs >= w.OpenUntil():
 		return bilingual.Errorf("答复期限已于 %s 届满", "id: the time for an answer ended at %s", formatTime(w.OpenUntil()))
 	case m.What == Done && !isHandlingResult(m.Code):

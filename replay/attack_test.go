@@ -49,7 +49,7 @@ func (n *network) liftsAll(t *testing.T, from, to uint64) {
 		var bodies []risk.Body
 		for ; from < to && len(items) < risk.MaxItems; from++ {
 			body := risk.Body{Data: []byte{}}
-			items = append(items, risk.Item{Op: risk.ItemLift, Target: risk.ItemID{Leaf: from}, Reason: risk.LiftError, Commitment: body.Commit()})
+			items = append(items, risk.Item{Op: risk.ItemLift, Target: risk.ItemID{Leaf: from}, Reason: risk.LiftWrongReport, Commitment: body.Commit()})
 			bodies = append(bodies, body)
 		}
 		n.now++

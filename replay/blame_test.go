@@ -45,7 +45,7 @@ func TestNoFlagOverrideBeatsDefaultReport(t *testing.T) {
 					f.Code = uint16(flags.code)
 				}
 				if flags.tier >= 0 {
-					f.Tier = risk.Tier(flags.tier)
+					f.EvidenceTier = risk.Tier(flags.tier)
 				}
 			})
 			if err != nil {

@@ -95,7 +95,7 @@ func (s *mistakeScenario) corroborateListings(n *network, m *member, terminal ui
 	for i := range uint32(len(n.members)) {
 		id, isListed := s.listings[reportedTerminal{n.members[i].reporter, terminal}]
 		if isListed && n.members[i] != m && s.isChosen(s.confirmedPerMille, id.Leaf) {
-			findings.List = append(findings.List, risk.Finding{Target: id, Result: risk.FoundRight})
+			findings.List = append(findings.List, risk.Finding{Target: id, Result: risk.FoundCorrect})
 		}
 	}
 	if len(findings.List) == 0 {
@@ -156,7 +156,7 @@ func (s *mistakeScenario) fileComplaint(n *network, reported reportedTerminal) e
 	if err != nil || s.refusedCount > refusedBefore || s.isChosen(s.unansweredPerMille, uint64(s.filedCount)) {
 		return err
 	}
-	s.scheduleStep(openComplaint{reported, id, n.now + answerAfter, risk.Confirm})
+	s.scheduleStep(openComplaint{reported, id, n.now + answerAfter, risk.ConfirmListing})
 	return nil
 }
 
@@ -169,7 +169,7 @@ func (s *mistakeScenario) scheduleStep(complaint openComplaint) {
 // Both always judge the listing correctly.
 func (s *mistakeScenario) answerComplaint(n *network, complaint openComplaint) error {
 	a, institution := risk.ComplaintAnswer{Complaint: complaint.id, Act: complaint.nextAct}, &n.hub
-	if complaint.nextAct == risk.Confirm {
+	if complaint.nextAct == risk.ConfirmListing {
 		for _, m := range n.members {
 			if m.reporter == complaint.reporter {
 				institution = m
@@ -182,7 +182,7 @@ func (s *mistakeScenario) answerComplaint(n *network, complaint openComplaint) e
 	emptyBody := risk.Body{Data: []byte{}}
 	err := s.countRefusal(n.send(institution, &risk.AnswerComplaints{Answers: []risk.ComplaintAnswer{a}},
 		[]risk.Item{{Op: risk.ItemSealedText, Commitment: emptyBody.Commit()}}, []risk.Body{emptyBody}))
-	if err == nil && a.Act == risk.Confirm {
+	if err == nil && a.Act == risk.ConfirmListing {
 		s.scheduleStep(openComplaint{complaint.reportedTerminal, complaint.id, n.now + decideAfter, risk.Uphold})
 	}
 	return err

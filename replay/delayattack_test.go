@@ -87,7 +87,7 @@ var followUpAttacks = map[string]func(r rival, firstLeaf, suspicionLeaf uint64){
 		r.report(mainTerminal, closureReport, risk.ListingBody{})
 	},
 	"retracts as false and reports again": func(r rival, firstLeaf, _ uint64) {
-		r.lift(firstLeaf, risk.LiftError)
+		r.lift(firstLeaf, risk.LiftWrongReport)
 		r.report(mainTerminal, closureReport, risk.ListingBody{Reference: "new"})
 	},
 	"undoes and reports again": func(r rival, firstLeaf, _ uint64) {

@@ -69,7 +69,7 @@ func found(at int64, institutions []uint32, rules []byte, customers int) (n *net
 		OnCut: func(cut store.TransactionChanges) {
 			batch := n.batchOf(cut)
 			for _, m := range n.members {
-				m.checker.Absorb(batch)
+				m.checker.ApplyBatch(batch)
 			}
 		}})
 	if err != nil {
@@ -133,7 +133,7 @@ func (n *network) open(joining map[uint32]*member, rules []byte) error {
 		if alarm != nil {
 			return alarm
 		}
-		checker.SetFresh(time.UnixMilli(n.now))
+		checker.MarkViewComplete(time.UnixMilli(n.now))
 		m.checker, n.members[i] = checker, m
 	}
 	return nil
@@ -210,7 +210,7 @@ func (n *network) publish(m *member, terminal uint32, item risk.Item, body risk.
 	if item.Origin.Kind == 0 {
 		item.Origin.Kind = risk.OriginOwn
 	}
-	body.Token, body.Epoch, body.Part, body.Action, body.Purposes = asked.Token, asked.Epoch, risk.PartSuspect, risk.Deny, risk.AllPurposes
+	body.Token, body.Epoch, body.Part, body.Action, body.Purposes = asked.Token, asked.Epoch, risk.CaseRoleSuspect, risk.Deny, risk.AllPurposes
 	data, err := body.Encode()
 	if err != nil {
 		return err
@@ -228,7 +228,7 @@ func (n *network) token(kind risk.Kind, number uint32) (risk.TokenLookup, error)
 	if known {
 		return asked, nil
 	}
-	asked, err := n.ring.List(kind, fmt.Sprintf("replay/%d", number))
+	asked, err := n.ring.TokenForListing(kind, fmt.Sprintf("replay/%d", number))
 	n.tokens[id] = asked
 	return asked, err
 }

@@ -97,7 +97,7 @@ func (d *reportingDesk) recordSuspicion(n *network, m *member, p *Payment) error
 	d.suspicious[p.Customer] = append(before, suspiciousPayment{p.At, p.Terminal})
 	for _, c := range before {
 		place := reportedPlace{m.reporter, c.terminal}
-		if c.terminal != p.Terminal && d.reported[place].Tier > 0 && max(p.At-c.at, c.at-p.At) < blame.Window {
+		if c.terminal != p.Terminal && d.reported[place].EvidenceTier > 0 && max(p.At-c.at, c.at-p.At) < blame.Window {
 			if err := d.reportTerminal(n, m, c.terminal); err != nil {
 				return err
 			}
@@ -143,7 +143,7 @@ func (d *reportingDesk) reportTerminal(n *network, m *member, terminal uint32) e
 	}
 	d.reported[place] = f
 	return n.publish(m, terminal, risk.Item{Code: f.Code, Expiry: n.now + listingLife, SourceDate: n.now},
-		risk.ListingBody{Tier: f.Tier, OccurredFrom: f.From, OccurredTo: f.To})
+		risk.ListingBody{Tier: f.EvidenceTier, OccurredFrom: f.From, OccurredTo: f.To})
 }
 
 // isReportedByOthers reports whether another institution says that cards are misused at a terminal.

@@ -22,7 +22,7 @@ type stoppedAtPlace struct {
 // its listings (blacklist entries) stop blocking payments. Such listings are said to be "at rest".
 func (n *network) setRestThreshold(institutions uint16) error {
 	policy := *risk.PolicyOf(risk.ProtocolVersion)
-	policy.Version, policy.Rest = 1, institutions
+	policy.Version, policy.RestThreshold = 1, institutions
 	return n.send(&n.hub, &risk.SetPolicy{Policy: policy}, nil, nil)
 }
 
@@ -39,7 +39,7 @@ func (d *reportingDesk) recordStopped(m *member, p *Payment, verdict *risk.Verdi
 	payerHistory := &m.query.Facts().ByRole[risk.RolePayer].Moves // counters of the payer's recent payments
 	place := reportedPlace{m.reporter, p.Terminal}
 	d.stopped[place] = append(d.stopped[place], stoppedAtPlace{isFraud: p.Fraud, outcomeKnownAt: outcomeKnownAt, StoppedPayment: blame.StoppedPayment{
-		At: p.At, Payer: strconv.Itoa(int(p.Customer)), Usual: blame.IsUsualAmount(payerHistory.Payments, payerHistory.Mean, p.Amount)}})
+		At: p.At, Payer: strconv.Itoa(int(p.Customer)), HasUsualAmount: blame.IsUsualAmount(payerHistory.Payments, payerHistory.Mean, p.Amount)}})
 }
 
 // reportCleanPlaces reports the blacklisted terminals that show no more fraud. It simulates

@@ -20,7 +20,7 @@ func TestRestingListingsStopFewerGoodPayments(t *testing.T) {
 	payments := world.Generate()
 	simulate := func(payments []Payment, restThreshold uint16, liars int) (*Tally, error) {
 		o := options()
-		o.Rest, o.customers = restThreshold, 4*customersOf(payments)/int(o.Institutions)
+		o.RestThreshold, o.customers = restThreshold, 4*customersOf(payments)/int(o.Institutions)
 		simulation, err := newPolicySimulation(&o, Default)
 		if err != nil {
 			return nil, err

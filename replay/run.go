@@ -19,13 +19,13 @@ import (
 
 // Options say how the world is.
 type Options struct {
-	Institutions uint32        // customers are theirs by number
-	Delay        time.Duration // from a fraud to the report of it
-	Life         time.Duration // of a report under the policies of old
-	NoAmountRule bool          // leave out the rule for large amounts
-	Rest         uint16        // put cases to rest if so many institutions find a place clean; 0 for never
-	WatchPayers  bool          // turn on the rule that watches payers after a suspicious payment
-	Progress     func(payments int)
+	Institutions  uint32        // customers are theirs by number
+	Delay         time.Duration // from a fraud to the report of it
+	Life          time.Duration // of a report under the policies of old
+	NoAmountRule  bool          // leave out the rule for large amounts
+	RestThreshold uint16        // put cases to rest if so many institutions find a place clean; 0 for never
+	WatchPayers   bool          // turn on the rule that watches payers after a suspicious payment
+	Progress      func(payments int)
 
 	customers int // room for so many in what an institution remembers
 }
@@ -168,8 +168,8 @@ func (pl *play) run(ctx context.Context, payments []Payment, institutions []uint
 	if err != nil {
 		return err
 	}
-	if pl.desk != nil && pl.options.Rest != 0 {
-		if err := n.setRestThreshold(pl.options.Rest); err != nil {
+	if pl.desk != nil && pl.options.RestThreshold != 0 {
+		if err := n.setRestThreshold(pl.options.RestThreshold); err != nil {
 			return errors.Join(err, n.close())
 		}
 	}
@@ -236,7 +236,7 @@ func (pl *play) through(ctx context.Context, n *network, payments []Payment, sto
 
 // endDay has the institutions report clean places before the first payment of each day.
 func (pl *play) endDay(n *network, at int64) error {
-	if pl.desk == nil || pl.options.Rest == 0 || at/day == pl.today {
+	if pl.desk == nil || pl.options.RestThreshold == 0 || at/day == pl.today {
 		return nil
 	}
 	pl.today, n.now = at/day, max(n.now, at)

@@ -17,11 +17,11 @@ type RecordApplication struct {
 	Keys       []PublicKey
 }
 
-// Advance moves an institution to another stage.
+// ChangeStage moves an institution to another stage.
 //
 //	reporter 16 | u8 to | u8 purposes | proof 32 | u64 size | root 32 |
 //	text comment
-type Advance struct {
+type ChangeStage struct {
 	Reporter ID
 	To       Stage
 	Purposes Purpose // permitted uses of shared data; only for StageSigned
@@ -44,7 +44,7 @@ type RevokeCertificate struct {
 
 // Kind returns [KindRecordApplication].
 func (*RecordApplication) Kind() CommandKind { return KindRecordApplication }
-func (*Advance) Kind() CommandKind           { return KindAdvance }
+func (*ChangeStage) Kind() CommandKind       { return KindChangeStage }
 func (*RevokeCertificate) Kind() CommandKind { return KindRevokeCertificate }
 
 func (p *RecordApplication) appendTo(dst []byte) []byte {
@@ -56,13 +56,13 @@ func (p *RecordApplication) read(r *reader) {
 	p.Reporter, p.Role, p.Commitment, p.Keys = r.id(), InstitutionRole(r.u8()), r.hash(), r.keys()
 }
 
-func (p *Advance) appendTo(dst []byte) []byte {
+func (p *ChangeStage) appendTo(dst []byte) []byte {
 	dst = append(append(dst, p.Reporter[:]...), uint8(p.To), uint8(p.Purposes))
 	dst = putU64(append(dst, p.Proof[:]...), p.Size)
 	return putText(append(dst, p.Root[:]...), p.Comment)
 }
 
-func (p *Advance) read(r *reader) {
+func (p *ChangeStage) read(r *reader) {
 	p.Reporter, p.To, p.Purposes, p.Proof = r.id(), Stage(r.u8()), Purpose(r.u8()), r.hash()
 	p.Size, p.Root, p.Comment = r.u64(), r.hash(), r.text(MaxNameBytes)
 }
@@ -129,7 +129,7 @@ func (p *RecordApplication) apply(s *stateMachine) error {
 	return s.newInstitution(&Institution{Reporter: p.Reporter, Role: p.Role, Commitment: p.Commitment, Stage: StageApplied}, p.Keys)
 }
 
-func (p *Advance) apply(s *stateMachine) error {
+func (p *ChangeStage) apply(s *stateMachine) error {
 	inst := &Institution{Reporter: p.Reporter}
 	raw, err := s.load(inst.key(), inst.read)
 	switch {
@@ -165,7 +165,7 @@ func (p *Advance) apply(s *stateMachine) error {
 
 // validateFields validates the fields of the command. Each stage needs its own fields, and refuses those
 // of other stages.
-func (p *Advance) validateFields() error {
+func (p *ChangeStage) validateFields() error {
 	compared := p.Size > 0 && !p.Root.IsZero()
 	switch {
 	case (p.To == StageShadow) == p.Proof.IsZero():

@@ -44,8 +44,8 @@ func (network *testNetwork) bringTo(stage Stage) actor {
 }
 
 // newAdvance returns a move to a stage, with the fields that this move needs.
-func newAdvance(to Stage) *Advance {
-	p := &Advance{Reporter: idNamed("new"), To: to, Comment: "as agreed"}
+func newAdvance(to Stage) *ChangeStage {
+	p := &ChangeStage{Reporter: idNamed("new"), To: to, Comment: "as agreed"}
 	switch to {
 	case StageShadow:
 		p.Proof = Hash{1}
@@ -174,7 +174,7 @@ func TestQuarantinedInstitutionCanLiftItsListings(t *testing.T) {
 		t.Fatalf("the report came to %v", res.Outcomes[0])
 	}
 	network.mustAccept(network.command(hub, 1, newAdvance(StageQuarantined)), nil)
-	item, body := newLiftItem(id, LiftError)
+	item, body := newLiftItem(id, LiftWrongReport)
 	if res := network.mustAccept(network.command(who, 1, &Listings{}, item), []Body{body}); res.Outcomes[0].Status != Lifted {
 		t.Errorf("the lift came to %v", res.Outcomes[0])
 	}
@@ -193,7 +193,7 @@ func TestListingsOutliveTheirReporter(t *testing.T) {
 		if l, err := LoadListing(network.state, id); err != nil || l == nil || !l.ActiveAt(network.now) {
 			t.Errorf("after %v the listing is %+v, %v", ways, l, err)
 		}
-		item, body := newLiftItem(id, LiftError)
+		item, body := newLiftItem(id, LiftWrongReport)
 		if res := network.mustAccept(network.command(hub, 1, &Listings{}, item), []Body{body}); res.Outcomes[0].Status != Lifted {
 			t.Errorf("after %v the hub's lift came to %v", ways, res.Outcomes[0])
 		}
@@ -247,13 +247,13 @@ func TestInstitutionThatHasLeftCannotChangeKeys(t *testing.T) {
 }
 
 func TestMovesWithWrongFieldsAreRefused(t *testing.T) {
-	for name, spoil := range map[string]func(*Advance){
-		"a proof":        func(p *Advance) { p.Proof = Hash{1} },
-		"a head":         func(p *Advance) { p.Size, p.Root = 3, Hash{1} },
-		"half a head":    func(p *Advance) { p.Size = 3 },
-		"purposes":       func(p *Advance) { p.Purposes = PurposeAML },
-		"a line break":   func(p *Advance) { p.Comment = "a\nb" },
-		"nobody's stage": func(p *Advance) { p.To = 77 },
+	for name, spoil := range map[string]func(*ChangeStage){
+		"a proof":        func(p *ChangeStage) { p.Proof = Hash{1} },
+		"a head":         func(p *ChangeStage) { p.Size, p.Root = 3, Hash{1} },
+		"half a head":    func(p *ChangeStage) { p.Size = 3 },
+		"purposes":       func(p *ChangeStage) { p.Purposes = PurposeAML },
+		"a line break":   func(p *ChangeStage) { p.Comment = "a\nb" },
+		"nobody's stage": func(p *ChangeStage) { p.To = 77 },
 	} {
 		network := newProtocol2World(t)
 		network.bringTo(StageApplied)
@@ -266,7 +266,7 @@ func TestMovesWithWrongFieldsAreRefused(t *testing.T) {
 	for _, to := range []Stage{StageShadow, StageSigned} {
 		network := newProtocol2World(t)
 		network.bringTo(to - 1)
-		network.mustRefuse(network.command(hub, 2, &Advance{Reporter: idNamed("new"), To: to}), nil, BadField)
+		network.mustRefuse(network.command(hub, 2, &ChangeStage{Reporter: idNamed("new"), To: to}), nil, BadField)
 	}
 }
 

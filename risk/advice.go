@@ -82,28 +82,28 @@ func ParseRole(name string) (Role, error) {
 	return Role(n), err
 }
 
-// Part is the role of a listed subject in the reported case.
-type Part uint8
+// CaseRole is the role of a listed subject in the reported case.
+type CaseRole uint8
 
 // The parts of a listed subject.
 const (
-	PartSuspect Part = 1 + iota
-	PartVictim       // the listing protects the subject, who is warned and not refused
-	PartLinked
+	CaseRoleSuspect CaseRole = 1 + iota
+	CaseRoleVictim           // the listing protects the subject, who is warned and not refused
+	CaseRoleLinked
 	parts
 )
 
-var partNames = [parts]string{PartSuspect: "suspect", PartVictim: "victim", PartLinked: "linked"}
+var partNames = [parts]string{CaseRoleSuspect: "suspect", CaseRoleVictim: "victim", CaseRoleLinked: "linked"}
 
-func (p Part) String() string { return nameOf(partNames[:], uint8(p), "role") }
+func (p CaseRole) String() string { return nameOf(partNames[:], uint8(p), "role") }
 
-// Valid reports whether this protocol has the part.
-func (p Part) Valid() bool { return p > 0 && p < parts }
+// Valid reports whether this protocol has the role.
+func (p CaseRole) Valid() bool { return p > 0 && p < parts }
 
-// ParsePart returns the part with this name.
-func ParsePart(name string) (Part, error) {
+// ParseCaseRole returns the role with this name.
+func ParseCaseRole(name string) (CaseRole, error) {
 	n, err := parseName(partNames[:], name, "role")
-	return Part(n), err
+	return CaseRole(n), err
 }
 
 // List is the list to which a listing belongs.

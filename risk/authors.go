@@ -7,16 +7,16 @@ type Authorship struct {
 	Kind   CommandKind
 	Roles  []InstitutionRole
 	Quorum bool    // needs the founding threshold of hub keys
-	To     []Stage // only these stages need it; only for [KindAdvance]
+	To     []Stage // only these stages need it; only for [KindChangeStage]
 	Least  int     // needs at least so many keys, if the threshold is lower
 }
 
-// Authors returns a table of the permissions for all kinds of commands, for display.
-func Authors() []Authorship {
+// CommandPermissions returns a table of the permissions for all kinds of commands, for display.
+func CommandPermissions() []Authorship {
 	var table []Authorship
 	for kind := KindAdmit; kind < commandKindCount; kind++ {
 		row := Authorship{Kind: kind, Roles: slices.Clone(kind.spec().authors), Quorum: kind.spec().quorum || kind == KindAdmit}
-		if kind == KindAdvance {
+		if kind == KindChangeStage {
 			row.Quorum, row.To = true, thresholdStages()
 		}
 		if kind == KindProtect {

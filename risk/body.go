@@ -17,9 +17,9 @@ type Evidence struct {
 	Holder ID // reporting id of the institution that has the document
 }
 
-// Exit tells a listed subject how to appeal. The law demands that it names the remedy and the
+// AppealInstructions tells a listed subject how to appeal. The law demands that it names the remedy and the
 // necessary papers.
-type Exit struct {
+type AppealInstructions struct {
 	How    string
 	Papers string
 	Whom   string
@@ -39,7 +39,7 @@ type ListingBody struct {
 	Token Token
 	Epoch Epoch
 
-	Part       Part
+	Part       CaseRole
 	Category   string
 	Action     Advice // the advice of the reporter
 	Phases     uint8  // a bit for each phase, 1<<phase; zero means all
@@ -57,7 +57,7 @@ type ListingBody struct {
 	Tier      Tier
 	Handling  uint16 // PCAC handling result: the measure of the reporter
 	Evidence  []Evidence
-	Exit      Exit
+	Exit      AppealInstructions
 	Note      string
 	NoteZH    string
 }
@@ -132,7 +132,7 @@ func (b *ListingBody) decode(data []byte) error {
 	r := readerOf("body", data)
 	r.version()
 	r.fill(b.Token[:])
-	b.Epoch, b.Part, b.Category = Epoch(r.u32()), Part(r.u8()), r.text(MaxNameBytes)
+	b.Epoch, b.Part, b.Category = Epoch(r.u32()), CaseRole(r.u8()), r.text(MaxNameBytes)
 	b.Action, b.Phases, b.Purposes = Advice(r.u8()), r.u8(), Purpose(r.u8())
 	b.LegalBasis = r.text(MaxTextBytes)
 	b.OccurredFrom, b.OccurredTo, b.Found = r.i64(), r.i64(), r.i64()
@@ -140,7 +140,7 @@ func (b *ListingBody) decode(data []byte) error {
 	b.Channel, b.Reference = r.text(MaxNameBytes), r.text(MaxNameBytes)
 	b.Tier, b.Handling = Tier(r.u8()), r.u16()
 	b.Evidence = readEvidence(r)
-	b.Exit = Exit{How: r.text(MaxTextBytes), Papers: r.text(MaxTextBytes), Whom: r.text(MaxTextBytes), Days: r.u16()}
+	b.Exit = AppealInstructions{How: r.text(MaxTextBytes), Papers: r.text(MaxTextBytes), Whom: r.text(MaxTextBytes), Days: r.u16()}
 	b.Note, b.NoteZH = r.text(MaxTextBytes), r.text(MaxTextBytes)
 	if err := r.done(); err != nil {
 		return err

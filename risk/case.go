@@ -19,7 +19,7 @@ type CaseMember struct {
 
 // Case links a listing to the other listings of its case.
 //
-// In the listing's stored record, the case follows the [MeasureCounts] counters. If there is a
+// In the listing's stored record, the case follows the [CountsByMeasure] counters. If there is a
 // case, the counters are written even if they are all zero. Three other optional values are stored
 // with the case. One of them is the cause, which is the ID of a text that says why the listing was
 // ended, suspended or resumed. The layout is:

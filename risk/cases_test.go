@@ -76,7 +76,7 @@ func TestCaseCountsAsOneReport(t *testing.T) {
 		t.Errorf("same identifiers in another order: got %v, want no new listing", got)
 	}
 	phone := network.currentListings(KindPhone, 1)[0]
-	if out := network.lift(hub, phone.ID, LiftError); out.Status != Lifted {
+	if out := network.lift(hub, phone.ID, LiftWrongReport); out.Status != Lifted {
 		t.Fatalf("got %+v", out)
 	}
 	for _, l := range network.state.listings() {
@@ -148,7 +148,7 @@ func TestCasesWithSharedIdentifierEndSeparately(t *testing.T) {
 		return []report{shop, owner}
 	}
 	network.publish(acquirer, 1, merchant(1)...)
-	if got := outcomeStatuses(network.publish(acquirer, 1, merchant(2)...)); !slices.Equal(got, []Status{Created, CreatedParallel}) {
+	if got := outcomeStatuses(network.publish(acquirer, 1, merchant(2)...)); !slices.Equal(got, []Status{Created, CreatedAdditional}) {
 		t.Fatalf("got %v", got)
 	}
 	for n := range uint64(2) {
@@ -175,7 +175,7 @@ func TestParallelListingsAreCapped(t *testing.T) {
 	for round, want := range []Status{Created, Unchanged} {
 		for n := range uint64(MaxParallelListings + 5) {
 			got := outcomeStatuses(network.publish(acquirer, 1, merchantReports(n)...))
-			if shared := n > MaxParallelListings; got[0] != want || shared != (got[1] == Shared) {
+			if shared := n > MaxParallelListings; got[0] != want || shared != (got[1] == TooManyListings) {
 				t.Errorf("round %d, merchant %d: %v", round, n, got)
 			}
 		}
@@ -209,19 +209,19 @@ func TestRevisionOfOneIdentifierAppliesToTheCase(t *testing.T) {
 func TestOneIdentifierCanLeaveItsCase(t *testing.T) {
 	network := newNetworkWithCases(t)
 	network.publish(acquirer, 1, newCaseReports(network, nil, KindMerchant, KindPerson, KindPhone)...)
-	if out := network.lift(acquirer, network.currentListings(KindPhone, 1)[0].ID, LiftAlone); out.Status != Lifted {
+	if out := network.lift(acquirer, network.currentListings(KindPhone, 1)[0].ID, LiftKeepingCase); out.Status != Lifted {
 		t.Fatalf("got %+v", out)
 	}
 	if len(network.currentListings(KindPhone, 1)) != 0 || len(network.currentListings(KindMerchant, 1)[0].members()) != 2 {
 		t.Error("the phone is still listed, or other listings of the case have ended too")
 	}
-	network.lift(acquirer, network.currentListings(KindPerson, 1)[0].ID, LiftAlone)
+	network.lift(acquirer, network.currentListings(KindPerson, 1)[0].ID, LiftKeepingCase)
 	if merchant := network.currentListings(KindMerchant, 1)[0]; merchant.Case != nil {
 		t.Errorf("the merchant still has a case with %v", merchant.Case.Members)
 	}
 	oldNetwork := newTestNetwork(t)
 	oldNetwork.publish(acquirer, 1, reportOn(KindPhone, 1, oldNetwork.now))
-	if out := oldNetwork.lift(acquirer, oldNetwork.currentListings(KindPhone, 1)[0].ID, LiftAlone); out.Refusal != BadField {
+	if out := oldNetwork.lift(acquirer, oldNetwork.currentListings(KindPhone, 1)[0].ID, LiftKeepingCase); out.Refusal != BadField {
 		t.Errorf("under protocol 1: %+v", out)
 	}
 }

@@ -10,7 +10,7 @@ package risk
 // firstProtocolWithCauses is the first protocol that stores causes.
 const firstProtocolWithCauses = 3
 
-// Cause is the record that tracks a stored reason. The text is stored separately, and Commitment is
+// StoredText is the record that tracks a stored reason. The text is stored separately, and Commitment is
 // its hash. A cause is kept at least as long as the listings that refer to it, unless [Erase]
 // destroys it.
 //
@@ -19,7 +19,7 @@ const firstProtocolWithCauses = 3
 //
 //	key:   'C' | u64 leaf | u16 item
 //	value: commitment 32 | i64 until
-type Cause struct {
+type StoredText struct {
 	ID         ItemID
 	Commitment Hash
 	Until      int64 // when the record and the text can be removed
@@ -27,15 +27,17 @@ type Cause struct {
 
 func causeKey(id ItemID) []byte { return keyOf(tableCause, id.AppendTo(nil)) }
 
-func (c *Cause) key() []byte { return causeKey(c.ID) }
+func (c *StoredText) key() []byte { return causeKey(c.ID) }
 
-func (c *Cause) appendTo(dst []byte) []byte { return putI64(append(dst, c.Commitment[:]...), c.Until) }
+func (c *StoredText) appendTo(dst []byte) []byte {
+	return putI64(append(dst, c.Commitment[:]...), c.Until)
+}
 
-func (c *Cause) read(r *reader) { c.Commitment, c.Until = r.hash(), r.i64() }
+func (c *StoredText) read(r *reader) { c.Commitment, c.Until = r.hash(), r.i64() }
 
-// ReadCause decodes the record of a [Cause].
-func ReadCause(key, value []byte) (*Cause, error) {
-	c := &Cause{ID: ReadItemID(key[1:])}
+// ReadStoredText decodes the record of a [StoredText].
+func ReadStoredText(key, value []byte) (*StoredText, error) {
+	c := &StoredText{ID: ReadItemID(key[1:])}
 	return c, readRecord(value, c.read)
 }
 
@@ -46,7 +48,7 @@ func (s *stateMachine) applyWithCause(id ItemID, item *Item, body Body, apply fu
 		return apply(item, body)
 	}
 	if s.cause.Until == 0 { // no earlier item was accepted, so this one provides the cause
-		s.cause = Cause{ID: id, Commitment: item.Commitment}
+		s.cause = StoredText{ID: id, Commitment: item.Commitment}
 	}
 	s.itemHasCause = true
 	out, err := apply(item, body)
@@ -84,7 +86,7 @@ func (s *stateMachine) extendCauseRetention(l *Listing) error {
 	if l.Cause == (ItemID{}) || l.Cause.Leaf == s.leaf { // no cause, or one that saveCause has yet to save
 		return nil
 	}
-	c := &Cause{ID: l.Cause}
+	c := &StoredText{ID: l.Cause}
 	raw, err := s.load(c.key(), c.read)
 	oldUntil := c.Until
 	if err != nil || raw == nil || oldUntil >= l.purgeAt() {
@@ -101,7 +103,7 @@ func (s *stateMachine) sweepCauses(now int64) error {
 		return err
 	}
 	for _, key := range keys {
-		c := &Cause{ID: ReadItemID(key[1:])}
+		c := &StoredText{ID: ReadItemID(key[1:])}
 		raw, err := s.load(key, c.read)
 		if err != nil {
 			return err

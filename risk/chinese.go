@@ -33,26 +33,26 @@ func (w *Weight) Chinese() string {
 	return string(append(text, "）"...))
 }
 
-// The default appeal instructions (an [Exit]), used if the reporter of a listing provides none.
+// The default appeal instructions (an [AppealInstructions]), used if the reporter of a listing provides none.
 var (
-	defaultExit = Exit{
+	defaultExit = AppealInstructions{
 		How:    "Ask for the report to be looked at again, and say what is wrong with it.",
 		Papers: "A document of identity, and what shows that the report is wrong.",
 		Whom:   "The institution that showed you this notice; it passes the request on to the one that reported.",
 		Days:   7,
 	}
-	defaultExitInChinese = Exit{
+	defaultExitInChinese = AppealInstructions{
 		How:    "请提出复核申请，并说明报送信息中的错误。",
 		Papers: "身份证明文件，以及能够证明报送有误的材料。",
 		Whom:   "向您出示本通知的机构；由其转交报送机构处理。",
 	}
 )
 
-// DefaultExit returns the appeal instructions that apply if a reporter provides none.
-func DefaultExit() Exit { return defaultExit }
+// DefaultAppealInstructions returns the appeal instructions that apply if a reporter provides none.
+func DefaultAppealInstructions() AppealInstructions { return defaultExit }
 
-// Chinese translates the texts of [DefaultExit]. Texts written by the reporter are left unchanged.
-func (e Exit) Chinese() Exit {
+// Chinese translates the texts of [DefaultAppealInstructions]. Texts written by the reporter are left unchanged.
+func (e AppealInstructions) Chinese() AppealInstructions {
 	if e.How == defaultExit.How {
 		e.How = defaultExitInChinese.How
 	}

@@ -4,7 +4,7 @@ import "time"
 
 // From protocol 6 on, a listing (a blacklist entry) is cleared if it is lifted as a false report or
 // ended by a complaint. Clearing has two phases. First the listing's text is destroyed. The text is
-// everything in the body except the token, which is the hashed identifier. After [TokenDays], the
+// everything in the body except the token, which is the hashed identifier. After [ClearedTokenRetentionDays], the
 // token is destroyed too.
 //
 // Three values, called the remains, are kept so that a repetition of the false report can be
@@ -22,12 +22,12 @@ import "time"
 // the ledger cannot compute them from the destroyed body.
 //
 // An [Undo] also destroys the text. The reporter may send an undone report again, so no remains are
-// needed, and the whole record is removed after [TokenDays]. If the undo flags the report as abuse,
+// needed, and the whole record is removed after [ClearedTokenRetentionDays]. If the undo flags the report as abuse,
 // the record stays.
 const (
-	// TokenDays is the number of days for which a cleared listing keeps its token. Until the token
+	// ClearedTokenRetentionDays is the number of days for which a cleared listing keeps its token. Until the token
 	// is destroyed, the listing can still be looked up.
-	TokenDays = 30
+	ClearedTokenRetentionDays = 30
 
 	remainsLength = 16 + 4 + 2 // mark, reference and day
 
@@ -35,7 +35,7 @@ const (
 	phaseOnlyMark  = 2 // the body contains only the mark
 )
 
-const tokenMillis = TokenDays * int64(24*time.Hour/time.Millisecond)
+const tokenMillis = ClearedTokenRetentionDays * int64(24*time.Hour/time.Millisecond)
 
 // computeMark returns the hash that replaces a destroyed token; see [Mark].
 func computeMark(token Token, reporter ID, origin Origin) Token {
@@ -87,7 +87,7 @@ func (l *Listing) isNewEvidence(body *ListingBody) bool {
 
 // bareBody returns the body of a cleared listing, which contains only the token or the mark.
 func bareBody(token Token, epoch Epoch) Body {
-	body := ListingBody{Token: token, Epoch: epoch, Part: PartSuspect, Action: Allow, Purposes: AllPurposes}
+	body := ListingBody{Token: token, Epoch: epoch, Part: CaseRoleSuspect, Action: Allow, Purposes: AllPurposes}
 	data, err := body.Encode()
 	if err != nil {
 		panic(err) // cannot happen, because no field exceeds a limit
@@ -326,10 +326,10 @@ func (s *stateMachine) eraseListing(id ListingID) (Outcome, error) {
 	return Outcome{Status: Erased, Target: id, Left: remains}, s.dropCause(l.Cause)
 }
 
-// dropCause destroys a stored text and removes its [Cause] record. The text is either the reason
+// dropCause destroys a stored text and removes its [StoredText] record. The text is either the reason
 // for a change to a listing, or a text of a complaint.
 func (s *stateMachine) dropCause(id ItemID) error {
-	c := &Cause{ID: id}
+	c := &StoredText{ID: id}
 	raw, err := s.load(c.key(), c.read)
 	if err != nil || raw == nil {
 		return err

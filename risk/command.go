@@ -131,7 +131,7 @@ func (c *Command) validate() error {
 	if c.Time <= 0 || c.Time > MaxTimeMillis {
 		return refuse(BadLifetime, "time", "must be in milliseconds since 1970, up to the year 9999")
 	}
-	if c.NotAfter < c.Time || c.NotAfter-c.Time > MaxNotAfterMillis {
+	if c.NotAfter < c.Time || c.NotAfter-c.Time > MaxCommandValidityMillis {
 		return refuse(BadLifetime, "not_after", "must be at the command's time or up to 24 hours later")
 	}
 	if c.Signers[0].Reporter != c.Author {

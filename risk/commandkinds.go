@@ -27,7 +27,7 @@ const (
 
 	// From protocol 2 on:
 	KindRecordApplication CommandKind = 15 // record the application of an institution
-	KindAdvance           CommandKind = 16 // change the admission stage of an institution
+	KindChangeStage       CommandKind = 16 // change the admission stage of an institution
 	KindRevokeCertificate CommandKind = 17 // revoke a TLS certificate
 	KindSetPolicy         CommandKind = 18 // set how much weight reports carry
 	KindSetMaxLifetimes   CommandKind = 19 // set the maximum lifetime of listings per risk code
@@ -59,7 +59,7 @@ const (
 
 	// From protocol 8 on:
 	KindUndo           CommandKind = 35 // revert a reporter's changes to listings
-	KindStageRules     CommandKind = 36 // roll out a rule set, or limit how many payments it may stop
+	KindSetRulesStage  CommandKind = 36 // roll out a rule set, or limit how many payments it may stop
 	KindRollbackPolicy CommandKind = 37 // go back to the previous policy for weighing reports
 	KindSetPurposes    CommandKind = 38 // change what an institution may use the data for
 	KindExtend         CommandKind = 39 // extend listings without changing their content
@@ -99,7 +99,7 @@ var commands = [...]commandSpec{
 	KindAdmit:         {name: "admit", purpose: "admit institutions", chinese: "接入机构", params: newParams[Admit], protocol: 1, authors: hubOnly},
 	KindAddKey:        {name: "add_key", purpose: "add keys", chinese: "登记密钥", params: newParams[AddKey], protocol: 1, authors: allRoles},
 	KindRetireKey:     {name: "retire_key", purpose: "retire keys", chinese: "停用密钥", params: newParams[RetireKey], protocol: 1, authors: allRoles},
-	KindPutNode:       {name: "put_node", purpose: "enter nodes", chinese: "登记节点", params: newParams[PutNode], protocol: 1, authors: hubOnly},
+	KindPutNode:       {name: "put_node", purpose: "enter nodes", chinese: "登记节点", params: newParams[NodeRecord], protocol: 1, authors: hubOnly},
 	KindRemoveNode:    {name: "remove_node", purpose: "remove nodes", chinese: "移除节点", params: newParams[RemoveNode], protocol: 1, authors: hubOnly},
 	KindListings:      {name: "listings", purpose: "report or end listings", chinese: "报送或解除名单记录", params: newParams[Listings], protocol: 1, authors: hubAndMembers, mainItemOp: ItemPublish},
 	KindPublishRules:  {name: "publish_rules", purpose: "publish rule sets", chinese: "发布规则集", params: newParams[PublishRules], protocol: 1, authors: hubOnly, mainItemOp: ItemDocument},
@@ -111,7 +111,7 @@ var commands = [...]commandSpec{
 	KindResetTime:     {name: "reset_time", purpose: "reset the network's time", chinese: "重设网络时间", params: newParams[ResetTime], protocol: 1, authors: hubOnly, quorum: true},
 
 	KindRecordApplication: {name: "apply", purpose: "enter applications", chinese: "提交接入申请", params: newParams[RecordApplication], protocol: 2, authors: hubOnly},
-	KindAdvance:           {name: "advance", purpose: "change an institution's stage", chinese: "变更机构准入阶段", params: newParams[Advance], protocol: 2, authors: hubOnly},
+	KindChangeStage:       {name: "advance", purpose: "change an institution's stage", chinese: "变更机构准入阶段", params: newParams[ChangeStage], protocol: 2, authors: hubOnly},
 	KindRevokeCertificate: {name: "revoke_certificate", purpose: "revoke certificates", chinese: "吊销证书", params: newParams[RevokeCertificate], protocol: 2, authors: hubOnly},
 	KindSetPolicy:         {name: "set_policy", purpose: "set the policy", chinese: "设定共享策略", params: newParams[SetPolicy], protocol: 2, authors: hubOnly, quorum: true},
 	KindSetMaxLifetimes:   {name: "set_lives", purpose: "set how long listings live", chinese: "设定名单记录有效期", params: newParams[SetMaxLifetimes], protocol: 2, authors: hubOnly, quorum: true},
@@ -138,7 +138,7 @@ var commands = [...]commandSpec{
 
 	KindUndo: {name: "undo", purpose: "take back changes of listings", chinese: "撤回名单变更", params: newParams[Undo], protocol: 8, authors: hubAndMembers},
 
-	KindStageRules:     {name: "stage_rules", purpose: "move rule sets from stage to stage", chinese: "分阶段启用规则集", params: newParams[StageRules], protocol: 8, authors: hubOnly},
+	KindSetRulesStage:  {name: "stage_rules", purpose: "move rule sets from stage to stage", chinese: "分阶段启用规则集", params: newParams[SetRulesStage], protocol: 8, authors: hubOnly},
 	KindRollbackPolicy: {name: "rollback_policy", purpose: "bring back the previous policy", chinese: "回退共享策略", params: newParams[RollbackPolicy], protocol: 8, authors: hubOnly},
 	KindSetPurposes:    {name: "set_purposes", purpose: "change an institution's purposes", chinese: "变更机构的数据用途", params: newParams[SetPurposes], protocol: 8, authors: hubOnly, quorum: true},
 

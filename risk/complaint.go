@@ -42,14 +42,14 @@ type Ground uint8
 
 // The grounds.
 const (
-	NotMe          Ground = 1 // the identifier does not belong to the reported person
-	IdentityStolen Ground = 2 // somebody else acted under the subject's name
-	WrongFacts     Ground = 3
-	Cured          Ground = 4 // the report was true, but no longer applies
-	NoReasonGiven  Ground = 5
+	NotMe           Ground = 1 // the identifier does not belong to the reported person
+	IdentityStolen  Ground = 2 // somebody else acted under the subject's name
+	WrongFacts      Ground = 3
+	NoLongerApplies Ground = 4 // the report was true, but no longer applies
+	NoReasonGiven   Ground = 5
 )
 
-var groundNames = [...]string{NotMe: "not_me", IdentityStolen: "identity_stolen", WrongFacts: "wrong_facts", Cured: "cured", NoReasonGiven: "no_reason_given"}
+var groundNames = [...]string{NotMe: "not_me", IdentityStolen: "identity_stolen", WrongFacts: "wrong_facts", NoLongerApplies: "cured", NoReasonGiven: "no_reason_given"}
 
 func (g Ground) String() string { return nameOf(groundNames[:], uint8(g), "ground") }
 
@@ -70,10 +70,10 @@ const (
 	IdentityChecked Basis = 1
 	FactsChecked    Basis = 2
 	WithPolice      Basis = 3 // the police or a court has opened a case
-	NotCured        Basis = 4
+	StillApplies    Basis = 4
 )
 
-var basisNames = [...]string{IdentityChecked: "identity_checked", FactsChecked: "facts_checked", WithPolice: "with_police", NotCured: "not_cured"}
+var basisNames = [...]string{IdentityChecked: "identity_checked", FactsChecked: "facts_checked", WithPolice: "with_police", StillApplies: "not_cured"}
 
 func (b Basis) String() string { return nameOf(basisNames[:], uint8(b), "basis") }
 
@@ -91,21 +91,21 @@ type ComplaintState uint8
 
 // The states. In [Conceded] and all states listed after it, the complaint is closed.
 const (
-	Open       ComplaintState = 1  // the reporter has to answer
-	MorePapers ComplaintState = 2  // the reporter waits for papers
-	Confirmed  ComplaintState = 3  // the reporter insists on the listing; the hub decides
-	Referred   ComplaintState = 4  // the reporter is not live, so the hub decides
-	Conceded   ComplaintState = 5  // the reporter agrees that the listing is wrong
-	Upheld     ComplaintState = 6  // the hub keeps the listing
-	Milder     ComplaintState = 7  // the hub reduced the advice or ruled the subject a victim
-	Overturned ComplaintState = 8  // the hub has ended the listing
-	Cancelled  ComplaintState = 9  // the filer withdrew the complaint
-	Lapsed     ComplaintState = 10 // nobody answered in time, so the listing ended
-	Void       ComplaintState = 11 // the listing ended for an unrelated reason
+	Open              ComplaintState = 1  // the reporter has to answer
+	AwaitingDocuments ComplaintState = 2  // the reporter waits for papers
+	Confirmed         ComplaintState = 3  // the reporter insists on the listing; the hub decides
+	Referred          ComplaintState = 4  // the reporter is not live, so the hub decides
+	Conceded          ComplaintState = 5  // the reporter agrees that the listing is wrong
+	Upheld            ComplaintState = 6  // the hub keeps the listing
+	Mitigated         ComplaintState = 7  // the hub reduced the advice or ruled the subject a victim
+	Overturned        ComplaintState = 8  // the hub has ended the listing
+	Cancelled         ComplaintState = 9  // the filer withdrew the complaint
+	Lapsed            ComplaintState = 10 // nobody answered in time, so the listing ended
+	Void              ComplaintState = 11 // the listing ended for an unrelated reason
 )
 
-var complaintStateNames = [...]string{Open: "open", MorePapers: "more_papers", Confirmed: "confirmed", Referred: "referred", Conceded: "conceded",
-	Upheld: "upheld", Milder: "amended", Overturned: "overturned", Cancelled: "cancelled", Lapsed: "lapsed", Void: "void"}
+var complaintStateNames = [...]string{Open: "open", AwaitingDocuments: "more_papers", Confirmed: "confirmed", Referred: "referred", Conceded: "conceded",
+	Upheld: "upheld", Mitigated: "amended", Overturned: "overturned", Cancelled: "cancelled", Lapsed: "lapsed", Void: "void"}
 
 func (s ComplaintState) String() string {
 	return nameOf(complaintStateNames[:], uint8(s), "complaint state")
@@ -126,7 +126,7 @@ func (s ComplaintState) WaitsFor() string {
 	switch s {
 	case Open:
 		return "reporter"
-	case MorePapers:
+	case AwaitingDocuments:
 		return "filer"
 	case Confirmed, Referred:
 		return "hub"
@@ -136,7 +136,7 @@ func (s ComplaintState) WaitsFor() string {
 }
 
 // Complaint is the stored record of a complaint. Its texts are sealed, that is, encrypted for the
-// institutions that may read them. They are stored separately; see [Cause].
+// institutions that may read them. They are stored separately; see [StoredText].
 //
 // Listings and texts are identified by a leaf and an item. The leaf is the index of a command in
 // the ledger, and the item is a position within that command. The byte layout is:
@@ -168,10 +168,10 @@ type ComplaintStep struct {
 	At    int64
 }
 
-// Since returns the time at which the current state began.
-func (c *Complaint) Since() int64 {
+// StateSince returns the time at which the current state began.
+func (c *Complaint) StateSince() int64 {
 	for _, step := range slices.Backward(c.Steps) {
-		if step.Act != Share {
+		if step.Act != ShareKeys {
 			return step.At
 		}
 	}
@@ -184,7 +184,7 @@ func (c *Complaint) Due(t int64) int64 {
 	switch state := c.StateAt(t); {
 	case state.Closed():
 		return 0
-	case state == MorePapers:
+	case state == AwaitingDocuments:
 		return c.Papers
 	default:
 		return c.By
@@ -229,16 +229,16 @@ func (c *Complaint) read(r *reader) {
 }
 
 // maxComplaintSteps allows for the longest sequence (file, ask for papers, send papers, confirm,
-// decide) plus [MaxShares] Share acts.
-const maxComplaintSteps = 5 + MaxShares
+// decide) plus [MaxKeyShares] ShareKeys acts.
+const maxComplaintSteps = 5 + MaxKeyShares
 
 // StateAt returns the state at time t. It does not detect that the listing ended for an unrelated
 // reason; see [Void].
 func (c *Complaint) StateAt(t int64) ComplaintState {
 	switch {
-	case (c.State == Open || c.State == MorePapers) && t >= c.Ends:
+	case (c.State == Open || c.State == AwaitingDocuments) && t >= c.Ends:
 		return Lapsed
-	case c.State == MorePapers && t >= c.Papers:
+	case c.State == AwaitingDocuments && t >= c.Papers:
 		return Open
 	}
 	return c.State
@@ -312,21 +312,21 @@ type ComplaintAct uint8
 
 // The actions. complaintTransitions defines who may take each action, and when.
 const (
-	Concede    ComplaintAct = 1
-	Confirm    ComplaintAct = 2
-	AskPapers  ComplaintAct = 3
-	SendPapers ComplaintAct = 4
-	Cancel     ComplaintAct = 5
-	Uphold     ComplaintAct = 6
-	Amend      ComplaintAct = 7
-	Overturn   ComplaintAct = 8
-	// Share grants another reader, or a newer key, access to the complaint's sealed texts. The
+	Concede        ComplaintAct = 1
+	ConfirmListing ComplaintAct = 2
+	AskPapers      ComplaintAct = 3
+	SendPapers     ComplaintAct = 4
+	Cancel         ComplaintAct = 5
+	Uphold         ComplaintAct = 6
+	Amend          ComplaintAct = 7
+	Overturn       ComplaintAct = 8
+	// ShareKeys grants another reader, or a newer key, access to the complaint's sealed texts. The
 	// item's body contains the decryption keys. The complaint's state does not change.
-	Share ComplaintAct = 9
+	ShareKeys ComplaintAct = 9
 )
 
-var complaintActNames = [...]string{Concede: "concede", Confirm: "confirm", AskPapers: "ask_papers", SendPapers: "send_papers",
-	Cancel: "cancel", Uphold: "uphold", Amend: "amend", Overturn: "overturn", Share: "share"}
+var complaintActNames = [...]string{Concede: "concede", ConfirmListing: "confirm", AskPapers: "ask_papers", SendPapers: "send_papers",
+	Cancel: "cancel", Uphold: "uphold", Amend: "amend", Overturn: "overturn", ShareKeys: "share"}
 
 func (a ComplaintAct) String() string {
 	return nameOf(complaintActNames[:], uint8(a), "act on a complaint")
@@ -342,7 +342,7 @@ func ParseComplaintAct(name string) (ComplaintAct, error) {
 type ComplaintAnswer struct {
 	Complaint ID
 	Act       ComplaintAct
-	Basis     Basis // only for [Confirm]
+	Basis     Basis // only for [ConfirmListing]
 	// AtMost is used only with [Amend]. It is the strictest advice that the listing may still give.
 	// Zero means that the hub rules instead that the subject is a victim, not a suspect.
 	AtMost Advice
@@ -374,21 +374,21 @@ func (p *AnswerComplaints) read(r *reader) {
 	}
 }
 
-// ClosedPeriod is a holiday, such as Spring Festival, that does not count towards deadlines. From
+// Holiday is a period, such as Spring Festival, that does not count towards deadlines. From
 // and To are Unix milliseconds, and To is exclusive.
-type ClosedPeriod struct{ From, To int64 }
+type Holiday struct{ From, To int64 }
 
 // Holidays lists the closed periods in chronological order. The hub sets them. The byte layout is:
 //
 //	key:   'D'
 //	value: u8 n { i64 from | i64 to }
-type Holidays struct{ Periods []ClosedPeriod }
+type Holidays struct{ Periods []Holiday }
 
 // SetHolidays replaces the list of closed periods. Deadlines that were computed earlier do not
 // change. The byte layout is:
 //
 //	u8 n { i64 from | i64 to }
-type SetHolidays struct{ Periods []ClosedPeriod }
+type SetHolidays struct{ Periods []Holiday }
 
 // Kind returns [KindSetHolidays].
 func (*SetHolidays) Kind() CommandKind { return KindSetHolidays }
@@ -400,7 +400,7 @@ func (*Holidays) key() []byte                  { return []byte{tableClosedDays} 
 func (d *Holidays) appendTo(dst []byte) []byte { return appendPeriods(dst, d.Periods) }
 func (d *Holidays) read(r *reader)             { d.Periods = readPeriods(r) }
 
-func appendPeriods(dst []byte, periods []ClosedPeriod) []byte {
+func appendPeriods(dst []byte, periods []Holiday) []byte {
 	dst = append(dst, uint8(len(periods)))
 	for _, p := range periods {
 		dst = putI64(putI64(dst, p.From), p.To)
@@ -408,15 +408,15 @@ func appendPeriods(dst []byte, periods []ClosedPeriod) []byte {
 	return dst
 }
 
-func readPeriods(r *reader) []ClosedPeriod {
+func readPeriods(r *reader) []Holiday {
 	n := int(r.u8())
-	if n > MaxClosedPeriods {
-		r.fail("has %d closed periods; at most %d are allowed", n, MaxClosedPeriods)
+	if n > MaxHolidays {
+		r.fail("has %d closed periods; at most %d are allowed", n, MaxHolidays)
 		return nil
 	}
-	periods := make([]ClosedPeriod, n)
+	periods := make([]Holiday, n)
 	for i := range periods {
-		periods[i] = ClosedPeriod{From: r.i64(), To: r.i64()}
+		periods[i] = Holiday{From: r.i64(), To: r.i64()}
 	}
 	return periods
 }

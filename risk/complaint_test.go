@@ -35,7 +35,7 @@ func (network *testNetwork) sendAnswers(c *Command) string {
 func (network *testNetwork) answerComplaint(author actor, name string, act ComplaintAct) string {
 	network.t.Helper()
 	a := ComplaintAnswer{Complaint: idNamed(name), Act: act}
-	if act == Confirm {
+	if act == ConfirmListing {
 		a.Basis = FactsChecked
 	}
 	if act == Amend {
@@ -76,7 +76,7 @@ func (network *testNetwork) countFalseReports(reporter actor) uint64 {
 // refused.
 var complaintParties = map[string]actor{"reporter": acquirer, "filer": wallet, "hub": hub, "auditor": auditor}
 
-// tryShare sends a Share action, which gives another reader access to the complaint's encrypted
+// tryShare sends a ShareKeys action, which gives another reader access to the complaint's encrypted
 // texts. It sends the action as the given role, and verifies that the complaint's state does not
 // change. The prepare function first moves the complaint into the given state.
 func tryShare(t *testing.T, state ComplaintState, role string, prepare func(network *testNetwork)) {
@@ -88,7 +88,7 @@ func tryShare(t *testing.T, state ComplaintState, role string, prepare func(netw
 	if role == "auditor" || role == "reporter" && state == Referred { // the reporter is in quarantine
 		want = "not_permitted"
 	}
-	got, after := network.answerComplaint(complaintParties[role], "one", Share), network.complaint("one")
+	got, after := network.answerComplaint(complaintParties[role], "one", ShareKeys), network.complaint("one")
 	if got != want || after.StateAt(network.now) != before.StateAt(network.now) || after.Due(network.now) != before.Due(network.now) {
 		t.Errorf("share: got %s, want %s; the complaint went from %+v to %+v", got, want, before, after)
 	}
@@ -97,7 +97,7 @@ func tryShare(t *testing.T, state ComplaintState, role string, prepare func(netw
 // This test tries every action by every party in every state. Each string in nextStates lists the
 // resulting states, in the order of acts. A "-" means that the action must be refused.
 func TestComplaintTransitions(t *testing.T) {
-	acts := []ComplaintAct{Concede, Confirm, AskPapers, SendPapers, Cancel, Uphold, Amend, Overturn}
+	acts := []ComplaintAct{Concede, ConfirmListing, AskPapers, SendPapers, Cancel, Uphold, Amend, Overturn}
 	runSteps := func(network *testNetwork, steps ...func()) {
 		for _, step := range steps {
 			step()
@@ -110,20 +110,20 @@ func TestComplaintTransitions(t *testing.T) {
 	}{
 		{Open, func(*testNetwork) {}, map[string]string{"reporter": "conceded confirmed more_papers - - - - -", "filer": "- - - - cancelled - - -"}},
 		{Open, func(network *testNetwork) { network.now += 8 * day }, map[string]string{"reporter": "conceded confirmed - - - - - -", "filer": "- - - - cancelled - - -"}},
-		{MorePapers, func(network *testNetwork) { network.answerComplaint(acquirer, "one", AskPapers) }, map[string]string{"reporter": "conceded confirmed - - - - - -", "filer": "- - - open cancelled - - -"}},
-		{Confirmed, func(network *testNetwork) { network.answerComplaint(acquirer, "one", Confirm) }, map[string]string{"reporter": "conceded - - - - - - -", "filer": "- - - - cancelled - - -", "hub": "- - - - - upheld amended overturned"}},
+		{AwaitingDocuments, func(network *testNetwork) { network.answerComplaint(acquirer, "one", AskPapers) }, map[string]string{"reporter": "conceded confirmed - - - - - -", "filer": "- - - open cancelled - - -"}},
+		{Confirmed, func(network *testNetwork) { network.answerComplaint(acquirer, "one", ConfirmListing) }, map[string]string{"reporter": "conceded - - - - - - -", "filer": "- - - - cancelled - - -", "hub": "- - - - - upheld amended overturned"}},
 		{Referred, func(network *testNetwork) {
-			network.mustAccept(network.command(hub, 2, &Advance{Reporter: acquirer.id, To: StageQuarantined}), nil)
+			network.mustAccept(network.command(hub, 2, &ChangeStage{Reporter: acquirer.id, To: StageQuarantined}), nil)
 		}, map[string]string{"reporter": "- - - - - - - -", "filer": "- - - - cancelled - - -", "hub": "- - - - - upheld amended overturned"}},
 		{Conceded, func(network *testNetwork) { network.answerComplaint(acquirer, "one", Concede) }, nil},
 		{Upheld, func(network *testNetwork) {
-			runSteps(network, func() { network.answerComplaint(acquirer, "one", Confirm) }, func() { network.answerComplaint(hub, "one", Uphold) })
+			runSteps(network, func() { network.answerComplaint(acquirer, "one", ConfirmListing) }, func() { network.answerComplaint(hub, "one", Uphold) })
 		}, nil},
-		{Milder, func(network *testNetwork) { // the state "amended"
-			runSteps(network, func() { network.answerComplaint(acquirer, "one", Confirm) }, func() { network.answerComplaint(hub, "one", Amend) })
+		{Mitigated, func(network *testNetwork) { // the state "amended"
+			runSteps(network, func() { network.answerComplaint(acquirer, "one", ConfirmListing) }, func() { network.answerComplaint(hub, "one", Amend) })
 		}, nil},
 		{Overturned, func(network *testNetwork) {
-			runSteps(network, func() { network.answerComplaint(acquirer, "one", Confirm) }, func() { network.answerComplaint(hub, "one", Overturn) })
+			runSteps(network, func() { network.answerComplaint(acquirer, "one", ConfirmListing) }, func() { network.answerComplaint(hub, "one", Overturn) })
 		}, nil},
 		{Cancelled, func(network *testNetwork) { network.answerComplaint(wallet, "one", Cancel) }, nil},
 		{Lapsed, func(network *testNetwork) { network.now += 22 * day }, nil},
@@ -209,24 +209,24 @@ func TestClosedComplaintRestoresExpiry(t *testing.T) {
 		atMost       Advice
 	}{
 		{"upheld", func(network *testNetwork) {
-			network.answerComplaint(acquirer, "one", Confirm)
+			network.answerComplaint(acquirer, "one", ConfirmListing)
 			network.answerComplaint(hub, "one", Uphold)
 		}, Active, 0, 0},
 		{"confirmed late and upheld", func(network *testNetwork) {
 			network.now += 12 * day
-			network.answerComplaint(acquirer, "one", Confirm)
+			network.answerComplaint(acquirer, "one", ConfirmListing)
 			network.answerComplaint(hub, "one", Uphold)
 		}, Active, 0, 0},
 		{"cancelled", func(network *testNetwork) { network.answerComplaint(wallet, "one", Cancel) }, Active, 0, 0},
 		{"made milder", func(network *testNetwork) {
-			network.answerComplaint(acquirer, "one", Confirm)
+			network.answerComplaint(acquirer, "one", ConfirmListing)
 			network.answerComplaint(hub, "one", Amend)
 		}, Active, 1, Observe},
 		{"conceded", func(network *testNetwork) { network.answerComplaint(acquirer, "one", Concede) }, LiftedError, 1, 0},
 		{"conceded late", func(network *testNetwork) { network.now += 12 * day; network.answerComplaint(acquirer, "one", Concede) }, LiftedError, 2, 0},
 		{"lifted by its reporter", func(network *testNetwork) { liftAsError(network, acquirer, network.complaint("one").Listing, report{}) }, LiftedError, 1, 0},
 		{"overturned", func(network *testNetwork) {
-			network.answerComplaint(acquirer, "one", Confirm)
+			network.answerComplaint(acquirer, "one", ConfirmListing)
 			network.answerComplaint(hub, "one", Overturn)
 		}, LiftedError, 2, 0},
 	} {
@@ -242,10 +242,10 @@ func TestClosedComplaintRestoresExpiry(t *testing.T) {
 	}
 }
 
-// The ground Cured means that the report was true, but the subject has since fixed the problem.
+// The ground NoLongerApplies means that the report was true, but the subject has since fixed the problem.
 func TestReporterIsNotPenalisedIfProblemWasCured(t *testing.T) {
 	network, id, _ := newNetworkWithListing(t)
-	network.fileComplaint(wallet, id, "one", Cured)
+	network.fileComplaint(wallet, id, "one", NoLongerApplies)
 	network.answerComplaint(acquirer, "one", Concede)
 	if l := network.listing(id); l.State != Withdrawn || network.countFalseReports(acquirer) != 0 {
 		t.Errorf("got state %s and %d false reports, want withdrawn and 0", l.State, network.countFalseReports(acquirer))
@@ -275,7 +275,7 @@ func TestAskPapersPostponesDeadline(t *testing.T) {
 func TestOverdueHubDecisionWeakensListing(t *testing.T) {
 	network, id, r := newNetworkWithListing(t)
 	network.fileComplaint(wallet, id, "one", WrongFacts)
-	network.answerComplaint(acquirer, "one", Confirm)
+	network.answerComplaint(acquirer, "one", ConfirmListing)
 	l := network.listing(id)
 	if l.IsLimitedToStepUpAt(network.now+43*day) || !l.IsLimitedToStepUpAt(network.now+45*day) || l.isUnansweredAt(network.now+45*day) || l.Item.Expiry != r.item.Expiry {
 		t.Errorf("got dispute %+v and expiry %d", l.Dispute, l.Item.Expiry)
@@ -288,7 +288,7 @@ func TestHubDecisionOnOwnListingNeedsAuditor(t *testing.T) {
 	network.publish(hub, 1, reportOn(KindPhone, 1, network.now))
 	id := ListingID{Leaf: uint64(len(network.log) - 1)}
 	network.fileComplaint(wallet, id, "one", WrongFacts)
-	network.answerComplaint(hub, "one", Confirm)
+	network.answerComplaint(hub, "one", ConfirmListing)
 	if got := network.answerComplaint(hub, "one", Uphold); got != "needs_cosigner" {
 		t.Errorf("decision without an auditor: got %s, want needs_cosigner", got)
 	}
@@ -346,23 +346,23 @@ func TestSecondComplaintNeeds90DaysOrRevision(t *testing.T) {
 func TestTextsCanBeSharedUntilTheyAreDestroyed(t *testing.T) {
 	network, id, _ := newNetworkWithListing(t)
 	network.fileComplaint(wallet, id, "one", WrongFacts)
-	// The last SharesOfHub of the permitted Share actions are reserved for the hub.
-	for n := range MaxShares - SharesOfHub {
-		if got := network.answerComplaint(acquirer, "one", Share); got != "noted" {
+	// The last KeySharesReservedForHub of the permitted ShareKeys actions are reserved for the hub.
+	for n := range MaxKeyShares - KeySharesReservedForHub {
+		if got := network.answerComplaint(acquirer, "one", ShareKeys); got != "noted" {
 			t.Fatalf("share %d: got %s, want noted", n+1, got)
 		}
 	}
-	if got := network.answerComplaint(wallet, "one", Share); got != "too_many" {
+	if got := network.answerComplaint(wallet, "one", ShareKeys); got != "too_many" {
 		t.Errorf("Share by the filer: got %s, want too_many", got)
 	}
-	network.answerComplaint(acquirer, "one", Confirm)
+	network.answerComplaint(acquirer, "one", ConfirmListing)
 	network.answerComplaint(hub, "one", Uphold)
 	network.now += (SealedTextDays - 1) * day
-	if got := network.answerComplaint(hub, "one", Share); got != "noted" {
+	if got := network.answerComplaint(hub, "one", ShareKeys); got != "noted" {
 		t.Errorf("Share by the hub in time: got %s, want noted", got)
 	}
 	network.now += 2 * day
-	if got := network.answerComplaint(hub, "one", Share); got != "ended" {
+	if got := network.answerComplaint(hub, "one", ShareKeys); got != "ended" {
 		t.Errorf("Share by the hub after %d days: got %s, want ended", SealedTextDays, got)
 	}
 	network.now += day
@@ -398,7 +398,7 @@ func TestOpenComplaintsAreLimited(t *testing.T) {
 }
 
 func TestHolidaysDoNotCountForDeadlines(t *testing.T) {
-	festival := Holidays{Periods: []ClosedPeriod{{foundingTime + 3*day, foundingTime + 10*day}, {foundingTime + 30*day, foundingTime + 31*day}}}
+	festival := Holidays{Periods: []Holiday{{foundingTime + 3*day, foundingTime + 10*day}, {foundingTime + 30*day, foundingTime + 31*day}}}
 	for _, c := range []struct{ from, days, want int64 }{{0, 2, 2}, {0, 3, 3}, {0, 7, 14}, {5, 7, 17}, {10, 7, 17}, {0, 24, 32}, {40, 7, 47}} {
 		if got := festival.AddDays(foundingTime+c.from*day, int(c.days)); got != foundingTime+c.want*day {
 			t.Errorf("%d days after day %d is day %.2f, want %d", c.days, c.from, float64(got-foundingTime)/float64(day), c.want)

@@ -135,14 +135,14 @@ func TestInvalidCommandsAreRefused(t *testing.T) {
 		"no keys":                   {func(c *Command) { c.Params, c.Items = &Admit{}, nil }, Malformed},
 		"too many keys":             {func(c *Command) { c.Params, c.Items = &Admit{Keys: seventeen}, nil }, Malformed},
 		"a key of no algorithm":     {func(c *Command) { c.Params, c.Items = &AddKey{}, nil }, Malformed},
-		"a long name":               {func(c *Command) { c.Params, c.Items = &PutNode{Name: long, LogKey: seventeen[0]}, nil }, Malformed},
-		"a name that wraps":         {func(c *Command) { c.Params, c.Items = &PutNode{Name: strings.Repeat("x", 1<<16)}, nil }, Malformed},
-		"a name that is not text":   {func(c *Command) { c.Params, c.Items = &PutNode{Name: "\xff", LogKey: seventeen[0]}, nil }, Malformed},
+		"a long name":               {func(c *Command) { c.Params, c.Items = &NodeRecord{Name: long, LogKey: seventeen[0]}, nil }, Malformed},
+		"a name that wraps":         {func(c *Command) { c.Params, c.Items = &NodeRecord{Name: strings.Repeat("x", 1<<16)}, nil }, Malformed},
+		"a name that is not text":   {func(c *Command) { c.Params, c.Items = &NodeRecord{Name: "\xff", LogKey: seventeen[0]}, nil }, Malformed},
 		"no time":                   {func(c *Command) { c.Time, c.NotAfter = 0, 0 }, BadLifetime},
 		"a time before 1970":        {func(c *Command) { c.Time = -1 }, BadLifetime},
 		"a time after 9999":         {func(c *Command) { c.Time, c.NotAfter = MaxTimeMillis+1, MaxTimeMillis+1 }, BadLifetime},
 		"over before it begins":     {func(c *Command) { c.NotAfter = c.Time - 1 }, BadLifetime},
-		"valid for a day and more":  {func(c *Command) { c.NotAfter = c.Time + MaxNotAfterMillis + 1 }, BadLifetime},
+		"valid for a day and more":  {func(c *Command) { c.NotAfter = c.Time + MaxCommandValidityMillis + 1 }, BadLifetime},
 		"a lifetime that overflows": {func(c *Command) { c.Time, c.NotAfter = -1<<63, 1<<63-1 }, BadLifetime},
 	} {
 		t.Run(name, func(t *testing.T) {

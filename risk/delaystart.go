@@ -3,7 +3,7 @@ package risk
 import "cmp"
 
 // If a merchant is reported for putting customers' prepayments at risk, its settlement is delayed
-// for [FirstDelayMillis]. The reporter must not be able to restart this delay by reporting again. A
+// for [MaxUnconfirmedDelayMillis]. The reporter must not be able to restart this delay by reporting again. A
 // new report overwrites the dates of the blacklist entry (the listing), so the delay cannot be
 // computed from them.
 //
@@ -51,7 +51,7 @@ func earlierStart(a, b int64) int64 { return min(cmp.Or(a, b), cmp.Or(b, a)) }
 
 // canStartDelay reports whether an item with this status created a listing or replaced its body.
 func (s Status) canStartDelay() bool {
-	return s == Created || s == CreatedParallel || hasReplacedBody(s)
+	return s == Created || s == CreatedAdditional || hasReplacedBody(s)
 }
 
 // findDelayStarts finds the start of the delay for each of the n items of a report. Call it before
@@ -104,10 +104,10 @@ func (s *stateMachine) findDelayStart(report *Item, kind Kind, body Body) (int64
 // [Policy.Weigh] changes.
 func (p *Policy) mayBeCredible(b *ListingBody) bool {
 	tier := b.Tier
-	if b.Part == PartLinked {
+	if b.Part == CaseRoleLinked {
 		tier = 0
 	}
-	return b.Part != PartVictim && b.Action >= StepUp && b.Category != CategoryName && p.Tiers[tier] >= p.StepUp
+	return b.Part != CaseRoleVictim && b.Action >= StepUp && b.Category != CategoryName && p.Tiers[tier] >= p.StepUp
 }
 
 // startSettlementDelay sets l.DelayFrom to the start that findDelayStarts found for the item,

@@ -44,17 +44,41 @@ type Shelter = ProtectionIndex
 // Deprecated: Use [ListingDetail].
 type Standing = ListingDetail
 
-// Deprecated: Use [MeasureCounts].
-type Taken = MeasureCounts
+// Deprecated: Use [CountsByMeasure].
+type Taken = CountsByMeasure
 
 // Deprecated: Use [MeasureRecord].
 type Taking = MeasureRecord
 
+// Deprecated: Use [ChangeStage].
+type Advance = ChangeStage
+
+// Deprecated: Use [StoredText].
+type Cause = StoredText
+
+// Deprecated: Use [Holiday].
+type ClosedPeriod = Holiday
+
+// Deprecated: Use [AppealInstructions].
+type Exit = AppealInstructions
+
+// Deprecated: Use [InstitutionCodeEntry].
+type InstitutionCode = InstitutionCodeEntry
+
+// Deprecated: Use [CaseRole].
+type Part = CaseRole
+
+// Deprecated: Use [ValidPaymentCache].
+type PaymentWords = ValidPaymentCache
+
+// Deprecated: Use [NodeRecord].
+type PutNode = NodeRecord
+
 // Deprecated: Use [RepeatComplaintDays].
 const AgainDays = RepeatComplaintDays
 
-// Deprecated: Use [CreatedParallel].
-const CreatedBeside = CreatedParallel
+// Deprecated: Use [CreatedAdditional].
+const CreatedBeside = CreatedAdditional
 
 // Deprecated: Use [ItemAddIdentifier].
 const ItemAlso = ItemAddIdentifier
@@ -116,6 +140,66 @@ const TakingKeyBytes = MeasureRecordKeyBytes
 // Deprecated: Use [SealedTextDays].
 const WordsDays = SealedTextDays
 
+// Deprecated: Use [ConfirmListing].
+const Confirm = ConfirmListing
+
+// Deprecated: Use [NoLongerApplies].
+const Cured = NoLongerApplies
+
+// Deprecated: Use [FoundCorrect].
+const FoundRight = FoundCorrect
+
+// Deprecated: Use [KindChangeStage].
+const KindAdvance = KindChangeStage
+
+// Deprecated: Use [LiftKeepingCase].
+const LiftAlone = LiftKeepingCase
+
+// Deprecated: Use [LiftWrongReport].
+const LiftError = LiftWrongReport
+
+// Deprecated: Use [MaxHolidays].
+const MaxClosedPeriods = MaxHolidays
+
+// Deprecated: Use [MaxCommandValidityMillis].
+const MaxNotAfterMillis = MaxCommandValidityMillis
+
+// Deprecated: Use [MaxKeyShares].
+const MaxShares = MaxKeyShares
+
+// Deprecated: Use [Mitigated].
+const Milder = Mitigated
+
+// Deprecated: Use [AwaitingDocuments].
+const MorePapers = AwaitingDocuments
+
+// Deprecated: Use [StillApplies].
+const NotCured = StillApplies
+
+// Deprecated: Use [CaseRoleLinked].
+const PartLinked = CaseRoleLinked
+
+// Deprecated: Use [CaseRoleSuspect].
+const PartSuspect = CaseRoleSuspect
+
+// Deprecated: Use [CaseRoleVictim].
+const PartVictim = CaseRoleVictim
+
+// Deprecated: Use [ShareKeys].
+const Share = ShareKeys
+
+// Deprecated: Use [TooManyListings].
+const Shared = TooManyListings
+
+// Deprecated: Use [KeySharesReservedForHub].
+const SharesOfHub = KeySharesReservedForHub
+
+// Deprecated: Use [TableStoredTexts].
+const TableCauses = TableStoredTexts
+
+// Deprecated: Use [ClearedTokenRetentionDays].
+const TokenDays = ClearedTokenRetentionDays
+
 // Deprecated: Use [ValidateMaxLifetimes].
 func CheckLives(lives []MaxLifetime) error { return ValidateMaxLifetimes(lives) }
 
@@ -142,6 +226,18 @@ func ParseTakingKey(key []byte) (ListingID, ID) { return ParseMeasureRecordKey(k
 // Deprecated: Use [ReadMeasureRecord].
 func ReadTaking(key, value []byte) (*MeasureRecord, error) { return ReadMeasureRecord(key, value) }
 
+// Deprecated: Use [CommandPermissions].
+func Authors() []Authorship { return CommandPermissions() }
+
+// Deprecated: Use [PrimaryToken].
+func OwnToken(kind Kind, asked []TokenLookup) *TokenLookup { return PrimaryToken(kind, asked) }
+
+// Deprecated: Use [ParseCaseRole].
+func ParsePart(name string) (CaseRole, error) { return ParseCaseRole(name) }
+
+// Deprecated: Use [ReadStoredText].
+func ReadCause(key, value []byte) (*StoredText, error) { return ReadStoredText(key, value) }
+
 // Deprecated: Use [Holidays.AddDays].
 func (d *Holidays) After(from int64, days int) int64 { return d.AddDays(from, days) }
 
@@ -163,11 +259,11 @@ func (l *Listing) VerifiesAt(t int64) bool { return l.IsLimitedToStepUpAt(t) }
 // Deprecated: Use [ListingBody.ForIdentifier].
 func (b *ListingBody) For(target *ListingBody) *ListingBody { return b.ForIdentifier(target) }
 
-// Deprecated: Use [PaymentWords.Matches].
-func (w *PaymentWords) Are(p *Payment) bool { return w.Matches(p) }
+// Deprecated: Use [ValidPaymentCache.Matches].
+func (w *ValidPaymentCache) Are(p *Payment) bool { return w.Matches(p) }
 
-// Deprecated: Use [PaymentWords.Set].
-func (w *PaymentWords) Keep(p *Payment) { w.Set(p) }
+// Deprecated: Use [ValidPaymentCache.Set].
+func (w *ValidPaymentCache) Keep(p *Payment) { w.Set(p) }
 
 // Deprecated: Use [PermitAct.NextState].
 func (a PermitAct) After(state PermitState, role InstitutionRole) (PermitState, bool) {
@@ -190,3 +286,6 @@ func (s Stage) Quorate() bool { return s.NeedsThreshold() }
 
 // Deprecated: Use [Vocabulary.Canonical].
 func (v *Vocabulary) Named(word string) (documented string, ok bool) { return v.Canonical(word) }
+
+// Deprecated: Use [Complaint.StateSince].
+func (c *Complaint) Since() int64 { return c.StateSince() }

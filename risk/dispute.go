@@ -77,7 +77,7 @@ func (l *Listing) endsByComplaint() bool {
 // reporter signed, is not changed.
 func (l *Listing) Amend(body *ListingBody) {
 	if l.Dispute.Victim {
-		body.Part = PartVictim
+		body.Part = CaseRoleVictim
 	}
 	if maxAdvice := l.Dispute.AtMost; maxAdvice != 0 {
 		body.Action = min(body.Action, maxAdvice)

@@ -24,10 +24,10 @@ type EarlierVersion struct {
 	ID    ListingID
 	Leaf  uint64
 	Until int64 // when the record can be removed
-	// HasWords is set if the command replaced the listing's body. The old body is then destroyed
+	// ReplacedBody is set if the command replaced the listing's body. The old body is then destroyed
 	// together with this record.
-	HasWords bool
-	Listing  Listing
+	ReplacedBody bool
+	Listing      Listing
 }
 
 // VersionHistory is the head of a linked list of a listing's earlier versions. Leaf identifies the
@@ -41,11 +41,11 @@ type VersionHistory struct {
 func (e *EarlierVersion) key() []byte { return putU64(keyOf(tableEarlier, e.ID.AppendTo(nil)), e.Leaf) }
 
 func (e *EarlierVersion) appendTo(dst []byte) []byte {
-	return e.Listing.appendTo(putBool(putI64(dst, e.Until), e.HasWords))
+	return e.Listing.appendTo(putBool(putI64(dst, e.Until), e.ReplacedBody))
 }
 
 func (e *EarlierVersion) read(r *reader) {
-	e.Until, e.HasWords = r.i64(), r.bool()
+	e.Until, e.ReplacedBody = r.i64(), r.bool()
 	e.Listing.ID = e.ID
 	e.Listing.read(r)
 }
@@ -60,7 +60,7 @@ func ReadEarlierVersion(key, value []byte) (*EarlierVersion, error) {
 // EarlierVersionKeyBytes is the length of the key of an [EarlierVersion].
 const EarlierVersionKeyBytes = 1 + ItemIDBytes + 8
 
-// EarlierVersionHasWords decodes only [EarlierVersion.HasWords] from a record. It is used to count
+// EarlierVersionHasWords decodes only [EarlierVersion.ReplacedBody] from a record. It is used to count
 // stored bodies.
 func EarlierVersionHasWords(value []byte) bool { return len(value) > 8 && value[8] != 0 }
 
@@ -93,7 +93,7 @@ func (s *stateMachine) saveEarlierVersion(l *Listing, raw []byte) error {
 	if err := readRecord(raw, version.Listing.read); err != nil {
 		return err
 	}
-	if version.HasWords = version.Listing.Rev != l.Rev; version.Listing.VersionHistory.Leaf == s.leaf {
+	if version.ReplacedBody = version.Listing.Rev != l.Rev; version.Listing.VersionHistory.Leaf == s.leaf {
 		return s.updateEarlierVersion(version)
 	}
 	if l.VersionHistory.Count >= MaxEarlierVersions {
@@ -109,7 +109,7 @@ func (s *stateMachine) saveEarlierVersion(l *Listing, raw []byte) error {
 // updateEarlierVersion handles a command that changes the same listing again. The version saved at
 // the first change is kept. A body that existed only between two changes is destroyed.
 func (s *stateMachine) updateEarlierVersion(secondChange *EarlierVersion) error {
-	if !secondChange.HasWords {
+	if !secondChange.ReplacedBody {
 		return nil
 	}
 	first := &EarlierVersion{ID: secondChange.ID, Leaf: secondChange.Leaf}
@@ -117,10 +117,10 @@ func (s *stateMachine) updateEarlierVersion(secondChange *EarlierVersion) error 
 	if err != nil {
 		return err
 	}
-	if raw == nil || first.HasWords || first.Listing.Rev != secondChange.Listing.Rev {
+	if raw == nil || first.ReplacedBody || first.Listing.Rev != secondChange.Listing.Rev {
 		return s.DropBody(secondChange.Listing.Rev)
 	}
-	first.HasWords = true
+	first.ReplacedBody = true
 	return s.Put(Change{Key: first.key(), Old: raw, New: first.appendTo(nil), OldDue: first.Until, NewDue: first.Until})
 }
 
@@ -188,7 +188,7 @@ func (s *stateMachine) destroyEarlierVersions(l *Listing) error {
 // dropEarlierVersion removes a version and destroys the body it owns. If the body's id is
 // restoredRev, an undo has made that body current again, and the body is kept.
 func (s *stateMachine) dropEarlierVersion(version *EarlierVersion, restoredRev ItemID) error {
-	if version.HasWords && version.Listing.Rev != restoredRev {
+	if version.ReplacedBody && version.Listing.Rev != restoredRev {
 		if err := s.DropBody(version.Listing.Rev); err != nil {
 			return err
 		}

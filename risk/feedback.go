@@ -38,12 +38,12 @@ func (p *Feedback) read(r *reader) {
 	}
 }
 
-// MeasureCounts counts the institutions that have taken a measure because of a listing, for each measure.
+// CountsByMeasure counts the institutions that have taken a measure because of a listing, for each measure.
 // It does not name them.
-type MeasureCounts [adviceCount]uint16
+type CountsByMeasure [adviceCount]uint16
 
 // Total is the number of institutions.
-func (t *MeasureCounts) Total() int {
+func (t *CountsByMeasure) Total() int {
 	n := 0
 	for _, of := range t {
 		n += int(of)
@@ -58,28 +58,28 @@ func (t *MeasureCounts) Total() int {
 // They are stored, and not computed when somebody asks. So a check needs no further read, the
 // checksum of the token covers them, and a removal knows how many records it must find. Without
 // counts, the record is the same as under protocol 1.
-func (t *MeasureCounts) appendTo(dst []byte) []byte {
-	if *t == (MeasureCounts{}) {
+func (t *CountsByMeasure) appendTo(dst []byte) []byte {
+	if *t == (CountsByMeasure{}) {
 		return dst
 	}
 	return t.appendAll(dst)
 }
 
-func (t *MeasureCounts) appendAll(dst []byte) []byte {
+func (t *CountsByMeasure) appendAll(dst []byte) []byte {
 	for _, n := range t[1:] {
 		dst = putU16(dst, n)
 	}
 	return dst
 }
 
-func (t *MeasureCounts) read(r *reader) {
+func (t *CountsByMeasure) read(r *reader) {
 	if len(r.rest) == 0 {
 		return
 	}
 	for i := range t[1:] {
 		t[1+i] = r.u16()
 	}
-	if *t == (MeasureCounts{}) && len(r.rest) == 0 {
+	if *t == (CountsByMeasure{}) && len(r.rest) == 0 {
 		r.fail("has counts of measures, and all are zero")
 	}
 }

@@ -22,10 +22,10 @@ type FindingResult uint16
 
 // Results that are not in the PCAC's table.
 const (
-	FoundRight FindingResult = 1001
-	FoundWrong FindingResult = 1002
+	FoundCorrect FindingResult = 1001
+	FoundWrong   FindingResult = 1002
 	// FoundClean applies to a merchant or terminal where stolen cards were used. It means that its
-	// payments are legitimate again; see [Policy.Rest]. It requires protocol 8.
+	// payments are legitimate again; see [Policy.RestThreshold]. It requires protocol 8.
 	FoundClean FindingResult = 1003
 
 	maxHandlingResult FindingResult = 99
@@ -33,7 +33,7 @@ const (
 
 func (f FindingResult) String() string {
 	switch f {
-	case FoundRight:
+	case FoundCorrect:
 		return "confirmed"
 	case FoundWrong:
 		return "wrong"
@@ -46,26 +46,26 @@ func (f FindingResult) String() string {
 
 // Valid reports whether f is a known result.
 func (f FindingResult) Valid() bool {
-	return f == FoundRight || f == FoundWrong || f == FoundClean || f >= 1 && f <= maxHandlingResult
+	return f == FoundCorrect || f == FoundWrong || f == FoundClean || f >= 1 && f <= maxHandlingResult
 }
 
 // confirms reports whether the result implies that the report was right. That is true of
-// FoundRight, and of measures that are too severe to be a mere precaution. Milder measures, such as
+// FoundCorrect, and of measures that are too severe to be a mere precaution. Milder measures, such as
 // suspending settlement, may be a reaction to the listing alone.
 func (f FindingResult) confirms() bool {
 	const contractEnded, terminalTakenBack, reportedAsSuspicious FindingResult = 1, 9, 11 // see [HandlingResults]
-	return f == FoundRight || f == contractEnded || f == terminalTakenBack || f == reportedAsSuspicious
+	return f == FoundCorrect || f == contractEnded || f == terminalTakenBack || f == reportedAsSuspicious
 }
 
 // ParseFindingResult parses "confirmed", "wrong", "clean", or the number of a handling result.
 func ParseFindingResult(text string) (FindingResult, error) {
-	for _, f := range []FindingResult{FoundRight, FoundWrong, FoundClean} {
+	for _, f := range []FindingResult{FoundCorrect, FoundWrong, FoundClean} {
 		if text == f.String() {
 			return f, nil
 		}
 	}
 	n, err := strconv.ParseUint(text, 10, 16)
-	if f := FindingResult(n); err == nil && f < FoundRight && f.Valid() {
+	if f := FindingResult(n); err == nil && f < FoundCorrect && f.Valid() {
 		return f, nil
 	}
 	return 0, fmt.Errorf("result: %q must be confirmed, wrong, clean or the number of a handling result; see risknet codes", text)

@@ -28,7 +28,7 @@ func TestGlossaryExplainsResponseKeywords(t *testing.T) {
 	for r := risk.RolePayer; r.Valid(); r++ {
 		words = append(words, r)
 	}
-	for p := risk.PartSuspect; p.Valid(); p++ {
+	for p := risk.CaseRoleSuspect; p.Valid(); p++ {
 		words = append(words, p)
 	}
 	for l := risk.ListBlack; l.Valid(); l++ {

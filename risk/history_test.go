@@ -75,17 +75,17 @@ func drawLater(t *rapid.T, network *testNetwork) *Signed {
 		return network.sign(network.command(rapid.SampledFrom([]actor{wallet, hub}).Draw(t, "filer"), 1, p, emptyTexts(1)...), []Body{bodyOf(nil)})
 	case 8:
 		p := &AnswerComplaints{Answers: []ComplaintAnswer{{Complaint: complaint(), Act: ComplaintAct(rapid.IntRange(1, 9).Draw(t, "act"))}}}
-		if p.Answers[0].Act == Confirm {
+		if p.Answers[0].Act == ConfirmListing {
 			p.Answers[0].Basis = FactsChecked
 		}
 		return network.sign(network.command(rapid.SampledFrom([]actor{acquirer, wallet, hub}).Draw(t, "answers"), 1, p, emptyTexts(1)...), []Body{bodyOf(nil)})
 	case 10:
-		p := &Findings{List: []Finding{{Target: id(), Result: rapid.SampledFrom([]FindingResult{0, 3, FoundRight, FoundWrong}).Draw(t, "result")}}}
+		p := &Findings{List: []Finding{{Target: id(), Result: rapid.SampledFrom([]FindingResult{0, 3, FoundCorrect, FoundWrong}).Draw(t, "result")}}}
 		return network.sign(network.command(rapid.SampledFrom([]actor{acquirer, wallet}).Draw(t, "author"), 1, p), nil)
 	case 9:
 		return network.sign(network.command(hub, 2, &Erase{Listings: []ListingID{id()}, Complaints: []ID{complaint()}}), nil)
 	case 6:
-		change := InstitutionCodes{Version: rapid.Uint32Range(1, 3).Draw(t, "version"), List: []InstitutionCode{{
+		change := InstitutionCodes{Version: rapid.Uint32Range(1, 3).Draw(t, "version"), List: []InstitutionCodeEntry{{
 			Kinds: KindSet(rapid.SampledFrom([]uint32{0, 1 << KindMerchant, 1 << KindAccount}).Draw(t, "kinds")),
 			Names: []InstitutionName{{Name: rapid.SampledFrom([]string{"1", "2", ""}).Draw(t, "code")}, {Name: rapid.SampledFrom([]string{"1", "3"}).Draw(t, "alias")}}}}}
 		return network.sign(network.command(hub, 2, &SetInstitutionCodes{Change: change}), nil)
@@ -211,7 +211,7 @@ func TestRandomHistoryKeepsTheStateConsistent(t *testing.T) {
 				rt.Fatalf("listing %s cannot be found by what it is about: %v", l.ID, err)
 			}
 			bodies++
-			taken := MeasureCounts{}
+			taken := CountsByMeasure{}
 			reporters, err := network.state.Takers(l.ID, l.Taken.Total())
 			if err != nil {
 				rt.Fatal(err)
@@ -245,7 +245,7 @@ func TestRandomHistoryKeepsTheStateConsistent(t *testing.T) {
 		if !maps.Equal(said, counts) {
 			rt.Fatalf("the scopes are counted as %v and are %v", said, counts)
 		}
-		if links != bodies || len(network.state.bodies) != bodies+network.earlierWords()+network.state.count(TableRuleSets)+network.state.count(TableProtections)+network.state.count(TableCauses) {
+		if links != bodies || len(network.state.bodies) != bodies+network.earlierWords()+network.state.count(TableRuleSets)+network.state.count(TableProtections)+network.state.count(TableStoredTexts) {
 			rt.Fatalf("%d listings, %d links, %d bodies", bodies, links, len(network.state.bodies))
 		}
 		for key, value := range network.state.records {

@@ -32,7 +32,7 @@ type Consent struct {
 // Limits of [ReplaceHubKeys].
 const (
 	// MaxConsentMillis is the longest time for which the consent can be valid.
-	MaxConsentMillis = 7 * MaxNotAfterMillis // seven days
+	MaxConsentMillis = 7 * MaxCommandValidityMillis // seven days
 	// MaxConsents is the largest number of nodes that can agree.
 	MaxConsents = 64
 )
@@ -131,8 +131,8 @@ func (s *stateMachine) verifyConsent(p *ReplaceHubKeys) error {
 }
 
 // loadVoter reads a node. It refuses a node that is not a voter or is already in seen.
-func (s *stateMachine) loadVoter(id ID, seen []ID) (*PutNode, error) {
-	raw, err := s.Record((&PutNode{Node: id}).key())
+func (s *stateMachine) loadVoter(id ID, seen []ID) (*NodeRecord, error) {
+	raw, err := s.Record((&NodeRecord{Node: id}).key())
 	if err != nil {
 		return nil, err
 	}

@@ -137,7 +137,7 @@ func TestMinorityCannotReplaceHubKeys(t *testing.T) {
 }
 
 func TestSuspensionIsReversibleForOneDay(t *testing.T) {
-	moveTo := func(stage Stage) *Advance { return &Advance{Reporter: acquirer.id, To: stage} }
+	moveTo := func(stage Stage) *ChangeStage { return &ChangeStage{Reporter: acquirer.id, To: stage} }
 	network := newTestNetwork(t)
 	network.raiseProtocol(3)
 	network.mustAccept(network.command(hub, 2, moveTo(StageSuspended)), nil)

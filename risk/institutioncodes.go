@@ -16,13 +16,13 @@ type InstitutionCodes struct {
 	Version uint32 // 0 if there is no directory yet
 	// Closed means that the directory is complete, so imports refuse all other codes.
 	Closed bool
-	List   []InstitutionCode
+	List   []InstitutionCodeEntry
 }
 
-// InstitutionCode is the directory's entry for one institution. An institution can be known by
+// InstitutionCodeEntry is the directory's entry for one institution. An institution can be known by
 // several codes and names, and Names holds all of them. Names[0] is the main code, which is used
 // for new listings. Payment checks look up listings under all of the names.
-type InstitutionCode struct {
+type InstitutionCodeEntry struct {
 	Kinds KindSet // the kinds of identifiers that begin with its codes
 	Names []InstitutionName
 }
@@ -80,7 +80,7 @@ func (c *InstitutionCodes) appendTo(dst []byte) []byte {
 
 func (c *InstitutionCodes) read(r *reader) {
 	c.Version, c.Closed = r.u32(), r.bool()
-	c.List = make([]InstitutionCode, r.count(MaxInstitutionCodesBytes, 5))
+	c.List = make([]InstitutionCodeEntry, r.count(MaxInstitutionCodesBytes, 5))
 	for i := range c.List {
 		entry := &c.List[i]
 		entry.Kinds = KindSet(r.u32())
@@ -97,7 +97,7 @@ func (c *InstitutionCodes) read(r *reader) {
 }
 
 // Code returns the code of the institution, which is its first name.
-func (i *InstitutionCode) Code() string { return i.Names[0].Name }
+func (i *InstitutionCodeEntry) Code() string { return i.Names[0].Name }
 
 // NeedsLookupAt reports whether checks must still look up the name at time now. A listing under a
 // retired name can be in force for up to [MaxListingMillis] after the retirement.
@@ -108,7 +108,7 @@ func (n *InstitutionName) NeedsLookupAt(now int64) bool {
 // Find returns the index of the entry that has the given name and at least one of the given kinds,
 // or -1 if there is none.
 func (c *InstitutionCodes) Find(kinds KindSet, name string) int {
-	return slices.IndexFunc(c.List, func(i InstitutionCode) bool {
+	return slices.IndexFunc(c.List, func(i InstitutionCodeEntry) bool {
 		return i.Kinds&kinds != 0 && slices.ContainsFunc(i.Names, func(n InstitutionName) bool { return n.Name == name })
 	})
 }
@@ -118,7 +118,7 @@ func (c *InstitutionCodes) Check() error {
 	if size := len(c.appendTo(nil)); size > MaxInstitutionCodesBytes {
 		return refuse(TooMany, "codes", "the directory would have %d bytes; at most %d are allowed, so remove unused codes", size, MaxInstitutionCodesBytes)
 	}
-	owners := map[string][]*InstitutionCode{}
+	owners := map[string][]*InstitutionCodeEntry{}
 	for i := range c.List {
 		entry := &c.List[i]
 		if entry.Kinds == 0 || entry.Kinds&^KindsWithCodes != 0 {
@@ -159,7 +159,7 @@ func (n *InstitutionName) describeProblem() string {
 func (c *InstitutionCodes) applyChange(change *InstitutionCodes) (*InstitutionCodes, error) {
 	next := &InstitutionCodes{Version: change.Version, Closed: change.Closed, List: slices.Clone(c.List)}
 	for _, entry := range change.List {
-		index, found := slices.BinarySearchFunc(next.List, entry.Code(), func(i InstitutionCode, code string) int { return strings.Compare(i.Code(), code) })
+		index, found := slices.BinarySearchFunc(next.List, entry.Code(), func(i InstitutionCodeEntry, code string) int { return strings.Compare(i.Code(), code) })
 		switch {
 		case entry.Kinds != 0 && found:
 			next.List[index] = entry

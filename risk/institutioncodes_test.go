@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-func institutionCode(kinds KindSet, names ...string) InstitutionCode {
-	code := InstitutionCode{Kinds: kinds}
+func institutionCode(kinds KindSet, names ...string) InstitutionCodeEntry {
+	code := InstitutionCodeEntry{Kinds: kinds}
 	for _, name := range names {
 		code.Names = append(code.Names, InstitutionName{Name: name})
 	}
@@ -16,7 +16,7 @@ func institutionCode(kinds KindSet, names ...string) InstitutionCode {
 
 // directoryCommand returns a command that changes the directory of institution codes. If closed is
 // true, the directory is declared complete, so imports refuse all other codes.
-func (network *testNetwork) directoryCommand(closed bool, list ...InstitutionCode) *Command {
+func (network *testNetwork) directoryCommand(closed bool, list ...InstitutionCodeEntry) *Command {
 	network.t.Helper()
 	current, err := LoadInstitutionCodes(network.state)
 	if err != nil {
@@ -64,7 +64,7 @@ func TestSetInstitutionCodesReplacesSingleEntries(t *testing.T) {
 		"no name":                       {network.directoryCommand(true, institutionCode(acquirers, "5", "")), BadField},
 		"space around a name":           {network.directoryCommand(true, institutionCode(acquirers, "5 ")), BadField},
 		"two lines":                     {network.directoryCommand(true, institutionCode(acquirers, "5\n6")), BadField},
-		"an old version":                {network.command(hub, 2, &SetInstitutionCodes{Change: InstitutionCodes{Version: 3, List: []InstitutionCode{institutionCode(acquirers, "5")}}}), BadField},
+		"an old version":                {network.command(hub, 2, &SetInstitutionCodes{Change: InstitutionCodes{Version: 3, List: []InstitutionCodeEntry{institutionCode(acquirers, "5")}}}), BadField},
 	} {
 		if res := network.signAndApply(c.change, nil); refusalKindOf(res) != c.want {
 			t.Errorf("%s: %v, want %s", name, res.Refusal, c.want)
@@ -92,7 +92,7 @@ func TestDirectorySizeIsLimited(t *testing.T) {
 	network := newTestNetwork(t)
 	network.raiseProtocol(3)
 	for batch := 0; ; batch++ {
-		var list []InstitutionCode
+		var list []InstitutionCodeEntry
 		for i := range 60 {
 			list = append(list, institutionCode(KindsWithCodes, fmt.Sprintf("%060d", 100*batch+i), fmt.Sprintf("%064d", 100*batch+i), fmt.Sprintf("x%063d", 100*batch+i)))
 		}

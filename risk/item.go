@@ -96,14 +96,14 @@ type LiftReason uint8
 
 // The reasons for a lift.
 const (
-	LiftWithdrawn LiftReason = 1 // the report is withdrawn
-	LiftError     LiftReason = 2 // the report was wrong; counts against the reporter
+	LiftWithdrawn   LiftReason = 1 // the report is withdrawn
+	LiftWrongReport LiftReason = 2 // the report was wrong; counts against the reporter
 
 	// From protocol 3 on:
-	LiftAlone LiftReason = 3 // withdrawn, while the rest of its case stays; see [Case]
+	LiftKeepingCase LiftReason = 3 // withdrawn, while the rest of its case stays; see [Case]
 )
 
-var liftNames = [...]string{LiftWithdrawn: "withdrawn", LiftError: "error", LiftAlone: "alone"}
+var liftNames = [...]string{LiftWithdrawn: "withdrawn", LiftWrongReport: "error", LiftKeepingCase: "alone"}
 
 func (l LiftReason) String() string { return nameOf(liftNames[:], uint8(l), "lift reason") }
 

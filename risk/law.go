@@ -40,7 +40,7 @@ func (s *stateMachine) needsQuorum() bool {
 		return s.isHub() && p.Reporter == s.net.Hub
 	case *Admit: // the institution is live at once
 		return s.net.Protocol >= 2
-	case *Advance:
+	case *ChangeStage:
 		return needsThreshold[p.To]
 	default:
 		return p.Kind().spec().quorum
@@ -112,7 +112,7 @@ func notInOrigin(r rune) bool {
 	return r == '+' || unicode.IsSpace(r) || unicode.IsControl(r)
 }
 
-// apply admits an institution without the stages of [RecordApplication] and [Advance], for example when a
+// apply admits an institution without the stages of [RecordApplication] and [ChangeStage], for example when a
 // network is founded. Protocol 1 has no other way. From protocol 2 on, this needs the founding
 // threshold of hub keys.
 func (p *Admit) apply(s *stateMachine) error {
@@ -233,7 +233,7 @@ func (p *RetireKey) apply(s *stateMachine) error {
 	return s.save(keyRaw, key)
 }
 
-func (p *PutNode) apply(s *stateMachine) error {
+func (p *NodeRecord) apply(s *stateMachine) error {
 	switch {
 	case p.Node.IsZero() || p.Name == "" || p.Institution == "":
 		return refuse(BadField, "node", "a node has an id, a name and an institution")
@@ -253,7 +253,7 @@ func (p *PutNode) apply(s *stateMachine) error {
 }
 
 func (p *RemoveNode) apply(s *stateMachine) error {
-	key := (&PutNode{Node: p.Node}).key()
+	key := (&NodeRecord{Node: p.Node}).key()
 	previous, err := s.Record(key)
 	if err != nil {
 		return err

@@ -146,7 +146,7 @@ func (s *stateMachine) removeCase(l *Listing, raw []byte, removalsLeft *int) (bo
 	}
 	for i := range listings {
 		var err error
-		if listings[i].record, err = s.removeMeasureRecords(listings[i].Listing, listings[i].record, removalsLeft); err != nil || listings[i].Taken != (MeasureCounts{}) {
+		if listings[i].record, err = s.removeMeasureRecords(listings[i].Listing, listings[i].record, removalsLeft); err != nil || listings[i].Taken != (CountsByMeasure{}) {
 			return false, err
 		}
 	}

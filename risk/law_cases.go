@@ -20,7 +20,7 @@ import "slices"
 // Reports that only partly overlap are separate cases, and a shared identifier is listed once per
 // case. So the cases of two merchants with the same owner end independently. If too many cases
 // share an identifier, such as an agency's phone, newer cases do not list it again, and the outcome
-// for that identifier is [Shared].
+// for that identifier is [TooManyListings].
 
 // reportPart is one identifier of a report.
 type reportPart struct {
@@ -66,7 +66,7 @@ func (s *stateMachine) applyReport(firstID ItemID, n int) ([]Outcome, error) {
 	outcomes := make([]Outcome, n)
 	listedParts := parts[:0]
 	for _, p := range parts {
-		if outcomes[p.id.Item-firstID.Item] = p.outcome; p.outcome.Status != Shared {
+		if outcomes[p.id.Item-firstID.Item] = p.outcome; p.outcome.Status != TooManyListings {
 			listedParts = append(listedParts, p)
 		}
 	}
@@ -150,7 +150,7 @@ func partsToMembers(parts []reportPart) []CaseMember {
 // that all listings of the case share.
 func (s *stateMachine) createPart(p *reportPart, l *Listing, members []CaseMember) error {
 	l.ID, l.Reporter, l.Item, l.Rev, l.ReportedAt = p.id, s.cmd.Author, p.item, p.id, s.now
-	l.Case = &Case{Beside: p.outcome.Status == CreatedParallel} // another case lists the same identifier
+	l.Case = &Case{Beside: p.outcome.Status == CreatedAdditional} // another case lists the same identifier
 	l.setMembers(members)
 	s.startSettlementDelay(l, p.id)
 	if err := s.Put(Change{Key: l.key(), New: l.appendTo(nil), NewDue: l.purgeAt()}); err != nil {

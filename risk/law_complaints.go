@@ -19,26 +19,26 @@ var complaintTransitions = map[ComplaintAct]struct {
 	fromStates   []ComplaintState
 	toState      ComplaintState
 }{
-	Concede:    {byReporter, []ComplaintState{Open, MorePapers, Confirmed}, Conceded},
-	Confirm:    {byReporter, []ComplaintState{Open, MorePapers}, Confirmed},
-	AskPapers:  {byReporter, []ComplaintState{Open}, MorePapers},
-	SendPapers: {byFiler, []ComplaintState{MorePapers}, Open},
-	Cancel:     {byFiler, []ComplaintState{Open, MorePapers, Confirmed, Referred}, Cancelled},
-	Uphold:     {byHub, []ComplaintState{Confirmed, Referred}, Upheld},
-	Amend:      {byHub, []ComplaintState{Confirmed, Referred}, Milder},
-	Overturn:   {byHub, []ComplaintState{Confirmed, Referred}, Overturned},
+	Concede:        {byReporter, []ComplaintState{Open, AwaitingDocuments, Confirmed}, Conceded},
+	ConfirmListing: {byReporter, []ComplaintState{Open, AwaitingDocuments}, Confirmed},
+	AskPapers:      {byReporter, []ComplaintState{Open}, AwaitingDocuments},
+	SendPapers:     {byFiler, []ComplaintState{AwaitingDocuments}, Open},
+	Cancel:         {byFiler, []ComplaintState{Open, AwaitingDocuments, Confirmed, Referred}, Cancelled},
+	Uphold:         {byHub, []ComplaintState{Confirmed, Referred}, Upheld},
+	Amend:          {byHub, []ComplaintState{Confirmed, Referred}, Mitigated},
+	Overturn:       {byHub, []ComplaintState{Confirmed, Referred}, Overturned},
 }
 
 // complaintPenalty returns the number of false reports that are charged to the reporter when a
 // complaint ends in the given state. Conceding in time costs less than ignoring a complaint or
-// being overturned. The penalty is one lower if the ground is [Cured], which means that the report
+// being overturned. The penalty is one lower if the ground is [NoLongerApplies], which means that the report
 // was true but the subject has since fixed the problem.
 func complaintPenalty(endState ComplaintState, ground Ground, isLate bool) uint64 {
-	penalty := map[ComplaintState]uint64{Conceded: 1, Lapsed: 2, Milder: 1, Overturned: 3}[endState]
+	penalty := map[ComplaintState]uint64{Conceded: 1, Lapsed: 2, Mitigated: 1, Overturned: 3}[endState]
 	if endState == Conceded && isLate {
 		penalty++
 	}
-	if ground == Cured && penalty > 0 {
+	if ground == NoLongerApplies && penalty > 0 {
 		penalty--
 	}
 	return penalty
@@ -46,8 +46,8 @@ func complaintPenalty(endState ComplaintState, ground Ground, isLate bool) uint6
 
 // applyWithTexts applies a command that covers n complaints and carries one encrypted text for
 // each. Because the texts are encrypted, only their length can be validated.
-// A [Cause] record tracks where each text is stored and when it is destroyed.
-func (s *stateMachine) applyWithTexts(n int, apply func(i int, text *Cause) (Outcome, error)) error {
+// A [StoredText] record tracks where each text is stored and when it is destroyed.
+func (s *stateMachine) applyWithTexts(n int, apply func(i int, text *StoredText) (Outcome, error)) error {
 	if n != len(s.cmd.Items) {
 		return refuse(BadField, "items", "%d items came with %d complaints; send a text for each, even if it is empty", len(s.cmd.Items), n)
 	}
@@ -63,7 +63,7 @@ func (s *stateMachine) applyWithTexts(n int, apply func(i int, text *Cause) (Out
 		if len(body.Data) > MaxSealedTextBytes {
 			return Outcome{}, refuse(BadField, "words", "have %d bytes; at most %d are allowed", len(body.Data), MaxSealedTextBytes)
 		}
-		text := &Cause{ID: id, Commitment: item.Commitment, Until: MaxTimeMillis}
+		text := &StoredText{ID: id, Commitment: item.Commitment, Until: MaxTimeMillis}
 		out, err := apply(int(id.Item), text)
 		if err != nil {
 			return Outcome{}, err
@@ -76,12 +76,12 @@ func (s *stateMachine) applyWithTexts(n int, apply func(i int, text *Cause) (Out
 }
 
 func (p *Complain) apply(s *stateMachine) error {
-	return s.applyWithTexts(len(p.Filings), func(i int, text *Cause) (Outcome, error) {
+	return s.applyWithTexts(len(p.Filings), func(i int, text *StoredText) (Outcome, error) {
 		return s.fileComplaint(&p.Filings[i], text)
 	})
 }
 
-func (s *stateMachine) fileComplaint(f *Filing, text *Cause) (Outcome, error) {
+func (s *stateMachine) fileComplaint(f *Filing, text *StoredText) (Outcome, error) {
 	l, raw, err := s.loadTarget(f.Listing)
 	if err == nil {
 		err = s.validateFiling(l, f)
@@ -133,7 +133,7 @@ func (s *stateMachine) validateFiling(l *Listing, f *Filing) error {
 	if err != nil || lastComplaint == nil || l.Revisions != lastComplaint.Seen {
 		return err
 	}
-	if allowedFrom := lastComplaint.Since() + RepeatComplaintDays*dayMillis; s.now < allowedFrom {
+	if allowedFrom := lastComplaint.StateSince() + RepeatComplaintDays*dayMillis; s.now < allowedFrom {
 		return refuse(TooMany, "listing", "a complaint about listing %s has ended less than %d days ago, and its reporter has not revised the listing since", l.ID, RepeatComplaintDays)
 	}
 	return nil
@@ -221,18 +221,18 @@ func (s *stateMachine) saveCase(l *Listing, raw []byte, oldPurgeAt int64) error 
 }
 
 func (p *AnswerComplaints) apply(s *stateMachine) error {
-	return s.applyWithTexts(len(p.Answers), func(i int, text *Cause) (Outcome, error) {
+	return s.applyWithTexts(len(p.Answers), func(i int, text *StoredText) (Outcome, error) {
 		return s.answerComplaint(&p.Answers[i], text)
 	})
 }
 
-func (s *stateMachine) answerComplaint(a *ComplaintAnswer, text *Cause) (Outcome, error) {
+func (s *stateMachine) answerComplaint(a *ComplaintAnswer, text *StoredText) (Outcome, error) {
 	c := &Complaint{ID: a.Complaint}
 	complaintRaw, err := s.load(c.key(), c.read)
 	if err == nil && complaintRaw == nil {
 		err = refuse(NotFound, "complaint", "no complaint %s", a.Complaint)
 	}
-	if err == nil && a.Act == Share {
+	if err == nil && a.Act == ShareKeys {
 		return s.shareTexts(a, c, complaintRaw, text)
 	}
 	if err != nil {
@@ -259,7 +259,7 @@ func (s *stateMachine) answerComplaint(a *ComplaintAnswer, text *Cause) (Outcome
 	c.Steps = append(c.Steps, ComplaintStep{Words: text.ID, Act: a.Act, At: s.now})
 	out := Outcome{Status: Noted, Target: l.ID}
 	switch isLate := l.isUnansweredAt(s.now); a.Act {
-	case Confirm:
+	case ConfirmListing:
 		c.State, c.Basis = Confirmed, a.Basis
 		return out, s.enterState(c, complaintRaw, l, raw)
 	case AskPapers, SendPapers:
@@ -276,14 +276,14 @@ func (s *stateMachine) answerComplaint(a *ComplaintAnswer, text *Cause) (Outcome
 
 // shareTexts gives more readers access to a complaint's encrypted texts. It is allowed in every
 // state, until [SealedTextDays] after the complaint ends, and does not change the state.
-func (s *stateMachine) shareTexts(a *ComplaintAnswer, c *Complaint, complaintRaw []byte, text *Cause) (Outcome, error) {
+func (s *stateMachine) shareTexts(a *ComplaintAnswer, c *Complaint, complaintRaw []byte, text *StoredText) (Outcome, error) {
 	closed := c.State.Closed()
 	if closed {
-		text.Until = c.Since() + SealedTextDays*dayMillis
+		text.Until = c.StateSince() + SealedTextDays*dayMillis
 	}
 	shares := 0
 	for _, step := range c.Steps {
-		if step.Act == Share {
+		if step.Act == ShareKeys {
 			shares++
 		}
 	}
@@ -294,10 +294,10 @@ func (s *stateMachine) shareTexts(a *ComplaintAnswer, c *Complaint, complaintRaw
 		return Outcome{}, refuse(NotPermitted, "act", "only the reporter, the hub and the institution that opened the complaint can share its texts")
 	case closed && s.now >= text.Until:
 		return Outcome{}, refuse(Ended, "complaint", "it has ended more than %d days ago, and its texts are destroyed", SealedTextDays)
-	case shares >= MaxShares || shares >= MaxShares-SharesOfHub && !s.isHub():
+	case shares >= MaxKeyShares || shares >= MaxKeyShares-KeySharesReservedForHub && !s.isHub():
 		return Outcome{}, refuse(TooMany, "complaint", "its texts were shared %d times already; ask the hub", shares)
 	}
-	c.Steps = append(c.Steps, ComplaintStep{Words: text.ID, Act: Share, At: s.now})
+	c.Steps = append(c.Steps, ComplaintStep{Words: text.ID, Act: ShareKeys, At: s.now})
 	return Outcome{Status: Noted, Target: c.Listing}, s.Put(Change{Key: c.key(), Old: complaintRaw, New: c.appendTo(nil), OldDue: c.Next, NewDue: c.Next})
 }
 
@@ -309,7 +309,7 @@ func (s *stateMachine) validateAnswer(a *ComplaintAnswer, c *Complaint, l *Listi
 	if err != nil {
 		return err
 	}
-	if !canAnswer && (state == Open || state == MorePapers) {
+	if !canAnswer && (state == Open || state == AwaitingDocuments) {
 		state = Referred // the reporter is no longer allowed to answer
 	}
 	switch {
@@ -327,7 +327,7 @@ func (s *stateMachine) validateAnswer(a *ComplaintAnswer, c *Complaint, l *Listi
 		return refuse(BadField, "act", "this act is not possible while a complaint is %s; see risknet complaint show", state)
 	case a.Act == AskPapers && (c.Papers != 0 || s.now >= c.By):
 		return refuse(TooMany, "act", "papers can be requested only once, and only before the answer is late")
-	case (a.Act == Confirm) != a.Basis.Valid():
+	case (a.Act == ConfirmListing) != a.Basis.Valid():
 		return refuse(BadField, "basis", "must be given to confirm a listing, and for no other act")
 	case a.Act != Amend && a.AtMost != 0 || a.AtMost != 0 && (!a.AtMost.Valid() || a.AtMost == Deny):
 		return refuse(BadField, "at_most", "can be given only to amend a listing, and must be milder than deny")
@@ -359,7 +359,7 @@ func (s *stateMachine) adjustDeadlinesForPapers(act ComplaintAct, c *Complaint, 
 		return err
 	}
 	oldPurgeAt, oldNext := l.purgeAt(), c.Next
-	if c.State = MorePapers; act == AskPapers {
+	if c.State = AwaitingDocuments; act == AskPapers {
 		c.Papers = holidays.AddDays(s.now, PapersDays)
 		added := c.Papers - s.now
 		c.By, c.Ends = c.By+added, c.Ends+added
@@ -384,7 +384,7 @@ func (s *stateMachine) closeComplaint(c *Complaint, complaintRaw []byte, endStat
 		if step.Words == newTextID || step.Words == (ItemID{}) {
 			continue
 		}
-		text := &Cause{ID: step.Words}
+		text := &StoredText{ID: step.Words}
 		raw, err := s.load(text.key(), text.read)
 		if err != nil {
 			return err
@@ -418,13 +418,13 @@ func (s *stateMachine) applyDecision(a *ComplaintAnswer, c *Complaint, l *Listin
 	oldPurgeAt := l.purgeAt()
 	l.setDeadlines(0, 0)
 	l.Dispute.Freed = c.State == Conceded || c.State == Overturned
-	if c.State == Milder {
+	if c.State == Mitigated {
 		l.Dispute.AtMost, l.Dispute.Victim = a.AtMost, a.AtMost == 0
 	}
 	if err := s.saveCase(l, raw, oldPurgeAt); err != nil || !l.Dispute.Freed {
 		return out, err
 	}
-	if err := s.endDisputed(c, l.ID); err != nil || c.Ground == Cured {
+	if err := s.endDisputed(c, l.ID); err != nil || c.Ground == NoLongerApplies {
 		return out, err
 	}
 	remains, err := s.destroyCaseText(l.ID)
@@ -452,7 +452,7 @@ func (s *stateMachine) endDisputed(c *Complaint, id ListingID) error {
 		}
 	}
 	oldPurgeAt := l.purgeAt()
-	if l.State = LiftedError; c.Ground == Cured {
+	if l.State = LiftedError; c.Ground == NoLongerApplies {
 		l.State = Withdrawn
 	}
 	l.ChangedAt, l.EndedAt = s.now, s.now

@@ -26,7 +26,7 @@ func (s *stateMachine) loadCurrent(id ListingID) (storedListing, bool, error) {
 
 // findCases finds the cases that a report updates. A case is the group of listings from one earlier
 // report. findCases stores their listings in parts, which has one element per identifier. For an
-// identifier without such a listing, it sets the outcome. The outcome [Shared] means that the
+// identifier without such a listing, it sets the outcome. The outcome [TooManyListings] means that the
 // identifier has too many listings already, so no new one is created.
 //
 // The local slices are indexed like parts. candidates holds the current listings of a part,
@@ -95,9 +95,9 @@ func (s *stateMachine) findCases(parts []reportPart) error {
 			if parts[i].item.Origin.Kind == OriginAuthority && len(candidates[i]) == 0 {
 				return tooManySourcesError(MaxParallelListings)
 			}
-			parts[i].outcome = Outcome{Status: Shared, Target: existing[0].ID}
+			parts[i].outcome = Outcome{Status: TooManyListings, Target: existing[0].ID}
 		default:
-			parts[i].outcome = Outcome{Status: CreatedParallel}
+			parts[i].outcome = Outcome{Status: CreatedAdditional}
 		}
 	}
 	return nil
@@ -188,9 +188,9 @@ func (s *stateMachine) readRecordedParts(parts []reportPart) error {
 		p := &parts[i]
 		p.outcome = s.recordedOutcome(int(p.id.Item))
 		switch p.outcome.Status {
-		case Created, CreatedParallel:
+		case Created, CreatedAdditional:
 			continue
-		case Unchanged, Extended, Revised, WasRenewed, Shared:
+		case Unchanged, Extended, Revised, WasRenewed, TooManyListings:
 		case Refused:
 			return refuse(p.outcome.Refusal, "outcome", "the report was refused because of earlier listings")
 		default:
@@ -200,10 +200,10 @@ func (s *stateMachine) readRecordedParts(parts []reportPart) error {
 		if err != nil {
 			return err
 		}
-		if !isCurrent || !l.canContinue(&p.item, s.cmd.Author) || p.outcome.Status != Shared && !s.sameSource(l.Listing, &p.item) {
+		if !isCurrent || !l.canContinue(&p.item, s.cmd.Author) || p.outcome.Status != TooManyListings && !s.sameSource(l.Listing, &p.item) {
 			return refuse(BadField, "target", "listing %s has ended, or is about something else", p.outcome.Target)
 		}
-		if p.outcome.Status != Shared {
+		if p.outcome.Status != TooManyListings {
 			p.current, p.record = l.Listing, l.record
 		}
 	}

@@ -131,7 +131,7 @@ func (s *stateMachine) publish(id ItemID, item *Item, body Body) (Outcome, error
 		return Outcome{}, err
 	}
 	previous, out, err := s.findListingToContinue(key, item, body)
-	if out.Status == CreatedParallel && s.recordedStatus == Created { // a replay may find an older listing; see refuseWithoutNewEvidence
+	if out.Status == CreatedAdditional && s.recordedStatus == Created { // a replay may find an older listing; see refuseWithoutNewEvidence
 		out.Status = Created
 	}
 	switch {
@@ -139,10 +139,10 @@ func (s *stateMachine) publish(id ItemID, item *Item, body Body) (Outcome, error
 		return Outcome{}, err
 	case previous != nil:
 		return s.republish(previous.Listing, previous.record, id, item, body)
-	case out.Status == Shared:
+	case out.Status == TooManyListings:
 		return out, nil
 	}
-	return out, s.create(id, item, body, &key, out.Status == CreatedParallel)
+	return out, s.create(id, item, body, &key, out.Status == CreatedAdditional)
 }
 
 // validatePublication validates the clear part of a publication.
@@ -331,8 +331,8 @@ func (s *stateMachine) lift(item *Item, body Body) (Outcome, error) {
 	if err := validateNote(body); err != nil {
 		return Outcome{}, err
 	}
-	onlyOne := item.Reason == LiftAlone && s.net.Protocol >= ItemAddIdentifier.Protocol()
-	if item.Reason != LiftWithdrawn && item.Reason != LiftError && !onlyOne {
+	onlyOne := item.Reason == LiftKeepingCase && s.net.Protocol >= ItemAddIdentifier.Protocol()
+	if item.Reason != LiftWithdrawn && item.Reason != LiftWrongReport && !onlyOne {
 		return Outcome{}, refuse(BadField, "reason", "must be withdrawn or error, or alone from protocol 3 on")
 	}
 	l, raw, err := s.loadTarget(item.Target)
@@ -345,7 +345,7 @@ func (s *stateMachine) lift(item *Item, body Body) (Outcome, error) {
 		return Outcome{}, ended(item.Target)
 	}
 	isConceded := l.Disputed() && l.Reporter == s.cmd.Author
-	canUndo := l.Reporter == s.cmd.Author && item.Reason != LiftError && !isConceded
+	canUndo := l.Reporter == s.cmd.Author && item.Reason != LiftWrongReport && !isConceded
 	if !canUndo {
 		if err := s.reserveRemovals(l); err != nil {
 			return Outcome{}, err
@@ -364,7 +364,7 @@ func (s *stateMachine) lift(item *Item, body Body) (Outcome, error) {
 		return Outcome{}, err
 	}
 	s.countLift(l, item.Reason, isConceded)
-	if item.Reason != LiftError || s.net.Protocol < firstProtocolWithComplaints {
+	if item.Reason != LiftWrongReport || s.net.Protocol < firstProtocolWithComplaints {
 		return Outcome{Status: Lifted, Target: l.ID}, nil
 	}
 	left, err := s.destroyCaseText(l.ID)
@@ -377,7 +377,7 @@ func (s *stateMachine) endListing(l *Listing, raw []byte, reason LiftReason) err
 	}
 	due := l.purgeAt()
 	l.State = Withdrawn
-	if reason == LiftError {
+	if reason == LiftWrongReport {
 		l.State = LiftedError
 	}
 	l.ChangedAt, l.EndedAt = s.now, s.now

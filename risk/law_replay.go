@@ -27,7 +27,7 @@ func (s *stateMachine) replay(id ItemID, item *Item, body Body, recorded Outcome
 		return recorded, nil
 	case item.Op != ItemPublish:
 		return s.applyItem(id, item, body) // its body only has to be text
-	case recorded.Status == Shared:
+	case recorded.Status == TooManyListings:
 		return s.replayShared(item, recorded)
 	case body.Erased():
 		return s.replayErased(id, item, recorded)
@@ -38,7 +38,7 @@ func (s *stateMachine) replay(id ItemID, item *Item, body Body, recorded Outcome
 			return recorded, err
 		}
 	}
-	if recorded.Status == CreatedParallel && s.net.Protocol >= firstProtocolWithSources { // the index may lack the other listing
+	if recorded.Status == CreatedAdditional && s.net.Protocol >= firstProtocolWithSources { // the index may lack the other listing
 		if err := s.validatePublication(item); err != nil {
 			return Outcome{}, err
 		}
@@ -78,7 +78,7 @@ func (s *stateMachine) replayWithoutBody(id ItemID, item *Item, body Body, recor
 }
 
 func (s *stateMachine) replayErased(id ItemID, item *Item, recorded Outcome) (Outcome, error) {
-	switch beside := recorded.Status == CreatedParallel && s.net.Protocol >= firstProtocolWithSources; {
+	switch beside := recorded.Status == CreatedAdditional && s.net.Protocol >= firstProtocolWithSources; {
 	case recorded.Status == Created || beside:
 		if err := s.validatePublication(item); err != nil {
 			return Outcome{}, err

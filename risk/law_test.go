@@ -35,14 +35,14 @@ func TestTheLastVoterStays(t *testing.T) {
 }
 
 func TestIncompleteNodeIsRefused(t *testing.T) {
-	for name, change := range map[string]func(*PutNode){
-		"no id":          func(p *PutNode) { p.Node = ID{} },
-		"no name":        func(p *PutNode) { p.Name = "" },
-		"no institution": func(p *PutNode) { p.Institution = "" },
-		"no raft":        func(p *PutNode) { p.Raft = "" },
-		"no api":         func(p *PutNode) { p.API = "" },
-		"no http":        func(p *PutNode) { p.HTTP = "" },
-		"no suffrage":    func(p *PutNode) { p.Suffrage = 0 },
+	for name, change := range map[string]func(*NodeRecord){
+		"no id":          func(p *NodeRecord) { p.Node = ID{} },
+		"no name":        func(p *NodeRecord) { p.Name = "" },
+		"no institution": func(p *NodeRecord) { p.Institution = "" },
+		"no raft":        func(p *NodeRecord) { p.Raft = "" },
+		"no api":         func(p *NodeRecord) { p.API = "" },
+		"no http":        func(p *NodeRecord) { p.HTTP = "" },
+		"no suffrage":    func(p *NodeRecord) { p.Suffrage = 0 },
 	} {
 		t.Run(name, func(t *testing.T) {
 			network := newTestNetwork(t)
@@ -139,7 +139,7 @@ func TestRuleSetMustMatchItsHash(t *testing.T) {
 // An erased body is an empty body with a salt of zeros. Only a replay may accept it as erased.
 func TestNewCommandCannotHaveAnErasedBody(t *testing.T) {
 	network := newTestNetwork(t)
-	item, _ := newLiftItem(ListingID{Leaf: 1}, LiftError)
+	item, _ := newLiftItem(ListingID{Leaf: 1}, LiftWrongReport)
 	erased := Body{}
 	item.Commitment = erased.Commit()
 	if res := network.mustRefuse(network.command(acquirer, 1, &Listings{}, item), []Body{erased}, BodyMismatch); res.Leaf {

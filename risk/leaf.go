@@ -20,8 +20,8 @@ const (
 	Noted        Status = 11 // a measure, a finding or an act on a complaint was saved
 
 	// From protocol 3 on:
-	CreatedParallel Status = 12 // a new listing beside another one of its reporter
-	Shared          Status = 13 // no listing, because the subject has too many already
+	CreatedAdditional Status = 12 // a new listing beside another one of its reporter
+	TooManyListings   Status = 13 // no listing, because the subject has too many already
 
 	// From protocol 6 on:
 	Erased Status = 14 // the listing has ended, and its words are destroyed
@@ -36,7 +36,7 @@ var statusNames = [statusCount]string{
 	Created: "created", Unchanged: "unchanged", Revised: "revised", Extended: "extended",
 	Lifted: "lifted", Refused: "refused", Kept: "kept",
 	WasSuspended: "suspended", WasResumed: "resumed", WasRenewed: "renewed", Noted: "noted",
-	CreatedParallel: "created_beside", Shared: "shared", Erased: "erased",
+	CreatedAdditional: "created_beside", TooManyListings: "shared", Erased: "erased",
 	StatusUndone: "undone", StatusRestored: "restored",
 }
 
@@ -45,7 +45,7 @@ func (s Status) String() string { return nameOf(statusNames[:], uint8(s), "statu
 // concerns reports whether an outcome with this status has the id of a listing or a protection.
 func (s Status) concerns() bool {
 	switch s {
-	case Unchanged, Revised, Extended, Lifted, WasSuspended, WasResumed, WasRenewed, Noted, Shared, Erased, StatusUndone, StatusRestored:
+	case Unchanged, Revised, Extended, Lifted, WasSuspended, WasResumed, WasRenewed, Noted, TooManyListings, Erased, StatusUndone, StatusRestored:
 		return true
 	default:
 		return false
@@ -110,7 +110,7 @@ func readOutcome(r *reader) Outcome {
 		if !o.Refusal.Valid() || o.Refusal == Accepted {
 			r.fail("has an item refused for reason %d, which this protocol does not know", o.Refusal)
 		}
-	case o.Status == Created || o.Status == Kept || o.Status == CreatedParallel:
+	case o.Status == Created || o.Status == Kept || o.Status == CreatedAdditional:
 	default:
 		r.fail("has an item of status %d, which this protocol does not know", o.Status)
 	}

@@ -50,16 +50,16 @@ const (
 	// MaxSealedTextBytes is the largest body with a sealed text: 8 KiB of text, and the keys that open
 	// it.
 	MaxSealedTextBytes = 12 << 10
-	// MaxShares is how often the texts of a complaint can be shared. The last [SharesOfHub] times
+	// MaxKeyShares is how often the texts of a complaint can be shared. The last [KeySharesReservedForHub] times
 	// are for the hub, so that no other reader can use them up.
-	MaxShares   = 16
-	SharesOfHub = 8
+	MaxKeyShares            = 16
+	KeySharesReservedForHub = 8
 	// MaxSealingKeyBytes is the greatest length of a sealing key.
 	MaxSealingKeyBytes = 2_048
 	// MaxErased is how many listings, and how many complaints, one command can erase.
 	MaxErased = 256
-	// MaxClosedPeriods is the largest number of closed periods; see [Holidays].
-	MaxClosedPeriods = 8
+	// MaxHolidays is the largest number of closed periods; see [Holidays].
+	MaxHolidays = 8
 	// MaxProducts is the largest number of products, including the built-in ones. Rules get the ids
 	// of all products of an acquirer in one text, so MaxProductIDBytes limits the length of an id.
 	MaxProducts       = 32
@@ -108,8 +108,8 @@ const ProtectionSigners = 2
 const (
 	// MaxAheadMillis is how far an author's clock may be ahead of the network's.
 	MaxAheadMillis = int64(5 * time.Minute / time.Millisecond)
-	// MaxNotAfterMillis is how long a signed command may stay valid.
-	MaxNotAfterMillis = int64(24 * time.Hour / time.Millisecond)
+	// MaxCommandValidityMillis is how long a signed command may stay valid.
+	MaxCommandValidityMillis = int64(24 * time.Hour / time.Millisecond)
 	// MaxTimeMillis is the last time that the formats hold: the end of the year
 	// 9999. Below it no sum of a time and a bound here overflows.
 	MaxTimeMillis = int64(253_402_300_799_999)

@@ -22,8 +22,8 @@ func LinkOrigin(source ListingID) Origin {
 	return origin
 }
 
-// IsLink reports whether the listing is a link.
-func (l *Listing) IsLink() bool { return l.Item.Origin.Kind == OriginLink }
+// IsMerchantLink reports whether the listing is a link.
+func (l *Listing) IsMerchantLink() bool { return l.Item.Origin.Kind == OriginLink }
 
 // LinkSource returns the id of a link's source. o must be the origin of a link.
 func (o Origin) LinkSource() ListingID { return ReadItemID(o.Ref[:ItemIDBytes]) }

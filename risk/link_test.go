@@ -70,8 +70,8 @@ func TestLinkEndsWithItsCase(t *testing.T) {
 		isErased bool
 	}{
 		"withdrawn":                {func(n *linkNetwork) { n.lift(acquirer, n.number, LiftWithdrawn) }, Withdrawn, false},
-		"credit code alone":        {func(n *linkNetwork) { n.lift(acquirer, n.source, LiftAlone) }, Withdrawn, false},
-		"lifted as a false report": {func(n *linkNetwork) { n.lift(hub, n.number, LiftError) }, LiftedError, true},
+		"credit code alone":        {func(n *linkNetwork) { n.lift(acquirer, n.source, LiftKeepingCase) }, Withdrawn, false},
+		"lifted as a false report": {func(n *linkNetwork) { n.lift(hub, n.number, LiftWrongReport) }, LiftedError, true},
 		"undone":                   {func(n *linkNetwork) { n.sendUndo(n.undoCommand(int(n.number.Leaf))) }, Undone, true},
 		"expired":                  {func(n *linkNetwork) { n.now += 31 * day }, Expired, false},
 		"complaint is ignored":     {func(n *linkNetwork) { n.fileComplaint(wallet, n.number, "one", WrongFacts); n.now += 29 * day }, Expired, false},
@@ -141,7 +141,7 @@ func TestFalseLinkDoesNotAffectReputation(t *testing.T) {
 	conceded, lifted, disputed := network.addLink(2), network.addLink(3), network.addLink(4)
 	network.fileComplaint(hub, conceded, "conceded", NotMe)
 	network.answerComplaint(hub, "conceded", Concede)
-	network.lift(hub, lifted, LiftError)
+	network.lift(hub, lifted, LiftWrongReport)
 	if network.listing(conceded).State != LiftedError || network.listing(network.source).State != Active {
 		t.Error("a complaint about a link must end the link, and not its case")
 	}
@@ -157,7 +157,7 @@ func TestFalseLinkDoesNotAffectReputation(t *testing.T) {
 			network.reports[i].item.Expiry, network.reports[i].item.SourceDate = network.now+90*day, network.now
 		}
 		if network.publish(acquirer, 1, network.reports...); network.complaint("open").State == Open {
-			network.answerComplaint(hub, "open", Confirm)
+			network.answerComplaint(hub, "open", ConfirmListing)
 		}
 		network.now += 31 * day
 		network.publish(wallet, 1, reportOn(KindPhone, 1, network.now))
@@ -236,7 +236,7 @@ func TestLinkSharesSettlementDelayWithSourceReporter(t *testing.T) {
 	secondReport := &ListingDetail{Listing: Listing{ID: ListingID{Leaf: 3}, Reporter: acquirer.id, DelayFrom: foundingTime + day}}
 	for range 2 {
 		for _, s := range []*ListingDetail{link, secondReport} {
-			if end := DelayEnd(&s.Listing, []*ListingDetail{link, secondReport}, foundingTime+day); end != foundingTime+FirstDelayMillis {
+			if end := DelayEnd(&s.Listing, []*ListingDetail{link, secondReport}, foundingTime+day); end != foundingTime+MaxUnconfirmedDelayMillis {
 				t.Errorf("listing %s delays for %d hours", s.Listing.ID, (end-foundingTime)/hour)
 			}
 		}

@@ -52,7 +52,7 @@ func (s ListingState) Terminal() bool {
 //
 //	key l u64 leaf u16 item | reporter 16 | clear part as in an item, without
 //	operation | u64 leaf u16 item of rev | u16 revisions | u8 state |
-//	i64 reported | i64 changed | i64 ended | taken, if any; see [MeasureCounts] | clean,
+//	i64 reported | i64 changed | i64 ended | taken, if any; see [CountsByMeasure] | clean,
 //	if any; see [CleanCount] | u8 0x81 and i64 start of the delay, if any |
 //	case, cause, dispute and past, if any; see [Case]
 type Listing struct {
@@ -67,9 +67,9 @@ type Listing struct {
 	ChangedAt  int64
 	EndedAt    int64 // zero until it is lifted
 
-	Taken MeasureCounts // the measures of institutions because of the listing
-	Case  *Case         // from protocol 3 on; nil if the listing has none
-	Cause ItemID        // last reason to lift, suspend or resume it; see [Cause]
+	Taken CountsByMeasure // the measures of institutions because of the listing
+	Case  *Case           // from protocol 3 on; nil if the listing has none
+	Cause ItemID          // last reason to lift, suspend or resume it; see [StoredText]
 
 	Dispute        Dispute        // from protocol 6 on; zero if there was never a complaint
 	VersionHistory VersionHistory // from protocol 8 on; see [EarlierVersion]

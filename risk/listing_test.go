@@ -66,9 +66,9 @@ var operations = []operation{
 	{"publish the same as another reporter", wallet, republishWith(func(r *report, _ *testNetwork) { r.item.Expiry += 60 * day }),
 		Outcome{Status: Created}, 0, Outcome{Status: Created}, Outcome{}},
 	{"withdraw it", acquirer, liftWith(LiftWithdrawn), Outcome{Status: Lifted}, Withdrawn, refusedWith(Ended), Outcome{}},
-	{"lift it as an error", acquirer, liftWith(LiftError), Outcome{Status: Lifted}, LiftedError, refusedWith(Ended), Outcome{}},
-	{"the hub lifts it", hub, liftWith(LiftError), Outcome{Status: Lifted}, LiftedError, refusedWith(Ended), Outcome{}},
-	{"another reporter lifts it", wallet, liftWith(LiftError), refusedWith(NotPermitted), 0, refusedWith(NotPermitted), Outcome{}},
+	{"lift it as an error", acquirer, liftWith(LiftWrongReport), Outcome{Status: Lifted}, LiftedError, refusedWith(Ended), Outcome{}},
+	{"the hub lifts it", hub, liftWith(LiftWrongReport), Outcome{Status: Lifted}, LiftedError, refusedWith(Ended), Outcome{}},
+	{"another reporter lifts it", wallet, liftWith(LiftWrongReport), refusedWith(NotPermitted), 0, refusedWith(NotPermitted), Outcome{}},
 	{"lift it for no reason", acquirer, liftWith(0), refusedWith(BadField), 0, refusedWith(BadField), Outcome{}},
 }
 
@@ -238,11 +238,11 @@ func TestBodyOfAWrongFormatIsRefused(t *testing.T) {
 		}
 	}
 	note := bodyOf([]byte{0xff})
-	lift := Item{Op: ItemLift, Target: ListingID{Leaf: 1}, Reason: LiftError, Commitment: note.Commit()}
+	lift := Item{Op: ItemLift, Target: ListingID{Leaf: 1}, Reason: LiftWrongReport, Commitment: note.Commit()}
 	if out := network.mustAccept(network.command(acquirer, 1, &Listings{}, lift), []Body{note}).Outcomes[0]; out != refusedWith(BadField) {
 		t.Errorf("a note that is not text: %+v", out)
 	}
-	if out := network.lift(acquirer, ListingID{Leaf: 999}, LiftError); out != refusedWith(NotFound) {
+	if out := network.lift(acquirer, ListingID{Leaf: 999}, LiftWrongReport); out != refusedWith(NotFound) {
 		t.Errorf("the lift of nothing: %+v", out)
 	}
 }

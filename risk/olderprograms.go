@@ -14,7 +14,7 @@ const stopOlderProgramsCode = "programs older than protocol 3 stop"
 // blacklist entries that they cannot read.
 func StopOlderPrograms() *SetInstitutionCodes {
 	names := []InstitutionName{{Name: stopOlderProgramsCode}}
-	return &SetInstitutionCodes{Change: InstitutionCodes{Version: 1, List: []InstitutionCode{{Kinds: 1 << KindMerchant, Names: names}, {Names: names}}}}
+	return &SetInstitutionCodes{Change: InstitutionCodes{Version: 1, List: []InstitutionCodeEntry{{Kinds: 1 << KindMerchant, Names: names}, {Names: names}}}}
 }
 
 // StopsOlderPrograms reports whether p equals the result of [StopOlderPrograms].

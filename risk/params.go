@@ -178,11 +178,12 @@ type RetireKey struct {
 	At       int64 // zero means at once
 }
 
-// PutNode adds a node, or replaces its record.
+// NodeRecord describes a node. As a command of [KindPutNode], it adds the node or replaces its
+// record.
 //
 //	node 16 | text name | text institution | text raft | text api | text http |
 //	u8 suffrage | log key 33
-type PutNode struct {
+type NodeRecord struct {
 	Node        ID
 	Name        string
 	Institution string
@@ -251,7 +252,7 @@ func (*FoundNetwork) Kind() CommandKind  { return KindFoundNetwork }
 func (*Admit) Kind() CommandKind         { return KindAdmit }
 func (*AddKey) Kind() CommandKind        { return KindAddKey }
 func (*RetireKey) Kind() CommandKind     { return KindRetireKey }
-func (*PutNode) Kind() CommandKind       { return KindPutNode }
+func (*NodeRecord) Kind() CommandKind    { return KindPutNode }
 func (*RemoveNode) Kind() CommandKind    { return KindRemoveNode }
 func (*Listings) Kind() CommandKind      { return KindListings }
 func (*PublishRules) Kind() CommandKind  { return KindPublishRules }
@@ -282,7 +283,7 @@ func (p *RetireKey) appendTo(dst []byte) []byte {
 	return putI64(append(append(dst, p.Reporter[:]...), p.Key[:]...), p.At)
 }
 
-func (p *PutNode) appendTo(dst []byte) []byte {
+func (p *NodeRecord) appendTo(dst []byte) []byte {
 	dst = append(dst, p.Node[:]...)
 	for _, text := range []string{p.Name, p.Institution, p.Raft, p.API, p.HTTP} {
 		dst = putText(dst, text)
@@ -311,7 +312,7 @@ func (p *Admit) read(r *reader) {
 	p.Reporter, p.Role, p.Commitment, p.Keys = r.id(), InstitutionRole(r.u8()), r.hash(), r.keys()
 }
 
-func (p *PutNode) read(r *reader) {
+func (p *NodeRecord) read(r *reader) {
 	p.Node, p.Name, p.Institution = r.id(), r.text(MaxNameBytes), r.text(MaxNameBytes)
 	p.Raft, p.API, p.HTTP = r.text(MaxNameBytes), r.text(MaxNameBytes), r.text(MaxNameBytes)
 	p.Suffrage, p.LogKey = Suffrage(r.u8()), r.publicKey()

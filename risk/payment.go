@@ -52,23 +52,23 @@ type Reason struct {
 	Advice  Advice
 	Text    string // English, then Chinese where there is one
 	TextZH  string
-	Exit    *Exit // how the subject gets out; nil where there is none
+	Exit    *AppealInstructions // how the subject gets out; nil where there is none
 
 	Subject    int // index of the subject that the listing is about, -1 for none
 	List       List
-	Part       Part
+	Part       CaseRole
 	Reporter   ID
 	ReportedAt int64
 	Expires    int64
-	Taken      MeasureCounts // measures taken because of the listing
-	State      ListingState  // of the listing, with regard to the others
-	Kind       Kind          // of the listing, so of the identifier that has matched
-	Role       Role          // of the subject
-	Case       *Case         // of the listing; nil if it has none
+	Taken      CountsByMeasure // measures taken because of the listing
+	State      ListingState    // of the listing, with regard to the others
+	Kind       Kind            // of the listing, so of the identifier that has matched
+	Role       Role            // of the subject
+	Case       *Case           // of the listing; nil if it has none
 
-	// OfPayer is set if the reason is not about the payee or its money; see [Measures.Advice]. It is
+	// NotAboutPayee is set if the reason is not about the payee or its money; see [Measures.Advice]. It is
 	// only set from protocol 8 on, and for advice that is stricter than observe.
-	OfPayer bool
+	NotAboutPayee bool
 }
 
 // SubjectWeight is the weight of the listings of one subject.

@@ -1,10 +1,10 @@
 package risk
 
-// PaymentWords caches the currency, countries, channel and scene (domestic or cross-border) of a
+// ValidPaymentCache caches the currency, countries, channel and scene (domestic or cross-border) of a
 // valid payment. The next payment often has the same values, which then need no validation. The
 // strings are copied, so that the payment can be garbage collected. The zero value matches no
 // payment.
-type PaymentWords struct {
+type ValidPaymentCache struct {
 	text     [64]byte // the five values, concatenated
 	wordEnds [5]uint8 // where each value ends in text
 	valid    bool
@@ -15,14 +15,14 @@ func paymentWords(p *Payment) [5]string {
 }
 
 // Matches reports whether p has the cached values.
-func (w *PaymentWords) Matches(p *Payment) bool {
+func (w *ValidPaymentCache) Matches(p *Payment) bool {
 	ends := &w.wordEnds
 	return w.valid && string(w.text[:ends[0]]) == p.Currency && string(w.text[ends[0]:ends[1]]) == p.Country && string(w.text[ends[1]:ends[2]]) == p.PayerCountry &&
 		string(w.text[ends[2]:ends[3]]) == p.Channel && string(w.text[ends[3]:ends[4]]) == p.Scene
 }
 
 // Set caches the values of a valid payment. If they do not fit, the cache is emptied.
-func (w *PaymentWords) Set(p *Payment) {
+func (w *ValidPaymentCache) Set(p *Payment) {
 	end := 0
 	for i, word := range paymentWords(p) {
 		if end+len(word) > len(w.text) {

@@ -6,7 +6,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// PaymentWords caches five string fields of a payment, such as its currency and its channel.
+// ValidPaymentCache caches five string fields of a payment, such as its currency and its channel.
 func TestPaymentWordsMatchOnlyCachedValues(t *testing.T) {
 	word := rapid.SampledFrom([]string{"", "C", "CN", "CNY", "Y", "qr_static", "a value that is far longer than any real one, and overflows the cache"})
 	payment := rapid.Custom(func(t *rapid.T) *Payment {
@@ -14,7 +14,7 @@ func TestPaymentWordsMatchOnlyCachedValues(t *testing.T) {
 			Channel: word.Draw(t, "channel"), Scene: word.Draw(t, "scene")}
 	})
 	rapid.Check(t, func(t *rapid.T) {
-		var cache PaymentWords
+		var cache ValidPaymentCache
 		first, second := payment.Draw(t, "one"), payment.Draw(t, "other")
 		if cache.Matches(first) {
 			t.Fatal("an empty cache matches a payment")

@@ -32,8 +32,8 @@ func newPreparedWorld(t rapid.TB) *testNetwork {
 	return network
 }
 
-func newNodeRecord(i int, suffrage Suffrage) *PutNode {
-	return &PutNode{Node: ID{1, 15: byte(i)}, Name: "n", Institution: "i", Raft: "r", API: "a", HTTP: "h",
+func newNodeRecord(i int, suffrage Suffrage) *NodeRecord {
+	return &NodeRecord{Node: ID{1, 15: byte(i)}, Name: "n", Institution: "i", Raft: "r", API: "a", HTTP: "h",
 		Suffrage: suffrage, LogKey: publicOf(keyNamed("log"))}
 }
 
@@ -78,8 +78,8 @@ func newPermittedCommand(network *testNetwork, kind CommandKind) (Params, []Item
 		return &RaiseProtocol{Version: ProtocolVersion + 1}, nil, nil
 	case KindRecordApplication:
 		return network.newApplication("new").Params, nil, nil
-	case KindAdvance:
-		return &Advance{Reporter: idNamed("comer"), To: StageVetted}, nil, nil
+	case KindChangeStage:
+		return &ChangeStage{Reporter: idNamed("comer"), To: StageVetted}, nil, nil
 	case KindRevokeCertificate:
 		return &RevokeCertificate{Fingerprint: Hash{3}}, nil, nil
 	case KindSetMaxLifetimes:
@@ -121,13 +121,13 @@ func newLaterPermittedCommand(network *testNetwork, kind CommandKind) (Params, [
 	case KindSetSealingKey:
 		return &SetSealingKey{Algorithm: HPKE1, Public: make([]byte, 32)}, nil, nil
 	case KindFindings:
-		return &Findings{List: []Finding{{Target: ListingID{Leaf: 1}, Result: FoundRight}}}, nil, nil
+		return &Findings{List: []Finding{{Target: ListingID{Leaf: 1}, Result: FoundCorrect}}}, nil, nil
 	case KindUndo:
 		return &Undo{Reporter: acquirer.id, From: 1, To: uint64(len(network.log)), Listings: []ListingID{{Leaf: 1}}}, nil, nil
 	case KindExtend:
 		return &Extend{Size: 1, Expiry: network.now + day, Listings: []ListingID{{Leaf: 1}}}, nil, nil
-	case KindStageRules:
-		return &StageRules{Version: 1, Stage: RulesInShadow}, nil, nil
+	case KindSetRulesStage:
+		return &SetRulesStage{Version: 1, Stage: RulesInShadow}, nil, nil
 	case KindRollbackPolicy:
 		return &RollbackPolicy{From: 1}, nil, nil
 	case KindSetPurposes:
@@ -135,7 +135,7 @@ func newLaterPermittedCommand(network *testNetwork, kind CommandKind) (Params, [
 	case KindErase:
 		return &Erase{Listings: []ListingID{{Leaf: 1}}}, nil, nil
 	case KindSetHolidays:
-		return &SetHolidays{Periods: []ClosedPeriod{{network.now, network.now + 7*day}}}, nil, nil
+		return &SetHolidays{Periods: []Holiday{{network.now, network.now + 7*day}}}, nil, nil
 	case KindSetProducts:
 		return &SetProducts{Products: []Product{{"mini", "Mini program", "小程序"}}}, nil, nil
 	case KindCloseDays:
@@ -167,7 +167,7 @@ var whoMay = map[CommandKind][6]Refusal{
 	KindResetTime:     {Accepted, NeedsCosigner, NotPermitted, NotPermitted, UnknownKey, KeyRetired},
 
 	KindRecordApplication: {NeedsCosigner, NeedsCosigner, NotPermitted, NotPermitted, UnknownKey, KeyRetired}, // the applicant must sign too
-	KindAdvance:           {Accepted, Accepted, NotPermitted, NotPermitted, UnknownKey, KeyRetired},
+	KindChangeStage:       {Accepted, Accepted, NotPermitted, NotPermitted, UnknownKey, KeyRetired},
 	KindRevokeCertificate: {Accepted, Accepted, NotPermitted, NotPermitted, UnknownKey, KeyRetired},
 	KindSetMaxLifetimes:   {Accepted, NeedsCosigner, NotPermitted, NotPermitted, UnknownKey, KeyRetired},
 	KindFeedback:          {Accepted, Accepted, Accepted, NotPermitted, UnknownKey, KeyRetired},
@@ -189,7 +189,7 @@ var whoMay = map[CommandKind][6]Refusal{
 
 	KindUndo:           {Accepted, NeedsCosigner, Accepted, NotPermitted, UnknownKey, KeyRetired},
 	KindExtend:         {Accepted, Accepted, Accepted, NotPermitted, UnknownKey, KeyRetired},
-	KindStageRules:     {Accepted, Accepted, NotPermitted, NotPermitted, UnknownKey, KeyRetired},
+	KindSetRulesStage:  {Accepted, Accepted, NotPermitted, NotPermitted, UnknownKey, KeyRetired},
 	KindRollbackPolicy: {Accepted, Accepted, NotPermitted, NotPermitted, UnknownKey, KeyRetired},
 	KindSetPurposes:    {Accepted, NeedsCosigner, NotPermitted, NotPermitted, UnknownKey, KeyRetired},
 
@@ -369,7 +369,7 @@ func TestInvalidFoundingsAreRefused(t *testing.T) {
 // The table of authors that people see must match the permissions that the network enforces.
 func TestTableOfAuthorsMatchesThePermissions(t *testing.T) {
 	elsewhere := map[CommandKind]bool{KindAddKey: true, KindRecordApplication: true, KindUndo: true} // their rules are below the table
-	for _, a := range Authors() {
+	for _, a := range CommandPermissions() {
 		one := whoMay[a.Kind][1] // the result with one hub key
 		if always := a.Quorum && len(a.To) == 0; always != (one == NeedsCosigner) && !elsewhere[a.Kind] {
 			t.Errorf("%s: the table says quorum %v, and one hub key comes to %s", a.Kind, a.Quorum, one)

@@ -47,7 +47,7 @@ func validateCode(code uint16, protocol uint32) error {
 // validateVictimRole refuses a listing that has a victim's risk code but another role. The
 // subject's role in the fraud is stored in body.Part. Older protocols accept any combination.
 func validateVictimRole(item *Item, body *ListingBody, protocol uint32) error {
-	if protocol >= ProtocolOfPersonTypes && IsVictimType(item.Code) && body.Part != PartVictim {
+	if protocol >= ProtocolOfPersonTypes && IsVictimType(item.Code) && body.Part != CaseRoleVictim {
 		return refuse(BadField, "role", "must be victim, because code %d is the risk type of a victim", item.Code)
 	}
 	return nil

@@ -9,7 +9,7 @@ import (
 // subject's role in the fraud.
 func newVictimReport(network *testNetwork) report {
 	r := reportOn(KindCard, 1, network.now)
-	r.item.Code, r.body.Part = 1004, PartVictim
+	r.item.Code, r.body.Part = 1004, CaseRoleVictim
 	return r
 }
 
@@ -37,7 +37,7 @@ func TestRiskTypesOfPersonsNeedProtocol8(t *testing.T) {
 func TestVictimTypeRequiresVictimRole(t *testing.T) {
 	network := newTestNetwork(t)
 	network.raiseProtocol(ProtocolVersion)
-	for _, part := range []Part{PartSuspect, PartLinked} {
+	for _, part := range []CaseRole{CaseRoleSuspect, CaseRoleLinked} {
 		r := newVictimReport(network)
 		r.body.Part, r.body.Token[1] = part, uint8(part)
 		if got := resultOf(network.publishAs(acquirer, r)); got != "bad_field" {

@@ -33,11 +33,11 @@ type Policy struct {
 	// case.
 	Cases []CaseLife
 
-	// Rest is the number of institutions after whose findings a case about a place where stolen cards
+	// RestThreshold is the number of institutions after whose findings a case about a place where stolen cards
 	// are used rests; see [FoundClean]. If it is not zero, skimming points and such places lead to
 	// step_up at most, unless an authority says more. It is written from protocol 8 on. Zero means that
 	// no case rests.
-	Rest uint16
+	RestThreshold uint16
 }
 
 // CaseLife is the number of days after which a case of one code ends.
@@ -48,7 +48,7 @@ type CaseLife struct {
 
 const dayMillis = int64(24 * time.Hour / time.Millisecond)
 
-// restFollows is added to the number of cases in the encoding if [Policy.Rest] follows them.
+// restFollows is added to the number of cases in the encoding if [Policy.RestThreshold] follows them.
 const restFollows = 0x8000
 
 // MaxCases is the largest number of codes in [Policy.Cases].
@@ -112,15 +112,15 @@ func (p *Policy) appendTo(dst []byte) []byte {
 		dst = putU16(dst, *n)
 	}
 	n := uint16(len(p.Cases))
-	if p.Rest != 0 {
+	if p.RestThreshold != 0 {
 		n |= restFollows
 	}
 	dst = putU16(dst, n)
 	for _, c := range p.Cases {
 		dst = putU16(putU16(dst, c.Code), c.Days)
 	}
-	if p.Rest != 0 {
-		dst = putU16(dst, p.Rest)
+	if p.RestThreshold != 0 {
+		dst = putU16(dst, p.RestThreshold)
 	}
 	return dst
 }
@@ -157,7 +157,7 @@ func (p *Policy) read(r *reader) {
 		p.Cases[i] = CaseLife{Code: r.u16(), Days: r.u16()}
 	}
 	if hasRest {
-		if p.Rest = r.u16(); p.Rest == 0 {
+		if p.RestThreshold = r.u16(); p.RestThreshold == 0 {
 			r.fail("has a rest of zero, which is left out")
 		}
 	}
@@ -183,8 +183,8 @@ func (p *Policy) Check() error {
 		return refuse(BadField, "deny", "must not be below hold_funds, nor that below step_up")
 	case p.StepUp == 0:
 		return refuse(BadField, "step_up", "is 0, so a report without any weight would stop a payment; give at least 1")
-	case p.Rest != 0 && p.Rest < minRest || p.Rest > math.MaxUint8:
-		return refuse(BadField, "rest", "is %d; give 0, and no case rests, or %d to %d institutions, so that two that lie together do not put a case to rest", p.Rest, minRest, math.MaxUint8)
+	case p.RestThreshold != 0 && p.RestThreshold < minRest || p.RestThreshold > math.MaxUint8:
+		return refuse(BadField, "rest", "is %d; give 0, and no case rests, or %d to %d institutions, so that two that lie together do not put a case to rest", p.RestThreshold, minRest, math.MaxUint8)
 	case p.Fade == 0 || p.Trust == 0:
 		return refuse(BadField, "fade_days", "must be 1 or more, and so must trust")
 	case len(p.Cases) > MaxCases:

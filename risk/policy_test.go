@@ -52,10 +52,10 @@ func TestOutcomesOfReportsAreCounted(t *testing.T) {
 	leaf := uint64(len(network.log))
 	network.publish(acquirer, 1, reports...)
 	network.publish(acquirer, 1, reports...) // unchanged
-	network.lift(acquirer, ListingID{leaf, 0}, LiftError)
-	network.lift(hub, ListingID{leaf, 1}, LiftError)
+	network.lift(acquirer, ListingID{leaf, 0}, LiftWrongReport)
+	network.lift(hub, ListingID{leaf, 1}, LiftWrongReport)
 	network.lift(acquirer, ListingID{leaf, 2}, LiftWithdrawn)
-	network.lift(hub, ListingID{leaf, 5}, LiftError)
+	network.lift(hub, ListingID{leaf, 5}, LiftWrongReport)
 	got, err := LoadReputation(network.state, acquirer.id)
 	if err != nil || got.Reported != 5 || got.Errors != 3 {
 		t.Errorf("%+v, %v; want 5 reported and 3 errors", got, err)
@@ -70,7 +70,7 @@ func TestNothingIsCountedUnderProtocol1(t *testing.T) {
 	network := newTestNetwork(t)
 	leaf := uint64(len(network.log))
 	network.publish(acquirer, 1, reportOn(KindMerchant, 1, network.now))
-	network.lift(acquirer, ListingID{leaf, 0}, LiftError)
+	network.lift(acquirer, ListingID{leaf, 0}, LiftWrongReport)
 	if raw, err := network.state.Record((&Reputation{Reporter: acquirer.id}).key()); raw != nil || err != nil {
 		t.Errorf("there is a record: %x, %v", raw, err)
 	}

@@ -11,9 +11,9 @@ func (s *stateMachine) validateProtocol() error {
 	if s.net.Protocol < kind.Protocol() {
 		return refuse(Malformed, "command", "is of kind %d, which protocol %d does not know; raise the protocol first", kind, s.net.Protocol)
 	}
-	// Policy.Rest is the number of institutions that must find a listed shop safe again before its
+	// Policy.RestThreshold is the number of institutions that must find a listed shop safe again before its
 	// listing stops no more payments.
-	if p, ok := s.cmd.Params.(*SetPolicy); ok && p.Policy.Rest != 0 && s.net.Protocol < firstProtocolWithRest {
+	if p, ok := s.cmd.Params.(*SetPolicy); ok && p.Policy.RestThreshold != 0 && s.net.Protocol < firstProtocolWithRest {
 		return refuse(Malformed, "command", "sets the policy field rest, which protocol %d does not know; raise the protocol first", s.net.Protocol)
 	}
 	for i := range s.cmd.Items {

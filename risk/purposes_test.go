@@ -53,8 +53,8 @@ func TestInvalidSetPurposesIsRefused(t *testing.T) {
 func TestPurposesSurviveSuspension(t *testing.T) {
 	network := newNetworkAtProtocol8(t)
 	network.mustAccept(network.command(hub, 2, &SetPurposes{Reporter: acquirer.id, From: AllPurposes, To: PurposeAML}), nil)
-	network.mustAccept(network.command(hub, 2, &Advance{Reporter: acquirer.id, To: StageSuspended}), nil)
-	network.mustAccept(network.command(hub, 2, &Advance{Reporter: acquirer.id, To: StageLive}), nil)
+	network.mustAccept(network.command(hub, 2, &ChangeStage{Reporter: acquirer.id, To: StageSuspended}), nil)
+	network.mustAccept(network.command(hub, 2, &ChangeStage{Reporter: acquirer.id, To: StageLive}), nil)
 	network.expectPurposes(acquirer.id, PurposeAML)
 }
 

@@ -74,7 +74,7 @@ const (
 	TableProtections     = tableProtection
 
 	TableInstitutionCodes = tableInstitutionCodes
-	TableCauses           = tableCause
+	TableStoredTexts      = tableCause
 
 	TableSuspensions = tableSuspension
 
@@ -236,7 +236,7 @@ func (k *AuthorKey) key() []byte {
 	id := k.Public.ID()
 	return keyOf(tableKey, k.Reporter[:], id[:])
 }
-func (p *PutNode) key() []byte        { return keyOf(tableNode, p.Node[:]) }
+func (p *NodeRecord) key() []byte     { return keyOf(tableNode, p.Node[:]) }
 func (s *RuleSet) key() []byte        { return putU32([]byte{tableRuleSet}, s.Version) }
 func (m *CommandOutcome) key() []byte { return keyOf(tableRemembered, m.ID[:]) }
 
@@ -343,8 +343,8 @@ func ReadAuthorKey(key, value []byte) (*AuthorKey, error) {
 }
 
 // ReadNode decodes the record of a node.
-func ReadNode(value []byte) (*PutNode, error) {
-	node := &PutNode{}
+func ReadNode(value []byte) (*NodeRecord, error) {
+	node := &NodeRecord{}
 	return node, readRecord(value, node.read)
 }
 

@@ -29,7 +29,7 @@ type Reputation struct {
 	UndoneImport       TakenBackImport // the last import that an undo has ended
 	LiftedImport       TakenBackImport // the last import that was lifted as an error
 	Withdrawals        Withdrawals
-	Loss               WeightLoss
+	WeightLoss         WeightLoss
 }
 
 func (r *Reputation) key() []byte { return keyOf(tableReputation, r.Reporter[:]) }
@@ -41,7 +41,7 @@ func (r *Reputation) appendTo(dst []byte) []byte {
 	}
 	dst = putU64(dst, r.UnconfirmedReports)
 	dst = r.LiftedImport.appendTo(r.UndoneImport.appendTo(r.Complaints.appendTo(dst)))
-	return r.Loss.appendTo(append(putI64(dst, r.Withdrawals.Since), r.Withdrawals.Left))
+	return r.WeightLoss.appendTo(append(putI64(dst, r.Withdrawals.Since), r.Withdrawals.Left))
 }
 
 func (r *Reputation) read(from *reader) {
@@ -54,7 +54,7 @@ func (r *Reputation) read(from *reader) {
 	r.UndoneImport.read(from)
 	r.LiftedImport.read(from)
 	r.Withdrawals = Withdrawals{Since: from.i64(), Left: from.u8()}
-	r.Loss.read(from)
+	r.WeightLoss.read(from)
 	if from.err == nil && *r == (Reputation{Reporter: r.Reporter, Reported: r.Reported, Errors: r.Errors}) {
 		from.fail("has the fields of protocol 8, and all are zero")
 	}

@@ -53,7 +53,7 @@ func (network *testNetwork) confirmAll(author actor, ids ...ListingID) {
 	network.t.Helper()
 	p := &Findings{}
 	for _, id := range ids {
-		p.List = append(p.List, Finding{Target: id, Result: FoundRight})
+		p.List = append(p.List, Finding{Target: id, Result: FoundCorrect})
 	}
 	network.mustAccept(network.command(author, 1, p), nil)
 }
@@ -82,7 +82,7 @@ var waysToLoseComplaint = map[string]func(network *testNetwork, name string){
 		network.reportMany(wallet, uint64(network.now), uint64(network.now)+1)
 	},
 	"overturned by the hub": func(network *testNetwork, name string) {
-		network.answerComplaint(acquirer, name, Confirm)
+		network.answerComplaint(acquirer, name, ConfirmListing)
 		network.answerComplaint(hub, name, Overturn)
 	},
 }
@@ -124,7 +124,7 @@ func TestSingleLostComplaintExpiresAfterAYear(t *testing.T) {
 	for n := range uint64(4) {
 		id, name := network.reportMany(acquirer, n, n+1)[0], fmt.Sprint("complaint ", n)
 		network.fileComplaint(wallet, id, name, WrongFacts)
-		network.answerComplaint(acquirer, name, Confirm)
+		network.answerComplaint(acquirer, name, ConfirmListing)
 		network.answerComplaint(hub, name, Overturn)
 		if got := network.reportWeight(acquirer); got <= 350 {
 			t.Errorf("year %d: got weight %d, want more than 350", n+1, got)
@@ -167,7 +167,7 @@ func (network *testNetwork) liftAll(author actor, perCommand int, firstIDs ...Li
 		var items []Item
 		var bodies []Body
 		for n := range perCommand {
-			item, body := newLiftItem(ListingID{Leaf: id.Leaf, Item: uint16(n)}, LiftError)
+			item, body := newLiftItem(ListingID{Leaf: id.Leaf, Item: uint16(n)}, LiftWrongReport)
 			items, bodies = append(items, item), append(bodies, body)
 		}
 		network.mustAccept(network.command(author, 1, &Listings{}, items...), bodies)
@@ -188,7 +188,7 @@ func TestLiftedImportCountsAsOneFalseReport(t *testing.T) {
 	}
 	network.now += 80 * day
 	network.liftAll(acquirer, 100, network.reportMany(acquirer, 10_000, 10_100)...)
-	if r := network.reputation(acquirer); r.Errors != 101 || r.Loss.Reason != LostByError {
+	if r := network.reputation(acquirer); r.Errors != 101 || r.WeightLoss.Reason != LostByError {
 		t.Errorf("a second lifted import within 90 days: %+v", r)
 	}
 	network.now += 91 * day
@@ -216,7 +216,7 @@ func TestReportsOfDifferentMonthsAreSeparateImports(t *testing.T) {
 }
 
 func TestWeeklyWithdrawalsCostWeight(t *testing.T) {
-	for _, reason := range []LiftReason{LiftError, LiftWithdrawn} {
+	for _, reason := range []LiftReason{LiftWrongReport, LiftWithdrawn} {
 		testWeeklyReportAndLift(t, reason)
 	}
 }
@@ -274,14 +274,14 @@ func TestUndoneDisputedImportCountsAsOneFalseReport(t *testing.T) {
 	for range 2 { // the user runs the undo twice
 		network.undoAll(acquirer, 1, MaxItems, false, wrongIDs...)
 	}
-	if r := network.reputation(acquirer); r.Reported != 20 || r.Errors != 1 || r.GoodReports() != 19 || r.Loss.Reason != LostByUndo {
+	if r := network.reputation(acquirer); r.Reported != 20 || r.Errors != 1 || r.GoodReports() != 19 || r.WeightLoss.Reason != LostByUndo {
 		t.Errorf("after the undo: got %d good reports, want 19: %+v", r.GoodReports(), r)
 	}
 	for range 2 {
 		network.undoAll(hub, 2, MaxItems, true, wrongIDs...)
 	}
 	before, _, lost := PolicyOf(ProtocolVersion).LostWeight(network.reputation(acquirer))
-	if r := network.reputation(acquirer); r.Errors != 2*MaxItems || r.Loss.Reason != LostByAbuse || !lost || before != 1000 {
+	if r := network.reputation(acquirer); r.Errors != 2*MaxItems || r.WeightLoss.Reason != LostByAbuse || !lost || before != 1000 {
 		t.Errorf("after the hub flagged abuse: got earlier weight %d and reputation %+v", before, r)
 	}
 }
@@ -290,7 +290,7 @@ func TestAbuseCountsEachReportAsFalse(t *testing.T) {
 	network := newNetworkAtNewestProtocol(t)
 	network.undoAll(hub, 2, 100, true, network.reportMany(acquirer, 0, 100)...)
 	before, _, _ := PolicyOf(ProtocolVersion).LostWeight(network.reputation(acquirer))
-	if r := network.reputation(acquirer); r.Errors != 100 || r.Reported != 0 || r.Loss.Reason != LostByAbuse || before != 1000 {
+	if r := network.reputation(acquirer); r.Errors != 100 || r.Reported != 0 || r.WeightLoss.Reason != LostByAbuse || before != 1000 {
 		t.Errorf("got earlier weight %d and reputation %+v", before, r)
 	}
 }
@@ -305,13 +305,13 @@ func TestSecondConfirmationOfAReportHasNoEffect(t *testing.T) {
 	if r := network.reputation(acquirer); r.Reported != 30 || r.GoodReports() != GoodReportsPerConfirmation {
 		t.Errorf("got %d good reports, want GoodReportsPerConfirmation: %+v", r.GoodReports(), r)
 	}
-	network.lift(hub, ids[0], LiftError)
+	network.lift(hub, ids[0], LiftWrongReport)
 	if r := network.reputation(acquirer); r.GoodReports() != 0 || r.Errors != 1 {
 		t.Errorf("after the lift: got %d good reports, want no good reports and one false report: %+v", r.GoodReports(), r)
 	}
 	id := ListingID{Leaf: ids[0].Leaf, Item: 1}
 	network.fileComplaint(wallet, id, "one", WrongFacts)
-	network.answerComplaint(acquirer, "one", Confirm)
+	network.answerComplaint(acquirer, "one", ConfirmListing)
 	network.answerComplaint(hub, "one", Uphold)
 	if r := network.reputation(acquirer); r.GoodReports() != GoodReportsPerConfirmation-1 {
 		t.Errorf("after an upheld listing: got %d good reports, want GoodReportsPerConfirmation-1: %+v", r.GoodReports(), r)
@@ -333,10 +333,10 @@ func TestOccasionalWithdrawalsAreNotPenalised(t *testing.T) {
 		t.Errorf("three reports that were withdrawn within three days, and three after a quarter: %+v", r)
 	}
 	id := network.reportMany(acquirer, 100, 101)[0]
-	network.now += (EarlyLiftDays + 1) * day
+	network.now += (RetractionGraceDays + 1) * day
 	network.lift(acquirer, id, LiftWithdrawn)
 	if r := network.reputation(acquirer); r.Reported != 1 || r.Errors != 0 {
-		t.Errorf("a report that was withdrawn after %d days: %+v", EarlyLiftDays+1, r)
+		t.Errorf("a report that was withdrawn after %d days: %+v", RetractionGraceDays+1, r)
 	}
 }
 
@@ -347,7 +347,7 @@ func TestRaiseProtocolKeepsWeights(t *testing.T) {
 	network.raiseProtocol(firstProtocolWithConfirmations - 1)
 	ids := network.reportMany(acquirer, 0, 100)
 	for n := range uint16(10) {
-		network.lift(hub, ListingID{Leaf: ids[0].Leaf, Item: n}, LiftError)
+		network.lift(hub, ListingID{Leaf: ids[0].Leaf, Item: n}, LiftWrongReport)
 	}
 	weightBefore := network.reportWeight(acquirer)
 	network.mustAccept(network.command(hub, 2, &RaiseProtocol{Version: firstProtocolWithConfirmations}), nil)
@@ -365,19 +365,19 @@ func TestReputationRecordsLossReason(t *testing.T) {
 	}
 	ids := network.reportMany(acquirer, 0, 4)
 	leaf := uint64(len(network.log))
-	network.lift(hub, ids[0], LiftError)
-	network.lift(hub, ListingID{Leaf: ids[0].Leaf, Item: 1}, LiftError)
+	network.lift(hub, ids[0], LiftWrongReport)
+	network.lift(hub, ListingID{Leaf: ids[0].Leaf, Item: 1}, LiftWrongReport)
 	r := network.reputation(acquirer)
-	if before, after, lost := p.LostWeight(r); !lost || before != 1000 || after != 714 || r.Loss.Reason != LostByError || r.Loss.Leaf != leaf {
-		t.Errorf("unexpected LostWeight %d, %d, %t: %+v", before, after, lost, r.Loss)
+	if before, after, lost := p.LostWeight(r); !lost || before != 1000 || after != 714 || r.WeightLoss.Reason != LostByError || r.WeightLoss.Leaf != leaf {
+		t.Errorf("unexpected LostWeight %d, %d, %t: %+v", before, after, lost, r.WeightLoss)
 	}
 	network.now += 2 * hour
 	leaf = uint64(len(network.log)) + 1
 	network.fileComplaint(wallet, ListingID{Leaf: ids[0].Leaf, Item: 2}, "one", WrongFacts)
 	network.answerComplaint(acquirer, "one", Concede)
 	r = network.reputation(acquirer)
-	if before, after, lost := p.LostWeight(r); !lost || before != 714 || after != 625 || r.Loss.Reason != LostByComplaint || r.Loss.Leaf != leaf {
-		t.Errorf("unexpected LostWeight %d, %d, %t: %+v", before, after, lost, r.Loss)
+	if before, after, lost := p.LostWeight(r); !lost || before != 714 || after != 625 || r.WeightLoss.Reason != LostByComplaint || r.WeightLoss.Leaf != leaf {
+		t.Errorf("unexpected LostWeight %d, %d, %t: %+v", before, after, lost, r.WeightLoss)
 	}
 }
 
@@ -402,7 +402,7 @@ func TestSharingDocExamples(t *testing.T) {
 	for n, title := range []string{"A new institution loses its first complaint", "It loses a second one within the year"} {
 		id, name := network.reportMany(acquirer, uint64(n), uint64(n)+1)[0], fmt.Sprint("complaint ", n)
 		network.fileComplaint(wallet, id, name, WrongFacts)
-		network.answerComplaint(acquirer, name, Confirm)
+		network.answerComplaint(acquirer, name, ConfirmListing)
 		network.answerComplaint(hub, name, Overturn)
 		checkExample(title)
 	}

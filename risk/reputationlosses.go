@@ -15,13 +15,13 @@ const (
 	// could build up a reputation with invented subjects, who never complain.
 	GoodReportsPerConfirmation = 20
 
-	// SecondUndoDays is the number of days after an undo in which a second undo costs more. Each
+	// UndoProbationDays is the number of days after an undo in which a second undo costs more. Each
 	// report of the second import then counts as an error.
-	SecondUndoDays = 90
+	UndoProbationDays = 90
 
-	// EarlyLiftDays is the grace period after a report. Reports that their reporter lifts within
+	// RetractionGraceDays is the grace period after a report. Reports that their reporter lifts within
 	// this period can together count as a single error.
-	EarlyLiftDays = 7
+	RetractionGraceDays = 7
 
 	// A nightly import often drops a few recent records, which withdraws their reports. So
 	// withdrawals are grouped into periods of withdrawalPeriodMillis, and each period costs at most
@@ -121,14 +121,14 @@ func (t *TakenBackImport) countReport(reportedAt, now int64) (errorCount uint64)
 		}
 	case t.TakenBackAt != 0 && now-t.TakenBackAt < importWindowMillis: // a different import, undone at about the same time
 		t.ReportedAt = reportedAt
-	default: // a new import; see SecondUndoDays
-		isSecondImport := (t.HasSeveralReports || t.CountsEachReport) && now-t.TakenBackAt < SecondUndoDays*dayMillis
+	default: // a new import; see UndoProbationDays
+		isSecondImport := (t.HasSeveralReports || t.CountsEachReport) && now-t.TakenBackAt < UndoProbationDays*dayMillis
 		*t = TakenBackImport{ReportedAt: reportedAt, TakenBackAt: now, CountsEachReport: isSecondImport}
 	}
 	return 1
 }
 
-// Withdrawals counts withdrawn reports that were less than [EarlyLiftDays] old; see
+// Withdrawals counts withdrawn reports that were less than [RetractionGraceDays] old; see
 // withdrawalPeriodMillis.
 type Withdrawals struct {
 	Since int64 // start of the current period
@@ -139,7 +139,7 @@ type Withdrawals struct {
 func (w *Withdrawals) add(now int64) (errorCount uint64) {
 	switch elapsed := now - w.Since; {
 	case w.Since != 0 && elapsed < withdrawalPeriodMillis:
-	case w.Since != 0 && elapsed < SecondUndoDays*dayMillis: // the previous period was recent
+	case w.Since != 0 && elapsed < UndoProbationDays*dayMillis: // the previous period was recent
 		*w = Withdrawals{Since: now, Left: 1}
 	default:
 		*w = Withdrawals{Since: now, Left: minCountedWithdrawals}
@@ -161,7 +161,7 @@ const (
 	LostByComplaint  LossReason = 1 // the reporter lost a complaint
 	LostByError      LossReason = 2 // a report was removed as false
 	LostByUndo       LossReason = 3 // reports were undone
-	LostBySecondUndo LossReason = 4 // a second import was undone within [SecondUndoDays]
+	LostBySecondUndo LossReason = 4 // a second import was undone within [UndoProbationDays]
 	LostByAbuse      LossReason = 5 // the network's operator flagged an import as abuse
 	LostByWithdrawal LossReason = 6 // too many early withdrawals; see [Withdrawals]
 	lossReasonCount  LossReason = 7

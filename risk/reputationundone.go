@@ -1,13 +1,13 @@
 package risk
 
 // recordLoss is called just before a reporter is charged errors, which are penalty points for false
-// reports. It saves the current counts in [Reputation.Loss] and returns the reputation.
+// reports. It saves the current counts in [Reputation.WeightLoss] and returns the reputation.
 func (s *stateMachine) recordLoss(reporter ID, reason LossReason) *Reputation {
 	r := s.loadReputation(reporter)
-	if r.Loss.canMerge(reason) && s.now-r.Loss.At < lossWindowMillis {
-		r.Loss.Reason = max(r.Loss.Reason, reason)
+	if r.WeightLoss.canMerge(reason) && s.now-r.WeightLoss.At < lossWindowMillis {
+		r.WeightLoss.Reason = max(r.WeightLoss.Reason, reason)
 	} else {
-		r.Loss = WeightLoss{Leaf: s.leaf, At: s.now, Reason: reason, GoodReports: r.GoodReports(), Errors: r.Errors}
+		r.WeightLoss = WeightLoss{Leaf: s.leaf, At: s.now, Reason: reason, GoodReports: r.GoodReports(), Errors: r.Errors}
 	}
 	return r
 }
@@ -18,7 +18,7 @@ func (s *stateMachine) recordLoss(reporter ID, reason LossReason) *Reputation {
 // A link is a listing that only extends another listing to a merchant's new number. Links never
 // affect a reputation.
 func (s *stateMachine) countLostComplaint(l *Listing, errorCount uint64) {
-	if l.IsLink() {
+	if l.IsMerchantLink() {
 		return
 	}
 	if s.net.Protocol < firstProtocolWithConfirmations {
@@ -32,11 +32,11 @@ func (s *stateMachine) countLostComplaint(l *Listing, errorCount uint64) {
 // countComplaintEnd updates the reporter's reputation when an answer closes a complaint.
 func (s *stateMachine) countComplaintEnd(l *Listing, endState ComplaintState, errorCount uint64) error {
 	switch {
-	case l.IsLink():
+	case l.IsMerchantLink():
 	case endState == Upheld:
 		s.countLostComplaint(l, errorCount) // errorCount is zero, but older protocols still write the record
 		return s.countConfirmed(l)
-	case endState == Milder && errorCount > 0 && s.net.Protocol >= firstProtocolWithConfirmations: // a partial loss, not counted in Complaints
+	case endState == Mitigated && errorCount > 0 && s.net.Protocol >= firstProtocolWithConfirmations: // a partial loss, not counted in Complaints
 		s.recordLoss(l.Reporter, LostByComplaint).Errors += errorCount
 	default:
 		s.countLostComplaint(l, errorCount)
@@ -46,7 +46,7 @@ func (s *stateMachine) countComplaintEnd(l *Listing, endState ComplaintState, er
 
 // countConcession charges a reporter that concedes a complaint by lifting (removing) its listing.
 func (s *stateMachine) countConcession(l *Listing, errorCount uint64, reason LiftReason) {
-	if reason == LiftError {
+	if reason == LiftWrongReport {
 		errorCount = max(errorCount, 1)
 		if s.net.Protocol < firstProtocolWithConfirmations {
 			errorCount-- // countLift charges one error itself
@@ -78,19 +78,19 @@ func (r *Reputation) countLostComplaint(errorCount uint64, now int64) {
 // countLift updates the reporter's reputation when a listing is lifted. conceded is true if the
 // lift conceded a complaint, which has already been charged.
 func (s *stateMachine) countLift(l *Listing, reason LiftReason, conceded bool) {
-	isEarly := l.Reporter == s.cmd.Author && s.now-l.ReportedAt < EarlyLiftDays*dayMillis
+	isEarly := l.Reporter == s.cmd.Author && s.now-l.ReportedAt < RetractionGraceDays*dayMillis
 	switch {
-	case l.IsLink():
+	case l.IsMerchantLink():
 	case s.net.Protocol < firstProtocolWithConfirmations:
-		if reason == LiftError {
+		if reason == LiftWrongReport {
 			s.countReports(l.Reporter, 0, 1)
 		}
-	case reason == LiftError && conceded:
-	case reason == LiftError && isEarly:
+	case reason == LiftWrongReport && conceded:
+	case reason == LiftWrongReport && isEarly:
 		r := s.recordLoss(l.Reporter, LostByError)
 		s.cancelConfirmation(l)
 		r.countRetraction(&r.LiftedImport, &r.UndoneImport, l, s.now)
-	case reason == LiftError:
+	case reason == LiftWrongReport:
 		s.recordLoss(l.Reporter, LostByError).Errors++
 		s.cancelConfirmation(l)
 	case isEarly:
@@ -105,13 +105,13 @@ func (s *stateMachine) countLift(l *Listing, reason LiftReason, conceded bool) {
 
 // countUndone charges a report that an undo ends. It is called once per case, not per listing.
 func (s *stateMachine) countUndone(l *Listing) {
-	if s.net.Protocol < firstProtocolWithConfirmations || l.IsLink() {
+	if s.net.Protocol < firstProtocolWithConfirmations || l.IsMerchantLink() {
 		return
 	}
 	r := s.recordLoss(l.Reporter, LostByUndo)
 	s.cancelConfirmation(l)
 	if *r = r.AfterUndo(l, s.now); r.UndoneImport.CountsEachReport {
-		r.Loss.Reason = max(r.Loss.Reason, LostBySecondUndo)
+		r.WeightLoss.Reason = max(r.WeightLoss.Reason, LostBySecondUndo)
 	}
 }
 
@@ -122,7 +122,7 @@ func (s *stateMachine) countUndone(l *Listing) {
 // prediction is too optimistic if an undone report was confirmed, because the undo also cancels the
 // confirmation.
 func (r Reputation) AfterUndo(l *Listing, now int64) Reputation {
-	if !l.IsLink() {
+	if !l.IsMerchantLink() {
 		r.countRetraction(&r.UndoneImport, &r.LiftedImport, l, now)
 	}
 	return r

@@ -101,7 +101,7 @@ func TestAfterUndoCountsComplaints(t *testing.T) {
 
 func TestLossReasonMatchesTheAction(t *testing.T) {
 	for want, act := range map[LossReason]func(network *testNetwork, id ListingID){
-		LostByError: func(network *testNetwork, id ListingID) { network.lift(acquirer, id, LiftError) },
+		LostByError: func(network *testNetwork, id ListingID) { network.lift(acquirer, id, LiftWrongReport) },
 		LostByUndo:  func(network *testNetwork, id ListingID) { network.undoAll(acquirer, 1, 1, false, id) },
 		LostByWithdrawal: func(network *testNetwork, id ListingID) {
 			network.lift(acquirer, id, LiftWithdrawn)
@@ -110,7 +110,7 @@ func TestLossReasonMatchesTheAction(t *testing.T) {
 		},
 	} {
 		network := newNetworkAtNewestProtocol(t)
-		if act(network, network.reportMany(acquirer, 0, 30)[0]); network.reputation(acquirer).Loss.Reason != want {
+		if act(network, network.reportMany(acquirer, 0, 30)[0]); network.reputation(acquirer).WeightLoss.Reason != want {
 			t.Errorf("want %s: %+v", want, network.reputation(acquirer))
 		}
 	}

@@ -19,7 +19,7 @@ const (
 	codeCounterfeitUse uint16 = 44
 	// codeSkimming is the risk code of places where cards are copied.
 	codeSkimming uint16 = 28
-	// minRest is the minimum for [Policy.Rest], the number of institutions that must agree. Two
+	// minRest is the minimum for [Policy.RestThreshold], the number of institutions that must agree. Two
 	// could collude too easily.
 	minRest = 3
 )
@@ -57,8 +57,8 @@ func (c *CleanCount) read(r *reader) {
 
 // isAtRest reports whether enough institutions have found the listed place clean.
 func (p *Policy) isAtRest(l *Listing) bool {
-	return p.Rest != 0 && l.Item.Code == codeCounterfeitUse && l.Item.Origin.Kind != OriginAuthority &&
-		l.Clean.Since == l.ChangedAt && uint16(l.Clean.Institutions) >= p.Rest
+	return p.RestThreshold != 0 && l.Item.Code == codeCounterfeitUse && l.Item.Origin.Kind != OriginAuthority &&
+		l.Clean.Since == l.ChangedAt && uint16(l.Clean.Institutions) >= p.RestThreshold
 }
 
 // capAdviceForPlaces returns the strictest advice that the reports can justify together. total is their
@@ -67,7 +67,7 @@ func (p *Policy) isAtRest(l *Listing) bool {
 // remaining reports justify it on their own.
 func (p *Policy) capAdviceForPlaces(total *Weight, reports []reportWeight) Advice {
 	// AtMost is the strictest advice that a weight allows.
-	if p.Rest == 0 || total.AtMost <= StepUp || total.Authority {
+	if p.RestThreshold == 0 || total.AtMost <= StepUp || total.Authority {
 		return total.AtMost
 	}
 	otherReports, otherWeight := make([]reportWeight, 0, len(reports)), Weight{}

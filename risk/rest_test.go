@@ -27,7 +27,7 @@ var restMembers = func() (members []actor) {
 func newRestNetwork(t *testing.T) *restNetwork {
 	network := &restNetwork{testNetwork: newNetworkAtNewestProtocol(t), members: restMembers}
 	p := *PolicyOf(ProtocolVersion)
-	p.Version, p.Rest = 1, 3 // Rest is how many institutions must find a place clean
+	p.Version, p.RestThreshold = 1, 3 // Rest is how many institutions must find a place clean
 	network.mustAccept(network.command(hub, 2, &SetPolicy{Policy: p}), nil)
 	for _, a := range restMembers {
 		network.mustAccept(network.command(hub, 2, &Admit{Reporter: a.id, Role: RoleMember, Keys: a.publics()}), nil)
@@ -71,7 +71,7 @@ func TestCleanFindingsPutListingAtRest(t *testing.T) {
 	if got := network.strictestAdvice(); got != Observe {
 		t.Fatalf("after the findings of three institutions: got advice %s", got)
 	}
-	network.sendFinding(network.members[3], FoundRight) // the member changes its finding
+	network.sendFinding(network.members[3], FoundCorrect) // the member changes its finding
 	if got := network.strictestAdvice(); got != StepUp {
 		t.Errorf("after one of the three has changed its finding: got advice %s", got)
 	}
@@ -110,7 +110,7 @@ func TestRestNeedsProtocol8(t *testing.T) {
 	network := newTestNetwork(t)
 	network.raiseProtocol(firstProtocolWithRest - 1)
 	p := *PolicyOf(firstProtocolWithRest - 1)
-	p.Version, p.Rest = 1, 3
+	p.Version, p.RestThreshold = 1, 3
 	if res := network.signAndApply(network.command(hub, 2, &SetPolicy{Policy: p}), nil); refusalKindOf(res) != Malformed || res.Leaf {
 		t.Errorf("got %+v, want Malformed and no ledger entry, as on nodes of protocol 7", res)
 	}
@@ -126,13 +126,13 @@ func TestRestNeedsProtocol8(t *testing.T) {
 func TestPolicyRejectsInvalidRest(t *testing.T) {
 	for _, rest := range []uint16{1, 2, 256} {
 		p := *PolicyOf(ProtocolVersion)
-		if p.Rest = rest; p.Check() == nil {
+		if p.RestThreshold = rest; p.Check() == nil {
 			t.Errorf("rest %d is accepted", rest)
 		}
 	}
 }
 
-// If the policy enables Rest, reports about places where cards are skimmed (28) or stolen cards are
+// If the policy enables RestThreshold, reports about places where cards are skimmed (28) or stolen cards are
 // used (44) justify at most step_up. An authority's report is exempt.
 func TestFraudLocationsAreCappedAtStepUp(t *testing.T) {
 	authority := func(s *ListingDetail) { s.ByHub, s.Listing.Item.Origin = true, OriginNamed(OriginAuthority, "a court") }
@@ -155,7 +155,7 @@ func TestFraudLocationsAreCappedAtStepUp(t *testing.T) {
 		if got := p.Weigh(foundingTime+10*day, listings).AtMost; got != c.wantWithoutRest {
 			t.Errorf("%s without rest: %s, want %s", name, got, c.wantWithoutRest)
 		}
-		p.Rest = 3
+		p.RestThreshold = 3
 		if got := p.Weigh(foundingTime+10*day, listings).AtMost; got != c.wantWithRest {
 			t.Errorf("%s with rest: %s, want %s", name, got, c.wantWithRest)
 		}

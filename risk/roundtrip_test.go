@@ -76,7 +76,7 @@ func drawParams(t *rapid.T, kind CommandKind) Params {
 	case KindRetireKey:
 		return &RetireKey{Reporter: drawID(t), Key: drawID(t), At: rapid.Int64().Draw(t, "at")}
 	case KindPutNode:
-		return &PutNode{Node: drawID(t), Name: name(), Institution: name(), Raft: name(), API: name(), HTTP: name(), Suffrage: Suffrage(u8()), LogKey: drawKey(t)}
+		return &NodeRecord{Node: drawID(t), Name: name(), Institution: name(), Raft: name(), API: name(), HTTP: name(), Suffrage: Suffrage(u8()), LogKey: drawKey(t)}
 	case KindRemoveNode:
 		return &RemoveNode{Node: drawID(t)}
 	case KindListings:
@@ -95,8 +95,8 @@ func drawParams(t *rapid.T, kind CommandKind) Params {
 		return &RaiseProtocol{Version: u32()}
 	case KindRecordApplication:
 		return &RecordApplication{Reporter: drawID(t), Role: InstitutionRole(u8()), Commitment: drawHash(t), Keys: drawKeys(t)}
-	case KindAdvance:
-		return &Advance{Reporter: drawID(t), To: Stage(u8()), Purposes: Purpose(u8()), Proof: drawHash(t), Size: rapid.Uint64().Draw(t, "size"), Root: drawHash(t), Comment: name()}
+	case KindChangeStage:
+		return &ChangeStage{Reporter: drawID(t), To: Stage(u8()), Purposes: Purpose(u8()), Proof: drawHash(t), Size: rapid.Uint64().Draw(t, "size"), Root: drawHash(t), Comment: name()}
 	case KindRevokeCertificate:
 		return &RevokeCertificate{Fingerprint: drawHash(t), Reason: name()}
 	case KindSetMaxLifetimes:
@@ -134,9 +134,9 @@ func drawLaterParams(t *rapid.T, kind CommandKind) Params {
 	u8 := func() uint8 { return rapid.Byte().Draw(t, "u8") }
 	switch kind {
 	case KindSetInstitutionCodes:
-		p := &SetInstitutionCodes{Change: InstitutionCodes{Version: u32(), Closed: rapid.Bool().Draw(t, "closed"), List: []InstitutionCode{}}}
+		p := &SetInstitutionCodes{Change: InstitutionCodes{Version: u32(), Closed: rapid.Bool().Draw(t, "closed"), List: []InstitutionCodeEntry{}}}
 		for range rapid.IntRange(0, 4).Draw(t, "institutions") {
-			one := InstitutionCode{Kinds: KindSet(u32())}
+			one := InstitutionCodeEntry{Kinds: KindSet(u32())}
 			for range rapid.IntRange(1, MaxInstitutionNames).Draw(t, "names") {
 				one.Names = append(one.Names, InstitutionName{Name: drawText(t, MaxInstitutionNameBytes), RetiredAt: rapid.Int64().Draw(t, "retired")})
 			}
@@ -182,9 +182,9 @@ func drawLaterParams(t *rapid.T, kind CommandKind) Params {
 		}
 		return p
 	case KindSetHolidays:
-		p := &SetHolidays{Periods: []ClosedPeriod{}}
-		for range rapid.IntRange(0, MaxClosedPeriods).Draw(t, "periods") {
-			p.Periods = append(p.Periods, ClosedPeriod{From: rapid.Int64().Draw(t, "from"), To: rapid.Int64().Draw(t, "to")})
+		p := &SetHolidays{Periods: []Holiday{}}
+		for range rapid.IntRange(0, MaxHolidays).Draw(t, "periods") {
+			p.Periods = append(p.Periods, Holiday{From: rapid.Int64().Draw(t, "from"), To: rapid.Int64().Draw(t, "to")})
 		}
 		return p
 	case KindReplaceHubKeys:
@@ -199,7 +199,7 @@ func drawLaterParams(t *rapid.T, kind CommandKind) Params {
 	}
 }
 
-// drawPermitParams draws the fields of commands that came with protocol 7, and of [StageRules].
+// drawPermitParams draws the fields of commands that came with protocol 7, and of [SetRulesStage].
 func drawPermitParams(t *rapid.T, kind CommandKind) Params {
 	switch kind {
 	case KindSetProducts:
@@ -214,8 +214,8 @@ func drawPermitParams(t *rapid.T, kind CommandKind) Params {
 			p.Days = append(p.Days, DayCommitment{rapid.Uint32().Draw(t, "day"), rapid.Uint16().Draw(t, "version"), drawHash(t)})
 		}
 		return p
-	case KindStageRules:
-		p := &StageRules{Version: rapid.Uint32().Draw(t, "version"), Stage: RulesStage(rapid.Byte().Draw(t, "stage")), StopLimit: rapid.Uint32().Draw(t, "bound"), Institutions: []string{}}
+	case KindSetRulesStage:
+		p := &SetRulesStage{Version: rapid.Uint32().Draw(t, "version"), Stage: RulesStage(rapid.Byte().Draw(t, "stage")), StopLimitPPM: rapid.Uint32().Draw(t, "bound"), Institutions: []string{}}
 		for range rapid.IntRange(0, 3).Draw(t, "institutions") {
 			p.Institutions = append(p.Institutions, drawText(t, MaxNameBytes))
 		}
@@ -236,7 +236,7 @@ func drawCommand(t *rapid.T) *Command {
 	kind := CommandKind(rapid.IntRange(1, int(commandKindCount)-1).Draw(t, "command"))
 	c := &Command{Network: drawHash(t), Author: drawID(t), Params: drawParams(t, kind), Items: []Item{}}
 	c.Time = rapid.Int64Range(1, MaxTimeMillis).Draw(t, "time")
-	c.NotAfter = c.Time + rapid.Int64Range(0, MaxNotAfterMillis).Draw(t, "lifetime")
+	c.NotAfter = c.Time + rapid.Int64Range(0, MaxCommandValidityMillis).Draw(t, "lifetime")
 	for i := range rapid.IntRange(1, MaxSigners).Draw(t, "signers") {
 		s := Signer{Reporter: drawID(t), Key: drawID(t), Algorithm: Ed25519}
 		s.Key[0] = uint8(i) // so that no two are equal
@@ -301,13 +301,13 @@ func drawLeaf(t *rapid.T) *Leaf {
 func drawListingBody(t *rapid.T) *ListingBody {
 	i64 := rapid.Int64()
 	b := &ListingBody{Token: Token(drawID(t)), Epoch: Epoch(rapid.Uint32().Draw(t, "epoch")),
-		Part: Part(rapid.IntRange(1, int(parts)-1).Draw(t, "part")), Action: Advice(rapid.IntRange(1, int(adviceCount)-1).Draw(t, "advice")),
+		Part: CaseRole(rapid.IntRange(1, int(parts)-1).Draw(t, "part")), Action: Advice(rapid.IntRange(1, int(adviceCount)-1).Draw(t, "advice")),
 		Phases: rapid.Byte().Draw(t, "phases") & 0x0e, Purposes: Purpose(rapid.ByteRange(1, uint8(AllPurposes)).Draw(t, "purposes")),
 		Category: drawText(t, 40), LegalBasis: drawText(t, 40), Channel: drawText(t, 40), Reference: drawText(t, 40),
 		Tier: Tier(rapid.ByteRange(0, uint8(MaxTier)).Draw(t, "tier")), Handling: rapid.Uint16().Draw(t, "handling"),
 		Found: i64.Draw(t, "found"), Effective: i64.Draw(t, "effective"), Review: i64.Draw(t, "review"), OccurredFrom: i64.Draw(t, "from"),
 		Note: drawText(t, 40), NoteZH: drawText(t, 40)}
-	b.Exit = Exit{How: drawText(t, 40), Papers: drawText(t, 40), Whom: drawText(t, 40), Days: rapid.Uint16().Draw(t, "days")}
+	b.Exit = AppealInstructions{How: drawText(t, 40), Papers: drawText(t, 40), Whom: drawText(t, 40), Days: rapid.Uint16().Draw(t, "days")}
 	for range rapid.IntRange(0, MaxEvidence).Draw(t, "evidence") {
 		b.Evidence = append(b.Evidence, Evidence{Hash: drawHash(t), Type: drawText(t, 20), Holder: drawID(t)})
 	}
@@ -356,7 +356,7 @@ func TestEveryRecordIsReadBack(t *testing.T) {
 		value := rec.appendTo(nil)
 		var err error
 		switch rec := rec.(type) {
-		case *PutNode:
+		case *NodeRecord:
 			_, err = ReadNode(value)
 		case readable:
 			fresh := reflect.New(reflect.TypeOf(rec).Elem()).Interface().(readable)

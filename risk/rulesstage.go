@@ -2,7 +2,7 @@ package risk
 
 import "slices"
 
-// Three types have similar names. StageRules is the command, StagedRules is the stored record, and
+// Three types have similar names. SetRulesStage is the command, StagedRules is the stored record, and
 // RulesStage enumerates the stages.
 
 // firstProtocolWithStages is the first protocol with staged rollouts of rule sets and with stop
@@ -34,16 +34,16 @@ var rulesStageNames = [rulesStageCount]string{"off", "shadow", "some", "everywhe
 
 func (s RulesStage) String() string { return nameOf(rulesStageNames[:], uint8(s), "stage") }
 
-// StageRules moves a rule set forwards or backwards to a stage. If the set is already active, only
-// its StopLimit changes. The command's byte layout is:
+// SetRulesStage moves a rule set forwards or backwards to a stage. If the set is already active, only
+// its StopLimitPPM changes. The command's byte layout is:
 //
 //	u32 version | u8 stage | u32 stop_limit | u16 n { text institution }
-type StageRules struct {
+type SetRulesStage struct {
 	Version uint32
 	Stage   RulesStage
-	// StopLimit is described at [DefaultStopLimit]. It must be zero in the stages in which the set
+	// StopLimitPPM is described at [DefaultStopLimit]. It must be zero in the stages in which the set
 	// stops no payments.
-	StopLimit uint32
+	StopLimitPPM uint32
 	// Institutions lists, in byte order, the institutions whose nodes use the set. It is set only
 	// for [RulesAtSomeInstitutions]. The names are spelled as in the node records. They are not
 	// verified, and an unknown name has no effect.
@@ -57,24 +57,24 @@ type StageRules struct {
 //	value: u32 active_stop_limit | u32 version | u8 stage | u32 stop_limit | i64 since |
 //	       u16 n { text institution }
 type StagedRules struct {
-	ActiveStopLimit uint32 // StopLimit of the active rule set
+	ActiveStopLimit uint32 // StopLimitPPM of the active rule set
 	Version         uint32 // the staged set; if zero, so are the fields below
 	Stage           RulesStage
-	StopLimit       uint32
+	StopLimitPPM    uint32
 	Since           int64 // when Stage, Version or Institutions last changed
 	Institutions    []string
 }
 
-// Kind returns [KindStageRules].
-func (*StageRules) Kind() CommandKind { return KindStageRules }
+// Kind returns [KindSetRulesStage].
+func (*SetRulesStage) Kind() CommandKind { return KindSetRulesStage }
 
-func (p *StageRules) appendTo(dst []byte) []byte {
-	dst = putU32(append(putU32(dst, p.Version), uint8(p.Stage)), p.StopLimit)
+func (p *SetRulesStage) appendTo(dst []byte) []byte {
+	dst = putU32(append(putU32(dst, p.Version), uint8(p.Stage)), p.StopLimitPPM)
 	return appendNames(dst, p.Institutions)
 }
 
-func (p *StageRules) read(r *reader) {
-	p.Version, p.Stage, p.StopLimit = r.u32(), RulesStage(r.u8()), r.u32()
+func (p *SetRulesStage) read(r *reader) {
+	p.Version, p.Stage, p.StopLimitPPM = r.u32(), RulesStage(r.u8()), r.u32()
 	p.Institutions = r.names(MaxStagedInstitutions)
 }
 
@@ -98,12 +98,12 @@ func (*StagedRules) key() []byte { return []byte{tableStagedRules} }
 
 func (r *StagedRules) appendTo(dst []byte) []byte {
 	dst = append(putU32(putU32(dst, r.ActiveStopLimit), r.Version), uint8(r.Stage))
-	return appendNames(putI64(putU32(dst, r.StopLimit), r.Since), r.Institutions)
+	return appendNames(putI64(putU32(dst, r.StopLimitPPM), r.Since), r.Institutions)
 }
 
 func (r *StagedRules) read(in *reader) {
 	r.ActiveStopLimit, r.Version, r.Stage = in.u32(), in.u32(), RulesStage(in.u8())
-	r.StopLimit, r.Since, r.Institutions = in.u32(), in.i64(), in.names(MaxStagedInstitutions)
+	r.StopLimitPPM, r.Since, r.Institutions = in.u32(), in.i64(), in.names(MaxStagedInstitutions)
 }
 
 // IsInForceAt reports whether an institution runs the staged set in place of the active one.
@@ -146,7 +146,7 @@ func (s *stateMachine) capStageStartTime(now int64) error {
 	return s.save(raw, r)
 }
 
-func (p *StageRules) apply(s *stateMachine) error {
+func (p *SetRulesStage) apply(s *stateMachine) error {
 	head, err := LoadRulesHead(s)
 	if err != nil {
 		return err
@@ -167,7 +167,7 @@ func (p *StageRules) apply(s *stateMachine) error {
 		return err
 	}
 	if p.Stage == RulesEverywhere && head.Active != p.Version {
-		return s.putInForce(&head, set, p.StopLimit)
+		return s.putInForce(&head, set, p.StopLimitPPM)
 	}
 	previous, raw, err := s.stagedRules()
 	if err != nil {
@@ -182,14 +182,14 @@ func (p *StageRules) apply(s *stateMachine) error {
 
 // validateFields requires the fields that the stage needs, and refuses the fields that it does not
 // use.
-func (p *StageRules) validateFields() error {
+func (p *SetRulesStage) validateFields() error {
 	stopsPayments := p.Stage == RulesAtSomeInstitutions || p.Stage == RulesEverywhere
 	switch {
 	case p.Stage >= rulesStageCount:
 		return refuse(BadField, "stage", "must be off, shadow, some or everywhere")
-	case stopsPayments && (p.StopLimit == 0 || p.StopLimit > maxStopLimit):
+	case stopsPayments && (p.StopLimitPPM == 0 || p.StopLimitPPM > maxStopLimit):
 		return refuse(BadField, "may_stop", "must be above 0%% and at most 100%% of all payments")
-	case !stopsPayments && p.StopLimit != 0:
+	case !stopsPayments && p.StopLimitPPM != 0:
 		return refuse(BadField, "may_stop", "must be empty in this stage, because the rule set stops no payment yet")
 	case (p.Stage == RulesAtSomeInstitutions) != (len(p.Institutions) > 0):
 		return refuse(BadField, "institutions", `must be given for the stage "some", and for no other stage`)
@@ -204,28 +204,28 @@ func (p *StageRules) validateFields() error {
 
 // validateSigners refuses a command with too few hub signatures. One key is enough to run a rule
 // set in shadow or to cancel its rollout.
-func (p *StageRules) validateSigners(s *stateMachine, set *RuleSet) error {
+func (p *SetRulesStage) validateSigners(s *stateMachine, set *RuleSet) error {
 	if p.Stage != RulesAtSomeInstitutions && p.Stage != RulesEverywhere {
 		return nil
 	}
-	if err := s.requireApproval(set, "add --draft FILE, for the holder of another key to sign"); err != nil || p.StopLimit <= DefaultStopLimit || s.hubSigners() >= int(s.net.Threshold) {
+	if err := s.requireApproval(set, "add --draft FILE, for the holder of another key to sign"); err != nil || p.StopLimitPPM <= DefaultStopLimit || s.hubSigners() >= int(s.net.Threshold) {
 		return err
 	}
 	return refuse(NeedsCosigner, "may_stop", "a rule set that may stop more than 1%% of all payments needs %d hub keys, and %d signed; add --draft FILE, for the holder of another key to sign", s.net.Threshold, s.hubSigners())
 }
 
 // nextRecord returns the new [StagedRules] for a command that does not change the active rule set.
-func (p *StageRules) nextRecord(previous *StagedRules, now int64) (*StagedRules, error) {
+func (p *SetRulesStage) nextRecord(previous *StagedRules, now int64) (*StagedRules, error) {
 	next := *previous
 	switch {
 	case p.Stage == RulesEverywhere:
-		next.ActiveStopLimit = p.StopLimit
+		next.ActiveStopLimit = p.StopLimitPPM
 	case p.Stage == RulesNotStaged && previous.Version != p.Version:
 		return nil, refuse(NothingToDo, "version", "rule set %d is in no stage", p.Version)
 	case p.Stage == RulesNotStaged:
 		next = StagedRules{ActiveStopLimit: previous.ActiveStopLimit}
 	default:
-		next = StagedRules{ActiveStopLimit: previous.ActiveStopLimit, Version: p.Version, Stage: p.Stage, StopLimit: p.StopLimit, Since: now, Institutions: p.Institutions}
+		next = StagedRules{ActiveStopLimit: previous.ActiveStopLimit, Version: p.Version, Stage: p.Stage, StopLimitPPM: p.StopLimitPPM, Since: now, Institutions: p.Institutions}
 		if previous.Version == p.Version && previous.Stage == p.Stage && slices.Equal(previous.Institutions, p.Institutions) {
 			next.Since = previous.Since
 		}

@@ -22,7 +22,7 @@ func (network *testNetwork) stagedRules() StagedRules {
 // stage, nodes evaluate the set but ignore its result. stopLimit is the share of all payments that
 // the set may stop in addition to the previous set, in parts per million.
 func (network *testNetwork) stageCommand(keyCount int, version uint32, stage RulesStage, stopLimit uint32, institutions ...string) *Command {
-	return network.command(hub, keyCount, &StageRules{Version: version, Stage: stage, StopLimit: stopLimit, Institutions: institutions})
+	return network.command(hub, keyCount, &SetRulesStage{Version: version, Stage: stage, StopLimitPPM: stopLimit, Institutions: institutions})
 }
 
 func TestRuleSetMovesThroughItsStages(t *testing.T) {
@@ -36,7 +36,7 @@ func TestRuleSetMovesThroughItsStages(t *testing.T) {
 		t.Errorf("the error does not suggest the command to run: %v", res.Refusal)
 	}
 	network.mustAccept(network.stageCommand(2, 2, RulesAtSomeInstitutions, 20_000, "Bank", "Wallet"), nil)
-	if r := network.stagedRules(); network.activeRules() != 1 || r.StopLimit != 20_000 || r.ActiveStopLimit != DefaultStopLimit || r.Since != network.now || !r.IsInForceAt("Bank") || r.IsInForceAt("Other") {
+	if r := network.stagedRules(); network.activeRules() != 1 || r.StopLimitPPM != 20_000 || r.ActiveStopLimit != DefaultStopLimit || r.Since != network.now || !r.IsInForceAt("Bank") || r.IsInForceAt("Other") {
 		t.Errorf("at some institutions: %+v, and %d is in force", r, network.activeRules())
 	}
 	network.mustRefuse(network.stageCommand(1, 2, RulesEverywhere, DefaultStopLimit), nil, NeedsCosigner)
@@ -109,7 +109,7 @@ func TestStageRestartsWhenInstitutionsChange(t *testing.T) {
 	network.mustAccept(network.stageCommand(2, 2, RulesAtSomeInstitutions, DefaultStopLimit, "Bank"), nil)
 	since := network.stagedRules().Since
 	network.mustAccept(network.stageCommand(2, 2, RulesAtSomeInstitutions, 20_000, "Bank"), nil)
-	if r := network.stagedRules(); r.Since != since || r.StopLimit != 20_000 {
+	if r := network.stagedRules(); r.Since != since || r.StopLimitPPM != 20_000 {
 		t.Errorf("after a change of the stop limit: %+v; want the start %d", r, since)
 	}
 	network.mustAccept(network.stageCommand(2, 2, RulesAtSomeInstitutions, 20_000, "Bank", "Wallet"), nil)
@@ -121,19 +121,19 @@ func TestStageRestartsWhenInstitutionsChange(t *testing.T) {
 func TestInvalidStageIsRefused(t *testing.T) {
 	network := newNetworkWithRules(t, 8)
 	for name, c := range map[string]struct {
-		params StageRules
+		params SetRulesStage
 		want   Refusal
 	}{
-		"an unknown rule set":     {StageRules{Version: 9, Stage: RulesInShadow}, NotFound},
-		"an unknown stage":        {StageRules{Version: 2, Stage: rulesStageCount}, BadField},
-		"no stop limit":           {StageRules{Version: 2, Stage: RulesEverywhere}, BadField},
-		"a stop limit above 100%": {StageRules{Version: 2, Stage: RulesEverywhere, StopLimit: maxStopLimit + 1}, BadField},
-		"a stop limit in shadow":  {StageRules{Version: 2, Stage: RulesInShadow, StopLimit: 1}, BadField},
-		"institutions in shadow":  {StageRules{Version: 2, Stage: RulesInShadow, Institutions: []string{"Bank"}}, BadField},
-		"the stage for some institutions without institutions": {StageRules{Version: 2, Stage: RulesAtSomeInstitutions, StopLimit: 1}, BadField},
-		"an institution twice":                                 {StageRules{Version: 2, Stage: RulesAtSomeInstitutions, StopLimit: 1, Institutions: []string{"Bank", "Bank"}}, BadField},
-		"institutions out of order":                            {StageRules{Version: 2, Stage: RulesAtSomeInstitutions, StopLimit: 1, Institutions: []string{"Wallet", "Bank"}}, BadField},
-		"an institution without a name":                        {StageRules{Version: 2, Stage: RulesAtSomeInstitutions, StopLimit: 1, Institutions: []string{""}}, BadField},
+		"an unknown rule set":     {SetRulesStage{Version: 9, Stage: RulesInShadow}, NotFound},
+		"an unknown stage":        {SetRulesStage{Version: 2, Stage: rulesStageCount}, BadField},
+		"no stop limit":           {SetRulesStage{Version: 2, Stage: RulesEverywhere}, BadField},
+		"a stop limit above 100%": {SetRulesStage{Version: 2, Stage: RulesEverywhere, StopLimitPPM: maxStopLimit + 1}, BadField},
+		"a stop limit in shadow":  {SetRulesStage{Version: 2, Stage: RulesInShadow, StopLimitPPM: 1}, BadField},
+		"institutions in shadow":  {SetRulesStage{Version: 2, Stage: RulesInShadow, Institutions: []string{"Bank"}}, BadField},
+		"the stage for some institutions without institutions": {SetRulesStage{Version: 2, Stage: RulesAtSomeInstitutions, StopLimitPPM: 1}, BadField},
+		"an institution twice":                                 {SetRulesStage{Version: 2, Stage: RulesAtSomeInstitutions, StopLimitPPM: 1, Institutions: []string{"Bank", "Bank"}}, BadField},
+		"institutions out of order":                            {SetRulesStage{Version: 2, Stage: RulesAtSomeInstitutions, StopLimitPPM: 1, Institutions: []string{"Wallet", "Bank"}}, BadField},
+		"an institution without a name":                        {SetRulesStage{Version: 2, Stage: RulesAtSomeInstitutions, StopLimitPPM: 1, Institutions: []string{""}}, BadField},
 	} {
 		t.Run(name, func(t *testing.T) { network.mustRefuse(network.command(hub, 2, &c.params), nil, c.want) })
 	}
@@ -180,7 +180,7 @@ func TestOneKeyStagesOnlyApprovedRules(t *testing.T) {
 			case 2:
 				params = &ActivateRules{Version: version}
 			default:
-				p := &StageRules{Version: version, Stage: RulesStage(rapid.IntRange(0, 3).Draw(t, "stage")), StopLimit: stopLimit}
+				p := &SetRulesStage{Version: version, Stage: RulesStage(rapid.IntRange(0, 3).Draw(t, "stage")), StopLimitPPM: stopLimit}
 				if p.Stage == RulesAtSomeInstitutions {
 					p.Institutions = []string{"Bank"}
 				}
@@ -193,7 +193,7 @@ func TestOneKeyStagesOnlyApprovedRules(t *testing.T) {
 				approved[after], approvedLimits[stopLimit] = true, true
 			}
 			r := network.stagedRules()
-			if r.Stage == RulesAtSomeInstitutions && !approvedLimits[r.StopLimit] && r.StopLimit > DefaultStopLimit || !approvedLimits[r.ActiveStopLimit] && r.ActiveStopLimit > DefaultStopLimit {
+			if r.Stage == RulesAtSomeInstitutions && !approvedLimits[r.StopLimitPPM] && r.StopLimitPPM > DefaultStopLimit || !approvedLimits[r.ActiveStopLimit] && r.ActiveStopLimit > DefaultStopLimit {
 				t.Fatalf("one key has set the stop limits %+v; two keys had set %v", r, slices.Collect(maps.Keys(approvedLimits)))
 			}
 			if !approved[after] {

@@ -6,9 +6,9 @@ import "time"
 // settlement. This version also introduced the exception that [Measures.Advice] describes.
 const FirstProtocolWithSettlement = 8
 
-// FirstDelayMillis is the length of the initial delay of a settlement. The delay lasts longer only
+// MaxUnconfirmedDelayMillis is the length of the initial delay of a settlement. The delay lasts longer only
 // if an independent source confirms the report about the payee.
-const FirstDelayMillis = int64(72 * time.Hour / time.Millisecond)
+const MaxUnconfirmedDelayMillis = int64(72 * time.Hour / time.Millisecond)
 
 // The warning shown to a payer if the merchant is reported as likely to keep prepaid money without
 // delivering. The report may be false, so the sentence accuses nobody.
@@ -61,7 +61,7 @@ func DelayEnd(l *Listing, others []*ListingDetail, now int64) int64 {
 			from = earlierStart(from, s.Listing.DelayFrom)
 		}
 	}
-	return from + FirstDelayMillis
+	return from + MaxUnconfirmedDelayMillis
 }
 
 // mayRepeat reports whether l may be based on the same information as other. A listing copied from
@@ -79,7 +79,7 @@ type Measures struct {
 }
 
 // AddReason adds the advice of a reason. ofPayer is true if the reason concerns the payer; see
-// [Reason.OfPayer].
+// [Reason.NotAboutPayee].
 func (m *Measures) AddReason(advice Advice, ofPayer bool) {
 	m.strictest = max(m.strictest, advice)
 	if ofPayer {

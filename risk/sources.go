@@ -27,10 +27,10 @@ func (s *stateMachine) canAdopt(l *Listing, item *Item) bool {
 }
 
 // findListingToContinue returns the current listing that a report continues. If there is none, it
-// returns the report's outcome instead, which is normally [Created] or [CreatedParallel].
+// returns the report's outcome instead, which is normally [Created] or [CreatedAdditional].
 //
 // If the subject already has too many listings, no listing is created. The outcome is then
-// [Shared], which means that the report shares an existing listing with another source. A report
+// [TooManyListings], which means that the report shares an existing listing with another source. A report
 // from an authority is refused instead, so that the reporter does not assume it was recorded.
 func (s *stateMachine) findListingToContinue(key ListingKey, item *Item, body Body) (*storedListing, Outcome, error) {
 	id, isIndexed, err := s.Find(key)
@@ -54,7 +54,7 @@ func (s *stateMachine) findListingToContinue(key ListingKey, item *Item, body Bo
 			unnamedListing = &l
 		}
 		if isCurrent {
-			out.Status = CreatedParallel
+			out.Status = CreatedAdditional
 		}
 	} else if item.Origin.Kind != OriginAuthority {
 		// A parallel listing can outlive the primary listing, but that is likely only with
@@ -82,11 +82,11 @@ func (s *stateMachine) findListingToContinue(key ListingKey, item *Item, body Bo
 			return nil, Outcome{}, err
 		}
 	}
-	if out.Status == CreatedParallel && parallelCount >= MaxParallelListings {
+	if out.Status == CreatedAdditional && parallelCount >= MaxParallelListings {
 		if item.Origin.Kind == OriginAuthority {
 			return nil, Outcome{}, tooManySourcesError(parallelCount)
 		}
-		out = Outcome{Status: Shared, Target: id}
+		out = Outcome{Status: TooManyListings, Target: id}
 	}
 	return nil, out, nil
 }
@@ -95,7 +95,7 @@ func tooManySourcesError(parallelCount int) error {
 	return refuse(TooMany, "origin", "the subject has %d listings from other sources already, which is the limit for one risk code; report it under another risk code", parallelCount+1)
 }
 
-// replayShared validates a recorded [Shared] outcome when the ledger is replayed, as far as this is
+// replayShared validates a recorded [TooManyListings] outcome when the ledger is replayed, as far as this is
 // possible without the report's body.
 func (s *stateMachine) replayShared(item *Item, recorded Outcome) (Outcome, error) {
 	if err := s.validatePublication(item); err != nil {

@@ -30,7 +30,7 @@ func TestEachSourceHasItsOwnListing(t *testing.T) {
 	unReport, usReport, ownReport := network.reportFrom(unList), network.reportFrom(usList), network.reportFrom(Origin{Kind: OriginOwn})
 	var ids []ListingID
 	for i, r := range []report{unReport, usReport, ownReport} {
-		if out := network.publish(acquirer, 1, r).Outcomes[0]; out.Status != []Status{Created, CreatedParallel, CreatedParallel}[i] {
+		if out := network.publish(acquirer, 1, r).Outcomes[0]; out.Status != []Status{Created, CreatedAdditional, CreatedAdditional}[i] {
 			t.Fatalf("source %d: %+v", i, out)
 		}
 		ids = append(ids, ListingID{Leaf: uint64(len(network.log) - 1)})
@@ -68,7 +68,7 @@ func TestProtocol2ReplacesTheListingOfAnotherSource(t *testing.T) {
 	if out := network.publish(acquirer, 1, usReport).Outcomes[0]; out.Status != Revised {
 		t.Errorf("a report from the source of the older listing: %+v", out)
 	}
-	if out := network.publish(acquirer, 1, network.reportFrom(unList)).Outcomes[0]; out.Status != CreatedParallel {
+	if out := network.publish(acquirer, 1, network.reportFrom(unList)).Outcomes[0]; out.Status != CreatedAdditional {
 		t.Errorf("the other source: %+v", out)
 	}
 }
@@ -77,13 +77,13 @@ func TestSourcesPerSubjectAreLimited(t *testing.T) {
 	network := newNetworkAtProtocol(t, 3)
 	source := func(n int) report { return network.reportFrom(OriginNamed(OriginCopy, string(rune('a'+n)))) }
 	for n := range MaxParallelListings + 1 {
-		if out := network.publish(acquirer, 1, source(n)).Outcomes[0]; out.Status != Created && out.Status != CreatedParallel {
+		if out := network.publish(acquirer, 1, source(n)).Outcomes[0]; out.Status != Created && out.Status != CreatedAdditional {
 			t.Fatalf("source %d: %+v", n, out)
 		}
 	}
 	first := ListingID{Leaf: uint64(len(network.log) - 1 - MaxParallelListings)}
-	// At the limit, no listing is created. The status Shared points to an existing listing instead.
-	if out := network.publish(acquirer, 1, source(MaxParallelListings+1)).Outcomes[0]; out != (Outcome{Status: Shared, Target: first}) {
+	// At the limit, no listing is created. The status TooManyListings points to an existing listing instead.
+	if out := network.publish(acquirer, 1, source(MaxParallelListings+1)).Outcomes[0]; out != (Outcome{Status: TooManyListings, Target: first}) {
 		t.Errorf("another source: %+v", out)
 	}
 	if out := network.publish(acquirer, 1, network.reportFrom(unList)).Outcomes[0]; out != refusedWith(TooMany) {
@@ -128,7 +128,7 @@ func TestNamedSourceAdoptsUnnamedListing(t *testing.T) {
 	for i, c := range []struct {
 		report report
 		want   Status
-	}{{firstSource, Revised}, {firstSource, Unchanged}, {secondSource, CreatedParallel}, {unnamed, CreatedParallel}, {firstSource, Unchanged}, {secondSource, Unchanged}, {network.reportFrom(unList), CreatedParallel}} {
+	}{{firstSource, Revised}, {firstSource, Unchanged}, {secondSource, CreatedAdditional}, {unnamed, CreatedAdditional}, {firstSource, Unchanged}, {secondSource, Unchanged}, {network.reportFrom(unList), CreatedAdditional}} {
 		if out := network.publish(acquirer, 1, c.report).Outcomes[0]; out.Status != c.want {
 			t.Errorf("%d: %+v, want %s", i, out, c.want)
 		}
@@ -146,7 +146,7 @@ func TestFalseReportNeedsNewEvidence(t *testing.T) {
 		first := network.reportFrom(Origin{Kind: OriginOwn})
 		first.body.Reference, first.body.OccurredFrom = "case 1", network.now-10
 		network.publish(acquirer, 1, first)
-		if out := network.lift(hub, ListingID{Leaf: uint64(len(network.log) - 1)}, LiftError); out.Status != Lifted {
+		if out := network.lift(hub, ListingID{Leaf: uint64(len(network.log) - 1)}, LiftWrongReport); out.Status != Lifted {
 			t.Fatal(out)
 		}
 		sameEvidence, otherCase, laterFraud := first, first, first
@@ -166,7 +166,7 @@ func TestFalseReportNeedsNewEvidence(t *testing.T) {
 			}
 			network.lift(hub, ListingID{Leaf: uint64(len(network.log) - 1)}, LiftWithdrawn)
 			network.publish(acquirer, 1, first)
-			network.lift(hub, ListingID{Leaf: uint64(len(network.log) - 1)}, LiftError)
+			network.lift(hub, ListingID{Leaf: uint64(len(network.log) - 1)}, LiftWrongReport)
 		}
 	}
 }
@@ -182,7 +182,7 @@ func TestFalseReportBlocksAllOwnLists(t *testing.T) {
 		ids = append(ids, ListingID{Leaf: uint64(len(network.log) - 1)})
 	}
 	network.lift(hub, ids[0], LiftWithdrawn)
-	network.lift(hub, ids[1], LiftError)
+	network.lift(hub, ids[1], LiftWrongReport)
 	for _, list := range append(lists, network.reportFrom(OriginNamed(OriginOwn, "c")), network.reportFrom(Origin{Kind: OriginOwn})) {
 		if out := network.publish(acquirer, 1, list).Outcomes[0]; out != refusedWith(Cleared) {
 			t.Errorf("source %+v: got %+v, want cleared", list.item.Origin, out)

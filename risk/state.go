@@ -78,8 +78,8 @@ type stateMachine struct {
 
 	changedSources map[ListingID]*sourceChange // see [stateMachine.updateLinks]
 
-	cause        Cause // reason to lift or suspend listings; see [Cause]
-	itemHasCause bool  // the present item states a reason
+	cause        StoredText // reason to lift or suspend listings; see [StoredText]
+	itemHasCause bool       // the present item states a reason
 
 	quarantined          bool // the author may end listings, but not report any
 	tokenSettingsChanged bool // token epochs or institution codes have changed

@@ -33,7 +33,7 @@ func sendSuspensionItem(op ItemOp) func(*testNetwork, actor, ListingID, report) 
 }
 
 func liftAsError(network *testNetwork, by actor, id ListingID, _ report) Result {
-	item, body := newLiftItem(id, LiftError)
+	item, body := newLiftItem(id, LiftWrongReport)
 	return network.signAndApply(network.command(by, 1, &Listings{}, item), []Body{body})
 }
 
@@ -215,14 +215,14 @@ func TestTheNewestActOfAnInstitutionCounts(t *testing.T) {
 		by     actor
 		action Advice
 		want   string
-		taken  MeasureCounts
+		taken  CountsByMeasure
 	}{
-		{acquirer, HoldFunds, "noted", MeasureCounts{HoldFunds: 1}},
-		{wallet, HoldFunds, "noted", MeasureCounts{HoldFunds: 2}},
-		{wallet, HoldFunds, "unchanged", MeasureCounts{HoldFunds: 2}},
-		{wallet, Deny, "noted", MeasureCounts{HoldFunds: 1, Deny: 1}},
-		{wallet, 0, "bad_field", MeasureCounts{HoldFunds: 1, Deny: 1}},
-		{wallet, adviceCount, "bad_field", MeasureCounts{HoldFunds: 1, Deny: 1}},
+		{acquirer, HoldFunds, "noted", CountsByMeasure{HoldFunds: 1}},
+		{wallet, HoldFunds, "noted", CountsByMeasure{HoldFunds: 2}},
+		{wallet, HoldFunds, "unchanged", CountsByMeasure{HoldFunds: 2}},
+		{wallet, Deny, "noted", CountsByMeasure{HoldFunds: 1, Deny: 1}},
+		{wallet, 0, "bad_field", CountsByMeasure{HoldFunds: 1, Deny: 1}},
+		{wallet, adviceCount, "bad_field", CountsByMeasure{HoldFunds: 1, Deny: 1}},
 	} {
 		res := network.signAndApply(network.command(c.by, 1, &Feedback{Acts: []Act{{Target: id, Action: c.action}}}), nil)
 		if l := network.listing(id); resultOf(res) != c.want || l.Taken != c.taken {

@@ -171,7 +171,7 @@ func TestResetOfTheTimeAllowsNoRepetition(t *testing.T) {
 	item, body := reportOn(KindPhone, 1, network.now).sealed(t)
 	published := network.sign(network.command(acquirer, 1, &Listings{}, item), []Body{body})
 	network.apply(published)
-	network.lift(acquirer, ListingID{Leaf: uint64(len(network.log) - 1)}, LiftError)
+	network.lift(acquirer, ListingID{Leaf: uint64(len(network.log) - 1)}, LiftWrongReport)
 	right := network.now
 	network.now += 366 * day
 	network.publish(acquirer, 1, reportOn(KindPhone, 2, network.now))

@@ -5,7 +5,7 @@ const firstProtocolWithSuspensionUndo = 4
 
 // UndoMillis is the time within which a suspension can be undone: one day. It equals the longest
 // time for which a signed command stays valid.
-const UndoMillis = MaxNotAfterMillis
+const UndoMillis = MaxCommandValidityMillis
 
 // Suspension records when an institution was suspended, and its admission stage before that. The
 // record is removed when the suspension is undone or the institution leaves the network. Its byte
@@ -51,11 +51,11 @@ func (s *stateMachine) saveSuspension(reporter ID, from, to Stage) error {
 	return s.Put(Change{Key: suspension.key(), Old: suspension.appendTo(nil)})
 }
 
-// validateReinstatement validates a command that undoes a suspension. The command is an [Advance],
+// validateReinstatement validates a command that undoes a suspension. The command is a [ChangeStage],
 // as for every change of an institution's stage. The institution must return to its former stage
 // within a day. Like the suspension itself, this needs signatures from several keys of the
 // network's operator.
-func (s *stateMachine) validateReinstatement(p *Advance) error {
+func (s *stateMachine) validateReinstatement(p *ChangeStage) error {
 	suspension, err := LoadSuspension(s, p.Reporter)
 	switch {
 	case err != nil:

@@ -151,10 +151,10 @@ type TokenLookup struct {
 	Token Token
 }
 
-// OwnToken returns the token under which a node remembers a subject, among the tokens that a check
+// PrimaryToken returns the token under which a node remembers a subject, among the tokens that a check
 // looks up for the subject. It is the one of the subject's own kind and the newest epoch, which
 // must be the first in the list. For an address or a domain, it has the narrowest scope.
-func OwnToken(kind Kind, asked []TokenLookup) *TokenLookup {
+func PrimaryToken(kind Kind, asked []TokenLookup) *TokenLookup {
 	best := &asked[0]
 	for i := range asked {
 		if a := &asked[i]; a.Kind == kind && a.Epoch == best.Epoch && a.Scope.Length > best.Scope.Length {

@@ -359,7 +359,7 @@ func (u *listingUndo) countReport(target *undoneListing) error {
 // concedeComplaint closes the complaint about the new listings as conceded, and reads the listings
 // again.
 func (u *listingUndo) concedeComplaint(target *undoneListing) error {
-	if _, _, err := u.closeListingComplaint(target.Listing, target.record, LiftError); err != nil {
+	if _, _, err := u.closeListingComplaint(target.Listing, target.record, LiftWrongReport); err != nil {
 		return err
 	}
 	for _, member := range u.caseListings {

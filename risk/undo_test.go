@@ -129,7 +129,7 @@ func drawImport(t *rapid.T, network *testNetwork) *Signed {
 	var bodies []Body
 	for range rapid.IntRange(1, 5).Draw(t, "items") {
 		item, body := drawReport(t, network)
-		for item.Op == ItemLift && item.Reason == LiftError { // such a lift destroys the text for good
+		for item.Op == ItemLift && item.Reason == LiftWrongReport { // such a lift destroys the text for good
 			item, body = drawReport(t, network)
 		}
 		items, bodies = append(items, item), append(bodies, body)
@@ -274,7 +274,7 @@ func TestUndoAfterOtherEvents(t *testing.T) {
 			item, body := newSuspensionItem(ItemSuspend, id)
 			network.mustAccept(network.command(hub, 1, &Listings{}, item), []Body{body})
 		}, "restored", Suspended},
-		"its reporter has lifted it as a false report": {func(network *testNetwork, id ListingID, _ report) { network.lift(acquirer, id, LiftError) }, "ended", LiftedError},
+		"its reporter has lifted it as a false report": {func(network *testNetwork, id ListingID, _ report) { network.lift(acquirer, id, LiftWrongReport) }, "ended", LiftedError},
 		"its reporter has withdrawn it":                {func(network *testNetwork, id ListingID, _ report) { network.lift(acquirer, id, LiftWithdrawn) }, "restored", Active},
 		"it was listed again": {func(network *testNetwork, id ListingID, r report) {
 			network.lift(acquirer, id, LiftWithdrawn)
@@ -363,7 +363,7 @@ func TestQuarantinedReporterCanOnlyEndListings(t *testing.T) {
 	network, id, _, from := newNetworkWithRevision(t)
 	network.publish(acquirer, 1, reportOn(KindPhone, 2, network.now))
 	newID := ListingID{Leaf: uint64(len(network.log) - 1)}
-	network.mustAccept(network.command(hub, 2, &Advance{Reporter: acquirer.id, To: StageQuarantined}), nil)
+	network.mustAccept(network.command(hub, 2, &ChangeStage{Reporter: acquirer.id, To: StageQuarantined}), nil)
 	if got := network.sendUndo(network.undoCommand(from, id, newID)); !slices.Equal(got, []string{"not_permitted", "undone"}) {
 		t.Errorf("undo: unexpected result %q", got)
 	}

@@ -176,7 +176,7 @@ func TestEveryNameIsReadBack(t *testing.T) {
 		"advice":           func(s string) (uint8, error) { v, err := ParseAdvice(s); return uint8(v), err },
 		"phase":            func(s string) (uint8, error) { v, err := ParsePhase(s); return uint8(v), err },
 		"role":             func(s string) (uint8, error) { v, err := ParseRole(s); return uint8(v), err },
-		"part":             func(s string) (uint8, error) { v, err := ParsePart(s); return uint8(v), err },
+		"part":             func(s string) (uint8, error) { v, err := ParseCaseRole(s); return uint8(v), err },
 		"list":             func(s string) (uint8, error) { v, err := ParseList(s); return uint8(v), err },
 		"institution_role": func(s string) (uint8, error) { v, err := ParseInstitutionRole(s); return uint8(v), err },
 		"suffrage":         func(s string) (uint8, error) { v, err := ParseSuffrage(s); return uint8(v), err },

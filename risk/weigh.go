@@ -52,7 +52,7 @@ func (p *Policy) Weigh(now int64, all []*ListingDetail) Weight {
 	var voices []reportWeight
 	silent := int64(0) // largest weight of a listing whose reporter is late
 	for _, s := range all {
-		if s.Body.Part == PartVictim || !s.ActiveAt(now) {
+		if s.Body.Part == CaseRoleVictim || !s.ActiveAt(now) {
 			continue
 		}
 		report := s.Report()
@@ -69,7 +69,7 @@ func (p *Policy) Weigh(now int64, all []*ListingDetail) Weight {
 			silent = max(silent, p.weigh(now, report, precision))
 			continue
 		}
-		isLink := s.Listing.IsLink()
+		isLink := s.Listing.IsMerchantLink()
 		v := reportWeight{report.Listing.Reporter, report.Listing.Item.Origin, p.weigh(now, report, precision), s.ByHub && !isLink, report.Body.Category == CategoryName,
 			isLink, s.Listing.Item.Code == codeSkimming || s.Listing.Item.Code == codeCounterfeitUse}
 		if v.origin.Kind == OriginOwn {
@@ -88,7 +88,7 @@ func (p *Policy) Weigh(now int64, all []*ListingDetail) Weight {
 // weigh returns the weight of one report, per mille.
 func (p *Policy) weigh(now int64, s *ListingDetail, precision uint16) int64 {
 	tier := s.Body.Tier
-	if s.Body.Part == PartLinked {
+	if s.Body.Part == CaseRoleLinked {
 		tier = 0 // linked to a suspect; nobody accuses it of anything
 	}
 	if s.ByHub && s.Listing.Item.Origin.Kind == OriginAuthority {
@@ -124,8 +124,8 @@ func (p *Policy) precision(good, errors uint64) uint16 {
 // LostWeight returns the precision of a reporter before its last [WeightLoss], and its precision
 // now. Lost is false if the reporter has lost nothing, or has made up for the loss since.
 func (p *Policy) LostWeight(r Reputation) (before, now uint16, lost bool) {
-	before, now = p.precision(r.Loss.GoodReports, r.Loss.Errors), p.Precision(r)
-	return before, now, r.Loss.Reason != 0 && now < before
+	before, now = p.precision(r.WeightLoss.GoodReports, r.WeightLoss.Errors), p.Precision(r)
+	return before, now, r.WeightLoss.Reason != 0 && now < before
 }
 
 // FirstFraud returns the time of the first reported fraud. If the reporter has not given it, this
@@ -169,7 +169,7 @@ func firstFrauds(code uint16, all []*ListingDetail) []int64 {
 	firsts := map[ID]int64{}
 	for _, s := range all {
 		l := &s.Listing
-		if l.Item.Code != code || l.State == Withdrawn || l.State == LiftedError || s.Body.Part == PartVictim {
+		if l.Item.Code != code || l.State == Withdrawn || l.State == LiftedError || s.Body.Part == CaseRoleVictim {
 			continue
 		}
 		report := s.Report()
@@ -244,7 +244,7 @@ func (p *Policy) strictestAdviceFor(w *Weight) Advice {
 // name. It is [ReviewDue] if a case has ended and no origin is left.
 func (w *Weight) StateOf(s *ListingDetail, now int64) ListingState {
 	state := s.StateAt(now)
-	if s.Body.Part == PartVictim || state != Active && state != Renewed && state != ReviewDue {
+	if s.Body.Part == CaseRoleVictim || state != Active && state != Renewed && state != ReviewDue {
 		return state
 	}
 	switch alone := w.Origins < 2 && !w.Authority; {

@@ -28,7 +28,7 @@ func (r testReport) listingDetail() *ListingDetail {
 	if r.kind == 0 {
 		s.Listing.Item.Kind = KindTerminal
 	}
-	s.Body = ListingBody{Part: PartSuspect, Tier: r.tier, OccurredFrom: foundingTime + r.day*day, Action: Deny, Purposes: AllPurposes}
+	s.Body = ListingBody{Part: CaseRoleSuspect, Tier: r.tier, OccurredFrom: foundingTime + r.day*day, Action: Deny, Purposes: AllPurposes}
 	if r.change != nil {
 		r.change(s)
 	}
@@ -85,8 +85,8 @@ func TestWeightOfReports(t *testing.T) {
 		{"a reporter that is always wrong", []testReport{{by: "a", tier: 3, change: wrong}}, 0, 0, Observe},
 		{"a reporter that is always wrong confirms no other report", []testReport{{by: "a", tier: 2}, {by: "b", tier: 3, change: wrong}}, 1, 500, StepUp},
 		{"an address", []testReport{{by: "a", tier: 2, kind: KindIP}}, 1, 425, StepUp},
-		{"a subject that is only linked to a suspect", []testReport{{by: "a", tier: 3, change: func(s *ListingDetail) { s.Body.Part = PartLinked }}}, 1, 50, Observe},
-		{"a victim", []testReport{{by: "a", tier: 3, change: func(s *ListingDetail) { s.Body.Part = PartVictim }}}, 0, 0, Observe},
+		{"a subject that is only linked to a suspect", []testReport{{by: "a", tier: 3, change: func(s *ListingDetail) { s.Body.Part = CaseRoleLinked }}}, 1, 50, Observe},
+		{"a victim", []testReport{{by: "a", tier: 3, change: func(s *ListingDetail) { s.Body.Part = CaseRoleVictim }}}, 0, 0, Observe},
 		{"one of two listings was lifted", []testReport{{by: "a", tier: 2}, {by: "b", tier: 2, change: func(s *ListingDetail) { s.Listing.State = Withdrawn }}}, 1, 500, StepUp},
 	} {
 		t.Run(c.what, func(t *testing.T) {

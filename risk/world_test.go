@@ -219,7 +219,7 @@ type report struct {
 func reportOn(kind Kind, subject uint64, now int64) report {
 	r := report{item: Item{Op: ItemPublish, Kind: kind, Code: 3, Level: 2, List: ListBlack,
 		Expiry: now + 30*day, SourceDate: now - day, Origin: Origin{Kind: OriginOwn}}}
-	r.body = ListingBody{Epoch: 1, Part: PartSuspect, Action: Deny, Purposes: PurposeScreening}
+	r.body = ListingBody{Epoch: 1, Part: CaseRoleSuspect, Action: Deny, Purposes: PurposeScreening}
 	binary.BigEndian.PutUint64(r.body.Token[8:], subject)
 	r.body.Token[0] = uint8(kind)
 	switch kind {

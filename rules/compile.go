@@ -98,7 +98,7 @@ func (p *Program) arrange() {
 	p.chooseKeys()
 	for _, r := range p.rules {
 		p.wants.add(r.velocity, r.windows)
-		p.wants.Products, p.wants.Habits, p.wants.Signs = p.wants.Products || r.products, p.wants.Habits || r.habits, p.wants.Signs || r.stolenCardSigns
+		p.wants.Products, p.wants.Habits, p.wants.StolenCardSigns = p.wants.Products || r.products, p.wants.Habits || r.habits, p.wants.StolenCardSigns || r.stolenCardSigns
 	}
 	gates := p.openGates()
 	for phase := risk.PhasePre; phase < risk.Phases; phase++ {

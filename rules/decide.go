@@ -16,9 +16,9 @@ type Decision struct {
 	Shadow  []*Rule       // shadow rules that hold or failed
 	Failed  []*Rule       // rules that failed; each advises OnError of the phase
 
-	Unknown []UnknownWord // neither documented nor in a rule; see [Program.RuleMissedBySpelling]
+	Unknown []UnknownWord // neither documented nor in a rule; see [Program.RuleAffectedByUnknownWords]
 
-	plain   risk.PaymentWords // the last words that no rule of plainOf spells differently
+	plain   risk.ValidPaymentCache // the last words that no rule of plainOf spells differently
 	plainOf *Program
 	left    bitset // rules that these words do not exclude, in index leftIn
 	leftIn  *index

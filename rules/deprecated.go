@@ -20,8 +20,8 @@ type Wants = NeededFacts
 // Deprecated: Use [IsRulesOnly].
 func Alone(source []byte) bool { return IsRulesOnly(source) }
 
-// Deprecated: Use [Program.RuleMissedBySpelling].
-func (p *Program) Missed(f *Facts, d *Decision) *Rule { return p.RuleMissedBySpelling(f, d) }
+// Deprecated: Use [Program.RuleAffectedByUnknownWords].
+func (p *Program) Missed(f *Facts, d *Decision) *Rule { return p.RuleAffectedByUnknownWords(f, d) }
 
 // Deprecated: Use [Program.RulesWithUncollectedFacts].
 func (p *Program) Uncounted(earlier *NeededFacts) (list []*Rule) {

@@ -26,9 +26,9 @@ func (r *compiled) grounds(listed subjects) Grounds {
 	return g
 }
 
-// AreOnlyThePayment reports whether the rule fired because of the payment's own fields alone,
+// UseOnlyPaymentFields reports whether the rule fired because of the payment's own fields alone,
 // without reading a listing or a velocity.
-func (g Grounds) AreOnlyThePayment() bool { return g == Grounds{} }
+func (g Grounds) UseOnlyPaymentFields() bool { return g == Grounds{} }
 
 // AreAbout reports whether the rule fired because of party. listedPart holds the subjects of party
 // that are blacklisted. If the rule fired on listings, one of them must be the party's. If it fired

@@ -137,15 +137,15 @@ func (r *compiled) firesWithVariants(t *table, f *Facts, v variants) (fires bool
 	return fires, err
 }
 
-// maxSpellingTries limits the word combinations that RuleMissedBySpelling tries per rule. Beyond
+// maxSpellingTries limits the word combinations that RuleAffectedByUnknownWords tries per rule. Beyond
 // that limit, the rule is assumed to fire.
 const maxSpellingTries = 4096
 
-// RuleMissedBySpelling returns a rule that did not fire, but would fire or fail if the words in
+// RuleAffectedByUnknownWords returns a rule that did not fire, but would fire or fail if the words in
 // d.Unknown were replaced by other words. Such a rule may have been meant for this payment, and
-// missed it only because of a different spelling. RuleMissedBySpelling returns nil if there is no
+// missed it only because of a different spelling. RuleAffectedByUnknownWords returns nil if there is no
 // such rule. f and d must come from the same call of [Program.Decide].
-func (p *Program) RuleMissedBySpelling(f *Facts, d *Decision) *Rule {
+func (p *Program) RuleAffectedByUnknownWords(f *Facts, d *Decision) *Rule {
 	var unknown wordSet
 	for i := range wordFields {
 		if slices.ContainsFunc(d.Unknown, func(u UnknownWord) bool { return u.Field == wordFields[i].name }) {

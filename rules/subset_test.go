@@ -17,7 +17,7 @@ func describeDecision(p *rules.Program, f *rules.Facts) string {
 	d := &rules.Decision{}
 	p.Decide(f, d)
 	text := fmt.Sprintf("%s %v %v %s", describeRules(d), d.Given, d.Unknown, p.OnError(f.Payment.Phase))
-	if missed := p.RuleMissedBySpelling(f, d); missed != nil {
+	if missed := p.RuleAffectedByUnknownWords(f, d); missed != nil {
 		text += " missed " + missed.ID
 	}
 	return text

@@ -30,7 +30,7 @@ type Velocity struct {
 	Spread   int64 // standard deviation, in minor units
 	Excess   int64 // how far this amount is above Mean, in 1/100 of Spread
 
-	Signs int64 // payments of the last 7 days that suggest a stolen card
+	StolenCardSigns int64 // payments of the last 7 days that suggest a stolen card
 }
 
 // addVelocityFacts adds the velocity facts of one subject.
@@ -64,7 +64,7 @@ const firstWithSigns = 8
 func (t *table) addStolenCardFacts(prefix string) {
 	t.add(&fact{name: prefix + ".signs_7d", subjectSet: roleBit(risk.RolePayer), isKnownIfUnlisted: true, velocity: true, stolenCardSigns: true, protocol: firstWithSigns,
 		doc: "number of suspicious payments in the last 7 days, counting at most two per day. A payment is suspicious if it was stopped for its amount and not found to be genuine. It is also suspicious if it proved to be fraud and no listing had stopped it",
-		zh:  "近7天内的可疑交易笔数（因金额异常被拦截且未澄清，或非因名单被拦截而确认为欺诈），每天最多计两笔", num: func(f *Facts) int64 { return f.ByRole[risk.RolePayer].Moves.Signs }})
+		zh:  "近7天内的可疑交易笔数（因金额异常被拦截且未澄清，或非因名单被拦截而确认为欺诈），每天最多计两笔", num: func(f *Facts) int64 { return f.ByRole[risk.RolePayer].Moves.StolenCardSigns }})
 }
 
 // NeededFacts describes the data that a node must collect for a program's rules, including rules in
@@ -78,8 +78,8 @@ type NeededFacts struct {
 	Windows uint8
 	// Habits is true if a rule reads usual amounts.
 	Habits bool
-	// Signs is true if a rule reads signs that the payer's card is stolen.
-	Signs bool
+	// StolenCardSigns is true if a rule reads signs that the payer's card is stolen.
+	StolenCardSigns bool
 	// Products is true if a rule reads the products of the payee's acquirer.
 	Products bool
 }
@@ -103,7 +103,7 @@ func (w *NeededFacts) Merge(o *NeededFacts) {
 	for k := range w.Kinds {
 		w.Kinds[k] = w.Kinds[k] || o.Kinds[k]
 	}
-	w.Any, w.Products, w.Habits, w.Signs, w.Windows = w.Any || o.Any, w.Products || o.Products, w.Habits || o.Habits, w.Signs || o.Signs, w.Windows|o.Windows
+	w.Any, w.Products, w.Habits, w.StolenCardSigns, w.Windows = w.Any || o.Any, w.Products || o.Products, w.Habits || o.Habits, w.StolenCardSigns || o.StolenCardSigns, w.Windows|o.Windows
 }
 
 // NeededFacts returns the facts that the node has to count or look up for this program.
@@ -167,7 +167,7 @@ func (m *Velocity) field(name string) *int64 {
 	case "excess":
 		return &m.Excess
 	case "signs_7d":
-		return &m.Signs
+		return &m.StolenCardSigns
 	}
 	return nil
 }

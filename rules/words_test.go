@@ -178,7 +178,7 @@ func TestRuleMissedBySpelling(t *testing.T) {
 		test.payment.Phase = risk.PhaseIn
 		f, d := &rules.Facts{Payment: test.payment}, &rules.Decision{}
 		p.Decide(f, d)
-		if missed := p.RuleMissedBySpelling(f, d); len(d.Unknown) != test.unknown || (missed != nil) != test.missed {
+		if missed := p.RuleAffectedByUnknownWords(f, d); len(d.Unknown) != test.unknown || (missed != nil) != test.missed {
 			t.Errorf("%s: got unknown words %v and missed rule %v", test.name, d.Unknown, missed)
 		}
 		if f.Payment != test.payment {

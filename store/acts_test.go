@@ -24,7 +24,7 @@ func TestActsAreDeletedWithTheirListing(t *testing.T) {
 	log.reportAction(log.acquirer, risk.Deny, id)
 	mustApply(t, s, log.entries[from:])
 	list, _, err := s.Reader().Standing(s.Version(), risk.KindIP, tokenOf(1))
-	if err != nil || len(list) != 1 || list[0].Listing.Taken != (risk.MeasureCounts{risk.HoldFunds: 1, risk.Deny: 1}) {
+	if err != nil || len(list) != 1 || list[0].Listing.Taken != (risk.CountsByMeasure{risk.HoldFunds: 1, risk.Deny: 1}) {
 		t.Fatalf("the counts are %v, %v", list, err)
 	}
 	from = len(log.entries)

@@ -40,9 +40,9 @@ func FuzzArchive(f *testing.F) {
 		if files, _ := os.ReadDir(dir); err != nil && len(files) > 0 {
 			t.Fatalf("ReadArchive failed (%v) but left %s behind", err, files[0].Name())
 		}
-		// ErrImage means that the snapshot inside the archive is damaged.
-		if err != nil && !errors.Is(err, ErrArchive) && !errors.Is(err, ErrImage) {
-			t.Fatalf("got %v, want ErrArchive or ErrImage", err)
+		// ErrDamagedImage means that the snapshot inside the archive is damaged.
+		if err != nil && !errors.Is(err, ErrArchive) && !errors.Is(err, ErrDamagedImage) {
+			t.Fatalf("got %v, want ErrArchive or ErrDamagedImage", err)
 		}
 	})
 }

@@ -22,12 +22,12 @@ func (r *Reader) ChangeReason(version uint64, l *risk.Listing) (text string, err
 	return text, err
 }
 
-// verifyCauses verifies that the text of each change reason (a [risk.Cause]) matches its recorded
+// verifyCauses verifies that the text of each change reason (a [risk.StoredText]) matches its recorded
 // hash.
 func verifyCauses(txn *badger.Txn) error {
-	return walk(txn, []byte{risk.TableCauses}, func(item *badger.Item) error {
+	return walk(txn, []byte{risk.TableStoredTexts}, func(item *badger.Item) error {
 		return item.Value(func(raw []byte) error {
-			c, err := risk.ReadCause(item.Key(), raw)
+			c, err := risk.ReadStoredText(item.Key(), raw)
 			if err != nil {
 				return fmt.Errorf("a cause: %w", err)
 			}

@@ -183,7 +183,7 @@ func TestImageWithoutALinkOrBodyIsRefused(t *testing.T) {
 		t.Run(what, func(t *testing.T) {
 			s := openStore(t, t.TempDir(), Options{})
 			defer s.Close()
-			if err := install(s, forgeImage(image, change), source.Position()); !errors.Is(err, ErrImage) {
+			if err := install(s, forgeImage(image, change), source.Position()); !errors.Is(err, ErrDamagedImage) {
 				t.Errorf("installed: %v", err)
 			}
 			if s.Head().Size != 0 || s.Version() != 0 {
@@ -202,7 +202,7 @@ func TestImageWithoutALinkOrBodyIsRefused(t *testing.T) {
 // digest in the last leaf, which the other nodes have signed.
 func TestImageWithADigestUnlikeItsLastLeafIsRefused(t *testing.T) {
 	log := newTestLog()
-	node := &risk.PutNode{Node: risk.ID{7}, Name: "n", Institution: "i", Raft: "n:1", API: "a", HTTP: "h", Suffrage: risk.Voter, LogKey: publicOf(log.hub.keys[0])}
+	node := &risk.NodeRecord{Node: risk.ID{7}, Name: "n", Institution: "i", Raft: "n:1", API: "a", HTTP: "h", Suffrage: risk.Voter, LogKey: publicOf(log.hub.keys[0])}
 	log.propose(log.hub, node, nil, nil)
 	source := openStore(t, t.TempDir(), Options{Network: log.network})
 	defer source.Close()
@@ -222,7 +222,7 @@ func TestImageWithADigestUnlikeItsLastLeafIsRefused(t *testing.T) {
 	})
 	s := openStore(t, t.TempDir(), Options{Network: log.network})
 	defer s.Close()
-	if err := install(s, moved, source.Position()); !errors.Is(err, ErrImage) || s.Head().Size != 0 {
+	if err := install(s, moved, source.Position()); !errors.Is(err, ErrDamagedImage) || s.Head().Size != 0 {
 		t.Errorf("a moved node is installed: %v", err)
 	}
 }

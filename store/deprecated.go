@@ -20,6 +20,15 @@ type Told = NotifiedListing
 // Deprecated: Use [TokenChange].
 type Touched = TokenChange
 
+// Deprecated: Use [PaymentNote].
+type Note = PaymentNote
+
+// Deprecated: Use [Escalated].
+const Risen = Escalated
+
+// Deprecated: Use [ErrDamagedImage].
+var ErrImage = ErrDamagedImage
+
 // Deprecated: Use [Reader.ListingsAfter].
 func (r *Reader) Behind(version uint64, after risk.ListingKey, kind risk.Kind, visit func(*ListingCursor) (more bool, err error)) (end bool, err error) {
 	return r.ListingsAfter(version, after, kind, visit)
@@ -34,7 +43,7 @@ func (r *Reader) Why(version uint64, l *risk.Listing) (text string, err error) {
 func (s *Store) CloseUnfounded() error { return s.CloseAndDiscardEmpty() }
 
 // Deprecated: Use [Store.PreviewNodes].
-func (s *Store) ForeseeNodes(entries []Entry) (nodes []*risk.PutNode, err error) {
+func (s *Store) ForeseeNodes(entries []Entry) (nodes []*risk.NodeRecord, err error) {
 	return s.PreviewNodes(entries)
 }
 
@@ -62,3 +71,8 @@ func (s *Store) Sound(ctx context.Context) error { return s.WaitForChecksums(ctx
 
 // Deprecated: Use [Store.IgnoredAllCommands].
 func (s *Store) Unfounded() bool { return s.IgnoredAllCommands() }
+
+// Deprecated: Use [ListingCursor.SubjectListings].
+func (c *ListingCursor) Subject(detail *risk.ListingDetail, now int64) (list []risk.ListingDetail, err error) {
+	return c.SubjectListings(detail, now)
+}

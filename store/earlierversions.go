@@ -26,7 +26,7 @@ func verifyEarlierVersion(txn *badger.Txn, key, value []byte) (bodies uint64, er
 	if err != nil {
 		return 0, fmt.Errorf("an earlier listing: %w", err)
 	}
-	if !version.HasWords { // the command did not replace the body
+	if !version.ReplacedBody { // the command did not replace the body
 		return 0, nil
 	}
 	return 1, verifyBody(txn, version.Listing.Rev, version.Listing.Item.Commitment)

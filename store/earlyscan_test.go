@@ -80,8 +80,8 @@ func TestEarlyScanRefusesForgedLinksAndBodies(t *testing.T) {
 		"changed long body":    flipLastBit(bodyKey(risk.ItemID{Leaf: entry + 2})),
 	} {
 		s := openStore(t, t.TempDir(), Options{})
-		if err := install(s, forgeImage(snapshot, forge), source.Position()); !errors.Is(err, ErrImage) {
-			t.Errorf("%s: got %v, want ErrImage", name, err)
+		if err := install(s, forgeImage(snapshot, forge), source.Position()); !errors.Is(err, ErrDamagedImage) {
+			t.Errorf("%s: got %v, want ErrDamagedImage", name, err)
 		}
 		mustClose(t, s)
 	}

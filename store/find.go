@@ -56,7 +56,7 @@ type ListingCursor struct {
 	txn          *badger.Txn
 	item         *badger.Item
 	state        cachedState
-	subjectLinks *badger.Iterator // reused across calls to Subject
+	subjectLinks *badger.Iterator // reused across calls to SubjectListings
 }
 
 func (c *ListingCursor) close() {
@@ -70,10 +70,10 @@ func (c *ListingCursor) Listing() (*risk.ListingDetail, error) {
 	return readListingOfLinkItem(c.txn, c.item)
 }
 
-// Subject returns all listings of this listing's subject that a payment check would use. The argument
+// SubjectListings returns all listings of this listing's subject that a payment check would use. The argument
 // detail must be the result of [ListingCursor.Listing]. [Reader.StandingAt] returns the same result at
 // three times the cost.
-func (c *ListingCursor) Subject(detail *risk.ListingDetail, now int64) (list []risk.ListingDetail, err error) {
+func (c *ListingCursor) SubjectListings(detail *risk.ListingDetail, now int64) (list []risk.ListingDetail, err error) {
 	prefix := subjectPrefix(c.Key.Kind, c.Key.Token)
 	if c.subjectLinks == nil {
 		c.subjectLinks = c.txn.NewIterator(badger.IteratorOptions{Prefix: prefix[:1]})

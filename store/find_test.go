@@ -8,7 +8,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Paging must visit the same listings as a single pass. ListingCursor.Subject must return the same listings
+// Paging must visit the same listings as a single pass. ListingCursor.SubjectListings must return the same listings
 // as a payment check, even if a reporter has more listings about a subject than a check uses.
 func TestPagingVisitsEachListingOnce(t *testing.T) {
 	log := newTestLog()
@@ -37,7 +37,7 @@ func TestPagingVisitsEachListingOnce(t *testing.T) {
 				if err != nil || detail.Key() != cursor.Key {
 					t.Fatalf("cursor at %+v: got listing %+v, %v; want the same key", cursor.Key, detail, err)
 				}
-				got, err := cursor.Subject(detail, log.now)
+				got, err := cursor.SubjectListings(detail, log.now)
 				want, _, wantErr := s.Reader().StandingAt(s.Version(), cursor.Key.Kind, cursor.Key.Token, log.now)
 				if err != nil || wantErr != nil || !reflect.DeepEqual(got, want) {
 					t.Fatalf("cursor at %+v: Subject returned %d listings (%v), want %d (%v)", cursor.Key, len(got), err, len(want), wantErr)

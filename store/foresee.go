@@ -15,7 +15,7 @@ var errFar = errors.New("the state is too far behind to foresee that; ask again 
 
 // PreviewNodes returns the node records as they will be after some entries. It does not change the
 // state, and may run at the same time as Apply. Entries that the state already has are skipped.
-func (s *Store) PreviewNodes(entries []Entry) (nodes []*risk.PutNode, err error) {
+func (s *Store) PreviewNodes(entries []Entry) (nodes []*risk.NodeRecord, err error) {
 	err = s.newest(func(m *meta, _ *badger.Txn) error {
 		apart := &Store{opts: s.opts, hasher: lthash.NewHasher()} // does not share the data with which Apply works
 		apart.committed.Store(m)
@@ -61,7 +61,7 @@ func touchesNodes(e *Entry) bool {
 }
 
 // nodes returns the node records, sorted by name.
-func (m *meta) nodes() (nodes []*risk.PutNode, err error) {
+func (m *meta) nodes() (nodes []*risk.NodeRecord, err error) {
 	for _, value := range m.smallTables[risk.TableNodes] {
 		node, err := risk.ReadNode(value)
 		if err != nil {
@@ -69,6 +69,6 @@ func (m *meta) nodes() (nodes []*risk.PutNode, err error) {
 		}
 		nodes = append(nodes, node)
 	}
-	slices.SortFunc(nodes, func(a, b *risk.PutNode) int { return compareNames(a.Name, b.Name) })
+	slices.SortFunc(nodes, func(a, b *risk.NodeRecord) int { return compareNames(a.Name, b.Name) })
 	return nodes, nil
 }

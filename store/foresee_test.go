@@ -10,8 +10,8 @@ import (
 
 func TestForeseeNodesPredictsWithoutAChange(t *testing.T) {
 	log := newTestLog()
-	record := func(name byte, raft string) *risk.PutNode {
-		return &risk.PutNode{Node: risk.ID{name}, Name: string(name), Institution: "i", Raft: raft, API: "a", HTTP: "h", Suffrage: risk.Voter, LogKey: publicOf(log.hub.keys[0])}
+	record := func(name byte, raft string) *risk.NodeRecord {
+		return &risk.NodeRecord{Node: risk.ID{name}, Name: string(name), Institution: "i", Raft: raft, API: "a", HTTP: "h", Suffrage: risk.Voter, LogKey: publicOf(log.hub.keys[0])}
 	}
 	log.propose(log.hub, record('n', "n:1"), nil, nil)
 	s := openStore(t, t.TempDir(), Options{Network: log.network})
@@ -57,7 +57,7 @@ func TestForeseeNodesWorksBehindManyReports(t *testing.T) {
 		}
 		log.publish(log.acquirer, strings.Repeat("x", risk.MaxTextBytes), many...)
 	}
-	log.propose(log.hub, &risk.PutNode{Node: risk.ID{'n'}, Name: "n", Institution: "i", Raft: "n:1", API: "a", HTTP: "h",
+	log.propose(log.hub, &risk.NodeRecord{Node: risk.ID{'n'}, Name: "n", Institution: "i", Raft: "n:1", API: "a", HTTP: "h",
 		Suffrage: risk.Voter, LogKey: publicOf(log.hub.keys[0])}, nil, nil)
 	nodes, err := s.PreviewNodes(log.entries[applied:])
 	if err != nil || len(nodes) != 1 {
@@ -82,7 +82,7 @@ func TestImageThatIsNotAcceptedIsNotInstalled(t *testing.T) {
 		t.Errorf("another configuration than was announced: %v", err)
 	}
 	no := errors.New("these are not our nodes")
-	if err := installChecked(s, image, at, func([]*risk.PutNode) error { return no }); !errors.Is(err, no) || s.Head().Size != 0 {
+	if err := installChecked(s, image, at, func([]*risk.NodeRecord) error { return no }); !errors.Is(err, no) || s.Head().Size != 0 {
 		t.Errorf("nodes that are not accepted: %v", err)
 	}
 	if err := install(s, image, at); err != nil || s.Head() != from.Head() {

@@ -77,7 +77,7 @@ func BenchmarkImage(b *testing.B) {
 				_, err = io.Copy(staging, image)
 			}
 			if err == nil {
-				err = staging.Install(image.Position(), func([]*risk.PutNode) error { return nil })
+				err = staging.Install(image.Position(), func([]*risk.NodeRecord) error { return nil })
 			}
 			if err != nil {
 				b.Fatal(err)

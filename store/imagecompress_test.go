@@ -31,8 +31,8 @@ func TestDamagedCompressedSnapshotIsRefused(t *testing.T) {
 		flipped[offset] ^= 1
 		for name, damaged := range map[string][]byte{"flipped": flipped, "truncated": sent[:offset], "extended": append(bytes.Clone(sent), sent[:offset+1]...)} {
 			isOnlyPadded := name == "extended" && offset+1 == len(compressedMagic) // S2 allows its magic to repeat
-			if err := install(s, damaged, source.Position()); !errors.Is(err, ErrImage) && !isOnlyPadded {
-				t.Fatalf("%s at byte %d: got %v, want ErrImage", name, offset, err)
+			if err := install(s, damaged, source.Position()); !errors.Is(err, ErrDamagedImage) && !isOnlyPadded {
+				t.Fatalf("%s at byte %d: got %v, want ErrDamagedImage", name, offset, err)
 			}
 		}
 	}

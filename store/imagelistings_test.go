@@ -66,8 +66,8 @@ func TestProtocol8SnapshotWithWrongBodyIsRefused(t *testing.T) {
 			})
 			s := openStore(t, t.TempDir(), Options{})
 			defer mustClose(t, s)
-			if err := install(s, forged, source.Position()); !errors.Is(err, ErrImage) {
-				t.Errorf("got %v, want ErrImage", err)
+			if err := install(s, forged, source.Position()); !errors.Is(err, ErrDamagedImage) {
+				t.Errorf("got %v, want ErrDamagedImage", err)
 			}
 		})
 	}

@@ -13,11 +13,11 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// ErrImage means that an image is damaged or forged.
-var ErrImage = errors.New("the image is damaged or forged")
+// ErrDamagedImage means that an image is damaged or forged.
+var ErrDamagedImage = errors.New("the image is damaged or forged")
 
 func badImage(format string, args ...any) error {
-	return fmt.Errorf("%w: %s", ErrImage, fmt.Sprintf(format, args...))
+	return fmt.Errorf("%w: %s", ErrDamagedImage, fmt.Sprintf(format, args...))
 }
 
 // imageHead has the data before the parts.
@@ -217,7 +217,7 @@ func wellFormed(key []byte) bool {
 	switch key[0] {
 	case prefixLink:
 		return len(key) == linkKeyBytes || len(key) == linkKeyBytes+risk.ItemIDBytes
-	case prefixBody, risk.TableListings, risk.TableProtections, risk.TableCauses, risk.TableLinks:
+	case prefixBody, risk.TableListings, risk.TableProtections, risk.TableStoredTexts, risk.TableLinks:
 		return len(key) == 1+risk.ItemIDBytes
 	case risk.TableEarlierVersions:
 		return len(key) == risk.EarlierVersionKeyBytes

@@ -171,7 +171,7 @@ func (j *Journal) SetCursor(size uint64) error {
 // Write adds notes and sets their ids. It removes notes that are too old or exceed the limits, and
 // old alerts. The cursor goes back to the oldest state that one of the new notes is based on, because
 // later changes were searched for without this note.
-func (j *Journal) Write(notes []*Note, now int64) error {
+func (j *Journal) Write(notes []*PaymentNote, now int64) error {
 	for again := true; again; again = len(notes) > 0 {
 		if len(notes) == 0 && !j.due(now) {
 			return nil
@@ -252,7 +252,7 @@ func (t *journalTxn) remove(key []byte) error {
 	return t.txn.Delete(key)
 }
 
-func (t *journalTxn) put(n *Note) error {
+func (t *journalTxn) put(n *PaymentNote) error {
 	payment := n.paymentKey()
 	first, err := t.joinOlderNote(n, payment)
 	if err != nil {
@@ -303,7 +303,7 @@ func (t *journalTxn) expire(now int64) error {
 }
 
 // forget removes a note and its tokens. n is nil if the note is already gone or cannot be read.
-func (t *journalTxn) forget(id uint64, n *Note) error {
+func (t *journalTxn) forget(id uint64, n *PaymentNote) error {
 	if n != nil {
 		t.counts.Bytes -= n.cost()
 		if err := t.removePaymentKey(id, n); err != nil {
@@ -319,7 +319,7 @@ func (t *journalTxn) forget(id uint64, n *Note) error {
 }
 
 // note reads a note. It returns nil if there is none, or if it cannot be read.
-func (t *journalTxn) note(id uint64) (*Note, error) {
+func (t *journalTxn) note(id uint64) (*PaymentNote, error) {
 	raw, err := get(t.txn, numbered(prefixNote, id))
 	if err != nil || raw == nil {
 		return nil, err

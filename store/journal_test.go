@@ -32,8 +32,8 @@ func openTestJournal(t fataler, dir string, o JournalOptions) *Journal {
 }
 
 // newPaymentNote returns the note of a check of the n-th subject with the given number of tokens.
-func newPaymentNote(n, tokens int, at int64) *Note {
-	note := &Note{At: at, Transaction: fmt.Sprintf("T-%03d", n), Amount: 9900, Currency: "CNY", Phase: risk.PhaseIn,
+func newPaymentNote(n, tokens int, at int64) *PaymentNote {
+	note := &PaymentNote{At: at, Transaction: fmt.Sprintf("T-%03d", n), Amount: 9900, Currency: "CNY", Phase: risk.PhaseIn,
 		Purpose: risk.PurposeScreening, Advice: risk.Allow, Size: 7}
 	for i := range tokens {
 		note.Asked = append(note.Asked, risk.TokenLookup{Kind: risk.KindPhone, Epoch: 1, Token: tokenOf(n*1000 + i)})
@@ -42,7 +42,7 @@ func newPaymentNote(n, tokens int, at int64) *Note {
 	return note
 }
 
-func (j *Journal) mustWrite(t fataler, now int64, notes ...*Note) {
+func (j *Journal) mustWrite(t fataler, now int64, notes ...*PaymentNote) {
 	t.Helper()
 	if err := j.Write(notes, now); err != nil {
 		t.Fatalf("write: %v", err)
@@ -50,7 +50,7 @@ func (j *Journal) mustWrite(t fataler, now int64, notes ...*Note) {
 }
 
 // findOneAlert is an Examine function that finds one alert for each note.
-func findOneAlert(n *Note) ([]Alert, bool) {
+func findOneAlert(n *PaymentNote) ([]Alert, bool) {
 	if len(n.Told) > 0 {
 		return nil, false
 	}
@@ -62,7 +62,7 @@ func findOneAlert(n *Note) ([]Alert, bool) {
 // findTransactions returns the transactions of the notes that have a token.
 func (j *Journal) findTransactions(t fataler, k Key) (list []string) {
 	t.Helper()
-	err := j.SearchToken(ctx, k, func(n *Note) ([]Alert, bool) {
+	err := j.SearchToken(ctx, k, func(n *PaymentNote) ([]Alert, bool) {
 		list = append(list, n.Transaction)
 		return nil, false
 	})
@@ -97,7 +97,7 @@ func FuzzNote(f *testing.F) {
 	n := newPaymentNote(1, 3, startTime)
 	findOneAlert(n)
 	f.Add(n.encode())
-	f.Add((&Note{}).encode())
+	f.Add((&PaymentNote{}).encode())
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		if n, err := decodeNote(raw); err == nil && len(n.Asked) > risk.MaxTokenLookups {
 			t.Errorf("%d tokens", len(n.Asked))
@@ -124,7 +124,7 @@ func TestSearchReturnsAllNotesOfAFrequentToken(t *testing.T) {
 	j := openTestJournal(t, t.TempDir(), JournalOptions{Alerts: 10_000})
 	defer j.Close()
 	const many = 3*searchedAtOnce + 7
-	var notes []*Note
+	var notes []*PaymentNote
 	for i := range many {
 		n := newPaymentNote(1, 1, startTime)
 		n.Transaction = fmt.Sprint(i)
@@ -298,7 +298,7 @@ func TestUnreadableAlertDoesNotHideOthers(t *testing.T) {
 	if list, lost, err := j.Alerts(99, 10); err != nil || lost != 1 || len(list) != 1 || list[0].Cursor != 101 {
 		t.Errorf("alerts %+v, lost %d, %v", list, lost, err)
 	}
-	if err := j.Write([]*Note{newPaymentNote(3, 2, startTime)}, startTime+1); err != nil {
+	if err := j.Write([]*PaymentNote{newPaymentNote(3, 2, startTime)}, startTime+1); err != nil {
 		t.Errorf("no note can be written: %v", err)
 	}
 }
@@ -307,7 +307,7 @@ func TestUnreadableAlertDoesNotHideOthers(t *testing.T) {
 func BenchmarkJournal(b *testing.B) {
 	dir := b.TempDir()
 	j := openTestJournal(b, dir, JournalOptions{})
-	var batch []*Note
+	var batch []*PaymentNote
 	for i := range b.N {
 		n := newPaymentNote(i, 5, startTime)
 		for a := range n.Asked {

@@ -30,7 +30,7 @@ func TestListingWithAnImpossibleNumberIsRefused(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for item, want := range map[uint16]error{0: nil, risk.MaxItems - 1: nil, risk.MaxItems: ErrImage, 1 << 14: ErrImage} {
+	for item, want := range map[uint16]error{0: nil, risk.MaxItems - 1: nil, risk.MaxItems: ErrDamagedImage, 1 << 14: ErrDamagedImage} {
 		var c census
 		forged := pair{risk.ListingRecordKey(risk.ListingID{Leaf: 7, Item: item}), value}
 		if err := c.batch(loadBatch{records: []pair{forged}}, lthash.NewHasher()); !errors.Is(err, want) {
@@ -39,14 +39,14 @@ func TestListingWithAnImpossibleNumberIsRefused(t *testing.T) {
 	}
 }
 
-// requireImageError fails the test unless the function ends with ErrImage.
+// requireImageError fails the test unless the function ends with ErrDamagedImage.
 func requireImageError(t *testing.T, what func() error) {
 	t.Helper()
 	done := make(chan error, 1)
 	go func() { done <- what() }()
 	select {
 	case err := <-done:
-		if !errors.Is(err, ErrImage) {
+		if !errors.Is(err, ErrDamagedImage) {
 			t.Error(err)
 		}
 	case <-time.After(await.Patience):

@@ -15,9 +15,9 @@ type Change string
 
 // The changes that an alert can report.
 const (
-	Listed Change = "listed" // it is new, or had no effect before
-	Risen  Change = "risen"  // its advice is stricter, or its level is graver
-	Lifted Change = "lifted" // it has no effect any more, before its time was over
+	Listed    Change = "listed" // it is new, or had no effect before
+	Escalated Change = "risen"  // its advice is stricter, or its level is graver
+	Lifted    Change = "lifted" // it has no effect any more, before its time was over
 
 	// PaymentCanGoOn is not about a listing. Rules had stopped the payment, and a new check lets it pass.
 	PaymentCanGoOn Change = "can_go_on"
@@ -85,7 +85,7 @@ type Alert struct {
 
 // Examine compares a note with the current state. It returns the resulting alerts, and updates what
 // the institution was told according to the note. moved is false if nothing has changed.
-type Examine func(n *Note) (alerts []Alert, moved bool)
+type Examine func(n *PaymentNote) (alerts []Alert, moved bool)
 
 // searchedAtOnce is the number of notes that are examined before other writers get their turn.
 const searchedAtOnce = 256

@@ -6,10 +6,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// LatestMeasure returns the last action that the given institution says it took because of the
+// LatestAction returns the last action that the given institution says it took because of the
 // listing, or zero if there is none.
 // Such an action is called a measure, and uses the same values as an advice.
-func (r *Reader) LatestMeasure(version uint64, id risk.ListingID, reporter risk.ID) (action risk.Advice, err error) {
+func (r *Reader) LatestAction(version uint64, id risk.ListingID, reporter risk.ID) (action risk.Advice, err error) {
 	err = r.gen.view(version, func(txn *badger.Txn) error {
 		key := append(id.AppendTo([]byte{risk.TableActs}), reporter[:]...)
 		raw, err := get(txn, key)

@@ -15,9 +15,9 @@ func (log *testLog) reviseLargest(note string) {
 	var items []risk.Item
 	var bodies []risk.Body
 	for n := range risk.MaxItems {
-		content := risk.ListingBody{Token: tokenOf(n), Epoch: 1, Part: risk.PartSuspect, Action: risk.Deny,
+		content := risk.ListingBody{Token: tokenOf(n), Epoch: 1, Part: risk.CaseRoleSuspect, Action: risk.Deny,
 			Purposes: risk.AllPurposes, Tier: 1, Note: note, LegalBasis: text, NoteZH: text,
-			Exit: risk.Exit{How: text, Papers: text[:310]}}
+			Exit: risk.AppealInstructions{How: text, Papers: text[:310]}}
 		data, err := content.Encode()
 		if err != nil {
 			panic(err)

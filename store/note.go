@@ -8,9 +8,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Note is the journal's record of an answered check. It has tokens and never identifiers, and of
+// PaymentNote is the journal's record of an answered check. It has tokens and never identifiers, and of
 // the payment only the data that an alert needs.
-type Note struct {
+type PaymentNote struct {
 	ID          uint64 // number in the journal
 	At          int64  // time of the answer, in milliseconds since 1970
 	Transaction string // transaction id of the institution
@@ -53,7 +53,7 @@ type NotifiedListing struct {
 }
 
 // keys returns the tokens of the check, each of them once.
-func (n *Note) keys() iter.Seq[Key] {
+func (n *PaymentNote) keys() iter.Seq[Key] {
 	return func(yield func(Key) bool) {
 		for i := range n.Asked {
 			k := Key{n.Asked[i].Kind, n.Asked[i].Token}
@@ -64,7 +64,7 @@ func (n *Note) keys() iter.Seq[Key] {
 	}
 }
 
-func (n *Note) asksBefore(i int, k Key) bool {
+func (n *PaymentNote) asksBefore(i int, k Key) bool {
 	for _, a := range n.Asked[:i] {
 		if a.Kind == k.Kind && a.Token == k.Token {
 			return true
@@ -74,14 +74,14 @@ func (n *Note) asksBefore(i int, k Key) bool {
 }
 
 // cost returns the size for which a note counts. It does not change with Told.
-func (n *Note) cost() int64 {
+func (n *PaymentNote) cost() int64 {
 	return int64(96 + len(n.Transaction) + 4*len(n.Subjects) + (26+24+20)*len(n.Asked))
 }
 
 const noteVersion = 1
 
 // encode encodes a note without its id. The fields are in order.
-func (n *Note) encode() []byte {
+func (n *PaymentNote) encode() []byte {
 	dst := append(make([]byte, 0, 64+len(n.Transaction)+24*len(n.Asked)+32*len(n.Told)), noteVersion)
 	dst = binary.AppendVarint(dst, n.At)
 	dst = appendShort(dst, n.Transaction)
@@ -112,12 +112,12 @@ func appendShort(dst []byte, text string) []byte {
 
 var errNote = errors.New("is not in its encoding")
 
-func decodeNote(raw []byte) (*Note, error) {
+func decodeNote(raw []byte) (*PaymentNote, error) {
 	r := &noteReader{rest: raw}
 	if r.byte() != noteVersion {
 		return nil, errNote
 	}
-	n := &Note{At: r.signed(), Transaction: r.text(), Amount: r.signed(), Currency: r.text(),
+	n := &PaymentNote{At: r.signed(), Transaction: r.text(), Amount: r.signed(), Currency: r.text(),
 		Phase: risk.Phase(r.byte()), Purpose: risk.Purpose(r.byte()), Advice: risk.Advice(r.byte())}
 	n.Subjects = make([]NoteSubject, r.count(risk.MaxSubjects))
 	total := 0

@@ -96,6 +96,6 @@ func (j *Journal) OldestNoteTime() (oldest int64, err error) {
 }
 
 // wasLetThrough reports whether the note is a payment check whose advice allowed the money to move.
-func (n *Note) wasLetThrough() bool {
+func (n *PaymentNote) wasLetThrough() bool {
 	return n.Purpose == risk.PurposeScreening && n.Advice < risk.HoldFunds
 }

@@ -65,7 +65,7 @@ func BenchmarkFindPaid(b *testing.B) {
 	const payments, batch = 1_000_000, 8192
 	j := openTestJournal(b, b.TempDir(), JournalOptions{})
 	defer j.Close()
-	notes := make([]*Note, 0, 1000)
+	notes := make([]*PaymentNote, 0, 1000)
 	for n := range payments {
 		if notes = append(notes, newPaymentNote(n, 3, startTime)); len(notes) == cap(notes) {
 			j.mustWrite(b, startTime, notes...)

@@ -21,7 +21,7 @@ const maxPaymentAge = 24 * 60 * 60 * 1000
 // paymentKey returns a hash of the fields that all checks of a payment share: transaction id,
 // amount, currency, payee and purpose. It returns nil if the transaction id is missing or may have
 // been truncated.
-func (n *Note) paymentKey() []byte {
+func (n *PaymentNote) paymentKey() []byte {
 	if n.Transaction == "" || len(n.Transaction) >= risk.MaxNameBytes {
 		return nil
 	}
@@ -35,7 +35,7 @@ func (n *Note) paymentKey() []byte {
 
 // payee returns the payee's identifier, or zero if there is no payee. If there are several, it
 // picks the one with the lowest risk.Kind, like package check.
-func (n *Note) payee() Key {
+func (n *PaymentNote) payee() Key {
 	var payee Key
 	start := 0
 	for _, s := range n.Subjects {
@@ -43,7 +43,7 @@ func (n *Note) payee() Key {
 		lookups := n.Asked[start : start+s.Asked]
 		start += s.Asked
 		if s.Role == risk.RolePayee && len(lookups) > 0 && (payee.Kind == 0 || s.Kind < payee.Kind) {
-			payee = Key{s.Kind, risk.OwnToken(s.Kind, lookups).Token}
+			payee = Key{s.Kind, risk.PrimaryToken(s.Kind, lookups).Token}
 		}
 	}
 	return payee
@@ -73,7 +73,7 @@ func (t *journalTxn) setPaymentNote(key []byte, p paymentNote) error {
 
 // removePaymentKey deletes the payment key of a note that is being removed, unless the key already
 // points to a newer note.
-func (t *journalTxn) removePaymentKey(id uint64, n *Note) error {
+func (t *journalTxn) removePaymentKey(id uint64, n *PaymentNote) error {
 	key := n.paymentKey()
 	if key == nil {
 		return nil
@@ -87,7 +87,7 @@ func (t *journalTxn) removePaymentKey(id uint64, n *Note) error {
 
 // joinOlderNote merges the older note for the same payment into n, and removes the older note. It
 // returns the time of the payment's first check.
-func (t *journalTxn) joinOlderNote(n *Note, key []byte) (firstCheck int64, err error) {
+func (t *journalTxn) joinOlderNote(n *PaymentNote, key []byte) (firstCheck int64, err error) {
 	n.Since = n.Size // ledger size from which later changes must be examined
 	if key == nil {
 		return n.At, nil
@@ -106,7 +106,7 @@ func (t *journalTxn) joinOlderNote(n *Note, key []byte) (firstCheck int64, err e
 
 // join merges old into n. The result contains the subjects of both notes, and the listings already
 // reported to the institution for each subject. It returns false if the result would be too large.
-func (n *Note) join(old *Note) bool {
+func (n *PaymentNote) join(old *PaymentNote) bool {
 	// Start from the note with the larger ledger size, because it holds the latest answer sent to the
 	// institution. This can be the older note, because an alert may have updated it while the newer check
 	// was running.

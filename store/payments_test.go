@@ -9,7 +9,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-func (n *Note) withSubject(kind risk.Kind, role risk.Role, token int) *Note {
+func (n *PaymentNote) withSubject(kind risk.Kind, role risk.Role, token int) *PaymentNote {
 	// n.Asked lists the lookups of all subjects. A subject's Asked counts its own lookups.
 	n.Subjects = append(n.Subjects, NoteSubject{Kind: kind, Role: role, Asked: 1})
 	n.Asked = append(n.Asked, risk.TokenLookup{Kind: kind, Epoch: 1, Token: tokenOf(token)})
@@ -37,22 +37,22 @@ func (j *Journal) countKeys(t fataler) (n int) {
 
 func TestRepeatedChecksShareOneNote(t *testing.T) {
 	for name, tc := range map[string]struct {
-		changeNote func(*Note)
+		changeNote func(*PaymentNote)
 		wantNotes  int
 	}{
-		"a check in the next phase":          {func(n *Note) { n.Phase = risk.PhasePost }, 1},
-		"a check with RMB for CNY":           {func(n *Note) { n.Currency = "RMB" }, 1},
-		"a check with an additional payer":   {func(n *Note) { n.withSubject(risk.KindCard, risk.RolePayer, 7) }, 1},
-		"a check after 23 hours":             {func(n *Note) { n.At += 23 * 60 * minute }, 1},
-		"the same id after a day":            {func(n *Note) { n.At += 24 * 60 * minute }, 2},
-		"the same id with another amount":    {func(n *Note) { n.Amount++ }, 2},
-		"the same id with another currency":  {func(n *Note) { n.Currency = "USD" }, 2},
-		"the same id with another payee":     {func(n *Note) { n.Asked[0].Token = tokenOf(9) }, 2},
-		"another id":                         {func(n *Note) { n.Transaction = "T-002" }, 2},
-		"a check for another purpose":        {func(n *Note) { n.Purpose = risk.PurposeAML }, 2},
-		"a check without an id":              {func(n *Note) { n.Transaction = "" }, 2},
-		"an id that may have been truncated": {func(n *Note) { n.Transaction = fmt.Sprintf("%255d", 1) }, 2},
-		"too many subjects for one note":     {func(n *Note) { n.addSubjects(risk.MaxSubjects) }, 2},
+		"a check in the next phase":          {func(n *PaymentNote) { n.Phase = risk.PhasePost }, 1},
+		"a check with RMB for CNY":           {func(n *PaymentNote) { n.Currency = "RMB" }, 1},
+		"a check with an additional payer":   {func(n *PaymentNote) { n.withSubject(risk.KindCard, risk.RolePayer, 7) }, 1},
+		"a check after 23 hours":             {func(n *PaymentNote) { n.At += 23 * 60 * minute }, 1},
+		"the same id after a day":            {func(n *PaymentNote) { n.At += 24 * 60 * minute }, 2},
+		"the same id with another amount":    {func(n *PaymentNote) { n.Amount++ }, 2},
+		"the same id with another currency":  {func(n *PaymentNote) { n.Currency = "USD" }, 2},
+		"the same id with another payee":     {func(n *PaymentNote) { n.Asked[0].Token = tokenOf(9) }, 2},
+		"another id":                         {func(n *PaymentNote) { n.Transaction = "T-002" }, 2},
+		"a check for another purpose":        {func(n *PaymentNote) { n.Purpose = risk.PurposeAML }, 2},
+		"a check without an id":              {func(n *PaymentNote) { n.Transaction = "" }, 2},
+		"an id that may have been truncated": {func(n *PaymentNote) { n.Transaction = fmt.Sprintf("%255d", 1) }, 2},
+		"too many subjects for one note":     {func(n *PaymentNote) { n.addSubjects(risk.MaxSubjects) }, 2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			j := openTestJournal(t, t.TempDir(), JournalOptions{Keep: 3 * day})
@@ -83,7 +83,7 @@ func TestRepeatedChecksShareOneNote(t *testing.T) {
 	}
 }
 
-func (n *Note) addSubjects(total int) {
+func (n *PaymentNote) addSubjects(total int) {
 	for i := len(n.Subjects); i < total; i++ {
 		n.withSubject(risk.KindPhone, risk.RoleOther, 100+i)
 	}

@@ -14,7 +14,7 @@ import (
 // merchant, or the pseudonym under which the acquirer reports.
 func TestPermitsDoNotRevealReporterOrMerchant(t *testing.T) {
 	log := newTestLog()
-	codes := risk.InstitutionCodes{Version: 1, List: []risk.InstitutionCode{{Kinds: risk.KindsWithCodes, Names: []risk.InstitutionName{{Name: "0102"}}}}}
+	codes := risk.InstitutionCodes{Version: 1, List: []risk.InstitutionCodeEntry{{Kinds: risk.KindsWithCodes, Names: []risk.InstitutionName{{Name: "0102"}}}}}
 	log.propose(log.hub, &risk.SetInstitutionCodes{Change: codes}, nil, nil)
 	log.propose(log.hub, &risk.Permits{Changes: []risk.PermitChange{{Product: "app", Acquirer: "0102", Act: risk.GrantPermit, Until: log.now + day},
 		{Product: "palm", Acquirer: "0102", Act: risk.RefusePermit, Reason: risk.PapersMissing}}}, nil, nil)

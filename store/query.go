@@ -199,7 +199,7 @@ func decodeListingDetail(txn *badger.Txn, id risk.ListingID, raw []byte) (*risk.
 	}
 	l.Amend(content)
 	standing := &risk.ListingDetail{Listing: *l, Body: *content}
-	if l.IsLink() {
+	if l.IsMerchantLink() {
 		err = addSource(txn, standing)
 	}
 	return standing, err
@@ -308,9 +308,9 @@ func (s *Store) RulesOff() ([]risk.RuleOff, error) {
 }
 
 // Nodes returns the node records, sorted by name.
-func (s *Store) Nodes() ([]*risk.PutNode, error) {
-	list, err := collect(s, risk.TableNodes, func(_, value []byte) (*risk.PutNode, error) { return risk.ReadNode(value) })
-	slices.SortFunc(list, func(a, b *risk.PutNode) int { return compareNames(a.Name, b.Name) })
+func (s *Store) Nodes() ([]*risk.NodeRecord, error) {
+	list, err := collect(s, risk.TableNodes, func(_, value []byte) (*risk.NodeRecord, error) { return risk.ReadNode(value) })
+	slices.SortFunc(list, func(a, b *risk.NodeRecord) int { return compareNames(a.Name, b.Name) })
 	return list, err
 }
 

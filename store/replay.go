@@ -138,7 +138,7 @@ func describe(o risk.Outcome) string {
 	switch o.Status {
 	case risk.Refused:
 		return o.Status.String() + " (" + o.Refusal.String() + ")"
-	case risk.Created, risk.CreatedParallel, risk.Kept:
+	case risk.Created, risk.CreatedAdditional, risk.Kept:
 		return o.Status.String()
 	default:
 		return o.Status.String() + " " + o.Target.String()

@@ -20,7 +20,7 @@ import (
 )
 
 // acceptable calls accept with the node records of a state.
-func (m *meta) acceptable(accept func(nodes []*risk.PutNode) error) error {
+func (m *meta) acceptable(accept func(nodes []*risk.NodeRecord) error) error {
 	nodes, err := m.nodes()
 	if err != nil {
 		return err
@@ -118,7 +118,7 @@ func verify(m *meta, early *earlyScan) error {
 	txn := m.gen.db.NewTransactionAt(m.version(), false)
 	defer txn.Discard()
 	if err := errors.Join(verifyListings(m, txn, early), verifyRuleSets(txn), verifyProtections(txn), verifyCauses(txn), verifyEarlierVersions(txn)); err != nil {
-		return fmt.Errorf("%w: %w", ErrImage, err)
+		return fmt.Errorf("%w: %w", ErrDamagedImage, err)
 	}
 	return nil
 }

@@ -174,10 +174,10 @@ func makeImage(t *testing.T, log *testLog) (image []byte, at Position) {
 }
 
 func install(s *Store, image []byte, at Position) error {
-	return installChecked(s, image, at, func([]*risk.PutNode) error { return nil })
+	return installChecked(s, image, at, func([]*risk.NodeRecord) error { return nil })
 }
 
-func installChecked(s *Store, image []byte, at Position, accept func([]*risk.PutNode) error) error {
+func installChecked(s *Store, image []byte, at Position, accept func([]*risk.NodeRecord) error) error {
 	staging, err := s.Stage()
 	if err != nil {
 		return err

@@ -64,7 +64,7 @@ func (st *Staging) Head() risk.Head { return st.head.meta.head }
 // not at the wanted position, or whose node records accept refuses. When it returns, the new state
 // is on disk and in use. After an error, the old state is still in use, or the store has stopped;
 // see [Store.Err].
-func (st *Staging) Install(want Position, accept func(nodes []*risk.PutNode) error) error {
+func (st *Staging) Install(want Position, accept func(nodes []*risk.NodeRecord) error) error {
 	st.end.Do(st.in.close)
 	<-st.in.done
 	s := st.store

@@ -49,7 +49,7 @@ func TestFailedImageLeavesNoFilesOrGoroutines(t *testing.T) {
 func failedInstalls(image []byte, at Position) map[string]func(t *testing.T, s *Store, st *Staging) {
 	damaged := bytes.Clone(image)
 	damaged[len(damaged)/2] ^= 1
-	accept := func([]*risk.PutNode) error { return nil }
+	accept := func([]*risk.NodeRecord) error { return nil }
 	return map[string]func(t *testing.T, s *Store, st *Staging){
 		"it breaks off": func(t *testing.T, _ *Store, st *Staging) {
 			if _, err := st.Write(image[:len(image)*2/3]); err != nil {
@@ -60,7 +60,7 @@ func failedInstalls(image []byte, at Position) map[string]func(t *testing.T, s *
 			if _, err := st.Write(image[:len(image)*2/3]); err != nil {
 				t.Error(err)
 			}
-			if err := st.Install(at, accept); !errors.Is(err, ErrImage) {
+			if err := st.Install(at, accept); !errors.Is(err, ErrDamagedImage) {
 				t.Error(err)
 			}
 		},
@@ -68,7 +68,7 @@ func failedInstalls(image []byte, at Position) map[string]func(t *testing.T, s *
 			if _, err := io.Copy(st, bytes.NewReader(append(damaged, image...))); err != nil {
 				t.Error(err)
 			}
-			if err := st.Install(at, accept); !errors.Is(err, ErrImage) {
+			if err := st.Install(at, accept); !errors.Is(err, ErrDamagedImage) {
 				t.Error(err)
 			}
 		},
@@ -76,7 +76,7 @@ func failedInstalls(image []byte, at Position) map[string]func(t *testing.T, s *
 			if _, err := st.Write(image); err != nil {
 				t.Error(err)
 			}
-			if err := st.Install(Position{Index: at.Index + 1, Term: at.Term, Configuration: at.Configuration}, accept); !errors.Is(err, ErrImage) {
+			if err := st.Install(Position{Index: at.Index + 1, Term: at.Term, Configuration: at.Configuration}, accept); !errors.Is(err, ErrDamagedImage) {
 				t.Error(err)
 			}
 		},

@@ -6,13 +6,13 @@ import "github.com/dgraph-io/badger/v4"
 // payment may now proceed, the node alerts the institution. The journal records the last answer for
 // each payment, so the alert is sent only once, even across restarts.
 
-// PaymentKey identifies a payment. The journal's record of a check is a [Note], and all notes for
+// PaymentKey identifies a payment. The journal's record of a check is a [PaymentNote], and all notes for
 // one payment share a key.
 type PaymentKey [16]byte
 
-// Payment returns the key of the note's payment. It returns false if the payment has no usable
+// PaymentKey returns the key of the note's payment. It returns false if the payment has no usable
 // transaction id.
-func (n *Note) Payment() (key PaymentKey, hasKey bool) {
+func (n *PaymentNote) PaymentKey() (key PaymentKey, hasKey bool) {
 	raw := n.paymentKey()
 	if raw != nil {
 		copy(key[:], raw[1:])

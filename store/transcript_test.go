@@ -146,7 +146,7 @@ func (p *transcript) parseCommand(words []string) *risk.Signed {
 		"add-key":    func() risk.Params { return &risk.AddKey{Reporter: one(0).id, Key: spareKey()} },
 		"retire-key": func() risk.Params { return &risk.RetireKey{Reporter: one(0).id, Key: spareKey().ID()} },
 		"put-node": func() risk.Params {
-			return &risk.PutNode{Node: risk.ID{byte(p.parseNumber(rest[0]))}, Name: "n" + rest[0], Institution: "Bank", Raft: "a:1", API: "a:2", HTTP: "a:3",
+			return &risk.NodeRecord{Node: risk.ID{byte(p.parseNumber(rest[0]))}, Name: "n" + rest[0], Institution: "Bank", Raft: "a:1", API: "a:2", HTTP: "a:3",
 				Suffrage: risk.Voter, LogKey: spareKey()}
 		},
 		"remove-node": func() risk.Params { return &risk.RemoveNode{Node: risk.ID{byte(p.parseNumber(rest[0]))}} },

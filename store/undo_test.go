@@ -97,7 +97,7 @@ func TestLiftOfFalseReportKeepsEarlierRecord(t *testing.T) {
 	applied = len(log.entries)
 	note := risk.NewBody(nil)
 	log.propose(log.acquirer, &risk.Listings{}, []risk.Item{{Op: risk.ItemLift, Target: risk.ListingID{Leaf: s.Head().Size - 1},
-		Reason: risk.LiftError, Commitment: note.Commit()}}, []risk.Body{note})
+		Reason: risk.LiftWrongReport, Commitment: note.Commit()}}, []risk.Body{note})
 	log.now += 40 * day
 	log.publish(log.bank, "", 9)
 	log.publish(log.bank, "", 10)
@@ -121,7 +121,7 @@ func TestLargestUndoOrLiftFitsInSmallestMemTable(t *testing.T) {
 		for i := range risk.MaxItems {
 			id, note := risk.ListingID{Leaf: from, Item: uint16(i)}, risk.NewBody(nil)
 			ids, bodies = append(ids, id), append(bodies, note)
-			items = append(items, risk.Item{Op: risk.ItemLift, Target: id, Reason: risk.LiftError, Commitment: note.Commit()})
+			items = append(items, risk.Item{Op: risk.ItemLift, Target: id, Reason: risk.LiftWrongReport, Commitment: note.Commit()})
 		}
 		want := risk.Erased
 		if isUndo {

@@ -107,7 +107,7 @@ func originOf(note string) risk.Origin {
 
 // newListing returns an item about the n-th subject, and its body.
 func (log *testLog) newListing(n int, note string, expires, source int64) (risk.Item, risk.Body) {
-	content := risk.ListingBody{Token: tokenOf(n), Epoch: 1, Part: risk.PartSuspect, Action: risk.Deny,
+	content := risk.ListingBody{Token: tokenOf(n), Epoch: 1, Part: risk.CaseRoleSuspect, Action: risk.Deny,
 		Purposes: risk.AllPurposes, Tier: 1, Note: note}
 	data, err := content.Encode()
 	if err != nil {
@@ -218,9 +218,9 @@ func (log *testLog) growLater(t *rapid.T, a author) *risk.Signed {
 	case 11, 12:
 		return log.growRules(t)
 	case 10:
-		one := risk.InstitutionCode{Kinds: risk.KindSet(rapid.SampledFrom([]uint32{0, 1 << risk.KindMerchant}).Draw(t, "kinds")),
+		one := risk.InstitutionCodeEntry{Kinds: risk.KindSet(rapid.SampledFrom([]uint32{0, 1 << risk.KindMerchant}).Draw(t, "kinds")),
 			Names: []risk.InstitutionName{{Name: rapid.SampledFrom([]string{"1", "2"}).Draw(t, "code")}}}
-		change := risk.InstitutionCodes{Version: rapid.Uint32Range(1, 3).Draw(t, "version"), List: []risk.InstitutionCode{one}}
+		change := risk.InstitutionCodes{Version: rapid.Uint32Range(1, 3).Draw(t, "version"), List: []risk.InstitutionCodeEntry{one}}
 		return log.propose(log.hub, &risk.SetInstitutionCodes{Change: change}, nil, nil)
 	case 0:
 		return log.suspendOrResume(log.hub, rapid.SampledFrom([]risk.ItemOp{risk.ItemSuspend, risk.ItemResume}).Draw(t, "op"), id())

@@ -103,7 +103,7 @@ func (sim *simulation) admitInstitution(ctx context.Context) error {
 	// The opening is the salt that proves which institution is behind a reporter's pseudonym.
 	applicant.opening = application.Salt
 	for _, to := range []risk.Stage{risk.StageVetted, risk.StageSandbox} {
-		if _, err := author.Do(ctx, &risk.Advance{Reporter: applicant.reporter, To: to, Comment: "the licence and the papers are in order"}, nil, nil); err != nil {
+		if _, err := author.Do(ctx, &risk.ChangeStage{Reporter: applicant.reporter, To: to, Comment: "the licence and the papers are in order"}, nil, nil); err != nil {
 			return err
 		}
 	}
@@ -140,7 +140,7 @@ func (sim *simulation) proposeRules(ctx context.Context) error {
 	colleagueAuthor := *author
 	colleagueAuthor.Keys = author.Keys[1:2]
 	_, err = colleagueAuthor.Drafting(author.KeyIDs()[0]).Do(ctx, &risk.ActivateRules{Version: version}, nil, nil)
-	drafted, isDraft := errors.AsType[*client.DraftedError](err)
+	drafted, isDraft := errors.AsType[*client.AddedToDraftError](err)
 	if !isDraft {
 		return errors.Join(errors.New("the rule set does not wait for a second signature"), err)
 	}

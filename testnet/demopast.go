@@ -54,8 +54,8 @@ var pastEvents = map[int]func(*pastSimulation, context.Context) error{
 	4: func(p *pastSimulation, ctx context.Context) error { return p.rejectComplaint(ctx, p.acquirer) },
 	3: (*pastSimulation).retractFalseReport,
 	2: func(p *pastSimulation, ctx context.Context) error {
-		// The ground Cured means that the report was true, but no longer applies.
-		return p.complain(ctx, p.acquirer, risk.Cured, "The false offers were removed, and all payers have their money back.")
+		// The ground NoLongerApplies means that the report was true, but no longer applies.
+		return p.complain(ctx, p.acquirer, risk.NoLongerApplies, "The false offers were removed, and all payers have their money back.")
 	},
 }
 
@@ -108,7 +108,7 @@ func (d *Demo) reporter(ctx context.Context, c *client.Client) (r *reporter, err
 // Do is [client.Author.Do] with the time of the nodes' clocks.
 func (r *reporter) Do(ctx context.Context, params risk.Params, items []risk.Item, bodies []risk.Body) (*apiv1.Receipt, error) {
 	now := r.now().UnixMilli()
-	c := &risk.Command{Network: r.author.Network, Author: r.author.Reporter, Time: now, NotAfter: now + risk.MaxNotAfterMillis, Params: params, Items: items}
+	c := &risk.Command{Network: r.author.Network, Author: r.author.Reporter, Time: now, NotAfter: now + risk.MaxCommandValidityMillis, Params: params, Items: items}
 	for _, id := range r.author.KeyIDs() {
 		c.Signers = append(c.Signers, risk.Signer{Reporter: c.Author, Key: id, Algorithm: risk.Ed25519})
 	}
@@ -255,7 +255,7 @@ func (p *pastSimulation) complain(ctx context.Context, institution string, groun
 		return err
 	}
 	var id risk.ID
-	p.receipt, id = client.NewReceipt()
+	p.receipt, id = client.NewComplaintReceipt()
 	p.complaints[institution] = id
 	receipt, err := client.Complain(ctx, hub, []client.PreparedComplaint{{Filing: risk.Filing{Listing: listing, Complaint: id, Ground: ground}, Words: text}})
 	return errors.Join(err, refusalError(receipt))
@@ -264,7 +264,7 @@ func (p *pastSimulation) complain(ctx context.Context, institution string, groun
 // rejectComplaint has an institution reject the complaint about its listing (blacklist entry). The hub must
 // then decide.
 func (p *pastSimulation) rejectComplaint(ctx context.Context, institution string) error {
-	answer := risk.ComplaintAnswer{Complaint: p.complaints[institution], Act: risk.Confirm, Basis: risk.FactsChecked}
+	answer := risk.ComplaintAnswer{Complaint: p.complaints[institution], Act: risk.ConfirmListing, Basis: risk.FactsChecked}
 	receipt, err := client.AnswerComplaints(ctx, p.reporters[institution], []client.PreparedAct{{ComplaintAnswer: answer, Words: risk.NewBody(nil)}})
 	return errors.Join(err, refusalError(receipt))
 }
@@ -280,7 +280,7 @@ func refusalError(receipt *apiv1.Receipt) error {
 
 // retractFalseReport removes the wallet provider's newest listing, and marks it as a false report.
 func (p *pastSimulation) retractFalseReport(ctx context.Context) error {
-	_, err := client.Lift(ctx, p.reporters[p.wallet], risk.LiftError, "a mix-up of two merchant numbers", p.newest[p.wallet])
+	_, err := client.Lift(ctx, p.reporters[p.wallet], risk.LiftWrongReport, "a mix-up of two merchant numbers", p.newest[p.wallet])
 	return err
 }
 

@@ -51,7 +51,7 @@ func TestRaiseProtocolDraftLocksOutOldReleases(t *testing.T) {
 	n := startWithOptions(t, Options{Nodes: 1, Tune: quick, Protocol: 2})
 	oneKeyAuthor, twoKeyAuthor := n.hubAuthors()
 	_, err := client.RaiseProtocol(n.ctx, n.client("hub", ""), oneKeyAuthor.Drafting(twoKeyAuthor.KeyIDs()[1]), 3)
-	drafted, ok := errors.AsType[*client.DraftedError](err)
+	drafted, ok := errors.AsType[*client.AddedToDraftError](err)
 	if !ok {
 		t.Fatalf("no draft: %v", err)
 	}

@@ -96,7 +96,7 @@ func TestRecoveryFetchesNewerDataFromOtherNode(t *testing.T) {
 	log, held := slog.New(slog.DiscardHandler), n.Node("n4").Head().Size
 	seen, err := node.Inspect(n.ctx, cfg)
 	n.must(err)
-	if m := seen.ProvenData; m.Size != held || m.Leaves != held-restored.Size || m.Forked || m.Since.IsZero() || m.Confirmed == "" {
+	if m := seen.MissingData; m.Size != held || m.Leaves != held-restored.Size || m.Forked || m.Since.IsZero() || m.Cosigners == "" {
 		t.Errorf("a look at the backup of %d leaves shows %+v, and n4 has %d leaves", restored.Size, m, held)
 	}
 	// If the questions to the other nodes are interrupted, the recovery must not go on.
@@ -105,7 +105,7 @@ func TestRecoveryFetchesNewerDataFromOtherNode(t *testing.T) {
 	if _, err := node.Recover(interrupted, cfg, log); !errors.Is(err, context.Canceled) {
 		t.Errorf("an interrupted recovery answers %v", err)
 	}
-	if _, err := node.Recover(n.ctx, cfg, log); err == nil || !strings.Contains(err.Error(), "--fetch-from "+seen.ProvenData.Node) {
+	if _, err := node.Recover(n.ctx, cfg, log); err == nil || !strings.Contains(err.Error(), "--fetch-from "+seen.MissingData.Node) {
 		t.Errorf("the recovery answers %v", err)
 	}
 	if _, err := node.RecoverWith(n.ctx, cfg, node.RecoverOptions{FetchFrom: "n3"}, log); err == nil {
@@ -165,7 +165,7 @@ func TestUnconfirmedSizeDoesNotStopRecovery(t *testing.T) {
 	n.until("n4 says what it holds", func() bool {
 		seen, err := node.Inspect(n.ctx, cfg)
 		n.must(err)
-		return seen.ClaimedData.Node == "n4" && seen.ClaimedData.Size > restored.Size && seen.ProvenData.Node == ""
+		return seen.ClaimedData.Node == "n4" && seen.ClaimedData.Size > restored.Size && seen.MissingData.Node == ""
 	})
 	log := slog.New(slog.DiscardHandler)
 	if _, err := node.RecoverWith(n.ctx, cfg, node.RecoverOptions{FetchFrom: "n4"}, log); err == nil || !strings.Contains(err.Error(), "no node of another institution confirms the ledger of n4") {

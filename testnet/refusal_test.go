@@ -48,7 +48,7 @@ func (n *network) author(profile string) *client.Author {
 
 // publication is one listing, ready to be signed.
 func publication(expires time.Time, note string) ([]risk.Item, []risk.Body) {
-	content := risk.ListingBody{Token: risk.Token{1}, Epoch: 1, Part: risk.PartSuspect, Action: risk.Deny, Purposes: risk.AllPurposes, Note: note}
+	content := risk.ListingBody{Token: risk.Token{1}, Epoch: 1, Part: risk.CaseRoleSuspect, Action: risk.Deny, Purposes: risk.AllPurposes, Note: note}
 	data, err := content.Encode()
 	if err != nil {
 		panic(err)

@@ -242,7 +242,7 @@ func (w *writer) firstCommands(rules []byte) []risk.Params {
 		if n.Voter {
 			suffrage = risk.Voter
 		}
-		list = append(list, &risk.PutNode{Node: n.ID, Name: n.Name, Institution: n.Institution,
+		list = append(list, &risk.NodeRecord{Node: n.ID, Name: n.Name, Institution: n.Institution,
 			Raft: n.Raft, API: n.API, HTTP: n.HTTP, Suffrage: suffrage, LogKey: publicKey(w.logKeys[n.Name])})
 	}
 	for _, name := range w.order[1:] {
@@ -259,7 +259,7 @@ func (w *writer) sign(params risk.Params, document []byte) (*risk.Signed, error)
 	hub := w.parties[hubName]
 	now := w.now.UnixMilli()
 	c := &risk.Command{Network: w.plan.ID, Author: hub.reporter, Time: now,
-		NotAfter: now + risk.MaxNotAfterMillis, Params: params}
+		NotAfter: now + risk.MaxCommandValidityMillis, Params: params}
 	var bodies []risk.Body
 	if document != nil {
 		bodies = []risk.Body{risk.NewBody(document)}

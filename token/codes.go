@@ -61,7 +61,7 @@ func NewCodes(directory *risk.InstitutionCodes, now int64) *Codes {
 	return c
 }
 
-func (c *Codes) add(kind risk.Kind, entry *risk.InstitutionCode, now int64) {
+func (c *Codes) add(kind risk.Kind, entry *risk.InstitutionCodeEntry, now int64) {
 	if c.names[kind] == nil {
 		c.names[kind] = map[string]institutionName{}
 	}

@@ -20,7 +20,7 @@ const retiredAt = int64(1_700_000_000_000)
 // newDirectory returns a directory with an acquirer, a retired acquirer and two banks. A † marks a
 // retired name.
 func newDirectory() *risk.InstitutionCodes {
-	entry := func(kinds risk.KindSet, names ...string) (code risk.InstitutionCode) {
+	entry := func(kinds risk.KindSet, names ...string) (code risk.InstitutionCodeEntry) {
 		code.Kinds = kinds
 		for _, text := range names {
 			name := risk.InstitutionName{Name: strings.TrimSuffix(text, "†")}
@@ -31,7 +31,7 @@ func newDirectory() *risk.InstitutionCodes {
 		}
 		return code
 	}
-	return &risk.InstitutionCodes{Version: 1, List: []risk.InstitutionCode{
+	return &risk.InstitutionCodes{Version: 1, List: []risk.InstitutionCodeEntry{
 		entry(1<<risk.KindAccount, "102", "ICBKCNBJ", "工商银行"),
 		entry(1<<risk.KindAccount, "BJCNCNBJ", "313100000013"),
 		entry(acquirers, "48021000", "JIALIAN", "嘉联", "OLD†"),
@@ -91,8 +91,8 @@ func TestListingIsFoundUnderEachCode(t *testing.T) {
 		for _, listed := range names {
 			for _, checked := range append(names, strings.Replace(names[0], "102/", "102100099996/", 1)) {
 				for _, listingRing := range []*token.Keyring{ringWithoutCodes, ring} {
-					listing, err := listingRing.List(kind, listed)
-					tokens, askErr := ring.Ask(nil, kind, checked, token.ScopesInUse{})
+					listing, err := listingRing.TokenForListing(kind, listed)
+					tokens, askErr := ring.AppendLookups(nil, kind, checked, token.ScopesInUse{})
 					if err != nil || askErr != nil || !slices.Contains(tokens, listing) {
 						t.Errorf("%s %s does not look up %s: %v, %v", kind, checked, listed, err, askErr)
 					}
@@ -111,13 +111,13 @@ func TestAccountWithCardNumberIsAlsoLookedUpAsCard(t *testing.T) {
 		"102/6222020000000000000": "6222020000000000000", "102/4111 1111 1111 1111": "4111111111111111",
 		"102/4111111111111112": "", "102/18": "", "GB82WEST12345698765432": "",
 	} {
-		got, err := ring.Ask(nil, risk.KindAccount, account, token.ScopesInUse{})
+		got, err := ring.AppendLookups(nil, risk.KindAccount, account, token.ScopesInUse{})
 		if err != nil || len(got) != 1+len(card)/12 {
 			t.Errorf("%s looks up %d tokens, %v", account, len(got), err)
 			continue
 		}
 		if card != "" {
-			if listing, err := ring.List(risk.KindCard, card); err != nil || got[1] != listing {
+			if listing, err := ring.TokenForListing(risk.KindCard, card); err != nil || got[1] != listing {
 				t.Errorf("%s does not look up card %s: %v", account, card, err)
 			}
 		}
@@ -135,7 +135,7 @@ func TestDirectoryAddsNoAllocations(t *testing.T) {
 		value string
 	}{{risk.KindMerchant, "UNKNOWN/880000"}, {risk.KindMerchant, "48021000/880000"}, {risk.KindAccount, "102/6222020000000000000"}, {risk.KindCard, "4111111111111111"}} {
 		s := token.Subject{Kind: c.kind, Value: c.value}
-		if n := testing.AllocsPerRun(100, func() { ring.AskSubject(dst, s, token.ScopesInUse{}) }); n != 0 {
+		if n := testing.AllocsPerRun(100, func() { ring.AppendSubjectLookups(dst, s, token.ScopesInUse{}) }); n != 0 {
 			t.Errorf("%s %s: got %v allocations, want 0", c.kind, c.value, n)
 		}
 	}
@@ -188,7 +188,7 @@ func BenchmarkAskWithCodes(b *testing.B) {
 				dst := make([]risk.TokenLookup, 0, 64)
 				b.ReportAllocs()
 				for b.Loop() {
-					ring.AskSubject(dst, token.Subject{Kind: risk.KindMerchant, Value: value}, token.ScopesInUse{})
+					ring.AppendSubjectLookups(dst, token.Subject{Kind: risk.KindMerchant, Value: value}, token.ScopesInUse{})
 				}
 			})
 		}
@@ -205,7 +205,7 @@ func TestCheckByOneNameFindsListingsUnderAllNames(t *testing.T) {
 		directory := &risk.InstitutionCodes{Version: 1}
 		for len(names) > 0 {
 			n := rapid.IntRange(1, min(len(names), risk.MaxInstitutionNames)).Draw(t, "name count")
-			institution := risk.InstitutionCode{Kinds: 1 << kind}
+			institution := risk.InstitutionCodeEntry{Kinds: 1 << kind}
 			for _, name := range names[:n] {
 				institution.Names = append(institution.Names, risk.InstitutionName{Name: name})
 			}
@@ -217,12 +217,12 @@ func TestCheckByOneNameFindsListingsUnderAllNames(t *testing.T) {
 		ring := ringWithoutCodes.ForProtocol(3).WithCodes(token.NewCodes(directory, 0))
 		institution := rapid.SampledFrom(directory.List).Draw(t, "institution")
 		listed, checked := rapid.SampledFrom(institution.Names).Draw(t, "listed").Name, rapid.SampledFrom(institution.Names).Draw(t, "asked").Name
-		tokens, err := ring.Ask(nil, kind, checked+"/4111111111111111", token.ScopesInUse{})
+		tokens, err := ring.AppendLookups(nil, kind, checked+"/4111111111111111", token.ScopesInUse{})
 		if err != nil || len(tokens) > risk.MaxTokenLookups/risk.MaxSubjects+risk.MaxLiveEpochs {
 			t.Fatalf("%s looks up %d tokens, %v", checked, len(tokens), err)
 		}
 		for _, listingRing := range []*token.Keyring{ringWithoutCodes, ringWithoutCodes.ForProtocol(3), ring} {
-			if listing, err := listingRing.List(kind, listed+"/4111111111111111"); err != nil || !slices.Contains(tokens, listing) {
+			if listing, err := listingRing.TokenForListing(kind, listed+"/4111111111111111"); err != nil || !slices.Contains(tokens, listing) {
 				t.Fatalf("%s does not look up %s (%v) in %+v", checked, listed, err, directory.List)
 			}
 		}

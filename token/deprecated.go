@@ -10,8 +10,8 @@ type Nobody = NonIdentifyingReason
 // Deprecated: Use [Identifying].
 const Somebody = Identifying
 
-// Deprecated: Use [SubstituteNonIdentifying].
-func Askable(s Subject) Subject { return SubstituteNonIdentifying(s) }
+// Deprecated: Use [SubjectForLookup].
+func Askable(s Subject) Subject { return SubjectForLookup(s) }
 
 // Deprecated: Use [WhyLookupIgnored].
 func NobodyAsked(s Subject, lookup risk.TokenLookup) NonIdentifyingReason {
@@ -23,6 +23,9 @@ func NobodyOf(s Subject) NonIdentifyingReason { return WhyNonIdentifying(s) }
 
 // Deprecated: Use [NormaliseLegacy].
 func NormaliseFirst(kind risk.Kind, raw string) (Subject, error) { return NormaliseLegacy(kind, raw) }
+
+// Deprecated: Use [HasPlausibleNumber].
+func HasNumber(raw string) bool { return HasPlausibleNumber(raw) }
 
 // Deprecated: Use [Codes.IsComplete].
 func (c *Codes) Closed() bool { return c.IsComplete() }
@@ -51,3 +54,18 @@ func (r *Keyring) Under(protocol uint32) *Keyring { return r.ForProtocol(protoco
 
 // Deprecated: Use [NonIdentifyingReason.Suggestion].
 func (n NonIdentifyingReason) Cure() string { return n.Suggestion() }
+
+// Deprecated: Use [Keyring.AppendLookups].
+func (r *Keyring) Ask(dst []risk.TokenLookup, kind risk.Kind, raw string, inUse ScopesInUse) ([]risk.TokenLookup, error) {
+	return r.AppendLookups(dst, kind, raw, inUse)
+}
+
+// Deprecated: Use [Keyring.AppendSubjectLookups].
+func (r *Keyring) AskSubject(dst []risk.TokenLookup, s Subject, inUse ScopesInUse) []risk.TokenLookup {
+	return r.AppendSubjectLookups(dst, s, inUse)
+}
+
+// Deprecated: Use [Keyring.TokenForListing].
+func (r *Keyring) List(kind risk.Kind, raw string) (risk.TokenLookup, error) {
+	return r.TokenForListing(kind, raw)
+}

@@ -4,7 +4,7 @@
 // [Normalise] changes an identifier to the one spelling that all institutions use. It refuses
 // identifiers that cannot exist, such as a card with a wrong check digit. A [Hasher] then computes
 // the [risk.Token] with the secret of a [Key] that only members have. A [Keyring] does both:
-// [Keyring.List] returns the token for a listing, and [Keyring.Ask] all tokens that a check must
+// [Keyring.TokenForListing] returns the token for a listing, and [Keyring.AppendLookups] all tokens that a check must
 // look up.
 //
 // The package neither stores nor logs identifiers. No error has an identifier or a part of it: an

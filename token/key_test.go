@@ -184,7 +184,7 @@ func TestTokensAllocateNothing(t *testing.T) {
 		risk.KindDomain: "a.b.example.org", risk.KindEmail: "someone@example.org", risk.KindDevice: "wx01",
 	} {
 		none("ask "+kind.String(), func() {
-			if asked, err := ring.Ask(dst, kind, raw, token.AllScopes()); err != nil || len(asked) == 0 {
+			if asked, err := ring.AppendLookups(dst, kind, raw, token.AllScopes()); err != nil || len(asked) == 0 {
 				t.Error(err)
 			}
 		})

@@ -57,9 +57,9 @@ func (r *Keyring) Epochs() []risk.Epoch {
 	return epochs
 }
 
-// List returns the token and the scope for a listing of an identifier, in the newest epoch. The
+// TokenForListing returns the token and the scope for a listing of an identifier, in the newest epoch. The
 // error is that of [Normalise].
-func (r *Keyring) List(kind risk.Kind, raw string) (risk.TokenLookup, error) {
+func (r *Keyring) TokenForListing(kind risk.Kind, raw string) (risk.TokenLookup, error) {
 	subject, err := Normalise(kind, raw)
 	if err != nil {
 		return risk.TokenLookup{}, err
@@ -67,7 +67,7 @@ func (r *Keyring) List(kind risk.Kind, raw string) (risk.TokenLookup, error) {
 	return r.ListSubject(subject), nil
 }
 
-// ListSubject is [Keyring.List] for an identifier in normal form.
+// ListSubject is [Keyring.TokenForListing] for an identifier in normal form.
 func (r *Keyring) ListSubject(s Subject) risk.TokenLookup {
 	h := r.hashers[0]
 	return risk.TokenLookup{Kind: s.Kind, Scope: s.Scope, Epoch: h.epoch, Token: h.Token(s.Kind, r.listedAs(&s))}
@@ -108,7 +108,7 @@ func (r *Keyring) ReplacedTokens(s Subject) []risk.TokenLookup {
 	return slices.DeleteFunc(r.ExactTokens(s), func(a risk.TokenLookup) bool { return a == now })
 }
 
-// Ask appends all tokens that a check of an identifier must look up, under each epoch in use. They
+// AppendLookups appends all tokens that a check of an identifier must look up, under each epoch in use. They
 // are the tokens of the identifier itself, and of more:
 //   - an ip: every prefix around it whose length is in use;
 //   - a domain: itself and every parent, down to the top-level domain, whose number of labels is in
@@ -121,10 +121,10 @@ func (r *Keyring) ReplacedTokens(s Subject) []risk.TokenLookup {
 //   - older listings: the value that the first release made of this spelling, and those that it made of other
 //     spellings, if there are few.
 //
-// The error is that of [Normalise]. But Ask accepts phone numbers that are not in another country's
+// The error is that of [Normalise]. But AppendLookups accepts phone numbers that are not in another country's
 // plan. Together with an error, it may append the token of the first release, because older
 // listings can have it.
-func (r *Keyring) Ask(dst []risk.TokenLookup, kind risk.Kind, raw string, inUse ScopesInUse) ([]risk.TokenLookup, error) {
+func (r *Keyring) AppendLookups(dst []risk.TokenLookup, kind risk.Kind, raw string, inUse ScopesInUse) ([]risk.TokenLookup, error) {
 	if kind == risk.KindIP { // this saves making the normal form and reading it again
 		prefix, err := prefixOf(raw)
 		if err != nil {
@@ -138,7 +138,7 @@ func (r *Keyring) Ask(dst []risk.TokenLookup, kind risk.Kind, raw string, inUse 
 	return r.appendTextTokens(dst, kind, raw, &inUse)
 }
 
-// appendTextTokens is Ask for identifiers that are not an ip. It accepts all spellings.
+// appendTextTokens is AppendLookups for identifiers that are not an ip. It accepts all spellings.
 func (r *Keyring) appendTextTokens(dst []risk.TokenLookup, kind risk.Kind, raw string, inUse *ScopesInUse) ([]risk.TokenLookup, error) {
 	text, err := readIdentifier(kind, raw)
 	if err != nil {
@@ -158,8 +158,8 @@ func (r *Keyring) appendTextTokens(dst []risk.TokenLookup, kind risk.Kind, raw s
 	return r.askSubject(dst, &s, inUse), nil
 }
 
-// AskSubject is [Keyring.Ask] for an identifier in normal form.
-func (r *Keyring) AskSubject(dst []risk.TokenLookup, s Subject, inUse ScopesInUse) []risk.TokenLookup {
+// AppendSubjectLookups is [Keyring.AppendLookups] for an identifier in normal form.
+func (r *Keyring) AppendSubjectLookups(dst []risk.TokenLookup, s Subject, inUse ScopesInUse) []risk.TokenLookup {
 	return r.askSubject(dst, &s, &inUse)
 }
 
@@ -261,7 +261,7 @@ func appendTokens[T string | []byte](r *Keyring, dst []risk.TokenLookup, kind ri
 func (r *Keyring) ExactTokens(s Subject) []risk.TokenLookup {
 	var scopes ScopesInUse
 	scopes.Set(s.Scope)
-	return slices.DeleteFunc(r.AskSubject(nil, s, scopes), func(a risk.TokenLookup) bool {
+	return slices.DeleteFunc(r.AppendSubjectLookups(nil, s, scopes), func(a risk.TokenLookup) bool {
 		return a.Kind != s.Kind || a.Scope != s.Scope
 	})
 }

@@ -46,7 +46,7 @@ func TestKeyringRefuses(t *testing.T) {
 
 func TestListingIsMadeInTheNewestEpoch(t *testing.T) {
 	for _, ring := range []*token.Keyring{ringOf(t, 4, 5), ringOf(t, 5, 4)} {
-		got, err := ring.List(risk.KindIP, "192.0.2.0/24")
+		got, err := ring.TokenForListing(risk.KindIP, "192.0.2.0/24")
 		want := risk.TokenLookup{Kind: risk.KindIP, Scope: ipv4(24), Epoch: 5, Token: plainToken(secretOf(5), risk.KindIP, "192.0.2.0/24")}
 		if err != nil || got != want || ring.Newest() != 5 || !slices.Equal(ring.Epochs(), []risk.Epoch{5, 4}) {
 			t.Errorf("got %+v, %v", got, err)
@@ -101,7 +101,7 @@ func TestAsk(t *testing.T) {
 				}
 			}
 			before := risk.TokenLookup{Epoch: 99}
-			got, err := ringOf(t, 7, 8).Ask([]risk.TokenLookup{before}, c.kind, c.raw, inUse)
+			got, err := ringOf(t, 7, 8).AppendLookups([]risk.TokenLookup{before}, c.kind, c.raw, inUse)
 			if err != nil || len(got) == 0 || got[0] != before || !slices.Equal(got[1:], want) {
 				t.Errorf("got %v, %v\nwant %v", got, err, want)
 			}
@@ -110,11 +110,11 @@ func TestAsk(t *testing.T) {
 }
 
 func TestAskRefusesAndAppendsNothing(t *testing.T) {
-	got, err := ringOf(t, 1).Ask(make([]risk.TokenLookup, 3), risk.KindCard, "4111111111111112", token.AllScopes())
+	got, err := ringOf(t, 1).AppendLookups(make([]risk.TokenLookup, 3), risk.KindCard, "4111111111111112", token.AllScopes())
 	if err == nil || len(got) != 3 {
 		t.Errorf("got %v, %v", got, err)
 	}
-	if _, err := ringOf(t, 1).List(risk.KindCard, "4111111111111112"); err == nil {
+	if _, err := ringOf(t, 1).TokenForListing(risk.KindCard, "4111111111111112"); err == nil {
 		t.Error("a card that fails its check digit is listed")
 	}
 }
@@ -127,7 +127,7 @@ func TestAskWithNothingInUse(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got, err := ring.Ask(nil, kind, value, token.ScopesInUse{}); err != nil || len(got) != n {
+		if got, err := ring.AppendLookups(nil, kind, value, token.ScopesInUse{}); err != nil || len(got) != n {
 			t.Errorf("%s: %d questions, %v", raw, len(got), err)
 		}
 	}
@@ -156,14 +156,14 @@ func TestEachCoveringListingIsLookedUp(t *testing.T) {
 			from := rapid.IntRange(0, len(parts)-1).Draw(t, "from")
 			kind, listed, asked = risk.KindDomain, strings.Join(parts[from:], "."), strings.Join(parts, ".")
 		}
-		listing, err := ring.List(kind, listed)
+		listing, err := ring.TokenForListing(kind, listed)
 		if err != nil {
 			t.Fatal(err)
 		}
 		inUse := token.ScopesInUse{}
 		inUse.Set(listing.Scope)
 		for _, scopes := range []token.ScopesInUse{inUse, token.AllScopes()} {
-			questions, err := ring.Ask(nil, kind, asked, scopes)
+			questions, err := ring.AppendLookups(nil, kind, asked, scopes)
 			if err != nil || !slices.Contains(questions, listing) {
 				t.Fatalf("%s does not ask for %s: %v", asked, listed, err)
 			}
@@ -213,7 +213,7 @@ func BenchmarkAsk(b *testing.B) {
 			dst := make([]risk.TokenLookup, 0, 64)
 			b.ReportAllocs()
 			for b.Loop() {
-				if _, err := ring.Ask(dst, c.kind, c.value, inUse); err != nil {
+				if _, err := ring.AppendLookups(dst, c.kind, c.value, inUse); err != nil {
 					b.Fatal(err)
 				}
 			}

@@ -125,11 +125,11 @@ func WhyLookupIgnored(s Subject, lookup risk.TokenLookup) NonIdentifyingReason {
 	return Identifying
 }
 
-// HasNumber reports whether the part of raw after the last slash contains two different digits and
+// HasPlausibleNumber reports whether the part of raw after the last slash contains two different digits and
 // is not masked. It is a fast way to rule out most placeholders. A few placeholders pass this test,
 // such as 123456789012345. To catch these, look up the value's hash in
 // [Keyring.NonIdentifyingTokens].
-func HasNumber(raw string) bool {
+func HasPlausibleNumber(raw string) bool {
 	foundBits, previousBits := uint16(0), uint16(0)
 	for i := len(raw) - 1; i >= 0 && raw[i] != '/'; i-- {
 		currentBits := characterBits[raw[i]]

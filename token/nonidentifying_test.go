@@ -76,7 +76,7 @@ func TestWhyLookupIgnored(t *testing.T) {
 		{risk.KindDomain, "shop.github.io", "shop.github.io", Identifying},
 		{risk.KindEmail, "x@shop.example.co.uk", "co.uk", PublicSuffix},
 	} {
-		listed, err := ring.List(risk.KindDomain, test.listed)
+		listed, err := ring.TokenForListing(risk.KindDomain, test.listed)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -84,8 +84,8 @@ func TestWhyLookupIgnored(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		// AskSubject returns the tokens that a check looks up.
-		if !slices.Contains(ring.AskSubject(nil, s, AllScopes()), listed) {
+		// AppendSubjectLookups returns the tokens that a check looks up.
+		if !slices.Contains(ring.AppendSubjectLookups(nil, s, AllScopes()), listed) {
 			t.Fatalf("a check of %s does not look up %s", test.value, test.listed)
 		}
 		if got := WhyLookupIgnored(s, listed); got != test.want {
@@ -120,7 +120,7 @@ func TestNonIdentifyingTokens(t *testing.T) {
 }
 
 // A client may send only tokens (keyed hashes) instead of identifiers. The node must then recognise
-// a placeholder by its token, or by the token of the substitute that [SubstituteNonIdentifying] returns.
+// a placeholder by its token, or by the token of the substitute that [SubjectForLookup] returns.
 func TestSubstitutesHaveKnownTokens(t *testing.T) {
 	ring := newTestKeyring(t, 1)
 	tokens := ring.NonIdentifyingTokens()
@@ -133,7 +133,7 @@ func TestSubstitutesHaveKnownTokens(t *testing.T) {
 			if err != nil {
 				t.Fatal(value, err)
 			}
-			if lookup := ring.ExactTokens(SubstituteNonIdentifying(s))[0]; tokens[lookup] == Identifying {
+			if lookup := ring.ExactTokens(SubjectForLookup(s))[0]; tokens[lookup] == Identifying {
 				t.Errorf("%s %s has a substitute whose token is not known", kind, value)
 			}
 		}

@@ -12,7 +12,7 @@ import (
 
 // NonIdentifyingTokens returns the tokens (keyed hashes) of common values that do not identify a single
 // party, such as "null", under every key in use. A node needs them to recognise these values in a
-// check that contains only tokens. The map cannot be complete; see [SubstituteNonIdentifying].
+// check that contains only tokens. The map cannot be complete; see [SubjectForLookup].
 //
 // The map includes the domains of public mail providers, such as qq.com, with the reason
 // MailProvider. When callers check an e-mail address, they must ignore a blacklist entry for such a
@@ -83,13 +83,13 @@ var nonIdentifyingValues = sync.OnceValue(func() (values []nonIdentifyingValue) 
 	return values
 })
 
-// SubstituteNonIdentifying returns the subject whose tokens a client should send in place of s.
+// SubjectForLookup returns the subject whose tokens a client should send in place of s.
 //
 // There are too many private addresses, masked numbers and acquirer/placeholder pairs to include in
-// [Keyring.NonIdentifyingTokens]. SubstituteNonIdentifying replaces each such value with one that
+// [Keyring.NonIdentifyingTokens]. SubjectForLookup replaces each such value with one that
 // is in that map, so that the node can still recognise it. For a masked mailbox, this works only at
 // a public mail provider.
-func SubstituteNonIdentifying(s Subject) Subject {
+func SubjectForLookup(s Subject) Subject {
 	switch s.Kind {
 	case risk.KindDevice, risk.KindMiniProgram:
 		if isMaskedOrRounded(s.Value) {
@@ -111,7 +111,7 @@ func SubstituteNonIdentifying(s Subject) Subject {
 	return s
 }
 
-// substitutes maps each kind to its substitute; see [SubstituteNonIdentifying].
+// substitutes maps each kind to its substitute; see [SubjectForLookup].
 var substitutes = func() map[risk.Kind]Subject {
 	values := map[risk.Kind]Subject{}
 	for kind, value := range map[risk.Kind]string{risk.KindIP: "0.0.0.0", risk.KindURL: "http://0.0.0.0/", risk.KindMerchant: "null/null",

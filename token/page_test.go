@@ -115,14 +115,14 @@ func refusalText(t *testing.T, kind risk.Kind, raw string) string {
 
 // writeCodes writes the section about the directory of institution codes.
 func writeCodes(page *strings.Builder) {
-	entry := func(kinds risk.KindSet, names ...string) (code risk.InstitutionCode) {
+	entry := func(kinds risk.KindSet, names ...string) (code risk.InstitutionCodeEntry) {
 		for _, name := range names {
 			code.Names = append(code.Names, risk.InstitutionName{Name: name})
 		}
 		code.Kinds = kinds
 		return code
 	}
-	codes := NewCodes(&risk.InstitutionCodes{List: []risk.InstitutionCode{
+	codes := NewCodes(&risk.InstitutionCodes{List: []risk.InstitutionCodeEntry{
 		entry(1<<risk.KindMerchant|1<<risk.KindTerminal|1<<risk.KindStore, "48021000", "JIALIAN", "嘉联"), entry(1<<risk.KindAccount, "102", "ICBKCNBJ", "工商银行"),
 		entry(1<<risk.KindAccount, "48060001", "K PLUS")}}, 0)
 	page.WriteString(`

@@ -17,7 +17,7 @@ func newPairRings(t testing.TB) (rings []*Keyring) {
 		t.Fatal(err)
 	}
 	names := []risk.InstitutionName{{Name: "102"}, {Name: "ICBKCNBJ"}, {Name: "AB"}}
-	codes := NewCodes(&risk.InstitutionCodes{Version: 1, List: []risk.InstitutionCode{{Kinds: 1<<risk.KindAccount | 1<<risk.KindMerchant, Names: names}}}, 0)
+	codes := NewCodes(&risk.InstitutionCodes{Version: 1, List: []risk.InstitutionCodeEntry{{Kinds: 1<<risk.KindAccount | 1<<risk.KindMerchant, Names: names}}}, 0)
 	return []*Keyring{ring, ring.WithCodes(codes)}
 }
 
@@ -69,13 +69,13 @@ func FuzzPair(f *testing.F) {
 	f.Fuzz(func(t *testing.T, raw string) { comparePairTokens(t, rings, raw) })
 }
 
-// HasNumber wants two different digits after the last slash, and no masking with * or xx.
+// HasPlausibleNumber wants two different digits after the last slash, and no masking with * or xx.
 func TestHasNumber(t *testing.T) {
 	for raw, want := range map[string]bool{
 		"a/12": true, "12/a": false, "a/11": false, "a/1*2": false, "12xx34": false, "1x2": true, "1xX2": false, "x/x12": true, "": false, "102/000": false, "é1 2": true,
 	} {
-		if got := HasNumber(raw); got != want {
-			t.Errorf("HasNumber(%q) = %v", raw, got)
+		if got := HasPlausibleNumber(raw); got != want {
+			t.Errorf("HasPlausibleNumber(%q) = %v", raw, got)
 		}
 	}
 }

@@ -31,7 +31,7 @@ func requireNormalOrRefused(t failer, ring *token.Keyring, kind risk.Kind, raw s
 	if err != nil || again.Value != s.Value || again.Scope != s.Scope {
 		t.Fatalf("%s %q: normal form %q becomes %q, %v", kind, raw, s.Value, again.Value, err)
 	}
-	for _, asked := range ring.AskSubject(nil, s, token.AllScopes()) {
+	for _, asked := range ring.AppendSubjectLookups(nil, s, token.AllScopes()) {
 		if asked.Kind == kind && asked == ring.ListSubject(s) {
 			return
 		}
@@ -155,13 +155,13 @@ func TestTwoSpellingsGiveOneToken(t *testing.T) {
 	} {
 		t.Run(fmt.Sprintf("%s %s", c.kind, c.good), func(t *testing.T) {
 			first := rapid.Custom(func(t *rapid.T) string { return addPadding(t, c.with(t, c.good)) })
-			want, err := ring.List(c.kind, first.Example(1))
+			want, err := ring.TokenForListing(c.kind, first.Example(1))
 			if err != nil {
 				t.Fatal(err)
 			}
 			rapid.Check(t, func(t *rapid.T) {
 				raw := first.Draw(t, "spelling")
-				if got, err := ring.List(c.kind, raw); err != nil || got != want {
+				if got, err := ring.TokenForListing(c.kind, raw); err != nil || got != want {
 					t.Fatalf("%q has another token than its other spellings: %v", raw, err)
 				}
 			})

@@ -163,7 +163,7 @@ func TestOlderListingsAreFound(t *testing.T) {
 			return
 		}
 		listing := risk.TokenLookup{Kind: kind, Scope: oldForm.Scope, Epoch: 1, Token: token.NewHasher(token.NewKey(1, secretOf(1))).Token(kind, oldForm.Value)}
-		lookups, lookupErr := keyring.Ask(nil, kind, raw, token.AllScopes())
+		lookups, lookupErr := keyring.AppendLookups(nil, kind, raw, token.AllScopes())
 		if !slices.Contains(lookups, listing) {
 			t.Fatalf("%s %q: a check does not look up %q", kind, raw, oldForm.Value)
 		}
@@ -172,7 +172,7 @@ func TestOlderListingsAreFound(t *testing.T) {
 		}
 		s, err := token.Normalise(kind, raw)
 		if err != nil && kind == risk.KindPhone {
-			return // Normalise validates phone numbers more strictly than Ask
+			return // Normalise validates phone numbers more strictly than AppendLookups
 		}
 		if err != nil {
 			t.Fatal(err)

@@ -59,7 +59,7 @@ func FuzzShortWays(f *testing.F) {
 			}
 		}
 		inUse := ScopesInUse{ipv4: [1]uint64{four}, ipv6: [3]uint64{six, four, 1}}
-		asked, err := ring.Ask(nil, risk.KindIP, raw, inUse)
+		asked, err := ring.AppendLookups(nil, risk.KindIP, raw, inUse)
 		var want []risk.TokenLookup
 		s, wrong := Normalise(risk.KindIP, raw)
 		if wrong == nil {

@@ -276,7 +276,7 @@ func IsKnownWallet(raw string) bool {
 func separatesOperator(r rune) bool { return r >= utf8.RuneSelf || strings.ContainsRune(" /-(", r) }
 
 // addOperator adds an institution of the directory as an operator of wallets.
-func (c *Codes) addOperator(entry *risk.InstitutionCode, now int64) {
+func (c *Codes) addOperator(entry *risk.InstitutionCodeEntry, now int64) {
 	if c.names[risk.KindWallet] == nil {
 		c.names[risk.KindWallet] = map[string]institutionName{}
 	}

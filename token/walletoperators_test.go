@@ -43,7 +43,7 @@ func TestPlaceholderWallets(t *testing.T) {
 
 // A wallet blacklisted by the first release is found under every spelling of its operator.
 func TestWalletsListedByFirstReleaseAreFound(t *testing.T) {
-	directory := &risk.InstitutionCodes{Version: 1, List: []risk.InstitutionCode{
+	directory := &risk.InstitutionCodes{Version: 1, List: []risk.InstitutionCodeEntry{
 		{Kinds: 1 << risk.KindAccount, Names: []risk.InstitutionName{{Name: "48060001"}, {Name: "K PLUS"}, {Name: "泰农钱包"}}},
 		{Kinds: 1 << risk.KindAccount, Names: []risk.InstitutionName{{Name: "48060002"}, {Name: "MY NEW PAY"}, {Name: "SOL"}}},
 	}}
@@ -64,7 +64,7 @@ func TestWalletsListedByFirstReleaseAreFound(t *testing.T) {
 				t.Fatalf("the first release computed %q from %q, %v", legacyForm.Value, listed, err)
 			}
 			for _, raw := range checkedSpellings {
-				got, err := ring.Ask(nil, risk.KindWallet, raw, token.ScopesInUse{}) // Ask returns the tokens to look up
+				got, err := ring.AppendLookups(nil, risk.KindWallet, raw, token.ScopesInUse{}) // Ask returns the tokens to look up
 				if err != nil || !slices.Contains(got, risk.TokenLookup{Kind: risk.KindWallet, Epoch: 1, Token: hasher.Token(risk.KindWallet, listed)}) {
 					t.Errorf("%q does not find %q (%v)", raw, listed, err)
 				}
@@ -74,7 +74,7 @@ func TestWalletsListedByFirstReleaseAreFound(t *testing.T) {
 }
 
 func TestDirectoryDefinesWalletOperators(t *testing.T) {
-	codes := token.NewCodes(&risk.InstitutionCodes{Version: 1, List: []risk.InstitutionCode{
+	codes := token.NewCodes(&risk.InstitutionCodes{Version: 1, List: []risk.InstitutionCodeEntry{
 		{Kinds: 1 << risk.KindAccount, Names: []risk.InstitutionName{{Name: "48060001"}, {Name: "K PLUS"}, {Name: "泰农钱包"}}},
 		{Kinds: 1 << risk.KindAccount, Names: []risk.InstitutionName{{Name: "48060002"}, {Name: "MY NEW PAY"}, {Name: "SOL"}}},
 	}}, 0)
@@ -84,12 +84,12 @@ func TestDirectoryDefinesWalletOperators(t *testing.T) {
 		{"48060002:0812345678", "my-new-pay:0812345678", "My New Pay:0812345678"},
 		{"sol:GiXWF1nR5F3rcEJGmGZRAfFNn76TaT8c6WHB8t8TRYSi", "solana:GiXWF1nR5F3rcEJGmGZRAfFNn76TaT8c6WHB8t8TRYSi"},
 	} {
-		want, err := ring.List(risk.KindWallet, spellings[0]) // List returns the token for a new listing
+		want, err := ring.TokenForListing(risk.KindWallet, spellings[0]) // List returns the token for a new listing
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, raw := range spellings {
-			if got, err := ring.List(risk.KindWallet, raw); err != nil || got != want {
+			if got, err := ring.TokenForListing(risk.KindWallet, raw); err != nil || got != want {
 				t.Errorf("%q and %q get different listings (%v)", raw, spellings[0], err)
 			}
 		}
@@ -107,7 +107,7 @@ func TestNormalisedWalletNeedsOneAllocation(t *testing.T) {
 		t.Skip("the race detector allocates")
 	}
 	ring, dst := ringOf(t, 1).ForProtocol(3), make([]risk.TokenLookup, 0, 16)
-	if allocs := testing.AllocsPerRun(100, func() { dst, _ = ring.Ask(dst[:0], risk.KindWallet, "kplus:0812345678", token.ScopesInUse{}) }); allocs > 1 {
+	if allocs := testing.AllocsPerRun(100, func() { dst, _ = ring.AppendLookups(dst[:0], risk.KindWallet, "kplus:0812345678", token.ScopesInUse{}) }); allocs > 1 {
 		t.Errorf("got %v allocations, want at most 1", allocs)
 	}
 }

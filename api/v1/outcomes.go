@@ -2,10 +2,10 @@ package apiv1
 
 import "slices"
 
-// EndsAuthorization reports whether result is the outcome of a payment's authorization. All other
+// IsAuthorizationResult reports whether result is the outcome of a payment's authorization. All other
 // results are later findings, such as a chargeback. A payment can have both an authorization
 // outcome and a finding.
-func EndsAuthorization(result string) bool { return result == "approved" || result == "declined" }
+func IsAuthorizationResult(result string) bool { return result == "approved" || result == "declined" }
 
 // Authorization returns the outcome of the authorization (approved or declined), or nil if none was
 // reported.
@@ -22,7 +22,7 @@ func (x *Decision) HasOutcome(result string) bool {
 
 func (x *Decision) lastOutcome(wantAuthorization bool) *PaymentOutcome {
 	for _, o := range slices.Backward(x.GetOutcomes()) {
-		if EndsAuthorization(o.Result) == wantAuthorization {
+		if IsAuthorizationResult(o.Result) == wantAuthorization {
 			return o
 		}
 	}

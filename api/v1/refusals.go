@@ -3,9 +3,9 @@ package apiv1
 import "math"
 
 const (
-	// MinKnownEnds is the number of refused payments whose outcome (fraud or legitimate) must be
+	// MinKnownOutcomes is the number of refused payments whose outcome (fraud or legitimate) must be
 	// known before a fraud rate is computed.
-	MinKnownEnds = 20
+	MinKnownOutcomes = 20
 	// An institution hides a count of maxHiddenCount or less. Count.Few is the number of
 	// institutions that have hidden their count.
 	maxHiddenCount = 19
@@ -18,9 +18,9 @@ func (x *Refusals) WithKnownOutcome() uint64 {
 
 // FraudPercent returns the 95% Wilson interval of the fraud rate among refused payments with a
 // known outcome, in percent. Each hidden count can be anything from 0 to 19, which widens the
-// interval. ok is false if fewer than [MinKnownEnds] outcomes are known.
+// interval. ok is false if fewer than [MinKnownOutcomes] outcomes are known.
 func (x *Refusals) FraudPercent() (from, to int, ok bool) {
-	if x.WithKnownOutcome() < MinKnownEnds {
+	if x.WithKnownOutcome() < MinKnownOutcomes {
 		return 0, 0, false
 	}
 	fraud, good := x.GetFraud(), x.GetGood()

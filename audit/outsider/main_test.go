@@ -93,7 +93,7 @@ func addLeaves(t *testing.T, ctx context.Context, net *testnet.Local, n int) uin
 	if err != nil {
 		t.Fatal(err)
 	}
-	record := &risk.PutNode{Node: risk.ID{1}, Name: "spare", Institution: "hub", Raft: "127.0.0.1:1", API: "127.0.0.1:2", HTTP: "127.0.0.1:3",
+	record := &risk.NodeRecord{Node: risk.ID{1}, Name: "spare", Institution: "hub", Raft: "127.0.0.1:1", API: "127.0.0.1:2", HTTP: "127.0.0.1:3",
 		Suffrage: risk.NonVoter, LogKey: risk.PublicKey{Algorithm: risk.Ed25519}}
 	size := uint64(0)
 	for range n {

@@ -46,9 +46,9 @@ func fillJournal(dir string, count int) (err error) {
 	}
 	defer func() { err = errors.Join(err, journal.Close()) }()
 	for missing := count - int(journal.Stats().Notes); missing > 0; missing -= 500 {
-		notes, now := make([]*store.Note, min(missing, 500)), time.Now().UnixMilli()
+		notes, now := make([]*store.PaymentNote, min(missing, 500)), time.Now().UnixMilli()
 		for i := range notes {
-			note := &store.Note{At: now, Transaction: fmt.Sprint("J-", missing-i), Amount: 1000, Currency: "CNY",
+			note := &store.PaymentNote{At: now, Transaction: fmt.Sprint("J-", missing-i), Amount: 1000, Currency: "CNY",
 				Phase: risk.PhasePre, Purpose: risk.PurposeScreening, Advice: risk.Allow, Size: journal.Cursor()}
 			for _, kind := range []risk.Kind{risk.KindDevice, risk.KindPhone, risk.KindMerchant} {
 				lookup := risk.TokenLookup{Kind: kind, Epoch: 1}

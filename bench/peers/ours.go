@@ -17,11 +17,11 @@ import (
 // crowd is a source of so many listed tokens, by number.
 type crowd int
 
-func (crowd) Standing(uint64, risk.Kind, risk.Token) ([]risk.ListingDetail, check.Sum, error) {
+func (crowd) Standing(uint64, risk.Kind, risk.Token) ([]risk.ListingDetail, check.ListingChecksum, error) {
 	return nil, 0, errors.New("no benchmark asks for somebody who is listed")
 }
 
-func (n crowd) Tokens(_ uint64, yield func(kind risk.Kind, token risk.Token, sum check.Sum) error) error {
+func (n crowd) Tokens(_ uint64, yield func(kind risk.Kind, token risk.Token, sum check.ListingChecksum) error) error {
 	for i := range int(n) {
 		if err := yield(kinds[i%len(kinds)], tokenOf(uint64(i)), 0); err != nil {
 			return err
@@ -54,7 +54,7 @@ func newChecker(ctx context.Context, listings int) (*check.Checker, error) {
 	if err := c.Reset(ctx, crowd(listings), check.Batch{Head: risk.Head{Size: 1}}); err != nil {
 		return nil, err
 	}
-	c.SetFresh(time.Now())
+	c.MarkViewComplete(time.Now())
 	return c, nil
 }
 
@@ -123,7 +123,7 @@ var subjectPool = func() []risk.Token {
 func checkSide(each time.Duration, c *check.Checker, r ruleSet) func() (float64, error) {
 	at := 0
 	return func() (float64, error) {
-		c.Absorb(check.Batch{Head: risk.Head{Size: 1}, Rules: []check.RuleSet{{Version: r.version, Text: r.text}}})
+		c.ApplyBatch(check.Batch{Head: risk.Head{Size: 1}, Rules: []check.RuleSet{{Version: r.version, Text: r.text}}})
 		if c.Load().ProgramVersion != r.version {
 			return 0, fmt.Errorf("%s do not compile", r.name)
 		}

@@ -207,7 +207,7 @@ func peerRows(o options, c *check.Checker) (rows []row, err error) {
 
 func oursAllocations(c *check.Checker, set ruleSet) func() (float64, error) {
 	return func() (float64, error) {
-		c.Absorb(check.Batch{Head: risk.Head{Size: 1}, Rules: []check.RuleSet{{Version: set.version, Text: set.text}}})
+		c.ApplyBatch(check.Batch{Head: risk.Head{Size: 1}, Rules: []check.RuleSet{{Version: set.version, Text: set.text}}})
 		q, v := sixSubjects(), &risk.Verdict{}
 		return allocations(func() error { return c.Check(q, v) })
 	}

@@ -92,8 +92,8 @@ func (r *RowReader) nextTableRow() (Row, error) {
 		sheet := r.laterSheets[r.sheetIndex-1]
 		row, err := sheet.nextCSV()
 		if isEOF(err) {
-			r.UnknownStates = append(r.UnknownStates, sheet.UnknownStates...) // unrecognised words in status columns
-			sheet.UnknownStates = nil
+			r.UnknownStatusValues = append(r.UnknownStatusValues, sheet.UnknownStatusValues...) // unrecognised words in status columns
+			sheet.UnknownStatusValues = nil
 		}
 		if isEOF(err) && r.sheetIndex < len(r.laterSheets) {
 			r.sheetIndex++

@@ -211,6 +211,6 @@ func removePointZeros(number string) string {
 // null markers such as null or 0.
 func NormaliseOrderNumber(text string) string { return transactionIDCell.normalise(text) }
 
-// NormaliseText strips quotation marks and invisible characters from a number or identifier, and
+// NormaliseNumberOrID strips quotation marks and invisible characters from a number or identifier, and
 // converts full-width characters to ASCII.
-func NormaliseText(text string) string { return normaliseCell(text) }
+func NormaliseNumberOrID(text string) string { return normaliseCell(text) }

@@ -174,7 +174,7 @@ func (r *RowReader) fillRow(row *Row, cellAt func(col int) string) bool {
 		case helper.Field == helperYesNo:
 			row.Cells[helper.targets[0]] = resultFor(helper.Name, row.Cells[helper.targets[0]])
 		case helper.Field == helperVictimRole:
-			row.Cells[helper.targets[0]] = cmp.Or(row.Cells[helper.targets[0]], risk.PartVictim.String())
+			row.Cells[helper.targets[0]] = cmp.Or(row.Cells[helper.targets[0]], risk.CaseRoleVictim.String())
 		case helper.Field == helperDay || helper.Field == helperClock:
 			if !r.mergeTimeColumn(row, helper, cellAt(helper.index)) {
 				return true

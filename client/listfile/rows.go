@@ -90,9 +90,9 @@ type RowReader struct {
 	// Outranked holds the columns that are not used because a better-ranked column maps to the same
 	// field; see RowOptions.Rank.
 	Outranked []Column
-	// UnknownStates holds unrecognised values found in status columns. Rows with these values are
+	// UnknownStatusValues holds unrecognised values found in status columns. Rows with these values are
 	// still imported.
-	UnknownStates []string
+	UnknownStatusValues []string
 	// OtherSheets holds the names of non-empty sheets that are not read. See RowOptions.Sheet.
 	OtherSheets []string
 

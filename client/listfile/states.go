@@ -67,12 +67,12 @@ func (r *RowReader) isPastDate(cell string) bool {
 	return err == nil && span.Last > 0 && span.Last < wallclock.Now().UnixMilli()
 }
 
-// maxUnknownStates is the maximum number of words in [RowReader.UnknownStates].
+// maxUnknownStates is the maximum number of words in [RowReader.UnknownStatusValues].
 const maxUnknownStates = 5
 
 func (r *RowReader) recordUnknownState(title, word string) {
 	entry := fmt.Sprintf("%s: %s", title, word)
-	if len(r.UnknownStates) < maxUnknownStates && !slices.Contains(r.UnknownStates, entry) {
-		r.UnknownStates = append(r.UnknownStates, entry)
+	if len(r.UnknownStatusValues) < maxUnknownStates && !slices.Contains(r.UnknownStatusValues, entry) {
+		r.UnknownStatusValues = append(r.UnknownStatusValues, entry)
 	}
 }

@@ -8,5 +8,5 @@ type Found = Match
 // Deprecated: Use [MayContainNumber].
 func Possible[T string | []byte](text T) bool { return MayContainNumber(text) }
 
-// Deprecated: Use [WholeNumber].
-func Whole(text string) string { return WholeNumber(text) }
+// Deprecated: Use [IfPersonalNumber].
+func Whole(text string) string { return IfPersonalNumber(text) }

@@ -34,10 +34,10 @@ func Text(text string) string {
 	return out.String()
 }
 
-// WholeNumber masks text only if the whole text is a single personal number. Use it for references,
+// IfPersonalNumber masks text only if the whole text is a single personal number. Use it for references,
 // which may contain digits that merely look like one: the case number 2026/13800138000 is left
 // unchanged.
-func WholeNumber(text string) string {
+func IfPersonalNumber(text string) string {
 	trimmed := strings.TrimSpace(text)
 	if matches := Find(trimmed); len(matches) != 1 || matches[0].From != 0 || matches[0].To != len(trimmed) {
 		return text

@@ -90,7 +90,7 @@ func TestReferenceIsMaskedOnlyIfItIsOneNumber(t *testing.T) {
 		"京公刑字13800138000号":     "京公刑字13800138000号",
 		"QDi.001":              "QDi.001",
 	} {
-		if got := WholeNumber(text); got != want {
+		if got := IfPersonalNumber(text); got != want {
 			t.Errorf("%q is masked as %q, want %q", text, got, want)
 		}
 	}

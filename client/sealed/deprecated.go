@@ -4,3 +4,8 @@ package sealed
 
 // Deprecated: Use [ErrNoMatchingKey].
 var ErrNotForYou = ErrNoMatchingKey
+
+// Deprecated: Use [SealLongText].
+func SealLetter(text []byte, readers ...[]byte) ([]byte, error) {
+	return SealLongText(text, readers...)
+}

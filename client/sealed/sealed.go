@@ -73,8 +73,8 @@ func Seal(text []byte, readers ...[]byte) ([]byte, error) {
 	return seal(text, MaxText, readers)
 }
 
-// SealLetter is like [Seal], but for long texts of up to 1 MiB.
-func SealLetter(text []byte, readers ...[]byte) ([]byte, error) {
+// SealLongText is like [Seal], but for long texts of up to 1 MiB.
+func SealLongText(text []byte, readers ...[]byte) ([]byte, error) {
 	return seal(text, maxLongText, readers)
 }
 

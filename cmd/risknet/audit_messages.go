@@ -99,7 +99,7 @@ func (o *messagesOptions) readFromNodes(cmd *cobra.Command) error {
 		return err
 	}
 	if o.outFile != "" {
-		exchange.RetainThreads(correspondences)
+		exchange.RetainCorrespondences(correspondences)
 		if err := writeMessages(o.outFile, exchange); err != nil {
 			return err
 		}
@@ -107,11 +107,11 @@ func (o *messagesOptions) readFromNodes(cmd *cobra.Command) error {
 	return printMessages(cmd, correspondences, exchange)
 }
 
-func (o *messagesOptions) readSigners(cmd *cobra.Command, a *auditor) (*audit.Signers, error) {
+func (o *messagesOptions) readSigners(cmd *cobra.Command, a *auditor) (*audit.NodeDirectory, error) {
 	options, stop := a.options(cmd, false)
 	defer stop()
 	options.Keep = o.stateDir
-	signers, err := audit.ReadSigners(cmd.Context(), a.log, options)
+	signers, err := audit.ReadNodeDirectory(cmd.Context(), a.log, options)
 	if _, isStateError := errors.AsType[*audit.SavedStateError](err); isStateError {
 		err = fmt.Errorf("keep: %w; verify all again with `risknet audit verify --from-start --keep %s`", err, o.stateDir)
 	}
@@ -161,9 +161,9 @@ func (o *messagesOptions) verifyFile(cmd *cobra.Command) error {
 	if err != nil {
 		return fmt.Errorf("verify: %s %w", o.fileToVerify, err)
 	}
-	signers := &audit.Signers{}
+	signers := &audit.NodeDirectory{}
 	if o.stateDir != "" {
-		signers = audit.LoadSavedSigners(o.stateDir)
+		signers = audit.LoadNodeDirectory(o.stateDir)
 	}
 	if signers.Size == 0 || signers.Size < exchange.Size {
 		a, err := openAudit(cmd)

@@ -76,7 +76,7 @@ func newCorrespondenceJSON(c *audit.Correspondence) correspondenceJSON {
 	return out
 }
 
-func newPartnerMessageJSON(m *audit.ProvenMessage) partnerMessageJSON {
+func newPartnerMessageJSON(m *audit.AuditedMessage) partnerMessageJSON {
 	message := partnerMessageJSON{At: timeText(m.AtMs), From: m.From, What: m.What, Amount: m.Amount, Currency: m.Currency, Code: m.Code, Hours: m.Hours, Until: timeText(m.UntilMs), Ref: m.Reference,
 		PaidBy: m.PaidBy, OrderAmount: m.OrderAmount, Reason: m.Reason, Late: m.Late, Words: m.Words, SHA256: hex.EncodeToString(m.Hash[:]), SignedBy: m.SignedBy, ReceivedBy: m.ReceivedBy, MissingAt: m.MissingAt}
 	if !m.Received.IsZero() {

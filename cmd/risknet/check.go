@@ -102,7 +102,7 @@ func noSubjectsFlag(cmd *cobra.Command, q *client.Question) {
 
 func amountsFlag(cmd *cobra.Command, q *client.Question) {
 	cmd.Flags().Func("amounts", "unit of the amounts, `yuan` or fen (default: fen, without decimals)", func(name string) (err error) {
-		q.Amounts, err = client.ParseAmounts(name)
+		q.Amounts, err = client.ParseAmountUnit(name)
 		return err
 	})
 }

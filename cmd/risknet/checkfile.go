@@ -83,7 +83,7 @@ func (o *checkOptions) openRows(in io.Reader, options client.RowOptions) (*clien
 			return nil, err
 		}
 	}
-	return client.NewRowReader(in, client.QuestionRows(options))
+	return client.NewRowReader(in, client.PaymentRowOptions(options))
 }
 
 // refuseUnclearAmounts returns an error if the amounts in a file are unclear, before any check is sent. It does

@@ -173,7 +173,7 @@ func noteMerchantType(cmd *cobra.Command, code uint16, hint string) {
 // noteAmbiguousTypes warns about each imported number that may have been meant as a person risk
 // type.
 func noteAmbiguousTypes(cmd *cobra.Command, path string, result client.ImportResult) {
-	if result.Unsure == nil {
+	if result.AmbiguousCodes == nil {
 		return
 	}
 	hint := "lift these listings and import again with --code-table person"
@@ -182,7 +182,7 @@ func noteAmbiguousTypes(cmd *cobra.Command, path string, result client.ImportRes
 	} else if path != "-" && cmd.Flags().Lookup("sync") != nil {
 		hint = "import the file again with --code-table person --sync, which also ends these listings"
 	}
-	for _, code := range slices.Sorted(maps.Keys(result.Unsure.Records)) {
+	for _, code := range slices.Sorted(maps.Keys(result.AmbiguousCodes.Records)) {
 		noteMerchantType(cmd, code, hint)
 	}
 }

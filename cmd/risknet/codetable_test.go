@@ -34,7 +34,7 @@ func TestFraudReportWarnsOfAmbiguousRiskType(t *testing.T) {
 		if err != nil || template.Item.Code != test.code || test.want == "" != (output.Len() == 0) || !strings.Contains(output.String(), test.want) {
 			t.Errorf("%s: got code %d, %q, %v; want code %d, %q", test.args, template.Item.Code, output.String(), err, test.code, test.want)
 		}
-		if template.Body.Part != risk.PartSuspect {
+		if template.Body.Part != risk.CaseRoleSuspect {
 			t.Errorf("%s: got role %s, want suspect", test.args, template.Body.Part)
 		}
 	}

@@ -37,11 +37,11 @@ type complaintJSON struct {
 }
 
 type complaintStepJSON struct {
-	Act    string         `json:"act"`
-	At     string         `json:"at"`
-	Text   string         `json:"text,omitempty"`
-	Papers []client.Paper `json:"papers,omitempty"`
-	Sealed string         `json:"sealed,omitempty"` // why the text cannot be decrypted
+	Act    string                `json:"act"`
+	At     string                `json:"at"`
+	Text   string                `json:"text,omitempty"`
+	Papers []client.DocumentInfo `json:"papers,omitempty"`
+	Sealed string                `json:"sealed,omitempty"` // why the text cannot be decrypted
 }
 
 func newComplaintJSON(c *apiv1.Complaint, names knownNames) complaintJSON {
@@ -154,7 +154,7 @@ receipt, and nothing else.`,
 			}
 			var complaint *apiv1.Complaint
 			if *receipt != "" {
-				if complaint, err = c.ComplaintOf(cmd.Context(), *receipt); err != nil {
+				if complaint, err = c.ComplaintByReceipt(cmd.Context(), *receipt); err != nil {
 					return err
 				}
 				out := receiptJSON{complaint.Ground, complaint.State, complaint.WaitsFor, apiv1.FormatMillis(complaint.DueMs), complaint.Late}

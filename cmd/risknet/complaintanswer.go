@@ -139,7 +139,7 @@ forwards your answer, and nobody else learns that it is yours.`,
 			if err != nil {
 				return bilingualUsage("--confirm 有误：%v", "confirm: %v", err)
 			}
-			o.answer.Act, o.answer.Basis = risk.Confirm, parsed
+			o.answer.Act, o.answer.Basis = risk.ConfirmListing, parsed
 		}
 		for name, act := range actByFlag {
 			if isSet, _ := cmd.Flags().GetBool(name); isSet {

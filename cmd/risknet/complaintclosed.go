@@ -28,13 +28,13 @@ them: its list replaces the earlier list, and does not change deadlines of open 
 
 A period includes its first and its last day, in this machine's time zone. It has at most %d days, and
 at least %d days must lie between two periods.`, risk.MaxClosedMillis/dayMillis, risk.ClosedApartMillis/dayMillis),
-		Example: "  risknet complaint closed\n  risknet --profile hub.yaml complaint closed 2027-02-05..2027-02-12 2027-10-01..2027-10-07", Args: cobra.MaximumNArgs(risk.MaxClosedPeriods)}
+		Example: "  risknet complaint closed\n  risknet --profile hub.yaml complaint closed 2027-02-05..2027-02-12 2027-10-01..2027-10-07", Args: cobra.MaximumNArgs(risk.MaxHolidays)}
 	removeAll := cmd.Flags().Bool("none", false, "remove all periods")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 && !*removeAll {
 			return showClosedPeriods(cmd)
 		}
-		params := &risk.SetHolidays{Periods: []risk.ClosedPeriod{}}
+		params := &risk.SetHolidays{Periods: []risk.Holiday{}}
 		for _, arg := range args {
 			period, err := parsePeriod(arg)
 			if err != nil {
@@ -88,20 +88,20 @@ func fetchClosedPeriods(cmd *cobra.Command, c *client.Client) ([]string, error) 
 	return periods, err
 }
 
-func parsePeriod(text string) (risk.ClosedPeriod, error) {
+func parsePeriod(text string) (risk.Holiday, error) {
 	from, to, ok := strings.Cut(text, "..")
 	if !ok {
-		return risk.ClosedPeriod{}, bilingualUsage("%q 不是有效期间，请按 2027-02-05..2027-02-12 填写", "period: %q is not FROM..TO; write for example 2027-02-05..2027-02-12", text)
+		return risk.Holiday{}, bilingualUsage("%q 不是有效期间，请按 2027-02-05..2027-02-12 填写", "period: %q is not FROM..TO; write for example 2027-02-05..2027-02-12", text)
 	}
 	var days [2]time.Time
 	for i, day := range []string{from, to} {
 		var err error
 		if days[i], err = time.ParseInLocation(time.DateOnly, day, time.Local); err != nil {
-			return risk.ClosedPeriod{}, bilingualUsage("%q 不是有效日期，请按 2027-02-05 填写", "period: %q is not a day; write one like 2027-02-05", day)
+			return risk.Holiday{}, bilingualUsage("%q 不是有效日期，请按 2027-02-05 填写", "period: %q is not a day; write one like 2027-02-05", day)
 		}
 	}
 	if days[1].Before(days[0]) {
-		return risk.ClosedPeriod{}, bilingualUsage("%s 的结束日期早于开始日期，请对调", "period: %s ends before it begins", text)
+		return risk.Holiday{}, bilingualUsage("%s 的结束日期早于开始日期，请对调", "period: %s ends before it begins", text)
 	}
-	return risk.ClosedPeriod{From: days[0].UnixMilli(), To: days[1].AddDate(0, 0, 1).UnixMilli()}, nil
+	return risk.Holiday{From: days[0].UnixMilli(), To: days[1].AddDate(0, 0, 1).UnixMilli()}, nil
 }

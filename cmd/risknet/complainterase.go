@@ -53,7 +53,7 @@ func (o *complaintEraseOptions) run(cmd *cobra.Command) error {
 	}
 	return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 		if len(records.Listings) > 1 {
-			if _, err := c.ReportersOf(cmd.Context(), records.Listings...); err != nil && !errors.Is(err, errors.ErrUnsupported) {
+			if _, err := c.LookupReporters(cmd.Context(), records.Listings...); err != nil && !errors.Is(err, errors.ErrUnsupported) {
 				return err
 			}
 		}
@@ -121,7 +121,7 @@ func sendErasures(cmd *cobra.Command, signer *client.Author, records risk.Erase)
 		batch := &risk.Erase{Listings: records.Listings[:min(len(records.Listings), risk.MaxErased)], Complaints: records.Complaints[:min(len(records.Complaints), risk.MaxErased)]}
 		records.Listings, records.Complaints = records.Listings[len(batch.Listings):], records.Complaints[len(batch.Complaints):]
 		receipt, err := signer.Do(cmd.Context(), batch, nil, nil)
-		if _, ok := errors.AsType[*client.DraftedError](err); ok {
+		if _, ok := errors.AsType[*client.AddedToDraftError](err); ok {
 			draftedErr = err // the last error carries a draft of all commands
 			continue
 		}

@@ -38,7 +38,7 @@ decides. It never names the reporter. If the law forbids a notice, the command w
 			}
 			notice, err := client.NoticeOf(d, c.Profile().Institution, *receipts, chinese)
 			if err == nil && *contact != "" {
-				notice.Contact(*contact, chinese)
+				notice.AddContact(*contact, chinese)
 			}
 			if err != nil {
 				return err

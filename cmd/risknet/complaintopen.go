@@ -117,7 +117,7 @@ const maxComplaintsPerBatch = client.MaxComplaintRequestBytes * 3 / 4 / (risk.Ma
 // earlier batches.
 func (o *complaintOpenOptions) openComplaints(cmd *cobra.Command, c *client.Client, signer *client.Author, ground risk.Ground, ids []risk.ListingID) error {
 	if len(ids) > 1 {
-		if _, err := c.ReportersOf(cmd.Context(), ids...); err != nil && !errors.Is(err, errors.ErrUnsupported) {
+		if _, err := c.LookupReporters(cmd.Context(), ids...); err != nil && !errors.Is(err, errors.ErrUnsupported) {
 			return err
 		}
 	}
@@ -201,7 +201,7 @@ func complaintRows(complaints []client.Objection) (out []openedComplaint) {
 
 // hashPapers returns the name and hash of each supporting document. The files themselves are not
 // sent.
-func hashPapers(cmd *cobra.Command, c *client.Client, files []string) (papers []client.Paper, err error) {
+func hashPapers(cmd *cobra.Command, c *client.Client, files []string) (papers []client.DocumentInfo, err error) {
 	for _, file := range files {
 		f, err := os.Open(file)
 		if err != nil {
@@ -210,7 +210,7 @@ func hashPapers(cmd *cobra.Command, c *client.Client, files []string) (papers []
 		if info, err := f.Stat(); err == nil && info.Size() == 0 {
 			note(cmd, "paper %s is empty; check that it is the right file", filepath.Base(file))
 		}
-		paper, err := client.NewPaper(filepath.Base(file), f, c.Profile().Institution)
+		paper, err := client.NewDocumentInfo(filepath.Base(file), f, c.Profile().Institution)
 		if err = errors.Join(err, f.Close()); err != nil {
 			return nil, err
 		}

@@ -37,7 +37,7 @@ func (o *complaintAnswerOptions) sendToHub(cmd *cobra.Command, c *client.Client,
 	if o.answer.Act != risk.SendPapers && o.answer.Act != risk.Cancel {
 		return bilingualUsage("凭受理编号只能补充材料或撤回异议，请使用 --send-papers 或 --cancel", "receipt: you can only send documents or withdraw the complaint; use --send-papers or --cancel")
 	}
-	complaint, err := c.ComplaintOf(cmd.Context(), o.receipt)
+	complaint, err := c.ComplaintByReceipt(cmd.Context(), o.receipt)
 	if err != nil {
 		return err
 	}
@@ -60,7 +60,7 @@ type forwardedComplaintsJSON struct {
 // sendRequest submits the complaints and answers in an institution's request, signed by the hub.
 func (t *forwardedComplaintsJSON) sendRequest(cmd *cobra.Command, signer *client.Author, text []byte) error {
 	result, err := client.HandleRequest(cmd.Context(), signer, text)
-	t.Complaints, t.Size = append(t.Complaints, complaintRows(result.Opened)...), max(t.Size, result.Size)
+	t.Complaints, t.Size = append(t.Complaints, complaintRows(result.Opened)...), max(t.Size, result.LedgerSize)
 	for _, answer := range result.Acts {
 		t.Answers = append(t.Answers, answeredComplaint{ID: answer.Complaint.String(), State: answer.Act.String(), Refusal: answer.Refusal})
 	}

@@ -53,7 +53,7 @@ func readComplaintRequest(path string) ([]byte, error) {
 // the hub's node.
 func openPassedComplaints(cmd *cobra.Command, c *client.Client, signer *client.Author) error {
 	out := &forwardedComplaintsJSON{openedComplaintsJSON: openedComplaintsJSON{Complaints: []openedComplaint{}}}
-	waitingCount, err := client.HandlePassedRequests(cmd.Context(), c, func(request *client.PassedRequest) error {
+	waitingCount, err := client.HandleForwardedRequests(cmd.Context(), c, func(request *client.ForwardedRequest) error {
 		countBefore := len(out.Complaints)
 		if err := out.sendRequest(cmd, signer, request.Text); err != nil {
 			return err

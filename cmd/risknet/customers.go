@@ -103,11 +103,11 @@ func (customers *customerList) noteSkippedLines(cmd *cobra.Command, path string)
 // with the node. It returns the possible matches between these merchants and reported cases. The
 // institution still has to confirm or reject each match.
 func (customers *customerList) watchCreditCodes(cmd *cobra.Command, c *client.Client) ([]*linkJSON, error) {
-	if codes := customers.creditCodes; codes != nil && codes.Unread > 0 {
-		note(cmd, "warning: %s cannot be read, so these merchants are not compared with cases: %v", countText(codes.Unread, "credit code"), codes.FirstUnread)
+	if codes := customers.creditCodes; codes != nil && codes.Unreadable > 0 {
+		note(cmd, "warning: %s cannot be read, so these merchants are not compared with cases: %v", countText(codes.Unreadable, "credit code"), codes.FirstError)
 	}
 	questions, numbers, err := c.WatchCreditCodes(cmd.Context(), customers.creditCodes)
-	if client.LacksLinks(err) {
+	if client.IsLinksServiceUnavailable(err) {
 		note(cmd, "warning: %v; upgrade your nodes", err)
 		return nil, nil
 	}

@@ -243,7 +243,7 @@ func (o *outcomeOptions) readRow(columns []client.Column, row *client.Row) (*api
 			return nil, err
 		}
 	}
-	if outcome.AtMs == 0 && apiv1.EndsAuthorization(outcome.Result) {
+	if outcome.AtMs == 0 && apiv1.IsAuthorizationResult(outcome.Result) {
 		outcome.AtMs = outcome.PaidFromMs
 	}
 	switch {

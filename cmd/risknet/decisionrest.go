@@ -57,7 +57,7 @@ func reportCleanPlaces(cmd *cobra.Command, c *client.Client, signer *client.Auth
 	if err != nil {
 		return err
 	}
-	if policy.Rest == 0 {
+	if policy.RestThreshold == 0 {
 		return bilingual.Errorf("当前共享策略未设置 rest，案件不会转入静止；清算机构可用 risknet policy set 设置",
 			"rest: is 0 in the network's policy, so no case rests; the hub can set it with risknet policy set")
 	}

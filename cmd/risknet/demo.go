@@ -81,7 +81,7 @@ func openConsoles(ctx context.Context, out io.Writer, profiles map[string]string
 			return err
 		}
 		defer listener.Close()
-		pages.MarkPractice()
+		pages.MarkDemo()
 		fmt.Fprintf(&links, "   %s: %s\n", inLocale(console.name, console.chinese), pages.Link(""))
 		serve = append(serve, func() error { return pages.Serve(groupCtx, listener) })
 	}

@@ -267,7 +267,7 @@ func (o *advanceOptions) exit(cmd *cobra.Command) error {
 		if err != nil {
 			return err
 		}
-		receipt, err := signer.Do(cmd.Context(), &risk.Advance{Reporter: id, To: risk.StageExited, Comment: o.comment}, nil, nil)
+		receipt, err := signer.Do(cmd.Context(), &risk.ChangeStage{Reporter: id, To: risk.StageExited, Comment: o.comment}, nil, nil)
 		if err != nil {
 			return err
 		}

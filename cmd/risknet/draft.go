@@ -37,7 +37,7 @@ func withDraft(cmd *cobra.Command) *cobra.Command {
 			return fmt.Errorf("draft: %s exists already; name another file", file)
 		}
 		err := run(cmd, args)
-		if draftedErr, ok := errors.AsType[*client.DraftedError](err); ok {
+		if draftedErr, ok := errors.AsType[*client.AddedToDraftError](err); ok {
 			return saveDraft(cmd, file, draftedErr.Draft, err)
 		}
 		if err == nil {
@@ -111,7 +111,7 @@ func saveDraft(cmd *cobra.Command, file string, draft *client.CommandDraft, draf
 // It carries the institution's name and secret salt, because the ledger stores only their hash.
 type admissionDraftError struct {
 	error
-	client.Opening
+	client.CommitmentOpening
 }
 
 func (e admissionDraftError) Unwrap() error { return e.error }
@@ -209,7 +209,7 @@ func parseKeyID(text string) (risk.ID, error) {
 	if id, err := risk.ParseID(text); err == nil {
 		return id, nil
 	}
-	key, err := client.LoadEitherKey(text)
+	key, err := client.PublicKeyFromPEMFile(text)
 	if err != nil {
 		return risk.ID{}, fmt.Errorf("cosigner: %w; give a key's id, as key list shows it, or its public file", err)
 	}

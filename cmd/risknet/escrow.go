@@ -209,7 +209,7 @@ settlement system gets its task at once.
 	yes := cmd.Flags().Bool("yes", false, "do not ask before deciding about all kept orders")
 	_ = cmd.MarkFlagRequired("reason")
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
-		if in.Change = args[1]; in.Change != escrow.Pay && in.Change != escrow.Return && in.Change != escrow.Keep {
+		if in.Change = args[1]; in.Change != escrow.Pay && in.Change != escrow.Return && in.Change != escrow.Postpone {
 			return bilingualUsage("决定只能是 pay（结算）、return（退回）或 keep（继续监管）", "decision: must be pay, return or keep")
 		}
 		if in.Orders, err = parseOrderNumbers(args[2:]); err != nil {
@@ -221,7 +221,7 @@ settlement system gets its task at once.
 			}
 		}
 		return withEscrow(cmd, args[0], func(c *client.Client, v *apiv1.Escrow) error {
-			if in.Id = v.Id; in.Change != escrow.Keep && len(in.Orders) == 0 && v.KeptOrders > 0 {
+			if in.Id = v.Id; in.Change != escrow.Postpone && len(in.Orders) == 0 && v.KeptOrders > 0 {
 				receiver := map[string]string{escrow.Pay: "the merchant", escrow.Return: "the buyers"}[in.Change]
 				if err := confirm(cmd, *yes, "The money of %s goes to %s. Continue?", countText(int(v.KeptOrders), "kept order"), receiver); err != nil {
 					return err

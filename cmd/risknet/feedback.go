@@ -82,7 +82,7 @@ func (o *feedbackCommand) run(cmd *cobra.Command, args []string) error {
 				return err
 			}
 		}
-		out := feedbackJSON{Listings: []string{}, Size: all.Size}
+		out := feedbackJSON{Listings: []string{}, Size: all.LedgerSize}
 		if action != 0 {
 			out.Action = action.String()
 		}

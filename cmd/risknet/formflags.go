@@ -13,11 +13,11 @@ import (
 func addFormFlags[M any](cmd *cobra.Command, form fields.Form[M], names ...string) {
 	for _, f := range form {
 		switch {
-		case f.Flag == "" || len(names) > 0 && !slices.Contains(names, f.Name):
+		case f.FlagUsage == "" || len(names) > 0 && !slices.Contains(names, f.Name):
 		case f.Type == "number":
-			cmd.Flags().Uint32(f.Name, 0, f.Flag)
+			cmd.Flags().Uint32(f.Name, 0, f.FlagUsage)
 		default:
-			cmd.Flags().String(f.Name, "", f.Flag)
+			cmd.Flags().String(f.Name, "", f.FlagUsage)
 		}
 	}
 }
@@ -27,7 +27,7 @@ func addFormFlags[M any](cmd *cobra.Command, form fields.Form[M], names ...strin
 func readFormFlags[M any](cmd *cobra.Command, form fields.Form[M]) fields.Texts {
 	texts := fields.Texts{}
 	for _, f := range form {
-		if flag := cmd.Flags().Lookup(f.Name); f.Flag != "" && flag != nil && flag.Value.String() != flag.DefValue {
+		if flag := cmd.Flags().Lookup(f.Name); f.FlagUsage != "" && flag != nil && flag.Value.String() != flag.DefValue {
 			texts[f.Name] = flag.Value.String()
 		}
 	}
@@ -39,7 +39,7 @@ func readFormFlags[M any](cmd *cobra.Command, form fields.Form[M]) fields.Texts 
 func fillableColumns[M any](form fields.Form[M]) string {
 	var names []string
 	for _, f := range form {
-		if f.English != "" {
+		if f.EnglishLabel != "" {
 			names = append(names, f.Name)
 		}
 	}

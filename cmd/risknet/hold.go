@@ -113,7 +113,7 @@ func holdStateText(h *apiv1.Hold) string {
 // there is nothing to say.
 func nextStepText(h *apiv1.Hold) string {
 	switch {
-	case h.ToDo == partner.ToLookUp:
+	case h.ToDo == partner.ToLookUpOrder:
 		return "allow or refuse it"
 	case h.ToDo == partner.ToHold:
 		return fmt.Sprintf("allowed by %s: hold the money, then confirm it (hold place)", oneLine(h.AllowedBy))

@@ -264,7 +264,7 @@ func noteOtherMerchants(cmd *cobra.Command, c *client.Client, lines []holdLine) 
 			}
 			tokens[merchant] = subject.Tokens
 		}
-		if recorded := l.coveredBy.MerchantTokens; partner.ShareEpoch(recorded, tokens[merchant]) && !partner.SameMerchant(recorded, tokens[merchant]) {
+		if recorded := l.coveredBy.MerchantTokens; partner.HaveCommonEpoch(recorded, tokens[merchant]) && !partner.SameMerchant(recorded, tokens[merchant]) {
 			orders = append(orders, l.request.Order)
 		}
 	}

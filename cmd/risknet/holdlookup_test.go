@@ -11,7 +11,7 @@ import (
 func TestFilterHolds(t *testing.T) {
 	held := &apiv1.Hold{Id: "held", State: partner.Held, AllowedBy: "amy"}
 	partlyHeld := &apiv1.Hold{Id: "part", State: partner.PartlyHeld, AllowedBy: "amy"}
-	asked := &apiv1.Hold{Id: "asked", State: partner.Asked, ToDo: partner.ToLookUp}
+	asked := &apiv1.Hold{Id: "asked", State: partner.Asked, ToDo: partner.ToLookUpOrder}
 	allowed := &apiv1.Hold{Id: "allowed", State: partner.Asked, ToDo: partner.ToHold, AllowedBy: "amy"}
 	extended := &apiv1.Hold{Id: "longer", State: partner.Held, Longer: partner.Asked}
 	withdrawn := &apiv1.Hold{Id: "unwanted", State: partner.Held, AllowedBy: "amy", Withdrawn: true, ToDo: partner.ToRelease}

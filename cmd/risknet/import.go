@@ -141,7 +141,7 @@ func runImport(cmd *cobra.Command, o importOptions, paths []string) error {
 	defer m.finish()
 	lines, err := o.openRows(cmd, &template, m.countBytes(in), changed)
 	if err == nil {
-		err = client.AreInspections(lines.Unused)
+		err = client.RefuseInspectionFile(lines.Unused)
 	}
 	if err != nil {
 		return err
@@ -425,7 +425,7 @@ type importJSON struct {
 }
 
 func importOf(r client.ImportResult, rejects *rejectsFile, duration time.Duration) importJSON {
-	return importJSON{Undo: r.Undo(), Read: r.Read, Accepted: r.Accepted, Unchanged: r.Unchanged, Revised: r.Revised, Extended: r.Extended, Suspended: r.Suspended,
+	return importJSON{Undo: r.LedgerRange(), Read: r.Read, Accepted: r.Accepted, Unchanged: r.Unchanged, Revised: r.Revised, Extended: r.Extended, Suspended: r.Suspended,
 		Rejected: r.Rejected, RejectsFile: rejects.name(), Seconds: duration.Seconds(), Size: r.Size, Ended: r.Ended, Lifted: r.Lifted, Moved: r.Moved, Here: r.Own, Masked: r.Masked}
 }
 

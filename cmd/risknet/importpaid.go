@@ -121,7 +121,7 @@ func (p *paymentComparison) confirmUnusual(cmd *cobra.Command) error {
 	case isTerminal(os.Stdin) && isTerminal(os.Stderr):
 		p.confirmed = true
 		return confirm(cmd, false, "%s, which is unusual for this list. Report them all the same?", p.sentence())
-	case p.StopsPrograms:
+	case p.BlocksUnattendedImports:
 		return fmt.Errorf("import: %s, which is unusual for this list, so nothing was sent; if the list is right, add --paid-too", p.sentence())
 	}
 	note(cmd, "%s, which is unusual for this list", p.sentence())

@@ -69,7 +69,7 @@ func addInspections(cmd *cobra.Command, o *attestOptions) error {
 			}
 		}
 		out := inspectionsJSON{Read: result.Read, Listed: result.Accepted, Changed: result.Revised + result.Extended, Unchanged: result.Unchanged + result.Ended - result.Lifted, Ended: result.Lifted,
-			Rejected: result.Rejected, RejectsFile: rejects.name(), Size: result.Size, Undo: result.Undo()}
+			Rejected: result.Rejected, RejectsFile: rejects.name(), Size: result.Size, Undo: result.LedgerRange()}
 		if err := emit(cmd, out, func(w io.Writer) {
 			printInspections(w, &out, rejects)
 			printUndo(w, result)

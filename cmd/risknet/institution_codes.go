@@ -39,7 +39,7 @@ type institutionNameJSON struct {
 	RetiredAt string `json:"retired_at,omitempty"`
 }
 
-func newInstitutionCodeJSON(institution *risk.InstitutionCode) institutionCodeJSON {
+func newInstitutionCodeJSON(institution *risk.InstitutionCodeEntry) institutionCodeJSON {
 	out := institutionCodeJSON{Code: institution.Code(), Kinds: []string{}}
 	for _, kind := range risk.AllKinds() {
 		if institution.Kinds.Has(kind) {
@@ -242,7 +242,7 @@ meanwhile keep the institution's code, until their reporter lifts them.`,
 		now := wallclock.Now().UnixMilli()
 		return changeInstitutionCodes(cmd, func(change *client.CodesChange) (changedEntries []institutionCodeJSON, err error) {
 			for _, name := range args {
-				institution := (*risk.InstitutionCode)(nil)
+				institution := (*risk.InstitutionCodeEntry)(nil)
 				if *isWrong {
 					institution, err = change.Remove(name)
 				} else {

@@ -70,7 +70,7 @@ JSON: {"reporter","stage","size"}; the new stage is visible from size on.`,
 }
 
 func (o *advanceOptions) advance(cmd *cobra.Command) error {
-	params := &risk.Advance{Comment: o.comment}
+	params := &risk.ChangeStage{Comment: o.comment}
 	var err error
 	if params.Reporter, err = risk.ParseID(o.reporter); err != nil {
 		return usagef("reporter: %v; see institution list", err)
@@ -97,7 +97,7 @@ func (o *advanceOptions) advance(cmd *cobra.Command) error {
 }
 
 // inspectNode inspects the institution's own node. The salt proves that the node belongs to the institution.
-func (o *advanceOptions) inspectNode(cmd *cobra.Command, c *client.Client, params *risk.Advance) error {
+func (o *advanceOptions) inspectNode(cmd *cobra.Command, c *client.Client, params *risk.ChangeStage) error {
 	if o.node == "" {
 		return usagef("node: is missing; name the institution's own node")
 	}
@@ -105,7 +105,7 @@ func (o *advanceOptions) inspectNode(cmd *cobra.Command, c *client.Client, param
 	if err != nil || len(salt) != 16 {
 		return usagef("salt: %q is not a salt of 32 hex digits; give the one that `institution apply --send` printed, because it proves whose node %s is", o.salt, o.node)
 	}
-	node, err := c.ItsNode(cmd.Context(), client.Opening{Reporter: params.Reporter, Salt: [16]byte(salt)}, o.node)
+	node, err := c.ItsNode(cmd.Context(), client.CommitmentOpening{Reporter: params.Reporter, Salt: [16]byte(salt)}, o.node)
 	if err != nil {
 		return err
 	}
@@ -274,7 +274,7 @@ func (o *applyOptions) cosignApplication(cmd *cobra.Command) error {
 
 func (o *applyOptions) publicKeys() (keys []risk.PublicKey, err error) {
 	for _, path := range o.keys {
-		key, err := client.LoadEitherKey(path)
+		key, err := client.PublicKeyFromPEMFile(path)
 		if err != nil {
 			return nil, fmt.Errorf("reporter-key: %w", err)
 		}

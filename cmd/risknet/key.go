@@ -54,7 +54,7 @@ func newKeyShowCommand() *cobra.Command {
 		Short:   "Show the id and the public key of a private or public key file",
 		Example: "  risknet key show acme-2027.key", Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			public, err := client.LoadEitherKey(args[0])
+			public, err := client.PublicKeyFromPEMFile(args[0])
 			if err != nil {
 				return fmt.Errorf("FILE: %w", err)
 			}
@@ -113,7 +113,7 @@ key left, the hub needs its threshold of keys (cosigning_keys of the profile, or
 
 func readPublicKey(file, hex string) (risk.PublicKey, error) {
 	if file != "" {
-		key, err := client.LoadEitherKey(file)
+		key, err := client.PublicKeyFromPEMFile(file)
 		if err != nil {
 			return key, fmt.Errorf("key: %w", err)
 		}

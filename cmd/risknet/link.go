@@ -110,7 +110,7 @@ func noteLinkQuestions(cmd *cobra.Command, c *client.Client, o *checkOptions) {
 		return
 	}
 	questions, err := c.LinkQuestions(cmd.Context(), &o.question)
-	if err != nil && !client.LacksLinks(err) {
+	if err != nil && !client.IsLinksServiceUnavailable(err) {
 		note(cmd, inLocale("warning: questions about merchants that have moved are not shown; see risknet link list: %v", "警告：未能显示商户关联的询问，请用 risknet link list 查看：%v"), err)
 	}
 	for _, line := range questionLines(newLinksJSON(questions, nil)) {

@@ -69,7 +69,7 @@ resume or lift the listing. The listing still expires at its time.
 			if err != nil {
 				return err
 			}
-			out := haltJSON{all.changed, state.String(), all.Size, all.ended}
+			out := haltJSON{all.changed, state.String(), all.LedgerSize, all.ended}
 			return emit(cmd, out, func(w io.Writer) {
 				if len(out.Listings) > 0 {
 					fmt.Fprintf(w, "%s: %s\n", shortList(out.Listings), out.State)

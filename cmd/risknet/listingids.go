@@ -95,7 +95,7 @@ func (l *listingCommand) run(ids []risk.ListingID, ownOnly bool) (result changed
 }
 
 func (l *listingCommand) verifyListings(ids []risk.ListingID, ownOnly bool) error {
-	reporters, err := l.c.ReportersOf(l.cmd.Context(), ids...)
+	reporters, err := l.c.LookupReporters(l.cmd.Context(), ids...)
 	if errors.Is(err, errors.ErrUnsupported) {
 		return nil // older node; sending will reveal unknown listings
 	}

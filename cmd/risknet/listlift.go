@@ -57,10 +57,10 @@ func (o *liftOptions) run(cmd *cobra.Command, args []string) error {
 		return usageError{err}
 	}
 	if o.keepRestOfCase {
-		if reason == risk.LiftError {
+		if reason == risk.LiftWrongReport {
 			return bilingualUsage("误报适用于整个案件，请去掉 --alone 或 --reason error", "alone: an error concerns the whole case; leave out --alone or --reason error")
 		}
-		reason = risk.LiftAlone
+		reason = risk.LiftKeepingCase
 	}
 	var ids []risk.ListingID
 	if o.kind == "" {
@@ -87,8 +87,8 @@ func (o *liftOptions) run(cmd *cobra.Command, args []string) error {
 		if err != nil {
 			return err
 		}
-		out := liftedListingsJSON{Lifted: result.changed, Size: result.Size, Ended: result.ended}
-		if reason != risk.LiftError && len(out.Lifted) > 0 {
+		out := liftedListingsJSON{Lifted: result.changed, Size: result.LedgerSize, Ended: result.ended}
+		if reason != risk.LiftWrongReport && len(out.Lifted) > 0 {
 			out.Undo = o.undoArgument(cmd, c, result.ListingOutcomes)
 			if reason == risk.LiftWithdrawn {
 				note(cmd, "%s", inLocale("if a list still names the subject, the next import of that list reports it again; remove it there, too", "如果导入的名单中仍有该主体，下次导入会重新报送；请同时从该名单中删除"))
@@ -99,7 +99,7 @@ func (o *liftOptions) run(cmd *cobra.Command, args []string) error {
 				fmt.Fprintln(w, inLocale("lifted ", "已撤销 ")+shortList(out.Lifted))
 			}
 			if out.Undo != "" {
-				fmt.Fprintf(w, inLocale("to take this back: %s\n", "如需撤回：%s\n"), client.UndoCommand(result.FirstLeaf, result.Size))
+				fmt.Fprintf(w, inLocale("to take this back: %s\n", "如需撤回：%s\n"), client.UndoCommand(result.FirstLeaf, result.LedgerSize))
 			}
 		})
 	})
@@ -115,7 +115,7 @@ func (o *liftOptions) undoArgument(cmd *cobra.Command, c *client.Client, result 
 	if network, err := c.Network(cmd.Context()); err != nil || network.Protocol < client.UndoProtocol {
 		return ""
 	}
-	return fmt.Sprintf("%d-%d", result.FirstLeaf, result.Size)
+	return fmt.Sprintf("%d-%d", result.FirstLeaf, result.LedgerSize)
 }
 
 // findOwnListings returns reporter's current listings for an identifier.

@@ -207,7 +207,7 @@ func (o *undoOptions) countChanges(plan *client.UndoPlan) int {
 
 func (o *undoOptions) send(cmd *cobra.Command, signer *client.Author, plan *client.UndoPlan, total int, out *undoJSON) error {
 	progress := newMeter(cmd, "undo", int64(total))
-	undoRun := &client.UndoRun{To: signer, Progress: progress.update}
+	undoRun := &client.UndoRun{Sender: signer, Progress: progress.update}
 	var result client.UndoResult
 	var err error
 	switch {
@@ -221,7 +221,7 @@ func (o *undoOptions) send(cmd *cobra.Command, signer *client.Author, plan *clie
 		result, err = undoRun.Undo(cmd.Context(), plan, o.isAbuse)
 	}
 	progress.finish()
-	if _, isDrafted := errors.AsType[*client.DraftedError](err); err != nil && !isDrafted {
+	if _, isDrafted := errors.AsType[*client.AddedToDraftError](err); err != nil && !isDrafted {
 		note(cmd, "%s of %s done before the interruption%s; to continue, run: %s", formatCount(result.Done()), formatCount(total), unansweredText(result.Unanswered), o.continueCommand(plan))
 	}
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 )
 
 // knownNames maps reporting ids, the pseudonyms of institutions, to their real names. Only the hub
-// (the network's administrator) and the auditor know the names; see [client.NamedOpening]. Members
+// (the network's administrator) and the auditor know the names; see [client.NamedCommitmentOpening]. Members
 // see labels such as "institution C" instead.
 type knownNames map[string]string
 

@@ -69,8 +69,8 @@ JSON: {"name","raft","api","http","size"}.`,
 	return cmd
 }
 
-// newPutNode returns a PutNode command filled with the node's current values.
-func newPutNode(n *apiv1.Node) (*risk.PutNode, error) {
+// newPutNode returns a NodeRecord command filled with the node's current values.
+func newPutNode(n *apiv1.Node) (*risk.NodeRecord, error) {
 	id, err := risk.ParseID(n.Id)
 	if err != nil {
 		return nil, err
@@ -82,6 +82,6 @@ func newPutNode(n *apiv1.Node) (*risk.PutNode, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &risk.PutNode{Node: id, Name: n.Name, Institution: n.Institution, Raft: n.Raft, API: n.Api, HTTP: n.Http,
+	return &risk.NodeRecord{Node: id, Name: n.Name, Institution: n.Institution, Raft: n.Raft, API: n.Api, HTTP: n.Http,
 		Suffrage: suffrage, LogKey: risk.PublicKey{Algorithm: risk.Ed25519, Bytes: [32]byte(n.LogKey)}}, nil
 }

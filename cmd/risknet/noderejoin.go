@@ -154,7 +154,7 @@ ready. If the command is interrupted, run it again.`,
 			if err != nil {
 				return err
 			}
-			out := &rejoinJSON{Node: cfg.Name, Commands: info.Commands, OwnCommands: make([]missingCommandJSON, len(info.OwnCommands)), Others: info.Others, Done: info.Server != "", SavedDir: info.SavedDir, MissingCommandsFile: info.File, EarlierFiles: info.EarlierFiles}
+			out := &rejoinJSON{Node: cfg.Name, Commands: info.Commands, OwnCommands: make([]missingCommandJSON, len(info.OwnCommands)), Others: info.OtherInstitutions, Done: info.Server != "", SavedDir: info.SavedDir, MissingCommandsFile: info.File, EarlierFiles: info.EarlierFiles}
 			if out.Others == nil {
 				out.Others = []node.MissingCount{}
 			}

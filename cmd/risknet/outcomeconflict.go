@@ -47,7 +47,7 @@ func (o *outcomeOptions) indexOutcomes(file io.ReadSeeker) (fileOutcomes, error)
 // add indexes the outcome on a line and returns the entry for its key. Outcomes with different
 // times have different keys, so they never conflict.
 func (outcomes fileOutcomes) add(o *apiv1.PaymentOutcome, line int) (entry lineOutcome) {
-	key := fmt.Append(nil, o.DecisionId, "/", o.TransactionId, apiv1.EndsAuthorization(o.Result), o.PaidFromMs, "/", o.AtMs)
+	key := fmt.Append(nil, o.DecisionId, "/", o.TransactionId, apiv1.IsAuthorizationResult(o.Result), o.PaidFromMs, "/", o.AtMs)
 	for _, s := range o.Subjects {
 		key = fmt.Append(key, "/", s.Role, s.Kind, s.Value)
 	}

@@ -74,7 +74,7 @@ func (n *partnerNames) find(text string) (string, error) {
 // noteDeparture warns, once per institution, that it is suspended or has left and may never answer.
 func (n *partnerNames) noteDeparture(cmd *cobra.Command, institution string) {
 	if stage := n.departures[institution]; stage != "" {
-		text := explain.Departure(oneLine(institution), stage)
+		text := explain.DepartureWarning(oneLine(institution), stage)
 		note(cmd, "%s", inLocale("warning: "+text.String(), "注意："+text.Chinese()))
 		delete(n.departures, institution)
 	}

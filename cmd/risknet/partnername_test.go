@@ -8,7 +8,7 @@ import (
 )
 
 func TestPartnerIsFoundByItsNamesAndCodes(t *testing.T) {
-	directory := &risk.InstitutionCodes{List: []risk.InstitutionCode{
+	directory := &risk.InstitutionCodes{List: []risk.InstitutionCodeEntry{
 		{Names: []risk.InstitutionName{{Name: "48021000"}, {Name: "JIALIAN"}, {Name: "嘉联支付"}}},
 		{Names: []risk.InstitutionName{{Name: "48022000"}, {Name: "MEMBER-2"}, {Name: "银联商务"}}},
 		{Names: []risk.InstitutionName{{Name: "48023000"}, {Name: "ELSEWHERE"}}},

@@ -65,7 +65,7 @@ func recoverMoreOf(m *node.MissingData) *recoverMoreJSON {
 	if m.Node == "" {
 		return nil
 	}
-	out := &recoverMoreJSON{Node: m.Node, Institution: m.Institution, Size: m.Size, Leaves: m.Leaves, Confirmed: m.Confirmed, Forked: m.Forked}
+	out := &recoverMoreJSON{Node: m.Node, Institution: m.Institution, Size: m.Size, Leaves: m.Leaves, Confirmed: m.Cosigners, Forked: m.Forked}
 	if !m.Since.IsZero() {
 		out.Since = m.Since.UTC().Format(time.RFC3339)
 	}
@@ -76,7 +76,7 @@ func emitRecover(cmd *cobra.Command, name string, done bool, info *node.RecoverI
 	out := &recoverJSON{Server: info.Server, Size: info.Size, Root: info.Root.String(), Index: info.State.Index, Listings: info.Listings,
 		LastTerm: info.Last.Term, LastIndex: info.Last.Index, LogTerm: info.Log.Term, LogIndex: info.Log.Index, StateTerm: info.State.Term,
 		Asked: info.Asked.Nodes, Answered: info.Asked.Answered, Refused: info.Asked.Refused, Live: info.Asked.Live,
-		More: recoverMoreOf(&info.ProvenData), Claimed: recoverMoreOf(&info.ClaimedData), Moved: moveCommand(name, info)}
+		More: recoverMoreOf(&info.MissingData), Claimed: recoverMoreOf(&info.ClaimedData), Moved: moveCommand(name, info)}
 	return emit(cmd, out, func(w io.Writer) { out.print(w, name, done) })
 }
 
@@ -132,7 +132,7 @@ func missingDecisionError(info *node.RecoverInfo, o node.RecoverOptions) error {
 		return nil // already reported, and --yes does not help
 	}
 	holding := "no node that is up proves that it holds more than this one"
-	if m := &info.ProvenData; m.Node != "" {
+	if m := &info.MissingData; m.Node != "" {
 		holding = fmt.Sprintf("%s of %s holds %s leaves, and this node lacks %s of them", m.Node, m.Institution, formatCount(m.Size), formatCount(m.Leaves))
 	}
 	effect := "go on without what others hold"

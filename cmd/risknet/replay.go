@@ -87,7 +87,7 @@ machine.`,
 	o.delay = periodFlag(cmd, "delay", 168*time.Hour, "time from a fraud to its report")
 	o.life = periodFlag(cmd, "life", 28*24*time.Hour, "how long a report is in force")
 	flags.BoolVar(&o.NoAmountRule, "without-amount-rule", false, "leave out the rule for large amounts")
-	flags.Uint16Var(&o.Rest, "rest", 0, "put a case to rest if so many institutions find the place clean, as in the policy; 0 for never")
+	flags.Uint16Var(&o.RestThreshold, "rest", 0, "put a case to rest if so many institutions find the place clean, as in the policy; 0 for never")
 	flags.BoolVar(&o.WatchPayers, "watch-payers", false, "turn on the starter rule unusual-amount-after-sign, which is in shadow otherwise")
 	flags.StringArrayVar(&o.columns, "column", nil, "use column `name=field` of the files: time, customer, terminal, amount, fraud, scenario; FIELD=NAME also works; may be repeated")
 	flags.StringVar(&o.plot, "plot", "", "write a plot to `FILE`, .svg or .png")

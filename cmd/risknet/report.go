@@ -235,7 +235,7 @@ func (o *reportCloseOptions) newSettlement() (*client.SettlementReader, error) {
 		return nil, bilingualUsage("币种 %q 无法识别，请填写 ISO 4217 代码，如 CNY", "currency: %q is not known; use a code of ISO 4217, such as CNY", o.currency)
 	}
 	var err error
-	if settlement.Amounts, err = client.ParseAmounts(o.amounts); err != nil {
+	if settlement.Amounts, err = client.ParseAmountUnit(o.amounts); err != nil {
 		return nil, usageError{err}
 	}
 	if o.rail != "" {
@@ -253,7 +253,7 @@ func (o *reportCloseOptions) addFile(cmd *cobra.Command, settlement *client.Sett
 	}
 	defer file.Close()
 	rows, err := o.table.open(cmd, file, func(in io.Reader, options client.RowOptions) (*client.RowReader, error) {
-		return client.NewRowReader(in, client.SettledRows(options))
+		return client.NewRowReader(in, client.SettlementRowOptions(options))
 	})
 	if err != nil {
 		return err
@@ -285,7 +285,7 @@ func (j *closedDaysJSON) print(w io.Writer) {
 		if day.State == "differs" || strings.HasSuffix(day.State, "corrected") {
 			state += fmt.Sprintf(" (%s of %s before)", formatCount(int(day.Before)), sumsText(day.AmountsBefore))
 		}
-		if day.LacksWalletNames {
+		if day.StoredWithoutWalletNames {
 			state += " (closed without names of wallets; --correct adds them)"
 		}
 		rows = append(rows, table.Row{day.Date, formatCount(int(day.Payments)), sumsText(day.Amounts), state})
@@ -344,7 +344,7 @@ Pages and workbooks have charts. They are in Chinese, unless --lang or LANG sele
 			}
 			openings, err := client.LoadOpenings(openingsFile(cmd))
 			if err == nil {
-				err = client.AddMembersWithoutDays(cmd.Context(), c, month, openings, wallclock.Now())
+				err = client.AddMembersWithoutFigures(cmd.Context(), c, month, openings, wallclock.Now())
 			}
 			if err != nil {
 				return err

@@ -61,7 +61,7 @@ country, payer_country, wallet_name and currency, as in the files of risknet rep
 }
 
 func openEarlierTotals(in io.Reader, options client.RowOptions) (*client.RowReader, error) {
-	return client.NewRowReader(in, client.EarlierTotalsRows(options))
+	return client.NewRowReader(in, client.EarlierTotalsRowOptions(options))
 }
 
 // readTotals reads the file into o.totals, and returns the rows that cannot be read.

@@ -20,13 +20,13 @@ func findReporterIDs(cmd *cobra.Command, c *client.Client, name string) (ids []s
 	if err != nil {
 		return nil, false, err
 	}
-	openings = slices.DeleteFunc(openings, func(o client.NamedOpening) bool { return o.Name != name })
+	openings = slices.DeleteFunc(openings, func(o client.NamedCommitmentOpening) bool { return o.Name != name })
 	if len(openings) == 0 {
 		return nil, false, nil
 	}
 	institutions, err := c.Institutions(cmd.Context())
 	for _, institution := range institutions {
-		if slices.ContainsFunc(openings, func(o client.NamedOpening) bool { return o.Matches(institution) }) {
+		if slices.ContainsFunc(openings, func(o client.NamedCommitmentOpening) bool { return o.Matches(institution) }) {
 			ids = append(ids, institution.Reporter)
 		}
 	}

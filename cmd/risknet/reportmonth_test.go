@@ -96,7 +96,7 @@ func TestHubMonthReportSumsAllMembers(t *testing.T) {
 	hub, now := newNode("hub"), time.Date(2027, 1, 1, 8, 0, 0, 0, time.Local)
 	for i := range files {
 		settlement := &client.SettlementReader{Currency: "CNY", Several: true, Reject: func(line int, err error) { t.Fatalf("line %d: %v", line, err) }}
-		rows, err := client.NewRowReader(&files[i], client.SettledRows(client.RowOptions{Format: client.FormatCSV}))
+		rows, err := client.NewRowReader(&files[i], client.SettlementRowOptions(client.RowOptions{Format: client.FormatCSV}))
 		if err == nil {
 			err = settlement.ReadPayments(rows)
 		}

@@ -78,7 +78,7 @@ JSON: {"file","code","missing","size"}.`,
 func (o *rescueOptions) writeRequest(cmd *cobra.Command) error {
 	var keys []risk.PublicKey
 	for _, file := range o.keys {
-		key, err := client.LoadEitherKey(file)
+		key, err := client.PublicKeyFromPEMFile(file)
 		if err != nil {
 			return fmt.Errorf("key: %w", err)
 		}

@@ -49,7 +49,7 @@ also change the bound of the set in force.`,
 				return err
 			}
 			if *stopLimit != percentage(risk.DefaultStopLimit) || version == sets.Active && cmd.Flags().Changed("may-stop") {
-				params := &risk.StageRules{Version: version, Stage: risk.RulesEverywhere, StopLimit: uint32(*stopLimit)}
+				params := &risk.SetRulesStage{Version: version, Stage: risk.RulesEverywhere, StopLimitPPM: uint32(*stopLimit)}
 				return changeRulesStage(cmd, c, signer, sets, params, *yes)
 			}
 			trial := previewRules(cmd, c, signer, sets, version, *stopLimit)

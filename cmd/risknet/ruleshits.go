@@ -130,7 +130,7 @@ func (h *hitsJSON) print(w io.Writer) {
 		}
 	}
 	if len(rulesWithFewHits) > 0 {
-		fmt.Fprintln(w, explain.FewMeans)
+		fmt.Fprintln(w, explain.ExplanationOfFew)
 	}
 	h.printStaged(w)
 	h.printRefusals(w)

@@ -56,7 +56,7 @@ all payments. ended is another set, whose stage the command has ended.`,
 		}
 		switch {
 		case params.Stage == risk.RulesAtSomeInstitutions || params.Stage == risk.RulesEverywhere:
-			params.StopLimit = uint32(*stopLimit)
+			params.StopLimitPPM = uint32(*stopLimit)
 		case cmd.Flags().Changed("may-stop"):
 			return usagef("may-stop: works only with a rule set that comes into force; leave it out for %s", args[1])
 		}
@@ -76,23 +76,23 @@ all payments. ended is another set, whose stage the command has ended.`,
 
 // parseStage parses a rollout stage: "shadow", "everywhere", "off", or a list of the institutions
 // at which the set becomes active.
-func parseStage(words []string) (*risk.StageRules, error) {
+func parseStage(words []string) (*risk.SetRulesStage, error) {
 	stages := map[string]risk.RulesStage{"off": risk.RulesNotStaged, "shadow": risk.RulesInShadow, "everywhere": risk.RulesEverywhere}
 	for _, word := range words {
 		if stage, ok := stages[strings.ToLower(word)]; ok {
 			if len(words) > 1 {
 				return nil, usagef("stage: %s cannot be used with other words; leave them out", word)
 			}
-			return &risk.StageRules{Stage: stage}, nil
+			return &risk.SetRulesStage{Stage: stage}, nil
 		}
 	}
 	names := slices.Clone(words)
 	slices.Sort(names)
-	return &risk.StageRules{Stage: risk.RulesAtSomeInstitutions, Institutions: slices.Compact(names)}, nil
+	return &risk.SetRulesStage{Stage: risk.RulesAtSomeInstitutions, Institutions: slices.Compact(names)}, nil
 }
 
 // changeRulesStage asks for confirmation and moves a rule set to a rollout stage.
-func changeRulesStage(cmd *cobra.Command, c *client.Client, signer *client.Author, sets *apiv1.RuleSetsResponse, params *risk.StageRules, yes bool) error {
+func changeRulesStage(cmd *cobra.Command, c *client.Client, signer *client.Author, sets *apiv1.RuleSetsResponse, params *risk.SetRulesStage, yes bool) error {
 	if err := requireProtocol(cmd, c, firstProtocolWithStages, fmt.Sprintf("use risknet rules activate %d without --may-stop", params.Version)); err != nil {
 		return err
 	}
@@ -110,7 +110,7 @@ func changeRulesStage(cmd *cobra.Command, c *client.Client, signer *client.Autho
 	if err != nil {
 		return err
 	}
-	out := ruleStageJSON{Version: params.Version, Stage: params.Stage.String(), Institutions: params.Institutions, MayStop: float64(params.StopLimit) / 10_000, InForce: sets.Active, Ended: displacedVersion(sets, params.Version), Size: receipt.Leaf + 1}
+	out := ruleStageJSON{Version: params.Version, Stage: params.Stage.String(), Institutions: params.Institutions, MayStop: float64(params.StopLimitPPM) / 10_000, InForce: sets.Active, Ended: displacedVersion(sets, params.Version), Size: receipt.Leaf + 1}
 	if params.Stage == risk.RulesEverywhere {
 		out.InForce = params.Version
 		if current, err := c.RuleSets(cmd.Context()); err == nil && current.Active == params.Version {
@@ -141,8 +141,8 @@ func verifyInstitutions(cmd *cobra.Command, c *client.Client, institutions []str
 
 // stageQuestion returns the confirmation prompt for a stage change. If the new stage activates the
 // set at any institution, stageQuestion first prints what would change.
-func stageQuestion(cmd *cobra.Command, c *client.Client, signer *client.Author, sets *apiv1.RuleSetsResponse, params *risk.StageRules) (string, error) {
-	stopLimit, warning := percentage(params.StopLimit), displacementWarning(sets, params.Version)
+func stageQuestion(cmd *cobra.Command, c *client.Client, signer *client.Author, sets *apiv1.RuleSetsResponse, params *risk.SetRulesStage) (string, error) {
+	stopLimit, warning := percentage(params.StopLimitPPM), displacementWarning(sets, params.Version)
 	switch {
 	case params.Stage == risk.RulesNotStaged:
 		return fmt.Sprintf("Stop running rule set %d, on every node?", params.Version), nil

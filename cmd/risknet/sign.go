@@ -171,7 +171,7 @@ func (d *openedDraft) describe(cmd *cobra.Command, subjects []string) error {
 		return fmt.Errorf("draft: %s %w", d.file, err)
 	}
 	signed, missing := d.draft.Signers()
-	_, comment := client.ParseOpenings(d.draft.Comment)
+	_, comment := client.ParseCommitmentOpenings(d.draft.Comment)
 	d.out = draftJSON{File: d.file, Author: explainer.NameInstitution(d.draft.Author()).String(), Comment: comment, Commands: []commandEffectJSON{},
 		SignedBy: idTexts(signed), ToSign: idTexts(missing), EndsAt: timeText(d.draft.EndsAt().UnixMilli())}
 	for i := range effects {

@@ -151,8 +151,8 @@ func noteSkippedRows(cmd *cobra.Command, rows *client.RowReader) {
 	for _, reason := range slices.SortedFunc(maps.Keys(skipped), func(a, b string) int { return cmp.Or(skipped[b]-skipped[a], strings.Compare(a, b)) }) {
 		note(cmd, "left out (%s): %s", formatCount(skipped[reason]), reason)
 	}
-	if len(rows.UnknownStates) > 0 {
-		note(cmd, "not known as a state, so these rows are not left out: %s", strings.Join(rows.UnknownStates, ", "))
+	if len(rows.UnknownStatusValues) > 0 {
+		note(cmd, "not known as a state, so these rows are not left out: %s", strings.Join(rows.UnknownStatusValues, ", "))
 	}
 }
 

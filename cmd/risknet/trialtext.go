@@ -160,7 +160,7 @@ func (t *trialJSON) print(w io.Writer) {
 	t.Stopped.printBreakdown(w, "would stop")
 	t.Released.printBreakdown(w, "would let through")
 	if t.Stopped.Few+t.Stopped.ConfirmedGood.Few+t.Released.Few > 0 {
-		fmt.Fprintln(w, explain.FewMeans)
+		fmt.Fprintln(w, explain.ExplanationOfFew)
 	}
 	if len(t.Examples) == 0 {
 		return

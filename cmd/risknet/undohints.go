@@ -26,7 +26,7 @@ type undoneImportJSON struct {
 func newUndoHintsJSON(plan *client.UndoPlan) undoHintsJSON {
 	out := undoHintsJSON{Imports: []undoneImportJSON{}, UndoFirst: []string{}, RepeatedReports: plan.RepeatedReports}
 	for _, entry := range plan.Imports {
-		out.Imports = append(out.Imports, undoneImportJSON{fmt.Sprintf("%d-%d", entry.From, entry.To), entry.At.UTC().Format(time.RFC3339), entry.Listings})
+		out.Imports = append(out.Imports, undoneImportJSON{fmt.Sprintf("%d-%d", entry.From, entry.To), entry.At.UTC().Format(time.RFC3339), entry.ChangedReports})
 	}
 	for _, entry := range plan.UndoFirst {
 		out.UndoFirst = append(out.UndoFirst, fmt.Sprintf("%d-%d", entry.From, entry.To))
@@ -44,7 +44,7 @@ func printImports(w io.Writer, plan *client.UndoPlan) {
 			fmt.Fprintf(w, inLocale("and %s more imports and reports, the last one at %s\n", "另有 %s 次导入或报送，最后一次在 %s\n"), formatCount(remaining), timeWithZone(plan.Imports[len(plan.Imports)-1].At))
 			return
 		}
-		fmt.Fprintf(w, inLocale("%s, %s ago: changes of %s\n", "%s（%s前）：变更 %s 条名单记录\n"), timeWithZone(item.At), shortDuration(now.Sub(item.At)), inLocale(countText(item.Listings, "listing"), formatCount(item.Listings)))
+		fmt.Fprintf(w, inLocale("%s, %s ago: changes of %s\n", "%s（%s前）：变更 %s 条名单记录\n"), timeWithZone(item.At), shortDuration(now.Sub(item.At)), inLocale(countText(item.ChangedReports, "listing"), formatCount(item.ChangedReports)))
 	}
 }
 

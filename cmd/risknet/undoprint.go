@@ -48,7 +48,7 @@ func (out *undoJSON) withoutChanges() *undoJSON {
 
 // applyResult replaces the predicted counts with the actual result.
 func (out *undoJSON) applyResult(result client.UndoResult) {
-	out.Ended, out.Restored, out.Returned, out.Size = result.Ended, result.Restored, result.Returned, result.Size
+	out.Ended, out.Restored, out.Returned, out.Size = result.Ended, result.Restored, result.Reinstated, result.LedgerSize
 	out.Unchanged += result.Unchanged
 	for refusal, n := range result.Refused {
 		out.Left[refusal.String()] += n
@@ -130,9 +130,9 @@ func (o *undoOptions) printResult(w io.Writer, result *client.UndoResult) {
 	case o.resume:
 		fmt.Fprintf(w, inLocale("%s in force again", "已恢复 %s 条"), formatCount(result.Ended))
 	default:
-		fmt.Fprintf(w, inLocale("%s ended, %s restored, %s in force again", "已终止 %s 条，恢复原内容 %s 条，重新生效 %s 条"), formatCount(result.Ended), formatCount(result.Restored), formatCount(result.Returned))
+		fmt.Fprintf(w, inLocale("%s ended, %s restored, %s in force again", "已终止 %s 条，恢复原内容 %s 条，重新生效 %s 条"), formatCount(result.Ended), formatCount(result.Restored), formatCount(result.Reinstated))
 	}
-	fmt.Fprintf(w, inLocale(" (ledger size %d)\n", "（账本大小 %d）\n"), result.Size)
+	fmt.Fprintf(w, inLocale(" (ledger size %d)\n", "（账本大小 %d）\n"), result.LedgerSize)
 	for _, refusal := range slices.Sorted(maps.Keys(result.Refused)) {
 		texts, ok := undoRefusals[refusal]
 		if !ok {

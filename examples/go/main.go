@@ -67,7 +67,7 @@ func check(node *ask.Client, transaction string, amountFen int64, merchant strin
 	if answer.Stale {
 		text += "; the node has lost touch with the others"
 	}
-	if answer.Unenforced {
+	if answer.AdvisoryOnly {
 		text += "; your institution is not in production yet or is suspended: ignore this answer"
 	}
 	return text

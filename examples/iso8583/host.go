@@ -73,8 +73,8 @@ func (h *host) decide(p *payment) verdict {
 		log.Printf("%q: step_up, because %v", p.Reference, err)
 		return verdict{Code: verifyPayer}
 	}
-	log.Printf("%q: %s, decision %s, stale %t, unenforced %t", p.Reference, answer.Advice, answer.DecisionID, answer.Stale, answer.Unenforced)
-	if answer.Unenforced { // the institution is in its trial phase or suspended, so ignore the advice
+	log.Printf("%q: %s, decision %s, stale %t, unenforced %t", p.Reference, answer.Advice, answer.DecisionID, answer.Stale, answer.AdvisoryOnly)
+	if answer.AdvisoryOnly { // the institution is in its trial phase or suspended, so ignore the advice
 		return h.systems.authorize(p)
 	}
 	switch answer.Advice {

@@ -31,9 +31,9 @@ type Fraud struct {
 	// suspicious if it was fraudulent, or if it had an unusual amount and is not known to be
 	// legitimate.
 	OtherFrauds []int64
-	// LacksAnswers is set if the node has deleted its answers to some checks of the payer's payments
+	// HasDeletedRecords is set if the node has deleted its answers to some checks of the payer's payments
 	// within [Window].
-	LacksAnswers bool
+	HasDeletedRecords bool
 }
 
 // Finding is the content of a report about a place, with the reason for it.
@@ -42,8 +42,8 @@ type Finding struct {
 	// Code is the risk code. It is zero if every fraud had an unusual amount, because such a fraud
 	// points to a stolen card and says nothing about the place.
 	Code uint16
-	// Tier is the strength of the evidence, from 0 for a suspicion to 3 for a judgment.
-	Tier risk.Tier
+	// EvidenceTier is the strength of the evidence, from 0 for a suspicion to 3 for a judgment.
+	EvidenceTier risk.Tier
 	// From and To are the times of the first and the last fraud, in Unix milliseconds.
 	From, To int64
 }
@@ -71,11 +71,11 @@ func Find(frauds []Fraud, isReportedByOthers bool, caseLifetime int64) Finding {
 				cardFinding = Finding{Reason: reason, Code: PlaceCode, From: f.At, To: f.At}
 			}
 		case placeFinding.From == 0 || caseLifetime != 0 && f.At >= placeFinding.From+caseLifetime:
-			placeFinding = Finding{Reason: reason, Code: PlaceCode, Tier: reason.tier(), From: f.At, To: f.At}
+			placeFinding = Finding{Reason: reason, Code: PlaceCode, EvidenceTier: reason.tier(), From: f.At, To: f.At}
 		default:
 			placeFinding.To = f.At
-			if reason.tier() > placeFinding.Tier {
-				placeFinding.Reason, placeFinding.Tier = reason, reason.tier()
+			if reason.tier() > placeFinding.EvidenceTier {
+				placeFinding.Reason, placeFinding.EvidenceTier = reason, reason.tier()
 			}
 		}
 	}
@@ -95,8 +95,8 @@ func (f *Fraud) reason(isReportedByOthers bool) Reason {
 		return MisusedElsewhere
 	case isReportedByOthers:
 		return ReportedByOthers
-	case f.LacksAnswers:
-		return AnswersMissing
+	case f.HasDeletedRecords:
+		return RecordsDeleted
 	}
 	return MisusedOnlyHere
 }

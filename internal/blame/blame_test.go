@@ -23,7 +23,7 @@ func TestFindBlamesTheCardOrThePlace(t *testing.T) {
 		return Fraud{At: daysToMillis(d)[0], OtherFrauds: daysToMillis(elsewhere...)}
 	}
 	unusualFraudOn := func(d int64) Fraud { f := fraudOn(d); f.HasUnusualAmount = true; return f }
-	incompleteFraudOn := func(d int64) Fraud { f := fraudOn(d); f.LacksAnswers = true; return f }
+	incompleteFraudOn := func(d int64) Fraud { f := fraudOn(d); f.HasDeletedRecords = true; return f }
 	for name, c := range map[string]struct {
 		frauds             []Fraud
 		isReportedByOthers bool
@@ -39,7 +39,7 @@ func TestFindBlamesTheCardOrThePlace(t *testing.T) {
 		"the card was misused elsewhere":                              {[]Fraud{fraudOn(3, 10)}, false, MisusedElsewhere, 44, 0, 3, 3},
 		"the card was misused elsewhere, and others report the place": {[]Fraud{fraudOn(3, 10)}, true, ReportedByOthers, 44, 2, 3, 3},
 		"the card was misused elsewhere long before":                  {[]Fraud{fraudOn(20, 1)}, false, MisusedOnlyHere, 44, 2, 20, 20},
-		"some records of the card are missing":                        {[]Fraud{incompleteFraudOn(1)}, false, AnswersMissing, 44, 1, 1, 1},
+		"some records of the card are missing":                        {[]Fraud{incompleteFraudOn(1)}, false, RecordsDeleted, 44, 1, 1, 1},
 		"records are missing for the first card only":                 {[]Fraud{incompleteFraudOn(1), fraudOn(2)}, false, MisusedOnlyHere, 44, 2, 1, 2},
 		"one fraud blames the card, and two blame the place":          {[]Fraud{fraudOn(1, 2), fraudOn(5), unusualFraudOn(6), fraudOn(8)}, false, MisusedOnlyHere, 44, 2, 5, 8},
 		// Frauds at one place form a case. Here, a case ends 28 days after its first fraud.

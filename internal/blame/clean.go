@@ -19,9 +19,9 @@ const (
 type StoppedPayment struct {
 	At    int64  // time of the payment, in Unix milliseconds
 	Payer string // identifies the payer
-	// Usual is set if the amount is typical of the payer; see [IsUsualAmount].
-	Usual   bool
-	Outcome Outcome
+	// HasUsualAmount is set if the amount is typical of the payer; see [IsUsualAmount].
+	HasUsualAmount bool
+	Outcome        Outcome
 }
 
 // IsUsualAmount reports whether an amount is large enough to be typical of the cardholder. payments
@@ -48,20 +48,20 @@ func IsClean(payments []StoppedPayment, lastFraudAt int64) bool {
 			}
 		case p.Outcome == OutcomeFraud:
 			return false // a new fraud that is not reported yet
-		case p.Outcome == OutcomeGood && p.Usual:
+		case p.Outcome == OutcomeGood && p.HasUsualAmount:
 			goodPayers[p.Payer] = true
 		}
 	}
 	return len(goodPayers)*frauds >= earlierPayments
 }
 
-// minFrauds is the minimum number of frauds for a reliable percentile in [DisputeTime].
+// minFrauds is the minimum number of frauds for a reliable percentile in [DiscoveryDelay].
 const minFrauds = 10
 
-// DisputeTime estimates how long cardholders take to dispute a fraud. It returns the 90th percentile of
+// DiscoveryDelay estimates how long cardholders take to dispute a fraud. It returns the 90th percentile of
 // delays. Each delay is the time from a fraud until the institution learned of it. ok is false if there
 // are too few delays.
-func DisputeTime(delays []time.Duration) (percentile time.Duration, ok bool) {
+func DiscoveryDelay(delays []time.Duration) (percentile time.Duration, ok bool) {
 	if len(delays) < minFrauds {
 		return 0, false
 	}

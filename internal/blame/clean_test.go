@@ -7,10 +7,10 @@ import (
 
 func TestIsClean(t *testing.T) {
 	newPayment := func(at int64, payer string, outcome Outcome) StoppedPayment {
-		return StoppedPayment{At: at, Payer: payer, Usual: true, Outcome: outcome}
+		return StoppedPayment{At: at, Payer: payer, HasUsualAmount: true, Outcome: outcome}
 	}
 	small := newPayment(11, "a", OutcomeGood)
-	small.Usual = false
+	small.HasUsualAmount = false
 	for name, c := range map[string]struct {
 		payments []StoppedPayment
 		want     bool
@@ -39,10 +39,10 @@ func TestDisputeTimeIs90thPercentile(t *testing.T) {
 	for days := range 20 {
 		delays = append(delays, time.Duration(20-days)*24*time.Hour)
 	}
-	if within, ok := DisputeTime(delays); !ok || within != 18*24*time.Hour {
+	if within, ok := DiscoveryDelay(delays); !ok || within != 18*24*time.Hour {
 		t.Errorf("got %s, %t; want 18 days, true", within, ok)
 	}
-	if _, ok := DisputeTime(delays[:9]); ok {
+	if _, ok := DiscoveryDelay(delays[:9]); ok {
 		t.Error("got a dispute time for nine frauds, want none")
 	}
 }

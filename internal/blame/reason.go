@@ -11,9 +11,9 @@ const (
 	// MisusedElsewhere blames the card: it was also misused at another place, and no other
 	// institution has reported this place.
 	MisusedElsewhere
-	// AnswersMissing blames the place, with less certainty. The node has deleted its answers to some
+	// RecordsDeleted blames the place, with less certainty. The node has deleted its answers to some
 	// checks of the card's other payments.
-	AnswersMissing
+	RecordsDeleted
 	// MisusedOnlyHere blames the place: the card had no fraudulent or unusual payment anywhere
 	// else.
 	MisusedOnlyHere
@@ -27,7 +27,7 @@ func (r Reason) tier() risk.Tier {
 	switch r {
 	case MisusedOnlyHere, ReportedByOthers:
 		return 2
-	case AnswersMissing:
+	case RecordsDeleted:
 		return 1
 	}
 	return 0
@@ -36,7 +36,7 @@ func (r Reason) tier() risk.Tier {
 var reasons = [...]struct{ english, chinese string }{
 	AmountUnusual:    {"the card is to blame: the amount was unusual for the payer", "问题在卡：金额超出付款人习惯"},
 	MisusedElsewhere: {"the card is to blame: it was misused elsewhere too, and no other institution reports this place", "问题在卡：该卡在别处也有异常，且无其他机构报送此处"},
-	AnswersMissing:   {"the place is probably to blame: nothing else is known of the card, but some records of its payments were deleted", "问题可能在此处：未见该卡其他异常，但部分应答已不再保留"},
+	RecordsDeleted:   {"the place is probably to blame: nothing else is known of the card, but some records of its payments were deleted", "问题可能在此处：未见该卡其他异常，但部分应答已不再保留"},
 	MisusedOnlyHere:  {"the place is to blame: nothing else is known against the card", "问题在此处：未见该卡其他异常"},
 	ReportedByOthers: {"the place is to blame: another institution reports it too", "问题在此处：其他机构也已报送"},
 }

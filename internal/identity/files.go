@@ -13,9 +13,9 @@ import (
 // may be replaced while a program uses them.
 type Files struct {
 	CA, Certificate, Key string
-	// Programs is the optional file with the CAs that the institution uses for its own client
+	// ProgramCAs is the optional file with the CAs that the institution uses for its own client
 	// programs.
-	Programs string
+	ProgramCAs string
 	// Prefix is prepended to setting names such as "ca" and "key" in errors.
 	Prefix string
 }
@@ -36,7 +36,7 @@ type fileVersion struct {
 }
 
 func (f *Files) versions() (versions [4]fileVersion) {
-	for i, file := range []string{f.CA, f.Certificate, f.Key, f.Programs} {
+	for i, file := range []string{f.CA, f.Certificate, f.Key, f.ProgramCAs} {
 		if info, err := os.Stat(file); err == nil {
 			versions[i] = fileVersion{info.ModTime(), info.Size()}
 		}
@@ -65,12 +65,12 @@ func (f *Files) Read() (*Bundle, error) {
 
 func (f *Files) readPrograms(b *Bundle, ca []byte) error {
 	b.allCAs = b.CAs
-	if f.Programs == "" {
+	if f.ProgramCAs == "" {
 		return nil
 	}
 	networkCAs, err := parseCertificates(ca)
 	if err == nil {
-		b.programs, err = readProgramCAs(f.Programs, networkCAs)
+		b.programs, err = readProgramCAs(f.ProgramCAs, networkCAs)
 	}
 	if err != nil {
 		return fmt.Errorf("%sprograms: %w", f.Prefix, err)

@@ -36,9 +36,9 @@ func (e *CertificateError) Chinese() string {
 	return "配置文件中的证书即将到期（" + e.EndsAt.UTC().Format(time.DateOnly) + "）：请向清算机构申请新证书"
 }
 
-// OwnFiles holds a long-running client's own certificate, key and trusted CAs, and reloads them
+// ClientTLSFiles holds a long-running client's own certificate, key and trusted CAs, and reloads them
 // when the files change.
-type OwnFiles struct {
+type ClientTLSFiles struct {
 	Files
 
 	mu          sync.Mutex
@@ -47,18 +47,18 @@ type OwnFiles struct {
 }
 
 // OpenOwnFiles reads the files. An error includes the name of the bad file.
-func OpenOwnFiles(files Files) (*OwnFiles, error) {
+func OpenOwnFiles(files Files) (*ClientTLSFiles, error) {
 	b, err := files.Read()
 	if err != nil {
 		return nil, err
 	}
-	return &OwnFiles{Files: files, current: b}, nil
+	return &ClientTLSFiles{Files: files, current: b}, nil
 }
 
 // Current returns the content of the files, reloading them if they have changed. It keeps the
 // previous content while the new files are unusable, for example because only one has been replaced
 // so far.
-func (f *OwnFiles) Current() *Bundle {
+func (f *ClientTLSFiles) Current() *Bundle {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if !f.Changed(f.current) {
@@ -77,7 +77,7 @@ func (f *OwnFiles) Current() *Bundle {
 }
 
 // GetCertificate returns the certificate for a handshake, or an error if the certificate has expired.
-func (f *OwnFiles) GetCertificate(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+func (f *ClientTLSFiles) GetCertificate(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
 	b := f.Current()
 	if expiry := b.Certificate.Leaf.NotAfter; !time.Now().Before(expiry) {
 		f.mu.Lock()

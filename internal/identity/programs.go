@@ -129,7 +129,7 @@ func (c *Credentials) Caller(state tls.ConnectionState) Identity {
 		return Identity{}
 	}
 	id, err := FromCertificate(state.PeerCertificates[0])
-	if err != nil && c.files.Programs != "" {
+	if err != nil && c.files.ProgramCAs != "" {
 		return c.programIdentity(state.PeerCertificates[0])
 	}
 	return id

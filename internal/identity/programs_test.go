@@ -85,8 +85,8 @@ func (ca *institutionCA) revocationList(serials ...*big.Int) []byte {
 func (testNet *network) newNodeWithPrograms(file ...[]byte) *Credentials {
 	testNet.t.Helper()
 	files := testNet.credentials("n1").files
-	files.Programs = filepath.Join(testNet.t.TempDir(), "programs.pem")
-	writeFile(testNet.t, files.Programs, file...)
+	files.ProgramCAs = filepath.Join(testNet.t.TempDir(), "programs.pem")
+	writeFile(testNet.t, files.ProgramCAs, file...)
 	creds, err := Load(files, func(listener Listener) []string {
 		if listener == "raft" {
 			return []string{RoleNode}
@@ -201,7 +201,7 @@ func TestRevokedProgramIsDisconnected(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			writeFile(t, creds.files.Programs, newFileContent(testNet, ca, stolen)...)
+			writeFile(t, creds.files.ProgramCAs, newFileContent(testNet, ca, stolen)...)
 			reload(t, creds)
 			_ = openConn.SetReadDeadline(time.Now().Add(await.Patience))
 			if _, err := openConn.Read(make([]byte, 1)); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
@@ -232,7 +232,7 @@ func TestInvalidProgramFilesAreRefused(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			creds := testNet.newNodeWithPrograms(ca.pem())
-			writeFile(t, creds.files.Programs, c.file)
+			writeFile(t, creds.files.ProgramCAs, c.file)
 			if changed, err := creds.Reload(); changed || err == nil || !strings.Contains(err.Error(), c.want) || !strings.HasPrefix(err.Error(), "tls.programs: ") {
 				t.Errorf("Reload() = %v, %v; want %q", changed, err, c.want)
 			}
@@ -242,7 +242,7 @@ func TestInvalidProgramFilesAreRefused(t *testing.T) {
 		})
 	}
 	files := testNet.credentials("n1").files
-	files.Programs = filepath.Join(t.TempDir(), "none.pem")
+	files.ProgramCAs = filepath.Join(t.TempDir(), "none.pem")
 	if _, err := Load(files, nil); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("missing file: got %v, want ErrNotExist", err)
 	}

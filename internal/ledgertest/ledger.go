@@ -48,8 +48,8 @@ func New(t testing.TB) *Ledger {
 	return &Ledger{t: t, At: time.UnixMilli(1_750_000_000_000), Hub: newAuthor('h', 2), Members: [2]Author{newAuthor('a', 1), newAuthor('b', 1)}}
 }
 
-// Found founds a new network and admits its members. secret is the first key for hashing identifiers.
-func (l *Ledger) Found(secret [32]byte) {
+// CreateNetwork founds a new network and admits its members. secret is the first key for hashing identifiers.
+func (l *Ledger) CreateNetwork(secret [32]byte) {
 	l.t.Helper()
 	l.Network = l.Apply(l.Hub, &risk.FoundNetwork{Name: "net", Origin: "net.example/log", Protocol: risk.ProtocolVersion, Threshold: 2,
 		HubKeys: []risk.PublicKey{l.Hub.Public(0), l.Hub.Public(1)}, EpochKey: risk.CommitEpochKey(secret)}, nil, nil)
@@ -92,7 +92,7 @@ func (l *Ledger) Report(author Author, level risk.Level, phones ...risk.Token) r
 	var items []risk.Item
 	var bodies []risk.Body
 	for _, phone := range phones {
-		content := risk.ListingBody{Token: phone, Epoch: 1, Part: risk.PartSuspect, Action: risk.Deny, Purposes: risk.AllPurposes, Tier: 2}
+		content := risk.ListingBody{Token: phone, Epoch: 1, Part: risk.CaseRoleSuspect, Action: risk.Deny, Purposes: risk.AllPurposes, Tier: 2}
 		data, err := content.Encode()
 		if err != nil {
 			l.t.Fatal(err)

@@ -23,7 +23,7 @@ type lastStatus struct {
 }
 
 // RecordStatus records the result of a status request. status is nil if the node did not respond.
-func (l *LastAlarms) RecordStatus(record *risk.PutNode, status *apiv1.NodeStatusResponse) {
+func (l *LastAlarms) RecordStatus(record *risk.NodeRecord, status *apiv1.NodeStatusResponse) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.nodes == nil {
@@ -39,11 +39,11 @@ func (l *LastAlarms) RecordStatus(record *risk.PutNode, status *apiv1.NodeStatus
 }
 
 // RemoveOthers drops all nodes that are not in records.
-func (l *LastAlarms) RemoveOthers(records []*risk.PutNode) {
+func (l *LastAlarms) RemoveOthers(records []*risk.NodeRecord) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for id := range l.nodes {
-		if !slices.ContainsFunc(records, func(r *risk.PutNode) bool { return r.Node == id }) {
+		if !slices.ContainsFunc(records, func(r *risk.NodeRecord) bool { return r.Node == id }) {
 			delete(l.nodes, id)
 		}
 	}

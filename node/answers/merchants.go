@@ -12,7 +12,7 @@ import (
 // AnswersAbout returns the institution's stored answers to payment checks, for each transaction id.
 // It searches this node and siblings, which are other nodes of the institution. Unreachable nodes
 // are skipped.
-func (s *Service) AnswersAbout(ctx context.Context, siblings []*risk.PutNode, transactions []string) (found [][]*apiv1.Decision, err error) {
+func (s *Service) AnswersAbout(ctx context.Context, siblings []*risk.NodeRecord, transactions []string) (found [][]*apiv1.Decision, err error) {
 	for batch := range slices.Chunk(transactions, maxBatchSize) {
 		payments := make([]*apiv1.PaymentOutcome, len(batch))
 		for i, id := range batch {
@@ -38,10 +38,10 @@ func (s *Service) AnswersAbout(ctx context.Context, siblings []*risk.PutNode, tr
 	return found, nil
 }
 
-// NewestAnswersNaming returns one page of the institution's newest stored answers that mention a
+// NewestDecisionsAbout returns one page of the institution's newest stored answers that mention a
 // subject. It searches this node and siblings. The subject must be identified by its tokens (keyed
 // hashes).
-func (s *Service) NewestAnswersNaming(ctx context.Context, siblings []*risk.PutNode, subject *apiv1.Subject) (found []*apiv1.Decision, err error) {
+func (s *Service) NewestDecisionsAbout(ctx context.Context, siblings []*risk.NodeRecord, subject *apiv1.Subject) (found []*apiv1.Decision, err error) {
 	req := &apiv1.ListDecisionsRequest{Subject: subject, ThisNode: true, Institution: s.Institution()}
 	pages, _, err := callNodes(ctx, s, siblings, func(ctx context.Context, c apiv1.DecisionsClient) (*apiv1.ListDecisionsResponse, error) {
 		return c.ListDecisions(ctx, req)

@@ -51,7 +51,7 @@ func Open(e *env.Env, checkWritable func() error, keys *serving.Keys) (*Service,
 		s.Archive = decisions.NewArchive(logs, e.Config.Name, func() int64 { return e.Now().UnixMilli() }, serving.ContainsPersonalIdentifier)
 	}
 	// c.Allowed is the maximum number of "allow" answers that are stored per second.
-	s.Recorder = decisions.NewRecorder(decisions.NodePartOf(e.ID), s.logs, c.Allowed)
+	s.Recorder = decisions.NewRecorder(decisions.NodeIDPrefixOf(e.ID), s.logs, c.Allowed)
 	return s, nil
 }
 

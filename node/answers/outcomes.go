@@ -32,7 +32,7 @@ const maxBatchSize = 1_000
 // outcome's payment. It then forwards the outcomes with the ids of those answers, a form that nodes
 // of earlier releases understand too.
 func (s *Service) ReportOutcomes(ctx context.Context, req *apiv1.ReportOutcomesRequest) (*apiv1.ReportOutcomesResponse, error) {
-	caller, err := s.Asker(ctx, req.Institution, req.ThisNode) // identifies and authorizes the caller
+	caller, err := s.IdentifyRequester(ctx, req.Institution, req.ThisNode) // identifies and authorizes the caller
 	if err != nil {
 		return nil, err
 	}
@@ -46,7 +46,7 @@ func (s *Service) ReportOutcomes(ctx context.Context, req *apiv1.ReportOutcomesR
 		return nil, err
 	}
 	response := &apiv1.ReportOutcomesResponse{Results: make([]*apiv1.PaymentOutcomeResult, len(req.Outcomes))}
-	var siblings []*risk.PutNode
+	var siblings []*risk.NodeRecord
 	if !caller.OnlyThisNode {
 		if siblings, err = s.Siblings(); err != nil {
 			return nil, err
@@ -134,7 +134,7 @@ func (s *Service) recordLocally(ctx context.Context, outcomes []*apiv1.PaymentOu
 
 // findPayments asks the other nodes for their answers that have the same transaction id as one of
 // the outcomes.
-func (s *Service) findPayments(ctx context.Context, siblings []*risk.PutNode, outcomes []*apiv1.PaymentOutcome, institution string) (peerAnswers decisions.PeerAnswers, unreachable []string, err error) {
+func (s *Service) findPayments(ctx context.Context, siblings []*risk.NodeRecord, outcomes []*apiv1.PaymentOutcome, institution string) (peerAnswers decisions.PeerAnswers, unreachable []string, err error) {
 	request := &apiv1.FindPaymentsRequest{Institution: institution}
 	var outcomeIndexes []int // index of the outcome for each transaction id
 	for i, o := range outcomes {
@@ -184,7 +184,7 @@ func findPaymentsOneByOne(ctx context.Context, c apiv1.DecisionsClient, request 
 
 // reportToSiblings forwards the outcomes to the institution's other nodes, and adds their replies
 // to results.
-func (s *Service) reportToSiblings(ctx context.Context, siblings []*risk.PutNode, outcomes []*apiv1.PaymentOutcome, institution string, localResults []decisions.OutcomeResultWithPeers, unreachable []string, results []*apiv1.PaymentOutcomeResult) error {
+func (s *Service) reportToSiblings(ctx context.Context, siblings []*risk.NodeRecord, outcomes []*apiv1.PaymentOutcome, institution string, localResults []decisions.OutcomeResultWithPeers, unreachable []string, results []*apiv1.PaymentOutcomeResult) error {
 	var forwarded []*apiv1.PaymentOutcome
 	var outcomeIndexes []int // index of the result for each forwarded outcome
 	for i, o := range outcomes {
@@ -225,7 +225,7 @@ func (s *Service) addUnreachableErrors(outcomes []*apiv1.PaymentOutcome, unreach
 	slices.Sort(unreachable)
 	names := strings.Join(slices.Compact(unreachable), ", ")
 	for i, result := range results {
-		if id, err := decisions.ParseID(outcomes[i].DecisionId); err == nil && (result.Decisions > 0 || id.Node() == decisions.NodePartOf(s.ID)) {
+		if id, err := decisions.ParseID(outcomes[i].DecisionId); err == nil && (result.Decisions > 0 || id.Node() == decisions.NodeIDPrefixOf(s.ID)) {
 			continue // no other node has this answer
 		}
 		prefix := ""
@@ -239,7 +239,7 @@ func (s *Service) addUnreachableErrors(outcomes []*apiv1.PaymentOutcome, unreach
 // FindPayments returns this node's answers for the given transaction ids. Only other nodes of the
 // institution call it.
 func (s *Service) FindPayments(ctx context.Context, req *apiv1.FindPaymentsRequest) (*apiv1.FindPaymentsResponse, error) {
-	caller, err := s.Asker(ctx, req.Institution, true)
+	caller, err := s.IdentifyRequester(ctx, req.Institution, true)
 	if err != nil {
 		return nil, err
 	}

@@ -27,29 +27,29 @@ import (
 // answers to checks.
 var ErrDecisionsOff = status.Error(codes.FailedPrecondition, "this node keeps no decisions; set decisions.keep and decisions.bytes in node.yaml")
 
-// Asker describes the caller of a Service method, and what that caller may see. The method
-// [Service.Asker] returns it.
-type Asker struct {
+// Requester describes the caller of a Service method, and what that caller may see. The method
+// [Service.IdentifyRequester] returns it.
+type Requester struct {
 	Institution  string // the caller sees only decisions of this institution
 	OnlyThisNode bool   // do not ask other nodes
 	IsNode       bool   // the caller is a node of the same institution
 }
 
-// Asker identifies and authorizes the caller. Only a node may pass an institution other than its
+// IdentifyRequester identifies and authorizes the caller. Only a node may pass an institution other than its
 // own.
-func (s *Service) Asker(ctx context.Context, institution string, onlyThisNode bool) (Asker, error) {
+func (s *Service) IdentifyRequester(ctx context.Context, institution string, onlyThisNode bool) (Requester, error) {
 	caller := s.Caller(ctx)
 	if caller.Role == identity.RoleNode {
-		return Asker{cmp.Or(institution, caller.Institution), true, true}, nil
+		return Requester{cmp.Or(institution, caller.Institution), true, true}, nil
 	}
 	if institution != "" && institution != caller.Institution {
-		return Asker{}, status.Errorf(codes.PermissionDenied, "institution: you can see only the decisions of %s; leave it out", caller.Institution)
+		return Requester{}, status.Errorf(codes.PermissionDenied, "institution: you can see only the decisions of %s; leave it out", caller.Institution)
 	}
-	return Asker{caller.Institution, onlyThisNode, false}, nil
+	return Requester{caller.Institution, onlyThisNode, false}, nil
 }
 
 func (s *Service) GetDecision(ctx context.Context, req *apiv1.GetDecisionRequest) (*apiv1.Decision, error) {
-	caller, err := s.Asker(ctx, req.Institution, req.ThisNode)
+	caller, err := s.IdentifyRequester(ctx, req.Institution, req.ThisNode)
 	if err != nil {
 		return nil, err
 	}
@@ -65,14 +65,14 @@ func (s *Service) GetDecision(ctx context.Context, req *apiv1.GetDecisionRequest
 			return d, localErr
 		}
 	}
-	if caller.OnlyThisNode || id.Node() == decisions.NodePartOf(s.ID) {
+	if caller.OnlyThisNode || id.Node() == decisions.NodeIDPrefixOf(s.ID) {
 		return nil, localErr
 	}
 	siblings, err := s.Siblings()
 	if err != nil {
 		return nil, err
 	}
-	if i := slices.IndexFunc(siblings, func(n *risk.PutNode) bool { return decisions.NodePartOf(n.Node) == id.Node() }); i >= 0 {
+	if i := slices.IndexFunc(siblings, func(n *risk.NodeRecord) bool { return decisions.NodeIDPrefixOf(n.Node) == id.Node() }); i >= 0 {
 		siblings = siblings[i : i+1]
 	}
 	var notFound atomic.Pointer[error] // a NotFound error from another node
@@ -108,7 +108,7 @@ func LookupError(err error) error {
 }
 
 func (s *Service) ListDecisions(ctx context.Context, req *apiv1.ListDecisionsRequest) (*apiv1.ListDecisionsResponse, error) {
-	caller, err := s.Asker(ctx, req.Institution, req.ThisNode)
+	caller, err := s.IdentifyRequester(ctx, req.Institution, req.ThisNode)
 	if err != nil {
 		return nil, err
 	}
@@ -194,7 +194,7 @@ const SiblingTimeout = 2 * time.Second
 // callNodes calls other nodes concurrently. It returns their responses and the names of the
 // unreachable nodes. It skips nodes that do not implement the method, store no decisions, or lack
 // the requested decision.
-func callNodes[Out any](ctx context.Context, s *Service, siblings []*risk.PutNode, call func(context.Context, apiv1.DecisionsClient) (Out, error)) (responses []Out, unreachable []string, err error) {
+func callNodes[Out any](ctx context.Context, s *Service, siblings []*risk.NodeRecord, call func(context.Context, apiv1.DecisionsClient) (Out, error)) (responses []Out, unreachable []string, err error) {
 	timeout := SiblingTimeout
 	if deadline, ok := ctx.Deadline(); ok { // leave time to return partial results
 		timeout = min(timeout, time.Until(deadline)*3/4)

@@ -107,7 +107,7 @@ func (k *Keeper) sendToHub(ctx context.Context, report *apiv1.NoteBrakedRequest)
 	return err
 }
 
-func (k *Keeper) sendToNode(ctx context.Context, node *risk.PutNode, report *apiv1.NoteBrakedRequest) error {
+func (k *Keeper) sendToNode(ctx context.Context, node *risk.NodeRecord, report *apiv1.NoteBrakedRequest) error {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	conn, err := k.Dial(node)
@@ -120,7 +120,7 @@ func (k *Keeper) sendToNode(ctx context.Context, node *risk.PutNode, report *api
 
 // hubNodes returns the reachable nodes of the hub. It finds them by sending an empty report, which
 // other nodes reject.
-func (k *Keeper) hubNodes(ctx context.Context) ([]*risk.PutNode, error) {
+func (k *Keeper) hubNodes(ctx context.Context) ([]*risk.NodeRecord, error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	return env.FindHubNodes(k.Env, func(conn grpc.ClientConnInterface) (*apiv1.NoteBrakedResponse, error) {

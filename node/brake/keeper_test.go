@@ -76,8 +76,8 @@ func newTestNode(t *testing.T) *testNode {
 	node := &testNode{t: t, now: time.UnixMilli(1_750_000_000_000)}
 	node.env = &env.Env{Config: &settings, ID: risk.ID{1}, Identity: identity.Identity{Institution: "hub"}, Log: slog.New(slog.NewTextHandler(&node.log, nil)),
 		Now: func() time.Time { return node.now }, Caller: func(ctx context.Context) identity.Identity { return ctx.Value(callerKey{}).(identity.Identity) },
-		Nodes: func() ([]*risk.PutNode, error) { return nil, nil }, Dial: func(*risk.PutNode) (grpc.ClientConnInterface, error) { return nil, nil }}
-	node.batch = check.Batch{Rules: []check.RuleSet{newRuleSet(2, "large", "new"), newRuleSet(1, "large")}, FormerSet: newRuleSet(1, "large"), ActiveSince: node.now.UnixMilli(), StopLimit: 10_000}
+		Nodes: func() ([]*risk.NodeRecord, error) { return nil, nil }, Dial: func(*risk.NodeRecord) (grpc.ClientConnInterface, error) { return nil, nil }}
+	node.batch = check.Batch{Rules: []check.RuleSet{newRuleSet(2, "large", "new"), newRuleSet(1, "large")}, FormerSet: newRuleSet(1, "large"), ActiveSince: node.now.UnixMilli(), StopLimitPPM: 10_000}
 	node.start()
 	t.Cleanup(node.stop)
 	return node
@@ -120,18 +120,18 @@ func (node *testNode) changeRules(change func(*check.Batch)) {
 	node.t.Helper()
 	change(&node.batch)
 	batch := node.correctedBatch()
-	node.checker.Absorb(batch)
+	node.checker.ApplyBatch(batch)
 	node.Follow(&batch)
 	node.updateOnce()
 }
 
 // correctedBatch returns a copy of the batch with the right FormerSet. FormerSet is the earlier
-// rule set with which a new set is compared. The method CorrectFormerSet replaces it if it contains
+// rule set with which a new set is compared. The method AdjustBaseline replaces it if it contains
 // a faulty rule.
 func (node *testNode) correctedBatch() check.Batch {
 	node.t.Helper()
 	batch := node.batch
-	if err := node.CorrectFormerSet(&batch); err != nil {
+	if err := node.AdjustBaseline(&batch); err != nil {
 		node.t.Fatal(err)
 	}
 	return batch
@@ -184,7 +184,7 @@ func TestRulesStayBrakedUntilSetOrLimitChanges(t *testing.T) {
 		{"a set that does not compile here", func(b *check.Batch) {
 			b.Rules, b.FormerSet = append([]check.RuleSet{{Version: 3, Text: []byte("no set")}}, b.Rules...), b.Rules[0]
 		}, true},
-		{"the stop limit is raised", func(b *check.Batch) { b.StopLimit = 50_000 }, false},
+		{"the stop limit is raised", func(b *check.Batch) { b.StopLimitPPM = 50_000 }, false},
 		{"another set becomes active", func(b *check.Batch) {
 			b.Rules, b.FormerSet = append([]check.RuleSet{newRuleSet(3, "large")}, b.Rules...), b.Rules[0]
 		}, false},

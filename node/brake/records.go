@@ -32,7 +32,7 @@ const (
 const offRecordRetention = 180 * 24 * time.Hour
 
 func (k *Keeper) openRecords(records *shared.Store) (err error) {
-	k.records, err = records.Open(shared.Kind{Name: "brake", MaxRecords: 100_000, MaxBytes: 32 << 20, RemovedRetention: offRecordRetention, OnChange: func([]shared.Record) { signal(k.wakeSignal) }})
+	k.records, err = records.Open(shared.Kind{Name: "brake", MaxRecords: 100_000, MaxBytes: 32 << 20, TombstoneRetention: offRecordRetention, OnChange: func([]shared.Record) { signal(k.wakeSignal) }})
 	return err
 }
 
@@ -51,22 +51,22 @@ func (k *Keeper) findRecord(hash risk.Hash) *apiv1.BrakeRecord {
 	return nil
 }
 
-// CorrectFormerSet adjusts b.FormerSet, the baseline that the checker compares a new rule set with.
+// AdjustBaseline adjusts b.FormerSet, the baseline that the checker compares a new rule set with.
 // It must be called before the checker sees the batch.
 //
 // If the node braked a rule of the former set, the new set may contain the same faulty rule, and
 // comparing the two sets would not reveal it. In that case the baseline remains the older set to
 // which the rule was reverted. A reactivated set keeps the baseline it had the first time.
-func (k *Keeper) CorrectFormerSet(b *check.Batch) error {
+func (k *Keeper) AdjustBaseline(b *check.Batch) error {
 	if k == nil || len(b.Rules) == 0 {
 		return nil
 	}
 	newSetRecord, formerSetRecord := k.findRecord(sha256.Sum256(b.Rules[0].Text)), k.findRecord(sha256.Sum256(b.FormerSet.Text))
 	switch {
 	case newSetRecord != nil && b.FormerSet.Version == 0: // the hub rolled back to this set
-		b.StopLimit = newSetRecord.MayStop // the stop limit when the rule was braked
+		b.StopLimitPPM = newSetRecord.MayStop // the stop limit when the rule was braked
 	case formerSetRecord != nil:
-		b.StopLimit = max(b.StopLimit, formerSetRecord.MayStop)
+		b.StopLimitPPM = max(b.StopLimitPPM, formerSetRecord.MayStop)
 	}
 	version := cmp.Or(newSetRecord.GetFormerVersion(), formerSetRecord.GetFormerVersion())
 	if version == 0 || version == b.FormerSet.Version {

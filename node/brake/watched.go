@@ -35,7 +35,7 @@ func (w *watchedSet) next(b *check.Batch, running *rules.Program) *watchedSet {
 	i := slices.IndexFunc(b.Rules, func(s check.RuleSet) bool { return s.Version == next.version && sha256.Sum256(s.Text) == next.hash })
 	switch {
 	case i == 0:
-		next.formerVersion, next.activeSince, next.stopLimit = b.FormerSet.Version, b.ActiveSince, b.StopLimit
+		next.formerVersion, next.activeSince, next.stopLimit = b.FormerSet.Version, b.ActiveSince, b.StopLimitPPM
 	case i < 0 || next.hash == w.hash: // the newest set failed to compile; the old set stays active
 		return w
 	case i+1 < len(b.Rules):

@@ -84,7 +84,7 @@ func (k *Keeper) exchangeAll(ctx context.Context) error {
 // exchangeWith exchanges days with one peer. It first sends an empty request to learn whether the
 // peer stores this institution's days. Sending the days right away would tell other members when
 // this institution closes them.
-func (k *Keeper) exchangeWith(ctx context.Context, node *risk.PutNode, exchange *exchangeState) error {
+func (k *Keeper) exchangeWith(ctx context.Context, node *risk.NodeRecord, exchange *exchangeState) error {
 	conn, err := k.Dial(node)
 	if err != nil {
 		return err

@@ -64,9 +64,9 @@ func (c testConn) Invoke(ctx context.Context, method string, req, reply any, _ .
 
 // newTestNodes returns four connected keepers: two of "member", one of the hub, and one of "other".
 func newTestNodes(t *testing.T) map[string]*Keeper {
-	nodes, records := map[string]*Keeper{}, []*risk.PutNode{}
+	nodes, records := map[string]*Keeper{}, []*risk.NodeRecord{}
 	for i, node := range []struct{ name, institution string }{{"one", "member"}, {"two", "member"}, {"hub", "hub"}, {"other", "other"}} {
-		record := &risk.PutNode{Node: risk.ID{byte(i + 1)}, Name: node.name, Institution: node.institution}
+		record := &risk.NodeRecord{Node: risk.ID{byte(i + 1)}, Name: node.name, Institution: node.institution}
 		records = append(records, record)
 		reporter := risk.ID{byte(i + 1)}
 		if node.institution == "hub" {
@@ -74,9 +74,9 @@ func newTestNodes(t *testing.T) map[string]*Keeper {
 		}
 		nodes[node.name] = New(&env.Env{Config: &config.Config{Data: t.TempDir(), Reporter: reporter.String()}, ID: record.Node,
 			Identity: identity.Identity{Institution: node.institution}, Log: slog.New(slog.DiscardHandler), Now: func() time.Time { return noon },
-			Nodes:  func() ([]*risk.PutNode, error) { return records, nil },
+			Nodes:  func() ([]*risk.NodeRecord, error) { return records, nil },
 			Caller: func(ctx context.Context) identity.Identity { return ctx.Value(callerKey{}).(identity.Identity) },
-			Dial: func(to *risk.PutNode) (grpc.ClientConnInterface, error) {
+			Dial: func(to *risk.NodeRecord) (grpc.ClientConnInterface, error) {
 				return testConn{from: node.institution, to: nodes[to.Name]}, nil
 			}}, fakeState{})
 	}

@@ -98,7 +98,7 @@ func (s *Service) Status(ctx context.Context, _ *apiv1.StatusRequest) (*apiv1.St
 	return resp, nil
 }
 
-func (s *Service) fetchRow(ctx context.Context, n *risk.PutNode) *apiv1.StatusRow {
+func (s *Service) fetchRow(ctx context.Context, n *risk.NodeRecord) *apiv1.StatusRow {
 	row := &apiv1.StatusRow{Name: n.Name, Role: "down", Institution: n.Institution}
 	var nodeStatus *apiv1.NodeStatusResponse
 	if n.Node == s.ID {

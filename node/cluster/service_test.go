@@ -46,14 +46,16 @@ func TestStatusListsAllNodes(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	chain.Found([32]byte{1}) // founds a new network
+	chain.CreateNetwork([32]byte{1}) // founds a new network
 	sizes := map[string]uint64{"behind": 7, "down": 0}
 	for i, name := range []string{"self", "behind", "down"} {
-		chain.Apply(chain.Hub, &risk.PutNode{Node: risk.ID{byte(i + 1)}, Name: name, Institution: "hub", Raft: name + ":1", API: name + ":2", HTTP: name + ":3",
+		chain.Apply(chain.Hub, &risk.NodeRecord{Node: risk.ID{byte(i + 1)}, Name: name, Institution: "hub", Raft: name + ":1", API: name + ":2", HTTP: name + ":3",
 			Suffrage: risk.Voter, LogKey: chain.Hub.Public(0)}, nil, nil)
 	}
 	e := &env.Env{Config: &config.Config{Data: t.TempDir()}, ID: risk.ID{1}, Log: slog.New(slog.DiscardHandler), Now: func() time.Time { return chain.At },
-		Dial: func(to *risk.PutNode) (grpc.ClientConnInterface, error) { return fakeNode{size: sizes[to.Name]}, nil }}
+		Dial: func(to *risk.NodeRecord) (grpc.ClientConnInterface, error) {
+			return fakeNode{size: sizes[to.Name]}, nil
+		}}
 	s := New(e, chain.Store, func(context.Context, *apiv1.NodeStatusRequest) *apiv1.NodeStatusResponse {
 		return &apiv1.NodeStatusResponse{Role: "leader", Size: 9}
 	})

@@ -141,7 +141,7 @@ func (d *departureIndex) recordLeaf(index uint64, data []byte) error {
 		return err
 	}
 	switch params := command.Params.(type) {
-	case *risk.Advance:
+	case *risk.ChangeStage:
 		if params.To == risk.StageSuspended {
 			d.suspendedAt[params.Reporter] = index
 		}

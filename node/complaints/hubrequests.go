@@ -48,7 +48,7 @@ const (
 // openHubRequests opens the set of pending requests. It also migrates requests from older versions,
 // which stored one file per request.
 func (s *Service) openHubRequests(records *shared.Store) (err error) {
-	if s.hubRequests, err = records.Open(shared.Kind{Name: "complaints", MaxRecords: maxRequests, MaxBytes: 2 * maxTotalBytes, RemovedRetention: requestRetention}); err != nil {
+	if s.hubRequests, err = records.Open(shared.Kind{Name: "complaints", MaxRecords: maxRequests, MaxBytes: 2 * maxTotalBytes, TombstoneRetention: requestRetention}); err != nil {
 		return err
 	}
 	return s.hubRequests.Import(filepath.Join(s.Config.Data, "complaints"), func(id string, data []byte) (shared.Record, error) {
@@ -81,7 +81,7 @@ func (s *Service) PassToHub(ctx context.Context, req *apiv1.PassToHubRequest) (*
 	}
 	resp, err := s.sendToHub(ctx, &apiv1.PassToHubRequest{Sealed: req.Sealed, About: req.About})
 	if err == nil && s.Caller(ctx).Institution == s.Institution() { // callers of other institutions have no inbox here
-		err = s.inbox.RecordPassedComplaints(req.Complaints, req.Listings)
+		err = s.inbox.RecordForwardedComplaints(req.Complaints, req.Listings)
 		if err == nil && req.About == topicPermit && req.Product != "" {
 			err = s.inbox.RecordProductRequest(req.Product, req.Acquirer)
 		}
@@ -100,9 +100,9 @@ func (s *Service) sendToHub(ctx context.Context, req *apiv1.PassToHubRequest) (*
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
-	// A risk.PutNode is the membership record of a node.
+	// A risk.NodeRecord is the membership record of a node.
 	type probeResult struct {
-		node *risk.PutNode
+		node *risk.NodeRecord
 		err  error
 	}
 	probeResults, probeCount, unreachable := make(chan probeResult, len(nodes)), 0, []string{}
@@ -145,7 +145,7 @@ func (s *Service) sendToHub(ctx context.Context, req *apiv1.PassToHubRequest) (*
 }
 
 // sendToNode sends a request to another node. Only hub nodes accept it.
-func (s *Service) sendToNode(ctx context.Context, node *risk.PutNode, req *apiv1.PassToHubRequest) (*apiv1.PassToHubResponse, error) {
+func (s *Service) sendToNode(ctx context.Context, node *risk.NodeRecord, req *apiv1.PassToHubRequest) (*apiv1.PassToHubResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, sendTimeout)
 	defer cancel()
 	conn, err := s.Dial(node)

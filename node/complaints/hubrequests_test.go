@@ -40,9 +40,9 @@ func (i fakeInbox) Put(id string, change func(*apiv1.InboxEntry) bool) error {
 	change(i[id])
 	return nil
 }
-func (fakeInbox) RecordPassedComplaints([]string, []string) error       { return nil }
-func (fakeInbox) RecordProductRequest(string, string) error             { return nil }
-func (fakeInbox) PassedComplaints() (map[risk.ID]bool, map[string]bool) { return nil, nil }
+func (fakeInbox) RecordForwardedComplaints([]string, []string) error       { return nil }
+func (fakeInbox) RecordProductRequest(string, string) error                { return nil }
+func (fakeInbox) ForwardedComplaints() (map[risk.ID]bool, map[string]bool) { return nil, nil }
 
 // testNetwork has one node for each institution.
 type testNetwork struct {
@@ -56,9 +56,9 @@ type testNetwork struct {
 
 func newTestNetwork(t *testing.T, institutions ...string) *testNetwork {
 	network := &testNetwork{T: t, nodes: map[string]*Service{}}
-	var records []*risk.PutNode
+	var records []*risk.NodeRecord
 	for i, institution := range institutions {
-		records = append(records, &risk.PutNode{Node: risk.ID{byte(i + 1)}, Institution: institution, Name: "n" + fmt.Sprint(i+1)})
+		records = append(records, &risk.NodeRecord{Node: risk.ID{byte(i + 1)}, Institution: institution, Name: "n" + fmt.Sprint(i+1)})
 	}
 	for _, record := range records {
 		cfg := &config.Config{Name: record.Name, Data: t.TempDir(), Reporter: risk.ID{9}.String()}
@@ -66,8 +66,8 @@ func newTestNetwork(t *testing.T, institutions ...string) *testNetwork {
 			cfg.Reporter = hubID.String()
 		}
 		network.startNode(&env.Env{Config: cfg, ID: record.Node, Identity: identity.Identity{Institution: record.Institution}, Log: slog.New(slog.DiscardHandler), Now: time.Now,
-			Nodes: func() ([]*risk.PutNode, error) { return records, nil },
-			Dial: func(to *risk.PutNode) (grpc.ClientConnInterface, error) {
+			Nodes: func() ([]*risk.NodeRecord, error) { return records, nil },
+			Dial: func(to *risk.NodeRecord) (grpc.ClientConnInterface, error) {
 				return testConn{network, to.Institution}, nil
 			},
 			Caller: func(context.Context) identity.Identity { return identity.Identity{Institution: "member-1"} }})

@@ -40,10 +40,10 @@ type State interface {
 // Inbox is the institution's list of open tasks.
 type Inbox interface {
 	Put(id string, change func(*apiv1.InboxEntry) (needsAction bool)) error
-	RecordPassedComplaints(complaints, listings []string) error
+	RecordForwardedComplaints(complaints, listings []string) error
 	RecordProductRequest(product, acquirer string) error
-	// PassedComplaints returns the complaints that this institution has forwarded to the hub.
-	PassedComplaints() (complaints map[risk.ID]bool, waiting map[string]bool)
+	// ForwardedComplaints returns the complaints that this institution has forwarded to the hub.
+	ForwardedComplaints() (complaints map[risk.ID]bool, waiting map[string]bool)
 }
 
 // Service reads complaints from the replicated state, and passes new complaints to the hub.
@@ -122,7 +122,7 @@ func (s *Service) findLiveReporters() (liveReporters, error) {
 // that is no longer live, the state is Referred, meaning that the hub decides.
 func (l liveReporters) effectiveState(c *risk.Complaint, now int64) risk.ComplaintState {
 	state := c.StateAt(now)
-	if (state == risk.Open || state == risk.MorePapers) && !l[c.Reporter] {
+	if (state == risk.Open || state == risk.AwaitingDocuments) && !l[c.Reporter] {
 		return risk.Referred
 	}
 	return state
@@ -171,7 +171,7 @@ type listPosition struct {
 
 func complaintPosition(c *risk.Complaint, now int64) listPosition {
 	if c.StateAt(now).Closed() {
-		return listPosition{true, -c.Since(), c.ID}
+		return listPosition{true, -c.StateSince(), c.ID}
 	}
 	return listPosition{false, c.By, c.ID}
 }
@@ -206,7 +206,7 @@ func (s *Service) ListComplaints(ctx context.Context, req *apiv1.ListComplaintsR
 	}
 	forwarded := map[risk.ID]bool{}
 	if req.Passed && s.Caller(ctx).Institution == s.Institution() {
-		forwarded, _ = s.inbox.PassedComplaints()
+		forwarded, _ = s.inbox.ForwardedComplaints()
 	}
 	matches, err := s.newFilter(req, live, forwarded)
 	if err != nil {
@@ -296,7 +296,7 @@ func (s *Service) SealingKeys(ctx context.Context, req *apiv1.SealingKeysRequest
 	ownReporter, _ := env.ParseOptional(s.Config.Reporter, risk.ParseID) // already validated with the configuration
 	pendingListings := map[string]bool{}
 	if len(req.Listings) > 0 && s.Caller(ctx).Institution == s.Institution() {
-		_, pendingListings = s.inbox.PassedComplaints()
+		_, pendingListings = s.inbox.ForwardedComplaints()
 	}
 	for _, listingID := range req.Listings {
 		id, err := risk.ParseItemID(listingID)

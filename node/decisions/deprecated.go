@@ -21,11 +21,17 @@ type Noted = OutcomeResult
 // Deprecated: Use [RequestState].
 type Turn = RequestState
 
+// Deprecated: Use [RecordingGap].
+type Gap = RecordingGap
+
+// Deprecated: Use [NodeIDPrefix].
+type NodePart = NodeIDPrefix
+
 // Deprecated: Use [MaxPageSize].
 const MostListed = MaxPageSize
 
-// Deprecated: Use [NodePartOf].
-func PartOf(node risk.ID) NodePart { return NodePartOf(node) }
+// Deprecated: Use [NodeIDPrefixOf].
+func PartOf(node risk.ID) NodeIDPrefix { return NodeIDPrefixOf(node) }
 
 // Deprecated: Use [Archive.LockWalk].
 func (a *Archive) Enter(ctx context.Context) (leave func(), err error) { return a.LockWalk(ctx) }

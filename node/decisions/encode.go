@@ -189,7 +189,7 @@ func (e *encoder) writeFacts(name string, facts *rules.SubjectFacts) {
 	e.writeNumber(21, uint64(counters.Mean))
 	e.writeNumber(22, uint64(counters.Spread))
 	e.writeNumber(23, uint64(counters.Excess))
-	e.writeNumber(24, uint64(counters.Signs)) // recent days with evidence of a stolen card
+	e.writeNumber(24, uint64(counters.StolenCardSigns)) // recent days with evidence of a stolen card
 	e.endMessage(start)
 }
 

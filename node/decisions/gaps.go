@@ -28,7 +28,7 @@ func (r *gapRecorder) record(end int64, skipped uint64) {
 	lost := r.log.Stats().Lost
 	r.unrecorded += skipped + lost - r.countedLost
 	if r.countedLost = lost; r.unrecorded > 0 {
-		written := r.log.Append(end, [2]uint64{gapKey}, Gap{r.from, end, r.unrecorded}.append(nil))
+		written := r.log.Append(end, [2]uint64{gapKey}, RecordingGap{r.from, end, r.unrecorded}.append(nil))
 		_ = r.log.Flush() // if this fails, the log counts a lost record
 		if !written || r.log.Stats().Lost > lost {
 			r.countedLost++ // the lost record was the gap itself, not an answer
@@ -66,10 +66,12 @@ func (r *Recorder) RecordGaps(ctx context.Context, now func() time.Time) error {
 // only once.
 type gapReader struct {
 	since int64
-	byLog map[*recordlog.Log][]Gap
+	byLog map[*recordlog.Log][]RecordingGap
 }
 
-func newGapReader(since int64) gapReader { return gapReader{since, map[*recordlog.Log][]Gap{}} }
+func newGapReader(since int64) gapReader {
+	return gapReader{since, map[*recordlog.Log][]RecordingGap{}}
+}
 
 // countMissing returns the number of answers missing from a log in the interval [from, to). A gap
 // that only partly overlaps the interval counts in full. from must not be before r.since.

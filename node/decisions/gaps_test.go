@@ -79,7 +79,7 @@ func TestGapsAreReadOnceForAllOutcomes(t *testing.T) {
 	node := newTestNode(t, "n1")
 	const gapCount, paymentCount = 500, 200
 	for i := range int64(gapCount) {
-		gap := Gap{From: startTime + i*10_000, To: startTime + (i+1)*10_000, Count: 1}
+		gap := RecordingGap{From: startTime + i*10_000, To: startTime + (i+1)*10_000, Count: 1}
 		if !node.logs.Allowed.Append(gap.To, [2]uint64{gapKey}, gap.append(nil)) {
 			t.Fatal("the gap was not stored")
 		}

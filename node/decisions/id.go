@@ -13,11 +13,11 @@ import (
 // in each process. The ids of one node increase over time.
 type ID [16]byte
 
-// NodePart is the prefix of a node's id that an ID contains.
-type NodePart [4]byte
+// NodeIDPrefix is the prefix of a node's id that an ID contains.
+type NodeIDPrefix [4]byte
 
-// NodePartOf returns the NodePart of a node.
-func NodePartOf(node risk.ID) NodePart { return NodePart(node[:4]) }
+// NodeIDPrefixOf returns the NodeIDPrefix of a node.
+func NodeIDPrefixOf(node risk.ID) NodeIDPrefix { return NodeIDPrefix(node[:4]) }
 
 // String returns 32 hex digits.
 func (id ID) String() string { return hex.EncodeToString(id[:]) }
@@ -28,7 +28,7 @@ func (id ID) Time() int64 {
 }
 
 // Node returns the id prefix of the node that answered.
-func (id ID) Node() NodePart { return NodePart(id[6:10]) }
+func (id ID) Node() NodeIDPrefix { return NodeIDPrefix(id[6:10]) }
 
 // ParseID parses 32 hex digits.
 func ParseID(text string) (id ID, err error) {

@@ -19,7 +19,7 @@ import (
 // testNode is an Archive with a fake clock.
 type testNode struct {
 	*Archive
-	idPart NodePart
+	idPart NodeIDPrefix
 	now    int64
 	count  uint64
 }
@@ -28,7 +28,7 @@ const startTime = int64(1_790_000_000_000)
 
 func newTestNode(t testing.TB, name string) *testNode {
 	t.Helper()
-	node := &testNode{now: startTime, idPart: NodePart([]byte(name + "----"))}
+	node := &testNode{now: startTime, idPart: NodeIDPrefix([]byte(name + "----"))}
 	logs, err := Open(t.TempDir(), Options{Keep: 180 * 24 * time.Hour, Bytes: 1 << 30, Now: func() time.Time { return time.UnixMilli(node.now) }})
 	if err != nil {
 		t.Fatal(err)
@@ -245,7 +245,7 @@ func TestListRespectsWorkBudget(t *testing.T) {
 func TestListCountsMissingAnswers(t *testing.T) {
 	node := newTestNode(t, "n1")
 	node.recordAnswer(t, startTime, "acme", "T-1", "allow")
-	gap := Gap{From: startTime + 10_000, To: startTime + 20_000, Count: 7}
+	gap := RecordingGap{From: startTime + 10_000, To: startTime + 20_000, Count: 7}
 	if !node.logs.Allowed.Append(gap.To, [2]uint64{gapKey}, gap.append(nil)) {
 		t.Fatal("the gap was not stored")
 	}

@@ -153,7 +153,7 @@ func (a *Archive) recordForAnswers(ctx context.Context, answers []*apiv1.Decisio
 		}
 		count++
 	}
-	if count == 0 || a.OnFinding == nil || apiv1.EndsAuthorization(o.Result) {
+	if count == 0 || a.OnFinding == nil || apiv1.IsAuthorizationResult(o.Result) {
 		return count, nil
 	}
 	// A payment can be checked several times, but its finding must be counted only once. Attribute

@@ -16,7 +16,7 @@ import (
 // is unreachable. For a fraud report, a transaction id alone is not enough: the unreachable node
 // may have checked a different payment with the same id, and the wrong payee could be blamed.
 func identifiesPayment(o *apiv1.PaymentOutcome) bool {
-	return o.DecisionId != "" || apiv1.EndsAuthorization(o.Result) || len(o.Subjects) > 0 || hasPaymentTime(o)
+	return o.DecisionId != "" || apiv1.IsAuthorizationResult(o.Result) || len(o.Subjects) > 0 || hasPaymentTime(o)
 }
 
 func hasPaymentTime(o *apiv1.PaymentOutcome) bool { return o.PaidFromMs != 0 || o.PaidToMs != 0 }

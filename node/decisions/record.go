@@ -14,7 +14,7 @@ import (
 // The first byte of a record is its kind. Unknown kinds come from newer releases and are ignored.
 const (
 	kindDecision           = 'd' // a Decision without its outcomes
-	kindGap                = 'g' // a Gap: From, To and Count as varints
+	kindGap                = 'g' // a RecordingGap: From, To and Count as varints
 	kindOutcome            = 'o' // a PaymentOutcome with its decision id and transaction id
 	kindQuestion           = 'q' // the hub's query about past payments, and the reply
 	kindCompressedQuestion = 'Q' // a long kindQuestion, compressed with DEFLATE
@@ -24,10 +24,10 @@ const (
 // collide, so a lookup must compare the ids too.
 func TransactionKey(id string) uint64 { return hashKey('t', id) }
 
-// NumberKey returns the index key for a transaction id, which is also called the payment's number.
+// IdentifyingTransactionKey returns the index key for a transaction id, which is also called the payment's number.
 // Unlike [TransactionKey], it also returns zero if id is a placeholder such as "null", which does
 // not identify a payment.
-func NumberKey(id string) uint64 {
+func IdentifyingTransactionKey(id string) uint64 {
 	if token.IsMissingNumber(id) {
 		return 0
 	}
@@ -73,14 +73,14 @@ func ReadDecision(record []byte) (*apiv1.Decision, error) {
 	return d, nil
 }
 
-// Gap counts the answers that could not be stored between From and To.
-type Gap struct {
+// RecordingGap counts the answers that could not be stored between From and To.
+type RecordingGap struct {
 	From, To int64 // Unix ms
 	Count    uint64
 }
 
 // ReadGap decodes a gap. isGap is false for other kinds of records.
-func ReadGap(record []byte) (gap Gap, isGap bool, err error) {
+func ReadGap(record []byte) (gap RecordingGap, isGap bool, err error) {
 	if len(record) == 0 || record[0] != kindGap {
 		return gap, false, nil
 	}
@@ -93,10 +93,10 @@ func ReadGap(record []byte) (gap Gap, isGap bool, err error) {
 		}
 		numbers[i], rest = n, rest[size:]
 	}
-	return Gap{int64(numbers[0]), int64(numbers[1]), numbers[2]}, true, nil
+	return RecordingGap{int64(numbers[0]), int64(numbers[1]), numbers[2]}, true, nil
 }
 
-func (g Gap) append(dst []byte) []byte {
+func (g RecordingGap) append(dst []byte) []byte {
 	dst = protowire.AppendVarint(append(dst, kindGap), uint64(g.From))
 	return protowire.AppendVarint(protowire.AppendVarint(dst, uint64(g.To)), g.Count)
 }

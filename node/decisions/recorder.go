@@ -17,9 +17,9 @@ import (
 // rate limited. All other answers are always stored. Each goroutine that answers checks needs its
 // own [RequestState].
 type Recorder struct {
-	node           NodePart // the bytes of an id that identify this node
-	logs           *Logs    // nil if this node keeps no decisions
-	grantCostNanos int64    // see reservedUntil
+	node           NodeIDPrefix // the bytes of an id that identify this node
+	logs           *Logs        // nil if this node keeps no decisions
+	grantCostNanos int64        // see reservedUntil
 
 	// The padding keeps the frequently written fields below off the cache line of the read-only
 	// fields above.
@@ -36,7 +36,7 @@ type Recorder struct {
 // NewRecorder returns a recorder for a node. If logs is nil, the recorder only assigns ids. It
 // stores at most allowAnswersPerSecond "allow" answers per second, because storing more would slow down
 // the checks.
-func NewRecorder(node NodePart, logs *Logs, allowAnswersPerSecond int) *Recorder {
+func NewRecorder(node NodeIDPrefix, logs *Logs, allowAnswersPerSecond int) *Recorder {
 	r := &Recorder{node: node, logs: logs, grantCostNanos: int64(grantSize * time.Second / time.Duration(max(1, allowAnswersPerSecond)))}
 	r.lastCounter.Store(rand.Uint64())
 	return r

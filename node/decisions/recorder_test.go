@@ -72,15 +72,17 @@ func newAnsweredQuery(tb testing.TB) (*check.Query, *apiv1.CheckResponse) {
 
 type emptySource struct{}
 
-func (emptySource) Standing(uint64, risk.Kind, risk.Token) ([]risk.ListingDetail, check.Sum, error) {
+func (emptySource) Standing(uint64, risk.Kind, risk.Token) ([]risk.ListingDetail, check.ListingChecksum, error) {
 	return nil, 0, nil
 }
-func (emptySource) Tokens(uint64, func(risk.Kind, risk.Token, check.Sum) error) error { return nil }
+func (emptySource) Tokens(uint64, func(risk.Kind, risk.Token, check.ListingChecksum) error) error {
+	return nil
+}
 
 func TestDecisionIsFoundByIDAndTransaction(t *testing.T) {
 	logs := startLogs(t)
 	q, answer := newAnsweredQuery(t)
-	r := NewRecorder(NodePartOf(nodeID), logs, allowAnswersPerSecond)
+	r := NewRecorder(NodeIDPrefixOf(nodeID), logs, allowAnswersPerSecond)
 	var req RequestState
 	var buffer IDText
 	now := time.UnixMilli(1_790_000_000_123)
@@ -89,7 +91,7 @@ func TestDecisionIsFoundByIDAndTransaction(t *testing.T) {
 	r.Record(&req, &identity.Identity{Institution: "acme", Name: "gateway"}, q, answer, false)
 	r.End(&req)
 	id, err := ParseID(answer.DecisionId)
-	if err != nil || id.Time() != now.UnixMilli() || id.Node() != NodePartOf(nodeID) {
+	if err != nil || id.Time() != now.UnixMilli() || id.Node() != NodeIDPrefixOf(nodeID) {
 		t.Fatalf("id %s: %v", answer.DecisionId, err)
 	}
 	want := &apiv1.Decision{
@@ -117,7 +119,7 @@ func TestDecisionIsFoundByIDAndTransaction(t *testing.T) {
 }
 
 func TestDecisionIDsAreUnique(t *testing.T) {
-	r := NewRecorder(NodePartOf(nodeID), nil, allowAnswersPerSecond)
+	r := NewRecorder(NodeIDPrefixOf(nodeID), nil, allowAnswersPerSecond)
 	seen := map[string]bool{}
 	now := time.Now()
 	for range 3 {
@@ -139,7 +141,7 @@ func TestDecisionIDsAreUnique(t *testing.T) {
 func TestSkippedAllowAnswersAreCounted(t *testing.T) {
 	logs := startLogs(t)
 	q, answer := newAnsweredQuery(t)
-	r := NewRecorder(NodePartOf(nodeID), logs, allowAnswersPerSecond)
+	r := NewRecorder(NodeIDPrefixOf(nodeID), logs, allowAnswersPerSecond)
 	var req RequestState
 	now := time.Now()
 	const answerCount = 50_000 // answers of each kind, in one second
@@ -191,7 +193,7 @@ func TestSkippedAllowAnswersAreCounted(t *testing.T) {
 func BenchmarkRecord(b *testing.B) {
 	logs := startLogs(b)
 	q, answer := newAnsweredQuery(b)
-	r := NewRecorder(NodePartOf(nodeID), logs, allowAnswersPerSecond)
+	r := NewRecorder(NodeIDPrefixOf(nodeID), logs, allowAnswersPerSecond)
 	for name, allowed := range map[string]bool{"allow, rate limited": true, "deny, all stored": false} {
 		b.Run(name, func(b *testing.B) {
 			b.ReportAllocs()

@@ -23,9 +23,9 @@ func (a *Archive) WalkAdvised(ctx context.Context, w *Walk) (since int64, err er
 	return since, err
 }
 
-// WalkIdentified calls w.See for the answers to payers who had passed an identity check. It searches
+// WalkVerifiedPayers calls w.See for the answers to payers who had passed an identity check. It searches
 // both the Allowed and the Advised log, and does not call w.More.
-func (a *Archive) WalkIdentified(ctx context.Context, w *Walk) error {
+func (a *Archive) WalkVerifiedPayers(ctx context.Context, w *Walk) error {
 	reason := []byte(risk.ReasonIdentity)
 	return cmp.Or(a.walkLog(ctx, w, a.logs.Allowed, reason, w.See), a.walkLog(ctx, w, a.logs.Advised, reason, w.See))
 }

@@ -16,13 +16,13 @@ type Stats struct {
 
 	// Reach is the age of the oldest answer that is stricter than "allow".
 	//
-	// Deprecated: Reach is Advised.Now.
+	// Deprecated: Reach is Advised.Current.
 	Reach time.Duration
 }
 
 // StoredAge describes how far back a log reaches.
 type StoredAge struct {
-	Now time.Duration // current age of the oldest answer
+	Current time.Duration // current age of the oldest answer
 	// Expected is the age that the oldest answer will eventually have if the load stays the same.
 	// It is limited by both the retention period and the disk quota.
 	Expected time.Duration
@@ -43,7 +43,7 @@ func (r *Recorder) Stats(now time.Time) Stats {
 	s.Lost = advised.Lost + outcomes.Lost
 	s.LeftOut += allowed.Lost
 	s.Allowed, s.Advised = storedAge(&allowed, r.logs.keepAllowed, now), storedAge(&advised, r.logs.keep, now)
-	s.Reach = s.Advised.Now
+	s.Reach = s.Advised.Current
 	return s
 }
 
@@ -52,8 +52,8 @@ func storedAge(stats *recordlog.Stats, maxAge time.Duration, now time.Time) Stor
 	if stats.Oldest == 0 {
 		return age
 	}
-	age.Now = max(0, now.Sub(time.UnixMilli(stats.Oldest)))
-	if expectedSeconds := age.Now.Seconds() * float64(stats.FullBytes) / float64(stats.Bytes); age.Now >= minTimeForEstimate || stats.Bytes >= stats.FullBytes {
+	age.Current = max(0, now.Sub(time.UnixMilli(stats.Oldest)))
+	if expectedSeconds := age.Current.Seconds() * float64(stats.FullBytes) / float64(stats.Bytes); age.Current >= minTimeForEstimate || stats.Bytes >= stats.FullBytes {
 		age.Expected = min(maxAge, time.Duration(min(expectedSeconds, maxAge.Seconds())*float64(time.Second)))
 	}
 	return age

@@ -17,7 +17,7 @@ const hourMillis = int64(3_600_000)
 // newSmallNode returns a node with little disk space, and a recorder for its statistics.
 func newSmallNode(t *testing.T) (*testNode, *Recorder) {
 	t.Helper()
-	node := &testNode{now: startTime, idPart: NodePart([]byte("n1------"))}
+	node := &testNode{now: startTime, idPart: NodeIDPrefix([]byte("n1------"))}
 	logs, err := Open(t.TempDir(), Options{Logger: slog.New(slog.NewTextHandler(io.Discard, nil)), Keep: 180 * 24 * time.Hour, Bytes: 64 << 20,
 		Now: func() time.Time { return time.UnixMilli(node.now) }})
 	if err != nil {
@@ -29,7 +29,7 @@ func newSmallNode(t *testing.T) (*testNode, *Recorder) {
 		}
 	})
 	node.Archive = NewArchive(logs, "n1", func() int64 { return node.now }, func(string) bool { return false })
-	return node, NewRecorder(NodePartOf(risk.ID{1}), logs, allowAnswersPerSecond)
+	return node, NewRecorder(NodeIDPrefixOf(risk.ID{1}), logs, allowAnswersPerSecond)
 }
 
 // recordAnswers stores perHour answers of 10,000 bytes in each of the next hours.
@@ -57,12 +57,12 @@ func TestAgeIsReportedPerLog(t *testing.T) {
 	node.recordAnswers(t, 30, 500, "allow") // 5 MB an hour
 
 	stats := recorder.Stats(time.UnixMilli(node.now))
-	// stats.Advised describes the answers stricter than "allow". Its field Now is the current age
+	// stats.Advised describes the answers stricter than "allow". Its field Current is the current age
 	// of the oldest answer. Reach is a deprecated copy of that age.
-	if stats.Reach != stats.Advised.Now || stats.Advised.Now != 31*time.Hour || stats.Advised.Expected != 180*24*time.Hour {
+	if stats.Reach != stats.Advised.Current || stats.Advised.Current != 31*time.Hour || stats.Advised.Expected != 180*24*time.Hour {
 		t.Errorf("stricter answers: got unexpected age %+v", stats.Advised)
 	}
-	if stats.Allowed.Now > 13*time.Hour || stats.Allowed.Expected < stats.Allowed.Now*3/4 || stats.Allowed.Expected > stats.Allowed.Now {
+	if stats.Allowed.Current > 13*time.Hour || stats.Allowed.Expected < stats.Allowed.Current*3/4 || stats.Allowed.Expected > stats.Allowed.Current {
 		t.Errorf("allow answers: got unexpected age %+v", stats.Allowed)
 	}
 	// The "allow" answers use their half of the quota, plus most of what the other logs leave
@@ -72,7 +72,7 @@ func TestAgeIsReportedPerLog(t *testing.T) {
 	}
 
 	page := node.list(t, &apiv1.ListDecisionsRequest{})
-	if age := node.now - page.AllowedFromMs; age != stats.Allowed.Now.Milliseconds() || page.AdvisedFromMs != 0 {
+	if age := node.now - page.AllowedFromMs; age != stats.Allowed.Current.Milliseconds() || page.AdvisedFromMs != 0 {
 		t.Errorf("got allow answers for the last %d ms and AdvisedFromMs %d; want the age from Stats and 0", age, page.AdvisedFromMs)
 	}
 	if page := node.list(t, &apiv1.ListDecisionsRequest{Advice: "deny"}); page.KeptFromMs != 0 || page.AllowedFromMs != 0 {
@@ -86,7 +86,7 @@ func TestAgeIsReportedPerLog(t *testing.T) {
 	node.recordAnswers(t, 1, 2_000, "deny") // 20 MB of stricter answers reclaim their space
 	node.recordAnswers(t, 1, 1, "allow")
 	after := recorder.Stats(time.UnixMilli(node.now))
-	if after.Bytes > 64<<20 || after.Allowed.Now >= stats.Allowed.Now || after.Advised.Now != 33*time.Hour {
+	if after.Bytes > 64<<20 || after.Allowed.Current >= stats.Allowed.Current || after.Advised.Current != 33*time.Hour {
 		t.Errorf("after more denials: got unexpected stats %+v", after)
 	}
 }
@@ -102,7 +102,7 @@ func TestStatsEstimateAgeOfOldestAnswer(t *testing.T) {
 	}
 	node.recordAnswers(t, 24, 50, "allow")
 	stats := recorder.Stats(time.UnixMilli(node.now))
-	if stats.Allowed.Now != 26*time.Hour || stats.Allowed.Expected < 80*time.Hour || stats.Allowed.Expected > 125*time.Hour {
+	if stats.Allowed.Current != 26*time.Hour || stats.Allowed.Expected < 80*time.Hour || stats.Allowed.Expected > 125*time.Hour {
 		t.Errorf("after a day: %+v", stats.Allowed)
 	}
 }

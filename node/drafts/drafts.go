@@ -34,7 +34,7 @@ type Keeper struct {
 
 // New returns a Keeper. It migrates drafts stored by older releases.
 func New(e *env.Env, store *shared.Store, keys hubcall.Keys) (*Keeper, error) {
-	records, err := store.Open(shared.Kind{Name: "drafts", MaxRecords: maxDrafts, MaxBytes: maxTotalBytes + maxDrafts*maxDraftOverhead, RemovedRetention: 48 * time.Hour})
+	records, err := store.Open(shared.Kind{Name: "drafts", MaxRecords: maxDrafts, MaxBytes: maxTotalBytes + maxDrafts*maxDraftOverhead, TombstoneRetention: 48 * time.Hour})
 	if err == nil {
 		err = records.Import(filepath.Join(e.Config.Data, "drafts"), func(id string, data []byte) (shared.Record, error) {
 			draft := &apiv1.KeptDraft{}
@@ -101,7 +101,7 @@ func (k *Keeper) newRecord(draft *apiv1.KeptDraft, removedID string) (shared.Rec
 	if _, err := risk.ParseHash(draft.Id); err != nil {
 		return shared.Record{}, status.Errorf(codes.InvalidArgument, "put.id: %v", err)
 	}
-	if draft.EndsAtMs <= now || draft.EndsAtMs > now+risk.MaxNotAfterMillis+risk.MaxAheadMillis {
+	if draft.EndsAtMs <= now || draft.EndsAtMs > now+risk.MaxCommandValidityMillis+risk.MaxAheadMillis {
 		return shared.Record{}, status.Error(codes.InvalidArgument, "put.ends_at_ms: must be within the next day")
 	}
 	count, size := 1, len(draft.Text)

@@ -53,7 +53,7 @@ func (node *testNode) restart(dataDir string) {
 	if err := node.records.Close(); err != nil {
 		node.t.Fatal(err)
 	}
-	e := &env.Env{Config: &config.Config{Data: dataDir}, Log: slog.New(slog.DiscardHandler), Now: func() time.Time { return node.now }, Nodes: func() ([]*risk.PutNode, error) { return nil, nil }}
+	e := &env.Env{Config: &config.Config{Data: dataDir}, Log: slog.New(slog.DiscardHandler), Now: func() time.Time { return node.now }, Nodes: func() ([]*risk.NodeRecord, error) { return nil, nil }}
 	node.records = shared.New(e)
 	var err error
 	if node.keeper, err = New(e, node.records, node); err != nil {

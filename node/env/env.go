@@ -29,10 +29,10 @@ type Env struct {
 	Log      *slog.Logger
 	Now      func() time.Time
 	// Nodes returns the records of all nodes in the network, including this one. A record has the
-	// type of the command that stored it, risk.PutNode.
-	Nodes func() ([]*risk.PutNode, error)
+	// type of the command that stored it, risk.NodeRecord.
+	Nodes func() ([]*risk.NodeRecord, error)
 	// Dial connects to a node. It fails if a different node answers at the address.
-	Dial func(*risk.PutNode) (grpc.ClientConnInterface, error)
+	Dial func(*risk.NodeRecord) (grpc.ClientConnInterface, error)
 	// Caller returns the identity from the caller's certificate.
 	Caller func(context.Context) identity.Identity
 	// MayUse returns an error if caller is not permitted to use a resource: an RPC method, an HTTP
@@ -49,22 +49,22 @@ func (e *Env) Institution() string { return e.Identity.Institution }
 const RawIdentifiers = "raw identifiers in a check"
 
 // OtherNodes returns the records of all other nodes. The error is a gRPC status.
-func (e *Env) OtherNodes() ([]*risk.PutNode, error) {
+func (e *Env) OtherNodes() ([]*risk.NodeRecord, error) {
 	nodes, err := e.Nodes()
 	if err != nil {
 		return nil, InternalError(err)
 	}
-	return slices.DeleteFunc(slices.Clone(nodes), func(n *risk.PutNode) bool { return n.Node == e.ID }), nil
+	return slices.DeleteFunc(slices.Clone(nodes), func(n *risk.NodeRecord) bool { return n.Node == e.ID }), nil
 }
 
 // Siblings returns the records of the institution's other nodes. The error is a gRPC status.
-func (e *Env) Siblings() ([]*risk.PutNode, error) {
+func (e *Env) Siblings() ([]*risk.NodeRecord, error) {
 	others, err := e.OtherNodes()
-	return slices.DeleteFunc(others, func(n *risk.PutNode) bool { return n.Institution != e.Institution() }), err
+	return slices.DeleteFunc(others, func(n *risk.NodeRecord) bool { return n.Institution != e.Institution() }), err
 }
 
 // CallEach calls all nodes concurrently. The results and errors are in the order of nodes.
-func CallEach[Out any](e *Env, nodes []*risk.PutNode, call func(grpc.ClientConnInterface) (Out, error)) (results []Out, errs []error) {
+func CallEach[Out any](e *Env, nodes []*risk.NodeRecord, call func(grpc.ClientConnInterface) (Out, error)) (results []Out, errs []error) {
 	results, errs = make([]Out, len(nodes)), make([]error, len(nodes))
 	var wg sync.WaitGroup
 	for i, node := range nodes {

@@ -10,19 +10,19 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A risk.PutNode is the membership record of a node.
+// A risk.NodeRecord is the membership record of a node.
 
 // FindHubNodes returns the reachable nodes of the hub, the institution that operates the network.
 // The ledger does not record which nodes these are, so FindHubNodes calls probe for the nodes of
 // all other institutions. probe must make a call that only a node of the hub accepts. If nodes of
 // two institutions accept it, FindHubNodes returns an error, so that the caller sends nothing to
 // either.
-func FindHubNodes[Out any](e *Env, probe func(grpc.ClientConnInterface) (Out, error)) (hubNodes []*risk.PutNode, err error) {
+func FindHubNodes[Out any](e *Env, probe func(grpc.ClientConnInterface) (Out, error)) (hubNodes []*risk.NodeRecord, err error) {
 	nodes, err := e.OtherNodes()
 	if err != nil {
 		return nil, err
 	}
-	nodes = slices.DeleteFunc(nodes, func(n *risk.PutNode) bool { return n.Institution == e.Institution() })
+	nodes = slices.DeleteFunc(nodes, func(n *risk.NodeRecord) bool { return n.Institution == e.Institution() })
 	_, errs := CallEach(e, nodes, probe)
 	for i, node := range nodes {
 		if errs[i] != nil {

@@ -208,7 +208,7 @@ func (s *Service) send(ctx context.Context, acquirer string, ids []string) error
 }
 
 func (s *Service) signPending(ids []string) (req *apiv1.SendConfirmationsRequest, pending []*apiv1.DeliveryConfirmation, err error) {
-	origin, err := s.Origin() // the ledger's name, which also names the signing key
+	origin, err := s.LedgerName() // the ledger's name, which also names the signing key
 	if err != nil {
 		return nil, nil, err
 	}
@@ -242,7 +242,7 @@ func callAcquirer[Out any](ctx context.Context, s *Service, acquirer string, cal
 		return out, err
 	}
 	lastErr := bilingual.Errorf("%s 的节点没有应答，请稍后再试", "partner: no node of %s answers; try again later", acquirer)
-	for _, record := range slices.DeleteFunc(nodes, func(r *risk.PutNode) bool { return r.Institution != acquirer }) {
+	for _, record := range slices.DeleteFunc(nodes, func(r *risk.NodeRecord) bool { return r.Institution != acquirer }) {
 		conn, err := s.Dial(record)
 		if err != nil {
 			continue

@@ -87,8 +87,8 @@ func (s *Service) closeEntry(old *apiv1.InboxEntry) error {
 // entry (listing) ended. A person closes the entry after informing the merchant.
 func (s *Service) addEndedEntry(v *apiv1.Escrow, now int64) error {
 	id := "escrow-ended-" + v.Id
-	// ByDecision means that a person ended the escrow.
-	if v.State != escrow.Ended || v.EndReason == escrow.ByDecision || now-v.EndedAtMs > maxEndedAge.Milliseconds() || s.Inbox.Get(id) != nil {
+	// ByManualDecision means that a person ended the escrow.
+	if v.State != escrow.Ended || v.EndReason == escrow.ByManualDecision || now-v.EndedAtMs > maxEndedAge.Milliseconds() || s.Inbox.Get(id) != nil {
 		return nil
 	}
 	return s.Inbox.Put(id, func(e *apiv1.InboxEntry) bool {
@@ -143,8 +143,8 @@ func (s *Service) updateSuggestion(id string, c *candidate) error {
 		if err != nil {
 			return err
 		}
-		if c.evaluatedAt, c.code = now, 0; listings.PermitEscrow() {
-			c.code = listings.Code()
+		if c.evaluatedAt, c.code = now, 0; listings.JustifiesEscrow() {
+			c.code = listings.WorstRiskCode()
 		}
 	}
 	old := s.Inbox.Get(id)
@@ -179,5 +179,5 @@ func (s *Service) isOpenOrEndedManually(tokens []*apiv1.AskedToken) bool {
 		}
 	}
 	// The Reference of an end event holds the reason for the end.
-	return last != nil && (last.End == nil || last.End.Reference == escrow.ByDecision)
+	return last != nil && (last.End == nil || last.End.Reference == escrow.ByManualDecision)
 }

@@ -57,7 +57,7 @@ func (s *Service) StartEscrow(ctx context.Context, req *apiv1.StartEscrowRequest
 				"merchant: %d escrows are stored, which is the limit; an ended one is deleted after %d days", maxEscrows, int(escrow.Retention.Hours()/24)))
 		}
 		// listings.Code returns the risk type of the most severe listing.
-		event.Escrow, event.What, event.Words, event.Code, event.LedgerSize = s.newID(event.Tokens, existing), escrow.Start, clause, listings.Code(), size
+		event.Escrow, event.What, event.Words, event.Code, event.LedgerSize = s.newID(event.Tokens, existing), escrow.Start, clause, listings.WorstRiskCode(), size
 		return []*escrow.Event{event}, nil
 	})
 	if err != nil {
@@ -103,13 +103,13 @@ func (s *Service) rekey(stored *storedEscrow, event *escrow.Event) ([]*escrow.Ev
 		if err != nil {
 			return nil, err
 		}
-		if !listings.PermitEscrow() && !listings.AreSuspended() {
+		if !listings.JustifiesEscrow() && !listings.AreSuspended() {
 			return nil, bilingual.Errorf("该商户号的名单记录不足以支持资金监管；请核对商户号。如商户号无误，请用 risknet escrow end 结束资金监管",
 				"merchant: the listings of this number do not permit an escrow; check the number, and if it is right, end the escrow (risknet escrow end)")
 		}
 	}
-	// Merchants.Code returns the acquirer's current institution code.
-	if event.Tokens = state.NewTokens(event.Tokens); len(event.Tokens) == 0 && s.Merchants.Code(state.Acquirer) == state.Acquirer {
+	// Merchants.AcquirerCode returns the acquirer's current institution code.
+	if event.Tokens = state.NewTokens(event.Tokens); len(event.Tokens) == 0 && s.Merchants.AcquirerCode(state.Acquirer) == state.Acquirer {
 		return nil, nil
 	}
 	event.What = escrow.Rekey
@@ -150,11 +150,11 @@ func (s *Service) ChangeEscrow(ctx context.Context, req *apiv1.ChangeEscrowReque
 func validateEscrowChange(req *apiv1.ChangeEscrowRequest) error {
 	appliesToOrders := req.Change == escrow.Pay || req.Change == escrow.Return
 	switch {
-	case !appliesToOrders && !slices.Contains([]string{escrow.Keep, escrow.End, escrow.Rekey}, req.Change):
+	case !appliesToOrders && !slices.Contains([]string{escrow.Postpone, escrow.End, escrow.Rekey}, req.Change):
 		return bilingual.Errorf("没有 %.40q 这种决定", "change: %.40q must be pay, return, keep, end or rekey", req.Change)
 	case req.Change != escrow.Rekey && strings.TrimSpace(req.Words) == "":
 		return bilingual.Errorf("请填写作出决定的理由", "words: is missing; give the reason for the decision")
-	case req.Change != escrow.Keep && req.UntilMs != 0:
+	case req.Change != escrow.Postpone && req.UntilMs != 0:
 		return bilingual.Errorf("只有继续监管（keep）时才填写日期", "until: is only for keep; leave it out")
 	case len(req.Orders) > 0 && !appliesToOrders:
 		return wire.Refuse(codes.InvalidArgument, bilingual.Errorf("只有结算（pay）和退回（return）可以指定订单", "orders: are only for pay and return; %s is about the whole escrow", req.Change))
@@ -178,15 +178,15 @@ func (s *Service) decide(event *escrow.Event, orders []string) ([]*escrow.Event,
 		if state.End != nil {
 			return nil, nil
 		}
-		event.Reference = escrow.ByDecision
+		event.Reference = escrow.ByManualDecision
 		return []*escrow.Event{event}, nil
 	case escrow.Rekey:
 		if err := state.ValidateNotEnded(); err != nil {
 			return nil, err
 		}
 		return s.rekey(stored, event)
-	case escrow.Keep:
-		if state.End == nil && state.DecideBy == event.UntilMs && state.Words == event.Words {
+	case escrow.Postpone:
+		if state.End == nil && state.DecideBy == event.UntilMs && state.PostponeReason == event.Words {
 			return nil, nil
 		}
 		return []*escrow.Event{event}, cmp.Or(state.ValidateDecision(s.now(), s.view(stored).ExpiresAtMs), escrow.ValidateUntil(event.UntilMs, s.now()), validateEventCount(stored))
@@ -195,7 +195,7 @@ func (s *Service) decide(event *escrow.Event, orders []string) ([]*escrow.Event,
 		return nil, err
 	}
 	if len(orders) == 0 {
-		orders = slices.DeleteFunc(slices.Collect(maps.Keys(stored.orders)), func(number string) bool { return stored.orders[number].State != escrow.Kept })
+		orders = slices.DeleteFunc(slices.Collect(maps.Keys(stored.orders)), func(number string) bool { return stored.orders[number].State != escrow.Withheld })
 	}
 	if i := slices.IndexFunc(orders, func(number string) bool { return stored.orders[number] == nil }); i >= 0 {
 		return nil, wire.Refuse(codes.NotFound, bilingual.Errorf("订单 %s 不在该资金监管中", "orders: %s is not in this escrow; see risknet escrow orders", orders[i]))

@@ -68,9 +68,9 @@ func (n *testNode) Listings(tokens []*apiv1.AskedToken, now int64) (*escrow.List
 	return listings, n.ledgerSize, nil
 }
 
-func (n *testNode) Position() (uint64, uint32)   { return n.ledgerSize, n.epoch }
-func (n *testNode) Code(acquirer string) string  { return acquirer }
-func (n *testNode) RefreshHolds(context.Context) {}
+func (n *testNode) Position() (uint64, uint32)          { return n.ledgerSize, n.epoch }
+func (n *testNode) AcquirerCode(acquirer string) string { return acquirer }
+func (n *testNode) RefreshHolds(context.Context)        {}
 
 func (n *testNode) ReceivedHolds(order string) []*apiv1.Hold {
 	return slices.DeleteFunc(slices.Clone(n.holds), func(h *apiv1.Hold) bool { return h.Order != order })
@@ -91,13 +91,13 @@ func testKey(node byte) ed25519.PrivateKey {
 // paid by customers of the institution "wallet".
 func newTestNode(t *testing.T) *testNode {
 	n := &testNode{t: t, clock: time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC), ledgerSize: 10, epoch: 1, states: []risk.ListingState{risk.Active, risk.Active}}
-	var nodes []*risk.PutNode
+	var nodes []*risk.NodeRecord
 	for i, institution := range []string{"bank", "wallet", "rival"} {
-		nodes = append(nodes, &risk.PutNode{Node: risk.ID{byte(i)}, Institution: institution})
+		nodes = append(nodes, &risk.NodeRecord{Node: risk.ID{byte(i)}, Institution: institution})
 		copy(nodes[i].LogKey.Bytes[:], testKey(byte(i)).Public().(ed25519.PublicKey))
 	}
 	e := &env.Env{Config: &config.Config{Data: t.TempDir()}, Identity: identity.Identity{Institution: "bank"}, Log: slog.New(slog.DiscardHandler), Now: func() time.Time { return n.clock },
-		Nodes:  func() ([]*risk.PutNode, error) { return nodes, nil },
+		Nodes:  func() ([]*risk.NodeRecord, error) { return nodes, nil },
 		Caller: func(context.Context) identity.Identity { return identity.Identity{Institution: "bank", Name: "li"} }}
 	var err error
 	n.box, err = inbox.Open(filepath.Join(t.TempDir(), "inbox"), e.Now)
@@ -115,7 +115,7 @@ func (n *testNode) open(e *env.Env) {
 	var err error
 	n.records = shared.New(e)
 	n.Service, err = Open(e, n.records, Dependencies{Merchants: n, Inbox: n.box, Holds: n, IsLive: func() bool { return true }, Ready: func() error { return nil },
-		Origin: func() (string, error) { return "test", nil }, Signer: func(origin string) (ledger.Signer, error) { return ledger.NewSigner(origin, testKey(0)) }})
+		LedgerName: func() (string, error) { return "test", nil }, Signer: func(origin string) (ledger.Signer, error) { return ledger.NewSigner(origin, testKey(0)) }})
 	n.must(err)
 }
 
@@ -162,7 +162,7 @@ func (n *testNode) advanceAndExpect(d time.Duration, want string) {
 	if v, err := n.viewEscrow(n.id); err == nil {
 		got = []string{v.State, fmt.Sprint(v.Sums[0].Open)}
 	}
-	entries, _ := n.box.After(0, 100, []string{inbox.StateNew, inbox.StateTaken})
+	entries, _ := n.box.After(0, 100, []string{inbox.StateNew, inbox.StateClaimed})
 	for _, e := range entries {
 		got = append(got, e.What)
 	}
@@ -179,7 +179,7 @@ func TestPersonMustDecideAfter30Days(t *testing.T) {
 	n.must(err)
 	n.advanceAndExpect(10*day, "running 2000 escrow_decide")
 	// Words is the reason that the person gives.
-	keep := &apiv1.ChangeEscrowRequest{Id: n.id, Change: escrow.Keep, Words: "a court decides", UntilMs: n.clock.Add(100 * day).UnixMilli()}
+	keep := &apiv1.ChangeEscrowRequest{Id: n.id, Change: escrow.Postpone, Words: "a court decides", UntilMs: n.clock.Add(100 * day).UnixMilli()}
 	_, err = n.ChangeEscrow(t.Context(), keep)
 	n.wantError(err, "at most 90 days ahead")
 	keep.UntilMs = n.clock.Add(20 * day).UnixMilli()

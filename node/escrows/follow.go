@@ -69,7 +69,7 @@ func (s *Service) eventFromListings(state *escrow.State) (*escrow.Event, error) 
 	}
 	event := &escrow.Event{Escrow: state.Start.Escrow, What: escrow.End, LedgerSize: size}
 	switch isSuspended := state.SuspendedUntil != 0; {
-	case listings.PermitEscrow():
+	case listings.JustifiesEscrow():
 		if event.What = escrow.Resume; !isSuspended {
 			return nil, nil
 		}

@@ -106,7 +106,7 @@ func (s *Service) verifyConfirmations(sender string, confirmations []*apiv1.Sign
 
 // nodeVerifiers returns the keys that verify the signatures of an institution's nodes, by node id.
 func (s *Service) nodeVerifiers(institution string) (map[string]ledger.Verifier, error) {
-	origin, err := s.Origin()
+	origin, err := s.LedgerName()
 	if err != nil {
 		return nil, err
 	}
@@ -115,7 +115,7 @@ func (s *Service) nodeVerifiers(institution string) (map[string]ledger.Verifier,
 		return nil, err
 	}
 	keys := map[string]ledger.Verifier{}
-	for _, record := range slices.DeleteFunc(slices.Clone(nodes), func(r *risk.PutNode) bool { return r.Institution != institution }) {
+	for _, record := range slices.DeleteFunc(slices.Clone(nodes), func(r *risk.NodeRecord) bool { return r.Institution != institution }) {
 		if keys[record.Node.String()], err = ledger.NewVerifier(origin, record.LogKey.Bytes[:]); err != nil {
 			return nil, err
 		}

@@ -31,8 +31,8 @@ type Merchants interface {
 	Listings(tokens []*apiv1.AskedToken, now int64) (listings *escrow.Listings, ledgerSize uint64, err error)
 	// Position returns the size of the ledger, and the number of the token key with which new listings are made.
 	Position() (ledgerSize uint64, newestEpoch uint32)
-	// Code returns the code under which the merchants of an acquirer are listed now.
-	Code(acquirer string) string
+	// AcquirerCode returns the code under which the merchants of an acquirer are listed now.
+	AcquirerCode(acquirer string) string
 }
 
 // Checks validates the subjects of a request in the same way as for a payment check.
@@ -125,7 +125,7 @@ func (n *Network) Position() (ledgerSize uint64, newestEpoch uint32) {
 	return n.Checker.Load().Head.Size, newestEpoch
 }
 
-func (n *Network) Code(acquirer string) string {
+func (n *Network) AcquirerCode(acquirer string) string {
 	if acquirer == "" {
 		return ""
 	}
@@ -149,8 +149,8 @@ func (s *Service) identify(ctx context.Context, merchant *apiv1.Subject, scopesV
 	if err != nil {
 		return nil, err
 	}
-	code := s.Merchants.Code(acquirer)
-	if i := slices.IndexFunc(names, func(name string) bool { return s.Merchants.Code(name) == code }); i >= 0 && code != s.Merchants.Code(s.Institution()) {
+	code := s.Merchants.AcquirerCode(acquirer)
+	if i := slices.IndexFunc(names, func(name string) bool { return s.Merchants.AcquirerCode(name) == code }); i >= 0 && code != s.Merchants.AcquirerCode(s.Institution()) {
 		return nil, wire.Refuse(codes.InvalidArgument, bilingual.Errorf("该商户属于收单机构 %[1]s；只能对本机构的商户启动资金监管。本机构客户的订单可以请求止付（risknet hold ask）",
 			"merchant: belongs to %s; an escrow is only for your own merchants. For orders of your customers, ask for holds (risknet hold ask)", names[i]))
 	}
@@ -163,5 +163,5 @@ func (s *Service) identify(ctx context.Context, merchant *apiv1.Subject, scopesV
 // does not store the merchant's identifier.
 func (s *Service) mustReenterMerchantNumber(state *escrow.State) bool {
 	_, epoch := s.Merchants.Position()
-	return state.End == nil && (!state.HasEpoch(epoch) || s.Merchants.Code(state.Acquirer) != state.Acquirer)
+	return state.End == nil && (!state.HasEpoch(epoch) || s.Merchants.AcquirerCode(state.Acquirer) != state.Acquirer)
 }

@@ -78,10 +78,10 @@ type Dependencies struct {
 	Merchants Merchants
 	Inbox     Inbox
 	Holds     Holds
-	// Origin returns the name of the network's ledger. Given that name, Signer returns a signer
+	// LedgerName returns the name of the network's ledger. Given that name, Signer returns a signer
 	// that uses the node's log key.
-	Origin func() (string, error)
-	Signer func(origin string) (ledger.Signer, error)
+	LedgerName func() (string, error)
+	Signer     func(origin string) (ledger.Signer, error)
 	// IsLive reports whether the hub has admitted the institution to live operation, and the
 	// institution has not left the network.
 	IsLive func() bool
@@ -115,11 +115,11 @@ func Open(e *env.Env, records *shared.Store, deps Dependencies) (s *Service, err
 	s = &Service{Env: e, Dependencies: deps, book: newBook(deps.Holds), candidates: map[string]*candidate{}}
 	// These limits are deliberately too high to reach, because recording a payment must never fail for lack of space.
 	// maxOrders and the limits in package escrow bound the real size.
-	if s.events, err = records.Open(shared.Kind{Name: "escrows", MaxRecords: 64 * maxOrders, MaxBytes: 1<<31 - 1, RemovedRetention: escrow.Retention, OnChange: s.book.applyRecords}); err != nil {
+	if s.events, err = records.Open(shared.Kind{Name: "escrows", MaxRecords: 64 * maxOrders, MaxBytes: 1<<31 - 1, TombstoneRetention: escrow.Retention, OnChange: s.book.applyRecords}); err != nil {
 		return nil, err
 	}
 	s.book.applyRecords(slices.Collect(s.events.All()))
-	if s.confirmations, err = records.Open(shared.Kind{Name: "confirmations", MaxRecords: maxConfirmations, MaxBytes: 1 << 30, RemovedRetention: escrow.Retention, OnChange: s.indexPending}); err != nil {
+	if s.confirmations, err = records.Open(shared.Kind{Name: "confirmations", MaxRecords: maxConfirmations, MaxBytes: 1 << 30, TombstoneRetention: escrow.Retention, OnChange: s.indexPending}); err != nil {
 		return nil, err
 	}
 	s.indexPending(slices.Collect(s.confirmations.All()))

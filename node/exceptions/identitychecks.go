@@ -110,7 +110,7 @@ func (checks *IdentityChecks) sendToInstitutionNodes(ctx context.Context, change
 	}
 }
 
-func (checks *IdentityChecks) exchange(ctx context.Context, peer *risk.PutNode, req *apiv1.IdentityChecksRequest) error {
+func (checks *IdentityChecks) exchange(ctx context.Context, peer *risk.NodeRecord, req *apiv1.IdentityChecksRequest) error {
 	conn, err := checks.Dial(peer)
 	if err != nil {
 		return err

@@ -132,14 +132,14 @@ func (k *Keeper) OutdatedAlarm() error {
 	return nil
 }
 
-// ClosedEpochAlarm returns an error if a rotation of the token key has left exceptions without
+// KeyRotationAlarm returns an error if a rotation of the token key has left exceptions without
 // effect.
-func (k *Keeper) ClosedEpochAlarm() error { return k.orphans.alarm() }
+func (k *Keeper) KeyRotationAlarm() error { return k.orphans.alarm() }
 
-// CountOldEpochOnly counts the exceptions that will lose their effect when the older epoch closes.
+// CountWithoutNewestToken counts the exceptions that will lose their effect when the older epoch closes.
 // An epoch is the lifetime of a token key, and these exceptions have no token for the newest key.
 // The node cannot compute the missing tokens, because it never sees the identifiers.
-func (k *Keeper) CountOldEpochOnly(older, newest risk.Epoch) uint64 {
+func (k *Keeper) CountWithoutNewestToken(older, newest risk.Epoch) uint64 {
 	if older == newest {
 		return 0
 	}

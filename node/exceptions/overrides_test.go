@@ -16,7 +16,7 @@ import (
 func TestExceptionWithoutScopeCoversItsDomain(t *testing.T) {
 	for _, domain := range []string{"shop.example", "shop.evil.example.com", "a.b.c.d.e.f.g.h.shop.example"} {
 		node := newTestNode(t)
-		listingToken, err := node.keyring().List(risk.KindDomain, domain)
+		listingToken, err := node.keyring().TokenForListing(risk.KindDomain, domain)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -69,7 +69,7 @@ func TestLegacyExceptionWithoutScopeIsFound(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			node := newTestNode(t)
 			kind, _ := risk.ParseKind(c.kind)
-			tokens, err := node.keyring().Ask(nil, kind, c.value, token.AllScopes())
+			tokens, err := node.keyring().AppendLookups(nil, kind, c.value, token.AllScopes())
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -89,26 +89,26 @@ func TestLegacyExceptionWithoutScopeIsFound(t *testing.T) {
 }
 
 // An epoch is the lifetime of a hash key. An exception is stored only for the epochs that were open
-// when it was created. CountOldEpochOnly takes an older and a newer epoch. It counts the exceptions
+// when it was created. CountWithoutNewestToken takes an older and a newer epoch. It counts the exceptions
 // that are stored only for the older epoch.
 func TestExceptionsOfOldEpochAreCounted(t *testing.T) {
 	node := newTestNode(t)
 	node.addException(risk.KindPhone, "+8613800138000", risk.Deny)
 	node.addException(risk.KindPhone, "+8613800138001", risk.Deny)
-	if got := node.CountOldEpochOnly(1, 1); got != 0 {
+	if got := node.CountWithoutNewestToken(1, 1); got != 0 {
 		t.Errorf("with one epoch: got %d, want 0", got)
 	}
 	node.epochs.Live = append(node.epochs.Live, risk.OpenEpoch{Epoch: 2})
-	if got := node.CountOldEpochOnly(1, 2); got != 2 {
+	if got := node.CountWithoutNewestToken(1, 2); got != 2 {
 		t.Errorf("after opening a new epoch: got %d, want 2", got)
 	}
 	node.addExceptionInAllEpochs(risk.KindPhone, "+8613800138000")
 	node.addExceptionInAllEpochs(risk.KindPhone, "+8613800138009")
-	if got := node.CountOldEpochOnly(1, 2); got != 1 {
+	if got := node.CountWithoutNewestToken(1, 2); got != 1 {
 		t.Errorf("after recreating one exception and adding another: got %d, want 1", got)
 	}
 	node.now = node.now.Add(2 * time.Hour)
-	if got := node.CountOldEpochOnly(1, 2); got != 0 {
+	if got := node.CountWithoutNewestToken(1, 2); got != 0 {
 		t.Errorf("after expiry: got %d, want 0", got)
 	}
 }

@@ -209,7 +209,7 @@ func isUnreachable(err error) bool {
 
 const fetchTimeout = 30 * time.Second
 
-func (k *Keeper) fetch(ctx context.Context, peer *risk.PutNode) error {
+func (k *Keeper) fetch(ctx context.Context, peer *risk.NodeRecord) error {
 	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
 	conn, err := k.Dial(peer)

@@ -39,7 +39,7 @@ func newTestNode(t testing.TB) *testNode {
 	node := &testNode{t: t, now: time.UnixMilli(1_750_000_000_000), epochs: risk.Epochs{Live: []risk.OpenEpoch{{Epoch: 1}}}}
 	node.env = &env.Env{Config: &config.Config{Data: t.TempDir()}, Identity: identity.Identity{Institution: "member"},
 		Log: slog.New(slog.NewTextHandler(&node.log, nil)), Now: func() time.Time { return node.now },
-		Nodes: func() ([]*risk.PutNode, error) { return nil, nil }}
+		Nodes: func() ([]*risk.NodeRecord, error) { return nil, nil }}
 	node.mustOpen()
 	return node
 }
@@ -71,11 +71,13 @@ func (node *testNode) Epochs() (risk.Epochs, error) { return node.epochs, nil }
 // emptySource is a [check.Source] without listings.
 type emptySource struct{}
 
-func (emptySource) Standing(uint64, risk.Kind, risk.Token) ([]risk.ListingDetail, check.Sum, error) {
+func (emptySource) Standing(uint64, risk.Kind, risk.Token) ([]risk.ListingDetail, check.ListingChecksum, error) {
 	return nil, 0, nil
 }
 
-func (emptySource) Tokens(uint64, func(risk.Kind, risk.Token, check.Sum) error) error { return nil }
+func (emptySource) Tokens(uint64, func(risk.Kind, risk.Token, check.ListingChecksum) error) error {
+	return nil
+}
 
 // keyring returns the keys for hashing identifiers into tokens, one key per open epoch.
 func (node *testNode) keyring() *token.Keyring {
@@ -101,12 +103,12 @@ func (node *testNode) checkPayee(kind, value string) *risk.Verdict {
 	for _, scope := range node.ScopesInUse() {
 		scopes.Set(scope)
 	}
-	tokens, err := node.keyring().Ask(nil, parsedKind, value, scopes)
+	tokens, err := node.keyring().AppendLookups(nil, parsedKind, value, scopes)
 	if err != nil {
 		node.t.Fatal(err)
 	}
 	verdict := &risk.Verdict{}
-	node.checker.SetFresh(node.now)
+	node.checker.MarkViewComplete(node.now)
 	if err := node.checker.Check(&check.Query{Subjects: []check.Subject{{Kind: parsedKind, Role: risk.RolePayee, Asked: tokens}}}, verdict); err != nil {
 		node.t.Fatal(err)
 	}
@@ -121,7 +123,7 @@ func (node *testNode) addException(kind risk.Kind, value string, advice risk.Adv
 
 func (node *testNode) addExceptionFor(kind risk.Kind, value string, advice risk.Advice, duration time.Duration) *apiv1.Override {
 	node.t.Helper()
-	listingToken, err := node.keyring().List(kind, value)
+	listingToken, err := node.keyring().TokenForListing(kind, value)
 	if err != nil {
 		node.t.Fatal(err)
 	}
@@ -139,7 +141,7 @@ func (node *testNode) addExceptionFor(kind risk.Kind, value string, advice risk.
 // addExceptionInAllEpochs creates a one-hour "deny" exception in every open epoch.
 func (node *testNode) addExceptionInAllEpochs(kind risk.Kind, value string) *apiv1.Override {
 	node.t.Helper()
-	tokens, err := node.keyring().Ask(nil, kind, value, token.ScopesInUse{})
+	tokens, err := node.keyring().AppendLookups(nil, kind, value, token.ScopesInUse{})
 	if err != nil {
 		node.t.Fatal(err)
 	}

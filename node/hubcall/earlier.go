@@ -7,10 +7,10 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// ReadEarlier is like [Read], but accepts a call signed up to maxAge ago. Such a call must not be
+// ReadAsCredential is like [Read], but accepts a call signed up to maxAge ago. Such a call must not be
 // executed again. It serves only as a credential: a node of the hub has no signing key, so it
 // presents an old signed call to prove that it acts for the hub.
-func ReadEarlier(keys Keys, now time.Time, maxAge time.Duration, domain, errPrefix string, request Request, call Call) error {
+func ReadAsCredential(keys Keys, now time.Time, maxAge time.Duration, domain, errPrefix string, request Request, call Call) error {
 	network, err := verify(keys, now, domain, errPrefix, request)
 	if err != nil {
 		return err

@@ -16,10 +16,10 @@ import (
 const (
 	// MaxPause is the longest gap between two commands of an import, in milliseconds.
 	MaxPause = int64(risk.ImportPause / time.Millisecond)
-	// MaxLiftPause is the longest gap before a command that only lifts (removes) listings, in
+	// MaxPauseBeforeRemovals is the longest gap before a command that only lifts (removes) listings, in
 	// milliseconds. An import ends with such commands if the new list drops entries of the old
 	// list.
-	MaxLiftPause = int64(60_000)
+	MaxPauseBeforeRemovals = int64(60_000)
 )
 
 // Leaves provides the ledger's entries, called leaves. The store implements it.
@@ -67,13 +67,13 @@ func SummarizeCommand(index uint64, leaf *risk.Leaf, command *risk.Command) *Com
 	summary.Author = command.Author
 	for i, outcome := range leaf.Outcomes {
 		switch outcome.Status {
-		case risk.Created, risk.CreatedParallel: // the latter: beside a listing of the same reporter
+		case risk.Created, risk.CreatedAdditional: // the latter: beside a listing of the same reporter
 			summary.ReportedListings = append(summary.ReportedListings, risk.ListingID{Leaf: index, Item: uint16(i)})
 		case risk.Revised, risk.WasRenewed, risk.WasResumed:
 			summary.ReportedListings = append(summary.ReportedListings, outcome.Target)
 		case risk.Lifted:
 			summary.liftedListings = append(summary.liftedListings, outcome.Target)
-			summary.hasLiftedMistake = summary.hasLiftedMistake || command.Items[i].Reason == risk.LiftError
+			summary.hasLiftedMistake = summary.hasLiftedMistake || command.Items[i].Reason == risk.LiftWrongReport
 		}
 	}
 	return summary
@@ -104,7 +104,7 @@ func (run *Import) Add(index uint64, summary *CommandSummary) bool {
 		if summary.At-run.End > MaxPause {
 			return false
 		}
-	case len(summary.liftedListings) == 0 || summary.hasLiftedMistake || summary.At-run.End > MaxLiftPause ||
+	case len(summary.liftedListings) == 0 || summary.hasLiftedMistake || summary.At-run.End > MaxPauseBeforeRemovals ||
 		slices.ContainsFunc(summary.liftedListings, func(id risk.ListingID) bool { return id.Leaf >= run.From }):
 		return false
 	}

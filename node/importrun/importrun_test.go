@@ -30,7 +30,7 @@ func TestImportAdd(t *testing.T) {
 func TestSummarizeCommand(t *testing.T) {
 	author, target := risk.ID{7}, risk.ListingID{Leaf: 3}
 	command := &risk.Command{Author: author, Params: &risk.Listings{}, Items: []risk.Item{
-		{Op: risk.ItemPublish}, {Op: risk.ItemPublish}, {Op: risk.ItemPublish}, {Op: risk.ItemPublish}, {Op: risk.ItemLift, Reason: risk.LiftError}}}
+		{Op: risk.ItemPublish}, {Op: risk.ItemPublish}, {Op: risk.ItemPublish}, {Op: risk.ItemPublish}, {Op: risk.ItemLift, Reason: risk.LiftWrongReport}}}
 	leaf := &risk.Leaf{At: 5, Outcomes: []risk.Outcome{{Status: risk.Created}, {Status: risk.Revised, Target: target}, {Status: risk.WasRenewed, Target: target}, {Status: risk.Extended, Target: target}, {Status: risk.Lifted, Target: target}}}
 	summary := SummarizeCommand(9, leaf, command)
 	if summary.Author != author || summary.At != 5 || len(summary.ReportedListings) != 3 || summary.ReportedListings[0] != (risk.ListingID{Leaf: 9}) || summary.ReportedListings[1] != target || summary.ReportedListings[2] != target || len(summary.liftedListings) != 1 || !summary.hasLiftedMistake {

@@ -53,7 +53,7 @@ type Service struct {
 
 // New returns a Service. The state must already be open.
 func New(e *env.Env, records *shared.Store, journal Journal, state State, checker *check.Checker, inbox Inbox) (*Service, error) {
-	lists, err := records.Open(shared.Kind{Name: "imports", MaxRecords: maxLists, MaxBytes: maxLists * maxListBytes, RemovedRetention: 48 * time.Hour})
+	lists, err := records.Open(shared.Kind{Name: "imports", MaxRecords: maxLists, MaxBytes: maxLists * maxListBytes, TombstoneRetention: 48 * time.Hour})
 	return &Service{Env: e, journal: journal, state: state, checker: checker, inbox: inbox, lists: lists}, err
 }
 
@@ -130,7 +130,7 @@ func (s *Service) findLocally(kind risk.Kind, tokens []risk.Token) (*apiv1.FindP
 func (s *Service) nodeName() string {
 	nodes, err := s.Nodes()
 	if err == nil {
-		if i := slices.IndexFunc(nodes, func(n *risk.PutNode) bool { return n.Node == s.ID }); i >= 0 {
+		if i := slices.IndexFunc(nodes, func(n *risk.NodeRecord) bool { return n.Node == s.ID }); i >= 0 {
 			return nodes[i].Name
 		}
 	}
@@ -182,5 +182,5 @@ func (s *Service) findListed(reporter string, kind risk.Kind, tokens []risk.Toke
 // canStopPayments reports whether a listing can currently stop payments. Watch list entries cannot,
 // and neither can entries that identify the victim of a fraud.
 func canStopPayments(listing *risk.ListingDetail, now int64) bool {
-	return listing.ActiveAt(now) && listing.Listing.Item.List != risk.ListWatch && listing.Body.Part != risk.PartVictim
+	return listing.ActiveAt(now) && listing.Listing.Item.List != risk.ListWatch && listing.Body.Part != risk.CaseRoleVictim
 }

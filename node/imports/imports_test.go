@@ -84,16 +84,16 @@ func newTestService(t *testing.T, journal *fakeJournal) *testService {
 	checker, err := check.New(check.Config{Now: now})
 	must(err)
 	// OnCut is called after each transaction of the store.
-	service.Store, err = store.Open(t.TempDir(), store.Options{Logger: slog.New(slog.DiscardHandler), OnCut: func(cut store.TransactionChanges) { checker.Absorb(serving.BatchOf(cut)) }})
+	service.Store, err = store.Open(t.TempDir(), store.Options{Logger: slog.New(slog.DiscardHandler), OnCut: func(cut store.TransactionChanges) { checker.ApplyBatch(serving.BatchOf(cut)) }})
 	must(err)
 	view, err := serving.WholeState(service.Store)
 	must(err)
 	checker.Begin(serving.Source(service.Store.Reader()), view)
-	service.Found([32]byte{1}) // founds a new network
+	service.CreateNetwork([32]byte{1}) // founds a new network
 	settings := config.Default()
 	settings.Data = t.TempDir()
 	e := &env.Env{Config: &settings, ID: risk.ID{1}, Identity: identity.Identity{Institution: "member"}, Log: slog.New(slog.DiscardHandler), Now: now, Nodes: service.Store.Nodes,
-		Dial: func(to *risk.PutNode) (grpc.ClientConnInterface, error) { return service.connections[to.Name], nil }}
+		Dial: func(to *risk.NodeRecord) (grpc.ClientConnInterface, error) { return service.connections[to.Name], nil }}
 	service.inbox, err = inbox.Open(filepath.Join(t.TempDir(), "inbox"), now)
 	must(err)
 	records := shared.New(e)
@@ -110,7 +110,7 @@ func newTestService(t *testing.T, journal *fakeJournal) *testService {
 }
 
 func (service *testService) addNode(number byte, name, institution string) {
-	service.Apply(service.Hub, &risk.PutNode{Node: risk.ID{number}, Name: name, Institution: institution, Raft: name + ":1", API: name + ":2", HTTP: name + ":3",
+	service.Apply(service.Hub, &risk.NodeRecord{Node: risk.ID{number}, Name: name, Institution: institution, Raft: name + ":1", API: name + ":2", HTTP: name + ":3",
 		Suffrage: risk.NonVoter, LogKey: service.Hub.Public(0)}, nil, nil)
 }
 
@@ -214,7 +214,7 @@ func TestConfirmedImportBecomesBaseline(t *testing.T) {
 	if unusual, _ := service.importList(t, "a", 1000, 310, false); !unusual {
 		t.Error("an unconfirmed import was used as a baseline")
 	}
-	if _, err := service.inbox.Handle(entryID, inbox.StateDone, "Li", risk.FoundRight.String()); err != nil {
+	if _, err := service.inbox.Handle(entryID, inbox.StateDone, "Li", risk.FoundCorrect.String()); err != nil {
 		t.Fatal(err)
 	}
 	for range 2 * maxSavedImports {

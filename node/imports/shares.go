@@ -100,8 +100,8 @@ func (s *Service) savedImports(listName string) ([]*apiv1.KeptImport, error) {
 
 // isConfirmed reports whether a user closed an unusual import's inbox entry as correct.
 func (s *Service) isConfirmed(entryID string) bool {
-	// FoundRight is the result "the user has found the import to be correct".
-	return entryID != "" && s.inbox.Get(entryID).GetResult() == risk.FoundRight.String()
+	// FoundCorrect is the result "the user has found the import to be correct".
+	return entryID != "" && s.inbox.Get(entryID).GetResult() == risk.FoundCorrect.String()
 }
 
 // NoteImport records an import, and creates an inbox entry if it is unusual. The entry is created

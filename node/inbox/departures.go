@@ -44,9 +44,9 @@ func isDeparture(stage string) bool {
 
 // departureSearch is the search for the names of departed institutions.
 type departureSearch struct {
-	membership   string          // membershipFingerprint at the start of the search
-	ledgerSize   uint64          // at the start; replies from nodes with a shorter ledger are ignored
-	pendingNodes []*risk.PutNode // nodes of institutions that have not replied
+	membership   string             // membershipFingerprint at the start of the search
+	ledgerSize   uint64             // at the start; replies from nodes with a shorter ledger are ignored
+	pendingNodes []*risk.NodeRecord // nodes of institutions that have not replied
 }
 
 // watchDepartures keeps the entries about departed partners up to date, until the context ends.
@@ -71,7 +71,7 @@ func (k *Keeper) watchDepartures(ctx context.Context) {
 }
 
 // fetchStatuses returns the status of each node, or nil for a node that does not answer.
-func (k *Keeper) fetchStatuses(ctx context.Context, nodes []*risk.PutNode) []*apiv1.NodeStatusResponse {
+func (k *Keeper) fetchStatuses(ctx context.Context, nodes []*risk.NodeRecord) []*apiv1.NodeStatusResponse {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
 	statuses, _ := env.CallEach(k.Env, nodes, func(conn grpc.ClientConnInterface) (*apiv1.NodeStatusResponse, error) {
@@ -83,7 +83,7 @@ func (k *Keeper) fetchStatuses(ctx context.Context, nodes []*risk.PutNode) []*ap
 // findDepartures continues a search, or restarts it if institutions or nodes have changed. It
 // contacts other nodes only if the ledger contains a departure and some institution has yet to
 // reply.
-func (k *Keeper) findDepartures(ctx context.Context, search *departureSearch, fetch func(context.Context, []*risk.PutNode) []*apiv1.NodeStatusResponse) error {
+func (k *Keeper) findDepartures(ctx context.Context, search *departureSearch, fetch func(context.Context, []*risk.NodeRecord) []*apiv1.NodeStatusResponse) error {
 	institutions, err := k.state.Institutions()
 	if err != nil || len(institutions) == 0 {
 		return err
@@ -92,7 +92,7 @@ func (k *Keeper) findDepartures(ctx context.Context, search *departureSearch, fe
 	if err != nil {
 		return err
 	}
-	nodes = slices.DeleteFunc(slices.Clone(nodes), func(n *risk.PutNode) bool { return n.Institution == k.Institution() })
+	nodes = slices.DeleteFunc(slices.Clone(nodes), func(n *risk.NodeRecord) bool { return n.Institution == k.Institution() })
 	if fingerprint := membershipFingerprint(institutions, nodes); fingerprint != search.membership {
 		*search = departureSearch{membership: fingerprint, ledgerSize: k.state.Head().Size, pendingNodes: nodes}
 	}
@@ -116,7 +116,7 @@ func (k *Keeper) findDepartures(ctx context.Context, search *departureSearch, fe
 	if err := k.putEvents(events...); err != nil {
 		return err
 	}
-	search.pendingNodes = slices.DeleteFunc(search.pendingNodes, func(n *risk.PutNode) bool {
+	search.pendingNodes = slices.DeleteFunc(search.pendingNodes, func(n *risk.NodeRecord) bool {
 		_, hasReplied := stages[n.Institution]
 		return hasReplied
 	})
@@ -125,7 +125,7 @@ func (k *Keeper) findDepartures(ctx context.Context, search *departureSearch, fe
 
 // membershipFingerprint returns a string that changes whenever an institution's stage or the set of
 // nodes changes.
-func membershipFingerprint(institutions []*risk.Institution, nodes []*risk.PutNode) string {
+func membershipFingerprint(institutions []*risk.Institution, nodes []*risk.NodeRecord) string {
 	var parts []string
 	for _, institution := range institutions {
 		parts = append(parts, fmt.Sprint(institution.Reporter, " ", institution.Stage))

@@ -18,13 +18,13 @@ type fakePartners struct {
 
 func newFakePartners(t *testing.T) *fakePartners {
 	p := &fakePartners{inbox: newTestInbox(t, acquirerID), statuses: map[string]*apiv1.NodeStatusResponse{}}
-	p.inbox.Nodes = func() ([]*risk.PutNode, error) {
-		return []*risk.PutNode{{Node: risk.ID{2}, Institution: "wallet"}, {Node: risk.ID{3}, Institution: "bank"}}, nil
+	p.inbox.Nodes = func() ([]*risk.NodeRecord, error) {
+		return []*risk.NodeRecord{{Node: risk.ID{2}, Institution: "wallet"}, {Node: risk.ID{3}, Institution: "bank"}}, nil
 	}
 	return p
 }
 
-func (p *fakePartners) fetchStatuses(_ context.Context, nodes []*risk.PutNode) (statuses []*apiv1.NodeStatusResponse) {
+func (p *fakePartners) fetchStatuses(_ context.Context, nodes []*risk.NodeRecord) (statuses []*apiv1.NodeStatusResponse) {
 	for _, node := range nodes {
 		statuses, p.requests = append(statuses, p.statuses[node.Institution]), p.requests+1
 	}
@@ -38,7 +38,7 @@ func (p *fakePartners) catchUp(institution, departure string) {
 }
 
 func (p *fakePartners) setWalletStage(to risk.Stage) {
-	p.inbox.Apply(p.inbox.Hub, &risk.Advance{Reporter: p.inbox.Members[0].ID, To: to}, nil, nil)
+	p.inbox.Apply(p.inbox.Hub, &risk.ChangeStage{Reporter: p.inbox.Members[0].ID, To: to}, nil, nil)
 }
 
 // wantEntry polls the partners' nodes to find out which partners are suspended or have left. It
@@ -75,13 +75,13 @@ func TestSuspendedPartnerIsIdentifiedAfterItsNodeCatchesUp(t *testing.T) {
 }
 
 func TestLiftedSuspensionClosesUntouchedEntry(t *testing.T) {
-	for state, want := range map[string]string{StateNew: "partner_resumed done", StateTaken: "partner_resumed new"} {
+	for state, want := range map[string]string{StateNew: "partner_resumed done", StateClaimed: "partner_resumed new"} {
 		partners := newFakePartners(t)
 		partners.setWalletStage(risk.StageSuspended)
 		partners.catchUp("wallet", "suspended")
 		partners.wantEntry("partner_suspended new", 2)
-		if state == StateTaken {
-			_, err := partners.inbox.Handle(PartnerEntryID("wallet"), StateTaken, "Li", "")
+		if state == StateClaimed {
+			_, err := partners.inbox.Handle(PartnerEntryID("wallet"), StateClaimed, "Li", "")
 			requireNoError(t, err)
 		}
 		partners.setWalletStage(risk.StageLive)

@@ -4,8 +4,8 @@ import apiv1 "github.com/risknet/risknet/api/v1"
 
 // This file keeps the names of earlier releases working.
 
-// Deprecated: Use [ColleagueError].
-type OtherError = ColleagueError
+// Deprecated: Use [ClaimedByColleagueError].
+type OtherError = ClaimedByColleagueError
 
 // Deprecated: Use [StateDone].
 const Done = StateDone
@@ -22,8 +22,8 @@ const Most = MaxEntries
 // Deprecated: Use [StateNew].
 const New = StateNew
 
-// Deprecated: Use [StateTaken].
-const Taken = StateTaken
+// Deprecated: Use [StateClaimed].
+const Taken = StateClaimed
 
 // Deprecated: Use [Box.HandleRequest].
 func (b *Box) Follow(req *apiv1.HandleEntryRequest) (e *apiv1.InboxEntry, err error) {

@@ -85,7 +85,7 @@ func (k *Keeper) extendImport(imp *knownImport) error {
 		}
 		// An import can end with commands that lift (remove) listings. These may follow after a
 		// longer pause than other commands.
-		if summary == nil || summary.At-imp.End > importrun.MaxLiftPause {
+		if summary == nil || summary.At-imp.End > importrun.MaxPauseBeforeRemovals {
 			imp.isComplete = true
 			return nil
 		}

@@ -50,9 +50,9 @@ import (
 
 // The states of an entry.
 const (
-	StateNew   = "new"
-	StateTaken = "taken"
-	StateDone  = "done"
+	StateNew     = "new"
+	StateClaimed = "taken"
+	StateDone    = "done"
 )
 
 const (
@@ -83,7 +83,7 @@ type Box struct {
 
 // Open opens an inbox that no other node shares.
 func Open(path string, now func() time.Time) (*Box, error) {
-	e := &env.Env{Config: &config.Config{Data: filepath.Dir(path)}, Now: now, Log: slog.New(slog.DiscardHandler), Nodes: func() ([]*risk.PutNode, error) { return nil, nil }}
+	e := &env.Env{Config: &config.Config{Data: filepath.Dir(path)}, Now: now, Log: slog.New(slog.DiscardHandler), Nodes: func() ([]*risk.NodeRecord, error) { return nil, nil }}
 	records := shared.New(e)
 	b, err := openBox(e, path, records)
 	if err != nil {
@@ -96,7 +96,7 @@ func Open(path string, now func() time.Time) (*Box, error) {
 func openBox(e *env.Env, path string, records *shared.Store) (*Box, error) {
 	b := &Box{now: e.Now, path: path, node: e.ID.String(), entries: map[string]*storedEntry{}, paymentsByNode: map[string]map[string]uint32{}, changed: make(chan struct{})}
 	var err error
-	b.shared, err = records.Open(shared.Kind{Name: "inbox", MaxRecords: 50 * MaxEntries, MaxBytes: 1 << 30, RemovedRetention: 48 * time.Hour, OnChange: b.applyRecords})
+	b.shared, err = records.Open(shared.Kind{Name: "inbox", MaxRecords: 50 * MaxEntries, MaxBytes: 1 << 30, TombstoneRetention: 48 * time.Hour, OnChange: b.applyRecords})
 	if err != nil {
 		return nil, err
 	}
@@ -234,16 +234,16 @@ func (b *Box) Handle(id, state, by, result string) (*apiv1.InboxEntry, error) {
 	return b.HandleRequest(&apiv1.HandleEntryRequest{Id: id, State: state, By: by, Result: result, Anyway: true})
 }
 
-// ColleagueError is returned if a colleague has already taken the entry, or closed it with a different
+// ClaimedByColleagueError is returned if a colleague has already taken the entry, or closed it with a different
 // result.
-type ColleagueError struct{ colleague, action string }
+type ClaimedByColleagueError struct{ colleague, action string }
 
-func (e *ColleagueError) Error() string {
+func (e *ClaimedByColleagueError) Error() string {
 	return fmt.Sprintf("id: %s has %s; ask your colleague, or use --anyway", cmp.Or(e.colleague, "somebody else"), e.action)
 }
 
 // HandleRequest assigns, closes or reopens an entry as specified by req. If a colleague has taken or
-// closed the entry, HandleRequest returns a [ColleagueError], unless req.Anyway is set. A dry run returns the
+// closed the entry, HandleRequest returns a [ClaimedByColleagueError], unless req.Anyway is set. A dry run returns the
 // resulting entry without saving it.
 func (b *Box) HandleRequest(req *apiv1.HandleEntryRequest) (e *apiv1.InboxEntry, err error) {
 	err = b.shared.Change(func() ([]shared.Record, error) {
@@ -280,18 +280,18 @@ func (b *Box) HandleRequest(req *apiv1.HandleEntryRequest) (e *apiv1.InboxEntry,
 	return e, nil
 }
 
-// findConflict returns a [ColleagueError] if a request would undo a colleague's decision.
+// findConflict returns a [ClaimedByColleagueError] if a request would undo a colleague's decision.
 func findConflict(previous *apiv1.InboxEntry, req *apiv1.HandleEntryRequest) error {
 	isColleague := req.By != "" && req.By != previous.By
 	switch {
-	case previous.State == StateTaken && isColleague:
-		return &ColleagueError{previous.By, "taken the entry"}
+	case previous.State == StateClaimed && isColleague:
+		return &ClaimedByColleagueError{previous.By, "taken the entry"}
 	case previous.State != StateDone:
 		return nil
 	case req.State == StateDone && req.Result != "" && previous.Result != "" && req.Result != previous.Result:
-		return &ColleagueError{previous.By, "settled the entry as " + previous.Result}
-	case req.State == StateTaken, isColleague && previous.By != "":
-		return &ColleagueError{previous.By, "settled the entry"}
+		return &ClaimedByColleagueError{previous.By, "settled the entry as " + previous.Result}
+	case req.State == StateClaimed, isColleague && previous.By != "":
+		return &ClaimedByColleagueError{previous.By, "settled the entry"}
 	}
 	return nil
 }

@@ -68,7 +68,7 @@ func TestChangedEntryBecomesNewAgain(t *testing.T) {
 	b.putEntry("m1", "subject_listed")
 	b.putEntry("m2", "subject_listed")
 	last := b.wantEntries(0, "m1 subject_listed new", "m2 subject_listed new")
-	if _, err := b.Handle("m1", StateTaken, "Li", ""); err != nil {
+	if _, err := b.Handle("m1", StateClaimed, "Li", ""); err != nil {
 		t.Fatal(err)
 	}
 	last = b.wantEntries(last, "m1 subject_listed takenLi")
@@ -156,17 +156,17 @@ func TestHandleRequestDetectsConflicts(t *testing.T) {
 		req     *request
 		want    string // "state assignee result", or a prefix of the error
 	}{
-		"Wang takes Li's entry":               {[]*request{{State: StateTaken, By: "Li"}}, &request{State: StateTaken, By: "Wang"}, "id: Li has taken the entry"},
-		"Wang takes Li's entry, anyway":       {[]*request{{State: StateTaken, By: "Li"}}, &request{State: StateTaken, By: "Wang", Anyway: true}, "taken Wang "},
-		"Li takes the same entry twice":       {[]*request{{State: StateTaken, By: "Li"}}, &request{State: StateTaken, By: "Li"}, "taken Li "},
-		"Wang reopens Li's entry":             {[]*request{{State: StateTaken, By: "Li"}}, &request{State: StateNew, By: "Wang"}, "id: Li has taken the entry"},
-		"Wang closes Li's entry":              {[]*request{{State: StateTaken, By: "Li"}}, &request{State: StateDone, By: "Wang"}, "id: Li has taken the entry"},
-		"an anonymous user closes Li's entry": {[]*request{{State: StateTaken, By: "Li"}}, &request{State: StateDone, Result: "3"}, "done Li 3"},
+		"Wang takes Li's entry":               {[]*request{{State: StateClaimed, By: "Li"}}, &request{State: StateClaimed, By: "Wang"}, "id: Li has taken the entry"},
+		"Wang takes Li's entry, anyway":       {[]*request{{State: StateClaimed, By: "Li"}}, &request{State: StateClaimed, By: "Wang", Anyway: true}, "taken Wang "},
+		"Li takes the same entry twice":       {[]*request{{State: StateClaimed, By: "Li"}}, &request{State: StateClaimed, By: "Li"}, "taken Li "},
+		"Wang reopens Li's entry":             {[]*request{{State: StateClaimed, By: "Li"}}, &request{State: StateNew, By: "Wang"}, "id: Li has taken the entry"},
+		"Wang closes Li's entry":              {[]*request{{State: StateClaimed, By: "Li"}}, &request{State: StateDone, By: "Wang"}, "id: Li has taken the entry"},
+		"an anonymous user closes Li's entry": {[]*request{{State: StateClaimed, By: "Li"}}, &request{State: StateDone, Result: "3"}, "done Li 3"},
 		"closed again with another result":    {[]*request{{State: StateDone, By: "Li", Result: "3"}}, &request{State: StateDone, Result: "wrong"}, "id: Li has settled the entry as 3"},
 		"closed again without a result":       {[]*request{{State: StateDone, By: "Li", Result: "3"}}, &request{State: StateDone}, "done Li 3"},
-		"taken after it was closed":           {[]*request{{State: StateDone, Result: "3"}}, &request{State: StateTaken, By: "Wang"}, "id: somebody else has settled the entry"},
+		"taken after it was closed":           {[]*request{{State: StateDone, Result: "3"}}, &request{State: StateClaimed, By: "Wang"}, "id: somebody else has settled the entry"},
 		"reopened after it was closed":        {[]*request{{State: StateDone, By: "Li", Result: "3"}}, &request{State: StateNew}, "new  "},
-		"taken in a dry run":                  {nil, &request{State: StateTaken, By: "Wang", DryRun: true}, "taken Wang "},
+		"taken in a dry run":                  {nil, &request{State: StateClaimed, By: "Wang", DryRun: true}, "taken Wang "},
 	} {
 		b := openTestBox(t)
 		b.putEntry("m1", "subject_listed")
@@ -211,7 +211,7 @@ func TestMigratedEntriesKeepCursors(t *testing.T) {
 			{Entry: &apiv1.InboxEntry{Id: "m1", What: "subject_listed", State: StateNew, AtMs: nowMillis, Cursor: 3}},
 			{Entry: &apiv1.InboxEntry{Id: "m2", What: "subject_listed", State: StateNew, AtMs: nowMillis, Cursor: 4}}, {Gone: "m2"},
 			{Entry: &apiv1.InboxEntry{Id: "p", What: "payments_passed", State: StateNew, AtMs: nowMillis, Cursor: 5, Payments: 7}},
-			{Entry: &apiv1.InboxEntry{Id: "m1", What: "subject_listed", State: StateTaken, By: "Li", AtMs: nowMillis, Cursor: 6}}, {Size: 9, Alert: 2},
+			{Entry: &apiv1.InboxEntry{Id: "m1", What: "subject_listed", State: StateClaimed, By: "Li", AtMs: nowMillis, Cursor: 6}}, {Size: 9, Alert: 2},
 		} {
 			data, err := r.MarshalVT()
 			if err != nil {

@@ -63,7 +63,7 @@ type Keeper struct {
 	watched            map[store.Key]watchedSubject
 	watchLists         map[risk.Kind]watchList
 	changedSubjects    map[store.Key]struct{} // watched subjects whose listings have changed
-	notifiedLedgerSize uint64                 // size of the ledger at the last call of Absorb
+	notifiedLedgerSize uint64                 // size of the ledger at the last call of HandleTransaction
 
 	// undoneReports holds the listings that an undo command has reverted. They stay here until
 	// updateWatched has processed their subjects. Only Run uses this field.
@@ -94,9 +94,9 @@ func newKeeper(e *env.Env) *Keeper {
 		watched: map[store.Key]watchedSubject{}, watchLists: map[risk.Kind]watchList{}, changedSubjects: map[store.Key]struct{}{}, undoneReports: map[risk.ListingID]undoneReport{}, imports: map[uint64]*knownImport{}}
 }
 
-// Absorb records which watched subjects are affected by a store transaction. It must be fast,
+// HandleTransaction records which watched subjects are affected by a store transaction. It must be fast,
 // because the node applies no further commands until it returns.
-func (k *Keeper) Absorb(transaction *store.TransactionChanges) {
+func (k *Keeper) HandleTransaction(transaction *store.TransactionChanges) {
 	if k == nil {
 		return // the node is still opening its state
 	}

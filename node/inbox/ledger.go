@@ -43,7 +43,7 @@ func (k *Keeper) readLeaf(index uint64) ([]event, error) {
 		}
 	case *risk.AnswerComplaints:
 		for i, answer := range params.Answers {
-			if answer.Act != risk.Share && isAccepted(i) {
+			if answer.Act != risk.ShareKeys && isAccepted(i) {
 				complaints = append(complaints, answer.Complaint)
 			}
 		}
@@ -53,7 +53,7 @@ func (k *Keeper) readLeaf(index uint64) ([]event, error) {
 		return k.purposesEvents(params, cause), nil
 	case *risk.Permits:
 		return k.productEvents(params.Changes, cause), nil
-	case *risk.StageRules:
+	case *risk.SetRulesStage:
 		if params.Stage != risk.RulesEverywhere && !slices.Contains(params.Institutions, k.Institution()) {
 			return nil, nil // the staged rules do not apply to this institution
 		}
@@ -113,7 +113,7 @@ func (k *Keeper) ownListingEvents(outcomes []risk.Outcome, ownID risk.ID, comman
 		var separateIDs []risk.ListingID
 		for _, imp := range slices.SortedFunc(maps.Keys(idsByImport), func(a, b *knownImport) int { return cmp.Compare(a.From, b.From) }) {
 			ids, entry := idsByImport[imp], k.Get(importReportsEntryID(imp))
-			isContinued := entry.GetWhat() == entryKind && commandTime-entry.GetSinceMs() <= importrun.MaxLiftPause
+			isContinued := entry.GetWhat() == entryKind && commandTime-entry.GetSinceMs() <= importrun.MaxPauseBeforeRemovals
 			if len(ids) <= maxSeparateEntries && !isContinued {
 				separateIDs = append(separateIDs, ids...)
 				continue
@@ -168,7 +168,7 @@ func (k *Keeper) importReportsEvent(entryKind string, ids []risk.ListingID, imp 
 	}
 	from, to := imp.From, imp.To
 	return cause.newEvent(importReportsEntryID(imp), func(e *apiv1.InboxEntry) bool {
-		if e.What != entryKind || commandTime-e.SinceMs > importrun.MaxLiftPause {
+		if e.What != entryKind || commandTime-e.SinceMs > importrun.MaxPauseBeforeRemovals {
 			e.What, e.Count, e.Listing = entryKind, 0, ids[0].String()
 		}
 		clearUndone(e)
@@ -234,10 +234,10 @@ func (k *Keeper) Put(id string, change func(*apiv1.InboxEntry) (mustAct bool)) e
 	return k.putEvents(event{id: id, change: change})
 }
 
-// RecordPassedComplaints records complaints that the institution has forwarded to the hub for
+// RecordForwardedComplaints records complaints that the institution has forwarded to the hub for
 // filing. They must be recorded locally, because the ledger does not show which institution
 // forwarded a complaint.
-func (k *Keeper) RecordPassedComplaints(complaints, listings []string) error {
+func (k *Keeper) RecordForwardedComplaints(complaints, listings []string) error {
 	for i, id := range complaints {
 		if err := k.Put("complaint-"+id, func(e *apiv1.InboxEntry) bool {
 			e.What, e.Complaint, e.Listing, e.Passed = "complaint_passed", id, listings[i], true
@@ -279,9 +279,9 @@ func (k *Keeper) productEvents(changes []risk.PermitChange, cause ledgerRange) (
 // may send another complaint about the same listing.
 const filingTimeout = 7 * 24 * time.Hour
 
-// PassedComplaints returns the complaints recorded by RecordPassedComplaints. It also returns the
+// ForwardedComplaints returns the complaints recorded by RecordForwardedComplaints. It also returns the
 // ids of the listings whose complaints the hub has yet to file.
-func (k *Keeper) PassedComplaints() (complaints map[risk.ID]bool, waitingListings map[string]bool) {
+func (k *Keeper) ForwardedComplaints() (complaints map[risk.ID]bool, waitingListings map[string]bool) {
 	complaints, waitingListings = map[risk.ID]bool{}, map[string]bool{}
 	entries, _ := k.After(0, MaxEntries, nil)
 	for _, e := range entries {
@@ -317,7 +317,7 @@ func (k *Keeper) complaintEvents(id risk.ID, cause ledgerRange) ([]event, error)
 	return []event{cause.newEvent("complaint-"+id.String(), func(e *apiv1.InboxEntry) bool {
 		before := [...]any{e.What, e.Outcome, e.DueMs}
 		responsible := responsible
-		if e.Passed && state == risk.MorePapers { // this institution forwarded the complaint, and must send more documents
+		if e.Passed && state == risk.AwaitingDocuments { // this institution forwarded the complaint, and must send more documents
 			responsible = ownID
 		}
 		e.Complaint, e.Listing, e.DueMs, e.Outcome = id.String(), complaint.Listing.String(), complaint.Due(now), ""
@@ -343,7 +343,7 @@ func (k *Keeper) complaintEvents(id risk.ID, cause ledgerRange) ([]event, error)
 		}
 		if cause.sizeBefore == cause.sizeAfter { // only time has passed
 			// Do not flag a late complaint again if a person is already working on it.
-			return changed && (e.What != "complaint_late" || e.State != StateTaken)
+			return changed && (e.What != "complaint_late" || e.State != StateClaimed)
 		}
 		return true
 	})}, nil

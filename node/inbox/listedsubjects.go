@@ -116,7 +116,7 @@ func (k *Keeper) findSoleImport(listings []risk.ListingDetail, now int64) (imp *
 // isShownInInbox reports whether a listing is either suspended or in force. Listings in force do
 // not count if their subject is a victim.
 func isShownInInbox(detail *risk.ListingDetail, now int64) bool {
-	return detail.ActiveAt(now) && detail.Body.Part != risk.PartVictim || detail.Listing.StateAt(now) == risk.Suspended
+	return detail.ActiveAt(now) && detail.Body.Part != risk.CaseRoleVictim || detail.Listing.StateAt(now) == risk.Suspended
 }
 
 // addSubjects adds keys to imp.subjects. If the import has an entry but the set was lost in a
@@ -182,7 +182,7 @@ func (k *Keeper) importedSubjectsEvent(view *check.View, imp *knownImport, subje
 	// The ledger range is empty, because the event is not tied to a command.
 	return ledgerRange{view.Head.Size, view.Head.Size}.newEvent(importSubjectsEntryID(imp), func(e *apiv1.InboxEntry) bool {
 		previousAdvice, _ := risk.ParseAdvice(e.Advice)
-		hasMoreSubjects := count > e.Count && e.State != StateTaken
+		hasMoreSubjects := count > e.Count && e.State != StateClaimed
 		mustAct := e.What != entryKind || hasMoreSubjects || subjects.advice > previousAdvice
 		if e.What != "" && e.Kind != kind {
 			kind = ""

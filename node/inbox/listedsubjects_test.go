@@ -18,7 +18,7 @@ func (inbox *testInbox) addStoppedPayments() {
 
 // openEntries formats What, State, Reason and Count of each open entry, in cursor order.
 func (inbox *testInbox) openEntries() (summaries []string) {
-	entries, _ := inbox.After(0, MaxEntries, []string{StateNew, StateTaken})
+	entries, _ := inbox.After(0, MaxEntries, []string{StateNew, StateClaimed})
 	for _, e := range entries {
 		summaries = append(summaries, fmt.Sprint(inbox.entryState(e.Id), " ", e.Count))
 	}
@@ -44,7 +44,7 @@ func TestWatchedSubjectsOfImportShareEntry(t *testing.T) {
 	if got := inbox.openEntries(); len(got) != 11 {
 		t.Fatalf("%d entries after the first command", len(got))
 	}
-	inbox.handleSubject(3, StateTaken, "")
+	inbox.handleSubject(3, StateClaimed, "")
 	for first := 10; first < 800; first += 395 {
 		firstID := inbox.Report(inbox.Members[0], 2, phoneTokens(first, 395)...)
 		for i := range 395 {
@@ -85,7 +85,7 @@ func TestImportEntryIsClosedByUndo(t *testing.T) {
 	}{
 		"nobody has acted": {func(*testInbox, string, []risk.ListingID) {}, "subject_cleared done undone"},
 		"Li has taken the entry": {func(inbox *testInbox, id string, _ []risk.ListingID) {
-			_, err := inbox.Handle(id, StateTaken, "Li", "")
+			_, err := inbox.Handle(id, StateClaimed, "Li", "")
 			requireNoError(inbox.t, err)
 		}, "subject_cleared new undone"},
 		"the institution has held the money of one subject": {func(inbox *testInbox, _ string, ids []risk.ListingID) {

@@ -53,7 +53,7 @@ func TestPayeeWithTwoListingsHasOneEntry(t *testing.T) {
 				inbox.seenAlerts = alertIndex{}
 			}
 			second := inbox.Report(inbox.Hub, 2, phoneToken(0))
-			inbox.addPaymentAlerts(store.Risen, first, risk.HoldFunds, "T-1", "T-2")
+			inbox.addPaymentAlerts(store.Escalated, first, risk.HoldFunds, "T-1", "T-2")
 			inbox.addPaymentAlerts(store.Listed, second, risk.Deny, "T-1", "T-2", "T-3")
 			inbox.wantPaymentsEntry("payments_passed new, 3 payments, 4.0 of [3.0 4.0]")
 			if e := inbox.onlyPaymentsEntry(); e.Advice != "deny" || risk.Token(e.Token.GetToken()) != phoneToken(0) {
@@ -73,7 +73,7 @@ func TestPayeeEntryIsClearedWithLastListing(t *testing.T) {
 			inbox.wantPaymentsEntry("payments_passed new, 1 payments, 3.0 of [3.0 4.0]")
 			wantAfterFirstUndo, wantAfterSecondUndo := "payments_passed new", "payments_cleared done undone"
 			if isAssignedToStaff {
-				_, err := inbox.Handle(inbox.onlyPaymentsEntry().Id, StateTaken, "Li", "")
+				_, err := inbox.Handle(inbox.onlyPaymentsEntry().Id, StateClaimed, "Li", "")
 				requireNoError(t, err)
 				wantAfterFirstUndo, wantAfterSecondUndo = "payments_passed new undone", "payments_cleared new undone"
 			}

@@ -21,7 +21,7 @@ import (
 
 const maxEntriesPerResponse = 1_000
 
-var entryStates = []string{StateNew, StateTaken, StateDone}
+var entryStates = []string{StateNew, StateClaimed, StateDone}
 
 func (k *Keeper) ListInbox(ctx context.Context, req *apiv1.ListInboxRequest) (*apiv1.ListInboxResponse, error) {
 	if err := validateStates(req.States); err != nil {
@@ -96,8 +96,8 @@ func (k *Keeper) HandleEntry(ctx context.Context, req *apiv1.HandleEntryRequest)
 			"id: only a decision closes this entry; decide with risknet link, or in the console"))
 	}
 	e, err := k.HandleRequest(req)
-	// A ColleagueError means that another person has already taken or closed the entry.
-	if _, isConflict := errors.AsType[*ColleagueError](err); isConflict {
+	// A ClaimedByColleagueError means that another person has already taken or closed the entry.
+	if _, isConflict := errors.AsType[*ClaimedByColleagueError](err); isConflict {
 		return nil, status.Error(codes.AlreadyExists, err.Error())
 	}
 	if errors.Is(err, ErrNoEntry) {
@@ -117,7 +117,7 @@ func validateResult(req *apiv1.HandleEntryRequest) error {
 		return nil
 	}
 	result, err := risk.ParseFindingResult(req.Result)
-	isValid := result == risk.FoundRight || result == risk.FoundWrong ||
+	isValid := result == risk.FoundCorrect || result == risk.FoundWrong ||
 		slices.ContainsFunc(risk.HandlingResults(), func(r risk.CodeName) bool { return r.Code == uint16(result) })
 	if err != nil || !isValid || req.State != StateDone {
 		return status.Errorf(codes.InvalidArgument, "result: %q must be confirmed, wrong or the number of a handling result (risknet codes), and is allowed only with done", req.Result)

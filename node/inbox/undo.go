@@ -93,7 +93,7 @@ func (k *Keeper) undoEvents(author risk.ID, params *risk.Undo, outcomes []risk.O
 		}
 		undoneImports[imp] = true
 		if sharedEntryID := importSubjectsEntryID(imp); k.Get(sharedEntryID) != nil {
-			measure, err := reader.LatestMeasure(view.Version, id, ownID)
+			measure, err := reader.LatestAction(view.Version, id, ownID)
 			if err != nil {
 				return nil, err
 			}
@@ -143,7 +143,7 @@ func stricterAction(action string, measure risk.Advice) string {
 // if empty, it is derived from the listing id.
 func (k *Keeper) closeListingEntries(view *check.View, id risk.ListingID, paymentsID string, undone undoneReport, cause ledgerRange) (events []event, err error) {
 	if entry := k.Get(cmp.Or(paymentsID, "payments-"+id.String())); entry != nil {
-		if undone.measure, err = k.state.Reader().LatestMeasure(view.Version, id, k.reporterID()); err != nil {
+		if undone.measure, err = k.state.Reader().LatestAction(view.Version, id, k.reporterID()); err != nil {
 			return nil, err
 		}
 		paymentsEvent, err := k.undonePaymentsEvent(view, entry, id, undone, cause)
@@ -184,7 +184,7 @@ func (k *Keeper) closeImportEntry(view *check.View, imp *knownImport, undone und
 // closeUnlessActed closes an entry if nobody has acted on it. Otherwise it returns true, meaning
 // that the entry must be reopened. needsReversal is true if the institution has published a measure.
 func closeUnlessActed(e *apiv1.InboxEntry, needsReversal bool) bool {
-	if e.Acted || e.State == StateTaken || e.State == StateDone || needsReversal {
+	if e.Acted || e.State == StateClaimed || e.State == StateDone || needsReversal {
 		return true
 	}
 	e.State = StateDone
@@ -210,7 +210,7 @@ func (k *Keeper) findUndoneReport(view *check.View, e *apiv1.InboxEntry, listing
 			undone = k.newUndoneReport(listings[i].Listing.Reporter, risk.ID{})
 			undone.undoneBy = "" // unknown, because k.undoneReports lacks the report
 		}
-		measure, err := k.state.Reader().LatestMeasure(view.Version, id, k.reporterID())
+		measure, err := k.state.Reader().LatestAction(view.Version, id, k.reporterID())
 		if err != nil {
 			return undoneReport{}, false, err
 		}
@@ -273,7 +273,7 @@ func (k *Keeper) haveListingsEnded(commandIndexes ...uint64) (bool, error) {
 			continue
 		}
 		for i := len(leaf.Outcomes) - 1; i >= 0; i-- {
-			if s := leaf.Outcomes[i].Status; s != risk.Created && s != risk.CreatedParallel {
+			if s := leaf.Outcomes[i].Status; s != risk.Created && s != risk.CreatedAdditional {
 				continue
 			}
 			detail, err := k.state.Reader().ByID(view.Version, risk.ListingID{Leaf: index, Item: uint16(i)})

@@ -42,14 +42,14 @@ func newTestInbox(t *testing.T, ownID func(*ledgertest.Ledger) risk.ID) *testInb
 	checker, err := check.New(check.Config{Now: now})
 	requireNoError(t, err)
 	inbox.Store, err = store.Open(t.TempDir(), store.Options{Logger: slog.New(slog.DiscardHandler), OnCut: func(cut store.TransactionChanges) {
-		checker.Absorb(serving.BatchOf(cut))
-		inbox.Absorb(&cut)
+		checker.ApplyBatch(serving.BatchOf(cut))
+		inbox.HandleTransaction(&cut)
 	}})
 	requireNoError(t, err)
 	view, err := serving.WholeState(inbox.Store)
 	requireNoError(t, err)
 	checker.Begin(serving.Source(inbox.Store.Reader()), view)
-	environment := &env.Env{Config: &config.Config{Data: t.TempDir()}, ID: risk.ID{1}, Log: slog.New(slog.DiscardHandler), Now: now, Nodes: func() ([]*risk.PutNode, error) { return nil, nil }}
+	environment := &env.Env{Config: &config.Config{Data: t.TempDir()}, ID: risk.ID{1}, Log: slog.New(slog.DiscardHandler), Now: now, Nodes: func() ([]*risk.NodeRecord, error) { return nil, nil }}
 	records := shared.New(environment)
 	inbox.Keeper, err = OpenKeeper(environment, records, inbox.Store, checker, inbox, func() risk.ID { return ownID(inbox.Ledger) })
 	requireNoError(t, err)
@@ -58,7 +58,7 @@ func newTestInbox(t *testing.T, ownID func(*ledgertest.Ledger) risk.ID) *testInb
 		requireNoError(t, records.Close())
 		requireNoError(t, inbox.Store.Close())
 	})
-	inbox.Found([32]byte{1})
+	inbox.CreateNetwork([32]byte{1})
 	requireNoError(t, inbox.updateEntries(t.Context()))
 	return inbox
 }
@@ -116,7 +116,7 @@ func TestUndoReopensEntryOnlyIfSomebodyHasActed(t *testing.T) {
 		want   string
 	}{
 		{"nobody has acted", func(*testInbox, risk.ListingID) {}, closed},
-		{"Li has taken the entry", func(inbox *testInbox, _ risk.ListingID) { inbox.handleSubject(0, StateTaken, "") }, reopened},
+		{"Li has taken the entry", func(inbox *testInbox, _ risk.ListingID) { inbox.handleSubject(0, StateClaimed, "") }, reopened},
 		{"Li has closed the entry", func(inbox *testInbox, _ risk.ListingID) { inbox.handleSubject(0, StateDone, "confirmed") }, reopened},
 		{"Li has closed the entry, and the listing was revised", func(inbox *testInbox, _ risk.ListingID) {
 			inbox.handleSubject(0, StateDone, "confirmed")
@@ -244,7 +244,7 @@ func TestUndoClosesPaymentEntries(t *testing.T) {
 		inbox.alerts = append(inbox.alerts, store.Alert{Cursor: uint64(i + 1), Kind: risk.KindPhone, Listing: itemID(id, i), Now: risk.Deny})
 	}
 	requireNoError(t, inbox.updateEntries(t.Context()))
-	_, err := inbox.Handle("payments-"+id.String(), StateTaken, "Li", "")
+	_, err := inbox.Handle("payments-"+id.String(), StateClaimed, "Li", "")
 	requireNoError(t, err)
 	inbox.undo(inbox.Members[0], id.Leaf, id.Leaf+1, false, id, itemID(id, 1))
 	if got := inbox.entryState("payments-" + id.String()); got != "payments_cleared new undone" {
@@ -337,7 +337,7 @@ func TestUndoClosesThousandsOfEntries(t *testing.T) {
 	for part := range slices.Chunk(ids, 500) {
 		inbox.undo(inbox.Members[0], ids[0].Leaf, ids[len(ids)-1].Leaf+1, false, part...)
 	}
-	if openEntries, _ := inbox.After(0, MaxEntries, []string{StateNew, StateTaken}); len(openEntries) != 0 {
+	if openEntries, _ := inbox.After(0, MaxEntries, []string{StateNew, StateClaimed}); len(openEntries) != 0 {
 		t.Errorf("%d entries are open, such as %v", len(openEntries), openEntries[0])
 	}
 }
@@ -346,7 +346,7 @@ func TestUndoClosesThousandsOfEntries(t *testing.T) {
 // evidence.
 func (inbox *testInbox) reportWithTier(tier risk.Tier) risk.ListingID {
 	inbox.t.Helper()
-	data, err := (&risk.ListingBody{Token: phoneToken(0), Epoch: 1, Part: risk.PartSuspect, Action: risk.Deny, Purposes: risk.AllPurposes, Tier: tier}).Encode()
+	data, err := (&risk.ListingBody{Token: phoneToken(0), Epoch: 1, Part: risk.CaseRoleSuspect, Action: risk.Deny, Purposes: risk.AllPurposes, Tier: tier}).Encode()
 	requireNoError(inbox.t, err)
 	body := risk.NewBody(data)
 	inbox.Apply(inbox.Members[0], &risk.Listings{}, []risk.Item{{Op: risk.ItemPublish, Kind: risk.KindPhone, Code: 12, Level: 2, List: risk.ListBlack,
@@ -368,7 +368,7 @@ func TestUndoneRevisionReopensEntryOnlyIfSomebodyHasActed(t *testing.T) {
 		revisedAdvice := inbox.Get(phoneEntryID(0)).Advice
 		want := "subject_listed new"
 		if hasActed {
-			inbox.handleSubject(0, StateTaken, "")
+			inbox.handleSubject(0, StateClaimed, "")
 			want += " undone"
 		}
 		inbox.undo(inbox.Members[0], revision.Leaf, revision.Leaf+1, false, id)
@@ -429,7 +429,7 @@ func TestPaymentsOfImportShareEntry(t *testing.T) {
 		requireNoError(t, inbox.updateEntries(t.Context()))
 	}
 	addAlerts(correctListing, itemID(first, 0), itemID(first, 1))
-	_, err := inbox.Handle("payments-"+first.String(), StateTaken, "Li", "")
+	_, err := inbox.Handle("payments-"+first.String(), StateClaimed, "Li", "")
 	requireNoError(t, err)
 	var remainingIDs []risk.ListingID
 	for i := 1; i < 60; i++ {
@@ -437,7 +437,7 @@ func TestPaymentsOfImportShareEntry(t *testing.T) {
 	}
 	addAlerts(remainingIDs...)
 	id := importPaymentsEntryID(inbox.Members[0].ID.String(), inbox.At.UnixMilli())
-	openEntries, _ := inbox.After(0, MaxEntries, []string{StateNew, StateTaken})
+	openEntries, _ := inbox.After(0, MaxEntries, []string{StateNew, StateClaimed})
 	if e := inbox.Get(id); len(openEntries) != 3 || e == nil || e.Payments != 60 || e.UndoFrom != first.Leaf || e.UndoTo != first.Leaf+1 {
 		t.Fatalf("%d open entries; the entry of the import is %v", len(openEntries), e)
 	}

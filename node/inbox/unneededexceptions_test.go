@@ -32,7 +32,7 @@ func TestUnneededExceptionIsReportedAfterUndo(t *testing.T) {
 	_, err := inbox.Handle(exceptionsEntryID, StateDone, "Li", "")
 	requireNoError(t, err)
 	wantEntry("after the entry was closed", "exceptions_unneeded done", 1)
-	inbox.Change(inbox.Members[0], risk.ItemLift, risk.LiftError, ids[1])
+	inbox.Change(inbox.Members[0], risk.ItemLift, risk.LiftWrongReport, ids[1])
 	wantEntry("after another listing was lifted as a false report", "exceptions_unneeded new", 2)
 	requireNoError(t, inbox.checker.SetOverrides(exceptions[2:]))
 	wantEntry("after both exceptions were removed", "exceptions_unneeded done", 0)

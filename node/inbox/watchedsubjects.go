@@ -71,7 +71,7 @@ func parseRecordID(text string) (parsed recordID, err error) {
 
 func (k *Keeper) openWatched(records *shared.Store) error {
 	var err error
-	if k.watchedSet, err = records.Open(shared.Kind{Name: "watched", MaxRecords: maxWatched / minRecordSubjects * 2, MaxBytes: 2 * maxWatched * subjectBytes, RemovedRetention: 30 * 24 * time.Hour,
+	if k.watchedSet, err = records.Open(shared.Kind{Name: "watched", MaxRecords: maxWatched / minRecordSubjects * 2, MaxBytes: 2 * maxWatched * subjectBytes, TombstoneRetention: 30 * 24 * time.Hour,
 		OnChange: func(records []shared.Record) {
 			k.mu.Lock()
 			defer k.mu.Unlock()
@@ -320,7 +320,7 @@ func (k *Keeper) subjectEvents(view *check.View, key store.Key, epoch risk.Epoch
 		detail := &listings[i]
 		listingPtrs[i] = detail
 		switch {
-		case detail.ActiveAt(now) && detail.Body.Part != risk.PartVictim:
+		case detail.ActiveAt(now) && detail.Body.Part != risk.CaseRoleVictim:
 			if entryKind != "subject_listed" || detail.Listing.Item.Level < mostSevere.Listing.Item.Level {
 				entryKind, mostSevere = "subject_listed", detail
 			}
@@ -340,7 +340,7 @@ func (k *Keeper) subjectEvents(view *check.View, key store.Key, epoch risk.Epoch
 	}
 	measure := risk.Advice(0)
 	if entryKind == "subject_suspended" {
-		if measure, err = k.state.Reader().LatestMeasure(view.Version, mostSevere.Listing.ID, k.reporterID()); err != nil {
+		if measure, err = k.state.Reader().LatestAction(view.Version, mostSevere.Listing.ID, k.reporterID()); err != nil {
 			return nil, err
 		}
 	}
@@ -354,7 +354,7 @@ func (k *Keeper) subjectEvents(view *check.View, key store.Key, epoch risk.Epoch
 			e.What = "subject_cleared"
 		} else {
 			e.What, e.Listing, e.Code = entryKind, mostSevere.Listing.ID.String(), uint32(mostSevere.Listing.Item.Code)
-			e.IsLink = mostSevere.Listing.IsLink()
+			e.IsLink = mostSevere.Listing.IsMerchantLink()
 		}
 		e.Kind, e.Token, e.Advice = key.Kind.String(), &apiv1.AskedToken{Epoch: uint32(epoch), Token: key.Token[:]}, ""
 		if entryKind == "subject_listed" {

@@ -26,14 +26,14 @@ func (k *Keeper) credibilityEvents(view *check.View) ([]event, error) {
 		return nil, err
 	}
 	weightBefore, weightNow, hasLost := policy.LostWeight(reputation)
-	if !hasLost || view.Time-reputation.Loss.At > maxLossAge.Milliseconds() {
+	if !hasLost || view.Time-reputation.WeightLoss.At > maxLossAge.Milliseconds() {
 		return nil, nil
 	}
 	// The ledger range is empty, because the event is not tied to a command.
 	return []event{ledgerRange{view.Head.Size, view.Head.Size}.newEvent("weight", func(e *apiv1.InboxEntry) bool {
-		isSameLoss := e.SinceMs == reputation.Loss.At && e.Reason == reputation.Loss.Reason.String()
+		isSameLoss := e.SinceMs == reputation.WeightLoss.At && e.Reason == reputation.WeightLoss.Reason.String()
 		// In the entry kind, "word" means the institution's statements, as in "take its word".
-		e.What, e.SinceMs, e.Reason = "word_lost_weight", reputation.Loss.At, reputation.Loss.Reason.String()
+		e.What, e.SinceMs, e.Reason = "word_lost_weight", reputation.WeightLoss.At, reputation.WeightLoss.Reason.String()
 		e.Share, e.UsualShare = toHundredthsOfPercent(weightNow), toHundredthsOfPercent(weightBefore)
 		return !isSameLoss
 	})}, nil

@@ -71,7 +71,7 @@ func (s *Server) Backfill(ctx context.Context) error {
 
 // fetchChunk tries each peer in turn, starting with the peer that supplied the previous chunk.
 func (s *Server) fetchChunk(ctx context.Context, before uint64) error {
-	if err := s.Hold(); err != nil { // fails while nothing may be written, e.g. on a full disk
+	if err := s.WriteError(); err != nil { // fails while nothing may be written, e.g. on a full disk
 		return err
 	}
 	peers, err := s.OtherNodes()
@@ -89,7 +89,7 @@ func (s *Server) fetchChunk(ctx context.Context, before uint64) error {
 	return lastErr
 }
 
-func (s *Server) fetchChunkFrom(ctx context.Context, node *risk.PutNode, before uint64) error {
+func (s *Server) fetchChunkFrom(ctx context.Context, node *risk.NodeRecord, before uint64) error {
 	conn, err := s.Dial(node)
 	if err != nil {
 		return err

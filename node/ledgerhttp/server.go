@@ -31,8 +31,8 @@ type Server struct {
 	// Checkpoint returns the text of a signed checkpoint, or nil if nothing is signed yet. It fails if this ledger
 	// differs from the ledgers of other nodes.
 	Checkpoint func(context.Context) ([]byte, error)
-	// Hold returns an error while nothing may be written.
-	Hold func() error
+	// WriteError returns an error while nothing may be written.
+	WriteError func() error
 
 	verifying   sync.Mutex // held while serveVerify runs
 	chunkSource int        // the index of the node that sent the last chunk; only Backfill uses it

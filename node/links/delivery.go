@@ -33,7 +33,7 @@ func needsDelivery(link *apiv1.MerchantLink) bool {
 
 // deliverAnswers passes answers to the hub until the context ends. It makes no calls while none are pending.
 func (k *Keeper) deliverAnswers(ctx context.Context) {
-	var hub *risk.PutNode // the hub node that responded last
+	var hub *risk.NodeRecord // the hub node that responded last
 	lastErrText := ""
 	for {
 		wait := updateInterval
@@ -61,7 +61,7 @@ func (k *Keeper) deliverAnswers(ctx context.Context) {
 
 // deliver sends answers to a node of the hub, and returns the node that it used. If hub is nil,
 // deliver first searches for such a node.
-func (k *Keeper) deliver(ctx context.Context, hub *risk.PutNode, answers []*apiv1.MerchantLink) (_ *risk.PutNode, err error) {
+func (k *Keeper) deliver(ctx context.Context, hub *risk.NodeRecord, answers []*apiv1.MerchantLink) (_ *risk.NodeRecord, err error) {
 	if hub == nil && !k.isHubNode() {
 		if hub, err = k.findHub(ctx); err != nil {
 			return nil, err
@@ -86,7 +86,7 @@ func (k *Keeper) deliver(ctx context.Context, hub *risk.PutNode, answers []*apiv
 
 // send sends answers to the given hub node. If hub is nil, the local node belongs to the hub and
 // receives them itself.
-func (k *Keeper) send(ctx context.Context, hub *risk.PutNode, answers *apiv1.LinkList) (*apiv1.LinkList, error) {
+func (k *Keeper) send(ctx context.Context, hub *risk.NodeRecord, answers *apiv1.LinkList) (*apiv1.LinkList, error) {
 	ctx, cancel := context.WithTimeout(ctx, deliveryTimeout)
 	defer cancel()
 	if hub == nil {
@@ -100,7 +100,7 @@ func (k *Keeper) send(ctx context.Context, hub *risk.PutNode, answers *apiv1.Lin
 }
 
 // findHub returns a reachable node of the hub. Only the hub's nodes accept an empty list of links.
-func (k *Keeper) findHub(ctx context.Context) (*risk.PutNode, error) {
+func (k *Keeper) findHub(ctx context.Context) (*risk.NodeRecord, error) {
 	ctx, cancel := context.WithTimeout(ctx, deliveryTimeout)
 	defer cancel()
 	nodes, err := env.FindHubNodes(k.Env, func(conn grpc.ClientConnInterface) (*apiv1.LinkList, error) {

@@ -83,11 +83,11 @@ func Open(e *env.Env, records *shared.Store, state State, checker *check.Checker
 	k = &Keeper{Env: e, state: state, checker: checker, inbox: inbox,
 		onboarded: make(chan merchant, maxQueued), wakeSignal: make(chan struct{}, 1), deliverySignal: make(chan struct{}, 1)}
 	k.mustSearch.Store(true)
-	k.merchants, err = records.Open(shared.Kind{Name: "creditcodes", MaxRecords: maxMerchantRecords, MaxBytes: maxMerchantBytes, RemovedRetention: 30 * 24 * time.Hour})
+	k.merchants, err = records.Open(shared.Kind{Name: "creditcodes", MaxRecords: maxMerchantRecords, MaxBytes: maxMerchantBytes, TombstoneRetention: 30 * 24 * time.Hour})
 	if err != nil {
 		return nil, err
 	}
-	k.links, err = records.Open(shared.Kind{Name: "links", MaxRecords: maxLinks, MaxBytes: 16 << 20, RemovedRetention: 180 * 24 * time.Hour,
+	k.links, err = records.Open(shared.Kind{Name: "links", MaxRecords: maxLinks, MaxBytes: 16 << 20, TombstoneRetention: 180 * 24 * time.Hour,
 		OnChange: func([]shared.Record) { signal(k.wakeSignal) }})
 	return k, err
 }
@@ -99,9 +99,9 @@ func signal(ch chan struct{}) {
 	}
 }
 
-// Absorb wakes the keeper if a transaction has changed listings of merchants or credit codes. It must be
-// quick, because the node applies no further commands until Absorb returns.
-func (k *Keeper) Absorb(transaction *store.TransactionChanges) {
+// HandleTransaction wakes the keeper if a transaction has changed listings of merchants or credit codes. It must be
+// quick, because the node applies no further commands until HandleTransaction returns.
+func (k *Keeper) HandleTransaction(transaction *store.TransactionChanges) {
 	if k == nil {
 		return // the node is still opening its state
 	}

@@ -65,19 +65,19 @@ func newTestHub(t *testing.T) *testHub {
 	checker, err := check.New(check.Config{Now: now})
 	requireNoError(t, err)
 	// The store calls OnCut after each transaction.
-	ledger.Store, err = store.Open(t.TempDir(), store.Options{Logger: slog.New(slog.DiscardHandler), OnCut: func(cut store.TransactionChanges) { checker.Absorb(serving.BatchOf(cut)) }})
+	ledger.Store, err = store.Open(t.TempDir(), store.Options{Logger: slog.New(slog.DiscardHandler), OnCut: func(cut store.TransactionChanges) { checker.ApplyBatch(serving.BatchOf(cut)) }})
 	requireNoError(t, err)
 	view, err := serving.WholeState(ledger.Store)
 	requireNoError(t, err)
 	checker.Begin(serving.Source(ledger.Store.Reader()), view)
-	ledger.Found([32]byte{1})
-	ledger.Apply(ledger.Hub, &risk.SetInstitutionCodes{Change: risk.InstitutionCodes{Version: 1, List: []risk.InstitutionCode{
+	ledger.CreateNetwork([32]byte{1})
+	ledger.Apply(ledger.Hub, &risk.SetInstitutionCodes{Change: risk.InstitutionCodes{Version: 1, List: []risk.InstitutionCodeEntry{
 		{Kinds: 1 << risk.KindMerchant, Names: []risk.InstitutionName{{Name: "0102"}, {Name: "ACME"}}},
 		{Kinds: 1 << risk.KindMerchant, Names: []risk.InstitutionName{{Name: "0203"}, {Name: "BOLT"}}}}}}, nil, nil)
 	var items []risk.Item
 	var bodies []risk.Body
 	for _, item := range []risk.Item{{Op: risk.ItemPublish, Kind: risk.KindMerchant}, {Op: risk.ItemAddIdentifier, Kind: risk.KindCompany}} {
-		data, err := (&risk.ListingBody{Token: risk.Token{1}, Epoch: 1, Part: risk.PartSuspect, Action: risk.Deny, Purposes: risk.AllPurposes, Tier: 2}).Encode()
+		data, err := (&risk.ListingBody{Token: risk.Token{1}, Epoch: 1, Part: risk.CaseRoleSuspect, Action: risk.Deny, Purposes: risk.AllPurposes, Tier: 2}).Encode()
 		requireNoError(t, err)
 		body := risk.NewBody(data)
 		item.Code, item.Level, item.List, item.Expiry, item.Origin.Kind, item.Commitment = 9, 2, risk.ListBlack, now().Add(time.Hour).UnixMilli(), risk.OriginOwn, body.Commit()
@@ -85,8 +85,8 @@ func newTestHub(t *testing.T) *testHub {
 	}
 	ledger.Apply(ledger.Members[0], &risk.Listings{}, items, bodies)
 	e := &env.Env{Config: &config.Config{Data: t.TempDir(), Reporter: ledger.Hub.ID.String()}, Identity: identity.Identity{Institution: "hub"}, Now: now, Log: slog.New(slog.DiscardHandler),
-		Nodes: func() ([]*risk.PutNode, error) {
-			return []*risk.PutNode{{Institution: "acme"}, {Institution: "bolt"}}, nil
+		Nodes: func() ([]*risk.NodeRecord, error) {
+			return []*risk.NodeRecord{{Institution: "acme"}, {Institution: "bolt"}}, nil
 		}}
 	records := shared.New(e)
 	k, err := Open(e, records, ledger.Store, checker, fakeInbox{})

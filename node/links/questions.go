@@ -60,7 +60,7 @@ func (l listingSnapshot) findMerchantListing(number []byte, source *risk.Listing
 		case !l.isCurrent(&details[i]):
 		case listing.Item.Origin == risk.LinkOrigin(source.Listing.ID):
 			link = &details[i]
-		case !listing.IsLink() && listing.Reporter == source.Listing.Reporter && listing.Item.Code == source.Listing.Item.Code:
+		case !listing.IsMerchantLink() && listing.Reporter == source.Listing.Reporter && listing.Item.Code == source.Listing.Item.Code:
 			isReported = true
 		}
 	}
@@ -70,7 +70,7 @@ func (l listingSnapshot) findMerchantListing(number []byte, source *risk.Listing
 // isSuspectCreditCode reports whether detail blacklists a suspect's credit code as part of a case.
 func isSuspectCreditCode(detail *risk.ListingDetail) bool {
 	return detail.Listing.Item.Kind == risk.KindCompany && detail.Listing.Case != nil && len(detail.Listing.Case.Members) > 1 &&
-		detail.Body.Part != risk.PartVictim && detail.Body.Category != risk.CategoryName
+		detail.Body.Part != risk.CaseRoleVictim && detail.Body.Category != risk.CategoryName
 }
 
 // searchAll compares all stored merchants with the cases, and saves any new questions.

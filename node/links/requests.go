@@ -147,7 +147,7 @@ func (k *Keeper) findOwner(acquirer, institution string) (codeOwner, error) {
 		return ownerSame, nil
 	}
 	nodes, err := k.Nodes()
-	if slices.ContainsFunc(nodes, func(n *risk.PutNode) bool { return entryOf(n.Institution) == entry }) {
+	if slices.ContainsFunc(nodes, func(n *risk.NodeRecord) bool { return entryOf(n.Institution) == entry }) {
 		return ownerOther, err
 	}
 	return ownerUnknown, err

@@ -43,8 +43,8 @@ type Keeper struct {
 	writeError func() error // returns an error if writes must be skipped, e.g. on a full disk
 
 	journal  *store.Journal
-	queue    chan *store.Note
-	notePool sync.Pool // of *store.Note
+	queue    chan *store.PaymentNote
+	notePool sync.Pool // of *store.PaymentNote
 	dropped  atomic.Uint64
 	backlog  backlog
 
@@ -77,9 +77,9 @@ func Open(e *env.Env, state State, checker *check.Checker, writeError func() err
 	if err != nil {
 		return nil, err
 	}
-	k := &Keeper{Env: e, state: state, checker: checker, writeError: writeError, journal: journal, queue: make(chan *store.Note, maxQueuedNotes)}
+	k := &Keeper{Env: e, state: state, checker: checker, writeError: writeError, journal: journal, queue: make(chan *store.PaymentNote, maxQueuedNotes)}
 	k.backlog.wake = make(chan struct{}, 1)
-	k.notePool.New = func() any { return &store.Note{} }
+	k.notePool.New = func() any { return &store.PaymentNote{} }
 	return k, nil
 }
 
@@ -96,7 +96,7 @@ func (k *Keeper) Record(caller *identity.Identity, q *check.Query, v *risk.Verdi
 	if len(k.queue) == cap(k.queue) {
 		return true
 	}
-	note := k.notePool.Get().(*store.Note)
+	note := k.notePool.Get().(*store.PaymentNote)
 	fillNote(note, q, v)
 	note.At = k.Now().UnixMilli()
 	select {
@@ -112,12 +112,12 @@ func (k *Keeper) Record(caller *identity.Identity, q *check.Query, v *risk.Verdi
 func (k *Keeper) CountDropped(notes uint64) { k.dropped.Add(notes) }
 
 // fillNote copies data from a check into a note. The note shares no memory with the check.
-func fillNote(note *store.Note, q *check.Query, v *risk.Verdict) {
+func fillNote(note *store.PaymentNote, q *check.Query, v *risk.Verdict) {
 	p := &q.Payment
 	// Asked holds the tokens that the check looked up, and each subject records how many of them
 	// are its own. Told holds the listings in the answer. Size is the size of the ledger at the
 	// check.
-	*note = store.Note{Transaction: strings.Clone(p.TransactionID[:min(len(p.TransactionID), maxTransactionIDBytes)]), Amount: p.Amount, Currency: strings.Clone(p.Currency),
+	*note = store.PaymentNote{Transaction: strings.Clone(p.TransactionID[:min(len(p.TransactionID), maxTransactionIDBytes)]), Amount: p.Amount, Currency: strings.Clone(p.Currency),
 		Phase: p.Phase, Purpose: p.Purpose, Advice: v.Advice, Size: v.Head.Size,
 		Subjects: note.Subjects[:0], Asked: note.Asked[:0], Told: note.Told[:0]}
 	for i := range q.Subjects {
@@ -169,7 +169,7 @@ func (k *Keeper) writeLoop(ctx context.Context) {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	for {
-		var batch []*store.Note
+		var batch []*store.PaymentNote
 		select {
 		case <-ctx.Done():
 			return
@@ -193,7 +193,7 @@ func (k *Keeper) writeLoop(ctx context.Context) {
 }
 
 // drainQueue moves queued notes into batch. It must not be called concurrently.
-func (k *Keeper) drainQueue(batch []*store.Note) []*store.Note {
+func (k *Keeper) drainQueue(batch []*store.PaymentNote) []*store.PaymentNote {
 	for len(batch) < maxNotesPerBatch && len(k.queue) > 0 {
 		batch = append(batch, <-k.queue)
 	}
@@ -219,7 +219,7 @@ func (k *Keeper) Flush() error {
 // write examines every note whose check ran on an older ledger. In case we crash before that,
 // Journal.Write first rewinds the cursor to the oldest such ledger size. The next start then
 // examines every note in the journal.
-func (k *Keeper) write(batch []*store.Note, examiner *examiner) (err error) {
+func (k *Keeper) write(batch []*store.PaymentNote, examiner *examiner) (err error) {
 	if k.writeError() != nil {
 		k.dropped.Add(uint64(len(batch)))
 		return nil

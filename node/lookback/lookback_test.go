@@ -178,7 +178,7 @@ func TestNoteIsExaminedAfterCrash(t *testing.T) {
 	if err := node.keeper.journal.SetCursor(node.Store.Head().Size); err != nil {
 		t.Fatal(err)
 	}
-	if err := node.keeper.journal.Write([]*store.Note{<-node.keeper.queue}, node.At.UnixMilli()); err != nil {
+	if err := node.keeper.journal.Write([]*store.PaymentNote{<-node.keeper.queue}, node.At.UnixMilli()); err != nil {
 		t.Fatal(err)
 	}
 	node.close()
@@ -223,7 +223,7 @@ func TestPolicyChangeSearchesWholeJournal(t *testing.T) {
 		"rules changed":       {store.TransactionChanges{RulesChanged: true}, false},
 	} {
 		node.keeper.backlog.take()
-		node.keeper.Absorb(&c.tx) // adds the changes to the backlog
+		node.keeper.HandleTransaction(&c.tx) // adds the changes to the backlog
 		if _, searchAll, _ := node.keeper.backlog.take(); searchAll != c.searchAll {
 			t.Errorf("%s: got searchAll = %v, want the opposite", name, searchAll)
 		}
@@ -249,7 +249,7 @@ func TestFullBacklogSearchesWholeJournal(t *testing.T) {
 
 func TestFullQueueDropsAndCountsNotes(t *testing.T) {
 	node := newTestNode(t)
-	node.keeper.queue = make(chan *store.Note, 3)
+	node.keeper.queue = make(chan *store.PaymentNote, 3)
 	for i := range 10 {
 		if got := node.checkPayment("member", fmt.Sprint("T-", i), phone).Advice; got != "allow" {
 			t.Fatalf("check %d: got %s, want allow", i, got)
@@ -403,7 +403,7 @@ func TestNoAlertIfAdviceReturnsToOriginal(t *testing.T) {
 		e := node.keeper.newExaminer()
 		e.current = []store.NotifiedListing{{Listing: id, Advice: c.current}}
 		// Told holds the listings that the institution already knows from an answer or an alert.
-		note := &store.Note{Advice: c.original, Subjects: []store.NoteSubject{{Kind: risk.KindPhone}}, Told: []store.NotifiedListing{{Listing: id, Advice: c.previous}}}
+		note := &store.PaymentNote{Advice: c.original, Subjects: []store.NoteSubject{{Kind: risk.KindPhone}}, Told: []store.NotifiedListing{{Listing: id, Advice: c.previous}}}
 		if alerts := e.compare(note, 0); len(alerts) != c.alerts {
 			t.Errorf("%s: got unexpected number of alerts: %d", name, len(alerts))
 		}

@@ -21,7 +21,7 @@ func TestAlertForNewListingDoesNotWaitForFullSearch(t *testing.T) {
 	node.checkPayment("member", "T-1", phone)
 	node.writeNotes()
 	examiner, examined, examinedBeforeAlert := node.keeper.newExaminer(), 0, 0
-	err := node.keeper.search(t.Context(), nil, true, node.Store.Head().Size, func(note *store.Note) ([]store.Alert, bool) {
+	err := node.keeper.search(t.Context(), nil, true, node.Store.Head().Size, func(note *store.PaymentNote) ([]store.Alert, bool) {
 		if examined++; examined == 1 {
 			node.reportPhones(node.Members[0], 1, phone)
 		}
@@ -53,7 +53,7 @@ func TestSearchPausesOnlyDuringAnImport(t *testing.T) {
 			}
 			return time.Since(start)
 		}
-		keeper.Absorb(&store.TransactionChanges{Linked: make([]store.TokenChange, 512)})
+		keeper.HandleTransaction(&store.TransactionChanges{Linked: make([]store.TokenChange, 512)})
 		if got := timeStep(); got != 20*time.Millisecond {
 			t.Errorf("during an import: step took %v, want 20ms", got)
 		}

@@ -98,14 +98,14 @@ func TestCaseSeenByTwoChecksCreatesOneAlert(t *testing.T) {
 	}{
 		"the note has both listings":              {[]store.NotifiedListing{newEntry(shop, risk.StepUp), newEntry(owner, risk.Deny)}, []risk.Reason{{Listing: shop, Advice: risk.Deny, Level: 2, Case: sharedCase}}, nil},
 		"the note has the other listing":          {[]store.NotifiedListing{newEntry(owner, risk.StepUp)}, []risk.Reason{{Listing: shop, Advice: risk.StepUp, Level: 2, Case: sharedCase}}, nil},
-		"the advice is stricter than in the note": {[]store.NotifiedListing{newEntry(owner, risk.StepUp)}, []risk.Reason{{Listing: shop, Advice: risk.Deny, Level: 2, Case: sharedCase}}, []store.Change{store.Risen}},
+		"the advice is stricter than in the note": {[]store.NotifiedListing{newEntry(owner, risk.StepUp)}, []risk.Reason{{Listing: shop, Advice: risk.Deny, Level: 2, Case: sharedCase}}, []store.Change{store.Escalated}},
 		"the two listings are unrelated":          {[]store.NotifiedListing{newEntry(owner, risk.StepUp)}, []risk.Reason{{Listing: shop, Advice: risk.StepUp, Level: 2}}, []store.Change{store.Listed, store.Lifted}},
 		"the note has neither listing":            {nil, []risk.Reason{{Listing: shop, Advice: risk.StepUp, Level: 2, Case: sharedCase}}, []store.Change{store.Listed}},
 	} {
 		e := &examiner{verdict: risk.Verdict{Reasons: c.reasons}}
 		e.current = appendListings(nil, &e.verdict)
 		// Told holds the listings that the institution already knows from an answer or an alert.
-		alerts := e.compare(&store.Note{Advice: risk.StepUp, Subjects: []store.NoteSubject{{Kind: risk.KindMerchant}}, Told: c.recorded}, 0)
+		alerts := e.compare(&store.PaymentNote{Advice: risk.StepUp, Subjects: []store.NoteSubject{{Kind: risk.KindMerchant}}, Told: c.recorded}, 0)
 		got := make([]store.Change, len(alerts))
 		for i := range alerts {
 			got[i] = alerts[i].What

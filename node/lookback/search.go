@@ -75,9 +75,9 @@ func (b *backlog) take() (keys map[store.Key]struct{}, examineAll bool, size uin
 	return keys, examineAll, b.ledgerSize
 }
 
-// Absorb adds the changes of a transaction to the backlog. Changes to the policy or to the set of
+// HandleTransaction adds the changes of a transaction to the backlog. Changes to the policy or to the set of
 // protected subjects can affect any listing's advice, so they trigger a full search.
-func (k *Keeper) Absorb(tx *store.TransactionChanges) {
+func (k *Keeper) HandleTransaction(tx *store.TransactionChanges) {
 	if k != nil {
 		k.backlog.classify(tx, k.Now())
 		k.backlog.add(tx.Head.Size, tx.PolicyChanged || tx.ProtectionsChanged, tx.Linked, tx.Unlinked)
@@ -170,7 +170,7 @@ func (k *Keeper) newExaminer() *examiner { return &examiner{keeper: k} }
 // examine implements store.Examine. It compares the current listings with the listings in the note, and
 // returns alerts about the differences. It returns nothing if this node's data is older than the note, or
 // if a listing cannot be read.
-func (e *examiner) examine(note *store.Note) ([]store.Alert, bool) {
+func (e *examiner) examine(note *store.PaymentNote) ([]store.Alert, bool) {
 	e.buildQuery(note)
 	if err := e.keeper.checker.Review(&e.query, &e.verdict); err != nil || e.verdict.Head.Size < note.Size || isDamaged(&e.verdict) {
 		return nil, false
@@ -188,7 +188,7 @@ func (e *examiner) examine(note *store.Note) ([]store.Alert, bool) {
 	return alerts, true
 }
 
-func (e *examiner) buildQuery(note *store.Note) {
+func (e *examiner) buildQuery(note *store.PaymentNote) {
 	q := &e.query
 	q.Payment = risk.Payment{Phase: note.Phase, Purpose: note.Purpose}
 	q.Subjects = q.Subjects[:0]
@@ -207,7 +207,7 @@ func (e *examiner) buildQuery(note *store.Note) {
 // There is no alert if a listing became milder. There is none for an expired listing either,
 // because the original answer included the expiry date. Stricter advice counts only if it is also
 // stricter than the original answer. A more severe risk level always counts.
-func (e *examiner) compare(note *store.Note, now int64) []store.Alert {
+func (e *examiner) compare(note *store.PaymentNote, now int64) []store.Alert {
 	var alerts []store.Alert
 	for i := range e.current {
 		current := &e.current[i]
@@ -217,7 +217,7 @@ func (e *examiner) compare(note *store.Note, now int64) []store.Alert {
 		case old == nil:
 			alerts = append(alerts, e.newAlert(note, store.Listed, current, now))
 		case current.Advice > old.Advice && current.Advice > note.Advice || current.Level != 0 && current.Level < old.Level:
-			alerts = append(alerts, e.newAlert(note, store.Risen, current, now))
+			alerts = append(alerts, e.newAlert(note, store.Escalated, current, now))
 		}
 	}
 	for i := range note.Told {
@@ -230,7 +230,7 @@ func (e *examiner) compare(note *store.Note, now int64) []store.Alert {
 	return alerts
 }
 
-func (e *examiner) newAlert(note *store.Note, change store.Change, listing *store.NotifiedListing, now int64) store.Alert {
+func (e *examiner) newAlert(note *store.PaymentNote, change store.Change, listing *store.NotifiedListing, now int64) store.Alert {
 	return store.Alert{At: now, What: change, Kind: note.Subjects[listing.Subject].Kind, Listing: listing.Listing, Code: listing.Code, Level: listing.Level, List: listing.List,
 		Transaction: note.Transaction, CheckedAt: note.At, Amount: note.Amount, Currency: note.Currency,
 		Then: note.Advice, Now: listing.Advice, Size: e.verdict.Head.Size}

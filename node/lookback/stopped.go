@@ -201,9 +201,9 @@ func (s *StoppedPayments) reevaluate(decision *apiv1.Decision) (alert store.Aler
 	if !ok || v.Advice > risk.Observe || s.hasSuspendedListing(q) {
 		return alert, payment, false
 	}
-	note := &store.Note{}
+	note := &store.PaymentNote{}
 	fillNote(note, q, v)
-	payment, canProceed = note.Payment()
+	payment, canProceed = note.PaymentKey()
 	alert.What, alert.At, alert.Now, alert.Size = store.PaymentCanGoOn, max(s.Now().UnixMilli(), s.checker.Load().Time), v.Advice, v.Head.Size
 	alert.Decision, alert.RulesChange, alert.RulesVersion = decision.Id, s.rulesChange, v.RulesVersion
 	return alert, payment, canProceed
@@ -284,7 +284,7 @@ func (s *StoppedPayments) createAlerts(ctx context.Context, candidates []candida
 			ids, byNote[id] = append(ids, id), c.Decision
 		}
 	}
-	err = s.journal.SearchNotes(ids, func(n *store.Note) ([]store.Alert, bool) {
+	err = s.journal.SearchNotes(ids, func(n *store.PaymentNote) ([]store.Alert, bool) {
 		if n.Advice <= risk.StepUp || n.At >= endMillis {
 			return nil, false
 		}

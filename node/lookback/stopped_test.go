@@ -39,7 +39,7 @@ func newRulesNode(t *testing.T) *rulesNode {
 		}
 	})
 	node.archive = decisions.NewArchive(logs, "n1", func() int64 { return node.At.UnixMilli() }, nil)
-	node.answers = decisions.NewRecorder(decisions.NodePart{1}, logs, 1_000)
+	node.answers = decisions.NewRecorder(decisions.NodeIDPrefix{1}, logs, 1_000)
 	node.start()
 	return node
 }
@@ -267,7 +267,7 @@ func TestStaleNodeSearchesAgain(t *testing.T) {
 		t.Error("got no error from a search with stale data")
 	}
 	node.wantAlerts(0)
-	node.checker.SetFresh(node.At)
+	node.checker.MarkViewComplete(node.At)
 	node.pollRules()
 	node.wantAlerts(0, "can_go_on T-1 deny allow")
 }

@@ -49,7 +49,7 @@ func newTestNode(t testing.TB) *testNode {
 		Now: node.now, Closing: make(chan struct{})}
 	node.open()
 	t.Cleanup(node.close)
-	node.Found(secret.Secret) // founds the network
+	node.CreateNetwork(secret.Secret) // founds the network
 	return node
 }
 
@@ -74,14 +74,14 @@ func (node *testNode) open() {
 	view, err := serving.WholeState(node.Store)
 	must(err)
 	node.checker.Begin(serving.Source(node.Store.Reader()), view)
-	node.checker.SetFresh(node.At)
+	node.checker.MarkViewComplete(node.At)
 	node.keeper.Resume(view.Head.Size)
 	node.startService(node.keeper)
 }
 
 // startService starts the check service, which records checks with keeper.
 func (node *testNode) startService(keeper *Keeper) {
-	node.service = serving.New(serving.Config{Institution: "member", Now: node.now, Checker: node.checker, Keys: node.keys, Stage: &serving.Stage{},
+	node.service = serving.New(serving.Config{Institution: "member", Now: node.now, Checker: node.checker, Keys: node.keys, Stage: &serving.AnswerUsage{},
 		Metrics:    serving.NewMetrics(prometheus.NewRegistry()),
 		IsServed:   func(caller identity.Identity) bool { return caller.Institution == "member" },
 		MaySendRaw: func(identity.Identity) error { return nil }, Record: keeper.Record, Unrecorded: keeper.CountDropped,
@@ -111,8 +111,8 @@ func (node *testNode) absorb(tx store.TransactionChanges) {
 			node.t.Error(err)
 		}
 	}
-	node.checker.Absorb(batch)
-	node.keeper.Absorb(&tx)
+	node.checker.ApplyBatch(batch)
+	node.keeper.HandleTransaction(&tx)
 }
 
 // reportPhones blacklists phones on behalf of reporter and returns the first listing's ID.
@@ -128,7 +128,7 @@ func (node *testNode) reportPhones(reporter ledgertest.Author, level risk.Level,
 func (node *testNode) phoneTokens(phone string) []risk.TokenLookup {
 	node.t.Helper()
 	keys := node.keys.Current()
-	tokens, err := keys.Ring.Ask(nil, risk.KindPhone, phone, keys.Scopes)
+	tokens, err := keys.Ring.AppendLookups(nil, risk.KindPhone, phone, keys.Scopes)
 	if err != nil {
 		node.t.Fatal(err)
 	}
@@ -137,7 +137,7 @@ func (node *testNode) phoneTokens(phone string) []risk.TokenLookup {
 
 func (node *testNode) lift(reporter ledgertest.Author, id risk.ListingID) {
 	node.t.Helper()
-	node.Change(reporter, risk.ItemLift, risk.LiftError, id)
+	node.Change(reporter, risk.ItemLift, risk.LiftWrongReport, id)
 }
 
 // checkPayment checks a payment on behalf of institution. The note stays in the queue.

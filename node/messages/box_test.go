@@ -152,7 +152,7 @@ func TestPutIgnoresDuplicates(t *testing.T) {
 	last = box.expectChanges(last, "A-1 asked")
 	box.put(request, withReceipt(request)) // a copy without the receipt keeps the stored receipt
 	box.expectChanges(last)
-	if messages, _, _ := box.Copy(0, 10, "", ""); len(messages) != 1 || messages[0].Receipt == nil {
+	if messages, _, _ := box.MessagesAfter(0, 10, "", ""); len(messages) != 1 || messages[0].Receipt == nil {
 		t.Errorf("got %d messages (%v), want one with a receipt", len(messages), messages)
 	}
 }
@@ -295,7 +295,7 @@ func TestEndedThreadsAreNotCopied(t *testing.T) {
 		if _, err := box.Tick(false); err != nil {
 			t.Fatal(err)
 		}
-		if messages, _, _ := box.Copy(0, 10, "", ""); len(messages) != c.want {
+		if messages, _, _ := box.MessagesAfter(0, 10, "", ""); len(messages) != c.want {
 			t.Errorf("after %s, %d messages are copied, want %d", c.after, len(messages), c.want)
 		}
 	}
@@ -330,22 +330,22 @@ func TestCopyContinuesAtItsCursor(t *testing.T) {
 	for i := range 5 {
 		box.put(box.message(i, wallet, []string{acquirer, thirdPartner}[i%2], partner.Ask))
 	}
-	messages, next, hasMore := box.Copy(0, 2, "", "")
+	messages, next, hasMore := box.MessagesAfter(0, 2, "", "")
 	if len(messages) != 2 || !hasMore {
 		t.Fatalf("got %d messages, hasMore %v; want 2, true", len(messages), hasMore)
 	}
 	box.put(withReceipt(messages[0])) // the receipt moves this message to the end
-	messages, next, hasMore = box.Copy(next, 10, "", "")
+	messages, next, hasMore = box.MessagesAfter(next, 10, "", "")
 	if len(messages) != 4 || hasMore || messages[3].Receipt == nil {
 		t.Errorf("got %d messages, hasMore %v; want 4, false", len(messages), hasMore)
 	}
-	if messages, _, _ := box.Copy(next, 10, "", ""); len(messages) != 0 {
+	if messages, _, _ := box.MessagesAfter(next, 10, "", ""); len(messages) != 0 {
 		t.Errorf("got %d messages again, want none", len(messages))
 	}
-	if messages, _, _ := box.Copy(0, 10, thirdPartner, ""); len(messages) != 2 {
+	if messages, _, _ := box.MessagesAfter(0, 10, thirdPartner, ""); len(messages) != 2 {
 		t.Errorf("a partner gets %d messages, want 2", len(messages))
 	}
-	if messages, _, _ := box.Copy(0, 10, "", fmt.Sprintf("%032x", 4)); len(messages) != 1 {
+	if messages, _, _ := box.MessagesAfter(0, 10, "", fmt.Sprintf("%032x", 4)); len(messages) != 1 {
 		t.Errorf("got %d messages for one thread, want 1", len(messages))
 	}
 }
@@ -411,7 +411,7 @@ func BenchmarkBox(b *testing.B) {
 	})
 	b.Run("copy", func(b *testing.B) {
 		for range b.N {
-			box.Copy(box.cursor-holds, 500, "", "")
+			box.MessagesAfter(box.cursor-holds, 500, "", "")
 		}
 	})
 	b.Run("put", func(b *testing.B) {

@@ -33,3 +33,8 @@ func (b *Box) Load(from, institution string) (holds, warnings, bytes, total int)
 func (b *Box) Waiting(institution string) (asked, undelivered int64) {
 	return b.WaitingSince(institution)
 }
+
+// Deprecated: Use [Box.MessagesAfter].
+func (b *Box) Copy(after uint64, limit int, partner, threadID string) (list []*apiv1.KeptMessage, next uint64, hasMore bool) {
+	return b.MessagesAfter(after, limit, partner, threadID)
+}

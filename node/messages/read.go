@@ -171,12 +171,12 @@ func (b *Box) Signed(hash Hash) *apiv1.SignedMessage {
 	return nil
 }
 
-// Copy returns up to limit messages that were stored or got their receipt after the given cursor,
-// in cursor order. next is the cursor from which to continue. If threadID is not empty, Copy
+// MessagesAfter returns up to limit messages that were stored or got their receipt after the given cursor,
+// in cursor order. next is the cursor from which to continue. If threadID is not empty, MessagesAfter
 // returns only the messages of that thread. If partner is not empty, it returns only the messages
 // exchanged with that partner. Threads that are due for deletion are left out, so that a node that
 // has already deleted them does not get them back.
-func (b *Box) Copy(after uint64, limit int, partner, threadID string) (list []*apiv1.KeptMessage, next uint64, hasMore bool) {
+func (b *Box) MessagesAfter(after uint64, limit int, partner, threadID string) (list []*apiv1.KeptMessage, next uint64, hasMore bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if after >= b.cursor {

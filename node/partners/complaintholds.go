@@ -28,7 +28,7 @@ type Complaints interface {
 // complaintWindow starts when a complaint ends. The holds that the complaint affects can be found
 // only within this window. The search needs the listing's token, which is destroyed after this time
 // if the listing was false.
-const complaintWindow = risk.TokenDays * 24 * time.Hour
+const complaintWindow = risk.ClearedTokenRetentionDays * 24 * time.Hour
 
 // complaintHolds contains this institution's hold requests that are affected by a complaint against
 // a merchant's listing. It includes only the requests that were open when the complaint ended the
@@ -45,7 +45,7 @@ type complaintHolds struct {
 // hasRecentlyEndedListing reports whether c ended the listing that it disputed, no more than
 // complaintWindow ago. For a closed complaint, c.Since returns the time at which it closed.
 func hasRecentlyEndedListing(c *risk.Complaint, now int64) bool {
-	return c != nil && slices.Contains([]risk.ComplaintState{risk.Conceded, risk.Overturned, risk.Lapsed}, c.State) && now-c.Since() < complaintWindow.Milliseconds()
+	return c != nil && slices.Contains([]risk.ComplaintState{risk.Conceded, risk.Overturned, risk.Lapsed}, c.State) && now-c.StateSince() < complaintWindow.Milliseconds()
 }
 
 // endedMerchantListings returns the ended merchant listings in the case disputed by c.
@@ -67,7 +67,7 @@ func (s *Service) endedMerchantListings(c *risk.Complaint) (listings []*risk.Lis
 		if err != nil {
 			return nil, err
 		}
-		if detail != nil && detail.Listing.Item.Kind == risk.KindMerchant && detail.Listing.StateAt(max(s.Now().UnixMilli(), c.Since())).Terminal() {
+		if detail != nil && detail.Listing.Item.Kind == risk.KindMerchant && detail.Listing.StateAt(max(s.Now().UnixMilli(), c.StateSince())).Terminal() {
 			listings = append(listings, detail)
 		}
 	}
@@ -110,7 +110,7 @@ func (s *Service) findComplaintHolds(ctx context.Context, c *risk.Complaint) (af
 	if err != nil || len(listings) == 0 {
 		return affected, err
 	}
-	holds, err := s.requestsOpenAt(ctx, c.Since())
+	holds, err := s.requestsOpenAt(ctx, c.StateSince())
 	if err != nil {
 		return affected, err
 	}
@@ -133,7 +133,7 @@ func (s *Service) findComplaintHolds(ctx context.Context, c *risk.Complaint) (af
 		case !isOpen:
 		case hasLost && isSameMerchant:
 			affected.kept = append(affected.kept, h)
-		case hasLost && !partner.ShareEpoch(merchants, h.MerchantTokens):
+		case hasLost && !partner.HaveCommonEpoch(merchants, h.MerchantTokens):
 			affected.merchantUnknown = append(affected.merchantUnknown, h)
 		case isSameMerchant:
 			affected.toReview = append(affected.toReview, h)

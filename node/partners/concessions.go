@@ -49,7 +49,7 @@ func (s *Service) followComplaints(ctx context.Context, scan *complaintScan) err
 	hasOwnHolds, earliestAdded := s.schedule.pollOwnHolds(s.Now().UnixMilli())
 	reporter := s.ReporterID()
 	for _, c := range scan.complaints {
-		if reporter != scan.reporter || earliestAdded != 0 && earliestAdded <= c.Since() { // e.g. a request older than the complaint arrived late
+		if reporter != scan.reporter || earliestAdded != 0 && earliestAdded <= c.StateSince() { // e.g. a request older than the complaint arrived late
 			c.isHandled = false
 		}
 	}
@@ -91,7 +91,7 @@ func (s *Service) scanComplaints(ctx context.Context, scan *complaintScan) error
 // that start together would all act at once, because each considers the others to be down.
 func (s *Service) isOwnTurn(since time.Time) bool {
 	siblings, _ := s.Siblings() // without the list, a withdrawal may be sent twice, which is harmless
-	precedingNodes := slices.DeleteFunc(siblings, func(n *risk.PutNode) bool { return n.Node.String() > s.ID.String() })
+	precedingNodes := slices.DeleteFunc(siblings, func(n *risk.NodeRecord) bool { return n.Node.String() > s.ID.String() })
 	return time.Since(since) >= time.Duration(1+len(precedingNodes))*turnLength
 }
 
@@ -135,7 +135,7 @@ func (s *Service) handleComplaint(ctx context.Context, c *risk.Complaint) (compl
 // copyWithdrawals fetches any withdrawals that another node of the institution has already sent.
 // The partners' nodes have these withdrawals even if the sending node is now down.
 func (s *Service) copyWithdrawals(ctx context.Context, holds []*apiv1.Hold) {
-	if err := s.copyFrom(ctx, func(record *risk.PutNode) bool {
+	if err := s.copyFrom(ctx, func(record *risk.NodeRecord) bool {
 		return record.Institution == s.Institution() || slices.ContainsFunc(holds, func(h *apiv1.Hold) bool { return h.Partner == record.Institution })
 	}); err != nil {
 		s.Log.Debug("holds of another node are not known yet, so a withdrawal may be sent twice", "error", err)

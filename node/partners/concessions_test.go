@@ -22,14 +22,14 @@ func (a fakeStoredChecks) answerAbout(order string) *apiv1.Decision {
 	return &apiv1.Decision{Subjects: []*apiv1.Subject{{Kind: "merchant", Role: "payee", Tokens: a[order]}}}
 }
 
-func (a fakeStoredChecks) AnswersAbout(_ context.Context, _ []*risk.PutNode, orders []string) (decisions [][]*apiv1.Decision, err error) {
+func (a fakeStoredChecks) AnswersAbout(_ context.Context, _ []*risk.NodeRecord, orders []string) (decisions [][]*apiv1.Decision, err error) {
 	for _, order := range orders {
 		decisions = append(decisions, []*apiv1.Decision{a.answerAbout(order)})
 	}
 	return decisions, nil
 }
 
-func (a fakeStoredChecks) NewestAnswersNaming(_ context.Context, _ []*risk.PutNode, subject *apiv1.Subject) (decisions []*apiv1.Decision, err error) {
+func (a fakeStoredChecks) NewestDecisionsAbout(_ context.Context, _ []*risk.NodeRecord, subject *apiv1.Subject) (decisions []*apiv1.Decision, err error) {
 	for order, tokens := range a {
 		if partner.SameMerchant(tokens, subject.Tokens) {
 			decisions = append(decisions, a.answerAbout(order))
@@ -82,7 +82,7 @@ func TestLostComplaintWithdrawsOnlyItsHolds(t *testing.T) {
 			member.now = member.now.Add(time.Minute)
 			requestHold("asked-afterwards-7", 9, "", listedToken)
 
-			member.Dial = func(*risk.PutNode) (grpc.ClientConnInterface, error) { return nil, errors.New("the node is down") }
+			member.Dial = func(*risk.NodeRecord) (grpc.ClientConnInterface, error) { return nil, errors.New("the node is down") }
 			member.Answers, member.ReporterID = c.answers, func() risk.ID { return ownID }
 			member.Listing = func(risk.ListingID) (*risk.ListingDetail, error) {
 				return &risk.ListingDetail{Listing: risk.Listing{State: risk.LiftedError, Item: risk.Item{Kind: risk.KindMerchant, Code: 9}}, Body: risk.ListingBody{Epoch: 2, Token: risk.Token(listedToken.Token)}}, nil
@@ -96,7 +96,7 @@ func TestLostComplaintWithdrawsOnlyItsHolds(t *testing.T) {
 			for _, m := range member.messageStore.Undelivered("member")["acquirer"] {
 				if m.What == partner.Withdraw {
 					withdrawn = append(withdrawn, member.messageStore.Thread(m.About, "member").Messages[0].Orders[0])
-					if plainWithdrawal := (&apiv1.PartnerMessage{About: m.About, From: m.From, To: m.To, AtMs: m.AtMs, What: m.What}); plainWithdrawal.SizeVT() != len(m.Encoded) || m.AtMs == complaint.Since() {
+					if plainWithdrawal := (&apiv1.PartnerMessage{About: m.About, From: m.From, To: m.To, AtMs: m.AtMs, What: m.What}); plainWithdrawal.SizeVT() != len(m.Encoded) || m.AtMs == complaint.StateSince() {
 						t.Errorf("the automatic withdrawal is distinguishable from a manual one: %v", m.PartnerMessage)
 					}
 				}

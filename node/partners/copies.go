@@ -81,7 +81,7 @@ func (s *Service) CopyMessages(ctx context.Context, req *apiv1.CopyMessagesReque
 		partnerName = ""
 	}
 	response := &apiv1.CopyMessagesResponse{}
-	response.Messages, response.Next, response.More = s.messageStore.Copy(req.After, maxCopiesPerCall, partnerName, "")
+	response.Messages, response.Next, response.More = s.messageStore.MessagesAfter(req.After, maxCopiesPerCall, partnerName, "")
 	for i, k := range response.Messages {
 		if m, err := partner.Read(k.Signed.Message); partnerName != "" && err == nil && m.From == s.Institution() {
 			signed, err := s.currentSignature(k.Signed)
@@ -97,7 +97,7 @@ func (s *Service) CopyMessages(ctx context.Context, req *apiv1.CopyMessagesReque
 // copyMessagesFromOwnNodes copies new messages from the institution's other nodes. Nodes that cannot be reached
 // are read later.
 func (s *Service) copyMessagesFromOwnNodes(ctx context.Context) {
-	if err := s.copyFrom(ctx, func(node *risk.PutNode) bool { return node.Institution == s.Institution() }); err != nil {
+	if err := s.copyFrom(ctx, func(node *risk.NodeRecord) bool { return node.Institution == s.Institution() }); err != nil {
 		s.Log.Debug("holds and warnings of another node are not known yet", "error", err)
 	}
 }
@@ -110,10 +110,10 @@ func (s *Service) copyAll(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	isSiblingDown := slices.ContainsFunc(nodes, func(node *risk.PutNode) bool {
+	isSiblingDown := slices.ContainsFunc(nodes, func(node *risk.NodeRecord) bool {
 		return node.Institution == s.Institution() && !s.failures.nextAttempt(node.Node.String()).IsZero()
 	})
-	return ignoreUnreachable(s.copyFrom(ctx, func(node *risk.PutNode) bool {
+	return ignoreUnreachable(s.copyFrom(ctx, func(node *risk.NodeRecord) bool {
 		s.copies.mu.Lock()
 		defer s.copies.mu.Unlock()
 		return node.Institution == s.Institution() || isSiblingDown || !s.copies.readToEnd[node.Node]
@@ -129,7 +129,7 @@ func ignoreUnreachable(err error) error {
 	return err
 }
 
-func (s *Service) copyFrom(ctx context.Context, isWanted func(*risk.PutNode) bool) error {
+func (s *Service) copyFrom(ctx context.Context, isWanted func(*risk.NodeRecord) bool) error {
 	nodes, err := s.Nodes()
 	if err != nil {
 		return err
@@ -158,7 +158,7 @@ func (s *Service) copyFrom(ctx context.Context, isWanted func(*risk.PutNode) boo
 }
 
 // copyNode copies the messages that a node has stored since the last call.
-func (s *Service) copyNode(ctx context.Context, from *risk.PutNode) error {
+func (s *Service) copyNode(ctx context.Context, from *risk.NodeRecord) error {
 	conn, err := s.Dial(from)
 	if err != nil {
 		return err
@@ -188,7 +188,7 @@ func (s *Service) copyNode(ctx context.Context, from *risk.PutNode) error {
 
 // resolveCopies withdraws duplicate requests once all messages of a node have been read. If that
 // fails, the next call retries.
-func (s *Service) resolveCopies(from *risk.PutNode) error {
+func (s *Service) resolveCopies(from *risk.NodeRecord) error {
 	changed := s.copies.addOrTakeChanged(from.Node)
 	err := s.withdrawCopiedDuplicates(changed)
 	// Another node of this institution may have received these requests, but failed before
@@ -206,7 +206,7 @@ func (s *Service) resolveCopies(from *risk.PutNode) error {
 
 // saveCopies stores copied messages. It trusts the institution's own nodes, and verifies messages from partners'
 // nodes.
-func (s *Service) saveCopies(copies []*apiv1.KeptMessage, from *risk.PutNode) error {
+func (s *Service) saveCopies(copies []*apiv1.KeptMessage, from *risk.NodeRecord) error {
 	if from.Institution != s.Institution() {
 		if _, _, bytes, _ := s.messageStore.Usage(from.Institution, s.Institution()); bytes >= messages.MaxBytes {
 			return nil

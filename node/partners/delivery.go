@@ -150,10 +150,10 @@ func (s *Service) deliverWaiting(ctx context.Context) error {
 
 // deliverTo tries the nodes of an institution one after the other, until all messages have a receipt. Nodes whose last
 // attempt has failed come last. It returns an error if no node has answered.
-func (s *Service) deliverTo(ctx context.Context, to string, nodes []*risk.PutNode, pending []partner.Message) error {
+func (s *Service) deliverTo(ctx context.Context, to string, nodes []*risk.NodeRecord, pending []partner.Message) error {
 	lastErr, hasAnswered := bilingual.Errorf("%s 目前在网络中没有节点", "%s has no node in the network now", to), false
-	partnerNodes := slices.DeleteFunc(slices.Clone(nodes), func(r *risk.PutNode) bool { return r.Institution != to })
-	slices.SortStableFunc(partnerNodes, func(a, b *risk.PutNode) int {
+	partnerNodes := slices.DeleteFunc(slices.Clone(nodes), func(r *risk.NodeRecord) bool { return r.Institution != to })
+	slices.SortStableFunc(partnerNodes, func(a, b *risk.NodeRecord) int {
 		return s.failures.nextAttempt(a.Node.String()).Compare(s.failures.nextAttempt(b.Node.String()))
 	})
 	for _, node := range partnerNodes {
@@ -171,7 +171,7 @@ func (s *Service) deliverTo(ctx context.Context, to string, nodes []*risk.PutNod
 	return lastErr
 }
 
-func (s *Service) deliverToNode(ctx context.Context, node *risk.PutNode, pending []partner.Message) error {
+func (s *Service) deliverToNode(ctx context.Context, node *risk.NodeRecord, pending []partner.Message) error {
 	conn, err := s.Dial(node)
 	if err != nil {
 		return err
@@ -179,7 +179,7 @@ func (s *Service) deliverToNode(ctx context.Context, node *risk.PutNode, pending
 	return s.deliverInBatches(ctx, apiv1.NewPartnerNodesClient(conn), node, pending)
 }
 
-func (s *Service) deliverInBatches(ctx context.Context, to apiv1.PartnerNodesClient, node *risk.PutNode, pending []partner.Message) error {
+func (s *Service) deliverInBatches(ctx context.Context, to apiv1.PartnerNodesClient, node *risk.NodeRecord, pending []partner.Message) error {
 	for len(pending) > 0 {
 		batch := pending[:min(len(pending), maxMessagesPerCall)]
 		pending = pending[len(batch):]
@@ -210,7 +210,7 @@ func (s *Service) postpone(pending []partner.Message, kind string, reason error)
 // deliverBatch sends one batch of messages to a node. noRoomErr is the node's reason for postponing
 // the whole batch. It is set only if the batch consists entirely of new holds, or entirely of new
 // warnings.
-func (s *Service) deliverBatch(ctx context.Context, to apiv1.PartnerNodesClient, node *risk.PutNode, pending []partner.Message) (noRoomErr, err error) {
+func (s *Service) deliverBatch(ctx context.Context, to apiv1.PartnerNodesClient, node *risk.NodeRecord, pending []partner.Message) (noRoomErr, err error) {
 	req := &apiv1.DeliverMessagesRequest{}
 	for _, m := range pending {
 		signed := s.messageStore.Signed(sha256.Sum256(m.Encoded))
@@ -263,7 +263,7 @@ func (s *Service) currentSignature(signed *apiv1.SignedMessage) (*apiv1.SignedMe
 	return s.sign(signed.Message)
 }
 
-func (s *Service) verifierOf(node *risk.PutNode) (ledger.Verifier, error) {
+func (s *Service) verifierOf(node *risk.NodeRecord) (ledger.Verifier, error) {
 	net, err := s.State.Network()
 	if err != nil || net == nil {
 		return nil, errors.Join(err, errors.New("this node knows no network yet"))
@@ -271,7 +271,7 @@ func (s *Service) verifierOf(node *risk.PutNode) (ledger.Verifier, error) {
 	return ledger.NewVerifier(net.Origin, node.LogKey.Bytes[:])
 }
 
-func (s *Service) verifyResult(result *apiv1.DeliveredMessage, message *apiv1.SignedMessage, receiver *risk.PutNode) error {
+func (s *Service) verifyResult(result *apiv1.DeliveredMessage, message *apiv1.SignedMessage, receiver *risk.NodeRecord) error {
 	switch {
 	case result.Refused != "":
 		return bilingual.Errorf("%s 拒收：%.200q", "%s refuses it: %.200q", receiver.Institution, result.Refused)
@@ -281,7 +281,7 @@ func (s *Service) verifyResult(result *apiv1.DeliveredMessage, message *apiv1.Si
 	return s.verifyReceipt(result.Receipt, message.Message, receiver)
 }
 
-func (s *Service) verifyReceipt(r *apiv1.MessageReceipt, message []byte, receiver *risk.PutNode) error {
+func (s *Service) verifyReceipt(r *apiv1.MessageReceipt, message []byte, receiver *risk.NodeRecord) error {
 	hash := sha256.Sum256(message)
 	if r.Node != receiver.Node.String() || !slices.Equal(r.Hash, hash[:]) || r.SizeVT() > maxSignatureBytes {
 		return bilingual.Errorf("%[2]s 的节点 %[1]s 签收的消息不符", "node %s of %s has sent a receipt for the wrong message", receiver.Name, receiver.Institution)

@@ -114,7 +114,7 @@ func (s *Service) addUnlessRepeated(ctx context.Context, id string, seenMessages
 			state = "allowed"
 		}
 		return nil, wire.Refuse(codes.FailedPrecondition, bilingual.Errorf("同事或 %s 刚刚已更新该请求（%s），请重新查看",
-			"id: a colleague or %s has just changed the hold; it is %s now, so look at it again", s.viewHold(t).Partner, partner.Word(state)))
+			"id: a colleague or %s has just changed the hold; it is %s now, so look at it again", s.viewHold(t).Partner, partner.StateLabel(state)))
 	}
 	if err := s.validateHoldMessage(hold, message, len(t.Messages)); err != nil {
 		return nil, withStatus(err)

@@ -168,7 +168,7 @@ func (d *delivery) verify(signed *apiv1.SignedMessage) (*apiv1.PartnerMessage, e
 
 // openMessage reads a message, and verifies its signature with the signer's node record. If the
 // signer has no record, it returns only the message, without verifying the signature.
-func (s *Service) openMessage(signed *apiv1.SignedMessage) (*apiv1.PartnerMessage, *risk.PutNode, error) {
+func (s *Service) openMessage(signed *apiv1.SignedMessage) (*apiv1.PartnerMessage, *risk.NodeRecord, error) {
 	m, err := partner.Read(signed.GetMessage())
 	if err != nil {
 		return nil, nil, err

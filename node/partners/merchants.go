@@ -20,8 +20,8 @@ import (
 
 // Answers provides the institution's stored answers to checks. Package answers implements it.
 type Answers interface {
-	AnswersAbout(ctx context.Context, siblings []*risk.PutNode, transactions []string) ([][]*apiv1.Decision, error)
-	NewestAnswersNaming(ctx context.Context, siblings []*risk.PutNode, subject *apiv1.Subject) ([]*apiv1.Decision, error)
+	AnswersAbout(ctx context.Context, siblings []*risk.NodeRecord, transactions []string) ([][]*apiv1.Decision, error)
+	NewestDecisionsAbout(ctx context.Context, siblings []*risk.NodeRecord, subject *apiv1.Subject) ([]*apiv1.Decision, error)
 }
 
 // requestedMerchant returns the tokens of the merchant specified in a request, or nil if there is
@@ -84,9 +84,9 @@ func (s *Service) findMerchants(ctx context.Context, orders []string) ([][]*apiv
 
 // reachableSiblings returns the institution's other nodes, except any that failed to answer the
 // last call.
-func (s *Service) reachableSiblings() ([]*risk.PutNode, error) {
+func (s *Service) reachableSiblings() ([]*risk.NodeRecord, error) {
 	siblings, err := s.Siblings()
-	return slices.DeleteFunc(siblings, func(n *risk.PutNode) bool { return !s.failures.nextAttempt(n.Node.String()).IsZero() }), err
+	return slices.DeleteFunc(siblings, func(n *risk.NodeRecord) bool { return !s.failures.nextAttempt(n.Node.String()).IsZero() }), err
 }
 
 // addOtherEpochs adds the tokens (keyed hashes) that a merchant has under other token keys. A token
@@ -102,7 +102,7 @@ func (s *Service) addOtherEpochs(ctx context.Context, merchant []*apiv1.AskedTok
 		add(h.MerchantTokens)
 	}
 	if s.Answers == nil || !slices.ContainsFunc(holds, func(h *apiv1.Hold) bool {
-		return len(h.MerchantTokens) > 0 && !partner.ShareEpoch(merchant, h.MerchantTokens)
+		return len(h.MerchantTokens) > 0 && !partner.HaveCommonEpoch(merchant, h.MerchantTokens)
 	}) {
 		return merchant, nil
 	}
@@ -110,7 +110,7 @@ func (s *Service) addOtherEpochs(ctx context.Context, merchant []*apiv1.AskedTok
 	if err != nil {
 		return nil, err
 	}
-	answers, err := s.Answers.NewestAnswersNaming(ctx, siblings, &apiv1.Subject{Kind: risk.KindMerchant.String(), Tokens: merchant})
+	answers, err := s.Answers.NewestDecisionsAbout(ctx, siblings, &apiv1.Subject{Kind: risk.KindMerchant.String(), Tokens: merchant})
 	for _, answer := range answers {
 		add(partner.PaidMerchant(answer))
 	}

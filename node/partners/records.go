@@ -121,7 +121,7 @@ func (s *Service) ListMessages(ctx context.Context, req *apiv1.ListMessagesReque
 	if err := wire.KnownFieldsOnly(req); err != nil {
 		return nil, withInvalidArgument(err)
 	}
-	list, next, hasMore := s.messageStore.Copy(req.After, maxCopiesPerCall, "", req.About)
+	list, next, hasMore := s.messageStore.MessagesAfter(req.After, maxCopiesPerCall, "", req.About)
 	if len(list) == 0 && req.About != "" && req.After == 0 {
 		return nil, status.Errorf(codes.NotFound, "about: there is no hold or warning %q here", req.About)
 	}

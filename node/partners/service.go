@@ -70,8 +70,8 @@ type Dependencies struct {
 	// Signer returns a signer that uses the node's log key. origin is the name of the network's
 	// ledger.
 	Signer func(origin string) (ledger.Signer, error)
-	// HasLeft returns an error if the institution has left the network.
-	HasLeft func() error
+	// MembershipError returns an error if the institution has left the network.
+	MembershipError func() error
 	// IsLive reports whether the hub has admitted the institution to live operation.
 	IsLive func() bool
 	// IsClockConfirmed reports whether other nodes have confirmed this node's clock.
@@ -173,7 +173,7 @@ func (s *Service) repeat(ctx context.Context, wake <-chan struct{}, task func() 
 
 // validateLive returns an error unless the institution is in live operation.
 func (s *Service) validateLive() error {
-	if err := s.HasLeft(); err != nil {
+	if err := s.MembershipError(); err != nil {
 		return wire.Refuse(codes.FailedPrecondition, err)
 	}
 	if !s.IsLive() {
@@ -223,7 +223,7 @@ func newThreadID() string {
 
 // maskFreeText masks personal data in free text, such as phone numbers, before the message is signed.
 func maskFreeText(m *apiv1.PartnerMessage) {
-	m.Words, m.Reference = mask.Text(strings.TrimSpace(m.Words)), mask.WholeNumber(strings.TrimSpace(m.Reference))
+	m.Words, m.Reference = mask.Text(strings.TrimSpace(m.Words)), mask.IfPersonalNumber(strings.TrimSpace(m.Reference))
 }
 
 // validateOrders rejects an order number that is missing, is a placeholder such as "null", or is
@@ -330,7 +330,7 @@ func (s *Service) signer() (ledger.Signer, error) {
 }
 
 // findNode returns the record of the node with this id, or nil if there is none.
-func (s *Service) findNode(node string) (*risk.PutNode, error) {
+func (s *Service) findNode(node string) (*risk.NodeRecord, error) {
 	nodes, err := s.Nodes()
 	if err != nil {
 		return nil, err

@@ -40,23 +40,23 @@ func (n fakeState) Network() (*risk.Network, error) { return &risk.Network{Origi
 func newTestMember(t *testing.T) *testMember {
 	t.Helper()
 	member := &testMember{t: t, now: time.UnixMilli(1_750_000_000_000), keys: map[string]ed25519.PrivateKey{}}
-	var nodes []*risk.PutNode
+	var nodes []*risk.NodeRecord
 	for i, institution := range []string{"member", "acquirer", "third"} {
 		key := ed25519.NewKeyFromSeed([]byte{byte(i + 1), 31: 0})
 		member.keys[institution] = key
-		nodes = append(nodes, &risk.PutNode{Node: risk.ID{byte(i + 1)}, Name: institution + "-1", Institution: institution,
+		nodes = append(nodes, &risk.NodeRecord{Node: risk.ID{byte(i + 1)}, Name: institution + "-1", Institution: institution,
 			LogKey: risk.PublicKey{Algorithm: risk.Ed25519, Bytes: [32]byte(key.Public().(ed25519.PublicKey))}})
 	}
 	now := func() time.Time { return member.now }
 	e := &env.Env{Config: &config.Config{Data: t.TempDir()}, ID: nodes[0].Node, Identity: identity.Identity{Institution: "member"},
-		Log: slog.New(slog.DiscardHandler), Now: now, Nodes: func() ([]*risk.PutNode, error) { return nodes, nil }, Caller: callerFromContext}
+		Log: slog.New(slog.DiscardHandler), Now: now, Nodes: func() ([]*risk.NodeRecord, error) { return nodes, nil }, Caller: callerFromContext}
 	var err error
 	if member.inbox, err = inbox.Open(filepath.Join(e.Config.Data, "inbox"), now); err != nil {
 		t.Fatal(err)
 	}
 	if member.Service, err = Open(e, 1, Dependencies{State: fakeState{"net.example/log"}, Inbox: member.inbox,
-		Signer:  func(origin string) (ledger.Signer, error) { return ledger.NewSigner(origin, member.keys["member"]) },
-		HasLeft: func() error { return nil }, IsLive: func() bool { return true }, IsClockConfirmed: func() bool { return true }}); err != nil {
+		Signer:          func(origin string) (ledger.Signer, error) { return ledger.NewSigner(origin, member.keys["member"]) },
+		MembershipError: func() error { return nil }, IsLive: func() bool { return true }, IsClockConfirmed: func() bool { return true }}); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
@@ -338,7 +338,7 @@ func TestMessagesCopiedFromPartnerAreVerified(t *testing.T) {
 	}, sender); err != nil {
 		t.Fatal(err)
 	}
-	list, _, _ := member.messageStore.Copy(0, 10, "", "")
+	list, _, _ := member.messageStore.MessagesAfter(0, 10, "", "")
 	if len(list) != 3 || len(member.messageStore.Undelivered("member")["acquirer"]) != 1 {
 		t.Errorf("got %d stored messages, want 3, one of them undelivered: %v", len(list), list)
 	}

@@ -57,7 +57,7 @@ func (s *Service) AnswerWarning(ctx context.Context, req *apiv1.AnswerWarningReq
 	w := s.viewWarning(s.messageStore.Thread(req.Id, s.Institution()))
 	if req.Answer != partner.Seen && w.State != req.Answer {
 		return nil, wire.Refuse(codes.FailedPrecondition, bilingual.Errorf("同事刚刚已将该通知办结（%s）",
-			"id: a colleague has just closed the warning as %s", partner.Word(w.State)))
+			"id: a colleague has just closed the warning as %s", partner.StateLabel(w.State)))
 	}
 	return w, nil
 }

@@ -25,13 +25,13 @@ import (
 
 // Client reads another node's ledger, authenticating with this node's certificate.
 type Client struct {
-	Node *risk.PutNode
+	Node *risk.NodeRecord
 	HTTP *http.Client
 }
 
 // New returns a client that connects only to the given node. If another node answers at its address, the connection
 // fails.
-func New(creds *identity.Credentials, dial consensus.Dialer, node *risk.PutNode) *Client {
+func New(creds *identity.Credentials, dial consensus.Dialer, node *risk.NodeRecord) *Client {
 	expected := identity.Identity{Network: creds.Identity.Network, Institution: node.Institution, Role: identity.RoleNode, Name: node.Name}
 	return &Client{Node: node, HTTP: &http.Client{Transport: &http.Transport{DialTLSContext: func(ctx context.Context, _, address string) (net.Conn, error) {
 		host, _, err := net.SplitHostPort(address)
@@ -58,7 +58,7 @@ func (c *Client) Close() { c.HTTP.CloseIdleConnections() }
 
 // Checkpoint fetches and verifies the node's latest checkpoint. nodes supplies the keys for
 // verifying cosignatures.
-func (c *Client) Checkpoint(ctx context.Context, ledgerName string, nodes []*risk.PutNode) (*SignedLedger, error) {
+func (c *Client) Checkpoint(ctx context.Context, ledgerName string, nodes []*risk.NodeRecord) (*SignedLedger, error) {
 	note, err := c.fetch(ctx, "checkpoint", ledger.MaxCheckpointBytes)
 	if err != nil {
 		return nil, err
@@ -111,7 +111,7 @@ func (l *SignedLedger) IsCosigned() bool { return len(l.Cosigners) > 0 }
 
 // Open verifies node's signature on a checkpoint, and collects the valid cosignatures of other
 // institutions.
-func Open(note []byte, ledgerName string, nodes []*risk.PutNode, node *risk.PutNode) (*SignedLedger, error) {
+func Open(note []byte, ledgerName string, nodes []*risk.NodeRecord, node *risk.NodeRecord) (*SignedLedger, error) {
 	head, err := OpenSigned(note, ledgerName, node)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", node.Name, err)
@@ -200,7 +200,7 @@ func (l *SignedLedger) Leaf(ctx context.Context, index uint64) (*risk.Leaf, erro
 }
 
 // OpenSigned parses a checkpoint and verifies node's signature on it.
-func OpenSigned(note []byte, ledgerName string, node *risk.PutNode) (ledger.Checkpoint, error) {
+func OpenSigned(note []byte, ledgerName string, node *risk.NodeRecord) (ledger.Checkpoint, error) {
 	verifier, err := ledger.NewVerifier(ledgerName, node.LogKey.Bytes[:])
 	if err != nil {
 		return ledger.Checkpoint{}, err

@@ -36,9 +36,9 @@ func newService(t *testing.T) (*Service, *ledgertest.Ledger) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = chain.Store.Close() })
-	chain.Found([32]byte{1}) // founds the network
+	chain.CreateNetwork([32]byte{1}) // founds the network
 	for i, code := range []string{"0102", "0103", "0104"} {
-		chain.Apply(chain.Hub, &risk.SetInstitutionCodes{Change: risk.InstitutionCodes{Version: uint32(i + 1), List: []risk.InstitutionCode{
+		chain.Apply(chain.Hub, &risk.SetInstitutionCodes{Change: risk.InstitutionCodes{Version: uint32(i + 1), List: []risk.InstitutionCodeEntry{
 			{Kinds: 1 << risk.KindMerchant, Names: []risk.InstitutionName{{Name: code}, {Name: "支行" + code}}}}}}, nil, nil)
 	}
 	chain.Apply(chain.Hub, &risk.Permits{Changes: []risk.PermitChange{

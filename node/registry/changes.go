@@ -172,7 +172,7 @@ func (reader *changeReader) findChanges(index uint64, leaf *risk.Leaf, command *
 	var statuses []risk.Status
 	for i, outcome := range leaf.Outcomes {
 		switch outcome.Status {
-		case risk.Created, risk.CreatedParallel:
+		case risk.Created, risk.CreatedAdditional:
 			ids, statuses = append(ids, risk.ItemID{Leaf: index, Item: uint16(i)}), append(statuses, risk.Created)
 		case risk.Revised, risk.WasRenewed:
 			ids, statuses = append(ids, outcome.Target), append(statuses, risk.Revised)

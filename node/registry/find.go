@@ -193,7 +193,7 @@ func (p *pageBuilder) add(pos *store.ListingCursor) (isFull bool, err error) {
 func (p *pageBuilder) listingState(pos *store.ListingCursor, record *risk.ListingDetail) (risk.ListingState, error) {
 	subject := store.Key{Kind: pos.Key.Kind, Token: pos.Key.Token}
 	if subject != p.weighedSubject {
-		subjectListings, err := pos.Subject(record, p.now) // all listings about the same subject
+		subjectListings, err := pos.SubjectListings(record, p.now) // all listings about the same subject
 		if err != nil {
 			return 0, err
 		}

@@ -37,7 +37,7 @@ func (service *testService) reportListings(reporter ledgertest.Author, listings 
 	var items []risk.Item
 	var bodies []risk.Body
 	for _, spec := range listings {
-		content := risk.ListingBody{Epoch: 1, Part: risk.PartSuspect, Action: risk.Deny, Purposes: risk.AllPurposes, Tier: 2}
+		content := risk.ListingBody{Epoch: 1, Part: risk.CaseRoleSuspect, Action: risk.Deny, Purposes: risk.AllPurposes, Tier: 2}
 		binary.BigEndian.PutUint32(content.Token[:], uint32(spec.subject)*2654435761) // spread out like real hashes
 		if spec.effectiveInDays != 0 {
 			content.Effective = service.At.AddDate(0, 0, spec.effectiveInDays).UnixMilli()

@@ -220,7 +220,7 @@ func (s *Service) RuleSets(context.Context, *apiv1.RuleSetsRequest) (*apiv1.Rule
 	// how many more payments a set may stop than its predecessor, per million payments.
 	response := &apiv1.RuleSetsResponse{Active: head.Active, Running: s.checker.Load().ProgramVersion, ActiveSinceMs: activation.Since, TookBack: activation.TookBack, MayStop: staged.ActiveStopLimit}
 	if staged.Version != 0 {
-		response.Staged = &apiv1.StagedRules{Version: staged.Version, Stage: staged.Stage.String(), MayStop: staged.StopLimit, SinceMs: staged.Since, Institutions: staged.Institutions}
+		response.Staged = &apiv1.StagedRules{Version: staged.Version, Stage: staged.Stage.String(), MayStop: staged.StopLimitPPM, SinceMs: staged.Since, Institutions: staged.Institutions}
 	}
 	for _, off := range s.checker.RulesOff() {
 		response.Off = append(response.Off, &apiv1.RuleOff{Rule: off.Rule, UntilMs: off.Until})

@@ -33,7 +33,7 @@ func newTestService(t testing.TB) *testService {
 		t.Fatal(err)
 	}
 	// The store calls OnCut after each transaction.
-	service.Store, err = store.Open(t.TempDir(), store.Options{Logger: slog.New(slog.DiscardHandler), OnCut: func(tx store.TransactionChanges) { checker.Absorb(serving.BatchOf(tx)) }})
+	service.Store, err = store.Open(t.TempDir(), store.Options{Logger: slog.New(slog.DiscardHandler), OnCut: func(tx store.TransactionChanges) { checker.ApplyBatch(serving.BatchOf(tx)) }})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -51,6 +51,6 @@ func newTestService(t testing.TB) *testService {
 	e := &env.Env{Config: &settings, Identity: identity.Identity{Institution: "member"}, Now: now,
 		Caller: func(context.Context) identity.Identity { return identity.Identity{Institution: "member"} }}
 	service.Service = New(e, service.Store, checker, func() error { return nil })
-	service.Found([32]byte{1}) // founds the network
+	service.CreateNetwork([32]byte{1}) // founds the network
 	return service
 }

@@ -55,7 +55,7 @@ func newCredentials(t *testing.T, name string, issuer *identity.Authority, trust
 }
 
 // startServer starts a TLS server with creds and returns its node record.
-func startServer(t *testing.T, creds *identity.Credentials) *risk.PutNode {
+func startServer(t *testing.T, creds *identity.Credentials) *risk.NodeRecord {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -70,7 +70,7 @@ func startServer(t *testing.T, creds *identity.Credentials) *risk.PutNode {
 			t.Error(err)
 		}
 	})
-	return &risk.PutNode{Node: risk.ID{creds.Identity.Name[1]}, Institution: creds.Identity.Institution, Name: creds.Identity.Name, API: listener.Addr().String()}
+	return &risk.NodeRecord{Node: risk.ID{creds.Identity.Name[1]}, Institution: creds.Identity.Institution, Name: creds.Identity.Name, API: listener.Addr().String()}
 }
 
 // A [Keeper] manages a node's certificates. If the node and a peer refuse each other's
@@ -98,8 +98,8 @@ func TestRefusedCertificatesAreReported(t *testing.T) {
 			k.creds = creds
 			peerCreds, trustPeer := newCredentials(t, "n2", oldCA, c.peerTrusted...)
 			goodCreds, _ := newCredentials(t, "n3", newCA, bothCAs...)
-			peers := []*risk.PutNode{startServer(t, peerCreds), startServer(t, goodCreds), {Node: risk.ID{4}, Institution: "of-n4", Name: "n4", API: "127.0.0.1:1"}}
-			k.Nodes = func() ([]*risk.PutNode, error) { return peers, nil }
+			peers := []*risk.NodeRecord{startServer(t, peerCreds), startServer(t, goodCreds), {Node: risk.ID{4}, Institution: "of-n4", Name: "n4", API: "127.0.0.1:1"}}
+			k.Nodes = func() ([]*risk.NodeRecord, error) { return peers, nil }
 			checks := newPeerChecks(k)
 			checks.accepted = map[nodeAddress]bool{}
 			currentAlarm := func() error {
@@ -138,14 +138,14 @@ func TestManyPeersAreVerifiedOnce(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var peers []*risk.PutNode
+	var peers []*risk.NodeRecord
 	for i := range 3 * maxConcurrentDials {
 		creds, _ := newCredentials(t, "n"+string(rune('a'+i)), ca, ca)
 		peers = append(peers, startServer(t, creds))
 	}
 	k, _ := newLoggedKeeper()
 	k.creds, _ = newCredentials(t, "n1", ca, ca)
-	k.Nodes = func() ([]*risk.PutNode, error) { return peers, nil }
+	k.Nodes = func() ([]*risk.NodeRecord, error) { return peers, nil }
 	checks := newPeerChecks(k)
 	checks.accepted = map[nodeAddress]bool{}
 	for round := 0; round < 10 && len(checks.accepted) < len(peers); round++ { // a dial may time out on a busy machine

@@ -89,7 +89,7 @@ func (s *Service) answer(ctx context.Context, scratch *checkScratch, request []b
 		scratch.unrecorded++
 	}
 	response.fill(&scratch.verdict, scratch.query.Foreign != nil)
-	response.message.Unenforced = s.config.Stage.Unenforced()
+	response.message.Unenforced = s.config.Stage.IsAdvisoryOnly()
 	if foreign := scratch.query.Foreign; foreign != nil {
 		response.message.OtherInstitution = foreignMessage(s.config.Institution, foreign)
 	}
@@ -159,7 +159,7 @@ func (s *Service) subjectTokens(scratch *checkScratch, subject *requestSubject, 
 		}
 		start := len(scratch.tokens)
 		var err error
-		scratch.tokens, err = keys.Ring.Ask(scratch.tokens, subject.kind, subject.value, keys.Scopes)
+		scratch.tokens, err = keys.Ring.AppendLookups(scratch.tokens, subject.kind, subject.value, keys.Scopes)
 		return scratch.tokens[start:len(scratch.tokens):len(scratch.tokens)], err
 	case decoded.scopesVersion != keys.ScopesVersion && !keys.covers(decoded.scopesVersion, scratch.caller.Institution == s.config.Institution):
 		return nil, status.Errorf(codes.FailedPrecondition, "scopes_version: the tokens were made with version %d of the keyring, but version %d is in use; get the keyring again", decoded.scopesVersion, keys.ScopesVersion)

@@ -11,11 +11,11 @@ import (
 // addInstitutionCode adds an institution to the directory of institution codes. The first name is its code.
 func (f *fixture) addInstitutionCode(version uint32, kinds risk.KindSet, names ...string) {
 	f.t.Helper()
-	institution := risk.InstitutionCode{Kinds: kinds}
+	institution := risk.InstitutionCodeEntry{Kinds: kinds}
 	for _, name := range names {
 		institution.Names = append(institution.Names, risk.InstitutionName{Name: name})
 	}
-	f.Apply(f.Hub, &risk.SetInstitutionCodes{Change: risk.InstitutionCodes{Version: version, List: []risk.InstitutionCode{institution}}}, nil, nil)
+	f.Apply(f.Hub, &risk.SetInstitutionCodes{Change: risk.InstitutionCodes{Version: version, List: []risk.InstitutionCodeEntry{institution}}}, nil, nil)
 }
 
 // A merchant must be found under every name of its acquirer (its bank), over both gRPC and Redis.

@@ -12,6 +12,12 @@ import (
 
 // This file keeps the names of earlier releases working.
 
+// Deprecated: Use [AnswerUsage].
+type Stage = AnswerUsage
+
+// Deprecated: Use [ListedTokenCacheSize].
+const CachedMembers = ListedTokenCacheSize
+
 // Deprecated: Use [ContainsPersonalIdentifier].
 func NamesPerson(text string) bool { return ContainsPersonalIdentifier(text) }
 
@@ -28,8 +34,8 @@ func (k *Keys) Nobody(q *check.Query, subject int, asked *risk.TokenLookup) (che
 	return k.NonIdentifyingNote(q, subject, asked)
 }
 
-// Deprecated: Use [Metrics.CountNote].
-func (m *Metrics) Noted(field string) { m.CountNote(field) }
+// Deprecated: Use [Metrics.CountIgnoredField].
+func (m *Metrics) Noted(field string) { m.CountIgnoredField(field) }
 
 // Deprecated: Use [Service.AdmitCall].
 func (s *Service) Arrive(ctx context.Context, call *tap.Info) (context.Context, error) {
@@ -40,3 +46,6 @@ func (s *Service) Arrive(ctx context.Context, call *tap.Info) (context.Context, 
 func (s *Service) Bears(ctx context.Context, req *apiv1.CheckRequest, caller identity.Identity) (advice risk.Advice, size uint64, err error) {
 	return s.StrictestListingAdvice(ctx, req, caller)
 }
+
+// Deprecated: Use [AnswerUsage.IsAdvisoryOnly].
+func (s *AnswerUsage) Unenforced() bool { return s.IsAdvisoryOnly() }

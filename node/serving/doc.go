@@ -3,6 +3,6 @@
 // the answer. It sheds load when overloaded. It can also answer from an earlier state of the
 // network; see [Historical].
 //
-// A [Service] accesses the rest of the node only through its [Config]. [Keys] and [Stage] hold
+// A [Service] accesses the rest of the node only through its [Config]. [Keys] and [AnswerUsage] hold
 // copies of replicated data, which the node keeps up to date.
 package serving

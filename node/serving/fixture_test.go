@@ -34,12 +34,12 @@ func newFixture(t testing.TB, edits ...func(*Config, *check.Config)) *fixture {
 	f := &fixture{t: t, Ledger: ledgertest.New(t)}
 	secret := TokenKey{Epoch: 1, Secret: [32]byte{1, 31: 9}}
 	config := Config{Institution: nodeCaller.Institution, Now: func() time.Time { return f.At }, Keys: NewKeys([]TokenKey{secret}, nil),
-		Stage: &Stage{}, Metrics: NewMetrics(prometheus.NewRegistry()),
+		Stage: &AnswerUsage{}, Metrics: NewMetrics(prometheus.NewRegistry()),
 		CallerOf:   func(context.Context) identity.Identity { return nodeCaller },
 		IsServed:   func(caller identity.Identity) bool { return caller == nodeCaller },
 		MaySendRaw: func(identity.Identity) error { return nil }, Record: func(*identity.Identity, *check.Query, *risk.Verdict) bool { return false }}
 	// Nobody is the callback that detects placeholder values, such as "unknown".
-	checkConfig := check.Config{Now: config.Now, Nobody: config.Keys.NonIdentifyingNote, Products: config.Keys.Products, Noted: config.Metrics.CountNote}
+	checkConfig := check.Config{Now: config.Now, Nobody: config.Keys.NonIdentifyingNote, Products: config.Keys.Products, Noted: config.Metrics.CountIgnoredField}
 	for _, edit := range edits {
 		edit(&config, &checkConfig)
 	}
@@ -64,9 +64,9 @@ func newFixture(t testing.TB, edits ...func(*Config, *check.Config)) *fixture {
 		t.Fatal(err)
 	}
 	config.Checker.Begin(Source(f.Store.Reader()), view)
-	config.Checker.SetFresh(f.At)
+	config.Checker.MarkViewComplete(f.At)
 	f.Service = New(config)
-	f.Found(secret.Secret) // founds the network
+	f.CreateNetwork(secret.Secret) // founds the network
 	return f
 }
 
@@ -82,17 +82,17 @@ func (f *fixture) applyChanges(changes store.TransactionChanges) {
 			f.t.Error(err)
 		}
 	}
-	f.checker.Absorb(BatchOf(changes))
+	f.checker.ApplyBatch(BatchOf(changes))
 }
 
 // addListing blacklists an identifier on behalf of author.
 func (f *fixture) addListing(author ledgertest.Author, level risk.Level, kind risk.Kind, value string) {
 	f.t.Helper()
-	listingToken, err := f.keys.Current().Ring.List(kind, value)
+	listingToken, err := f.keys.Current().Ring.TokenForListing(kind, value)
 	if err != nil {
 		f.t.Fatal(err)
 	}
-	content := risk.ListingBody{Token: listingToken.Token, Epoch: 1, Part: risk.PartSuspect, Action: risk.Deny, Purposes: risk.AllPurposes, Tier: 2}
+	content := risk.ListingBody{Token: listingToken.Token, Epoch: 1, Part: risk.CaseRoleSuspect, Action: risk.Deny, Purposes: risk.AllPurposes, Tier: 2}
 	data, err := content.Encode()
 	if err != nil {
 		f.t.Fatal(err)
@@ -106,7 +106,7 @@ func (f *fixture) addListing(author ledgertest.Author, level risk.Level, kind ri
 func (f *fixture) activateRules(text string) {
 	f.t.Helper()
 	view := f.checker.Load()
-	f.checker.Absorb(check.Batch{Version: view.Version, Head: view.Head, Time: view.Time, Rules: []check.RuleSet{{Version: 1, Text: []byte(text)}}})
+	f.checker.ApplyBatch(check.Batch{Version: view.Version, Head: view.Head, Time: view.Time, Rules: []check.RuleSet{{Version: 1, Text: []byte(text)}}})
 	if f.checker.Load().Program == nil {
 		f.t.Fatal("the rules do not compile")
 	}

@@ -30,7 +30,7 @@ type Historical struct {
 // NewHistorical returns a Historical for the time asOf. st must hold the data of that time, and
 // keys must include the token keys then in use.
 func NewHistorical(ctx context.Context, st *store.Store, keys []TokenKey, asOf time.Time) (*Historical, error) {
-	config := Config{Now: func() time.Time { return asOf }, Keys: NewKeys(keys, nil), Stage: &Stage{}, Metrics: NewMetrics(prometheus.NewRegistry()),
+	config := Config{Now: func() time.Time { return asOf }, Keys: NewKeys(keys, nil), Stage: &AnswerUsage{}, Metrics: NewMetrics(prometheus.NewRegistry()),
 		MaySendRaw: func(identity.Identity) error { return nil }, Record: func(*identity.Identity, *check.Query, *risk.Verdict) bool { return false }}
 	var err error
 	acceptAll := func(string, string) bool { return true } // accept any institution's custom field values
@@ -51,7 +51,7 @@ func NewHistorical(ctx context.Context, st *store.Store, keys []TokenKey, asOf t
 	if err := config.Checker.Reset(ctx, Source(st.Reader()), state); err != nil {
 		return nil, err
 	}
-	config.Checker.SetFresh(asOf)
+	config.Checker.MarkViewComplete(asOf)
 	h := &Historical{store: st, checks: New(config)}
 	h.checks.isReplayingPast = true
 	return h, nil
@@ -69,14 +69,14 @@ func (h *Historical) AnswerAs(institution string) error {
 	if err != nil {
 		return err
 	}
-	if !slices.ContainsFunc(nodes, func(n *risk.PutNode) bool { return n.Institution == institution }) {
+	if !slices.ContainsFunc(nodes, func(n *risk.NodeRecord) bool { return n.Institution == institution }) {
 		return bilingual.Errorf("institution: 当时网络中没有机构 %q 的节点；请按 risknet cluster status 所列名称填写", "institution: no node of %q was in the network then; write the name as risknet cluster status does", institution)
 	}
-	state, err := StateAt(h.store, institution)
+	state, err := StateForInstitution(h.store, institution)
 	if err != nil {
 		return err
 	}
-	h.checks.checker.Absorb(state)
+	h.checks.checker.ApplyBatch(state)
 	h.institution = institution
 	return nil
 }
@@ -128,10 +128,10 @@ func (h *Historical) setPreviousRules(versionText string) error {
 	if set == nil {
 		return bilingual.Errorf("braked: 当时没有规则集 %s", "braked: there was no rule set %s then", versionText)
 	}
-	state, err := StateAt(h.store, h.institution)
+	state, err := StateForInstitution(h.store, h.institution)
 	state.FormerSet, state.FormerRulesOff = check.RuleSet{Version: uint32(version), Text: source}, nil
 	if err == nil {
-		h.checks.checker.Absorb(state)
+		h.checks.checker.ApplyBatch(state)
 	}
 	return err
 }

@@ -39,7 +39,7 @@ func TestExactTokensReturnsOnePerKey(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		tokens, err := ring.Ask(nil, risk.KindPhone, "13800138000", token.ScopesInUse{}) // computes the tokens
+		tokens, err := ring.AppendLookups(nil, risk.KindPhone, "13800138000", token.ScopesInUse{}) // computes the tokens
 		if err != nil || len(got) != len(secrets) || got[i] != tokens[0] {
 			t.Errorf("epoch %d: got %v, want it to include %v (error %v)", secret.Epoch, got, tokens, err)
 		}

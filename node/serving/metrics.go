@@ -82,9 +82,9 @@ func (m *Metrics) registerAnswers(newCounter func(name, help string, labels ...s
 	m.stale = newCounter("risknet_answers_stale_total", "Answers from a view older than stale.max_age. They carry the stale advice.").WithLabelValues()
 }
 
-// CountNote counts a request field that was unreadable or ignored. It is named after the note that reports
+// CountIgnoredField counts a request field that was unreadable or ignored. It is named after the note that reports
 // such a field in the answer.
-func (m *Metrics) CountNote(field string) { m.ignoredFields.WithLabelValues(field).Inc() }
+func (m *Metrics) CountIgnoredField(field string) { m.ignoredFields.WithLabelValues(field).Inc() }
 
 // countRedisAnswers adds the counts for one Redis pipeline to the metrics, and resets counts.
 func (m *Metrics) countRedisAnswers(counts *[redisAnswerKinds]uint32, duration time.Duration) {

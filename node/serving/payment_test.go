@@ -37,7 +37,7 @@ func newFieldValueFixture(t *testing.T) *fixture {
 		checks.Known = nodeConfig.Words.Contains
 	})
 	f.At = time.Date(2026, 3, 1, 12, 0, 0, 0, time.FixedZone("", 8*3600))
-	f.checker.SetFresh(f.At) // the node's data is up to date at this time
+	f.checker.MarkViewComplete(f.At) // the node's data is up to date at this time
 	f.activateRules(fieldValueRules)
 	return f
 }
@@ -166,7 +166,7 @@ func TestDecimalAmountNeedsNoAllocation(t *testing.T) {
 func TestPaymentTimeDefaultsToNodeClock(t *testing.T) {
 	f := newFieldValueFixture(t)
 	f.At = f.At.Add(15 * time.Hour)
-	f.checker.SetFresh(f.At)
+	f.checker.MarkViewComplete(f.At)
 	resp, err := f.Answer(t.Context(), newPayeeCheck(&apiv1.Payment{Phase: "in"}), nodeCaller)
 	if err != nil || resp.Advice != "step_up" {
 		t.Errorf("got %v, %v; want step_up", resp, err)

@@ -60,10 +60,10 @@ func TestRulesReadTheProductsOfThePayeesAcquirer(t *testing.T) {
 	expect("after App payment was permitted", map[*apiv1.Subject]string{newMerchant("0102/1"): "allow", newMerchant("嘉联/1"): "allow", newMerchantTokens("0102"): "allow",
 		newMerchant("0103/1"): "deny", newMerchant("0199/1"): "deny noted", newMerchantTokens(""): "deny noted"})
 	f.At = f.At.AddDate(0, 0, 31)
-	f.checker.SetFresh(f.At)
+	f.checker.MarkViewComplete(f.At)
 	expect("after the permission has ended", map[*apiv1.Subject]string{newMerchant("0102/1"): "deny"})
 	f.At = f.At.AddDate(0, 0, 90)
-	f.checker.SetFresh(f.At)
+	f.checker.MarkViewComplete(f.At)
 	expect("after all permissions have ended", map[*apiv1.Subject]string{newMerchant("0103/1"): "allow"})
 }
 
@@ -86,7 +86,7 @@ func TestPermitsExpireIndividually(t *testing.T) {
 	if n := testing.AllocsPerRun(100, lookup); n != 0 {
 		t.Errorf("got %v allocations per lookup, want 0", n)
 	}
-	f.Apply(f.Hub, &risk.SetInstitutionCodes{Change: risk.InstitutionCodes{Version: 2, List: []risk.InstitutionCode{{Kinds: 1 << risk.KindMerchant,
+	f.Apply(f.Hub, &risk.SetInstitutionCodes{Change: risk.InstitutionCodes{Version: 2, List: []risk.InstitutionCodeEntry{{Kinds: 1 << risk.KindMerchant,
 		Names: []risk.InstitutionName{{Name: "0102", RetiredAt: now}}}}}}, nil, nil)
 	if got := f.keys.Permits.ProductsOf("0102", now); got != "" {
 		t.Errorf("retired acquirer: got products %q, want none", got)
@@ -99,7 +99,7 @@ func TestStrictestListingAdviceIgnoresRules(t *testing.T) {
 	f.activateRules(strings.Replace(appRule, "merchant.present && payment.products_in_use", "payment.amount >= 0", 1))
 	f.addListing(f.Members[0], 1, risk.KindMerchant, "0102/1")
 	f.At = f.At.Add(time.Second)
-	f.checker.SetFresh(f.At)
+	f.checker.MarkViewComplete(f.At)
 	for value, want := range map[string]risk.Advice{"0102/1": risk.StepUp, "0102/2": risk.Allow} {
 		advice, size, err := f.StrictestListingAdvice(t.Context(), &apiv1.CheckRequest{Subjects: []*apiv1.Subject{{Kind: "merchant", Value: value}}}, nodeCaller)
 		if err != nil || advice != want || size == 0 {

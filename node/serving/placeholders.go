@@ -68,7 +68,7 @@ func (k *KeyState) quickWhyNonIdentifying(kind risk.Kind, value string, lookup *
 	case kind == risk.KindIP:
 		return token.Identifying, !token.UnroutedIP(value)
 	}
-	return token.Identifying, token.HasNumber(value)
+	return token.Identifying, token.HasPlausibleNumber(value)
 }
 
 // notePayeeMissing adds a note to the answer if all of the payee's identifiers are placeholders,
@@ -108,7 +108,7 @@ func (k *KeyState) isValueMissing(subject *requestSubject, tokens []risk.TokenLo
 		return false
 	case subject.kind == risk.KindIP:
 		return token.UnroutedIP(subject.value)
-	case token.HasNumber(subject.value):
+	case token.HasPlausibleNumber(subject.value):
 		return false
 	}
 	normalised, err := token.Normalise(subject.kind, subject.value)

@@ -44,7 +44,7 @@ func TestListedPlaceholdersDoNotStopPayments(t *testing.T) {
 		if test.kind == "merchant" {
 			continue // the node cannot recognise a hashed merchant placeholder
 		}
-		tokens, err := f.keys.Current().Ring.Ask(nil, kind, test.value, f.keys.Current().Scopes)
+		tokens, err := f.keys.Current().Ring.AppendLookups(nil, kind, test.value, f.keys.Current().Scopes)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -111,8 +111,8 @@ func (f *fixture) toTokens(s *apiv1.Subject) *apiv1.Subject {
 		f.t.Fatal(err)
 	}
 	result, keys := &apiv1.Subject{Kind: s.Kind, Role: s.Role}, f.keys.Current()
-	normalised = token.SubstituteNonIdentifying(normalised)
-	tokens := keys.Ring.AskSubject(nil, normalised, keys.Scopes)
+	normalised = token.SubjectForLookup(normalised)
+	tokens := keys.Ring.AppendSubjectLookups(nil, normalised, keys.Scopes)
 	if len(tokens) == 0 {
 		tokens = append(tokens, keys.Ring.ListSubject(normalised))
 	}
@@ -135,7 +135,7 @@ func TestQuickWhyNonIdentifyingMatchesSlowPath(t *testing.T) {
 			if err != nil {
 				continue
 			}
-			tokens, err := keys.Ring.Ask(nil, kind, value, keys.Scopes)
+			tokens, err := keys.Ring.AppendLookups(nil, kind, value, keys.Scopes)
 			if err != nil {
 				t.Fatal(err)
 			}

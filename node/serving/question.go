@@ -17,7 +17,7 @@ import (
 // any string that must live longer.
 type decodedRequest struct {
 	requestContent
-	lastValidCodes        risk.PaymentWords // currency and country codes of the last valid payment
+	lastValidCodes        risk.ValidPaymentCache // currency and country codes of the last valid payment
 	matchesLastValidCodes bool
 	layouts               [maxLayouts]subjectLayout // earlier subjects, by position
 }

@@ -57,10 +57,10 @@ const (
 	redisIdleTimeout     = 10 * time.Minute
 )
 
-// CachedMembers is the number of listed tokens that a node caches if it serves Redis. A token is a keyed
+// ListedTokenCacheSize is the number of listed tokens that a node caches if it serves Redis. A token is a keyed
 // hash of an identifier, and a member of the Redis set. Each token takes 20 bytes. See
 // check.Config.Members.
-const CachedMembers = 2 << 20
+const ListedTokenCacheSize = 2 << 20
 
 // NewRedis returns a Redis server backed by checks.
 func NewRedis(checks *Service, config RedisConfig) *Redis {
@@ -216,7 +216,7 @@ func (r *Redis) lookupMembers(lookups []memberLookup) {
 	for i := range lookups {
 		lookup := &lookups[i]
 		// Ask computes the identifier's tokens.
-		scratch.tokens, lookup.err = keys.Ring.Ask(scratch.tokens, lookup.kind, unsafeString(lookup.value), keys.Scopes)
+		scratch.tokens, lookup.err = keys.Ring.AppendLookups(scratch.tokens, lookup.kind, unsafeString(lookup.value), keys.Scopes)
 		lookup.end = len(scratch.tokens)
 	}
 	scratch.tokenStates = slices.Grow(scratch.tokenStates[:0], len(scratch.tokens))[:len(scratch.tokens)]
@@ -231,14 +231,14 @@ func (r *Redis) lookupMembers(lookups []memberLookup) {
 			if tokenState == check.Listed && keys.whyNonIdentifying(lookup.kind, unsafeString(lookup.value), &scratch.tokens[firstToken+j]) != token.Identifying {
 				// The value is a placeholder or similar. Only some of its listings count, so leave
 				// the decision to isListed.
-				tokenState = check.Unread // undecided until the listings are read
+				tokenState = check.Undetermined // undecided until the listings are read
 			}
 			state = max(state, tokenState)
 		}
 		firstToken = lookup.end
 		switch {
 		case lookup.err != nil:
-		case !isCurrent || state == check.Unread:
+		case !isCurrent || state == check.Undetermined:
 			lookup.listed, lookup.err = r.isListed(scratch, lookup.kind, lookup.value)
 		case state == check.Listed:
 			lookup.listed = true
@@ -258,7 +258,7 @@ func (r *Redis) isListed(scratch *checkScratch, kind risk.Kind, value []byte) (b
 	for {
 		keys := r.checks.keys.Current()
 		q := &scratch.query
-		tokens, err := keys.Ring.Ask(nil, kind, unsafeString(value), keys.Scopes)
+		tokens, err := keys.Ring.AppendLookups(nil, kind, unsafeString(value), keys.Scopes)
 		if err != nil {
 			return false, err
 		}

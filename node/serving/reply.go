@@ -65,13 +65,13 @@ func reasonMessage(r *risk.Reason, isForeign bool) *apiv1.Reason {
 	m := &apiv1.Reason{
 		Rule: r.Rule, Code: uint32(r.Code), Level: uint32(r.Level), Advice: r.Advice.String(),
 		// Exit tells a listed subject how to appeal.
-		Text: r.Text, TextZh: r.TextZH, Exit: wire.Exit(r.Exit), Subject: int32(r.Subject),
-		ExpiresAtMs: r.Expires, OfPayer: isForeign && r.OfPayer,
+		Text: r.Text, TextZh: r.TextZH, Exit: wire.AppealInstructions(r.Exit), Subject: int32(r.Subject),
+		ExpiresAtMs: r.Expires, OfPayer: isForeign && r.NotAboutPayee,
 	}
 	if r.Rule == "" {
 		m.Listing, m.List, m.Role = r.Listing.String(), r.List.String(), r.Part.String()
 		m.Reporter, m.ReportedAtMs, m.State = r.Reporter.String(), r.ReportedAt, r.State.String()
-		m.Taken = wire.MeasureCounts(&r.Taken) // actions that institutions took because of the listing
+		m.Taken = wire.CountsByMeasure(&r.Taken) // actions that institutions took because of the listing
 	}
 	return m
 }

@@ -174,8 +174,8 @@ func FuzzCommand(f *testing.F) {
 }
 
 func BenchmarkPipeline(b *testing.B) {
-	f := newFixture(b, func(_ *Config, checks *check.Config) { checks.Now, checks.Members = time.Now, CachedMembers })
-	f.checker.SetFresh(time.Now())
+	f := newFixture(b, func(_ *Config, checks *check.Config) { checks.Now, checks.Members = time.Now, ListedTokenCacheSize })
+	f.checker.MarkViewComplete(time.Now())
 	server, c := f.redis(), &respConn{}
 	const depth = 128
 	var pipeline []byte

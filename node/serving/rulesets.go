@@ -54,7 +54,7 @@ func FillRules(b *check.Batch, st *store.Store, institution string) error {
 	if err != nil {
 		return err
 	}
-	b.Rules, b.StopLimit = sets, staged.ActiveStopLimit
+	b.Rules, b.StopLimitPPM = sets, staged.ActiveStopLimit
 	// TookBack is the version that a rollback replaced, or zero. A set restored by a rollback is never
 	// reverted.
 	if activation.Since != 0 && activation.TookBack == 0 {
@@ -85,7 +85,7 @@ func fillStaged(b *check.Batch, st *store.Store, staged *risk.StagedRules, insti
 	if b.Rules[0].Version != 0 {
 		sets = append(sets, b.Rules...)
 	}
-	b.Rules, b.StopLimit = sets, staged.StopLimit
+	b.Rules, b.StopLimitPPM = sets, staged.StopLimitPPM
 	setPreviousSet(b, staged.Since)
 	return nil
 }

@@ -27,7 +27,7 @@ func describeRuleSets(t *testing.T, st *store.Store, institution string) string 
 		text += fmt.Sprintf(" %d%s", set.Version, set.Text)
 	}
 	if b.FormerSet.Version != 0 {
-		text += fmt.Sprintf(", previous %d%s since %d, limit %d", b.FormerSet.Version, b.FormerSet.Text, b.ActiveSince-1_750_000_000_000, b.StopLimit)
+		text += fmt.Sprintf(", previous %d%s since %d, limit %d", b.FormerSet.Version, b.FormerSet.Text, b.ActiveSince-1_750_000_000_000, b.StopLimitPPM)
 	}
 	if b.StagedSet.Version != 0 {
 		text += fmt.Sprintf(", shadow %d%s", b.StagedSet.Version, b.StagedSet.Text)
@@ -48,7 +48,7 @@ func TestFillRulesDuringRollout(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Store.Close()
-	l.Found([32]byte{1}) // founds the network
+	l.CreateNetwork([32]byte{1}) // founds the network
 	for _, text := range []string{"a", "b", "c", "b"} {
 		body := risk.NewBody([]byte(text))
 		l.Apply(l.Hub, &risk.PublishRules{Hash: sha256.Sum256(body.Data)}, []risk.Item{{Op: risk.ItemDocument, Commitment: body.Commit()}}, []risk.Body{body})
@@ -58,10 +58,10 @@ func TestFillRulesDuringRollout(t *testing.T) {
 		wantAtBank, wantElsewhere string
 	}{
 		{&risk.ActivateRules{Version: 1}, "runs 1a", "runs 1a"}, // there is no previous set
-		{&risk.StageRules{Version: 2, Stage: risk.RulesEverywhere, StopLimit: 20_000}, "runs 2b 1a, previous 1a since 2, limit 20000", "runs 2b 1a, previous 1a since 2, limit 20000"},
-		{&risk.StageRules{Version: 3, Stage: risk.RulesInShadow}, "runs 2b 1a, previous 1a since 2, limit 20000, shadow 3c", "runs 2b 1a, previous 1a since 2, limit 20000, shadow 3c"},
+		{&risk.SetRulesStage{Version: 2, Stage: risk.RulesEverywhere, StopLimitPPM: 20_000}, "runs 2b 1a, previous 1a since 2, limit 20000", "runs 2b 1a, previous 1a since 2, limit 20000"},
+		{&risk.SetRulesStage{Version: 3, Stage: risk.RulesInShadow}, "runs 2b 1a, previous 1a since 2, limit 20000, shadow 3c", "runs 2b 1a, previous 1a since 2, limit 20000, shadow 3c"},
 		{&risk.SwitchRule{Version: 2, Rule: "r", Millis: 1000}, "runs 2b 1a, previous 1a since 2, limit 20000, shadow 3c, off r", "runs 2b 1a, previous 1a since 2, limit 20000, shadow 3c, off r"},
-		{&risk.StageRules{Version: 3, Stage: risk.RulesAtSomeInstitutions, StopLimit: 30_000, Institutions: []string{"bank"}}, "runs 3c 2b 1a, previous 2b since 5, limit 30000, off in previous r", "runs 2b 1a, previous 1a since 2, limit 20000, shadow 3c, off r"},
+		{&risk.SetRulesStage{Version: 3, Stage: risk.RulesAtSomeInstitutions, StopLimitPPM: 30_000, Institutions: []string{"bank"}}, "runs 3c 2b 1a, previous 2b since 5, limit 30000, off in previous r", "runs 2b 1a, previous 1a since 2, limit 20000, shadow 3c, off r"},
 		{&risk.ActivateRules{Version: 3}, "runs 3c 2b 1a, previous 2b since 6, limit 10000, off in previous r", "runs 3c 2b 1a, previous 2b since 6, limit 10000, off in previous r"},
 		// After a rollback, there is no previous set to revert to.
 		{&risk.RollbackRules{From: 3}, "runs 2b 1a, off r", "runs 2b 1a, off r"},

@@ -23,7 +23,7 @@ type Config struct {
 
 	Checker *check.Checker
 	Keys    *Keys
-	Stage   *Stage // whether and how the institution may use answers
+	Stage   *AnswerUsage // whether and how the institution may use answers
 	Metrics *Metrics
 
 	// CallerOf returns the identity in the caller's certificate.

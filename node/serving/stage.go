@@ -7,11 +7,11 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Stage holds the permissions that follow from an institution's stage of admission. They say how the
+// AnswerUsage holds the permissions that follow from an institution's stage of admission. They say how the
 // institution that runs this node may use answers. An institution may be on trial (生产验证), be suspended, or
 // have left the network. It then gets normal answers, but must not act on them. The zero value permits
 // enforcement and all purposes.
-type Stage struct {
+type AnswerUsage struct {
 	unenforced atomic.Bool
 	purposes   atomic.Uint32 // the allowed purposes; 0 means all
 }
@@ -19,7 +19,7 @@ type Stage struct {
 // Set updates s from the institution's ledger record, which is nil if there is none. A quarantined
 // institution still enforces answers, because quarantine only stops it from adding to the
 // blacklist.
-func (s *Stage) Set(institution *risk.Institution) {
+func (s *AnswerUsage) Set(institution *risk.Institution) {
 	isLive := institution != nil && (institution.Stage == risk.StageLive || institution.Stage == risk.StageQuarantined)
 	s.unenforced.Store(!isLive)
 	if isLive {
@@ -27,12 +27,12 @@ func (s *Stage) Set(institution *risk.Institution) {
 	}
 }
 
-// Unenforced reports whether answers must not be enforced.
-func (s *Stage) Unenforced() bool { return s.unenforced.Load() }
+// IsAdvisoryOnly reports whether answers must not be enforced.
+func (s *AnswerUsage) IsAdvisoryOnly() bool { return s.unenforced.Load() }
 
 // validatePurpose returns an error if the institution is not allowed to use the shared data for a purpose
 // (数据应用规则). Before the institution is live, every purpose is allowed, because its answers are not enforced.
-func (s *Stage) validatePurpose(purpose risk.Purpose) error {
+func (s *AnswerUsage) validatePurpose(purpose risk.Purpose) error {
 	allowed := risk.Purpose(s.purposes.Load())
 	if allowed == 0 || purpose&allowed != 0 {
 		return nil

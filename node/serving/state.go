@@ -16,11 +16,11 @@ type source struct{ *store.Reader }
 
 // Standing returns a token's current listings, and a checksum by which the checker detects changes to
 // them.
-func (s *source) Standing(version uint64, kind risk.Kind, token risk.Token) ([]risk.ListingDetail, check.Sum, error) {
+func (s *source) Standing(version uint64, kind risk.Kind, token risk.Token) ([]risk.ListingDetail, check.ListingChecksum, error) {
 	return s.StandingAt(version, kind, token, 0)
 }
 
-func (s *source) StandingAt(version uint64, kind risk.Kind, token risk.Token, now int64) ([]risk.ListingDetail, check.Sum, error) {
+func (s *source) StandingAt(version uint64, kind risk.Kind, token risk.Token, now int64) ([]risk.ListingDetail, check.ListingChecksum, error) {
 	list, sum, err := s.Reader.StandingAt(version, kind, token, now)
 	if errors.Is(err, store.ErrVersionGone) {
 		return nil, 0, fmt.Errorf("%w: %w", check.ErrGone, err)
@@ -28,7 +28,7 @@ func (s *source) StandingAt(version uint64, kind risk.Kind, token risk.Token, no
 	return list, sum, err
 }
 
-func (s *source) Tokens(version uint64, yield func(risk.Kind, risk.Token, check.Sum) error) error {
+func (s *source) Tokens(version uint64, yield func(risk.Kind, risk.Token, check.ListingChecksum) error) error {
 	err := s.Reader.Tokens(version, yield)
 	if errors.Is(err, store.ErrVersionGone) {
 		return fmt.Errorf("%w: %w", check.ErrGone, err)
@@ -57,11 +57,11 @@ func toKeySums(list []store.TokenChange) []check.KeySum {
 // WholeState returns a batch that initialises a checker from the store. If a rule set is being
 // rolled out and is active at only some institutions, the batch includes it in shadow mode, where
 // it does not affect answers.
-func WholeState(st *store.Store) (check.Batch, error) { return StateAt(st, "") }
+func WholeState(st *store.Store) (check.Batch, error) { return StateForInstitution(st, "") }
 
-// StateAt returns the state as it applies at the given institution. It differs from WholeState only in the
+// StateForInstitution returns the state as it applies at the given institution. It differs from WholeState only in the
 // rule sets.
-func StateAt(st *store.Store, institution string) (check.Batch, error) {
+func StateForInstitution(st *store.Store, institution string) (check.Batch, error) {
 	batch := check.Batch{Version: st.Version(), Head: st.Head()}
 	if err := FillRules(&batch, st, institution); err != nil {
 		return check.Batch{}, err

@@ -24,7 +24,7 @@ func (s *KeyState) mayNeedMoreTokens(subject check.Subject) bool {
 	switch {
 	case hasScopes(subject.Kind) && s.Scopes != (token.ScopesInUse{}):
 		return true
-	case risk.KindsWithCodes.Has(subject.Kind) && slices.ContainsFunc(s.directory.List, func(c risk.InstitutionCode) bool { return len(c.Names) > 1 }):
+	case risk.KindsWithCodes.Has(subject.Kind) && slices.ContainsFunc(s.directory.List, func(c risk.InstitutionCodeEntry) bool { return len(c.Names) > 1 }):
 		return true
 	}
 	return slices.ContainsFunc(s.keys, func(key TokenKey) bool {

@@ -20,12 +20,12 @@ func TestCoversAllListings(t *testing.T) {
 		return s
 	}
 	allScopes, noScopes := token.AllScopes(), token.ScopesInUse{}
-	severalNames := []risk.InstitutionCode{{Names: []risk.InstitutionName{{Name: "0102"}, {Name: "嘉联"}}}}
+	severalNames := []risk.InstitutionCodeEntry{{Names: []risk.InstitutionName{{Name: "0102"}, {Name: "嘉联"}}}}
 	for name, c := range map[string]struct {
 		subject    check.Subject
 		ledgerSize uint64
 		scopes     token.ScopesInUse
-		codes      []risk.InstitutionCode
+		codes      []risk.InstitutionCodeEntry
 		want       bool
 	}{
 		"an IP address, if no scope was added since the query": {newSubject(risk.KindIP, 1, 2), 100, allScopes, severalNames, true},

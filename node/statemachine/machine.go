@@ -13,18 +13,18 @@ import (
 type Machine struct {
 	store         *store.Store
 	onSync        func() // called after the state is synced to disk
-	verifyServers func(position consensus.Position, nodes []*risk.PutNode) error
+	verifyServers func(position consensus.Position, nodes []*risk.NodeRecord) error
 	// ValidateSnapshot returns an error if a received snapshot must not be installed. head is the
 	// size and root of the snapshot's ledger. The field may be nil if the machine never receives
 	// snapshots.
-	ValidateSnapshot func(head risk.Head, nodes []*risk.PutNode) error
+	ValidateSnapshot func(head risk.Head, nodes []*risk.NodeRecord) error
 	OnRefusal        func(err error) // called if installing a snapshot fails; may be nil
 }
 
 // New returns a Machine for s. onSync is called after the state is synced to disk. verifyServers
 // checks a snapshot's Raft configuration against the node records in the snapshot. It may be nil if
 // the machine never receives snapshots.
-func New(s *store.Store, onSync func(), verifyServers func(consensus.Position, []*risk.PutNode) error) *Machine {
+func New(s *store.Store, onSync func(), verifyServers func(consensus.Position, []*risk.NodeRecord) error) *Machine {
 	return &Machine{store: s, onSync: onSync, verifyServers: verifyServers}
 }
 
@@ -107,7 +107,7 @@ type staging struct {
 // Install installs the snapshot. The state's digest does not cover the Raft configuration, so
 // Install verifies the configuration separately against the snapshot's node records.
 func (s staging) Install(position consensus.Position) error {
-	validate := func(nodes []*risk.PutNode) error {
+	validate := func(nodes []*risk.NodeRecord) error {
 		if err := s.machine.verifyServers(position, nodes); err != nil {
 			return err
 		}

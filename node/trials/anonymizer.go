@@ -142,9 +142,9 @@ func (a Anonymizer) noise(count *apiv1.Count) float64 {
 	return magnitude
 }
 
-// StripTrial prepares a result for the institution's own users, who may see exact counts. It
+// StripTrialMergeData prepares a result for the institution's own users, who may see exact counts. It
 // removes empty rows and the fields that are needed only for merging results.
-func StripTrial(result *apiv1.TrialResult) {
+func StripTrialMergeData(result *apiv1.TrialResult) {
 	stripCount(result.Reach.Payments)
 	stripCount(result.Passing)
 	for _, change := range []*apiv1.Change{result.Stopped, result.Released} {
@@ -157,8 +157,8 @@ func StripTrial(result *apiv1.TrialResult) {
 	stripCount(result.Unknown)
 }
 
-// StripHits is like [StripTrial], but keeps the rows of rules that never matched.
-func StripHits(result *apiv1.HitsResult) {
+// StripHitsMergeData is like [StripTrialMergeData], but keeps the rows of rules that never matched.
+func StripHitsMergeData(result *apiv1.HitsResult) {
 	stripCount(result.Reach.Payments)
 	for _, rule := range result.Rules {
 		stripTally(rule.Live)

@@ -72,7 +72,7 @@ func (s *Service) AnswerHub(ctx context.Context, question *apiv1.HubQuestion) (*
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
-	anonymizer, asker := Anonymizer{Secret: secret}, answers.Asker{Institution: s.Institution()}
+	anonymizer, asker := Anonymizer{Secret: secret}, answers.Requester{Institution: s.Institution()}
 	record := &apiv1.AskedQuestion{AtMs: now, Key: question.Key, Node: s.Caller(ctx).Name, Answer: &apiv1.MembersAnswer{}}
 	if tryReq := call.Try; tryReq != nil {
 		hash := sha256.Sum256(slices.Concat(tryReq.Source, tryReq.Policy)) // only one of the two is set

@@ -79,7 +79,7 @@ func recordAnswers(b *testing.B, answerCount int) *decisions.Archive {
 	if err := checker.Reset(b.Context(), emptySource{}, check.Batch{Version: 1, Head: risk.Head{Size: 7}}); err != nil {
 		b.Fatal(err)
 	}
-	recorder := decisions.NewRecorder(decisions.NodePart{1}, logs, 1_000_000)
+	recorder := decisions.NewRecorder(decisions.NodeIDPrefix{1}, logs, 1_000_000)
 	var requestState decisions.RequestState
 	q, verdict, caller := &check.Query{}, risk.Verdict{}, &identity.Identity{Institution: "acme", Name: "gateway"}
 	for i := range answerCount {

@@ -30,7 +30,7 @@ func (s *Service) AnswerHubDaily(ctx context.Context, question *apiv1.HubQuestio
 	call := &apiv1.HubCall{}
 	// Verify the hub's signature on the earlier question. The text starts an error message that
 	// ends "only for holders of a current signing key of the hub".
-	if err := hubcall.ReadEarlier(s.state, s.Now(), maxProofAge, hubDomain, "counts of members are", question, call); err != nil {
+	if err := hubcall.ReadAsCredential(s.state, s.Now(), maxProofAge, hubDomain, "counts of members are", question, call); err != nil {
 		return nil, err
 	}
 	caller := s.Caller(ctx)
@@ -52,7 +52,7 @@ func (s *Service) AnswerHubDaily(ctx context.Context, question *apiv1.HubQuestio
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
-	result, err := s.countRefusals(ctx, answers.Asker{Institution: s.Institution()})
+	result, err := s.countRefusals(ctx, answers.Requester{Institution: s.Institution()})
 	if err != nil {
 		return nil, err
 	}

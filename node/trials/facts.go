@@ -82,7 +82,7 @@ func decodeFacts(msg *apiv1.Facts, facts *rules.SubjectFacts) {
 	copy(facts.Moves.Amount[:], msg.Amount)
 	copy(facts.Moves.Parties[:], msg.Parties)
 	facts.Moves.Payments, facts.Moves.Mean, facts.Moves.Spread, facts.Moves.Excess = msg.HabitPayments, msg.HabitMean, msg.HabitSpread, msg.Excess
-	facts.Moves.Signs = msg.Signs
+	facts.Moves.StolenCardSigns = msg.Signs
 }
 
 // parseAdvice parses an advice name. It returns zero for an empty or unknown name.

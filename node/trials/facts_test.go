@@ -19,10 +19,12 @@ import (
 
 type emptySource struct{}
 
-func (emptySource) Standing(uint64, risk.Kind, risk.Token) ([]risk.ListingDetail, check.Sum, error) {
+func (emptySource) Standing(uint64, risk.Kind, risk.Token) ([]risk.ListingDetail, check.ListingChecksum, error) {
 	return nil, 0, nil
 }
-func (emptySource) Tokens(uint64, func(risk.Kind, risk.Token, check.Sum) error) error { return nil }
+func (emptySource) Tokens(uint64, func(risk.Kind, risk.Token, check.ListingChecksum) error) error {
+	return nil
+}
 
 // Every input that rules saw during a check must be restored exactly from the recorded decision.
 func TestRuleInputsSurviveRecording(t *testing.T) {
@@ -39,7 +41,7 @@ func TestRuleInputsSurviveRecording(t *testing.T) {
 	}
 	defer func() { err = errors.Join(err, logs.Close()) }()
 	archive := decisions.NewArchive(logs, "n1", func() int64 { return time.Now().UnixMilli() }, nil)
-	recorder := decisions.NewRecorder(decisions.NodePart{1}, logs, 1_000_000)
+	recorder := decisions.NewRecorder(decisions.NodeIDPrefix{1}, logs, 1_000_000)
 	var restored rules.Facts
 	rapid.Check(t, func(t *rapid.T) {
 		q := &check.Query{Payment: risk.Payment{TransactionID: "T", Amount: rapid.Int64Range(0, 1<<50).Draw(t, "amount"), Currency: "CNY", MCC: "5411", Channel: "app",

@@ -9,9 +9,9 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// Hits counts how many recorded payments each rule of a set has matched. It is not safe for
+// RuleHitCounter counts how many recorded payments each rule of a set has matched. It is not safe for
 // concurrent use.
-type Hits struct {
+type RuleHitCounter struct {
 	payments
 	program            *rules.Program
 	unchangedRules     func(version uint32) map[string]bool // see NewHits
@@ -33,8 +33,8 @@ type countedRule struct {
 // NewHits returns a counter for the rules of program. unchanged(version) returns the IDs of the
 // rules whose condition is the same in that earlier version as in program. Answers given under an
 // earlier version count only for unchanged rules.
-func NewHits(program *rules.Program, unchanged func(version uint32) map[string]bool) *Hits {
-	h := &Hits{payments: newPayments(), program: program, unchangedRules: unchanged, unchangedByVersion: map[uint32]map[string]bool{}, ruleIndex: map[string]uint16{}}
+func NewHits(program *rules.Program, unchanged func(version uint32) map[string]bool) *RuleHitCounter {
+	h := &RuleHitCounter{payments: newPayments(), program: program, unchangedRules: unchanged, unchangedByVersion: map[uint32]map[string]bool{}, ruleIndex: map[string]uint16{}}
 	for i, r := range program.Rules() {
 		h.ruleIndex[r.ID] = uint16(i)
 		h.rules = append(h.rules, countedRule{r.ID, r.Mode})
@@ -47,7 +47,7 @@ func NewHits(program *rules.Program, unchanged func(version uint32) map[string]b
 const hitCodesPerRule = uint16(risk.Deny) + 1
 
 // Add counts one recorded answer.
-func (h *Hits) Add(decision *apiv1.Decision) error {
+func (h *RuleHitCounter) Add(decision *apiv1.Decision) error {
 	version := decision.Answer.GetRulesVersion()
 	unchanged, cached := h.unchangedByVersion[version]
 	if !cached {
@@ -85,10 +85,10 @@ func (h *Hits) Add(decision *apiv1.Decision) error {
 }
 
 // Full reports whether the memory limit has been reached. The caller should then stop calling Add.
-func (h *Hits) Full() bool { return h.isFull() }
+func (h *RuleHitCounter) Full() bool { return h.isFull() }
 
 // Result returns the counts, with a row for each rule.
-func (h *Hits) Result() *apiv1.HitsResult {
+func (h *RuleHitCounter) Result() *apiv1.HitsResult {
 	result := &apiv1.HitsResult{Reach: &apiv1.Reach{Payments: h.total}, Version: h.program.Version}
 	var names []string
 	for a := risk.Allow; a <= risk.Deny; a++ {

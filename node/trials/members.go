@@ -100,7 +100,7 @@ func mergeAnswers(dst, src *apiv1.MembersAnswer) {
 }
 
 // nodesByMember returns the nodes of all other institutions, grouped by institution.
-func (s *Service) nodesByMember() (groups [][]*risk.PutNode, err error) {
+func (s *Service) nodesByMember() (groups [][]*risk.NodeRecord, err error) {
 	allNodes, err := s.Nodes()
 	if err != nil {
 		return nil, env.InternalError(err)
@@ -109,7 +109,7 @@ func (s *Service) nodesByMember() (groups [][]*risk.PutNode, err error) {
 		if node.Institution == s.Institution() {
 			continue
 		}
-		i := slices.IndexFunc(groups, func(nodes []*risk.PutNode) bool { return nodes[0].Institution == node.Institution })
+		i := slices.IndexFunc(groups, func(nodes []*risk.NodeRecord) bool { return nodes[0].Institution == node.Institution })
 		if i < 0 {
 			i, groups = len(groups), append(groups, nil)
 		}
@@ -118,7 +118,7 @@ func (s *Service) nodesByMember() (groups [][]*risk.PutNode, err error) {
 	return groups, nil
 }
 
-func (s *Service) addSiblingQuestions(ctx context.Context, siblings []*risk.PutNode, limit int, result *apiv1.ListQuestionsResponse) {
+func (s *Service) addSiblingQuestions(ctx context.Context, siblings []*risk.NodeRecord, limit int, result *apiv1.ListQuestionsResponse) {
 	responses, errs := env.CallEach(s.Env, siblings, func(conn grpc.ClientConnInterface) (*apiv1.ListQuestionsResponse, error) {
 		return apiv1.NewTrialsClient(conn).ListQuestions(ctx, &apiv1.ListQuestionsRequest{Limit: uint32(limit), ThisNode: true})
 	})

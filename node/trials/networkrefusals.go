@@ -64,11 +64,11 @@ const (
 	maxSavedQuestionBytes = 256 << 10
 )
 
-// OpenNetwork opens the records of the refusal counts of the network's members. The records are
+// OpenMemberRefusals opens the records of the refusal counts of the network's members. The records are
 // empty except on hub nodes. Call it before [Service.Run].
-func (s *Service) OpenNetwork(records *shared.Store, inbox Inbox) (err error) {
+func (s *Service) OpenMemberRefusals(records *shared.Store, inbox Inbox) (err error) {
 	network := &networkRefusals{inbox: inbox, requests: make(chan chan struct{}), failures: map[string]memberFailure{}}
-	if network.records, err = records.Open(shared.Kind{Name: "refusals", MaxRecords: 10_000, MaxBytes: 256 << 20, RemovedRetention: 2 * memberRetention}); err == nil {
+	if network.records, err = records.Open(shared.Kind{Name: "refusals", MaxRecords: 10_000, MaxBytes: 256 << 20, TombstoneRetention: 2 * memberRetention}); err == nil {
 		s.memberRefusals = network
 	}
 	return err
@@ -173,7 +173,7 @@ func (s *Service) isDue(institution string) bool {
 }
 
 // updateMember fetches and stores a member's refusal counts.
-func (s *Service) updateMember(ctx context.Context, nodes []*risk.PutNode, question *apiv1.HubQuestion) error {
+func (s *Service) updateMember(ctx context.Context, nodes []*risk.NodeRecord, question *apiv1.HubQuestion) error {
 	network, name := s.memberRefusals, nodes[0].Institution
 	answer, err := askMember(ctx, s, nodes, func(node apiv1.TrialsClient) (*apiv1.RefusalsResult, error) {
 		return node.AnswerHubDaily(ctx, question)
@@ -220,7 +220,7 @@ func (s *Service) networkSum(ctx context.Context) (*apiv1.RefusalsResult, error)
 }
 
 // sumMembers sums the members' latest answers, omitting rules that are no longer active.
-func (s *Service) sumMembers(members [][]*risk.PutNode) *apiv1.RefusalsResult {
+func (s *Service) sumMembers(members [][]*risk.NodeRecord) *apiv1.RefusalsResult {
 	sum := &apiv1.RefusalsResult{Reach: &apiv1.Reach{}}
 	membersByCode := map[uint32]uint32{} // members that reported each listing code
 	for _, nodes := range members {
@@ -302,7 +302,7 @@ const (
 
 // askMember tries an institution's nodes in turn until a call succeeds. It gives up early if the
 // other nodes would return the same error. On failure it returns the first error.
-func askMember[Out any](ctx context.Context, s *Service, nodes []*risk.PutNode, call func(apiv1.TrialsClient) (Out, error)) (answer Out, err error) {
+func askMember[Out any](ctx context.Context, s *Service, nodes []*risk.NodeRecord, call func(apiv1.TrialsClient) (Out, error)) (answer Out, err error) {
 	for _, node := range nodes {
 		conn, nodeErr := s.Dial(node)
 		if nodeErr == nil {

@@ -57,7 +57,7 @@ func newPayments() payments {
 // decision ID. If the transaction ID was already seen with a different payee, the payee is mixed
 // into the key.
 func (p *payments) paymentKey(d *apiv1.Decision) uint64 {
-	key := decisions.NumberKey(d.Payment.GetTransactionId()) // a hash of the transaction ID
+	key := decisions.IdentifyingTransactionKey(d.Payment.GetTransactionId()) // a hash of the transaction ID
 	if key == 0 {
 		return idKey(d.Id)
 	}
@@ -138,7 +138,7 @@ func (p *payments) outcomeKey(o *apiv1.PaymentOutcome) uint64 {
 			return key
 		}
 	}
-	if key := decisions.NumberKey(o.TransactionId); key != 0 {
+	if key := decisions.IdentifyingTransactionKey(o.TransactionId); key != 0 {
 		return key
 	}
 	return idKey(o.DecisionId)
@@ -163,7 +163,7 @@ func (p *payments) SeeOutcome(o *apiv1.PaymentOutcome) {
 		return
 	}
 	latest := &p.entries[position].finding
-	if apiv1.EndsAuthorization(o.Result) { // approved or declined
+	if apiv1.IsAuthorizationResult(o.Result) { // approved or declined
 		latest = &p.entries[position].authorization
 	}
 	if result := slices.Index(outcomeNames[:], o.Result); result > 0 && (latest.result == 0 || o.AtMs > latest.atMillis) {

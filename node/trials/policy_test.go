@@ -48,17 +48,17 @@ func newPolicyNode(t *testing.T) *policyNode {
 	view, err := serving.WholeState(node.Store)
 	requireNoError(err)
 	node.checker.Begin(serving.Source(node.Store.Reader()), view)
-	node.Found(secret.Secret)
+	node.CreateNetwork(secret.Secret)
 	node.logs, err = decisions.Open(t.TempDir(), decisions.Options{Keep: 24 * 365 * time.Hour, Bytes: 1 << 28, Now: now})
 	requireNoError(err)
 	t.Cleanup(func() { requireNoError(node.logs.Close()) })
-	node.service = serving.New(serving.Config{Institution: "member", Now: now, Checker: node.checker, Keys: node.keys, Stage: &serving.Stage{},
+	node.service = serving.New(serving.Config{Institution: "member", Now: now, Checker: node.checker, Keys: node.keys, Stage: &serving.AnswerUsage{},
 		Metrics:    serving.NewMetrics(prometheus.NewRegistry()),
 		IsServed:   func(identity.Identity) bool { return true },
 		MaySendRaw: func(identity.Identity) error { return nil },
 		Record:     func(*identity.Identity, *check.Query, *risk.Verdict) bool { return true },
 		Unrecorded: func(uint64) {},
-		Decisions:  decisions.NewRecorder(decisions.NodePart{1}, node.logs, 1_000_000)})
+		Decisions:  decisions.NewRecorder(decisions.NodeIDPrefix{1}, node.logs, 1_000_000)})
 	return node
 }
 
@@ -74,13 +74,13 @@ func (node *policyNode) absorb(tx store.TransactionChanges) {
 		}
 		batch.Policy = policy
 	}
-	node.checker.Absorb(batch)
+	node.checker.ApplyBatch(batch)
 }
 
 func (node *policyNode) reportPhone(reporter ledgertest.Author, phone string) risk.ListingID {
 	node.t.Helper()
 	keys := node.keys.Current()
-	tokens, err := keys.Ring.Ask(nil, risk.KindPhone, phone, keys.Scopes)
+	tokens, err := keys.Ring.AppendLookups(nil, risk.KindPhone, phone, keys.Scopes)
 	if err != nil {
 		node.t.Fatal(err)
 	}
@@ -91,7 +91,7 @@ func (node *policyNode) reportPhone(reporter ledgertest.Author, phone string) ri
 func (node *policyNode) checkPayment(transactionID, phone, want string) {
 	node.t.Helper()
 	node.At = node.At.Add(time.Minute)
-	node.checker.SetFresh(node.At)
+	node.checker.MarkViewComplete(node.At)
 	answer, err := node.service.Answer(node.t.Context(), &apiv1.CheckRequest{Payment: &apiv1.Payment{TransactionId: transactionID, Amount: 9900, Currency: "CNY", Phase: "in"},
 		Subjects: []*apiv1.Subject{{Kind: "phone", Role: "payee", Value: phone}}}, identity.Identity{Institution: "member", Name: "gateway"})
 	if err != nil || answer.Advice != want {
@@ -136,7 +136,7 @@ func (node *policyNode) runTrial(trial *Trial, outcomes ...*apiv1.PaymentOutcome
 		}
 	}
 	result := trial.Result()
-	StripTrial(result)
+	StripTrialMergeData(result)
 	return result
 }
 
@@ -204,7 +204,7 @@ func TestPolicyTrialCountsUnknownPayments(t *testing.T) {
 	node.reportPhone(node.Members[0], fraudsterPhone)
 	node.checkPayment("1", goodPayeePhone, "step_up")
 	node.checkPayment("2", fraudsterPhone, "step_up")
-	node.Change(node.Members[0], risk.ItemLift, risk.LiftError, id)
+	node.Change(node.Members[0], risk.ItemLift, risk.LiftWrongReport, id)
 	result := node.tryPolicy(makeLenient)
 	node.wantCounts("with a destroyed listing, and less weight for its reporter", result, 0, 1, 1)
 	if result.Passing.Payments != 0 {

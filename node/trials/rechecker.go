@@ -48,7 +48,7 @@ func NewRechecker(checker *check.Checker, coversAllListings func([]check.Subject
 // PaymentKey returns a hash of the transaction ID and the payee, which is the same for all answers
 // to one payment. It returns zero if there is no transaction ID.
 func (r *Rechecker) PaymentKey(decision *apiv1.Decision) uint64 {
-	key := decisions.NumberKey(decision.Payment.GetTransactionId())
+	key := decisions.IdentifyingTransactionKey(decision.Payment.GetTransactionId())
 	if key != 0 {
 		key ^= uint64(payeeGroup(decision)) << 56 // transaction IDs are unique only per payee
 	}

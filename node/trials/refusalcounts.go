@@ -26,7 +26,7 @@ import (
 // CountRefusals counts the institution's refused payments, by deciding reason and by outcome. At
 // the hub, it also returns the sum over all member institutions.
 func (s *Service) CountRefusals(ctx context.Context, req *apiv1.CountRefusalsRequest) (*apiv1.RefusalsResult, error) {
-	asker, err := s.answers.Asker(ctx, req.Institution, req.ThisNode)
+	asker, err := s.answers.IdentifyRequester(ctx, req.Institution, req.ThisNode)
 	if err != nil {
 		return nil, err
 	}
@@ -59,7 +59,7 @@ func (s *Service) CountRefusals(ctx context.Context, req *apiv1.CountRefusalsReq
 }
 
 // countSimilarRefusals counts the refusals with the same deciding reason as req.DecisionId.
-func (s *Service) countSimilarRefusals(ctx context.Context, asker answers.Asker, req *apiv1.CountRefusalsRequest) (*apiv1.RefusalsResult, error) {
+func (s *Service) countSimilarRefusals(ctx context.Context, asker answers.Requester, req *apiv1.CountRefusalsRequest) (*apiv1.RefusalsResult, error) {
 	d, err := s.answers.GetDecision(ctx, &apiv1.GetDecisionRequest{Id: req.DecisionId, ThisNode: req.ThisNode, Institution: req.Institution})
 	if err != nil {
 		return nil, err
@@ -117,8 +117,8 @@ func (s *Service) newRuleConditions() ruleConditions {
 }
 
 // countRefusals adds up the refusals of the institution's nodes.
-func (s *Service) countRefusals(ctx context.Context, asker answers.Asker) (*apiv1.RefusalsResult, error) {
-	var siblings []*risk.PutNode
+func (s *Service) countRefusals(ctx context.Context, asker answers.Requester) (*apiv1.RefusalsResult, error) {
+	var siblings []*risk.NodeRecord
 	if !asker.OnlyThisNode {
 		var err error
 		if siblings, err = s.Siblings(); err != nil {
@@ -274,7 +274,7 @@ func (s *Service) countLocalRefusals(ctx context.Context, institution string) (*
 		// A second pass finds the refused payments that passed after the payer's identity was
 		// verified. They count as legitimate.
 		walk.See = func(d *apiv1.Decision) error { return errors.Join(throttle.step(), counter.addIdentified(d)) }
-		err = archive.WalkIdentified(ctx, walk)
+		err = archive.WalkVerifiedPayers(ctx, walk)
 	}
 	if err == nil {
 		err = archive.Outcomes(ctx, walk, func() bool { return throttle.step() == nil }, counter.WantsOutcome, counter.SeeOutcome)

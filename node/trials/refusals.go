@@ -90,7 +90,7 @@ func (r *refusals) See(d *apiv1.Decision) error {
 // addIdentified processes an answer given after the payer's identity was verified. If the payment
 // was refused earlier and passes now, it counts as legitimate.
 func (r *refusals) addIdentified(d *apiv1.Decision) error {
-	key := decisions.NumberKey(d.Payment.GetTransactionId())
+	key := decisions.IdentifyingTransactionKey(d.Payment.GetTransactionId())
 	if key == 0 || isStopping(parseAdvice(d.Answer.GetAdvice())) || !isIdentified(d.Answer) {
 		return nil
 	}

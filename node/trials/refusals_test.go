@@ -36,7 +36,7 @@ func newRefusalTestNode(t *testing.T) *refusalTestNode {
 	node := &refusalTestNode{t: t, now: time.Unix(1_800_000_000, 0)}
 	e := &env.Env{Config: &config.Config{Data: t.TempDir()}, Identity: identity.Identity{Institution: "acme"},
 		Now:   func() time.Time { return node.now },
-		Nodes: func() ([]*risk.PutNode, error) { return nil, nil },
+		Nodes: func() ([]*risk.NodeRecord, error) { return nil, nil },
 		Caller: func(ctx context.Context) identity.Identity {
 			return identity.Identity{Institution: "acme", Role: identity.RoleMember}
 		}}
@@ -77,7 +77,7 @@ func (node *refusalTestNode) storeAnswer(number int, answer *apiv1.CheckResponse
 	if answer.Advice == "allow" {
 		log = node.logs.Allowed
 	}
-	if err != nil || !log.Append(now, [2]uint64{id.Key(), decisions.NumberKey(decision.Payment.TransactionId)}, append([]byte{'d'}, record...)) {
+	if err != nil || !log.Append(now, [2]uint64{id.Key(), decisions.IdentifyingTransactionKey(decision.Payment.TransactionId)}, append([]byte{'d'}, record...)) {
 		node.t.Fatal("the decision is not stored", err)
 	}
 	return id.String()

@@ -41,7 +41,7 @@ type Service struct {
 	state   State
 
 	refusals       *refusalCounter
-	memberRefusals *networkRefusals // nil until OpenNetwork
+	memberRefusals *networkRefusals // nil until OpenMemberRefusals
 }
 
 // NewService returns a Service that reads recorded answers from answerService.
@@ -69,7 +69,7 @@ func capToDeadline(ctx context.Context, limit time.Duration) time.Duration {
 	return limit
 }
 
-// answerProcessor consumes recorded answers and payment outcomes. [Trial] and [Hits] implement it.
+// answerProcessor consumes recorded answers and payment outcomes. [Trial] and [RuleHitCounter] implement it.
 type answerProcessor interface {
 	Add(*apiv1.Decision) error
 	Full() bool
@@ -157,7 +157,7 @@ func (p *pacer) step() error {
 }
 
 func (s *Service) TryRules(ctx context.Context, req *apiv1.TryRulesRequest) (*apiv1.TrialResult, error) {
-	asker, err := s.answers.Asker(ctx, req.Institution, req.ThisNode)
+	asker, err := s.answers.IdentifyRequester(ctx, req.Institution, req.ThisNode)
 	if err != nil {
 		return nil, err
 	}
@@ -166,13 +166,13 @@ func (s *Service) TryRules(ctx context.Context, req *apiv1.TryRulesRequest) (*ap
 		return nil, err
 	}
 	if !asker.IsNode { // a user does not need the fields that nodes use to merge results
-		StripTrial(result)
+		StripTrialMergeData(result)
 	}
 	return result, nil
 }
 
 // tryRules runs a trial on all of the institution's nodes and returns the exact totals.
-func (s *Service) tryRules(ctx context.Context, asker answers.Asker, req *apiv1.TryRulesRequest) (*apiv1.TrialResult, error) {
+func (s *Service) tryRules(ctx context.Context, asker answers.Requester, req *apiv1.TryRulesRequest) (*apiv1.TrialResult, error) {
 	candidate, err := s.parseCandidate(req)
 	if err != nil {
 		return nil, err
@@ -293,7 +293,7 @@ func (s *Service) knownPolicies(view *check.View) ([]*risk.Policy, error) {
 
 // CountHits counts how many recorded payments each active rule has matched.
 func (s *Service) CountHits(ctx context.Context, req *apiv1.CountHitsRequest) (*apiv1.HitsResult, error) {
-	asker, err := s.answers.Asker(ctx, req.Institution, req.ThisNode)
+	asker, err := s.answers.IdentifyRequester(ctx, req.Institution, req.ThisNode)
 	if err != nil {
 		return nil, err
 	}
@@ -302,12 +302,12 @@ func (s *Service) CountHits(ctx context.Context, req *apiv1.CountHitsRequest) (*
 		return nil, err
 	}
 	if !asker.IsNode {
-		StripHits(result)
+		StripHitsMergeData(result)
 	}
 	return result, nil
 }
 
-func (s *Service) countHits(ctx context.Context, asker answers.Asker, req *apiv1.CountHitsRequest) (*apiv1.HitsResult, error) {
+func (s *Service) countHits(ctx context.Context, asker answers.Requester, req *apiv1.CountHitsRequest) (*apiv1.HitsResult, error) {
 	if err := wire.KnownFieldsOnly(req); err != nil {
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
@@ -376,8 +376,8 @@ func (s *Service) countHitsLocally(ctx context.Context, institution string, req 
 
 // runOnAllNodes runs a request concurrently on this node and on its siblings, the institution's
 // other nodes. missing lists the nodes that returned no result.
-func runOnAllNodes[Out any](ctx context.Context, s *Service, asker answers.Asker, req timeRangeRequest, runLocal func(context.Context) (Out, error), runRemote func(context.Context, apiv1.TrialsClient) (Out, error)) (parts []Out, missing []*apiv1.Missing, err error) {
-	var siblings []*risk.PutNode
+func runOnAllNodes[Out any](ctx context.Context, s *Service, asker answers.Requester, req timeRangeRequest, runLocal func(context.Context) (Out, error), runRemote func(context.Context, apiv1.TrialsClient) (Out, error)) (parts []Out, missing []*apiv1.Missing, err error) {
+	var siblings []*risk.NodeRecord
 	if !asker.OnlyThisNode {
 		if siblings, err = s.Siblings(); err != nil {
 			return nil, nil, err

@@ -55,7 +55,7 @@ func newMemberNode(t *testing.T) *memberNode {
 	}
 	environment := &env.Env{Config: &config.Config{Data: t.TempDir()}, Identity: identity.Identity{Institution: "acme"},
 		Now:    func() time.Time { return node.now },
-		Nodes:  func() ([]*risk.PutNode, error) { return nil, nil },
+		Nodes:  func() ([]*risk.NodeRecord, error) { return nil, nil },
 		Caller: func(ctx context.Context) identity.Identity { return ctx.Value(callerKey{}).(identity.Identity) }}
 	logs, err := decisions.Open(filepath.Join(environment.Config.Data, "decisions"), decisions.Options{Keep: 48 * time.Hour, Bytes: 1 << 28, Now: environment.Now})
 	if err != nil {

@@ -42,7 +42,7 @@ func stagedID(id string, version uint32) string { return fmt.Sprintf("%s@%d", id
 // AddStaged adds rows for the rules of a staged set that differ from the active rules. The rows are
 // named like large@3. A row's Live field counts the payments at nodes that already run the staged
 // set.
-func (h *Hits) AddStaged(staged *rules.Program) {
+func (h *RuleHitCounter) AddStaged(staged *rules.Program) {
 	ruleListIndex := map[string]*rules.Rule{}
 	for _, r := range h.program.Rules() {
 		ruleListIndex[r.ID] = r

@@ -57,7 +57,7 @@ func newOutcome(transactionID, result string, atMillis int64) *apiv1.PaymentOutc
 	return &apiv1.PaymentOutcome{TransactionId: transactionID, Result: result, AtMs: atMillis}
 }
 
-// runTrial feeds answers and outcomes to trial and returns the exact result. StripTrial removes
+// runTrial feeds answers and outcomes to trial and returns the exact result. StripTrialMergeData removes
 // only empty rows and the fields for merging results. The result's Reach counts all payments in the
 // trial.
 func runTrial(t testing.TB, trial *Trial, answers []*apiv1.Decision, outcomes ...*apiv1.PaymentOutcome) *apiv1.TrialResult {
@@ -73,7 +73,7 @@ func runTrial(t testing.TB, trial *Trial, answers []*apiv1.Decision, outcomes ..
 		}
 	}
 	result := trial.Result()
-	StripTrial(result)
+	StripTrialMergeData(result)
 	return result
 }
 
@@ -223,7 +223,7 @@ func TestHitsCountOnlyUnchangedConditions(t *testing.T) {
 		}
 	}
 	result := h.Result()
-	StripHits(result)
+	StripHitsMergeData(result)
 	var got []string
 	for _, r := range result.Rules {
 		line := fmt.Sprint(r.Rule, " ", r.Live.All.Payments, " ", r.Shadow.All.Payments)

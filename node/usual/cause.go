@@ -44,7 +44,7 @@ func readChanges(ledger importrun.Leaves, from, to uint64, imports map[risk.List
 			continue
 		}
 		switch command.Params.(type) {
-		case *risk.ActivateRules, *risk.RollbackRules, *risk.RestoreRules, *risk.SwitchRule, *risk.StageRules, *risk.SetPolicy, *risk.RollbackPolicy:
+		case *risk.ActivateRules, *risk.RollbackRules, *risk.RestoreRules, *risk.SwitchRule, *risk.SetRulesStage, *risk.SetPolicy, *risk.RollbackPolicy:
 			changes.hasNewRules = true
 		case *risk.Listings:
 			changes.add(index, importrun.SummarizeCommand(index, leaf, command))

@@ -124,7 +124,7 @@ func payeeKey(q *check.Query) uint64 {
 	if i >= len(q.Subjects) || len(q.Subjects[i].Asked) == 0 {
 		return 0
 	}
-	token := risk.OwnToken(q.Subjects[i].Kind, q.Subjects[i].Asked).Token // the subject's main token, under the newest key
+	token := risk.PrimaryToken(q.Subjects[i].Kind, q.Subjects[i].Asked).Token // the subject's main token, under the newest key
 	return binary.LittleEndian.Uint64(token[:])
 }
 

@@ -57,7 +57,7 @@ type peerInfo struct {
 
 func (h *hints) open(records *shared.Store) (err error) {
 	h.wakeSignal, h.peers, h.finishedImports = make(chan struct{}, 1), map[risk.ID]*peerInfo{}, map[string]bool{}
-	h.records, err = records.Open(shared.Kind{Name: "hints", MaxRecords: 10_000, MaxBytes: 4 << 20, RemovedRetention: hintRetention})
+	h.records, err = records.Open(shared.Kind{Name: "hints", MaxRecords: 10_000, MaxBytes: 4 << 20, TombstoneRetention: hintRetention})
 	return err
 }
 
@@ -185,8 +185,8 @@ func (k *Keeper) refreshSuspectEntry(reporter risk.ID, unixMillis int64, reporte
 		return err
 	}
 	// run is nil if the import has not been replicated to this node yet. Keep trying for an hour.
-	// MaxLiftPause is the longest pause after which an import can still continue.
-	k.hints.finishedImports[importKey] = run != nil && now-run.End > importrun.MaxLiftPause || now-unixMillis > time.Hour.Milliseconds()
+	// MaxPauseBeforeRemovals is the longest pause after which an import can still continue.
+	k.hints.finishedImports[importKey] = run != nil && now-run.End > importrun.MaxPauseBeforeRemovals || now-unixMillis > time.Hour.Milliseconds()
 	return nil
 }
 
@@ -195,7 +195,7 @@ func isRefused(err error) bool {
 	return slices.Contains([]codes.Code{codes.InvalidArgument, codes.ResourceExhausted}, status.Code(err))
 }
 
-func (k *Keeper) exchangeWith(ctx context.Context, node *risk.PutNode, req *apiv1.ExchangeHintsRequest) (*apiv1.ExchangeHintsResponse, error) {
+func (k *Keeper) exchangeWith(ctx context.Context, node *risk.NodeRecord, req *apiv1.ExchangeHintsRequest) (*apiv1.ExchangeHintsResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
 	defer cancel()
 	conn, err := k.Dial(node)
@@ -208,12 +208,12 @@ func (k *Keeper) exchangeWith(ctx context.Context, node *risk.PutNode, req *apiv
 // hubNodes returns the hub's nodes. The ledger does not record which nodes these are, so hubNodes
 // probes the nodes of all other institutions with an empty request. If two institutions claim to be
 // the hub, it returns an error, so that neither receives a hint.
-func (k *Keeper) hubNodes(ctx context.Context) (nodesOfHub []*risk.PutNode, err error) {
+func (k *Keeper) hubNodes(ctx context.Context) (nodesOfHub []*risk.NodeRecord, err error) {
 	nodes, err := k.OtherNodes()
 	if err != nil {
 		return nil, err
 	}
-	var nodesToProbe []*risk.PutNode
+	var nodesToProbe []*risk.NodeRecord
 	for _, node := range nodes {
 		if node.Institution == k.Institution() {
 			continue

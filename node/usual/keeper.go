@@ -102,7 +102,7 @@ func New(e *env.Env, records *shared.Store, state State, ledgerSize func() uint6
 		k.counters[institution] = c
 	}
 	var err error
-	if k.records, err = records.Open(shared.Kind{Name: "usual", MaxRecords: 100_000, MaxBytes: 64 << 20, RemovedRetention: 8 * 24 * time.Hour}); err != nil {
+	if k.records, err = records.Open(shared.Kind{Name: "usual", MaxRecords: 100_000, MaxBytes: 64 << 20, TombstoneRetention: 8 * 24 * time.Hour}); err != nil {
 		return nil, err
 	}
 	if k.year, err = records.Open(dayRecordsKind); err != nil {

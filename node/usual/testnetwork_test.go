@@ -51,7 +51,7 @@ func newTestNetwork(t *testing.T) (network *testNetwork, hub, wallet, acquirer *
 	if network.Store, err = store.Open(t.TempDir(), store.Options{Logger: slog.New(slog.DiscardHandler)}); err != nil {
 		t.Fatal(err)
 	}
-	network.Found([32]byte{1}) // founds the network
+	network.CreateNetwork([32]byte{1}) // founds the network
 	t.Cleanup(func() {
 		for _, node := range network.nodes {
 			node.stop()
@@ -69,13 +69,13 @@ func (network *testNetwork) addNode(name string, author ledgertest.Author) *test
 	node := &testNode{network: network, author: author}
 	node.env = &env.Env{Config: &settings, ID: author.ID, Identity: identity.Identity{Institution: name}, Log: slog.New(slog.DiscardHandler),
 		Now: func() time.Time { return network.At }, Caller: func(ctx context.Context) identity.Identity { return ctx.Value(callerKey{}).(identity.Identity) },
-		Nodes: func() (nodes []*risk.PutNode, err error) {
+		Nodes: func() (nodes []*risk.NodeRecord, err error) {
 			for _, other := range network.nodes {
-				nodes = append(nodes, &risk.PutNode{Node: other.env.ID, Name: other.env.Institution(), Institution: other.env.Institution()})
+				nodes = append(nodes, &risk.NodeRecord{Node: other.env.ID, Name: other.env.Institution(), Institution: other.env.Institution()})
 			}
 			return nodes, nil
 		},
-		Dial: func(to *risk.PutNode) (grpc.ClientConnInterface, error) {
+		Dial: func(to *risk.NodeRecord) (grpc.ClientConnInterface, error) {
 			return &testConn{network, name, to.Name}, nil
 		}}
 	node.start()

@@ -363,12 +363,12 @@ func TestLaterLiftsAreNotPartOfImport(t *testing.T) {
 	if _, err := hub.receiveHints("wallet", &apiv1.ExchangeHintsRequest{Noticed: []*apiv1.ListingHint{{Reporter: acquirer.author.ID.String(), SinceMs: importedAt}}}); err != nil {
 		t.Fatal(err)
 	}
-	for i, reason := range []risk.LiftReason{risk.LiftError, risk.LiftWithdrawn} {
+	for i, reason := range []risk.LiftReason{risk.LiftWrongReport, risk.LiftWithdrawn} {
 		network.At = network.At.Add(10 * time.Second)
 		network.Change(acquirer.author, risk.ItemLift, reason, risk.ListingID{Leaf: badListing.Leaf, Item: uint16(i)})
 		network.exchangeAllHints()
 	}
-	network.Change(acquirer.author, risk.ItemLift, risk.LiftError, earlierListing)
+	network.Change(acquirer.author, risk.ItemLift, risk.LiftWrongReport, earlierListing)
 	network.exchangeAllHints()
 	hub.wantEntries("listings_doubted new, 200 listings of acquirer in [4, 6)")
 	acquirer.wantEntries("listings_doubted new, 200 listings in [4, 6)")

@@ -27,8 +27,8 @@ import (
 const yearSeconds = 366 * daySeconds
 
 // dayRecordsKind describes the day records. Their IDs are INSTITUTION/NODE/DAY, where DAY is the start of
-// the day in Unix seconds. RemovedRetention is how long nodes remember that a record was removed.
-var dayRecordsKind = shared.Kind{Name: "payments", MaxRecords: 200_000, MaxBytes: 128 << 20, RemovedRetention: 366 * 24 * time.Hour}
+// the day in Unix seconds. TombstoneRetention is how long nodes remember that a record was removed.
+var dayRecordsKind = shared.Kind{Name: "payments", MaxRecords: 200_000, MaxBytes: 128 << 20, TombstoneRetention: 366 * 24 * time.Hour}
 
 type dayHours [24]answerCounts
 

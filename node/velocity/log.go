@@ -182,7 +182,7 @@ func (l *Log) save(continuePass bool) int64 {
 // write appends all changes. If continuePass is set, it also appends the next few unchanged groups,
 // or all remaining groups if writeAll is set.
 func (l *Log) write(now int64, continuePass, writeAll bool) (written int64, err error) {
-	groups := l.counters.Groups()
+	groups := l.counters.GroupCount()
 	if written, err = l.appendChanges(0, groups, now); err != nil {
 		return written, err
 	}

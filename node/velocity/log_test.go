@@ -44,11 +44,13 @@ rules:
 // none.
 type emptyState struct{}
 
-func (emptyState) Standing(uint64, risk.Kind, risk.Token) ([]risk.ListingDetail, check.Sum, error) {
+func (emptyState) Standing(uint64, risk.Kind, risk.Token) ([]risk.ListingDetail, check.ListingChecksum, error) {
 	return nil, 0, nil
 }
 
-func (emptyState) Tokens(uint64, func(risk.Kind, risk.Token, check.Sum) error) error { return nil }
+func (emptyState) Tokens(uint64, func(risk.Kind, risk.Token, check.ListingChecksum) error) error {
+	return nil
+}
 
 func newTestNode(t testing.TB, subjects int) *testNode {
 	node := &testNode{t: t, dir: t.TempDir(), now: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC), origin: 1, subjects: subjects}
@@ -74,7 +76,7 @@ func (node *testNode) restart() {
 	if err := node.checker.Reset(node.t.Context(), emptyState{}, check.Batch{Version: 1, Rules: []check.RuleSet{{Version: 1, Text: []byte(countingRules)}}}); err != nil {
 		node.t.Fatal(err)
 	}
-	node.checker.SetFresh(node.now)
+	node.checker.MarkViewComplete(node.now)
 }
 
 // checkPayment checks a payment. It returns the payer's count of earlier payments in the last hour,
@@ -329,7 +331,7 @@ func TestExpiredSubjectsAreRemovedFromFiles(t *testing.T) {
 			t.Error("the payer was dropped from the files too early")
 		}
 		node.now = node.now.Add(24 * time.Hour)
-		node.checker.SetFresh(node.now)
+		node.checker.MarkViewComplete(node.now)
 		node.checkPayment(2, 2+day%3) // more payees would evict the payer
 		node.log.Save()
 	}

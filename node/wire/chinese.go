@@ -24,7 +24,7 @@ func addAppealInChinese(exit *apiv1.Exit) {
 	if exit == nil || exit.HowZh != "" || exit.PapersZh != "" || exit.WhomZh != "" {
 		return
 	}
-	chinese := risk.Exit{How: exit.How, Papers: exit.Papers, Whom: exit.Whom}.Chinese()
+	chinese := risk.AppealInstructions{How: exit.How, Papers: exit.Papers, Whom: exit.Whom}.Chinese()
 	exit.HowZh, exit.PapersZh, exit.WhomZh = chinese.How, chinese.Papers, chinese.Whom
 }
 

@@ -12,10 +12,10 @@ import (
 // they justify.
 
 func TestAddChineseFillsMissingTexts(t *testing.T) {
-	defaultAppeal := risk.DefaultExit()
-	customAppeal := risk.Exit{How: "请致电本行客服。", Days: 5}
+	defaultAppeal := risk.DefaultAppealInstructions()
+	customAppeal := risk.AppealInstructions{How: "请致电本行客服。", Days: 5}
 	answer := &apiv1.CheckResponse{
-		Reasons: []*apiv1.Reason{{Exit: Exit(&defaultAppeal)}, {Exit: Exit(&customAppeal)}, {Rule: "payee-black-grave"}},
+		Reasons: []*apiv1.Reason{{Exit: AppealInstructions(&defaultAppeal)}, {Exit: AppealInstructions(&customAppeal)}, {Rule: "payee-black-grave"}},
 		Weights: []*apiv1.Weight{
 			{Origins: 1, Confidence: 500, AtMost: "step_up"},
 			{Origins: 2, Confidence: 750, AtMost: "deny", Authority: true, NameOnly: true, ReviewDue: true, Policy: 3},
@@ -46,7 +46,7 @@ func TestAddChineseFillsMissingTexts(t *testing.T) {
 // know.
 func TestAddChineseKeepsExistingTexts(t *testing.T) {
 	answer := &apiv1.CheckResponse{
-		Reasons: []*apiv1.Reason{{Exit: &apiv1.Exit{How: risk.DefaultExit().How, HowZh: "请联系我们。"}}},
+		Reasons: []*apiv1.Reason{{Exit: &apiv1.Exit{How: risk.DefaultAppealInstructions().How, HowZh: "请联系我们。"}}},
 		Weights: []*apiv1.Weight{{AtMost: "wait_a_day", TextZh: "最多可建议次日再付"}},
 	}
 	AddChinese(answer)

@@ -7,5 +7,8 @@ import (
 
 // This file keeps the names of earlier releases working.
 
-// Deprecated: Use [MeasureCounts].
-func Taken(taken *risk.MeasureCounts) []*apiv1.Taken { return MeasureCounts(taken) }
+// Deprecated: Use [CountsByMeasure].
+func Taken(taken *risk.CountsByMeasure) []*apiv1.Taken { return CountsByMeasure(taken) }
+
+// Deprecated: Use [AppealInstructions].
+func Exit(e *risk.AppealInstructions) *apiv1.Exit { return AppealInstructions(e) }

@@ -18,7 +18,7 @@ func Listing(detail *risk.ListingDetail, now int64) *apiv1.Listing {
 		Category: body.Category, Purposes: body.Purposes.String(), LegalBasis: body.LegalBasis,
 		OccurredFromMs: body.OccurredFrom, OccurredToMs: body.OccurredTo, FoundMs: body.Found,
 		EffectiveMs: body.Effective, ReviewMs: body.Review, Channel: body.Channel, Reference: body.Reference,
-		Tier: uint32(body.Tier), Handling: uint32(body.Handling), Exit: Exit(&body.Exit), // Exit says how to appeal
+		Tier: uint32(body.Tier), Handling: uint32(body.Handling), Exit: AppealInstructions(&body.Exit), // Exit says how to appeal
 		Note: body.Note, NoteZh: body.NoteZH, Revisions: uint32(listing.Revisions), EndedAtMs: listing.EndedAt,
 	}
 	if !listing.Dispute.Complaint.IsZero() {
@@ -35,7 +35,7 @@ func Listing(detail *risk.ListingDetail, now int64) *apiv1.Listing {
 		}
 	}
 	addAppealInChinese(message.Exit)
-	message.Taken = MeasureCounts(&listing.Taken) // how many institutions took each action because of the listing
+	message.Taken = CountsByMeasure(&listing.Taken) // how many institutions took each action because of the listing
 	message.CaseId, message.Identifiers = caseListings(listing.Case)
 	for _, e := range body.Evidence {
 		message.Evidence = append(message.Evidence, &apiv1.Evidence{Hash: e.Hash[:], Type: e.Type, Holder: e.Holder.String()})
@@ -50,7 +50,7 @@ func Outcomes(outcomes []risk.Outcome, leaf uint64) []*apiv1.Outcome {
 	for i, o := range outcomes {
 		m := &apiv1.Outcome{Status: o.Status.String()}
 		switch o.Status {
-		case risk.Created, risk.CreatedParallel:
+		case risk.Created, risk.CreatedAdditional:
 			m.Status = risk.Created.String()
 			m.Listing = risk.ItemID{Leaf: leaf, Item: uint16(i)}.String()
 		case risk.Refused:
@@ -58,7 +58,7 @@ func Outcomes(outcomes []risk.Outcome, leaf uint64) []*apiv1.Outcome {
 		case risk.Kept:
 		case risk.Erased: // callers see an erased listing as lifted
 			m.Status, m.Listing = risk.Lifted.String(), o.Target.String()
-		case risk.Shared:
+		case risk.TooManyListings:
 			m.Status, m.Listing = risk.Unchanged.String(), o.Target.String()
 		default:
 			m.Listing = o.Target.String()

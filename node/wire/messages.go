@@ -25,10 +25,10 @@ func ScopeOf(m *apiv1.Scope) risk.Scope {
 	return risk.Scope{Family: risk.Family(m.GetFamily()), Length: uint8(m.GetLength())}
 }
 
-// Exit returns the message that tells a blacklisted subject how to appeal, or nil if there are no
+// AppealInstructions returns the message that tells a blacklisted subject how to appeal, or nil if there are no
 // such instructions.
-func Exit(e *risk.Exit) *apiv1.Exit {
-	if e == nil || *e == (risk.Exit{}) {
+func AppealInstructions(e *risk.AppealInstructions) *apiv1.Exit {
+	if e == nil || *e == (risk.AppealInstructions{}) {
 		return nil
 	}
 	return &apiv1.Exit{How: e.How, Papers: e.Papers, Whom: e.Whom, Days: uint32(e.Days)}
@@ -39,9 +39,9 @@ func Head(h risk.Head) *apiv1.Head {
 	return &apiv1.Head{Size: h.Size, Root: h.Root[:]}
 }
 
-// MeasureCounts returns, for each action taken because of a listing, the number of institutions that took
+// CountsByMeasure returns, for each action taken because of a listing, the number of institutions that took
 // it.
-func MeasureCounts(taken *risk.MeasureCounts) []*apiv1.Taken {
+func CountsByMeasure(taken *risk.CountsByMeasure) []*apiv1.Taken {
 	var messages []*apiv1.Taken
 	for action, n := range taken {
 		if n > 0 {

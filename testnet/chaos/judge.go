@@ -67,7 +67,7 @@ func (n *network) compare(ctx context.Context, l *load) error {
 	expected := n.witness.Expected()
 	byToken := map[string]string{}
 	for name := range expected {
-		asked, err := n.ring.List(kindOfLoad, name)
+		asked, err := n.ring.TokenForListing(kindOfLoad, name)
 		if err != nil {
 			return err
 		}

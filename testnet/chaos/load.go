@@ -254,7 +254,7 @@ func (l *load) took(signed *risk.Signed, receipt *apiv1.Receipt, names []string,
 
 // item makes a listing of a device.
 func (n *network) item(name string) (risk.Item, risk.Body, error) {
-	asked, err := n.ring.List(risk.KindDevice, name)
+	asked, err := n.ring.TokenForListing(risk.KindDevice, name)
 	if err != nil {
 		return risk.Item{}, risk.Body{}, err
 	}

@@ -13,24 +13,24 @@ type Invariant string
 
 // The promises that a network is held to.
 const (
-	Kept         Invariant = "I1"  // an acknowledged command is never lost, reordered or applied twice
-	Forward      Invariant = "I2"  // the applied index never goes back within one life of the state
-	Same         Invariant = "I3"  // same size, same root and digest
-	Agree        Invariant = "I4"  // data and applied index agree after every crash
-	Fresh        Invariant = "I5"  // an answer is never older than min_size
-	Honest       Invariant = "I6"  // each answer has head and age, and past the limit the declared policy
-	NeverClear   Invariant = "I7"  // what is listed at N is never answered clear at N or later until lifted
-	Bounded      Invariant = "I8"  // memory, disk, goroutines, descriptors are bounded
-	Heals        Invariant = "I9"  // healthy within 30 s after the faults end
-	Grows        Invariant = "I10" // heads only grow, never two roots at one size
-	Linear       Invariant = "LIN" // reads that ask for the newest size are linearizable with writes
-	Uninterrupt  Invariant = "AVA" // a node that was not struck answers every check
-	StaysUp      Invariant = "UP"  // no process ends by itself
-	violationCap           = 200   // further violations of one invariant are counted and not described
+	Kept           Invariant = "I1"  // an acknowledged command is never lost, reordered or applied twice
+	Forward        Invariant = "I2"  // the applied index never goes back within one life of the state
+	Same           Invariant = "I3"  // same size, same root and digest
+	Agree          Invariant = "I4"  // data and applied index agree after every crash
+	Fresh          Invariant = "I5"  // an answer is never older than min_size
+	AnswersShowAge Invariant = "I6"  // each answer has head and age, and past the limit the declared policy
+	NeverClear     Invariant = "I7"  // what is listed at N is never answered clear at N or later until lifted
+	Bounded        Invariant = "I8"  // memory, disk, goroutines, descriptors are bounded
+	Heals          Invariant = "I9"  // healthy within 30 s after the faults end
+	Grows          Invariant = "I10" // heads only grow, never two roots at one size
+	Linear         Invariant = "LIN" // reads that ask for the newest size are linearizable with writes
+	Uninterrupt    Invariant = "AVA" // a node that was not struck answers every check
+	StaysUp        Invariant = "UP"  // no process ends by itself
+	violationCap             = 200   // further violations of one invariant are counted and not described
 )
 
 // Invariants lists all of them in the order of the page.
-var Invariants = []Invariant{Kept, Forward, Same, Agree, Fresh, Honest, NeverClear, Bounded, Heals, Grows, Linear, Uninterrupt, StaysUp}
+var Invariants = []Invariant{Kept, Forward, Same, Agree, Fresh, AnswersShowAge, NeverClear, Bounded, Heals, Grows, Linear, Uninterrupt, StaysUp}
 
 // Violation is one broken promise.
 type Violation struct {
@@ -237,20 +237,20 @@ const roundingSlack = 5 * time.Millisecond
 // the node knew everything that had been acknowledged.
 func (w *Witness) honest(a *Answer) {
 	if a.Size == 0 || len(a.Root) != 32 || a.Age < 0 {
-		w.violate(Honest, a.Node, "%s: answered without a head or an age: size %d, root of %d bytes, age %s", a.Subject, a.Size, len(a.Root), a.Age)
+		w.violate(AnswersShowAge, a.Node, "%s: answered without a head or an age: size %d, root of %d bytes, age %s", a.Subject, a.Size, len(a.Root), a.Age)
 	}
 	age := min(a.Age, time.Hour) // a node that never knew says the longest age there is
 	complete := a.Asked.Add(-age - roundingSlack)
 	known := sort.Search(len(w.acked), func(i int) bool { return w.acked[i].at.After(complete) })
 	if known > 0 && w.acked[known-1].size > a.Size {
-		w.violate(Honest, a.Node, "%s: answered from size %d with age %s, but size %d had been acknowledged %s before the question",
+		w.violate(AnswersShowAge, a.Node, "%s: answered from size %d with age %s, but size %d had been acknowledged %s before the question",
 			a.Subject, a.Size, a.Age, w.acked[known-1].size, a.Asked.Sub(w.acked[known-1].at).Round(time.Millisecond))
 	}
 	if a.Age > w.StaleAfter+roundingSlack && !a.Stale {
-		w.violate(Honest, a.Node, "%s: answered with age %s, past the limit %s, and not called stale", a.Subject, a.Age, w.StaleAfter)
+		w.violate(AnswersShowAge, a.Node, "%s: answered with age %s, past the limit %s, and not called stale", a.Subject, a.Age, w.StaleAfter)
 	}
 	if a.Stale && !a.Closed {
-		w.violate(Honest, a.Node, "%s: a stale answer did not carry the stale policy", a.Subject)
+		w.violate(AnswersShowAge, a.Node, "%s: a stale answer did not carry the stale policy", a.Subject)
 	}
 }
 

@@ -56,22 +56,22 @@ var testimonies = []struct {
 		a := good("x", 5, false)
 		a.Asked, a.Age = soon(), 10*time.Millisecond
 		w.Answer(a)
-	}, []Invariant{Honest}},
+	}, []Invariant{AnswersShowAge}},
 	{"an answer past the limit is not called stale", func(w *Witness) {
 		a := good("x", 5, false)
 		a.Age = 4 * time.Second
 		w.Answer(a)
-	}, []Invariant{Honest}},
+	}, []Invariant{AnswersShowAge}},
 	{"a stale answer is without the stale policy", func(w *Witness) {
 		a := good("x", 5, false)
 		a.Age, a.Stale = 4*time.Second, true
 		w.Answer(a)
-	}, []Invariant{Honest}},
+	}, []Invariant{AnswersShowAge}},
 	{"an answer has no root", func(w *Witness) {
 		a := good("x", 8, true)
 		a.Root = nil
 		w.Answer(a)
-	}, []Invariant{Honest}},
+	}, []Invariant{AnswersShowAge}},
 	{"two roots at one size", func(w *Witness) {
 		w.Answer(good("x", 8, true))
 		w.Status(Status{Node: "n2", Life: "n2/1", Size: 8, Root: bytes.Repeat([]byte{1}, 32)})

@@ -35,7 +35,7 @@ var checkDays = []int{0, 4, 8, 22, 46, 58, 104}
 
 func answerWith(a risk.ComplaintAct) risk.ComplaintAnswer { return risk.ComplaintAnswer{Act: a} }
 
-var confirmAnswer = risk.ComplaintAnswer{Act: risk.Confirm, Basis: risk.FactsChecked}
+var confirmAnswer = risk.ComplaintAnswer{Act: risk.ConfirmListing, Basis: risk.FactsChecked}
 
 const leavingReporterCase = "a reporter leaves, and the hub does nothing"
 
@@ -226,7 +226,7 @@ func (w *longRun) complain(disputed ...disputedMerchant) (refused int) {
 				continue
 			}
 			// Discard the complainant's secret receipt, and keep only the complaint id derived from it.
-			_, complaint := client.NewReceipt()
+			_, complaint := client.NewComplaintReceipt()
 			w.complaints[m.name] = append(w.complaints[m.name], complaint)
 			// Words is the text of the complaint, which is empty here.
 			complaints = append(complaints, client.PreparedComplaint{Filing: risk.Filing{Listing: id, Complaint: complaint, Ground: risk.WrongFacts}, Words: risk.NewBody(nil)})
@@ -338,7 +338,7 @@ func TestComplaintsOverMonths(t *testing.T) {
 			for i := range 20 {
 				confirmed = append(confirmed, w.listings[fmt.Sprint("bad ", i)]...)
 			}
-			return client.SendFinding(ctx, a, risk.FoundRight, confirmed...)
+			return client.SendFinding(ctx, a, risk.FoundCorrect, confirmed...)
 		})
 		for _, day := range checkDays {
 			if w.down = ""; day == 8 {
@@ -412,9 +412,9 @@ func (w *longRun) runEvents() {
 		}
 	case 46:
 		from := w.begin.AddDate(0, 0, 48).UnixMilli()
-		sendAsHub(&risk.SetHolidays{Periods: []risk.ClosedPeriod{{From: from, To: from + (7 * 24 * time.Hour).Milliseconds()}}})
+		sendAsHub(&risk.SetHolidays{Periods: []risk.Holiday{{From: from, To: from + (7 * 24 * time.Hour).Milliseconds()}}})
 	case 58:
-		sendAsHub(&risk.Advance{Reporter: w.reporter("member-2"), To: risk.StageSuspended})
+		sendAsHub(&risk.ChangeStage{Reporter: w.reporter("member-2"), To: risk.StageSuspended})
 		if c := w.complaint(leavingReporterCase); c.State != "referred" || c.WaitsFor != "hub" {
 			w.Errorf("after the reporter left: got state %s, waiting for %s; want referred, waiting for hub", c.State, c.WaitsFor)
 		}

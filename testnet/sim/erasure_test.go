@@ -223,7 +223,7 @@ func TestSealedTextsAreErasedFromFilesAndBackups(t *testing.T) {
 // decrypt.
 func (w *longRun) fileSealedComplaint(name string) (id risk.ID, ciphertext []byte) {
 	w.Helper()
-	_, id = client.NewReceipt()
+	_, id = client.NewComplaintReceipt()
 	w.runAs("member-2", func(ctx context.Context, c *client.Client, a *client.Author) (*apiv1.Receipt, error) {
 		keys, reporters, err := c.SealingKeys(ctx, w.listings[name][0])
 		if err != nil {

@@ -63,7 +63,7 @@ func (w *World) machineEvent(verb string, rest []string) error {
 	case verb == "pause" || verb == "resume":
 		if m.life != nil {
 			m.clock.freeze(verb == "pause")
-			w.Switch.Dark(m.Name, verb == "pause")
+			w.Switch.SetUnresponsive(m.Name, verb == "pause")
 		}
 	case verb == "skew":
 		offset, err := time.ParseDuration(rest[1])
@@ -85,7 +85,7 @@ func (w *World) heal() {
 			continue
 		}
 		m.clock.freeze(false)
-		w.Switch.Dark(m.Name, false)
+		w.Switch.SetUnresponsive(m.Name, false)
 	}
 }
 

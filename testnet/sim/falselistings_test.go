@@ -47,7 +47,7 @@ func TestRepeatedFalseListingsLoseTheirEffect(t *testing.T) {
 	}{
 		{"member-1", endByUndo, 2},
 		{"member-2", endByLift(risk.LiftWithdrawn), 6}, // withdrawals can be legitimate
-		{"member-3", endByLift(risk.LiftError), 2},
+		{"member-3", endByLift(risk.LiftWrongReport), 2},
 	}
 	synctest.Test(t, func(t *testing.T) {
 		w, end := newLongRun(t, dir, "hub", "member-1", "member-2", "member-3", "member-4")

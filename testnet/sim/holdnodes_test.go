@@ -76,7 +76,7 @@ func (network *redundantNetwork) testTwoAnswers() {
 // One of the acquirer's nodes accepts connections but never answers. This may delay the first
 // request, but not later requests.
 func (network *redundantNetwork) testHangingNode() {
-	network.Switch.Dark(network.acquirers[0].Name, true)
+	network.Switch.SetUnresponsive(network.acquirers[0].Name, true)
 	network.wantHoldState(network.acquirers[1], network.askHold("A-4", 500_00), "asked")
 	time.Sleep(6 * time.Second) // let the wallet detect the hanging node
 	id, start := network.askHold("A-5", 500_00), time.Now()
@@ -84,7 +84,7 @@ func (network *redundantNetwork) testHangingNode() {
 	if elapsed := time.Since(start); elapsed > time.Second {
 		network.Errorf("the second request took %s", elapsed)
 	}
-	network.Switch.Dark(network.acquirers[0].Name, false)
+	network.Switch.SetUnresponsive(network.acquirers[0].Name, false)
 }
 
 // Connections break at random, so some messages arrive but their receipts are lost. No message may
@@ -169,7 +169,7 @@ func (network *redundantNetwork) testLostNode() {
 
 // A suspended institution cannot ask for holds.
 func (network *redundantNetwork) testSuspendedInstitution() {
-	network.runAsHub(&risk.Advance{Reporter: network.reporter("member-1"), To: risk.StageSuspended})
+	network.runAsHub(&risk.ChangeStage{Reporter: network.reporter("member-1"), To: risk.StageSuspended})
 	if err := network.await(time.Minute, func() error {
 		err := network.runAt(network.wallet, func(ctx context.Context, c *client.Client) error {
 			_, err := c.AskHold(ctx, &apiv1.AskHoldRequest{Partner: "member-2", Order: "A-9", Amount: 1, Currency: "CNY", Code: 12})

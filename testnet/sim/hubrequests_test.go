@@ -92,12 +92,12 @@ func TestHubNodesShareReceivedRequests(t *testing.T) {
 		network.deleteAndAwaitRequests(second, "")
 
 		// A hanging node of an uninvolved institution must cause no delay.
-		network.Switch.Dark(network.machines[4].Name, true)
+		network.Switch.SetUnresponsive(network.machines[4].Name, true)
 		start := time.Now()
 		if network.sendToHub(members[0], "three"); time.Since(start) > time.Second {
 			t.Errorf("the request took %s", time.Since(start))
 		}
-		network.Switch.Dark(network.machines[4].Name, false)
+		network.Switch.SetUnresponsive(network.machines[4].Name, false)
 		network.deleteAndAwaitRequests(first, "three")
 		network.deleteAndAwaitRequests(second, "three")
 	})

@@ -166,7 +166,7 @@ func (m *machine) crash(power bool) error {
 	l.dead.Store(true)
 	err := errors.Join(os.RemoveAll(m.crashDir()), copyTree(m.Dir, m.crashDir()))
 	if power {
-		m.net.Dark(m.Name, true)
+		m.net.SetUnresponsive(m.Name, true)
 		name, bad := filepath.Rel(m.Dir, m.state)
 		err = errors.Join(err, bad, replaceTree(filepath.Join(m.crashDir(), name), m.syncedDir()))
 	}
@@ -187,7 +187,7 @@ func (m *machine) restart() error {
 	}
 	m.clock.freeze(false)
 	m.net.Reset(m.Name)
-	m.net.Dark(m.Name, false)
+	m.net.SetUnresponsive(m.Name, false)
 	return m.start()
 }
 

@@ -72,8 +72,8 @@ func (s *Switch) Set(from, to string, change func(*Faults)) {
 	}
 }
 
-// Dark makes a host hang, or go on.
-func (s *Switch) Dark(name string, dark bool) {
+// SetUnresponsive makes a host hang, or go on.
+func (s *Switch) SetUnresponsive(name string, dark bool) {
 	s.mu.Lock()
 	s.host(name).dark = dark
 	touching := s.touching(name)

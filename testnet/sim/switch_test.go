@@ -127,7 +127,7 @@ func TestADarkHostSaysGoodbyeToNobody(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := NewSwitch(1)
 		a, b := wire(t, s)
-		s.Dark("b", true)
+		s.SetUnresponsive("b", true)
 		b.Close()
 		_ = a.SetReadDeadline(time.Now().Add(time.Hour))
 		if _, err := a.Read(make([]byte, 1)); !errors.Is(err, os.ErrDeadlineExceeded) {

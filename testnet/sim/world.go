@@ -107,7 +107,7 @@ func (w *World) stop() error {
 	for _, m := range w.machines {
 		m.clock.freeze(false)
 		w.Switch.Reset(m.Name)
-		w.Switch.Dark(m.Name, false)
+		w.Switch.SetUnresponsive(m.Name, false)
 		if m.life != nil {
 			m.life.stop()
 		}
