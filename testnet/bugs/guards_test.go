@@ -203,7 +203,7 @@ var guards = map[string]bug{
 	"a monitor's alarm takes two other clocks": {"audit/watch.go",
 		"return others >= 2", "return others >= 1", "audit", "TestOneClockAhead"},
 	"evidence is small in a large network": {"audit/chain.go",
-		"if all.heard[r.PutNode] {", "if true {", "audit", "TestEvidenceIsSmall"},
+		"if all.heard[r.NodeRecord] {", "if true {", "audit", "TestEvidenceIsSmall"},
 	"a new record launders nothing": {"audit/chain.go",
 		"return r.Node == p.Node && r.LogKey == p.LogKey && r.Institution == p.Institution", "return r.Node == p.Node", "audit", "TestNewNodeRecordDoesNotHideEvidence"},
 	"a leaf is held to the root before it is applied": {"audit/replica.go",
