@@ -17,7 +17,7 @@ func (r *Replica) addBodies(ctx context.Context, first uint64, batch []store.Rep
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	var wait sync.WaitGroup
-	slots := make(chan struct{}, ahead)
+	slots := make(chan struct{}, maxParallelFetches)
 	for i := range batch {
 		if !hasItems(batch[i].Leaf) {
 			continue

@@ -12,8 +12,8 @@ import (
 )
 
 // maxStride is the maximum number of leaves (ledger entries) that [Log.ReadBackwards] fetches in
-// one step. ahead is the number of bundles that are fetched concurrently.
-const maxStride = ahead * ledger.TileWidth
+// one step. A node serves leaves in bundles of [ledger.TileWidth].
+const maxStride = maxParallelFetches * ledger.TileWidth
 
 // Span is a range of leaves.
 type Span struct {
@@ -21,8 +21,8 @@ type Span struct {
 }
 
 // ReadBackwards reads a span of the ledger from newest to oldest, and returns a line for each leaf that
-// matches the filter. It stops after limit lines or maxLeaves leaves. The result rest is the unread
-// part of the span.
+// matches the filter. It stops after limit lines or maxLeaves leaves. It also returns the part of
+// the span that it has not read.
 func (l *Log) ReadBackwards(ctx context.Context, signed *SignedCheckpoint, span Span, filter Filter, limit, maxLeaves int) (lines []*Line, rest Span, err error) {
 	rest = Span{span.From, min(span.Until, signed.Size)}
 	lowest := rest.Until - min(rest.Until, uint64(maxLeaves))

@@ -30,16 +30,18 @@ func (e *ChangedError) Error() string {
 		e.Before, filepath.Join(e.dir, keptCheckpoint), filepath.Join(e.dir, keptContradiction))
 }
 
-// ShorterError means that a node reports fewer leaves than an earlier audit verified.
+// ShorterError means that a node reports fewer leaves than an earlier audit verified. Size is the
+// node's number of leaves, and Before is the number that the audit verified.
 type ShorterError struct{ Size, Before uint64 }
 
 func (e *ShorterError) Error() string {
 	return fmt.Sprintf("the node shows %d leaves, and %d were verified before; if it does not catch up, its history was changed", e.Size, e.Before)
 }
 
-// extend is like [Replica.Extend] for a signed checkpoint. If the replica is kept for the next
-// audit, extend also saves the checkpoint and an inclusion proof for the last leaf. They serve as
-// evidence if the node later changes its history.
+// extend is like [Replica.Extend] for a signed checkpoint. A replica that is kept for the next
+// audit may store only the state, without the leaves. In that case extend also saves
+// an inclusion proof for the last leaf. With the saved checkpoint, it is evidence if the node
+// later changes its history.
 func (r *Replica) extend(ctx context.Context, signed *SignedCheckpoint, size uint64) error {
 	if err := r.saveCheckpoint(signed); err != nil {
 		return err
@@ -177,7 +179,7 @@ func (r *Replica) findContradictions(ctx context.Context, nodes Nodes, reports [
 	m := &Monitor{Log: r.log, Network: r.options.Network, Nodes: nodes, replica: r, last: r.signed, reported: map[string]bool{}}
 	for _, n := range allNodes {
 		if slices.ContainsFunc(reports, func(report NodeReport) bool { return report.Name == n.Name && report.Err != nil && !report.Wrong }) {
-			continue
+			continue // the node's records were unreadable, not wrong
 		}
 		_ = m.compareWithTimeout(ctx, n) // a node that does not answer is not accused
 	}

@@ -12,10 +12,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-const bigOrigin = "big.example/ledger"
+const paperLedgerName = "big.example/ledger"
 
-// testCourt is a network on paper: its hub's commands, and the keys of its nodes.
-type testCourt struct {
+// paperNetwork is a network on paper: its hub's commands, and the keys of its nodes.
+type paperNetwork struct {
 	t     testing.TB
 	id    risk.Hash
 	hub   risk.ID
@@ -24,11 +24,11 @@ type testCourt struct {
 	chain chain
 }
 
-// newTestCourt has so many institutions with a node each, and a hub that has changed
+// newPaperNetwork has so many institutions with a node each, and a hub that has changed
 // its keys often.
-func newTestCourt(t testing.TB, nodes int) *testCourt {
-	c := &testCourt{t: t, hub: risk.ID{1}, key: keyOf(0)}
-	c.applyOrder(&risk.FoundNetwork{Name: "big", Origin: bigOrigin, Protocol: 2, Threshold: 1, HubKeys: []risk.PublicKey{publicOf(c.key)}})
+func newPaperNetwork(t testing.TB, nodes int) *paperNetwork {
+	c := &paperNetwork{t: t, hub: risk.ID{1}, key: keyOf(0)}
+	c.applyOrder(&risk.FoundNetwork{Name: "big", Origin: paperLedgerName, Protocol: 2, Threshold: 1, HubKeys: []risk.PublicKey{publicOf(c.key)}})
 	for i := range 20 {
 		c.applyOrder(&risk.AddKey{Reporter: c.hub, Key: publicOf(keyOf(100 + i))})
 	}
@@ -50,13 +50,13 @@ func publicOf(key ed25519.PrivateKey) risk.PublicKey {
 	return risk.PublicKey{Algorithm: risk.Ed25519, Bytes: [32]byte(key.Public().(ed25519.PublicKey))}
 }
 
-func (c *testCourt) record(i int) *risk.NodeRecord {
+func (c *paperNetwork) record(i int) *risk.NodeRecord {
 	return &risk.NodeRecord{Node: risk.ID{2, byte(i)}, Name: fmt.Sprintf("node-%d", i), Institution: fmt.Sprintf("bank-%d", i),
 		Raft: "192.0.2.1:7001", API: "192.0.2.1:7002", HTTP: "192.0.2.1:7003", Suffrage: risk.Voter, LogKey: publicOf(c.nodes[i])}
 }
 
 // applyOrder has the hub sign a command.
-func (c *testCourt) applyOrder(params risk.Params) {
+func (c *paperNetwork) applyOrder(params risk.Params) {
 	c.t.Helper()
 	command := &risk.Command{Network: c.id, Author: c.hub, Time: 1, NotAfter: 2, Params: params,
 		Signers: []risk.Signer{{Reporter: c.hub, Key: publicOf(c.key).ID(), Algorithm: risk.Ed25519}}}
@@ -70,9 +70,9 @@ func (c *testCourt) applyOrder(params risk.Params) {
 	c.chain.take(command, SignedHeader{signed.Header, signed.Signatures})
 }
 
-func (c *testCourt) signer(i int) ledger.Signer {
+func (c *paperNetwork) signer(i int) ledger.Signer {
 	c.t.Helper()
-	s, err := ledger.NewSigner(bigOrigin, c.nodes[i])
+	s, err := ledger.NewSigner(paperLedgerName, c.nodes[i])
 	if err != nil {
 		c.t.Fatal(err)
 	}
@@ -80,7 +80,7 @@ func (c *testCourt) signer(i int) ledger.Signer {
 }
 
 // wantFinding completes evidence and holds it to what a third party sees.
-func (c *testCourt) wantFinding(e *Evidence, accused ...string) {
+func (c *paperNetwork) wantFinding(e *Evidence, accused ...string) {
 	c.t.Helper()
 	if err := c.chain.complete(e, c.id, nil); err != nil {
 		c.t.Fatal(err)
@@ -99,16 +99,16 @@ func (c *testCourt) wantFinding(e *Evidence, accused ...string) {
 }
 
 // brokenPromise is a promise of the first node that two others deny.
-func (c *testCourt) brokenPromise() *Evidence {
+func (c *paperNetwork) brokenPromise() *Evidence {
 	c.t.Helper()
-	promise := ledger.Promise{Origin: bigOrigin, Command: ledger.Hash{7}, At: 1_000, By: 31_000, NotAfter: 900_000}
+	promise := ledger.Promise{Origin: paperLedgerName, Command: ledger.Hash{7}, At: 1_000, By: 31_000, NotAfter: 900_000}
 	note, err := ledger.SignPromise(promise, c.signer(0))
 	if err != nil {
 		c.t.Fatal(err)
 	}
 	e := &Evidence{Kind: BrokenPromise, Promise: string(note)}
 	for i := 1; i <= 2; i++ {
-		absence, err := ledger.SignAbsence(ledger.Absence{Origin: bigOrigin, Command: promise.Command, Promise: promise.Hash(), Time: 60_000, Size: 9}, c.signer(i))
+		absence, err := ledger.SignAbsence(ledger.Absence{Origin: paperLedgerName, Command: promise.Command, Promise: promise.Hash(), Time: 60_000, Size: 9}, c.signer(i))
 		if err != nil {
 			c.t.Fatal(err)
 		}
@@ -119,7 +119,7 @@ func (c *testCourt) brokenPromise() *Evidence {
 
 // backdatedHead is a leaf of the first node that is stamped at a minute, behind a
 // checkpoint that others cosigned at these times.
-func (c *testCourt) backdatedHead(cosigned map[int]time.Time) *Evidence {
+func (c *paperNetwork) backdatedHead(cosigned map[int]time.Time) *Evidence {
 	c.t.Helper()
 	command := &risk.Command{Network: c.id, Author: c.hub, Time: 1, NotAfter: 2, Params: &risk.RemoveNode{}, Signers: []risk.Signer{{Reporter: c.hub, Algorithm: risk.Ed25519}}}
 	header, err := command.Encode()
@@ -129,9 +129,9 @@ func (c *testCourt) backdatedHead(cosigned map[int]time.Time) *Evidence {
 	leaf := (&risk.Leaf{Header: header, Signatures: [][]byte{make([]byte, 64)}, At: 60_000, Proposer: c.record(0).Node}).Encode()
 	var edge ledger.Edge
 	edge.Append(nil, ledger.Hash{1})
-	before := ledger.Checkpoint{Origin: bigOrigin, Size: 1, Root: edge.Root()}
+	before := ledger.Checkpoint{Origin: paperLedgerName, Size: 1, Root: edge.Root()}
 	edge.Append(nil, ledger.LeafHash(leaf))
-	after := ledger.Checkpoint{Origin: bigOrigin, Size: 2, Root: edge.Root()}
+	after := ledger.Checkpoint{Origin: paperLedgerName, Size: 2, Root: edge.Root()}
 	heads := make([]string, 2)
 	for i, head := range []ledger.Checkpoint{before, after} {
 		note, err := ledger.SignCheckpoint(head, c.signer(1))
@@ -139,7 +139,7 @@ func (c *testCourt) backdatedHead(cosigned map[int]time.Time) *Evidence {
 			c.t.Fatal(err)
 		}
 		for by, at := range cosigned {
-			cosigner, err := ledger.NewCosigner(cosignerName(bigOrigin, c.record(by)), c.nodes[by])
+			cosigner, err := ledger.NewCosigner(cosignerName(paperLedgerName, c.record(by)), c.nodes[by])
 			if err != nil {
 				c.t.Fatal(err)
 			}
@@ -158,7 +158,7 @@ func (c *testCourt) backdatedHead(cosigned map[int]time.Time) *Evidence {
 // Nodes with an older program name every other node in their checkpoints.
 func TestEvidenceIsSmallInALargeNetwork(t *testing.T) {
 	for _, nodes := range []int{60, 250} {
-		c := newTestCourt(t, nodes)
+		c := newPaperNetwork(t, nodes)
 		c.wantFinding(c.brokenPromise(), "node-0")
 		all := map[int]time.Time{}
 		for i := range c.nodes {
@@ -170,7 +170,7 @@ func TestEvidenceIsSmallInALargeNetwork(t *testing.T) {
 
 // What a node has signed it has signed, whatever its record says today.
 func TestNewNodeRecordDoesNotHideEvidence(t *testing.T) {
-	c := newTestCourt(t, 3)
+	c := newPaperNetwork(t, 3)
 	e := c.brokenPromise()
 	c.nodes[0] = keyOf(300)
 	c.applyOrder(c.record(0))
@@ -190,7 +190,7 @@ func TestBackdatingTakesTwoOtherInstitutions(t *testing.T) {
 		"two nodes of one other bank": {1: late, 3: late},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := newTestCourt(t, 3)
+			c := newPaperNetwork(t, 3)
 			c.nodes = append(c.nodes, keyOf(400))
 			second := c.record(3)
 			second.Institution = "bank-1"

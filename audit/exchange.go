@@ -60,9 +60,9 @@ func NewMessageReader(profile *client.Profile) MessageReader {
 	}
 }
 
-// ReadBothSides reads both sides of an institution's conversations. It starts with the node at address.
-// It then reads all nodes of the institutions that occur in that node's messages, because any one
-// node may lack some messages.
+// ReadBothSides reads both sides of an institution's conversations. It uses s as the directory of
+// all nodes, and starts with the node at address. It then reads all nodes of the institutions that
+// occur in that node's messages, because any one node may lack some messages.
 //
 // It returns an error if the first node fails or ctx is done. Errors from other nodes are recorded
 // in [NodeMessages.Error].
@@ -151,9 +151,9 @@ func (e *Exchange) answeredInstitutions() map[string]bool {
 	return answered
 }
 
-// unreadInstitutions returns the institutions with at least one node that could not be read. Such a
+// institutionsWithFailedNode returns the institutions with at least one node that could not be read. Such a
 // node may have messages that the other nodes lack.
-func (e *Exchange) unreadInstitutions() map[string]bool {
+func (e *Exchange) institutionsWithFailedNode() map[string]bool {
 	unread := map[string]bool{}
 	for _, r := range e.Readings {
 		unread[r.Institution] = unread[r.Institution] || r.Error != ""
@@ -197,7 +197,7 @@ func (e *Exchange) findMissing() (messages map[ledger.Hash]bool, lackingInstitut
 	answered := e.answeredInstitutions()
 	messages, lackingInstitutions = map[ledger.Hash]bool{}, map[string]bool{}
 	for hash, m := range states {
-		if institution := missingAt(m.PartnerMessage, m.received, m.heldBy, answered, e.unreadInstitutions()); institution != "" && m.From != m.To {
+		if institution := missingAt(m.PartnerMessage, m.received, m.heldBy, answered, e.institutionsWithFailedNode()); institution != "" && m.From != m.To {
 			messages[hash], lackingInstitutions[institution] = true, true
 		}
 	}

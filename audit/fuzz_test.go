@@ -10,10 +10,11 @@ import (
 	"github.com/risknet/risknet/ledger"
 )
 
-// FuzzEvidence mutates evidence that node-0, one of three nodes, signed contradictory data. Mutated
-// evidence must never accuse another node.
+// FuzzEvidence mutates evidence against node-0, one of three nodes. The evidence shows that the
+// node broke a signed promise to add a command to the ledger, or that it backdated an entry.
+// Mutated evidence must never accuse another node.
 func FuzzEvidence(f *testing.F) {
-	fixture := newTestCourt(f, 3)
+	fixture := newPaperNetwork(f, 3)
 	lateTime := time.UnixMilli(120_000)
 	for _, e := range []*Evidence{fixture.brokenPromise(), fixture.backdatedHead(map[int]time.Time{1: lateTime, 2: lateTime})} {
 		if err := fixture.chain.complete(e, fixture.id, nil); err != nil {
@@ -39,7 +40,7 @@ func FuzzEvidence(f *testing.F) {
 // FuzzProof mutates ledger proofs. A proof that still verifies must not claim a leaf that is not in
 // the ledger, or a ledger that shrank.
 func FuzzProof(f *testing.F) {
-	fixture := newTestCourt(f, 3)
+	fixture := newPaperNetwork(f, 3)
 	first := fixture.backdatedHead(nil).Leaves[0].Data
 	leaves := [][]byte{first, append(bytes.Clone(first[:len(first)-1]), first[len(first)-1]^1)}
 	signer, key := fixture.signer(0), firstNodeVerifier(f, fixture)
@@ -47,7 +48,7 @@ func FuzzProof(f *testing.F) {
 	var notes [][]byte
 	for _, leaf := range leaves {
 		edge.Append(nil, ledger.LeafHash(leaf))
-		note, err := ledger.SignCheckpoint(ledger.Checkpoint{Origin: bigOrigin, Size: edge.Size(), Root: edge.Root()}, signer)
+		note, err := ledger.SignCheckpoint(ledger.Checkpoint{Origin: paperLedgerName, Size: edge.Size(), Root: edge.Root()}, signer)
 		if err != nil {
 			f.Fatal(err)
 		}
@@ -82,9 +83,9 @@ func FuzzProof(f *testing.F) {
 	})
 }
 
-func firstNodeVerifier(f *testing.F, fixture *testCourt) ledger.Verifier {
+func firstNodeVerifier(f *testing.F, fixture *paperNetwork) ledger.Verifier {
 	f.Helper()
-	text, err := ledger.VerifierKey(bigOrigin, fixture.record(0).LogKey.Bytes[:])
+	text, err := ledger.VerifierKey(paperLedgerName, fixture.record(0).LogKey.Bytes[:])
 	if err != nil {
 		f.Fatal(err)
 	}

@@ -45,11 +45,13 @@ type SavedStateError struct {
 
 func (e *SavedStateError) Error() string { return fmt.Sprintf("%s %s", e.Dir, e.Reason) }
 
-// isStateOnly reports whether the replica omits the leaves and stores only the state and the tree's
-// right edge.
+// isStateOnly reports whether the replica is saved in a directory (Options.Keep), but omits the
+// leaves and stores only the state and the tree's right edge.
 func (r *Replica) isStateOnly() bool { return r.options.Keep != "" && !r.options.Ledger }
 
-// openKept opens the replica of an earlier audit, or creates one.
+// openKept opens the replica of an earlier audit in the directory o.Keep, or creates a replica
+// there. It refuses to store bodies. A body is the erasable part of a listing. The network may have
+// to destroy it later, and could not reach a copy in this directory.
 func openKept(log *Log, o Options) (r *Replica, err error) {
 	if o.Bodies {
 		return nil, errors.New("a replica with bodies cannot be kept, because the bodies may have to be destroyed")

@@ -30,7 +30,7 @@ func TestAuditResumesFromSavedState(t *testing.T) {
 	l.reportMany(700, 1)
 	first, err := l.verifyOnce(Options{Keep: keepDir})
 	l.must(err)
-	if first.Entries != 703 || first.Before != 0 {
+	if first.Entries != 703 || first.Before != 0 { // Before: leaves verified earlier
 		t.Errorf("first audit: got %d new and %d old leaves, want 703 and 0", first.Entries, first.Before)
 	}
 	for _, newLeaves := range []int{0, 1, 300} {
@@ -105,6 +105,8 @@ func TestAuditDetectsRewrittenHistory(t *testing.T) {
 	}
 }
 
+// The seal is a file with the hash of the saved state. If it is missing, the audit verifies every
+// record instead, so an unchanged state still passes.
 func TestAuditDetectsTamperedState(t *testing.T) {
 	forgedKey := publicOf(keyOf(1))
 	changes := map[string]struct {
@@ -174,8 +176,8 @@ func addForgedKey(t *testing.T, keepDir string, key risk.PublicKey) {
 }
 
 func TestPrefetchIsLimitedForLargeBundles(t *testing.T) {
-	for _, c := range []struct{ bytes, wantBundles int64 }{{100 << 10, ahead}, {1 << 20, ahead}, {ledger.TileWidth * ledger.MaxEntry, 2}} {
-		if n := ahead / bundleWeight(c.bytes); n != c.wantBundles {
+	for _, c := range []struct{ bytes, wantBundles int64 }{{100 << 10, maxParallelFetches}, {1 << 20, maxParallelFetches}, {ledger.TileWidth * ledger.MaxEntry, 2}} {
+		if n := maxParallelFetches / bundleWeight(c.bytes); n != c.wantBundles {
 			t.Errorf("%d bundles of %d bytes are fetched at a time, want %d", n, c.bytes, c.wantBundles)
 		}
 	}

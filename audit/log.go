@@ -33,8 +33,8 @@ type Log struct {
 	tls      *tls.Config
 	profiled bool // the key comes from a profile's log_key
 
-	noBodies atomic.Bool // the node does not show bodies to this caller
-	words    *complaintDecrypter
+	noBodies  atomic.Bool // the node does not show bodies to this caller
+	decrypter *complaintDecrypter
 
 	mu    sync.Mutex
 	tiles map[ledger.Tile][]byte // hash tiles that were fetched
@@ -69,7 +69,7 @@ func newLog(address string, verifier ledger.Verifier, config *tls.Config) *Log {
 func (l *Log) SetTLSConfig(config *tls.Config) {
 	l.http.CloseIdleConnections()
 	l.tls = config
-	l.http.Transport = &http.Transport{TLSClientConfig: config.Clone(), MaxIdleConnsPerHost: ahead, ForceAttemptHTTP2: true,
+	l.http.Transport = &http.Transport{TLSClientConfig: config.Clone(), MaxIdleConnsPerHost: maxParallelFetches, ForceAttemptHTTP2: true,
 		TLSHandshakeTimeout: 10 * time.Second, ResponseHeaderTimeout: time.Minute, IdleConnTimeout: time.Minute,
 		HTTP2: &http.HTTP2Config{SendPingTimeout: 10 * time.Second, PingTimeout: 10 * time.Second}}
 }
@@ -77,7 +77,7 @@ func (l *Log) SetTLSConfig(config *tls.Config) {
 // Close ends idle connections.
 func (l *Log) Close() {
 	l.http.CloseIdleConnections()
-	l.words.close()
+	l.decrypter.close()
 }
 
 // Origin returns the name of the ledger.
@@ -201,11 +201,12 @@ func (l *Log) verifyLeaves(ctx context.Context, c ledger.Checkpoint, first uint6
 	return nil
 }
 
-// ahead is how many bundles of leaves are fetched at a time. aheadBytes limits their total size: a
-// bundle of the largest commands has 16 MiB, and one of small commands has 100 KiB.
+// maxParallelFetches is how many bundles of leaves are fetched at a time. maxPrefetchBytes limits
+// their total size: a bundle of the largest commands has 16 MiB, and one of small commands has 100
+// KiB.
 const (
-	ahead      = 8
-	aheadBytes = 48 << 20
+	maxParallelFetches = 8
+	maxPrefetchBytes   = 48 << 20
 )
 
 // bundle has 256 leaves, or fewer at the end of the tree.
@@ -213,19 +214,21 @@ type bundle struct {
 	first  uint64
 	leaves [][]byte
 	err    error
-	share  int64 // the part of ahead that it uses
+	share  int64 // the part of maxParallelFetches that it uses
 }
 
 // bundleWeight returns how many bundles a bundle of the given size counts as.
-func bundleWeight(bytes int64) int64 { return min(1+bytes*ahead/aheadBytes, ahead) }
+func bundleWeight(bytes int64) int64 {
+	return min(1+bytes*maxParallelFetches/maxPrefetchBytes, maxParallelFetches)
+}
 
 // Leaves visits, in order, the leaves from an index up to a size.
 func (l *Log) Leaves(ctx context.Context, from, size uint64, visit func(first uint64, leaves [][]byte) error) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	queue, room := make(chan chan bundle, ahead), semaphore.NewWeighted(ahead)
+	queue, room := make(chan chan bundle, maxParallelFetches), semaphore.NewWeighted(maxParallelFetches)
 	var share atomic.Int64 // of the last bundle; the next one has about the same size
-	share.Store(ahead)
+	share.Store(maxParallelFetches)
 	go func() {
 		defer close(queue)
 		for n := from / ledger.TileWidth; n*ledger.TileWidth < size; n++ {
@@ -265,7 +268,7 @@ func (l *Log) bundle(ctx context.Context, n, size uint64) bundle {
 	t := ledger.Tile{Level: ledger.Entries, Index: n, Width: int(min(ledger.TileWidth, size-first))}
 	data, err := l.get(ctx, t.Path(), ledger.TileWidth*(2+ledger.MaxEntry))
 	if err != nil {
-		return bundle{err: err, share: ahead}
+		return bundle{err: err, share: maxParallelFetches}
 	}
 	leaves, err := ledger.DecodeEntries(data, t.Width)
 	if err != nil {

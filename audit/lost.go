@@ -32,9 +32,9 @@ type lostEntry struct {
 	members        []risk.CaseMember // the listings reported together with it (its case)
 	hasChangedCase bool              // the case may have different members now
 
-	hasToken   bool        // true if the token or its mark is known
-	revision   risk.ItemID // the last revision after the check, or zero
-	commitment risk.Hash   // hash of that revision's body
+	hasTokenOrMark bool
+	revision       risk.ItemID // the last revision after the check, or zero
+	commitment     risk.Hash   // hash of that revision's body
 }
 
 // subjectKind is the kind and scope of a listing's identifier. Both are public in the ledger.
@@ -68,9 +68,9 @@ func (r *Replica) findLost(ctx context.Context, at int64) (*lostListings, error)
 	if err != nil {
 		return nil, err
 	}
-	if from := r.Head().Size; from < r.held.Size && len(lost.all) > 0 {
-		err := r.log.Leaves(ctx, from, r.held.Size, func(first uint64, leaves [][]byte) error {
-			if err := r.log.verifyLeaves(ctx, r.held, first, leaves); err != nil {
+	if from := r.Head().Size; from < r.verifiedCheckpoint.Size && len(lost.all) > 0 {
+		err := r.log.Leaves(ctx, from, r.verifiedCheckpoint.Size, func(first uint64, leaves [][]byte) error {
+			if err := r.log.verifyLeaves(ctx, r.verifiedCheckpoint, first, leaves); err != nil {
 				return err
 			}
 			return lost.readLeaves(first, leaves)
@@ -90,6 +90,7 @@ func findLostInStore(ctx context.Context, st *store.Store, at int64) (*lostListi
 	if err := st.VisitListingsWithoutBody(ctx, at, lost.addListing); err != nil {
 		return nil, err
 	}
+	// A protection is an allowlist entry. If its body is lost, it can change the answer too.
 	protections, err := st.ProtectionsWithoutBody(at)
 	for _, p := range protections {
 		lost.unidentified[subjectKind{p.Kind, p.Scope}]++
@@ -104,7 +105,7 @@ func (lost *lostListings) finish(ctx context.Context, readBodies func(ctx contex
 		return err
 	}
 	for _, l := range lost.all {
-		if !l.hasToken {
+		if !l.hasTokenOrMark {
 			lost.unidentified[l.subjectKind]++
 		}
 	}
@@ -129,7 +130,7 @@ func (lost *lostListings) addToken(l *lostEntry, body risk.Body) error {
 	if err != nil {
 		return err
 	}
-	l.hasToken = true
+	l.hasTokenOrMark = true
 	lost.tokens[content.Token] = append(lost.tokens[content.Token], l)
 	return nil
 }
@@ -192,10 +193,10 @@ func (lost *lostListings) recordDestroyed(target *lostEntry, outcome *risk.Outco
 }
 
 func (lost *lostListings) addMarks(l *lostEntry, marks []risk.Mark) {
-	if l.hasToken {
+	if l.hasTokenOrMark {
 		return
 	}
-	l.hasToken = true
+	l.hasTokenOrMark = true
 	reportSource := source{l.reporter, l.origin}
 	if reportSource.origin.Kind == risk.OriginOwn {
 		reportSource.origin.Ref = risk.ID{} // marks ignore the reference for this kind of origin
@@ -232,13 +233,13 @@ func (lost *lostListings) recordRevision(id risk.ListingID, revision risk.ItemID
 func (lost *lostListings) readRevisions(ctx context.Context, readBodies func(ctx context.Context, leaf uint64) ([]risk.Body, error)) error {
 	byLeaf := map[uint64][]*lostEntry{}
 	for _, l := range lost.all {
-		if !l.hasToken && l.revision != (risk.ItemID{}) {
+		if !l.hasTokenOrMark && l.revision != (risk.ItemID{}) {
 			byLeaf[l.revision.Leaf] = append(byLeaf[l.revision.Leaf], l)
 		}
 	}
 	var mu sync.Mutex
 	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(ahead)
+	group.SetLimit(maxParallelFetches)
 	for leaf, revised := range byLeaf {
 		group.Go(func() error {
 			bodies, err := readBodies(ctx, leaf)

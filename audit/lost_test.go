@@ -15,9 +15,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A repeated past check may depend on a listing whose body (its token and note) has since been
-// lost. Whatever caused the loss, the result must be reported as unknown. Checks of other payments
-// must still work.
+// An auditor can replay a check on an old state. The check may depend on a listing whose body has
+// since been lost. The body holds the listing's token and note. Whatever caused the loss, the
+// result must be reported as unknown. Checks of other payments must still work.
 func TestPastCheckReportsLostListings(t *testing.T) {
 	network := newTestNetwork(t, 2, 0)
 	const file = "merchant,phone,note\nacq/error,,a\nacq/erased,,a\nacq/revised,,a\nacq/current,,a\nacq/shop,13800138000,a\n"
@@ -59,7 +59,7 @@ func TestPastCheckReportsLostListings(t *testing.T) {
 
 	// Simulate a node with no bodies at all. Erasing a listing or lifting it as a false report
 	// leaves a hash of its token in the ledger, so those listings can still be identified. The
-	// other two merchant listings cannot, so they might concern any merchant.
+	// listings "revised" and "current" leave no hash, so they might concern any merchant.
 	stateWithoutBodies := network.newPastState(network.logWithoutBodies(func(body risk.ItemID) bool { return body.Leaf >= reportLeaf }), pastSize)
 	for _, check := range checks {
 		want := check.want
@@ -74,7 +74,7 @@ func TestPastCheckReportsLostListings(t *testing.T) {
 
 // logWithoutBodies returns a view of the ledger without the bodies for which isLost returns true.
 func (network *testNetwork) logWithoutBodies(isLost func(risk.ItemID) bool) *Log {
-	return network.through(func(path string, data []byte) []byte {
+	return network.rewritingLog(func(path string, data []byte) []byte {
 		text, ok := strings.CutPrefix(path, "/bodies/")
 		if !ok {
 			return data

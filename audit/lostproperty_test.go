@@ -42,7 +42,7 @@ func TestLostListingsAreAlwaysReported(t *testing.T) {
 		history := &randomLedger{T: r, Ledger: ledgertest.New(t), sent: map[uint64][]risk.Body{}}
 		history.Store = history.open(filepath.Join(dir, "original"))
 		defer history.Store.Close()
-		history.CreateNetwork([32]byte{1})
+		history.CreateNetwork([32]byte{1}) // creates the network
 		history.index = history.Store.Position().Index
 		for range rapid.IntRange(5, 40).Draw(r, "commands") {
 			history.applyRandom()
@@ -101,6 +101,7 @@ func (history *randomLedger) compareReplays(kind risk.Kind, token risk.Token, at
 
 // listingsInForce returns the encoded bodies of all listings of a token that are in force.
 func listingsInForce(st *store.Store, kind risk.Kind, token risk.Token, at int64) (map[risk.ListingID][]byte, error) {
+	// StandingAt returns the token's current listings, which include suspended ones.
 	listings, _, err := st.Reader().StandingAt(st.Version(), kind, token, at)
 	bodies := map[risk.ListingID][]byte{}
 	for i := range listings {
@@ -158,6 +159,7 @@ func (history *randomLedger) applyRandom() {
 	case 0:
 		history.At = history.At.Add(rapid.SampledFrom([]time.Duration{time.Minute, 24 * time.Hour, 8 * 24 * time.Hour, 200 * 24 * time.Hour}).Draw(history.T, "later"))
 	case 1, 2:
+		// LiftAlone ends one listing, but not the listings that were reported together with it.
 		reason := rapid.SampledFrom([]risk.LiftReason{risk.LiftWrongReport, risk.LiftWithdrawn, risk.LiftKeepingCase}).Draw(history.T, "reason")
 		body := risk.NewBody(nil)
 		history.execute(member, &risk.Listings{}, []risk.Item{{Op: risk.ItemLift, Target: id, Reason: reason, Commitment: body.Commit()}}, []risk.Body{body})

@@ -17,22 +17,23 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// keptMonitor is the subdirectory of the audit directory that belongs to the monitor, which audits
-// continuously. keptMemory is the file there that holds a checksum and the [savedState].
-const keptMonitor, keptMemory = "monitor", "memory"
+// monitorDirName is the subdirectory of the audit directory that belongs to the monitor, which
+// audits continuously. monitorStateFile is the file there that holds a checksum and the
+// [savedState].
+const monitorDirName, monitorStateFile = "monitor", "memory"
 
 // saveInterval is the number of ledger entries (leaves) between two saves. After a crash, the
 // monitor rereads at most this many leaves from its own disk.
 const saveInterval = 1 << 17
 
 // savedState is the data that the monitor has collected from the leaves, apart from its replica of
-// the store.
+// the store. A sighting is the latest time at which an institution cosigned a checkpoint.
 type savedState struct {
 	Size          uint64          `json:"size"` // number of leaves covered
 	Reporter      string          `json:"reporter,omitempty"`
 	Keys          []SignedHeader  `json:"keys"`
 	Records       []savedNode     `json:"records"`
-	Replaced      bool            `json:"replaced,omitempty"`
+	Replaced      bool            `json:"replaced,omitempty"`  // the nodes have replaced the hub's keys
 	OwnCommands   []byte          `json:"mine,omitempty"`      // hash and leaf index of each command by Reporter
 	Sightings     []savedSighting `json:"seen,omitempty"`      // each institution's latest cosignature
 	SightingsSize uint64          `json:"seen_size,omitempty"` // size of the cosigned checkpoint
@@ -41,7 +42,7 @@ type savedState struct {
 
 type savedNode struct {
 	SignedHeader
-	Later bool `json:"later,omitempty"`
+	Later bool `json:"later,omitempty"` // added after the hub's keys were replaced
 }
 
 type savedSighting struct {
@@ -53,13 +54,13 @@ type savedSighting struct {
 // index.
 const ownCommandBytes = len(risk.Hash{}) + 8
 
-// saveState writes the monitor's state to disk. It does nothing unless the monitor has a persistent
-// directory.
+// saveState writes the monitor's state to disk. It does nothing unless m.Keep names a directory for
+// the state.
 func (m *Monitor) saveState() error {
 	if m.Keep == "" || m.replica == nil {
 		return nil
 	}
-	saved := savedState{Size: m.Size(), Reporter: m.Reporter.String(), Keys: m.chain.keys, Replaced: m.chain.replaced, SightingsSize: m.stamps.size, SightingsNote: m.stamps.note}
+	saved := savedState{Size: m.Size(), Reporter: m.Reporter.String(), Keys: m.chain.keys, Replaced: m.chain.replaced, SightingsSize: m.sightings.size, SightingsNote: m.sightings.note}
 	for _, r := range m.chain.records {
 		saved.Records = append(saved.Records, savedNode{r.signed, r.later})
 	}
@@ -67,7 +68,7 @@ func (m *Monitor) saveState() error {
 	for id, index := range m.ownCommands {
 		saved.OwnCommands = binary.BigEndian.AppendUint64(append(saved.OwnCommands, id[:]...), index)
 	}
-	for _, s := range m.stamps.seen {
+	for _, s := range m.sightings.seen {
 		saved.Sightings = append(saved.Sightings, savedSighting{s.institution, s.at})
 	}
 	data, err := json.Marshal(saved)
@@ -75,7 +76,7 @@ func (m *Monitor) saveState() error {
 		return err
 	}
 	sum := sha256.Sum256(data)
-	if err = durable.ReplaceFile(filepath.Join(m.replica.dir, keptMemory), append([]byte(hex.EncodeToString(sum[:])+"\n"), data...)); err == nil {
+	if err = durable.ReplaceFile(filepath.Join(m.replica.dir, monitorStateFile), append([]byte(hex.EncodeToString(sum[:])+"\n"), data...)); err == nil {
 		m.savedSize = saved.Size
 	}
 	return err
@@ -88,12 +89,12 @@ func (m *Monitor) restoreState() error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	data, err := os.ReadFile(filepath.Join(m.replica.dir, keptMemory))
+	data, err := os.ReadFile(filepath.Join(m.replica.dir, monitorStateFile))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	if !m.decodeState(data) {
-		m.savedSize, m.chain, m.stamps, m.ownCommands = 0, chain{}, stamps{}, map[risk.Hash]uint64{}
+		m.savedSize, m.chain, m.sightings, m.ownCommands = 0, chain{}, sightingLog{}, map[risk.Hash]uint64{}
 	}
 	for index := m.savedSize; index < m.Size(); index++ {
 		leaf, err := m.replica.store.Leaf(index)
@@ -136,9 +137,9 @@ func (m *Monitor) decodeState(data []byte) bool {
 	for rest := saved.OwnCommands; len(rest) > 0; rest = rest[ownCommandBytes:] {
 		m.ownCommands[risk.Hash(rest)] = binary.BigEndian.Uint64(rest[len(risk.Hash{}):])
 	}
-	m.stamps = stamps{size: saved.SightingsSize, note: saved.SightingsNote}
+	m.sightings = sightingLog{size: saved.SightingsSize, note: saved.SightingsNote}
 	for _, s := range saved.Sightings {
-		m.stamps.seen = append(m.stamps.seen, sighting{s.Institution, s.At})
+		m.sightings.seen = append(m.sightings.seen, sighting{s.Institution, s.At})
 	}
 	m.savedSize = saved.Size
 	return true

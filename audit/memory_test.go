@@ -39,9 +39,9 @@ func TestMonitorContinuesAfterRestart(t *testing.T) {
 		change func()
 	}{
 		{"the saved state is intact", func() {}},
-		{"the saved state is missing", func() { removeFile(t, filepath.Join(keepDir, keptMonitor, keptMemory)) }},
+		{"the saved state is missing", func() { removeFile(t, filepath.Join(keepDir, monitorDirName, monitorStateFile)) }},
 		{"the saved state is damaged", func() {
-			l.must(os.WriteFile(filepath.Join(keepDir, keptMonitor, keptMemory), []byte("00\n{}"), 0o600))
+			l.must(os.WriteFile(filepath.Join(keepDir, monitorDirName, monitorStateFile), []byte("00\n{}"), 0o600))
 		}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -50,6 +50,7 @@ func TestMonitorContinuesAfterRestart(t *testing.T) {
 			l.reportMany(10, 1)
 			clear(l.requestCounts)
 			next, alarms := l.pollOnce(l.log(), keepDir)
+			// Each request for "entries" fetches one bundle of up to 256 leaves.
 			if len(alarms) > 0 || l.requestCounts["entries"] > 1 {
 				t.Errorf("for 10 new leaves, the monitor requested %d bundles: %v", l.requestCounts["entries"], alarms)
 			}
@@ -73,8 +74,8 @@ func TestRestartedMonitorFindsChangedHistory(t *testing.T) {
 			if _, alarms := l.pollOnce(l.log(), keepDir); len(alarms) > 0 {
 				t.Fatal(alarms)
 			}
-			other := newTestLedger(t) // another ledger of the same network and node
-			other.subject = 1 << 20
+			other := newTestLedger(t)    // another ledger of the same network and node
+			other.tokenCounter = 1 << 20 // so that the two ledgers differ
 			other.reportMany(c.leaves, 1)
 			_, alarms := other.pollOnce(other.log(), keepDir)
 			if len(alarms) != 1 {
@@ -97,7 +98,7 @@ func TestRunningMonitorFindsChangedHistory(t *testing.T) {
 	_, err := m.Poll(t.Context())
 	l.must(err)
 	other := newTestLedger(t)
-	other.subject = 1 << 20
+	other.tokenCounter = 1 << 20
 	other.reportMany(900, 1)
 	l.store, other.store = other.store, l.store
 	alarms, _ := m.Poll(t.Context())
@@ -118,7 +119,7 @@ func TestAuditProvesChangedHistory(t *testing.T) {
 			_, err := l.verifyOnce(Options{Keep: keepDir})
 			l.must(err)
 			other := newTestLedger(t)
-			other.subject = 1 << 20
+			other.tokenCounter = 1 << 20
 			other.reportMany(c.leaves, 1)
 			s := &Session{Log: other.log(), Network: l.id}
 			result, err := s.Verify(t.Context(), Verification{Options: Options{Keep: keepDir}, Evidence: true})

@@ -17,7 +17,7 @@ import (
 )
 
 // AuditedMessage is a message between two institutions, with the results of verifying its signature
-// and receipt.
+// and receipt. Despite the name, the message is valid only if Err is nil.
 type AuditedMessage struct {
 	partner.Message
 	Hash       [sha256.Size]byte
@@ -77,7 +77,7 @@ type Correspondence struct {
 	Hold     *partner.HoldState    // nil for a warning, or if the request is missing
 	Warning  *partner.WarningState // nil for a hold, or if the first message is missing
 	Messages []AuditedMessage      // begins with the request or warning, if it was found
-	NotAsked []string              // institutions with no reachable node
+	NotAsked []string              // institutions none of whose nodes answered
 }
 
 // HasOpeningMessage reports whether the opening request or warning was found, rather than only
@@ -181,7 +181,7 @@ func newCorrespondence(threadID string, thread []*messageCopies, e *Exchange) *C
 	deleted := c.mayBeDeleted(first.AtMs, e.AtMs+risk.MaxAheadMillis)
 	for _, copies := range thread {
 		if !deleted {
-			copies.MissingAt = missingAt(copies.PartnerMessage, !copies.Received.IsZero(), copies.heldBy, answered, e.unreadInstitutions())
+			copies.MissingAt = missingAt(copies.PartnerMessage, !copies.Received.IsZero(), copies.heldBy, answered, e.institutionsWithFailedNode())
 		}
 		c.Messages = append(c.Messages, copies.AuditedMessage)
 	}
@@ -201,14 +201,15 @@ func (c *Correspondence) mayBeDeleted(startedAt, now int64) bool {
 }
 
 // missingAt returns the institution that should have a message but does not, or "". The receiver is
-// expected to have it only if there is a receipt.
-func missingAt(m *apiv1.PartnerMessage, received bool, heldBy, answered, unreadInstitutions map[string]bool) string {
+// expected to have it only if there is a receipt. An institution is not blamed if one of its nodes
+// failed, because that node may have the message.
+func missingAt(m *apiv1.PartnerMessage, received bool, heldBy, answered, institutionsWithFailedNode map[string]bool) string {
 	switch {
 	case !answered[m.From] || !answered[m.To]:
 		return ""
-	case !heldBy[m.From] && !unreadInstitutions[m.From]:
+	case !heldBy[m.From] && !institutionsWithFailedNode[m.From]:
 		return m.From
-	case !heldBy[m.To] && received && !unreadInstitutions[m.To]:
+	case !heldBy[m.To] && received && !institutionsWithFailedNode[m.To]:
 		return m.To
 	}
 	return ""

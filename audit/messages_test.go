@@ -148,7 +148,7 @@ func TestGroupMessagesFindsMissingCopies(t *testing.T) {
 	for name, c := range map[string]struct {
 		wallet, acquirer1, acquirer2 copies
 		down                         []string
-		lateMessages                 copies // messages that the wallet sends while the acquirer is read
+		lateMessages                 copies // reach the wallet while the audit reads the acquirer
 		want, state                  string
 	}{
 		"both institutions have all messages":           {wallet: copies{requestMessage, heldMessage, returnedMessage}, acquirer1: copies{requestMessage, heldMessage, returnedMessage}, state: partner.Returned},
@@ -182,7 +182,7 @@ func TestGroupMessagesFindsMissingCopies(t *testing.T) {
 				t.Fatalf("got %d threads: %+v; want one hold in state %s", len(threads), threads, c.state)
 			}
 			got := listFaults(threads[0])
-			for _, institution := range threads[0].NotAsked {
+			for _, institution := range threads[0].NotAsked { // none of their nodes answered
 				got = append(got, institution+" was not asked")
 			}
 			if text := strings.Join(got, ", "); text != c.want {

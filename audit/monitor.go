@@ -39,7 +39,7 @@ type Monitor struct {
 	savedSize   uint64            // leaves that the saved memory covers; see memory
 	last        *SignedCheckpoint // from Log; the leaves of the replica match it
 	chain       chain
-	stamps      stamps
+	sightings   sightingLog
 	ownCommands map[risk.Hash]uint64 // leaves of Reporter, by the hash of their command
 	settled     map[risk.Hash]bool   // commands that need no further look
 	reported    map[string]bool
@@ -127,7 +127,7 @@ func (m *Monitor) begin() (err error) {
 	m.ownCommands, m.settled, m.reported = map[risk.Hash]uint64{}, map[risk.Hash]bool{}, map[string]bool{}
 	o := Options{Network: m.Network, Dir: m.Dir, Visit: m.visit}
 	if m.Keep != "" {
-		o.Keep, o.Ledger = filepath.Join(m.Keep, keptMonitor), true
+		o.Keep, o.Ledger = filepath.Join(m.Keep, monitorDirName), true
 	}
 	replica, err := NewReplica(m.Log, o)
 	if err != nil {
@@ -196,7 +196,7 @@ func (m *Monitor) own(ctx context.Context) error {
 	if m.last == nil || signed.Size >= m.last.Size {
 		m.last = signed
 	}
-	m.stamps.cosigned(m.replica, signed)
+	m.sightings.cosigned(m.replica, signed)
 	if m.Size() >= m.savedSize+saveInterval {
 		return m.saveState()
 	}

@@ -316,7 +316,7 @@ func TestMonitorSeesBackdating(t *testing.T) {
 	m.Outbox = nil
 	network.await("a cosignature by the others", func() bool {
 		network.poll(m)
-		return m.stamps.note != nil
+		return m.sightings.note != nil
 	})
 	network.list("member-1", 1, 5<<20)
 	network.settle()
@@ -339,7 +339,7 @@ func TestOneClockAheadAccusesNobody(t *testing.T) {
 	m.Outbox = nil
 	network.await("cosignatures by two", func() bool {
 		network.poll(m)
-		return m.stamps.note != nil
+		return m.sightings.note != nil
 	})
 	network.list("member-1", 1, 5<<20)
 	network.settle()

@@ -29,8 +29,8 @@ func noteIndex(leaf *risk.Leaf, command *risk.Command) int {
 	return -1
 }
 
-// addNote adds the command's text to line, if the node still has the text and the caller may read
-// it.
+// addNote stores the command's text in line.Why, if the node still has the text and the caller may
+// read it.
 func (l *Log) addNote(ctx context.Context, line *Line, leaf *risk.Leaf, command *risk.Command) error {
 	index := noteIndex(leaf, command)
 	if line.Why != "" || index < 0 || l.noBodies.Load() {
@@ -50,7 +50,7 @@ func (l *Log) addNote(ctx context.Context, line *Line, leaf *risk.Leaf, command 
 		}
 	}
 	if command.Items[index].Op == risk.ItemSealedText {
-		line.Why, line.Sealed = l.words.read(ctx, command.Params, bodies)
+		line.Why, line.Sealed = l.decrypter.read(ctx, command.Params, bodies)
 	} else if index < len(bodies) {
 		line.Why = string(bodies[index].Data)
 	}
@@ -134,6 +134,7 @@ func (d *complaintDecrypter) openShared(ctx context.Context, complaint risk.ID, 
 		return nil // the text is optional
 	}
 	for i, step := range d.session.Profile.DecryptSteps(record) {
+		// step.Words is the decrypted text, and record.Steps[i].Words is its ciphertext.
 		if step.Words != nil && string(record.Steps[i].Words) == string(body) {
 			return step.Words
 		}

@@ -45,15 +45,15 @@ type Options struct {
 
 // Replica is a ledger with its state, made only from the leaves.
 type Replica struct {
-	options   Options
-	log       *Log
-	dir       string
-	store     *store.Store
-	one       sync.Mutex
-	startSize uint64            // leaves that an earlier audit has applied
-	held      ledger.Checkpoint // the last checkpoint that leaves were verified against
-	signed    *SignedCheckpoint // the same checkpoint, if a node has signed it
-	lock      *os.File          // nil if the replica is not kept
+	options            Options
+	log                *Log
+	dir                string
+	store              *store.Store
+	one                sync.Mutex
+	startSize          uint64            // leaves that an earlier audit has applied
+	verifiedCheckpoint ledger.Checkpoint // the last checkpoint that leaves were verified against
+	signed             *SignedCheckpoint // the same checkpoint, if a node has signed it
+	lock               *os.File          // nil if the replica is not kept
 	// Missing is the number of bodies that no node keeps any more.
 	Missing uint64
 }
@@ -110,7 +110,7 @@ func (r *Replica) Head() risk.Head { return r.store.Head() }
 // against the checkpoint's root before it is applied, because it cannot be removed afterwards.
 func (r *Replica) Extend(ctx context.Context, c ledger.Checkpoint, until uint64) error {
 	from := r.Head().Size
-	r.held = c
+	r.verifiedCheckpoint = c
 	err := r.log.Leaves(ctx, from, until, func(first uint64, leaves [][]byte) error {
 		if err := r.log.verifyLeaves(ctx, c, first, leaves); err != nil {
 			return err

@@ -38,7 +38,7 @@ func Open(profile *client.Profile) (*Session, error) {
 		}
 	}
 	if s.Log, err = OpenLog(profile.HTTP, profile.LogKey, s.TLS); err == nil {
-		s.Log.words = &complaintDecrypter{session: s}
+		s.Log.decrypter = &complaintDecrypter{session: s}
 	}
 	return s, err
 }
@@ -61,8 +61,8 @@ type Verification struct {
 	// States enables verification of the records that each node stores.
 	States bool
 	// Evidence enables comparison of the nodes' checkpoints, and collects evidence of
-	// contradictions. With [Options.Anew], the ledger must also extend the checkpoint saved by an
-	// earlier audit.
+	// contradictions. [Options.Anew] discards the state of an earlier audit, but not its
+	// checkpoint. With Evidence, the ledger must still extend that checkpoint.
 	Evidence bool
 	// Passed, if not nil, is called after the ledger has been verified and before the nodes' records
 	// are read.
@@ -88,7 +88,7 @@ func (s *Session) Verify(ctx context.Context, v Verification) (*VerificationResu
 	v.Network = s.Network
 	result := &VerificationResult{Signed: signed}
 	if v.Evidence && v.Anew {
-		err = s.Log.compareWithSavedCheckpoint(ctx, v.Keep, signed)
+		err = s.Log.compareWithSavedCheckpoint(ctx, v.Keep, signed) // v.Keep is the audit directory
 	}
 	var replica *Replica
 	var report *Report

@@ -41,9 +41,9 @@ type Signer struct {
 	LeftMs      int64  `json:"left_ms,omitempty"` // when the node left the network
 }
 
-// ReadNodeDirectory verifies the ledger and collects its nodes. If [Options.Keep] is set, it saves the
-// nodes in that directory, so that the next call reads only new leaves. If the saved file is
-// missing or damaged, it rereads and verifies all leaves.
+// ReadNodeDirectory verifies the ledger and collects its nodes. If [Options.Keep] names a directory, it
+// saves the nodes there, so that the next call reads only new leaves. If the saved file is missing
+// or damaged, it rereads and verifies all leaves.
 func ReadNodeDirectory(ctx context.Context, log *Log, o Options) (*NodeDirectory, error) {
 	s := &NodeDirectory{}
 	if o.Keep != "" && !o.Anew {
@@ -188,7 +188,7 @@ func (s *NodeDirectory) CoversExchange(e *Exchange) bool {
 	for _, n := range s.Nodes {
 		knownIDs[n.ID] = true
 	}
-	for _, r := range e.Readings {
+	for _, r := range e.Readings { // the messages read from each node
 		if slices.ContainsFunc(r.Messages, func(k *apiv1.KeptMessage) bool {
 			return !knownIDs[k.GetSigned().GetNode()] || !knownIDs[k.GetReceipt().GetNode()]
 		}) {

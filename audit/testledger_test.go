@@ -20,18 +20,18 @@ import (
 // testLedger builds large ledgers quickly, without a network. It applies commands directly to a
 // store, with timestamps one second apart, and fakes the HTTP server of one node.
 type testLedger struct {
-	t          testing.TB
-	store      *store.Store
-	dir        string
-	id         risk.Hash
-	hub        [2]ed25519.PrivateKey
-	member     ed25519.PrivateKey
-	node       ed25519.PrivateKey
-	now        int64
-	index      uint64
-	subject    uint32 // counter for generating unique tokens
-	batchItems int    // number of items to collect before applying them
-	entries    []store.Entry
+	t            testing.TB
+	store        *store.Store
+	dir          string
+	id           risk.Hash
+	hub          [2]ed25519.PrivateKey
+	member       ed25519.PrivateKey
+	node         ed25519.PrivateKey
+	now          int64
+	index        uint64
+	tokenCounter uint32 // counter for generating unique tokens
+	batchItems   int    // number of items to collect before applying them
+	entries      []store.Entry
 
 	mu            sync.Mutex
 	requestCounts map[string]int // number of requests for tiles, by level
@@ -123,9 +123,9 @@ func (l *testLedger) reportMany(count, itemsPerCommand int) {
 // newListing returns a 30-day listing of a new IP address.
 func (l *testLedger) newListing() (risk.Item, risk.Body) {
 	l.t.Helper()
-	l.subject++
+	l.tokenCounter++
 	token := risk.Token{2}
-	binary.BigEndian.PutUint32(token[1:], l.subject*2654435761) // spread the tokens evenly, like hashes
+	binary.BigEndian.PutUint32(token[1:], l.tokenCounter*2654435761) // spread the tokens evenly, like hashes
 	content := risk.ListingBody{Token: token, Epoch: 1, Part: risk.CaseRoleSuspect, Action: risk.Deny, Purposes: risk.AllPurposes, Tier: 1}
 	data, err := content.Encode()
 	l.must(err)

@@ -238,14 +238,14 @@ func (r *Replica) digestAt(ctx context.Context, head risk.Head) (risk.Hash, erro
 // read from the node.
 func (r *Replica) tree(ctx context.Context) ledger.HashReader {
 	if r.isStateOnly() {
-		return r.log.Hashes(ctx, r.held)
+		return r.log.Hashes(ctx, r.verifiedCheckpoint)
 	}
 	return r.store.Hashes
 }
 
 func (r *Replica) leafAt(ctx context.Context, index uint64) (*risk.Leaf, error) {
 	if r.isStateOnly() {
-		return r.log.leafAt(ctx, r.held, index)
+		return r.log.leafAt(ctx, r.verifiedCheckpoint, index)
 	}
 	encoded, err := r.store.Leaf(index)
 	if err != nil {

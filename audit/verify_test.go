@@ -136,7 +136,7 @@ func (network *testNetwork) changedOnTheWay(t *testing.T) {
 		}, "open checkpoint"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, _, err := Verify(network.ctx, network.through(c.edit), network.options(false))
+			_, _, err := Verify(network.ctx, network.rewritingLog(c.edit), network.options(false))
 			if err == nil || !strings.Contains(err.Error(), c.want) {
 				t.Errorf("the audit says %v, not %q", err, c.want)
 			}

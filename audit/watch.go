@@ -29,12 +29,12 @@ func (m *Monitor) visit(index uint64, data []byte) {
 	if !m.Reporter.IsZero() && command.Author == m.Reporter {
 		m.ownCommands[risk.CommandID(leaf.Header)] = index
 	}
-	m.stamps.leaf(index, leaf, m.chain.institution(leaf.Proposer), data)
+	m.sightings.leaf(index, leaf, m.chain.institution(leaf.Proposer), data)
 }
 
-// stamps holds the time of new leaves to the time at which others saw the ledger
+// sightingLog compares the times of new leaves with the times at which other nodes saw the ledger
 // without them.
-type stamps struct {
+type sightingLog struct {
 	size uint64 // of the checkpoint that two institutions have cosigned last
 	note []byte
 	seen []sighting
@@ -54,7 +54,7 @@ type sighting struct {
 // cosigned notes a checkpoint before the leaves behind it are read. Of several the
 // one counts that a second institution has seen last: a clock that is far ahead must
 // not keep an old one in its place for ever.
-func (s *stamps) cosigned(r *Replica, signed *SignedCheckpoint) {
+func (s *sightingLog) cosigned(r *Replica, signed *SignedCheckpoint) {
 	nodes, err := r.store.Nodes()
 	if err != nil {
 		return
@@ -77,7 +77,7 @@ func (s *stamps) cosigned(r *Replica, signed *SignedCheckpoint) {
 
 // before reports whether two other institutions saw the ledger, without this leaf,
 // long after its stamp.
-func (s *stamps) before(stamp int64, leader string) bool {
+func (s *sightingLog) before(stamp int64, leader string) bool {
 	since, others := time.UnixMilli(stamp).Add(backdatedBy), 0
 	for _, one := range s.seen {
 		if one.institution != leader && !one.at.Before(since) {
@@ -89,7 +89,7 @@ func (s *stamps) before(stamp int64, leader string) bool {
 
 // leaf keeps the smallest of the leaves that are stamped too early: evidence is to
 // be small.
-func (s *stamps) leaf(index uint64, leaf *risk.Leaf, leader string, data []byte) {
+func (s *sightingLog) leaf(index uint64, leaf *risk.Leaf, leader string, data []byte) {
 	if s.note == nil || index < s.size || !s.before(leaf.At, leader) {
 		return
 	}
@@ -100,8 +100,8 @@ func (s *stamps) leaf(index uint64, leaf *risk.Leaf, leader string, data []byte)
 
 // backdated raises the alarm for what was read last.
 func (m *Monitor) backdated(signed *SignedCheckpoint) {
-	suspect := m.stamps.suspect
-	m.stamps.suspect.data = nil
+	suspect := m.sightings.suspect
+	m.sightings.suspect.data = nil
 	if suspect.data == nil {
 		return
 	}
@@ -111,7 +111,7 @@ func (m *Monitor) backdated(signed *SignedCheckpoint) {
 		m.alarm(Alarm{Text: fmt.Sprintf("%s (no evidence: %v)", text, err)})
 		return
 	}
-	e := &Evidence{Kind: Backdated, Heads: []string{string(m.stamps.note), string(signed.Note)}, Leaves: []EvidenceLeaf{leaf}}
+	e := &Evidence{Kind: Backdated, Heads: []string{string(m.sightings.note), string(signed.Note)}, Leaves: []EvidenceLeaf{leaf}}
 	var apart []byte
 	if len(suspect.data) <= maxInline {
 		e.Leaves[0].Data = suspect.data

@@ -142,8 +142,8 @@ func (network *testNetwork) options(bodies bool) Options {
 	return Options{Network: network.id, Bodies: bodies, Dir: network.t.TempDir()}
 }
 
-// through gives the ledger as somebody in between passes it on.
-func (network *testNetwork) through(edit func(path string, data []byte) []byte) *Log {
+// rewritingLog returns a log whose responses pass through edit.
+func (network *testNetwork) rewritingLog(edit func(path string, data []byte) []byte) *Log {
 	network.t.Helper()
 	behind := network.log()
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
@@ -201,7 +201,7 @@ func (network *testNetwork) forge(by int, leaves [][]byte) *Log {
 	}
 	log := network.log()
 	note := network.sign(by, ledger.Checkpoint{Origin: log.origin, Size: edge.Size(), Root: edge.Root()})
-	forged := network.through(func(path string, data []byte) []byte {
+	forged := network.rewritingLog(func(path string, data []byte) []byte {
 		if path == "/checkpoint" {
 			return note
 		}

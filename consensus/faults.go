@@ -47,12 +47,12 @@ type callFault struct {
 	pacing        pacing
 }
 
-// loggedError marks an error that faultLog has already handled. Raft's log line for a loggedError
-// is demoted to debug level.
-type loggedError struct{ error }
+// quietError marks an error that needs no further log line, usually because faultLog has handled
+// it. Raft's log line for a quietError is demoted to debug level.
+type quietError struct{ error }
 
 // Unwrap returns the underlying error.
-func (e loggedError) Unwrap() error { return e.error }
+func (e quietError) Unwrap() error { return e.error }
 
 const (
 	msgUnreachable = "another node cannot be reached: check that it is running and its address is right"
@@ -68,7 +68,7 @@ const (
 	minErrorText = 40
 )
 
-// record tracks the result of a call. It wraps a non-nil err in a loggedError, unless err only says
+// record tracks the result of a call. It wraps a non-nil err in a quietError, unless err only says
 // that the transport was shut down or does not support pipelining.
 func (f *faultLog) record(log *raftLogger, kind callKind, id raft.ServerID, address raft.ServerAddress, err error) error {
 	if err == nil {
@@ -86,7 +86,7 @@ func (f *faultLog) record(log *raftLogger, kind callKind, id raft.ServerID, addr
 		f.recordSuccess(log, faultKey{string(id), anyCall}, address) // the server is reachable
 	}
 	f.recordFailure(log, faultKey{string(id), kind}, address, message, err)
-	return loggedError{err}
+	return quietError{err}
 }
 
 // messageFor returns the log message for a failed call. A server that is down can cause a different
@@ -98,7 +98,7 @@ func messageFor(err error) string {
 	switch {
 	case errors.As(err, &certErr), strings.Contains(text, "tls: "), strings.Contains(text, "x509: "), strings.HasPrefix(text, "certificate: "):
 		return msgUntrusted
-	case errors.As(err, &netErr), errors.Is(err, errCut), isClosed([]any{err}), errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
+	case errors.As(err, &netErr), errors.Is(err, errGateDisconnected), isClosed([]any{err}), errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
 		return msgUnreachable
 	}
 	return msgRefused

@@ -27,7 +27,7 @@ type testLog struct {
 
 func newTestLog() *testLog {
 	l := &testLog{}
-	l.raftLogger = newRaftLogger(slog.New(slog.NewJSONHandler(&l.Buffer, nil)).With("room", "consensus"))
+	l.raftLogger = newRaftLogger(slog.New(slog.NewJSONHandler(&l.Buffer, nil)).With("room", "consensus")) // "room" names the package that logs
 	return l
 }
 

@@ -10,8 +10,8 @@ import (
 // Dialer opens a connection to a server's address. It authenticates both ends.
 type Dialer func(ctx context.Context, address string) (net.Conn, error)
 
-// errCut is the error of a dial through a cut gate.
-var errCut = errors.New("the gate is cut")
+// errGateDisconnected is the error of a dial through a cut gate.
+var errGateDisconnected = errors.New("the gate is cut")
 
 // Gate is a switch for a server's connections. While it is cut, accepted connections are closed at
 // once, dials fail and no connection stays open, as if the cable was pulled. The zero Gate is open.
@@ -51,7 +51,7 @@ func (g *Gate) Listener(l net.Listener) net.Listener { return gatedListener{l, g
 func (g *Gate) Dialer(dial Dialer) Dialer {
 	return func(ctx context.Context, address string) (net.Conn, error) {
 		if g.IsCut() {
-			return nil, errCut
+			return nil, errGateDisconnected
 		}
 		conn, err := dial(ctx, address)
 		if err != nil {
@@ -60,7 +60,7 @@ func (g *Gate) Dialer(dial Dialer) Dialer {
 		if gated := g.admit(conn); gated != nil {
 			return gated, nil
 		}
-		return nil, errCut
+		return nil, errGateDisconnected
 	}
 }
 

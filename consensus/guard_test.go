@@ -146,7 +146,7 @@ func TestGate(t *testing.T) {
 	if _, err := in.Read(make([]byte, 1)); err == nil {
 		t.Error("an accepted connection is open behind a cut gate")
 	}
-	if _, err := dial(t.Context(), address); !errors.Is(err, errCut) {
+	if _, err := dial(t.Context(), address); !errors.Is(err, errGateDisconnected) {
 		t.Errorf("a dial through a cut gate answers %v", err)
 	}
 	stranger, err := plain(t.Context(), address)

@@ -83,7 +83,7 @@ func (t *transport) waitUntilReachable(id raft.ServerID, term uint64) error {
 		}
 		recheck.Stop()
 		if !t.canSendTo(id, term) {
-			return loggedError{errEntriesNotSent} // expected, so log at debug level only
+			return quietError{errEntriesNotSent} // expected, so log at debug level only
 		}
 	}
 }

@@ -72,7 +72,7 @@ var connectionErrors = map[string]bool{
 func isLogged(msg string, args []any) bool {
 	for _, arg := range args {
 		err, ok := arg.(error)
-		if ok && errors.As(err, &loggedError{}) {
+		if ok && errors.As(err, &quietError{}) {
 			return true
 		}
 	}

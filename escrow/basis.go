@@ -135,10 +135,10 @@ func (l *Listings) EndReason(startedAt int64) string {
 func listingEnd(detail *risk.ListingDetail, now int64) (reason string, endedAt int64) {
 	l := &detail.Listing
 	switch state := l.StateAt(now); {
-	case l.Dispute.Freed:
+	case l.Dispute.Freed: // a complaint has ended the listing
 		return Complaint, max(l.EndedAt, l.ChangedAt)
 	case l.IsLimitedToStepUpAt(now): // an answer to a complaint is overdue
-		return Complaint, l.Dispute.Late
+		return Complaint, l.Dispute.Late // when the answer became overdue
 	case l.Dispute.Complaint != (risk.ID{}) && !canJustifyEscrow(detail, now):
 		return Complaint, l.ChangedAt
 	case state == risk.Expired:

@@ -5,9 +5,10 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// Admit validates a new event for a purchase order in escrow. If the event would change nothing,
-// Admit returns false and no error, because a caller that got no response will retry its call. If
-// the event moves money but has no amount, Admit sets e.Amount to the order's remaining amount.
+// Admit validates a new event for a purchase order in escrow. An order starts in the state Kept, in
+// which its money is withheld from the merchant. If the event would change nothing, Admit returns
+// false and no error, because a caller that got no response will retry its call. If the event moves
+// money but has no amount, Admit sets e.Amount to the order's remaining amount.
 func (o *Order) Admit(e *Event) (isNew bool, err error) {
 	switch e.What {
 	case Confirmed, Delivered, Pay:
@@ -56,9 +57,9 @@ func (o *Order) admitPayment(e *Event, requiredState string) (bool, error) {
 
 func (o *Order) admitRefund(e *Event) (bool, error) {
 	earlier := o.find(Refunded, e.Reference)
-	// A refund may already have reduced o.Open because it ended a hold (another institution's
-	// request to withhold the money). The same refund may still be recorded in the escrow, so add
-	// it back.
+	// A hold is another institution's request to withhold the money. A refund that ended a hold has
+	// already reduced o.Open. The acquirer may be about to record that same refund here, so its
+	// amount counts as refundable.
 	refundable := o.Open + o.refundTotal() - o.escrowRefunds
 	switch {
 	case earlier != nil && (e.Amount == earlier.Amount || e.Amount == 0 && o.Open == 0), e.Amount == 0 && o.State == Refunded:

@@ -28,26 +28,26 @@ type Event = apiv1.EscrowEvent
 const (
 	Start    = "start"
 	Rekey    = "rekey" // adds new tokens (keyed hashes) that identify the merchant
-	Postpone = "keep"
+	Postpone = "keep"  // a person postponed the decision
 	Suspend  = "suspend"
 	Resume   = "resume"
 	End      = "end"
 )
 
 // The kinds of events about an order. PaidOut, Refunded and Returned are also the final states of
-// an order.
+// an order. A hold is another institution's request to withhold the order's money.
 const (
 	Add          = "add"
 	Remove       = "remove"
-	Delivered    = "delivered" // confirmed by the carrier
-	Confirmed    = "confirmed" // delivery confirmed by the buyer's institution
-	Pay          = "pay"       // a person decided to pay the merchant
-	Return       = "return"    // a person decided to return the money to the buyer
-	HoldReturned = "hold_returned"
-	HoldRefunded = "hold_refunded"
+	Delivered    = "delivered"     // confirmed by the carrier
+	Confirmed    = "confirmed"     // delivery confirmed by the buyer's institution
+	Pay          = "pay"           // a person decided to pay the merchant
+	Return       = "return"        // a person decided to return the money to the buyer
+	HoldReturned = "hold_returned" // a hold ended with a return to the buyer
+	HoldRefunded = "hold_refunded" // a hold ended because of a refund
 	PaidOut      = "paid_out"
-	Refunded     = "refunded"
-	Returned     = "returned"
+	Refunded     = "refunded" // the merchant gave money back
+	Returned     = "returned" // the acquirer gave money back
 )
 
 // The states of an escrow.
@@ -87,7 +87,7 @@ const (
 	ListingLifted    = "listing_lifted"
 	ListingSuspended = "listing_suspended"
 	Complaint        = "complaint"
-	TooFewSources    = "too_few_origins"
+	TooFewSources    = "too_few_origins" // too few independent sources remain
 )
 
 // The states of a confirmation that an order was delivered.

@@ -10,7 +10,8 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// State is the state of an escrow, excluding its purchase orders. Times are Unix milliseconds.
+// State is the state of an escrow, excluding its purchase orders. An order is "kept" while its
+// money is withheld from the merchant. Times are Unix milliseconds.
 type State struct {
 	Start *Event
 	End   *Event // nil until it has ended
@@ -18,8 +19,8 @@ type State struct {
 	// from which the newest tokens were computed.
 	Tokens   []*apiv1.AskedToken
 	Acquirer string
-	// DecideBy is the time by which a person has to decide about the kept orders. If a person chose
-	// that time, PostponeReason is the reason they gave.
+	// DecideBy is the time by which a person has to decide whether the kept money goes to the
+	// merchant or back to the buyers. If a person chose that time, PostponeReason is the reason they gave.
 	DecideBy       int64
 	PostponeReason string
 	// SuspendedUntil is zero unless the escrow is suspended.
@@ -89,7 +90,8 @@ func NewestToken(tokens []*apiv1.AskedToken) (newest *apiv1.AskedToken) {
 	return newest
 }
 
-// View returns the escrow with the sums of its orders.
+// View returns the escrow with the sums of its orders. The field Words of an event holds its free
+// text. That is the contract's clause for Start, and the reason for End.
 func (s *State) View(orders []*Order) *apiv1.Escrow {
 	view := &apiv1.Escrow{Id: s.Start.Escrow, State: Running, Token: NewestToken(s.Tokens), Code: s.Start.Code, Clause: s.Start.Words, StartedBy: s.Start.By, StartedAtMs: s.Start.AtMs,
 		DecideByMs: s.DecideBy, Words: s.PostponeReason, SuspendedUntilMs: s.SuspendedUntil, Orders: uint32(len(orders))}
@@ -122,7 +124,8 @@ func (s *State) View(orders []*Order) *apiv1.Escrow {
 	return view
 }
 
-// NeedsDecision reports whether a person has to decide about the kept orders of an escrow now.
+// NeedsDecision reports whether a person has to decide about the kept orders of an escrow now. That
+// is so from three days (DecideAhead) before the deadline.
 func NeedsDecision(v *apiv1.Escrow, now int64) bool {
 	return v.State != Ended && v.KeptOrders > 0 && now >= v.DecideByMs-DecisionReminderLead.Milliseconds()
 }

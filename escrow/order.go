@@ -8,7 +8,8 @@ import (
 )
 
 // Order is the state of a purchase order in escrow. Its amount is always the sum of Open, PaidOut,
-// Refunded and Returned.
+// Refunded and Returned. The merchant makes a refund, and the acquirer makes a return. Both go to
+// the buyer. Excess is money that may have been paid twice, for example to both merchant and buyer.
 type Order struct {
 	*apiv1.EscrowOrder
 	// Release is the event that released the order's money from the escrow, or nil.
@@ -90,9 +91,9 @@ func OrderOf(events []*Event, end *Event, holds []*apiv1.Hold) *Order {
 	return o
 }
 
-// lateExcess returns how much of the late returns may have been moved twice. It is zero if the
-// refunds and returns recorded in the escrow account for all of them. Otherwise those refunds may
-// be separate payments, so they count as excess.
+// lateExcess returns how much of the late returns may have been paid twice. It is zero if the
+// refunds and returns recorded in the escrow cover the late returns. If they do not, the buyer may
+// have received both, so the recorded refunds count as excess.
 func (o *Order) lateExcess() int64 {
 	refunds, returns := max(0, o.escrowRefunds-o.holdRefunds), min(o.lateSurplus, o.escrowReturns)
 	if refunds+returns >= o.lateReturns {
@@ -121,7 +122,7 @@ func (o *Order) release(e *Event) {
 	case Delivered:
 		o.Reason, o.Reference = ByCarrier, e.Reference
 	case Pay, Return:
-		o.Reason, o.Reference = ByManualDecision, e.Words
+		o.Reason, o.Reference = ByManualDecision, e.Words // Words: the person's reason
 	case End:
 		o.Reason = ByEnd
 	}
@@ -209,7 +210,7 @@ func (o *Order) applyHold(h *apiv1.Hold) {
 	case h.State == partner.Returned:
 		kind = HoldReturned
 	case o.Open == 0:
-	case isHeld, h.ToDo == partner.ToHold: // a hold request blocks nothing until it is approved
+	case isHeld, h.ToDo == partner.ToHold: // ToHold: approved, and about to be held
 		o.Hold = h.Id
 	case h.State == partner.Released && h.Reason == "refunded":
 		kind = HoldRefunded

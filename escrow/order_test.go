@@ -11,7 +11,9 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// testOrder is an order of 1,000 fen (10 yuan), as one node sees it.
+// testOrder is an order of 1,000 fen (10 yuan), as one node sees it. Money goes back to the buyer
+// as a refund by the merchant, or as a return by the acquirer. A return is "late" if its hold had
+// already ended. Excess is money that may have been paid twice.
 type testOrder struct {
 	events []*Event
 	end    *Event

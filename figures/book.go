@@ -12,8 +12,8 @@ import (
 	"time"
 )
 
-// Figure is the count and total amount of the payments that share the same [Dimensions], such as channel
-// and currency.
+// Figure is the count and total amount of the payments that share the same [Dimensions], such as
+// channel, currency and scene. The scene is domestic, inbound or outbound.
 type Figure struct {
 	Words        // the Dimensions; Words is an older name of that type
 	Count  int64 `json:"count"`
@@ -177,7 +177,7 @@ func (b *Book) AddWithParties(parties Parties, transactionID string, paidAt time
 		if earlier.figure != figure || earlier.amount != amount {
 			return fmt.Errorf("transaction_id: %q is in an earlier row with another %s; correct one of the rows", transactionID, b.describeDifferences(earlier, date, dims, amount))
 		}
-		b.Twice++
+		b.Twice++ // count the duplicate
 		earlier.parties = Parties{cmp.Or(earlier.parties.Payee, parties.Payee), cmp.Or(earlier.parties.Payer, parties.Payer)}
 		b.payments[key] = earlier
 		return nil

@@ -8,8 +8,8 @@ import (
 
 // The first chapter of a monthly report breaks payments down by rail and channel, and then by
 // foreign wallet. A rail is the clearing network that carries a payment. A channel is the way the
-// payer pays, such as an app or a QR code. This file renders the chapter as tables, charts and
-// prose.
+// payer pays, such as an app or a QR code. Line.Of is the name of a line's rail or wallet, or empty
+// for a total. This file renders the chapter as tables, charts and prose.
 
 // chapterChannels lists the channels in display order.
 var chapterChannels = []string{"mini_program", "app", "code", "pos", "offline", "web", "transfer", "ecny", otherKey, ""}
@@ -18,9 +18,9 @@ var chapterChannels = []string{"mini_program", "app", "code", "pos", "offline", 
 // scenarioNames.
 var chapterChannelNames = map[string]localizedName{"code": {"QR code", "扫码"}, "pos": {"Terminal", "POS 终端"}, "offline": {"Other offline", "其他线下"}}
 
-// chapterChannel returns the channel under which a payment is shown. Static and dynamic QR codes
+// displayedChannel returns the channel under which a payment is shown. Static and dynamic QR codes
 // are combined.
-func (d *Dimensions) chapterChannel() string {
+func (d *Dimensions) displayedChannel() string {
 	switch d.Channel {
 	case "qr_static", "qr_dynamic":
 		return "code"
@@ -54,6 +54,7 @@ func findLine(lines []Line, name, currency string) *Line {
 }
 
 func newChapterTable(l Language, title string, textColumns ...string) *Table {
+	// Texts is the number of text columns, including the currency.
 	table := &Table{Title: l.translate(title), Texts: len(textColumns) + 1, Groups: l.translateAll(slices.Concat(columnGroups[:3], []string{"Since launch"}))}
 	table.Head = l.translateAll(slices.Concat(textColumns, []string{"Currency"}, numberColumns[:6], []string{"Payments since launch", "Amount since launch"}))
 	return table

@@ -97,6 +97,7 @@ func TestTotalsSinceLaunchCountEachPaymentOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 		line, note := m.RailChannels[0], m.RailTable(English).Note
+		// m.By has one line per institution.
 		if line.SinceLaunch != (Total{c.want, c.want}) || line.Count != 110 || line.Sum.Count != 111 || len(m.By) != 1 || !strings.Contains(note, c.note) {
 			t.Errorf("%s: got line %+v and note %q; want %d since launch", c.name, line, note, c.want)
 		}
@@ -123,6 +124,7 @@ func TestDuplicatePaymentKeepsWallet(t *testing.T) {
 		var b Book
 		got := ""
 		for _, wallet := range []string{c.first, c.second, c.first} {
+			// The field Words holds the figure's Dimensions.
 			if err := b.Add("T-1", noonOn("2026-12-03"), walletFigure(wallet, "TH", 0, 0).Words, 100); err != nil {
 				got = err.Error()
 			}

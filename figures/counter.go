@@ -19,10 +19,10 @@ const (
 	railTable
 	railChannelTable
 	foreignWalletTable
-	allForeignWalletTable
-	institutionTable // this table and those below have no totals since launch
-	sceneTable
-	countryTable
+	foreignWalletTotalTable // one total row per currency
+	institutionTable        // this table and those below have no totals since launch
+	scenarioTable           // by payment scenario, such as offline or app
+	crossBorderTable        // by direction (Scene) and foreign country
 	tableCount
 )
 
@@ -62,14 +62,14 @@ func newMonthCounter(start time.Time, earlier *EarlierTotals) *monthCounter {
 func (c *monthCounter) visitLines(institution string, f *Figure, visit func(*lineSums)) {
 	for table, key := range [tableCount]lineKey{
 		railTable:          {name: f.Rail},
-		railChannelTable:   {name: f.Rail, channel: f.chapterChannel()},
+		railChannelTable:   {name: f.Rail, channel: f.displayedChannel()},
 		foreignWalletTable: {name: f.Wallet, country: cmp.Or(f.Country, wallets[f.Wallet].homeCountry)},
 		institutionTable:   {name: institution},
-		sceneTable:         {name: f.scenario()},
-		countryTable:       {name: f.Scene, country: f.Country},
+		scenarioTable:      {name: f.scenario()},
+		crossBorderTable:   {name: f.Scene, country: f.Country},
 	} {
-		isForeignWalletTable := table == foreignWalletTable || table == allForeignWalletTable
-		if table == countryTable && f.Scene == "domestic" || isForeignWalletTable && f.Scene != "inbound" {
+		isForeignWalletTable := table == foreignWalletTable || table == foreignWalletTotalTable
+		if table == crossBorderTable && f.Scene == "domestic" || isForeignWalletTable && f.Scene != "inbound" {
 			continue
 		}
 		key.currency = f.Currency
@@ -137,7 +137,7 @@ func (c *monthCounter) areWalletsPartlyNamed() bool {
 func (c *monthCounter) fillTables(m *Month) {
 	m.Launch, m.walletsPartlyNamed = c.launch, c.areWalletsPartlyNamed()
 	for table, lines := range [tableCount]*[]Line{allTable: &m.All, railTable: &m.Rails, railChannelTable: &m.RailChannels, foreignWalletTable: &m.ForeignWallets,
-		allForeignWalletTable: &m.AllForeignWallets, institutionTable: &m.By, sceneTable: &m.Scenes, countryTable: &m.Wallets} {
+		foreignWalletTotalTable: &m.AllForeignWallets, institutionTable: &m.By, scenarioTable: &m.Scenes, crossBorderTable: &m.Wallets} {
 		*lines = c.sortedLines(table)
 	}
 	sortByRailAndChannel(m.RailChannels)
@@ -159,7 +159,7 @@ func (c *monthCounter) sortedLines(table int) []Line {
 			days, isComparable = c.daysByInstitution[key.name], true
 		}
 		line := Line{Of: key.name, Channel: key.channel, Country: key.country, Currency: key.currency, Count: s.month.Count, Amount: s.month.Amount, Sum: s.yearToDate, SinceLaunch: sinceLaunch,
-			Days: days.month, Daily: Average{average(s.month.Count, days.month), average(s.month.Amount, days.month)}}
+			Days: days.month, Daily: Average{divideRounded(s.month.Count, days.month), divideRounded(s.month.Amount, days.month)}}
 		if isComparable && s.prevMonth.Count > 0 && s.prevMonth.Amount > 0 && days.month > 0 {
 			line.Change = &Change{changePerMille(s.month.Count, days.month, s.prevMonth.Count, days.prevMonth), changePerMille(s.month.Amount, days.month, s.prevMonth.Amount, days.prevMonth)}
 		}

@@ -15,7 +15,7 @@ import (
 type Dimensions struct {
 	Rail     string `json:"rail"`              // clearing network; see [Rails]
 	Channel  string `json:"channel"`           // how the payer pays; see [Channels]; may be empty
-	Scene    string `json:"scene"`             // "domestic", "inbound" or "outbound"
+	Scene    string `json:"scene"`             // direction: "domestic", "inbound" or "outbound"
 	Country  string `json:"country,omitempty"` // the foreign country of an inbound or outbound payment
 	Currency string `json:"currency"`
 	Wallet   string `json:"wallet,omitempty"` // the payer's wallet in an inbound payment, such as kplus
@@ -188,8 +188,8 @@ func (d *Dimensions) replaceUnknown() {
 
 // scenario returns the payment scenario shown in the report; see scenarioByChannel.
 func (d *Dimensions) scenario() string {
-	if scene, ok := scenarioByChannel[d.Channel]; ok {
-		return scene
+	if scenario, ok := scenarioByChannel[d.Channel]; ok {
+		return scenario
 	}
 	return otherKey
 }

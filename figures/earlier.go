@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// EarlierTotals are the opening balances (期初累计数) for a report's totals since launch. They cover all
-// institutions' payments from the launch of the service until daily reporting began. The hub, the
-// network's clearing house, enters them once. A correction is a new version.
+// EarlierTotals (期初累计数) sum all institutions' payments from the launch of the service until daily
+// reporting began. A report adds them to the daily figures to get its totals since launch. The hub,
+// the network's clearing house, enters them once. A correction is a new version.
 type EarlierTotals struct {
 	Launched string   `json:"launched"` // first day covered, such as 2023-09-01
 	Until    string   `json:"until"`    // last day covered
@@ -62,7 +62,7 @@ type Launch struct {
 	// Both are zero if the report has no earlier totals.
 	EarlierUntil   string `json:"earlier_until,omitempty"`
 	EarlierVersion int    `json:"earlier_version,omitempty"`
-	// EarlierUnreadable is set if earlier totals exist but cannot be read.
+	// EarlierUnreadable means "unreadable": earlier totals exist, but cannot be used.
 	EarlierUnreadable bool `json:"earlier_unread,omitempty"`
 }
 

@@ -73,7 +73,7 @@ func TestRepeatedPaymentCountsOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if n := b.Days()[0].Payments(); n != 2 || b.Twice != 0 {
+	if n := b.Days()[0].Payments(); n != 2 || b.Twice != 0 { // Twice counts duplicates
 		t.Errorf("got %d payments without a transaction id, want 2", n)
 	}
 }
@@ -193,7 +193,7 @@ func TestMonthlyChangeRequiresSameInstitutions(t *testing.T) {
 		if got := fmt.Sprint(total, " ", m.Joined); got != c.want {
 			t.Errorf("%s: got total %s, want %s", c.name, got, c.want)
 		}
-		for _, line := range m.By {
+		for _, line := range m.By { // one line per institution, named in Of
 			if line.Of == "a" && (line.Change == nil || line.Change.Count != 1000 || line.Daily.Count != 20) {
 				t.Errorf("%s: institution a: got change %+v and daily average %+v", c.name, line.Change, line.Daily)
 			}
@@ -352,7 +352,7 @@ func TestFormatNumbersAndCountries(t *testing.T) {
 
 func TestPageShowsFractionalAverageAndRiskTable(t *testing.T) {
 	m := mustReport(t, "2026-12", closedDay("a", "2026-12-01", 1, 1), Day{Date: "2026-12-02", Institution: "a"}, Day{Date: "2026-12-03", Institution: "a"})
-	m.Known = []RiskStatistic{{What: Checked, Count: 7}}
+	m.Known = []RiskStatistic{{What: Checked, Count: 7}} // the risk statistics
 	var page strings.Builder
 	if err := m.WriteHTML(&page, English, noonOn("2027-01-02")); err != nil {
 		t.Fatal(err)

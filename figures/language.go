@@ -136,7 +136,7 @@ var numberUnits = map[Language][]struct {
 func (l Language) shortNumber(n int64) string {
 	for _, unit := range numberUnits[l] {
 		if n >= unit.minimum {
-			hundredths := average(n, int(unit.minimum/100)) // division, rounded half up
+			hundredths := divideRounded(n, int(unit.minimum/100))
 			return withCommas(hundredths/100) + "." + fmt.Sprintf("%02d", hundredths%100) + unit.name
 		}
 	}
@@ -149,7 +149,7 @@ func (l Language) shortYuan(fen int64) string {
 	if fen < 10_000*100 {
 		return Money(fen, "CNY")
 	}
-	return l.shortNumber(average(fen, 100))
+	return l.shortNumber(divideRounded(fen, 100))
 }
 
 // monthName returns the name of the month, as in December 2026 or 2026年12月.

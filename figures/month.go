@@ -12,21 +12,21 @@ import (
 // Month is a monthly payment report for one or more institutions. A day is "closed" once an
 // institution has submitted its figures for that day.
 type Month struct {
-	Name         string          `json:"month"`        // such as 2026-12
-	Institutions []string        `json:"institutions"` // institutions that closed a day this month
-	Days         int             `json:"days"`         // calendar days in the month
-	Closed       int             `json:"closed_days"`  // days closed by at least one institution
-	Missing      []Remark        `json:"missing"`      // past days that are not closed
-	Corrected    []Remark        `json:"corrected"`    // days with more than one version
-	Late         []Remark        `json:"late"`         // days first closed after the LateAfter deadline
-	Unread       []Remark        `json:"unread"`       // unreadable days, excluded from all totals
-	Joined       []Remark        `json:"joined"`       // institutions that are new this month
-	Uncommitted  []Remark        `json:"uncommitted"`  // days that do not match their hash in the ledger
-	Known        []RiskStatistic `json:"known"`        // risk statistics
-	All          []Line          `json:"all"`          // a line for each currency
-	By           []Line          `json:"by_institution"`
+	Name         string          `json:"month"`          // such as 2026-12
+	Institutions []string        `json:"institutions"`   // institutions that closed a day this month
+	Days         int             `json:"days"`           // calendar days in the month
+	Closed       int             `json:"closed_days"`    // days closed by at least one institution
+	Missing      []Remark        `json:"missing"`        // past days that are not closed
+	Corrected    []Remark        `json:"corrected"`      // days with more than one version
+	Late         []Remark        `json:"late"`           // days first closed after the LateAfter deadline
+	Unread       []Remark        `json:"unread"`         // unreadable days, excluded from all totals
+	Joined       []Remark        `json:"joined"`         // institutions that are new this month
+	Uncommitted  []Remark        `json:"uncommitted"`    // days that do not match their hash in the ledger
+	Known        []RiskStatistic `json:"known"`          // counted by the network, not by institutions
+	All          []Line          `json:"all"`            // a line for each currency
+	By           []Line          `json:"by_institution"` // a line for each institution
 	Rails        []Line          `json:"rails"`
-	Scenes       []Line          `json:"scenes"`
+	Scenes       []Line          `json:"scenes"`  // by payment scenario, such as offline or app
 	Wallets      []Line          `json:"wallets"` // cross-border payments, by country
 	Daily        []DaySum        `json:"daily"`
 
@@ -46,7 +46,7 @@ const LateAfter = 24 * time.Hour
 
 // Line is a row of the report.
 type Line struct {
-	Of       string  `json:"of"` // name of the rail, scene, wallet or institution
+	Of       string  `json:"of"` // name of the rail, scenario, wallet or institution
 	Channel  string  `json:"channel,omitempty"`
 	Country  string  `json:"country,omitempty"`
 	Currency string  `json:"currency"`
@@ -117,9 +117,9 @@ func Report(month string, days []Day, unreadable []Remark, now time.Time) (*Mont
 	return ReportSinceLaunch(month, nil, days, unreadable, now)
 }
 
-// ReportSinceLaunch is like [Report], but includes earlier in the totals since launch. earlier sums
-// the payments made before daily reporting began, and may be nil. Days that it covers are not
-// counted twice. It is ignored if it ends after the month does, because it cannot be split by day.
+// ReportSinceLaunch is like [Report], but adds the [EarlierTotals] to the totals since launch. The
+// parameter earlier may be nil. Days that the earlier totals cover are not counted twice. Earlier
+// totals that end after the month are ignored, because they cannot be split by day.
 func ReportSinceLaunch(month string, earlier *EarlierTotals, days []Day, unreadable []Remark, now time.Time) (*Month, error) {
 	start, err := parseMonth(month)
 	if err != nil {
@@ -214,11 +214,12 @@ func (s *DaySum) add(d *Day) {
 	}
 }
 
-func average(sum int64, days int) int64 {
-	if days == 0 {
+// divideRounded divides and rounds half up. It returns zero if the divisor is zero.
+func divideRounded(sum int64, divisor int) int64 {
+	if divisor == 0 {
 		return 0
 	}
-	n := int64(days)
+	n := int64(divisor)
 	return sum/n + (2*(sum%n)+n)/(2*n)
 }
 

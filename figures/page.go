@@ -53,7 +53,7 @@ func (m *Month) Charts(l Language) (charts []Chart) {
 		formatShort func(int64) string
 	}{
 		{"Payments each day", func(d *DaySum) int64 { return d.Count }, withCommas, l.shortNumber},
-		{"Amount each day, CNY", func(d *DaySum) int64 { return d.Amount }, func(n int64) string { return Money(n, "CNY") }, func(n int64) string { return l.shortNumber(average(n, 100)) }},
+		{"Amount each day, CNY", func(d *DaySum) int64 { return d.Amount }, func(n int64) string { return Money(n, "CNY") }, func(n int64) string { return l.shortNumber(divideRounded(n, 100)) }},
 	} {
 		var maxValue int64
 		for i := range m.Daily {
@@ -87,7 +87,7 @@ func (m *Month) headlines(l Language) (items []headline) {
 		if line.Change != nil {
 			countChange, amountChange = percent(line.Change.Count), percent(line.Change.Amount)
 		}
-		formatYuan := func(fen int64) string { return l.shortNumber(average(fen, 100)) }
+		formatYuan := func(fen int64) string { return l.shortNumber(divideRounded(fen, 100)) }
 		items = []headline{{l.translate("Payments in CNY"), l.shortNumber(line.Count), ""}, {l.translate("Amount, CNY"), formatYuan(line.Amount), ""},
 			{l.translate("Daily payments"), line.shortDailyCount(l), countChange}, {l.translate("Daily amount, CNY"), formatYuan(line.Daily.Amount), amountChange}}
 	}
@@ -156,7 +156,8 @@ type pageTable struct {
 	Columns []string
 }
 
-// WriteHTML writes the report as a self-contained, printable page dated now.
+// WriteHTML writes the report as a self-contained, printable page dated now. The header shows
+// m.Closed, the number of days for which figures were submitted.
 func (m *Month) WriteHTML(w io.Writer, l Language, now time.Time) error {
 	pageTables := func(tables ...Table) (result []pageTable) {
 		for _, table := range tables {

@@ -6,8 +6,7 @@ import (
 	"time"
 )
 
-// Remark marks a range of an institution's days in a report, for example as missing or late. A day
-// is "closed" once the institution has submitted its figures.
+// Remark marks a range of an institution's days in a report, for example as missing or late.
 type Remark struct {
 	Institution string `json:"institution"`
 	From        string `json:"from"` // the first day, as 2026-12-03
@@ -36,7 +35,8 @@ func isNextDay(day, next string) bool {
 	return err == nil && date.AddDate(0, 0, 1).Format(time.DateOnly) == next
 }
 
-// addRemarks records whether a closed day was corrected or closed late.
+// addRemarks records whether a day was corrected or closed late. An institution "closes" a day by
+// submitting that day's payment totals.
 func (m *Month) addRemarks(d *Day) {
 	if d.Version > 1 {
 		m.Corrected = append(m.Corrected, Remark{d.Institution, d.Date, d.Date, d.Version})
@@ -70,7 +70,7 @@ func (m *Month) AddMissingInstitutions(institutions []string, now time.Time) {
 	for _, name := range institutions {
 		closedByInstitution[sanitizeName(name)] = map[string]bool{}
 	}
-	for _, remarks := range [][]Remark{m.Missing, m.Unread} {
+	for _, remarks := range [][]Remark{m.Missing, m.Unread} { // Unread: days that cannot be decrypted
 		for _, r := range remarks {
 			delete(closedByInstitution, r.Institution)
 		}
@@ -86,7 +86,8 @@ func (m *Month) IsUnreadable() bool {
 	return m.Closed == 0 && slices.ContainsFunc(m.Unread, func(r Remark) bool { return r.From <= m.Name+"-31" && r.To >= m.Name+"-01" })
 }
 
-// AddLedgerMismatch records that a day does not match the hash that its institution published in the ledger.
+// AddLedgerMismatch adds a day to m.Uncommitted. That list holds the days that do not match the
+// hash that their institution published in the ledger.
 func (m *Month) AddLedgerMismatch(d *Day) {
 	m.Uncommitted = MergeRemarks(append(m.Uncommitted, Remark{Institution: sanitizeName(d.Institution), From: d.Date, To: d.Date}))
 }

@@ -18,7 +18,7 @@ const (
 	Lifted         = "lifted" // removed or expired, excluding Undone
 	Undone         = "undone" // retracted as mistakes
 	Complained     = "complaints"
-	AnsweredInTime = "answered_in_time"
+	AnsweredInTime = "answered_in_time" // complaints answered before their deadline
 )
 
 var riskStatisticNames = map[string]localizedName{Checked: {"Payments checked", "风险查询交易笔数"}, Stopped: {"Payments limited, held or refused", "限额、暂缓或拒绝的交易笔数"},
@@ -26,12 +26,13 @@ var riskStatisticNames = map[string]localizedName{Checked: {"Payments checked", 
 	Undone:     {"Listings that were reported by mistake and taken back", "误报后已整批撤回的名单记录"},
 	Complained: {"Complaints about listings", "名单异议申诉"}, AnsweredInTime: {"Complaints answered in time", "按期答复的申诉"}}
 
-// RiskTable returns the table of the risk statistics in m.Known. It returns nil if there are none.
+// RiskTable returns the table of the risk statistics, which Month stores in its field Known. It
+// returns nil if there are none.
 func (m *Month) RiskTable(l Language) *Table {
 	if len(m.Known) == 0 {
 		return nil
 	}
-	table := &Table{Title: l.translate("Risk control"), Texts: 1, Head: []string{l.translate("Figure"), l.translate("Number")}}
+	table := &Table{Title: l.translate("Risk control"), Texts: 1, Head: []string{l.translate("Figure"), l.translate("Number")}} // Texts: number of text columns
 	for _, statistic := range m.Known {
 		number := withCommas(statistic.Count)
 		if statistic.Least {

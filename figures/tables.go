@@ -49,7 +49,8 @@ func nonNilTables(candidates ...*Table) (tables []Table) {
 	return tables
 }
 
-// FurtherTables returns the non-empty payment tables other than RailTable and WalletTable.
+// FurtherTables returns the non-empty payment tables other than RailTable and WalletTable. In each
+// table, Line.Of is the key of the row, such as an institution or a rail.
 func (m *Month) FurtherTables(l Language) (tables []Table) {
 	var byInstitution []Line
 	for _, line := range m.By {
@@ -90,7 +91,7 @@ func (line *Line) formatDailyCount() string {
 	if line.Daily.Count >= 100 || line.Days == 0 {
 		return withCommas(line.Daily.Count)
 	}
-	tenths := average(10*line.Count, line.Days)
+	tenths := divideRounded(10*line.Count, line.Days)
 	return fmt.Sprintf("%d.%d", tenths/10, tenths%10)
 }
 

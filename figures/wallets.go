@@ -87,6 +87,7 @@ func RenameWallets(figures []Figure, rename func(wallet string) string) []Figure
 }
 
 // Merge sorts figures and sums the figures with equal [Dimensions]. It modifies the slice in place.
+// A figure holds its Dimensions in the field Words.
 func Merge(figures []Figure) []Figure {
 	slices.SortFunc(figures, func(a, b Figure) int { return a.compare(&b.Words) })
 	merged := figures[:0]

@@ -20,7 +20,7 @@ func printCheck(w io.Writer, answer apiv1.Answer) {
 		inLocale("rules", "规则集"), answer.RulesVersion, inLocale("size", "账本大小"), answer.Size, inLocale("root", "根哈希"), answer.Root,
 		inLocale("age", "数据时效"), ageText(answer.AgeMS))
 	printSettlement(w, answer.AnswerSettlement)
-	if answer.Enforced != nil {
+	if answer.Enforced != nil { // nil if the answer is enforced, else false
 		fmt.Fprintln(w, inLocale("for information only: your institution is not live", "仅供参考：本机构当前未正式上线"))
 	}
 	if answer.Stale {
@@ -29,7 +29,7 @@ func printCheck(w io.Writer, answer apiv1.Answer) {
 	if answer.OtherInstitution != "" {
 		fmt.Fprintf(w, inLocale("a node of %s has answered: your institution's own exceptions are not in this answer\n", "由 %s 的节点应答：未计入本机构自定义例外\n"), answer.OtherInstitution)
 	}
-	if len(answer.BrakedRules) > 0 {
+	if len(answer.BrakedRules) > 0 { // reverted for stopping too many payments
 		brakedText := explain.BrakedRules(answer.BrakedRules)
 		fmt.Fprintln(w, inLocale(brakedText.String(), brakedText.Chinese()))
 	}

@@ -39,14 +39,14 @@ messages of the other one.
 With --out the messages are saved in a file, for example for a court. --verify verifies such a file.
 That needs no node if --keep names the directory with which the file was made.`,
 		Example: "  risknet --profile auditor.yaml audit messages --endpoint n2.member-1.example:7002\n" +
-			"  risknet --profile auditor.yaml audit messages " + exampleHold + " --endpoint n2.member-1.example:7002 --out hold.json\n" +
+			"  risknet --profile auditor.yaml audit messages " + exampleID + " --endpoint n2.member-1.example:7002 --out hold.json\n" +
 			"  risknet audit messages --verify hold.json --keep /var/lib/audit", Args: cobra.MaximumNArgs(1)}
 	flags := cmd.Flags()
 	flags.StringVar(&o.stateDir, "keep", "", "continue from the last run of audit verify, or of this command, with this `directory`")
 	flags.StringVar(&o.outFile, "out", "", "new `file` for the messages and receipts")
 	flags.StringVar(&o.fileToVerify, "verify", "", "verify this `file`, written by --out, instead of reading from nodes")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if o.id = strings.Join(args, ""); o.id != "" && !isHoldID(o.id) {
+		if o.id = strings.Join(args, ""); o.id != "" && !isHoldOrWarningID(o.id) {
 			var err error
 			if o.order, err = client.OrderNumber(o.id); err != nil {
 				return err
@@ -99,7 +99,7 @@ func (o *messagesOptions) readFromNodes(cmd *cobra.Command) error {
 		return err
 	}
 	if o.outFile != "" {
-		exchange.RetainCorrespondences(correspondences)
+		exchange.RetainCorrespondences(correspondences) // drops the messages of all other correspondences
 		if err := writeMessages(o.outFile, exchange); err != nil {
 			return err
 		}

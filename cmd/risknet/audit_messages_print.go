@@ -23,7 +23,7 @@ type correspondenceJSON struct {
 	Orders         []string             `json:"orders"`
 	RequestMissing bool                 `json:"request_missing,omitempty"`
 	BothSides      bool                 `json:"both_sides"`          // a node of each institution supplied its messages
-	NotAsked       []string             `json:"not_asked,omitempty"` // institutions whose nodes did not answer
+	NotAsked       []string             `json:"not_asked,omitempty"` // institutions that could not be reached
 	Messages       []partnerMessageJSON `json:"messages"`
 	OK             bool                 `json:"ok"` // no error was found in the messages that were read
 

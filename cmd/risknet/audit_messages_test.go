@@ -89,7 +89,7 @@ func TestAuditMessagesReportsMissingMessage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wallet, acquirer := net.Plan.Nodes[1], net.Plan.Nodes[2]
+	wallet, acquirer := net.Plan.Nodes[1], net.Plan.Nodes[2] // nodes of member-1 and member-2
 	messages := exchangeWarning(ctx, t, net)
 	runAudit := func(endpoint string) (string, error) {
 		var out bytes.Buffer

@@ -31,12 +31,12 @@ func TestWaitReportsTwoLeaders(t *testing.T) {
 	row := func(name, role string) *apiv1.StatusRow { return &apiv1.StatusRow{Name: name, Role: role, Size: 9} }
 	leaders := []*apiv1.StatusRow{row("n1", "leader"), row("n2", "leader"), row("n3", "voter")}
 	for _, names := range [][]string{nil, {"n1"}} {
-		if missing := describeMissing(leaders, names, 3); !strings.Contains(missing, "n1 and n2 lead at the same time") || !strings.Contains(missing, "node rejoin --config node.yaml --yes") {
+		if missing := describeUnmetConditions(leaders, names, 3); !strings.Contains(missing, "n1 and n2 lead at the same time") || !strings.Contains(missing, "node rejoin --config node.yaml --yes") {
 			t.Errorf("two leaders, waiting for %q: missing is %q", names, missing)
 		}
 	}
 	leaders[1].Role = "voter"
-	if missing := describeMissing(leaders, nil, 3); missing != "" {
+	if missing := describeUnmetConditions(leaders, nil, 3); missing != "" {
 		t.Errorf("one leader: missing is %q", missing)
 	}
 }

@@ -8,7 +8,8 @@ import (
 )
 
 // severalLeadersWarning returns a warning if several nodes claim to be the leader, and ""
-// otherwise. This can also happen briefly during an election.
+// otherwise. Several leaders for a moment are normal during an election. If they last, the network
+// has split.
 func severalLeadersWarning(nodes []*apiv1.StatusRow) string {
 	var leaders []string
 	for _, r := range nodes {

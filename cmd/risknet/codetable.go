@@ -72,8 +72,8 @@ func askLine(cmd *cobra.Command, question string, args ...any) (string, error) {
 	}
 }
 
-// riskTypeFlag is a flag value that accepts a risk type's number or name. Type returns "uint32"
-// because earlier releases accepted only numbers.
+// riskTypeFlag is a flag value that accepts a risk type's number or name. Its Type method still
+// returns "uint32", because a released flag must keep its type.
 type riskTypeFlag struct{ text string }
 
 func (f *riskTypeFlag) Set(text string) error {
@@ -173,7 +173,7 @@ func noteMerchantType(cmd *cobra.Command, code uint16, hint string) {
 // noteAmbiguousTypes warns about each imported number that may have been meant as a person risk
 // type.
 func noteAmbiguousTypes(cmd *cobra.Command, path string, result client.ImportResult) {
-	if result.AmbiguousCodes == nil {
+	if result.AmbiguousCodes == nil { // counts the records of each ambiguous code
 		return
 	}
 	hint := "lift these listings and import again with --code-table person"

@@ -8,9 +8,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A number can denote both a merchant and a person risk type. If a script reports persons with such
-// a number, the command must keep using the merchant type, as earlier releases did, and print a
-// warning.
+// The same risk code can mean one risk type for merchants and another for persons. If a script
+// reports persons with such a code, the command must keep using the merchant type, as earlier
+// releases did, and print a warning.
 func TestFraudReportWarnsOfAmbiguousRiskType(t *testing.T) {
 	for _, test := range []struct {
 		args string

@@ -55,42 +55,42 @@ func commandMap() []commandGroup {
 		hub            = node.RoleHub
 		member         = node.RoleMember
 		reportingRoles = hub + " " + member                       // institutions that report listings
-		nodeUserRoles  = reportingRoles + " " + node.RoleOperator // roles that use their own institution's nodes
-		readingRoles   = reportingRoles + " " + node.RoleAuditor
+		ownNodeRoles   = reportingRoles + " " + node.RoleOperator // work with their institution's own nodes
+		readingRoles   = reportingRoles + " " + node.RoleAuditor  // read the shared data
 		allRoles       = readingRoles + " " + node.RoleOperator
 	)
 	return []commandGroup{
 		{"Payments", []commandEntry{
 			{newCheckCommand, nil},
-			{newDecisionCommand, map[string]string{nodeUserRoles: "list show count outcome report rest"}},
-			{newInboxCommand, map[string]string{nodeUserRoles: "tail take done watch"}},
+			{newDecisionCommand, map[string]string{ownNodeRoles: "list show count outcome report rest"}},
+			{newInboxCommand, map[string]string{ownNodeRoles: "tail take done watch"}},
 			{newConsoleCommand, nil},
 			{newAlertsCommand, map[string]string{member + " " + node.RoleOperator: "tail"}},
-			{newAttestCommand, map[string]string{nodeUserRoles: "add"}},
+			{newAttestCommand, map[string]string{ownNodeRoles: "add"}},
 			{newReportCommand, map[string]string{reportingRoles: "close", hub: "earlier", readingRoles: "month"}},
 		}},
 		{listsTitle, []commandEntry{
 			{newListCommand, map[string]string{reportingRoles: "import republish lift undo", hub: "suspend resume", allRoles: "get find export lives"}},
 			{newComplaintCommand, map[string]string{reportingRoles: "open notice answer share", hub: "take decide erase", allRoles: "list show closed"}},
-			{newLinkCommand, map[string]string{nodeUserRoles: "list", reportingRoles: "yes no", hub: "enter refuse"}},
-			{newOverrideCommand, map[string]string{nodeUserRoles: "put remove", allRoles: "list"}},
+			{newLinkCommand, map[string]string{ownNodeRoles: "list", reportingRoles: "yes no", hub: "enter refuse"}},
+			{newOverrideCommand, map[string]string{ownNodeRoles: "put remove", allRoles: "list"}},
 			{newFeedbackCommand, nil},
 			{newProtectCommand, map[string]string{hub: "add end", allRoles: "list"}},
 			{newCodesCommand, nil},
 		}},
 		{"Other institutions", []commandEntry{
-			{newHoldCommand, map[string]string{reportingRoles: "ask allow refuse place release return extend withdraw", nodeUserRoles: "list watch notice"}},
-			{newEscrowCommand, map[string]string{reportingRoles: "start add delivered refunded paid returned remove decide end rekey confirm", nodeUserRoles: "list show orders notice customers confirmations"}},
-			{newWarningCommand, map[string]string{reportingRoles: "send seen done", nodeUserRoles: "list"}},
-			{newPartnerCommand, map[string]string{reportingRoles: "accept", nodeUserRoles: "list"}},
+			{newHoldCommand, map[string]string{reportingRoles: "ask allow refuse place release return extend withdraw", ownNodeRoles: "list watch notice"}},
+			{newEscrowCommand, map[string]string{reportingRoles: "start add delivered refunded paid returned remove decide end rekey confirm", ownNodeRoles: "list show orders notice customers confirmations"}},
+			{newWarningCommand, map[string]string{reportingRoles: "send seen done", ownNodeRoles: "list"}},
+			{newPartnerCommand, map[string]string{reportingRoles: "accept", ownNodeRoles: "list"}},
 			{newPermitCommand, map[string]string{member: "ask", hub: "grant refuse revoke product", allRoles: "list check"}},
 		}},
 		{networkTitle, []commandEntry{
 			{newInstitutionCommand, map[string]string{hub: "apply admit advance suspend purposes", hub + " " + node.RoleAuditor: "names", allRoles: "list code conformance"}},
-			{newRulesCommand, map[string]string{allRoles: "lint test diff facts history", nodeUserRoles: "try hits brake", reportingRoles: "asked", hub: "add publish activate stage rollback off"}},
+			{newRulesCommand, map[string]string{allRoles: "lint test diff facts history", ownNodeRoles: "try hits brake", reportingRoles: "asked", hub: "add publish activate stage rollback off"}},
 			{newSignCommand, nil},
 			{newDraftCommand, map[string]string{hub: "list remove", allRoles: "show send"}},
-			{newPolicyCommand, map[string]string{hub: "set rollback", nodeUserRoles: "try", allRoles: "show"}},
+			{newPolicyCommand, map[string]string{hub: "set rollback", ownNodeRoles: "try", allRoles: "show"}},
 			{newClusterCommand, map[string]string{hub: "remove", allRoles: "status wait protocol recover"}},
 			{newEpochCommand, map[string]string{hub: "new open close", allRoles: "list"}},
 			{newNetworkCommand, map[string]string{hub: "new"}},

@@ -21,8 +21,8 @@ func TestEachVerbHasItsRoles(t *testing.T) {
 					t.Errorf("commandMap does not say which roles use %s", verb.CommandPath())
 				}
 			}
-			for _, verbs := range command.verbs {
-				verbCount += len(strings.Fields(verbs))
+			for _, spaceSeparatedVerbs := range command.verbs {
+				verbCount += len(strings.Fields(spaceSeparatedVerbs))
 			}
 			if verbCount != len(cmd.Commands()) {
 				t.Errorf("commandMap names %d verbs of %s, which has %d", verbCount, cmd.Name(), len(cmd.Commands()))

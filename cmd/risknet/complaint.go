@@ -25,9 +25,9 @@ type complaintJSON struct {
 	Listing  string              `json:"listing"`
 	Reporter string              `json:"reporter"`
 	Name     string              `json:"name,omitempty"` // name of the reporter; only the hub and the auditor know it
-	Ground   string              `json:"ground"`
+	Ground   string              `json:"ground"`         // why the complainant objects
 	State    string              `json:"state"`
-	Basis    string              `json:"basis,omitempty"` // grounds for confirming the listing, such as identity_checked
+	Basis    string              `json:"basis,omitempty"` // why the reporter confirmed the listing
 	WaitsFor string              `json:"waits_for,omitempty"`
 	Due      string              `json:"due,omitempty"`
 	Ends     string              `json:"ends,omitempty"` // when the listing ends if its reporter never answers
@@ -50,7 +50,8 @@ func newComplaintJSON(c *apiv1.Complaint, names knownNames) complaintJSON {
 	return out
 }
 
-// stateText returns the complaint's state. For a confirmed listing, it includes the grounds.
+// stateText returns the complaint's state. For a confirmed listing, it includes the reporter's
+// reason.
 func (j *complaintJSON) stateText() string {
 	if j.State == risk.Confirmed.String() {
 		return j.State + " " + j.Basis
@@ -89,7 +90,7 @@ see all.`,
 			switch {
 			case *reporter == "all" || *reporter == "" && (*listing != "" || c.Profile().Role() != "member"):
 			case *reporter == "":
-				req.Reporter, req.Passed = c.Profile().Reporter, true
+				req.Reporter, req.Passed = c.Profile().Reporter, true // Passed: also those it forwarded to the hub
 			default:
 				if req.Reporter, err = findReporter(cmd, c, *reporter); err != nil {
 					return err

@@ -20,8 +20,8 @@ import (
 type openedComplaintsJSON struct {
 	Complaints []openedComplaint `json:"complaints"`
 	Request    string            `json:"request,omitempty"` // name of the file with the request for the hub
-	Passed     string            `json:"passed,omitempty"`  // hub node that received the complaints
-	Size       uint64            `json:"size,omitempty"`
+	Passed     string            `json:"passed,omitempty"`  // name of the hub's node that received them
+	Size       uint64            `json:"size,omitempty"`    // ledger size; zero if nothing entered the ledger
 }
 
 type openedComplaint struct {

@@ -27,12 +27,12 @@ func parseComplaintIDs(args []string) (ids []risk.ID, err error) {
 
 type passedAnswerJSON struct {
 	Complaint string `json:"complaint"`
-	Passed    string `json:"passed"` // hub node that stores the answer
+	Passed    string `json:"passed"` // name of the hub's node that stores the answer
 }
 
-// sendToHub sends an answer through the hub, the network's administrator. This is needed if the hub
-// filed the complaint on this institution's behalf, because the network accepts the answer only
-// from the filer.
+// sendToHub sends the complainant's documents or withdrawal through the hub, the network's
+// administrator. This is needed if the hub filed the complaint on this institution's behalf,
+// because the network accepts such a follow-up only from the filer.
 func (o *complaintAnswerOptions) sendToHub(cmd *cobra.Command, c *client.Client, signer *client.Author, sealer *client.Sealer, statement client.ComplaintContent) error {
 	if o.answer.Act != risk.SendPapers && o.answer.Act != risk.Cancel {
 		return bilingualUsage("凭受理编号只能补充材料或撤回异议，请使用 --send-papers 或 --cancel", "receipt: you can only send documents or withdraw the complaint; use --send-papers or --cancel")

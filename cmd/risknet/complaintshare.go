@@ -85,8 +85,9 @@ func newTextSharer(cmd *cobra.Command, c *client.Client, institutions []string) 
 	return sharer, nil
 }
 
-// prepareShares re-encrypts the texts of the complaints in args. If args is empty, it selects every
-// open complaint that the institution's newest key cannot decrypt yet.
+// prepareShares re-encrypts the texts of the complaints in args. It returns one act for each. An
+// act is any step in a complaint, such as an answer or the sharing of its texts. If args is empty,
+// it selects every open complaint that the institution's newest key cannot decrypt yet.
 func (s *textSharer) prepareShares(cmd *cobra.Command, args []string) (shares []client.PreparedAct, err error) {
 	selectAll := len(args) == 0
 	if selectAll {
@@ -137,7 +138,9 @@ func (s *textSharer) findOpenComplaints(cmd *cobra.Command) (ids []string, err e
 	return ids, err
 }
 
-// sendAnswers sends answers to complaints, and prints the result for each complaint.
+// sendAnswers sends acts on complaints, and prints the result for each complaint. A hold is a
+// request to delay a payout. If the institution concedes a complaint, sendAnswers also withdraws
+// its holds against that merchant.
 func sendAnswers(cmd *cobra.Command, c *client.Client, sender client.Sender, answers []client.PreparedAct) error {
 	acts, size, err := client.SendActs(cmd.Context(), sender, answers...)
 	if err != nil {

@@ -22,7 +22,7 @@ them, and not which institution objects.`,
 				return usagef("profile: only the hub opens complaints of other institutions; use --own with risknet complaint open")
 			}
 			if len(args) == 0 {
-				return openPassedComplaints(cmd, c, signer)
+				return fileForwardedComplaints(cmd, c, signer)
 			}
 			text, err := readComplaintRequest(args[0])
 			if err != nil {
@@ -49,9 +49,9 @@ func readComplaintRequest(path string) ([]byte, error) {
 	return text, nil
 }
 
-// openPassedComplaints submits the complaints and answers that other institutions have passed to
+// fileForwardedComplaints submits the complaints and answers that other institutions have forwarded to
 // the hub's node.
-func openPassedComplaints(cmd *cobra.Command, c *client.Client, signer *client.Author) error {
+func fileForwardedComplaints(cmd *cobra.Command, c *client.Client, signer *client.Author) error {
 	out := &forwardedComplaintsJSON{openedComplaintsJSON: openedComplaintsJSON{Complaints: []openedComplaint{}}}
 	waitingCount, err := client.HandleForwardedRequests(cmd.Context(), c, func(request *client.ForwardedRequest) error {
 		countBefore := len(out.Complaints)

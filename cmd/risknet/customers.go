@@ -37,10 +37,10 @@ func (f *customerFileFlags) kindOrDefault() (risk.Kind, error) {
 // customerList holds the customers read from a file. Their identifiers never leave this machine;
 // nodes receive only tokens, which are keyed hashes.
 type customerList struct {
-	names      client.IdentifiersByToken // identifiers by token; set only if keepIdentifiers is true
-	tokens     []risk.TokenLookup        // set only if keepIdentifiers is false
-	lineErrors []string                  // errors of the first unreadable lines
-	errorCount int                       // number of unreadable lines
+	identifiers client.IdentifiersByToken // identifiers by token; set only if keepIdentifiers is true
+	tokens      []risk.TokenLookup        // set only if keepIdentifiers is false
+	lineErrors  []string                  // errors of the first unreadable lines
+	errorCount  int                       // number of unreadable lines
 
 	creditCodes *client.CreditCodes // merchants' credit codes; set only if keepIdentifiers is false
 }
@@ -70,12 +70,12 @@ func (f *customerFileFlags) read(cmd *cobra.Command, c *client.Client, path stri
 		}
 	}
 	if keepIdentifiers {
-		customers.names, err = c.ReadIdentifiers(cmd.Context(), kind, rows, *f.exact, reject)
+		customers.identifiers, err = c.ReadIdentifiers(cmd.Context(), kind, rows, *f.exact, reject)
 	} else {
 		customers.tokens, customers.creditCodes, err = c.ReadWatched(cmd.Context(), kind, rows, *f.exact, reject)
 	}
 	noteSkippedRows(cmd, rows)
-	if err == nil && len(customers.tokens)+len(customers.names) == 0 {
+	if err == nil && len(customers.tokens)+len(customers.identifiers) == 0 {
 		err = fmt.Errorf("file: no line of %s can be read: %s", path, customers.errorSummary())
 	}
 	return customers, err
@@ -106,10 +106,10 @@ func (customers *customerList) watchCreditCodes(cmd *cobra.Command, c *client.Cl
 	if codes := customers.creditCodes; codes != nil && codes.Unreadable > 0 {
 		note(cmd, "warning: %s cannot be read, so these merchants are not compared with cases: %v", countText(codes.Unreadable, "credit code"), codes.FirstError)
 	}
-	questions, numbers, err := c.WatchCreditCodes(cmd.Context(), customers.creditCodes)
-	if client.IsLinksServiceUnavailable(err) {
+	matches, numbers, err := c.WatchCreditCodes(cmd.Context(), customers.creditCodes)
+	if client.IsLinksServiceUnavailable(err) { // the node is too old to find such matches
 		note(cmd, "warning: %v; upgrade your nodes", err)
 		return nil, nil
 	}
-	return newLinksJSON(questions, numbers), err
+	return newLinksJSON(matches, numbers), err
 }

@@ -18,7 +18,7 @@ import (
 
 func newDecisionCommand() *cobra.Command {
 	return newNoun("decision", "See the answers of your nodes with their reasons, and record how payments ended",
-		newDecisionShowCommand(), newDecisionListCommand(), newDecisionCountCommand(), newDecisionOutcomeCommand(), newDecisionReportCommand(), newDecisionRestCommand())
+		newDecisionShowCommand(), newDecisionListCommand(), newDecisionCountCommand(), newDecisionOutcomeCommand(), newDecisionReportCommand(), newReportCleanPlacesCommand())
 }
 
 type decisionJSON struct {
@@ -86,7 +86,7 @@ func newDecisionJSON(d *apiv1.Decision) decisionJSON {
 }
 
 // factsByName returns the facts as a map. It omits zero values, which rules cannot distinguish from
-// unknown values.
+// unknown values. The fact signs_7d counts recent signs that somebody else uses the payer's card.
 func factsByName(f *apiv1.Facts) map[string]any {
 	facts := map[string]any{"listed": f.Listed, "suspect": f.Suspect, "victim": f.Victim, "black": f.Black, "hint": f.Hint, "watch": f.Watch,
 		"level": f.Level, "advice": f.Advice, "reporters": f.Reporters, "own": f.Own, "confidence": f.Confidence, "origins": f.Origins,
@@ -161,7 +161,7 @@ func queryText(d *apiv1.Decision) (parts []string) {
 // printRules prints the condition of each rule that contributed to the answer.
 func printRules(w io.Writer, answer apiv1.Answer, conditions map[string]string) {
 	for _, r := range answer.Reasons {
-		if text := conditions[r.Rule]; text != "" && !slices.Contains(answer.BrakedRules, r.Rule) { // a throttled rule did not run as written
+		if text := conditions[r.Rule]; text != "" && !slices.Contains(answer.BrakedRules, r.Rule) { // the node ran an older version of a braked rule
 			fmt.Fprintf(w, inLocale("rule %s of rule set %d: %s\n", "规则 %s（规则集 %d）：%s\n"), r.Rule, answer.RulesVersion, oneLine(text))
 		}
 	}
@@ -275,7 +275,8 @@ func noteGaps(cmd *cobra.Command, page *apiv1.ListDecisionsResponse, showRetenti
 	}
 }
 
-// keptSinceInChinese is the Chinese version of page.KeptSince.
+// keptSinceInChinese is the Chinese version of page.KeptSince. Answers that allow a payment are
+// kept since AllowedFromMs, and stricter answers since AdvisedFromMs.
 func keptSinceInChinese(page *apiv1.ListDecisionsResponse) string {
 	allowedFrom, advisedFrom := localTime(page.AllowedFromMs), localTime(page.AdvisedFromMs)
 	switch {

@@ -66,7 +66,7 @@ type decisionsJSON struct {
 	Unreachable []string       `json:"unreachable"`
 	KeptFrom    string         `json:"kept_from"`
 	AllowedFrom string         `json:"allowed_from"` // start of retention for "allow" answers
-	AdvisedFrom string         `json:"advised_from"` // start of retention for all other answers
+	AdvisedFrom string         `json:"advised_from"` // start of retention for stricter answers
 }
 
 func newDecisionListCommand() *cobra.Command {

@@ -107,6 +107,7 @@ func (o *outcomeOptions) readPaymentDetails(subjects []string, paidAt string) er
 		if err := client.SetOutcome(&o.outcome, field, value); err != nil {
 			return usageError{err}
 		}
+		// Unread holds the parse error if the value is not a valid identifier.
 		if subject := o.outcome.Subjects[len(o.outcome.Subjects)-1]; subject.Unread != "" {
 			return usagef("subject: %s: %s", field, subject.Unread)
 		}

@@ -151,6 +151,7 @@ func findFraudSubjects(cmd *cobra.Command, o *fraudReportOptions, finder *client
 		note(cmd, inLocale("%s cannot be reached; frauds that only it knows are missing", "无法连接 %s，仅由其登记的欺诈未列入"), strings.Join(unreachableNodes, ", "))
 	}
 	err = finder.Choose(cmd.Context(), rows, func(f client.Fraud) {
+		// f.Left is the reason for leaving the subject out, or empty.
 		out.Subjects = append(out.Subjects, fraudJSON{f.Line, f.Transaction, timeText(f.Confirmed), f.Field, f.Left == "", f.Left, f.Blame, f.BlameInChinese})
 	})
 	if finder.Unread > 0 {

@@ -25,7 +25,7 @@ type restJSON struct {
 	Statuses []string `json:"statuses"` // "noted" or "unchanged" per listing; empty with --dry-run
 }
 
-func newDecisionRestCommand() *cobra.Command {
+func newReportCleanPlacesCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "rest", Short: "Report at which listed places payments end well again",
 		Long: `Finds terminals and shops that are listed because stolen cards were used there (code 44), and
 where payments of your customers end well again. Tells the network so. When as many

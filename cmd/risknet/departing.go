@@ -40,14 +40,14 @@ func loadMembers(cmd *cobra.Command, c *client.Client) ([]member, error) {
 	if err != nil {
 		return nil, err
 	}
-	openings, err := client.LoadOpenings(openingsFile(cmd))
+	institutionNames, err := client.LoadOpenings(institutionNamesFile(cmd))
 	if err != nil {
 		return nil, err
 	}
 	members := make([]member, len(institutions))
 	for i, entry := range institutions {
 		members[i].Institution = entry
-		members[i].name = client.InstitutionName(openings, entry)
+		members[i].name = client.InstitutionName(institutionNames, entry)
 		for _, n := range network.Nodes {
 			if members[i].name != "" && n.Institution == members[i].name {
 				members[i].nodes = append(members[i].nodes, n.Name)
@@ -124,8 +124,8 @@ func countWithVerb(n int, noun string) string {
 	return countText(n, noun) + " are"
 }
 
-// openingsFile returns the path of the file that lists institution names.
-func openingsFile(cmd *cobra.Command) string {
+// institutionNamesFile returns the path of the file that lists institution names.
+func institutionNamesFile(cmd *cobra.Command) string {
 	profile, _ := cmd.Flags().GetString("profile")
 	return filepath.Join(filepath.Dir(profile), "openings.txt")
 }
@@ -133,7 +133,7 @@ func openingsFile(cmd *cobra.Command) string {
 // noteWarningsAndCleanup prints the given warnings, plus any cleanup that remains after
 // institutions have left.
 func noteWarningsAndCleanup(cmd *cobra.Command, c *client.Client, warnings []string) {
-	if _, err := os.Stat(openingsFile(cmd)); err != nil && len(warnings) == 0 {
+	if _, err := os.Stat(institutionNamesFile(cmd)); err != nil && len(warnings) == 0 {
 		return // without the names, no further warnings can be found
 	}
 	members, _ := loadMembers(cmd, c)
@@ -189,7 +189,7 @@ JSON: {"reporter","stage","size"}.`,
 			if err := o.advance(cmd); err != nil {
 				return err
 			}
-			if err := o.handleOpenProducts(cmd, revoke); err != nil {
+			if err := o.listOrRevokePermits(cmd, revoke); err != nil {
 				return err
 			}
 			if o.to != risk.StageQuarantined.String() {

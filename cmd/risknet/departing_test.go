@@ -8,8 +8,9 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// Older protocols cannot undo a suspension. At a terminal, the command then only quarantines a live
-// institution. In a script, it always suspends.
+// Older protocols cannot undo a suspension. So at a terminal, the command quarantines a live
+// institution instead. A quarantine blocks its reports, and can be undone. In a script, it always
+// suspends.
 func TestSuspendChoosesTheNextStage(t *testing.T) {
 	for _, test := range []struct {
 		stage                          string

@@ -159,8 +159,8 @@ func draftingAuthor(cmd *cobra.Command, c *client.Client, author *client.Author)
 	if err != nil {
 		return nil, err
 	}
-	firstSigners := client.FirstSigners(keys, author.KeyIDs(), int(network.Threshold), now)
-	cosigners, err := chooseCosigners(cmd, author.KeyIDs(), keysInUse, firstSigners, int(network.Threshold))
+	usualCosigners := client.FirstSigners(keys, author.KeyIDs(), int(network.Threshold), now)
+	cosigners, err := chooseCosigners(cmd, author.KeyIDs(), keysInUse, usualCosigners, int(network.Threshold))
 	if err != nil {
 		return nil, err
 	}
@@ -171,9 +171,9 @@ func draftingAuthor(cmd *cobra.Command, c *client.Client, author *client.Author)
 // needs at least two keys in total.
 //
 // It uses the --cosigner keys if there are any. Otherwise it tries two sets in turn: all other keys
-// in use, and then firstSigners, the keys that usually sign together. It picks the first set that
+// in use, and then usualCosigners, the keys that usually sign together. It picks the first set that
 // supplies exactly the missing number of signatures.
-func chooseCosigners(cmd *cobra.Command, ownKeys, keysInUse, firstSigners []risk.ID, threshold int) ([]risk.ID, error) {
+func chooseCosigners(cmd *cobra.Command, ownKeys, keysInUse, usualCosigners []risk.ID, threshold int) ([]risk.ID, error) {
 	otherKeys := slices.DeleteFunc(slices.Clone(keysInUse), func(id risk.ID) bool { return slices.Contains(ownKeys, id) })
 	cosignerArgs, _ := cmd.Flags().GetStringArray("cosigner")
 	var chosen []risk.ID
@@ -196,8 +196,8 @@ func chooseCosigners(cmd *cobra.Command, ownKeys, keysInUse, firstSigners []risk
 		return nil, fmt.Errorf("draft: the %d keys of this profile are enough; leave out --draft, or choose a cosigner with --cosigner", len(ownKeys))
 	case len(chosen) == 0 && len(otherKeys) == missingCount:
 		return otherKeys, nil
-	case len(chosen) == 0 && len(firstSigners) == missingCount:
-		return firstSigners, nil
+	case len(chosen) == 0 && len(usualCosigners) == missingCount:
+		return usualCosigners, nil
 	case len(otherKeys) < len(chosen)+missingCount:
 		return nil, fmt.Errorf("draft: %d more keys must sign, and only these are in use: %s; add one with key add", missingCount, strings.Join(idTexts(slices.Concat(ownKeys, otherKeys)), ", "))
 	}

@@ -179,10 +179,10 @@ a node does not answer. --without ignores the missing answer of one node.`,
 			if err != nil || *anyway {
 				return err
 			}
-			if err := refuseLostExceptions(cmd, c, *ignoredNodes); err != nil {
+			if err := verifyNoExceptionIsLost(cmd, c, *ignoredNodes); err != nil {
 				return err
 			}
-			return refuseLostListings(cmd, c, uint32(epoch))
+			return verifyNoListingIsLost(cmd, c, uint32(epoch))
 		}
 		return changeEpoch(cmd, &risk.CloseEpoch{Epoch: epoch}, epoch, "closed", validate)
 	}

@@ -11,13 +11,13 @@ import (
 	"github.com/risknet/risknet/explain"
 )
 
-// refuseLostExceptions returns an error if closing the older epoch would end any exceptions. It
+// verifyNoExceptionIsLost returns an error if closing the older epoch would end any exceptions. It
 // also fails if a node does not answer, unless the node is in ignoredNodes.
 //
 // An exception is an institution's local override of the advice for an identifier. The identifier
 // is stored as a token, a keyed hash. Each epoch has its own key, so the exception stops matching
 // when its epoch is closed.
-func refuseLostExceptions(cmd *cobra.Command, c *client.Client, ignoredNodes []string) error {
+func verifyNoExceptionIsLost(cmd *cobra.Command, c *client.Client, ignoredNodes []string) error {
 	answeringNodes, err := explain.VerifyNoExceptionIsLost(cmd.Context(), c, ignoredNodes)
 	for _, name := range answeringNodes {
 		note(cmd, "%s answers, so --without %s changes nothing", name, name)
@@ -42,12 +42,12 @@ func lostExceptionsText(acceptsLoss bool, ignoredNodes []string) string {
 	return ""
 }
 
-// refuseLostListings returns an error if listings in force are still hashed with the epoch's key.
+// verifyNoListingIsLost returns an error if listings in force are still hashed with the epoch's key.
 // Checks would no longer find them once the epoch is closed.
-func refuseLostListings(cmd *cobra.Command, c *client.Client, epoch uint32) error {
-	openings, err := client.LoadOpenings(openingsFile(cmd))
+func verifyNoListingIsLost(cmd *cobra.Command, c *client.Client, epoch uint32) error {
+	institutionNames, err := client.LoadOpenings(institutionNamesFile(cmd))
 	if err != nil {
 		return err
 	}
-	return explain.VerifyNoListingInEpoch(cmd.Context(), c, openings, epoch)
+	return explain.VerifyNoListingInEpoch(cmd.Context(), c, institutionNames, epoch)
 }

@@ -23,7 +23,7 @@ type commandEffectJSON struct {
 func newCommandEffectJSON(effect *explain.Effect) commandEffectJSON {
 	out := commandEffectJSON{ID: effect.ID, Kind: effect.Kind, Does: explain.Strings(effect.Does), Warnings: explain.Strings(effect.Warnings)}
 	switch {
-	case effect.Set != 0:
+	case effect.Set != 0: // version of the rule set that was tried
 		out.Trial = fmt.Sprintf("%s. This result comes from the author of the draft; to check it yourself: risknet rules try %d", effect.Trial, effect.Set)
 	case effect.Trial != "":
 		out.Trial = effect.Trial + ". This result comes from the author of the draft; to check it yourself, ask for the file: risknet policy try FILE"
@@ -44,11 +44,11 @@ func (j *commandEffectJSON) print(w io.Writer) {
 }
 
 func newExplainer(cmd *cobra.Command, c *client.Client, subjects []*explain.Subject) (*explain.Explainer, error) {
-	openings, err := client.LoadOpenings(openingsFile(cmd))
+	institutionNames, err := client.LoadOpenings(institutionNamesFile(cmd))
 	if err != nil {
 		return nil, err
 	}
-	explainer, err := explain.New(cmd.Context(), c, openings, subjects...)
+	explainer, err := explain.New(cmd.Context(), c, institutionNames, subjects...)
 	if err == nil {
 		explainer.ReaderProfile = c.Profile()
 	}
@@ -78,7 +78,7 @@ func parseSubjects(cmd *cobra.Command, c *client.Client, texts []string) (subjec
 		if err != nil {
 			return nil, bilingualUsage("主体有误：%v", "subject: %v", err)
 		}
-		subjects = append(subjects, &explain.Subject{Text: text, Asked: subjectToken})
+		subjects = append(subjects, &explain.Subject{Text: text, Asked: subjectToken}) // Asked is the token
 	}
 	return subjects, nil
 }

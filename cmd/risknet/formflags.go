@@ -9,7 +9,8 @@ import (
 	"github.com/risknet/risknet/fields"
 )
 
-// addFormFlags adds a flag for each field of a form. If names are given, it adds only those flags.
+// addFormFlags adds a flag for each field of a form that has a usage text in its Flag field. If
+// names are given, it adds only those flags.
 func addFormFlags[M any](cmd *cobra.Command, form fields.Form[M], names ...string) {
 	for _, f := range form {
 		switch {
@@ -39,7 +40,7 @@ func readFormFlags[M any](cmd *cobra.Command, form fields.Form[M]) fields.Texts 
 func fillableColumns[M any](form fields.Form[M]) string {
 	var names []string
 	for _, f := range form {
-		if f.EnglishLabel != "" {
+		if f.EnglishLabel != "" { // fields without a label are not offered to users
 			names = append(names, f.Name)
 		}
 	}

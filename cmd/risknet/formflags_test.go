@@ -6,8 +6,9 @@ import (
 	"github.com/risknet/risknet/fields"
 )
 
-// Scripts may pass --hours 0 to mean the default. That must work even with --reference, which
-// otherwise cannot be combined with --hours.
+// Scripts may pass --hours 0 to mean the default. That must work even with --reference, the number
+// of a police or court order. Such an order has its own end date, so it excludes any other value of
+// --hours.
 func TestReadFormFlagsOmitsDefaults(t *testing.T) {
 	cmd := newHoldAskCommand()
 	if err := cmd.ParseFlags([]string{"--hours", "0", "--reference", "No. 7", "--until", "2027-03-31", "--note", ""}); err != nil {

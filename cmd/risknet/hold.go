@@ -77,6 +77,7 @@ func localTimeIfSet(millis int64) string {
 // holdText describes a hold's state and next step. If the last message is still undelivered, it
 // also says why.
 func holdText(h *apiv1.Hold) string {
+	// Said counts the messages about the hold. Waits is the reason why the last one is undelivered.
 	if !h.Received && h.State == partner.Asked && !h.Delivered && h.Said <= 1 && h.Waits != "" {
 		return "not asked yet: " + oneLine(h.Waits)
 	}
@@ -125,7 +126,7 @@ func nextStepText(h *apiv1.Hold) string {
 		return ""
 	case h.Withdrawn:
 		return "withdrawn: " + h.Partner + " is to release it"
-	case h.Longer == partner.Asked && h.Received:
+	case h.Longer == partner.Asked && h.Received: // Longer: state of a request to extend it
 		return fmt.Sprintf("%s wants it until %s: allow or refuse that", h.Partner, localTimeIfSet(h.WantedUntilMs))
 	case h.Longer == partner.Asked:
 		return fmt.Sprintf("you want it until %s: %s decides", localTimeIfSet(h.WantedUntilMs), h.Partner)
@@ -250,7 +251,7 @@ func findHoldFilter(ctx context.Context, c *client.Client, text string) (*apiv1.
 	if number, err := client.OrderNumber(text); err == nil {
 		filters[0].Order = number
 	}
-	if isHoldID(text) { // an order number can look like a hold id
+	if isHoldOrWarningID(text) { // an order number can look like a hold id
 		filters = append([]*apiv1.ListHoldsRequest{{Id: text}}, filters...)
 	}
 	for _, req := range filters {

@@ -59,6 +59,7 @@ func warnOfPayout(cmd *cobra.Command, c *client.Client, h *apiv1.Hold) {
 	if err != nil || len(list) == 0 {
 		return
 	}
+	// Excess is the amount that may have been moved twice.
 	if o := list[0]; o.PaidOut > 0 && (h.State != partner.Returned || o.Excess > 0) {
 		note(cmd, "WARNING: the escrow has paid %s of order %s out to the merchant; what goes back to the payer is paid twice, unless you recover it from the merchant",
 			partner.Amount(o.PaidOut, o.Currency), oneLine(o.Order))
@@ -83,7 +84,7 @@ func answerWithReason(answer string, reasons []string, usage string) func(*cobra
 	}
 }
 
-const exampleHold = "8c1f0a3b5d7e9f1a2b3c4d5e6f708192"
+const exampleID = "8c1f0a3b5d7e9f1a2b3c4d5e6f708192"
 
 func newHoldAllowCommand() *cobra.Command {
 	return newHoldAnswerCommand("allow ID|ORDER...", "Allow your settlement system to hold the money", `Allow your settlement system to hold the money that a partner asks for, or to hold it for longer.
@@ -92,7 +93,7 @@ system, hold the money and confirm it yourself: risknet hold place.
 
 If you give several holds, one that cannot be allowed does not affect the others. risknet partner
 accept sets which holds are allowed automatically. --group allows all waiting orders of one merchant that the
-partner has asked for together.`, "  risknet hold allow "+exampleHold+"\n  risknet hold allow --group "+exampleHold, answerWithoutFlags(partner.Allow))
+partner has asked for together.`, "  risknet hold allow "+exampleID+"\n  risknet hold allow --group "+exampleID, answerWithoutFlags(partner.Allow))
 }
 
 func newHoldPlaceCommand() *cobra.Command {
@@ -100,7 +101,7 @@ func newHoldPlaceCommand() *cobra.Command {
 		`Confirm that the money is held, after your settlement system has done so; risknet moves no money.
 Give the institution whose customer paid the order, and the whole amount of the order. Money is held
 only for an order that a customer of the asking institution has paid, and never more than was paid.`,
-		"  risknet hold place "+exampleHold+" --amount-decimal 500.00 --paid-by member-1 --order-amount-decimal 500.00",
+		"  risknet hold place "+exampleID+" --amount-decimal 500.00 --paid-by member-1 --order-amount-decimal 500.00",
 		func(cmd *cobra.Command, req *apiv1.AnswerHoldRequest) func(string) error {
 			heldAmount, orderAmount := addAmountFlags(cmd, "amount", "held amount"), addAmountFlags(cmd, "order-amount", "whole amount of the order")
 			cmd.Flags().StringVar(&req.PaidBy, "paid-by", "", "the `institution` whose customer paid the order (required)")
@@ -126,19 +127,19 @@ func newHoldRefuseCommand() *cobra.Command {
 	return newHoldAnswerCommand("refuse ID|ORDER --reason REASON", "Refuse to hold the money", `Refuse to hold the money that a partner asks for, or to hold it for longer. Only a longer hold can
 be refused without a reason. You can correct a refusal until the request lapses: allow the hold, and
 confirm that the money is held.`,
-		"  risknet hold refuse "+exampleHold+" --reason already_settled", answerWithReason(partner.Refused, partner.Refusals, "reason why the money is not held"))
+		"  risknet hold refuse "+exampleID+" --reason already_settled", answerWithReason(partner.Refused, partner.Refusals, "reason why the money is not held"))
 }
 
 func newHoldReleaseCommand() *cobra.Command {
 	return newHoldAnswerCommand("release ID|ORDER --reason REASON", "Confirm that the money went to the merchant", `Confirm that the held money goes to the merchant: the goods were delivered, the merchant has
 refunded the payer, the suspicion was cleared, or a court has decided so.`,
-		"  risknet hold release "+exampleHold+" --reason delivered", answerWithReason(partner.Released, partner.Releases, "reason for the release"))
+		"  risknet hold release "+exampleID+" --reason delivered", answerWithReason(partner.Released, partner.Releases, "reason for the release"))
 }
 
 func newHoldReturnCommand() *cobra.Command {
 	return newHoldAnswerCommand("return ID|ORDER", "Confirm that the money went back to the payer", `Confirm that the held money went back to the payer. This ends the hold, and shows that the partner's
 request was right. You can also record it after the hold has expired or was released.`,
-		"  risknet hold return "+exampleHold, answerWithoutFlags(partner.Returned))
+		"  risknet hold return "+exampleID, answerWithoutFlags(partner.Returned))
 }
 
 type noticeJSON struct {
@@ -149,7 +150,7 @@ func newHoldNoticeCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "notice ID|ORDER", Short: "Write a notice to the merchant",
 		Long: `Write a notice to the merchant whose money is held: how much and until when, why, and how to object.
 It does not identify the institution that requested the hold.`,
-		Example: "  risknet hold notice " + exampleHold + " --lang zh --contact 95516", Args: cobra.ExactArgs(1)}
+		Example: "  risknet hold notice " + exampleID + " --lang zh --contact 95516", Args: cobra.ExactArgs(1)}
 	req := &apiv1.GetHoldNoticeRequest{}
 	cmd.Flags().StringVar(&req.Language, "lang", "", "zh or en (default by LANG)")
 	cmd.Flags().StringVar(&req.Contact, "contact", "", "where the merchant can object: an address, a phone number")

@@ -119,7 +119,7 @@ order. If you lose a complaint about this merchant, your node withdraws the hold
 		Example: "  risknet hold ask 4200002817202612 --partner member-2 --amount-decimal 500.00 --currency CNY --code 12 --note 'the payer was deceived'\n" +
 			"  risknet hold ask --file orders.csv --partner member-2 --currency CNY --code 12\n" +
 			"  risknet hold ask --merchant 0102/4711 --since 30d --partner member-2 --code 9", Args: cobra.MaximumNArgs(1)}
-	file, fromAnswers := &holdFile{}, addStoredOrdersFlags(cmd)
+	file, storedOrders := &holdFile{}, addStoredOrdersFlags(cmd)
 	amount, code := addAmountFlags(cmd, "amount", "amount to hold"), addCodeFlags(cmd)
 	addFormFlags(cmd, fields.HoldRequestForm)
 	cmd.Flags().StringVar(&file.path, "file", "", "read orders from a csv, xlsx or ndjson `file`; - is standard input")
@@ -130,11 +130,11 @@ order. If you lose a complaint about this merchant, your node withdraws the hold
 			return err
 		}
 		defaults.texts["code"] = code.text
-		if err := fromAnswers.refuseUnusedFlags(len(args) == 1 || file.path != ""); err != nil {
+		if err := storedOrders.refuseUnusedFlags(len(args) == 1 || file.path != ""); err != nil {
 			return err
 		}
-		if fromAnswers.since != "" {
-			return fromAnswers.requestHolds(cmd, defaults)
+		if storedOrders.since != "" {
+			return storedOrders.requestHolds(cmd, defaults)
 		}
 		if (len(args) == 1) == (file.path != "") {
 			return bilingualUsage("请填写一个订单号，或用 --file 指定订单文件", "order: give the number of one order, or a --file of several")
@@ -221,7 +221,7 @@ func changeHolds(cmd *cobra.Command, args []string, call func(c *client.Client, 
 	})
 }
 
-func isHoldID(text string) bool {
+func isHoldOrWarningID(text string) bool {
 	id, err := hex.DecodeString(text)
 	return err == nil && len(id) == partner.IDBytes
 }

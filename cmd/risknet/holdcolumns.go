@@ -19,8 +19,8 @@ func (defaults *holdDefaults) openRows(in io.Reader, options client.RowOptions) 
 	return openOrderRows(in, options, columns, defaults.texts["currency"])
 }
 
-// openOrderRows opens a table of orders for holds or for an escrow. currency is the value of
-// --currency, and may be empty.
+// openOrderRows opens a table of purchase orders, for `hold ask` or `escrow add`. currency is the
+// value of --currency, and may be empty.
 func openOrderRows(in io.Reader, options client.RowOptions, columns []listfile.Field, currency string) (*client.RowReader, error) {
 	options.RefusesHiddenRows = true
 	rows, err := client.NewRowReader(in, options.WithFields(slices.Concat(columns, orderStateColumns)))

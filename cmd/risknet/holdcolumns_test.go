@@ -8,7 +8,7 @@ import (
 	"github.com/risknet/risknet/fields"
 )
 
-var member2Defaults = holdDefaults{texts: fields.Texts{"partner": "member-2", "currency": "CNY", "code": "12"}}
+var testHoldDefaults = holdDefaults{texts: fields.Texts{"partner": "member-2", "currency": "CNY", "code": "12"}}
 
 // Two columns of a table can match the same field. For example, a purchase order has one number
 // from the merchant and another from the merchant's acquirer, and a hold request needs the latter.
@@ -27,7 +27,7 @@ func TestMoreSpecificColumnWins(t *testing.T) {
 		"the amount to hold first":         {"订单号,止付金额(元),订单金额(元)\nG-1,50,500\n", "G-1", 5000, `"订单金额(元)" is not used`},
 		"an unused amount in thousands":    {"订单号,止付金额(元),订单金额(万元)\nG-1,50,500\n", "G-1", 5000, "is not used"},
 	} {
-		defaults := member2Defaults
+		defaults := testHoldDefaults
 		lines, notes, err := readHoldFileWithColumns(t, test.table, &defaults)
 		if err != nil || len(lines) != 1 {
 			t.Errorf("%s: got %d lines, error %v", name, len(lines), err)
@@ -40,7 +40,7 @@ func TestMoreSpecificColumnWins(t *testing.T) {
 }
 
 func TestMissingOrderIsNotReadFromAnotherColumn(t *testing.T) {
-	defaults := member2Defaults
+	defaults := testHoldDefaults
 	if _, err := readHoldFile(t, "订单号,商户订单号,金额\nG-1,M-1,5\n,M-2,6\nG-3,M-3,7\n", &defaults); err == nil || !strings.Contains(err.Error(), `line 3, column "订单号": order: is missing`) {
 		t.Error(err)
 	}
@@ -48,7 +48,7 @@ func TestMissingOrderIsNotReadFromAnotherColumn(t *testing.T) {
 
 func TestAmbiguousColumnsNeedAFlag(t *testing.T) {
 	for header, column := range map[string]string{"订单号,交易流水号,金额": "交易流水号=order", "金额,订单号,涉案金额": "涉案金额=amount", "订单号,金额,amount": "amount=amount"} {
-		defaults := member2Defaults
+		defaults := testHoldDefaults
 		table := header + "\n1,2,3\n"
 		if _, err := readHoldFile(t, table, &defaults); err == nil || !strings.Contains(err.Error(), "--column '"+column+"'") {
 			t.Errorf("%s: got %v", header, err)
@@ -67,7 +67,7 @@ func TestAmbiguousColumnsNeedAFlag(t *testing.T) {
 
 func TestAmountsInThousandsAreRefused(t *testing.T) {
 	for _, table := range []string{"订单号,金额(万元)\nG-1,5\n", "订单号,金额（千元）\nG-1,5\n", "单位：万元\n订单号,金额\nG-1,5\n"} {
-		defaults := member2Defaults
+		defaults := testHoldDefaults
 		if _, err := readHoldFile(t, table, &defaults); err == nil || !strings.Contains(err.Error(), "write out each amount") {
 			t.Errorf("%s: got %v", table, err)
 		}
@@ -75,7 +75,7 @@ func TestAmountsInThousandsAreRefused(t *testing.T) {
 }
 
 func TestCurrencyInATitleMustMatchTheFlag(t *testing.T) {
-	defaults := member2Defaults
+	defaults := testHoldDefaults
 	if _, err := readHoldFile(t, "订单号,金额(美元)\nG-1,5\n", &defaults); err == nil || !strings.Contains(err.Error(), `currency: the value is CNY, but the title "金额(美元)" says USD`) {
 		t.Error(err)
 	}
@@ -148,10 +148,10 @@ func TestTotalsRowIsSkipped(t *testing.T) {
 		",,1330.00,": "", ",共2笔,1330,": "", "合计,,1330,": "", ",合计,\"1,330.00\",": "", "Total,,¥1330,": "",
 		",,1300,": "order: is missing; give the number", "合计,1330": "", ",T-3,1330,合计": "no sum",
 	} {
-		defaults := member2Defaults
+		defaults := testHoldDefaults
 		lines, notes, err := readHoldFileWithColumns(t, table+lastLine+"\n", &defaults)
 		switch {
-		case wantErr == "no sum":
+		case wantErr == "no sum": // not an error: the last row is a normal order
 			if err != nil || len(lines) != 3 {
 				t.Errorf("%s: got %d lines, error %v", lastLine, len(lines), err)
 			}
@@ -163,7 +163,7 @@ func TestTotalsRowIsSkipped(t *testing.T) {
 			t.Errorf("%s: %d lines, %v, notes %q", lastLine, len(lines), err, notes)
 		}
 	}
-	defaults := member2Defaults
+	defaults := testHoldDefaults
 	if _, err := readHoldFile(t, "订单号,金额\nT-1,80\n,80\n", &defaults); err == nil || !strings.Contains(err.Error(), "order: is missing") {
 		t.Errorf("row without an order number: got %v, want an error", err)
 	}
@@ -171,7 +171,7 @@ func TestTotalsRowIsSkipped(t *testing.T) {
 
 func TestAmountsInFenAreRefused(t *testing.T) {
 	for _, table := range []string{"单位：分\n订单号,金额\nG-1,1250\n", "订单号,金额,单位\nG-1,1250,分\n", "订单号,金额\nG-1,1250\n注：金额单位为分\n"} {
-		defaults := member2Defaults
+		defaults := testHoldDefaults
 		if _, err := readHoldFile(t, table, &defaults); err == nil || !strings.Contains(err.Error(), "is in minor units") {
 			t.Errorf("%q: %v", table, err)
 		}

@@ -42,7 +42,7 @@ func (f *holdFile) compareWithEarlier(cmd *cobra.Command, c *client.Client, line
 			continue
 		}
 		line.request.Partner = name
-		names.noteDeparture(cmd, name)
+		names.warnIfPartnerLeft(cmd, name)
 		if err := line.compareWithRequests(earlierHolds[[2]string{name, line.request.Order}]); err != nil {
 			lineErrs = append(lineErrs, withLineNumber(f.header, line.number, err))
 		}
@@ -60,12 +60,12 @@ func readSentHolds(ctx context.Context, c *client.Client) (map[[2]string][]*apiv
 	})
 }
 
-// compareImportance ranks the hold requests for one purchase order. The highest-ranked request
+// compareActiveThenNewest ranks the hold requests for one purchase order. The highest-ranked request
 // determines whether a new one is needed.
 //
 // Active requests rank highest. A request is active if it was not withdrawn, and is either
 // unanswered or holding money. Among equals, the newer request ranks higher.
-func compareImportance(a, b *apiv1.Hold) int {
+func compareActiveThenNewest(a, b *apiv1.Hold) int {
 	rank := func(h *apiv1.Hold) int {
 		if !h.Withdrawn && (fields.IsHeld(h) || h.State == partner.Asked) {
 			return 1
@@ -83,7 +83,7 @@ func (line *holdLine) compareWithRequests(earlierHolds []*apiv1.Hold) error {
 		return nil
 	}
 	line.earlierRequests = earlierHolds
-	previous := slices.MaxFunc(earlierHolds, compareImportance)
+	previous := slices.MaxFunc(earlierHolds, compareActiveThenNewest)
 	field, detail := line.firstDifference(previous)
 	switch {
 	case previous.State == partner.Lapsed, previous.Withdrawn && previous.State != partner.Returned:
@@ -264,6 +264,7 @@ func noteOtherMerchants(cmd *cobra.Command, c *client.Client, lines []holdLine) 
 			}
 			tokens[merchant] = subject.Tokens
 		}
+		// Tokens are keyed hashes. They are comparable only if they share a key (epoch).
 		if recorded := l.coveredBy.MerchantTokens; partner.HaveCommonEpoch(recorded, tokens[merchant]) && !partner.SameMerchant(recorded, tokens[merchant]) {
 			orders = append(orders, l.request.Order)
 		}

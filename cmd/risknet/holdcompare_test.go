@@ -28,7 +28,7 @@ func TestCompareWithRequests(t *testing.T) {
 		earlier    []*apiv1.Hold                   // for the same order
 		change     func(req *apiv1.AskHoldRequest) // modifies the new request
 		wantSent   bool
-		wantUnsent string // changed field that must not be sent
+		wantUnsent string // field that differs, although nothing is sent
 		wantErr    string
 	}{
 		"no earlier request":          {wantSent: true},

@@ -27,7 +27,7 @@ func awaitDelivery(ctx context.Context, c *client.Client, holds []*apiv1.Hold) e
 	for undelivered := undeliveredHolds(holds); len(undelivered) > 0; delay = min(2*delay, maxPollDelay) {
 		stalledFor, maxWait := time.Since(lastDelivery), explainedStallTimeout
 		for _, h := range undelivered {
-			if h.Waits == "" {
+			if h.Waits == "" { // the node gives no reason for the delay
 				maxWait = stallTimeout
 			}
 		}

@@ -41,7 +41,7 @@ type holdLine struct {
 	earlierRequests []*apiv1.Hold // for the same order
 	coveredBy       *apiv1.Hold   // earlier request that makes this line redundant, if any
 	replaced        *apiv1.Hold   // withdrawn or lapsed request that this line repeats, if any
-	unsentField     string        // changed field, ignored because the partner has answered
+	unsentField     string        // field that differs from coveredBy, and is ignored
 }
 
 // requestHolds sends the requests of the table, but only if all lines are valid.

@@ -55,6 +55,7 @@ func TestHoldTableIsReadInAllEncodings(t *testing.T) {
 			t.Errorf("%s: got %d lines, error %v", name, len(lines), err)
 			continue
 		}
+		// req.Words is the note, from the column 备注.
 		if req := lines[0].request; req.Order != "4200002817202612231234567890" || req.Partner != "member-2" || req.Amount != 125000 || req.Currency != "CNY" || req.Code != 2 || req.Words != "付款人被骗" {
 			t.Errorf("%s: %v", name, req)
 		}
@@ -73,7 +74,7 @@ func TestFlagsSupplyMissingCells(t *testing.T) {
 }
 
 func TestHoldTableErrorsIncludeLineNumber(t *testing.T) {
-	defaults := &member2Defaults
+	defaults := &testHoldDefaults
 	for row, want := range map[string]string{
 		"T-2,0,":                "line 3: amount: 0 must be more than 0",
 		"T-2,,":                 "line 3: amount: is missing",
@@ -102,7 +103,7 @@ func TestHoldTableErrorsIncludeLineNumber(t *testing.T) {
 }
 
 func TestOrderNumberMayEndInZeros(t *testing.T) {
-	defaults := &member2Defaults
+	defaults := &testHoldDefaults
 	for _, table := range []string{"order,amount\n4200002817202610,5\n", "order,amount\n420000281720261000,5\n420000281720261234,5\n", "order,amount\n420000,5\n4200000,5\n"} {
 		if lines, err := readHoldFile(t, table, defaults); err != nil {
 			t.Errorf("%q: %d lines, %v", table, len(lines), err)

@@ -87,6 +87,7 @@ func withGroupWithdrawal(cmd *cobra.Command) *cobra.Command {
 	return addGroupFlag(cmd, func(c *client.Client, group []*apiv1.Hold, yes bool) error {
 		var withdrawable []*apiv1.Hold
 		for _, h := range group {
+			// Longer is the state of a request to extend the hold, or empty if there is none.
 			if !h.Received && h.EndedAtMs == 0 && !h.Withdrawn && h.Longer == "" {
 				withdrawable = append(withdrawable, h)
 			} else if h.EndedAtMs == 0 && !h.Received && !h.Withdrawn {

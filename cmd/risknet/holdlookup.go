@@ -21,7 +21,7 @@ var holdPredicates = map[string][]func(*apiv1.Hold) bool{
 	partner.Extend:   {fields.IsHeld, func(h *apiv1.Hold) bool { return !h.Withdrawn }},
 	"allow":          {awaitsAnswer, func(h *apiv1.Hold) bool { return h.AllowedBy == "" }},
 	"refuse":         {awaitsAnswer},
-	"place":          {func(h *apiv1.Hold) bool { return h.ToDo != "" || h.Longer == partner.Asked }},
+	"place":          {func(h *apiv1.Hold) bool { return h.ToDo != "" || h.Longer == partner.Asked }}, // Longer: state of an extension
 	"release":        {fields.IsHeld, func(h *apiv1.Hold) bool { return h.ToDo == partner.ToRelease }},
 	"return":         {fields.IsHeld},
 	"notice":         {fields.IsHeld},
@@ -41,7 +41,7 @@ func filterHolds(holds []*apiv1.Hold, command string) []*apiv1.Hold {
 // open holds, the command must apply to exactly one of them. If all its holds have ended,
 // findHoldID returns the newest.
 func findHoldID(ctx context.Context, c *client.Client, text, command string) (string, error) {
-	if isHoldID(text) { // an order number can look like a hold id
+	if isHoldOrWarningID(text) { // an order number can look like a hold id
 		exists := false
 		if err := c.Holds(ctx, &apiv1.ListHoldsRequest{Id: text}, func(*apiv1.Hold) error { exists = true; return nil }); err != nil || exists {
 			return text, err

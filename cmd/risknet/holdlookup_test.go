@@ -13,7 +13,7 @@ func TestFilterHolds(t *testing.T) {
 	partlyHeld := &apiv1.Hold{Id: "part", State: partner.PartlyHeld, AllowedBy: "amy"}
 	asked := &apiv1.Hold{Id: "asked", State: partner.Asked, ToDo: partner.ToLookUpOrder}
 	allowed := &apiv1.Hold{Id: "allowed", State: partner.Asked, ToDo: partner.ToHold, AllowedBy: "amy"}
-	extended := &apiv1.Hold{Id: "longer", State: partner.Held, Longer: partner.Asked}
+	extended := &apiv1.Hold{Id: "longer", State: partner.Held, Longer: partner.Asked} // an extension was requested
 	withdrawn := &apiv1.Hold{Id: "unwanted", State: partner.Held, AllowedBy: "amy", Withdrawn: true, ToDo: partner.ToRelease}
 	for _, test := range []struct {
 		command, want string

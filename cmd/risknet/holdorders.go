@@ -114,6 +114,8 @@ func (o *storedOrdersFlags) readAnswers(cmd *cobra.Command, c *client.Client, me
 	}); err != nil {
 		return nil, err
 	}
+	// The three times say since when the nodes keep any answers, "allow" answers and stricter
+	// answers.
 	noteGaps(cmd, gaps, from < max(gaps.KeptFromMs, gaps.AllowedFromMs, gaps.AdvisedFromMs))
 	return answers, nil
 }
@@ -209,7 +211,7 @@ func (o *storedOrdersFlags) requestHolds(cmd *cobra.Command, defaults *holdDefau
 			line := holdLine{request: order.request(template, order.Order)}
 			if line.earlierRequests = earlier[[2]string{template.Partner, order.Order}]; len(line.earlierRequests) > 0 {
 				// Only a lapsed request is repeated. To repeat any other, the user must specify the order.
-				if previous := slices.MaxFunc(line.earlierRequests, compareImportance); previous.State == partner.Lapsed && !previous.Withdrawn {
+				if previous := slices.MaxFunc(line.earlierRequests, compareActiveThenNewest); previous.State == partner.Lapsed && !previous.Withdrawn {
 					line.replaced = previous
 				} else {
 					line.coveredBy = previous

@@ -53,7 +53,7 @@ type importOptions struct {
 	format                 client.Format // as the file was read
 	dryRun, yes, sync      bool
 	anybody, exact, strict bool
-	paidToo                bool
+	isListConfirmed        bool
 }
 
 func newListImportCommand() *cobra.Command {
@@ -98,7 +98,7 @@ lifted.`,
 	flags.BoolVar(&o.anybody, "anybody", false, "also report values that many share, such as com.cn, and ranges such as 11.0.0.0/8; only the hub's reports of these have an effect")
 	flags.StringVar(&o.source, "source", "", "`name` of this list; --sync ends only listings of this list (default: the letters of the file's name)")
 	flags.BoolVar(&o.exact, "exact", false, "accept numbers with only zeros after their 15th digit, which a spreadsheet may have rounded")
-	flags.BoolVar(&o.paidToo, "paid-too", false, "the list is right, even if unusually many of its subjects were paid lately")
+	flags.BoolVar(&o.isListConfirmed, "paid-too", false, "the list is right, even if unusually many of its subjects were paid lately")
 	flags.BoolVar(&o.sync, "sync", false, "lift your listings of this source that the file does not name any more")
 	flags.BoolVar(&o.strict, "strict", false, "reject records whose notes have a personal number, instead of masking it")
 	for _, f := range reportFlags {

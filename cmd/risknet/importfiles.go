@@ -101,7 +101,7 @@ func noteLeftOut(cmd *cobra.Command, rows *client.RowReader, result client.Impor
 	if missingFile := rows.MissingFile(); missingFile != "" {
 		note(cmd, "%s is missing, which has most aliases; pass it as the second file", missingFile)
 	}
-	if result.Elsewhere > 0 {
+	if result.Elsewhere > 0 { // listings kept because the missing file may have them
 		note(cmd, "%s that are not in the file were kept, because %s may contain them", countText(result.Elsewhere, "listing"), rows.MissingFile())
 	}
 }

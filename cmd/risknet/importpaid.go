@@ -20,8 +20,8 @@ import (
 // ten times as many as any earlier import of the list.
 const largeImportMinSubjects = 1_000
 
-// minRecordsToCompare is the minimum length of a list that is compared with payments. A list counts
-// as unusual only if at least 20 of its subjects received payments.
+// minRecordsToCompare is the minimum length of a list that is compared with payments. A warning
+// needs at least 20 subjects that received payments, so a shorter list could never cause one.
 const minRecordsToCompare = 20
 
 // paymentComparison is the result of comparing a blacklist with the institution's payments before
@@ -41,7 +41,8 @@ func (o *importOptions) comparePaidDryRun(cmd *cobra.Command, path string, baseI
 		return nil, nil
 	}
 	dryImporter := *baseImporter
-	dryImporter.Source, dryImporter.Own = o.sourceOf(path), nil // with Own set, PrepareImport would write to the node
+	// Own holds exceptions to store at the institution's node. A dry run must store nothing.
+	dryImporter.Source, dryImporter.Own = o.sourceOf(path), nil
 	c, err := dial(cmd)
 	if err == nil {
 		defer c.Close()
@@ -89,7 +90,7 @@ func (o *importOptions) comparePaid(cmd *cobra.Command, c *client.Client, import
 		note(cmd, "the list was not compared with payments: %v", err)
 		return nil, cmd.Context().Err()
 	}
-	p := &paymentComparison{ImportForecast: forecast, client: c, confirmed: o.paidToo, dryRun: o.dryRun}
+	p := &paymentComparison{ImportForecast: forecast, client: c, confirmed: o.isListConfirmed, dryRun: o.dryRun}
 	return p, p.confirmUnusual(cmd)
 }
 
@@ -121,7 +122,7 @@ func (p *paymentComparison) confirmUnusual(cmd *cobra.Command) error {
 	case isTerminal(os.Stdin) && isTerminal(os.Stderr):
 		p.confirmed = true
 		return confirm(cmd, false, "%s, which is unusual for this list. Report them all the same?", p.sentence())
-	case p.BlocksUnattendedImports:
+	case p.BlocksUnattendedImports: // the institution blocks unattended unusual imports
 		return fmt.Errorf("import: %s, which is unusual for this list, so nothing was sent; if the list is right, add --paid-too", p.sentence())
 	}
 	note(cmd, "%s, which is unusual for this list", p.sentence())

@@ -51,14 +51,14 @@ type inboxJSON struct {
 	Amount          int64    `json:"amount,omitempty"` // minor units
 	Currency        string   `json:"currency,omitempty"`
 	Count           uint32   `json:"count,omitempty"`
-	Longer          string   `json:"longer,omitempty"`
+	Longer          string   `json:"longer,omitempty"` // state of a request to extend a hold
 	Reason          string   `json:"reason,omitempty"` // why a hold was refused or released, or why the entry exists
 	Reporter        string   `json:"reporter,omitempty"`
 	Since           string   `json:"since,omitempty"`
 	Share           uint32   `json:"share,omitempty"` // hundredths of a percent
 	UsualShare      uint32   `json:"usual_share,omitempty"`
-	Tenths          uint32   `json:"tenths,omitempty"`
-	Undo            string   `json:"undo,omitempty"` // command line that undoes the listings
+	Tenths          uint32   `json:"tenths,omitempty"` // share of the stopped payments due to Reason
+	Undo            string   `json:"undo,omitempty"`   // command line that undoes the listings
 	UndoneBy        string   `json:"undone_by,omitempty"`
 	Action          string   `json:"action,omitempty"` // this institution's action on the listing
 	Rules           []string `json:"rules,omitempty"`  // rules that were reverted or that refuse good customers
@@ -197,7 +197,7 @@ but each node has its own cursors.`,
 					return err
 				}
 				customers.noteSkippedLines(cmd, *names)
-				identifiersByToken = customers.names
+				identifiersByToken = customers.identifiers
 			}
 			states := []string{"new", "taken"}
 			if *all {

@@ -22,7 +22,7 @@ type inspectionsJSON struct {
 	Ended       int    `json:"ended"`
 	Rejected    int    `json:"rejected"`
 	RejectsFile string `json:"rejects_file"`
-	Size        uint64 `json:"size"`
+	Size        uint64 `json:"size"`           // ledger size after the import
 	Undo        string `json:"undo,omitempty"` // argument for `risknet list undo`
 }
 
@@ -68,6 +68,7 @@ func addInspections(cmd *cobra.Command, o *attestOptions) error {
 				note(cmd, "%s", line)
 			}
 		}
+		// result.Ended counts passed inspections, and result.Lifted the listings that they ended.
 		out := inspectionsJSON{Read: result.Read, Listed: result.Accepted, Changed: result.Revised + result.Extended, Unchanged: result.Unchanged + result.Ended - result.Lifted, Ended: result.Lifted,
 			Rejected: result.Rejected, RejectsFile: rejects.name(), Size: result.Size, Undo: result.LedgerRange()}
 		if err := emit(cmd, out, func(w io.Writer) {

@@ -25,7 +25,7 @@ type institutionCodesJSON struct {
 	Version      uint32                `json:"version"`
 	Closed       bool                  `json:"closed"`
 	Institutions []institutionCodeJSON `json:"institutions"`
-	Size         uint64                `json:"size,omitempty"`
+	Size         uint64                `json:"size,omitempty"` // ledger size after the change
 }
 
 type institutionCodeJSON struct {

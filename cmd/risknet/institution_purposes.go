@@ -14,7 +14,7 @@ type purposesJSON struct {
 	Reporter string `json:"reporter"`
 	Purposes string `json:"purposes"`
 	Before   string `json:"before"`
-	Size     uint64 `json:"size"`
+	Size     uint64 `json:"size"` // ledger size after the change
 }
 
 type purposesOptions struct {

@@ -64,7 +64,7 @@ JSON: {"reporter","stage","size"}; the new stage is visible from size on.`,
 		if err := o.advance(cmd); err != nil || o.to != risk.StageSuspended.String() {
 			return err
 		}
-		return o.handleOpenProducts(cmd, false)
+		return o.listOrRevokePermits(cmd, false)
 	}
 	return cmd
 }

@@ -14,7 +14,7 @@ import (
 type sealingKeyJSON struct {
 	File   string `json:"file"`
 	Public string `json:"public"`
-	Size   uint64 `json:"size"`
+	Size   uint64 `json:"size"` // ledger size after the change
 }
 
 func newKeySealCommand() *cobra.Command {

@@ -30,15 +30,15 @@ JSON: [{"id","state","value","acquirer","case_listing","code","listing","reason"
 type linkJSON struct {
 	ID          string `json:"id"`
 	State       string `json:"state"`
-	Value       string `json:"value,omitempty"` // the merchant's number, if known on this machine
-	Acquirer    string `json:"acquirer,omitempty"`
+	Value       string `json:"value,omitempty"`    // the merchant's number, if known on this machine
+	Acquirer    string `json:"acquirer,omitempty"` // institution code of the merchant's acquirer
 	CaseListing string `json:"case_listing"`
-	Code        uint32 `json:"code"`
+	Code        uint32 `json:"code"` // risk type of the case
 	Listing     string `json:"listing,omitempty"`
 	Reason      string `json:"reason,omitempty"`
 	IsDelivered bool   `json:"delivered,omitempty"` // the hub has received the answer "yes"
 	From        string `json:"from,omitempty"`      // hub only: the institution that answered
-	IsOwnCode   bool   `json:"own_code,omitempty"`  // hub only: the code in Acquirer belongs to From
+	IsOwnCode   bool   `json:"own_code,omitempty"`  // hub only: From is that acquirer
 
 	link *apiv1.MerchantLink
 }
@@ -144,7 +144,7 @@ watch, and from checks with --purpose onboarding. The hub sees the requests of a
 			if err != nil {
 				return err
 			}
-			return emitLinks(cmd, newLinksJSON(links, customers.names))
+			return emitLinks(cmd, newLinksJSON(links, customers.identifiers))
 		})
 	}
 	return cmd

@@ -85,7 +85,7 @@ func TestReadIDsReportsErrorLocation(t *testing.T) {
 
 func TestReadIDsRefusesStrippedZeros(t *testing.T) {
 	plainIDs, quotedIDs := "", "Listing,Kind\n"
-	for item := range minIDsForZeroTest + 10 {
+	for item := range minIDsToDetectLostZeros + 10 {
 		if item%10 != 0 {
 			plainIDs += fmt.Sprintf("41.%d\n", item)
 			quotedIDs += fmt.Sprintf("'41.%d,phone\n", item)
@@ -94,10 +94,10 @@ func TestReadIDsRefusesStrippedZeros(t *testing.T) {
 	if ids, _, err := readListings(plainIDs, "-"); err == nil || !strings.Contains(err.Error(), "ends in 0, so a spreadsheet has written 41.10 as 41.1") {
 		t.Errorf("without zeros: got %d ids, %v; want an error about the spreadsheet", len(ids), err)
 	}
-	if ids, _, err := readListings(plainIDs+"41.10\n", "-"); err != nil || len(ids) <= minIDsForZeroTest {
+	if ids, _, err := readListings(plainIDs+"41.10\n", "-"); err != nil || len(ids) <= minIDsToDetectLostZeros {
 		t.Errorf("with a zero: %d ids, %v", len(ids), err)
 	}
-	if ids, _, err := readListings(quotedIDs, "-"); err != nil || len(ids) < minIDsForZeroTest {
+	if ids, _, err := readListings(quotedIDs, "-"); err != nil || len(ids) < minIDsToDetectLostZeros {
 		t.Errorf("the console's table: %d ids, %v", len(ids), err)
 	}
 }

@@ -14,7 +14,7 @@ import (
 
 type liftedListingsJSON struct {
 	Lifted []string `json:"lifted"`
-	Size   uint64   `json:"size"`
+	Size   uint64   `json:"size"`            // ledger size afterwards; ends the undo range
 	Ended  []string `json:"ended,omitempty"` // already ended, or ended along with their case
 	Undo   string   `json:"undo,omitempty"`  // argument for `risknet list undo`
 }

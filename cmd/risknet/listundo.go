@@ -17,9 +17,9 @@ import (
 )
 
 type undoOptions struct {
-	since, reporter, note                              string
-	isAbuse, suspend, resume, endsAsErrors, allSources bool
-	dryRun, yes                                        bool
+	since, reporter, note                                     string
+	isAbuse, suspend, resume, liftsAsFalseReports, allSources bool
+	dryRun, yes                                               bool
 }
 
 func newListUndoCommand() *cobra.Command {
@@ -46,7 +46,7 @@ With --suspend, one key takes the listings out of force at once, and --resume br
 	f.BoolVar(&o.isAbuse, "abuse", false, "for the hub: the changes were deliberate, so each report counts as a false report")
 	f.BoolVar(&o.suspend, "suspend", false, "for the hub: only take the listings out of force, with one key")
 	f.BoolVar(&o.resume, "resume", false, "for the hub: bring the suspended listings back into force")
-	f.BoolVar(&o.endsAsErrors, "as-errors", false, "before protocol 8: end the new listings, each as an error of this institution")
+	f.BoolVar(&o.liftsAsFalseReports, "as-errors", false, "before protocol 8: end the new listings, each as an error of this institution")
 	f.StringVar(&o.note, "note", "", "with --suspend and --resume: explanation, as free text")
 	f.BoolVar(&o.dryRun, "dry-run", false, "show what would be done, and do nothing")
 	f.BoolVar(&o.yes, "yes", false, "do not ask")
@@ -57,7 +57,7 @@ With --suspend, one key takes the listings out of force at once, and --resume br
 // parseRange parses the ledger range to undo, from the argument or from --since.
 func (o *undoOptions) parseRange(cmd *cobra.Command, args []string) (r client.UndoRange, err error) {
 	modeCount := 0
-	for _, isSet := range []bool{o.isAbuse, o.suspend, o.resume, o.endsAsErrors} {
+	for _, isSet := range []bool{o.isAbuse, o.suspend, o.resume, o.liftsAsFalseReports} {
 		if isSet {
 			modeCount++
 		}
@@ -178,7 +178,7 @@ func (o *undoOptions) setReporter(cmd *cobra.Command, c *client.Client, signer *
 // or if --as-errors is set although undo is available.
 func (o *undoOptions) validateProtocol(protocol uint32, plan *client.UndoPlan) error {
 	switch isOld := protocol < client.UndoProtocol; {
-	case o.suspend || o.resume || isOld == o.endsAsErrors:
+	case o.suspend || o.resume || isOld == o.liftsAsFalseReports:
 		return nil
 	case !isOld:
 		return usagef("as-errors: the network has protocol %d and can undo an import without errors; leave it out", protocol)
@@ -197,7 +197,7 @@ func (o *undoOptions) countChanges(plan *client.UndoPlan) int {
 		return plan.InForce()
 	case o.resume:
 		return plan.Suspended()
-	case o.endsAsErrors:
+	case o.liftsAsFalseReports:
 		return plan.NewListings.Total()
 	case o.isAbuse:
 		return plan.Changes() + plan.EndedByEarlierUndo()
@@ -215,7 +215,7 @@ func (o *undoOptions) send(cmd *cobra.Command, signer *client.Author, plan *clie
 		result, err = undoRun.Suspend(cmd.Context(), plan, risk.ItemSuspend, o.note)
 	case o.resume:
 		result, err = undoRun.Suspend(cmd.Context(), plan, risk.ItemResume, o.note)
-	case o.endsAsErrors:
+	case o.liftsAsFalseReports:
 		result, err = undoRun.EndAsErrors(cmd.Context(), plan)
 	default:
 		result, err = undoRun.Undo(cmd.Context(), plan, o.isAbuse)
@@ -240,7 +240,7 @@ func (o *undoOptions) continueCommand(plan *client.UndoPlan) string {
 	for _, flag := range []struct {
 		isSet bool
 		name  string
-	}{{o.allSources || o.since != "", "all-sources"}, {o.isAbuse, "abuse"}, {o.suspend, "suspend"}, {o.resume, "resume"}, {o.endsAsErrors, "as-errors"}} {
+	}{{o.allSources || o.since != "", "all-sources"}, {o.isAbuse, "abuse"}, {o.suspend, "suspend"}, {o.resume, "resume"}, {o.liftsAsFalseReports, "as-errors"}} {
 		if flag.isSet {
 			text += " --" + flag.name
 		}

@@ -19,8 +19,8 @@ func TestUndoNeedsProtocolWithUndo(t *testing.T) {
 	}{
 		{"an undo", client.UndoProtocol, undoOptions{}, ""},
 		{"an undo under an older protocol", client.UndoProtocol - 1, undoOptions{}, "--as-errors ends the 3,000 new listings; each counts as an error"},
-		{"--as-errors under an older protocol", client.UndoProtocol - 1, undoOptions{endsAsErrors: true}, ""},
-		{"--as-errors although undo is available", client.UndoProtocol, undoOptions{endsAsErrors: true}, "leave it out"},
+		{"--as-errors under an older protocol", client.UndoProtocol - 1, undoOptions{liftsAsFalseReports: true}, ""},
+		{"--as-errors although undo is available", client.UndoProtocol, undoOptions{liftsAsFalseReports: true}, "leave it out"},
 		{"the hub suspends under any protocol", client.UndoProtocol - 1, undoOptions{suspend: true}, ""},
 	} {
 		err := test.options.validateProtocol(test.protocol, plan)

@@ -10,9 +10,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// One listing id in ten ends in 0. If a file has at least minIDsForZeroTest ids and none ends in 0,
+// One listing id in ten ends in 0. If a file has at least minIDsToDetectLostZeros ids and none ends in 0,
 // we assume that a spreadsheet has stripped the trailing zeros.
-const minIDsForZeroTest = 50
+const minIDsToDetectLostZeros = 50
 
 // verifyTrailingZeros returns an error if a spreadsheet may have altered the ids. A spreadsheet
 // treats the id 41.10 as a number and writes 41.1, which is a different listing. For a table with
@@ -29,7 +29,7 @@ func (f *idFile) verifyTrailingZeros(cmd *cobra.Command) error {
 			locations[id], ids = rawID.location, append(ids, id)
 		}
 	}
-	if len(ids) >= minIDsForZeroTest {
+	if len(ids) >= minIDsToDetectLostZeros {
 		return fmt.Errorf("file: none of the %s ids of %s ends in 0, so a spreadsheet has written 41.10 as 41.1; %s", formatCount(len(ids)), f.name, lostZerosHint)
 	}
 	if !f.isTable {
@@ -47,7 +47,8 @@ func (f *idFile) verifyTrailingZeros(cmd *cobra.Command) error {
 		return nil
 	}
 	return withNode(cmd, func(c *client.Client) error {
-		// An unknown listing has an empty reporter.
+		// SealingKeys is called only to learn which listings exist. It returns an empty reporter
+		// for the others.
 		_, reporters, err := c.SealingKeys(cmd.Context(), fullIDs...)
 		if err != nil {
 			return err

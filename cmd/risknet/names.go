@@ -25,14 +25,14 @@ func reporterNames(cmd *cobra.Command, c *client.Client) (knownNames, error) {
 	if role := c.Profile().Role(); role != node.RoleHub && role != node.RoleAuditor {
 		return nil, nil
 	}
-	openings, err := client.LoadOpenings(openingsFile(cmd))
-	if err != nil || len(openings) == 0 {
+	institutionNames, err := client.LoadOpenings(institutionNamesFile(cmd))
+	if err != nil || len(institutionNames) == 0 {
 		return nil, err
 	}
 	institutions, err := c.Institutions(cmd.Context())
 	names := knownNames{}
 	for _, institution := range institutions {
-		if name := client.InstitutionName(openings, institution); name != "" {
+		if name := client.InstitutionName(institutionNames, institution); name != "" {
 			names[institution.Reporter] = name
 		}
 	}
@@ -109,7 +109,7 @@ type nameJSON struct {
 	Reporter string `json:"reporter"`
 	Name     string `json:"name"`
 	Role     string `json:"role"`
-	Stage    string `json:"stage"`
+	Stage    string `json:"stage"` // stage of admission, from applied to live
 }
 
 func newInstitutionNamesCommand() *cobra.Command {
@@ -127,11 +127,11 @@ JSON: [{"reporter","name","role","stage"}]; a name that is not known is empty.`,
 		Example: "  risknet --profile hub.yaml institution names\n  risknet --profile auditor.yaml institution names --openings from-the-hub.txt", Args: cobra.NoArgs}
 	cmd.Flags().StringVar(&file, "openings", "", "the `file` (default openings.txt beside the profile)")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		file := cmp.Or(file, openingsFile(cmd))
+		file := cmp.Or(file, institutionNamesFile(cmd))
 		if _, err := os.Stat(file); err != nil {
 			return fmt.Errorf("openings: %w; the hub has this file, and gives it to the auditor", err)
 		}
-		openings, err := client.LoadOpenings(file)
+		institutionNames, err := client.LoadOpenings(file)
 		if err != nil {
 			return err
 		}
@@ -142,13 +142,13 @@ JSON: [{"reporter","name","role","stage"}]; a name that is not known is empty.`,
 			}
 			out, rows := []nameJSON{}, []table.Row{}
 			for _, institution := range institutions {
-				row := nameJSON{institution.Reporter, client.InstitutionName(openings, institution), institution.Role, institution.Stage}
+				row := nameJSON{institution.Reporter, client.InstitutionName(institutionNames, institution), institution.Role, institution.Stage}
 				out, rows = append(out, row), append(rows, table.Row{row.Reporter, row.Name, row.Role, row.Stage})
 			}
 			if err := emit(cmd, out, func(w io.Writer) { printTable(w, table.Row{"reporter", "name", "role", "stage"}, rows) }); err != nil {
 				return err
 			}
-			for _, opening := range openings {
+			for _, opening := range institutionNames {
 				isKnown := slices.ContainsFunc(institutions, func(institution *apiv1.Institution) bool { return institution.Reporter == opening.Reporter.String() })
 				if !isKnown { // the institution's admission may still await signatures
 					note(cmd, "the ledger has no institution %s yet; this file says that it is %s", opening.Reporter, oneLine(opening.Name))

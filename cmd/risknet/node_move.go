@@ -20,7 +20,7 @@ type movedNodeJSON struct {
 	Raft string `json:"raft"`
 	API  string `json:"api"`
 	HTTP string `json:"http"`
-	Size uint64 `json:"size"`
+	Size uint64 `json:"size"` // ledger size after the change
 }
 
 func newNodeMoveCommand() *cobra.Command {

@@ -149,7 +149,7 @@ func newNodeDraftJSON(stored client.StoredDraft) nodeDraftJSON {
 	}
 	signed, missing := stored.Draft.Signers()
 	row.SignedBy, row.ToSign = idTexts(signed), idTexts(missing)
-	_, row.Comment = client.ParseCommitmentOpenings(stored.Draft.Comment)
+	_, row.Comment = client.ParseCommitmentOpenings(stored.Draft.Comment) // strips the institution names attached to it
 	row.EndsAt = timeText(stored.Draft.EndsAt().UnixMilli())
 	commands, _ := stored.Draft.Commands()
 	var kinds []risk.CommandKind

@@ -11,11 +11,11 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// handleOpenProducts prints the products, such as in-app payment, for which a suspended institution
+// listOrRevokePermits prints the products, such as in-app payment, for which a suspended institution
 // still has permits. If revoke is true, it revokes the permits. Suspension alone does not revoke
 // them, because a permit belongs to the institution's public code, while a suspension applies to
 // its pseudonym in the ledger.
-func (o *advanceOptions) handleOpenProducts(cmd *cobra.Command, revoke bool) error {
+func (o *advanceOptions) listOrRevokePermits(cmd *cobra.Command, revoke bool) error {
 	return withNode(cmd, func(c *client.Client) error {
 		institution, err := findMember(cmd, c, o.reporter)
 		if err != nil {

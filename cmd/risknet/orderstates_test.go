@@ -32,7 +32,7 @@ func TestTableOfOrdersWithStatesAndRefunds(t *testing.T) {
 				t.Errorf("%s, %q: got %q, %q, %v", command, c.table, orders, notes, err)
 			}
 		}
-		defaults, heldOrders, addedOrders := member2Defaults, "", ""
+		defaults, heldOrders, addedOrders := testHoldDefaults, "", ""
 		lines, notes, err := readHoldFileWithColumns(t, c.table, &defaults)
 		for _, l := range lines {
 			heldOrders += l.request.GetOrder()

@@ -52,7 +52,7 @@ func printWarning(out io.Writer, w *apiv1.OrderWarning) {
 	if w.AnswerWords != "" {
 		fmt.Fprintf(out, "  answer: %s\n", oneLine(w.AnswerWords))
 	}
-	if w.Waits != "" {
+	if w.Waits != "" { // the reason for the delay
 		fmt.Fprintf(out, "  not delivered yet: %s\n", oneLine(w.Waits))
 	}
 }
@@ -182,7 +182,7 @@ func findWarningID(ctx context.Context, c *client.Client, text string) (string, 
 		return "", err
 	}
 	switch {
-	case len(matches) == 0 && isHoldID(text):
+	case len(matches) == 0 && isHoldOrWarningID(text):
 		return text, nil // looks like an id; the node may still know how that warning ended
 	case len(matches) == 0:
 		return "", bilingual.Errorf("没有编号或订单号为 %q 的风险交易通知；全部通知见 risknet warning list", "id: %q is neither the id nor an order of a warning that you have received; see risknet warning list", text)
@@ -198,7 +198,7 @@ func findWarningID(ctx context.Context, c *client.Client, text string) (string, 
 }
 
 func newWarningSeenCommand() *cobra.Command {
-	return &cobra.Command{Use: "seen ID|ORDER", Short: "Tell the partner that somebody is examining its warning", Example: "  risknet warning seen " + exampleHold, Args: cobra.ExactArgs(1),
+	return &cobra.Command{Use: "seen ID|ORDER", Short: "Tell the partner that somebody is examining its warning", Example: "  risknet warning seen " + exampleID, Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return changeWarning(cmd, func(c *client.Client) (*apiv1.OrderWarning, error) {
 				id, err := findWarningID(cmd.Context(), c, args[0])
@@ -214,7 +214,7 @@ func newWarningDoneCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "done ID|ORDER --result NUMBER", Short: "Tell the partner what you did about its warning",
 		Long: `Tell the partner what you did, with the number of a PCAC handling result (risknet codes), or that you found
 nothing wrong (--not-confirmed).`,
-		Example: "  risknet warning done " + exampleHold + " --result 3\n  risknet warning done " + exampleHold + " --not-confirmed", Args: cobra.ExactArgs(1)}
+		Example: "  risknet warning done " + exampleID + " --result 3\n  risknet warning done " + exampleID + " --not-confirmed", Args: cobra.ExactArgs(1)}
 	req := &apiv1.AnswerWarningRequest{}
 	cmd.Flags().Uint32Var(&req.Result, "result", 0, "the `number` of a handling result (risknet codes)")
 	notConfirmed := cmd.Flags().Bool("not-confirmed", false, "you found nothing wrong")

@@ -44,5 +44,5 @@ func verifyCertificateTime(cmd *cobra.Command, p *client.Profile) error {
 // verifyNetwork returns an error if author would sign for a network other than the one in the
 // client's profile. It compares network IDs, because two networks can share a name and a CA.
 func verifyNetwork(c *client.Client, author *client.Author) error {
-	return c.VerifyNetworkID(author.Network)
+	return c.VerifyNetworkID(author.Network) // fails for any other network
 }

@@ -71,8 +71,8 @@ func (n *partnerNames) find(text string) (string, error) {
 	return "", bilingual.Errorf("有 %[2]d 家机构的名称包含 %[1]q，请写明是哪一家，例如 %[3]s 或 %[4]s", "partner: %q is in the names of %d institutions; name one of them, such as %s or %s", text, len(matches), matches[0], matches[1])
 }
 
-// noteDeparture warns, once per institution, that it is suspended or has left and may never answer.
-func (n *partnerNames) noteDeparture(cmd *cobra.Command, institution string) {
+// warnIfPartnerLeft warns, once per institution, that it is suspended or has left and may never answer.
+func (n *partnerNames) warnIfPartnerLeft(cmd *cobra.Command, institution string) {
 	if stage := n.departures[institution]; stage != "" {
 		text := explain.DepartureWarning(oneLine(institution), stage)
 		note(cmd, "%s", inLocale("warning: "+text.String(), "注意："+text.Chinese()))
@@ -100,7 +100,7 @@ func findPartner(cmd *cobra.Command, c *client.Client, text string) (string, err
 		return "", err
 	}
 	name, err := names.find(text)
-	names.noteDeparture(cmd, name)
+	names.warnIfPartnerLeft(cmd, name)
 	return cmp.Or(name, text), err
 }
 

@@ -42,7 +42,7 @@ type productJSON struct {
 	Chinese string `json:"name_zh"`
 }
 
-type openRequestJSON struct {
+type pendingRequestJSON struct {
 	Product  string `json:"product"`
 	Acquirer string `json:"acquirer"`
 	From     string `json:"from"`
@@ -51,9 +51,9 @@ type openRequestJSON struct {
 }
 
 type permitsJSON struct {
-	Products []productJSON     `json:"products"`
-	Permits  []permitJSON      `json:"permits"`
-	Waiting  []openRequestJSON `json:"waiting,omitempty"` // requests that the hub has not answered yet
+	Products []productJSON        `json:"products"`
+	Permits  []permitJSON         `json:"permits"`
+	Waiting  []pendingRequestJSON `json:"waiting,omitempty"` // requests that the hub has not answered yet
 }
 
 func newPermitListCommand() *cobra.Command {
@@ -93,7 +93,7 @@ JSON: {"products":[{"id","name","name_zh"}],"permits":[{"product","acquirer","na
 			}
 			for _, request := range requests {
 				if (*product == "" || request.Product == *product) && (code == "" || request.Acquirer == code) {
-					out.Waiting = append(out.Waiting, newOpenRequestJSON(&request))
+					out.Waiting = append(out.Waiting, newPendingRequestJSON(&request))
 				}
 			}
 			return emit(cmd, out, out.print)
@@ -122,8 +122,8 @@ func newPermitJSON(p *apiv1.Permit) permitJSON {
 	return out
 }
 
-func newOpenRequestJSON(request *client.WaitingPermit) openRequestJSON {
-	out := openRequestJSON{Product: request.Product, Acquirer: request.Acquirer, From: request.Institution, At: timeText(request.At)}
+func newPendingRequestJSON(request *client.WaitingPermit) pendingRequestJSON {
+	out := pendingRequestJSON{Product: request.Product, Acquirer: request.Acquirer, From: request.Institution, At: timeText(request.At)}
 	if request.Err != nil {
 		out.Error = request.Err.Error()
 	}
@@ -223,7 +223,7 @@ func addPermitFlags(cmd *cobra.Command, allowSeveral bool) (products, acquirers 
 
 type permitChangesJSON struct {
 	Changes []permitChangeJSON `json:"changes"`
-	Size    uint64             `json:"size"`
+	Size    uint64             `json:"size"` // ledger size after the changes
 }
 
 type permitChangeJSON struct {

@@ -24,8 +24,8 @@ type escapingWriter struct {
 // any colour codes in their text are escaped.
 var colourMark = fmt.Sprintf(";%09dm", rand.IntN(1e9))
 
-// maxColourLength is the maximum length of a colour code with its mark, such as ESC [ 32 ;123456789
-// m.
+// maxColourLength is the maximum length of a colour code with its mark, such as
+// "\x1b[32;123456789m".
 const maxColourLength = 4 + 11
 
 // Write escapes and writes text. A trailing incomplete character or colour code is buffered until

@@ -7,6 +7,8 @@ import (
 	"testing"
 )
 
+// The program ends its own colour codes with colourMark, a secret suffix, instead of a plain "m".
+// Only such codes pass unescaped.
 func TestControlCharactersAreEscaped(t *testing.T) {
 	for text, want := range map[string]string{
 		"note: \x1b[2J\x1b[31mactive\x1b[0m\n":                 `note: \u001b[2J\u001b[31mactive\u001b[0m` + "\n",

@@ -19,7 +19,7 @@ type policyRollbackJSON struct {
 	Version   uint32 `json:"version"`
 	TakenBack uint32 `json:"taken_back"`
 	Like      uint32 `json:"like"` // version of the policy that was restored
-	Size      uint64 `json:"size"`
+	Size      uint64 `json:"size"` // ledger size after the change
 }
 
 func newPolicyRollbackCommand() *cobra.Command {

@@ -88,7 +88,7 @@ func (r *refusalsJSON) print(w io.Writer) {
 }
 
 // countRefusals fills in the refusal counts.
-func (h *hitsJSON) countRefusals(cmd *cobra.Command, c *client.Client) {
+func (h *ruleMatchesJSON) countRefusals(cmd *cobra.Command, c *client.Client) {
 	result, err := c.CountRefusals(cmd.Context(), &apiv1.CountRefusalsRequest{})
 	if err != nil {
 		note(cmd, "how refused payments ended is not known: %v", err)
@@ -97,7 +97,7 @@ func (h *hitsJSON) countRefusals(cmd *cobra.Command, c *client.Client) {
 	h.Refusals, h.Network = newRefusalsList(result.Refusals), newNetworkRefusalsJSON(result.Network)
 }
 
-func (h *hitsJSON) printRefusals(w io.Writer) {
+func (h *ruleMatchesJSON) printRefusals(w io.Writer) {
 	if len(h.Refusals) > 0 {
 		fmt.Fprintln(w, "\nrefused payments, as far back as answers are kept:")
 	}

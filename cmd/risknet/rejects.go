@@ -21,8 +21,7 @@ import (
 
 // rejectsTitles holds the first three column titles of a rejects file. That file collects the lines
 // that an import rejected, so that the user can correct and import them. If the input was a table,
-// a fourth column preserves its header line: the line is the column's title, and the cells are
-// empty.
+// the title of a fourth column stores that table's header. The cells of this column are empty.
 var rejectsTitles = []string{"line", "reason", "input"}
 
 // rejectsFile writes rejected lines. The file is created on the first rejection. It contains raw

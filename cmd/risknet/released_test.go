@@ -240,7 +240,7 @@ func publicNames(t *testing.T) map[string][]string {
 	return map[string][]string{
 		"routes.txt":  routeNames(),
 		"metrics.txt": findInSource(t, `"(risknet_[a-z0-9_]+)"`),
-		"json.txt":    append(findInSource(t, `json:"([a-z0-9_]+)`), findInSource(t, `\{"([a-z0-9_]+)", (?:Always|IfSet),`)...), // struct tags, and the names declared in package fields
+		"json.txt":    append(findInSource(t, `json:"([a-z0-9_]+)`), findInSource(t, `\{"([a-z0-9_]+)", (?:Always|IfSet),`)...), // from struct tags, and from the package "fields"
 	}
 }
 
@@ -248,7 +248,7 @@ func publicNames(t *testing.T) map[string][]string {
 // list against the registered routes.
 func routeNames() (list []string) {
 	for _, p := range node.Permissions() {
-		if strings.Contains(p.Door, "/") {
+		if strings.Contains(p.Door, "/") { // Door is the method or route that p guards
 			list = append(list, p.Door)
 		}
 	}

@@ -41,7 +41,7 @@ type reportCloseOptions struct {
 
 type closedDaysJSON struct {
 	Read     int                     `json:"read"`
-	Twice    int                     `json:"twice"`
+	Twice    int                     `json:"twice"` // number of duplicate rows
 	Declined int                     `json:"declined"`
 	Refunds  int                     `json:"refunds"`
 	Days     []client.CloseDayResult `json:"days"`
@@ -342,9 +342,9 @@ Pages and workbooks have charts. They are in Chinese, unless --lang or LANG sele
 			if err != nil {
 				return err
 			}
-			openings, err := client.LoadOpenings(openingsFile(cmd))
+			institutionNames, err := client.LoadOpenings(institutionNamesFile(cmd))
 			if err == nil {
-				err = client.AddMembersWithoutFigures(cmd.Context(), c, month, openings, wallclock.Now())
+				err = client.AddMembersWithoutFigures(cmd.Context(), c, month, institutionNames, wallclock.Now())
 			}
 			if err != nil {
 				return err
@@ -352,6 +352,7 @@ Pages and workbooks have charts. They are in Chinese, unless --lang or LANG sele
 			if err := client.ExplainEmptyMonth(month); err != nil {
 				return err
 			}
+			// month.Known holds the risk statistics.
 			if month.Known, err = client.RiskStatistics(cmd.Context(), c, args[0]); err != nil {
 				note(cmd, "the checks, listings and complaints of the month are missing: %v", err)
 				month.Known = []figures.RiskStatistic{}

@@ -16,17 +16,17 @@ import (
 // file openings.txt next to the profile. isKnown reports whether that file contains the name.
 func findReporterIDs(cmd *cobra.Command, c *client.Client, name string) (ids []string, isKnown bool, err error) {
 	profile, _ := cmd.Flags().GetString("profile")
-	openings, err := client.LoadOpenings(filepath.Join(filepath.Dir(profile), "openings.txt"))
+	institutionNames, err := client.LoadOpenings(filepath.Join(filepath.Dir(profile), "openings.txt"))
 	if err != nil {
 		return nil, false, err
 	}
-	openings = slices.DeleteFunc(openings, func(o client.NamedCommitmentOpening) bool { return o.Name != name })
-	if len(openings) == 0 {
+	institutionNames = slices.DeleteFunc(institutionNames, func(o client.NamedCommitmentOpening) bool { return o.Name != name })
+	if len(institutionNames) == 0 {
 		return nil, false, nil
 	}
 	institutions, err := c.Institutions(cmd.Context())
 	for _, institution := range institutions {
-		if slices.ContainsFunc(openings, func(o client.NamedCommitmentOpening) bool { return o.Matches(institution) }) {
+		if slices.ContainsFunc(institutionNames, func(o client.NamedCommitmentOpening) bool { return o.Matches(institution) }) {
 			ids = append(ids, institution.Reporter)
 		}
 	}

@@ -95,6 +95,7 @@ func TestHubMonthReportSumsAllMembers(t *testing.T) {
 	}
 	hub, now := newNode("hub"), time.Date(2027, 1, 1, 8, 0, 0, 0, time.Local)
 	for i := range files {
+		// Several means that several files may overlap, so every payment needs an id.
 		settlement := &client.SettlementReader{Currency: "CNY", Several: true, Reject: func(line int, err error) { t.Fatalf("line %d: %v", line, err) }}
 		rows, err := client.NewRowReader(&files[i], client.SettlementRowOptions(client.RowOptions{Format: client.FormatCSV}))
 		if err == nil {
@@ -112,6 +113,7 @@ func TestHubMonthReportSumsAllMembers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	// month.Unread lists the days that could not be decrypted.
 	if len(month.Institutions) != institutions || month.Closed != 31 || len(month.Missing)+len(month.Unread) > 0 || month.All[0].Count != approvedCount {
 		t.Errorf("%d institutions closed %d days with %d payments, want %d; missing %v", len(month.Institutions), month.Closed, month.All[0].Count, approvedCount, month.Missing)
 	}

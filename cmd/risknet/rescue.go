@@ -30,7 +30,7 @@ type rescueJSON struct {
 	File    string   `json:"file,omitempty"`
 	Code    string   `json:"code"`
 	Missing []string `json:"missing"`
-	Size    uint64   `json:"size,omitempty"`
+	Size    uint64   `json:"size,omitempty"` // ledger size after the change
 }
 
 func newKeyRescueCommand() *cobra.Command {
@@ -78,7 +78,7 @@ JSON: {"file","code","missing","size"}.`,
 func (o *rescueOptions) writeRequest(cmd *cobra.Command) error {
 	var keys []risk.PublicKey
 	for _, file := range o.keys {
-		key, err := client.PublicKeyFromPEMFile(file)
+		key, err := client.PublicKeyFromPEMFile(file) // a private or a public key
 		if err != nil {
 			return fmt.Errorf("key: %w", err)
 		}

@@ -153,7 +153,7 @@ func connectAuthor(cmd *cobra.Command) (*client.Client, *client.Author, error) {
 	for _, keyErr := range c.Profile().SigningKeyErrors() {
 		note(cmd, "warning: %v. The other keys still sign. That is enough for commands that need one key", keyErr)
 	}
-	setPatience(cmd, a)
+	enableRetries(cmd, a)
 	if a, err = draftingAuthor(cmd, c, a); err != nil {
 		c.Close()
 		return nil, nil, err
@@ -181,8 +181,8 @@ func withAuthor(cmd *cobra.Command, call func(*client.Client, *client.Author) er
 	return call(c, signer)
 }
 
-// setPatience makes an author retry for a while, and print a note about it.
-func setPatience(cmd *cobra.Command, a *client.Author) {
+// enableRetries makes an author retry for a while, and print a note about it.
+func enableRetries(cmd *cobra.Command, a *client.Author) {
 	a.Patience = retryTime
 	var lastNote atomic.Int64
 	a.Retrying = func(err error) { // several commands may fail at the same time

@@ -22,7 +22,7 @@ type activationJSON struct {
 	Version uint32 `json:"version"`
 	Before  uint32 `json:"before"`
 	Ended   uint32 `json:"ended,omitempty"` // version whose staged rollout this command ended
-	Size    uint64 `json:"size"`
+	Size    uint64 `json:"size"`            // ledger size after the change
 }
 
 func newRulesActivateCommand() *cobra.Command {

@@ -11,7 +11,7 @@ import (
 
 // verifyKeysToActivate returns an error if the user has too few keys to activate a new rule set.
 // Call it before publishing, or the set would be published and then fail to activate.
-func verifyKeysToActivate(cmd *cobra.Command, c *client.Client, signer *client.Author, source []byte) error {
+func verifyKeysToActivate(cmd *cobra.Command, c *client.Client, signer *client.Author, ruleSetText []byte) error {
 	if writesDraft(cmd) {
 		return nil
 	}
@@ -24,7 +24,7 @@ func verifyKeysToActivate(cmd *cobra.Command, c *client.Client, signer *client.A
 		return nil
 	}
 	sets, err := c.RuleSets(cmd.Context())
-	if err != nil || explain.WasInForce(sets, source) {
+	if err != nil || explain.WasInForce(sets, ruleSetText) {
 		return err
 	}
 	return fmt.Errorf("activate: a new rule set needs %d keys of the hub, and you sign with %d; nothing was published. Add --draft FILE, so that the holder of another key can sign", network.Threshold, keyCount)

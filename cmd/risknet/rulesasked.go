@@ -30,7 +30,7 @@ type hubQuestionJSON struct {
 	Source     string             `json:"source,omitempty"`
 	Policy     *client.PolicyText `json:"policy,omitempty"`
 	Trial      *trialJSON         `json:"trial,omitempty"` // answer to a trial of a rule set or policy
-	Hits       *hitsJSON          `json:"hits,omitempty"`
+	Hits       *ruleMatchesJSON   `json:"hits,omitempty"`
 	Refusals   []refusalsJSON     `json:"refusals,omitempty"` // answer to the hub's daily query about refused payments
 }
 
@@ -87,7 +87,7 @@ func newHubQuestionJSON(q *apiv1.AskedQuestion) hubQuestionJSON {
 		out.Trial = newTrialJSON(trial)
 	}
 	if hits := q.Answer.GetHits(); hits != nil {
-		out.Hits = newHitsJSON(hits)
+		out.Hits = newRuleMatchesJSON(hits)
 	}
 	if refusals := q.Answer.GetRefusals(); refusals != nil {
 		out.Refusals = newRefusalsList(refusals.Refusals)

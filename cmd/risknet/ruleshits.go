@@ -17,7 +17,7 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-type hitsJSON struct {
+type ruleMatchesJSON struct {
 	coverageJSON
 	InForce uint32        `json:"in_force"`
 	Rules   []ruleHitJSON `json:"rules"`
@@ -76,7 +76,7 @@ has the sums of the members.`,
 			if err != nil {
 				return err
 			}
-			out := newHitsJSON(result)
+			out := newRuleMatchesJSON(result)
 			out.countRefusals(cmd, c)
 			return emit(cmd, out, out.print)
 		})
@@ -84,8 +84,8 @@ has the sums of the members.`,
 	return cmd
 }
 
-func newHitsJSON(r *apiv1.HitsResult) *hitsJSON {
-	out := &hitsJSON{coverageJSON: newCoverageJSON(r.Reach), InForce: r.Version, Rules: []ruleHitJSON{}}
+func newRuleMatchesJSON(r *apiv1.HitsResult) *ruleMatchesJSON {
+	out := &ruleMatchesJSON{coverageJSON: newCoverageJSON(r.Reach), InForce: r.Version, Rules: []ruleHitJSON{}}
 	for _, rule := range r.Rules {
 		list := &out.Rules
 		if strings.Contains(rule.Rule, "@") {
@@ -96,7 +96,7 @@ func newHitsJSON(r *apiv1.HitsResult) *hitsJSON {
 	return out
 }
 
-func (h *hitsJSON) print(w io.Writer) {
+func (h *ruleMatchesJSON) print(w io.Writer) {
 	h.coverageJSON.print(w)
 	var rows []table.Row
 	var rulesWithFewHits, rulesWithoutHits []string
@@ -139,7 +139,7 @@ func (h *hitsJSON) print(w io.Writer) {
 // printStaged prints the payment counts for each rule that the staged set adds or changes. The
 // staged set is the rule set that is being rolled out. For a changed rule, the active version's
 // counts come first for comparison.
-func (h *hitsJSON) printStaged(w io.Writer) {
+func (h *ruleMatchesJSON) printStaged(w io.Writer) {
 	var rows []table.Row
 	for _, r := range h.Staged {
 		id, version, _ := strings.Cut(r.Rule, "@")

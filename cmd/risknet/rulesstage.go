@@ -24,7 +24,7 @@ type ruleStageJSON struct {
 	MayStop      float64  `json:"may_stop,omitempty"` // allowed increase in stopped payments, in percent
 	InForce      uint32   `json:"in_force"`           // active version after the command
 	Ended        uint32   `json:"ended,omitempty"`    // version whose staged rollout this command ended
-	Size         uint64   `json:"size"`
+	Size         uint64   `json:"size"`               // ledger size after the change
 }
 
 func newRulesStageCommand() *cobra.Command {

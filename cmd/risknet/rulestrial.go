@@ -47,17 +47,17 @@ func runTrialOnLastDay(cmd *cobra.Command, hash risk.Hash, req *apiv1.TryRulesRe
 	ctx, cancel := context.WithTimeout(cmd.Context(), previewTrialTimeout)
 	defer cancel()
 	req.FromMs, req.Seconds = wallclock.Now().Add(-trialPeriod).UnixMilli(), nodeTrialSeconds
-	result, err := requestTrial(ctx, cmd, req)
+	trial, err := requestTrial(ctx, cmd, req)
 	switch {
 	case err != nil:
 		out.Text += ": " + oneLine(err.Error())
-	case result.Payments.Payments > 0:
-		out.Text = explain.Trial(result.result).String()
-		if stopped, ok := explain.StoppedShare(result.result); ok {
+	case trial.Payments.Payments > 0:
+		out.Text = explain.Trial(trial.result).String()
+		if stopped, ok := explain.StoppedShare(trial.result); ok {
 			out.Stopped = &stopped
 		}
-	case len(result.Missing) > 0:
-		out.Text += fmt.Sprintf(": %s %s", oneLine(result.Missing[0].Name), oneLine(result.Missing[0].Why))
+	case len(trial.Missing) > 0:
+		out.Text += fmt.Sprintf(": %s %s", oneLine(trial.Missing[0].Name), oneLine(trial.Missing[0].Why))
 	default:
 		out.Text += ": there are too few payments of the last day to try it on"
 	}

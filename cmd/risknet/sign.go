@@ -109,7 +109,7 @@ type draftJSON struct {
 	SignedBy []string            `json:"signed_by"`
 	ToSign   []string            `json:"to_sign"`
 	EndsAt   string              `json:"ends_at"`
-	Size     uint64              `json:"size,omitempty"`
+	Size     uint64              `json:"size,omitempty"` // ledger size after the draft was sent
 	Outcomes []itemOutcomeJSON   `json:"outcomes,omitempty"`
 }
 
@@ -171,7 +171,7 @@ func (d *openedDraft) describe(cmd *cobra.Command, subjects []string) error {
 		return fmt.Errorf("draft: %s %w", d.file, err)
 	}
 	signed, missing := d.draft.Signers()
-	_, comment := client.ParseCommitmentOpenings(d.draft.Comment)
+	_, comment := client.ParseCommitmentOpenings(d.draft.Comment) // strips the institution names attached to it
 	d.out = draftJSON{File: d.file, Author: explainer.NameInstitution(d.draft.Author()).String(), Comment: comment, Commands: []commandEffectJSON{},
 		SignedBy: idTexts(signed), ToSign: idTexts(missing), EndsAt: timeText(d.draft.EndsAt().UnixMilli())}
 	for i := range effects {
@@ -276,7 +276,7 @@ func (d *openedDraft) send(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	setPatience(cmd, sender)
+	enableRetries(cmd, sender)
 	receipts, err := d.draft.Send(cmd.Context(), sender)
 	if sentErr, ok := errors.AsType[*client.SentBeforeError](err); ok {
 		return fmt.Errorf("draft: %s %w", d.file, sentErr)

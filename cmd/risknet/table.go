@@ -128,7 +128,7 @@ func noteTable(cmd *cobra.Command, rows *client.RowReader) {
 	if n := rows.HiddenRows(); n > 0 {
 		parts = append(parts, fmt.Sprintf("hidden rows are read, too: %s", formatCount(n)))
 	}
-	for _, c := range rows.Outranked {
+	for _, c := range rows.Outranked { // columns that lost to a better one for their field
 		index := slices.IndexFunc(rows.Columns, func(other client.Column) bool { return other.Field == c.Field })
 		parts = append(parts, fmt.Sprintf("the %s is read from the column %q, and %q is not used; if that is wrong, add --column '%s=%s'", c.Field, rows.Columns[index].Name, c.Name, c.Name, c.Field))
 	}
@@ -156,8 +156,9 @@ func noteSkippedRows(cmd *cobra.Command, rows *client.RowReader) {
 	}
 }
 
-// noteUndated warns about results in the table that have no date. Such results get the current
-// time, so an older file that is sent later would overwrite newer results.
+// noteUndated warns about rows without a date in a table of payment outcomes or inspection results.
+// Such results get the current time, so an older file that is sent later would overwrite newer
+// results.
 func noteUndated(cmd *cobra.Command, count int, column string) {
 	if count > 0 {
 		note(cmd, "results without a date (%s) get the present time; send files in the order in which they were written, or add a column %s", formatCount(count), column)

@@ -134,8 +134,7 @@ func TestTablesAreReadInAllForms(t *testing.T) {
 }
 
 // If a spreadsheet is filtered, the user may have meant only the visible rows, so some commands
-// refuse the file. A table of payments must be complete, however, so the other commands read the
-// hidden rows too and print a note.
+// refuse the file. The other commands read the hidden rows too, and print a note.
 func TestHiddenRowsAreReported(t *testing.T) {
 	refusingCommands := []string{"risknet list import", "risknet attest add", "risknet hold ask", "risknet escrow add", "risknet decision outcome"}
 	for path, command := range tableReaders {

@@ -20,7 +20,7 @@ type coverageJSON struct {
 	From         string        `json:"from"`
 	To           string        `json:"to"`
 	Payments     countJSON     `json:"payments"`
-	LeftOut      uint64        `json:"left_out"` // answers that a node failed to store
+	LeftOut      uint64        `json:"left_out"` // checks that a node failed to store
 	Institutions uint32        `json:"institutions"`
 	Quiet        uint32        `json:"quiet,omitempty"` // members with few or no payments
 	Missing      []missingJSON `json:"missing"`
@@ -77,13 +77,13 @@ type trialExampleJSON struct {
 
 type trialJSON struct {
 	coverageJSON
-	InForce  uint32             `json:"in_force"`
+	InForce  uint32             `json:"in_force"` // version of the active rule set
 	Hash     string             `json:"hash"`
 	Passing  countJSON          `json:"passing"`           // payments that the active set lets through
 	Stopped  changeJSON         `json:"stopped"`           // passing payments that the new set would stop
 	Released changeJSON         `json:"released"`          // payments that only the active set stops
-	Blind    []tallyJSON        `json:"blind"`             // by rule: payments older than a counter that it needs
-	Unknown  *countJSON         `json:"unknown,omitempty"` // payments that a policy trial could not evaluate
+	Blind    []tallyJSON        `json:"blind"`             // per rule: payments for which counters were missing
+	Unknown  *countJSON         `json:"unknown,omitempty"` // for `policy try`: payments without a result
 	Examples []trialExampleJSON `json:"examples"`
 
 	result *apiv1.TrialResult

@@ -20,9 +20,9 @@ type undoJSON struct {
 	Range     string         `json:"range"`
 	Ended     int            `json:"ended"`     // with --suspend or --resume: listings affected
 	Restored  int            `json:"restored"`  // listings reverted to their earlier contents
-	Returned  int            `json:"returned"`  // lifted listings that are back in force
+	Returned  int            `json:"returned"`  // lifted listings that the undo puts back in force
 	Unchanged int            `json:"unchanged"` // already handled by an earlier undo
-	Left      map[string]int `json:"left"`      // skipped listings, by reason
+	Left      map[string]int `json:"left"`      // listings that cannot be undone, by reason
 	Codes     map[string]int `json:"codes"`     // changed listings, by code
 	undoHintsJSON
 	Size uint64 `json:"size"`
@@ -81,7 +81,7 @@ func (o *undoOptions) print(w io.Writer, plan *client.UndoPlan) {
 		printLine(plan.Suspended(), "suspended listing", "brings %s back into force", "恢复 %s 条已暂停的名单记录", nil)
 	default:
 		printLine(plan.NewListings.Total(), "new listing", "ends %s", "终止 %s 条新增名单记录", plan.NewListings)
-		if o.endsAsErrors {
+		if o.liftsAsFalseReports {
 			break
 		}
 		printLine(plan.RevisedListings.Total(), "listing", "restores the earlier contents of %s", "恢复 %s 条记录的原内容", plan.RevisedListings)

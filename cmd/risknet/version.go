@@ -49,7 +49,7 @@ var commitsAfterTag = regexp.MustCompile(`-\d+-g[0-9a-f]+$`)
 
 // archivedVersion returns the version that Go would assign to the archived commit.
 func archivedVersion(text string) string {
-	commit, ok := parseArchived(text)
+	commit, ok := parseGitArchiveVersion(text)
 	if !ok {
 		return ""
 	}
@@ -70,9 +70,9 @@ type archivedCommit struct {
 	tag  string // output of `git describe`; may be empty
 }
 
-// parseArchived parses version.txt: the commit time in Unix seconds, the hash and an optional tag
+// parseGitArchiveVersion parses version.txt: the commit time in Unix seconds, the hash and an optional tag
 // description. It returns false if the file still holds placeholders.
-func parseArchived(text string) (archivedCommit, bool) {
+func parseGitArchiveVersion(text string) (archivedCommit, bool) {
 	var seconds int64
 	var commit archivedCommit
 	if n, _ := fmt.Sscan(text, &seconds, &commit.hash, &commit.tag); n < 2 || len(commit.hash) < 12 {
@@ -109,7 +109,7 @@ empty if Go does not know it, as after go install.`,
 
 func describeProgram() versionJSON {
 	out := versionJSON{Version: sourceVersion(), GoVersion: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH}
-	if commit, ok := parseArchived(versionFile); ok {
+	if commit, ok := parseGitArchiveVersion(versionFile); ok {
 		out.Commit, out.CommittedAt = commit.hash, commit.time.Format(time.RFC3339)
 	}
 	if info, ok := debug.ReadBuildInfo(); ok {

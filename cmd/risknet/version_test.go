@@ -35,8 +35,8 @@ func TestVersionCommandMatchesTheFlag(t *testing.T) {
 	}
 }
 
-func TestParseArchived(t *testing.T) {
-	commit, ok := parseArchived("1797932232 1b9d0421a2b3c4d5e6f708192a3b4c5d6e7f8091 v1.2.0\n")
+func TestParseGitArchiveVersion(t *testing.T) {
+	commit, ok := parseGitArchiveVersion("1797932232 1b9d0421a2b3c4d5e6f708192a3b4c5d6e7f8091 v1.2.0\n")
 	if !ok || commit.hash != "1b9d0421a2b3c4d5e6f708192a3b4c5d6e7f8091" || commit.time.Unix() != 1797932232 {
 		t.Errorf("%+v, %v", commit, ok)
 	}

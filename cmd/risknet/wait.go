@@ -46,7 +46,7 @@ func waitForNodes(ctx context.Context, c *client.Client, names []string, voters 
 	for {
 		list, err := c.Status(ctx)
 		if err == nil {
-			if missing = describeMissing(list, names, voters); missing == "" {
+			if missing = describeUnmetConditions(list, names, voters); missing == "" {
 				return list, nil
 			}
 		} else if ctx.Err() == nil {
@@ -60,10 +60,10 @@ func waitForNodes(ctx context.Context, c *client.Client, names []string, voters 
 	}
 }
 
-// describeMissing returns the reasons to go on waiting: a name is unknown, the named nodes, or all nodes,
+// describeUnmetConditions returns the reasons to go on waiting: a name is unknown, the named nodes, or all nodes,
 // do not have the same state yet, there is not exactly one leader, or too few nodes have a vote. It is
 // empty if there are none.
-func describeMissing(list []*apiv1.StatusRow, names []string, voters int) string {
+func describeUnmetConditions(list []*apiv1.StatusRow, names []string, voters int) string {
 	var missing []string
 	for _, name := range names {
 		if !slices.ContainsFunc(list, func(r *apiv1.StatusRow) bool { return r.Name == name }) {

@@ -14,7 +14,7 @@ func TestWaitIgnoresOtherNodes(t *testing.T) {
 	nodes := []*apiv1.StatusRow{newRow("n1", "leader", 17), newRow("n2", "voter", 17), newRow("n3", "voter", 15), newRow("n4", "follower", 20)}
 	for _, test := range []struct {
 		names []string
-		want  string // substring of the lag message; empty for no lag
+		want  string // part of the message; lag counts ledger entries (leaves)
 	}{
 		{[]string{"n1", "n2"}, ""},
 		{[]string{"n2"}, ""},
@@ -22,7 +22,7 @@ func TestWaitIgnoresOtherNodes(t *testing.T) {
 		{[]string{"n2", "n4"}, "n2 is 3 leaves behind"},
 		{nil, "n1 is 3 leaves behind"},
 	} {
-		if got := describeMissing(nodes, test.names, 0); (got == "") != (test.want == "") || !strings.Contains(got, test.want) {
+		if got := describeUnmetConditions(nodes, test.names, 0); (got == "") != (test.want == "") || !strings.Contains(got, test.want) {
 			t.Errorf("%v: got %q, want %q", test.names, got, test.want)
 		}
 	}
