@@ -54,7 +54,7 @@ func (r *Replica) isStateOnly() bool { return r.options.Keep != "" && !r.options
 // to destroy it later, and could not reach a copy in this directory.
 func openKept(log *Log, o Options) (r *Replica, err error) {
 	if o.Bodies {
-		return nil, errors.New("a replica with bodies cannot be kept, because the bodies may have to be destroyed")
+		return nil, errors.New("a replica with the contents of listings cannot be kept on disk, because the network may have to erase them")
 	}
 	if err := os.MkdirAll(o.Keep, 0o700); err != nil {
 		return nil, err

@@ -187,7 +187,7 @@ var tornWriteCases = []struct {
 	{"the header of the first frame is on disk", func(w *tornWrite) { clear(w.bytes[frameHeadSize:]) }, false},
 	{"half of the bytes before the index are on disk", func(w *tornWrite) { clear(w.bytes[w.indexStart/2:]) }, false},
 	{"all bytes before the index are on disk", func(w *tornWrite) { clear(w.bytes[w.indexStart:]) }, false},
-	{"the index is on disk up to its header", func(w *tornWrite) { clear(w.bytes[w.indexStart+frameHeadSize:]) }, false},
+	{"only the header of the index is on disk", func(w *tornWrite) { clear(w.bytes[w.indexStart+frameHeadSize:]) }, false},
 	{"half of the index is on disk", func(w *tornWrite) { clear(w.bytes[(w.indexStart+len(w.bytes))/2:]) }, false},
 	{"all but the commit frame is on disk", func(w *tornWrite) { clear(w.bytes[len(w.bytes)-frameHeadSize:]) }, false},
 	{"all but the checksum is on disk", func(w *tornWrite) { clear(w.bytes[len(w.bytes)-4:]) }, false},

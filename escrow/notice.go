@@ -59,19 +59,19 @@ type noticeTemplates struct {
 }
 
 var englishNotice = noticeTemplates{
-	started: "The money of your orders is kept until they are delivered\n\nTo the merchant:\n\n" +
+	started: "Payment for your orders is withheld until the orders are delivered\n\nTo the merchant:\n\n" +
 		"Since %[2]s, %[1]s pays an order out only after its delivery. It has decided this under its contract with you: %[3]s\n" +
 		"Why: two independent sources, or an authority, report that money which buyers have prepaid to you is at risk.\n",
 	kind:      "Reported as: %s. This has not been proven.\n",
-	ended:     "The money of your orders is not kept any more\n\nTo the merchant:\n\nThe escrow has ended on %s. The open money is paid out to you, unless it is under a separate hold or its return to the buyer was decided before. New orders are settled as usual.\n",
+	ended:     "The money of your orders is not kept any more\n\nTo the merchant:\n\nThe escrow has ended on %s. The remaining money is paid out to you. This excludes money that is under a separate hold, or that we had already decided to return to the buyer. New orders are settled as usual.\n",
 	sum:       "Taken in: %s. Paid out to you: %s. Gone back to buyers: %s. Open: %s.\n",
-	suspended: "A report is being examined. New orders are settled as usual. Unless the report is in force again by %s, the escrow ends then.\n",
+	suspended: "A report has been suspended while it is examined. New orders are settled as usual. Unless the report is reinstated by %s, the escrow ends then.\n",
 	until:     "Until when: by %s a person decides whether the open money is paid out to you, returned to the buyers, or kept until a new date. If the reports end earlier, so does the escrow.\n",
 	remedies: "\nThe way out:\n" +
 		"1. Deliver. An order is paid out when the buyer's payment institution or the carrier confirms its delivery. Send us the tracking number, and we ask the carrier.\n" +
 		"2. If you cannot deliver, refund the buyer. That ends the order.\n" +
 		"3. If the reports are wrong, file a complaint with %s. If it succeeds, the escrow ends and the open money is paid out to you.\n",
-	contact:    "Where: %s\n",
+	contact:    "Contact: %s\n",
 	timeLayout: "2 January 2006, 15:04 MST", dateLayout: "2 January 2006",
 }
 

@@ -57,14 +57,14 @@ func TestOrderStateTransitions(t *testing.T) {
 		events          []*Event
 		want, wantError string // want lists the open, paid-out, refunded and returned amounts
 	}{
-		"no payment without a delivery":   {nil, []*Event{{What: PaidOut}}, "kept 1000+0+0+0", "still kept"},
+		"no payout without a delivery":    {nil, []*Event{{What: PaidOut}}, "kept 1000+0+0+0", "still kept"},
 		"no return without a decision":    {nil, []*Event{{What: Delivered}, {What: Returned}}, "due 1000+0+0+0 pay_out", "due to the merchant"},
-		"a payment can be repeated":       {nil, []*Event{{What: Confirmed}, {What: PaidOut}, {What: PaidOut, Amount: 1000}, {What: Confirmed}}, "paid_out 0+1000+0+0", ""},
+		"a payout can be repeated":        {nil, []*Event{{What: Confirmed}, {What: PaidOut}, {What: PaidOut, Amount: 1000}, {What: Confirmed}}, "paid_out 0+1000+0+0", ""},
 		"a refund can be repeated":        {nil, []*Event{{What: Refunded, Amount: 300, Reference: "a"}, {What: Refunded, Amount: 300, Reference: "a"}}, "kept 700+0+300+0", ""},
 		"two refunds with one reference":  {nil, []*Event{{What: Refunded, Amount: 300, Reference: "a"}, {What: Refunded, Amount: 1, Reference: "a"}}, "kept 700+0+300+0", "its own number"},
 		"a refund exceeds the amount":     {nil, []*Event{{What: Refunded, Amount: 1001, Reference: "a"}}, "kept 1000+0+0+0", "only 10.00 CNY open"},
 		"a refund ends the order":         {nil, []*Event{{What: Refunded}, {What: Refunded}, {What: Delivered}}, "refunded 0+0+1000+0", "was refunded"},
-		"the first release wins":          {nil, []*Event{{What: Return}, {What: Confirmed}}, "to_return 1000+0+0+0 return", "goes back to the buyer"},
+		"a return decision stays":         {nil, []*Event{{What: Return}, {What: Confirmed}}, "to_return 1000+0+0+0 return", "goes back to the buyer"},
 		"a refunded order is not removed": {nil, []*Event{{What: Refunded, Amount: 1, Reference: "a"}, {What: Remove}}, "kept 999+0+1+0", "cannot be removed"},
 		"a hold blocks the payout":        {hold(partner.PartlyHeld, "", ""), []*Event{{What: Delivered}, {What: PaidOut}}, "due 1000+0+0+0", "under the hold"},
 		"an approved hold blocks payout":  {hold(partner.Asked, "", partner.ToHold), []*Event{{What: Delivered}, {What: PaidOut}}, "due 1000+0+0+0", "under the hold"},
@@ -72,7 +72,7 @@ func TestOrderStateTransitions(t *testing.T) {
 		"an expired hold delays nothing":  {hold(partner.Expired, "", ""), []*Event{{What: Delivered}}, "due 1000+0+0+0 pay_out", ""},
 		"returned under a hold":           {hold(partner.Returned, "", ""), []*Event{{What: Return}, {What: Returned}}, "returned 0+0+0+1000", ""},
 		"only the rest is paid out":       {hold(partner.Returned, "", ""), []*Event{{What: Pay}, {What: PaidOut}}, "paid_out 0+600+0+400", ""},
-		"a refund in hold and escrow":     {hold(partner.Released, "refunded", ""), []*Event{{What: Refunded, Amount: 400, Reference: "a"}}, "kept 600+0+400+0", ""},
+		"one refund recorded twice":       {hold(partner.Released, "refunded", ""), []*Event{{What: Refunded, Amount: 400, Reference: "a"}}, "kept 600+0+400+0", ""},
 	} {
 		for _, savesHolds := range []bool{false, true} {
 			o, gotError := newTestOrder(), ""
@@ -154,7 +154,7 @@ func TestRefundOverlappingHoldReturn(t *testing.T) {
 		"a late return, then its refund":      {partner.Released, 300, 0, 300, "kept 700+0+0+300", 0},
 		"a late return in two refunds":        {partner.Expired, 300, 100, 200, "kept 700+0+100+200", 0},
 		"a late return, then a larger refund": {partner.Expired, 300, 0, 1000, "returned 0+0+700+300", 0},
-		"a late return above the refund":      {partner.Expired, 1000, 300, 0, "returned 0+0+300+700", 300},
+		"a late return exceeds the refund":    {partner.Expired, 1000, 300, 0, "returned 0+0+300+700", 300},
 		"a refund during a full hold":         {"", 1000, 300, 0, "returned 0+0+300+700", 300},
 		"a full refund during a hold":         {"", 400, 1000, 0, "refunded 0+0+1000+0", 400},
 		"a refund and a partial hold":         {"", 300, 300, 0, "kept 400+0+300+300", 0},

@@ -48,7 +48,7 @@ func ValidateChange(req *apiv1.ChangeEscrowOrdersRequest) error {
 		return bilingual.Errorf("请填写承运方的签收凭证编号；商户自己的说法不能作为依据",
 			"reference: is missing; give the carrier's reference for the delivery, because the merchant's word does not count")
 	case req.Change == Refunded && req.Amount != 0 && req.Reference == "":
-		return bilingual.Errorf("部分退款请填写退款单号，以免重复计算", "reference: is missing; give the number of the refund with an amount, so that it is not counted twice")
+		return bilingual.Errorf("部分退款请填写退款单号，以免重复计算", "reference: is missing; a partial refund needs its number, so that it is not counted twice")
 	case req.Change == Remove && req.Reference == "":
 		return bilingual.Errorf("请填写删除订单的原因", "reason: is missing; say why the order is removed")
 	case isPayment && req.Reference != "":

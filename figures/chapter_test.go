@@ -75,7 +75,7 @@ func TestRailAndWalletTables(t *testing.T) {
 	if got := m.Summary(Chinese).Rails[0]; got != want {
 		t.Errorf("got summary\n%s\nwant\n%s", got, want)
 	}
-	if got := m.Summary(English).Overview; !strings.Contains(got, "up 11.5% and 407.4% on the month before") || !strings.Contains(got, "Some days are not closed") {
+	if got := m.Summary(English).Overview; !strings.Contains(got, "up 11.5% and 407.4% on the month before") || !strings.Contains(got, "Some days were not reported") {
 		t.Errorf("got unexpected overview %q", got)
 	}
 }
@@ -89,7 +89,7 @@ func TestTotalsSinceLaunchCountEachPaymentOnce(t *testing.T) {
 		{"earlier totals end before the first closed day", "2026-10-30", "for 2023-09-01 to 2026-10-30", 5111},
 		{"earlier totals include two closed days", "2026-11-15", "for 2023-09-01 to 2026-11-15", 5100},
 		{"earlier totals end with the month", "2026-11-30", "for 2023-09-01 to 2026-11-30", 5000},
-		{"earlier totals end after the month", "2026-12-01", "the first closed day, 2026-10-31", 111},
+		{"earlier totals end after the month", "2026-12-01", "the first reported day, 2026-10-31", 111},
 	} {
 		earlier := &EarlierTotals{Launched: "2023-09-01", Until: c.until, Version: 1, Figures: []Figure{{domesticDims, 5000, 5000}}}
 		m, err := ReportSinceLaunch("2026-11", earlier, days, nil, noonOn("2026-12-05"))

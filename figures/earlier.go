@@ -70,13 +70,13 @@ type Launch struct {
 func (m *Month) launchNote(l Language) string {
 	launch := m.Launch
 	if launch.EarlierUntil == "" {
-		text := l.format("Totals since launch begin with the first closed day, %s.", "上线以来累计数自首个报送日 %s 起计算，不含此前的交易。", launch.From)
+		text := l.format("Totals since launch begin with the first reported day, %s.", "上线以来累计数自首个报送日 %s 起计算，不含此前的交易。", launch.From)
 		if launch.EarlierUnreadable {
 			text += l.format(" The hub's earlier totals cannot be read or do not match the ledger, so they are left out.", "清算机构录入的期初累计数无法读取或与账本不一致，未计入。")
 		}
 		return text
 	}
-	text := l.format("Totals since launch are the hub's earlier totals for %s to %s, and the closed days after that.",
+	text := l.format("Totals since launch are the hub's earlier totals for %s to %s, and the reported days after that.",
 		"上线以来累计数为清算机构录入的期初累计数（%s 至 %s）与此后各报送日之和。", launch.From, launch.EarlierUntil)
 	if launch.EarlierVersion > 1 {
 		text += l.format(" The earlier totals were corrected (version %d).", "期初累计数已更正（第 %d 版）。", launch.EarlierVersion)

@@ -169,6 +169,6 @@ func (m *Month) WriteHTML(w io.Writer, l Language, now time.Time) error {
 		"Closed": fmt.Sprintf(l.translate("%d of %d"), m.Closed, m.Days), "Made": now.Format(time.DateOnly), "Headlines": m.headlines(l), "Summary": m.Summary(l),
 		"RailTable": pageTables(nonNilTables(m.RailTable(l))...), "RailChart": drawComparison(m.RailComparison(l), l, true),
 		"WalletTable": pageTables(nonNilTables(m.WalletTable(l))...), "WalletChart": drawComparison(m.WalletComparison(l), l, false),
-		"Charts": m.Charts(l), "Tables": pageTables(m.FurtherTables(l)...), "Known": pageTables(nonNilTables(m.RiskTable(l))...),
+		"Charts": m.Charts(l), "Tables": pageTables(m.FurtherTables(l)...), "RiskTable": pageTables(nonNilTables(m.RiskTable(l))...),
 		"Remarks": pageTables(nonNilTables(m.Remarks(l))...), "Note": l.Explanation()})
 }

@@ -40,18 +40,19 @@ func newAttestAddCommand() *cobra.Command {
 		Long: `If a payer has passed an identity check (远程核身), your nodes do not ask for another one
 (step_up) from this payer on this device. This lasts 24 hours at most, and nodes of other
 institutions do not know of it. Give the device and each identifier of the payer that your
-payments contain. Stricter advice stays, and newer listings or old data can still lead to
-step_up. If a later check fails, the earlier one is no longer valid.
+payments contain. Advice stricter than step_up does not change. A node can still advise step_up if a
+newer listing appears, or if its own data is stale. If a later check fails, the earlier one is no
+longer valid.
 
 A payer who pays with a card at a terminal or in a store has no device. Give the terminal or the
 store instead, and the payment with --transaction-id, --amount and --currency. The identity check
 is then valid for this one payment.
 
 A merchant that has failed an inspection (数字化巡检) is on the network's watch list until 30
-days after its next inspection. If it passes that one, this listing ends, but no other
-listing of the merchant. A file of inspections is CSV, XLSX or NDJSON with columns for
-merchant, result, next (the day of the next inspection) and note. Sending the same result
-again changes nothing.`,
+days after its next inspection. If it passes the next inspection, this listing ends. Other listings
+of the merchant stay. A file of inspections is CSV, XLSX or NDJSON with columns for merchant,
+result, next (the day of the next inspection) and note. Sending the same result again changes
+nothing.`,
 		Example: "  risknet attest add --identity passed --subject payer.phone=13800138000 --subject device=a8f5f167f44f4964e6c998dee827110c --hours 12\n" +
 			"  risknet attest add --identity passed --subject payer.card=6222021234567894 --subject payee.terminal=0102/T-1 --transaction-id P-1 --amount 5000 --currency CNY\n" +
 			"  risknet attest add --inspection failed --subject merchant=0102/4711 --next 2027-01-15 --note 'no shop at the address'\n" +
@@ -65,7 +66,7 @@ again changes nothing.`,
 	flags.Int64Var(&o.amount, "amount", 0, "amount of this payment, in minor units of the currency: 1 yuan is 100")
 	flags.StringVar(&o.currency, "currency", "", "ISO 4217 `code` of its currency, such as CNY")
 	flags.IntVar(&o.hours, "hours", 24, "how many hours an identity check is valid, at most 24")
-	flags.Uint64Var(&o.size, "size", 0, "ledger size in the answer that advised step_up (default: the present size); later listings can lead to step_up again")
+	flags.Uint64Var(&o.size, "size", 0, "ledger size in the answer that advised step_up; the identity check does not cover listings added after that size (default: the present size)")
 	flags.StringVar(&o.inspection, "inspection", "", "`result` of an inspection: passed or failed")
 	flags.StringVar(&o.next, "next", "", "`day` of the next inspection, such as 2027-01-15")
 	flags.StringVar(&o.note, "note", "", "findings of the inspection, which all institutions can read")

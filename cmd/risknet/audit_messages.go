@@ -27,17 +27,18 @@ type messagesOptions struct {
 func newAuditMessagesCommand() *cobra.Command {
 	var o messagesOptions
 	cmd := &cobra.Command{Use: "messages [ID|ORDER]", Short: "Verify the messages of two institutions about holds and order warnings",
-		Long: `Reads holds and order warnings from a node of either institution, then from all nodes of both, and
-compares the messages of the two institutions. Each message and each receipt is verified. The keys
-come from the ledger, which is verified first (see audit verify for --keep). The ledger itself stores
-no part of a hold or warning.
+		Long: `Two institutions exchange messages about each hold or order warning. A hold is a request to delay a
+payout. This command reads the messages from one node, then from all nodes of both institutions, and
+compares the copies. Each message and each receipt is verified. The keys come from the ledger, which
+is verified first (see audit verify for --keep). The ledger itself stores no part of a hold or
+warning.
 
 Exits with 1 if a signature is wrong, or if an institution lacks a message that it has signed or
 confirmed. If no node of one institution answers, the output says so, because it then shows only the
 messages of the other one.
 
 With --out the messages are saved in a file, for example for a court. --verify verifies such a file.
-That needs no node if --keep names the directory with which the file was made.`,
+That needs no node if you pass the same --keep directory as when you saved the file.`,
 		Example: "  risknet --profile auditor.yaml audit messages --endpoint n2.member-1.example:7002\n" +
 			"  risknet --profile auditor.yaml audit messages " + exampleID + " --endpoint n2.member-1.example:7002 --out hold.json\n" +
 			"  risknet audit messages --verify hold.json --keep /var/lib/audit", Args: cobra.MaximumNArgs(1)}

@@ -148,7 +148,7 @@ func (m *partnerMessageJSON) description(currency string) string {
 		text += fmt.Sprintf(" %d %s", m.Code, resultName(m.Code))
 	}
 	if m.PaidBy != "" {
-		text += fmt.Sprintf(", of %s that a customer of %s paid", partner.Amount(m.OrderAmount, currency), oneLine(m.PaidBy))
+		text += fmt.Sprintf("; order total %s, paid by a customer of %s", partner.Amount(m.OrderAmount, currency), oneLine(m.PaidBy))
 	}
 	return text
 }
@@ -175,9 +175,9 @@ func (m *partnerMessageJSON) proofText() string {
 		text += ", not delivered yet"
 	}
 	if m.MissingAt == m.From && m.MissingAt != "" {
-		text += "; WRONG: " + m.From + " lacks this message, and has signed it"
+		text += "; WRONG: " + m.From + " lacks this message, although it signed it"
 	} else if m.MissingAt != "" {
-		text += "; WRONG: " + m.MissingAt + " lacks this message, and has confirmed it"
+		text += "; WRONG: " + m.MissingAt + " lacks this message, although it confirmed it"
 	}
 	return text
 }

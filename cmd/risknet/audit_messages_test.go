@@ -110,7 +110,7 @@ func TestAuditMessagesReportsMissingMessage(t *testing.T) {
 	fakeNode.messages.Store(&apiv1.ListMessagesResponse{Messages: messages[:1]})
 	fakeNode.serve(t, &acquirer)
 	for _, endpoint := range []string{wallet.API, acquirer.API} {
-		if text, err := runAudit(endpoint); err == nil || !strings.Contains(text, "WRONG: member-2 lacks this message, and has signed it") {
+		if text, err := runAudit(endpoint); err == nil || !strings.Contains(text, "WRONG: member-2 lacks this message, although it signed it") {
 			t.Errorf("got %v, want a report that the acquirer lacks the last message\n%s", err, text)
 		}
 	}

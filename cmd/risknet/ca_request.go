@@ -47,9 +47,8 @@ the hub, and tell the hub the fingerprint in another way, such as by telephone. 
 sends back a certificate (ca issue --request). Save it beside the key as tls.pem.
 
 To renew a certificate, pass its key with --key. You can also make a new key in another
-directory, and replace both files. Running programs with the Go client read them without
-a restart. After a theft you need a new key, because a certificate is revoked together
-with its key.
+directory, and replace both files. A program that uses the Go client picks up the new files without
+a restart. After a theft you need a new key, because a certificate is revoked together with its key.
 
 A node gets its key with node join.`,
 		Example: "  risknet ca request --institution acme --name teller --out teller\n" +

@@ -54,7 +54,7 @@ func printCases(w io.Writer, listings []listingJSON) {
 		if l.CaseID == "" {
 			continue
 		}
-		fmt.Fprintf(w, inLocale("%s is one case of %s; matched: %s\n", "%s 属于同一案件，包含：%s；命中：%s\n"),
+		fmt.Fprintf(w, inLocale("%s is a case with these identifiers: %s; matched: %s\n", "%s 属于同一案件，包含：%s；命中：%s\n"),
 			l.ID, kindList(identifierKinds(l.Identifiers)), kindList(l.Matched))
 	}
 }

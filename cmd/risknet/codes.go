@@ -41,8 +41,9 @@ func newCodesCommand() *cobra.Command {
 	return &cobra.Command{Use: "codes", Short: "List the codes of listings and rules with their names",
 		Long: `Lists the codes of the Payment & Clearing Association of China with their names: risk
 types of merchants and persons (the code of a listing or rule), handling results and source
-channels. The number 04 means one type for merchants and another for persons, whose types
-have the codes 1001 to 1099: write --code 1004, or --code-table person --code 04.`,
+channels. Merchants and persons have separate risk types with the same numbers. Codes for persons
+add 1000 to the number. For example, select type 04 of persons with --code 1004, or with
+--code-table person --code 04.`,
 		Example: "  risknet codes\n  risknet codes -o json | jq '.risk_types[] | select(.code == 12)'", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			out := codesJSON{RiskTypes: newCodesJSON(risk.RiskTypes()), HandlingResults: newCodesJSON(risk.HandlingResults())}

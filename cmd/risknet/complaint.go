@@ -138,7 +138,8 @@ func printComplaints(w io.Writer, complaints []complaintJSON, total uint32) {
 func newComplaintShowCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "show ID", Short: "Show one complaint with its steps, or find it by the subject's receipt",
 		Long: `Show one complaint with its steps. The texts are encrypted. The reporter, the hub, the auditor and
-the institution that filed the complaint can read them, with sealing_keys of the profile.
+the institution that filed the complaint can read them. The private keys for this are listed under
+"sealing_keys" in the profile.
 
 With --receipt, any institution can look up the state of a complaint for the holder of the
 receipt, and nothing else.`,

@@ -63,7 +63,7 @@ func (o *complaintAnswerOptions) run(cmd *cobra.Command, args []string) error {
 				return fmt.Errorf("complaint %s: %w", id, err)
 			}
 			if file, _ := cmd.Flags().GetString("draft"); isNodeDraft(file) && client.NeedsAuditor(complaint, o.answer.Act, sealer.Hub) {
-				return usagef("draft: an auditor has to sign a decision about the hub's own listing, and cannot read drafts on the hub's node; name a file, and hand it over")
+				return usagef("draft: an auditor has to sign a decision about the hub's own listing, and cannot read drafts on the hub's node; write the draft to a file, and give that to the auditor")
 			}
 			answer, reportersWithoutKey, err := sealer.PrepareAct(signer, complaint, o.answer, statement)
 			for _, reporter := range reportersWithoutKey {
@@ -100,13 +100,14 @@ func explainAnswerRefusal(name string) string {
 func newComplaintAnswerCommand() *cobra.Command {
 	o := &complaintAnswerOptions{}
 	cmd := &cobra.Command{Use: "answer ID...", Short: "Answer complaints about your listings, or continue complaints that you filed",
-		Long: `Answer complaints about your institution's listings within 7 days. If you do not, the listing only
-asks for a verification from then on, and ends 14 days later. An import does not count as an answer.
+		Long: `Answer complaints about your institution's listings within 7 days. If you do not, the listing
+advises step_up (an identity check) at most, and ends 14 days later. Importing the listing again
+does not count as an answer.
 
   --concede         the listing was wrong, and ends. It counts as one false report, or two if you are late.
                     Your node withdraws your holds on the merchant's orders with the same risk type
   --confirm BASIS   the listing is right, and the hub decides. BASIS is identity_checked, facts_checked,
-                    with_police or not_cured
+                    with_police or not_cured (the reason for the listing still exists)
   --ask-papers      you need documents. This stops the clock once, for 7 days at most
 
 If you filed the complaint:
@@ -154,9 +155,9 @@ forwards your answer, and nobody else learns that it is yours.`,
 func newComplaintDecideCommand() *cobra.Command {
 	o := &complaintAnswerOptions{}
 	cmd := &cobra.Command{Use: "decide ID...", Short: "Decide complaints as the hub, after the reporter has confirmed the listing",
-		Long: `Decide complaints if the reporter has confirmed the listing, or may not answer. For a complaint
-about one of the hub's own listings, an auditor decides with you: write a draft with --draft FILE,
-let the auditor sign it (risknet sign FILE), and send it (risknet draft send FILE).
+		Long: `Decide complaints if the reporter has confirmed the listing, or is not allowed to answer. For a
+complaint about one of the hub's own listings, an auditor decides with you: write a draft with
+--draft FILE, let the auditor sign it (risknet sign FILE), and send it (risknet draft send FILE).
 
   --uphold          the listing stays as it is
   --at-most ADVICE  the listing stays, and advises no more than this: observe, step_up, limit, …

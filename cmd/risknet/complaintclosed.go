@@ -52,7 +52,7 @@ at least %d days must lie between two periods.`, risk.MaxClosedMillis/dayMillis,
 			}
 			out := closedPeriodsJSON{Periods: append([]string{}, args...), Size: receipt.Leaf + 1}
 			return emit(cmd, out, func(w io.Writer) {
-				fmt.Fprintf(w, "set %s without deadlines (ledger size %d)\n", countText(len(args), "period"), out.Size)
+				fmt.Fprintf(w, "set %s that will not count for deadlines (ledger size %d)\n", countText(len(args), "period"), out.Size)
 			})
 		})
 	}

@@ -42,7 +42,7 @@ func cosigningAuditorKeys(cmd *cobra.Command, c *client.Client) ([]risk.Signer, 
 	case len(chosenKeys) == 0 || len(requestedKeys) > len(chosenKeys) || len(requestedKeys) == 0 && isNodeDraft(file):
 		return nil, nil // the cosigners are keys of the hub
 	case isNodeDraft(file):
-		return nil, usagef("draft: the hub's node shows drafts only to holders of its keys, and not to an auditor; name a file, and hand it over")
+		return nil, usagef("draft: the hub's node shows drafts only to holders of its keys, and not to an auditor; write the draft to a file, and give that to the auditor")
 	case len(requestedKeys) == 0 && len(chosenKeys) > 1:
 		var ids []risk.ID
 		for _, s := range chosenKeys {

@@ -28,8 +28,9 @@ type complaintEraseOptions struct {
 
 func newComplaintEraseCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "erase --listing ID | --complaint ID", Short: "Destroy the texts of ended listings and complaints on every node, as the hub",
-		Long: `Destroy the texts of ended listings and of complaints on every node, when the law demands it. Only
-a hash is kept, so that an import can detect a repeated false report. The ledger can still be verified.
+		Long: `Destroy the texts of ended listings and of complaints on every node, when the law demands it. Only a
+hash of the identifier is kept, so that the network can still refuse a false report if it is sent
+again. The ledger can still be verified.
 ` + fmt.Sprintf(listingsHelp, "risknet complaint erase --yes"),
 		Example: "  risknet --profile hub.yaml complaint erase --listing 41.7\n  risknet --profile hub.yaml complaint erase --complaint 5a386e6b68a2007898b5d3ce4845ae65"}
 	o := &complaintEraseOptions{ids: addListingFlags(cmd)}

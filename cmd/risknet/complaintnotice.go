@@ -14,11 +14,12 @@ import (
 func newComplaintNoticeCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "notice DECISION", Short: "Write a notice to the person whose payment was stopped",
 		Long: `Write a notice to the person whose payment your institution has stopped: what was done and why,
-which institution is responsible, how to object, with which documents and by when, and that a person
-decides. It never names the reporter. If the law forbids a notice, the command writes none.`,
+which institution is responsible, how to object, with which documents and by when, and that a human
+reviews the objection. It never names the reporter. If the law forbids a notice, the command writes
+none.`,
 		Example: "  risknet complaint notice 0b6d5c1e8f2a4d7c9e3b1a5f60718293 --lang zh\n  risknet complaint notice 0b6d5c1e8f2a4d7c9e3b1a5f60718293 --receipt 6f1d2c3b-0a9e8d7c-5b4f3e2d-1c0b9a88", Args: cobra.ExactArgs(1)}
 	language := cmd.Flags().String("lang", "", "zh or en (default by LANG)")
-	receipts := cmd.Flags().StringSlice("receipt", nil, "a receipt from complaint open; several are allowed")
+	receipts := cmd.Flags().StringSlice("receipt", nil, "receipt number of a complaint, as printed by \"risknet complaint open\"; several are allowed")
 	contact := cmd.Flags().String("contact", "", "where the person can object: an address, a phone number")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if !slices.Contains([]string{"", "zh", "en"}, *language) {

@@ -46,12 +46,12 @@ func newComplaintOpenCommand() *cobra.Command {
 		Long: `Object to the listings in the answer to one of your checks. Run this command at your own
 institution, because others do not have its answers.
 
-The hub opens the complaints, so that nobody else learns which institution objects. They go to the
-hub from node to node, encrypted, or as the file of --request. With --own your institution opens
-them itself, under its reporting id, at most ` + fmt.Sprint(risk.MaxOpenComplaints) + ` at a time.
+The hub opens the complaints, so that nobody else learns which institution objects. Your node sends
+them to the hub, encrypted. With --request, the command writes them to a file for the hub instead.
+With --own your institution opens them itself, under its reporting id, at most ` + fmt.Sprint(risk.MaxOpenComplaints) + ` at a time.
 
-Give the receipt to the subject. With it, any institution finds the state and the deadline, and
-nothing else.
+The command prints a receipt. Give it to the listed person or merchant. With it, any institution
+finds the state and the deadline, and nothing else.
 ` + fmt.Sprintf(listingsHelp, "risknet complaint open --ground wrong_facts") + `
 
 Grounds:

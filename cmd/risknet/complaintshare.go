@@ -46,7 +46,7 @@ when they were written, or an institution that has lost its key.`,
 				return err
 			}
 			if sharer.undecryptableCount > 0 {
-				note(cmd, "%s texts that no key of your profile decrypts: keep older keys in sealing_keys until this is done, or ask the hub to share the texts with you", countText(sharer.undecryptableCount, "open complaint")+" "+map[bool]string{true: "has", false: "have"}[sharer.undecryptableCount == 1])
+				note(cmd, "%s texts that your profile cannot decrypt: keep older keys in sealing_keys until this is done, or ask the hub to share the texts with you", countText(sharer.undecryptableCount, "open complaint")+" "+map[bool]string{true: "has", false: "have"}[sharer.undecryptableCount == 1])
 			}
 			if len(shares) == 0 && sharer.undecryptableCount > 0 {
 				return errors.New("nothing was shared")

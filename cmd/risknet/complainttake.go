@@ -11,10 +11,10 @@ import (
 )
 
 func newComplaintTakeCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "take [FILE]", Short: "Open the complaints that institutions have sent to the hub",
-		Long: `Open the complaints that institutions have sent to the hub: those that wait at the hub's node, or
-those in a file from risknet complaint open --request. The ledger then says that the hub has opened
-them, and not which institution objects.`,
+	cmd := &cobra.Command{Use: "take [FILE]", Short: "Enter the complaints that institutions have sent to the hub in the ledger",
+		Long: `Enter the complaints that institutions have sent to the hub in the ledger. They wait at the hub's
+node, or come in a file from "risknet complaint open --request". The ledger names the hub as the
+filer, so it does not reveal which institution complained.`,
 		Example: "  risknet --profile hub.yaml complaint take\n  risknet --profile hub.yaml complaint take for-the-hub.json", Args: cobra.MaximumNArgs(1)}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {

@@ -27,13 +27,13 @@ func newConsoleCommand() *cobra.Command {
 		Long: `Opens pages in the browser, in Chinese and English, for people who do not use a shell: check a
 payment, find out why one was refused, record how it ended, see the state of the nodes.
 
-This command serves the pages on this machine only, using your profile. Identifiers become
-tokens here. The link works once, for one browser. Ctrl-C ends the console.
+This command serves the pages on this machine only, using your profile. Identifiers are hashed on
+this machine before they are sent. The link works once, for one browser. Ctrl-C ends the console.
 
 PATH opens one page. Each page shows its PATH at the bottom, so that you can give it to a
 colleague.
 
-JSON: {"link", "pages": [PATH of each in the menu]}, before the console serves.`,
+JSON: {"link","pages"}, printed at the start. "pages" has the PATH of each page in the menu.`,
 		Example: "  risknet --profile member.yaml console\n  risknet --profile member.yaml console \"decisions?advice=deny\"", Args: cobra.MaximumNArgs(1)}
 	cmd.Flags().BoolVar(&noBrowser, "no-browser", false, "only print the link")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

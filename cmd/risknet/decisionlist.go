@@ -25,7 +25,7 @@ func (o *decisionFilter) addFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringVar(&o.since, "since", "", "from this `time` on: 10:00, 2h for two hours ago, 2026-12-31 or 2026-12-31 10:00")
 	f.StringVar(&o.from, "from", "", "the same as --since")
-	f.StringVar(&o.to, "to", "", "before this `time`, or until the end of this day")
+	f.StringVar(&o.to, "to", "", "only before this `time`; a date includes that whole day")
 	f.StringVar(&o.request.TransactionId, "transaction", "", "about the payment with this transaction id")
 	f.StringVar(&o.request.Advice, "advice", "", "with this advice or a stricter one: observe, step_up, limit, delay_settlement, hold_funds or deny")
 	f.StringVar(&o.request.Rule, "rule", "", "for which this rule was a reason")
@@ -75,8 +75,8 @@ func newDecisionListCommand() *cobra.Command {
 		Long: `Finds answers of your nodes, the newest first. An answer must match all flags. If there are
 more answers, a page ends with a cursor: run the same command with --after and this cursor.
 
---subject finds an ip or a domain only if addresses or domains of that length were listed
-somewhere when the payment was checked.
+--subject finds an ip only if the network had a listing with the same prefix length when the payment
+was checked. Likewise, a domain needs a listing with the same number of labels.
 
 If older answers were removed, the output says since when answers are kept. Answers with
 allow are the most frequent, and are often removed earlier than the others.

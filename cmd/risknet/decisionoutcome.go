@@ -35,9 +35,10 @@ func newDecisionOutcomeCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "outcome [RESULT] --transaction T|--decision ID|--file FILE", Short: "Record how payments ended",
 		Long: `Record an outcome of a payment, or of the payments in a file: how its authorization ended
 (approved, declined), or what was found out later (charged_back, confirmed_fraud,
-confirmed_good). One does not replace the other. Outcomes stay in your institution. An outcome is
-recorded for each answer about the payment in the last 180 days, on all your nodes. Recording the
-same outcome again changes nothing, so you can run an interrupted file again.
+confirmed_good). A later finding does not replace the result of the authorization. Outcomes stay in
+your institution. An outcome is recorded for each answer about the payment in the last 180 days, on
+all your nodes. Recording the same outcome again changes nothing, so you can run an interrupted file
+again.
 
 If several payments have the same number, also give a subject of the payment, or when it was
 made.
@@ -52,7 +53,7 @@ payments with the same number apart.`,
 			"  risknet decision outcome charged_back --file chargebacks.csv --column 'Our ref'=transaction_id --column Date=time", Args: cobra.MaximumNArgs(1)}
 	f := cmd.Flags()
 	f.StringVar(&o.outcome.TransactionId, "transaction", "", "transaction id of the payment, as given in the check")
-	f.StringVar(&o.outcome.DecisionId, "decision", "", "id of one answer, instead of the payment")
+	f.StringVar(&o.outcome.DecisionId, "decision", "", "decision_id of a single check, instead of --transaction")
 	f.StringArrayVar(&subjects, "subject", nil, "a subject of the payment, as `field=value` such as payee.merchant=…; may be repeated")
 	f.StringVar(&paidAt, "transaction-date", "", "the day or `time` at which the payment was made")
 	f.StringVar(&outcomeTime, "time", "", "when the outcome happened (default: now)")

@@ -51,9 +51,10 @@ payments. The file has the format of check --file, plus a column for transaction
 confirmed fraud in the file, the command reports only the subjects that you select with
 --subject, because the payer is often the victim.
 
-If a card was misused at a terminal or in a shop, the command finds out from your own answers
-and outcomes what is to blame. The place gets code 44 and proof 2, or proof 0 if the card was
-stolen elsewhere. The payer is not reported. The flags --code, --tier and --role override this.
+If a card was misused at a terminal or in a shop, the command uses your stored checks and outcomes
+to find the cause. The terminal or shop is reported with risk type 44 and tier 2 (established). If
+the card was stolen elsewhere, it gets tier 0 (suspicion). The payer is not reported. The flags
+--code, --tier and --role override this.
 
 The command first shows what it will report. It leaves out subjects that you have reported
 since the fraud was confirmed, so it can run every night. The flags for the contents of a

@@ -26,17 +26,18 @@ type restJSON struct {
 }
 
 func newReportCleanPlacesCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "rest", Short: "Report at which listed places payments end well again",
+	cmd := &cobra.Command{Use: "rest", Short: "Report listed terminals and shops where payments are legitimate again",
 		Long: `Finds terminals and shops that are listed because stolen cards were used there (code 44), and
-where payments of your customers end well again. Tells the network so. When as many
-institutions have said it as the policy asks for (rest), the case rests: payments there are not
-stopped until the next fraud is reported.
+where your customers' payments are legitimate again. It reports them to the network. The setting
+"rest" in the network's policy says how many institutions must report a place. Its listings then
+stop no payments until the next fraud is reported.
 
-A payment ended well if it passed after an identity check (see attest add), or if its outcome is
-confirmed_good. It also did if it was approved, and nobody disputed it within the time in which
-you learn of nine tenths of your frauds. So record the outcomes first (see decision outcome). The
-payer must have ten earlier payments, and must have paid at least half of their mean amount. The
-network learns no payment and no number of payments.
+A payment counts as legitimate if it passed after an identity check (see attest add), or if its
+outcome is confirmed_good. An approved payment also counts if nobody has disputed it for long
+enough. That period is the time in which you learn of 90% of your frauds. So record the outcomes
+first (see decision outcome). The payer must have ten earlier payments, and must have paid at least
+half of their mean amount. The network learns nothing about the payments, not even how many there
+were.
 
 Run the command every night. Repeating a report changes nothing.`,
 		Example: "  risknet decision rest\n  risknet decision rest --dry-run", Args: cobra.NoArgs}
@@ -95,5 +96,5 @@ func (j *restJSON) print(w io.Writer) {
 		}
 		fmt.Fprintf(w, "%s: %s\n", id, status)
 	}
-	fmt.Fprintln(w, inLocale("payments end well again at the places of "+countText(len(j.Listings), "listing"), "交易已恢复正常的场所涉及名单记录 "+formatCount(len(j.Listings))+" 条"))
+	fmt.Fprintln(w, inLocale("payments are legitimate again at the terminals and shops of "+countText(len(j.Listings), "listing"), "交易已恢复正常的场所涉及名单记录 "+formatCount(len(j.Listings))+" 条"))
 }

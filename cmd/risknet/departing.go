@@ -150,15 +150,15 @@ func newInstitutionSuspendCommand() *cobra.Command {
 	var forGood, yes, revoke bool
 	cmd := &cobra.Command{Use: "suspend --reporter ID", Short: "Suspend an institution",
 		Long: `Suspends an institution: it can send nothing, and its answers are not enforced. For a day you can
-undo that, with institution advance to the stage before. After that the institution can only leave
-the network (institution advance --to exited). At a terminal, the command shows the institution
-and asks for a confirmation.
+undo that: run "risknet institution advance" with its previous stage. After that the institution can
+only leave the network (institution advance --to exited). At a terminal, the command shows the
+institution and asks for a confirmation.
 
 Under protocols before 4 a suspension cannot be undone. There, at a terminal, a live institution
 is only quarantined at first, and --for-good suspends it.
 
-The command also lists the products that are still open to the institution's code (see risknet
-permit). --revoke-products revokes them.
+The command also lists the payment products for which the institution still has permits (see
+"risknet permit"). --revoke-products revokes them.
 
 JSON: {"reporter","stage","size"}.`,
 		Example: "  risknet --profile hub.yaml institution suspend --reporter 1cf7… --comment 'licence withdrawn'\n" +
@@ -167,11 +167,11 @@ JSON: {"reporter","stage","size"}.`,
 	cmd.Flags().StringVar(&o.comment, "comment", "", "one line for the ledger")
 	cmd.Flags().BoolVar(&forGood, "for-good", false, "suspend it even if that cannot be undone")
 	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask")
-	cmd.Flags().BoolVar(&revoke, "revoke-products", false, "also revoke the products that are open to its code")
+	cmd.Flags().BoolVar(&revoke, "revoke-products", false, "also revoke the institution's permits for payment products")
 	_ = cmd.MarkFlagRequired("reporter")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if revoke && writesDraft(cmd) {
-			return usagef("revoke-products: does not work with a draft; revoke them with risknet permit revoke, which needs one key")
+			return usagef("revoke-products: does not work with --draft; use risknet permit revoke, which needs no second signature")
 		}
 		return withNode(cmd, func(c *client.Client) error {
 			institution, err := findMember(cmd, c, o.reporter)
@@ -200,7 +200,7 @@ JSON: {"reporter","stage","size"}.`,
 			}
 			note(cmd, "%s can report nothing from now on", institution)
 			note(cmd, "to undo it: risknet institution advance --reporter %s --to live", o.reporter)
-			note(cmd, "after a day, to end it: risknet institution suspend --reporter %s --for-good", o.reporter)
+			note(cmd, "after a day, to suspend it for good: risknet institution suspend --reporter %s --for-good", o.reporter)
 			return nil
 		})
 	}

@@ -19,8 +19,8 @@ import (
 // person to cosign instead of being sent. Flag validation and prompts work as usual.
 func withDraft(cmd *cobra.Command) *cobra.Command {
 	flags := cmd.Flags()
-	flags.String("draft", "", "write the command to this `file` instead of sending it, so that the holder of another key can sign it; node: keeps it on the hub's node")
-	flags.StringArray("cosigner", nil, "another `key` that has to sign, by its id or its public file; may be repeated (default: the only other key, or the other one of a network's first two)")
+	flags.String("draft", "", "write the command to this `file` instead of sending it, so that the holder of another key can sign it; the value \"node:\" stores it on the hub's node")
+	flags.StringArray("cosigner", nil, "another `key` that has to sign, by its id or its public file; may be repeated (default: the only other key; if there are several, the key that usually signs with yours)")
 	flags.String("why", "", "with --draft: a comment for the cosigner; it is not stored in the ledger")
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -101,7 +101,7 @@ func saveDraft(cmd *cobra.Command, file string, draft *client.CommandDraft, draf
 	return emit(cmd, out, func(w io.Writer) {
 		fmt.Fprintf(w, "drafted %s, which is not sent yet\n", out.File)
 		if out.Salt != "" {
-			fmt.Fprintf(w, "reporter: %s\nsalt:     %s  (keep it: it opens the commitment to the name)\n", out.Reporter, out.Salt)
+			fmt.Fprintf(w, "reporter: %s\nsalt:     %s  (keep it: you need it to prove the institution's name)\n", out.Reporter, out.Salt)
 		}
 		fmt.Fprintf(w, "to be signed by key %s until %s, with: risknet sign %s\n", strings.Join(out.ToSign, ", "), out.EndsAt, out.File)
 	})

@@ -22,7 +22,7 @@ import (
 )
 
 func newEscrowCommand() *cobra.Command {
-	return newNoun("escrow", "Keep the money of a reported merchant of yours until its orders are delivered",
+	return newNoun("escrow", "Withhold a reported merchant's money until its orders are delivered",
 		newEscrowStartCommand(), newEscrowAddCommand(), newEscrowListCommand(), newEscrowShowCommand(), newEscrowOrdersCommand(), newEscrowNoticeCommand(),
 		newEscrowDeliveredCommand(), newEscrowRefundedCommand(), newEscrowPaidCommand(), newEscrowReturnedCommand(), newEscrowRemoveCommand(),
 		newEscrowDecideCommand(), newEscrowEndCommand(), newEscrowRekeyCommand(),
@@ -88,7 +88,7 @@ func printEscrow(w io.Writer, v *apiv1.Escrow) {
 		fmt.Fprintf(w, "  its listings expire earlier, at %s; unless they are renewed, the merchant then gets the kept money\n", localTime(v.ExpiresAtMs))
 	}
 	if v.NeedsMerchant {
-		fmt.Fprintf(w, "  the merchant's tokens have changed; name it again: risknet escrow rekey %s MERCHANT\n", v.Id)
+		fmt.Fprintf(w, "  the merchant's hashed identifier has changed; enter the merchant again: risknet escrow rekey %s MERCHANT\n", v.Id)
 	}
 	if v.Orders == 0 {
 		fmt.Fprintln(w, "  no orders")
@@ -108,7 +108,8 @@ func newEscrowStartCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "start MERCHANT --clause CLAUSE", Short: "Start an escrow for one of your own merchants",
 		Long: `Start an escrow (资金监管) for one of your own merchants: an order is then paid out only after its
 delivery. That is your decision, under your contract with the merchant. The node refuses unless two
-independent origins or an authority report risk type 09, 13 or 14 about the merchant.
+independent sources or an authority report that money prepaid to the merchant is at risk (risk type
+09, 13 or 14).
 
 Then add the merchant's unsettled orders (escrow add), and inform the merchant (escrow notice). If the
 merchant has an escrow already, the command shows that one. risknet moves no money.`,
@@ -262,7 +263,8 @@ func newEscrowRekeyCommand() *cobra.Command {
 	return &cobra.Command{Use: "rekey [ID] MERCHANT", Short: "Name the merchant of an escrow again, after a new token key",
 		Long: `Name the merchant of an escrow again, after the network has a new token key or your institution has
 a new code. Your nodes store only tokens of the merchant, so they cannot make the new ones. The inbox
-says when this is needed. The id of the escrow is needed only if the old key is closed already.`,
+says when this is needed. The id of the escrow is needed only if the network has already stopped
+using the old key.`,
 		Example: "  risknet escrow rekey 0102/4711", Args: cobra.RangeArgs(1, 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return withEscrow(cmd, args[0], func(c *client.Client, v *apiv1.Escrow) error {

@@ -40,8 +40,8 @@ type escrowAddedJSON struct {
 
 func newEscrowAddCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "add ESCROW ORDER | ESCROW --file FILE", Short: "Add unsettled orders of the merchant to its escrow",
-		Long: `Add unsettled orders of the merchant to its escrow, each with the total that its buyer has paid. Use the
-order number that the buyer's institution knows, too.
+		Long: `Add unsettled orders of the merchant to its escrow, each with the total that its buyer has paid. Use
+the same order number as the buyer's institution.
 
 With --file, add many orders. The file is CSV, XLSX or NDJSON, and has the columns
 ` + fillableColumns(fields.EscrowOrderForm) + `. Amounts are in the currency itself, such as 500.00. --paid-by and
@@ -54,7 +54,7 @@ or refunded are left out.
 		Example: "  risknet escrow add 0102/4711 T-1 --paid-by member-1 --amount-decimal 3600.00 --currency CNY\n  risknet escrow add 0102/4711 --file unsettled.csv --currency CNY", Args: cobra.RangeArgs(1, 2)}
 	a := &escrowAddOptions{money: addAmountFlags(cmd, "amount", "what the buyer has paid"), table: addTableFlags(cmd, tableFormats)}
 	cmd.Flags().StringVar(&a.path, "file", "", "read the orders from this `file`; - is standard input")
-	cmd.Flags().StringVar(&a.paidBy, "paid-by", "", "the `institution` whose customer paid; other, if it has no node")
+	cmd.Flags().StringVar(&a.paidBy, "paid-by", "", "the `institution` whose customer paid; write \"other\" if it has no node")
 	cmd.Flags().StringVar(&a.currency, "currency", "", "ISO 4217 `code`, such as CNY")
 	cmd.Flags().BoolVar(&a.isDryRun, "dry-run", false, "only show what would be added")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

@@ -25,7 +25,7 @@ func addAcquirerFlag(cmd *cobra.Command) *string {
 }
 
 func newEscrowCustomersCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "customers --partner INSTITUTION", Short: "Ask an acquirer which orders of your customers it keeps",
+	cmd := &cobra.Command{Use: "customers --partner INSTITUTION", Short: "Ask an acquirer which of your customers' orders are in its escrows",
 		Long: `Ask an acquirer which orders of your customers are open in its escrows. You get no other orders, and
 your node stores nothing of the answer.`,
 		Example: "  risknet escrow customers --partner member-2", Args: cobra.NoArgs}

@@ -205,24 +205,24 @@ const expectedAmountHelp = "for one order: fail unless exactly this amount is op
 func newEscrowPaidCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "paid ORDER...", Short: "Record that you pay due orders out to the merchant",
 		Long: `Record that you pay due orders out to the merchant. Move the money only if the command succeeds. It
-refuses an order that is still kept, or that is under a partner's hold.`,
+refuses an order whose money the escrow has not released yet, or that is under a partner's hold.`,
 		Example: "  risknet escrow paid T-1 T-2\n  risknet escrow paid T-1 --amount 360000"}
 	return asEscrowOrdersChange(cmd, &apiv1.ChangeEscrowOrdersRequest{Change: escrow.PaidOut}, addAmountFlags(cmd, "amount", expectedAmountHelp))
 }
 
 func newEscrowReturnedCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "returned ORDER...", Short: "Record that you return orders to their buyers, as a person has decided",
-		Long: `Record that you return the money of orders to their buyers, as a person has decided (escrow decide).
-Move the money only if the command succeeds. Money that you return under a partner's hold is recorded
-with risknet hold return, and the escrow counts it automatically.`,
+	cmd := &cobra.Command{Use: "returned ORDER...", Short: "Record that you return the money of orders to their buyers",
+		Long: `Record that you return the money of orders to their buyers. This needs an earlier decision with
+"risknet escrow decide". Move the money only if the command succeeds. Money that you return under a
+partner's hold is recorded with risknet hold return, and the escrow counts it automatically.`,
 		Example: "  risknet escrow returned T-5 T-6"}
 	return asEscrowOrdersChange(cmd, &apiv1.ChangeEscrowOrdersRequest{Change: escrow.Returned}, addAmountFlags(cmd, "amount", expectedAmountHelp))
 }
 
 func newEscrowRemoveCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "remove ORDER... --reason REASON", Short: "Remove orders that were added by mistake",
-		Long: `Remove orders that were added by mistake, for example with a wrong amount. They leave the sums, and
-can be added again. Only a kept order with all of its money can be removed.`,
+		Long: `Remove orders that were added by mistake, for example with a wrong amount. They no longer count in
+the escrow's totals, and can be added again. Only a kept order with all of its money can be removed.`,
 		Example: "  risknet escrow remove T-9 --reason 'it is an order of another merchant'"}
 	in := &apiv1.ChangeEscrowOrdersRequest{Change: escrow.Remove}
 	cmd.Flags().StringVar(&in.Reference, "reason", "", "what was wrong; personal numbers are masked (required)")

@@ -150,7 +150,7 @@ func addHoldFilterFlags(cmd *cobra.Command) *holdFilter {
 	flags.StringVar(&f.filter.Partner, "partner", "", "only with this `institution`")
 	flags.StringVar(&f.filter.Order, "order", "", "only for the order with this `number`")
 	flags.StringVar(&f.filter.Group, "group", "", "only in the group with this `id`")
-	flags.StringVar(&f.filter.Complaint, "complaint", "", "only your holds affected by the outcome of the complaint with this `id`")
+	flags.StringVar(&f.filter.Complaint, "complaint", "", "only your holds on a merchant whose listing was ended by the complaint with this `id`")
 	flags.StringSliceVar(&f.filter.States, "state", nil, "only in this `state`: "+strings.Join(partner.HoldStates, ", "))
 	flags.BoolVar(&f.filter.ToDo, "to-do", false, "only holds for which your settlement system has something to do")
 	flags.Uint64Var(&f.filter.After, "after", 0, "begin after the hold with this `cursor`")

@@ -91,9 +91,9 @@ func newHoldAllowCommand() *cobra.Command {
 The system reads this from risknet hold watch, holds the money and confirms it. Without such a
 system, hold the money and confirm it yourself: risknet hold place.
 
-If you give several holds, one that cannot be allowed does not affect the others. risknet partner
-accept sets which holds are allowed automatically. --group allows all waiting orders of one merchant that the
-partner has asked for together.`, "  risknet hold allow "+exampleID+"\n  risknet hold allow --group "+exampleID, answerWithoutFlags(partner.Allow))
+If you give several holds, one that cannot be allowed does not affect the others. To allow holds
+automatically, use "risknet partner accept". --group allows all waiting orders of one merchant that
+the partner has asked for together.`, "  risknet hold allow "+exampleID+"\n  risknet hold allow --group "+exampleID, answerWithoutFlags(partner.Allow))
 }
 
 func newHoldPlaceCommand() *cobra.Command {
@@ -124,9 +124,9 @@ only for an order that a customer of the asking institution has paid, and never 
 }
 
 func newHoldRefuseCommand() *cobra.Command {
-	return newHoldAnswerCommand("refuse ID|ORDER --reason REASON", "Refuse to hold the money", `Refuse to hold the money that a partner asks for, or to hold it for longer. Only a longer hold can
-be refused without a reason. You can correct a refusal until the request lapses: allow the hold, and
-confirm that the money is held.`,
+	return newHoldAnswerCommand("refuse ID|ORDER --reason REASON", "Refuse to hold the money", `Refuse to hold the money that a partner asks for, or to hold it for longer. A reason is required,
+unless you refuse only an extension. You can correct a refusal until the request lapses: allow the
+hold, and confirm that the money is held.`,
 		"  risknet hold refuse "+exampleID+" --reason already_settled", answerWithReason(partner.Refused, partner.Refusals, "reason why the money is not held"))
 }
 

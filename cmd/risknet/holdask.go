@@ -113,7 +113,7 @@ give the reference of police or a court with --reference and --until, here or la
 hold extend. If you ask again for the same order, you get the existing hold.
 
 Give the merchant with --merchant; otherwise your node looks for it in your stored answers about the
-order. If you lose a complaint about this merchant, your node withdraws the hold.
+order. If the merchant complains about your listing and wins, your node withdraws the hold.
 
 ` + holdFileHelp + "\n\n" + storedOrdersHelp,
 		Example: "  risknet hold ask 4200002817202612 --partner member-2 --amount-decimal 500.00 --currency CNY --code 12 --note 'the payer was deceived'\n" +
@@ -244,7 +244,7 @@ If you give several holds, one that cannot be withdrawn does not affect the othe
 func newHoldExtendCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "extend ID|ORDER --reference NUMBER --until DATE", Short: "Ask for a longer hold, with a document of police or a court",
 		Long: `Ask a partner to hold money for longer than 72 hours, until the date in a document of police or a
-court. The partner decides again. Until it allows that, the hold ends at the earlier time.`,
+court. The partner decides again. Unless it agrees, the hold keeps its original end.`,
 		Example: "  risknet hold extend 8c1f0a3b5d7e9f1a2b3c4d5e6f708192 --reference '京公(刑)冻字〔2026〕118号' --until 2027-03-31", Args: cobra.ExactArgs(1)}
 	addFormFlags(cmd, fields.HoldRequestForm, "reference", "until")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

@@ -270,7 +270,7 @@ func noteOtherMerchants(cmd *cobra.Command, c *client.Client, lines []holdLine) 
 		}
 	}
 	if len(orders) > 0 {
-		note(cmd, "the merchant is not changed for %s, such as that of order %s, because you have asked before with another merchant; to correct it, withdraw the request (risknet hold withdraw) and ask again",
+		note(cmd, "the merchant is not changed for %s (for example order %s), because your earlier request named another merchant; to correct it, withdraw the request (risknet hold withdraw) and ask again",
 			countText(len(orders), "hold"), oneLine(orders[0]))
 	}
 }

@@ -56,7 +56,7 @@ func (f *holdFile) requestHolds(cmd *cobra.Command, defaults *holdDefaults) erro
 		return err
 	}
 	if defaults.invalidMerchantCount > 0 && defaults.texts["merchant"] == "" {
-		note(cmd, "the merchant of %s is not used, because it is not an identifier such as 0102/4711; your node looks for it in your stored answers", countText(defaults.invalidMerchantCount, "line"))
+		note(cmd, "the merchant of %s is not used, because it is not an identifier such as 0102/4711; your node looks up the merchant in its stored checks instead", countText(defaults.invalidMerchantCount, "line"))
 	}
 	return withNode(cmd, func(c *client.Client) error {
 		noteZone(cmd, c, f.zone)

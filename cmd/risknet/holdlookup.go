@@ -69,7 +69,7 @@ func findHoldID(ctx context.Context, c *client.Client, text, command string) (st
 	holds = filterHolds(holds, command)
 	switch {
 	case len(holds) == 0:
-		return "", bilingual.Errorf("没有编号或订单号为 %q 的止付请求；全部请求见 risknet hold list", "id: %q is neither the id nor the order of a hold that was %s; see risknet hold list", text, directionName)
+		return "", bilingual.Errorf("没有编号或订单号为 %q 的止付请求；全部请求见 risknet hold list", "id: %q is not the id or order number of any hold that you have %s; see risknet hold list", text, directionName)
 	case len(holds) > 1:
 		return "", bilingual.Errorf("订单 %[2]q 有 %[1]d 个未办结的止付请求，请填写其中一个的编号（见 risknet hold list）", "id: there are %d open holds of order %q; name one by its id (risknet hold list %s), such as %s of %s", len(holds), text, text, holds[0].Id, holds[0].Partner)
 	}

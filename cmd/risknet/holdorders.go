@@ -21,10 +21,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-const storedOrdersHelp = `With --merchant and --since, the orders come from your stored answers about payments to this merchant.
-Payments that were declined, charged back or confirmed as good are left out, and so are denied ones
-that you have not reported as approved. The command shows the orders, and asks before it sends them.
-Your node does not know which orders were delivered. To remove some, save the output of
+const storedOrdersHelp = `With --merchant and --since, the orders come from your nodes' stored checks of payments to this
+merchant. Payments that were declined, charged back or confirmed as good are left out, and so are
+denied ones that you have not reported as approved. The command shows the orders, and asks before it
+sends them. Your node does not know which orders were delivered. To remove some, save the output of
 --dry-run -o ndjson, delete their lines, and give the rest to --file.
 
 Orders of one merchant form a group: the partner gets one entry in its inbox, and answers all at once.`

@@ -48,7 +48,7 @@ func readIDFile(cmd *cobra.Command, path string, fields []string) ([]inputID, er
 		return nil, fmt.Errorf("file: %s has no id; nothing was sent", f.name)
 	}
 	if f.skippedCount > 0 {
-		note(cmd, "left out (%s): records of %s without a %s", formatCount(f.skippedCount), f.name, fields[0])
+		note(cmd, "records left out (%s): in %s, they have no %s", formatCount(f.skippedCount), f.name, fields[0])
 	}
 	f.isTable = f.isTable || strings.HasSuffix(strings.ToLower(path), ".csv")
 	return f.ids, f.verifyTrailingZeros(cmd)
@@ -60,7 +60,7 @@ func (f *idFile) read(in io.Reader) error {
 		return err
 	}
 	if text.Sheet != "" {
-		return fmt.Errorf("file: %s is a workbook, and a spreadsheet writes 41.10 as 41.1; use the CSV file of the console, or the ids as text", f.name)
+		return fmt.Errorf("file: %s is a workbook, and a spreadsheet changes an id such as 41.10 to 41.1; use the CSV file of the console, or the ids as text", f.name)
 	}
 	for lineNumber := 1; ; lineNumber++ {
 		line, err := text.ReadString('\n')

@@ -377,7 +377,7 @@ func isOnePerLine(format client.Format) bool {
 func noteReading(cmd *cobra.Command, path string, im *client.Importer, result client.ImportResult) {
 	sourceDay := time.UnixMilli(im.Template.Item.SourceDate).Format(time.DateOnly)
 	if result.Zone != "" {
-		note(cmd, inLocale("dates are days in %s", "日期按 %s 时区计算"), result.Zone)
+		note(cmd, inLocale("dates are read in the time zone %s", "日期按 %s 时区计算"), result.Zone)
 	}
 	if result.Unnamed != nil {
 		records := result.Unnamed.Records

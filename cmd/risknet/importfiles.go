@@ -66,7 +66,7 @@ func (o *importOptions) validateWholeFile(cmd *cobra.Command, template client.Re
 			return nil, err
 		}
 		if len(text) > maxPipedBytes {
-			note(cmd, "more than %d MiB came from a pipe, so the list could not be searched first for a line that excludes the next ones; give the name of a file", maxPipedBytes>>20)
+			note(cmd, "more than %d MiB came from a pipe, so the list could not be searched first for a heading, such as 白名单, below which rows must not be listed; give the name of a file", maxPipedBytes>>20)
 			return io.MultiReader(bytes.NewReader(text), file), nil
 		}
 		seeker = bytes.NewReader(text)
@@ -128,7 +128,7 @@ func verifySources(cmd *cobra.Command, c *client.Client, o importOptions, origin
 		return err
 	}
 	if hasName {
-		return usagef("origin: the network has protocol %d in force, and names of own lists need %d; use only --origin own, or ask the hub to raise it (cluster protocol)", network.Protocol, firstProtocolWithSources)
+		return usagef("origin: the network has protocol %d in force, and naming your own lists needs %d; use only --origin own, or ask the hub to raise it with risknet cluster protocol", network.Protocol, firstProtocolWithSources)
 	}
 	note(cmd, "the network has protocol %d in force: if another list names the same subject with the same code, the later import replaces the earlier one; give each list its own code (--code) until the hub raises it to %d", network.Protocol, firstProtocolWithSources)
 	return nil

@@ -152,7 +152,7 @@ func (j inboxJSON) partnerText() string {
 	case j.What == "partner_resumed":
 		return oneLine(j.Partner) + " is not suspended any more"
 	case j.What == "holds_not_theirs":
-		return fmt.Sprintf("%s has asked for %s that its customers had not paid", j.Partner, countText(int(j.Count), "order"))
+		return fmt.Sprintf("%s has requested holds on %s that its customers had not paid", j.Partner, countText(int(j.Count), "order"))
 	case j.Warning != "":
 		suffix := ""
 		if j.Count > 1 {
@@ -268,7 +268,7 @@ institution took this action and found this result, but not which (risknet feedb
 		Example: "  risknet inbox done subject-merchant-0a5c6f0e4b1d4f0a9b8c7d6e5f4a3b2c --action hold_funds --result confirmed\n  risknet inbox done payments-41.7 --result 3\n  risknet inbox done rules payments-41.8"}
 	file := addEntryFileFlag(cmd)
 	action := cmd.Flags().String("action", "", "what you did: allow, observe, step_up, limit, delay_settlement, hold_funds or deny")
-	result := cmd.Flags().String("result", "", "confirmed, wrong, or the `number` of a handling result of the PCAC (risknet codes)")
+	result := cmd.Flags().String("result", "", "confirmed, wrong, or the `number` of a handling result from \"risknet codes\"")
 	person := cmd.Flags().String("by", "", "who has handled them (default: the person who took them)")
 	anyway := cmd.Flags().Bool("anyway", false, "even if somebody else has taken an entry, or finished it with another result")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -340,10 +340,12 @@ suspended or cleared. The format is that of risknet list import: one identifier 
 
 The node gets tokens and no identifiers, and no other institution gets them. They replace the tokens
 of the same kind from before. If the file is empty or has a line that cannot be read, the earlier
-tokens stay. Register all customers again after a new token epoch.
+tokens stay. Register all customers again whenever the network changes its key for hashing
+identifiers.
 
-If a table of merchants has a column of credit codes, you are asked about each merchant whose credit
-code is in a case without its number; see risknet link.`,
+A table of merchants can have a column of credit codes (company registration numbers). If a credit
+code was reported with another merchant number, you are asked whether your merchant is the same one;
+see "risknet link".`,
 		Example: "  risknet inbox watch merchants.txt --kind merchant\n  risknet inbox watch customers.csv --kind phone --column 客户电话=phone\n  risknet inbox watch --none --kind phone",
 		Args:    cobra.MaximumNArgs(1)}
 	fileFlags := addCustomerFileFlags(cmd, "kind of the identifiers")

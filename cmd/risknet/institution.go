@@ -107,7 +107,7 @@ JSON: {"name","role","reporter","salt","size"}.`,
 			}
 			out := admittedJSON{*name, role.String(), opening.Reporter.String(), fmt.Sprintf("%x", opening.Salt), receipt.Leaf + 1}
 			return emit(cmd, out, func(w io.Writer) {
-				fmt.Fprintf(w, "admitted %s as %s\nreporter: %s\nsalt:     %s  (keep it: it opens the commitment to the name)\n", out.Name, out.Role, out.Reporter, out.Salt)
+				fmt.Fprintf(w, "admitted %s as %s\nreporter: %s\nsalt:     %s  (keep it: you need it to prove the institution's name)\n", out.Name, out.Role, out.Reporter, out.Salt)
 			})
 		})
 	}

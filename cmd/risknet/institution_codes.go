@@ -140,8 +140,8 @@ func newCodeAddCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "add CODE [NAME …]", Short: "Add an institution's code, or more names of it",
 		Long: `Adds an institution's code with its other codes and names, in any script, or more names
 of an institution that is in the directory. If a merchant is listed with one of these
-names, checks then find it by each of them. Only the hub can do this, with its threshold
-of keys.
+names, checks then find it by each of them. Only the hub can do this, and several of its keys must
+sign.
 
 A bank's clearing number also stands for the CNAPS numbers of all its branches, and a
 BIC for those of its branches, with or without XXX. Numbers such as 313 are refused,
@@ -165,7 +165,7 @@ names, separated by commas.`,
 				kind = risk.KindAccount // a wallet is an account at its operator
 			}
 			if err != nil || !risk.KindsWithCodes.Has(kind) {
-				return usagef("kind: %q has no institution's code; use merchant, terminal, store or account", name)
+				return usagef("kind: identifiers of the kind %q contain no institution code; use merchant, terminal, store or account", name)
 			}
 			kinds |= 1 << kind
 		}
@@ -221,10 +221,10 @@ func readInstitutionCodes(path string) ([][]string, error) {
 
 func newCodeRetireCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "retire NAME …", Short: "End the use of codes or names",
-		Long: `Ends the use of names. Imports then warn of them, and report with the institution's code
-instead. If you retire the code itself, the whole institution is retired, and imports
-refuse all its names once the directory is closed. Checks still ask for retired names, as
-long as there may be listings with them. institution code add brings a name back.
+		Long: `Ends the use of names. Imports then warn of them, and file the listings under the institution's code
+instead. If you retire the code itself, the whole institution is retired, and imports refuse all its
+names once the directory is closed. Checks still ask for retired names, as long as there may be
+listings with them. institution code add brings a name back.
 
 If a name never belonged to its institution, remove it with --wrong. Checks then no longer
 treat the two names as one institution. Listings that were reported with this name

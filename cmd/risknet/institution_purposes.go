@@ -31,10 +31,11 @@ transaction_screening, aml and investigation. institution list shows them. The c
 hub's threshold of keys, and protocol 8.
 
 If you take a purpose away, the institution's nodes refuse checks for it at once, also on open
-connections. A check without a purpose is for transaction_screening, and so is SISMEMBER. At
-least one purpose must remain. The institution's inbox tells it of the change.
+connections. A check without a purpose counts as transaction_screening. So does a SISMEMBER query
+over the Redis protocol. At least one purpose must remain. The institution's inbox tells it of the
+change.
 
-JSON: {"reporter","purposes","before","size"}; the change is visible from size on.`,
+JSON: {"reporter","purposes","before","size"}; size is the ledger size after the change.`,
 		Example: "  risknet --profile hub.yaml institution purposes --reporter acme-pay --add aml,investigation --comment 'contract 2026/17'\n" +
 			"  risknet --profile hub.yaml institution purposes --reporter 1cf7… --remove onboarding --draft purposes.json", Args: cobra.NoArgs}
 	flags := cmd.Flags()
@@ -73,7 +74,7 @@ func (o *purposesOptions) parsePurposes() (added, removed risk.Purpose, err erro
 }
 
 func (o *purposesOptions) change(cmd *cobra.Command, c *client.Client, signer *client.Author, added, removed risk.Purpose) error {
-	if err := requireProtocol(cmd, c, risk.KindSetPurposes.Protocol(), "keep the purposes of the admission"); err != nil {
+	if err := requireProtocol(cmd, c, risk.KindSetPurposes.Protocol(), "leave the institution's purposes as they are"); err != nil {
 		return err
 	}
 	reporter, err := findReporter(cmd, c, o.reporter)

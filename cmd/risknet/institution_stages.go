@@ -309,7 +309,7 @@ func (o *applyOptions) printApplied(cmd *cobra.Command, app *client.Application,
 	}
 	out := admittedJSON{o.name, o.role, app.Reporter, fmt.Sprintf("%x", app.Salt), receipt.Leaf + 1}
 	return emit(cmd, out, func(w io.Writer) {
-		fmt.Fprintf(w, "%s has applied\nreporter: %s\nsalt:     %s  (keep it: it opens the commitment to the name)\n", cmp.Or(out.Name, "the institution"), out.Reporter, out.Salt)
+		fmt.Fprintf(w, "%s has applied\nreporter: %s\nsalt:     %s  (keep it: you need it to prove the institution's name)\n", cmp.Or(out.Name, "the institution"), out.Reporter, out.Salt)
 	})
 }
 

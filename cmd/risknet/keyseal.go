@@ -25,8 +25,8 @@ the private key and stays here. The network gets the public key, which replaces 
 Put FILE first in sealing_keys of the profile. Keep older keys there until the complaints that
 are open now have ended, because nothing else decrypts their texts.
 
-With its key, an auditor reads all later complaints, answers and decisions. The inbox of every
-institution says that the key is new.`,
+If an auditor makes such a key, it can read all later complaints, answers and decisions. The inbox
+of every institution says that the key is new.`,
 		Example: "  risknet --profile member.yaml key seal --out acme.seal", Args: cobra.NoArgs}
 	file := cmd.Flags().String("out", "", "the `file` to write (required)")
 	_ = cmd.MarkFlagRequired("out")

@@ -120,9 +120,11 @@ func noteLinkQuestions(cmd *cobra.Command, c *client.Client, o *checkOptions) {
 
 func newLinkListCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "list", Short: "List the questions about whether a merchant's number belongs to a case",
-		Long: `If the credit code of one of your merchants is in a case, and its number is not, you are asked
-whether the number belongs to the case. Your nodes learn number and credit code from risknet inbox
-watch, and from checks with --purpose onboarding. The hub sees the requests of all acquirers.` + linkJSONHelp,
+		Long: `A case is a group of identifiers that were reported together. It may contain the credit code
+(company registration number) of one of your merchants, but not your number for that merchant. You
+are then asked whether that number belongs to the case. Your nodes learn number and credit code from
+risknet inbox watch, and from checks with --purpose onboarding. The hub sees the requests of all
+acquirers.` + linkJSONHelp,
 		Example: "  risknet link list\n  risknet link list --all --names merchants.csv", Args: cobra.NoArgs}
 	all := cmd.Flags().Bool("all", false, "also list links that no longer need a decision")
 	names := cmd.Flags().String("names", "", "`file` of your merchants, to show their numbers; it stays on this machine")
@@ -180,8 +182,9 @@ func newLinkDecision(cmd *cobra.Command, decide func(c *client.Client, ctx conte
 
 func newLinkYesCommand() *cobra.Command {
 	return newLinkDecision(&cobra.Command{Use: "yes ID...", Short: "Answer that a merchant's number belongs to the case",
-		Long: `Your node passes the answer to the hub, as tokens. The number is listed when the hub has entered the
-link, and your inbox tells you the decision. The ledger does not name your institution.`,
+		Long: `Your node passes the answer to the hub, with the identifiers hashed. The number is listed when the
+hub has entered the link, and your inbox tells you the decision. The ledger does not name your
+institution.`,
 		Example: "  risknet link yes 3f9c01d27ab4"},
 		func(c *client.Client, ctx context.Context, id string) (*apiv1.MerchantLink, error) {
 			return c.AnswerLink(ctx, id, "yes")
@@ -191,7 +194,7 @@ link, and your inbox tells you the decision. The ledger does not name your insti
 func newLinkNoCommand() *cobra.Command {
 	return newLinkDecision(&cobra.Command{Use: "no ID...", Short: "Answer that a merchant's number does not belong to the case",
 		Long: `You are not asked again about this number and this case. No other institution learns of the answer,
-unless it takes back a yes that the hub has not entered yet.`,
+with one exception: the hub is told if your "no" withdraws a "yes" that it has not entered yet.`,
 		Example: "  risknet link no 3f9c01d27ab4"},
 		func(c *client.Client, ctx context.Context, id string) (*apiv1.MerchantLink, error) {
 			return c.AnswerLink(ctx, id, "no")
@@ -200,8 +203,9 @@ unless it takes back a yes that the hub has not entered yet.`,
 
 func newLinkEnterCommand() *cobra.Command {
 	return newLinkDecision(&cobra.Command{Use: "enter ID...", Short: "Accept an acquirer's request and list its merchant, as the hub",
-		Long: `Lists the new number as a link to its case, with one key of the hub. A link alone leads to step_up
-at most, and ends with its case. risknet list lift ends a wrong link.`,
+		Long: `Adds a listing for the merchant's new number, linked to its case. One signing key of the hub is
+enough. A link alone leads to step_up at most, and ends with its case. To end a wrong link, use
+"risknet list lift".`,
 		Example: "  risknet --profile hub.yaml link enter 8be2506c91f7"}, (*client.Client).EnterLink)
 }
 

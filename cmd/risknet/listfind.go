@@ -49,7 +49,7 @@ func (o *findOptions) addFlags(cmd *cobra.Command) {
 	f.StringSliceVar(&o.states, "state", nil, "in this state, as list get shows it: "+strings.Join(states, ", ")+"; may be repeated")
 	f.StringVar(&o.endsBefore, "ends-before", "", "expires or was lifted before this `time`, or before this day begins: 2026-12-31, 2026-12-31 10:00, or 7d for seven days from now")
 	f.StringVar(&o.changedSince, "changed-since", "", "reported, revised, suspended, resumed or lifted from this `time` on: 10:00, 2h for two hours ago, 2026-12-31 or 2026-12-31 10:00")
-	f.Uint32Var(&o.epoch, "epoch", 0, "with tokens of this epoch; see epoch list")
+	f.Uint32Var(&o.epoch, "epoch", 0, "hashed with the key that has this number; see \"risknet epoch list\"")
 	f.StringVar(&o.after, "after", "", "continue after a page, with the cursor at its end; repeat the other flags")
 	for name, values := range map[string][]string{"kind": kinds, "state": states, "list": {"black", "hint", "watch"}} {
 		_ = cmd.RegisterFlagCompletionFunc(name, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp))
@@ -57,9 +57,9 @@ func (o *findOptions) addFlags(cmd *cobra.Command) {
 }
 
 const reporterHelp = `--reporter takes a reporting id from institution list, or a name. The ledger has no names. Your own
-name is known from the profile. The hub keeps the others in the file openings.txt beside its
-profile, with a line REPORTER SALT NAME for each institution that it has admitted. Members see
-letters in place of other names, and can use them too: --reporter "institution C".`
+name is known from the profile. The hub has the other names in the file openings.txt beside its
+profile. Members see letters in place of other names, and can use them too: --reporter "institution
+C".`
 
 // buildRequest converts the flags to a request.
 func (o *findOptions) buildRequest(cmd *cobra.Command, c *client.Client) (*apiv1.FindListingsRequest, error) {
@@ -68,7 +68,7 @@ func (o *findOptions) buildRequest(cmd *cobra.Command, c *client.Client) (*apiv1
 	if o.code != "" {
 		riskType, err := risk.ParseRiskType(o.code, 0)
 		if err != nil {
-			return nil, bilingualUsage("风险类型 %q 不正确，请填写编号或名称，见 risknet codes", "code: %q must be 0 to %d, %d to %d for a type of persons, or a name; see risknet codes", o.code, risk.MaxCode, risk.PersonCodeOffset+1, risk.MaxPersonCode)
+			return nil, bilingualUsage("风险类型 %q 不正确，请填写编号或名称，见 risknet codes", "code: %q must be the name or number of a risk type: 0 to %d for merchants, or %d to %d for persons; see risknet codes", o.code, risk.MaxCode, risk.PersonCodeOffset+1, risk.MaxPersonCode)
 		}
 		req.Code = new(uint32(riskType.Code))
 	}
@@ -89,7 +89,7 @@ func (o *findOptions) buildRequest(cmd *cobra.Command, c *client.Client) (*apiv1
 		}
 	}
 	if zone != "" {
-		note(cmd, inLocale("dates are days in %s", "日期按 %s 时区计算"), zone)
+		note(cmd, inLocale("dates are read in the time zone %s", "日期按 %s 时区计算"), zone)
 	}
 	var err error
 	req.Reporter, err = findReporter(cmd, c, o.reporter)
@@ -165,8 +165,8 @@ func newListFindCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "find", Short: "Find listings by reporter, state, kind, code, list, token epoch and dates",
 		Long: `Finds listings, a page at a time. A listing must match all flags. Without --state or
 --ended, only listings in force are found. If there are more listings, a page ends with a
-cursor: run the same command with --after and this cursor. Any node can continue. No
-listing is on two pages, and none that stays the same meanwhile is left out.
+cursor: run the same command with --after and this cursor. Any node can continue. No listing appears
+on two pages. A listing can be missed only if it changes while you page.
 
 ` + reporterHelp + `
 

@@ -163,7 +163,7 @@ func readIDs(cmd *cobra.Command, arguments []string, file string, fields ...stri
 		ids = append(ids, inputID{text: normalizeID(argument)})
 	}
 	if len(paths) > 1 {
-		return nil, usagef("file: is standard input already; give ids in only one place")
+		return nil, usagef("file: more than one input was given; give ids in only one place")
 	}
 	if len(paths)+len(ids) == 0 {
 		if len(fields) == 1 {

@@ -42,7 +42,7 @@ func TestIDsAreReadFromAllFormats(t *testing.T) {
 		"spreadsheet text cells":        "id,note\n=\"41.0\",x\n\"=\"\"41.10\"\"\",y\n",
 		"a title in Chinese":            "编号\n41.0\n41.10\n",
 		"two columns in Chinese":        "说明,编号\nx,41.0\ny,41.10\n",
-		"a title in words":              "Listing ID\n41.0\n41.10\n",
+		"a column header of two words":  "Listing ID\n41.0\n41.10\n",
 		"a heading line":                "要解除的名单\n41.0\n41.10\n",
 		"a table with semicolons":       "id;note\n41.0;\"two\nlines\"\n41.10;x\n",
 	} {
@@ -72,9 +72,9 @@ func TestReadIDsReportsErrorLocation(t *testing.T) {
 		"half a record":             {`{"id":"41.7"}` + "\n" + `{"id":`, []string{"-"}, "file: record 2 of standard input is not JSON"},
 		"nothing":                   {"# nothing\n", []string{"-"}, "file: standard input has no id; nothing was sent"},
 		"no argument":               {"", nil, "listing: is missing; "},
-		"standard input twice":      {"41.7", []string{"-", "-"}, "file: is standard input already"},
+		"standard input twice":      {"41.7", []string{"-", "-"}, "file: more than one input was given"},
 		"human-readable output":     {" id    kind  code\n 41.7  ip    12\n", []string{"-"}, `file: line 1 of standard input: listing id: "id"`},
-		"a workbook":                {tables.AllFormats(t, []string{"id,note", "41.10,x", "41.11,y"})["a workbook"], []string{"-"}, "is a workbook, and a spreadsheet writes 41.10 as 41.1"},
+		"a workbook":                {tables.AllFormats(t, []string{"id,note", "41.10,x", "41.11,y"})["a workbook"], []string{"-"}, "is a workbook, and a spreadsheet changes an id such as 41.10 to 41.1"},
 		"entries without a listing": {`{"id":"rules","what":"rules_changed"}`, []string{"-"}, "has no id"},
 	} {
 		if ids, _, err := readListings(test.text, test.arguments...); err == nil || !strings.Contains(err.Error(), test.want) {

@@ -28,13 +28,13 @@ type liftOptions struct {
 
 func newListLiftCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "lift ID … | lift --kind KIND VALUE", Short: "End listings and their cases, by their ids or by an identifier",
-		Long: `End listings and their cases. Select listings by their ids, or your own listings by an
-identifier.
+		Long: `End listings. Listings that were reported together form a case, and end together. Select listings by
+their ids, or your own listings by an identifier.
 
-At a terminal, the command asks if your listings of an identifier come from several imports,
-and before it ends more than 20 listings. For 7 days, list undo can bring a withdrawn listing
-back; the output has the command. A listing that was lifted as an error cannot be brought
-back, and the network refuses the same report from then on.
+At a terminal, the command asks for confirmation before it ends more than 20 listings. It also asks
+when your listings of an identifier come from several imports. For 7 days, list undo can bring a
+withdrawn listing back; the output has the command. A listing that was lifted as an error cannot be
+brought back, and the network refuses the same report from then on.
 ` + fmt.Sprintf(listingsHelp, "risknet list lift"),
 		Example: "  risknet list lift 41.7 --reason error\n  risknet list lift --kind ip 203.0.113.9\n  risknet list lift --kind phone --alone 13800138000\n" +
 			"  risknet list find --reporter member-2 --code 12 --limit 5000 -o ndjson | risknet list lift -"}
@@ -137,7 +137,7 @@ func findOwnListings(cmd *cobra.Command, c *client.Client, kindName, identifier,
 			return nil, nil, err
 		}
 		if alone, _ := cmd.Flags().GetBool("alone"); l.CaseId != "" && !alone {
-			note(cmd, inLocale("%s is one case of %s: all of it ends; --alone ends one", "%s 是同一案件的记录（%s），将全部撤销；只撤销其中一条请加 --alone"), l.Id, kindList(identifierKinds(identifiersOf(l.Identifiers))))
+			note(cmd, inLocale("%s is a case with these identifiers: %s; all its listings end, unless you add --alone", "%s 是同一案件的记录（%s），将全部撤销；只撤销其中一条请加 --alone"), l.Id, kindList(identifierKinds(identifiersOf(l.Identifiers))))
 		}
 		ownListings, ids = append(ownListings, l), append(ids, id)
 	}

@@ -31,7 +31,7 @@ func (o *liftOptions) confirmLift(cmd *cobra.Command, listings []*apiv1.Listing,
 	}
 	question := fmt.Sprintf(inLocale("End all %s?", "确认终止全部 %s 条？"), formatCount(len(ids)))
 	if reason == risk.LiftWrongReport {
-		question = fmt.Sprintf(inLocale("End all %s as errors? An error cannot be taken back.", "确认将全部 %s 条作误报撤销？误报撤销后不能恢复。"), formatCount(len(ids)))
+		question = fmt.Sprintf(inLocale("End all %s as false reports? This cannot be undone.", "确认将全部 %s 条作误报撤销？误报撤销后不能恢复。"), formatCount(len(ids)))
 	}
 	return confirm(cmd, false, "%s", question)
 }

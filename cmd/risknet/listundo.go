@@ -27,8 +27,8 @@ func newListUndoCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "undo FROM-TO | undo --since TIME", Short: "Undo an import, or all changes of one reporter since a time",
 		Long: `Undoes the changes that your institution has made in a part of the ledger. The output of an
 import ends with the command that undoes it. New listings end, changed listings get their
-earlier contents back, and lifted listings are in force again. A longer expiry stays. If a
-complaint, the hub or an erasure has ended a listing, it stays ended.
+earlier contents back, and lifted listings are in force again. An extension of a listing's expiry is
+not undone. If a complaint, the hub or an erasure has ended a listing, it stays ended.
 
 The command first shows what it will do, and asks for confirmation. If it is interrupted, run it again. The
 network keeps earlier contents for 7 days.
@@ -41,7 +41,7 @@ With --suspend, one key takes the listings out of force at once, and --resume br
 		Args: cobra.MaximumNArgs(1)}
 	f := cmd.Flags()
 	f.StringVar(&o.since, "since", "", "all changes since this `time`, from all lists: 18:00, 2h, 2026-12-31 or 2026-12-31T18:00")
-	f.BoolVar(&o.allSources, "all-sources", false, "also changes in FROM-TO that came from other lists than the first one")
+	f.BoolVar(&o.allSources, "all-sources", false, "undo the changes from all imported lists in FROM-TO (default: only from the first list)")
 	f.StringVar(&o.reporter, "reporter", "", "for the hub: changes of this institution, by its reporting id or name")
 	f.BoolVar(&o.isAbuse, "abuse", false, "for the hub: the changes were deliberate, so each report counts as a false report")
 	f.BoolVar(&o.suspend, "suspend", false, "for the hub: only take the listings out of force, with one key")
@@ -135,7 +135,7 @@ func runUndo(cmd *cobra.Command, o *undoOptions, args []string) error {
 		}
 		if writesDraft(cmd) {
 			if omitted := plan.FitDraft(); omitted > 0 {
-				note(cmd, "the draft has no room for %s; when it is signed and sent, run the same command again for them", countText(omitted, "listing"))
+				note(cmd, "the --draft file has no room for %s; after it is signed and sent, run the same command again for the rest", countText(omitted, "listing"))
 			}
 		}
 		if err := confirm(cmd, o.yes, "%s", inLocale("Do this on all nodes of the network?", "确认在全网节点执行？")); err != nil {
@@ -181,7 +181,7 @@ func (o *undoOptions) validateProtocol(protocol uint32, plan *client.UndoPlan) e
 	case o.suspend || o.resume || isOld == o.liftsAsFalseReports:
 		return nil
 	case !isOld:
-		return usagef("as-errors: the network has protocol %d and can undo an import without errors; leave it out", protocol)
+		return usagef("as-errors: the network has protocol %d and can undo an import without counting false reports; leave it out", protocol)
 	}
 	text := fmt.Sprintf("protocol: the network has protocol %d, and an undo needs %d, which the hub brings into force (cluster protocol).", protocol, client.UndoProtocol)
 	if n := plan.NewListings.Total(); n > 0 {

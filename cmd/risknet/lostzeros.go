@@ -55,7 +55,7 @@ func (f *idFile) verifyTrailingZeros(cmd *cobra.Command) error {
 		}
 		for i, reporter := range reporters {
 			if id := shortIDs[fullIDs[i]]; reporter != "" {
-				return fmt.Errorf("file: %s: %s may stand for %s, because no id there ends in 0 and a spreadsheet removes such zeros; %s", locations[id], id, fullIDs[i], lostZerosHint)
+				return fmt.Errorf("file: %s: %s may stand for %s, because no id in the file ends in 0 and a spreadsheet removes such zeros; %s", locations[id], id, fullIDs[i], lostZerosHint)
 			}
 		}
 		return nil

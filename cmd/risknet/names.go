@@ -115,10 +115,10 @@ type nameJSON struct {
 func newInstitutionNamesCommand() *cobra.Command {
 	var file string
 	cmd := &cobra.Command{Use: "names", Short: "Show the name of each reporting id, for the hub and the auditor",
-		Long: `The ledger does not have the names of institutions, but a commitment to each name. The hub
-keeps a file that proves the names, with a line REPORTER SALT NAME for each institution, and
-gives it only to the auditor. This command reads such a file, which stays on this machine,
-and verifies each line against the ledger.
+		Long: `The ledger does not have the names of institutions, only a salted hash of each name. The hub keeps a
+file that proves the names, with a line REPORTER SALT NAME for each institution, and gives it only
+to the auditor. This command reads such a file, which stays on this machine, and verifies each line
+against the ledger.
 
 Other commands also show names if the file is called openings.txt and is beside the profile.
 Exits with 1 if a line does not match the ledger.

@@ -12,7 +12,7 @@ import (
 )
 
 func newNetworkCommand() *cobra.Command {
-	return newNoun("network", "Found a network", newNetworkNewCommand())
+	return newNoun("network", "Create a network", newNetworkNewCommand())
 }
 
 type foundedNetworkJSON struct {

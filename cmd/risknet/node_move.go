@@ -26,9 +26,9 @@ type movedNodeJSON struct {
 func newNodeMoveCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "move --node NAME", Short: "Change the addresses at which the other nodes find a node",
 		Long: `Changes the addresses in the record of a node, at which the other nodes find it. The
-node keeps its id, its keys and its data. Write the same addresses into listen in its
-node.yaml. Its certificate must cover their host. If you leave an address out, it stays
-as it is. One hub key signs it.
+node keeps its id, its keys and its data. Write the same addresses under "listen" in its node.yaml.
+Its certificate must cover their host. If you leave an address out, it stays as it is. One signing
+key of the hub is enough for this command.
 
 JSON: {"name","raft","api","http","size"}.`,
 		Example: "  risknet --profile hub.yaml node move --node n1 --raft 192.0.2.7:7001 --api 192.0.2.7:7002 --http 192.0.2.7:7003", Args: cobra.NoArgs}

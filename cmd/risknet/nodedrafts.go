@@ -104,9 +104,9 @@ type nodeDraftJSON struct {
 
 func newDraftListCommand() *cobra.Command {
 	return &cobra.Command{Use: "list", Short: "List the drafts on the hub's nodes",
-		Long: `Lists the drafts that were written with --draft node:. Each node of the hub has them, and shows them
-only to holders of a signing key of the hub. In risknet sign and risknet draft, you can use the name
-node:ID from this list instead of a file.
+		Long: `Lists the drafts that were written with "--draft node:" instead of a file name. Each node of the hub
+has them, and shows them only to holders of a signing key of the hub. In risknet sign and risknet
+draft, you can use the name node:ID from this list instead of a file.
 
 JSON: [{"file","does","comment","signed_by","to_sign","ends_at"}].`,
 		Example: "  risknet --profile bea.yaml draft list", Args: cobra.NoArgs,

@@ -77,7 +77,7 @@ func newMissingCommandJSON(c *node.MissingCommand) (missingCommandJSON, error) {
 }
 
 func (out *rejoinJSON) print(w io.Writer) {
-	fmt.Fprintf(w, "%s holds %s that the network lacks; %s of its own institution.\n", out.Node, countText(out.Commands, "command"), countWithIsOrAre(len(out.OwnCommands)))
+	fmt.Fprintf(w, "%s holds %s that the network lacks. Of these, %s from its own institution.\n", out.Node, countText(out.Commands, "command"), countWithIsOrAre(len(out.OwnCommands)))
 	if len(out.OwnCommands) > 0 {
 		var rows []table.Row
 		for _, g := range out.groupByDay() {
@@ -86,7 +86,7 @@ func (out *rejoinJSON) print(w io.Writer) {
 		printColumns(w, 5, table.Row{"day (UTC)", "command", "kinds", "codes", "sources", "items", "lifts"}, rows)
 	}
 	for _, o := range out.Others {
-		fmt.Fprintf(w, "%s of institution %s, the first at %s. Tell it to report again what it has reported since; the hub knows who it is.\n",
+		fmt.Fprintf(w, "%s of institution %s, the first at %s. That institution must repeat its reports from then on; the hub knows its name.\n",
 			countWithIsOrAre(o.Commands), o.Reporter, o.Since.Format(time.RFC3339))
 	}
 	if !out.Done {
@@ -176,9 +176,9 @@ func newListRepublishCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "republish FILE",
 		Short: "Report again what the network has lost, with a file from risknet node rejoin",
-		Long: `Sign the reports and lifts in a file of "risknet node rejoin" again, and send them. The
-file has tokens and no identifiers. Listings that were lifted later are not reported.
-Sending a file twice changes nothing.`,
+		Long: `Send lost commands again, with new signatures. FILE comes from "risknet node rejoin", and contains
+the commands that reported or lifted listings. Its identifiers are hashed. Listings that were lifted
+later are not reported. Sending a file twice changes nothing.`,
 		Example: "  risknet list republish /var/lib/risknet/data/unreported-1798037721006.ndjson",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -29,12 +29,12 @@ func (o *advanceOptions) listOrRevokePermits(cmd *cobra.Command, revoke bool) er
 		case len(products) == 0:
 			return nil
 		case isCodeUnknown && revoke:
-			return fmt.Errorf("revoke-products: it is suspended, and nothing was revoked: the directory of institution codes has no code for %s; see risknet permit list, and revoke them with risknet permit revoke", cmp.Or(institution.name, institution.Reporter))
+			return fmt.Errorf("revoke-products: the institution is suspended, and nothing was revoked: the directory of institution codes has no code for %s; see risknet permit list, and revoke them with risknet permit revoke", cmp.Or(institution.name, institution.Reporter))
 		case isCodeUnknown:
 			note(cmd, "if it has products, revoke them: the directory of institution codes has no code for %s; see risknet permit list", cmp.Or(institution.name, institution.Reporter))
 			return nil
 		case !revoke:
-			note(cmd, "its code %s still has %s; to take that away: risknet permit revoke --acquirer %s --product %s --reason %s", code, strings.Join(products, ", "), code, strings.Join(products, ","), risk.NotInStanding)
+			note(cmd, "the institution with code %s still has permits for %s; to revoke them: risknet permit revoke --acquirer %s --product %s --reason %s", code, strings.Join(products, ", "), code, strings.Join(products, ","), risk.NotInStanding)
 			return nil
 		}
 		var changes []risk.PermitChange
@@ -50,7 +50,7 @@ func (o *advanceOptions) listOrRevokePermits(cmd *cobra.Command, revoke bool) er
 		case err != nil && receipt != nil && receipt.Result == risk.Accepted.String():
 			note(cmd, "warning: %v", err)
 		case err != nil:
-			return fmt.Errorf("revoke-products: it is suspended, and its products are not revoked: %w", err)
+			return fmt.Errorf("revoke-products: the institution is suspended, and its products are not revoked: %w", err)
 		}
 		note(cmd, "%s was taken from its code %s", strings.Join(products, ", "), code)
 		return nil

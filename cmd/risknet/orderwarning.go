@@ -103,7 +103,7 @@ func newWarningListCommand() *cobra.Command {
 all details.`,
 		Example: "  risknet warning list --received --state delivered\n  risknet warning list 4200002817202612", Args: cobra.MaximumNArgs(1)}
 	req := &apiv1.ListWarningsRequest{}
-	received := cmd.Flags().Bool("received", false, "only warnings of other institutions")
+	received := cmd.Flags().Bool("received", false, "only warnings from other institutions")
 	sent := cmd.Flags().Bool("sent", false, "only your own warnings")
 	cmd.Flags().StringVar(&req.Partner, "partner", "", "only with this `institution`")
 	cmd.Flags().StringSliceVar(&req.States, "state", nil, "only in this `state`: "+strings.Join(partner.WarningStates, ", "))
@@ -212,8 +212,8 @@ func newWarningSeenCommand() *cobra.Command {
 
 func newWarningDoneCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "done ID|ORDER --result NUMBER", Short: "Tell the partner what you did about its warning",
-		Long: `Tell the partner what you did, with the number of a PCAC handling result (risknet codes), or that you found
-nothing wrong (--not-confirmed).`,
+		Long: `Tell the partner what you did, with the number of a handling result from "risknet codes". If you
+found nothing wrong, use --not-confirmed.`,
 		Example: "  risknet warning done " + exampleID + " --result 3\n  risknet warning done " + exampleID + " --not-confirmed", Args: cobra.ExactArgs(1)}
 	req := &apiv1.AnswerWarningRequest{}
 	cmd.Flags().Uint32Var(&req.Result, "result", 0, "the `number` of a handling result (risknet codes)")

@@ -16,12 +16,12 @@ func TestContradictingOutcomesAreBothRefused(t *testing.T) {
 		text    string
 		refused string // numbers of the refused lines
 	}{
-		"without times":                  {"transaction_id,result\nA,confirmed_fraud\nB,confirmed_good\nA,confirmed_good\n", "2 4"},
-		"the same outcome twice":         {"transaction_id,result\nA,confirmed_fraud\nA,confirmed_fraud\n", ""},
-		"different days":                 {"transaction_id,result,time\nA,confirmed_good,2026-01-02\nA,confirmed_fraud,2026-01-01\n", ""},
-		"the same day":                   {"transaction_id,result,time\nA,confirmed_good,2026-01-02\nA,confirmed_fraud,2026-01-02\n", "2 3"},
-		"an authorization and a finding": {"transaction_id,result\nA,approved\nA,confirmed_fraud\n", ""},
-		"in Chinese words":               {"交易流水号,结果\nA,欺诈\nA,误报\n", "2 3"},
+		"without times":               {"transaction_id,result\nA,confirmed_fraud\nB,confirmed_good\nA,confirmed_good\n", "2 4"},
+		"the same outcome twice":      {"transaction_id,result\nA,confirmed_fraud\nA,confirmed_fraud\n", ""},
+		"different days":              {"transaction_id,result,time\nA,confirmed_good,2026-01-02\nA,confirmed_fraud,2026-01-01\n", ""},
+		"the same day":                {"transaction_id,result,time\nA,confirmed_good,2026-01-02\nA,confirmed_fraud,2026-01-02\n", "2 3"},
+		"approved, and later a fraud": {"transaction_id,result\nA,approved\nA,confirmed_fraud\n", ""},
+		"in Chinese words":            {"交易流水号,结果\nA,欺诈\nA,误报\n", "2 3"},
 	} {
 		path := filepath.Join(t.TempDir(), "outcomes.csv")
 		if err := os.WriteFile(path, []byte(test.text), 0o600); err != nil {

@@ -105,7 +105,7 @@ func printPartners(w io.Writer, list []partnerJSON) {
 		}
 		fmt.Fprintf(w, "%s\n  asks you: %s\n", title, p.Received)
 		if text := p.acceptanceText(); text != "" {
-			fmt.Fprintf(w, "  holds without a person: %s\n", text)
+			fmt.Fprintf(w, "  holds allowed automatically: %s\n", text)
 		}
 		fmt.Fprintf(w, "  you ask:  %s\n", p.Sent)
 	}
@@ -143,7 +143,7 @@ func newPartnerAcceptCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "accept INSTITUTION --amount-decimal AMOUNT --currency CNY", Short: "Set which holds of a partner are allowed automatically",
 		Long: `Set which holds of a partner your settlement system may place without a person: up to an amount and
 a number of hours, in one currency. If the partner asks for more hours, the money is held for this
-number of hours. --none ends that.
+number of hours. With --none, no hold in that currency is allowed automatically.
 
 Holds with a reference of police or a court always need a person. The setting applies to requests
 from now on.`,
@@ -179,7 +179,7 @@ from now on.`,
 					fmt.Fprintf(w, "a person decides about each hold of %s\n", out.Institution)
 					return
 				}
-				fmt.Fprintf(w, "holds of %s need no person %s\n", out.Institution, out.acceptanceText())
+				fmt.Fprintf(w, "holds from %s are allowed automatically %s\n", out.Institution, out.acceptanceText())
 			})
 		})
 	}

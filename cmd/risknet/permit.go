@@ -171,8 +171,8 @@ type permitAskedJSON struct {
 func newPermitAskCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "ask --product ID --acquirer CODE", Short: "Ask the hub to open a product to you, or to extend it",
 		Long: `Asks the hub to open a product to your institution's merchants, or to extend it. Nodes pass the
-request to the hub, encrypted. It does not enter the ledger, because the ledger would then show
-your reporting id beside your code. permit list shows the hub's decision.
+request to the hub, encrypted. It does not enter the ledger, because that would link your public
+code to the pseudonym under which you report. permit list shows the hub's decision.
 
 JSON: {"product","acquirer","node"}; node is the hub's node that stores the request.`,
 		Example: "  risknet permit ask --product app --acquirer 0102", Args: cobra.NoArgs}
@@ -268,7 +268,7 @@ func sendPermits(cmd *cobra.Command, c *client.Client, signer *client.Author, ch
 		note(cmd, "warning: %v", err)
 	}
 	for _, change := range shortened {
-		note(cmd, "warning: %s was open to %s until %s, which is later; if that was a mistake, grant it again", change.Product, change.Acquirer, client.LastDay(change.UntilMs))
+		note(cmd, "warning: %s was open to %s until %s, and now ends earlier; if that was a mistake, grant it again", change.Product, change.Acquirer, client.LastDay(change.UntilMs))
 	}
 	out := permitChangesJSON{Size: receipt.Leaf + 1}
 	for _, item := range changes {
@@ -349,8 +349,8 @@ func addReasonFlag(cmd *cobra.Command) *string {
 
 func newPermitRefuseCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "refuse --product ID --acquirer CODE --reason REASON", Short: "Refuse a product to an acquirer, as the hub, with a reason",
-		Long: `Refuses to open a product to an acquirer, or to extend it. A permission that exists then ends at
-its date. The reason is from a fixed list, because the ledger keeps it forever. Each reason also
+		Long: `Refuses to open a product to an acquirer, or to extend it. An existing permission stays valid until
+its end date. The reason is from a fixed list, because the ledger keeps it forever. Each reason also
 tells the acquirer what it can do.
 
 JSON: {"changes":[{"product","acquirer","act","reason","way_out"}],"size"}.`,
@@ -393,8 +393,8 @@ JSON: {"changes":[{"product","acquirer","act","reason","way_out"}],"size"}.`,
 
 func newPermitProductCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "product ID --name NAME --name-zh 名称", Short: "Add a product that can be opened to acquirers, as the hub",
-		Long: `Adds a product to app, pay_score and palm, or changes the names of a product that was added. This
-needs the hub's threshold of keys, because no product can be removed again.
+		Long: `Adds a product, or changes the names of a product that was added. The products app, pay_score and
+palm are built in. This needs the hub's threshold of keys, because no product can be removed again.
 
 JSON: {"id","name","name_zh","size"}.`,
 		Example: "  risknet --profile hub.yaml permit product mini_program --name 'Mini program' --name-zh 小程序", Args: cobra.ExactArgs(1)}
@@ -432,9 +432,9 @@ type permitCheckJSON struct {
 
 func newPermitCheckCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "check --product ID --subject merchant=CODE/NUMBER", Short: "Ask whether a merchant may take payments by a product",
-		Long: `Asks whether a merchant may take payments by a product. It may if its acquirer has the permission,
-and if the merchant's own listings advise less than hold_funds. The answer has the reason, and what
-the merchant can do.
+		Long: `Asks whether a merchant may take payments by a product. Its acquirer must have the permission. Also,
+the reports against the merchant must not lead to the advice hold_funds or deny. The answer has the
+reason, and what the merchant can do.
 
 JSON: {"allowed","product","reason","text","way_out","acquirer","until","advice","size"}; the reason is
 granted, unknown_acquirer, retired_acquirer, none, refused, revoked, expired or listed.`,

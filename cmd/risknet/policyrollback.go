@@ -24,16 +24,17 @@ type policyRollbackJSON struct {
 
 func newPolicyRollbackCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "rollback", Short: "Bring back the policy before the one in force",
-		Long: `Brings back the policy before the one in force, on every node. It gets a new version. One key of
-the hub is enough, because several have signed both policies. This needs protocol 8, and a policy
-that was set since the network has protocol 8.
+		Long: `Brings back the policy before the one in force, on every node. It gets a new version. A new policy
+needs several keys of the hub. A rollback needs only one, because the earlier policy was approved
+before. This needs protocol 8, and a policy that was set since the network has protocol 8.
 
 A second rollback would undo the first one. So the command refuses it unless you add --from.
 Otherwise two operators who see the same fault would undo each other's rollback.
 
-JSON: {"version","taken_back","like","size"}: like is the earlier policy that has the same numbers.`,
+JSON: {"version","taken_back","like","size"}. "like" is the version whose settings were restored,
+and "size" is the ledger size.`,
 		Example: "  risknet policy rollback\n  risknet policy rollback --from 3 --yes", Args: cobra.NoArgs}
-	from := cmd.Flags().Uint32("from", 0, "take back this `version` and no other (default: the one in force)")
+	from := cmd.Flags().Uint32("from", 0, "the `version` to deactivate; fail if another one is in force (default: the one in force)")
 	yes := cmd.Flags().Bool("yes", false, "do not ask")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {

@@ -91,7 +91,7 @@ func (r *refusalsJSON) print(w io.Writer) {
 func (h *ruleMatchesJSON) countRefusals(cmd *cobra.Command, c *client.Client) {
 	result, err := c.CountRefusals(cmd.Context(), &apiv1.CountRefusalsRequest{})
 	if err != nil {
-		note(cmd, "how refused payments ended is not known: %v", err)
+		note(cmd, "cannot count the outcomes of refused payments: %v", err)
 		return
 	}
 	h.Refusals, h.Network = newRefusalsList(result.Refusals), newNetworkRefusalsJSON(result.Network)
@@ -99,7 +99,7 @@ func (h *ruleMatchesJSON) countRefusals(cmd *cobra.Command, c *client.Client) {
 
 func (h *ruleMatchesJSON) printRefusals(w io.Writer) {
 	if len(h.Refusals) > 0 {
-		fmt.Fprintln(w, "\nrefused payments, as far back as answers are kept:")
+		fmt.Fprintln(w, "\nrefused payments, in all stored checks:")
 	}
 	for _, r := range h.Refusals {
 		fmt.Fprintf(w, "  %s: %s\n", explain.RefusalGroup(r.row), explain.Refusals(r.row))

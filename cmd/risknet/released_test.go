@@ -56,7 +56,7 @@ func TestChangedFlagIsDetected(t *testing.T) {
 		want   string
 	}{
 		"a removed flag":           {func(*pflag.Flag) *pflag.Flag { return nil }, path + " --kind is gone"},
-		"a flag of another type":   {func(f *pflag.Flag) *pflag.Flag { f.Value = new(durationValue); return f }, path + " --kind takes duration and took string"},
+		"a flag of another type":   {func(f *pflag.Flag) *pflag.Flag { f.Value = new(durationValue); return f }, path + " --kind now takes duration, but took string in the release"},
 		"a newly required flag":    {func(f *pflag.Flag) *pflag.Flag { f.Annotations = requiredAnnotation; return f }, path + " --kind is required and was not"},
 		"no change, so no problem": {func(f *pflag.Flag) *pflag.Flag { return f }, ""},
 	} {
@@ -174,7 +174,7 @@ func flagIncompatibility(f *pflag.Flag, words []string) string {
 		shorthand, typeName = typeName[1:], words[2]
 	}
 	if f.Value.Type() != typeName {
-		return fmt.Sprintf("takes %s and took %s: keep it, and add a flag of another name", f.Value.Type(), typeName)
+		return fmt.Sprintf("now takes %s, but took %s in the release: keep it, and add a flag of another name", f.Value.Type(), typeName)
 	}
 	if shorthand != "" && f.Shorthand != shorthand {
 		return "is not -" + shorthand + " any more: keep the shorthand"

@@ -56,7 +56,7 @@ type rowFaultJSON struct {
 
 func newReportCloseCommand() *cobra.Command {
 	o := &reportCloseOptions{}
-	cmd := &cobra.Command{Use: "close --file FILE...", Short: "Close the days of your own payments",
+	cmd := &cobra.Command{Use: "close --file FILE...", Short: "Submit the daily totals of your own payments, which closes these days",
 		Long: `Add up the payments of your own settlement files by day, and close these days. The payments stay on
 this machine. Only their sums go to your node and to the hub, encrypted for you, the hub and the
 auditors.
@@ -139,7 +139,7 @@ func (o *reportCloseOptions) run(cmd *cobra.Command) error {
 		}
 		for _, day := range out.Days {
 			if day.State == "differs" {
-				return errors.New("days that are closed would change, so nothing was closed; if the files have all payments of these days, add --correct")
+				return errors.New("the files would change days that were closed earlier, so nothing was submitted; if the files have all payments of these days, add --correct")
 			}
 		}
 		return nil
@@ -283,7 +283,7 @@ func (j *closedDaysJSON) print(w io.Writer) {
 			state += fmt.Sprintf(", version %d", day.Version)
 		}
 		if day.State == "differs" || strings.HasSuffix(day.State, "corrected") {
-			state += fmt.Sprintf(" (%s of %s before)", formatCount(int(day.Before)), sumsText(day.AmountsBefore))
+			state += fmt.Sprintf(" (before: count %s, amount %s)", formatCount(int(day.Before)), sumsText(day.AmountsBefore))
 		}
 		if day.StoredWithoutWalletNames {
 			state += " (closed without names of wallets; --correct adds them)"

@@ -35,16 +35,18 @@ type earlierTotalsJSON struct {
 
 func newReportEarlierCommand() *cobra.Command {
 	o := &reportEarlierOptions{}
-	cmd := &cobra.Command{Use: "earlier --file FILE --launched DATE --until DATE", Short: "Enter the payments from before the first closed day, for the totals since launch",
-		Long: `Enter the number and the amount of all payments from the launch until the day before institutions
-began to close days. The hub does this once. The reports of the hub and the auditors add these
-earlier totals to the totals since launch. Closed days up to --until are not added again.
+	cmd := &cobra.Command{Use: "earlier --file FILE --launched DATE --until DATE", Short: "Enter the payments from before daily reporting began, for the totals since launch",
+		Long: `Enter the number and the amount of all payments from the launch until the day before daily reporting
+began. A day whose totals an institution has reported is "closed". The hub does this once. The
+reports of the hub and the auditors add these earlier totals to the totals since launch. Closed days
+up to --until are not added again.
 
 The totals are encrypted for the hub and the auditors, and their hash enters the ledger. To change
 them, run the command again with --correct: this makes a new version, which the report shows.
 
 The file is csv, xlsx or ndjson. Each row has count and amount, and can have rail, channel, scene,
-country, payer_country, wallet_name and currency, as in the files of risknet report close.`,
+country, payer_country, wallet_name and currency, as in the files of "risknet report close". The
+rail is the clearing network, and the channel is the way the payer pays.`,
 		Example: "  risknet --profile hub.yaml report earlier --file totals.csv --launched 2023-09-01 --until 2026-09-30", Args: cobra.NoArgs}
 	f := cmd.Flags()
 	f.StringVar(&o.file, "file", "", "a `file` with a row for each rail and channel, and for each foreign wallet (required)")
@@ -121,7 +123,7 @@ func (o *reportEarlierOptions) enter(cmd *cobra.Command) error {
 			err = emit(cmd, out, out.print)
 		}
 		if err == nil && out.State == "differs" && !o.dryRun {
-			err = errors.New("file: other earlier totals were entered before, so nothing was changed; to replace them, add --correct")
+			err = errors.New("file: different totals are already on record, so nothing was changed; to replace them, add --correct")
 		}
 		return err
 	})

@@ -38,12 +38,12 @@ func newKeyRescueCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "rescue --key FILE… --request FILE | --agree FILE --config FILE | --send FILE…",
 		Short: "Give the hub new keys when it has lost its own",
 		Long: `If the hub has lost so many keys that the rest do not reach its threshold, it cannot add
-a key. Then the operators of all nodes with a vote can give it new keys. Only the hub's
-own nodes may be missing, as long as the others are a majority.
+a key. Then the operators of all nodes with a vote can give it new keys. The hub's own nodes need
+not sign, if the other voters are a majority.
 
 1. The hub makes keys (risknet key new) and a request for them: --request.
-2. It sends the file to the operator of each node that the output lists, and reads the code to
-   the operator over the telephone. The operator compares it, and signs with the node's log
+2. The output lists nodes and a code. The hub sends the file to each node's operator, and reads
+   out the code over the telephone. The operator compares it, and signs with the node's log
    key: --agree.
 3. The hub sends the signed file, or all signed copies: --send. All old keys end.
 

@@ -42,12 +42,12 @@ func noteRuleChanges(cmd *cobra.Command, c *client.Client, activeVersion uint32,
 	}
 	activeSource, err := c.RuleSource(cmd.Context(), activeVersion)
 	if err != nil {
-		note(cmd, "rule set %d, which is in force, cannot be read, so the rules that end are not shown: %v", activeVersion, err)
+		note(cmd, "rule set %d, which is in force, cannot be read, so the removed rules are not shown: %v", activeVersion, err)
 		return []string{}
 	}
 	activeSet, err := rules.Parse(activeSource)
 	if err != nil {
-		note(cmd, "rule set %d, which is in force, is written for a newer program, so the rules that end are not shown", activeVersion)
+		note(cmd, "rule set %d, which is in force, is written for a newer program, so the removed rules are not shown", activeVersion)
 		return []string{}
 	}
 	changes := explain.Strings(explain.Summary(activeSet, newSet))

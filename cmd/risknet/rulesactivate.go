@@ -27,13 +27,13 @@ type activationJSON struct {
 
 func newRulesActivateCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "activate [VERSION|FILE]", Short: "Put a published rule set in force: by its number, by its file, or the newest",
-		Long: `Puts a published rule set in force on every node at once. To begin with some institutions, or in
-shadow, use risknet rules stage.
+		Long: `Puts a published rule set in force on every node at once. To try it first at some institutions, or
+without any effect on the advice, use "risknet rules stage".
 
 For a day, each node counts the payments that the new set stops and the set before did not. If they
-are more than 1% of all payments, the node runs the rules that stop them as in the set before. If
-the set is meant to stop more, set a higher bound with --may-stop. This needs protocol 8, and can
-also change the bound of the set in force.`,
+are more than 1% of all payments, the node reverts the responsible rules to their previous version.
+If the set is meant to stop more, set a higher limit with --may-stop. This needs protocol 8, and can
+also change the limit of the set in force.`,
 		Example: "  risknet rules activate 2 --yes\n  risknet rules activate rules.yaml --yes\n  risknet rules activate 2 --may-stop 3%", Args: cobra.MaximumNArgs(1)}
 	yes := cmd.Flags().Bool("yes", false, "do not ask")
 	stopLimit := addStopLimitFlag(cmd)

@@ -38,8 +38,8 @@ func newRulesAskedCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "asked", Short: "Show the hub's questions about your payments, and the answers of your nodes",
 		Long: `The hub may try a rule set or a policy on the payments of all members (rules try, policy try), and
 ask how often rules matched (rules hits). Your nodes answer only with counts, and keep each question
-with its answer. If the hub has tried a set, the output shows its rules that were not in force. -o
-json has its whole text, and the numbers of a policy.
+with its answer. If the hub has tried a set, the output shows its rules that were not in force. The
+JSON output has the full text of the rule set or the settings of the policy.
 
 JSON: [{"at","key","node","answered_by","from","to","hash","source","policy","trial","hits","refusals"}]: the key
 of the hub that signed the question, the text of the set, and the answer as the hub got it.`,
@@ -109,7 +109,7 @@ func noQuestionsText(cmd *cobra.Command, c *client.Client) string {
 func (q *hubQuestionJSON) questionText(cache *ruleSetCache) string {
 	if q.Trial == nil {
 		if q.Refusals != nil {
-			return "how refused payments ended, once a day"
+			return "the daily question: how refused payments ended"
 		}
 		return "how often rules matched, since " + q.From
 	}

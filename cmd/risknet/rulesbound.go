@@ -40,7 +40,7 @@ func (p *percentage) Set(text string) error {
 // addStopLimitFlag adds --may-stop, which sets a rule set's stop limit.
 func addStopLimitFlag(cmd *cobra.Command) *percentage {
 	limit := percentage(risk.DefaultStopLimit)
-	cmd.Flags().Var(&limit, "may-stop", "share of all payments that the set may stop in addition to the set before; above 1% this needs two keys")
+	cmd.Flags().Var(&limit, "may-stop", "how many more payments the set may stop than the previous set, as a share of all payments; above 1%, two people at the hub must sign")
 	return &limit
 }
 
@@ -69,6 +69,6 @@ func warnAboveStopLimit(cmd *cobra.Command, stopLimit percentage, previousVersio
 	if previousVersion == 0 || trial.Stopped == nil || *trial.Stopped <= uint32(stopLimit) {
 		return
 	}
-	note(cmd, "warning: the trial stopped %s more of all payments than rule set %d, and the bound is %s: in force, each node would replace the rules that stop too many payments by the earlier ones. If that is intended, raise the bound with --may-stop",
+	note(cmd, "warning: the trial stopped %s more of all payments than rule set %d, and the limit is %s. Once the set is in force, each node would revert the responsible rules. If the set is meant to stop that many, raise the limit with --may-stop",
 		formatRoundedPercent(*trial.Stopped), previousVersion, &stopLimit)
 }

@@ -44,7 +44,7 @@ type brakedNodeJSON struct {
 }
 
 func newRulesBrakeCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "brake [off|on]", Short: "See which new rules your node runs as before, because they stopped too many payments",
+	cmd := &cobra.Command{Use: "brake [off|on]", Short: "See which rules your node has reverted, because they stopped too many payments",
 		Long: `For a day after a rule set has come into force, each node counts payers that only the new set
 stops. If there are too many, the node runs the rules that stop them as in the set before. All
 other rules keep running. This command says whether the node watches the set, until when, what it has
@@ -110,7 +110,7 @@ func (brake *brakeJSON) print(w io.Writer) {
 	}
 	switch brake.State {
 	case "watching":
-		fmt.Fprintf(w, "rule set %d is watched until %s: it may stop %s%% more of all payments than rule set %d\n", brake.RulesVersion, brake.Until, strconv.FormatFloat(brake.MayStop, 'f', -1, 64), brake.FormerVersion)
+		fmt.Fprintf(w, "rule set %d is watched until %s: it may stop an extra %s%% of all payments, compared with rule set %d\n", brake.RulesVersion, brake.Until, strconv.FormatFloat(brake.MayStop, 'f', -1, 64), brake.FormerVersion)
 	case "off":
 		fmt.Fprintf(w, "the brake is off for rule set %d: all its rules run as they are\n", brake.RulesVersion)
 	case "over":
@@ -122,7 +122,7 @@ func (brake *brakeJSON) print(w io.Writer) {
 	if brake.NoPayers {
 		fmt.Fprintln(w, "this node knows no payers yet, so it cannot count; it learns them from payments that it allows")
 	}
-	fmt.Fprintf(w, "counted at this node: %s of known payers; payers that only rule set %d stops: %s\n", countText(int(brake.Payments), "payment"), brake.RulesVersion, formatCount(brake.Stopped))
+	fmt.Fprintf(w, "counted at this node: %s by payers seen before; payers that only rule set %d stops: %s\n", countText(int(brake.Payments), "payment"), brake.RulesVersion, formatCount(brake.Stopped))
 	var rows []table.Row
 	for _, r := range brake.Rules {
 		status := "as it is"

@@ -26,7 +26,7 @@ func confirmRules(cmd *cobra.Command, c *client.Client, shown *apiv1.RuleSetsRes
 	}
 	// MayStop is the limit on the share of payments that a new set may additionally stop.
 	if current.Active != shown.Active || current.ActiveSinceMs != shown.ActiveSinceMs || current.MayStop != shown.MayStop || !proto.Equal(current.Staged, shown.Staged) {
-		return errors.New("rules: the set in force or its stage has changed since the question, and nothing was sent; see risknet rules history, then run the command again")
+		return errors.New("rules: the active or staged rule set changed while the prompt was open, so nothing was sent; see risknet rules history, then run the command again")
 	}
 	return nil
 }

@@ -24,8 +24,8 @@ type factJSON struct {
 func newRulesFactsCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "facts [NAME]", Short: "List the facts that a rule may use, and their values",
 		Long: `Lists the facts that a rule may use. Without a name, the facts that many subjects share
-are shown once. With one, such as payee or payment.channel, its facts and their values
-are shown. JSON output has every fact.`,
+are shown once. With a name, such as payee or payment.channel, the command shows the matching facts
+and their values. JSON output has every fact.`,
 		Example: "  risknet rules facts\n  risknet rules facts payment.channel\n  risknet rules facts payee --json", Args: cobra.MaximumNArgs(1)}
 	asJSON := cmd.Flags().Bool("json", false, "the same as -o json")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -90,7 +90,7 @@ func printFactGroups(w io.Writer, factCount int) {
 		fmt.Fprintln(w)
 		groups = groups[n:]
 	}
-	fmt.Fprintf(w, "WINDOW is %s. These are %s; risknet rules facts NAME shows those of one subject,\nor the values of one fact.\n",
+	fmt.Fprintf(w, "WINDOW is %s. There are %s in all; \"risknet rules facts NAME\" shows the facts of one subject,\nor the values of one fact.\n",
 		strings.Join(rules.WindowNames[:], ", "), countText(factCount, "fact"))
 }
 
@@ -99,7 +99,7 @@ func factHeading(g rules.FactGroup) string {
 		if strings.Contains(g.Name, ".") {
 			return "The payment"
 		}
-		return "Advice, to compare with"
+		return "Values of advice, for use in comparisons"
 	}
 	isKind := func(subject string) bool { _, err := risk.ParseKind(subject); return err == nil }
 	firstKind := slices.IndexFunc(g.Subjects, isKind)

@@ -41,27 +41,29 @@ func newRulesHitsCommand() *cobra.Command {
 rule's advice, and how these payments ended if you have recorded that (risknet decision outcome).
 Answers from earlier sets count if the rule had the same condition.
 
-While a rule set is in a stage (risknet rules stage), the command also counts the rules that this
-set adds or changes, in shadow and where the set is in force, beside the same rules of the set in
-force.
+While a new rule set is being rolled out (risknet rules stage), the command also counts payments for
+each rule that the new set adds or changes. It shows them beside the counts for the current version
+of the rule.
 
-With a profile of the hub, the command asks a node of each member. Members send only counts,
-slightly changed, and "few" for fewer than 20 payments or 5 payees. Each member sees the question.
+With a profile of the hub, the command asks a node of each member. Members send only counts, with
+random noise added for privacy. They send "few" for fewer than 20 payments or 5 payees. Each member
+sees the question.
 
-The last lines say how the payments ended that were refused because of a rule or of listings with one
-code: how many outcomes are known, and which share of these was fraud. If several rules refuse a payment,
-the first reason with the strictest advice counts. At the hub, the lines have the sums of all members.
-The hub's nodes ask each member for them once a day.
+The last lines count refused payments by cause. A cause is a rule, or the risk type of a listing.
+Each line shows how many outcomes are known, and which share of these was fraud. If several rules
+refuse a payment, the first reason with the strictest advice counts. At the hub, the lines have the
+sums of all members. The hub's nodes ask each member for them once a day.
 
 JSON: {"from","to","payments","left_out","institutions","quiet","missing","cut","outcomes_cut",
 "in_force","rules":[{"rule","mode","live","by_advice","shadow"}],"staged"}. from and to are RFC 3339;
 live and shadow count payments. staged is as rules, with names such as large@3 for rule large of
 rule set 3; live counts payments where that set is in force. refusals has
 {"rule","code","payments","fraud","good","fraud_percent"}; fraud_percent is an interval. network_refusals
-has the sums of the members.`,
+has the sums of the members. The fields from left_out to outcomes_cut are explained in the help of
+"risknet rules try".`,
 		Example: "  risknet rules hits\n  risknet rules hits --since 7d -o json", Args: cobra.NoArgs}
-	since := cmd.Flags().String("since", "24h", "of payments from this `time` on: 10:00, 2h for two hours ago, 2026-12-31 or 2026-12-31 10:00")
-	until := cmd.Flags().String("until", "", "before this `time`, or until the end of this day")
+	since := cmd.Flags().String("since", "24h", "only payments from this `time` on: 10:00, 2h for two hours ago, 2026-12-31 or 2026-12-31 10:00")
+	until := cmd.Flags().String("until", "", "only before this `time`; a date includes that whole day")
 	within := cmd.Flags().Duration("within", 10*time.Minute, "how long a node may work on it, up to 10m; the newest payments come first")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) (err error) {
 		req := &apiv1.CountHitsRequest{}
@@ -124,7 +126,7 @@ func (h *ruleMatchesJSON) print(w io.Writer) {
 	for _, group := range []struct {
 		name string
 		list []string
-	}{{"for few payments or none", rulesWithFewHits}, {"for none", rulesWithoutHits}} {
+	}{{"matched few payments or none", rulesWithFewHits}, {"matched no payments", rulesWithoutHits}} {
 		if len(group.list) > 0 {
 			fmt.Fprintf(w, "%s: %s\n", group.name, strings.Join(group.list, ", "))
 		}

@@ -27,8 +27,9 @@ const maxOffHours = int(risk.MaxRuleOffMillis / int64(time.Hour/time.Millisecond
 func newRulesOffCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "off ID", Short: "Turn one rule off for a day at most",
 		Long: `Makes every node ignore one rule of the set in force, for 24 hours or the number in --hours.
-Then the rule turns on again automatically. Listings and all other rules stay in force. One key of the
-hub is enough for one day per week; more needs the threshold of keys, like a new rule set.
+Then the rule turns on again automatically. Listings and all other rules stay in force. With one
+signing key, the hub can turn rules off for one day per week. For more, several of its keys must
+sign, as for a new rule set.
 
 Every member sees it: in risknet cluster status, rules history and audit tail, in the log of
 each node and in the metric risknet_rules_off. When a rule set with another text comes into
@@ -58,6 +59,7 @@ JSON: {"rule","version","until"}, without until if the rule is on.`,
 // switchRule turns a rule off for the given duration, or back on if the duration is zero.
 func switchRule(cmd *cobra.Command, id string, duration time.Duration, yes bool) error {
 	return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
+		// Turning rules off came in the same protocol as the approval of rule sets by two people.
 		if err := requireProtocol(cmd, c, firstProtocolWithApproval, "publish a rule set without the rule"); err != nil {
 			return err
 		}

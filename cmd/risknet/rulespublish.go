@@ -28,10 +28,9 @@ type publicationJSON struct {
 
 func newRulesPublishCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "publish FILE", Short: "Send a rule set to the network; it is not yet in force",
-		Long: `Sends a rule set to the network. Once in force, it replaces the whole set before. Before
-the command asks, it shows the changes, the rules that end, and the payments of the last
-day that the set would have stopped. To add rules to the set in force, use risknet rules
-add.`,
+		Long: `Sends a rule set to the network. Once in force, it replaces the whole previous set. The command
+shows the changes, the removed rules, and the payments of the last day that the set would have
+stopped. Then it asks for confirmation. To add rules to the set in force, use risknet rules add.`,
 		Example: "  risknet rules publish rules.yaml --yes\n  risknet rules publish starter --activate --yes", Args: cobra.ExactArgs(1)}
 	yes := cmd.Flags().Bool("yes", false, "do not ask")
 	activate := cmd.Flags().Bool("activate", false, "also put it in force")
@@ -130,7 +129,7 @@ func noteChangesFromActive(cmd *cobra.Command, source []byte) (activeVersion uin
 	defer cancel()
 	sets, err := c.RuleSets(ctx)
 	if err != nil {
-		note(cmd, "the rule set in force cannot be read, so the rules that end are not shown: %v", err)
+		note(cmd, "the rule set in force cannot be read, so the removed rules are not shown: %v", err)
 		return 0, []string{}
 	}
 	return sets.Active, noteRuleChanges(cmd, c, sets.Active, source)

@@ -33,7 +33,7 @@ From protocol 5 on, a second rollback within 10 minutes must give VERSION or --f
 that two operators who see the same fault do not go back twice. Under an older protocol it
 goes back one more set.`,
 		Example: "  risknet rules rollback --yes\n  risknet rules rollback 4 --yes\n  risknet rules rollback --from 7 --yes", Args: cobra.MaximumNArgs(1)}
-	fromVersion := cmd.Flags().Uint32("from", 0, "take back this `version` and no other (default: the one in force)")
+	fromVersion := cmd.Flags().Uint32("from", 0, "the `version` to deactivate; fail if another one is in force (default: the one in force)")
 	yes := cmd.Flags().Bool("yes", false, "do not ask")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		toVersion := uint32(0)

@@ -37,11 +37,13 @@ func newRulesStageCommand() *cobra.Command {
   off           it runs nowhere
 
 Between the steps, risknet rules hits compares the set with the one in force. Only one set can be in
-a stage: its stage ends when another set comes to a stage or into force. One key of the hub is
-enough for shadow and off, and for a text that was in force before. This needs protocol 8.
+a stage: its stage ends when another set comes to a stage or into force. Putting a set in force
+needs several signing keys of the hub. One key is enough for shadow and off, and for a rule set that
+was in force before. This needs protocol 8.
 
 JSON: {"version","stage","institutions","may_stop","in_force","ended","size"}. may_stop is in percent of
-all payments. ended is another set, whose stage the command has ended.`,
+all payments. ended is another set, whose stage the command has ended. size is the ledger size after
+the change.`,
 		Example: "  risknet rules stage 3 shadow\n  risknet rules stage 3 Bank Wallet --may-stop 2%\n  risknet rules stage 3 everywhere\n  risknet rules stage 3 off --yes", Args: cobra.MinimumNArgs(2)}
 	yes := cmd.Flags().Bool("yes", false, "do not ask")
 	stopLimit := addStopLimitFlag(cmd)
@@ -151,7 +153,7 @@ func stageQuestion(cmd *cobra.Command, c *client.Client, signer *client.Author, 
 	case params.Version == sets.Active && params.Stage == risk.RulesAtSomeInstitutions:
 		return "", errors.New("version: is in force everywhere; to go back from it, use risknet rules rollback")
 	case params.Version == sets.Active:
-		return fmt.Sprintf("Let rule set %d, which is in force, stop %s more of all payments than the set before it, in place of %s?", params.Version, &stopLimit, explain.FormatMillionths(sets.MayStop)), nil
+		return fmt.Sprintf("Rule set %d is in force. Let it stop an extra %s of all payments, compared with the previous set? The present limit is %s.", params.Version, &stopLimit, explain.FormatMillionths(sets.MayStop)), nil
 	}
 	trial, scope := previewRules(cmd, c, signer, sets, params.Version, stopLimit), "on every node"
 	if params.Stage == risk.RulesAtSomeInstitutions {

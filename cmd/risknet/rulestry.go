@@ -15,26 +15,32 @@ import (
 
 func newRulesTryCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "try FILE|VERSION", Short: "Show which past payments a rule set would have stopped",
-		Long: `Runs a rule set beside the one in force, over the answers that your nodes keep. The output
-shows which payments the set would have stopped that passed, and which it would have let pass
-that were stopped, by rule, advice, channel and amount, and how they ended if you have recorded
-that (risknet decision outcome). A payment is stopped by any advice above observe. The advice
-of listings stays as it was.
+		Long: `Runs a rule set beside the one in force, over the answers that your nodes keep. The output shows
+which allowed payments the set would have stopped, and which stopped payments it would have allowed.
+It groups them by rule, advice, channel and amount. It also shows how they ended, if you have
+recorded that (risknet decision outcome). A payment is stopped by any advice above observe. The
+advice of listings stays as it was.
 
-A file with one rule or a list of rules is tried together with the set in force, as rules add
-would publish it; - is standard input.
+A file with one rule or a list of rules is tried together with the set in force, as "risknet rules
+add" would publish it; - is standard input.
 
-With a profile of the hub, the command asks a node of each member. Members send only counts,
-slightly changed, and "few" for fewer than 20 payments or 5 payees. Each member sees the
-question.
+With a profile of the hub, the command asks a node of each member. Members send only counts, with
+random noise added for privacy. They send "few" for fewer than 20 payments or 5 payees. Each member
+sees the question.
 
 JSON: {"from","to","payments","left_out","institutions","quiet","missing","cut","outcomes_cut",
 "in_force","hash","passing","stopped","released","blind","examples"}. from and to are RFC 3339.
 stopped and released have "payments", "few" (institutions that gave no number), counts by how
-payments ended, and the lists by_rule, by_advice, by_channel and by_amount.`,
+payments ended, and the lists by_rule, by_advice, by_channel and by_amount.
+  left_out       checks that a node failed to store
+  quiet          members with few or no payments
+  missing        nodes or members that gave no result
+  cut            why the period was shortened, if it was
+  outcomes_cut   true if reading the outcomes timed out
+  blind          for each rule, the payments for which its counters did not exist yet`,
 		Example: "  risknet rules try one-rule.yaml\n  risknet rules try rules.yaml\n  risknet rules try 7 --since 2026-12-01 --until 2026-12-07 -o json", Args: cobra.ExactArgs(1)}
-	since := cmd.Flags().String("since", "24h", "of payments from this `time` on: 10:00, 2h for two hours ago, 2026-12-31 or 2026-12-31 10:00")
-	until := cmd.Flags().String("until", "", "before this `time`, or until the end of this day")
+	since := cmd.Flags().String("since", "24h", "only payments from this `time` on: 10:00, 2h for two hours ago, 2026-12-31 or 2026-12-31 10:00")
+	until := cmd.Flags().String("until", "", "only before this `time`; a date includes that whole day")
 	within := cmd.Flags().Duration("within", 10*time.Minute, "how long a node may work on it, up to 10m; the newest payments come first")
 	examples := cmd.Flags().Uint32("examples", 5, "show up to this number of payments that would be stopped, at most 100")
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {

@@ -24,15 +24,16 @@ func newSignCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "sign FILE", Short: "Read the effect of another person's draft on the network, and sign it",
 		Long: `Some commands need several keys of the hub, which different people have. The first person writes
 the command with --draft FILE, and hands the file over. The holder of the next key runs this
-command. It explains the effect of the draft, from the bytes that are signed and from the present
-state of the network. Then it signs, and either person sends the draft (--send, or risknet draft
-send). A draft is valid for 24 hours.
+command. It reads the signed bytes and the present state of the network, and explains what the draft
+would do. Then it signs, and either person sends the draft (--send, or risknet draft send). A draft
+is valid for 24 hours.
 
 A draft has tokens, which do not show the identifiers. Ask the first person for the identifier,
 and pass it with --subject: the command compares it with the token.
 
 JSON: {"file","author","comment","commands":[{"id","kind","does","warnings","trial"}],"signed_by",
-"to_sign","ends_at","size","outcomes"}; size and outcomes are there after it was sent.`,
+"to_sign","ends_at","size","outcomes"}; size (of the ledger) and outcomes appear once the draft is
+sent.`,
 		Example: "  risknet --profile bea.yaml sign policy.draft\n  risknet --profile bea.yaml sign hospital.draft --subject merchant=0102/4711 --send",
 		Args:    cobra.ExactArgs(1)}
 	cmd.Flags().StringArrayVar(&o.keys, "key", nil, "sign with the key in this `file` (default: the keys of the profile); may be repeated")
@@ -286,7 +287,7 @@ func (d *openedDraft) send(cmd *cobra.Command) error {
 	}
 	if d.nodeDrafts != nil {
 		if err := d.nodeDrafts.Remove(cmd.Context(), d.draft.ID().String()); err != nil {
-			note(cmd, "it is done, and the node still keeps the draft: %v", err)
+			note(cmd, "the draft was sent, but could not be removed from the node: %v", err)
 		}
 	}
 	refusedCount := 0

@@ -152,7 +152,7 @@ func noteSkippedRows(cmd *cobra.Command, rows *client.RowReader) {
 		note(cmd, "left out (%s): %s", formatCount(skipped[reason]), reason)
 	}
 	if len(rows.UnknownStatusValues) > 0 {
-		note(cmd, "not known as a state, so these rows are not left out: %s", strings.Join(rows.UnknownStatusValues, ", "))
+		note(cmd, "rows with these unknown status values were kept: %s", strings.Join(rows.UnknownStatusValues, ", "))
 	}
 }
 

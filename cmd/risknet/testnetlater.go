@@ -24,7 +24,7 @@ func newTestnetLaterCommand() *cobra.Command {
 		Short: "Set the clocks of the network ahead, to see deadlines pass or a month end",
 		Long: `Restarts the running nodes with clocks that are ahead, to see deadlines pass. Nodes that are down
 stay down. This machine's clock does not change, but commands follow the network's clock if
-their profile is in DIR/profiles. Start a running console again, so that it follows too.`,
+their profile is in DIR/profiles. Restart any running console, so that it follows that clock too.`,
 		Example: "  risknet testnet later --dir /tmp/net --by 25h",
 		Args:    cobra.NoArgs,
 	}

@@ -230,7 +230,7 @@ func TestPagesHaveTheSameBlocksInBothLanguages(t *testing.T) {
 		}
 		for i, b := range english {
 			if c := chinese[i]; b.kind != c.kind || b.file != c.file || b.text != c.text {
-				t.Errorf("%s:%d is not the block of line %d in English\n%s--- English\n%s", chinesePagePath(page), c.line, b.line, c.text, b.text)
+				t.Errorf("%s:%d differs from the English block at line %d\n%s--- English\n%s", chinesePagePath(page), c.line, b.line, c.text, b.text)
 			}
 		}
 	}
