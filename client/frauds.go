@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -222,8 +223,11 @@ func (f *FraudFinder) differsFromCheck(field subjectField, s token.Subject, deci
 // add appends an import record to f.rows.
 func (f *FraudFinder) add(kind risk.Kind, value string, paidAt, confirmedAt int64) {
 	formatTime := func(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }
-	record, _ := json.Marshal(map[string]string{kind.String(): value, "occurred_from": formatTime(paidAt), "found": formatTime(max(paidAt, confirmedAt))}) // cannot fail for a map of strings
-	f.rows.Write(append(record, '\n'))
+	record := map[string]string{"occurred_from": formatTime(paidAt), "found": formatTime(max(paidAt, confirmedAt))}
+	maps.DeleteFunc(record, func(name, _ string) bool { return f.UserFields[name] })
+	record[kind.String()] = value
+	line, _ := json.Marshal(record) // cannot fail for a map of strings
+	f.rows.Write(append(line, '\n'))
 }
 
 // Rows returns the selected records as NDJSON.
