@@ -25,7 +25,7 @@ func (n *Node) openStore() (err error) {
 		return err
 	}
 	if raftLog.First != 1 {
-		n.recovery.setWaitReason(fmt.Errorf("this node was first started with a program older than the network's protocol. That program ignored all log entries, and the oldest entries have since been deleted. Stop this node, delete %s, keep %s, and start it again. The other nodes then restore its data", n.cfg.Data, n.cfg.Anchor))
+		n.recovery.setWaitReason(fmt.Errorf("this node was first started with a program older than the network's protocol. That program ignored all log entries, and the oldest entries have since been deleted. Stop this node, delete only the directories state and raft in %s, and start it again. The other nodes then restore its data", n.cfg.Data))
 		return nil
 	}
 	n.log.Warn("an older version of this program could not apply any commands, so this node applies its log again from the start", "entries", raftLog.Last)
