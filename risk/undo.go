@@ -341,8 +341,7 @@ func (u *listingUndo) hasNewerListingFromSameSource(key ListingKey, member *undo
 	}), err
 }
 
-// countReport lowers the reporter's reputation for an undone report, and closes any complaint about
-// it.
+// countReport counts an undone report against its reporter, and closes any complaint about it.
 func (u *listingUndo) countReport(target *undoneListing) error {
 	countedListing := *target.Listing // a copy, because closing the complaint changes the listing
 	if countedListing.Disputed() {

@@ -11,10 +11,10 @@ func (p *Party) Add(role risk.Role, kind risk.Kind) {
 	p.set |= subjectAny | roleBit(role) | kindBit(kind)
 }
 
-// Grounds records which subjects made a rule fire, through their blacklist entries (listings) or
+// Grounds records which subjects made a rule fire, through their listings or
 // their payment counters (velocity).
 type Grounds struct {
-	listed   subjects // blacklisted subjects that the rule tests
+	listed   subjects // listed subjects that the rule tests
 	velocity subjects // subjects whose velocity the rule reads
 }
 
@@ -31,7 +31,7 @@ func (r *compiled) grounds(listed subjects) Grounds {
 func (g Grounds) UseOnlyPaymentFields() bool { return g == Grounds{} }
 
 // AreAbout reports whether the rule fired because of party. listedPart holds the subjects of party
-// that are blacklisted. If the rule fired on listings, one of them must be the party's. If it fired
+// that are listed. If the rule fired on listings, one of them must be the party's. If it fired
 // on payment counters alone, all counters that it reads must be the party's.
 func (g Grounds) AreAbout(party, listedPart Party) bool {
 	return g.listed&listedPart.set != 0 || g.listed == 0 && g.velocity != 0 && g.velocity&^party.set == 0

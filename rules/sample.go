@@ -53,7 +53,7 @@ var blankFields = [blankFieldCount]struct {
 }
 
 // trySample evaluates all rules on a fixed sample of ordinary payments, in which nobody is
-// blacklisted.
+// listed.
 func (v *review) trySample() {
 	generator := newPaymentGenerator(v.program.set.UTCOffset)
 	n := min(samplePayments, max(minSamplePayments, maxSampleRuns/max(1, len(v.rules))))
@@ -142,7 +142,7 @@ func (v *review) reportStopRate(r *reviewedRule) {
 	}
 }
 
-// suggest returns a hint on correcting the rule. If the rule reads a value about blacklisting, such
+// suggest returns a hint on correcting the rule. If the rule reads a value about listings, such
 // as payee.level, the hint says what that value is for a subject that is not listed.
 func (r *reviewedRule) suggest() string {
 	for _, f := range r.reads {

@@ -16,7 +16,7 @@ func (p *Program) RulesWithUncollectedFacts(earlier *NeededFacts) (list []*Rule)
 }
 
 func (r *compiled) readsUncollectedFacts(earlier *NeededFacts) bool {
-	// Signs are indications that the payer's card is stolen.
+	// StolenCardSigns are indications that the payer's card is stolen.
 	return r.velocity != 0 && !earlier.includes(r.velocity, r.windows) || r.products && !earlier.Products || r.stolenCardSigns && !earlier.StolenCardSigns
 }
 

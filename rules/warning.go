@@ -23,7 +23,7 @@ func (w Warning) String() string { return fmt.Sprintf("rule %q: %s", w.Rule, w.T
 
 // Warnings returns warnings in the order of the rules. It looks for rules that
 //
-//   - stop many payments in which nobody is blacklisted
+//   - stop many payments in which nobody is listed
 //   - can never be true
 //   - are redundant, because another rule always gives the same or stricter advice
 //   - compare a field with an impossible value, or an amount in fen (1/100 yuan) with one in yuan
@@ -152,9 +152,9 @@ func (v *review) makesRedundant(other, r *reviewedRule) bool {
 // canAdviseAsMuch reports whether the cap on the advice of the rule other is at least as high as
 // the cap on the advice of r.
 //
-// A rule's advice is capped by the blacklist entries of the subjects that it tests; see
+// A rule's advice is capped by the listings of the subjects that it tests; see
 // [Program.Decide]. listingGroups holds one group of such subjects per condition. A larger group
-// has more entries, so its cap cannot be lower. Therefore each group in other.listingGroups must
+// has more listings, so its cap cannot be lower. Therefore each group in other.listingGroups must
 // include a group in r.listingGroups.
 func canAdviseAsMuch(other, r *reviewedRule) bool {
 	for _, otherGroup := range other.listingGroups {

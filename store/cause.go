@@ -22,8 +22,8 @@ func (r *Reader) ChangeReason(version uint64, l *risk.Listing) (text string, err
 	return text, err
 }
 
-// verifyCauses verifies that the text of each change reason (a [risk.StoredText]) matches its recorded
-// hash.
+// verifyCauses verifies that each [risk.StoredText] (a change reason or the text of a complaint)
+// matches its recorded hash.
 func verifyCauses(txn *badger.Txn) error {
 	return walk(txn, []byte{risk.TableStoredTexts}, func(item *badger.Item) error {
 		return item.Value(func(raw []byte) error {

@@ -14,7 +14,7 @@ import (
 )
 
 // An institution can have many listings (blacklist entries) about one subject, because it may
-// report the subject once for each combination of blacklist and risk code. Ended listings also stay
+// report the subject once for each combination of list and risk code. Ended listings also stay
 // in the state for half a year. A payment check uses at most risk.MaxListingsPerReporter listings
 // per reporting institution. It prefers listings that are in force, and among these the most
 // serious.

@@ -27,7 +27,7 @@ func newEarlyScan(state *meta) *earlyScan {
 	return &earlyScan{scan: listingScan{keyed: lthash.NewKeyedHasher()}, state: state}
 }
 
-// addLink records a link. It skips a malformed one, so that isComplete returns false.
+// addLink records a link. It skips a malformed one.
 func (e *earlyScan) addLink(key, value []byte) {
 	if len(value) == risk.ItemIDBytes {
 		target := risk.ReadItemID(value)

@@ -12,8 +12,8 @@ import (
 )
 
 // openWithManyListings opens a store with enough ordinary listings for an early scan, one revised
-// listing (subject 2) and one with a long body (subject 0). It returns the ledger entry that
-// created the ordinary ones.
+// listing (subject 2) and one with a long body (subject 0). It returns the last ledger entry that
+// created ordinary ones.
 func openWithManyListings(t *testing.T) (source *Store, log *testLog, entry uint64) {
 	t.Helper()
 	log = newTestLog()

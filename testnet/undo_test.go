@@ -23,7 +23,7 @@ func TestRetractImportBeforeUndoProtocol(t *testing.T) {
 	if earlierImport.Size != wrongImport.From || plan.NewListings.Total() != 2 || plan.Changes() != 2 {
 		t.Fatalf("got plan %+v, want 2 new listings", plan)
 	}
-	undo := client.UndoRun{Sender: author} // To is the author that sends the undo commands
+	undo := client.UndoRun{Sender: author} // Sender is the author that sends the undo commands
 	_, err = undo.Undo(n.ctx, plan, false)
 	if err == nil || !strings.Contains(err.Error(), "raise the protocol first") {
 		t.Errorf("undo under protocol %d: got %v, want an error that asks to raise the protocol", client.UndoProtocol-1, err)

@@ -18,7 +18,7 @@ import (
 // a value that is already in normal form.
 
 // respellings contains the function that unifies the spelling of each kind. The first four kinds
-// have only one spelling, so they are merely validated.
+// need no respelling, so they are merely validated.
 var respellings = [risk.Kinds]func(raw string) (string, error){
 	risk.KindMerchant:    refuseQuotationMarks,
 	risk.KindTerminal:    refuseQuotationMarks,

@@ -64,7 +64,7 @@ func TestWalletsListedByFirstReleaseAreFound(t *testing.T) {
 				t.Fatalf("the first release computed %q from %q, %v", legacyForm.Value, listed, err)
 			}
 			for _, raw := range checkedSpellings {
-				got, err := ring.AppendLookups(nil, risk.KindWallet, raw, token.ScopesInUse{}) // Ask returns the tokens to look up
+				got, err := ring.AppendLookups(nil, risk.KindWallet, raw, token.ScopesInUse{}) // AppendLookups returns the tokens to look up
 				if err != nil || !slices.Contains(got, risk.TokenLookup{Kind: risk.KindWallet, Epoch: 1, Token: hasher.Token(risk.KindWallet, listed)}) {
 					t.Errorf("%q does not find %q (%v)", raw, listed, err)
 				}
@@ -84,7 +84,7 @@ func TestDirectoryDefinesWalletOperators(t *testing.T) {
 		{"48060002:0812345678", "my-new-pay:0812345678", "My New Pay:0812345678"},
 		{"sol:GiXWF1nR5F3rcEJGmGZRAfFNn76TaT8c6WHB8t8TRYSi", "solana:GiXWF1nR5F3rcEJGmGZRAfFNn76TaT8c6WHB8t8TRYSi"},
 	} {
-		want, err := ring.TokenForListing(risk.KindWallet, spellings[0]) // List returns the token for a new listing
+		want, err := ring.TokenForListing(risk.KindWallet, spellings[0]) // TokenForListing returns the token for a new listing
 		if err != nil {
 			t.Fatal(err)
 		}

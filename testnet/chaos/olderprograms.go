@@ -74,7 +74,7 @@ func startOlderProgram(ctx context.Context, r *rig) error {
 	}
 	for deadline := time.Now().Add(r.randomDuration(5*time.Second, 15*time.Second)); time.Now().Before(deadline) && wait(ctx, 50*time.Millisecond); {
 		if status, err := r.nodeStatus(ctx, name); err == nil && status.Ready {
-			// Honest is the invariant that a node's answers are truthful about the state of its data.
+			// AnswersShowAge is the invariant that a node's answers are truthful about the state of its data.
 			r.witness.Violate(AnswersShowAge, name, "the program of %s is ready on data of protocol %d", release, protocol)
 			break
 		}
