@@ -10,7 +10,7 @@ import (
 // already be open, because the two share a signing key and a clock.
 func (f *features) openEscrows(merchants *escrows.Network, ready func() error) (err error) {
 	holds := f.partners
-	// holds.HasLeft returns an error if the institution has left the network.
+	// holds.MembershipError returns an error if the institution has left the network.
 	f.escrows, err = escrows.Open(holds.Env, f.shared, escrows.Dependencies{Merchants: merchants, Inbox: f.inbox.Box, Holds: holds, Signer: holds.Signer, Ready: ready,
 		IsLive: func() bool { return holds.IsLive() && holds.MembershipError() == nil },
 		LedgerName: func() (string, error) {

@@ -41,7 +41,7 @@ import (
 
 // Each time a node starts with empty data, it begins a new, numbered incarnation. At startup, a
 // node calls Witness on its peers to learn what they last saw of it. In the response, Size is the
-// size of the peer's ledger. Ready means that the peer's leader has a majority.
+// size of the peer's ledger. Ready means that the peer is ready and its leader has a majority.
 
 func TestDataIsUntrustedIfAPeerHasSeenNewerData(t *testing.T) {
 	node := testIncarnation(2).Node

@@ -12,8 +12,8 @@ import (
 const (
 	// minLagToPause is the follower lag at which the leader delays imports.
 	minLagToPause = 400 * time.Millisecond
-	// maxImportDelay limits the delay of one command. An import adds blacklist entries, called
-	// reports. It sends eight commands of 512 reports at a time, so even a follower that lies about
+	// maxImportDelay limits the delay of one command. An import adds many listings at
+	// once. It sends eight commands of 512 reports at a time, so even a follower that lies about
 	// its lag cannot slow an import below 4,000 reports a second.
 	maxImportDelay = time.Second
 	// minImportReports is the minimum number of reports for a command to count as part of an import.

@@ -152,7 +152,7 @@ func (e *encoder) writeAnswer(answer *apiv1.CheckResponse) {
 }
 
 // writeFacts writes the facts that the rules saw about a payment's subjects. name is the role or
-// kind of those subjects. It writes nothing if they are not blacklisted and their payment counters
+// kind of those subjects. It writes nothing if they are not listed and their payment counters
 // (facts.Moves) are all zero.
 func (e *encoder) writeFacts(name string, facts *rules.SubjectFacts) {
 	if !facts.Listed && facts.Moves == (rules.Velocity{}) {
@@ -189,7 +189,7 @@ func (e *encoder) writeFacts(name string, facts *rules.SubjectFacts) {
 	e.writeNumber(21, uint64(counters.Mean))
 	e.writeNumber(22, uint64(counters.Spread))
 	e.writeNumber(23, uint64(counters.Excess))
-	e.writeNumber(24, uint64(counters.StolenCardSigns)) // recent days with evidence of a stolen card
+	e.writeNumber(24, uint64(counters.StolenCardSigns)) // recent payments that suggest a stolen card
 	e.endMessage(start)
 }
 

@@ -14,7 +14,7 @@ import (
 )
 
 // Recorder assigns ids to answers and writes the answers to the logs. Storing "allow" answers is
-// rate limited. All other answers are always stored. Each goroutine that answers checks needs its
+// rate limited. Other answers have no such limit. Each goroutine that answers checks needs its
 // own [RequestState].
 type Recorder struct {
 	node           NodeIDPrefix // the bytes of an id that identify this node

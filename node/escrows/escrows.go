@@ -21,7 +21,7 @@ import (
 )
 
 // s.book holds the state of all escrows and their orders in memory. Each change of an escrow is
-// stored as an event. The Words field of a request or event is free text from a person. It holds
+// stored as an event. The Words field of an event is free text from a person. It holds
 // the contract clause when an escrow starts, and the reason for a later decision.
 
 // StartEscrow starts an escrow for one of the institution's merchants, if the merchant's blacklist
@@ -56,7 +56,7 @@ func (s *Service) StartEscrow(ctx context.Context, req *apiv1.StartEscrowRequest
 			return nil, wire.Refuse(codes.ResourceExhausted, bilingual.Errorf("已保存 %d 项资金监管，已达上限；已结束的记录将在 %d 天后删除",
 				"merchant: %d escrows are stored, which is the limit; an ended one is deleted after %d days", maxEscrows, int(escrow.Retention.Hours()/24)))
 		}
-		// listings.Code returns the risk type of the most severe listing.
+		// WorstRiskCode returns the risk type of the most severe listing that can justify an escrow.
 		event.Escrow, event.What, event.Words, event.Code, event.LedgerSize = s.newID(event.Tokens, existing), escrow.Start, clause, listings.WorstRiskCode(), size
 		return []*escrow.Event{event}, nil
 	})

@@ -31,7 +31,7 @@ const day = 24 * time.Hour
 // fake implementation of Merchants and Holds.
 //
 // An escrow is the acquirer's own decision to pay the merchant only after delivery. It needs
-// blacklist entries (listings) from two reporters. A hold is another institution's request not to
+// blacklist entries (listings) from two sources or an authority. A hold is another institution's request not to
 // pay out one order.
 type testNode struct {
 	*Service

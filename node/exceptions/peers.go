@@ -37,7 +37,7 @@ const (
 )
 
 // checksumCache caches the bucket checksums of a set. Checksums omit changes that are past their
-// retention time, so the cache is valid only until the next change expires.
+// retention time, so the cache is valid only until the next change reaches that time.
 type checksumCache struct {
 	set        *check.Exceptions
 	validUntil int64

@@ -139,8 +139,8 @@ func (index *alertIndex) add(alerts []store.Alert) {
 // hasEarlierAlert reports whether any of the listings raised an earlier alert for the same payment.
 func (index *alertIndex) hasEarlierAlert(a *store.Alert, listings []string) bool {
 	return slices.ContainsFunc(listings, func(listing string) bool {
-		// An Escalated alert says that a listing has become stricter, so it is never about a new
-		// payment.
+		// An Escalated alert says that a listing has become stricter, so it may repeat an earlier
+		// alert about the same payment.
 		if listing == a.Listing.String() && a.What != store.Escalated && a.Transaction == "" {
 			return false // without an id, this could be a different payment
 		}

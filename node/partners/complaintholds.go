@@ -15,8 +15,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A hold stops the payout for a purchase order. A complaint is a merchant's objection to being
-// blacklisted.
+// A hold stops the payout for a purchase order. A complaint is a listed subject's objection to its
+// listing.
 
 // Complaints reads complaints from the replicated state. The store implements it.
 type Complaints interface {
@@ -43,7 +43,7 @@ type complaintHolds struct {
 }
 
 // hasRecentlyEndedListing reports whether c ended the listing that it disputed, no more than
-// complaintWindow ago. For a closed complaint, c.Since returns the time at which it closed.
+// complaintWindow ago. For a closed complaint, c.StateSince returns when it closed.
 func hasRecentlyEndedListing(c *risk.Complaint, now int64) bool {
 	return c != nil && slices.Contains([]risk.ComplaintState{risk.Conceded, risk.Overturned, risk.Lapsed}, c.State) && now-c.StateSince() < complaintWindow.Milliseconds()
 }
