@@ -79,7 +79,7 @@ func (m *monthCounter) countChecks(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// The coverage says which payments the node has examined. LeftOut counts the skipped ones, and
+	// The coverage says which payments the node has examined. LeftOut counts unstored answers, and
 	// Cut says why the node stopped early. Least marks a count as a lower bound.
 	coverage := hits.GetReach()
 	n := int64(coverage.GetPayments().GetPayments() + coverage.GetLeftOut())

@@ -137,7 +137,7 @@ func isListed(t *testing.T, listings map[risk.Token]*apiv1.Listing, keys *token.
 	if err != nil {
 		return false
 	}
-	// As in a real check, dummy values such as NULL are replaced by a standard dummy value.
+	// As in a real check, values such as masked numbers are replaced by a standard placeholder.
 	for _, lookup := range keys.AppendSubjectLookups(nil, token.SubjectForLookup(s), token.ScopesInUse{}) {
 		if listings[lookup.Token] != nil {
 			return true

@@ -16,7 +16,7 @@ import (
 // UndoRun executes an [UndoPlan]. After an interruption, run it again with a fresh plan for the
 // same range.
 type UndoRun struct {
-	// Sender signs and sends the commands. Sender undo another institution's changes, it must sign with as
+	// Sender signs and sends the commands. To undo another institution's changes, it must sign with as
 	// many of the hub's keys as the threshold requires.
 	Sender Sender
 	// InFlight limits concurrent commands. Zero means 8.
@@ -64,7 +64,7 @@ func (r *UndoResult) Done() int {
 	return n
 }
 
-// Undo reverts the changes in a plan. Only the network operator may set isAbuse. Each report then
+// Undo reverts the changes in a plan. Only the hub may set isAbuse. Each report then
 // counts as a false report in the reporter's record.
 func (u *UndoRun) Undo(ctx context.Context, p *UndoPlan, isAbuse bool) (UndoResult, error) {
 	send := func(ctx context.Context, ids []risk.ListingID) (*apiv1.Receipt, error) {

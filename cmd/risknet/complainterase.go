@@ -53,7 +53,7 @@ func (o *complaintEraseOptions) run(cmd *cobra.Command) error {
 		return err
 	}
 	return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
-		// ReportersOf fails on an unknown listing, so that a typo erases nothing.
+		// LookupReporters fails on an unknown listing, so that a typo erases nothing.
 		if len(records.Listings) > 1 {
 			if _, err := c.LookupReporters(cmd.Context(), records.Listings...); err != nil && !errors.Is(err, errors.ErrUnsupported) {
 				return err
@@ -123,7 +123,7 @@ func sendErasures(cmd *cobra.Command, signer *client.Author, records risk.Erase)
 		batch := &risk.Erase{Listings: records.Listings[:min(len(records.Listings), risk.MaxErased)], Complaints: records.Complaints[:min(len(records.Complaints), risk.MaxErased)]}
 		records.Listings, records.Complaints = records.Listings[len(batch.Listings):], records.Complaints[len(batch.Complaints):]
 		receipt, err := signer.Do(cmd.Context(), batch, nil, nil)
-		// With --draft, Do saves the command for a second signer, and returns a DraftedError.
+		// With --draft, Do saves the command for a second signer, and returns an AddedToDraftError.
 		if _, ok := errors.AsType[*client.AddedToDraftError](err); ok {
 			draftedErr = err // the last one holds all saved commands
 			continue

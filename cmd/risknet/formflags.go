@@ -9,7 +9,7 @@ import (
 	"github.com/risknet/risknet/fields"
 )
 
-// addFormFlags adds a flag for each field of a form that has a usage text in its Flag field. If
+// addFormFlags adds a flag for each field of a form that has a usage text in its FlagUsage field. If
 // names are given, it adds only those flags.
 func addFormFlags[M any](cmd *cobra.Command, form fields.Form[M], names ...string) {
 	for _, f := range form {

@@ -57,7 +57,7 @@ type inboxJSON struct {
 	Since           string   `json:"since,omitempty"`
 	Share           uint32   `json:"share,omitempty"` // hundredths of a percent
 	UsualShare      uint32   `json:"usual_share,omitempty"`
-	Tenths          uint32   `json:"tenths,omitempty"` // share of the stopped payments due to Reason
+	Tenths          uint32   `json:"tenths,omitempty"` // how many of ten stopped payments are due to Reason
 	Undo            string   `json:"undo,omitempty"`   // command line that undoes the listings
 	UndoneBy        string   `json:"undone_by,omitempty"`
 	Action          string   `json:"action,omitempty"` // this institution's action on the listing
