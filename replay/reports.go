@@ -20,7 +20,7 @@ type loss struct {
 // reportFunc reports a fraud when its institution learns of it.
 type reportFunc func(n *network, m *member, l loss) error
 
-// reportPlainly returns a reporter for the policies with a plain list. A report is in force for the given time, and another
+// reportPlainly returns a reportFunc for the policies with a plain list. A report is in force for the given time, and another
 // report of the same terminal extends it.
 func reportPlainly(life int64) reportFunc {
 	return func(n *network, m *member, l loss) error {
@@ -106,7 +106,7 @@ func (d *reportingDesk) recordSuspicion(n *network, m *member, p *Payment) error
 	return nil
 }
 
-// reportFraud is a [reporter].
+// reportFraud is a [reportFunc].
 func (d *reportingDesk) reportFraud(n *network, m *member, l loss) error {
 	place := reportedPlace{m.reporter, l.Terminal}
 	d.frauds[place] = append(d.frauds[place], l)

@@ -85,7 +85,7 @@ func ParseRole(name string) (Role, error) {
 // CaseRole is the role of a listed subject in the reported case.
 type CaseRole uint8
 
-// The parts of a listed subject.
+// The roles of a listed subject.
 const (
 	CaseRoleSuspect CaseRole = 1 + iota
 	CaseRoleVictim           // the listing protects the subject, who is warned and not refused

@@ -1,6 +1,6 @@
 package risk
 
-// A listing is an entry in the shared blacklist. A command that ends, suspends or resumes listings
+// A listing is an entry in a shared [List]. A command that ends, suspends or resumes listings
 // includes a free-text reason, called the cause. One cause is stored per command, taken from the
 // first accepted item that has a reason. All listings changed by the command refer to that cause.
 //

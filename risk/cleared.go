@@ -2,7 +2,7 @@ package risk
 
 import "time"
 
-// From protocol 6 on, a listing (a blacklist entry) is cleared if it is lifted as a false report or
+// From protocol 6 on, a listing is cleared if it is lifted as a false report or
 // ended by a complaint. Clearing has two phases. First the listing's text is destroyed. The text is
 // everything in the body except the token, which is the hashed identifier. After [ClearedTokenRetentionDays], the
 // token is destroyed too.

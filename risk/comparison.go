@@ -1,7 +1,7 @@
 package risk
 
-// Comparison is a query that finds out which reports merely repeat an existing blacklist entry (a
-// listing). The reporter can then send a much smaller [Extend] command instead of those reports. A
+// Comparison is a query that finds out which reports merely repeat an existing listing.
+// The reporter can then send a much smaller [Extend] command instead of those reports. A
 // Comparison is not replicated: a single node answers it from local state. Its byte layout is:
 //
 //	reporter 16 | u16 n { item | u32 length | data of the body }

@@ -2,7 +2,7 @@ package risk
 
 import "slices"
 
-// A complaint is an objection to a listing (a blacklist entry) and to the other listings from the
+// A complaint is an objection to a listing and to the other listings from the
 // same report. The institution that opens it is the filer. The listing's reporter must answer. If
 // the reporter insists on the listing, the network's operator (the hub) decides. The hub also
 // decides if the reporter is no longer live, for example because it is suspended.

@@ -4,7 +4,7 @@ import "cmp"
 
 // If a merchant is reported for putting customers' prepayments at risk, its settlement is delayed
 // for [MaxUnconfirmedDelayMillis]. The reporter must not be able to restart this delay by reporting again. A
-// new report overwrites the dates of the blacklist entry (the listing), so the delay cannot be
+// new report overwrites the dates of the listing, so the delay cannot be
 // computed from them.
 //
 // Instead, from protocol 8 on, a listing stores the start of its delay in [Listing.DelayFrom]. The

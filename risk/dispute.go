@@ -1,6 +1,6 @@
 package risk
 
-// Dispute holds the effect of complaints on a listing (a blacklist entry). It is stored in the
+// Dispute holds the effect of complaints on a listing. It is stored in the
 // listing's record, so a payment check needs no extra read. All listings of a [Case] have the same
 // Dispute. Times are in Unix milliseconds. From the time Late on, the listing advises at most
 // step_up. The byte layout is:
@@ -8,7 +8,7 @@ package risk
 //	complaint 16 | i64 late | i64 ends | i64 expiry | u8 at_most | u8 flags (1 victim, 2 freed)
 type Dispute struct {
 	Complaint ID    // the newest complaint; zero if there was none
-	Late      int64 // the deadline for an answer; zero if no complaint is open
+	Late      int64 // when the advice becomes milder; zero if no complaint is open
 	Ends      int64 // when the listing ends if the reporter does not answer, or zero
 	Expiry    int64 // the expiry that the reporter set; zero if Ends is zero
 

@@ -2,7 +2,7 @@ package risk
 
 import "slices"
 
-// [Undo] lets a reporter restore the listings (blacklist entries) that it changed by mistake. To
+// [Undo] lets a reporter restore the listings that it changed by mistake. To
 // support this, a command that revises, renews or withdraws its author's listings saves the earlier
 // version of each. A change of the dates alone saves no version, because nightly imports make that
 // change to most listings.

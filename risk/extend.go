@@ -1,6 +1,6 @@
 package risk
 
-// Extend is a command that sets new dates on the author's listings (blacklist entries) and leaves
+// Extend is a command that sets new dates on the author's listings and leaves
 // their content unchanged. It has the same effect as publishing the listings again, but takes only
 // about one bit of the ledger per listing. The author finds the unchanged listings with a
 // [Comparison]. The byte layout is:

@@ -5,7 +5,7 @@ import (
 	"strconv"
 )
 
-// An institution that encounters a listing (a blacklist entry) can investigate and report its
+// An institution that encounters a listing can investigate and report its
 // finding. Other institutions see only anonymous counts of the findings. The counts show the
 // listing's reporter whether it was right, and show the network's operator which listings to
 // review.

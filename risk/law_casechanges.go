@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// A listing is a blacklist entry, and a case is the group of listings created by one report. If a
-// command changes one listing of a case, the other listings change in the same way. A listing can
+// A case is the group of listings created by one report. If a command lifts, suspends, resumes,
+// extends or revises one of them, the other listings change in the same way. A listing can
 // end without the rest of its case in only two ways: through [stateMachine.leaveCase], or because a
 // newer report omits its identifier (see law_cases.go).
 //

@@ -3,11 +3,11 @@ package risk
 import "slices"
 
 // A report can contain several identifiers, such as a merchant and its owner's phone. Their
-// listings (blacklist entries) form a case. Each identifier is an item of the command: the first is
+// listings form a case. Each identifier is an item of the command: the first is
 // an [ItemPublish], and the rest are [ItemAddIdentifier]. The items are accepted or refused
 // together, and count as one report.
 //
-// A report continues an existing case if its identifiers are a subset or a superset of the case's.
+// A report continues a current case if its identifiers are a subset or a superset of the case's.
 // Then:
 //
 //   - New identifiers join the case, even if they were listed separately before.

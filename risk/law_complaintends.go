@@ -1,11 +1,11 @@
 package risk
 
-// This file closes a complaint if the disputed listing (a blacklist entry) ends before the
-// complaint is decided. That happens if the listing is removed or expires, or if its reporter does
+// This file closes a complaint if the disputed listing ends before the
+// complaint is decided. That happens if the listing is lifted, is undone or expires, or if its reporter does
 // not answer in time.
 
-// closeListingComplaint closes the open complaint about a listing that is being undone or lifted
-// (removed), and returns the updated listing. An undo, or a lift by the listing's reporter, counts
+// closeListingComplaint closes the open complaint about a listing that is being undone or lifted,
+// and returns the updated listing. An undo, or a lift by the listing's reporter, counts
 // as conceding the complaint.
 func (s *stateMachine) closeListingComplaint(l *Listing, raw []byte, reason LiftReason) (*Listing, []byte, error) {
 	if !l.Disputed() {

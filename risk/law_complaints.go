@@ -29,7 +29,7 @@ var complaintTransitions = map[ComplaintAct]struct {
 	Overturn:       {byHub, []ComplaintState{Confirmed, Referred}, Overturned},
 }
 
-// complaintPenalty returns the number of false reports that are charged to the reporter when a
+// complaintPenalty returns the number of errors (penalty points) charged to the reporter when a
 // complaint ends in the given state. Conceding in time costs less than ignoring a complaint or
 // being overturned. The penalty is one lower if the ground is [NoLongerApplies], which means that the report
 // was true but the subject has since fixed the problem.
@@ -184,7 +184,7 @@ func (s *stateMachine) canAnswer(reporter ID) (bool, error) {
 // enterState computes the deadlines for the complaint's new state. It saves the complaint, the
 // listing, and the listing's case, which is the group of listings from the same report.
 //
-// A complaint has three times. By is the deadline for the next answer. Ends is when the listing
+// It sets three times. By is the deadline for the next answer. Ends is when the listing
 // ends if the reporter does not answer. Next is when sweepComplaints looks at the complaint again.
 func (s *stateMachine) enterState(c *Complaint, complaintRaw []byte, l *Listing, raw []byte) error {
 	holidays, err := LoadHolidays(s)

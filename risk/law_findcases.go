@@ -2,7 +2,7 @@ package risk
 
 import "slices"
 
-// parallelFinder is a [State] that can find all listings (blacklist entries) under a key. A
+// parallelFinder is a [State] that can find all listings under a key. A
 // reporter can list one subject several times, for different cases or sources. [State.Find] returns
 // only the primary listing. The others are called parallel listings. This is a separate interface
 // so that older implementations of State still compile.

@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// A link is a listing (a blacklist entry) that follows another listing, its source; see link.go.
+// A link is a listing that follows another listing, its source; see link.go.
 // The source lists a company by its registration number, which is called a credit code.
 //
 // Many commands can change a source. To avoid handling links in each of them, [stateMachine.Put]

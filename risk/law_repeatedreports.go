@@ -1,12 +1,12 @@
 package risk
 
-// From this protocol version on, a listing (a blacklist entry) that was removed as a false report
+// From this protocol version on, a listing that was lifted as a false report
 // can be reported again only with new evidence. Otherwise the next import of the same faulty list
 // would bring it back.
 
 const firstProtocolNeedingNewEvidence = 3
 
-// refuseWithoutNewEvidence refuses a report that repeats l, if l was removed as a false report or
+// refuseWithoutNewEvidence refuses a report that repeats l, if l was lifted as a false report or
 // ended by a complaint. The report is accepted if the body of l or of the report is missing, so
 // that they cannot be compared.
 //

@@ -1,8 +1,8 @@
 package risk
 
 // A merchant that moves to another acquirer gets a new merchant number, but keeps its credit code
-// (its company registration number). If the credit code is blacklisted, a link extends that
-// blacklist entry (listing) to the new number. The listing of the credit code is the link's source.
+// (its company registration number). If the credit code is listed, a link extends that listing
+// to the new number. The listing of the credit code is the link's source.
 // A link is itself a listing, and its [Origin] refers to the source.
 //
 // Only the network's operator, the hub, reports links. Acquirers report under pseudonyms, and a

@@ -1,6 +1,6 @@
 package risk
 
-// Mark is a hash of three parts of a blacklist entry (a listing): its hashed identifier (the
+// Mark is a hash of three parts of a listing: its hashed identifier (the
 // token), its reporter and its source. The mark stays in the ledger after the listing's content is
 // destroyed; see cleared.go. Anybody who knows a token can compute its mark, and so find out
 // whether the listing was about that token.

@@ -11,7 +11,7 @@ const stopOlderProgramsCode = "programs older than protocol 3 stop"
 //
 // Programs that support only protocol versions 1 and 2 do not know the directory, so they refuse
 // any state, snapshot or backup that contains it. That keeps them from checking payments against
-// blacklist entries that they cannot read.
+// listings that they cannot read.
 func StopOlderPrograms() *SetInstitutionCodes {
 	names := []InstitutionName{{Name: stopOlderProgramsCode}}
 	return &SetInstitutionCodes{Change: InstitutionCodes{Version: 1, List: []InstitutionCodeEntry{{Kinds: 1 << KindMerchant, Names: names}, {Names: names}}}}

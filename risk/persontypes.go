@@ -20,7 +20,7 @@ const ProtocolOfPersonTypes = 8
 // has no code 1016.
 func PersonRiskTypes() []CodeName { return slices.Clone(personTypes) }
 
-// IsVictimType reports whether a risk code describes a victim. A listing (a blacklist entry) with
+// IsVictimType reports whether a risk code describes a victim. A listing with
 // such a code must mark its subject as a victim, whose payments are never refused because of it.
 func IsVictimType(code uint16) bool { return slices.Contains(victimTypes, code) }
 

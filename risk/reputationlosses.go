@@ -15,7 +15,7 @@ const (
 	// could build up a reputation with invented subjects, who never complain.
 	GoodReportsPerConfirmation = 20
 
-	// UndoProbationDays is the number of days after an undo in which a second undo costs more. Each
+	// UndoProbationDays is the number of days after an undone import in which another costs more. Each
 	// report of the second import then counts as an error.
 	UndoProbationDays = 90
 
@@ -36,7 +36,7 @@ const (
 	// The first lost complaint of a year costs at most maxErrorsForFirstLoss, so that a new
 	// institution's reports still weigh enough to affect payments. The first two lost complaints
 	// together cost at least minErrorsForTwoLosses. With that many errors, a new institution's
-	// reports no longer affect payments.
+	// reports no longer affect payments on their own.
 	maxErrorsForFirstLoss, minErrorsForTwoLosses = 2, 5
 
 	yearMillis         = 365 * dayMillis
@@ -59,8 +59,8 @@ func (c *LostComplaints) appendTo(dst []byte) []byte {
 func (c *LostComplaints) read(r *reader) { c.Since, c.Count, c.Errors = r.i64(), r.u32(), r.u64() }
 
 // TakenBackImport describes the last import whose reports were retracted. [Reputation] has one for
-// imports that were undone, and one for reports that were removed as false. They are separate
-// because institutions remove single reports all year, and that must not make an undo cost more
+// imports that were undone, and one for reports that were lifted as false. They are separate
+// because institutions lift single reports all year, and that must not make an undo cost more
 // errors.
 type TakenBackImport struct {
 	ReportedAt          int64  // when the first retracted report was made
@@ -159,7 +159,7 @@ type LossReason uint8
 // The reasons.
 const (
 	LostByComplaint  LossReason = 1 // the reporter lost a complaint
-	LostByError      LossReason = 2 // a report was removed as false
+	LostByError      LossReason = 2 // a report was lifted as false
 	LostByUndo       LossReason = 3 // reports were undone
 	LostBySecondUndo LossReason = 4 // a second import was undone within [UndoProbationDays]
 	LostByAbuse      LossReason = 5 // the network's operator flagged an import as abuse

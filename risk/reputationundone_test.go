@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// undoScenarios lists scenarios and the number of false reports (Reputation.Errors) that each
-// should be counted as. Every import has 30 reports.
+// undoScenarios lists scenarios and the number of errors (penalty points) that each
+// should cost. Every import has 30 reports.
 var undoScenarios = []struct {
 	name       string
 	steps      []undoStep

@@ -2,8 +2,8 @@ package risk
 
 import "math"
 
-// A shop where stolen cards were used is often safe again long before its blacklist entries
-// (listings) expire. Until then, its customers would have to pass extra authentication for every
+// A shop where stolen cards were used is often safe again long before its listings
+// expire. Until then, its customers would have to pass extra authentication for every
 // payment. Other institutions can therefore report that payments there are legitimate again; see
 // [FoundClean]. Once enough institutions agree, the listing is "at rest": payments are only
 // observed, not stopped. Any later change to the listing, such as a report of new fraud, resets the

@@ -7,7 +7,7 @@ import "time"
 const FirstProtocolWithSettlement = 8
 
 // MaxUnconfirmedDelayMillis is the length of the initial delay of a settlement. The delay lasts longer only
-// if an independent source confirms the report about the payee.
+// if an independent source confirms the report about the payee, or if an authority is its source.
 const MaxUnconfirmedDelayMillis = int64(72 * time.Hour / time.Millisecond)
 
 // The warning shown to a payer if the merchant is reported as likely to keep prepaid money without
@@ -29,7 +29,7 @@ func IsOnPayeesSide(kind Kind, role Role) bool {
 	return role == RolePayee || role == RoleOther && payeeKinds>>kind&1 == 1
 }
 
-// Prepayments is the combined effect of a payee's blacklist entries (listings) that warn of a risk
+// Prepayments is the combined effect of a payee's listings that warn of a risk
 // to prepaid money; see [EndangersPrepayments].
 type Prepayments struct {
 	WarnsPayer bool

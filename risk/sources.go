@@ -1,9 +1,9 @@
 package risk
 
-// A reporter can blacklist the same subject from several sources, such as the lists of two
-// authorities and its own investigation. From protocol 3 on, each source gets a separate entry (a
-// listing), and a report updates, or "continues", only a listing from the same source. So the
-// subject stays blacklisted if one authority drops it.
+// A reporter can list the same subject from several sources, such as the lists of two
+// authorities and its own investigation. From protocol 3 on, each source gets a separate listing,
+// and a report updates, or "continues", only a listing from the same source. So the
+// subject stays listed if one authority drops it.
 //
 // [State.Find] returns the subject's primary listing. The others are called parallel listings; see
 // [ListingKey.Beside].
@@ -30,7 +30,7 @@ func (s *stateMachine) canAdopt(l *Listing, item *Item) bool {
 // returns the report's outcome instead, which is normally [Created] or [CreatedAdditional].
 //
 // If the subject already has too many listings, no listing is created. The outcome is then
-// [TooManyListings], which means that the report shares an existing listing with another source. A report
+// [TooManyListings], and its target is the primary listing. A report
 // from an authority is refused instead, so that the reporter does not assume it was recorded.
 func (s *stateMachine) findListingToContinue(key ListingKey, item *Item, body Body) (*storedListing, Outcome, error) {
 	id, isIndexed, err := s.Find(key)

@@ -72,7 +72,7 @@ func (r *RawResponse) addPlain(m *apiv1.CheckResponse) {
 type smallResponse struct {
 	buffers [1]mem.Buffer
 	buffer  mem.SliceBuffer
-	data    [136]byte // enough for one plain answer
+	data    [136]byte // enough for a typical plain answer
 }
 
 // copyData returns a copy of the data, because the transport may hold on to it after r is reused.
