@@ -216,7 +216,7 @@ func (pc *pageContext) newHitsView(r *apiv1.HitsResult) *hitsView {
 	suppressedCount := uint32(0)
 	for _, rule := range r.Rules {
 		// A rule is either live or in shadow mode, where it has no effect. Show a row for the other
-		// mode only if it has an exact count, because a suppressed count may be zero.
+		// mode only if it has a numeric count, because a suppressed count may be zero.
 		isShadow := rule.Mode == rules.Shadow.String() || strings.Contains(rule.Rule, "@") // "@" marks a staged rule
 		if !isShadow || rule.Live.GetAll().GetPayments() > 0 {
 			row := pc.newTallyRow(pc.translate("in force"), rule.Rule, rule.Live)

@@ -51,7 +51,7 @@ func formatPeriods(periods []time.Duration) (formatted []string) {
 func TestDocumentedPeriodsMatchCode(t *testing.T) {
 	retention, defaults := millis(risk.RetentionMillis), config.Default()
 	dataProtectionPeriods := []time.Duration{
-		millis(risk.MaxListingMillis), retention, // blacklist entry
+		millis(risk.MaxListingMillis), retention, // listing
 		risk.ClearedTokenRetentionDays * oneDay, retention, // a false report keeps its hashed identifier this long
 		risk.SealedTextDays * oneDay,       // text of a complaint
 		partner.Retention,                  // hold or warning

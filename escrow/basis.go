@@ -7,7 +7,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Listings holds a merchant's listings (blacklist entries), and the other data that decides whether
+// Listings holds a merchant's listings, and the other data that decides whether
 // the merchant's money may be kept in escrow.
 type Listings struct {
 	All         []*risk.ListingDetail // listings under any of the merchant's tokens, in any state

@@ -5,7 +5,7 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// Admit validates a new event for a purchase order in escrow. An order starts in the state Kept, in
+// Admit validates a new event for a purchase order in escrow. An order starts in the state Withheld, in
 // which its money is withheld from the merchant. If the event would change nothing, Admit returns
 // false and no error, because a caller that got no response will retry its call. If the event moves
 // money but has no amount, Admit sets e.Amount to the order's remaining amount.

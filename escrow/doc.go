@@ -6,7 +6,7 @@
 // nodes with the same events have the same state, regardless of arrival order. The package never
 // reads the clock.
 //
-//   - basis.go: whether a merchant's listings (blacklist entries) permit an escrow
+//   - basis.go: whether a merchant's listings permit an escrow
 //   - escrow.go: the state of an escrow, and the sums of its orders
 //   - order.go: the state of an order
 //   - changes.go: which changes of an order are allowed

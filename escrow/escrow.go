@@ -26,7 +26,7 @@ type State struct {
 	// SuspendedUntil is zero unless the escrow is suspended.
 	SuspendedUntil int64
 	// LedgerSize is the largest ledger size recorded in the events. A node with a shorter ledger
-	// must not end the escrow, because it may not have seen the listings (blacklist entries) that
+	// must not end the escrow, because it may not have seen the listings that
 	// justify it.
 	LedgerSize uint64
 	LastAt     int64 // time of the last event
@@ -125,7 +125,7 @@ func (s *State) View(orders []*Order) *apiv1.Escrow {
 }
 
 // NeedsDecision reports whether a person has to decide about the kept orders of an escrow now. That
-// is so from three days (DecideAhead) before the deadline.
+// is so from three days (DecisionReminderLead) before the deadline.
 func NeedsDecision(v *apiv1.Escrow, now int64) bool {
 	return v.State != Ended && v.KeptOrders > 0 && now >= v.DecideByMs-DecisionReminderLead.Milliseconds()
 }

@@ -20,7 +20,7 @@ type Node interface {
 	Institutions(ctx context.Context) ([]*apiv1.Institution, error)
 	Status(ctx context.Context) ([]*apiv1.StatusRow, error)
 	Policy(ctx context.Context) (*risk.Policy, error)
-	// Lives returns the maximum lifetime in days of listings (blacklist entries), by risk code, and
+	// Lives returns the maximum lifetime in days of listings, by risk code, and
 	// the default for all other codes.
 	Lives(ctx context.Context) (lives []risk.MaxLifetime, defaultDays uint32, err error)
 	InstitutionCodes(ctx context.Context) (*risk.InstitutionCodes, error)

@@ -9,7 +9,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// complaintNode finds a complaint and the listings (blacklist entries) of an identifier.
+// complaintNode finds a complaint and the listings of an identifier.
 // [client.Client] implements it.
 type complaintNode interface {
 	Complaint(ctx context.Context, id string, size uint64) (*apiv1.Complaint, error)

@@ -94,7 +94,7 @@ func VerifyNodesSupportProtocol(ctx context.Context, node Node, version uint32) 
 	return fmt.Errorf("raise: protocol %d would stop %s; upgrade and start them first, or say --anyway", version, strings.Join(stoppingNodes, ", "))
 }
 
-// lostListings counts the listings (blacklist entries) that would be lost if their epoch were
+// lostListings counts the listings that would be lost if their epoch were
 // closed. Each reporter gets its own counter, and so does the conformance test.
 type lostListings struct {
 	count      int

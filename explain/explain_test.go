@@ -133,7 +133,7 @@ func requireChinese(t *testing.T, texts ...explain.Text) {
 }
 
 func TestTrialsAndRuleChangesAreInBothLanguages(t *testing.T) {
-	// The field Few is the number of counts that were too small to disclose.
+	// The field Few is the number of counts that were withheld for privacy.
 	smallCount, largeCount := &apiv1.Count{Few: 1}, &apiv1.Count{Payments: 3930, Few: 2}
 	result := &apiv1.TrialResult{Reach: &apiv1.Reach{Payments: largeCount, Institutions: 2, Quiet: 1, LeftOut: 70, Cut: "time", OutcomesCut: true, Missing: []*apiv1.Missing{{Name: "acme", Why: "is\ndown"}}},
 		Passing: largeCount, Stopped: &apiv1.Change{All: &apiv1.Tally{All: largeCount, ConfirmedFraud: smallCount}}, Released: &apiv1.Change{All: &apiv1.Tally{All: smallCount}}}

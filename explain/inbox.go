@@ -94,7 +94,7 @@ func formatShare(share uint32) string {
 	return fmt.Sprintf("%d.%d%%", share/100, share%100/10)
 }
 
-// UndoCommandOf returns the command line that undoes the listings (blacklist entries) that an open
+// UndoCommandOf returns the command line that undoes the listings that an open
 // inbox entry refers to. It returns "" if the user may not undo any. Only the network's operator
 // may undo another institution's listings.
 func UndoCommandOf(e *apiv1.InboxEntry) string {

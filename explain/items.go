@@ -9,8 +9,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// explainItems explains each item of a command. An item adds or changes either a listing (blacklist
-// entry) or a protection, which shields an identifier from listings. bodies[i] belongs to items[i].
+// explainItems explains each item of a command. An item adds or changes either a listing
+// or a protection, which shields an identifier from listings. bodies[i] belongs to items[i].
 func (e *Explainer) explainItems(ctx context.Context, effect *Effect, items []risk.Item, bodies []risk.Body) error {
 	var protections []*apiv1.Protection
 	if slices.ContainsFunc(items, func(item risk.Item) bool { return item.Op == risk.ItemUnprotect }) {

@@ -15,7 +15,7 @@ var englishPlurals = map[risk.Kind]string{
 	risk.KindDomain: "domains", risk.KindURL: "URLs", risk.KindWallet: "wallets", risk.KindAgent: "agents",
 }
 
-// PaidSubjects describes how many of the identifiers (subjects) in a blacklist took part in
+// PaidSubjects describes how many of the identifiers (subjects) in a list took part in
 // payments, such as "240 of these 3,000 merchants were paid since yesterday 18:00". A zero kind
 // means that the kinds are mixed.
 func PaidSubjects(paid, subjects uint64, kind risk.Kind, since, now time.Time) Text {

@@ -3,7 +3,7 @@ package explain
 import apiv1 "github.com/risknet/risknet/api/v1"
 
 // Refusals describes the outcomes of a group of refused payments. All payments in a group were
-// refused by the same rule, or by listings (blacklist entries) with the same risk code. For
+// refused by the same rule, or by listings with the same risk code. For
 // privacy, an institution reports a small count only as "few". GetFew returns the number of such
 // reports. Their payments are not included in GetPayments.
 func Refusals(r *apiv1.Refusals) Text {

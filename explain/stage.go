@@ -18,8 +18,8 @@ func FormatMillionths(millionths uint32) string {
 // and the current rules allow. The figures come from a trial, which replays past payments against a
 // rule set.
 //
-// It returns false if the trial covered no payments, or if the number of stopped payments was too
-// small to be disclosed.
+// It returns false if the trial covered no payments, or if members reported the stopped payments
+// only as "few".
 func StoppedShare(result *apiv1.TrialResult) (millionths uint32, ok bool) {
 	total, stopped := result.GetReach().GetPayments().GetPayments(), result.GetStopped().GetAll().GetAll() // Reach: all payments in the trial
 	if total == 0 || stopped.GetPayments() == 0 && stopped.GetFew() > 0 {

@@ -13,8 +13,8 @@ var fractionTexts = [...]Text{
 }
 
 // explainStoppedShare explains an inbox entry about a rise in the share of stopped payments. It
-// shows the old and new share, the start time and the cause, such as new listings (blacklist
-// entries) or changed rules.
+// shows the old and new share, the start time and the cause, such as new listings or changed
+// rules.
 func explainStoppedShare(entry *apiv1.InboxEntry) []Text {
 	since := time.UnixMilli(entry.SinceMs).Format("15:04")
 	if entry.AtMs-entry.SinceMs >= 24*time.Hour.Milliseconds() {

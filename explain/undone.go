@@ -24,7 +24,7 @@ func explainUndone(entry *apiv1.InboxEntry) Text {
 		text = Textf("its reporter has undone this %[1]s as a mistake", "报送机构已将该%[1]s作为误报撤回", noun)
 	}
 	isStillListed := entry.What == "subject_listed" || entry.What == "payments_passed"
-	switch measure := Keyword(entry.Action); { // Word marks the action for translation
+	switch measure := Keyword(entry.Action); { // Keyword marks the action for translation
 	case entry.State == "done":
 		return text
 	case isStillListed && measure != "":
@@ -37,8 +37,7 @@ func explainUndone(entry *apiv1.InboxEntry) Text {
 	return Textf("%[1]s; if you applied a restriction, lift it", "%[1]s；如已采取措施，请予以解除", text)
 }
 
-// explainImport describes how many of the institution's customers were blacklisted by a single
-// import.
+// explainImport describes how many of the institution's customers were listed by a single import.
 func explainImport(e *apiv1.InboxEntry) Text {
 	kind, _ := risk.ParseKind(e.Kind) // zero if there are several kinds
 	english, chinese := englishPlurals[kind], rules.KindInChinese(kind)

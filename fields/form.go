@@ -24,7 +24,7 @@ type Input[M any] struct {
 	listfile.Field                    // field name and accepted column titles
 	EnglishLabel, ChineseLabel string // label; empty if web forms omit the field or render it specially
 	Type, Default, Example     string // for web forms; Type is "number", "date" or ""
-	FlagUsage                  string // the flag's help text; empty if there is no flag
+	FlagUsage                  string // the flag's help text; empty if the form defines no flag
 	Advice                     string // hint for a missing required field; default "fill it in"
 	Set                        func(M, string) error
 }

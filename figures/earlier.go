@@ -62,7 +62,7 @@ type Launch struct {
 	// Both are zero if the report has no earlier totals.
 	EarlierUntil   string `json:"earlier_until,omitempty"`
 	EarlierVersion int    `json:"earlier_version,omitempty"`
-	// EarlierUnreadable means "unreadable": earlier totals exist, but cannot be used.
+	// EarlierUnreadable is set if earlier totals exist, but cannot be used.
 	EarlierUnreadable bool `json:"earlier_unread,omitempty"`
 }
 

@@ -22,7 +22,7 @@ type Month struct {
 	Unread       []Remark        `json:"unread"`         // unreadable days, excluded from all totals
 	Joined       []Remark        `json:"joined"`         // institutions that are new this month
 	Uncommitted  []Remark        `json:"uncommitted"`    // days that do not match their hash in the ledger
-	Known        []RiskStatistic `json:"known"`          // counted by the network, not by institutions
+	Known        []RiskStatistic `json:"known"`          // risk statistics, counted by the nodes
 	All          []Line          `json:"all"`            // a line for each currency
 	By           []Line          `json:"by_institution"` // a line for each institution
 	Rails        []Line          `json:"rails"`

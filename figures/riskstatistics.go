@@ -9,7 +9,7 @@ type RiskStatistic struct {
 }
 
 // Values of [RiskStatistic.What]. Checked, Stopped and Frauds count payments. The others count
-// blacklist entries (listings) or complaints about them.
+// listings or complaints about them.
 const (
 	Checked        = "checked"
 	Stopped        = "stopped"

@@ -9,7 +9,7 @@ import (
 )
 
 // maxClockDifference is the maximum tolerated clock skew between nodes. A node with a wrong clock
-// could ignore a blacklist entry that appears to have expired or not to have started.
+// could ignore a listing that appears to have expired or not to have started.
 const maxClockDifference = 30 * time.Second
 
 const (

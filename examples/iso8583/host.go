@@ -74,7 +74,7 @@ func (h *host) decide(p *payment) verdict {
 		return verdict{Code: verifyPayer}
 	}
 	log.Printf("%q: %s, decision %s, stale %t, unenforced %t", p.Reference, answer.Advice, answer.DecisionID, answer.Stale, answer.AdvisoryOnly)
-	if answer.AdvisoryOnly { // the institution is in its trial phase or suspended, so ignore the advice
+	if answer.AdvisoryOnly { // the institution is not in production yet or is suspended, so ignore the advice
 		return h.systems.authorize(p)
 	}
 	switch answer.Advice {

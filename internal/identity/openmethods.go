@@ -36,7 +36,7 @@ var openMethods = map[string][]string{
 	"/risknet.v1.Registry/RuleSource":       institutionAndOperatorRoles,
 	"/risknet.v1.Registry/Institutions":     institutionAndOperatorRoles,
 	"/risknet.v1.Registry/Policy":           institutionAndOperatorRoles,
-	"/risknet.v1.Registry/Lives":            institutionAndOperatorRoles, // maximum lifetimes of blacklist entries
+	"/risknet.v1.Registry/Lives":            institutionAndOperatorRoles, // maximum lifetimes of listings
 	"/risknet.v1.Registry/InstitutionCodes": institutionAndOperatorRoles,
 	"/risknet.v1.Registry/Revocations":      institutionAndOperatorRoles,
 

@@ -106,7 +106,7 @@ func (l *Ledger) Report(author Author, level risk.Level, phones ...risk.Token) r
 	return risk.ListingID{Leaf: l.Store.Head().Size - 1}
 }
 
-// Change lifts (withdraws), suspends or resumes a listing.
+// Change lifts, suspends or resumes a listing.
 func (l *Ledger) Change(author Author, op risk.ItemOp, reason risk.LiftReason, id risk.ListingID) {
 	l.t.Helper()
 	body := risk.NewBody(nil)

@@ -46,7 +46,7 @@ func (s *Service) NodeStatus(ctx context.Context, req *apiv1.NodeStatusRequest) 
 }
 
 // countKey is a gRPC metadata key. If a status request has it, the response includes the number of
-// active blacklist entries (listings). Counting is opt-in because nodes poll each other often, and
+// listings in force. Counting is opt-in because nodes poll each other often, and
 // a million listings take a second to count.
 const countKey = "risknet-count"
 
@@ -55,7 +55,7 @@ const countKey = "risknet-count"
 // them gets a count in time.
 const countTimeout = 300 * time.Millisecond
 
-// statusWithCount returns the status of this node. It includes the number of active listings if the
+// statusWithCount returns the status of this node. It includes the number of listings in force if the
 // count finishes in time.
 func (s *Service) statusWithCount(ctx context.Context) *apiv1.NodeStatusResponse {
 	nodeStatus := s.localStatus(ctx, &apiv1.NodeStatusRequest{})

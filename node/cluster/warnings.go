@@ -47,7 +47,7 @@ type departureIndex struct {
 	suspendedAt    map[risk.ID]uint64    // by the institution's reporter ID
 	openedAt       map[risk.Epoch]uint64 // by epoch (one generation of the key that hashes identifiers)
 	lastRevocation uint64
-	lastExpiry     map[risk.ID]int64 // when each reporter's last blacklist entry expires
+	lastExpiry     map[risk.ID]int64 // latest listing expiry per reporter, even if lifted
 }
 
 // ledgerScanTimeout limits how long one call scans the ledger. The next call resumes the scan.

@@ -1,4 +1,4 @@
-// Package complaints serves the API for complaints, with which people dispute a blacklist entry.
+// Package complaints serves the API for complaints, with which people dispute a listing.
 //
 //   - service.go: reads complaints from the replicated state
 //   - hubrequests.go: forwards new complaints to the hub, which operates the network
