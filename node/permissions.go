@@ -231,7 +231,7 @@ var permissions = []Permission{
 	{"/risknet.v1.Brakes/SwitchBrake", own, own, no, own, no},
 	{"/risknet.v1.Brakes/NoteBraked", no, no, no, no, recorded},
 
-	// Also signed with a key of the hub: see draftService.
+	// Also signed with a key of the hub: see package drafts.
 	{"/risknet.v1.Drafts/KeepDrafts", own, no, no, no, no},
 
 	{"/risknet.v1.Cluster/Status", all, all, all, all, no},

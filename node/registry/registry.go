@@ -107,7 +107,7 @@ func (s *Service) Listings(ctx context.Context, req *apiv1.ListingsRequest) (*ap
 		if len(wantedToken.Token) != len(risk.Token{}) {
 			return nil, status.Error(codes.InvalidArgument, "tokens: a token has 16 bytes")
 		}
-		// Read the listings that a check would consider now.
+		// Read the token's listings, including ended ones.
 		records, _, err := reader.StandingAt(view.Version, kind, risk.Token(wantedToken.Token), now)
 		if err != nil {
 			return nil, env.InternalError(err)

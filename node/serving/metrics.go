@@ -82,8 +82,7 @@ func (m *Metrics) registerAnswers(newCounter func(name, help string, labels ...s
 	m.stale = newCounter("risknet_answers_stale_total", "Answers from a view older than stale.max_age. They carry the stale advice.").WithLabelValues()
 }
 
-// CountIgnoredField counts a request field that was unreadable or ignored. It is named after the note that reports
-// such a field in the answer.
+// CountIgnoredField counts a request field that was unreadable or ignored.
 func (m *Metrics) CountIgnoredField(field string) { m.ignoredFields.WithLabelValues(field).Inc() }
 
 // countRedisAnswers adds the counts for one Redis pipeline to the metrics, and resets counts.

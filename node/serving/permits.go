@@ -118,13 +118,12 @@ func (p *Permits) ProductsOf(name string, now int64) string {
 // Products returns the products that the payee's acquirer may use. The acquirer's code is the
 // prefix of the merchant's identifier. A client that sends only hashes of the identifier sends the
 // code in a separate field.
-// It is a method of Keys because Keys holds both the permits and the institution codes.
 func (k *Keys) Products(q *check.Query, now int64) check.Products {
 	scratch, ok := q.Origin.(*checkScratch)
 	if !ok || !k.Permits.hasPermitAt(now) {
 		return check.Products{}
 	}
-	// InUse means that the network has at least one permit.
+	// InUse means that the network has at least one current permit.
 	products, index := check.Products{InUse: true}, -1
 	for i := range scratch.decoded.subjects {
 		if s := &scratch.decoded.subjects[i]; s.kind == risk.KindMerchant && s.role != risk.RolePayer && (index < 0 || s.role == risk.RolePayee) {

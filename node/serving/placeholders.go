@@ -10,7 +10,7 @@ import (
 )
 
 // NonIdentifyingNote reports whether a blacklisted value is non-identifying, and if so returns a note
-// for the answer. An non-identifying value identifies no single person or company, like the placeholder
+// for the answer. A non-identifying value identifies no single person or company, like the placeholder
 // "null" or a mail provider's domain; see [token.NonIdentifyingReason]. subject is the value's
 // index in q.Subjects, and lookup is its token (keyed hash). If the request contains only the
 // token, it is compared with the tokens of all known non-identifying values.

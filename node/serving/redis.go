@@ -215,7 +215,6 @@ func (r *Redis) lookupMembers(lookups []memberLookup) {
 	scratch.tokens = scratch.tokens[:0]
 	for i := range lookups {
 		lookup := &lookups[i]
-		// Ask computes the identifier's tokens.
 		scratch.tokens, lookup.err = keys.Ring.AppendLookups(scratch.tokens, lookup.kind, unsafeString(lookup.value), keys.Scopes)
 		lookup.end = len(scratch.tokens)
 	}

@@ -14,8 +14,8 @@ func Source(r *store.Reader) check.Source { return &source{r} }
 
 type source struct{ *store.Reader }
 
-// Standing returns a token's current listings, and a checksum by which the checker detects changes to
-// them.
+// Standing returns a token's listings, including ended ones, and a checksum by which the checker
+// detects changes to them.
 func (s *source) Standing(version uint64, kind risk.Kind, token risk.Token) ([]risk.ListingDetail, check.ListingChecksum, error) {
 	return s.StandingAt(version, kind, token, 0)
 }

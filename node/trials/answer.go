@@ -30,8 +30,8 @@ const hubDomain = "risknet/v1 trials\x00"
 // verifies that the hub signed the question recently.
 func (s *Service) readHubCall(question *apiv1.HubQuestion) (*apiv1.HubCall, error) {
 	call := &apiv1.HubCall{}
-	// The text starts an error message that ends "only for holders of a current signing key of the
-	// hub".
+	// The text starts an error message that continues "only for holders of a current signing key of
+	// the hub".
 	if err := hubcall.Read(s.state, s.Now(), hubDomain, "questions to members are", question, call); err != nil {
 		return nil, err
 	}

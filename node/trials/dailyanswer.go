@@ -29,7 +29,7 @@ const (
 func (s *Service) AnswerHubDaily(ctx context.Context, question *apiv1.HubQuestion) (*apiv1.RefusalsResult, error) {
 	call := &apiv1.HubCall{}
 	// Verify the hub's signature on the earlier question. The text starts an error message that
-	// ends "only for holders of a current signing key of the hub".
+	// continues "only for holders of a current signing key of the hub".
 	if err := hubcall.ReadAsCredential(s.state, s.Now(), maxProofAge, hubDomain, "counts of members are", question, call); err != nil {
 		return nil, err
 	}

@@ -76,8 +76,8 @@ func decodeFacts(msg *apiv1.Facts, facts *rules.SubjectFacts) {
 	for _, code := range msg.Codes[:min(len(msg.Codes), rules.MaxCodes)] {
 		facts.Codes = append(facts.Codes, uint16(code))
 	}
-	// Moves holds the subject's payment counters and usual amounts. Signs counts the recent days
-	// with signs of a stolen card.
+	// Moves holds the subject's payment counters and usual amounts. Signs counts the recent
+	// payments that suggest a stolen card.
 	copy(facts.Moves.Count[:], msg.Count)
 	copy(facts.Moves.Amount[:], msg.Amount)
 	copy(facts.Moves.Parties[:], msg.Parties)

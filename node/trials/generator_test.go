@@ -75,8 +75,8 @@ func (g *paymentGenerator) riskyPayment() *apiv1.Decision {
 	// in-app payment. This payment has no permit, so rules about permits can match.
 	d.ProductsInUse = g.random.IntN(8) == 0
 	if g.random.IntN(4) == 0 {
-		// The amount is five standard deviations above the mean. Signs counts the recent days with
-		// signs of a stolen card.
+		// The amount is five standard deviations above the mean. Signs counts the recent payments
+		// that suggest a stolen card.
 		d.Facts = []*apiv1.Facts{{About: "payer", HabitPayments: 30, HabitMean: 8_000, HabitSpread: 8_000, Excess: 500, Signs: 1}}
 		return d
 	}
