@@ -68,7 +68,7 @@ func groupAlerts(alerts []*apiv1.Alert) (groups []*alertGroup) {
 	groupsByID, isSeen, hasListingAlert := map[string]*alertGroup{}, map[payment]bool{}, map[string]bool{}
 	for _, a := range slices.Backward(alerts) {
 		switch a.What {
-		case "listed", "risen": // risen: a listing now gives stricter advice
+		case "listed", "risen": // risen: a listing now has stricter advice or a graver level
 			hasListingAlert[a.TransactionId] = true
 		case paymentReleased:
 			if hasListingAlert[a.TransactionId] {

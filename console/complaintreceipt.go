@@ -10,8 +10,8 @@ import (
 )
 
 // receiptSuffix marks an answer option that must be forwarded through the hub. When the hub files a
-// complaint on an institution's behalf, only the hub can add to it. The institution forwards its
-// answers together with the complainant's receipt, a secret code that authorizes them.
+// complaint on an institution's behalf, only the hub can act as its filer. The institution forwards
+// its answers together with the complainant's receipt, a secret code that authorizes them.
 const receiptSuffix = " receipt"
 
 // answersNeedingReceipt returns the answers that must be forwarded through the hub. One such answer

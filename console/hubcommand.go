@@ -80,7 +80,7 @@ type effectView struct {
 	Summary    string
 	Details    []string
 	Warnings   []string
-	NewRuleSet uint32 // version of a rule set activated for the first time, or 0
+	NewRuleSet uint32 // version of the rule set to activate, or 0; also 0 for a rollback
 	Trial      string
 	CanTry     bool      // the command can be tried on past payments
 	RuleDiff   *diffView // nil if no rule changes or a set is unreadable

@@ -48,8 +48,8 @@ func (pc *pageContext) largeReportParts(lastDay *newestEntries) []headlinePart {
 }
 
 // hubHeadline returns the headline of the hub's start page, which states whether the last 24 hours
-// were normal. It returns nil if any input is missing or still loading. The headline also mentions
-// institutions that have not yet submitted yesterday's payment figures.
+// were normal. It returns nil if any input but yesterday is missing or still loading. The headline
+// also mentions institutions that have not yet submitted yesterday's payment figures.
 func (pc *pageContext) hubHeadline(page *todayView, yesterday *dayTotals, lastDay *newestEntries) *headline {
 	now := pc.now()
 	since := now.Add(-24 * time.Hour).UnixMilli()

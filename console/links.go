@@ -91,7 +91,7 @@ func (c *Console) watchCreditCodes(pc *pageContext, page *inboxView) error {
 	if err == nil {
 		_, _, err = node.WatchCreditCodes(pc.Context(), list)
 	}
-	// list.Unread is the number of credit codes that could not be parsed.
+	// list.Unreadable is the number of credit codes that could not be parsed.
 	if page.Error = pc.explainError(err); err == nil && list.Unreadable > 0 {
 		page.Confirmation += " " + pc.withCount(phrase{"Credit codes that cannot be read, and are not compared with cases: %d.", "无法识别、未与案件比对的统一社会信用代码：%d 个。"}, list.Unreadable)
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// An import can keep working long after it has read its file, for example to remove a million old
-// entries, so the later stages must show progress too.
+// An import can keep working long after it has read its file, for example to lift a million
+// listings, so the later stages must show progress too.
 func TestEachStageOfAnImportShowsItsProgress(t *testing.T) {
 	if isTerminal(os.Stderr) {
 		t.Skip("stderr is a terminal and gets a bar")

@@ -13,9 +13,8 @@ import (
 	"github.com/risknet/risknet/explain"
 )
 
-// refusalsJSON counts the payments that were refused for one cause: a rule, or blacklist entries
-// (listings) with one risk code. It also counts how many of them turned out to be fraudulent or
-// good.
+// refusalsJSON counts the payments that were refused for one cause: a rule, or listings with one
+// risk code. It also counts how many of them turned out to be fraudulent or good.
 type refusalsJSON struct {
 	Rule string `json:"rule,omitempty"`
 	Code uint32 `json:"code,omitempty"` // risk code of the listings

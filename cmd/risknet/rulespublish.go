@@ -101,7 +101,7 @@ func activationText(cmd *cobra.Command, activate bool) string {
 // publishRuleSet publishes a set immediately, even with --draft. Only the activation goes into the
 // draft, and a set must be published before it can be activated.
 func publishRuleSet(cmd *cobra.Command, c *client.Client, signer *client.Author, source []byte) (uint32, error) {
-	// Sending returns a signer that sends the command instead of drafting it.
+	// WithoutDraft returns a signer that sends the command instead of drafting it.
 	version, err := c.PublishRules(cmd.Context(), signer.WithoutDraft(), source)
 	if err == nil && writesDraft(cmd) {
 		note(cmd, "rule set %d is published, and not in force yet", version)

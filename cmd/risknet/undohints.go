@@ -10,7 +10,7 @@ import (
 )
 
 // undoHintsJSON holds information that the user needs before confirming `list undo`, which reverts
-// imports of blacklist entries (listings).
+// imports of listings.
 type undoHintsJSON struct {
 	Imports         []undoneImportJSON `json:"imports"`
 	UndoFirst       []string           `json:"first"`       // ledger ranges to undo first, newest first

@@ -18,7 +18,7 @@ import (
 type undoJSON struct {
 	Reporter  string         `json:"reporter"`
 	Range     string         `json:"range"`
-	Ended     int            `json:"ended"`     // with --suspend or --resume: listings affected
+	Ended     int            `json:"ended"`     // new listings ended; with --suspend or --resume, all changed
 	Restored  int            `json:"restored"`  // listings reverted to their earlier contents
 	Returned  int            `json:"returned"`  // lifted listings that the undo puts back in force
 	Unchanged int            `json:"unchanged"` // already handled by an earlier undo
