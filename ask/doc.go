@@ -8,7 +8,7 @@
 //	})
 //	switch {
 //	case err == nil && answer.AdvisoryOnly:
-//		// your institution is still in its trial period: only log the advice
+//		// your institution is not live yet: only log the advice
 //	case err == nil && answer.Authorize():
 //		// authorize, and pay the merchant later if answer.Settlement is set
 //	default:

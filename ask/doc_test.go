@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// People copy the example in the package comment. AdvisoryOnly means that the institution is still in
-// its trial period, and must only log the advice. So the example must test AdvisoryOnly first.
+// People copy the example in the package comment. AdvisoryOnly means that the institution is not
+// live yet, and must only log the advice. So the example must test AdvisoryOnly first.
 func TestPackageExampleReadsAdvisoryOnlyFirst(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join(packageDir, "doc.go"))
 	if err != nil {

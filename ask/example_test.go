@@ -31,7 +31,7 @@ func Example() {
 	if err != nil {
 		log.Print(err) // answer.Advice is empty; handled below
 	}
-	if answer.AdvisoryOnly { // trial period: only log the advice
+	if answer.AdvisoryOnly { // not live yet: only log the advice
 		fmt.Println("T-1: your old system decides; the advice was", answer.Advice)
 		return
 	}

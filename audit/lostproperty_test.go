@@ -159,7 +159,7 @@ func (history *randomLedger) applyRandom() {
 	case 0:
 		history.At = history.At.Add(rapid.SampledFrom([]time.Duration{time.Minute, 24 * time.Hour, 8 * 24 * time.Hour, 200 * 24 * time.Hour}).Draw(history.T, "later"))
 	case 1, 2:
-		// LiftAlone ends one listing, but not the listings that were reported together with it.
+		// LiftKeepingCase ends one listing, but not the listings that were reported together with it.
 		reason := rapid.SampledFrom([]risk.LiftReason{risk.LiftWrongReport, risk.LiftWithdrawn, risk.LiftKeepingCase}).Draw(history.T, "reason")
 		body := risk.NewBody(nil)
 		history.execute(member, &risk.Listings{}, []risk.Item{{Op: risk.ItemLift, Target: id, Reason: reason, Commitment: body.Commit()}}, []risk.Body{body})

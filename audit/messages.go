@@ -17,7 +17,7 @@ import (
 )
 
 // AuditedMessage is a message between two institutions, with the results of verifying its signature
-// and receipt. Despite the name, the message is valid only if Err is nil.
+// and receipt. The message is valid only if Err is nil.
 type AuditedMessage struct {
 	partner.Message
 	Hash       [sha256.Size]byte

@@ -17,7 +17,7 @@ type FirstDayPayment struct {
 	Payer, Payee int
 	Time         int64 // Unix milliseconds
 	// Stops lists the ids of the active rules that stop the payment, meaning that their advice is
-	// stricter than observe. It is empty if a blacklist entry or the former set would have stopped
+	// stricter than observe. It is empty if listings or the former set would have stopped
 	// the payment anyway.
 	Stops []string
 

@@ -46,7 +46,7 @@ func newFirstDayTest(t testing.TB, b Batch, listed ...Key) *firstDayTest {
 			copied.Stops = slices.Clone(payment.Stops)
 			checker.reported = append(checker.reported, copied)
 		}})
-	// Absorb applies a batch of state changes to the checker.
+	// ApplyBatch applies a batch of state changes to the checker.
 	checker.ApplyBatch(source.list(listed...))
 	b.Version, b.ActiveSince = source.last, checker.now.UnixMilli()
 	checker.ApplyBatch(b)

@@ -81,7 +81,7 @@ const fullPortion = MaxPortion - bitsPerWord*max(maxSubjectRecord, maxPaymentsRe
 // length and holds only one type of data. If nothing changed, nothing is appended. now is in Unix
 // milliseconds.
 //
-// AppendChanges looks for changed payments only among those of the last two minutes. So call it at least
+// AppendChanges looks for new payments only among those of the last two minutes. So call it at least
 // that often. After a longer pause, first call [VelocityCounters.MarkGroupChanged] for all groups: a
 // marked group includes the payments of the last day.
 func (d *VelocityCounters) AppendChanges(dst []byte, from, to int, now int64) (portion []byte, next int) {

@@ -11,7 +11,7 @@ type ForeignDetails struct {
 	// OnError is the advice that the active rule set prescribes if a rule fails.
 	OnError risk.Advice
 	// Unlisted holds reasons, not subjects. They are the reasons that the rules would return if no subject
-	// were blacklisted. It is filled only if a subject is blacklisted.
+	// were listed. It is filled only if a subject is listed.
 	Unlisted []risk.Reason
 	// Standing holds the subjects' current listings, even those that are suspended or not shared
 	// for the query's purpose.

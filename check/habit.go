@@ -38,7 +38,7 @@ func (h habit) remove(amount int64) habit {
 	return h
 }
 
-// filledFacts stores the statistics in facts, along with how far amount exceeds the mean.
+// setFacts stores the statistics in facts, along with how far amount exceeds the mean.
 func (h habit) setFacts(amount int64, facts *rules.Velocity) {
 	facts.Payments, facts.Mean = int64(h.count), int64(h.mean)
 	if h.count > 1 {

@@ -78,7 +78,7 @@ func listingsAt(list []risk.ListingDetail, paymentTime int64, ledgerSize uint64)
 		if detail.Listing.State.Terminal() && detail.Listing.EndedAt >= paymentTime {
 			detail.Listing.State, detail.Listing.EndedAt = risk.Active, 0
 		}
-		// Loss records when the reporter lost its credibility. Undo a loss that came after ledgerSize.
+		// WeightLoss records when the reporter lost its credibility. Undo a loss that came after ledgerSize.
 		if loss := &detail.Reputation.WeightLoss; loss.Reason != 0 && loss.Leaf >= ledgerSize {
 			detail.Reputation = risk.Reputation{Reporter: detail.Reputation.Reporter, Reported: loss.GoodReports + loss.Errors, Errors: loss.Errors}
 		}

@@ -1,6 +1,6 @@
 package check
 
-// Products lists the payment products, such as in-app payment, that the payee's acquirer (its bank)
+// Products lists the payment products, such as in-app payment, that the payee's acquirer
 // may offer.
 type Products struct {
 	IDs   string // separated by spaces

@@ -309,8 +309,8 @@ func TestConcurrentCheckSaveAndRestore(t *testing.T) {
 		}
 	}
 	wg.Wait()
-	// Lost counts the payments that were skipped, because a concurrent check was using the subject's
-	// counters.
+	// UncountedPayments counts the payments that were skipped, because a concurrent check was using
+	// the subject's counters.
 	payments := int64(restarted.UncountedPayments())
 	for i := range 10 {
 		payments += velocityAt(restarted, keyNumber(i), startTime, 1).Count[5]

@@ -9,7 +9,7 @@ import (
 
 func TestCheckAllocatesNothingWhileARuleIsOff(t *testing.T) {
 	c := newChecker(t, newTestSource(), 0, Config{})
-	// Absorb applies a batch of state changes to the checker.
+	// ApplyBatch applies a batch of state changes to the checker.
 	c.ApplyBatch(Batch{Rules: []RuleSet{{Version: 1, Text: industry.Source}}, Off: []RuleOff{{Rule: "payee-hint", Until: risk.MaxTimeMillis}}})
 	q, v := queryFor(keyNumber(7)), &risk.Verdict{}
 	check := func() {

@@ -52,7 +52,7 @@ func (s signs) set(last, paidAt int64, isSign bool) signs {
 	return s &^ firstBit
 }
 
-// filledFacts stores the number of signs as of now in facts.
+// setFacts stores the number of signs as of now in facts.
 func (s signs) setFacts(last, now int64, facts *rules.Velocity) {
 	facts.StolenCardSigns = int64(bits.OnesCount32(uint32(s.moveTo(last, now))))
 }

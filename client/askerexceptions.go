@@ -108,7 +108,7 @@ func (a *exceptionApplier) raiseToErrorAdvice(answer *apiv1.CheckResponse, rule,
 		}
 	}
 	// OfPayer marks a reason that is not about the payee or its money. It is set for the stricter
-	// advices, so that an error does not delay the payee's settlement.
+	// advices, so that milder advice about the payer does not replace them.
 	answer.Reasons = append(answer.Reasons, &apiv1.Reason{Rule: rule, Advice: errorAdvice.String(), Subject: -1, OfPayer: errorAdvice > risk.Limit,
 		Text:   fmt.Sprintf("a node of %s has answered, but %s", answer.OtherInstitution.Name, cause),
 		TextZh: "由其他机构的节点作出应答，" + causeZH})

@@ -241,7 +241,7 @@ func (c *Client) PutOverrides(ctx context.Context, list []*apiv1.Override) (chan
 	}
 }
 
-// OwnExceptions configures the exceptions that an import creates for the subjects it blacklists.
+// OwnExceptions configures the exceptions that an import creates for the subjects it lists.
 type OwnExceptions struct {
 	// Advice is the minimum advice for those subjects. It must be stricter than allow.
 	Advice risk.Advice

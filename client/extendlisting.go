@@ -80,7 +80,7 @@ func itemAndBody(listing *apiv1.Listing) (risk.Item, risk.ListingBody, error) {
 }
 
 // ListingsOf returns all listings for the given tokens (keyed hashes of identifiers), including
-// ended ones. Each listing includes the note from its last change of state.
+// ended ones. Each listing includes the note from when it was last lifted, suspended or resumed.
 func (c *Client) ListingsOf(ctx context.Context, kind string, tokens []*apiv1.AskedToken) ([]*apiv1.Listing, error) {
 	var all []*apiv1.Listing
 	for batch := range slices.Chunk(tokens, risk.MaxLiveEpochs) {

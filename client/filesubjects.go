@@ -66,7 +66,7 @@ func (f *fileSubjects) find(c claim, token risk.Token) (isListed, isInFile bool)
 }
 
 // add records a subject under each of its tokens. The subject counts as listed if any record
-// blacklists it. add reports whether an earlier record has blacklisted the subject. The import
+// lists it. add reports whether an earlier record has listed the subject. The import
 // skips such duplicates, which would otherwise overwrite each other on every run.
 func (f *fileSubjects) add(c claim, tokens []risk.Token, isListed bool) (isRepeated bool) {
 	n := f.registerClaim(c)

@@ -24,7 +24,7 @@ type FraudFinder struct {
 	Client *Client
 	// Subjects are the fields to be reported, such as payee.account.
 	Subjects []string
-	// Reporter is the reporting institution. Subjects that it has blacklisted since the fraud was
+	// Reporter is the reporting institution. Subjects that it has listed since the fraud was
 	// confirmed are skipped.
 	Reporter risk.ID
 	// UserFields is the set of listing fields, such as "code", that the user specified. The finder

@@ -22,7 +22,7 @@ import (
 // subjects our institution has recently paid.
 //
 // A record with several identifiers counts as one subject. Subjects that our institution has
-// already blacklisted are not counted in PaidSubjects. Listings that cannot stop payments, such as
+// already listed are not counted in PaidSubjects. Listings that cannot stop payments, such as
 // those of victims, are ignored.
 type ImportForecast struct {
 	Subjects, PaidSubjects uint64

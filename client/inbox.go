@@ -149,7 +149,7 @@ func (c *Client) TellOfEntry(ctx context.Context, entry *apiv1.InboxEntry, measu
 const maxWatchedTokens = 50_000
 
 // WatchSubjects asks our node to create an inbox entry whenever one of these subjects is
-// blacklisted. It replaces all watched subjects of that kind, and returns their new count.
+// listed. It replaces all watched subjects of that kind, and returns their new count.
 func (c *Client) WatchSubjects(ctx context.Context, kind risk.Kind, tokens []*apiv1.AskedToken) (watched uint64, err error) {
 	return c.watch(ctx, kind, len(tokens), func(i int) *apiv1.AskedToken { return tokens[i] })
 }
