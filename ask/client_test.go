@@ -38,7 +38,7 @@ func TestCheckSendsDocumentedJSON(t *testing.T) {
 
 // The field Appeal holds the instructions for appealing a blacklist entry. A reason that comes from a
 // rule has none. Older nodes omit the Chinese fields.
-func TestCheckDecodesExit(t *testing.T) {
+func TestCheckDecodesAppeal(t *testing.T) {
 	runWithNodes(t, 1, func(t *testing.T, network *testNetwork) {
 		c := network.newClient(network.newConfig())
 		for reason, want := range map[string]*Appeal{

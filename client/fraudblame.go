@@ -186,14 +186,14 @@ func (b *blamer) describeFraud(ctx context.Context, d *apiv1.Decision) (*blame.F
 	}
 	payer := payerOf(d)
 	if payer == nil {
-		fraud.HasDeletedRecords = true // the payer's history is unknown
+		fraud.HasIncompleteHistory = true // the payer's history is unknown
 		return fraud, nil
 	}
 	history, err := b.loadHistory(ctx, payer, fraud.At)
 	if err != nil {
 		return nil, err
 	}
-	fraud.HasDeletedRecords = history.isIncomplete
+	fraud.HasIncompleteHistory = history.isIncomplete
 	addIfElsewhere := func(other *apiv1.Decision) {
 		if samePayer(payer, other) && !samePayee(d, other) {
 			fraud.OtherFrauds = append(fraud.OtherFrauds, paidAt(other))

@@ -51,7 +51,7 @@ func TestClosedComplaintDeadline(t *testing.T) {
 				dueText += " at the latest"
 			}
 			if row.DueMS != tc.wantDueDay*day || row.Due != dueText || row.TimeLeft != tc.wantLateText || row.IsLate != (tc.wantLateText != "") {
-				t.Errorf("unexpected row: due day %d (%s), Left %q, Late %t", row.DueMS/day, row.Due, row.TimeLeft, row.IsLate)
+				t.Errorf("unexpected row: due day %d (%s), TimeLeft %q, IsLate %t", row.DueMS/day, row.Due, row.TimeLeft, row.IsLate)
 			}
 		})
 	}

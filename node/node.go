@@ -157,7 +157,7 @@ func (n *Node) openState() error {
 		Dynamics: dynamics, Members: n.cachedMembers(), Alarm: n.recovery.alarm, Nobody: n.keys.NonIdentifyingNote, Products: n.keys.Products, Known: n.cfg.Words.Contains,
 		Room:              system.NewMemoryCheck(n.env.Memory()),
 		OnFirstDayPayment: func(j *check.FirstDayPayment) { n.rules.brake.CountPayment(j) },
-		Noted:             func(field string) { n.metrics.checks.CountIgnoredField(field) }})
+		Noted:             func(field string) { n.metrics.checks.CountBadField(field) }})
 	if err != nil {
 		return err
 	}

@@ -64,7 +64,7 @@ func newNetworkWithListing(t rapid.TB) (*testNetwork, ListingID, report) {
 	return network, ListingID{Leaf: uint64(len(network.log) - 1)}, r
 }
 
-func (network *testNetwork) countFalseReports(reporter actor) uint64 {
+func (network *testNetwork) countPenaltyPoints(reporter actor) uint64 {
 	r, err := LoadReputation(network.state, reporter.id)
 	if err != nil {
 		network.t.Fatal(err)
@@ -189,8 +189,8 @@ func TestUnansweredComplaintWeakensListing(t *testing.T) {
 	if got := resultOf(network.publishAs(acquirer, r)); got != "cleared" {
 		t.Errorf("next import of the same list: got %s, want cleared", got)
 	}
-	if c := network.complaint("one"); c.State != Lapsed || network.countFalseReports(acquirer) != 2 {
-		t.Errorf("got state %s and %d false reports, want lapsed and 2", c.State, network.countFalseReports(acquirer))
+	if c := network.complaint("one"); c.State != Lapsed || network.countPenaltyPoints(acquirer) != 2 {
+		t.Errorf("got state %s and %d penalty points, want lapsed and 2", c.State, network.countPenaltyPoints(acquirer))
 	}
 }
 
@@ -202,11 +202,11 @@ func (network *testNetwork) publishAs(author actor, r report) Result {
 
 func TestClosedComplaintRestoresExpiry(t *testing.T) {
 	for _, c := range []struct {
-		name         string
-		endComplaint func(network *testNetwork)
-		state        ListingState
-		falseReports uint64
-		atMost       Advice
+		name          string
+		endComplaint  func(network *testNetwork)
+		state         ListingState
+		penaltyPoints uint64
+		atMost        Advice
 	}{
 		{"upheld", func(network *testNetwork) {
 			network.answerComplaint(acquirer, "one", ConfirmListing)
@@ -235,8 +235,8 @@ func TestClosedComplaintRestoresExpiry(t *testing.T) {
 			network.fileComplaint(wallet, id, "one", WrongFacts)
 			c.endComplaint(network)
 			l := network.listing(id)
-			if l.StateAt(network.now) != c.state || l.Item.Expiry != r.item.Expiry || l.Disputed() || l.Dispute.AtMost != c.atMost || network.countFalseReports(acquirer) != c.falseReports {
-				t.Errorf("got state %s, expiry %d, dispute %+v and %d false reports", l.StateAt(network.now), l.Item.Expiry, l.Dispute, network.countFalseReports(acquirer))
+			if l.StateAt(network.now) != c.state || l.Item.Expiry != r.item.Expiry || l.Disputed() || l.Dispute.AtMost != c.atMost || network.countPenaltyPoints(acquirer) != c.penaltyPoints {
+				t.Errorf("got state %s, expiry %d, dispute %+v and %d penalty points", l.StateAt(network.now), l.Item.Expiry, l.Dispute, network.countPenaltyPoints(acquirer))
 			}
 		})
 	}
@@ -247,8 +247,8 @@ func TestReporterIsNotPenalisedIfProblemWasCured(t *testing.T) {
 	network, id, _ := newNetworkWithListing(t)
 	network.fileComplaint(wallet, id, "one", NoLongerApplies)
 	network.answerComplaint(acquirer, "one", Concede)
-	if l := network.listing(id); l.State != Withdrawn || network.countFalseReports(acquirer) != 0 {
-		t.Errorf("got state %s and %d false reports, want withdrawn and 0", l.State, network.countFalseReports(acquirer))
+	if l := network.listing(id); l.State != Withdrawn || network.countPenaltyPoints(acquirer) != 0 {
+		t.Errorf("got state %s and %d penalty points, want withdrawn and 0", l.State, network.countPenaltyPoints(acquirer))
 	}
 }
 

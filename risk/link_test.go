@@ -95,8 +95,8 @@ func TestLinkEndsWithItsCase(t *testing.T) {
 			if hasToken := network.storedBody(id).Token == network.linkReport(2).body.Token; hasToken == test.isErased {
 				t.Errorf("got token stored = %t, want the opposite", hasToken)
 			}
-			if count := network.countFalseReports(hub); count != 0 {
-				t.Errorf("got %d false reports for the hub, want 0", count)
+			if count := network.countPenaltyPoints(hub); count != 0 {
+				t.Errorf("got %d penalty points for the hub, want 0", count)
 			}
 			// Every command removes some expired data. Removing a link can take several commands.
 			for range 3 {
@@ -145,8 +145,8 @@ func TestFalseLinkDoesNotAffectReputation(t *testing.T) {
 	if network.listing(conceded).State != LiftedError || network.listing(network.source).State != Active {
 		t.Error("a complaint about a link must end the link, and not its case")
 	}
-	if count := network.countFalseReports(hub) + network.countFalseReports(acquirer); count != 0 {
-		t.Errorf("got %d false reports, want 0", count)
+	if count := network.countPenaltyPoints(hub) + network.countPenaltyPoints(acquirer); count != 0 {
+		t.Errorf("got %d penalty points, want 0", count)
 	}
 	network.fileComplaint(hub, disputed, "open", NotMe)
 	for range 2 { // in the second round, the link's token has been destroyed

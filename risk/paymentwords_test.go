@@ -7,7 +7,7 @@ import (
 )
 
 // ValidPaymentCache caches five string fields of a payment, such as its currency and its channel.
-func TestPaymentWordsMatchOnlyCachedValues(t *testing.T) {
+func TestValidPaymentCacheMatchesOnlyCachedValues(t *testing.T) {
 	word := rapid.SampledFrom([]string{"", "C", "CN", "CNY", "Y", "qr_static", "a value that is far longer than any real one, and overflows the cache"})
 	payment := rapid.Custom(func(t *rapid.T) *Payment {
 		return &Payment{Currency: word.Draw(t, "currency"), Country: word.Draw(t, "country"), PayerCountry: word.Draw(t, "payer country"),

@@ -150,7 +150,7 @@ func quoteWords(words []string) string {
 	return strings.Join(list, ", ")
 }
 
-func TestRuleMissedBySpelling(t *testing.T) {
+func TestRuleAffectedByUnknownWords(t *testing.T) {
 	for _, test := range []struct {
 		name, when string
 		payment    risk.Payment

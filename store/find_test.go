@@ -40,7 +40,7 @@ func TestPagingVisitsEachListingOnce(t *testing.T) {
 				got, err := cursor.SubjectListings(detail, log.now)
 				want, _, wantErr := s.Reader().StandingAt(s.Version(), cursor.Key.Kind, cursor.Key.Token, log.now)
 				if err != nil || wantErr != nil || !reflect.DeepEqual(got, want) {
-					t.Fatalf("cursor at %+v: Subject returned %d listings (%v), want %d (%v)", cursor.Key, len(got), err, len(want), wantErr)
+					t.Fatalf("cursor at %+v: SubjectListings returned %d listings (%v), want %d (%v)", cursor.Key, len(got), err, len(want), wantErr)
 				}
 				return true, nil
 			})

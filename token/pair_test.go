@@ -70,7 +70,7 @@ func FuzzPair(f *testing.F) {
 }
 
 // HasPlausibleNumber wants two different digits after the last slash, and no masking with * or xx.
-func TestHasNumber(t *testing.T) {
+func TestHasPlausibleNumber(t *testing.T) {
 	for raw, want := range map[string]bool{
 		"a/12": true, "12/a": false, "a/11": false, "a/1*2": false, "12xx34": false, "1x2": true, "1xX2": false, "x/x12": true, "": false, "102/000": false, "é1 2": true,
 	} {

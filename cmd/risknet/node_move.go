@@ -48,7 +48,7 @@ JSON: {"name","raft","api","http","size"}.`,
 			if index < 0 {
 				return fmt.Errorf("node: the network has no node %q; see cluster status", *name)
 			}
-			record, err := newPutNode(network.Nodes[index])
+			record, err := newNodeRecord(network.Nodes[index])
 			if err != nil {
 				return err
 			}
@@ -69,8 +69,8 @@ JSON: {"name","raft","api","http","size"}.`,
 	return cmd
 }
 
-// newPutNode returns a NodeRecord command filled with the node's current values.
-func newPutNode(n *apiv1.Node) (*risk.NodeRecord, error) {
+// newNodeRecord returns a NodeRecord command filled with the node's current values.
+func newNodeRecord(n *apiv1.Node) (*risk.NodeRecord, error) {
 	id, err := risk.ParseID(n.Id)
 	if err != nil {
 		return nil, err

@@ -31,9 +31,9 @@ type Fraud struct {
 	// suspicious if it was fraudulent, or if it had an unusual amount and is not known to be
 	// legitimate.
 	OtherFrauds []int64
-	// HasDeletedRecords is set if the node has deleted its answers to some checks of the payer's payments
+	// HasIncompleteHistory is set if the node has deleted its answers to some checks of the payer's payments
 	// within [Window].
-	HasDeletedRecords bool
+	HasIncompleteHistory bool
 }
 
 // Finding is the content of a report about a place, with the reason for it.
@@ -95,7 +95,7 @@ func (f *Fraud) reason(isReportedByOthers bool) Reason {
 		return MisusedElsewhere
 	case isReportedByOthers:
 		return ReportedByOthers
-	case f.HasDeletedRecords:
+	case f.HasIncompleteHistory:
 		return RecordsDeleted
 	}
 	return MisusedOnlyHere

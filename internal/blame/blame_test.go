@@ -23,7 +23,7 @@ func TestFindBlamesTheCardOrThePlace(t *testing.T) {
 		return Fraud{At: daysToMillis(d)[0], OtherFrauds: daysToMillis(elsewhere...)}
 	}
 	unusualFraudOn := func(d int64) Fraud { f := fraudOn(d); f.HasUnusualAmount = true; return f }
-	incompleteFraudOn := func(d int64) Fraud { f := fraudOn(d); f.HasDeletedRecords = true; return f }
+	incompleteFraudOn := func(d int64) Fraud { f := fraudOn(d); f.HasIncompleteHistory = true; return f }
 	for name, c := range map[string]struct {
 		frauds             []Fraud
 		isReportedByOthers bool

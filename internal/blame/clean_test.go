@@ -34,7 +34,7 @@ func TestIsClean(t *testing.T) {
 	}
 }
 
-func TestDisputeTimeIs90thPercentile(t *testing.T) {
+func TestDiscoveryDelayIs90thPercentile(t *testing.T) {
 	var delays []time.Duration
 	for days := range 20 {
 		delays = append(delays, time.Duration(20-days)*24*time.Hour)

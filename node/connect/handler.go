@@ -173,7 +173,7 @@ func (h *Handler) readRequest(w http.ResponseWriter, r *http.Request, m *method)
 		return nil, status.Error(codes.InvalidArgument, "request: is empty; send {} for a message without fields")
 	}
 	message := m.requestType.New().Interface()
-	if err := rejectAmountsInYuan(m.path, body, message.ProtoReflect().Descriptor()); err != nil {
+	if err := rejectMajorUnits(m.path, body, message.ProtoReflect().Descriptor()); err != nil {
 		return nil, err
 	}
 	body = clearPlaceholderTransactionIDs(body)

@@ -18,8 +18,8 @@ var (
 	strictServices     = []string{"/risknet.v1.Holds/", "/risknet.v1.Partners/"}
 )
 
-// rejectAmountsInYuan rejects amounts that appear to be in yuan instead of fen.
-func rejectAmountsInYuan(path string, body []byte, message protoreflect.MessageDescriptor) error {
+// rejectMajorUnits rejects amounts that appear to be in yuan instead of fen.
+func rejectMajorUnits(path string, body []byte, message protoreflect.MessageDescriptor) error {
 	for _, service := range strictServices {
 		if !strings.HasPrefix(path, service) {
 			continue

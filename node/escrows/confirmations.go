@@ -97,7 +97,7 @@ func (s *Service) findAcquirer(input string) (string, error) {
 // ConfirmDeliveries records that customers of the institution received their orders, and informs the acquirer.
 func (s *Service) ConfirmDeliveries(ctx context.Context, req *apiv1.ConfirmDeliveriesRequest) (*apiv1.ListConfirmationsResponse, error) {
 	acquirer, err := s.findAcquirer(req.Partner)
-	if err := cmp.Or(wire.KnownFieldsOnly(req), err, validateOrderNumbers(req.Orders, escrow.MaxConfirmationsPerCall), s.requireAdmittedInstitution()); err != nil {
+	if err := cmp.Or(wire.KnownFieldsOnly(req), err, validateOrderNumbers(req.Orders, escrow.MaxConfirmationsPerCall), s.requireLiveInstitution()); err != nil {
 		return nil, withStatus(err)
 	}
 	s.confirmations.Refresh(ctx)

@@ -27,7 +27,7 @@ import (
 // StartEscrow starts an escrow for one of the institution's merchants, if the merchant's blacklist
 // entries (listings) permit one.
 func (s *Service) StartEscrow(ctx context.Context, req *apiv1.StartEscrowRequest) (*apiv1.Escrow, error) {
-	if err := cmp.Or(wire.KnownFieldsOnly(req), escrow.ValidateText("clause", req.Clause), s.requireAdmittedInstitution()); err != nil {
+	if err := cmp.Or(wire.KnownFieldsOnly(req), escrow.ValidateText("clause", req.Clause), s.requireLiveInstitution()); err != nil {
 		return nil, withStatus(err)
 	}
 	clause := mask.Text(strings.TrimSpace(req.Clause))

@@ -199,7 +199,7 @@ func withStatus(err error) error {
 	return wire.Refuse(codes.InvalidArgument, err)
 }
 
-func (s *Service) requireAdmittedInstitution() error {
+func (s *Service) requireLiveInstitution() error {
 	if !s.IsLive() {
 		return wire.Refuse(codes.FailedPrecondition, bilingual.Errorf("本机构尚未正式上线或已退出网络，不能启动资金监管或确认送达",
 			"your institution is not live, or has left the network, so it can neither start an escrow nor confirm a delivery; ask the hub"))

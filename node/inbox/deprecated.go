@@ -4,8 +4,8 @@ import apiv1 "github.com/risknet/risknet/api/v1"
 
 // This file keeps the names of earlier releases working.
 
-// Deprecated: Use [ClaimedByColleagueError].
-type OtherError = ClaimedByColleagueError
+// Deprecated: Use [ColleagueConflictError].
+type OtherError = ColleagueConflictError
 
 // Deprecated: Use [StateDone].
 const Done = StateDone

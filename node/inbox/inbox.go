@@ -234,16 +234,16 @@ func (b *Box) Handle(id, state, by, result string) (*apiv1.InboxEntry, error) {
 	return b.HandleRequest(&apiv1.HandleEntryRequest{Id: id, State: state, By: by, Result: result, Anyway: true})
 }
 
-// ClaimedByColleagueError is returned if a colleague has already taken the entry, or closed it with a different
+// ColleagueConflictError is returned if a colleague has already taken the entry, or closed it with a different
 // result.
-type ClaimedByColleagueError struct{ colleague, action string }
+type ColleagueConflictError struct{ colleague, action string }
 
-func (e *ClaimedByColleagueError) Error() string {
+func (e *ColleagueConflictError) Error() string {
 	return fmt.Sprintf("id: %s has %s; ask your colleague, or use --anyway", cmp.Or(e.colleague, "somebody else"), e.action)
 }
 
 // HandleRequest assigns, closes or reopens an entry as specified by req. If a colleague has taken or
-// closed the entry, HandleRequest returns a [ClaimedByColleagueError], unless req.Anyway is set. A dry run returns the
+// closed the entry, HandleRequest returns a [ColleagueConflictError], unless req.Anyway is set. A dry run returns the
 // resulting entry without saving it.
 func (b *Box) HandleRequest(req *apiv1.HandleEntryRequest) (e *apiv1.InboxEntry, err error) {
 	err = b.shared.Change(func() ([]shared.Record, error) {
@@ -280,18 +280,18 @@ func (b *Box) HandleRequest(req *apiv1.HandleEntryRequest) (e *apiv1.InboxEntry,
 	return e, nil
 }
 
-// findConflict returns a [ClaimedByColleagueError] if a request would undo a colleague's decision.
+// findConflict returns a [ColleagueConflictError] if a request would undo a colleague's decision.
 func findConflict(previous *apiv1.InboxEntry, req *apiv1.HandleEntryRequest) error {
 	isColleague := req.By != "" && req.By != previous.By
 	switch {
 	case previous.State == StateClaimed && isColleague:
-		return &ClaimedByColleagueError{previous.By, "taken the entry"}
+		return &ColleagueConflictError{previous.By, "taken the entry"}
 	case previous.State != StateDone:
 		return nil
 	case req.State == StateDone && req.Result != "" && previous.Result != "" && req.Result != previous.Result:
-		return &ClaimedByColleagueError{previous.By, "settled the entry as " + previous.Result}
+		return &ColleagueConflictError{previous.By, "settled the entry as " + previous.Result}
 	case req.State == StateClaimed, isColleague && previous.By != "":
-		return &ClaimedByColleagueError{previous.By, "settled the entry"}
+		return &ColleagueConflictError{previous.By, "settled the entry"}
 	}
 	return nil
 }

@@ -96,8 +96,8 @@ func (k *Keeper) HandleEntry(ctx context.Context, req *apiv1.HandleEntryRequest)
 			"id: only a decision closes this entry; decide with risknet link, or in the console"))
 	}
 	e, err := k.HandleRequest(req)
-	// A ClaimedByColleagueError means that another person has already taken or closed the entry.
-	if _, isConflict := errors.AsType[*ClaimedByColleagueError](err); isConflict {
+	// A ColleagueConflictError means that another person has already taken or closed the entry.
+	if _, isConflict := errors.AsType[*ColleagueConflictError](err); isConflict {
 		return nil, status.Error(codes.AlreadyExists, err.Error())
 	}
 	if errors.Is(err, ErrNoEntry) {

@@ -111,7 +111,7 @@ func (s *Service) fillQuery(scratch *checkScratch, keys *KeyState) error {
 	q.Payment, q.MaxAge, q.Origin = decoded.payment, wire.Millis(decoded.maxAgeMillis), scratch
 	q.Subjects, q.Notes, scratch.tokens = q.Subjects[:0], q.Notes[:0], scratch.tokens[:0]
 	q.Institution = scratch.caller.Institution
-	if q.Foreign = nil; !scratch.isOwnInstitution {
+	if q.Foreign = nil; !scratch.isServedCaller {
 		q.Foreign = &scratch.foreign
 	}
 	var unread unreadableSubjects

@@ -32,7 +32,7 @@ func (s *Service) recordDecision(scratch *checkScratch, response *reply) {
 	message, advice := &response.message, scratch.verdict.Advice
 	message.BrakedRules = scratch.verdict.BrakedRules // rules that were reverted for stopping too many payments
 	message.ResponseCode = s.config.ResponseCodes.codeFor(advice, message.Unenforced)
-	if s.config.Decisions == nil || !scratch.isOwnInstitution || !s.config.Decisions.IsEnabled() {
+	if s.config.Decisions == nil || !scratch.isServedCaller || !s.config.Decisions.IsEnabled() {
 		return
 	}
 	s.config.Decisions.AssignID(&scratch.recorderState, message, &response.id)

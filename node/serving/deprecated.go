@@ -34,8 +34,8 @@ func (k *Keys) Nobody(q *check.Query, subject int, asked *risk.TokenLookup) (che
 	return k.NonIdentifyingNote(q, subject, asked)
 }
 
-// Deprecated: Use [Metrics.CountIgnoredField].
-func (m *Metrics) Noted(field string) { m.CountIgnoredField(field) }
+// Deprecated: Use [Metrics.CountBadField].
+func (m *Metrics) Noted(field string) { m.CountBadField(field) }
 
 // Deprecated: Use [Service.AdmitCall].
 func (s *Service) Arrive(ctx context.Context, call *tap.Info) (context.Context, error) {

@@ -39,7 +39,7 @@ func newFixture(t testing.TB, edits ...func(*Config, *check.Config)) *fixture {
 		IsServed:   func(caller identity.Identity) bool { return caller == nodeCaller },
 		MaySendRaw: func(identity.Identity) error { return nil }, Record: func(*identity.Identity, *check.Query, *risk.Verdict) bool { return false }}
 	// Nobody is the callback that detects placeholder values, such as "unknown".
-	checkConfig := check.Config{Now: config.Now, Nobody: config.Keys.NonIdentifyingNote, Products: config.Keys.Products, Noted: config.Metrics.CountIgnoredField}
+	checkConfig := check.Config{Now: config.Now, Nobody: config.Keys.NonIdentifyingNote, Products: config.Keys.Products, Noted: config.Metrics.CountBadField}
 	for _, edit := range edits {
 		edit(&config, &checkConfig)
 	}

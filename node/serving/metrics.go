@@ -18,7 +18,7 @@ type Metrics struct {
 	rules           atomic.Pointer[ruleCounts]
 	failed          prometheus.Counter     // checks without an answer
 	errors          *prometheus.CounterVec // checks without an answer, by code and field
-	ignoredFields   *prometheus.CounterVec // unreadable or ignored fields of checks, by field
+	badFields       *prometheus.CounterVec // unreadable or ignored fields of checks, by field
 	refused         *prometheus.CounterVec // calls refused by loadShedder, by reason
 	latency         prometheus.Histogram
 
@@ -45,7 +45,7 @@ func NewMetrics(registry prometheus.Registerer) *Metrics {
 	m.registerAnswers(newCounter)
 	m.failed = newCounter("risknet_checks_failed_total", "Checks that got no answer: the input was invalid, or the ledger did not reach the requested min_size in time.").WithLabelValues()
 	m.errors = newCounter("risknet_check_errors_total", "Checks that got no answer, by gRPC code and by the field that the error names. The field is empty if the error names none.", "code", "field")
-	m.ignoredFields = newCounter("risknet_check_notes_total", "Fields of checks that could not be read or were ignored, by field. The answers name them.", "field")
+	m.badFields = newCounter("risknet_check_notes_total", "Fields of checks that could not be read or were ignored, by field. The answers name them.", "field")
 	m.refused = newCounter("risknet_checks_refused_total", "Calls and stream messages refused under load. The label why is door if too many were waiting on arrival, late if this one had waited too long, and expired if its caller had stopped waiting.", "why")
 	m.latency = prometheus.NewHistogram(prometheus.HistogramOpts{
 		Name: "risknet_check_seconds", Help: "Time inside the node for one check; for a batch, its time divided by its checks.",
@@ -82,8 +82,8 @@ func (m *Metrics) registerAnswers(newCounter func(name, help string, labels ...s
 	m.stale = newCounter("risknet_answers_stale_total", "Answers from a view older than stale.max_age. They carry the stale advice.").WithLabelValues()
 }
 
-// CountIgnoredField counts a request field that was unreadable or ignored.
-func (m *Metrics) CountIgnoredField(field string) { m.ignoredFields.WithLabelValues(field).Inc() }
+// CountBadField counts a request field that was unreadable or ignored.
+func (m *Metrics) CountBadField(field string) { m.badFields.WithLabelValues(field).Inc() }
 
 // countRedisAnswers adds the counts for one Redis pipeline to the metrics, and resets counts.
 func (m *Metrics) countRedisAnswers(counts *[redisAnswerKinds]uint32, duration time.Duration) {

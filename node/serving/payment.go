@@ -41,7 +41,7 @@ func (s *Service) decodeRequest(req *decodedRequest, request []byte) error {
 		return nil
 	}
 	if fieldErr := (*fieldError)(nil); errors.As(err, &fieldErr) {
-		s.metrics.CountIgnoredField(fieldErr.field) // counts the invalid field
+		s.metrics.CountBadField(fieldErr.field) // counts the invalid field
 	}
 	return wire.Refuse(codes.InvalidArgument, err)
 }

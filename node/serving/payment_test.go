@@ -96,9 +96,9 @@ func TestPaymentFieldValidation(t *testing.T) {
 			test.payment.Phase = "in"
 		}
 		if test.countedField != "" {
-			before = testutil.ToFloat64(f.metrics.ignoredFields.WithLabelValues(test.countedField))
+			before = testutil.ToFloat64(f.metrics.badFields.WithLabelValues(test.countedField))
 		}
-		countedFields := testutil.CollectAndCount(f.metrics.ignoredFields)
+		countedFields := testutil.CollectAndCount(f.metrics.badFields)
 		resp, err := f.Answer(t.Context(), newPayeeCheck(&test.payment), nodeCaller)
 		got := resp.GetAdvice()
 		if err != nil {
@@ -107,10 +107,10 @@ func TestPaymentFieldValidation(t *testing.T) {
 		if !strings.HasPrefix(got, test.want) {
 			t.Errorf("%s: got %q, want %q; %v", test.name, got, test.want, resp.GetReasons())
 		}
-		if test.countedField == "" && testutil.CollectAndCount(f.metrics.ignoredFields) != countedFields {
+		if test.countedField == "" && testutil.CollectAndCount(f.metrics.badFields) != countedFields {
 			t.Errorf("%s: a field was counted in the metrics, want none", test.name)
 		}
-		if test.countedField != "" && testutil.ToFloat64(f.metrics.ignoredFields.WithLabelValues(test.countedField)) != before+1 {
+		if test.countedField != "" && testutil.ToFloat64(f.metrics.badFields.WithLabelValues(test.countedField)) != before+1 {
 			t.Errorf("%s: the field was not counted in the metrics", test.name)
 		}
 	}

@@ -22,7 +22,7 @@ type PaymentCounter interface {
 // countPayment counts an answer. flushPayments later passes the counts to the PaymentCounter.
 func (s *Service) countPayment(scratch *checkScratch) {
 	q, v := &scratch.query, &scratch.verdict
-	if s.config.Payments == nil || !scratch.isOwnInstitution || q.Payment.Purpose != risk.PurposeScreening || !v.Advice.Valid() {
+	if s.config.Payments == nil || !scratch.isServedCaller || q.Payment.Purpose != risk.PurposeScreening || !v.Advice.Valid() {
 		return
 	}
 	if v.Stale || v.Advice > risk.Observe && !hasCertainCause(v) {

@@ -30,7 +30,7 @@ func (r *recordedPayments) RecordStoppedPayment(*check.Query, *risk.Verdict) { r
 func TestUncertainAnswersAreCountedSeparately(t *testing.T) {
 	recorded := &recordedPayments{}
 	s := &Service{config: Config{Payments: recorded}}
-	scratch := &checkScratch{caller: identity.Identity{Institution: "member"}, isOwnInstitution: true}
+	scratch := &checkScratch{caller: identity.Identity{Institution: "member"}, isServedCaller: true}
 	newVerdict := func(rule string, advice risk.Advice) *risk.Verdict {
 		return &risk.Verdict{Advice: advice, Stale: rule == risk.ReasonStale, Reasons: []risk.Reason{{Rule: "weak", Advice: risk.Observe}, {Rule: rule, Advice: advice}}}
 	}
@@ -45,8 +45,8 @@ func TestUncertainAnswersAreCountedSeparately(t *testing.T) {
 	count(risk.PurposeScreening, newVerdict("weak", risk.Observe))
 	count(risk.PurposeOnboarding, newVerdict("", risk.Deny))
 	s.flushPayments(scratch)
-	s.flushPayments(scratch)         // nothing is left to flush
-	scratch.isOwnInstitution = false // other institutions' payments are not counted
+	s.flushPayments(scratch)       // nothing is left to flush
+	scratch.isServedCaller = false // other institutions' payments are not counted
 	count(risk.PurposeScreening, &risk.Verdict{Advice: risk.Allow})
 	s.flushPayments(scratch)
 	if want := (recordedPayments{answers: [risk.Deny + 1]uint32{risk.Allow: 1, risk.Observe: 1, risk.Deny: 3}, uncertain: [risk.Deny + 1]uint32{risk.Deny: 4}, calls: 1, stoppedPayments: 3}); *recorded != want {

@@ -63,9 +63,9 @@ type Service struct {
 // checkScratch is the reusable working memory for the checks of one request.
 type checkScratch struct {
 	// These fields are the same for all checks of a request:
-	caller           identity.Identity
-	isOwnInstitution bool // result of Config.IsServed
-	mayUseRaw        bool // Config.MaySendRaw already succeeded
+	caller         identity.Identity
+	isServedCaller bool // result of Config.IsServed
+	mayUseRaw      bool // Config.MaySendRaw already succeeded
 	// heldResponses is set on a stream. Its finished responses must be sent before a check waits.
 	heldResponses *streamHandler
 
@@ -97,7 +97,7 @@ func New(config Config) *Service {
 // takeScratch takes a checkScratch from the pool and prepares it for a request.
 func (s *Service) takeScratch(caller identity.Identity) *checkScratch {
 	scratch := s.scratch.Get().(*checkScratch)
-	scratch.caller, scratch.isOwnInstitution, scratch.mayUseRaw = caller, s.isReplayingPast || s.config.IsServed(caller), false
+	scratch.caller, scratch.isServedCaller, scratch.mayUseRaw = caller, s.isReplayingPast || s.config.IsServed(caller), false
 	scratch.query.Now = s.config.Now() // one reading serves all checks of the request
 	scratch.recorderState.Begin(scratch.query.Now)
 	return scratch

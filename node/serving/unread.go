@@ -87,7 +87,7 @@ func (s *Service) handleNoSubjects(q *check.Query, unread *unreadableSubjects, i
 // addNote adds a note to the answer and counts it in the metrics, so that operators notice a client
 // that sends bad values. field is a path from check.proto without indexes, such as subjects.value.
 func (s *Service) addNote(q *check.Query, field string, n check.Note) {
-	s.metrics.CountIgnoredField(field)
+	s.metrics.CountBadField(field)
 	q.Notes = append(q.Notes, n)
 }
 

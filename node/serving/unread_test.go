@@ -140,7 +140,7 @@ func TestIncompleteCheckGetsOnErrorAdvice(t *testing.T) {
 			}
 		}
 	}
-	if n := testutil.ToFloat64(f.metrics.ignoredFields.WithLabelValues("subjects")); n != 6 {
+	if n := testutil.ToFloat64(f.metrics.badFields.WithLabelValues("subjects")); n != 6 {
 		t.Errorf("%v payments without subjects are counted, want 6", n)
 	}
 }

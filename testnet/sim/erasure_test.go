@@ -135,7 +135,7 @@ func (w *longRun) restoreBackup(m *machine, file string) {
 	if _, err := node.Restore(context.Background(), cfg, f); err != nil {
 		w.Fatal(err)
 	}
-	m.discardDiskCopies()
+	m.discardSyncedCopy()
 	w.startNode(m)
 	w.awaitReady()
 }
@@ -153,7 +153,7 @@ func (w *longRun) cleanNode(m *machine) {
 	if err != nil {
 		w.Fatal(err)
 	}
-	m.discardDiskCopies()
+	m.discardSyncedCopy()
 	w.startNode(m)
 	w.awaitReady()
 }

@@ -92,7 +92,7 @@ func (m *machine) start() error {
 		l.err = node.Serve(ctx, cfg, m.environment(l), m.log, func(n *node.Node) {
 			l.node.Store(n)
 			if l.opens.Add(1) > 1 {
-				m.discardDiskCopies() // the data directory is another
+				m.discardSyncedCopy() // the data directory is another
 			}
 			select {
 			case opened <- struct{}{}:
@@ -150,7 +150,7 @@ func (m *machine) synced(l *life) {
 func (m *machine) syncedDir() string { return filepath.Join(m.copies, "synced") }
 func (m *machine) crashDir() string  { return filepath.Join(m.copies, "crash") }
 
-func (m *machine) discardDiskCopies() {
+func (m *machine) discardSyncedCopy() {
 	m.disk.Lock()
 	defer m.disk.Unlock()
 	_ = os.RemoveAll(m.syncedDir())
@@ -232,7 +232,7 @@ func (m *machine) rollback() error {
 	if err := m.leave(); err != nil {
 		return err
 	}
-	m.discardDiskCopies()
+	m.discardSyncedCopy()
 	return replaceTree(m.data(), m.backupDir())
 }
 

@@ -35,7 +35,7 @@ func (w *longRun) replaceData(nodes []*machine, saveDir, loadDir string) {
 		}
 	}
 	for _, m := range nodes {
-		m.discardDiskCopies()
+		m.discardSyncedCopy()
 		if err := errors.Join(copyTree(m.Dir, filepath.Join(saveDir, m.Name)), replaceTree(m.Dir, filepath.Join(loadDir, m.Name))); err != nil {
 			w.Fatal(err)
 		}
