@@ -17,6 +17,8 @@ type earlyScan struct {
 	scan      listingScan
 	state     *meta    // as the head of the snapshot describes it
 	postponed []uint64 // listings that have not been verified; see place
+
+	hasMalformedLink bool
 }
 
 // maxPostponedShare limits the postponed listings to one in so many. Beyond that, reading all
@@ -27,13 +29,15 @@ func newEarlyScan(state *meta) *earlyScan {
 	return &earlyScan{scan: listingScan{keyed: lthash.NewKeyedHasher()}, state: state}
 }
 
-// addLink records a link. It skips a malformed one.
+// addLink records a link.
 func (e *earlyScan) addLink(key, value []byte) {
-	if len(value) == risk.ItemIDBytes {
-		target := risk.ReadItemID(value)
-		e.scan.linked = append(e.scan.linked, place(target))
-		e.scan.add(&e.scan.links, key, target, e.state.version())
+	if len(value) != risk.ItemIDBytes {
+		e.hasMalformedLink = true // the scan of the whole state will report it
+		return
 	}
+	target := risk.ReadItemID(value)
+	e.scan.linked = append(e.scan.linked, place(target))
+	e.scan.add(&e.scan.links, key, target, e.state.version())
 }
 
 // endLinks must be called after the last link, and before fork.
@@ -92,7 +96,7 @@ func (e *earlyScan) join(forked *earlyScan) {
 // isComplete reports whether finish can replace a scan of the whole state.
 func (e *earlyScan) isComplete() bool {
 	m := e.state
-	return e.scan.links.Count == m.links && e.scan.led.Count+uint64(len(e.postponed)) == m.listings &&
+	return !e.hasMalformedLink && e.scan.links.Count == m.links && e.scan.led.Count+uint64(len(e.postponed)) == m.listings &&
 		uint64(len(e.postponed)) <= m.listings/maxPostponedShare
 }
 

@@ -68,6 +68,13 @@ func TestEarlyScanRefusesForgedLinksAndBodies(t *testing.T) {
 			binary.BigEndian.PutUint64(linkCount, binary.BigEndian.Uint64(linkCount)-1)
 			return removeLink(image)
 		},
+		"extra link with an empty value": func(image []byte) []byte {
+			key := log.linkOf(7)
+			_, end := findPart(t, image, key)
+			key[len(key)-1]++
+			part := append(binary.BigEndian.AppendUint32([]byte{key[0]}, uint32(len(key))), key...)
+			return slices.Insert(image, end, append(part, 0, 0, 0, 0)...)
+		},
 		"link to another listing": flipLastBit(log.linkOf(7)),
 		"swapped links": func(image []byte) []byte {
 			_, a := findPart(t, image, log.linkOf(7))
