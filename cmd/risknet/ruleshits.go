@@ -59,8 +59,8 @@ JSON: {"from","to","payments","left_out","institutions","quiet","missing","cut",
 live and shadow count payments. staged is as rules, with names such as large@3 for rule large of
 rule set 3; live counts payments where that set is in force. refusals has
 {"rule","code","payments","fraud","good","fraud_percent"}; fraud_percent is an interval. network_refusals
-has the sums of the members. The fields from left_out to outcomes_cut are explained in the help of
-"risknet rules try".`,
+has the sums of the members. The help of "risknet rules try" explains left_out, quiet, missing, cut
+and outcomes_cut.`,
 		Example: "  risknet rules hits\n  risknet rules hits --since 7d -o json", Args: cobra.NoArgs}
 	since := cmd.Flags().String("since", "24h", "only payments from this `time` on: 10:00, 2h for two hours ago, 2026-12-31 or 2026-12-31 10:00")
 	until := cmd.Flags().String("until", "", "only before this `time`; a date includes that whole day")

@@ -100,7 +100,7 @@ func (d *departureIndex) remainingTasks(reporter risk.ID, openEpochs []risk.Open
 	case len(oldEpochs) > 0:
 		when := "Wait until all lists have been imported again"
 		if expiry := d.lastExpiry[reporter]; expiry > now.UnixMilli() {
-			when += ". Nobody else can import the institution's listings, so also wait until they have expired. The last one expires at " + apiv1.FormatMillis(expiry)
+			when += ". Nobody else can import the institution's listings, so also wait until they have expired. They expire no later than " + apiv1.FormatMillis(expiry)
 		}
 		tasks = append(tasks, fmt.Sprintf("close epoch %s (risknet epoch close), because the institution knows its key. %s", strings.Join(oldEpochs, " and "), when))
 	}
