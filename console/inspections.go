@@ -85,7 +85,7 @@ func (pc *pageContext) inspectionRows(inspection client.Inspection, file []byte)
 	switch {
 	case err == nil:
 		rows.Peek() // detects whether dates are day-first or month-first
-	case strings.HasPrefix(err.Error(), "column: none has "):
+	case strings.HasPrefix(err.Error(), "column: no column contains "):
 		err = newPageError("文件缺少商户号或巡检结果列，请将各列命名为：商户号、巡检结果、下次巡检日期、备注，或在“列对应关系”中注明", "column: the merchant or result column is missing; name the file's columns merchant, result, next and note, or name them under Columns")
 	}
 	return rows, err

@@ -76,13 +76,14 @@ func TestAlarmWhenSkippedLogIsTruncated(t *testing.T) {
 	n.must(n.Start("n3"))
 	data := filepath.Join(n.dir("n3"), "data")
 	alarms := strings.Join(n.Node("n3").Status().Alarms, "\n")
-	for _, want := range []string{"a program older than the network's protocol", "delete " + data + ", keep "} {
+	for _, want := range []string{"a program older than the network's protocol", "delete only the directories state and raft in " + data} {
 		if !strings.Contains(alarms, want) {
 			t.Errorf("the alarms lack %q: %s", want, alarms)
 		}
 	}
 	n.must(n.Kill("n3"))
-	n.must(os.RemoveAll(data))
+	n.must(os.RemoveAll(filepath.Join(data, "state")))
+	n.must(os.RemoveAll(filepath.Join(data, "raft")))
 	n.restart("n3")
 	n.awaitEqualRoots()
 }
