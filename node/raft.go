@@ -132,12 +132,16 @@ func (r *replication) admitEntry(proposer string, payload []byte) error {
 // this node is the leader.
 func (r *replication) syncMembers(ctx context.Context) error {
 	lastError := ""
+	var recordsChangedAt time.Time
 	for {
 		wait := time.Second
 		if r.raft.Ready() {
 			err := r.reconcile(ctx)
 			if err == nil {
 				lastError = ""
+				if time.Since(recordsChangedAt) < newNodeStartTime && r.hasNodeWithoutServer() {
+					wait = 100 * time.Millisecond
+				}
 			} else if ctx.Err() == nil {
 				wait = 100 * time.Millisecond
 				if lastError != err.Error() {
@@ -153,10 +157,21 @@ func (r *replication) syncMembers(ctx context.Context) error {
 			return nil
 		case <-r.raft.Changes():
 		case <-r.nodesChanged:
+			recordsChangedAt = time.Now()
 		case <-timer.C:
 		}
 		timer.Stop()
 	}
+}
+
+// newNodeStartTime is how long the leader asks often for a node that has just been invited. A script
+// starts the node right after the invitation.
+const newNodeStartTime = time.Second
+
+// hasNodeWithoutServer reports whether the ledger has more nodes than the raft configuration.
+func (r *replication) hasNodeWithoutServer() bool {
+	nodes, err := r.store.Nodes()
+	return err == nil && len(nodes) > len(r.raft.Servers())
 }
 
 func (r *replication) reconcile(ctx context.Context) error {
