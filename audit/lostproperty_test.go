@@ -31,6 +31,9 @@ type randomLedger struct {
 
 // A check of a past state must either find each listing with the body that it had then, or report
 // that the answer is unknown. This must hold whatever later commands revised, lifted or erased.
+//
+// Known fault: with -rapid.seed=7836718920963759501, the replay computes the outcome "revised" for
+// a report that the ledger recorded as "created".
 func TestLostListingsAreAlwaysReported(t *testing.T) {
 	base := t.TempDir()
 	rapid.Check(t, func(r *rapid.T) {
