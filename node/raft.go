@@ -139,7 +139,7 @@ func (r *replication) syncMembers(ctx context.Context) error {
 			err := r.reconcile(ctx)
 			if err == nil {
 				lastError = ""
-				if time.Since(recordsChangedAt) < newNodeStartTime && r.hasNodeWithoutServer() {
+				if time.Since(recordsChangedAt) < fastPollPeriod && r.hasNodeWithoutServer() {
 					wait = 100 * time.Millisecond
 				}
 			} else if ctx.Err() == nil {
@@ -164,9 +164,9 @@ func (r *replication) syncMembers(ctx context.Context) error {
 	}
 }
 
-// newNodeStartTime is how long the leader asks often for a node that has just been invited. A script
-// starts the node right after the invitation.
-const newNodeStartTime = time.Second
+// fastPollPeriod is how long the leader polls every 100 ms for a node that was just invited. A script
+// may start the node right after the invitation.
+const fastPollPeriod = time.Second
 
 // hasNodeWithoutServer reports whether the ledger has more nodes than the raft configuration.
 func (r *replication) hasNodeWithoutServer() bool {

@@ -21,9 +21,9 @@ type earlyScan struct {
 	hasMalformedLink bool
 }
 
-// maxPostponedShare limits the postponed listings to one in so many. Beyond that, reading all
-// listings in order is cheaper than looking up the postponed ones.
-const maxPostponedShare = 8
+// At most 1/postponedDivisor of the listings may be postponed. Beyond that, the whole state is
+// scanned, because a lookup costs several times as much as one step of a scan.
+const postponedDivisor = 8
 
 func newEarlyScan(state *meta) *earlyScan {
 	return &earlyScan{scan: listingScan{keyed: lthash.NewKeyedHasher()}, state: state}
@@ -97,7 +97,7 @@ func (e *earlyScan) join(forked *earlyScan) {
 func (e *earlyScan) isComplete() bool {
 	m := e.state
 	return !e.hasMalformedLink && e.scan.links.Count == m.links && e.scan.led.Count+uint64(len(e.postponed)) == m.listings &&
-		uint64(len(e.postponed)) <= m.listings/maxPostponedShare
+		uint64(len(e.postponed)) <= m.listings/postponedDivisor
 }
 
 // finish verifies the postponed listings in the opened state, and then compares the links with all

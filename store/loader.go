@@ -26,9 +26,7 @@ type loader struct {
 	to     *sst.Writer
 	joined []byte // reused buffer for a listing
 
-	hasStoredListings bool // see meta.imageHasStoredListings
-
-	early *earlyScan // nil unless hasStoredListings
+	early *earlyScan // nil unless meta.imageHasStoredListings
 
 	extra []pair // derived data that is not written yet, in key order
 
@@ -62,8 +60,8 @@ const (
 // load writes the parts of an image and the derived data into a directory that badger can open.
 // After an error, the directory is useless.
 func load(dir string, o badger.Options, r *imageReader, head *imageHead) error {
-	l := &loader{to: sst.NewWriter(dir, o, head.meta.version()), hasStoredListings: head.meta.imageHasStoredListings()}
-	if l.hasStoredListings {
+	l := &loader{to: sst.NewWriter(dir, o, head.meta.version())}
+	if head.meta.imageHasStoredListings() {
 		l.early = newEarlyScan(head.meta)
 	}
 	if err := l.all(r, head); err != nil {
@@ -151,7 +149,7 @@ func (l *loader) part(key, value []byte) error {
 // readListing returns the record in the part of a listing, and the value to store. The value is
 // valid until the next call. If the part includes the body, readListing counts the body.
 func (l *loader) readListing(part []byte) (record, value []byte, err error) {
-	if !l.hasStoredListings {
+	if l.early == nil { // the part is a record without its body
 		l.joined = appendRecord(l.joined[:0], part)
 		return part, l.joined, nil
 	}

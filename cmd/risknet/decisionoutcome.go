@@ -227,10 +227,10 @@ func (o *outcomeOptions) requireColumns(rows *client.RowReader) error {
 		hasColumn[c.Field] = true
 	}
 	if !hasColumn["transaction_id"] && !hasColumn["decision_id"] {
-		return bilingualUsage("文件缺少交易号列，请用 --column 列名=transaction_id 指定", "column: none has the transaction id; name it with --column NAME=transaction_id")
+		return bilingualUsage("文件缺少交易号列，请用 --column 列名=transaction_id 指定", "column: no column contains the transaction id; name it with --column NAME=transaction_id")
 	}
 	if !hasColumn["result"] && o.outcome.Result == "" {
-		return bilingualUsage("文件缺少交易结果列，请用 --column 列名=result 指定", "column: none has the result; name it with --column NAME=result, or give one result for all before --file")
+		return bilingualUsage("文件缺少交易结果列，请用 --column 列名=result 指定", "column: no column contains the result; name it with --column NAME=result, or give one result for all before --file")
 	}
 	return nil
 }

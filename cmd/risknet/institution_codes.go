@@ -141,7 +141,7 @@ func newCodeAddCommand() *cobra.Command {
 		Long: `Adds an institution's code with its other codes and names, in any script, or more names
 of an institution that is in the directory. If a merchant is listed with one of these
 names, checks then find it by each of them. Only the hub can do this, and it needs the same
-signatures as for a new rule set.
+signatures as for activating a rule set.
 
 A bank's clearing number also stands for the CNAPS numbers of all its branches, and a
 BIC for those of its branches, with or without XXX. Numbers such as 313 are refused,

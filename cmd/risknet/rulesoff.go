@@ -29,7 +29,7 @@ func newRulesOffCommand() *cobra.Command {
 		Long: `Makes every node ignore one rule of the set in force, for 24 hours or the number in --hours.
 Then the rule turns on again automatically. Listings and all other rules stay in force. With one
 signing key, the hub can turn each rule off for one day per week. For more, it needs the same
-signatures as for a new rule set.
+signatures as for activating a rule set.
 
 Every member sees it: in risknet cluster status, rules history and audit tail, in the log of
 each node and in the metric risknet_rules_off. When a rule set with another text comes into

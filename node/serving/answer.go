@@ -186,13 +186,13 @@ func (s *Service) explain(q *check.Query, resp *apiv1.CheckResponse) error {
 
 // waitForMinSize waits until the ledger has as many entries as the decoded request demands.
 func (s *Service) waitForMinSize(ctx context.Context, scratch *checkScratch) error {
-	if scratch.heldResponses != nil {
-		if err := scratch.heldResponses.flush(); err != nil {
+	if scratch.stream != nil {
+		if err := scratch.stream.flush(); err != nil {
 			return err
 		}
 	}
 	err := AwaitSize(ctx, s.checker, scratch.decoded.minSize, s.config.SizeWait)
-	scratch.query.Now = s.config.Now() // the wait may have taken seconds
+	scratch.setTime(s.config.Now()) // the wait may have taken seconds
 	return err
 }
 

@@ -66,8 +66,8 @@ type checkScratch struct {
 	caller         identity.Identity
 	isServedCaller bool // result of Config.IsServed
 	mayUseRaw      bool // Config.MaySendRaw already succeeded
-	// heldResponses is set on a stream. Its finished responses must be sent before a check waits.
-	heldResponses *streamHandler
+	// stream is nil for a single call. A stream's finished responses must be sent before a check waits.
+	stream *streamHandler
 
 	decoded       decodedRequest
 	query         check.Query
@@ -98,9 +98,14 @@ func New(config Config) *Service {
 func (s *Service) takeScratch(caller identity.Identity) *checkScratch {
 	scratch := s.scratch.Get().(*checkScratch)
 	scratch.caller, scratch.isServedCaller, scratch.mayUseRaw = caller, s.isReplayingPast || s.config.IsServed(caller), false
-	scratch.query.Now = s.config.Now() // one reading serves all checks of the request
-	scratch.recorderState.Begin(scratch.query.Now)
+	scratch.setTime(s.config.Now())
 	return scratch
+}
+
+// setTime sets the time of all following checks, and of their stored answers.
+func (scratch *checkScratch) setTime(now time.Time) {
+	scratch.query.Now = now
+	scratch.recorderState.Begin(now)
 }
 
 // releaseScratch flushes a request's counts and returns scratch to the pool.
@@ -115,6 +120,6 @@ func (s *Service) releaseScratch(scratch *checkScratch) {
 		s.config.Decisions.End(&scratch.recorderState)
 	}
 	scratch.query.Now = time.Time{} // Redis commands share the pool, and do not set it
-	scratch.heldResponses = nil
+	scratch.stream = nil
 	s.scratch.Put(scratch)
 }

@@ -69,7 +69,7 @@ func (h *streamHandler) answerBurst(ctx context.Context, m *queuedMessage) (err 
 	started, answeredMessages, checks := s.shedder.clock(), 0, 0
 	scratch := s.takeScratch(h.caller)
 	defer s.releaseScratch(scratch)
-	scratch.heldResponses = h
+	scratch.stream = h
 	for {
 		// This message has not been decoded yet, so use the previous message's number of checks as
 		// an estimate.

@@ -18,7 +18,8 @@ func isPlain(m *apiv1.CheckResponse) bool {
 		m.Reporters|m.ErrorCode == 0 && m.RetryAfterMs|m.SettlementUntilMs == 0 &&
 		len(m.Reasons)|len(m.Shadow)|len(m.Trace)|len(m.Weights)|len(m.BrakedRules) == 0 &&
 		len(m.Error)|len(m.Settlement)|len(m.PayerWarning)|len(m.PayerWarningZh) == 0 &&
-		len(m.Advice)+len(m.RulesHash)+len(m.Root)+len(m.DecisionId)+len(m.ResponseCode) <= maxPlainText
+		len(m.Advice)+len(m.RulesHash)+len(m.Root)+len(m.DecisionId)+len(m.ResponseCode) <= maxPlainText &&
+		len(m.ProtoReflect().GetUnknown()) == 0
 }
 
 // appendPlain appends the fields of a plain answer. The field numbers come from check.proto.

@@ -28,6 +28,9 @@ func TestRawResponseMatchesGeneratedEncoding(t *testing.T) {
 			for range random.IntN(4) {
 				setRandomValue(random, answer.ProtoReflect(), fields.Get(random.IntN(fields.Len())))
 			}
+			if random.IntN(10) == 0 {
+				answer.ProtoReflect().SetUnknown([]byte{0xa0, 0x06, 1}) // field 100 of a newer version
+			}
 			if isPlain(answer) {
 				plainAnswers++
 			}
