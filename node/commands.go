@@ -144,12 +144,24 @@ func (r *replication) precheck(signed *risk.Signed) error {
 		return r.holdsKey(p)
 	case *risk.SwitchRule:
 		return r.validateRule(p)
+	case *risk.Erase:
+		return r.validateErasure(p)
 	case *risk.RaiseProtocol:
 		if p.Version > risk.ProtocolVersion {
 			return status.Errorf(codes.FailedPrecondition, "version: this node applies protocols up to %d; upgrade the nodes first", risk.ProtocolVersion)
 		}
 	}
 	return nil
+}
+
+// validateErasure returns an error if an erasure would hide another listing from checks.
+func (r *replication) validateErasure(erase *risk.Erase) error {
+	conflict, err := r.store.FindHidden(erase, r.clocks.correctedNow().UnixMilli())
+	if err != nil || conflict == nil {
+		return err
+	}
+	return status.Errorf(codes.FailedPrecondition, "listings: erasing %s needs protocol 8, because listing %s has the same identifier and must stay; raise the protocol first (risknet cluster protocol), or leave out %[1]s",
+		conflict.Erased, conflict.Hidden)
 }
 
 // acceptsRules returns an error if a rule set has faults, or if it reads a fact that nodes of earlier releases may not know.

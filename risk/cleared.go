@@ -198,7 +198,7 @@ func (s *stateMachine) replaceBodyWithBare(l *Listing, raw []byte, commitment Ha
 	if err := s.Put(Change{Key: l.key(), Old: raw, New: l.appendTo(nil), OldDue: oldPurgeAt, NewDue: l.purgeAt()}); err != nil || body == nil {
 		return err
 	}
-	return s.Link(l.indexKey(token), l.ID)
+	return s.linkCleared(l, token)
 }
 
 // refuseRepeatedFalseReport refuses a report that repeats a false report by the same author, even

@@ -131,6 +131,9 @@ func (s *stateMachine) publish(id ItemID, item *Item, body Body) (Outcome, error
 		return Outcome{}, err
 	}
 	previous, out, err := s.findListingToContinue(key, item, body)
+	if previous != nil && s.wasHidden() {
+		previous, out = nil, Outcome{Status: Created}
+	}
 	if out.Status == CreatedAdditional && s.recordedStatus == Created { // a replay may find an older listing; see refuseWithoutNewEvidence
 		out.Status = Created
 	}

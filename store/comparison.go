@@ -6,21 +6,35 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
+// FindHidden returns a listing that an erasure would hide from checks, or nil if there is none. It
+// may be called concurrently with Apply.
+func (s *Store) FindHidden(erase *risk.Erase, now int64) (hidden *risk.HiddenListing, err error) {
+	err = s.preview(func(txn *stateTxn, _ *meta) error {
+		hidden, err = erase.FindHidden(txn, now)
+		return err
+	})
+	return hidden, err
+}
+
 // CompareReports compares a batch of reports with the listings in the newest state, as of now. It
 // may be called concurrently with Apply.
-//
-// It reads through a write transaction that it never commits, for two reasons. A listing can exist in
-// parallel with another one of the same key, and only a transaction finds it; see
-// [risk.ListingKey.Beside]. A transaction also prefetches listings, which is faster if the same reports
-// were submitted before.
 func (s *Store) CompareReports(comparison *risk.Comparison, now int64) (result risk.Compared, err error) {
-	err = s.newest(func(m *meta, _ *badger.Txn) error {
-		scratch := &Store{opts: s.opts} // shares no mutable state with Apply
-		scratch.committed.Store(m)
-		txn := scratch.begin()
-		defer txn.end()
+	err = s.preview(func(txn *stateTxn, m *meta) error {
 		result, err = comparison.Run(txn, m.head.Size, now)
 		return err
 	})
 	return result, err
+}
+
+// preview calls read with a write transaction that is never committed. Unlike a plain reader, a
+// transaction can search the index for all listings of a key. It also prefetches listings, which is
+// faster if the same reports were submitted before.
+func (s *Store) preview(read func(*stateTxn, *meta) error) error {
+	return s.newest(func(m *meta, _ *badger.Txn) error {
+		scratch := &Store{opts: s.opts} // shares no mutable state with Apply
+		scratch.committed.Store(m)
+		txn := scratch.begin()
+		defer txn.end()
+		return read(txn, m)
+	})
 }

@@ -39,19 +39,21 @@ type Ledger struct {
 	Hub     Author
 	Members [2]Author
 
+	Protocol uint32 // of the network that CreateNetwork founds
+
 	t     testing.TB
 	index uint64
 }
 
 // New returns an empty ledger. The caller must set Store, and can change At to move the clock.
 func New(t testing.TB) *Ledger {
-	return &Ledger{t: t, At: time.UnixMilli(1_750_000_000_000), Hub: newAuthor('h', 2), Members: [2]Author{newAuthor('a', 1), newAuthor('b', 1)}}
+	return &Ledger{t: t, Protocol: risk.ProtocolVersion, At: time.UnixMilli(1_750_000_000_000), Hub: newAuthor('h', 2), Members: [2]Author{newAuthor('a', 1), newAuthor('b', 1)}}
 }
 
 // CreateNetwork founds a new network and admits its members. secret is the first key for hashing identifiers.
 func (l *Ledger) CreateNetwork(secret [32]byte) {
 	l.t.Helper()
-	l.Network = l.Apply(l.Hub, &risk.FoundNetwork{Name: "net", Origin: "net.example/log", Protocol: risk.ProtocolVersion, Threshold: 2,
+	l.Network = l.Apply(l.Hub, &risk.FoundNetwork{Name: "net", Origin: "net.example/log", Protocol: l.Protocol, Threshold: 2,
 		HubKeys: []risk.PublicKey{l.Hub.Public(0), l.Hub.Public(1)}, EpochKey: risk.CommitEpochKey(secret)}, nil, nil)
 	for _, m := range l.Members {
 		l.Apply(l.Hub, &risk.Admit{Reporter: m.ID, Role: risk.RoleMember, Keys: []risk.PublicKey{m.Public(0)}}, nil, nil)
