@@ -35,7 +35,7 @@ func TestErasureKeepsNewerListingOfSameIdentifier(t *testing.T) {
 	if again := n.report("hub", "", risk.KindDevice, "device-1"); again.Unchanged != 1 {
 		t.Errorf("a third report: got %+v, want it to find the second listing", again)
 	}
-	if answer := n.check("node-1", "device", "device-1", receipt.Leaf+1); answer.Advice == risk.Allow.String() {
+	if answer := n.check("n1", "device", "device-1", receipt.Leaf+1); answer.Advice == risk.Allow.String() {
 		t.Error("the listed device is allowed")
 	}
 }
