@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"fmt"
 	"io"
 	"os"
@@ -20,8 +21,11 @@ type meter struct {
 	start     time.Time
 	lastShown time.Time
 	bar       *pb.ProgressBar
-	bytes     atomic.Int64
 	input     bool
+
+	// The input is read ahead in pieces of several megabytes, so bytes alone would overstate the progress.
+	bytes, lines atomic.Int64 // read so far
+	earlierBytes atomic.Int64 // read before the latest piece
 }
 
 const (
@@ -73,15 +77,24 @@ type countingReader struct {
 
 func (r countingReader) Read(p []byte) (int, error) {
 	n, err := r.Reader.Read(p)
-	r.bytes.Add(int64(n))
+	r.lines.Add(int64(bytes.Count(p[:n], []byte("\n"))))
+	r.earlierBytes.Store(r.bytes.Add(int64(n)) - int64(n))
 	return n, err
+}
+
+// estimateBytesDone returns roughly how many bytes of the input belong to the finished items. It
+// assumes one item in each line, which is too few bytes for a format such as XML. But in any format,
+// the reader has finished with all pieces except the latest.
+func (m *meter) estimateBytesDone(items int) int64 {
+	share := min(1, float64(items)/float64(max(1, m.lines.Load())))
+	return max(m.earlierBytes.Load(), int64(share*float64(m.bytes.Load())))
 }
 
 // update updates the display. N is the number of finished items.
 func (m *meter) update(n int) {
 	at := int64(n)
 	if m.input {
-		at = m.bytes.Load()
+		at = m.estimateBytesDone(n)
 	}
 	if m.bar != nil {
 		m.bar.SetCurrent(at)
