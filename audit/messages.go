@@ -88,7 +88,7 @@ func (c *Correspondence) HasOpeningMessage() bool {
 
 // IsWarning reports whether the messages are about a warning, even if only replies were found.
 func (c *Correspondence) IsWarning() bool {
-	return slices.Contains([]string{partner.Warn, partner.Seen, partner.Done, partner.NotConfirmed}, c.Messages[0].What)
+	return slices.Contains([]string{partner.Warn, partner.Seen, partner.Confirmed, partner.NotConfirmed}, c.Messages[0].What)
 }
 
 // Parties returns the sender and the receiver of the opening request or warning.

@@ -95,7 +95,7 @@ func (l locale) requesterForms(hold *apiv1.Hold, values url.Values) (forms []hol
 	}
 	if fields.IsHeld(hold) {
 		forms = append(forms, holdForm{Action: partner.Extend, Title: l.translate("Have it held for longer"), Button: l.translate("Ask for a later end"),
-			Explanation: l.translate("Only police or a court can have money held for more than %d hours. A person at %s decides.", partner.MaxHours, hold.Partner),
+			Explanation: l.translate("Only police or a court can have money held for more than %d hours. A person at %s decides.", partner.MaxHoldHours, hold.Partner),
 			Fields: l.prefixFields(partner.Extend, values, field{Name: "reference", Label: "Reference of police or court"},
 				field{Name: "until", Label: "End date in the document", Type: "date"})})
 	}

@@ -76,7 +76,7 @@ func readHoldRequest(form url.Values) (*apiv1.AskHoldRequest, error) {
 	if err := fields.HoldRequestForm.Read(request, form); err != nil {
 		return nil, err
 	}
-	if request.Hours = cmp.Or(request.Hours, partner.MaxHours); request.Reference != "" || request.UntilMs != 0 {
+	if request.Hours = cmp.Or(request.Hours, partner.MaxHoldHours); request.Reference != "" || request.UntilMs != 0 {
 		request.Hours = 0
 	}
 	// The node masks personal numbers, and the preview must match. The reference is masked only if

@@ -67,7 +67,7 @@ func (c *Console) answerWarning(pc *pageContext) error {
 	}
 	request := &apiv1.AnswerWarningRequest{Id: pc.PathValue("id"), Answer: partner.Seen}
 	if pc.PostForm.Get("act") != partner.Seen {
-		request.Answer, request.Words = partner.Done, strings.TrimSpace(pc.PostForm.Get("words"))
+		request.Answer, request.Words = partner.Confirmed, strings.TrimSpace(pc.PostForm.Get("words"))
 		if selected := pc.PostForm.Get("result"); selected == partner.NotConfirmed {
 			request.Answer = selected
 		} else {

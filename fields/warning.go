@@ -32,7 +32,7 @@ var Warning = Table[warning]{
 // WarningStates holds the labels for the states of a warning.
 // Its type, EnumValues, is a table of labels. It is unrelated to the free-text field "words".
 var WarningStates = EnumValues{{partner.Sent, "On its way to the partner", "尚未送达"}, {partner.Delivered, "The partner has it", "已送达"}, {partner.Seen, "Somebody examines it", "正在核查"},
-	{partner.Done, "Settled: something was done", "已办结：已采取措施"}, {partner.NotConfirmed, "Settled: nothing wrong was found", "已办结：未发现异常"}}
+	{partner.Confirmed, "Settled: something was done", "已办结：已采取措施"}, {partner.NotConfirmed, "Settled: nothing wrong was found", "已办结：未发现异常"}}
 
 // WaitsForAnswer reports whether this institution has to answer a warning.
 func WaitsForAnswer(w *apiv1.OrderWarning) bool { return w.Received && w.EndedAtMs == 0 }
@@ -42,7 +42,7 @@ func warningState(w warning) Value {
 	switch {
 	case WaitsForAnswer(w) && w.State == partner.Delivered:
 		text = explain.Textf("Waits for your answer", "待本机构答复")
-	case w.EndedAtMs != 0 && w.State != partner.Done && w.State != partner.NotConfirmed:
+	case w.EndedAtMs != 0 && w.State != partner.Confirmed && w.State != partner.NotConfirmed:
 		text = explain.Textf("Ended without an answer", "逾期未答复，已结束")
 	}
 	return Value{w.State, text}

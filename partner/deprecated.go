@@ -28,6 +28,15 @@ const MaxReference = MaxOfficialHoldDuration
 // Deprecated: Use [ToLookUpOrder].
 const ToLookUp = ToLookUpOrder
 
+// Deprecated: Use [Confirmed].
+const Done = Confirmed
+
+// Deprecated: Use [AllowInAdvance].
+const Accept = AllowInAdvance
+
+// Deprecated: Use [MaxHoldHours].
+const MaxHours = MaxHoldHours
+
 // Deprecated: Use [ValidateEffect].
 func Counts(list []Message, encoded []byte) error { return ValidateEffect(list, encoded) }
 

@@ -20,8 +20,8 @@ import (
 const (
 	// AnswerWithin is how long the holder has to answer a request for a hold. After that, the request lapses.
 	AnswerWithin = 2 * time.Hour
-	// MaxHours is the longest hold, in hours, without a police or court order.
-	MaxHours = 72
+	// MaxHoldHours is the longest hold, in hours, without a police or court order.
+	MaxHoldHours = 72
 	// MaxOfficialHoldDuration is the maximum duration of a hold that cites a police or court order. It matches
 	// the period for which bank deposits can be frozen. The hold can be extended later.
 	MaxOfficialHoldDuration = 366 * 24 * time.Hour
@@ -55,13 +55,13 @@ const (
 const (
 	Warn         = "warn"          // sender: these orders are suspicious
 	Seen         = "seen"          // receiver: a person is reviewing the orders
-	Done         = "done"          // receiver: the warning was right
+	Confirmed    = "done"          // receiver: the suspicion was right
 	NotConfirmed = "not_confirmed" // receiver: nothing suspicious was found
 )
 
-// Accept is an internal message: its sender is also its recipient. It approves a partner's hold
-// requests in advance, up to a given amount and duration.
-const Accept = "accept"
+// AllowInAdvance approves a partner's future hold requests, up to a given amount and duration. It
+// is an internal message, which the holder addresses to itself.
+const AllowInAdvance = "accept"
 
 // States of holds and warnings. Some of the message names above serve as states too.
 const (
@@ -91,7 +91,7 @@ var (
 // HoldStates and WarningStates list the possible states of a hold and of a warning.
 var (
 	HoldStates    = []string{Asked, Held, PartlyHeld, Refused, Lapsed, Released, Returned, Expired}
-	WarningStates = []string{Sent, Delivered, Seen, Done, NotConfirmed}
+	WarningStates = []string{Sent, Delivered, Seen, Confirmed, NotConfirmed}
 )
 
 // Message is a decoded message together with its encoding. The bytes break ties when messages are
@@ -121,7 +121,7 @@ func IsOpening(m *apiv1.PartnerMessage) bool { return m.What == Ask || m.What ==
 
 // IsClosing reports whether a message ends a hold or warning, or refuses it.
 func IsClosing(m *apiv1.PartnerMessage) bool {
-	return slices.Contains([]string{Withdraw, Refused, Released, Returned, Done, NotConfirmed}, m.What)
+	return slices.Contains([]string{Withdraw, Refused, Released, Returned, Confirmed, NotConfirmed}, m.What)
 }
 
 // CanAddMessage reports whether m can be added to a hold or warning that already has count

@@ -221,7 +221,7 @@ func TestHoldNeedsPermission(t *testing.T) {
 }
 
 func TestHoldWithinLimitsIsApprovedAutomatically(t *testing.T) {
-	accepted := &message{What: Accept, Currency: "CNY", Amount: 500, Hours: 72}
+	accepted := &message{What: AllowInAdvance, Currency: "CNY", Amount: 500, Hours: 72}
 	for name, c := range map[string]struct {
 		ask  *message
 		want bool
@@ -246,7 +246,7 @@ func TestWarningStateFollowsMessages(t *testing.T) {
 		return stampAtHour(0, &message{From: wallet, To: acquirer, What: Warn, Orders: []string{"A-1", "A-2"}, Code: 12})
 	}
 	done := func(hours float64, code uint32) *message {
-		return editMessage(acquirerMessage(hours, Done, ""), func(m *message) { m.Code = code })
+		return editMessage(acquirerMessage(hours, Confirmed, ""), func(m *message) { m.Code = code })
 	}
 	const month = 30 * 24
 	for name, c := range map[string]struct {

@@ -83,7 +83,7 @@ func TestBothInstitutionsComputeSameHold(t *testing.T) {
 			r.Fatalf("the wallet sees %s, the acquirer %s", sharedState(walletHold), sharedState(acquirerHold))
 		}
 
-		latestEnd := askedAt + (AnswerWithin.Milliseconds() + MaxHours*3_600_000)
+		latestEnd := askedAt + (AnswerWithin.Milliseconds() + MaxHoldHours*3_600_000)
 		endState := ""
 		for i, m := range sorted {
 			if m.What == Extend {
@@ -106,7 +106,7 @@ func TestBothInstitutionsComputeSameHold(t *testing.T) {
 // FuzzRead passes arbitrary bytes as a message from a partner. The input must be rejected, or handled like any
 // other message.
 func FuzzRead(f *testing.F) {
-	for _, m := range []*message{askMessage(), heldMessage(1, 500, 73), extendMessage(2, 200), stampAtHour(0, &message{From: wallet, To: acquirer, What: Warn, Orders: []string{"A-1"}, Code: 12}), acquirerMessage(2, Done, "")} {
+	for _, m := range []*message{askMessage(), heldMessage(1, 500, 73), extendMessage(2, 200), stampAtHour(0, &message{From: wallet, To: acquirer, What: Warn, Orders: []string{"A-1"}, Code: 12}), acquirerMessage(2, Confirmed, "")} {
 		data, err := m.MarshalVT()
 		if err != nil {
 			f.Fatal(err)

@@ -2,13 +2,13 @@ package partner
 
 import apiv1 "github.com/risknet/risknet/api/v1"
 
-// AcceptanceID returns the id of the [Accept] message for a partner institution and a currency. Ids
-// of holds and warnings never have this form, so a partner's message cannot replace an Accept
+// AcceptanceID returns the id of the [AllowInAdvance] message for a partner institution and a currency. Ids
+// of holds and warnings never have this form, so a partner's message cannot replace an AllowInAdvance
 // message.
 func AcceptanceID(partner, currency string) string { return partner + " " + currency }
 
 // Accepts reports whether a hold is approved automatically. A hold is a request to withhold the
-// money for an order. An [Accept] message approves such requests in advance, from its own time on.
+// money for an order. An [AllowInAdvance] message approves such requests in advance, from its own time on.
 // The caller must limit the hold to accepted.Hours.
 func Accepts(accepted *apiv1.PartnerMessage, h *HoldState) bool {
 	return accepted != nil && accepted.AtMs <= h.AskedAtMs && h.State == Asked && h.Reference == "" && accepted.Currency == h.Currency && h.Amount <= accepted.Amount
@@ -56,7 +56,7 @@ func CountHold(r *apiv1.PartnerRecord, h *apiv1.Hold) {
 func CountWarning(r *apiv1.PartnerRecord, w *apiv1.OrderWarning) {
 	r.Warnings++
 	switch w.State {
-	case Done:
+	case Confirmed:
 		r.Confirmed++
 	case NotConfirmed:
 		r.NotConfirmed++

@@ -34,13 +34,13 @@ func Read(encoded []byte) (*apiv1.PartnerMessage, error) {
 // hold or warning is checked by [HoldState.Apply] and [WarningState.Apply].
 func Validate(m *apiv1.PartnerMessage) error {
 	// About is the id of the hold or warning.
-	if id, err := hex.DecodeString(m.About); m.What != Accept && (err != nil || len(id) != IDBytes || m.About != strings.ToLower(m.About)) {
+	if id, err := hex.DecodeString(m.About); m.What != AllowInAdvance && (err != nil || len(id) != IDBytes || m.About != strings.ToLower(m.About)) {
 		return bilingual.Errorf("编号无效", "id: %q is not %d hex digits in small letters", m.About, 2*IDBytes)
 	}
 	if m.AtMs <= 0 || m.AtMs > maxTimeMs {
 		return bilingual.Errorf("时间无效", "at_ms: %d is not a time in milliseconds since 1970", m.AtMs)
 	}
-	if isInternal := m.What == Allow || m.What == Accept; isInternal != (m.From == m.To) {
+	if isInternal := m.What == Allow || m.What == AllowInAdvance; isInternal != (m.From == m.To) {
 		return bilingual.Errorf("%s 不能向 %[3]s 发送这种消息", "to: %s cannot send the message %q to %s", m.From, m.What, m.To)
 	}
 	for _, field := range []struct {
@@ -60,10 +60,10 @@ func Validate(m *apiv1.PartnerMessage) error {
 		return validateReference(m)
 	case Warn:
 		return validateWarning(m)
-	case Accept:
+	case AllowInAdvance:
 		return validateAcceptance(m)
 	}
-	if !slices.Contains([]string{Withdraw, Allow, Held, Refused, Released, Returned, Seen, Done, NotConfirmed}, m.What) {
+	if !slices.Contains([]string{Withdraw, Allow, Held, Refused, Released, Returned, Seen, Confirmed, NotConfirmed}, m.What) {
 		return bilingual.Errorf("没有 %q 这种答复", "answer: %q is not known", m.What)
 	}
 	return nil
@@ -88,9 +88,9 @@ func validateAsk(m *apiv1.PartnerMessage) error {
 	if m.Reference != "" || m.UntilMs != 0 {
 		return validateReference(m)
 	}
-	if m.Hours == 0 || m.Hours > MaxHours {
+	if m.Hours == 0 || m.Hours > MaxHoldHours {
 		return bilingual.Errorf("止付时长须为 1 至 %[2]d 小时；如需更长，请填写公安机关或法院的文书编号及截止日期",
-			"hours: %d must be from 1 to %d; for a longer hold, give the reference and the end date of a police or court order", m.Hours, MaxHours)
+			"hours: %d must be from 1 to %d; for a longer hold, give the reference and the end date of a police or court order", m.Hours, MaxHoldHours)
 	}
 	return nil
 }
@@ -99,7 +99,7 @@ func validateReference(m *apiv1.PartnerMessage) error {
 	switch {
 	case strings.TrimSpace(m.Reference) == "":
 		return bilingual.Errorf("止付超过 %d 小时须填写公安机关或法院的文书编号",
-			"reference: is missing; a hold of more than %d hours needs the reference of a police or court order", MaxHours)
+			"reference: is missing; a hold of more than %d hours needs the reference of a police or court order", MaxHoldHours)
 	case m.UntilMs <= m.AtMs:
 		return bilingual.Errorf("请填写文书载明的截止日期，且不得早于今天", "until: is missing or has passed; give the end date of the police or court order")
 	case m.UntilMs > m.AtMs+MaxOfficialHoldDuration.Milliseconds():
@@ -160,7 +160,7 @@ func validateCode(code uint32) error {
 	return nil
 }
 
-// validateAcceptance checks an Accept message, which approves a partner's future holds in advance.
+// validateAcceptance checks an AllowInAdvance message, which approves a partner's future holds in advance.
 func validateAcceptance(m *apiv1.PartnerMessage) error {
 	switch {
 	case m.Partner == "":
@@ -171,8 +171,8 @@ func validateAcceptance(m *apiv1.PartnerMessage) error {
 		return bilingual.Errorf("%q 不是 ISO 4217 币种代码，例如 CNY", "currency: %q is not a currency of ISO 4217, such as CNY", m.Currency)
 	case m.Amount < 0:
 		return bilingual.Errorf("金额不得小于 0", "amount: %d must be 0 (none) or more, in minor units of the currency", m.Amount)
-	case m.Amount > 0 && (m.Hours == 0 || m.Hours > MaxHours):
-		return bilingual.Errorf("时长须为 1 至 %[2]d 小时", "hours: %d must be from 1 to %d", m.Hours, MaxHours)
+	case m.Amount > 0 && (m.Hours == 0 || m.Hours > MaxHoldHours):
+		return bilingual.Errorf("时长须为 1 至 %[2]d 小时", "hours: %d must be from 1 to %d", m.Hours, MaxHoldHours)
 	}
 	return nil
 }

@@ -13,7 +13,7 @@ import (
 func TestInvalidMessagesAreRefused(t *testing.T) {
 	longText := strings.Repeat("风", MaxNoteBytes)
 	acceptMessage := func() *message {
-		return &message{About: AcceptanceID(wallet, "CNY"), AtMs: askedAt, From: acquirer, To: acquirer, What: Accept, Partner: wallet, Currency: "CNY", Amount: 500, Hours: 72}
+		return &message{About: AcceptanceID(wallet, "CNY"), AtMs: askedAt, From: acquirer, To: acquirer, What: AllowInAdvance, Partner: wallet, Currency: "CNY", Amount: 500, Hours: 72}
 	}
 	warnMessage := func() *message {
 		return stampAtHour(0, &message{From: wallet, To: acquirer, What: Warn, Orders: []string{"A-1"}, Code: 12})
@@ -22,7 +22,7 @@ func TestInvalidMessagesAreRefused(t *testing.T) {
 		"id: ": { // the id is in the field About
 			editMessage(askMessage(), func(m *message) { m.About = "" }),
 			editMessage(askMessage(), func(m *message) { m.About = strings.ToUpper(holdID) }),
-			editMessage(askMessage(), func(m *message) { m.About = AcceptanceID(wallet, "CNY") }), // this form of id is valid only for [Accept]
+			editMessage(askMessage(), func(m *message) { m.About = AcceptanceID(wallet, "CNY") }), // this form of id is valid only for [AllowInAdvance]
 			editMessage(acceptMessage(), func(m *message) { m.About = holdID }),
 		},
 		"at_ms: ": {editMessage(askMessage(), func(m *message) { m.AtMs = 0 }), editMessage(askMessage(), func(m *message) { m.AtMs = 1 << 60 })},

@@ -144,7 +144,7 @@ func (m *partnerMessageJSON) description(currency string) string {
 	if m.Ref != "" {
 		text += ", reference " + oneLine(m.Ref)
 	}
-	if m.What == partner.Done {
+	if m.What == partner.Confirmed {
 		text += fmt.Sprintf(" %d %s", m.Code, resultName(m.Code))
 	}
 	if m.PaidBy != "" {

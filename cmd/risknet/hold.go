@@ -94,7 +94,7 @@ func holdText(h *apiv1.Hold) string {
 func holdStateText(h *apiv1.Hold) string {
 	state := strings.ReplaceAll(strings.TrimSpace(h.State+" "+h.Reason), "_", " ")
 	switch {
-	case h.State == partner.Asked && h.Hours != 0 && h.Hours != partner.MaxHours:
+	case h.State == partner.Asked && h.Hours != 0 && h.Hours != partner.MaxHoldHours:
 		return fmt.Sprintf("asked for %s, answer due by %s", countText(int(h.Hours), "hour"), localTimeIfSet(h.AnswerByMs))
 	case h.State == partner.Asked:
 		return "asked, answer due by " + localTimeIfSet(h.AnswerByMs)

@@ -110,7 +110,7 @@ func (line *holdLine) firstDifference(h *apiv1.Hold) (field, detail string) {
 	text, reference := client.MaskRequestText(line.request.Words, line.request.Reference)
 	hours := line.request.Hours
 	if hours == 0 && reference == "" {
-		hours = partner.MaxHours
+		hours = partner.MaxHoldHours
 	}
 	isExtended := reference == "" && h.Reference != "" && h.State != partner.Asked // extended with `risknet hold extend`
 	switch {

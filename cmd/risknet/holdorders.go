@@ -229,7 +229,7 @@ func (o *storedOrdersFlags) requestHolds(cmd *cobra.Command, defaults *holdDefau
 		}
 		if len(newOrders) > 0 {
 			printPaidOrders(cmd.ErrOrStderr(), newOrders)
-			if err := confirm(cmd, o.yes, "ask %s to hold the money of %s for %s?", template.Partner, countText(len(newOrders), "order"), countText(int(cmp.Or(template.Hours, partner.MaxHours)), "hour")); err != nil {
+			if err := confirm(cmd, o.yes, "ask %s to hold the money of %s for %s?", template.Partner, countText(len(newOrders), "order"), countText(int(cmp.Or(template.Hours, partner.MaxHoldHours)), "hour")); err != nil {
 				return err
 			}
 		}

@@ -27,7 +27,7 @@ func newWarningCommand() *cobra.Command {
 func warningState(w *apiv1.OrderWarning) string {
 	state := strings.ReplaceAll(w.State, "_", " ")
 	for _, r := range risk.HandlingResults() {
-		if w.State == partner.Done && uint32(r.Code) == w.Result {
+		if w.State == partner.Confirmed && uint32(r.Code) == w.Result {
 			state += ": " + r.English
 		}
 	}
@@ -40,7 +40,7 @@ func warningEndText(w *apiv1.OrderWarning) string {
 	switch {
 	case w.EndedAtMs == 0:
 		return ""
-	case w.State == partner.Done || w.State == partner.NotConfirmed:
+	case w.State == partner.Confirmed || w.State == partner.NotConfirmed:
 		return ", settled at " + localTimeIfSet(w.EndedAtMs)
 	}
 	return ", could be answered until " + localTimeIfSet(w.EndedAtMs)
@@ -226,7 +226,7 @@ found nothing wrong, use --not-confirmed.`,
 		if err := validateNote(req.Words); err != nil {
 			return err
 		}
-		if req.Answer = partner.Done; *notConfirmed {
+		if req.Answer = partner.Confirmed; *notConfirmed {
 			req.Answer = partner.NotConfirmed
 		}
 		return changeWarning(cmd, func(c *client.Client) (w *apiv1.OrderWarning, err error) {

@@ -91,7 +91,7 @@ func Open(path string, incarnation uint64, now func() time.Time) (*Box, error) {
 	})
 	b.isDamaged = damage == recordfile.DamagedInside
 	for threadID, t := range b.threads {
-		if b.incarnation != 0 && b.incarnation != incarnation && t.list[0].What == partner.Accept {
+		if b.incarnation != 0 && b.incarnation != incarnation && t.list[0].What == partner.AllowInAdvance {
 			b.deleteThread(threadID)
 			b.hasDeletedAcceptances = true
 		}
@@ -232,7 +232,7 @@ func (t *thread) updateState(now int64) {
 		if t.state, t.endedAt = w.State, w.EndedAtMs; t.endedAt == 0 {
 			t.nextChange = w.OpenUntil()
 		}
-	} else if t.list[0].What != partner.Accept { // an answer whose request may never arrive
+	} else if t.list[0].What != partner.AllowInAdvance { // an answer whose request may never arrive
 		t.endedAt = t.list[0].AtMs
 	}
 	switch {

@@ -202,7 +202,7 @@ func TestCursorsIncreaseAfterFileLoss(t *testing.T) {
 func TestEndedThreadsAreDeletedFromTheFile(t *testing.T) {
 	box := newTestBox(t)
 	box.put(box.message(1, wallet, acquirer, partner.Ask), box.message(3, acquirer, wallet, partner.Held)) // an answer without a request
-	acceptance := &apiv1.PartnerMessage{About: partner.AcceptanceID(acquirer, "CNY"), AtMs: 1, From: wallet, To: wallet, What: partner.Accept}
+	acceptance := &apiv1.PartnerMessage{About: partner.AcceptanceID(acquirer, "CNY"), AtMs: 1, From: wallet, To: wallet, What: partner.AllowInAdvance}
 	data, err := acceptance.MarshalVT()
 	if err != nil {
 		t.Fatal(err)
@@ -306,7 +306,7 @@ func TestEndedThreadsAreNotCopied(t *testing.T) {
 // acceptances.
 func TestNewIncarnationDropsAcceptances(t *testing.T) {
 	box := newTestBox(t)
-	acceptanceData, err := (&apiv1.PartnerMessage{About: partner.AcceptanceID(acquirer, "CNY"), AtMs: 1, From: wallet, To: wallet, What: partner.Accept, Partner: acquirer, Currency: "CNY", Amount: 500, Hours: 24}).MarshalVT()
+	acceptanceData, err := (&apiv1.PartnerMessage{About: partner.AcceptanceID(acquirer, "CNY"), AtMs: 1, From: wallet, To: wallet, What: partner.AllowInAdvance, Partner: acquirer, Currency: "CNY", Amount: 500, Hours: 24}).MarshalVT()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -168,7 +168,7 @@ func (s *Service) updateWarningEntry(warning *apiv1.OrderWarning) error {
 	switch {
 	case warning.Received && warning.EndedAtMs == 0:
 		kind = "warning_received"
-	case !warning.Received && (warning.State == partner.Done || warning.State == partner.NotConfirmed):
+	case !warning.Received && (warning.State == partner.Confirmed || warning.State == partner.NotConfirmed):
 		kind = "warning_answered"
 	}
 	id := "warning-" + warning.Id

@@ -68,7 +68,7 @@ func (s *Service) partnerRecords(names []string, onlyPartner string) []*apiv1.Pa
 		case partner.Warn:
 			w := s.viewWarning(t)
 			partner.CountWarning(statsFor(w.Partner, w.Received), w)
-		case partner.Accept:
+		case partner.AllowInAdvance:
 			if last.Amount > 0 {
 				p := findOrAdd(last.Partner)
 				p.Acceptances = append(p.Acceptances, &apiv1.Acceptance{Currency: last.Currency, Amount: last.Amount, Hours: last.Hours, By: last.By, AtMs: last.AtMs})
@@ -92,9 +92,9 @@ func (s *Service) SetAcceptance(ctx context.Context, req *apiv1.SetAcceptanceReq
 		return nil, err
 	}
 	currency, _ := risk.Currencies.Canonical(req.Currency)
-	m := &apiv1.PartnerMessage{From: s.Institution(), To: s.Institution(), What: partner.Accept, Partner: req.Partner, Currency: cmp.Or(currency, req.Currency), Amount: req.Amount, Hours: req.Hours, By: s.Caller(ctx).Name}
+	m := &apiv1.PartnerMessage{From: s.Institution(), To: s.Institution(), What: partner.AllowInAdvance, Partner: req.Partner, Currency: cmp.Or(currency, req.Currency), Amount: req.Amount, Hours: req.Hours, By: s.Caller(ctx).Name}
 	if m.Hours == 0 {
-		m.Hours = partner.MaxHours
+		m.Hours = partner.MaxHoldHours
 	}
 	m.About = partner.AcceptanceID(m.Partner, m.Currency)
 	s.copyMessagesFromOwnNodes(ctx)

@@ -132,7 +132,7 @@ func TestInvalidMessagesAreRefused(t *testing.T) {
 		t.Fatal(got)
 	}
 	// An acceptance is a limit up to which a partner's holds are approved automatically.
-	acceptance := &apiv1.PartnerMessage{About: partner.AcceptanceID("acquirer", "CNY"), AtMs: 1, From: "acquirer", To: "member", What: partner.Accept, Partner: "acquirer", Currency: "CNY", Amount: 1 << 40, Hours: 72}
+	acceptance := &apiv1.PartnerMessage{About: partner.AcceptanceID("acquirer", "CNY"), AtMs: 1, From: "acquirer", To: "member", What: partner.AllowInAdvance, Partner: "acquirer", Currency: "CNY", Amount: 1 << 40, Hours: 72}
 	withdrawal := member.newMessage(0, "acquirer", partner.Withdraw)
 	withdrawal.About, withdrawal.Amount = acceptance.About, acceptance.Amount
 	fromFuture := member.newMessage(9, "acquirer", partner.Ask)
