@@ -12,19 +12,23 @@ import (
 // that stop too many of them. It counts only payments of known payers, meaning those who have paid
 // before.
 //
-// The statistical test treats the evidence as the capital of a gambler, who bets that the set stops
-// too many payments. Each stop makes the capital grow; see evidence.go.
+// A statistical test measures the evidence that the set stops too many payments. Each counted stop
+// raises the evidence, and each passed payment lowers it. When the evidence is strong enough, the
+// brake trips and rules are blamed. The file evidence.go explains the test.
 //
 // A DayCounter is safe for concurrent use. A payment that passes costs one atomic addition.
 type DayCounter struct {
 	passedPayments atomic.Uint64
 
 	mu               sync.Mutex
-	bets             bets    // the state of the statistical test
-	seenPayers       *Payers // payers with a stopped payment; each counts once
-	countedStops     []stop  // recent stops that count as evidence
-	passedAtLastStop uint64  // passedPayments at the last counted stop
-	carriedPasses    uint64  // passed payments to add to the next counted stop
+	evidence         sequentialTest // the state of the statistical test
+	seenPayers       *Payers        // payers with a stopped payment; each counts once
+	countedStops     []stop         // recent stops that count as evidence
+	passedAtLastStop uint64         // passedPayments at the last counted stop
+
+	// pendingPasses is the number of payments that belong to the stops that recount has removed from
+	// the end of countedStops. The next counted stop includes them in its passedPayments.
+	pendingPasses uint64
 
 	blamed          []string
 	stoppedPayments uint64
@@ -34,7 +38,7 @@ type DayCounter struct {
 
 // stop is a stopped payment that counts as evidence.
 type stop struct {
-	passedPayments uint64 // since the previous stop
+	passedPayments uint64 // payments that passed since the previous counted stop
 	payee          uint64
 	rules          []string
 }
@@ -42,8 +46,9 @@ type stop struct {
 const (
 	seenPayersCapacity = 1 << 17
 
-	// keptStopCount is the number of recent stops that are kept when older stops are discarded. A
-	// few hundred suffice to find the harmful rules, even if the set exceeds its limit by only 50%.
+	// keptStopCount is the number of recent stops that are kept when older stops are discarded.
+	// This is ample. Harmful rules are hardest to find if the set is only slightly over its limit,
+	// and at 1.5 times the limit a few hundred stops are enough.
 	keptStopCount = 1 << 13
 )
 
@@ -53,22 +58,23 @@ const (
 func NewDayCounter(stopLimit uint32) *DayCounter { return newDayCounter(stopLimit, seenPayersCapacity) }
 
 func newDayCounter(stopLimit uint32, capacity int) *DayCounter {
-	return &DayCounter{bets: newBets(stopLimit), seenPayers: NewPayers(capacity), byRule: map[string]uint64{}}
+	return &DayCounter{evidence: newSequentialTest(stopLimit), seenPayers: NewPayers(capacity), byRule: map[string]uint64{}}
 }
 
-// Add counts one payment of a known payer. payee is 0 if the payment has no payee. stops lists the
-// rules that stop the payment. It must be empty if the previous set would stop the payment too.
+// Add counts one payment of a known payer. payee is 0 if the payment has no payee. stoppingRules
+// lists the rules that stop the payment. It must be empty if the previous set would stop the
+// payment too.
 //
 // If the set clearly exceeds its limit, Add returns the rules responsible. Each rule is returned
 // only once. The caller must then revert these rules to their previous version.
-func (d *DayCounter) Add(payer, payee uint64, stops []string) (blamed []string) {
-	if len(stops) == 0 {
+func (d *DayCounter) Add(payer, payee uint64, stoppingRules []string) (blamed []string) {
+	if len(stoppingRules) == 0 {
 		d.passedPayments.Add(1)
 		return nil
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.allBlamed(stops) {
+	if d.allBlamed(stoppingRules) {
 		return nil // the payment was checked before the rules were reverted
 	}
 	d.stoppedPayments++
@@ -76,16 +82,16 @@ func (d *DayCounter) Add(payer, payee uint64, stops []string) (blamed []string) 
 		return nil
 	}
 	d.stoppedPayers++
-	for _, rule := range stops {
+	for _, rule := range stoppingRules {
 		d.byRule[rule]++
 	}
-	if !d.canCount(payee) {
+	if !d.isPayeeNewInWindow(payee) {
 		return nil
 	}
 	passed := d.passedPayments.Load()
-	s := stop{passedPayments: passed - d.passedAtLastStop + d.carriedPasses, payee: payee, rules: slices.Clone(stops)}
-	d.passedAtLastStop, d.carriedPasses = passed, 0
-	if d.addEvidence(s) < requiredGrowth || len(d.countedStops) < minPayees {
+	s := stop{passedPayments: passed - d.passedAtLastStop + d.pendingPasses, payee: payee, rules: slices.Clone(stoppingRules)}
+	d.passedAtLastStop, d.pendingPasses = passed, 0
+	if d.addEvidence(s) < evidenceToTrip || len(d.countedStops) < minStopsToTrip {
 		return nil
 	}
 	return d.blame()
@@ -96,20 +102,20 @@ func (d *DayCounter) allBlamed(rules []string) bool {
 	return !slices.ContainsFunc(rules, func(rule string) bool { return !slices.Contains(d.blamed, rule) })
 }
 
-// canCount reports whether a stop with this payee counts as evidence. A payee counts only once in
-// any minPayees consecutive stops.
-func (d *DayCounter) canCount(payee uint64) bool {
-	latestStops := d.countedStops[max(0, len(d.countedStops)-minPayees+1):]
+// isPayeeNewInWindow reports whether payee is absent from the latest counted stops, or is 0. Only
+// then does a stop count as evidence, so a payee counts once in any payeeWindow consecutive stops.
+func (d *DayCounter) isPayeeNewInWindow(payee uint64) bool {
+	latestStops := d.countedStops[max(0, len(d.countedStops)-payeeWindow+1):]
 	return payee == 0 || !slices.ContainsFunc(latestStops, func(s stop) bool { return s.payee == payee })
 }
 
 // addEvidence records a stop and returns the strength of the evidence so far; see evidence.go.
-func (d *DayCounter) addEvidence(s stop) (growth float64) {
+func (d *DayCounter) addEvidence(s stop) (evidence float64) {
 	if len(d.countedStops) == 2*keptStopCount {
 		d.countedStops = slices.Clone(d.countedStops[keptStopCount:])
 	}
 	d.countedStops = append(d.countedStops, s)
-	return d.bets.addStop(s.passedPayments, d.passedAtLastStop+d.stoppedPayments)
+	return d.evidence.addStop(s.passedPayments, d.passedAtLastStop+d.stoppedPayments)
 }
 
 // blame identifies and returns the harmful rules. It then recomputes the evidence as if these rules
@@ -135,7 +141,7 @@ func (d *DayCounter) blame() []string {
 				}
 			}
 		}
-		if remaining == 0 || len(d.blamed) > blamedBefore && d.bets.maxGrowth(remaining, payments) < extraRuleGrowth {
+		if remaining == 0 || len(d.blamed) > blamedBefore && d.evidence.maxEvidence(remaining, payments) < evidenceToBlameAnotherRule {
 			break
 		}
 		d.blamed = append(d.blamed, sortByStops(stopsByRule)[0].Rule)
@@ -148,7 +154,7 @@ func (d *DayCounter) blame() []string {
 // with the strongest evidence that the limit is exceeded.
 func (d *DayCounter) findHarmStart() (first int) {
 	maxSum := 0.0
-	for _, b := range d.bets {
+	for _, b := range d.evidence {
 		sum := 0.0
 		for i, s := range slices.Backward(d.countedStops) {
 			if sum += b.logStop; sum > maxSum {
@@ -160,21 +166,21 @@ func (d *DayCounter) findHarmStart() (first int) {
 	return first
 }
 
-// recount rebuilds the evidence from countedStops, treating payments stopped only by blamed rules
-// as passed.
+// recount rebuilds the evidence from countedStops. If all rules that stopped a payment have been
+// blamed, the payment now counts as passed.
 func (d *DayCounter) recount() {
 	oldStops := d.countedStops
 	d.countedStops = nil
-	for i := range d.bets {
-		d.bets[i].capital = 0
+	for i := range d.evidence {
+		d.evidence[i].capital = 0
 	}
 	for _, s := range oldStops {
-		s.passedPayments += d.carriedPasses
-		if d.allBlamed(s.rules) || !d.canCount(s.payee) {
-			d.carriedPasses = s.passedPayments + 1
+		s.passedPayments += d.pendingPasses
+		if d.allBlamed(s.rules) || !d.isPayeeNewInWindow(s.payee) {
+			d.pendingPasses = s.passedPayments + 1
 			continue
 		}
-		d.carriedPasses = 0
+		d.pendingPasses = 0
 		d.addEvidence(s)
 	}
 }

@@ -22,16 +22,19 @@ import "math"
 // multiplies the capital by only r^0.9, and the initial stake is divided by r^0.9.
 
 const (
-	// requiredGrowth is the factor by which the capital must grow to trip the brake. It limits
+	// evidenceToTrip is the factor by which the capital must grow to trip the brake. It limits
 	// false alarms to less than one per 100,000 nodes per day.
-	requiredGrowth = 100_000
+	evidenceToTrip = 100_000
 
-	// extraRuleGrowth is the growth needed to blame an additional rule once the brake has tripped.
-	extraRuleGrowth = 1_000
+	// evidenceToBlameAnotherRule is the growth needed to blame an additional rule once the brake has
+	// tripped.
+	evidenceToBlameAnotherRule = 1_000
 
-	// minPayees is the number of consecutive stops that must have distinct payees. It is also the
-	// minimum number of stops that can trip the brake.
-	minPayees = 10
+	// payeeWindow is the number of consecutive counted stops that must have distinct payees.
+	payeeWindow = 10
+
+	// minStopsToTrip is the minimum number of counted stops that can trip the brake.
+	minStopsToTrip = payeeWindow
 
 	// minBound is the smallest supported bound. With a smaller bound, just a few stops a day would
 	// trip the brake.
@@ -49,14 +52,15 @@ type bet struct {
 	capital          float64
 }
 
-type bets [len(oddsFactors)]bet
+// sequentialTest is the state of the test. It has one bet for each value of p1.
+type sequentialTest [len(oddsFactors)]bet
 
-func newBets(stopLimit uint32) (result bets) {
+func newSequentialTest(stopLimit uint32) (result sequentialTest) {
 	p0 := min(max(float64(stopLimit)/1e6, minBound), 1-1e-6)
 	for i, factor := range oddsFactors {
 		odds := factor * p0 / (1 - p0)
 		p1 := odds / (1 + odds)
-		result[i].logStop = math.Log(p1/p0) * (1 - 1./minPayees)
+		result[i].logStop = math.Log(p1/p0) * (1 - 1./payeeWindow)
 		result[i].logPass = math.Log((1 - p1) / (1 - p0))
 		result[i].stake = math.Exp(-result[i].logStop) / float64(len(result))
 	}
@@ -65,7 +69,7 @@ func newBets(stopLimit uint32) (result bets) {
 
 // addStop records a run of passed payments followed by one stopped payment, and returns the total
 // growth of the capital. totalPayments is the day's count so far, including the stopped payment.
-func (b *bets) addStop(passed, totalPayments uint64) (growth float64) {
+func (b *sequentialTest) addStop(passed, totalPayments uint64) (growth float64) {
 	// Each payment starts a new bet with a fraction of the stake. The fraction shrinks with the
 	// payment's number, so that the sum over all payments stays below 1. For simplicity, all
 	// payments since the last stop use the smallest of their fractions.
@@ -82,9 +86,9 @@ func (b *bets) addStop(passed, totalPayments uint64) (growth float64) {
 	return growth
 }
 
-// maxGrowth returns the growth of the best bet, given the number of stopped payments and the number
+// maxEvidence returns the growth of the best bet, given the number of stopped payments and the number
 // of all payments.
-func (b *bets) maxGrowth(stopped, payments uint64) float64 {
+func (b *sequentialTest) maxEvidence(stopped, payments uint64) float64 {
 	maxLog := math.Inf(-1)
 	for i := range b {
 		maxLog = max(maxLog, b[i].logStop*float64(stopped)+b[i].logPass*float64(payments-stopped))

@@ -73,7 +73,7 @@ func (c *Checker) BrakedRules() []string { return c.Load().rules.brakedRules }
 func (v *View) StopLimitPPM() uint32 { return v.rules.stopLimit }
 
 // reportFirstDay calls [Config.OnFirstDayPayment] if q is a payment of this node's own institution.
-func (w *work) reportFirstDay(q *Query) {
+func (w *workspace) reportFirstDay(q *Query) {
 	if w.checker.config.OnFirstDayPayment == nil || q.Foreign != nil || !w.isPayment(&q.Payment) {
 		return
 	}
@@ -90,7 +90,7 @@ func (w *work) reportFirstDay(q *Query) {
 }
 
 // isStoppedByFormer reports whether the former set stops the payment.
-func (w *work) isStoppedByFormer() bool {
+func (w *workspace) isStoppedByFormer() bool {
 	former, decision := w.programs.formerProgram, &w.otherDecision
 	former.Decide(&w.facts, decision)
 	stopped := decision.Advice > risk.Observe
@@ -105,7 +105,7 @@ func (w *work) isStoppedByFormer() bool {
 // appendStoppingRules appends the ids of the active rules that stop the payment. If the rule set's
 // on_error advice stops payments, rules that failed count too. So does w.missedRule, which could
 // not be evaluated because a field of the payment has an unrecognized value.
-func (w *work) appendStoppingRules(ids []string) []string {
+func (w *workspace) appendStoppingRules(ids []string) []string {
 	for i, r := range w.decision.Fired {
 		if w.decision.Given[i] > risk.Observe {
 			ids = append(ids, r.ID)
@@ -125,7 +125,7 @@ func (w *work) appendStoppingRules(ids []string) []string {
 
 // runStaged runs the staged set, a new rule set on trial that does not affect the advice. Rules
 // that match or fail are added to the verdict's Shadow list.
-func (w *work) runStaged(a *activeRules) {
+func (w *workspace) runStaged(a *activeRules) {
 	a.stagedProgram.Decide(&w.facts, &w.otherDecision)
 	for _, list := range [...][]*rules.Rule{w.otherDecision.Fired, w.otherDecision.Failed, w.otherDecision.Shadow} {
 		for _, r := range list {

@@ -63,7 +63,7 @@ func (c *Checker) lookupSubjects(q *Query, v *risk.Verdict) error {
 		return err
 	}
 	if q.work == nil {
-		q.work = &work{}
+		q.work = &workspace{}
 	}
 	w := q.work
 	w.checker, w.verdict = c, v
@@ -81,7 +81,7 @@ func (c *Checker) lookupSubjects(q *Query, v *risk.Verdict) error {
 }
 
 // reset resets the verdict and the working memory for a view.
-func (w *work) reset(view *View, q *Query) {
+func (w *workspace) reset(view *View, q *Query) {
 	now := q.Now
 	if now.IsZero() {
 		now = w.checker.config.Now()
@@ -123,7 +123,7 @@ func (w *work) reset(view *View, q *Query) {
 }
 
 // ageAt is [Checker.ageAt] with a cache, because the checks of a batch share their time.
-func (w *work) ageAt(now time.Time) time.Duration {
+func (w *workspace) ageAt(now time.Time) time.Duration {
 	//nolint:staticcheck // unlike Equal, == compares both the wall clock and the monotonic clock
 	if completeAt := w.checker.completeAt.Load(); now != w.age.now || completeAt != w.age.completeAt || completeAt == nil {
 		w.age = cachedAge{now, completeAt, w.checker.ageAt(now)}
@@ -133,7 +133,7 @@ func (w *work) ageAt(now time.Time) time.Duration {
 
 // findListings looks up the listings of every subject. It returns false if the Source has dropped the
 // version and a newer view may be tried.
-func (w *work) findListings(q *Query, last bool) bool {
+func (w *workspace) findListings(q *Query, last bool) bool {
 	w.facts.Any.Present = len(q.Subjects) > 0
 	purpose := q.Payment.Purpose
 	if purpose == 0 {
@@ -194,7 +194,7 @@ func (w *work) findListings(q *Query, last bool) bool {
 
 // computeFingerprints computes the fingerprint of each token. It also starts to load the filter's memory for all
 // of them, so that the lookups do not wait one after the other.
-func (w *work) computeFingerprints(q *Query) {
+func (w *workspace) computeFingerprints(q *Query) {
 	w.fingerprints = w.fingerprints[:0]
 	for i := range q.Subjects {
 		for j := range q.Subjects[i].Asked {
@@ -210,14 +210,14 @@ func (w *work) computeFingerprints(q *Query) {
 
 // canSkip reports whether a fingerprint certainly has neither a listing nor an exception. This is so
 // for nearly all tokens.
-func (w *work) canSkip(fingerprint uint64) bool {
+func (w *workspace) canSkip(fingerprint uint64) bool {
 	w.asked++
 	return !w.view.filter.mayContain(fingerprint) && !w.exceptions.mayContain(fingerprint)
 }
 
 // findKey reports whether a key is listed, and returns its sum. It counts the lookups that the bloom
 // filters cannot decide.
-func (w *work) findKey(fingerprint uint64, key Key) (sum ListingChecksum, listed bool) {
+func (w *workspace) findKey(fingerprint uint64, key Key) (sum ListingChecksum, listed bool) {
 	known, sum := w.view.filter.lookup(fingerprint, key)
 	if known == miss {
 		return 0, false
@@ -231,7 +231,7 @@ func (w *work) findKey(fingerprint uint64, key Key) (sum ListingChecksum, listed
 
 // reportDamage raises an alarm and adds [Config.DamageAdvice] to the verdict, because the token is
 // listed but its listings cannot be read.
-func (w *work) reportDamage(key Key, err error, subject int) {
+func (w *workspace) reportDamage(key Key, err error, subject int) {
 	w.checker.counters.damage.Add(1)
 	w.checker.config.Alarm(&DamageError{Version: w.view.Version, Key: key, Err: err})
 	w.verdict.Listed = true
@@ -239,7 +239,7 @@ func (w *work) reportDamage(key Key, err error, subject int) {
 }
 
 // runRules runs the rules over the facts.
-func (w *work) runRules() {
+func (w *workspace) runRules() {
 	view, program := w.view, w.programs.program
 	if program == nil {
 		if view.RulesVersion != 0 {
@@ -261,7 +261,7 @@ func (w *work) runRules() {
 }
 
 // runProgram adds the decision of a program to the verdict.
-func (w *work) runProgram(program *rules.Program, d *rules.Decision) {
+func (w *workspace) runProgram(program *rules.Program, d *rules.Decision) {
 	program.Decide(&w.facts, d)
 	w.verdict.Advice = max(w.verdict.Advice, d.Advice)
 	for i := range d.Fired {
@@ -277,14 +277,14 @@ func (w *work) runProgram(program *rules.Program, d *rules.Decision) {
 
 // addReason adds a reason to the verdict. If the reason's advice is stricter than the verdict's, it
 // becomes the verdict's advice.
-func (w *work) addReason(r risk.Reason) {
+func (w *workspace) addReason(r risk.Reason) {
 	w.verdict.Reasons = append(w.verdict.Reasons, r)
 	w.verdict.Advice = max(w.verdict.Advice, r.Advice)
 }
 
 // finish counts the reporters. It also removes the references to the view and to the caller's data,
 // so that an idle query keeps no old state in memory.
-func (w *work) finish() {
+func (w *workspace) finish() {
 	for i, f := range w.inForce {
 		known := func(o subjectListing) bool { return o.Report().Listing.Reporter == f.Report().Listing.Reporter }
 		if !slices.ContainsFunc(w.inForce[:i], known) {

@@ -10,7 +10,7 @@ import (
 type counters struct {
 	_ [64]byte // keeps them out of the cache line with the pointers that every check reads
 
-	lookups      atomic.Uint64 // added in steps; see work.countLookups
+	lookups      atomic.Uint64 // added in steps; see workspace.countLookups
 	filterHits   atomic.Uint64
 	falseHits    atomic.Uint64
 	retries      atomic.Uint64

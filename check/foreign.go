@@ -44,7 +44,7 @@ func (f *ForeignDetails) addListings(token risk.Token, list []risk.ListingDetail
 
 // addRuleResults sets OnError. If a subject is listed, it also fills Unlisted by running the rules
 // again as if no subject were listed.
-func (f *ForeignDetails) addRuleResults(w *work) {
+func (f *ForeignDetails) addRuleResults(w *workspace) {
 	f.OnError = w.errorAdvice()
 	switch {
 	case len(w.inForce) == 0:
@@ -68,7 +68,7 @@ func (f *ForeignDetails) addRuleResults(w *work) {
 	}
 }
 
-func (f *ForeignDetails) addUnlisted(w *work, program *rules.Program, facts *rules.Facts) {
+func (f *ForeignDetails) addUnlisted(w *workspace, program *rules.Program, facts *rules.Facts) {
 	program.Decide(facts, &f.decision)
 	for i := range f.decision.Fired {
 		f.Unlisted = append(f.Unlisted, w.firedReason(&f.decision, i))

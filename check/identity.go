@@ -136,7 +136,7 @@ func (c *Checker) SetIdentityChecks(set *Exceptions) {
 
 // applyIdentityCheck lowers the advice step_up if the payer has already passed an identity check.
 // Callers skip it for other advice, because the lookup is slow.
-func (w *work) applyIdentityCheck(q *Query) {
+func (w *workspace) applyIdentityCheck(q *Query) {
 	if w.view.identities.filter == nil || q.Foreign != nil || w.verdict.Stale {
 		return
 	}
@@ -203,7 +203,7 @@ type identityCheck struct {
 // findIdentityCheck returns the identity check that covers a query. Every payer identifier must
 // have been verified on this device. Otherwise a stolen card would pass when combined with a
 // verified phone.
-func (w *work) findIdentityCheck(q *Query, scope identityScope) (result identityCheck, ok bool) {
+func (w *workspace) findIdentityCheck(q *Query, scope identityScope) (result identityCheck, ok bool) {
 	for i := range q.Subjects {
 		if !q.Subjects[i].IsPayer() {
 			continue
@@ -229,7 +229,7 @@ func (w *work) findIdentityCheck(q *Query, scope identityScope) (result identity
 
 // findIdentityCheckOn returns the identity check for one payer identifier on a device, terminal or
 // store. It returns nil if there is none, or if a later identity check on the device failed.
-func (w *work) findIdentityCheckOn(scope identityScope, payer, device *Subject) *Exception {
+func (w *workspace) findIdentityCheckOn(scope identityScope, payer, device *Subject) *Exception {
 	for p := range payer.Asked {
 		for d := range device.Asked {
 			if !canPair(payer, p, device, d) {
@@ -252,7 +252,7 @@ func (w *work) findIdentityCheckOn(scope identityScope, payer, device *Subject) 
 
 // isPlaceholder reports whether a subject is a placeholder, a dummy value that many people share,
 // such as an e-mail address that means "none".
-func (w *work) isPlaceholder(q *Query, subject int) bool {
+func (w *workspace) isPlaceholder(q *Query, subject int) bool {
 	for i := range q.Subjects[subject].Asked {
 		if q.Subjects[subject].Asked[i].Kind == q.Subjects[subject].Kind && w.checker.isPlaceholder(q, subject, i) {
 			return true

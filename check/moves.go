@@ -20,7 +20,7 @@ type countedSubject struct {
 
 // setVelocity sets the facts that this node has counted itself, for each subject whose facts the rules
 // read. If they read none, it returns at once.
-func (w *work) setVelocity(q *Query) {
+func (w *workspace) setVelocity(q *Query) {
 	wants := w.wants()
 	if wants == nil {
 		return
@@ -61,7 +61,7 @@ var restoringNote = Note{Subject: noSubject, Text: "this node has just started a
 
 // findCounted lists the subjects whose payments are counted. It also starts to load the memory for
 // all their payments, so that the lookups do not wait one after the other.
-func (w *work) findCounted(q *Query, wants *rules.NeededFacts) {
+func (w *workspace) findCounted(q *Query, wants *rules.NeededFacts) {
 	payment := uint64(0)
 	if w.isPayment(&q.Payment) {
 		payment = w.hashPayment(&q.Payment)
@@ -89,7 +89,7 @@ func (w *work) findCounted(q *Query, wants *rules.NeededFacts) {
 // same transaction id, amount, currency and payee are about the same payment. Without an id, the
 // payer and the time take its place; see withTime. If the payer, the payee or the amount is
 // missing too, the result is 0, and each query counts as a payment.
-func (w *work) hashPayment(p *risk.Payment) uint64 {
+func (w *workspace) hashPayment(p *risk.Payment) uint64 {
 	which := hashID(p.TransactionID)
 	if which == 0 {
 		which = w.partyHashes[risk.RolePayer]
@@ -103,7 +103,7 @@ func (w *work) hashPayment(p *risk.Payment) uint64 {
 // isPayment reports whether a query is about a payment that is about to be made. If a request has no
 // phase, package serving sets the phase pre. So in this phase, a query may also be a lookup, or about
 // a customer.
-func (w *work) isPayment(p *risk.Payment) bool {
+func (w *workspace) isPayment(p *risk.Payment) bool {
 	switch w.phase {
 	case risk.PhaseIn:
 		return true
@@ -140,7 +140,7 @@ func mergeVelocity(all, one *rules.Velocity) {
 
 // countPayment counts the payment for each subject once. It runs after the verdict, because a payment
 // that was stopped is not a usual amount.
-func (w *work) countPayment(q *Query) {
+func (w *workspace) countPayment(q *Query) {
 	if w.wants() == nil || !w.isPayment(&q.Payment) {
 		return
 	}
@@ -159,7 +159,7 @@ func (w *work) countPayment(q *Query) {
 
 // counterpartyHash returns the hash of a subject's counterparty; 0 for none. If the payer is named again
 // without a role, he is not his own counterparty.
-func (w *work) counterpartyHash(s *countedSubject) uint64 {
+func (w *workspace) counterpartyHash(s *countedSubject) uint64 {
 	party := w.partyHashes[oppositeRole(s.role)]
 	if s.role == risk.RoleOther && party == s.hash {
 		return 0
@@ -190,7 +190,7 @@ func (q *Query) partyIndex(role risk.Role) int {
 
 // wants returns the facts that rules read. It returns nil if no payments have to be read or
 // counted.
-func (w *work) wants() *rules.NeededFacts {
+func (w *workspace) wants() *rules.NeededFacts {
 	if w.checker.config.Dynamics == nil || !w.programs.wants.Any {
 		return nil
 	}

@@ -13,13 +13,13 @@ type Note struct {
 }
 
 // addNotes adds the query's notes to the answer. The receiver holds the working state of one check.
-func (w *work) addNotes(q *Query) {
+func (w *workspace) addNotes(q *Query) {
 	for i := range q.Notes {
 		w.addNote(&q.Notes[i])
 	}
 }
 
-func (w *work) addNote(note *Note) {
+func (w *workspace) addNote(note *Note) {
 	reason := risk.Reason{Rule: risk.ReasonInput, Advice: risk.Allow, Text: note.Text, TextZH: note.TextZH, Subject: note.Subject}
 	if note.Fails {
 		reason.Advice = w.errorAdvice()
@@ -29,7 +29,7 @@ func (w *work) addNote(note *Note) {
 
 // errorAdvice returns the active rule set's on_error advice. Without a rule set, it returns the
 // advice for stale data, which is never allow.
-func (w *work) errorAdvice() risk.Advice {
+func (w *workspace) errorAdvice() risk.Advice {
 	if w.view.Program == nil {
 		return w.checker.config.StaleAdvice
 	}

@@ -21,7 +21,7 @@ type PastListings struct {
 	query       *Query
 	paymentTime int64
 	lists       [][]risk.ListingDetail // one for each token, in the order of the query
-	work        work
+	work        workspace
 	verdict     risk.Verdict
 }
 
@@ -113,7 +113,7 @@ func (p *PastListings) Weigh(policy *risk.Policy) (*risk.Verdict, *rules.Facts) 
 }
 
 // addPastListings adds the listings of one token. It reports whether an exception overrides them.
-func (w *work) addPastListings(q *Query, subject, tokenIndex int, list []risk.ListingDetail, firstInForce int) (isOverridden bool) {
+func (w *workspace) addPastListings(q *Query, subject, tokenIndex int, list []risk.ListingDetail, firstInForce int) (isOverridden bool) {
 	lookup := &q.Subjects[subject].Asked[tokenIndex]
 	key := Key{lookup.Kind, lookup.Token}
 	if exception, hasException := w.exceptions.find(w.checker.hasher.fingerprintOf(lookup.Kind, &lookup.Token), key, w.now); hasException {

@@ -6,7 +6,7 @@ import "github.com/risknet/risknet/risk"
 // share, such as the device id 0; see [Config.Nobody]. For a placeholder it keeps only the listings
 // (blacklist entries) made by the hub, the network's operator. Otherwise one careless report could
 // block every customer without a device id.
-func (w *work) dropPlaceholderListings(q *Query, subject int, lookup *risk.TokenLookup, list []risk.ListingDetail) []risk.ListingDetail {
+func (w *workspace) dropPlaceholderListings(q *Query, subject int, lookup *risk.TokenLookup, list []risk.ListingDetail) []risk.ListingDetail {
 	if w.checker.config.Nobody == nil { // no function to detect placeholders
 		return list
 	}

@@ -25,7 +25,7 @@ type Query struct {
 	// reading. If Now is zero, the check calls Config.Now.
 	Now time.Time
 
-	work *work
+	work *workspace
 }
 
 // Subject is one party or thing in a payment.
@@ -77,8 +77,8 @@ type cachedAge struct {
 	value      time.Duration
 }
 
-// work is the memory for one check, which the next one reuses.
-type work struct {
+// workspace holds the intermediate results of one check. The next check reuses its memory.
+type workspace struct {
 	checker    *Checker
 	view       *View
 	exceptions *Exceptions // exceptions that count for the caller
@@ -127,7 +127,7 @@ type subjectListing struct {
 // lookupBatch is the number of lookups that a query counts before it adds them to the shared counter.
 const lookupBatch = 1024
 
-func (w *work) countLookups() {
+func (w *workspace) countLookups() {
 	w.lookups += w.asked
 	if w.asked = 0; w.lookups >= lookupBatch {
 		w.checker.counters.lookups.Add(w.lookups)
@@ -171,7 +171,7 @@ func contains[T comparable](list []T, one T) bool {
 }
 
 // resetTallies resets the tallies. Few checks use them, so few pay for this.
-func (w *work) resetTallies() {
+func (w *workspace) resetTallies() {
 	if !w.hasTallies {
 		return
 	}

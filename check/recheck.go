@@ -28,7 +28,7 @@ func (c *Checker) CheckAgain(q *Query, original *rules.Facts, v *risk.Verdict) e
 
 // copyVelocity copies the subjects' counters and usual amounts (the Moves fields) from the original
 // check.
-func (w *work) copyVelocity(original *rules.Facts) {
+func (w *workspace) copyVelocity(original *rules.Facts) {
 	w.filledFacts.Moves = true
 	for i := range w.facts.ByRole {
 		if facts := &w.facts.ByRole[i]; facts.Present {

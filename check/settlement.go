@@ -8,13 +8,19 @@ import (
 )
 
 // A verdict advises separately on the payment and on its settlement, that is, on when the payee
-// gets the money. This file computes the settlement advice.
+// gets the money. This file computes the settlement advice. Most of its functions are methods of
+// workspace, which holds the intermediate results of one check.
 
 // payeeListings collects data about the payee's listings (blacklist entries) while the subjects are
 // looked up. The settlement advice is computed from it afterwards.
 type payeeListings struct {
-	listed             rules.Party           // the payee's identifiers that rules see as listed
-	started            []*risk.ListingDetail // listings that started a settlement delay, even if ended
+	// listedIdentifiers is the set of the payee's identifiers for which the rules get the fact
+	// "listed".
+	listedIdentifiers rules.Party
+	// delayStarters are the listings that have started a settlement delay. Listings that have ended
+	// since then are included.
+	delayStarters []*risk.ListingDetail
+
 	unconfirmed        []unconfirmedReport
 	prepaymentListings []*risk.ListingDetail // scratch buffer for weighPrepayments
 }
@@ -27,24 +33,24 @@ type unconfirmedReport struct {
 }
 
 // resetPayee resets the data about the payee's listings. Most checks have no such data and return early.
-func (w *work) resetPayee() {
+func (w *workspace) resetPayee() {
 	p := &w.payee
-	if p.listed == (rules.Party{}) && len(p.started) == 0 {
+	if p.listedIdentifiers == (rules.Party{}) && len(p.delayStarters) == 0 {
 		return
 	}
-	clear(p.started)
+	clear(p.delayStarters)
 	clear(p.unconfirmed)
-	p.listed, p.started, p.unconfirmed = rules.Party{}, p.started[:0], p.unconfirmed[:0]
+	p.listedIdentifiers, p.delayStarters, p.unconfirmed = rules.Party{}, p.delayStarters[:0], p.unconfirmed[:0]
 }
 
 func (s *Subject) isOnPayeesSide() bool { return risk.IsOnPayeesSide(s.Kind, s.Role) }
 
 // addDelayStarts records the listings of a token that have started a settlement delay. It ignores
 // their state and the purposes for which they are shared, because the reporter can change both.
-func (w *work) addDelayStarts(s *Subject, list []risk.ListingDetail) {
+func (w *workspace) addDelayStarts(s *Subject, list []risk.ListingDetail) {
 	for i := range list {
 		if list[i].Listing.DelayFrom != 0 && s.isOnPayeesSide() {
-			w.payee.started = append(w.payee.started, &list[i])
+			w.payee.delayStarters = append(w.payee.delayStarters, &list[i])
 		}
 	}
 }
@@ -53,7 +59,7 @@ func (w *work) addDelayStarts(s *Subject, list []risk.ListingDetail) {
 // advance. They are evaluated apart from the other listings, because a report about something else
 // does not confirm them. The subject must be the last entry in Verdict.Weights. maxAdvice is the
 // strictest advice that its listings may cause.
-func (w *work) weighPrepayments(maxAdvice risk.Advice) {
+func (w *workspace) weighPrepayments(maxAdvice risk.Advice) {
 	list := w.payee.prepaymentListings[:0]
 	for _, detail := range w.matching {
 		if risk.EndangersPrepayments(detail.Listing.Item.Code) && detail.Body.Part != risk.CaseRoleVictim && detail.ActiveAt(w.now) && detail.Body.Category != risk.CategoryName {
@@ -83,10 +89,10 @@ func (w *work) weighPrepayments(maxAdvice risk.Advice) {
 
 // setSettlement sets the advice for the payee's money and the warning for the payer. It returns the
 // advice for the payment; see [risk.Measures.Advice].
-func (w *work) setSettlement() risk.Advice {
+func (w *workspace) setSettlement() risk.Advice {
 	v := w.verdict
 	for _, report := range w.payee.unconfirmed {
-		if end, prepayments := risk.DelayEnd(report.listing, w.payee.started, w.now), &v.Weights[report.weight].Prepayments; w.now < end {
+		if end, prepayments := risk.DelayEnd(report.listing, w.payee.delayStarters, w.now), &v.Weights[report.weight].Prepayments; w.now < end {
 			prepayments.Delays, prepayments.Until = true, max(prepayments.Until, end)
 		}
 	}
@@ -97,38 +103,39 @@ func (w *work) setSettlement() risk.Advice {
 	for i := range v.Reasons {
 		r := &v.Reasons[i]
 		if r.Advice > risk.Observe && w.view.protocol >= risk.FirstProtocolWithSettlement {
-			r.NotAboutPayee = w.isOfPayer(r)
+			r.AppliesToPayer = w.appliesToPayer(r)
 		}
-		measures.AddReason(r.Advice, r.NotAboutPayee)
+		measures.AddReason(r.Advice, r.AppliesToPayer)
 	}
 	v.Settlement, v.SettlementUntil = measures.Settlement()
 	v.WarnsPayer = measures.WarnsPayer()
 	return measures.Advice()
 }
 
-// isOfPayer reports whether r concerns the payer rather than the payee; see [risk.Reason.NotAboutPayee].
-func (w *work) isOfPayer(r *risk.Reason) bool {
+// appliesToPayer reports whether the advice of r applies to the payer, and not just to the payee or
+// its money.
+func (w *workspace) appliesToPayer(r *risk.Reason) bool {
 	switch {
 	case slices.Contains(faultReasons, r.Rule):
-		// A fault, such as stale data, is not specific to the payer. But strict advice for a fault must
-		// also apply to the payer, so it counts as the payer's.
+		// A problem such as stale data concerns neither party in particular. Its advice applies to
+		// the payer only if the advice is stricter than risk.Limit.
 		return r.Advice > risk.Limit
 	case r.Subject != noSubject:
 		return !w.subjects[r.Subject].isOnPayeesSide()
 	}
-	return r.NotAboutPayee // see firedReason
+	return r.AppliesToPayer // see firedReason
 }
 
 var faultReasons = []string{risk.ReasonStale, risk.ReasonDamage, risk.ReasonError, risk.ReasonInput}
 
 // firedReason returns the reason for the rule d.Fired[i].
-func (w *work) firedReason(d *rules.Decision, i int) risk.Reason {
+func (w *workspace) firedReason(d *rules.Decision, i int) risk.Reason {
 	r := ruleReason(d.Fired[i], d.Given[i])
 	if r.Advice <= risk.Observe || w.view.protocol < risk.FirstProtocolWithSettlement {
 		return r
 	}
 	if d.Grounds[i].UseOnlyPaymentFields() { // the rule read no listing or counter
-		r.NotAboutPayee = !r.Advice.IsAboutMoney()
+		r.AppliesToPayer = !r.Advice.IsAboutMoney()
 		return r
 	}
 	var payee rules.Party
@@ -137,7 +144,7 @@ func (w *work) firedReason(d *rules.Decision, i int) risk.Reason {
 			payee.Add(s.Role, s.Kind)
 		}
 	}
-	r.NotAboutPayee = !d.Grounds[i].AreAbout(payee, w.payee.listed)
+	r.AppliesToPayer = !d.Grounds[i].AreAbout(payee, w.payee.listedIdentifiers)
 	return r
 }
 
@@ -152,7 +159,7 @@ func (v *View) Settlement(kind risk.Kind, token risk.Token, listings []risk.List
 		return 0, 0
 	}
 	lookup := risk.TokenLookup{Kind: kind, Scope: listings[index].Listing.Item.Scope, Token: token}
-	w := &work{checker: &Checker{}, view: v, verdict: &risk.Verdict{}, now: now, subjects: []Subject{{kind, risk.RolePayee, []risk.TokenLookup{lookup}}}}
+	w := &workspace{checker: &Checker{}, view: v, verdict: &risk.Verdict{}, now: now, subjects: []Subject{{kind, risk.RolePayee, []risk.TokenLookup{lookup}}}}
 	w.addDelayStarts(&w.subjects[0], listings)
 	for w.phase = risk.PhasePre; w.phase < risk.Phases; w.phase++ {
 		first := len(w.inForce)

@@ -115,7 +115,7 @@ func findAmountRules(programs ...*rules.Program) (ids []string) {
 
 // hasUnusualAmount reports whether an amount rule advised stopping the payment. The final advice
 // may still be allow, if the payer passed an identity check.
-func (w *work) hasUnusualAmount() bool {
+func (w *workspace) hasUnusualAmount() bool {
 	for i := range w.verdict.Reasons {
 		if r := &w.verdict.Reasons[i]; r.Rule != "" && r.Advice > risk.Observe && slices.Contains(w.view.rules.amountRules, r.Rule) {
 			return true

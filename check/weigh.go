@@ -11,7 +11,7 @@ import (
 // may be used for the purpose of the check. The listings in force are added to w.inForce. All
 // listings are added to w.matching, because ended ones still show when a case (the listings of one
 // report) began. Listings that were already found by another token of the subject are left out.
-func (w *work) addMatching(asked *risk.TokenLookup, list []risk.ListingDetail, purpose risk.Purpose, subject, first int) {
+func (w *workspace) addMatching(asked *risk.TokenLookup, list []risk.ListingDetail, purpose risk.Purpose, subject, first int) {
 	for i := range list {
 		s := &list[i]
 		it := &s.Listing.Item
@@ -32,7 +32,7 @@ func (w *work) addMatching(asked *risk.TokenLookup, list []risk.ListingDetail, p
 // weighListings turns a subject's listings into reasons. It also turns them into facts for the rules,
 // unless an exception replaces them. If an authority's listing allows the advice deny, neither an
 // exception nor a protection weakens the listings.
-func (w *work) weighListings(s *Subject, first int, isReplaced bool) {
+func (w *workspace) weighListings(s *Subject, first int, isReplaced bool) {
 	found := w.inForce[first:]
 	if len(found) > 0 {
 		weight := w.view.policy.Weigh(w.now, w.matching)
@@ -86,7 +86,7 @@ func (v *View) StrictestAdvice(kind risk.Kind, token risk.Token, all []*risk.Lis
 }
 
 // findProtection returns the subject's protection that is in force, or nil.
-func (w *work) findProtection(s *Subject) *risk.ProtectionDetail {
+func (w *workspace) findProtection(s *Subject) *risk.ProtectionDetail {
 	for i := range s.Asked {
 		if p := w.view.protections.Lookup(&s.Asked[i], w.now); p != nil {
 			return p
@@ -98,12 +98,12 @@ func (w *work) findProtection(s *Subject) *risk.ProtectionDetail {
 // addListing adds a listing to the facts about any subject, about the subject's role and about the kind
 // of the listing. If the subject has another kind, it also adds the listing to the facts about that
 // kind. An example is an e-mail address whose domain is listed.
-func (w *work) addListing(s *Subject, st *risk.ListingDetail, advice risk.Advice, weight *risk.Weight) {
+func (w *workspace) addListing(s *Subject, st *risk.ListingDetail, advice risk.Advice, weight *risk.Weight) {
 	w.hasTallies = true
 	f, kind := &w.facts, st.Listing.Item.Kind
 	if s.isOnPayeesSide() {
-		w.payee.listed.Add(s.Role, kind)
-		w.payee.listed.Add(s.Role, s.Kind)
+		w.payee.listedIdentifiers.Add(s.Role, kind)
+		w.payee.listedIdentifiers.Add(s.Role, s.Kind)
 	}
 	w.addListingTo(&w.anyTally, &f.Any, st, advice, weight)
 	w.addListingTo(&w.roleTallies[s.Role], &f.ByRole[s.Role], st, advice, weight)
@@ -116,7 +116,7 @@ func (w *work) addListing(s *Subject, st *risk.ListingDetail, advice risk.Advice
 // addListingTo adds a listing to the facts about some subjects. If the listing is about a victim, it sets
 // only a few facts, so that rules about suspects do not match. If the subject is a suspect too, the
 // risk type of a victim does not protect it, because the starter rules ignore victims.
-func (w *work) addListingTo(t *tally, about *rules.SubjectFacts, st *risk.ListingDetail, advice risk.Advice, weight *risk.Weight) {
+func (w *workspace) addListingTo(t *tally, about *rules.SubjectFacts, st *risk.ListingDetail, advice risk.Advice, weight *risk.Weight) {
 	about.Listed = true
 	about.Advice = max(about.Advice, advice)
 	if st.Body.Part == risk.CaseRoleVictim {

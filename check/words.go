@@ -19,7 +19,7 @@ var noRules = &rules.Program{}
 // An unknown word may be a misspelling that keeps a rule from matching. In that case, the reason carries
 // the advice that the rule set prescribes for errors (on_error). Otherwise the reason is only a warning,
 // so that an institution's custom words do not stop payments.
-func (w *work) addUnknownWords(program *rules.Program) {
+func (w *workspace) addUnknownWords(program *rules.Program) {
 	decision := &w.decision
 	w.dropAcceptedFieldValues(decision)
 	matchingRule, advice := program.RuleAffectedByUnknownWords(&w.facts, decision), w.errorAdvice()
@@ -50,7 +50,7 @@ func (w *work) addUnknownWords(program *rules.Program) {
 
 // dropAcceptedFieldValues removes the words that the institution has declared. While [Checker.Brake] has
 // reverted any rules to the previous rule set, it also removes the words that this set uses.
-func (w *work) dropAcceptedFieldValues(decision *rules.Decision) {
+func (w *workspace) dropAcceptedFieldValues(decision *rules.Decision) {
 	isDeclared, former := w.checker.config.Known, w.view.rules.formerProgram
 	decision.Unknown = slices.DeleteFunc(decision.Unknown, func(unknown rules.UnknownWord) bool {
 		return isDeclared != nil && isDeclared(unknown.Field, unknown.Word) || w.programs.brakeFallback != nil && former.MentionsWord(unknown)

@@ -23,16 +23,16 @@ import (
 
 // ReportComparer finds existing listings that match reports. [Client] implements it.
 type ReportComparer interface {
-	CompareReports(context.Context, *risk.Comparison) (risk.Compared, error)
+	CompareReports(context.Context, *risk.Comparison) (risk.ComparisonResult, error)
 }
 
 // CompareReports asks a node which reports match an existing listing.
-func (c *Client) CompareReports(ctx context.Context, comparison *risk.Comparison) (risk.Compared, error) {
+func (c *Client) CompareReports(ctx context.Context, comparison *risk.Comparison) (risk.ComparisonResult, error) {
 	request := &apiv1.CompareReportsRequest{Comparison: comparison.Encode()}
 	response, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.CompareReportsResponse, error) {
 		return apiv1.NewRegistryClient(conn).CompareReports(ctx, request)
 	})
-	result := risk.Compared{Size: response.GetSize(), Time: response.GetTimeMs()}
+	result := risk.ComparisonResult{Size: response.GetSize(), Time: response.GetTimeMs()}
 	for _, match := range response.GetMatches() {
 		result.Matches = append(result.Matches, risk.Match{Index: int(match.Index), Listing: risk.ListingID{Leaf: match.Leaf, Item: uint16(match.Item)}, Extends: match.Extends})
 	}
@@ -58,7 +58,7 @@ var maxWaitingItems = 1 << 21
 // comparedCommand is a command being compared. done is closed once result and err are set.
 type comparedCommand struct {
 	*pendingCommand
-	result risk.Compared
+	result risk.ComparisonResult
 	err    error
 	done   chan struct{}
 }
@@ -134,7 +134,7 @@ func (run *importRun) finishComparisons(maxPending int) error {
 		<-command.done
 		run.comparing = run.comparing[1:]
 		if command.err != nil {
-			run.Comparer, command.result = nil, risk.Compared{}
+			run.Comparer, command.result = nil, risk.ComparisonResult{}
 		}
 		matches := run.usableMatches(&command.result)
 		if run.waiting == nil && len(matches) >= minExtended {
@@ -155,7 +155,7 @@ func (run *importRun) finishComparisons(maxPending int) error {
 
 // usableMatches returns the matches by item index. It drops listings that were created after the
 // ledger had comparedLedgerSize entries, because every Extend command refers to that ledger state.
-func (run *importRun) usableMatches(result *risk.Compared) map[int]risk.Match {
+func (run *importRun) usableMatches(result *risk.ComparisonResult) map[int]risk.Match {
 	if result.Size > 0 && (run.comparedLedgerSize == 0 || result.Size < run.comparedLedgerSize) {
 		run.comparedLedgerSize, run.comparedTime = result.Size, result.Time
 	}

@@ -62,8 +62,8 @@ type unchangedList struct {
 	heap     uint64
 }
 
-func (u *unchangedList) CompareReports(_ context.Context, c *risk.Comparison) (risk.Compared, error) {
-	result, leaf := risk.Compared{Size: 1 << 40}, u.compared.Add(1)
+func (u *unchangedList) CompareReports(_ context.Context, c *risk.Comparison) (risk.ComparisonResult, error) {
+	result, leaf := risk.ComparisonResult{Size: 1 << 40}, u.compared.Add(1)
 	c.Encode()
 	for i := range c.Items {
 		result.Matches = append(result.Matches, risk.Match{Index: i, Listing: risk.ListingID{Leaf: leaf, Item: uint16(i)}, Extends: true})

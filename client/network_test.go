@@ -120,12 +120,12 @@ func (n *fakeNetwork) receipt(result *risk.Result) *apiv1.Receipt {
 }
 
 // compareReports encodes and decodes the comparison, as a client and a node do.
-func (n *fakeNetwork) compareReports(_ context.Context, c *risk.Comparison) (risk.Compared, error) {
+func (n *fakeNetwork) compareReports(_ context.Context, c *risk.Comparison) (risk.ComparisonResult, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	decoded, err := risk.DecodeComparison(c.Encode())
 	if err != nil {
-		return risk.Compared{}, err
+		return risk.ComparisonResult{}, err
 	}
 	return decoded.Run(n, n.leaves, time.Now().UnixMilli())
 }

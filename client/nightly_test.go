@@ -213,9 +213,9 @@ func compareRandomNights(t *testing.T, random *rand.Rand, hasLongFile bool) {
 	}
 }
 
-type comparerFunc func(context.Context, *risk.Comparison) (risk.Compared, error)
+type comparerFunc func(context.Context, *risk.Comparison) (risk.ComparisonResult, error)
 
-func (f comparerFunc) CompareReports(ctx context.Context, c *risk.Comparison) (risk.Compared, error) {
+func (f comparerFunc) CompareReports(ctx context.Context, c *risk.Comparison) (risk.ComparisonResult, error) {
 	return f(ctx, c)
 }
 
@@ -226,7 +226,7 @@ func TestListingChangedAfterComparisonIsResent(t *testing.T) {
 		n, rows := newNetwork(t), makeRows(600, deviceRow)
 		firstLeaf := importNightly(t, n, n.comparer(), rows).From
 		time.Sleep(day)
-		got := importNightly(t, n, comparerFunc(func(ctx context.Context, c *risk.Comparison) (risk.Compared, error) {
+		got := importNightly(t, n, comparerFunc(func(ctx context.Context, c *risk.Comparison) (risk.ComparisonResult, error) {
 			result, err := n.compareReports(ctx, c)
 			if len(c.Items) == risk.MaxItems {
 				n.changeListing(t, risk.ItemLift, risk.LiftWithdrawn, risk.ListingID{Leaf: firstLeaf, Item: 3})
@@ -262,9 +262,9 @@ func TestImportSendsReportsIfItCannotExtend(t *testing.T) {
 				importNightly(t, n, n.comparer(), rows)
 				time.Sleep(day)
 				bytesBefore := n.leafBytes
-				comparer := comparerFunc(func(ctx context.Context, comparison *risk.Comparison) (risk.Compared, error) {
+				comparer := comparerFunc(func(ctx context.Context, comparison *risk.Comparison) (risk.ComparisonResult, error) {
 					if c.isNodeOlder {
-						return risk.Compared{}, errors.New("unknown method")
+						return risk.ComparisonResult{}, errors.New("unknown method")
 					}
 					result, err := n.compareReports(ctx, comparison)
 					if c.isRefused {

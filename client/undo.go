@@ -123,7 +123,7 @@ func (c *Client) PlanUndo(ctx context.Context, r UndoRange, progress func(count 
 		}
 		switch {
 		case err == nil && len(collector.reports) == 0:
-			return nil, &NothingChangedError{UndoRange: r, OtherReporter: collector.otherReporter}
+			return nil, &NothingChangedError{UndoRange: r, OtherReporter: collector.otherReporterInRange}
 		case err == nil:
 			return collector.makePlan(), nil
 		case retryable(err) && tries < maxPlanTries && time.Since(outageStart) < retryTimeout && pause(ctx, wait): // start over, possibly on another node
@@ -148,7 +148,7 @@ func rewordListChangesError(err error) error {
 // changeCollector builds a plan from a node's stream of changes.
 type changeCollector struct {
 	plan                  UndoPlan
-	endsWithLastChange    bool                      // take plan.To from the last change
+	isRangeOpenEnded      bool                      // take plan.To from the last change
 	beginsWithFirstChange bool                      // take plan.From from the first change
 	reports               map[string]*changedReport // by listing ID, or case ID if there is one
 	importFinder
@@ -168,16 +168,16 @@ type changedReport struct {
 }
 
 func newChangeCollector(r UndoRange) *changeCollector {
-	return &changeCollector{plan: UndoPlan{Reporter: r.Reporter, From: r.From, To: r.To}, endsWithLastChange: r.To == 0, beginsWithFirstChange: !r.Since.IsZero(), reports: map[string]*changedReport{}}
+	return &changeCollector{plan: UndoPlan{Reporter: r.Reporter, From: r.From, To: r.To}, isRangeOpenEnded: r.To == 0, beginsWithFirstChange: !r.Since.IsZero(), reports: map[string]*changedReport{}}
 }
 
 func (c *changeCollector) add(message *apiv1.ListChangesResponse) error {
-	if err := c.findImport(message); err != nil {
+	if err := c.assignToImport(message); err != nil {
 		return err
 	}
 	changes := slices.DeleteFunc(message.Changes, c.recordRepeat)
 	if len(changes) > 0 {
-		if c.endsWithLastChange {
+		if c.isRangeOpenEnded {
 			c.plan.To = message.Leaf + 1
 		}
 		if c.beginsWithFirstChange && len(c.reports) == 0 {
@@ -251,7 +251,7 @@ func (p *UndoPlan) addReport(report *changedReport) {
 		p.UnchangedByReason[report.endedBy]++
 	case report.contentLeaf >= p.To:
 		p.UnchangedByReason["changed"]++
-		p.laterContentLeaves = append(p.laterContentLeaves, report.contentLeaf)
+		p.laterRevisionIndexes = append(p.laterRevisionIndexes, report.contentLeaf)
 	case !isNew && report.contentLeaf < p.From:
 		p.AlreadyUndone++ // already reverted
 	default:

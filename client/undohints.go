@@ -13,9 +13,9 @@ import (
 type UndoHints struct {
 	// Imports are the imports and single reports in the range, oldest first.
 	Imports []*ImportSummary
-	// UndoFirst are later imports that changed the same listings and must be undone first, newest
-	// first.
-	UndoFirst []*ImportSummary
+	// ImportsToUndoFirst are later imports that changed the same listings. They must be undone
+	// before this range. The newest comes first.
+	ImportsToUndoFirst []*ImportSummary
 	// RepeatedReports counts the reports that another import repeated unchanged, most recently at
 	// LastRepeatedAt. The undo reverts them anyway. If the other import was correct, run it again
 	// afterwards.
@@ -25,35 +25,37 @@ type UndoHints struct {
 	// before and after the undo. Both are zero if it does not change.
 	Precision, PrecisionAfter int
 
-	laterContentLeaves []uint64 // ledger indexes of later revisions
+	// laterRevisionIndexes has the ledger index of the latest revision of each report that was
+	// revised after the range.
+	laterRevisionIndexes []uint64
 }
 
 // ImportSummary describes an import or a single report.
 type ImportSummary struct {
 	From, To       uint64 // ledger indexes, as in [UndoRange]
 	At             time.Time
-	ChangedReports int // changed listings; those of one report count once
+	ChangedReports int // a report with several changed listings counts once
 	lastSentAt     time.Time
 }
 
 // importFinder is the part of [changeCollector] that groups changes into imports.
 type importFinder struct {
-	latestBySource  map[string]*ImportSummary // the latest import of each source
-	allImports      []*ImportSummary
-	current         *ImportSummary            // the import of the message being processed
-	reportByListing map[string]*changedReport // further listings of multi-listing reports
-	otherReporter   risk.ID                   // another institution with changes in the range
+	latestBySource       map[string]*ImportSummary // the latest import of each source
+	allImports           []*ImportSummary
+	current              *ImportSummary            // the import of the message being processed
+	reportByListing      map[string]*changedReport // by the id of each listing after a report's first
+	otherReporterInRange risk.ID                   // another institution with changes in the range
 }
 
-// findImport assigns the command in message to an import. A command that only lifts listings does
+// assignToImport assigns the command in message to an import. A command that only lifts listings does
 // not name the list that it came from, so it is assigned to the preceding import.
-func (c *changeCollector) findImport(message *apiv1.ListChangesResponse) error {
+func (c *changeCollector) assignToImport(message *apiv1.ListChangesResponse) error {
 	if message.Precision != message.PrecisionAfter {
 		c.plan.Precision, c.plan.PrecisionAfter = int(message.Precision), int(message.PrecisionAfter)
 	}
 	if message.OtherReporter != "" {
 		var err error
-		if c.otherReporter, err = risk.ParseID(message.OtherReporter); err != nil {
+		if c.otherReporterInRange, err = risk.ParseID(message.OtherReporter); err != nil {
 			return err
 		}
 	}
@@ -66,7 +68,7 @@ func (c *changeCollector) findImport(message *apiv1.ListChangesResponse) error {
 	if message.Source == "" && len(c.allImports) > 0 {
 		summary = c.allImports[len(c.allImports)-1]
 	}
-	isAfterRange := c.plan.To != 0 && !c.endsWithLastChange && message.Leaf >= c.plan.To
+	isAfterRange := c.plan.To != 0 && !c.isRangeOpenEnded && message.Leaf >= c.plan.To
 	if summary == nil || sentAt.Sub(summary.lastSentAt) > risk.ImportPause || isAfterRange && summary.From < c.plan.To {
 		summary = &ImportSummary{From: message.Leaf, At: sentAt}
 		c.allImports = append(c.allImports, summary)
@@ -115,16 +117,16 @@ func (p *UndoPlan) countRepeat(report *changedReport) {
 	}
 }
 
-// addImports fills in the plan's Imports and UndoFirst.
+// addImports fills in the plan's Imports and ImportsToUndoFirst.
 func (c *changeCollector) addImports() {
 	p := &c.plan
 	for _, summary := range c.allImports {
 		switch {
 		case summary.ChangedReports > 0:
 			p.Imports = append(p.Imports, summary)
-		case slices.ContainsFunc(p.laterContentLeaves, func(leaf uint64) bool { return leaf >= summary.From && leaf < summary.To }):
-			p.UndoFirst = append(p.UndoFirst, summary)
+		case slices.ContainsFunc(p.laterRevisionIndexes, func(index uint64) bool { return index >= summary.From && index < summary.To }):
+			p.ImportsToUndoFirst = append(p.ImportsToUndoFirst, summary)
 		}
 	}
-	slices.Reverse(p.UndoFirst)
+	slices.Reverse(p.ImportsToUndoFirst)
 }

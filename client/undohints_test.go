@@ -25,7 +25,7 @@ func TestUndoPlanListsImportsInRange(t *testing.T) {
 	if err != nil || len(plan.Imports) != 1 || plan.Imports[0].From != 51 || plan.Imports[0].To != 53 || plan.Imports[0].ChangedReports != 3 {
 		t.Fatalf("%+v, %v", plan, err)
 	}
-	if plan.RepeatedReports != 1 || plan.LastRepeatedAt.UnixMilli() != 1+time.Minute.Milliseconds() || plan.NewListings.Total() != 3 || len(plan.UndoFirst) != 0 {
+	if plan.RepeatedReports != 1 || plan.LastRepeatedAt.UnixMilli() != 1+time.Minute.Milliseconds() || plan.NewListings.Total() != 3 || len(plan.ImportsToUndoFirst) != 0 {
 		t.Errorf("%+v: want one listing that another import has repeated a minute later", plan)
 	}
 	if plan.Precision != 833 || plan.PrecisionAfter != 500 {
@@ -42,7 +42,7 @@ func TestUndoPlanNamesLaterOverlappingImport(t *testing.T) {
 	if err != nil || plan.UnchangedByReason["changed"] != 1 || plan.NewListings.Total() != 1 {
 		t.Fatalf("%+v, %v", plan, err)
 	}
-	if len(plan.UndoFirst) != 1 || plan.UndoFirst[0].From != 67 || plan.UndoFirst[0].To != 69 {
-		t.Errorf("got UndoFirst %+v, want 67-69", plan.UndoFirst)
+	if len(plan.ImportsToUndoFirst) != 1 || plan.ImportsToUndoFirst[0].From != 67 || plan.ImportsToUndoFirst[0].To != 69 {
+		t.Errorf("got ImportsToUndoFirst %+v, want 67-69", plan.ImportsToUndoFirst)
 	}
 }

@@ -37,7 +37,7 @@ func appendBodies(dst []byte, bodies []Body) []byte {
 func readBodies(r *reader) []Body {
 	bodies := make([]Body, r.count(MaxItems, 4))
 	for i := range bodies {
-		raw := r.long(MaxRuleSetBytes + 16)
+		raw := r.bytesWithU32Length(MaxRuleSetBytes + 16)
 		if len(raw) == 0 {
 			continue
 		}

@@ -1,8 +1,9 @@
 package risk
 
 // A listing is an entry in a shared [List]. A command that ends, suspends or resumes listings
-// includes a free-text reason, called the cause. One cause is stored per command, taken from the
-// first accepted item that has a reason. All listings changed by the command refer to that cause.
+// explains why in free text. This explanation is called the cause. Several items of the command may
+// have an explanation, but only one is stored: the first that belongs to an accepted item. All
+// listings changed by the command refer to that cause.
 //
 // The network's operator can protect a subject, so that reports alone do not stop its payments. A
 // command that ends this protection also includes a cause.
@@ -10,45 +11,51 @@ package risk
 // firstProtocolWithCauses is the first protocol that stores causes.
 const firstProtocolWithCauses = 3
 
-// StoredText is the record that tracks a stored reason. The text is stored separately, and Commitment is
-// its hash. A cause is kept at least as long as the listings that refer to it, unless [Erase]
+// TextRecord holds the hash and the retention time of a text that is stored separately. The text is
+// either a cause or the encrypted text of a complaint, with which a listed subject objects to a
+// listing. A cause is kept at least as long as the listings that refer to it, unless [Erase]
 // destroys it.
 //
-// A listed subject can object to a listing with a complaint. The encrypted texts of a complaint are
-// not causes, but they use the same type of record. The record's key and value are:
+// The record's key consists of:
 //
-//	key:   'C' | u64 leaf | u16 item
-//	value: commitment 32 | i64 until
-type StoredText struct {
-	ID         ItemID
-	Commitment Hash
-	Until      int64 // when the record and the text can be removed
+//   - the letter C (1 byte)
+//   - the index of the command in the ledger (8 bytes)
+//   - the index of the item in the command (2 bytes)
+//
+// The record's value consists of:
+//
+//   - Commitment (32 bytes)
+//   - Until (8 bytes, signed)
+type TextRecord struct {
+	ID         ItemID // the item whose body contains the text
+	Commitment Hash   // hash of the text
+	Until      int64  // when the record and the text can be removed
 }
 
 func causeKey(id ItemID) []byte { return keyOf(tableCause, id.AppendTo(nil)) }
 
-func (c *StoredText) key() []byte { return causeKey(c.ID) }
+func (c *TextRecord) key() []byte { return causeKey(c.ID) }
 
-func (c *StoredText) appendTo(dst []byte) []byte {
+func (c *TextRecord) appendTo(dst []byte) []byte {
 	return putI64(append(dst, c.Commitment[:]...), c.Until)
 }
 
-func (c *StoredText) read(r *reader) { c.Commitment, c.Until = r.hash(), r.i64() }
+func (c *TextRecord) read(r *reader) { c.Commitment, c.Until = r.hash(), r.i64() }
 
-// ReadStoredText decodes the record of a [StoredText].
-func ReadStoredText(key, value []byte) (*StoredText, error) {
-	c := &StoredText{ID: ReadItemID(key[1:])}
+// ReadTextRecord decodes a [TextRecord].
+func ReadTextRecord(key, value []byte) (*TextRecord, error) {
+	c := &TextRecord{ID: ReadItemID(key[1:])}
 	return c, readRecord(value, c.read)
 }
 
-// applyWithCause calls apply for an item whose body contains a reason. The apply function must call
+// applyWithCause calls apply for an item whose body contains a cause. The apply function must call
 // [stateMachine.keepCauseUntil] if it changes a listing.
 func (s *stateMachine) applyWithCause(id ItemID, item *Item, body Body, apply func(*Item, Body) (Outcome, error)) (Outcome, error) {
 	if s.net.Protocol < firstProtocolWithCauses {
 		return apply(item, body)
 	}
-	if s.cause.Until == 0 { // no earlier item was accepted, so this one provides the cause
-		s.cause = StoredText{ID: id, Commitment: item.Commitment}
+	if s.commandCause.Until == 0 { // no earlier item was accepted, so this one provides the cause
+		s.commandCause = TextRecord{ID: id, Commitment: item.Commitment}
 	}
 	s.itemHasCause = true
 	out, err := apply(item, body)
@@ -57,19 +64,20 @@ func (s *stateMachine) applyWithCause(id ItemID, item *Item, body Body, apply fu
 }
 
 // keepCauseUntil retains the command's cause at least until the given time, and returns the cause's
-// id. It returns zero if the change has no cause, for example if a complaint ends a listing. Call
-// it only once the item is certain to be accepted, because the first accepted item provides the
-// cause.
+// id. It returns zero if the change has no cause, for example if a complaint ends a listing.
+//
+// The call makes the command's cause final, and a refused item must not provide the cause. So call
+// keepCauseUntil only after the item has passed all validation.
 func (s *stateMachine) keepCauseUntil(until int64) ItemID {
 	if !s.itemHasCause {
 		return ItemID{}
 	}
-	s.cause.Until = max(s.cause.Until, until)
-	return s.cause.ID
+	s.commandCause.Until = max(s.commandCause.Until, until)
+	return s.commandCause.ID
 }
 
 func (s *stateMachine) saveCause() error {
-	c := &s.cause
+	c := &s.commandCause
 	if c.Until == 0 {
 		return nil
 	}
@@ -83,10 +91,10 @@ func (s *stateMachine) saveCause() error {
 // extendCauseRetention ensures that a listing's cause is kept as long as the listing. It is needed
 // after the listing's expiry changes.
 func (s *stateMachine) extendCauseRetention(l *Listing) error {
-	if l.Cause == (ItemID{}) || l.Cause.Leaf == s.leaf { // no cause, or one that saveCause has yet to save
+	if l.Cause == (ItemID{}) || l.Cause.Leaf == s.leaf { // no cause, or saveCause has not saved it yet
 		return nil
 	}
-	c := &StoredText{ID: l.Cause}
+	c := &TextRecord{ID: l.Cause}
 	raw, err := s.load(c.key(), c.read)
 	oldUntil := c.Until
 	if err != nil || raw == nil || oldUntil >= l.purgeAt() {
@@ -103,7 +111,7 @@ func (s *stateMachine) sweepCauses(now int64) error {
 		return err
 	}
 	for _, key := range keys {
-		c := &StoredText{ID: ReadItemID(key[1:])}
+		c := &TextRecord{ID: ReadItemID(key[1:])}
 		raw, err := s.load(key, c.read)
 		if err != nil {
 			return err

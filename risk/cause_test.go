@@ -42,23 +42,23 @@ func TestCauseIsStoredAndExpires(t *testing.T) {
 		network.mustAccept(network.command(hub, 1, &Listings{}, items...), bodies)
 	}
 	changeListings(ItemSuspend, "looked at", ListingID{Leaf: 99}, firstID, secondID) // the first item is refused
-	if a, b := network.listing(firstID), network.listing(secondID); network.causeText(a) != "looked at" || a.Cause != b.Cause || network.state.count(TableStoredTexts) != 1 {
-		t.Fatalf("got causes %q and %q in %d records, want one shared cause", network.causeText(a), network.causeText(b), network.state.count(TableStoredTexts))
+	if a, b := network.listing(firstID), network.listing(secondID); network.causeText(a) != "looked at" || a.Cause != b.Cause || network.state.count(TableTextRecords) != 1 {
+		t.Fatalf("got causes %q and %q in %d records, want one shared cause", network.causeText(a), network.causeText(b), network.state.count(TableTextRecords))
 	}
 	changeListings(ItemResume, "cleared", firstID)
 	if causes := network.causeText(network.listing(firstID)) + ", " + network.causeText(network.listing(secondID)); causes != "cleared, looked at" {
 		t.Error(causes)
 	}
 	changeListings(ItemLift, "acquitted", firstID, secondID)
-	if network.state.count(TableStoredTexts) != 3 {
-		t.Errorf("got %d stored causes, want 3", network.state.count(TableStoredTexts))
+	if network.state.count(TableTextRecords) != 3 {
+		t.Errorf("got %d stored causes, want 3", network.state.count(TableTextRecords))
 	}
 	network.now = network.listing(firstID).Item.Expiry + RetentionMillis
 	for range 3 {
 		network.publish(acquirer, 1, reportOn(KindIP, 3, network.now))
 	}
-	if network.state.count(TableStoredTexts) != 0 || len(network.state.bodies) != network.state.count(TableListings) {
-		t.Errorf("%d texts and %d bodies are left after the listings were removed", network.state.count(TableStoredTexts), len(network.state.bodies))
+	if network.state.count(TableTextRecords) != 0 || len(network.state.bodies) != network.state.count(TableListings) {
+		t.Errorf("%d texts and %d bodies are left after the listings were removed", network.state.count(TableTextRecords), len(network.state.bodies))
 	}
 }
 
@@ -68,7 +68,7 @@ func TestOlderProtocolsStoreNoCause(t *testing.T) {
 	network.publish(acquirer, 1, reportOn(KindIP, 1, network.now))
 	id := ListingID{Leaf: network.lastLeaf()}
 	network.lift(acquirer, id, LiftWithdrawn)
-	if l := network.listing(id); l.Cause != (ItemID{}) || network.state.count(TableStoredTexts) != 0 {
+	if l := network.listing(id); l.Cause != (ItemID{}) || network.state.count(TableTextRecords) != 0 {
 		t.Errorf("got cause %s, want none", l.Cause)
 	}
 }

@@ -326,10 +326,10 @@ func (s *stateMachine) eraseListing(id ListingID) (Outcome, error) {
 	return Outcome{Status: Erased, Target: id, Left: remains}, s.dropCause(l.Cause)
 }
 
-// dropCause destroys a stored text and removes its [StoredText] record. The text is either the reason
+// dropCause destroys a stored text and removes its [TextRecord] record. The text is either the reason
 // for a change to a listing, or a text of a complaint.
 func (s *stateMachine) dropCause(id ItemID) error {
-	c := &StoredText{ID: id}
+	c := &TextRecord{ID: id}
 	raw, err := s.load(c.key(), c.read)
 	if err != nil || raw == nil {
 		return err

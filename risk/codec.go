@@ -25,8 +25,8 @@ func putText(dst []byte, v string) []byte {
 	return append(putU16(dst, uint16(len(v))), v...)
 }
 
-// putLong appends a 32-bit length and then the bytes. It is used for rule sets and whole commands.
-func putLong(dst []byte, v []byte) []byte {
+// putBytesWithU32Length appends a 32-bit length and then the bytes. It is used for rule sets and whole commands.
+func putBytesWithU32Length(dst []byte, v []byte) []byte {
 	return append(putU32(dst, uint32(len(v))), v...)
 }
 
@@ -114,7 +114,7 @@ func (r *reader) text(limit int) string {
 	return string(b)
 }
 
-func (r *reader) long(limit int) []byte {
+func (r *reader) bytesWithU32Length(limit int) []byte {
 	n := int(r.u32())
 	if n > limit {
 		r.fail("has a part of %d bytes; at most %d are allowed", n, limit)

@@ -2,9 +2,11 @@ package risk
 
 // Comparison is a query that finds out which reports merely repeat an existing listing.
 // The reporter can then send a much smaller [Extend] command instead of those reports. A
-// Comparison is not replicated: a single node answers it from local state. Its byte layout is:
+// Comparison is not replicated: a single node answers it from local state. It is encoded as:
 //
-//	reporter 16 | u16 n { item | u32 length | data of the body }
+//   - the reporter's id (16 bytes)
+//   - the number of items (2 bytes)
+//   - for each item: the encoded item, the length of its body's data (4 bytes), and that data
 type Comparison struct {
 	Reporter ID
 	// Items and Bodies are the same as in a [Listings] command. Body.Salt may be left empty,
@@ -17,15 +19,15 @@ type Comparison struct {
 // group of listings (a [Case]).
 type Match struct {
 	Index   int       // index in Items of the report's first item
-	Listing ListingID // the listing of that item
+	Listing ListingID // the existing listing that this item matches
 	Extends bool      // the report's dates would extend the listing
 }
 
-// Compared is the result of a [Comparison]. Size and Time identify the state that was compared, by
-// the number of ledger entries and the network's time. They are passed on to [Extend].
-type Compared struct {
-	Size    uint64
-	Time    int64
+// ComparisonResult is the result of a [Comparison]. Size and Time identify the state that was
+// compared. The reporter copies them into its [Extend] command.
+type ComparisonResult struct {
+	Size    uint64  // number of ledger entries
+	Time    int64   // the network's time
 	Matches []Match // in the order of the items
 }
 
@@ -37,7 +39,7 @@ func (c *Comparison) Encode() []byte {
 	}
 	dst := putU16(append(make([]byte, 0, size), c.Reporter[:]...), uint16(len(c.Items)))
 	for i := range c.Items {
-		dst = putLong(c.Items[i].appendTo(dst), c.Bodies[i].Data)
+		dst = putBytesWithU32Length(c.Items[i].appendTo(dst), c.Bodies[i].Data)
 	}
 	return dst
 }
@@ -49,7 +51,7 @@ func DecodeComparison(data []byte) (*Comparison, error) {
 	n := r.count(MaxItems, minItemBytes+4)
 	c.Items, c.Bodies = make([]Item, n), make([]Body, n)
 	for i := range n {
-		c.Items[i], c.Bodies[i].Data = readItem(r), r.long(MaxBodyBytes)
+		c.Items[i], c.Bodies[i].Data = readItem(r), r.bytesWithU32Length(MaxBodyBytes)
 	}
 	if err := r.done(); err != nil {
 		return nil, err
@@ -57,26 +59,26 @@ func DecodeComparison(data []byte) (*Comparison, error) {
 	return c, nil
 }
 
-// Run compares the reports with st at time now, without changing st. size is the number of ledger
-// entries. Run matches reports to listings as a [Listings] command does, except that earlier
+// Run compares the reports with st at time now, without changing st. ledgerSize is the number of
+// ledger entries. Run matches reports to listings as a [Listings] command does, except that earlier
 // reports do not affect later ones. A report that the network would refuse has no match.
-func (c *Comparison) Run(st State, size uint64, now int64) (Compared, error) {
-	// leaf is the index that the next ledger entry would get.
-	s := &stateMachine{State: st, leaf: size, cmd: &Command{Author: c.Reporter, Items: c.Items}, entry: &Entry{Signed: &Signed{Bodies: c.Bodies}}}
+func (c *Comparison) Run(st State, ledgerSize uint64, now int64) (ComparisonResult, error) {
+	nextEntryIndex := ledgerSize // ledger entries, or leaves, are numbered from 0
+	s := &stateMachine{State: st, leaf: nextEntryIndex, cmd: &Command{Author: c.Reporter, Items: c.Items}, entry: &Entry{Signed: &Signed{Bodies: c.Bodies}}}
 	if err := s.loadTime(now); err != nil || s.net == nil {
-		return Compared{}, err
+		return ComparisonResult{}, err
 	}
 	if err := s.loadReportingState(c.Reporter); err != nil {
-		return Compared{}, err
+		return ComparisonResult{}, err
 	}
-	result := Compared{Size: size, Time: s.clock.Time}
+	result := ComparisonResult{Size: ledgerSize, Time: s.clock.Time}
 	for i, n := 0, 0; i < len(c.Items); i += n {
 		if n = s.countReportItems(i); c.Items[i].Op != ItemPublish {
 			continue
 		}
 		l, err := s.findSameReport(i, n)
 		if _, isRefused := asRefusal(err); err != nil && !isRefused {
-			return Compared{}, err
+			return ComparisonResult{}, err
 		}
 		if l != nil {
 			result.Matches = append(result.Matches, Match{Index: i, Listing: l.ID, Extends: l.extendedBy(&c.Items[i])})
@@ -99,7 +101,7 @@ func (s *stateMachine) findSameReport(first, n int) (*Listing, error) {
 	if err != nil {
 		return nil, err
 	}
-	l, _, err := s.findListingToContinue(key, item, body)
+	l, _, err := s.findListingToUpdate(key, item, body)
 	if err != nil || l == nil || len(l.members()) > 1 {
 		return nil, err
 	}

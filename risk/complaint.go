@@ -136,7 +136,7 @@ func (s ComplaintState) WaitsFor() string {
 }
 
 // Complaint is the stored record of a complaint. Its texts are sealed, that is, encrypted for the
-// institutions that may read them. They are stored separately; see [StoredText].
+// institutions that may read them. They are stored separately; see [TextRecord].
 //
 // Listings and texts are identified by a leaf and an item. The leaf is the index of a command in
 // the ledger, and the item is a position within that command. The byte layout is:

@@ -53,8 +53,8 @@ type Taking = MeasureRecord
 // Deprecated: Use [ChangeStage].
 type Advance = ChangeStage
 
-// Deprecated: Use [StoredText].
-type Cause = StoredText
+// Deprecated: Use [TextRecord].
+type Cause = TextRecord
 
 // Deprecated: Use [Holiday].
 type ClosedPeriod = Holiday
@@ -194,8 +194,8 @@ const Shared = TooManyListings
 // Deprecated: Use [KeySharesReservedForHub].
 const SharesOfHub = KeySharesReservedForHub
 
-// Deprecated: Use [TableStoredTexts].
-const TableCauses = TableStoredTexts
+// Deprecated: Use [TableTextRecords].
+const TableCauses = TableTextRecords
 
 // Deprecated: Use [ClearedTokenRetentionDays].
 const TokenDays = ClearedTokenRetentionDays
@@ -235,8 +235,8 @@ func OwnToken(kind Kind, asked []TokenLookup) *TokenLookup { return PrimaryToken
 // Deprecated: Use [ParseCaseRole].
 func ParsePart(name string) (CaseRole, error) { return ParseCaseRole(name) }
 
-// Deprecated: Use [ReadStoredText].
-func ReadCause(key, value []byte) (*StoredText, error) { return ReadStoredText(key, value) }
+// Deprecated: Use [ReadTextRecord].
+func ReadCause(key, value []byte) (*TextRecord, error) { return ReadTextRecord(key, value) }
 
 // Deprecated: Use [Holidays.AddDays].
 func (d *Holidays) After(from int64, days int) int64 { return d.AddDays(from, days) }

@@ -19,7 +19,7 @@ func DueOf(key, value []byte) (int64, error) {
 		}
 		return p.purgeAt(), nil
 	case tableCause:
-		c, err := ReadStoredText(key, value)
+		c, err := ReadTextRecord(key, value)
 		if err != nil {
 			return 0, err
 		}

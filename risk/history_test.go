@@ -245,7 +245,7 @@ func TestRandomHistoryKeepsTheStateConsistent(t *testing.T) {
 		if !maps.Equal(said, counts) {
 			rt.Fatalf("the scopes are counted as %v and are %v", said, counts)
 		}
-		if links != bodies || len(network.state.bodies) != bodies+network.earlierWords()+network.state.count(TableRuleSets)+network.state.count(TableProtections)+network.state.count(TableStoredTexts) {
+		if links != bodies || len(network.state.bodies) != bodies+network.earlierWords()+network.state.count(TableRuleSets)+network.state.count(TableProtections)+network.state.count(TableTextRecords) {
 			rt.Fatalf("%d listings, %d links, %d bodies", bodies, links, len(network.state.bodies))
 		}
 		for key, value := range network.state.records {

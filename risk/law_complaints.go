@@ -46,8 +46,8 @@ func complaintPenalty(endState ComplaintState, ground Ground, isLate bool) uint6
 
 // applyWithTexts applies a command that covers n complaints and carries one encrypted text for
 // each. Because the texts are encrypted, only their length can be validated.
-// A [StoredText] record tracks where each text is stored and when it is destroyed.
-func (s *stateMachine) applyWithTexts(n int, apply func(i int, text *StoredText) (Outcome, error)) error {
+// A [TextRecord] record tracks where each text is stored and when it is destroyed.
+func (s *stateMachine) applyWithTexts(n int, apply func(i int, text *TextRecord) (Outcome, error)) error {
 	if n != len(s.cmd.Items) {
 		return refuse(BadField, "items", "%d items came with %d complaints; send a text for each, even if it is empty", len(s.cmd.Items), n)
 	}
@@ -63,7 +63,7 @@ func (s *stateMachine) applyWithTexts(n int, apply func(i int, text *StoredText)
 		if len(body.Data) > MaxSealedTextBytes {
 			return Outcome{}, refuse(BadField, "words", "have %d bytes; at most %d are allowed", len(body.Data), MaxSealedTextBytes)
 		}
-		text := &StoredText{ID: id, Commitment: item.Commitment, Until: MaxTimeMillis}
+		text := &TextRecord{ID: id, Commitment: item.Commitment, Until: MaxTimeMillis}
 		out, err := apply(int(id.Item), text)
 		if err != nil {
 			return Outcome{}, err
@@ -76,12 +76,12 @@ func (s *stateMachine) applyWithTexts(n int, apply func(i int, text *StoredText)
 }
 
 func (p *Complain) apply(s *stateMachine) error {
-	return s.applyWithTexts(len(p.Filings), func(i int, text *StoredText) (Outcome, error) {
+	return s.applyWithTexts(len(p.Filings), func(i int, text *TextRecord) (Outcome, error) {
 		return s.fileComplaint(&p.Filings[i], text)
 	})
 }
 
-func (s *stateMachine) fileComplaint(f *Filing, text *StoredText) (Outcome, error) {
+func (s *stateMachine) fileComplaint(f *Filing, text *TextRecord) (Outcome, error) {
 	l, raw, err := s.loadTarget(f.Listing)
 	if err == nil {
 		err = s.validateFiling(l, f)
@@ -221,12 +221,12 @@ func (s *stateMachine) saveCase(l *Listing, raw []byte, oldPurgeAt int64) error 
 }
 
 func (p *AnswerComplaints) apply(s *stateMachine) error {
-	return s.applyWithTexts(len(p.Answers), func(i int, text *StoredText) (Outcome, error) {
+	return s.applyWithTexts(len(p.Answers), func(i int, text *TextRecord) (Outcome, error) {
 		return s.answerComplaint(&p.Answers[i], text)
 	})
 }
 
-func (s *stateMachine) answerComplaint(a *ComplaintAnswer, text *StoredText) (Outcome, error) {
+func (s *stateMachine) answerComplaint(a *ComplaintAnswer, text *TextRecord) (Outcome, error) {
 	c := &Complaint{ID: a.Complaint}
 	complaintRaw, err := s.load(c.key(), c.read)
 	if err == nil && complaintRaw == nil {
@@ -276,7 +276,7 @@ func (s *stateMachine) answerComplaint(a *ComplaintAnswer, text *StoredText) (Ou
 
 // shareTexts gives more readers access to a complaint's encrypted texts. It is allowed in every
 // state, until [SealedTextDays] after the complaint ends, and does not change the state.
-func (s *stateMachine) shareTexts(a *ComplaintAnswer, c *Complaint, complaintRaw []byte, text *StoredText) (Outcome, error) {
+func (s *stateMachine) shareTexts(a *ComplaintAnswer, c *Complaint, complaintRaw []byte, text *TextRecord) (Outcome, error) {
 	closed := c.State.Closed()
 	if closed {
 		text.Until = c.StateSince() + SealedTextDays*dayMillis
@@ -384,7 +384,7 @@ func (s *stateMachine) closeComplaint(c *Complaint, complaintRaw []byte, endStat
 		if step.Words == newTextID || step.Words == (ItemID{}) {
 			continue
 		}
-		text := &StoredText{ID: step.Words}
+		text := &TextRecord{ID: step.Words}
 		raw, err := s.load(text.key(), text.read)
 		if err != nil {
 			return err

@@ -74,7 +74,7 @@ func (s *stateMachine) findCases(parts []reportPart) error {
 		if !isIndexed[i] {
 			continue
 		}
-		otherListings, indexedCount, err := s.loadParallel(parts[i].key)
+		otherListings, indexedCount, err := s.loadParallelListings(parts[i].key)
 		if err != nil {
 			return err
 		}
@@ -82,7 +82,7 @@ func (s *stateMachine) findCases(parts []reportPart) error {
 	}
 	chooseCases(parts, candidates)
 	if isIndexed[0] && parts[0].current == nil {
-		if err := s.refuseRepeatedParallel(parts[0].key, &parts[0].item, parts[0].body); err != nil {
+		if err := s.refuseRepeatOfFalseParallelListing(parts[0].key, &parts[0].item, parts[0].body); err != nil {
 			return err
 		}
 	}
@@ -103,12 +103,12 @@ func (s *stateMachine) findCases(parts []reportPart) error {
 	return nil
 }
 
-// loadParallel returns the current parallel listings under the key. indexedCount also includes the
+// loadParallelListings returns the current parallel listings under the key. indexedCount also includes the
 // ones that have ended.
 //
 // findCases skips this call if there is no primary listing. A primary listing is removed only half
 // a year after it ends, and by then the parallel listings have usually ended too.
-func (s *stateMachine) loadParallel(key ListingKey) (list []storedListing, indexedCount int, err error) {
+func (s *stateMachine) loadParallelListings(key ListingKey) (list []storedListing, indexedCount int, err error) {
 	index, ok := s.State.(parallelFinder)
 	if !ok || s.net.Protocol < ItemAddIdentifier.Protocol() {
 		return nil, 0, nil
@@ -200,7 +200,7 @@ func (s *stateMachine) readRecordedParts(parts []reportPart) error {
 		if err != nil {
 			return err
 		}
-		if !isCurrent || !l.canContinue(&p.item, s.cmd.Author) || p.outcome.Status != TooManyListings && !s.sameSource(l.Listing, &p.item) {
+		if !isCurrent || !l.mayHaveSameKey(&p.item, s.cmd.Author) || p.outcome.Status != TooManyListings && !s.sameSource(l.Listing, &p.item) {
 			return refuse(BadField, "target", "listing %s has ended, or is about something else", p.outcome.Target)
 		}
 		if p.outcome.Status != TooManyListings {

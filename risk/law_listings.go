@@ -130,7 +130,7 @@ func (s *stateMachine) publish(id ItemID, item *Item, body Body) (Outcome, error
 	if err != nil {
 		return Outcome{}, err
 	}
-	previous, out, err := s.findListingToContinue(key, item, body)
+	previous, out, err := s.findListingToUpdate(key, item, body)
 	if previous != nil && s.wasHidden() {
 		previous, out = nil, Outcome{Status: Created}
 	}

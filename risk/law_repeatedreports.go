@@ -44,10 +44,10 @@ func repeatedReportError(l *Listing) error {
 	return refuse(Cleared, "reference", "listing %s with the same content was lifted as an error; give the reference or the date of new evidence", l.ID)
 }
 
-// refuseRepeatedParallel calls refuseWithoutNewEvidence for each ended parallel listing under key.
+// refuseRepeatOfFalseParallelListing calls refuseWithoutNewEvidence for each ended parallel listing under key.
 // A reporter can list one subject several times. All of these listings except the first are called
 // parallel, and the method Beside returns them.
-func (s *stateMachine) refuseRepeatedParallel(key ListingKey, item *Item, body Body) error {
+func (s *stateMachine) refuseRepeatOfFalseParallelListing(key ListingKey, item *Item, body Body) error {
 	index, ok := s.State.(parallelFinder)
 	if !ok || s.net.Protocol < firstProtocolNeedingNewEvidence {
 		return nil

@@ -28,7 +28,7 @@ func (s *stateMachine) replay(id ItemID, item *Item, body Body, recorded Outcome
 	case item.Op != ItemPublish:
 		return s.applyItem(id, item, body) // its body only has to be text
 	case recorded.Status == TooManyListings:
-		return s.replayShared(item, recorded)
+		return s.replayTooManyListings(item, recorded)
 	case body.Erased():
 		return s.replayErased(id, item, recorded)
 	}
@@ -106,7 +106,7 @@ func (s *stateMachine) applyRecorded(id ItemID, item *Item, body Body, recorded 
 		return Outcome{}, err
 	case raw == nil:
 		return Outcome{}, refuse(NotFound, "target", "no listing %s", recorded.Target)
-	case !l.canContinue(item, s.cmd.Author) || !s.sameSource(l, item) && !s.canAdopt(l, item):
+	case !l.mayHaveSameKey(item, s.cmd.Author) || !s.sameSource(l, item) && !s.canAssignSource(l, item):
 		return Outcome{}, refuse(BadField, "target", "listing %s is about something else", recorded.Target)
 	case l.StateAt(s.now).Terminal():
 		return Outcome{}, refuse(Ended, "target", "listing %s has ended", recorded.Target)
@@ -126,8 +126,8 @@ func (s *stateMachine) applyRecorded(id ItemID, item *Item, body Body, recorded 
 	}
 }
 
-// canContinue reports whether an item can have the same [ListingKey] as a listing, as far as the clear
+// mayHaveSameKey reports whether an item can have the same [ListingKey] as a listing, as far as the clear
 // parts show.
-func (l *Listing) canContinue(item *Item, author ID) bool {
+func (l *Listing) mayHaveSameKey(item *Item, author ID) bool {
 	return l.Item.Kind == item.Kind && l.Reporter == author && l.Item.List == item.List && l.Item.Code == item.Code
 }

@@ -69,7 +69,7 @@ type Listing struct {
 
 	Taken CountsByMeasure // the measures of institutions because of the listing
 	Case  *Case           // from protocol 3 on; nil if the listing has none
-	Cause ItemID          // last reason to lift, suspend or resume it; see [StoredText]
+	Cause ItemID          // last reason to lift, suspend or resume it; see [TextRecord]
 
 	Dispute        Dispute        // from protocol 6 on; zero if there was never a complaint
 	VersionHistory VersionHistory // from protocol 8 on; see [EarlierVersion]

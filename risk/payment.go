@@ -66,9 +66,10 @@ type Reason struct {
 	Role       Role            // of the subject
 	Case       *Case           // of the listing; nil if it has none
 
-	// NotAboutPayee is set if the reason is not about the payee or its money; see [Measures.Advice]. It is
-	// only set from protocol 8 on, and for advice that is stricter than observe.
-	NotAboutPayee bool
+	// AppliesToPayer is set if the reason's advice applies to the payer, and not just to the payee or
+	// its money; see [Measures.Advice]. It is only set from protocol 8 on, and for advice that is
+	// stricter than observe.
+	AppliesToPayer bool
 }
 
 // SubjectWeight is the weight of the listings of one subject.

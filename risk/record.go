@@ -74,7 +74,7 @@ const (
 	TableProtections     = tableProtection
 
 	TableInstitutionCodes = tableInstitutionCodes
-	TableStoredTexts      = tableCause
+	TableTextRecords      = tableCause
 
 	TableSuspensions = tableSuspension
 

@@ -240,7 +240,7 @@ func sampleRecords() map[string]record {
 		"closed_days": &Holidays{Periods: []Holiday{{foundingTime, foundingTime + 8*day}, {foundingTime + 60*day, foundingTime + 61*day}}},
 		"products":    &Products{Entered: []Product{{"mini", "Mini program", "小程序"}}},
 		"permit":      &Permit{Product: "app", Acquirer: "48021000", State: PermitGranted, Since: foundingTime, Until: foundingTime + 90*day, Reason: NotOffered},
-		"cause":       &StoredText{ID: ItemID{Leaf: 9, Item: 0x0102}, Commitment: Hash{9}, Until: foundingTime + 180*day},
+		"cause":       &TextRecord{ID: ItemID{Leaf: 9, Item: 0x0102}, Commitment: Hash{9}, Until: foundingTime + 180*day},
 		"taking":      &MeasureRecord{Target: ListingID{Leaf: 5, Item: 7}, Reporter: wallet.id, Action: HoldFunds, At: foundingTime + 3},
 		"suspension":  &Suspension{Reporter: acquirer.id, From: StageLive, At: foundingTime + 4},
 		"rules_force": &RulesActivation{Since: foundingTime + 5, TookBack: 0x0102, Off: []RuleOff{{Hash: Hash{4}, Rule: "night-large", First: foundingTime + 6, Until: foundingTime + day},

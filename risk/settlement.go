@@ -79,7 +79,7 @@ type Measures struct {
 }
 
 // AddReason adds the advice of a reason. ofPayer is true if the reason concerns the payer; see
-// [Reason.NotAboutPayee].
+// [Reason.AppliesToPayer].
 func (m *Measures) AddReason(advice Advice, ofPayer bool) {
 	m.strictest = max(m.strictest, advice)
 	if ofPayer {

@@ -74,7 +74,7 @@ func (s *Signed) appendRest(dst []byte) []byte {
 }
 
 func appendSignedHeader(dst, header []byte, signatures [][]byte) []byte {
-	dst = append(putLong(dst, header), uint8(len(signatures)))
+	dst = append(putBytesWithU32Length(dst, header), uint8(len(signatures)))
 	for _, sig := range signatures {
 		dst = append(dst, sig...)
 	}
@@ -106,7 +106,7 @@ func readSigned(r *reader) *Signed {
 }
 
 func readSignedHeader(r *reader) ([]byte, [][]byte) {
-	header := r.long(MaxHeaderBytes)
+	header := r.bytesWithU32Length(MaxHeaderBytes)
 	count := int(r.u8())
 	if count > MaxSigners {
 		r.fail("has %d signatures; at most %d are allowed", count, MaxSigners)

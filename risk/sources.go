@@ -2,11 +2,11 @@ package risk
 
 // A reporter can list the same subject from several sources, such as the lists of two
 // authorities and its own investigation. From protocol 3 on, each source gets a separate listing,
-// and a report updates, or "continues", only a listing from the same source. So the
-// subject stays listed if one authority drops it.
+// and a report updates only a listing from the same source. So the subject stays listed if one
+// authority drops it.
 //
-// [State.Find] returns the subject's primary listing. The others are called parallel listings; see
-// [ListingKey.Beside].
+// [State.Find] returns the subject's primary listing. The reporter's other listings of the subject,
+// with the same list and risk code, are called parallel listings.
 
 // firstProtocolWithSources is the first protocol that separates the listings of different sources.
 const firstProtocolWithSources = 3
@@ -17,28 +17,29 @@ func (s *stateMachine) sameSource(l *Listing, item *Item) bool {
 	return s.net.Protocol < firstProtocolWithSources || l.Item.Origin == item.Origin
 }
 
-// canAdopt reports whether item may continue l although their sources differ. Older programs did
-// not record which of the reporter's own lists a listing came from, and left [Origin.Ref] empty.
-// The first report that specifies an own list adopts such a listing, unless the listing is part of
-// a [Case].
-func (s *stateMachine) canAdopt(l *Listing, item *Item) bool {
+// canAssignSource reports whether item may update l, although their sources differ.
+//
+// A reporter can maintain several lists itself ([OriginOwn]). Older programs did not record which
+// of these lists a listing came from, and left [Origin.Ref] empty. The first report that names one
+// of these lists may update such a listing, unless the listing is part of a [Case].
+func (s *stateMachine) canAssignSource(l *Listing, item *Item) bool {
 	return s.net.Protocol >= firstProtocolWithSources && item.Origin.Kind == OriginOwn && l.Item.Origin == Origin{Kind: OriginOwn} && item.Origin != l.Item.Origin &&
 		(l.Case == nil || len(l.Case.Members) == 0)
 }
 
-// findListingToContinue returns the current listing that a report continues. If there is none, it
+// findListingToUpdate returns the current listing that a report updates. If there is none, it
 // returns the report's outcome instead, which is normally [Created] or [CreatedAdditional].
 //
 // If the subject already has too many listings, no listing is created. The outcome is then
-// [TooManyListings], and its target is the primary listing. A report
-// from an authority is refused instead, so that the reporter does not assume it was recorded.
-func (s *stateMachine) findListingToContinue(key ListingKey, item *Item, body Body) (*storedListing, Outcome, error) {
+// [TooManyListings], and its target is the primary listing. A report from an authority is refused
+// instead, so that the reporter does not assume it was recorded.
+func (s *stateMachine) findListingToUpdate(key ListingKey, item *Item, body Body) (*storedListing, Outcome, error) {
 	id, isIndexed, err := s.Find(key)
 	if err != nil {
 		return nil, Outcome{}, err
 	}
 	out := Outcome{Status: Created}
-	var unnamedListing *storedListing // fallback if no listing has the report's source
+	var listingWithoutSource *storedListing // fallback if no listing has the report's source
 	if isIndexed {
 		l, isCurrent, err := s.loadCurrent(id)
 		if err != nil || isCurrent && s.sameSource(l.Listing, item) {
@@ -50,8 +51,8 @@ func (s *stateMachine) findListingToContinue(key ListingKey, item *Item, body Bo
 				return nil, Outcome{}, err
 			}
 		}
-		if isCurrent && s.canAdopt(l.Listing, item) {
-			unnamedListing = &l
+		if isCurrent && s.canAssignSource(l.Listing, item) {
+			listingWithoutSource = &l
 		}
 		if isCurrent {
 			out.Status = CreatedAdditional
@@ -62,23 +63,23 @@ func (s *stateMachine) findListingToContinue(key ListingKey, item *Item, body Bo
 		// than double the time to add a listing.
 		return nil, out, s.refuseRepeatedFalseReport(key, item, body)
 	}
-	otherListings, parallelCount, err := s.loadParallel(key)
+	parallelListings, parallelCount, err := s.loadParallelListings(key)
 	if err != nil {
 		return nil, Outcome{}, err
 	}
-	for i := range otherListings {
-		if s.sameSource(otherListings[i].Listing, item) {
-			return &otherListings[i], Outcome{}, nil
+	for i := range parallelListings {
+		if s.sameSource(parallelListings[i].Listing, item) {
+			return &parallelListings[i], Outcome{}, nil
 		}
-		if unnamedListing == nil && s.canAdopt(otherListings[i].Listing, item) {
-			unnamedListing = &otherListings[i]
+		if listingWithoutSource == nil && s.canAssignSource(parallelListings[i].Listing, item) {
+			listingWithoutSource = &parallelListings[i]
 		}
 	}
-	if unnamedListing != nil {
-		return unnamedListing, Outcome{}, nil
+	if listingWithoutSource != nil {
+		return listingWithoutSource, Outcome{}, nil
 	}
-	if parallelCount > len(otherListings) {
-		if err := s.refuseRepeatedParallel(key, item, body); err != nil {
+	if parallelCount > len(parallelListings) { // some parallel listings have ended
+		if err := s.refuseRepeatOfFalseParallelListing(key, item, body); err != nil {
 			return nil, Outcome{}, err
 		}
 	}
@@ -95,14 +96,14 @@ func tooManySourcesError(parallelCount int) error {
 	return refuse(TooMany, "origin", "the subject has %d listings from other sources already, which is the limit for one risk code; report it under another risk code", parallelCount+1)
 }
 
-// replayShared validates a recorded [TooManyListings] outcome when the ledger is replayed, as far as this is
-// possible without the report's body.
-func (s *stateMachine) replayShared(item *Item, recorded Outcome) (Outcome, error) {
+// replayTooManyListings validates a recorded [TooManyListings] outcome when the ledger is replayed,
+// as far as this is possible without the report's body.
+func (s *stateMachine) replayTooManyListings(item *Item, recorded Outcome) (Outcome, error) {
 	if err := s.validatePublication(item); err != nil {
 		return Outcome{}, err
 	}
 	l, isCurrent, err := s.loadCurrent(recorded.Target)
-	if err == nil && (!isCurrent || !l.canContinue(item, s.cmd.Author) || s.sameSource(l.Listing, item) || s.canAdopt(l.Listing, item)) {
+	if err == nil && (!isCurrent || !l.mayHaveSameKey(item, s.cmd.Author) || s.sameSource(l.Listing, item) || s.canAssignSource(l.Listing, item)) {
 		err = refuse(BadField, "target", "listing %s has ended, or is about something else", recorded.Target)
 	}
 	return recorded, err

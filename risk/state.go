@@ -78,7 +78,7 @@ type stateMachine struct {
 
 	changedSources map[ListingID]*sourceChange // see [stateMachine.updateLinks]
 
-	cause        StoredText // reason to lift or suspend listings; see [StoredText]
+	commandCause TextRecord // the command's reason to lift or suspend listings
 	itemHasCause bool       // the present item states a reason
 
 	quarantined          bool // the author may end listings, but not report any

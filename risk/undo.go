@@ -324,7 +324,7 @@ func (u *listingUndo) willEnd(id ListingID) bool {
 // source. It searches all listings under the key, except those that are part of a case.
 func (u *listingUndo) hasNewerListingFromSameSource(key ListingKey, member *undoneListing) (bool, error) {
 	key.Beside = ListingID{}
-	list, _, err := u.loadParallel(key)
+	list, _, err := u.loadParallelListings(key)
 	if err != nil {
 		return false, err
 	}

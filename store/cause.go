@@ -22,12 +22,12 @@ func (r *Reader) ChangeReason(version uint64, l *risk.Listing) (text string, err
 	return text, err
 }
 
-// verifyCauses verifies that each [risk.StoredText] (a change reason or the text of a complaint)
+// verifyCauses verifies that each [risk.TextRecord] (a change reason or the text of a complaint)
 // matches its recorded hash.
 func verifyCauses(txn *badger.Txn) error {
-	return walk(txn, []byte{risk.TableStoredTexts}, func(item *badger.Item) error {
+	return walk(txn, []byte{risk.TableTextRecords}, func(item *badger.Item) error {
 		return item.Value(func(raw []byte) error {
-			c, err := risk.ReadStoredText(item.Key(), raw)
+			c, err := risk.ReadTextRecord(item.Key(), raw)
 			if err != nil {
 				return fmt.Errorf("a cause: %w", err)
 			}

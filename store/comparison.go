@@ -18,7 +18,7 @@ func (s *Store) FindHidden(erase *risk.Erase, now int64) (hidden *risk.HiddenLis
 
 // CompareReports compares a batch of reports with the listings in the newest state, as of now. It
 // may be called concurrently with Apply.
-func (s *Store) CompareReports(comparison *risk.Comparison, now int64) (result risk.Compared, err error) {
+func (s *Store) CompareReports(comparison *risk.Comparison, now int64) (result risk.ComparisonResult, err error) {
 	err = s.preview(func(txn *stateTxn, m *meta) error {
 		result, err = comparison.Run(txn, m.head.Size, now)
 		return err

@@ -217,7 +217,7 @@ func wellFormed(key []byte) bool {
 	switch key[0] {
 	case prefixLink:
 		return len(key) == linkKeyBytes || len(key) == linkKeyBytes+risk.ItemIDBytes
-	case prefixBody, risk.TableListings, risk.TableProtections, risk.TableStoredTexts, risk.TableLinks:
+	case prefixBody, risk.TableListings, risk.TableProtections, risk.TableTextRecords, risk.TableLinks:
 		return len(key) == 1+risk.ItemIDBytes
 	case risk.TableEarlierVersions:
 		return len(key) == risk.EarlierVersionKeyBytes

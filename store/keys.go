@@ -43,7 +43,7 @@ var tables = []byte("ABCDEFGKLMQRSTWcdehijklnoprstuvwy")
 // they do not grow with the number of listings.
 func isSmall(table byte) bool {
 	switch table {
-	case risk.TableListings, risk.TableCommandOutcomes, risk.TableActs, risk.TableStoredTexts, risk.TableComplaints, risk.TableFindings, risk.TableDaysClosed, risk.TableEarlierVersions:
+	case risk.TableListings, risk.TableCommandOutcomes, risk.TableActs, risk.TableTextRecords, risk.TableComplaints, risk.TableFindings, risk.TableDaysClosed, risk.TableEarlierVersions:
 		return false
 	default:
 		return true

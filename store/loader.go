@@ -365,9 +365,9 @@ func (l *loader) check(m *meta) error {
 	switch n := &l.counts; {
 	case l.lanes != m.lanes || n[risk.TableListings] != m.listings || smallTableRecords != m.smallTableRecords:
 		return badImage("its records do not give the state that its last leaf commits to")
-	case n[prefixBody] != m.listings+n[risk.TableRuleSets]+n[risk.TableProtections]+n[risk.TableStoredTexts]+l.kept:
+	case n[prefixBody] != m.listings+n[risk.TableRuleSets]+n[risk.TableProtections]+n[risk.TableTextRecords]+l.kept:
 		return badImage("it has %d bodies for %d listings, %d earlier ones, %d rule sets, %d protections and %d causes",
-			n[prefixBody], m.listings, l.kept, n[risk.TableRuleSets], n[risk.TableProtections], n[risk.TableStoredTexts])
+			n[prefixBody], m.listings, l.kept, n[risk.TableRuleSets], n[risk.TableProtections], n[risk.TableTextRecords])
 	}
 	return nil
 }

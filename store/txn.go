@@ -77,7 +77,7 @@ func dueSlot(table byte) int {
 		return 0
 	case risk.TableProtections:
 		return 1
-	case risk.TableStoredTexts:
+	case risk.TableTextRecords:
 		return 2
 	case risk.TableComplaints:
 		return 3

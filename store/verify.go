@@ -182,8 +182,8 @@ func (v *verifier) bodyOf(item *badger.Item, value []byte) error {
 		}
 		v.seen.Bodies++
 		return verifyBody(v.txn, p.ID, p.Commitment)
-	case risk.TableStoredTexts:
-		c, err := risk.ReadStoredText(key, value)
+	case risk.TableTextRecords:
+		c, err := risk.ReadTextRecord(key, value)
 		if err != nil {
 			return err
 		}

@@ -82,7 +82,7 @@ func TestCodesResolveAliases(t *testing.T) {
 // A check finds a listing under any name of the institution, even if the listing is older than the
 // directory.
 func TestListingIsFoundUnderEachCode(t *testing.T) {
-	ringWithoutCodes := ringOf(t, 1, 2)
+	ringWithoutCodes := keyringWithEpochs(t, 1, 2)
 	ring := ringWithoutCodes.WithCodes(token.NewCodes(newDirectory(), retiredAt))
 	for kind, names := range map[risk.Kind][]string{
 		risk.KindMerchant: {"48021000/880000", "jialian/880000", "嘉联/880000", "old/880000"},
@@ -92,9 +92,9 @@ func TestListingIsFoundUnderEachCode(t *testing.T) {
 			for _, checked := range append(names, strings.Replace(names[0], "102/", "102100099996/", 1)) {
 				for _, listingRing := range []*token.Keyring{ringWithoutCodes, ring} {
 					listing, err := listingRing.TokenForListing(kind, listed)
-					tokens, askErr := ring.AppendLookups(nil, kind, checked, token.ScopesInUse{})
-					if err != nil || askErr != nil || !slices.Contains(tokens, listing) {
-						t.Errorf("%s %s does not look up %s: %v, %v", kind, checked, listed, err, askErr)
+					tokens, lookupErr := ring.AppendLookups(nil, kind, checked, token.ScopesInUse{})
+					if err != nil || lookupErr != nil || !slices.Contains(tokens, listing) {
+						t.Errorf("%s %s does not look up %s: %v, %v", kind, checked, listed, err, lookupErr)
 					}
 					if len(tokens) > risk.MaxTokenLookups/risk.MaxSubjects {
 						t.Errorf("%s %s looks up %d tokens", kind, checked, len(tokens))
@@ -106,7 +106,7 @@ func TestListingIsFoundUnderEachCode(t *testing.T) {
 }
 
 func TestAccountWithCardNumberIsAlsoLookedUpAsCard(t *testing.T) {
-	ring := ringOf(t, 1)
+	ring := keyringWithEpochs(t, 1)
 	for account, card := range map[string]string{
 		"102/6222020000000000000": "6222020000000000000", "102/4111 1111 1111 1111": "4111111111111111",
 		"102/4111111111111112": "", "102/18": "", "GB82WEST12345698765432": "",
@@ -128,7 +128,7 @@ func TestDirectoryAddsNoAllocations(t *testing.T) {
 	if raceEnabled {
 		t.Skip("the race detector allocates")
 	}
-	ring := ringOf(t, 1).WithCodes(token.NewCodes(newDirectory(), retiredAt))
+	ring := keyringWithEpochs(t, 1).WithCodes(token.NewCodes(newDirectory(), retiredAt))
 	dst := make([]risk.TokenLookup, 0, 64)
 	for _, c := range []struct {
 		kind  risk.Kind
@@ -156,7 +156,7 @@ func TestNormaliseCode(t *testing.T) {
 		raw, name, wantError string
 	}{
 		{acquirers, " jialian ", "JIALIAN", ""}, {acquirers, "嘉联　支付", "嘉联 支付", ""}, {acquirers, "４８０２１０００", "48021000", ""}, {acquirers, "313", "313", ""}, {banks, "icbkcnbjxxx", "ICBKCNBJ", ""},
-		{banks, "313", "", "stands for many banks"}, {banks, "102/7", "", "has a slash"}, {banks, " ", "", "is empty"}, {banks, "a\u200bb", "", "nobody sees"},
+		{banks, "313", "", "stands for many banks"}, {banks, "102/7", "", "has a slash"}, {banks, " ", "", "is empty"}, {banks, "a\u200bb", "", "contains a character that nobody sees"},
 		{banks, strings.Repeat("行", 22), "", "longer than 64 bytes"}, {banks, "a\nb", "", "control character"},
 	} {
 		name, err := token.NormaliseCode(c.kinds, c.raw)
@@ -179,8 +179,8 @@ func TestNormaliseCode(t *testing.T) {
 	}
 }
 
-func BenchmarkAskWithCodes(b *testing.B) {
-	ring := ringOf(b, 1)
+func BenchmarkLookupsWithCodes(b *testing.B) {
+	ring := keyringWithEpochs(b, 1)
 	for _, codes := range []*token.Codes{nil, token.NewCodes(newDirectory(), retiredAt)} {
 		ring := ring.WithCodes(codes)
 		for _, value := range []string{"48021000/880000", "OTHER/880000"} {
@@ -198,7 +198,7 @@ func BenchmarkAskWithCodes(b *testing.B) {
 // For any directory, a value listed under one name of an institution is found under every other
 // name, even if the listing was created without the directory.
 func TestCheckByOneNameFindsListingsUnderAllNames(t *testing.T) {
-	ringWithoutCodes := ringOf(t, 1, 2)
+	ringWithoutCodes := keyringWithEpochs(t, 1, 2)
 	rapid.Check(t, func(t *rapid.T) {
 		kind := rapid.SampledFrom([]risk.Kind{risk.KindMerchant, risk.KindAccount}).Draw(t, "kind")
 		names := rapid.SliceOfNDistinct(rapid.StringMatching(`[1-9]{3}|[0-9]{8}|[0-9]{12}|[A-Z]{6}[A-Z0-9]{2}|[甲乙丙丁]{1,4}`), 1, 24, rapid.ID).Draw(t, "names")
@@ -216,7 +216,7 @@ func TestCheckByOneNameFindsListingsUnderAllNames(t *testing.T) {
 		}
 		ring := ringWithoutCodes.ForProtocol(3).WithCodes(token.NewCodes(directory, 0))
 		institution := rapid.SampledFrom(directory.List).Draw(t, "institution")
-		listed, checked := rapid.SampledFrom(institution.Names).Draw(t, "listed").Name, rapid.SampledFrom(institution.Names).Draw(t, "asked").Name
+		listed, checked := rapid.SampledFrom(institution.Names).Draw(t, "listed").Name, rapid.SampledFrom(institution.Names).Draw(t, "checked").Name
 		tokens, err := ring.AppendLookups(nil, kind, checked+"/4111111111111111", token.ScopesInUse{})
 		if err != nil || len(tokens) > risk.MaxTokenLookups/risk.MaxSubjects+risk.MaxLiveEpochs {
 			t.Fatalf("%s looks up %d tokens, %v", checked, len(tokens), err)

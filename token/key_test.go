@@ -171,7 +171,7 @@ func TestTokensAllocateNothing(t *testing.T) {
 		t.Log("the race detector makes sync.Pool drop items; only the answers count here")
 		return
 	}
-	ring := ringOf(t, 1, 2)
+	ring := keyringWithEpochs(t, 1, 2)
 	h := token.NewHasher(token.NewKey(1, secretOf(1)))
 	dst := make([]risk.TokenLookup, 0, risk.MaxTokenLookups)
 	none := func(what string, f func()) {

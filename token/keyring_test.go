@@ -12,8 +12,8 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// ringOf returns a keyring. The secret of epoch n consists of bytes n.
-func ringOf(t testing.TB, epochs ...risk.Epoch) *token.Keyring {
+// keyringWithEpochs returns a keyring. The secret of epoch n consists of bytes n.
+func keyringWithEpochs(t testing.TB, epochs ...risk.Epoch) *token.Keyring {
 	t.Helper()
 	var keys []token.Key
 	for _, epoch := range epochs {
@@ -45,7 +45,7 @@ func TestKeyringRefuses(t *testing.T) {
 }
 
 func TestListingIsMadeInTheNewestEpoch(t *testing.T) {
-	for _, ring := range []*token.Keyring{ringOf(t, 4, 5), ringOf(t, 5, 4)} {
+	for _, ring := range []*token.Keyring{keyringWithEpochs(t, 4, 5), keyringWithEpochs(t, 5, 4)} {
 		got, err := ring.TokenForListing(risk.KindIP, "192.0.2.0/24")
 		want := risk.TokenLookup{Kind: risk.KindIP, Scope: ipv4(24), Epoch: 5, Token: plainToken(secretOf(5), risk.KindIP, "192.0.2.0/24")}
 		if err != nil || got != want || ring.Newest() != 5 || !slices.Equal(ring.Epochs(), []risk.Epoch{5, 4}) {
@@ -101,7 +101,7 @@ func TestAsk(t *testing.T) {
 				}
 			}
 			before := risk.TokenLookup{Epoch: 99}
-			got, err := ringOf(t, 7, 8).AppendLookups([]risk.TokenLookup{before}, c.kind, c.raw, inUse)
+			got, err := keyringWithEpochs(t, 7, 8).AppendLookups([]risk.TokenLookup{before}, c.kind, c.raw, inUse)
 			if err != nil || len(got) == 0 || got[0] != before || !slices.Equal(got[1:], want) {
 				t.Errorf("got %v, %v\nwant %v", got, err, want)
 			}
@@ -110,17 +110,17 @@ func TestAsk(t *testing.T) {
 }
 
 func TestAskRefusesAndAppendsNothing(t *testing.T) {
-	got, err := ringOf(t, 1).AppendLookups(make([]risk.TokenLookup, 3), risk.KindCard, "4111111111111112", token.AllScopes())
+	got, err := keyringWithEpochs(t, 1).AppendLookups(make([]risk.TokenLookup, 3), risk.KindCard, "4111111111111112", token.AllScopes())
 	if err == nil || len(got) != 3 {
 		t.Errorf("got %v, %v", got, err)
 	}
-	if _, err := ringOf(t, 1).TokenForListing(risk.KindCard, "4111111111111112"); err == nil {
+	if _, err := keyringWithEpochs(t, 1).TokenForListing(risk.KindCard, "4111111111111112"); err == nil {
 		t.Error("a card that fails its check digit is listed")
 	}
 }
 
 func TestAskWithNothingInUse(t *testing.T) {
-	ring := ringOf(t, 1)
+	ring := keyringWithEpochs(t, 1)
 	for raw, n := range map[string]int{"ip 192.0.2.1": 0, "domain example.org": 0, "email a@example.org": 1, "url http://example.org": 1} {
 		name, value, _ := strings.Cut(raw, " ")
 		kind, err := risk.ParseKind(name)
@@ -135,7 +135,7 @@ func TestAskWithNothingInUse(t *testing.T) {
 
 // If a listing covers an identifier, a check of this identifier must look it up.
 func TestEachCoveringListingIsLookedUp(t *testing.T) {
-	ring := ringOf(t, 1, 2)
+	ring := keyringWithEpochs(t, 1, 2)
 	rapid.Check(t, func(t *rapid.T) {
 		var kind risk.Kind
 		var listed, asked string
@@ -200,7 +200,7 @@ func BenchmarkAsk(b *testing.B) {
 	for _, s := range []risk.Scope{ipv4(32), ipv4(24), ipv6(128), domainLabels(1), domainLabels(2), domainLabels(3)} {
 		inUse.Set(s)
 	}
-	ring := ringOf(b, 1)
+	ring := keyringWithEpochs(b, 1)
 	for _, c := range []plainQuestion{
 		{kind: risk.KindIP, value: "192.0.2.77"}, {kind: risk.KindDomain, value: "mail.example.org"},
 		{kind: risk.KindEmail, value: "someone@example.org"}, {kind: risk.KindURL, value: "https://example.org/login"},

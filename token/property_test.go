@@ -63,7 +63,7 @@ const cures = "CN-ID/number IBAN ISO 3166-1 GB 11643 GB 32100 UTS 46 E.164 +86 1
 	"Chinese I, O, S, V or Z IPv4 IPv6 address IP address"
 
 func TestAnyInputIsNormalOrRefused(t *testing.T) {
-	ring := ringOf(t, 1, 2)
+	ring := keyringWithEpochs(t, 1, 2)
 	shapes := []*rapid.Generator[string]{
 		rapid.StringN(0, 40, 200),
 		rapid.StringOfN(rapid.RuneFrom([]rune("0123456789ABCDEFXYZ+-/:.@% ")), 1, 40, -1),
@@ -127,7 +127,7 @@ func addPadding(t *rapid.T, s string) string {
 }
 
 func TestTwoSpellingsGiveOneToken(t *testing.T) {
-	ring := ringOf(t, 1)
+	ring := keyringWithEpochs(t, 1)
 	for _, c := range []struct {
 		kind risk.Kind
 		good string
@@ -185,7 +185,7 @@ func TestIPAgreesWithNetip(t *testing.T) {
 }
 
 func FuzzNormalise(f *testing.F) {
-	ring := ringOf(f, 1, 2)
+	ring := keyringWithEpochs(f, 1, 2)
 	for _, v := range vectors {
 		f.Add(uint8(v.kind), v.raw)
 	}

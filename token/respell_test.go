@@ -155,7 +155,7 @@ func drawIdentifier(t *rapid.T) (risk.Kind, string) {
 // some spelling, the current release must find it too. Up to protocol version 2, the first release
 // must also find the entries that the current release creates.
 func TestOlderListingsAreFound(t *testing.T) {
-	keyring := ringOf(t, 1, 2)
+	keyring := keyringWithEpochs(t, 1, 2)
 	rapid.Check(t, func(t *rapid.T) {
 		kind, raw := drawIdentifier(t)
 		oldForm, err := token.NormaliseLegacy(kind, raw)
@@ -189,7 +189,7 @@ func TestOlderListingsAreFound(t *testing.T) {
 // From protocol version 3 on, all spellings share one token. A new listing replaces listings under
 // the first release's normal forms.
 func TestAllSpellingsShareOneToken(t *testing.T) {
-	ring := ringOf(t, 1).ForProtocol(3)
+	ring := keyringWithEpochs(t, 1).ForProtocol(3)
 	for kind, spellings := range map[risk.Kind][]string{
 		risk.KindEmail:   {"john.smith@example.org", "John.Smith@example.org"},
 		risk.KindPerson:  {"name/san zhang", "name/ZHANG, San", "name/Zhang San"},

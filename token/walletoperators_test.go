@@ -48,7 +48,7 @@ func TestWalletsListedByFirstReleaseAreFound(t *testing.T) {
 		{Kinds: 1 << risk.KindAccount, Names: []risk.InstitutionName{{Name: "48060002"}, {Name: "MY NEW PAY"}, {Name: "SOL"}}},
 	}}
 	hasher := token.NewHasher(token.NewKey(1, secretOf(1)))
-	for _, ring := range []*token.Keyring{ringOf(t, 1), ringOf(t, 1).ForProtocol(3), ringOf(t, 1).ForProtocol(3).WithCodes(token.NewCodes(directory, 0))} {
+	for _, ring := range []*token.Keyring{keyringWithEpochs(t, 1), keyringWithEpochs(t, 1).ForProtocol(3), keyringWithEpochs(t, 1).ForProtocol(3).WithCodes(token.NewCodes(directory, 0))} {
 		for listed, checkedSpellings := range map[string][]string{
 			"kplus:0812345678":      {"kplus:0812345678", "K PLUS 0812345678", "k-plus:0812345678"},
 			"k-plus:0812345678":     {"kplus:0812345678", "K PLUS 0812345678", "k-plus:0812345678"},
@@ -78,7 +78,7 @@ func TestDirectoryDefinesWalletOperators(t *testing.T) {
 		{Kinds: 1 << risk.KindAccount, Names: []risk.InstitutionName{{Name: "48060001"}, {Name: "K PLUS"}, {Name: "泰农钱包"}}},
 		{Kinds: 1 << risk.KindAccount, Names: []risk.InstitutionName{{Name: "48060002"}, {Name: "MY NEW PAY"}, {Name: "SOL"}}},
 	}}, 0)
-	ring := ringOf(t, 1).ForProtocol(3).WithCodes(codes)
+	ring := keyringWithEpochs(t, 1).ForProtocol(3).WithCodes(codes)
 	for _, spellings := range [][]string{
 		{"48060001:0812345678", "48060001/0812345678", "kplus:0812345678", "K PLUS 0812345678", "泰农钱包:0812345678", "开泰银行:0812345678"},
 		{"48060002:0812345678", "my-new-pay:0812345678", "My New Pay:0812345678"},
@@ -106,7 +106,7 @@ func TestNormalisedWalletNeedsOneAllocation(t *testing.T) {
 	if raceEnabled {
 		t.Skip("the race detector allocates")
 	}
-	ring, dst := ringOf(t, 1).ForProtocol(3), make([]risk.TokenLookup, 0, 16)
+	ring, dst := keyringWithEpochs(t, 1).ForProtocol(3), make([]risk.TokenLookup, 0, 16)
 	if allocs := testing.AllocsPerRun(100, func() { dst, _ = ring.AppendLookups(dst[:0], risk.KindWallet, "kplus:0812345678", token.ScopesInUse{}) }); allocs > 1 {
 		t.Errorf("got %v allocations, want at most 1", allocs)
 	}

@@ -34,7 +34,7 @@ func sameTitle(a, b string) bool { return a == b || FieldOf(a) == FieldOf(b) }
 // the rest.
 func (r *RowReader) mapColumns(titles []string, o *RowOptions) error {
 	r.Columns = nil
-	var helpers []helperColumn
+	var helperColumns []helperColumn
 	for _, c := range o.Columns {
 		col := slices.Index(titles, c.Name)
 		if col < 0 {
@@ -46,11 +46,11 @@ func (r *RowReader) mapColumns(titles []string, o *RowOptions) error {
 		if slices.Contains(o.Fields, c.Field) {
 			r.Columns, r.columnIndexes = append(r.Columns, o.withRole(c, titles[col])), append(r.columnIndexes, col)
 		} else {
-			helpers = append(helpers, helperColumn{Column: c, index: col})
+			helperColumns = append(helperColumns, helperColumn{Column: c, index: col})
 		}
 	}
 	r.mappedCount = len(r.Columns)
-	if err := r.findFields(titles, helpers, o); err != nil {
+	if err := r.findFields(titles, helperColumns, o); err != nil {
 		return err
 	}
 	for i, c := range r.Columns {
@@ -67,7 +67,7 @@ func (r *RowReader) mapColumns(titles []string, o *RowOptions) error {
 // When a blacklist is imported and the user maps an identifier column, all other identifier columns
 // are ignored. For example, the phone number in a list of merchants may belong to a clerk. For
 // payments (o.Repeat is set), every identifier column is used.
-func (r *RowReader) findFields(titles []string, helpers []helperColumn, o *RowOptions) error {
+func (r *RowReader) findFields(titles []string, helperColumns []helperColumn, o *RowOptions) error {
 	hasMappedIdentifier := slices.ContainsFunc(r.Columns, func(c Column) bool { return isIdentifier(c.Field) })
 	outranked, err := r.findOutrankedColumns(titles, o)
 	if err != nil {
@@ -81,12 +81,12 @@ func (r *RowReader) findFields(titles []string, helpers []helperColumn, o *RowOp
 	for col, title := range titles {
 		field := o.field(title)
 		switch {
-		case slices.Contains(r.columnIndexes, col) || strings.TrimSpace(title) == "" || outranked[col] || slices.ContainsFunc(helpers, func(h helperColumn) bool { return h.index == col }):
+		case slices.Contains(r.columnIndexes, col) || strings.TrimSpace(title) == "" || outranked[col] || slices.ContainsFunc(helperColumns, func(h helperColumn) bool { return h.index == col }):
 		case slices.Contains(excluded, col):
 			r.Unused = append(r.Unused, title)
 		case !slices.Contains(o.Fields, field):
 			if helperField := o.helperField(title); helperField != "" {
-				helpers = append(helpers, helperColumn{Column: Column{Name: title, Field: helperField}, index: col})
+				helperColumns = append(helperColumns, helperColumn{Column: Column{Name: title, Field: helperField}, index: col})
 				continue
 			}
 			if err := r.refuseMisspeltTitle(title, field, o); err != nil {
@@ -110,7 +110,7 @@ func (r *RowReader) findFields(titles []string, helpers []helperColumn, o *RowOp
 		return bilingual.Errorf("第 %d 行（表头）：无法识别列 %q，请用 --column 列名=字段 指定要使用的列",
 			"line %d: header: %q is not a field; say which columns to use with --column NAME=FIELD", r.headerLine, titles[0])
 	}
-	r.keepHelpers(helpers)
+	r.keepHelpers(helperColumns)
 	r.joinTimeColumns(titles, o)
 	r.findYesNoColumns(o)
 	if err := r.refuseOverlookedColumn(); err != nil {
@@ -226,7 +226,7 @@ func (r *RowReader) DescribeLayout() string {
 	if r.lines.encoding != textform.UTF8 {
 		parts = append(parts, r.lines.encoding)
 	}
-	if r.isDetected {
+	if r.isFormatDetected {
 		parts = append(parts, string(r.format))
 	}
 	if r.format == FormatCSV && r.lines.separator != ',' {

@@ -18,7 +18,7 @@ type record struct {
 	line   int // the physical line on which it begins
 	text   string
 	fields []string
-	fault  error
+	err    error
 
 	merged       []mergedRange // see line
 	uncalculated []int
@@ -29,11 +29,11 @@ type record struct {
 // over.
 func nextRecord(r *lineReader) (record, error) {
 	first, err := r.next()
-	for err == nil && first.fault == nil && len(first.cells) < 2 && strings.TrimSpace(first.text) == "" {
+	for err == nil && first.err == nil && len(first.cells) < 2 && strings.TrimSpace(first.text) == "" {
 		first, err = r.next()
 	}
-	if err != nil || first.fault != nil {
-		return record{line: first.number, text: first.text, fault: first.fault}, err
+	if err != nil || first.err != nil {
+		return record{line: first.number, text: first.text, err: first.err}, err
 	}
 	rec := record{line: first.number, text: first.text, fields: first.cells, merged: first.merged, uncalculated: first.uncalculated, amountStyles: first.amountStyles}
 	if first.cells != nil {
@@ -47,10 +47,10 @@ func nextRecord(r *lineReader) (record, error) {
 	if err != nil {
 		return rec, err
 	}
-	if rec.fault == nil {
+	if rec.err == nil {
 		rec.parse(r.separator)
 	}
-	if rec.fault != nil && len(more) > 0 {
+	if rec.err != nil && len(more) > 0 {
 		r.putBack(more)
 		rec.text = first.text
 	}
@@ -70,8 +70,8 @@ func completeRecord(r *lineReader, rec *record) (more []line, err error) {
 		if err == nil {
 			more = append(more, next)
 		}
-		if err != nil || next.fault != nil || len(more) >= maxRecordLines {
-			rec.fault = bilingual.Errorf("引号没有成对，请补全，其中的引号写两次", "a quote is opened and not closed; close it, or write two for one inside")
+		if err != nil || next.err != nil || len(more) >= maxRecordLines {
+			rec.err = bilingual.Errorf("引号没有成对，请补全，其中的引号写两次", "a quote is opened and not closed; close it, or write two for one inside")
 			return more, nil
 		}
 		text.WriteString("\n")
@@ -117,9 +117,9 @@ func (rec *record) parse(separator byte) {
 		}
 	}
 	if err != nil {
-		rec.fault = bilingual.Errorf("不是有效的 CSV：%s", "not CSV: %s", oneLine(err))
+		rec.err = bilingual.Errorf("不是有效的 CSV：%s", "not CSV: %s", oneLine(err))
 		if parse, ok := errors.AsType[*csv.ParseError](err); ok {
-			rec.fault = bilingual.Errorf("不是有效的 CSV：第 %[2]d 个字符处有误（%[1]s），请用引号括起该字段，其中的引号写两次",
+			rec.err = bilingual.Errorf("不是有效的 CSV：第 %[2]d 个字符处有误（%[1]s），请用引号括起该字段，其中的引号写两次",
 				"not CSV: %s at column %d; put the field in quotes and write two quotes for one inside", oneLine(parse.Err), parse.Column)
 		}
 		return

@@ -16,8 +16,8 @@ func TestParseRecordWithFormulaQuoting(t *testing.T) {
 		`"a quote, and ="" in it",80.00,""`: {`a quote, and =" in it`, "80.00", ""},
 	} {
 		rec := record{text: text}
-		if rec.parse(','); !slices.Equal(rec.fields, want) || (rec.fault == nil) != (want != nil) {
-			t.Errorf("%s: got %q (%s), want %q", text, rec.fields, rec.fault, want)
+		if rec.parse(','); !slices.Equal(rec.fields, want) || (rec.err == nil) != (want != nil) {
+			t.Errorf("%s: got %q (%s), want %q", text, rec.fields, rec.err, want)
 		}
 	}
 }

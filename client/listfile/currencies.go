@@ -120,7 +120,7 @@ func (r *RowReader) findCurrency(o *RowOptions, linesAbove []string) error {
 // conflicting currency.
 func (r *RowReader) setRowCurrency(row *Row) {
 	currency := &r.currency
-	if len(currency.codes) == 0 || currency.column < 0 || row.fault != nil {
+	if len(currency.codes) == 0 || currency.column < 0 || row.err != nil {
 		return
 	}
 	cell := row.Cells[currency.column]

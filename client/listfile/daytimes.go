@@ -62,7 +62,7 @@ func (r *RowReader) joinTimeColumns(titles []string, o *RowOptions) {
 			} else if !o.isDateFor(c.Field, title) {
 				continue
 			}
-			r.helpers = append(r.helpers, helperColumn{Column: Column{Name: title, Field: field}, index: col, targets: []int{i}})
+			r.helperColumns = append(r.helperColumns, helperColumn{Column: Column{Name: title, Field: field}, index: col, targets: []int{i}})
 			r.Unused = slices.Delete(r.Unused, unusedIndex, unusedIndex+1)
 			break
 		}

@@ -63,16 +63,16 @@ func (s sourceText) Chinese() string {
 }
 
 // Err returns the row's error with English and Chinese texts, or nil if the row is valid. The
-// exported field Fault holds only the English text. The error itself is in the field fault.
+// exported field Fault holds only the English text. The error itself is in the field err.
 func (row *Row) Err() error {
-	if row.fault == nil && row.Fault != "" {
+	if row.err == nil && row.Fault != "" {
 		return errors.New(row.Fault)
 	}
-	return row.fault
+	return row.err
 }
 
 func (row *Row) setError(err error) {
-	if row.fault = err; err != nil {
+	if row.err = err; err != nil {
 		row.Fault = err.Error()
 	}
 }

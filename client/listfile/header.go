@@ -108,8 +108,8 @@ func (r *RowReader) readHeader(o *RowOptions) error {
 		return bilingual.Errorf("文件：为空，请填写（CSV 文件第一行为表头）", "file: is empty; a CSV file begins with a header")
 	case err != nil:
 		return err
-	case rec.fault != nil:
-		return bilingual.Errorf("第 %d 行（表头）：%v", "line %d: header: %w", rec.line, rec.fault)
+	case rec.err != nil:
+		return bilingual.Errorf("第 %d 行（表头）：%v", "line %d: header: %w", rec.line, rec.err)
 	}
 	titles, err := r.joinHeader(rec.fields, lines, table.Header)
 	if err != nil {

@@ -92,7 +92,7 @@ func (o *RowOptions) helperField(title string) string {
 // columnsToComplete returns the indexes of the identifier columns that helper completes. A generic
 // helper such as "bank" applies to both payer and payee, unless a specific helper such as
 // "payee.bank" overrides it.
-func (r *RowReader) columnsToComplete(helper *helperColumn, helpers []helperColumn) (indexes []int) {
+func (r *RowReader) columnsToComplete(helper *helperColumn, helperColumns []helperColumn) (indexes []int) {
 	role, helperField, hasRole := strings.Cut(helper.Field, ".")
 	if !hasRole {
 		role, helperField = "", helper.Field
@@ -109,7 +109,7 @@ func (r *RowReader) columnsToComplete(helper *helperColumn, helpers []helperColu
 		if err != nil || helperFieldByKind[kind] != helperField {
 			continue
 		}
-		hasSpecificHelper := slices.ContainsFunc(helpers, func(other helperColumn) bool { return other.Field == columnRole+"."+helperField })
+		hasSpecificHelper := slices.ContainsFunc(helperColumns, func(other helperColumn) bool { return other.Field == columnRole+"."+helperField })
 		if columnRole == role || role == "" && !hasSpecificHelper {
 			indexes = append(indexes, i)
 		}
@@ -146,16 +146,16 @@ func (r *RowReader) addInstitutionCode(cells []string, helper *helperColumn, cod
 	}
 }
 
-// keepHelpers stores the applicable helper columns in r.helpers and adds the rest to r.Unused.
-func (r *RowReader) keepHelpers(helpers []helperColumn) {
-	for _, helper := range helpers {
+// keepHelpers stores the applicable helper columns in r.helperColumns and adds the rest to r.Unused.
+func (r *RowReader) keepHelpers(helperColumns []helperColumn) {
+	for _, helper := range helperColumns {
 		if helper.Field != helperStatus && helper.Field != helperDelisted {
-			if helper.targets = r.columnsToComplete(&helper, helpers); len(helper.targets) == 0 {
+			if helper.targets = r.columnsToComplete(&helper, helperColumns); len(helper.targets) == 0 {
 				r.Unused = append(r.Unused, helper.Name)
 				continue
 			}
 		}
-		r.helpers = append(r.helpers, helper)
+		r.helperColumns = append(r.helperColumns, helper)
 	}
 }
 
@@ -168,8 +168,8 @@ func (r *RowReader) fillRow(row *Row, cellAt func(col int) string) bool {
 			row.Cells[i] = cellAt(col)
 		}
 	}
-	for i := range r.helpers {
-		helper := &r.helpers[i]
+	for i := range r.helperColumns {
+		helper := &r.helperColumns[i]
 		switch {
 		case helper.Field == helperYesNo:
 			row.Cells[helper.targets[0]] = resultFor(helper.Name, row.Cells[helper.targets[0]])
@@ -198,12 +198,12 @@ func (r *RowReader) hasEndDate(cells []string) bool {
 
 func (r *RowReader) lastUsedIndex() int {
 	last := slices.Max(r.columnIndexes)
-	for _, helper := range r.helpers {
+	for _, helper := range r.helperColumns {
 		last = max(last, helper.index)
 	}
 	return last
 }
 
 func (r *RowReader) isUsedColumn(col int) bool {
-	return slices.Contains(r.columnIndexes, col) || slices.ContainsFunc(r.helpers, func(helper helperColumn) bool { return helper.index == col })
+	return slices.Contains(r.columnIndexes, col) || slices.ContainsFunc(r.helperColumns, func(helper helperColumn) bool { return helper.index == col })
 }

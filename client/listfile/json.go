@@ -42,7 +42,7 @@ func (r *RowReader) readKeys(o *RowOptions) error {
 			titles = append(titles, c.Name)
 		}
 	}
-	r.options, r.keyIndexes, r.lateKeys = o, map[string]int{}, map[string]string{}
+	r.options, r.keyIndexes, r.fieldsOfLateKeys = o, map[string]int{}, map[string]string{}
 	for col, title := range titles {
 		r.keyIndexes[title] = col
 	}
@@ -113,7 +113,7 @@ func (r *RowReader) readObject(row *Row, text string) (keep bool) {
 	}
 	switch {
 	case unknownKey == "":
-		if row.setError(r.unitError(fields)); row.fault != nil {
+		if row.setError(r.unitError(fields)); row.err != nil {
 			return true
 		}
 		cellAt := func(col int) string { return fields[col] }
@@ -131,14 +131,14 @@ func (r *RowReader) readObject(row *Row, text string) (keep bool) {
 	return true
 }
 
-// maxLateKeys limits the size of the r.lateKeys cache.
+// maxLateKeys limits the size of the r.fieldsOfLateKeys cache.
 const maxLateKeys = 1000
 
 // lateKeyField handles a key that was absent from the first lines and so has no column. If the key
 // holds payment data or removes an entry from the blacklist, it must not be ignored. lateKeyField
 // then returns its field, so that the row can be rejected. Otherwise it returns "".
 func (r *RowReader) lateKeyField(key string) string {
-	field, ok := r.lateKeys[key]
+	field, ok := r.fieldsOfLateKeys[key]
 	if ok {
 		return field
 	}
@@ -148,8 +148,8 @@ func (r *RowReader) lateKeyField(key string) string {
 	if helper := r.options.helperField(key); helper == helperStatus || helper == helperDelisted {
 		field = helper
 	}
-	if len(r.lateKeys) < maxLateKeys {
-		r.lateKeys[key] = field
+	if len(r.fieldsOfLateKeys) < maxLateKeys {
+		r.fieldsOfLateKeys[key] = field
 	}
 	return field
 }

@@ -20,7 +20,7 @@ const maxLineBytes = 64 << 10
 type line struct {
 	number int
 	text   string
-	fault  error // set if the line is unusable; text may be truncated
+	err    error // set if the line is unusable; text may be truncated
 
 	// The remaining fields are set only for workbook rows.
 	cells        []string
@@ -84,18 +84,18 @@ func (r *lineReader) next() (line, error) {
 	raw = bytes.TrimSuffix(bytes.TrimSuffix(raw, []byte("\n")), []byte("\r"))
 	l := line{number: r.number}
 	if len(raw) > maxLineBytes {
-		l.fault = bilingual.Errorf("该行超过 %d 字节，请每行填写一条记录", "the line is longer than %d bytes; give one record per line", maxLineBytes)
+		l.err = bilingual.Errorf("该行超过 %d 字节，请每行填写一条记录", "the line is longer than %d bytes; give one record per line", maxLineBytes)
 		raw = raw[:128]
 	}
 	l.text = string(raw)
 	if errors.Is(err, bufio.ErrBufferFull) {
 		err = r.skipLine()
 	}
-	if l.fault == nil && !utf8.Valid(raw) {
-		l.fault = bilingual.Errorf("该行编码无法识别，请将文件另存为 UTF-8", "the line is not UTF-8 text; convert the file to UTF-8")
+	if l.err == nil && !utf8.Valid(raw) {
+		l.err = bilingual.Errorf("该行编码无法识别，请将文件另存为 UTF-8", "the line is not UTF-8 text; convert the file to UTF-8")
 	}
-	if l.fault == nil && r.encoding != textform.UTF8 && bytes.ContainsRune(raw, utf8.RuneError) {
-		l.fault = bilingual.Errorf("该行的编码与前面各行（%s）不同，请将文件另存为 UTF-8",
+	if l.err == nil && r.encoding != textform.UTF8 && bytes.ContainsRune(raw, utf8.RuneError) {
+		l.err = bilingual.Errorf("该行的编码与前面各行（%s）不同，请将文件另存为 UTF-8",
 			"the line is not %s text, unlike the preceding lines; convert the file to UTF-8", r.encoding)
 	}
 	if errors.Is(err, io.EOF) {

@@ -56,8 +56,8 @@ func (r *usTreasuryReader) next() (party, error) {
 	switch {
 	case err != nil:
 		return party{line: r.lines.number + 1}, err
-	case rec.fault != nil:
-		p.ids = []identifier{{text: rec.text, fault: rec.fault}}
+	case rec.err != nil:
+		p.ids = []identifier{{text: rec.text, err: rec.err}}
 	case len(rec.fields) == altColumns:
 		r.hasAliases = true
 		alias := sdnAlias{rec.line, rec.fields[0], rec.fields[3]}
@@ -83,11 +83,11 @@ func (r *usTreasuryReader) record() (record, error) {
 	if strings.HasPrefix(rec.text, sdnEOF) { // the second file begins here
 		r.lines.number, rec.line = 1, 1
 	}
-	if err != nil || rec.fault != nil {
+	if err != nil || rec.err != nil {
 		return rec, err
 	}
 	if len(rec.fields) != sdnColumns && len(rec.fields) != altColumns {
-		rec.fault = bilingual.Errorf("该记录有 %d 列，而 sdn.csv 为 %d 列、alt.csv 为 %d 列",
+		rec.err = bilingual.Errorf("该记录有 %d 列，而 sdn.csv 为 %d 列、alt.csv 为 %d 列",
 			"the record has %d columns; records of sdn.csv have %d, and records of alt.csv have %d", len(rec.fields), sdnColumns, altColumns)
 		return rec, nil
 	}
@@ -116,7 +116,7 @@ func (r *usTreasuryReader) aliasParty(a sdnAlias) party {
 	p := party{line: a.line, reference: a.number}
 	switch kind, isKnown := r.kinds[a.number]; {
 	case !isKnown:
-		p.ids = []identifier{{text: a.name, fault: bilingual.Errorf("sdn.csv 中没有记录 %s，请在同一天获取这两个文件",
+		p.ids = []identifier{{text: a.name, err: bilingual.Errorf("sdn.csv 中没有记录 %s，请在同一天获取这两个文件",
 			"sdn.csv has no record %s; fetch both files on the same day", a.number)}}
 	case kind == 0:
 		p.ids = []identifier{{text: a.name, skipReason: skipReasonShip}}
@@ -151,7 +151,7 @@ func (p *party) addIdentifiers(name, partyType, programme, remarks string) risk.
 		return 0
 	}
 	if n := len(items) - 1; len(remarks) >= sdnMaxRemarks && !strings.HasSuffix(remarks, ".") {
-		p.ids = append(p.ids, identifier{text: items[n], fault: bilingual.Errorf("备注在第 %d 个字符处被截断，请手工报送该条",
+		p.ids = append(p.ids, identifier{text: items[n], err: bilingual.Errorf("备注在第 %d 个字符处被截断，请手工报送该条",
 			"the remarks are cut off here after %d characters; list it by hand", sdnMaxRemarks)})
 		items = items[:n]
 	}

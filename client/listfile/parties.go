@@ -26,13 +26,13 @@ type party struct {
 	ids       []identifier
 }
 
-// identifier is one identifier of a party. If fault is set, the identifier is invalid and cannot be
+// identifier is one identifier of a party. If err is set, the identifier is invalid and cannot be
 // imported.
 type identifier struct {
 	kind        risk.Kind
 	value       string
 	text        string // the text in the source
-	fault       error
+	err         error
 	isWeakAlias bool   // an uncertain alias, which is only watched, not blocked
 	skipReason  string // why it is skipped; empty if it is imported
 }
@@ -50,8 +50,8 @@ var partyColumns = func() (columns []Column) {
 }()
 
 func (p *party) row(id *identifier) Row {
-	row := newRow(p.line, strings.TrimPrefix(p.reference+": "+id.text, ": "), id.fault)
-	if row.fault != nil {
+	row := newRow(p.line, strings.TrimPrefix(p.reference+": "+id.text, ": "), id.err)
+	if row.err != nil {
 		return row
 	}
 	row.Cells = make([]string, len(partyColumns))
@@ -161,7 +161,7 @@ func (p *party) addPhone(text string) {
 	case strings.HasPrefix(text, "(") || len(digits) >= 11 && digits[0] != '0':
 		id.value = "+" + text
 	default:
-		id.fault = bilingual.Errorf("手机号：缺少国家代码，请按 +86 138 0013 8000 手工报送", "phone: has no country code; list it by hand like +86 138 0013 8000")
+		id.err = bilingual.Errorf("手机号：缺少国家代码，请按 +86 138 0013 8000 手工报送", "phone: has no country code; list it by hand like +86 138 0013 8000")
 	}
 	p.ids = append(p.ids, id)
 }

@@ -180,7 +180,7 @@ func (p *party) addNumber(kind risk.Kind, d document) {
 		err = bilingual.Errorf("号码夹在文字中", "the number cannot be separated from the words around it")
 	}
 	if err != nil {
-		id.fault = bilingual.Errorf("%s：%v，请手工按 %s 报送", "%s: %w; list it by hand as %s", kind, err, form)
+		id.err = bilingual.Errorf("%s：%v，请手工按 %s 报送", "%s: %w; list it by hand as %s", kind, err, form)
 		p.ids = append(p.ids, id)
 		return
 	}
@@ -222,7 +222,7 @@ func (d *document) issuer(words, number, note string, reg register) (country str
 func (p *party) addBank(bic string) {
 	id := identifier{kind: risk.KindCompany, text: "SWIFT/BIC " + bic}
 	if bic = strings.ToUpper(strings.TrimSpace(bic)); len(bic) != 8 && len(bic) != 11 || strings.ContainsFunc(bic, isInvalidInNumber) {
-		id.fault = bilingual.Errorf("企业：BIC 应为 8 或 11 位，请手工按 country/BIC/number 报送", "company: a BIC has 8 or 11 characters; list it by hand as country/BIC/number")
+		id.err = bilingual.Errorf("企业：BIC 应为 8 或 11 位，请手工按 country/BIC/number 报送", "company: a BIC has 8 or 11 characters; list it by hand as country/BIC/number")
 	} else {
 		id.value = bic[4:6] + "/BIC/" + bic
 	}

@@ -182,7 +182,7 @@ func (r *RowReader) setVictimRole(titles []string) error {
 		r.Columns, r.columnIndexes = append(r.Columns, Column{Name: victimTitle, Field: "role"}), append(r.columnIndexes, noColumn)
 	}
 	// A helper column adjusts each row as it is read. This one fills in the role.
-	r.helpers = append(r.helpers, helperColumn{Column: Column{Name: victimTitle, Field: helperVictimRole}, index: r.columnIndexes[victimIndex], targets: []int{role}})
+	r.helperColumns = append(r.helperColumns, helperColumn{Column: Column{Name: victimTitle, Field: helperVictimRole}, index: r.columnIndexes[victimIndex], targets: []int{role}})
 	return nil
 }
 

@@ -83,7 +83,7 @@ func (o *RowOptions) resultForYes(title string) string {
 func (r *RowReader) findYesNoColumns(o *RowOptions) {
 	for i, c := range r.Columns {
 		if result := o.resultForYes(c.Name); c.Field == "result" && result != "" {
-			r.helpers = append(r.helpers, helperColumn{Column: Column{Name: result, Field: helperYesNo}, index: r.columnIndexes[i], targets: []int{i}})
+			r.helperColumns = append(r.helperColumns, helperColumn{Column: Column{Name: result, Field: helperYesNo}, index: r.columnIndexes[i], targets: []int{i}})
 		}
 	}
 }

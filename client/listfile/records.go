@@ -20,8 +20,8 @@ func (r *RowReader) nextCSV() (Row, error) {
 // readRecord returns the next row. keep is false if a status column says to skip the row.
 func (r *RowReader) readRecord() (row Row, keep bool, err error) {
 	rec, err := r.nextNonEmpty()
-	row = newRow(rec.line, rec.text, rec.fault)
-	if err != nil || rec.fault != nil {
+	row = newRow(rec.line, rec.text, rec.err)
+	if err != nil || rec.err != nil {
 		return row, true, err
 	}
 	if r.lines.rows == nil { // only rows of a text file must be as wide as the header
@@ -33,7 +33,7 @@ func (r *RowReader) readRecord() (row Row, keep bool, err error) {
 			return row, true, nil
 		}
 	}
-	if row.setError(cmp.Or(r.sheetError(&rec), r.unitError(rec.fields))); row.fault != nil {
+	if row.setError(cmp.Or(r.sheetError(&rec), r.unitError(rec.fields))); row.err != nil {
 		return row, true, nil
 	}
 	cellAt := func(col int) string {
@@ -92,7 +92,7 @@ func (r *RowReader) sheetError(rec *record) error {
 func (r *RowReader) nextNonEmpty() (record, error) {
 	if len(r.emptyLines) == 0 && r.recordAfterEmpty == nil {
 		rec, err := r.nextRow()
-		for err == nil && rec.fault == nil && isOnlySeparators(rec.fields) {
+		for err == nil && rec.err == nil && isOnlySeparators(rec.fields) {
 			if r.isPayments {
 				r.emptyLines = append(r.emptyLines, rec.line)
 			}

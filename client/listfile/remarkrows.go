@@ -48,7 +48,7 @@ const (
 func (r *RowReader) nextRow() (record, error) {
 	for {
 		rec, err := nextRecord(r.lines)
-		if err != nil || rec.fault != nil {
+		if err != nil || rec.err != nil {
 			return rec, err
 		}
 		if r.isBlacklist && mayBeWhiteList(rec.text) && countFilled(rec.fields) == 1 && isRemarkOnly(rec.fields) {
@@ -68,7 +68,7 @@ func (r *RowReader) nextRow() (record, error) {
 		case remarkRow:
 			r.countSkippedRemark()
 		case otherTableRow:
-			rec.fault = bilingual.Errorf("第 %d 行起为列不同的另一个表，请另存为单独的文件",
+			rec.err = bilingual.Errorf("第 %d 行起为列不同的另一个表，请另存为单独的文件",
 				"a table with other columns begins in line %d; save it as a separate file", r.layout.otherTableLine)
 			return rec, nil
 		default:

@@ -85,9 +85,9 @@ func isRemarkText(cell string, isIdentifierTitle func(string) bool) bool {
 	return isChinese && !isIdentifierTitle(parts[1]) && !strings.ContainsAny(parts[2], "0123456789")
 }
 
-// isRemarkLine reports whether a line of a plain list is a remark or a total, and counts it as
-// skipped if so.
-func (r *RowReader) isRemarkLine(cells []string) bool {
+// skipIfRemarkOrTotal reports whether a line of a plain list is a remark or a total. If so, it
+// counts the line as skipped.
+func (r *RowReader) skipIfRemarkOrTotal(cells []string) bool {
 	if len(cells) == 1 && r.layout.isIDWithColons(cells[0]) {
 		return false
 	}

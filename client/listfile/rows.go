@@ -76,10 +76,12 @@ type Row struct {
 	Line  int    // line at which the record begins
 	Text  string // the record as it is in the file
 	Cells []string
-	Fault string // English text of the error, if any; see Err
+	// Fault is the English error message for an invalid record, and empty for a valid record.
+	// [Row.Err] returns the error itself.
+	Fault string
 
-	fault error          // Fault as a bilingual error
-	zone  *time.Location // time zone declared by the table, if any
+	err  error          // the record's error, in English and Chinese
+	zone *time.Location // time zone declared by the table, if any
 }
 
 // RowReader reads the records of a file in order. It is not safe for concurrent use.
@@ -96,27 +98,27 @@ type RowReader struct {
 	// OtherSheets holds the names of non-empty sheets that are not read. See RowOptions.Sheet.
 	OtherSheets []string
 
-	format        Format
-	lines         *lineReader
-	columnIndexes []int             // CSV: index of each column in a record
-	width         int               // CSV: number of fields in the header
-	mappedCount   int               // Columns[:mappedCount] were mapped by the user
-	helpers       []helperColumn    // columns that complete other columns or give the row's status
-	keyIndexes    map[string]int    // NDJSON: index of each key among the titles
-	options       *RowOptions       // NDJSON only
-	lateKeys      map[string]string // NDJSON: fields of keys absent from the first lines
-	isBlacklist   bool              // the rows are being imported as a blacklist
-	headerLine    int               // CSV: line of the header
-	isDetected    bool              // the format was detected, not specified
-	firstRows     []rowOrError      // rows that Peek has read
-	dateOrder     string            // dayFirst or monthFirst; empty if not known
-	cells         cellReader
-	unit          amountUnit // see tableunit.go
-	hasMajorUnits bool       // amounts are in yuan, dollars etc., not in cents
-	isPayments    bool       // the rows are payments
-	currency      tableCurrency
-	tableZone     tableZone
-	amounts       struct { // statistics for RowsWithoutAmount
+	format           Format
+	lines            *lineReader
+	columnIndexes    []int             // CSV: index of each column in a record
+	width            int               // CSV: number of fields in the header
+	mappedCount      int               // Columns[:mappedCount] were mapped by the user
+	helperColumns    []helperColumn    // read but not returned, e.g. bank code or row status
+	keyIndexes       map[string]int    // NDJSON: index of each key among the titles
+	options          *RowOptions       // NDJSON only
+	fieldsOfLateKeys map[string]string // NDJSON: cache for lateKeyField
+	isBlacklist      bool              // the rows are being imported as a blacklist
+	headerLine       int               // CSV: line of the header
+	isFormatDetected bool              // the format was detected, not specified
+	firstRows        []rowOrError      // rows that Peek has read
+	dateOrder        string            // dayFirst or monthFirst; empty if not known
+	cells            cellReader
+	unit             amountUnit // see tableunit.go
+	hasMajorUnits    bool       // amounts are in yuan, dollars etc., not in cents
+	isPayments       bool       // the rows are payments
+	currency         tableCurrency
+	tableZone        tableZone
+	amounts          struct { // statistics for RowsWithoutAmount
 		hasAny  bool
 		missing int
 	}
@@ -127,10 +129,9 @@ type RowReader struct {
 	recordAfterEmpty  *record        // the record after the empty records
 	isUnmappedJSON    bool           // NDJSON without column mappings; unknown keys are errors
 	ignoresDuplicates bool           // see IgnoresDuplicates
-	identity          string         // see RowOptions.Identity
 	kind              risk.Kind      // kind of identifiers in a list without columns; may be 0
 	sanctionsList     partyReader    // for a sanctions list; used instead of lines
-	queuedRows        []Row          // remaining rows of the current party
+	queuedRows        []Row          // unreturned rows of the last sanctions list entry
 	onlyKind          risk.Kind      // see RowOptions.Only
 	skipCounts        map[string]int // number of skipped records, by reason
 	createdAt         string         // see CreatedAt
@@ -150,14 +151,14 @@ type RowOptions struct {
 	// and a tie is an error. If Rank is nil, the first column wins. Set it where picking the wrong
 	// column would do harm.
 	Rank func(title string) int
-	// Identity is a field name, such as "phone". A file without columns has one identifier per
-	// line, and these identifiers are returned in this field.
+	// Identity is the name of the field, such as "phone", in which the identifiers of a file without
+	// columns are returned. Such a file has one identifier per line.
 	Identity string
 	// Kind is the kind of the identifiers in a file without columns. It is needed only if Identity
 	// is a generic field such as "value".
 	Kind risk.Kind
-	// Repeat marks the file as containing payments. A field may then be repeated, that is, several
-	// columns may map to it.
+	// Repeat is true if the rows are payments. The name means that a field may be repeated: in a
+	// file of payments, several columns may map to the same field.
 	Repeat bool
 	// Only restricts a sanctions list to one identifier kind. Zero means all kinds.
 	Only risk.Kind
@@ -179,9 +180,10 @@ type RowOptions struct {
 // NewRowReader returns a reader for a file. It reads the beginning of the file, including the
 // header of a table.
 func NewRowReader(in io.Reader, o RowOptions) (*RowReader, error) {
-	r := &RowReader{format: o.Format, Columns: o.Columns, identity: o.Identity, kind: o.Kind, onlyKind: o.Only, isPayments: o.Repeat, isBlacklist: slices.Contains(o.Fields, "delisted")}
+	identifierField, isPayments := o.Identity, o.Repeat
+	r := &RowReader{format: o.Format, Columns: o.Columns, kind: o.Kind, onlyKind: o.Only, isPayments: isPayments, isBlacklist: slices.Contains(o.Fields, "delisted")}
 	r.cells.zone = o.Zone
-	if kind, err := risk.ParseKind(o.Identity); err == nil {
+	if kind, err := risk.ParseKind(identifierField); err == nil {
 		r.kind = kind
 	}
 	if o.Format.Source() == "" {
@@ -199,7 +201,7 @@ func NewRowReader(in io.Reader, o RowOptions) (*RowReader, error) {
 	if err := r.detectFormat(&o); err != nil {
 		return nil, err
 	}
-	r.isDetected, o.Format = r.format != o.Format, r.format
+	r.isFormatDetected, o.Format = r.format != o.Format, r.format
 	if o.Format != FormatCSV && o.Format != FormatNDJSON && len(o.Columns) > 0 {
 		return nil, bilingual.Errorf("%s 格式的文件没有列，请使用 --format csv 或 ndjson", "column: a file of format %s has no columns; use --format csv or ndjson", o.Format)
 	}
@@ -209,7 +211,7 @@ func NewRowReader(in io.Reader, o RowOptions) (*RowReader, error) {
 	}
 	switch o.Format {
 	case FormatValues, FormatIPsum:
-		r.Columns = []Column{{Name: o.Identity, Field: o.Identity}}
+		r.Columns = []Column{{Name: identifierField, Field: identifierField}}
 	case FormatUN:
 		reader, err := newUNReader(in)
 		if err != nil {
@@ -230,7 +232,7 @@ func NewRowReader(in io.Reader, o RowOptions) (*RowReader, error) {
 	if err := r.requireFields(o.required); err != nil {
 		return nil, err
 	}
-	if err := refuseScaledUnitInTitle(r.Columns); err != nil {
+	if err := refuseAmountsInMultiples(r.Columns); err != nil {
 		return nil, err
 	}
 	if err := r.refuseHiddenRows(&o); err != nil {
@@ -324,7 +326,7 @@ type rowOrError struct {
 }
 
 // Next returns the next row, or io.EOF at the end. Any other error is fatal for the file. An
-// invalid record is returned as a row with Fault set.
+// invalid record is returned as a row whose [Row.Err] is not nil.
 func (r *RowReader) Next() (Row, error) {
 	if len(r.firstRows) == 0 {
 		row, err := r.next()
@@ -351,12 +353,12 @@ func (r *RowReader) next() (Row, error) {
 		if err != nil {
 			return Row{}, err
 		}
-		row := newRow(l.number, l.text, l.fault)
+		row := newRow(l.number, l.text, l.err)
 		text := strings.TrimSpace(l.text)
 		if r.format == FormatNDJSON {
 			text = strings.TrimSpace(strings.TrimSuffix(text, ","))
 		}
-		if row.fault != nil {
+		if row.err != nil {
 			return row, nil
 		}
 		if err := r.refuseWhiteListLine(l.number, text); err != nil {
@@ -367,13 +369,13 @@ func (r *RowReader) next() (Row, error) {
 		}
 		switch r.format {
 		case FormatNDJSON:
-			if !r.readObject(&row, text) || r.isRemarkLine(row.Cells) {
+			if !r.readObject(&row, text) || r.skipIfRemarkOrTotal(row.Cells) {
 				continue
 			}
 		case FormatIPsum:
 			readIPsum(&row, removeComment(text))
 		case FormatValues:
-			if r.isRemarkLine([]string{text}) {
+			if r.skipIfRemarkOrTotal([]string{text}) {
 				continue
 			}
 			r.readValue(&row, removeComment(text))

@@ -107,7 +107,7 @@ func (s *sheetRows) nextNonEmpty() (line, error) {
 		if err := s.readCells(&l); err != nil {
 			return line{}, workbookError(err)
 		}
-		if s.copyMerged(&l); len(l.cells) > 0 || l.fault != nil {
+		if s.copyMerged(&l); len(l.cells) > 0 || l.err != nil {
 			s.maxCells = max(s.maxCells, len(l.cells))
 			l.text = formatCSVLine(l.cells, ',')
 			return l, nil
@@ -162,7 +162,7 @@ func (s *sheetRows) readCells(l *line) error {
 		if cellColumn, row := parseCellName(e.attribute("r")); row > 0 {
 			column = cellColumn
 		}
-		text, err := s.cell(e, column < s.width && l.fault == nil)
+		text, err := s.cell(e, column < s.width && l.err == nil)
 		if errors.Is(err, errNoResult) {
 			l.uncalculated, err = append(l.uncalculated, column), nil
 		}
@@ -173,7 +173,7 @@ func (s *sheetRows) readCells(l *line) error {
 			continue
 		}
 		if size += len(text); size > maxLineBytes {
-			l.fault, l.cells = bilingual.Errorf("该行超过 %d 字节，内容过长，请每行填写一条记录", "the row has more than %d bytes; give one record per row", maxLineBytes), nil
+			l.err, l.cells = bilingual.Errorf("该行超过 %d 字节，内容过长，请每行填写一条记录", "the row has more than %d bytes; give one record per row", maxLineBytes), nil
 			continue
 		}
 		for len(l.cells) <= column {

@@ -193,7 +193,7 @@ func (r *RowReader) recordZone(text string, source sourceText) error {
 func (r *RowReader) setRowZone(row *Row, cellAt func(col int) string) {
 	declared := &r.tableZone
 	row.zone = declared.zone
-	if declared.column < 0 || row.fault != nil {
+	if declared.column < 0 || row.err != nil {
 		return
 	}
 	text := keywordCell.normalise(cellAt(declared.column))
@@ -216,7 +216,7 @@ func (r *RowReader) setRowZone(row *Row, cellAt func(col int) string) {
 	case expected != nil && !sameZone(expected, zone):
 		row.setError(bilingual.Errorf("时间：该行的时区为 %s，而表格或 --zone 为 %s，请去掉其中一个", "time: the row says %s, but the table or --zone says %s; remove one of them", zone, expected))
 	}
-	if row.fault != nil {
+	if row.err != nil {
 		row.Cells = nil
 	}
 	row.zone = zone

@@ -18,7 +18,7 @@ import (
 
 func newCACommand() *cobra.Command {
 	return newNoun("ca", "Request certificates, issue them with the network's CA, revoke them, and renew the CA",
-		newCAIssueCommand(), newCARequestCommand(), newCARevokeCommand(), newCANewCommand())
+		newCAIssueCommand(), newCARequestCommand(), newCARevokeCommand(), newCreateCACommand())
 }
 
 type issuedJSON struct {

@@ -15,14 +15,14 @@ import (
 	"github.com/risknet/risknet/node"
 )
 
-type newCAJSON struct {
+type createdCAJSON struct {
 	Network     string `json:"network"`
 	Certificate string `json:"certificate"`
 	Key         string `json:"key"`
 	Until       string `json:"until"`
 }
 
-func newCANewCommand() *cobra.Command {
+func newCreateCACommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "new --out DIR",
 		Short: "Make a new CA, which replaces the network's old one step by step",
@@ -35,7 +35,7 @@ commands.`,
 	dir := cmd.Flags().String("out", "", "`directory` to write into (required)")
 	_ = cmd.MarkFlagRequired("out")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		out, err := newCA(*ca, *dir, time.Now())
+		out, err := createCA(*ca, *dir, time.Now())
 		if err != nil {
 			return err
 		}
@@ -47,17 +47,17 @@ commands.`,
 	return cmd
 }
 
-// newCA creates a CA for the same network as the CA in oldFile. It never overwrites an existing
+// createCA creates a CA for the same network as the CA in oldFile. It never overwrites an existing
 // key, because certificates signed with it may still be in use.
-func newCA(oldFile, dir string, now time.Time) (newCAJSON, error) {
+func createCA(oldFile, dir string, now time.Time) (createdCAJSON, error) {
 	cert, err := readCertificate(oldFile)
 	if err != nil {
-		return newCAJSON{}, fmt.Errorf("ca: %w", err)
+		return createdCAJSON{}, fmt.Errorf("ca: %w", err)
 	}
 	if !cert.IsCA {
-		return newCAJSON{}, fmt.Errorf("ca: %s is not the certificate of a CA; specify the network's CA certificate", oldFile)
+		return createdCAJSON{}, fmt.Errorf("ca: %s is not the certificate of a CA; specify the network's CA certificate", oldFile)
 	}
-	out := newCAJSON{Network: strings.Join(cert.Subject.Organization, " "), Certificate: filepath.Join(dir, "ca.pem"),
+	out := createdCAJSON{Network: strings.Join(cert.Subject.Organization, " "), Certificate: filepath.Join(dir, "ca.pem"),
 		Key: filepath.Join(dir, "ca.key"), Until: now.AddDate(10, 0, 0).UTC().Format(time.DateOnly)}
 	for _, file := range []string{out.Certificate, out.Key} {
 		if _, err := os.Lstat(file); err == nil {

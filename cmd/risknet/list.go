@@ -146,14 +146,14 @@ func newListGetCommand() *cobra.Command {
 			out := getJSON{Listings: []listingJSON{}}
 			for _, l := range listings {
 				out.Listed = out.Listed || client.InForce(l, wallclock.Now())
-				out.Listings = append(out.Listings, names.listing(l))
+				out.Listings = append(out.Listings, names.toListingJSON(l))
 			}
 			related, err := c.EnclosingListings(cmd.Context(), kind, args[0])
 			if err != nil {
 				return err
 			}
 			for _, l := range related {
-				out.Around = append(out.Around, names.listing(l))
+				out.Around = append(out.Around, names.toListingJSON(l))
 			}
 			out.mergeCases()
 			names.addLabels(cmd, c, out.Listings, out.Around)
@@ -187,7 +187,7 @@ func showListing(cmd *cobra.Command, id risk.ListingID) error {
 		if err != nil {
 			return err
 		}
-		out := getJSON{Listed: client.InForce(l, wallclock.Now()), Listings: []listingJSON{names.listing(l)}}
+		out := getJSON{Listed: client.InForce(l, wallclock.Now()), Listings: []listingJSON{names.toListingJSON(l)}}
 		names.addLabels(cmd, c, out.Listings)
 		return emit(cmd, out, func(w io.Writer) { printListings(w, 0, "", out) })
 	})
@@ -260,7 +260,7 @@ stderr the cursor to continue from.
 				return err
 			}
 			out := newRowWriter(cmd)
-			err = c.Export(cmd.Context(), *ended, func(l *apiv1.Listing) error { return out.write(names.listing(l)) })
+			err = c.Export(cmd.Context(), *ended, func(l *apiv1.Listing) error { return out.write(names.toListingJSON(l)) })
 			return out.finish(err)
 		})
 	}

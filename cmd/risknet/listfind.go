@@ -187,7 +187,7 @@ in list get. With -o ndjson the cursor is on stderr.`,
 			}
 			out := findJSON{Listings: []listingJSON{}}
 			out.Next, err = o.find(cmd, c, func(l *apiv1.Listing) error {
-				out.Listings = append(out.Listings, names.listing(l))
+				out.Listings = append(out.Listings, names.toListingJSON(l))
 				return nil
 			})
 			if err != nil && out.Next == o.after {
@@ -236,7 +236,7 @@ func (o *findOptions) exportFound(cmd *cobra.Command, c *client.Client) error {
 		return err
 	}
 	out := newRowWriter(cmd)
-	next, err := o.find(cmd, c, func(l *apiv1.Listing) error { return out.write(names.listing(l)) })
+	next, err := o.find(cmd, c, func(l *apiv1.Listing) error { return out.write(names.toListingJSON(l)) })
 	err = out.finish(err)
 	_, isCallError := errors.AsType[*client.CallError](err)
 	if next != o.after && (err == nil || isCallError || errors.Is(err, context.Canceled)) {

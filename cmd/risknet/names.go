@@ -84,8 +84,8 @@ func findReporterByLetters(cmd *cobra.Command, c *client.Client, wantLetters str
 	return "", bilingualUsage("没有机构 %s，请查看 institution list", "reporter: there is no institution %s; see institution list", wantLetters)
 }
 
-// listing converts l to its output form, with the reporter's name if that is known.
-func (n knownNames) listing(l *apiv1.Listing) listingJSON {
+// toListingJSON converts l to its output form, with the reporter's name if that is known.
+func (n knownNames) toListingJSON(l *apiv1.Listing) listingJSON {
 	out := listingOf(l)
 	out.Name = n[l.Reporter]
 	return out

@@ -12,9 +12,9 @@ import (
 // undoHintsJSON holds information that the user needs before confirming `list undo`, which reverts
 // imports of listings.
 type undoHintsJSON struct {
-	Imports         []undoneImportJSON `json:"imports"`
-	UndoFirst       []string           `json:"first"`       // ledger ranges to undo first, newest first
-	RepeatedReports int                `json:"named_again"` // listings that another import also reported, unchanged
+	Imports            []undoneImportJSON `json:"imports"`
+	ImportsToUndoFirst []string           `json:"first"`       // ledger ranges to undo first, newest first
+	RepeatedReports    int                `json:"named_again"` // listings that another import also reported, unchanged
 }
 
 type undoneImportJSON struct {
@@ -24,12 +24,12 @@ type undoneImportJSON struct {
 }
 
 func newUndoHintsJSON(plan *client.UndoPlan) undoHintsJSON {
-	out := undoHintsJSON{Imports: []undoneImportJSON{}, UndoFirst: []string{}, RepeatedReports: plan.RepeatedReports}
+	out := undoHintsJSON{Imports: []undoneImportJSON{}, ImportsToUndoFirst: []string{}, RepeatedReports: plan.RepeatedReports}
 	for _, entry := range plan.Imports {
 		out.Imports = append(out.Imports, undoneImportJSON{fmt.Sprintf("%d-%d", entry.From, entry.To), entry.At.UTC().Format(time.RFC3339), entry.ChangedReports})
 	}
-	for _, entry := range plan.UndoFirst {
-		out.UndoFirst = append(out.UndoFirst, fmt.Sprintf("%d-%d", entry.From, entry.To))
+	for _, entry := range plan.ImportsToUndoFirst {
+		out.ImportsToUndoFirst = append(out.ImportsToUndoFirst, fmt.Sprintf("%d-%d", entry.From, entry.To))
 	}
 	return out
 }
@@ -51,7 +51,7 @@ func printImports(w io.Writer, plan *client.UndoPlan) {
 // printHints prints the steps to take before and after the undo. It also shows the effect on the
 // reporter's precision, which is the share of its reports that were correct.
 func (o *undoOptions) printHints(w io.Writer, plan *client.UndoPlan) {
-	for i, item := range plan.UndoFirst {
+	for i, item := range plan.ImportsToUndoFirst {
 		text := client.UndoCommand(item.From, item.To)
 		if o.reporter != "" {
 			text += " --reporter " + plan.Reporter.String()

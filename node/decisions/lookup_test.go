@@ -42,8 +42,8 @@ func newTestNode(t testing.TB, name string) *testNode {
 	return node
 }
 
-// recordAnswer stores a decision the way Recorder does, and returns its id.
-func (node *testNode) recordAnswer(t testing.TB, answeredAt int64, institution, transactionID, advice string, edits ...func(*apiv1.Decision)) string {
+// storeDecision stores a decision the way Recorder does, and returns its id.
+func (node *testNode) storeDecision(t testing.TB, answeredAt int64, institution, transactionID, advice string, edits ...func(*apiv1.Decision)) string {
 	t.Helper()
 	node.count++
 	id := ID{}
@@ -95,13 +95,13 @@ func newToken(firstByte byte) []byte { return append([]byte{firstByte}, make([]b
 
 func TestListAppliesEachFilterField(t *testing.T) {
 	node := newTestNode(t, "n1")
-	node.recordAnswer(t, startTime, "acme", "T-1", "allow")
-	node.recordAnswer(t, startTime+1000, "acme", "T-2", "deny", func(decision *apiv1.Decision) {
+	node.storeDecision(t, startTime, "acme", "T-1", "allow")
+	node.storeDecision(t, startTime+1000, "acme", "T-2", "deny", func(decision *apiv1.Decision) {
 		decision.Answer.Reasons = []*apiv1.Reason{{Rule: "night-limit"}, {Listing: "12.0", Matched: []*apiv1.Matched{{Listing: "12.1"}}}}
 		decision.Subjects = []*apiv1.Subject{{Kind: "merchant", Role: "payee", Tokens: []*apiv1.AskedToken{{Token: newToken(1)}, {Token: newToken(2)}}}}
 	})
-	node.recordAnswer(t, startTime+2000, "acme", "T-3", "step_up", func(decision *apiv1.Decision) { decision.Payment.Phase = "in" })
-	node.recordAnswer(t, startTime+2500, "beta", "T-1", "deny")
+	node.storeDecision(t, startTime+2000, "acme", "T-3", "step_up", func(decision *apiv1.Decision) { decision.Payment.Phase = "in" })
+	node.storeDecision(t, startTime+2500, "beta", "T-1", "deny")
 	node.now = startTime + 10_000
 	if _, err := node.Report(context.Background(), []*apiv1.PaymentOutcome{{TransactionId: "T-2", Result: "charged_back"}}, "acme"); err != nil {
 		t.Fatal(err)
@@ -179,7 +179,7 @@ func TestPagingReturnsEachDecisionOnce(t *testing.T) {
 		add := func(isWanted bool) {
 			answeredAt += random.Int64N(maxStepMillis)
 			advice := advices[random.IntN(len(advices))]
-			id := nodes[random.IntN(len(nodes))].recordAnswer(t, answeredAt-random.Int64N(20), "acme", "T", advice)
+			id := nodes[random.IntN(len(nodes))].storeDecision(t, answeredAt-random.Int64N(20), "acme", "T", advice)
 			if isWanted && strings.Contains(matchingAdvices, advice) {
 				want = append(want, id)
 			}
@@ -220,7 +220,7 @@ func TestPagingReturnsEachDecisionOnce(t *testing.T) {
 func TestListRespectsWorkBudget(t *testing.T) {
 	node := newTestNode(t, "n1")
 	for i := range int64(30_000) {
-		node.recordAnswer(t, startTime+i/10, "acme", "", "step_up")
+		node.storeDecision(t, startTime+i/10, "acme", "", "step_up")
 	}
 	node.now = startTime + 3_000
 	f, err := ParseFilter(&apiv1.ListDecisionsRequest{Phase: "post"}, "acme")
@@ -244,7 +244,7 @@ func TestListRespectsWorkBudget(t *testing.T) {
 
 func TestListCountsMissingAnswers(t *testing.T) {
 	node := newTestNode(t, "n1")
-	node.recordAnswer(t, startTime, "acme", "T-1", "allow")
+	node.storeDecision(t, startTime, "acme", "T-1", "allow")
 	gap := RecordingGap{From: startTime + 10_000, To: startTime + 20_000, Count: 7}
 	if !node.logs.Allowed.Append(gap.To, [2]uint64{gapKey}, gap.append(nil)) {
 		t.Fatal("the gap was not stored")
@@ -277,13 +277,13 @@ func TestListCountsMissingAnswers(t *testing.T) {
 // reaches.
 func TestListReportsRetentionStart(t *testing.T) {
 	node := newTestNode(t, "n1")
-	oldID := node.recordAnswer(t, startTime, "acme", "T-1", "deny")
-	node.recordAnswer(t, startTime+60_000, "acme", "T-2", "allow")
+	oldID := node.storeDecision(t, startTime, "acme", "T-1", "deny")
+	node.storeDecision(t, startTime+60_000, "acme", "T-2", "allow")
 	if from := node.list(t, &apiv1.ListDecisionsRequest{}).KeptFromMs; from != 0 {
 		t.Errorf("got KeptFromMs %d, want 0", from)
 	}
 	node.now = startTime + 181*dayMillis
-	node.recordAnswer(t, node.now, "acme", "T-3", "deny")
+	node.storeDecision(t, node.now, "acme", "T-3", "deny")
 	if from := node.list(t, &apiv1.ListDecisionsRequest{}).KeptFromMs; from <= startTime {
 		t.Errorf("got KeptFromMs %d, want a time after the removed answer", from)
 	}
@@ -300,7 +300,7 @@ func BenchmarkList(b *testing.B) {
 		if i%100 == 0 {
 			advice = "deny"
 		}
-		node.recordAnswer(b, startTime+i/20, "acme", fmt.Sprint("T-", i), advice, func(decision *apiv1.Decision) {
+		node.storeDecision(b, startTime+i/20, "acme", fmt.Sprint("T-", i), advice, func(decision *apiv1.Decision) {
 			decision.Subjects = []*apiv1.Subject{{Kind: "merchant", Role: "payee", Tokens: []*apiv1.AskedToken{{Token: newToken(1)}}}}
 			decision.Answer.Root, decision.Program = make([]byte, 32), strings.Repeat("x", 300)
 		})

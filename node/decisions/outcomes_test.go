@@ -38,8 +38,8 @@ func (node *testNode) joinResults(t *testing.T, id string) string {
 
 func TestOutcomeAppliesToAllChecksOfPayment(t *testing.T) {
 	node := newTestNode(t, "n1")
-	first, second := node.recordAnswer(t, startTime, "acme", "T-1", "allow"), node.recordAnswer(t, startTime+5000, "acme", "T-1", "step_up")
-	otherInstitutionID := node.recordAnswer(t, startTime, "beta", "T-1", "allow")
+	first, second := node.storeDecision(t, startTime, "acme", "T-1", "allow"), node.storeDecision(t, startTime+5000, "acme", "T-1", "step_up")
+	otherInstitutionID := node.storeDecision(t, startTime, "beta", "T-1", "allow")
 	node.now = startTime + dayMillis
 	if n, err := node.report(t, &apiv1.PaymentOutcome{TransactionId: "T-1", Result: "approved"}); n != 2 || err != nil {
 		t.Fatal(n, err)
@@ -62,7 +62,7 @@ func TestOutcomeAppliesToAllChecksOfPayment(t *testing.T) {
 // A nightly file of outcomes can repeat outcomes from earlier nights.
 func TestReportIsIdempotent(t *testing.T) {
 	node := newTestNode(t, "n1")
-	id := node.recordAnswer(t, startTime, "acme", "T-1", "allow")
+	id := node.storeDecision(t, startTime, "acme", "T-1", "allow")
 	node.now = startTime + 10*dayMillis
 	report := func(result string, day int64) {
 		t.Helper()
@@ -94,7 +94,7 @@ func TestReportIsIdempotent(t *testing.T) {
 // confirmed_fraud). Updating one must not replace the other.
 func TestAuthorizationAndFindingAreKeptSeparately(t *testing.T) {
 	node := newTestNode(t, "n1")
-	node.recordAnswer(t, startTime, "acme", "T-1", "allow")
+	node.storeDecision(t, startTime, "acme", "T-1", "allow")
 	node.now = startTime + dayMillis
 	report := func(result string) {
 		t.Helper()
@@ -134,8 +134,8 @@ func TestAuthorizationAndFindingAreKeptSeparately(t *testing.T) {
 
 func TestInvalidOutcomeIsRefused(t *testing.T) {
 	node := newTestNode(t, "n1")
-	id := node.recordAnswer(t, startTime, "acme", "T-1", "allow")
-	node.recordAnswer(t, startTime+maxPaymentAgeMillis, "acme", "T-2", "allow")
+	id := node.storeDecision(t, startTime, "acme", "T-1", "allow")
+	node.storeDecision(t, startTime+maxPaymentAgeMillis, "acme", "T-2", "allow")
 	node.now = startTime + maxPaymentAgeMillis + 1000
 	for name, c := range map[string]struct {
 		outcome    *apiv1.PaymentOutcome
@@ -165,7 +165,7 @@ func TestInvalidOutcomeIsRefused(t *testing.T) {
 func TestReportRejectsOverusedTransactionID(t *testing.T) {
 	node := newTestNode(t, "n1")
 	for i := range int64(maxRecordsPerKey) {
-		node.recordAnswer(t, startTime+i, "acme", "test", "allow")
+		node.storeDecision(t, startTime+i, "acme", "test", "allow")
 	}
 	node.now = startTime + dayMillis
 	if _, err := node.report(t, &apiv1.PaymentOutcome{TransactionId: "test", Result: "approved"}); err == nil || !strings.Contains(err.Error(), "does not identify a payment") {

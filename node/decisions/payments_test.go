@@ -16,14 +16,16 @@ func withSubjects(subjects ...*apiv1.Subject) func(*apiv1.Decision) {
 	return func(d *apiv1.Decision) { d.Subjects = subjects }
 }
 
+// A decision is a node's stored answer to the check of a payment.
+//
 // Three payments have the transaction id 42. The second payment was checked twice.
 func TestReportWithAmbiguousTransactionID(t *testing.T) {
 	node := newTestNode(t, "n1")
-	first := node.recordAnswer(t, startTime, "acme", "42", "allow", withSubjects(newSubject("payee", "merchant", 1), newSubject("payer", "phone", 7)))
-	second := node.recordAnswer(t, startTime+60_000, "acme", "42", "allow", withSubjects(newSubject("payee", "merchant", 2), newSubject("payer", "phone", 7), newSubject("payer", "card", 8)))
-	secondRetry := node.recordAnswer(t, startTime+61_000, "acme", "42", "allow", withSubjects(newSubject("payee", "merchant", 2), newSubject("payer", "phone", 7), newSubject("payer", "card", 9)),
+	first := node.storeDecision(t, startTime, "acme", "42", "allow", withSubjects(newSubject("payee", "merchant", 1), newSubject("payer", "phone", 7)))
+	second := node.storeDecision(t, startTime+60_000, "acme", "42", "allow", withSubjects(newSubject("payee", "merchant", 2), newSubject("payer", "phone", 7), newSubject("payer", "card", 8)))
+	secondRetry := node.storeDecision(t, startTime+61_000, "acme", "42", "allow", withSubjects(newSubject("payee", "merchant", 2), newSubject("payer", "phone", 7), newSubject("payer", "card", 9)),
 		func(d *apiv1.Decision) { d.Payment.Amount = 999 })
-	third := node.recordAnswer(t, startTime+dayMillis, "acme", "42", "allow", withSubjects(newSubject("payee", "merchant", 2), newSubject("payer", "phone", 5)))
+	third := node.storeDecision(t, startTime+dayMillis, "acme", "42", "allow", withSubjects(newSubject("payee", "merchant", 2), newSubject("payer", "phone", 5)))
 	node.now = startTime + 2*dayMillis
 	for name, c := range map[string]struct {
 		outcome *apiv1.PaymentOutcome
@@ -38,7 +40,7 @@ func TestReportWithAmbiguousTransactionID(t *testing.T) {
 		"the payee of two payments, and the time": {&apiv1.PaymentOutcome{Subjects: []*apiv1.Subject{newSubject("payee", "merchant", 2)}, PaidFromMs: startTime + dayMillis}, []string{third}, ""},
 		"the time of one payment":                 {&apiv1.PaymentOutcome{PaidFromMs: startTime, PaidToMs: startTime + 1000}, []string{first}, ""},
 		"the time of two payments":                {&apiv1.PaymentOutcome{PaidFromMs: startTime, PaidToMs: startTime + dayMillis}, nil, "several payments have the number"},
-		"a time without payments":                 {&apiv1.PaymentOutcome{PaidToMs: startTime - 1000}, nil, "is from the time"},
+		"a time without payments":                 {&apiv1.PaymentOutcome{PaidToMs: startTime - 1000}, nil, `no answer about "42" is from the time given for the payment`},
 		"an unknown payee":                        {&apiv1.PaymentOutcome{Subjects: []*apiv1.Subject{newSubject("payee", "merchant", 3)}}, nil, "has a different payer or payee"},
 		"an account, although no payment has one": {&apiv1.PaymentOutcome{Subjects: []*apiv1.Subject{newSubject("payee", "account", 1)}}, nil, "several payments have the number"},
 		"a token made with an older key": {&apiv1.PaymentOutcome{Subjects: []*apiv1.Subject{{Kind: "merchant", Tokens: []*apiv1.AskedToken{{Epoch: 2, Token: newToken(1)}}}}},
@@ -75,10 +77,10 @@ func (node *testNode) outcomeCounts(t *testing.T) map[string]int {
 func TestAnswersWithDifferentAmountsAreOnePayment(t *testing.T) {
 	node := newTestNode(t, "n1")
 	for i, amount := range []int64{9950, 5000, 0} {
-		node.recordAnswer(t, startTime+int64(i), "acme", "T-1", "allow", withSubjects(newSubject("payee", "merchant", 1)), func(d *apiv1.Decision) { d.Payment.Amount = amount })
+		node.storeDecision(t, startTime+int64(i), "acme", "T-1", "allow", withSubjects(newSubject("payee", "merchant", 1)), func(d *apiv1.Decision) { d.Payment.Amount = amount })
 	}
-	node.recordAnswer(t, startTime+3, "acme", "T-1", "allow", withSubjects(newSubject("payer", "ip", 4))) // a check before the payment
-	node.recordAnswer(t, startTime+4, "acme", "T-1", "allow", withSubjects(newSubject("payer", "ip", 5)))
+	node.storeDecision(t, startTime+3, "acme", "T-1", "allow", withSubjects(newSubject("payer", "ip", 4))) // a check before the payment
+	node.storeDecision(t, startTime+4, "acme", "T-1", "allow", withSubjects(newSubject("payer", "ip", 5)))
 	if n, err := node.report(t, &apiv1.PaymentOutcome{TransactionId: "T-1", Result: "charged_back"}); n != 5 || err != nil {
 		t.Error(n, err)
 	}
@@ -87,7 +89,7 @@ func TestAnswersWithDifferentAmountsAreOnePayment(t *testing.T) {
 func TestPlaceholderTransactionIDIsRefused(t *testing.T) {
 	node := newTestNode(t, "n1")
 	for _, transaction := range []string{"null", "0", "000000000000", "N/A"} {
-		id := node.recordAnswer(t, startTime, "acme", transaction, "allow", withSubjects(newSubject("payee", "merchant", 1)))
+		id := node.storeDecision(t, startTime, "acme", transaction, "allow", withSubjects(newSubject("payee", "merchant", 1)))
 		if n, err := node.report(t, &apiv1.PaymentOutcome{TransactionId: transaction, Result: "confirmed_fraud"}); n != 0 || err == nil || !strings.Contains(err.Error(), "give the decision_id") {
 			t.Errorf("%s: %d, %v", transaction, n, err)
 		}
@@ -101,8 +103,8 @@ func TestPlaceholderTransactionIDIsRefused(t *testing.T) {
 // answers to notice this.
 func TestSameTransactionIDOnTwoNodes(t *testing.T) {
 	node, peer := newTestNode(t, "n1"), newTestNode(t, "n2")
-	node.recordAnswer(t, startTime, "acme", "42", "allow", withSubjects(newSubject("payee", "merchant", 1)))
-	peerAnswer := peer.recordAnswer(t, startTime, "acme", "42", "allow", withSubjects(newSubject("payee", "merchant", 2)))
+	node.storeDecision(t, startTime, "acme", "42", "allow", withSubjects(newSubject("payee", "merchant", 1)))
+	peerAnswer := peer.storeDecision(t, startTime, "acme", "42", "allow", withSubjects(newSubject("payee", "merchant", 2)))
 	found, err := peer.FindPayments(t.Context(), []string{"42"}, "acme")
 	if err != nil {
 		t.Fatal(err)

@@ -37,7 +37,7 @@ func (node *testNode) recordAnswers(t *testing.T, hours, perHour int, advice str
 	t.Helper()
 	for range hours {
 		for i := range perHour {
-			node.recordAnswer(t, node.now+int64(i), "acme", "", advice, func(decision *apiv1.Decision) { decision.Program = strings.Repeat("x", 10_000) })
+			node.storeDecision(t, node.now+int64(i), "acme", "", advice, func(decision *apiv1.Decision) { decision.Program = strings.Repeat("x", 10_000) })
 		}
 		node.now += hourMillis
 		for _, log := range node.logs.allLogs() {
@@ -53,7 +53,7 @@ func (node *testNode) recordAnswers(t *testing.T, hours, perHour int, advice str
 func TestAgeIsReportedPerLog(t *testing.T) {
 	node, recorder := newSmallNode(t)
 	node.recordAnswers(t, 1, 10, "deny")
-	removedID, _ := ParseID(node.recordAnswer(t, node.now, "acme", "T-1", "allow"))
+	removedID, _ := ParseID(node.storeDecision(t, node.now, "acme", "T-1", "allow"))
 	node.recordAnswers(t, 30, 500, "allow") // 5 MB an hour
 
 	stats := recorder.Stats(time.UnixMilli(node.now))

@@ -33,8 +33,8 @@ func TestWalkVisitsEachAnswerOnce(t *testing.T) {
 		node.now += rapid.SampledFrom([]int64{0, 1, 900, 50_000, 9_000_000}).Draw(rt, "gap")
 		advice := rapid.SampledFrom([]string{"allow", "deny"}).Draw(rt, "advice")
 		transactionID := fmt.Sprintf("T-%04d", len(wantIDs))
-		node.recordAnswer(t, node.now, "acme", transactionID, advice)
-		node.recordAnswer(t, node.now, "beta", "other-institution", advice)
+		node.storeDecision(t, node.now, "acme", transactionID, advice)
+		node.storeDecision(t, node.now, "beta", "other-institution", advice)
 		wantIDs, times = append(wantIDs, transactionID), append(times, node.now)
 	})
 	never := func(int64) bool { return false }
@@ -62,7 +62,7 @@ func TestWalkCanEndWithinBusySecond(t *testing.T) {
 	node := newTestNode(t, "n1")
 	const answerCount = 4 * maxWindowRecords
 	for i := range answerCount {
-		node.recordAnswer(t, node.now+int64(i)/40, "acme", "T", "allow")
+		node.storeDecision(t, node.now+int64(i)/40, "acme", "T", "allow")
 	}
 	node.now += answerCount / 40
 	seen, since := node.walkTransactions(t, 0, func(int64) bool { return true })
@@ -77,8 +77,8 @@ func TestWalkCanEndWithinBusySecond(t *testing.T) {
 // One node may serve two institutions that use the same transaction ids.
 func TestWalkIgnoresOutcomesOfOtherInstitutions(t *testing.T) {
 	node := newTestNode(t, "n1")
-	node.recordAnswer(t, startTime, "acme", "T-1", "deny")
-	node.recordAnswer(t, startTime, "beta", "T-1", "deny")
+	node.storeDecision(t, startTime, "acme", "T-1", "deny")
+	node.storeDecision(t, startTime, "beta", "T-1", "deny")
 	node.now = startTime + 1000
 	for institution, result := range map[string]string{"acme": "approved", "beta": "confirmed_fraud"} {
 		if results, err := node.Report(t.Context(), []*apiv1.PaymentOutcome{{TransactionId: "T-1", Result: result}}, institution); err != nil || results[0].Decisions != 1 {

@@ -26,11 +26,11 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// fakeJournal pretends that the tokens (hashed identifiers) in its paid field appeared in recent
-// payments. A nil fakeJournal means no journal.
+// fakeJournal pretends that some tokens (hashed identifiers) appeared in recent payments. A nil
+// fakeJournal means no journal.
 type fakeJournal struct {
-	paid  []risk.Token
-	since time.Time
+	tokensInPayments []risk.Token
+	since            time.Time
 }
 
 func (j *fakeJournal) FindPaid(_ risk.Kind, tokens []risk.Token) (indexes []uint32, since time.Time, hasJournal bool, err error) {
@@ -38,7 +38,7 @@ func (j *fakeJournal) FindPaid(_ risk.Kind, tokens []risk.Token) (indexes []uint
 		return nil, since, false, nil
 	}
 	for i, token := range tokens {
-		if slices.Contains(j.paid, token) {
+		if slices.Contains(j.tokensInPayments, token) {
 			indexes = append(indexes, uint32(i))
 		}
 	}
@@ -83,8 +83,8 @@ func newTestService(t *testing.T, journal *fakeJournal) *testService {
 	now := func() time.Time { return service.At }
 	checker, err := check.New(check.Config{Now: now})
 	must(err)
-	// OnCut is called after each transaction of the store.
-	service.Store, err = store.Open(t.TempDir(), store.Options{Logger: slog.New(slog.DiscardHandler), OnCut: func(cut store.TransactionChanges) { checker.ApplyBatch(serving.BatchOf(cut)) }})
+	afterTransaction := func(changes store.TransactionChanges) { checker.ApplyBatch(serving.BatchOf(changes)) }
+	service.Store, err = store.Open(t.TempDir(), store.Options{Logger: slog.New(slog.DiscardHandler), OnCut: afterTransaction})
 	must(err)
 	view, err := serving.WholeState(service.Store)
 	must(err)
@@ -117,13 +117,13 @@ func (service *testService) addNode(number byte, name, institution string) {
 func testToken(n byte) risk.Token { return risk.Token{15: n} }
 
 func TestFindPaidMergesAllNodes(t *testing.T) {
-	service := newTestService(t, &fakeJournal{paid: []risk.Token{testToken(1), testToken(4)}, since: time.UnixMilli(2_000)})
+	service := newTestService(t, &fakeJournal{tokensInPayments: []risk.Token{testToken(1), testToken(4)}, since: time.UnixMilli(2_000)})
 	service.addNode(1, "first", "member")
 	for i, name := range []string{"second", "no-journal", "down"} {
 		service.addNode(byte(i+2), name, "member")
 	}
 	service.addNode(9, "stranger", "another") // must not be called
-	service.connections["second"] = testConn{to: newTestService(t, &fakeJournal{paid: []risk.Token{testToken(1), testToken(3)}, since: time.UnixMilli(1_000)}).Service}
+	service.connections["second"] = testConn{to: newTestService(t, &fakeJournal{tokensInPayments: []risk.Token{testToken(1), testToken(3)}, since: time.UnixMilli(1_000)}).Service}
 	withoutJournal := newTestService(t, nil)
 	withoutJournal.addNode(1, "no-journal", "member")
 	service.connections["no-journal"] = testConn{to: withoutJournal.Service}
@@ -136,12 +136,14 @@ func TestFindPaidMergesAllNodes(t *testing.T) {
 		tokens = append(tokens, token[:]...)
 	}
 	got, err := service.FindPaid(t.Context(), &apiv1.FindPaidRequest{Kind: "phone", Tokens: tokens, Reporter: service.Members[0].ID.String()})
-	want := &apiv1.FindPaidResponse{Paid: []uint32{1, 3, 4}, Listed: []uint32{4}, SinceMs: 1_000, Silent: []string{"down"}, WithoutJournal: []string{"no-journal"}}
+	indexesInPayments, unreachableNodes := []uint32{1, 3, 4}, []string{"down"}
+	want := &apiv1.FindPaidResponse{Paid: indexesInPayments, Listed: []uint32{4}, SinceMs: 1_000, Silent: unreachableNodes, WithoutJournal: []string{"no-journal"}}
 	if err != nil || !proto.Equal(got, want) {
 		t.Errorf("got %v, %v; want %v", got, err, want)
 	}
-	if got, err := service.FindPaid(t.Context(), &apiv1.FindPaidRequest{Kind: "phone", Tokens: tokens, Alone: true}); err != nil || !slices.Equal(got.Paid, []uint32{1, 4}) {
-		t.Errorf("with Alone: got %v, %v; want indexes 1 and 4", got, err)
+	thisNodeOnly := &apiv1.FindPaidRequest{Kind: "phone", Tokens: tokens, Alone: true}
+	if got, err := service.FindPaid(t.Context(), thisNodeOnly); err != nil || !slices.Equal(got.Paid, []uint32{1, 4}) {
+		t.Errorf("asking this node only: got %v, %v; want indexes 1 and 4", got, err)
 	}
 }
 
@@ -159,17 +161,17 @@ func TestInvalidFindPaidRequestsAreRefused(t *testing.T) {
 }
 
 // importList evaluates and records an import. subjects is the number of entries in the list, and
-// paid is how many of them appeared in recent payments. It returns whether the import is unusual,
-// and the ID of any inbox entry created.
-func (service *testService) importList(t *testing.T, list string, subjects, paid uint64, confirmed bool) (unusual bool, entryID string) {
+// subjectsInPayments is how many of them appeared in recent payments. It returns whether the import
+// is unusual, and the ID of any inbox entry created.
+func (service *testService) importList(t *testing.T, list string, subjects, subjectsInPayments uint64, confirmed bool) (unusual bool, entryID string) {
 	t.Helper()
-	share := &apiv1.ImportShare{List: list, Subjects: subjects, Paid: paid} // the list's name and its two counts
-	verdict, err := service.JudgeImport(t.Context(), share)
+	importCounts := &apiv1.ImportShare{List: list, Subjects: subjects, Paid: subjectsInPayments}
+	verdict, err := service.JudgeImport(t.Context(), importCounts)
 	if err != nil {
 		t.Fatal(err)
 	}
 	from := uint64(service.At.UnixMilli())
-	recorded, err := service.NoteImport(t.Context(), &apiv1.NoteImportRequest{Share: share, Kind: "merchant", SinceMs: 7, Confirmed: confirmed, From: from, To: from + 6})
+	recorded, err := service.NoteImport(t.Context(), &apiv1.NoteImportRequest{Share: importCounts, Kind: "merchant", SinceMs: 7, Confirmed: confirmed, From: from, To: from + 6})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -181,22 +183,22 @@ func (service *testService) importList(t *testing.T, list string, subjects, paid
 // merchants by mistake. Such an import is unusual.
 func TestUnusualImportsAreRecognised(t *testing.T) {
 	type step struct {
-		subjects, paid uint64
-		unusual        bool
+		subjects, subjectsInPayments uint64
+		unusual                      bool
 	}
 	for name, steps := range map[string][]step{
-		"a first import with many paid subjects": {{3000, 240, true}},
-		"a first import with few paid subjects":  {{3000, 19, false}},
-		"a nightly list with a mistake":          {{300_000, 2, false}, {300_000, 3, false}, {300_000, 1, false}, {303_000, 240, true}},
-		"a nightly list with few paid subjects":  {{300_000, 3, false}, {300_000, 3, false}, {300_000, 29, false}, {300_000, 20, false}},
-		"no paid subjects before":                {{500, 0, false}, {500, 20, true}},
-		"a list with mostly paid subjects":       {{20, 15, false}, {20, 15, false}, {140, 140, false}, {3000, 2900, true}},
+		"a first import with many subjects in payments": {{3000, 240, true}},
+		"a first import with few subjects in payments":  {{3000, 19, false}},
+		"a nightly list with a mistake":                 {{300_000, 2, false}, {300_000, 3, false}, {300_000, 1, false}, {303_000, 240, true}},
+		"a nightly list with few subjects in payments":  {{300_000, 3, false}, {300_000, 3, false}, {300_000, 29, false}, {300_000, 20, false}},
+		"no subjects in payments before":                {{500, 0, false}, {500, 20, true}},
+		"a list with most subjects in payments":         {{20, 15, false}, {20, 15, false}, {140, 140, false}, {3000, 2900, true}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			service := newTestService(t, nil)
 			for i, step := range steps {
-				if unusual, entryID := service.importList(t, "black-own-1", step.subjects, step.paid, false); unusual != step.unusual || (entryID != "") != unusual {
-					t.Errorf("import %d: %d of %d: unusual %t, entry %q", i, step.paid, step.subjects, unusual, entryID)
+				if unusual, entryID := service.importList(t, "black-own-1", step.subjects, step.subjectsInPayments, false); unusual != step.unusual || (entryID != "") != unusual {
+					t.Errorf("import %d: %d of %d: unusual %t, entry %q", i, step.subjectsInPayments, step.subjects, unusual, entryID)
 				}
 			}
 		})

@@ -140,7 +140,7 @@ func TestCopiedOldHoldCreatesNoEntry(t *testing.T) {
 		refusal.AtMs, refusal.Reason = holdRequest.AtMs+1, "no_balance"
 		changedThreads, err := member.messageStore.Put(&apiv1.KeptMessage{Signed: member.signAs("member", holdRequest)}, &apiv1.KeptMessage{Signed: member.signAs("acquirer", refusal)})
 		if err == nil {
-			err = member.updateEntries(changedThreads)
+			err = member.updateInboxEntries(changedThreads)
 		}
 		if err != nil {
 			t.Fatal(err)

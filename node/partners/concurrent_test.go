@@ -51,7 +51,7 @@ func TestWrongClockDoesNotEndWaitingHold(t *testing.T) {
 		member.now = member.now.Add(change)
 		changedThreads, err := member.messageStore.Tick(change < 0) // the clock is trusted only once it is correct again
 		if err == nil {
-			err = member.updateEntries(changedThreads)
+			err = member.updateInboxEntries(changedThreads)
 		}
 		if err != nil {
 			t.Fatal(err)
@@ -114,7 +114,7 @@ func TestDuplicateRequestsAreWithdrawn(t *testing.T) {
 			m.AtMs, m.Amount, m.OrderAmount, m.PaidBy, m.UntilMs = colleagueRequest.AtMs+1, 500, 500, "member", colleagueRequest.AtMs+3_600_000
 			copies = append(copies, &apiv1.KeptMessage{Signed: member.signAs("acquirer", m)})
 		}
-		if err := errors.Join(member.saveCopies(copies, ownNode), member.resolveCopies(ownNode)); err != nil {
+		if err := errors.Join(member.saveCopies(copies, ownNode), member.processCopiedRequests(ownNode)); err != nil {
 			t.Fatal(err)
 		}
 		var openIDs []string

@@ -39,21 +39,26 @@ type copyProgress struct {
 	changed map[risk.ID][]string
 }
 
-// addOrTakeChanged appends added to c.changed[node]. If added is empty, it instead returns and
-// clears c.changed[node].
-func (c *copyProgress) addOrTakeChanged(node risk.ID, added ...string) (all []string) {
+// addChanged appends ids to c.changed[node].
+func (c *copyProgress) addChanged(node risk.ID, ids []string) {
+	if len(ids) == 0 {
+		return
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.changed == nil {
 		c.changed = map[risk.ID][]string{}
 	}
-	if len(added) == 0 {
-		all = c.changed[node]
-		delete(c.changed, node)
-		return all
-	}
-	c.changed[node] = append(c.changed[node], added...)
-	return nil
+	c.changed[node] = append(c.changed[node], ids...)
+}
+
+// removeChanged clears c.changed[node] and returns the ids that it contained.
+func (c *copyProgress) removeChanged(node risk.ID) []string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	ids := c.changed[node]
+	delete(c.changed, node)
+	return ids
 }
 
 func (c *copyProgress) cursorOf(node risk.ID) uint64 {
@@ -82,13 +87,13 @@ func (s *Service) CopyMessages(ctx context.Context, req *apiv1.CopyMessagesReque
 	}
 	response := &apiv1.CopyMessagesResponse{}
 	response.Messages, response.Next, response.More = s.messageStore.MessagesAfter(req.After, maxCopiesPerCall, partnerName, "")
-	for i, k := range response.Messages {
-		if m, err := partner.Read(k.Signed.Message); partnerName != "" && err == nil && m.From == s.Institution() {
-			signed, err := s.currentSignature(k.Signed)
+	for i, stored := range response.Messages {
+		if m, err := partner.Read(stored.Signed.Message); partnerName != "" && err == nil && m.From == s.Institution() {
+			signed, err := s.currentSignature(stored.Signed)
 			if err != nil {
 				return nil, env.InternalError(err)
 			}
-			response.Messages[i] = &apiv1.KeptMessage{Signed: signed, Receipt: k.Receipt}
+			response.Messages[i] = &apiv1.KeptMessage{Signed: signed, Receipt: stored.Receipt}
 		}
 	}
 	return response, nil
@@ -142,7 +147,7 @@ func (s *Service) copyFrom(ctx context.Context, isWanted func(*risk.NodeRecord) 
 		// Skip a node that recently failed to answer, so that calls do not keep waiting for it.
 		if node.Node != s.ID && isWanted(node) && s.failures.isDue(node.Node.String(), s.Now()) {
 			calls.Go(func() {
-				if errs[i] = s.copyNode(ctx, node); !errors.Is(ctx.Err(), context.Canceled) {
+				if errs[i] = s.copyMessagesFromNode(ctx, node); !errors.Is(ctx.Err(), context.Canceled) {
 					s.failures.record(node.Node.String(), s.Now(), errs[i])
 				}
 			})
@@ -157,8 +162,8 @@ func (s *Service) copyFrom(ctx context.Context, isWanted func(*risk.NodeRecord) 
 	return nil
 }
 
-// copyNode copies the messages that a node has stored since the last call.
-func (s *Service) copyNode(ctx context.Context, from *risk.NodeRecord) error {
+// copyMessagesFromNode copies the messages that a node has stored since the last call.
+func (s *Service) copyMessagesFromNode(ctx context.Context, from *risk.NodeRecord) error {
 	conn, err := s.Dial(from)
 	if err != nil {
 		return err
@@ -183,29 +188,30 @@ func (s *Service) copyNode(ctx context.Context, from *risk.NodeRecord) error {
 		s.copies.record(from.Node, after, false)
 	}
 	s.copies.record(from.Node, after, true)
-	return s.resolveCopies(from)
+	return s.processCopiedRequests(from)
 }
 
-// resolveCopies withdraws duplicate requests once all messages of a node have been read. If that
-// fails, the next call retries.
-func (s *Service) resolveCopies(from *risk.NodeRecord) error {
-	changed := s.copies.addOrTakeChanged(from.Node)
+// processCopiedRequests runs after all messages of a node have been copied. It withdraws duplicate
+// hold requests. If the node belongs to a partner, it also permits the requests that were approved
+// in advance. If either step fails, the next call retries.
+func (s *Service) processCopiedRequests(from *risk.NodeRecord) error {
+	changed := s.copies.removeChanged(from.Node)
 	err := s.withdrawCopiedDuplicates(changed)
-	// Another node of this institution may have received these requests, but failed before
-	// permitting them automatically.
+	// The partner may have delivered these requests to another node of this institution. If that
+	// node crashed before it permitted them, this node must permit them.
 	if err == nil && from.Institution != s.Institution() {
 		s.deliveryLock.Lock()
 		err = s.permitHoldsWithinLimits(changed)
 		s.deliveryLock.Unlock()
 	}
 	if err != nil {
-		s.copies.addOrTakeChanged(from.Node, changed...)
+		s.copies.addChanged(from.Node, changed)
 	}
 	return err
 }
 
-// saveCopies stores copied messages. It trusts the institution's own nodes, and verifies messages from partners'
-// nodes.
+// saveCopies stores copied messages, each with its delivery receipt if it has one. It trusts the
+// institution's own nodes, and verifies messages from partners' nodes.
 func (s *Service) saveCopies(copies []*apiv1.KeptMessage, from *risk.NodeRecord) error {
 	if from.Institution != s.Institution() {
 		if _, _, bytes, _ := s.messageStore.Usage(from.Institution, s.Institution()); bytes >= messages.MaxBytes {
@@ -216,38 +222,36 @@ func (s *Service) saveCopies(copies []*apiv1.KeptMessage, from *risk.NodeRecord)
 		})
 	}
 	changedThreads, err := s.messageStore.Put(copies...)
-	if len(changedThreads) > 0 {
-		s.copies.addOrTakeChanged(from.Node, changedThreads...)
-	}
-	return errors.Join(err, s.updateEntries(changedThreads))
+	s.copies.addChanged(from.Node, changedThreads)
+	return errors.Join(err, s.updateInboxEntries(changedThreads))
 }
 
 // isValidCopy reports whether a message copied from a partner's node is valid, and was exchanged
 // between that partner and this institution. If the message has an invalid receipt, isValidCopy
 // removes the receipt, so that the message is delivered again.
-func (s *Service) isValidCopy(k *apiv1.KeptMessage, from string) bool {
-	message, err := partner.Read(k.GetSigned().GetMessage())
-	if err != nil || k.SizeVT() > partner.MaxBytes+2*maxSignatureBytes || message.AtMs > s.Now().UnixMilli()+risk.MaxAheadMillis ||
+func (s *Service) isValidCopy(copied *apiv1.KeptMessage, from string) bool {
+	message, err := partner.Read(copied.GetSigned().GetMessage())
+	if err != nil || copied.SizeVT() > partner.MaxBytes+2*maxSignatureBytes || message.AtMs > s.Now().UnixMilli()+risk.MaxAheadMillis ||
 		!partner.HaveSameParties(message, &apiv1.PartnerMessage{From: from, To: s.Institution()}) {
 		return false
 	}
-	if thread := s.messageStore.Thread(message.About, s.Institution()).Messages; len(thread) > 0 && !s.messageStore.Has(sha256.Sum256(k.Signed.Message)) {
+	if thread := s.messageStore.Thread(message.About, s.Institution()).Messages; len(thread) > 0 && !s.messageStore.Has(sha256.Sum256(copied.Signed.Message)) {
 		if first := thread[0].PartnerMessage; !partner.HaveSameParties(first, message) || partner.IsOpening(first) && partner.IsOpening(message) {
 			return false // it would replace another hold or warning
 		}
 	}
-	if k.Receipt != nil {
-		receiver, err := s.findNode(k.Receipt.Node)
-		if err != nil || receiver == nil || receiver.Institution != message.To || s.verifyReceipt(k.Receipt, k.Signed.Message, receiver) != nil {
-			k.Receipt = nil
+	if copied.Receipt != nil {
+		receiver, err := s.findNode(copied.Receipt.Node)
+		if err != nil || receiver == nil || receiver.Institution != message.To || s.verifyReceipt(copied.Receipt, copied.Signed.Message, receiver) != nil {
+			copied.Receipt = nil
 		}
 	}
-	if _, signer, err := s.openMessage(k.Signed); err == nil && signer != nil {
+	if _, signer, err := s.openMessage(copied.Signed); err == nil && signer != nil {
 		return signer.Institution == message.From
 	}
 	// The message was signed by a former node of this institution, whose key is no longer known
 	// here (an auditor can find it in the ledger). Rely on the partner's receipt instead. A partner
 	// could forge such a message, but would gain nothing, because it is free to refuse a hold or
 	// release the money anyway.
-	return message.From == s.Institution() && k.Receipt != nil
+	return message.From == s.Institution() && copied.Receipt != nil
 }

@@ -250,7 +250,7 @@ func (s *Service) deliverBatch(ctx context.Context, to apiv1.PartnerNodesClient,
 		noRoomErr = nil
 	}
 	changedThreads, err := s.messageStore.Put(confirmed...)
-	return noRoomErr, errors.Join(err, s.updateEntries(changedThreads))
+	return noRoomErr, errors.Join(err, s.updateInboxEntries(changedThreads))
 }
 
 // currentSignature returns one of this institution's messages with a signature that a partner can

@@ -23,8 +23,8 @@ func endedLongAgo(h *apiv1.Hold, now int64) bool {
 	return h.EndedAtMs != 0 && now-max(h.EndedAtMs, h.ReturnedAtMs) > maxEndedAge.Milliseconds()
 }
 
-// updateEntries creates or updates the inbox entries of holds and warnings that have changed.
-func (s *Service) updateEntries(changedThreads []string) error {
+// updateInboxEntries creates or updates the inbox entries of holds and warnings that have changed.
+func (s *Service) updateInboxEntries(changedThreads []string) error {
 	s.entryLock.Lock()
 	defer s.entryLock.Unlock()
 	var errs []error
@@ -80,7 +80,7 @@ func (s *Service) updateOpenEntries() error {
 			openIDs = append(openIDs, t.About)
 		}
 	}
-	return errors.Join(s.permitHoldsWithinLimits(openIDs), s.updateEntries(openIDs))
+	return errors.Join(s.permitHoldsWithinLimits(openIDs), s.updateInboxEntries(openIDs))
 }
 
 // holdEntryKind returns the kind of inbox entry that a hold needs, or "" if nobody has to act.

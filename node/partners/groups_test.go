@@ -36,7 +36,7 @@ func (member *testMember) wantEntries(want ...string) {
 	member.t.Helper()
 	changed, err := member.messageStore.Tick(true)
 	if err == nil {
-		err = member.updateEntries(append(changed, member.schedule.takeDueNotices(member.now.UnixMilli())...))
+		err = member.updateInboxEntries(append(changed, member.schedule.takeDueNotices(member.now.UnixMilli())...))
 	}
 	list, _ := member.inbox.After(0, inbox.MaxEntries, []string{inbox.StateNew})
 	var got []string

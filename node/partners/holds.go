@@ -34,7 +34,7 @@ func (s *Service) parseHoldRequest(ctx context.Context, req *apiv1.AskHoldReques
 	if err := wire.KnownFieldsOnly(req); err != nil {
 		return nil, wire.Refuse(codes.InvalidArgument, err)
 	}
-	if err := cmp.Or(s.validatePartner(req.Partner), s.validateLive(), validateOrders(req.Order), validateRiskType(req.Code)); err != nil {
+	if err := cmp.Or(s.validatePartner(req.Partner), s.requireLiveInstitution(), validateOrders(req.Order), validateRiskType(req.Code)); err != nil {
 		return nil, err
 	}
 	m = partner.NewHoldRequest(req)

@@ -210,7 +210,7 @@ func TestEntryIsClosedWhenAllowedHoldLapses(t *testing.T) {
 	member.now = member.now.Add(partner.AnswerWithin)
 	changedThreads, err := member.messageStore.Tick(true)
 	if err == nil {
-		err = member.updateEntries(changedThreads)
+		err = member.updateInboxEntries(changedThreads)
 	}
 	if err != nil {
 		t.Fatal(err)

@@ -79,7 +79,7 @@ func (s *Service) DeliverMessages(ctx context.Context, req *apiv1.DeliverMessage
 	if err == nil {
 		slices.Sort(threadIDs)
 		threadIDs = slices.Compact(threadIDs)
-		err = errors.Join(s.permitHoldsWithinLimits(threadIDs), s.updateEntries(threadIDs))
+		err = errors.Join(s.permitHoldsWithinLimits(threadIDs), s.updateInboxEntries(threadIDs))
 	}
 	if err != nil {
 		return nil, env.InternalError(err)

@@ -144,7 +144,7 @@ func (s *Service) Run(ctx context.Context) error {
 		s.repeat(ctx, nil, func() error {
 			changedThreads, err := s.messageStore.Tick(s.IsClockConfirmed())
 			changedThreads = append(changedThreads, s.schedule.takeDueNotices(s.Now().UnixMilli())...)
-			return errors.Join(err, s.updateEntries(changedThreads), s.updateMistakenRequestEntries())
+			return errors.Join(err, s.updateInboxEntries(changedThreads), s.updateMistakenRequestEntries())
 		})
 	})
 	s.deliveries.Go(func() {
@@ -171,8 +171,8 @@ func (s *Service) repeat(ctx context.Context, wake <-chan struct{}, task func() 
 	}
 }
 
-// validateLive returns an error unless the institution is in live operation.
-func (s *Service) validateLive() error {
+// requireLiveInstitution returns an error unless the institution is in live operation.
+func (s *Service) requireLiveInstitution() error {
 	if err := s.MembershipError(); err != nil {
 		return wire.Refuse(codes.FailedPrecondition, err)
 	}
@@ -279,7 +279,7 @@ func (s *Service) signAndStore(outgoing ...*apiv1.PartnerMessage) error {
 	if slices.ContainsFunc(outgoing, func(m *apiv1.PartnerMessage) bool { return m.From != m.To }) {
 		s.wakeDelivery()
 	}
-	if err := s.updateEntries(changedThreads); err != nil {
+	if err := s.updateInboxEntries(changedThreads); err != nil {
 		return env.InternalError(err)
 	}
 	return nil

@@ -23,16 +23,18 @@ func (s *Service) SendWarning(ctx context.Context, req *apiv1.SendWarningRequest
 	if err := wire.KnownFieldsOnly(req); err != nil {
 		return nil, withInvalidArgument(err)
 	}
-	if err := cmp.Or(s.validatePartner(req.Partner), s.validateLive(), validateOrders(req.Orders...), validateRiskType(req.Code)); err != nil {
+	if err := cmp.Or(s.validatePartner(req.Partner), s.requireLiveInstitution(), validateOrders(req.Orders...), validateRiskType(req.Code)); err != nil {
 		return nil, err
 	}
-	m := &apiv1.PartnerMessage{About: newThreadID(), From: s.Institution(), To: req.Partner, What: partner.Warn, Orders: req.Orders, Code: req.Code, Words: req.Words}
+	warningID, note := newThreadID(), req.Words
+	m := &apiv1.PartnerMessage{About: warningID, From: s.Institution(), To: req.Partner, What: partner.Warn, Orders: req.Orders, Code: req.Code, Words: note}
 	s.copyMessagesFromOwnNodes(ctx)
 	s.addLock.Lock()
 	defer s.addLock.Unlock()
 	maskFreeText(m)
 	for _, t := range s.messageStore.ThreadsAfter(0, s.Institution(), func(first *apiv1.PartnerMessage) bool {
-		return first.What == partner.Warn && first.From == m.From && first.To == m.To && first.Code == m.Code && first.Words == m.Words && slices.Equal(first.Orders, m.Orders)
+		hasSameNote := first.Words == m.Words
+		return first.What == partner.Warn && first.From == m.From && first.To == m.To && first.Code == m.Code && hasSameNote && slices.Equal(first.Orders, m.Orders)
 	}) {
 		if w := s.viewWarning(t); w.EndedAtMs == 0 { // a retry by a client that got no response
 			return w, nil
@@ -42,7 +44,7 @@ func (s *Service) SendWarning(ctx context.Context, req *apiv1.SendWarningRequest
 	if err := s.signAndStore(m); err != nil {
 		return nil, err
 	}
-	return s.viewWarning(s.messageStore.Thread(m.About, s.Institution())), nil
+	return s.viewWarning(s.messageStore.Thread(warningID, s.Institution())), nil
 }
 
 func (s *Service) AnswerWarning(ctx context.Context, req *apiv1.AnswerWarningRequest) (*apiv1.OrderWarning, error) {
@@ -70,7 +72,8 @@ func (s *Service) answerWarning(req *apiv1.AnswerWarningRequest) error {
 	if w == nil {
 		return notFoundError("warning", req.Id)
 	}
-	m := &apiv1.PartnerMessage{About: req.Id, From: s.Institution(), To: w.Sender, What: req.Answer, Code: req.Result, Words: req.Words}
+	warningID, note := req.Id, req.Words
+	m := &apiv1.PartnerMessage{About: warningID, From: s.Institution(), To: w.Sender, What: req.Answer, Code: req.Result, Words: note}
 	if repeatsLast(t.Messages, m) {
 		return nil
 	}
@@ -85,8 +88,9 @@ func (s *Service) answerWarning(req *apiv1.AnswerWarningRequest) error {
 func (s *Service) viewWarning(t messages.Thread) *apiv1.OrderWarning {
 	w := partner.WarningOf(t.Messages, s.Now().UnixMilli()).ViewFor(s.Institution())
 	w.Cursor, w.Delivered = s.cursorFor(t.Cursor), !t.Waiting
-	if reason := s.reasonForWaiting(w.Id, w.Partner, t); reason != nil {
-		w.Waits, w.WaitsInChinese = reason.Error(), bilingual.Chinese(reason) // why the partner has not received it yet
+	if delayReason := s.reasonForWaiting(w.Id, w.Partner, t); delayReason != nil {
+		// The field Waits explains why the partner has not received the last message yet.
+		w.Waits, w.WaitsInChinese = delayReason.Error(), bilingual.Chinese(delayReason)
 	}
 	if t.Waiting && !w.Received && w.State == partner.Delivered {
 		w.State = partner.Sent
@@ -102,7 +106,8 @@ func (s *Service) ListWarnings(ctx context.Context, req *apiv1.ListWarningsReque
 	return response, s.waitFor(ctx, req.WaitMs, func() bool {
 		response.Warnings, response.More = nil, false
 		for _, t := range s.threads(req.After, req.NewestFirst, func(first *apiv1.PartnerMessage) bool {
-			return first.What == partner.Warn && (req.Id == "" || first.About == req.Id) && matchesPartner(first, s.Institution(), req.Partner, req.Direction)
+			warningID := first.About
+			return first.What == partner.Warn && (req.Id == "" || warningID == req.Id) && matchesPartner(first, s.Institution(), req.Partner, req.Direction)
 		}) {
 			w := s.viewWarning(t)
 			if len(req.States) > 0 && !slices.Contains(req.States, w.State) {

@@ -66,7 +66,7 @@ func reasonMessage(r *risk.Reason, isForeign bool) *apiv1.Reason {
 		Rule: r.Rule, Code: uint32(r.Code), Level: uint32(r.Level), Advice: r.Advice.String(),
 		// Exit tells a listed subject how to appeal.
 		Text: r.Text, TextZh: r.TextZH, Exit: wire.AppealInstructions(r.Exit), Subject: int32(r.Subject),
-		ExpiresAtMs: r.Expires, OfPayer: isForeign && r.NotAboutPayee,
+		ExpiresAtMs: r.Expires, OfPayer: isForeign && r.AppliesToPayer,
 	}
 	if r.Rule == "" {
 		m.Listing, m.List, m.Role = r.Listing.String(), r.List.String(), r.Part.String()

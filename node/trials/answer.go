@@ -26,9 +26,9 @@ import (
 // ledger command.
 const hubDomain = "risknet/v1 trials\x00"
 
-// readHubCall decodes a question from the hub, the institution that publishes the rules. It
-// verifies that the hub signed the question recently.
-func (s *Service) readHubCall(question *apiv1.HubQuestion) (*apiv1.HubCall, error) {
+// verifyHubQuestion verifies that the hub signed a question recently, and returns the decoded
+// question. The hub is the institution that publishes the rules.
+func (s *Service) verifyHubQuestion(question *apiv1.HubQuestion) (*apiv1.HubCall, error) {
 	call := &apiv1.HubCall{}
 	// The text starts an error message that continues "only for holders of a current signing key of
 	// the hub".
@@ -50,7 +50,7 @@ const dayMillis = int64(24 * 60 * 60 * 1000)
 // AnswerHub answers a question from the hub with noisy counts of this institution's payments. It
 // records both the question and the answer before responding.
 func (s *Service) AnswerHub(ctx context.Context, question *apiv1.HubQuestion) (*apiv1.MembersAnswer, error) {
-	call, err := s.readHubCall(question)
+	call, err := s.verifyHubQuestion(question)
 	if err != nil {
 		return nil, err
 	}

@@ -14,21 +14,22 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// The hub can ask the members two kinds of question. Try asks which payments a candidate rule set
-// would have stopped. Hits asks how many payments each active rule has matched. Each answer has a
-// Reach, which describes the institutions and payments that it covers.
+// The hub can ask the members two kinds of question. A trial asks which payments a proposed rule
+// set or policy would have stopped. A hit count asks how many payments each active rule has
+// matched. Each answer states its coverage, that is, the institutions and payments that it includes.
 
 // AskMembers sends the hub's question to every other institution and sums the answers. It tries
 // each institution's nodes in turn until a node responds.
 func (s *Service) AskMembers(ctx context.Context, question *apiv1.HubQuestion) (*apiv1.MembersAnswer, error) {
-	call, err := s.readHubCall(question)
+	call, err := s.verifyHubQuestion(question)
 	if err != nil {
 		return nil, err
 	}
-	var timeRange timeRangeRequest = call.Hits
-	if call.Try != nil {
-		timeRange = call.Try
-		if _, err := s.parseCandidate(call.Try); err != nil {
+	trialRequest, hitCountRequest := call.Try, call.Hits // exactly one is set
+	var timeRange timeRangeRequest = hitCountRequest
+	if trialRequest != nil {
+		timeRange = trialRequest
+		if _, err := s.parseRulesOrPolicy(trialRequest); err != nil {
 			return nil, err
 		}
 	}
@@ -42,7 +43,7 @@ func (s *Service) AskMembers(ctx context.Context, question *apiv1.HubQuestion) (
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, capToDeadline(ctx, requestTimeLimit(timeRange)+2*trialSlack))
+	ctx, cancel := context.WithTimeout(ctx, capToDeadline(ctx, requestTimeLimit(timeRange)+2*resultDeliveryTime))
 	defer cancel()
 	answers, errs := make([]*apiv1.MembersAnswer, len(nodesByMember)), make([]error, len(nodesByMember))
 	var group sync.WaitGroup
@@ -52,9 +53,10 @@ func (s *Service) AskMembers(ctx context.Context, question *apiv1.HubQuestion) (
 		})
 	}
 	group.Wait()
-	result := &apiv1.MembersAnswer{Trial: &apiv1.TrialResult{Reach: &apiv1.Reach{}}}
-	if call.Hits != nil {
-		result = &apiv1.MembersAnswer{Hits: &apiv1.HitsResult{Reach: &apiv1.Reach{}}}
+	emptyCoverage := &apiv1.Reach{}
+	result := &apiv1.MembersAnswer{Trial: &apiv1.TrialResult{Reach: emptyCoverage}}
+	if hitCountRequest != nil {
+		result = &apiv1.MembersAnswer{Hits: &apiv1.HitsResult{Reach: emptyCoverage}}
 	}
 	for i, answer := range answers {
 		name := nodesByMember[i][0].Institution
@@ -68,16 +70,16 @@ func (s *Service) AskMembers(ctx context.Context, question *apiv1.HubQuestion) (
 }
 
 // addMember adds a member's answer to result. A member with hardly any payments, such as an
-// auditor, only increments Quiet. Its counts are all anonymized as "few", which would add nothing
-// useful.
+// auditor, reports every count as "few" to keep it anonymous. Such counts add nothing useful, so
+// result records only the number of these members and their missing nodes.
 func addMember(result, answer *apiv1.MembersAnswer, name string) {
-	reach := coverageOf(answer)
-	for _, missing := range reach.GetMissing() {
+	coverage := coverageOf(answer)
+	for _, missing := range coverage.GetMissing() {
 		missing.Name += " of " + name
 	}
-	if reach.GetPayments().GetPayments() == 0 {
-		coverageOf(result).Quiet++
-		coverageOf(result).Missing = append(coverageOf(result).Missing, reach.GetMissing()...)
+	if coverage.GetPayments().GetPayments() == 0 {
+		coverageOf(result).Quiet++ // the number of members with hardly any payments
+		coverageOf(result).Missing = append(coverageOf(result).Missing, coverage.GetMissing()...)
 		return
 	}
 	mergeAnswers(result, answer)

@@ -53,8 +53,8 @@ const (
 	// maxTrialSeconds bounds the duration of one request.
 	maxTrialSeconds = 600
 	maxExamples     = 100
-	// trialSlack is the extra time allowed for other nodes' results to arrive.
-	trialSlack = 5 * time.Second
+	// resultDeliveryTime is the extra time allowed for other nodes' results to arrive.
+	resultDeliveryTime = 5 * time.Second
 	// A trial pauses for trialRest after each trialWork, to leave CPU time for checks.
 	trialWork = 5 * time.Millisecond
 	trialRest = trialWork
@@ -173,7 +173,7 @@ func (s *Service) TryRules(ctx context.Context, req *apiv1.TryRulesRequest) (*ap
 
 // tryRules runs a trial on all of the institution's nodes and returns the exact totals.
 func (s *Service) tryRules(ctx context.Context, asker answers.Requester, req *apiv1.TryRulesRequest) (*apiv1.TrialResult, error) {
-	candidate, err := s.parseCandidate(req)
+	candidate, err := s.parseRulesOrPolicy(req)
 	if err != nil {
 		return nil, err
 	}
@@ -204,7 +204,7 @@ type candidate struct {
 	policy  *risk.Policy
 }
 
-func (s *Service) parseCandidate(req *apiv1.TryRulesRequest) (c candidate, err error) {
+func (s *Service) parseRulesOrPolicy(req *apiv1.TryRulesRequest) (c candidate, err error) {
 	err = wire.KnownFieldsOnly(req)
 	if err == nil && len(req.Source) > risk.MaxRuleSetBytes {
 		err = fmt.Errorf("source: has %d bytes; a rule set has at most %d", len(req.Source), risk.MaxRuleSetBytes)
@@ -383,7 +383,7 @@ func runOnAllNodes[Out any](ctx context.Context, s *Service, asker answers.Reque
 			return nil, nil, err
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, capToDeadline(ctx, requestTimeLimit(req)+trialSlack))
+	ctx, cancel := context.WithTimeout(ctx, capToDeadline(ctx, requestTimeLimit(req)+resultDeliveryTime))
 	defer cancel()
 	type siblingResults struct {
 		results []Out
