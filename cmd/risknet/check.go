@@ -15,13 +15,13 @@ import (
 
 // checkFlags are the fields of a payment, which are flags of the same name.
 var checkFlags = []struct{ name, usage string }{
-	{"amount", "in minor units of the currency: 1 yuan is 100"}, {"amount-decimal", "in the currency itself, such as 12.50"},
-	{"currency", "ISO 4217, such as CNY"},
+	{"amount", "amount of the payment in minor units, such as 1250 for 12.50 yuan"}, {"amount-decimal", "amount of the payment as a decimal number, such as 12.50"},
+	{"currency", "currency of the payment, as an ISO 4217 code such as CNY"},
 	{"mcc", "merchant category code, four digits"}, {"channel", "how the payer pays: " + strings.Join(risk.Channels.Words(), ", ")},
-	{"scene", "where wallet and merchant belong: " + strings.Join(risk.Scenes.Words(), ", ")},
-	{"country", "where the payment is accepted, ISO 3166 alpha-2"}, {"payer-country", "where the payer's account is held"},
-	{"phase", "pre, in or post"}, {"purpose", "transaction_screening, onboarding, aml or investigation"},
-	{"time", "when the payment was made (default: now, except for phase post)"}, {"transaction-id", "the payment's own number"},
+	{"scene", "whether the payment crosses the border (inbound is a foreign wallet at a domestic merchant, outbound is the reverse): " + strings.Join(risk.Scenes.Words(), ", ")},
+	{"country", "country where the payment is accepted, as a two-letter ISO 3166 code such as CN"}, {"payer-country", "country where the payer's account is held, such as CN"},
+	{"phase", "when the check is made: before (pre), during (in) or after (post) the payment"}, {"purpose", "what the answer is used for: transaction_screening, onboarding, aml or investigation"},
+	{"time", "when the payment was made (default: now; there is no default with --phase post)"}, {"transaction-id", "id of the payment in your own system"},
 }
 
 type checkOptions struct {
@@ -34,30 +34,32 @@ type checkOptions struct {
 
 func newCheckCommand() *cobra.Command {
 	var o checkOptions
-	cmd := &cobra.Command{Use: "check --subject KIND=VALUE …", Short: "Check a payment, or each payment of a file",
-		Long: `Asks whether a payment may go on, or each payment of a file.
+	cmd := &cobra.Command{Use: "check --subject KIND=VALUE …", Short: "Check a payment, or a file of payments, against the lists and rules",
+		Long: `Asks the node whether a payment may go ahead. The node looks up the payment's subjects
+(identifiers such as a card, an account or an IP address), applies the rules, and answers with
+advice, such as allow or deny. With --file, every payment in the file is checked.
 
-If an identifier cannot be read, the others are still looked up. The answer then has a
-reason "input" for it, and at least the advice that the rule set declares for errors. If
-no identifier can be read, that is an error.
+If an identifier is invalid, the others are still looked up. The answer then names the problem
+in a reason called "input", and its advice is at least as strict as the advice that the rules
+set for errors. If all identifiers are invalid, the check fails.
 
-Each row of a file must name a subject. If a column is mapped to a payee, the row must
-name its payee, too; any payee.… column will do. If the payee is missing, the other
-subjects of the row can stop the payment. If they do not, the row is an error.
---no-subjects allows rows without subjects and payees.`,
+Each row of a file must contain at least one subject. If the file has payee columns, such as
+payee.account, each row must fill at least one of them. A row without a payee is reported as an
+error, unless its other subjects already stop the payment. Use --no-subjects to accept rows
+without a subject or without a payee.`,
 		Example: "  risknet check --subject ip=203.0.113.9 --subject payee.account=0102/6222 --amount 500000 --currency CNY\n" +
 			"  risknet check --file payments.csv --column ip_address=ip --column payee=payee.account > answers.ndjson",
 		Args: cobra.NoArgs}
 	flags := cmd.Flags()
-	flags.StringArrayVar(&o.subjects, "subject", nil, "subject of the payment, as `kind=value` or role.kind=value such as payee.account=…; may be repeated")
-	flags.StringVar(&o.file, "file", "", "check every record of a csv or ndjson `file`; - is standard input")
+	flags.StringArrayVar(&o.subjects, "subject", nil, "an identifier in the payment, as `kind=value`, such as ip=203.0.113.9; you can put a role (payer, payee or other) in front, as in payee.account=0102/6222; may be repeated")
+	flags.StringVar(&o.file, "file", "", "check every payment in this CSV or NDJSON `file`; use - for standard input")
 	o.table = addTableFlags(cmd, listFormats)
-	kind := kindFlag(cmd, "every line of the file is one value of this kind")
+	kind := kindFlag(cmd, "read each line of the file as one identifier of this kind")
 	for _, f := range checkFlags {
 		flags.String(f.name, "", f.usage)
 	}
-	flags.Uint64Var(&o.question.MinSize, "min-size", 0, "answer from a ledger of at least this number of leaves")
-	age := daysFlag(cmd, "max-age", 0, "older data counts as stale (default: the node's own limit)")
+	flags.Uint64Var(&o.question.MinSize, "min-size", 0, "answer only when the node's ledger has at least this many entries; pass the size that an import printed to be sure that the answer includes the import")
+	age := daysFlag(cmd, "max-age", 0, "treat the node's data as stale if the node was last up to date longer ago than this, such as 10s; 0 uses the node's own limit")
 	flags.BoolVar(&o.question.Explain, "explain", false, "show how each rule was evaluated")
 	flags.BoolVar(&o.exitCode, "exit-code", false, exitCodeHelp)
 	noSubjectsFlag(cmd, &o.question)
@@ -97,11 +99,11 @@ func (o *checkOptions) setKind(kind string) {
 }
 
 func noSubjectsFlag(cmd *cobra.Command, q *client.Question) {
-	cmd.Flags().BoolVar(&q.NoSubjects, "no-subjects", false, "the payment has no subjects on purpose, so only rules apply to it")
+	cmd.Flags().BoolVar(&q.NoSubjects, "no-subjects", false, "accept a payment without identifiers, and check it against the rules only")
 }
 
 func amountsFlag(cmd *cobra.Command, q *client.Question) {
-	cmd.Flags().Func("amounts", "unit of the amounts, `yuan` or fen (default: fen, without decimals)", func(name string) (err error) {
+	cmd.Flags().Func("amounts", "unit of the amounts: `yuan` or fen (default: fen, and amounts with decimals are rejected)", func(name string) (err error) {
 		q.Amounts, err = client.ParseAmountUnit(name)
 		return err
 	})

@@ -38,12 +38,15 @@ type codesJSON struct {
 }
 
 func newCodesCommand() *cobra.Command {
-	return &cobra.Command{Use: "codes", Short: "List the codes of listings and rules with their names",
-		Long: `Lists the codes of the Payment & Clearing Association of China with their names: risk
-types of merchants and persons (the code of a listing or rule), handling results and source
-channels. Merchants and persons have separate risk types with the same numbers. Codes for persons
-add 1000 to the number. For example, select type 04 of persons with --code 1004, or with
---code-table person --code 04.`,
+	return &cobra.Command{Use: "codes", Short: "List the risk types and other codes that listings and rules use",
+		Long: `Lists the codes that the Payment & Clearing Association of China (PCAC) defines, with their
+names: risk types (why somebody is listed), handling results (what an institution did about it)
+and source channels (how it learned of the risk).
+
+There are two tables of risk types, one for merchants and one for persons. The same number has a
+different meaning in each table. By default, a number refers to the table for merchants. To
+select a risk type for persons, add 1000 to its number: type 04 becomes "--code 1004". You can
+also write "--code-table person --code 04".`,
 		Example: "  risknet codes\n  risknet codes -o json | jq '.risk_types[] | select(.code == 12)'", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			out := codesJSON{RiskTypes: newCodesJSON(risk.RiskTypes()), HandlingResults: newCodesJSON(risk.HandlingResults())}

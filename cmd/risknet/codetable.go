@@ -19,7 +19,7 @@ import (
 // A risk type is given by name or by number. The same number can mean different types for merchants
 // and for persons; --code-table selects which.
 
-const codeTableHelp = "table of risk types that numbers belong to: merchant or person (default merchant); see risknet codes"
+const codeTableHelp = "table in which the number of a risk type is looked up: merchant or person (default merchant); see \"risknet codes\""
 
 // codeTableFlag returns the value of --code-table, or zero if the flag is not given.
 func codeTableFlag(cmd *cobra.Command) (risk.CodeTable, error) {

@@ -23,19 +23,21 @@ type consoleJSON struct {
 
 func newConsoleCommand() *cobra.Command {
 	noBrowser := false
-	cmd := &cobra.Command{Use: "console [PATH]", Short: "Open the console in the browser: check payments, look up answers, see the network",
-		Long: `Opens pages in the browser, in Chinese and English, for people who do not use a shell: check a
-payment, find out why one was refused, record how it ended, see the state of the nodes.
+	cmd := &cobra.Command{Use: "console [PATH]", Short: "Open the web console to check payments, look up past answers and see the nodes",
+		Long: `Opens the console, a web interface in Chinese and English, in your browser. There you can check
+a payment, find out why a payment was refused, record its outcome, and see the state of the
+nodes.
 
-This command serves the pages on this machine only, using your profile. Identifiers are hashed on
-this machine before they are sent. The link works once, for one browser. Ctrl-C ends the console.
+The console uses your profile, and can be reached only from this machine. Identifiers are hashed
+on this machine before they are sent. The command prints a link to the console, which works only
+once and in one browser. Press Ctrl-C to stop the console.
 
-PATH opens one page. Each page shows its PATH at the bottom, so that you can give it to a
-colleague.
+To open a particular page, pass its PATH. Every page shows its PATH at the bottom, so a
+colleague can open the same page in their own console.
 
 JSON: {"link","pages"}, printed at the start. "pages" has the PATH of each page in the menu.`,
 		Example: "  risknet --profile member.yaml console\n  risknet --profile member.yaml console \"decisions?advice=deny\"", Args: cobra.MaximumNArgs(1)}
-	cmd.Flags().BoolVar(&noBrowser, "no-browser", false, "only print the link")
+	cmd.Flags().BoolVar(&noBrowser, "no-browser", false, "print the link, but do not open a browser")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		page := ""
 		if len(args) > 0 {

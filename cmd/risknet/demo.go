@@ -25,11 +25,15 @@ func newDemoCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "demo",
 		Short: "Run a whole network in one process, as a demonstration",
-		Long: `Runs a whole network in one process and shows its functions. Then the network goes on until Ctrl-C:
-there are payments, sometimes a merchant is listed, and a node fails and comes back. Links open the
-console of an acquirer, of the hub and of the auditor. No browser is started.
+		Long: `Runs a whole network in one process, and demonstrates its main features. The network then keeps
+running until you press Ctrl-C: it checks simulated payments, lists a merchant from time to
+time, and lets a node fail and recover.
 
-Its files are temporary. They stay below 500 MB with 3 nodes, and are removed at the end.`,
+The demo prints links to the web consoles of an acquirer, the hub and the auditor. Open them in
+your browser.
+
+The demo's files are temporary, and are removed when it exits. With 3 nodes, they take less than
+500 MB.`,
 		Example: "  risknet demo\n  risknet demo --exit",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -52,8 +56,8 @@ Its files are temporary. They stay below 500 MB with 3 nodes, and are removed at
 		},
 	}
 	cmd.Flags().IntVar(&nodes, "nodes", 3, "number of nodes")
-	cmd.Flags().BoolVar(&exit, "exit", false, "end after the demonstration")
-	cmd.Flags().BoolVar(&verbose, "verbose", false, "also show what the nodes log")
+	cmd.Flags().BoolVar(&exit, "exit", false, "exit after the demonstration, instead of keeping the network running")
+	cmd.Flags().BoolVar(&verbose, "verbose", false, "also show the logs of the nodes")
 	return cmd
 }
 

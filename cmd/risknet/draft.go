@@ -19,9 +19,9 @@ import (
 // person to cosign instead of being sent. Flag validation and prompts work as usual.
 func withDraft(cmd *cobra.Command) *cobra.Command {
 	flags := cmd.Flags()
-	flags.String("draft", "", "write the command to this `file` instead of sending it, so that the holder of another key can sign it; the value \"node:\" stores it on the hub's node")
-	flags.StringArray("cosigner", nil, "another `key` that has to sign, by its id or its public file; may be repeated (default: the only other key; if there are several, the key that usually signs with yours)")
-	flags.String("why", "", "with --draft: a comment for the cosigner; it is not stored in the ledger")
+	flags.String("draft", "", "save the command to this `file` instead of sending it, so that a second person can sign it with \"risknet sign\"; use \"--draft node:\" to save it on the hub's node")
+	flags.StringArray("cosigner", nil, "with --draft: the `key` that must also sign, given as a key id or a public key file; may be repeated (default: your institution's other key, or, if it has several, the key that usually signs with yours)")
+	flags.String("why", "", "with --draft: a comment for the person who signs next; it is not stored in the ledger")
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		file, _ := cmd.Flags().GetString("draft")

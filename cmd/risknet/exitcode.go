@@ -16,7 +16,7 @@ func (s adviceStatus) Error() string { return fmt.Sprintf("the advice has the ex
 // that stops a payment. The statuses 1 and 2 are for failure and incorrect usage.
 const stepUpStatus = 10
 
-const exitCodeHelp = "exit with a status that depends on the advice: 0 allow or observe, 10 step_up, 11 limit, 12 delay_settlement, 13 hold_funds, 14 deny; for a file, the strictest advice counts"
+const exitCodeHelp = "set the exit status by the advice: 0 allow or observe, 10 step_up, 11 limit, 12 delay_settlement, 13 hold_funds, 14 deny; with a file, the strictest advice of all rows is used"
 
 // exitStatusForAdvice returns the exit status for an advice, or nil if the payment may proceed. It
 // also returns nil if *enforced is false, because the answer is then only informational. Unknown

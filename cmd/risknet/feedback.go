@@ -31,16 +31,17 @@ type feedbackCommand struct {
 }
 
 func newFeedbackCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "feedback --listing ID --action ACTION", Short: "Report what your institution did because of listings",
-		Long: `Report what your institution did because of listings. Everybody who sees such a listing also sees
-how many institutions did what, but not which. Your newest feedback about a listing replaces the
-older one. --result needs protocol 6, and others see it with risknet list get.
+	cmd := &cobra.Command{Use: "feedback --listing ID --action ACTION", Short: "Tell the network what action you took on a listing, or what you found out",
+		Long: `Tells the network what action your institution took because of a listing (--action), or what
+your own investigation found (--result). "risknet list get" shows how many institutions gave
+each answer, but not their names. New feedback on a listing replaces your earlier feedback on
+it. --result works only if the network uses protocol version 6 or later.
 ` + fmt.Sprintf(listingsHelp, "risknet feedback --action hold_funds"),
 		Example: "  risknet feedback --listing 12.0 --action hold_funds\n  risknet inbox tail -o ndjson | grep subject_listed | risknet feedback --action hold_funds -"}
 	o := &feedbackCommand{listings: addListingFlags(cmd)}
-	cmd.Flags().StringSliceVar(&o.listingIDs, "listing", nil, "id of a listing, as check and list get show it; several are allowed")
-	cmd.Flags().StringVar(&o.action, "action", "", "allow, observe, step_up, limit, delay_settlement, hold_funds or deny")
-	cmd.Flags().StringVar(&o.result, "result", "", "what you found out: confirmed, wrong, clean (payments at the place end well again), or the `number` of a handling result of the PCAC (risknet codes)")
+	cmd.Flags().StringSliceVar(&o.listingIDs, "listing", nil, "id of a listing, such as 12.0, as shown by \"risknet check\" and \"risknet list get\"; may be repeated")
+	cmd.Flags().StringVar(&o.action, "action", "", "action that you took: allow, observe, step_up, limit, delay_settlement, hold_funds or deny")
+	cmd.Flags().StringVar(&o.result, "result", "", "what you found out: confirmed (the listing is correct), wrong, clean (the listed terminal or merchant is free of fraud again), or the `number` of a handling result from \"risknet codes\"")
 	cmd.MarkFlagsOneRequired("action", "result")
 	cmd.RunE = o.run
 	return cmd

@@ -22,27 +22,27 @@ import (
 // reportFlags are the fields of a listing that can be set for a whole import.
 var reportFlags = []struct{ name, value, usage string }{
 	{"code-table", "", codeTableHelp},
-	{"code", "99", "risk type (PCAC), by number or name, for any kind of identifier"},
-	{"level", "2", "1 (gravest), 2 or 3"},
-	{"list", "black", "black, hint or watch"},
-	{"expires", "720h", "when the listings end: a duration such as 30d, a time, or the last day"},
-	{"advice", "", "allow … deny (default deny on the black list, step_up at level 3 or on the hint list, observe on the watch list)"},
-	{"origin", "own", "own, own:NAME, authority:NAME or copy:NAME; un-xml and ofac-sdn have their authority"},
-	{"tier", "2", "standard of proof: 0 suspicion, 1 probable, 2 established, 3 judged"},
-	{"role", "suspect", "suspect, victim or linked"},
-	{"category", "", "category of the risk"},
-	{"purposes", "all", "purposes for which others may use the data: onboarding+transaction_screening+aml+investigation"},
-	{"phases", "", "pre+in+post (default all)"},
-	{"legal-basis", "", "legal basis"},
-	{"channel", "", "source channel (PCAC)"},
-	{"reference", "", "the authority's own number"},
-	{"handling", "0", "what the reporter did (PCAC handling result)"},
-	{"occurred-from", "", "when the event began"}, {"occurred-to", "", "when the event ended"},
-	{"found", "", "when the event was discovered"}, {"effective", "", "when the listing comes into force"}, {"review", "", "when to review the listing"},
-	{"source-date", "", "date of the source (default: the day of the import)"},
-	{"note", "", "note in English"}, {"note-zh", "", "note in Chinese"},
-	{"exit-how", "", "how to appeal"}, {"exit-papers", "", "documents for an appeal"},
-	{"exit-whom", "", "contact for an appeal"}, {"exit-days", "7", "days until an appeal is answered"},
+	{"code", "99", "risk type, as a number or a name from \"risknet codes\""},
+	{"level", "2", "severity of the risk: 1 (most severe), 2 or 3"},
+	{"list", "black", "list to put the identifiers on: black, hint or watch"},
+	{"expires", "720h", "when the listings expire: a duration such as 30d, a time, or their last day, such as 2026-12-31"},
+	{"advice", "", "action that you recommend: allow, observe, step_up, limit, delay_settlement, hold_funds or deny (default: deny on the black list, step_up at level 3 or on the hint list, observe on the watch list)"},
+	{"origin", "own", "where the information comes from: own or own:NAME (your own cases), authority:NAME, or copy:NAME (somebody else's list); for un-xml and ofac-sdn, the default is the authority that publishes the list"},
+	{"tier", "2", "strength of the evidence: 0 suspicion, 1 probable, 2 established by an inquiry, 3 judged or confessed"},
+	{"role", "suspect", "role of the listed party in the case: suspect, victim or linked"},
+	{"category", "", "category of the risk, as a short free text"},
+	{"purposes", "all", "purposes for which others may use the listings: all, or any of onboarding, transaction_screening, aml and investigation, joined with +"},
+	{"phases", "", "use the listings only in checks before (pre), during (in) or after (post) a payment; join several with +, such as pre+in (default: all phases)"},
+	{"legal-basis", "", "legal basis for the report, as free text"},
+	{"channel", "", "how you learned of the risk, as a source channel from \"risknet codes\""},
+	{"reference", "", "case or reference number, such as the number that an authority has given to the case"},
+	{"handling", "0", "action that your institution took, as the number of a handling result from \"risknet codes\""},
+	{"occurred-from", "", "when the reported incident began"}, {"occurred-to", "", "when the reported incident ended"},
+	{"found", "", "when the reported incident was discovered"}, {"effective", "", "when the listing comes into force"}, {"review", "", "when the listing is due for review (default: halfway to its expiry)"},
+	{"source-date", "", "date of the source of the information (default: the day of the import)"},
+	{"note", "", "note in English, which every member can read"}, {"note-zh", "", "note in Chinese, which every member can read"},
+	{"exit-how", "", "how the listed party can appeal"}, {"exit-papers", "", "documents that the listed party needs for an appeal"},
+	{"exit-whom", "", "whom the listed party should contact to appeal"}, {"exit-days", "7", "number of days within which an appeal is answered"},
 }
 
 type importOptions struct {
@@ -58,27 +58,29 @@ type importOptions struct {
 
 func newListImportCommand() *cobra.Command {
 	var o importOptions
-	cmd := &cobra.Command{Use: "import --kind KIND FILE", Short: "Report a file of identifiers",
-		Long: `Reports every identifier of a file (- is standard input). A listing that is in force
-with the same data stays unchanged, so you can run an interrupted import again. A later
-import renews the listings that the file still names. A bad line is rejected with its
-number and reason, and the other lines are imported. A record with several identifiers
-is one case: it counts once, and its listings end together.
+	cmd := &cobra.Command{Use: "import --kind KIND FILE", Short: "Report the identifiers in a file to the network",
+		Long: `Reports every identifier in FILE to the network, which creates a listing for it. Use - to read
+standard input. Invalid lines are rejected with their line number and the reason, and the other
+lines are imported. If a record has several identifiers, they form one case: they count as one
+report, and their listings end together.
 
-A date without a zone is a day in this machine's time zone. A listing that ends on a day
-is in force until the end of that day.
+You can safely run an interrupted import again, because listings with the same data stay
+unchanged. A later import renews the listings that are still in the file.
 
-The published lists of the UN Security Council (un-xml) and of the US Treasury
-(ofac-sdn, its sdn.csv and alt.csv) have identifiers of several kinds. --kind imports
-those of one kind.
+Dates without a time zone are read in this machine's zone. A listing that expires on a date
+stays in force until the end of that day.
 
-A record whose delisted date has passed is not reported. If your institution has listed
-it from the same source, that listing ends. --sync also ends the listings that the file
-does not name any more.
+The sanctions lists of the UN Security Council (--format un-xml) and of the US Treasury
+(--format ofac-sdn, with the files sdn.csv and alt.csv) contain several kinds of identifiers.
+Use --kind to import only one kind.
 
-If only one institution has listed a subject, checks advise step_up at most. With --here
-deny, your own nodes refuse the subjects of this list until the listing ends or is
-lifted.`,
+A record is not reported if the date in its "delisted" column has passed. If you imported that
+record earlier from the same source, its listing ends. With --sync, listings also end if they
+are no longer in the file.
+
+If only one institution has listed an identifier, checks advise at most step_up (verify the
+person again). To make your own nodes deny these payments anyway, add "--here deny". This lasts
+until the listing expires or is lifted.`,
 		Example: "  risknet list import --kind ip --format ipsum ipsum.txt\n" +
 			"  risknet list import --format csv --column number=phone --column why=note --level 1 phones.csv\n" +
 			"  risknet list import --format csv --column id=merchant --column tel=phone --column why=note merchants.csv\n" +
@@ -87,20 +89,20 @@ lifted.`,
 			"  risknet list import --format un-xml --expires 90d --sync consolidated.xml\n" +
 			"  risknet list import --format ofac-sdn --expires 90d --sync sdn.csv alt.csv",
 		Args: validateImportArgs}
-	kind := kindFlag(cmd, "what the values name")
+	kind := kindFlag(cmd, "kind of the identifiers in the file")
 	flags := cmd.Flags()
 	o.table = addTableFlags(cmd, importFormats)
 	o.table.defaultFormat = client.FormatValues
 	flags.StringVar(&o.rejects, "rejects", "", "write rejected lines to this `file` (default FILE.rejects.csv in the working directory)")
-	flags.StringVar(&o.ownAdvice, "here", "", "also make your own nodes answer with this `advice`, observe … deny, while the listing is in force")
-	flags.BoolVar(&o.dryRun, "dry-run", false, "read, normalise and check every line, and send nothing")
-	flags.BoolVar(&o.yes, "yes", false, "do not ask, and let --sync lift more than half of the listings")
-	flags.BoolVar(&o.anybody, "anybody", false, "also report values that many share, such as com.cn, and ranges such as 11.0.0.0/8; only the hub's reports of these have an effect")
-	flags.StringVar(&o.source, "source", "", "`name` of this list; --sync ends only listings of this list (default: the letters of the file's name)")
-	flags.BoolVar(&o.exact, "exact", false, "accept numbers with only zeros after their 15th digit, which a spreadsheet may have rounded")
-	flags.BoolVar(&o.isListConfirmed, "paid-too", false, "the list is right, even if unusually many of its subjects were paid lately")
-	flags.BoolVar(&o.sync, "sync", false, "lift your listings of this source that the file does not name any more")
-	flags.BoolVar(&o.strict, "strict", false, "reject records whose notes have a personal number, instead of masking it")
+	flags.StringVar(&o.ownAdvice, "here", "", "also make your own nodes give this `advice` for the imported identifiers while they are listed: observe, step_up, limit, delay_settlement, hold_funds or deny")
+	flags.BoolVar(&o.dryRun, "dry-run", false, "validate every line, but report nothing")
+	flags.BoolVar(&o.yes, "yes", false, "do not ask for confirmation, and allow --sync to end more than half of the source's listings")
+	flags.BoolVar(&o.anybody, "anybody", false, "also report very broad values, such as com.cn or 11.0.0.0/8; such listings have an effect only if the hub reports them")
+	flags.StringVar(&o.source, "source", "", "`name` that groups repeated imports of the same list, for --sync (default: the letters in the file name, so fraud-2026-12-22.csv gives fraud)")
+	flags.BoolVar(&o.exact, "exact", false, "accept long numbers that have only zeros after the 15th digit; by default they are rejected, because a spreadsheet may have rounded them")
+	flags.BoolVar(&o.isListConfirmed, "paid-too", false, "confirm that the file is correct, even if your customers have recently paid unusually many of the parties in it")
+	flags.BoolVar(&o.sync, "sync", false, "also end your listings from the same source (see --source) that are no longer in the file")
+	flags.BoolVar(&o.strict, "strict", false, "reject a record if its notes contain a personal number, such as a phone or card number (default: mask the number)")
 	for _, f := range reportFlags {
 		flags.String(f.name, f.value, f.usage)
 	}
@@ -324,7 +326,7 @@ func parseOwnAdvice(name string) (*client.OwnExceptions, error) {
 		return nil, bilingualUsage("--here 有误：%v", "here: %v", err)
 	}
 	if advice == risk.Allow {
-		return nil, usagef("here: allow has no effect beside a listing; use observe … deny, or override put")
+		return nil, usagef("here: allow has no effect on an identifier that you list; choose a stricter advice, or allow an identifier with \"risknet override put\"")
 	}
 	return &client.OwnExceptions{Advice: advice}, nil
 }

@@ -20,7 +20,7 @@ import (
 )
 
 func newListCommand() *cobra.Command {
-	return newNoun("list", "Report identifiers, look them up, end and export listings",
+	return newNoun("list", "Add identifiers to the shared lists, and find, end or export their listings",
 		withDraft(newListImportCommand()), newListRepublishCommand(), newListGetCommand(), newListFindCommand(), newListLiftCommand(), withDraft(newListUndoCommand()), newListExportCommand(),
 		newListHaltCommand(risk.ItemSuspend), newListHaltCommand(risk.ItemResume), withDraft(newListLivesCommand()))
 }
@@ -124,8 +124,8 @@ type getJSON struct {
 func newListGetCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "get --kind KIND VALUE | get LISTING", Short: "Show all listings of one identifier, including ended ones, or one listing by its id",
 		Example: "  risknet list get --kind ip 203.0.113.9 -o json\n  risknet list get 51.0", Args: cobra.ExactArgs(1)}
-	kindName := kindFlag(cmd, "what the value names")
-	size := cmd.Flags().Uint64("min-size", 0, "answer from a ledger of at least this number of leaves")
+	kindName := kindFlag(cmd, "kind of the identifier")
+	size := cmd.Flags().Uint64("min-size", 0, "answer only when the node's ledger has at least this many entries; pass the size that an import printed to be sure that the answer includes the import")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if id, err := risk.ParseItemID(args[0]); err == nil && *kindName == "" {
 			return showListing(cmd, id)
@@ -236,17 +236,18 @@ func reactionsText(counts map[string]uint32) string {
 
 func newListExportCommand() *cobra.Command {
 	var o findOptions
-	cmd := &cobra.Command{Use: "export", Short: "Write listings, one JSON object a line",
-		Long: `Writes all listings in force, one JSON object a line. With filter flags it writes all
-listings that list find finds with them, even millions. If it is interrupted, it prints on
-stderr the cursor to continue from.
+	cmd := &cobra.Command{Use: "export", Short: "Export listings as JSON, one object per line",
+		Long: `Writes all listings in force to standard output, one JSON object per line. To export only some
+listings, use the same filter flags as in "risknet list find". If a filtered export is
+interrupted, it prints an --after value on standard error. Run the command again with that value
+to get the rest.
 
 ` + reporterHelp,
 		Example: "  risknet list export --format ndjson > listings.ndjson\n  risknet list export --kind phone --changed-since 2026-12-01 > phones.ndjson", Args: cobra.NoArgs}
 	o.addFlags(cmd)
-	cmd.Flags().Uint32Var(&o.limit, "limit", 0, "write at most this number of listings (default: all)")
-	format := cmd.Flags().String("format", "ndjson", "ndjson")
-	ended := cmd.Flags().Bool("ended", false, "also listings that have ended")
+	cmd.Flags().Uint32Var(&o.limit, "limit", 0, "maximum number of listings to export (default: all)")
+	format := cmd.Flags().String("format", "ndjson", "format of the export; only ndjson is supported")
+	ended := cmd.Flags().Bool("ended", false, "include listings that have ended, are suspended or are not in force yet")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *format != "ndjson" {
 			return usagef("format: %q is not known; use ndjson", *format)

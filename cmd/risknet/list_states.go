@@ -38,18 +38,18 @@ type haltJSON struct {
 
 // newListHaltCommand returns the command that suspends or resumes listings.
 func newListHaltCommand(op risk.ItemOp) *cobra.Command {
-	verb, short, state := "suspend", "Suspend listings while they are examined", risk.Suspended
+	verb, short, state := "suspend", "Suspend listings, so that checks ignore them during a review", risk.Suspended
 	if op == risk.ItemResume {
 		verb, short, state = "resume", "Bring suspended listings back into force", risk.Active
 	}
 	cmd := &cobra.Command{Use: verb + " ID …", Short: short,
 		Long: short + `. Only the hub can do this.
 
-A suspended listing has no effect on checks. A new report does not end the suspension: only the hub can
-resume or lift the listing. The listing still expires at its time.
+A suspended listing has no effect on checks. Only the hub can resume or lift it, and reporting
+the identifier again does not end the suspension. The listing keeps its expiry date.
 ` + fmt.Sprintf(listingsHelp, "risknet list "+verb),
 		Example: "  risknet --profile hub.yaml list " + verb + " 41.7 --note 'case 2026-17'"}
-	text := cmd.Flags().String("note", "", "why, in words")
+	text := cmd.Flags().String("note", "", "reason for the change, as free text")
 	listings := addListingFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		ids, err := listings.read(cmd, args)
@@ -93,14 +93,17 @@ type lifeJSON struct {
 }
 
 func newListLivesCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "lives", Short: "Show or set how long listings can last, by code",
-		Long: `Show how long a listing of each code can last at most, or set it. --set changes only the
-named codes, and CODE=0 removes the limit of a code. Only the hub can set limits, with
-its threshold of keys. From then on, reports that would last longer are refused.
-Existing listings keep their expiry.`,
+	cmd := &cobra.Command{Use: "lives", Short: "Show or set the maximum lifetime of listings for each risk type",
+		Long: `Shows the maximum lifetime of a listing for each risk type. "risknet codes" lists the risk types
+and their codes.
+
+The hub can change the limits with --set. The change must be signed by the required number of
+the hub's keys. Risk types that you do not name keep their limits. From then on, the network
+refuses reports that would last longer than the limit. Existing listings keep their expiry
+dates.`,
 		Example: "  risknet list lives\n  risknet --profile hub.yaml list lives --set 04=180d --set 06=28d --yes", Args: cobra.NoArgs}
-	set := cmd.Flags().StringSlice("set", nil, "CODE=DURATION in whole days, such as 04=180d")
-	yes := cmd.Flags().Bool("yes", false, "do not ask")
+	set := cmd.Flags().StringSlice("set", nil, "set the limit of a risk type, as CODE=DURATION in whole days, such as 04=180d; CODE=0 restores the general limit of five years")
+	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return withNode(cmd, func(c *client.Client) error {
 			lives, otherDays, err := c.Lives(cmd.Context())

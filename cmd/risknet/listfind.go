@@ -42,24 +42,25 @@ func (o *findOptions) addFlags(cmd *cobra.Command) {
 		kinds = append(kinds, kind.String())
 	}
 	f := cmd.Flags()
-	f.StringVar(&o.reporter, "reporter", "", "reported by this institution, by its reporting id or its name (see --help)")
-	f.StringVar(&o.kind, "kind", "", "about this kind of identifier: "+strings.Join(kinds, ", "))
-	f.StringVar(&o.code, "code", "", "of this risk code")
-	f.StringVar(&o.list, "list", "", "on this list: black, hint or watch")
-	f.StringSliceVar(&o.states, "state", nil, "in this state, as list get shows it: "+strings.Join(states, ", ")+"; may be repeated")
-	f.StringVar(&o.endsBefore, "ends-before", "", "expires or was lifted before this `time`, or before this day begins: 2026-12-31, 2026-12-31 10:00, or 7d for seven days from now")
-	f.StringVar(&o.changedSince, "changed-since", "", "reported, revised, suspended, resumed or lifted from this `time` on: 10:00, 2h for two hours ago, 2026-12-31 or 2026-12-31 10:00")
-	f.Uint32Var(&o.epoch, "epoch", 0, "hashed with the key that has this number; see \"risknet epoch list\"")
-	f.StringVar(&o.after, "after", "", "continue after a page, with the cursor at its end; repeat the other flags")
+	f.StringVar(&o.reporter, "reporter", "", "only listings reported by this institution, given as a reporting id or a name")
+	f.StringVar(&o.kind, "kind", "", "only listings of this kind of identifier: "+strings.Join(kinds, ", "))
+	f.StringVar(&o.code, "code", "", "only listings with this risk type, as a number or a name from \"risknet codes\"")
+	f.StringVar(&o.list, "list", "", "only listings on this list: black, hint or watch")
+	f.StringSliceVar(&o.states, "state", nil, "only listings in this state: "+strings.Join(states, ", ")+"; may be repeated")
+	f.StringVar(&o.endsBefore, "ends-before", "", "only listings that end (expire or were lifted) before this `time`, such as 2026-12-31 10:00, 2026-12-31 (the start of that day) or 7d (seven days from now)")
+	f.StringVar(&o.changedSince, "changed-since", "", "only listings that were reported, revised, suspended, resumed or lifted since this `time`, such as 10:00, 2h (two hours ago), 2026-12-31 or 2026-12-31 10:00")
+	f.Uint32Var(&o.epoch, "epoch", 0, "only listings whose identifier was hashed with this token key, given as a number from \"risknet epoch list\"")
+	f.StringVar(&o.after, "after", "", "get the next listings: pass the cursor that the previous run printed, and keep the other flags the same")
 	for name, values := range map[string][]string{"kind": kinds, "state": states, "list": {"black", "hint", "watch"}} {
 		_ = cmd.RegisterFlagCompletionFunc(name, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp))
 	}
 }
 
-const reporterHelp = `--reporter takes a reporting id from institution list, or a name. The ledger has no names. Your own
-name is known from the profile. The hub has the other names in the file openings.txt beside its
-profile. Members see letters in place of other names, and can use them too: --reporter "institution
-C".`
+const reporterHelp = `--reporter takes a reporting id, which is the pseudonym of an institution in
+"risknet institution list". You can also pass the name of your own institution. The hub can pass
+any institution's name, because it keeps the names in the file openings.txt next to its profile.
+Members see other institutions under labels such as "institution C", and can pass such a label:
+--reporter "institution C".`
 
 // buildRequest converts the flags to a request.
 func (o *findOptions) buildRequest(cmd *cobra.Command, c *client.Client) (*apiv1.FindListingsRequest, error) {
@@ -162,23 +163,25 @@ const maxPageSize = 10_000
 
 func newListFindCommand() *cobra.Command {
 	var o findOptions
-	cmd := &cobra.Command{Use: "find", Short: "Find listings by reporter, state, kind, code, list, token epoch and dates",
-		Long: `Finds listings, a page at a time. A listing must match all flags. Without --state or
---ended, only listings in force are found. If there are more listings, a page ends with a
-cursor: run the same command with --after and this cursor. Any node can continue. No listing appears
-on two pages. A listing can be missed only if it changes while you page.
+	cmd := &cobra.Command{Use: "find", Short: "Search listings by reporter, state, risk type, date and more",
+		Long: `Finds the listings that match all the filter flags that you give. Without --state or --ended, it
+finds only listings in force.
+
+Results come one page at a time. If there are more results, the page ends with a cursor. To get
+the next page, run the same command again with "--after CURSOR". The cursor works on every node.
+No listing appears twice, but a listing that changes between two pages may be missed.
 
 ` + reporterHelp + `
 
-JSON: {"listings":[…],"next"}; next is the cursor, and empty at the end. Listings are as
-in list get. With -o ndjson the cursor is on stderr.`,
+JSON: {"listings":[…],"next"}. "next" is the cursor, and is empty on the last page. Listings have
+the same fields as in "risknet list get". With -o ndjson, the cursor is printed on standard error.`,
 		Example: "  risknet list find --reporter member-2 --code 12 --ends-before 2026-12-25\n  risknet list find --state suspended,review_due --kind merchant -o json", Args: cobra.NoArgs}
 	o.addFlags(cmd)
-	cmd.Flags().Uint32Var(&o.limit, "limit", 50, "number of listings on a page")
-	cmd.Flags().Bool("ended", false, "also listings that have ended, are suspended or are not in force yet")
+	cmd.Flags().Uint32Var(&o.limit, "limit", 50, "maximum number of listings per page")
+	cmd.Flags().Bool("ended", false, "include listings that have ended, are suspended or are not in force yet")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if o.limit < 1 || o.limit > maxPageSize {
-			return bilingualUsage("--limit 须为 1 至 %s；如需全部，请使用 list export", "limit: must be 1 to %s; list export writes any number", formatCount(maxPageSize))
+			return bilingualUsage("--limit 须为 1 至 %s；如需全部，请使用 list export", "limit: must be 1 to %s; to get more listings at once, use \"risknet list export\"", formatCount(maxPageSize))
 		}
 		return withNode(cmd, func(c *client.Client) error {
 			names, err := reporterNames(cmd, c)

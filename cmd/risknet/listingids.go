@@ -18,12 +18,15 @@ type listingIDFlags struct{ file string }
 
 // listingsHelp is appended to the help of such commands. The %s is an example invocation.
 const listingsHelp = `
-You can give any number of listings, as arguments or in a --file; - is standard input. The file can be a
-list of ids, or the output of another command or of the console: risknet list find -o ndjson … | %s -`
+Pass listing ids, such as 41.7, as arguments or in a file with --file. The file can be a plain
+list of ids, the output of another risknet command, or an export from the console. Use - to read
+the ids from standard input:
+
+  risknet list find -o ndjson … | %s -`
 
 func addListingFlags(cmd *cobra.Command) *listingIDFlags {
 	f := &listingIDFlags{}
-	cmd.Flags().StringVar(&f.file, "file", "", "read ids from this `file`, such as the output of list find -o ndjson; - is standard input")
+	cmd.Flags().StringVar(&f.file, "file", "", "read listing ids from this `file`, such as the output of \"risknet list find -o ndjson\"; use - for standard input")
 	return f
 }
 

@@ -27,23 +27,26 @@ type liftOptions struct {
 }
 
 func newListLiftCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "lift ID … | lift --kind KIND VALUE", Short: "End listings and their cases, by their ids or by an identifier",
-		Long: `End listings. Listings that were reported together form a case, and end together. Select listings by
-their ids, or your own listings by an identifier.
+	cmd := &cobra.Command{Use: "lift ID … | lift --kind KIND VALUE", Short: "End listings before they expire",
+		Long: `Ends (lifts) listings before they expire. Pass the ids of the listings, or pass --kind and an
+identifier to end your own listings of that identifier. Identifiers that were reported in one
+record form a case. Ending one listing ends its whole case, unless you add --alone.
 
-At a terminal, the command asks for confirmation before it ends more than 20 listings. It also asks
-when your listings of an identifier come from several imports. For 7 days, list undo can bring a
-withdrawn listing back; the output has the command. A listing that was lifted as an error cannot be
-brought back, and the network refuses the same report from then on.
+At a terminal, the command asks for confirmation before it ends more than 20 listings. It also
+asks if your listings of the identifier come from several imports.
+
+You can restore a withdrawn listing within 7 days: the output shows the "risknet list undo"
+command to run. A listing that you end with "--reason error" cannot be restored, and the network
+refuses the same report from then on.
 ` + fmt.Sprintf(listingsHelp, "risknet list lift"),
 		Example: "  risknet list lift 41.7 --reason error\n  risknet list lift --kind ip 203.0.113.9\n  risknet list lift --kind phone --alone 13800138000\n" +
 			"  risknet list find --reporter member-2 --code 12 --limit 5000 -o ndjson | risknet list lift -"}
 	o := &liftOptions{listings: addListingFlags(cmd)}
-	kind := kindFlag(cmd, "the argument is an identifier of this kind")
-	cmd.Flags().StringVar(&o.reason, "reason", "withdrawn", "withdrawn, or error if the listing was wrong")
+	kind := kindFlag(cmd, "treat the argument as an identifier of this kind, instead of a listing id")
+	cmd.Flags().StringVar(&o.reason, "reason", "withdrawn", "why the listing ends: \"error\" if it was wrong, otherwise \"withdrawn\"")
 	cmd.Flags().StringVar(&o.note, "note", "", "explanation, as free text")
-	cmd.Flags().BoolVar(&o.keepRestOfCase, "alone", false, "leave the other identifiers of its case listed")
-	cmd.Flags().BoolVar(&o.yes, "yes", false, "do not ask")
+	cmd.Flags().BoolVar(&o.keepRestOfCase, "alone", false, "end only the selected listings, and keep the other listings of the same case")
+	cmd.Flags().BoolVar(&o.yes, "yes", false, "do not ask for confirmation")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		o.kind = *kind
 		return o.run(cmd, args)

@@ -25,31 +25,35 @@ type undoOptions struct {
 func newListUndoCommand() *cobra.Command {
 	var o undoOptions
 	cmd := &cobra.Command{Use: "undo FROM-TO | undo --since TIME", Short: "Undo an import, or all changes of one reporter since a time",
-		Long: `Undoes the changes that your institution has made in a part of the ledger. The output of an
-import ends with the command that undoes it. New listings end, changed listings get their
-earlier contents back, and lifted listings are in force again. An extension of a listing's expiry is
-not undone. If a complaint, the hub or an erasure has ended a listing, it stays ended.
+		Long: `Undoes changes that your institution has made to listings. FROM-TO is a range of ledger entries,
+such as 51-57. You can copy it from the last line of the output of "risknet list import".
 
-The command first shows what it will do, and asks for confirmation. If it is interrupted, run it again. The
-network keeps earlier contents for 7 days.
+New listings end, changed listings get their earlier contents back, and lifted listings come
+back into force. Changed and lifted listings can be restored for 7 days only. An extended expiry
+date stays extended. A listing that was ended by a complaint, by the hub or by an erasure stays
+ended.
 
-The hub undoes the changes of another institution with --reporter and its threshold of keys.
-With --suspend, one key takes the listings out of force at once, and --resume brings them back.`,
+The command first shows what it will do, and asks for confirmation. If it is interrupted, run it
+again.
+
+The hub can undo another institution's changes with --reporter. This must be signed by the
+required number of the hub's keys. In an emergency, the hub can add --suspend, which needs only
+one key and suspends the listings at once. --resume ends that suspension.`,
 		Example: "  risknet list undo 51-57\n" +
 			"  risknet list undo --since 2026-12-18T18:00 --dry-run\n" +
 			"  risknet --profile hub.yaml list undo 51-57 --reporter member-2 --suspend",
 		Args: cobra.MaximumNArgs(1)}
 	f := cmd.Flags()
-	f.StringVar(&o.since, "since", "", "all changes since this `time`, from all lists: 18:00, 2h, 2026-12-31 or 2026-12-31T18:00")
-	f.BoolVar(&o.allSources, "all-sources", false, "undo the changes from all imported lists in FROM-TO (default: only from the first list)")
-	f.StringVar(&o.reporter, "reporter", "", "for the hub: changes of this institution, by its reporting id or name")
-	f.BoolVar(&o.isAbuse, "abuse", false, "for the hub: the changes were deliberate, so each report counts as a false report")
-	f.BoolVar(&o.suspend, "suspend", false, "for the hub: only take the listings out of force, with one key")
-	f.BoolVar(&o.resume, "resume", false, "for the hub: bring the suspended listings back into force")
-	f.BoolVar(&o.liftsAsFalseReports, "as-errors", false, "before protocol 8: end the new listings, each as an error of this institution")
-	f.StringVar(&o.note, "note", "", "with --suspend and --resume: explanation, as free text")
-	f.BoolVar(&o.dryRun, "dry-run", false, "show what would be done, and do nothing")
-	f.BoolVar(&o.yes, "yes", false, "do not ask")
+	f.StringVar(&o.since, "since", "", "undo all changes since this `time`, such as 18:00, 2h (two hours ago), 2026-12-31 or 2026-12-31T18:00")
+	f.BoolVar(&o.allSources, "all-sources", false, "if FROM-TO contains imports of several source lists, undo all of them (default: only the list that was imported first)")
+	f.StringVar(&o.reporter, "reporter", "", "hub only: undo the changes of this institution, given as a reporting id or a name")
+	f.BoolVar(&o.isAbuse, "abuse", false, "hub only: mark the changes as deliberate abuse, so that each report counts as a false report")
+	f.BoolVar(&o.suspend, "suspend", false, "hub only: suspend the listings instead of undoing the changes; needs only one key")
+	f.BoolVar(&o.resume, "resume", false, "hub only: bring the suspended listings back into force")
+	f.BoolVar(&o.liftsAsFalseReports, "as-errors", false, "for networks below protocol version 8, which cannot undo: end the new listings, and count each as an error of its reporter")
+	f.StringVar(&o.note, "note", "", "with --suspend or --resume: explanation, as free text")
+	f.BoolVar(&o.dryRun, "dry-run", false, "show what would be undone, but change nothing")
+	f.BoolVar(&o.yes, "yes", false, "do not ask for confirmation")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error { return runUndo(cmd, &o, args) }
 	return cmd
 }
@@ -70,7 +74,7 @@ func (o *undoOptions) parseRange(cmd *cobra.Command, args []string) (r client.Un
 	case len(args) == 0 == (o.since == ""):
 		return r, bilingualUsage("请填写变更范围（见 list import 输出的末尾，如 51-57），或使用 --since", "range: name the changes by FROM-TO, as list import has printed it, or by --since")
 	case o.since != "" && o.allSources:
-		return r, usagef("all-sources: --since takes back changes of all lists; leave it out")
+		return r, usagef("all-sources: is not needed with --since, which undoes the changes of all lists; leave it out")
 	}
 	r.AllSources = o.allSources
 	if o.since != "" {

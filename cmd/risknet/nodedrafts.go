@@ -104,9 +104,11 @@ type nodeDraftJSON struct {
 
 func newDraftListCommand() *cobra.Command {
 	return &cobra.Command{Use: "list", Short: "List the drafts on the hub's nodes",
-		Long: `Lists the drafts that were written with "--draft node:" instead of a file name. Each node of the hub
-has them, and shows them only to holders of a signing key of the hub. In risknet sign and risknet
-draft, you can use the name node:ID from this list instead of a file.
+		Long: `Lists the drafts that were saved with "--draft node:" instead of a file name. They are stored on
+every node of the hub, and only people who hold one of the hub's signing keys can see them.
+
+Each draft has a name of the form node:ID. You can pass this name instead of a file to
+"risknet sign", "risknet draft show" and "risknet draft send".
 
 JSON: [{"file","does","comment","signed_by","to_sign","ends_at"}].`,
 		Example: "  risknet --profile bea.yaml draft list", Args: cobra.NoArgs,
@@ -163,11 +165,13 @@ func newNodeDraftJSON(stored client.StoredDraft) nodeDraftJSON {
 }
 
 func newDraftRemoveCommand() *cobra.Command {
-	return &cobra.Command{Use: "remove node:ID", Short: "Remove a draft from the hub's node; a copy can still be signed and sent",
+	return &cobra.Command{Use: "remove node:ID", Short: "Remove a draft from the hub's node",
+		Long: `Removes a draft from the hub's node. This does not cancel the draft: if somebody has kept a
+copy, that copy can still be signed and sent.`,
 		Example: "  risknet --profile ann.yaml draft remove node:5f0c12ab34cd", Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !isNodeDraft(args[0]) {
-				return usagef("draft: %q is not on the node; delete the file", args[0])
+				return usagef("draft: %q is not a name of the form node:ID; to remove a draft that is a file, delete the file", args[0])
 			}
 			return withNode(cmd, func(c *client.Client) error {
 				nodeDrafts, err := openNodeDrafts(cmd, c, nil)

@@ -15,7 +15,7 @@ import (
 )
 
 func newOverrideCommand() *cobra.Command {
-	return newNoun("override", "Manage your institution's own exceptions",
+	return newNoun("override", "Manage exceptions: your own advice for an identifier, on your nodes only",
 		newOverridePutCommand(), newOverrideRemoveCommand(), newOverrideListCommand())
 }
 
@@ -111,18 +111,20 @@ func printOverrides(w io.Writer, list []overrideJSON) {
 }
 
 func newOverridePutCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "put --kind KIND --advice ADVICE VALUE", Short: "Set your own advice about one identifier, for a limited time",
-		Long: `Set your own advice about one identifier, for a limited time. An exception for a range
-or a domain applies to everything in it, even if nobody lists ranges of that length. All
-nodes of your institution get it within seconds, and a node that is down gets it when it
-is back. No node of another institution gets it.`,
+	cmd := &cobra.Command{Use: "put --kind KIND --advice ADVICE VALUE", Short: "Add an exception: your own advice for an identifier, for a limited time",
+		Long: `Adds an exception, which makes your institution's nodes give the advice that you choose for one
+identifier, for a limited time. An exception for an IP range or a domain applies to every
+address or name within it.
+
+All nodes of your institution receive the exception within seconds. A node that is down receives
+it when it comes back. Other institutions never receive it.`,
 		Example: "  risknet override put --kind ip --advice allow --expires 24h --comment 'our own office' 203.0.113.9\n" +
 			"  risknet override put --kind ip --advice deny --expires 30d --comment 'fraud ring, case 17' 198.51.100.0/24", Args: cobra.ExactArgs(1)}
-	kindName := kindFlag(cmd, "what the value names")
-	adviceName := cmd.Flags().String("advice", "", "allow, observe, step_up, limit, delay_settlement, hold_funds or deny")
+	kindName := kindFlag(cmd, "kind of the identifier")
+	adviceName := cmd.Flags().String("advice", "", "advice to give: allow, observe, step_up, limit, delay_settlement, hold_funds or deny")
 	expires := periodFlag(cmd, "expires", 24*time.Hour, "how long the exception lasts, such as 24h or 30d")
-	comment := cmd.Flags().String("comment", "", "why; the answer shows it")
-	anybody := cmd.Flags().Bool("anybody", false, "also accept values that many share, such as qq.com, and ranges such as 0.0.0.0/0")
+	comment := cmd.Flags().String("comment", "", "reason for the exception; it is shown in the answers to checks")
+	anybody := cmd.Flags().Bool("anybody", false, "also accept very broad values, such as qq.com or 0.0.0.0/0")
 	_ = cmd.MarkFlagRequired("kind")
 	_ = cmd.MarkFlagRequired("advice")
 	_ = cmd.MarkFlagRequired("comment")
@@ -152,14 +154,17 @@ is back. No node of another institution gets it.`,
 
 func newOverrideRemoveCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "remove {--kind KIND VALUE | --closed}", Short: "End an exception early",
-		Long: `End an exception early. --closed removes all exceptions that no longer have an effect,
-because their token key is closed. It shows them and asks first, because their comments
-are stored nowhere else. Put those exceptions again that you need.`,
+		Long: `Ends the exception for an identifier before it expires.
+
+An exception stops working when the hub closes the token key that its identifier was hashed with
+(see "risknet epoch"). --closed removes all such exceptions. The command shows them and asks for
+confirmation first, because their comments are not stored anywhere else. If you still need one
+of these exceptions, add it again with "risknet override put".`,
 		Example: "  risknet override remove --kind ip 203.0.113.9\n" +
 			"  risknet override remove --closed --yes"}
-	kindName := kindFlag(cmd, "what the value names")
-	closed := cmd.Flags().Bool("closed", false, "remove all exceptions whose token key is closed")
-	yes := cmd.Flags().Bool("yes", false, "with --closed: do not ask")
+	kindName := kindFlag(cmd, "kind of the identifier")
+	closed := cmd.Flags().Bool("closed", false, "remove all exceptions that stopped working because their token key was closed")
+	yes := cmd.Flags().Bool("yes", false, "with --closed: do not ask for confirmation")
 	cmd.MarkFlagsMutuallyExclusive("kind", "closed")
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		if *closed {
@@ -200,7 +205,7 @@ func removeClosed(cmd *cobra.Command, yes bool) error {
 			note(cmd, "without effect: %s %x, was %s until %s: %s", o.Kind, o.Tokens[0].Token, o.Advice, timeText(o.ExpiresAtMs), oneLine(o.Comment))
 		}
 		if len(ended) > 0 {
-			if err := confirm(cmd, yes, "Remove %s? Those that were not put again are lost.", countText(len(ended), "exception")); err != nil {
+			if err := confirm(cmd, yes, "Remove %s? Exceptions that you have not added again will be lost.", countText(len(ended), "exception")); err != nil {
 				return err
 			}
 		}

@@ -16,7 +16,7 @@ import (
 )
 
 func newProtectCommand() *cobra.Command {
-	return newNoun("protect", "Protect subjects, so that reports alone cannot stop their payments",
+	return newNoun("protect", "Protect important accounts and other identifiers from being blocked by reports",
 		withDraft(newProtectAddCommand()), withDraft(newProtectEndCommand()), newProtectListCommand())
 }
 
@@ -27,16 +27,20 @@ type protectJSON struct {
 }
 
 func newProtectAddCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "add --kind KIND VALUE", Short: "Protect a subject on every node",
-		Long: `Protect a subject on every node. This needs the hub's threshold of keys, and two keys at
-least. The protection ends by itself within a year.`,
+	cmd := &cobra.Command{Use: "add --kind KIND VALUE", Short: "Protect an identifier on every node",
+		Long: `Protects an identifier, such as a hospital's salary account, on every node. Reports about a
+protected identifier lead to step_up (verify the person again) at most, unless they come from an
+authority.
+
+Only the hub can do this. The command must be signed by the required number of the hub's keys,
+and by at least two. A protection expires after a year at most.`,
 		Example: "  risknet --profile hub.yaml protect add --kind merchant --expires 90d --covers 'salaries of a hospital' --comment 'approved by A and B, 2026-17' acq/4711",
 		Args:    cobra.ExactArgs(1)}
-	kindName := kindFlag(cmd, "what the value names")
+	kindName := kindFlag(cmd, "kind of the identifier")
 	expires := periodFlag(cmd, "expires", 90*24*time.Hour, "how long the protection lasts, such as 90d; at most 366d")
-	covers := cmd.Flags().String("covers", "", "what the protection is for, in words")
-	comment := cmd.Flags().String("comment", "", "why, and who approved it")
-	yes := cmd.Flags().Bool("yes", false, "do not ask before a whole network or top-level domain is protected")
+	covers := cmd.Flags().String("covers", "", "what is protected, as free text, such as \"salaries of a hospital\"")
+	comment := cmd.Flags().String("comment", "", "reason for the protection, and who approved it")
+	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation before protecting a very broad value, such as a large IP range or a top-level domain")
 	for _, name := range []string{"kind", "covers", "comment"} {
 		_ = cmd.MarkFlagRequired(name)
 	}
@@ -69,9 +73,9 @@ least. The protection ends by itself within a year.`,
 }
 
 func newProtectEndCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "end ID …", Short: "End protections before their time",
+	cmd := &cobra.Command{Use: "end ID …", Short: "End protections before they expire",
 		Example: "  risknet --profile hub.yaml protect end 57.0 --note 'no longer needed'", Args: cobra.MinimumNArgs(1)}
-	text := cmd.Flags().String("note", "", "why, in words")
+	text := cmd.Flags().String("note", "", "reason for ending the protections, as free text")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		ids, err := parseIDs(args)
 		if err != nil {
@@ -106,7 +110,7 @@ type protectionJSON struct {
 }
 
 func newProtectListCommand() *cobra.Command {
-	return &cobra.Command{Use: "list", Short: "List the protected subjects, including ended protections",
+	return &cobra.Command{Use: "list", Short: "List all protections, including those that have ended",
 		Example: "  risknet protect list", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return withNode(cmd, func(c *client.Client) error {

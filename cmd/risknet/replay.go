@@ -65,32 +65,35 @@ type simulationOptions struct {
 
 func newReplayCommand() *cobra.Command {
 	o := simulationOptions{}
-	cmd := &cobra.Command{Use: "replay FILE…", Short: "Measure what sharing is worth: run labelled payments through a simulated network",
-		Long: `Runs labelled payments through a simulated network with simulated time, and with the
-real store, checks and rules. A customer's institution is the customer's number modulo
-the number of institutions. The institution that suffered a fraud reports the terminal,
-after the time of --delay. A payment counts as stopped if the advice is above observe.
+	cmd := &cobra.Command{Use: "replay FILE…", Short: "Simulate a network on past payments, to measure how much fraud sharing stops",
+		Long: `Runs past payments, each marked as fraud or genuine, through a simulated network that uses the
+real checks and rules. Customers are divided among the institutions by customer number. After a
+fraud, the customer's institution reports the terminal once --delay has passed.
 
-  alone             only the institution's own reports, one is enough, for 28 days
-  shared_one        reports of all institutions, one is enough
-  shared_two        reports of two institutions are needed
-  default           the network's own policy with the starter rules
-  default_unshared  the same, with own reports only
+The output shows how many frauds and how many genuine payments each of these policies stops:
 
-The files are CSV with a header, gzipped or not, and have the columns of the Fraud
-Detection Handbook unless --column names others. The figures are the same on every
-machine.`,
+  alone             stop a payment if the customer's own institution has reported the terminal
+  shared_one        stop a payment if any institution has reported the terminal
+  shared_two        stop a payment if at least two institutions have reported the terminal
+  default           stop a payment if risknet's default policy and starter rules give advice
+                    stricter than observe
+  default_unshared  like default, but each institution sees only its own reports
+
+The files are CSV with a header line, and may be gzipped. The expected columns are tx_datetime,
+customer_id, terminal_id, tx_amount, tx_fraud and tx_fraud_scenario, as in the data of the Fraud
+Detection Handbook. Use --column if your columns have other titles. The same files and flags
+give the same results on every machine.`,
 		Example: "  risknet replay payments-04.csv.gz payments-05.csv.gz --plot worth.svg\n  risknet replay --column at=time --column label=fraud payments.csv -o json",
 		Args:    cobra.MinimumNArgs(1)}
 	flags := cmd.Flags()
-	flags.Uint32Var(&o.Institutions, "institutions", 10, "number of institutions")
-	o.delay = periodFlag(cmd, "delay", 168*time.Hour, "time from a fraud to its report")
-	o.life = periodFlag(cmd, "life", 28*24*time.Hour, "how long a report is in force")
-	flags.BoolVar(&o.NoAmountRule, "without-amount-rule", false, "leave out the rule for large amounts")
-	flags.Uint16Var(&o.RestThreshold, "rest", 0, "put a case to rest if so many institutions find the place clean, as in the policy; 0 for never")
-	flags.BoolVar(&o.WatchPayers, "watch-payers", false, "turn on the starter rule unusual-amount-after-sign, which is in shadow otherwise")
-	flags.StringArrayVar(&o.columns, "column", nil, "use column `name=field` of the files: time, customer, terminal, amount, fraud, scenario; FIELD=NAME also works; may be repeated")
-	flags.StringVar(&o.plot, "plot", "", "write a plot to `FILE`, .svg or .png")
+	flags.Uint32Var(&o.Institutions, "institutions", 10, "number of simulated institutions")
+	o.delay = periodFlag(cmd, "delay", 168*time.Hour, "time between a fraud and its report")
+	o.life = periodFlag(cmd, "life", 28*24*time.Hour, "how long a report stays in force under the policies alone, shared_one and shared_two")
+	flags.BoolVar(&o.NoAmountRule, "without-amount-rule", false, "leave out the rule that stops payments of large amounts")
+	flags.Uint16Var(&o.RestThreshold, "rest", 0, "let payments at a listed terminal through again once this many institutions have found it free of fraud, like the policy setting \"rest\"; 0 means never")
+	flags.BoolVar(&o.WatchPayers, "watch-payers", false, "enforce the starter rule unusual-amount-after-sign, which stops an unusual amount from a payer who recently made a suspicious payment")
+	flags.StringArrayVar(&o.columns, "column", nil, "read a column as a field, written as `name=field`, such as at=time; the fields are time, customer, terminal, amount, fraud and scenario; may be repeated")
+	flags.StringVar(&o.plot, "plot", "", "write a chart of the results to `FILE`, which must end in .svg or .png")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error { return o.run(cmd, args) }
 	cmd.AddCommand(newGenerateCommand())
 	return cmd
@@ -98,10 +101,11 @@ machine.`,
 
 func newGenerateCommand() *cobra.Command {
 	w := replay.DefaultWorld()
-	cmd := &cobra.Command{Use: "generate", Short: "Write a file of invented payments with frauds",
-		Long: `Writes payments of a simulator. Customers pay at terminals near them, and there are
-three sorts of fraud: large amounts, terminals that are taken over, and cards that leak.
-The same flags give the same file.`,
+	cmd := &cobra.Command{Use: "generate", Short: "Generate simulated payments that include frauds",
+		Long: `Writes simulated payments to standard output, as CSV for "risknet replay". Customers pay at
+terminals near their homes. There are three kinds of fraud: payments of large amounts, terminals
+that fraudsters have taken over, and stolen card data. The same flags always give the same
+output.`,
 		Example: "  risknet replay generate --seed 7 --days 120 > payments.csv", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := w.Check(); err != nil {
@@ -110,15 +114,15 @@ The same flags give the same file.`,
 			return replay.Write(cmd.OutOrStdout(), w.Generate())
 		}}
 	flags := cmd.Flags()
-	flags.Uint64Var(&w.Seed, "seed", w.Seed, "seed of the random numbers")
+	flags.Uint64Var(&w.Seed, "seed", w.Seed, "seed for the random number generator")
 	flags.IntVar(&w.Customers, "customers", w.Customers, "number of customers")
 	flags.IntVar(&w.Terminals, "terminals", w.Terminals, "number of terminals")
-	flags.IntVar(&w.Days, "days", w.Days, "number of days")
-	flags.Float64Var(&w.Radius, "radius", w.Radius, "radius in which a customer pays, on a square with sides of 100")
-	flags.IntVar(&w.TerminalsPerDay, "terminals-per-day", w.TerminalsPerDay, "terminals that are taken over each day")
-	flags.IntVar(&w.TerminalDays, "terminal-days", w.TerminalDays, "days for which a terminal is taken over")
-	flags.IntVar(&w.CustomersPerDay, "cards-per-day", w.CustomersPerDay, "cards that leak each day")
-	flags.IntVar(&w.CustomerDays, "card-days", w.CustomerDays, "days for which a leaked card is misused")
+	flags.IntVar(&w.Days, "days", w.Days, "number of days to simulate")
+	flags.Float64Var(&w.Radius, "radius", w.Radius, "how far from home a customer pays, on a map of 100 by 100 units")
+	flags.IntVar(&w.TerminalsPerDay, "terminals-per-day", w.TerminalsPerDay, "number of terminals that fraudsters take over each day")
+	flags.IntVar(&w.TerminalDays, "terminal-days", w.TerminalDays, "number of days that fraudsters control a terminal")
+	flags.IntVar(&w.CustomersPerDay, "cards-per-day", w.CustomersPerDay, "number of cards whose data is stolen each day")
+	flags.IntVar(&w.CustomerDays, "card-days", w.CustomerDays, "number of days that a stolen card is misused")
 	return cmd
 }
 

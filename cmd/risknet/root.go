@@ -19,13 +19,17 @@ func newRootCommand() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "risknet",
 		Short: "Share payment-risk information between institutions",
-		Long: `risknet runs a node of a risk-sharing network. It also sends queries and commands to
-nodes.
+		Long: `risknet lets payment institutions share a fraud blacklist. Each institution runs a node (a
+server) with a copy of the shared data. This program runs a node, and sends queries and commands
+to nodes. One institution, the hub, admits the others and sets the rules.
 
-A profile is a file with the address of a node, and with your certificate and keys.
-Identifiers become tokens on this machine, and raw identifiers never leave it.
+Most commands need a profile: a file that names the node to connect to, your certificate and
+your keys. Pass it with --profile, or set RISKNET_PROFILE.
 
-If something went wrong, docs/mistakes.md names the command that corrects it.`,
+Identifiers, such as card and phone numbers, never leave this machine. Only their keyed hashes,
+called tokens, are sent.
+
+To correct a mistake, such as a wrong import, see docs/mistakes.md.`,
 		Example:       "  risknet demo --exit\n  risknet --profile hub.yaml list import --kind ip --format ipsum ipsum.txt\n  risknet --profile hub.yaml check --subject ip=203.0.113.9 -o json",
 		Version:       version(),
 		SilenceUsage:  true,
@@ -44,7 +48,7 @@ If something went wrong, docs/mistakes.md names the command that corrects it.`,
 		},
 	}
 	flags := root.PersistentFlags()
-	flags.String("profile", os.Getenv(client.ProfileEnv), "profile `file` ("+client.ProfileEnv+")")
+	flags.String("profile", os.Getenv(client.ProfileEnv), "profile `file` with the node's address and your credentials (or set "+client.ProfileEnv+")")
 	flags.String("endpoint", "", "connect to the node at `host:port` instead of the profile's node")
 	flags.StringP("output", "o", "human", "output `format`: human, json or ndjson")
 	_ = root.RegisterFlagCompletionFunc("output", cobra.FixedCompletions([]string{"human", "json", "ndjson"}, cobra.ShellCompDirectiveNoFileComp))

@@ -21,35 +21,37 @@ type signOptions struct {
 
 func newSignCommand() *cobra.Command {
 	var o signOptions
-	cmd := &cobra.Command{Use: "sign FILE", Short: "Read the effect of another person's draft on the network, and sign it",
-		Long: `Some commands need several keys of the hub, which different people have. The first person writes
-the command with --draft FILE, and hands the file over. The holder of the next key runs this
-command. It reads the signed bytes and the present state of the network, and explains what the draft
-would do. Then it signs, and either person sends the draft (--send, or risknet draft send). A draft
-is valid for 24 hours.
+	cmd := &cobra.Command{Use: "sign FILE", Short: "Review and sign a command that another person has drafted",
+		Long: `Some commands must be signed with several of the hub's keys, which different people hold. The
+first person runs such a command with "--draft FILE", and gives you the file. "risknet sign"
+explains what the draft would change in the network, and then adds your signature.
 
-A draft has tokens, which do not show the identifiers. Ask the first person for the identifier,
-and pass it with --subject: the command compares it with the token.
+When all signatures are there, send the draft with --send, or later with "risknet draft send". A
+draft is valid for 24 hours.
+
+A draft contains only hashes of identifiers, so you cannot read which account or merchant it is
+about. Ask its author for the identifier, and pass it with --subject. The command then verifies
+that the draft is about that identifier.
 
 JSON: {"file","author","comment","commands":[{"id","kind","does","warnings","trial"}],"signed_by",
-"to_sign","ends_at","size","outcomes"}; size (of the ledger) and outcomes appear once the draft is
-sent.`,
+"to_sign","ends_at","size","outcomes"}. "size" (the number of ledger entries) and "outcomes" appear
+only after the draft is sent.`,
 		Example: "  risknet --profile bea.yaml sign policy.draft\n  risknet --profile bea.yaml sign hospital.draft --subject merchant=0102/4711 --send",
 		Args:    cobra.ExactArgs(1)}
 	cmd.Flags().StringArrayVar(&o.keys, "key", nil, "sign with the key in this `file` (default: the keys of the profile); may be repeated")
-	cmd.Flags().BoolVar(&o.send, "send", false, "also send it")
+	cmd.Flags().BoolVar(&o.send, "send", false, "send the draft to the network after signing it")
 	o.addFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error { return o.sign(cmd, args[0]) }
 	return cmd
 }
 
 func newDraftCommand() *cobra.Command {
-	return newNoun("draft", "Read and send commands that several people sign", newDraftListCommand(), newDraftShowCommand(), newDraftSendCommand(), newDraftRemoveCommand())
+	return newNoun("draft", "Manage drafts: commands that wait for the signatures of several people", newDraftListCommand(), newDraftShowCommand(), newDraftSendCommand(), newDraftRemoveCommand())
 }
 
 func newDraftShowCommand() *cobra.Command {
 	var o signOptions
-	cmd := &cobra.Command{Use: "show FILE", Short: "Show the effect of a draft on the network, and who has signed it",
+	cmd := &cobra.Command{Use: "show FILE", Short: "Show what a draft would change, and who has signed it",
 		Example: "  risknet --profile bea.yaml draft show policy.draft", Args: cobra.ExactArgs(1)}
 	o.addFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -65,7 +67,7 @@ func newDraftShowCommand() *cobra.Command {
 
 func newDraftSendCommand() *cobra.Command {
 	o := signOptions{send: true}
-	cmd := &cobra.Command{Use: "send FILE", Short: "Send a draft that all have signed",
+	cmd := &cobra.Command{Use: "send FILE", Short: "Send a fully signed draft to the network",
 		Example: "  risknet --profile ann.yaml draft send policy.draft", Args: cobra.ExactArgs(1)}
 	o.addFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -86,9 +88,9 @@ func newDraftSendCommand() *cobra.Command {
 }
 
 func (o *signOptions) addFlags(cmd *cobra.Command) {
-	cmd.Flags().StringArrayVar(&o.subjects, "subject", nil, "an identifier that the draft is about, as `kind=value`, to compare it with the token; may be repeated")
+	cmd.Flags().StringArrayVar(&o.subjects, "subject", nil, "verify that the draft is about this identifier, given as `kind=value`, such as merchant=0102/4711; may be repeated")
 	if cmd.Name() != "show" {
-		cmd.Flags().BoolVar(&o.yes, "yes", false, "do not ask")
+		cmd.Flags().BoolVar(&o.yes, "yes", false, "do not ask for confirmation")
 	}
 }
 

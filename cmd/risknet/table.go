@@ -27,10 +27,10 @@ type tableFlags struct {
 }
 
 const (
-	columnHelp    = "use column `name=field` of the file; may be repeated"
-	tableFormats  = "csv or ndjson (default: by the content)"
-	listFormats   = "csv, ndjson, values or ipsum (default: by the content)"
-	importFormats = "values, csv, ndjson, ipsum, un-xml or ofac-sdn (default: by the content)"
+	columnHelp    = "read a column of the file as a field, written as `name=field`, where name is the column's title; may be repeated"
+	tableFormats  = "format of the file: csv or ndjson (default: detected from the content)"
+	listFormats   = "format of the file: csv, ndjson, values (one identifier per line) or ipsum (the IPsum list of IP addresses) (default: detected from the content)"
+	importFormats = "format of the file: values (one identifier per line), csv, ndjson, ipsum (the IPsum list of IP addresses), un-xml or ofac-sdn (default: detected from the content)"
 )
 
 // addTableFlags adds the common table flags. The formats string is the usage text of --format.
@@ -38,8 +38,8 @@ func addTableFlags(cmd *cobra.Command, formats string) *tableFlags {
 	f := &tableFlags{acceptsLists: formats != tableFormats}
 	cmd.Flags().StringArrayVar(&f.columns, "column", nil, columnHelp)
 	cmd.Flags().StringVar(&f.format, "format", "", formats)
-	cmd.Flags().StringVar(&f.sheet, "sheet", "", "read the sheet with this `name`, or all (default: the first sheet with a table)")
-	cmd.Flags().StringVar(&f.zone, "zone", "", "time `zone` of times without one, such as Asia/Shanghai or +08:00 (default: that of this machine)")
+	cmd.Flags().StringVar(&f.sheet, "sheet", "", "`name` of the spreadsheet's sheet to read, or \"all\" for every sheet (default: the first sheet with a table)")
+	cmd.Flags().StringVar(&f.zone, "zone", "", "time `zone` to assume if a time in the file has no zone, such as Asia/Shanghai or +08:00 (default: this machine's zone)")
 	return f
 }
 

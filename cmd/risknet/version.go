@@ -93,12 +93,13 @@ type versionJSON struct {
 
 func newVersionCommand() *cobra.Command {
 	return &cobra.Command{
-		Use: "version", Short: "Show the version of this program, and the protocols that it supports",
-		Long: `Shows the commit and the Go version that this program was built from, and the protocols that
-it supports. risknet cluster protocol shows which protocol the network has in force.
+		Use: "version", Short: "Show the version of this program, and the protocol versions that it supports",
+		Long: `Shows the commit and the Go version that this program was built from, and the versions of the
+network protocol that it supports. To see which protocol version the network uses, run
+"risknet cluster protocol".
 
-JSON: {"version","commit","committed_at","go_version","platform","protocols"}. The commit is
-empty if Go does not know it, as after go install.`,
+JSON: {"version","commit","committed_at","go_version","platform","protocols"}. "commit" is empty
+if the build did not record it, for example after "go install".`,
 		Example: "  risknet version\n  risknet version -o json", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			out := describeProgram()
