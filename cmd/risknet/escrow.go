@@ -29,7 +29,7 @@ func newEscrowCommand() *cobra.Command {
 		newEscrowCustomersCommand(), newEscrowConfirmCommand(), newEscrowConfirmationsCommand())
 }
 
-const escrowArgumentHelp = "ESCROW is the id of an escrow, or a merchant such as 0102/4711 for its newest escrow."
+const escrowArgumentHelp = "ESCROW is the id of an escrow, or a merchant's identifier such as 0102/4711. If the merchant has\nseveral escrows, the newest is used."
 
 // findEscrow returns the escrow that the user specified by id or by merchant. The error omits the
 // merchant's identifier, because scripts write errors to logs.
@@ -106,13 +106,16 @@ func printEscrow(w io.Writer, v *apiv1.Escrow) {
 
 func newEscrowStartCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "start MERCHANT --clause CLAUSE", Short: "Start an escrow for one of your own merchants",
-		Long: `Start an escrow (资金监管) for one of your own merchants: an order is then paid out only after its
-delivery. That is your decision, under your contract with the merchant. The node refuses unless two
-independent sources or an authority report that money prepaid to the merchant is at risk (risk type
-09, 13 or 14).
+		Long: `Start an escrow (资金监管) for one of your own merchants. During an escrow, you withhold the money of
+each order until the order is delivered. Starting an escrow is your own decision, and your contract
+with the merchant must permit it. risknet keeps the records but moves no money.
 
-Then add the merchant's unsettled orders (escrow add), and inform the merchant (escrow notice). If the
-merchant has an escrow already, the command shows that one. risknet moves no money.`,
+The command fails unless an authority or two independent sources have reported that money paid to
+the merchant in advance is at risk (risk type 09, 13 or 14). If the merchant is already in escrow,
+the command shows the existing escrow.
+
+Next, add the merchant's unsettled orders with "risknet escrow add", and print a notice for the
+merchant with "risknet escrow notice".`,
 		Example: "  risknet escrow start 0102/4711 --clause 'acquiring contract, section 9.2'", Args: cobra.ExactArgs(1)}
 	clause := cmd.Flags().String("clause", "", "the `clause` of your contract with the merchant that permits the escrow (required)")
 	_ = cmd.MarkFlagRequired("clause")
@@ -126,7 +129,7 @@ merchant has an escrow already, the command shows that one. risknet moves no mon
 }
 
 func newEscrowListCommand() *cobra.Command {
-	return &cobra.Command{Use: "list", Short: "List your escrows, the newest first", Example: "  risknet escrow list", Args: cobra.NoArgs,
+	return &cobra.Command{Use: "list", Short: "List your escrows, newest first", Example: "  risknet escrow list", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return withNode(cmd, func(c *client.Client) error {
 				list, err := c.Escrows(cmd.Context(), "")
@@ -155,8 +158,16 @@ func printEscrows(w io.Writer, escrows []*apiv1.Escrow) {
 }
 
 func newEscrowShowCommand() *cobra.Command {
-	return &cobra.Command{Use: "show ESCROW", Short: "Show an escrow with its sums",
-		Long:    "Show an escrow with its sums in each currency: taken in = open + paid out + refunded + returned.\n\n" + escrowArgumentHelp,
+	return &cobra.Command{Use: "show ESCROW", Short: "Show the state and the totals of an escrow",
+		Long: `Show the state of an escrow and its totals in each currency:
+
+  taken in   the total of all orders in the escrow; the sum of the four amounts below
+  open       money that is still in the escrow
+  paid out   money that you have paid to the merchant
+  refunded   money that the merchant has refunded to buyers
+  returned   money that you have returned to buyers
+
+` + escrowArgumentHelp,
 		Example: "  risknet escrow show 0102/4711", Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return withEscrow(cmd, args[0], func(_ *client.Client, v *apiv1.Escrow) error { return emitEscrow(cmd, v, nil) })
@@ -164,15 +175,16 @@ func newEscrowShowCommand() *cobra.Command {
 }
 
 func newEscrowNoticeCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "notice ESCROW", Short: "Write a notice to the merchant",
-		Long: `Write a notice to the merchant: why its money is kept, until when, and how to get it released. After the end of
-the escrow, the notice says that it has ended. It does not identify any reporter.
+	cmd := &cobra.Command{Use: "notice ESCROW", Short: "Print a notice for the merchant whose money is withheld",
+		Long: `Print a notice that you can send to the merchant. The notice says why and until when you withhold
+the money, and how the merchant can get it released. If the escrow has ended, the notice says so. It
+does not name the institutions that reported the merchant.
 
 ` + escrowArgumentHelp,
 		Example: "  risknet escrow notice 0102/4711 --lang zh --contact 95516", Args: cobra.ExactArgs(1)}
 	in := &apiv1.GetEscrowNoticeRequest{}
-	cmd.Flags().StringVar(&in.Language, "lang", "", "zh or en (default by LANG)")
-	cmd.Flags().StringVar(&in.Contact, "contact", "", "where the merchant can object: an address, a phone number")
+	cmd.Flags().StringVar(&in.Language, "lang", "", "language of the notice: zh or en (default: from the environment, such as LANG)")
+	cmd.Flags().StringVar(&in.Contact, "contact", "", "address or phone number at which the merchant can object; printed in the notice")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if in.Language == "" {
 			in.Language = inLocale("en", "zh")
@@ -190,24 +202,26 @@ the escrow, the notice says that it has ended. It does not identify any reporter
 }
 
 func newEscrowDecideCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "decide ESCROW pay|return|keep [ORDER...] --reason REASON", Short: "Decide about the orders that are still kept after 30 days",
-		Long: `Decide about the orders that are still kept after 30 days. The inbox asks for that three days before.
-If the listings expire earlier, you can decide from seven days before their expiry.
+	cmd := &cobra.Command{Use: "decide ESCROW pay|return|keep [ORDER...] --reason REASON", Short: "Decide who gets the money that is still withheld after 30 days",
+		Long: `Decide who gets the money that is still withheld 30 days after the start of an escrow. Your inbox
+reminds you three days before that deadline. If the merchant's listings expire before the deadline,
+you can decide as early as seven days before they expire.
 
-  pay      the merchant gets the money
-  return   the buyers get it back
-  keep     it stays in the escrow, and you decide again by --until, at most 90 days ahead
+  pay      pay the money to the merchant
+  return   return the money to the buyers
+  keep     leave the money in the escrow, and decide again by the date in --until
 
-pay and return are for the named orders, or for all kept ones. They cannot be undone, because your
-settlement system gets its task at once.
+"pay" and "return" apply to the orders that you name. If you name none, they apply to all orders
+that are still withheld. You cannot undo these two decisions, because your settlement system is told
+at once to move the money.
 
 ` + escrowArgumentHelp,
 		Example: "  risknet escrow decide 0102/4711 return --reason 'the studio has closed for good'\n  risknet escrow decide 0102/4711 pay T-7 T-8 --reason 'the courses were held'\n" +
 			"  risknet escrow decide 0102/4711 keep --until 2027-03-31 --reason 'the court decides in March'", Args: cobra.MinimumNArgs(2)}
 	in := &apiv1.ChangeEscrowRequest{}
-	cmd.Flags().StringVar(&in.Words, "reason", "", "the reason for your decision; personal numbers are masked (required)")
-	until := cmd.Flags().String("until", "", "with keep: the `date` of the next decision")
-	yes := cmd.Flags().Bool("yes", false, "do not ask before deciding about all kept orders")
+	cmd.Flags().StringVar(&in.Words, "reason", "", "the reason for your decision; phone numbers and similar personal data are masked (required)")
+	until := cmd.Flags().String("until", "", "with \"keep\", the `date` by which you will decide again, at most 90 days from now")
+	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation when the decision applies to all withheld orders")
 	_ = cmd.MarkFlagRequired("reason")
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		if in.Change = args[1]; in.Change != escrow.Pay && in.Change != escrow.Return && in.Change != escrow.Postpone {
@@ -236,15 +250,16 @@ settlement system gets its task at once.
 }
 
 func newEscrowEndCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "end ESCROW --reason REASON", Short: "End an escrow by your own decision",
-		Long: `End an escrow by your own decision. All kept orders are then due to the merchant. An escrow also ends
-automatically when the merchant's listings end.
+	cmd := &cobra.Command{Use: "end ESCROW --reason REASON", Short: "End an escrow, so that the merchant gets the withheld money",
+		Long: `End an escrow. All orders that are still withheld become payable to the merchant.
+
+An escrow also ends automatically when the listings that permitted it expire or are lifted.
 
 ` + escrowArgumentHelp,
 		Example: "  risknet escrow end 0102/4711 --reason 'the merchant has given a bank guarantee'", Args: cobra.ExactArgs(1)}
 	in := &apiv1.ChangeEscrowRequest{Change: escrow.End}
-	cmd.Flags().StringVar(&in.Words, "reason", "", "why you end it; personal numbers are masked (required)")
-	yes := cmd.Flags().Bool("yes", false, "do not ask")
+	cmd.Flags().StringVar(&in.Words, "reason", "", "why you are ending the escrow; phone numbers and similar personal data are masked (required)")
+	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	_ = cmd.MarkFlagRequired("reason")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return withEscrow(cmd, args[0], func(c *client.Client, v *apiv1.Escrow) error {
@@ -260,11 +275,14 @@ automatically when the merchant's listings end.
 }
 
 func newEscrowRekeyCommand() *cobra.Command {
-	return &cobra.Command{Use: "rekey [ID] MERCHANT", Short: "Name the merchant of an escrow again, after a new token key",
-		Long: `Name the merchant of an escrow again, after the network has a new token key or your institution has
-a new code. Your nodes store only tokens of the merchant, so they cannot make the new ones. The inbox
-says when this is needed. The id of the escrow is needed only if the network has already stopped
-using the old key.`,
+	return &cobra.Command{Use: "rekey [ID] MERCHANT", Short: "Enter the merchant of an escrow again after the network's hashing key has changed",
+		Long: `Enter the merchant's identifier for an escrow again. Your inbox tells you when this is needed.
+
+Your nodes store only a hash of the identifier. The hash changes when the network changes its
+hashing key (the token key), or when your institution gets a new institution code. Your nodes need
+the identifier to compute the new hash.
+
+ID is the id of the escrow. You need it only if the network has already stopped using the old key.`,
 		Example: "  risknet escrow rekey 0102/4711", Args: cobra.RangeArgs(1, 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return withEscrow(cmd, args[0], func(c *client.Client, v *apiv1.Escrow) error {

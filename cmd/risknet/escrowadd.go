@@ -39,24 +39,27 @@ type escrowAddedJSON struct {
 }
 
 func newEscrowAddCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "add ESCROW ORDER | ESCROW --file FILE", Short: "Add unsettled orders of the merchant to its escrow",
-		Long: `Add unsettled orders of the merchant to its escrow, each with the total that its buyer has paid. Use
-the same order number as the buyer's institution.
+	cmd := &cobra.Command{Use: "add ESCROW ORDER | ESCROW --file FILE", Short: "Add a merchant's unsettled orders to its escrow",
+		Long: `Add a merchant's unsettled orders to its escrow. For each order, give the total that the buyer has
+paid. Use the same order number as the buyer's institution.
 
-With --file, add many orders. The file is CSV, XLSX or NDJSON, and has the columns
-` + fillableColumns(fields.EscrowOrderForm) + `. Amounts are in the currency itself, such as 500.00. --paid-by and
---currency give the values that a line does not have. If a line is wrong, nothing is added. You can add
-the same table again: orders that the escrow has already stay as they are. If the table has a column
-merchant, all its lines must name the escrow's merchant. Orders that the table shows as failed, closed
-or refunded are left out.
+With --file, you can add many orders at once. The file is CSV, XLSX or NDJSON, and has these
+columns: ` + fillableColumns(fields.EscrowOrderForm) + `.
+Write amounts as decimal numbers, such as 500.00. If a line has no paid_by or currency, the value of
+--paid-by or --currency is used. If the file also has a "merchant" column, that column may name only
+the escrow's merchant.
+
+If any line is invalid, nothing is added. Orders that the file marks as failed, closed or fully
+refunded are skipped. You can safely add the same file again, because orders that are already in the
+escrow are not changed.
 
 ` + escrowArgumentHelp,
 		Example: "  risknet escrow add 0102/4711 T-1 --paid-by member-1 --amount-decimal 3600.00 --currency CNY\n  risknet escrow add 0102/4711 --file unsettled.csv --currency CNY", Args: cobra.RangeArgs(1, 2)}
-	a := &escrowAddOptions{money: addAmountFlags(cmd, "amount", "what the buyer has paid"), table: addTableFlags(cmd, tableFormats)}
-	cmd.Flags().StringVar(&a.path, "file", "", "read the orders from this `file`; - is standard input")
-	cmd.Flags().StringVar(&a.paidBy, "paid-by", "", "the `institution` whose customer paid; write \"other\" if it has no node")
-	cmd.Flags().StringVar(&a.currency, "currency", "", "ISO 4217 `code`, such as CNY")
-	cmd.Flags().BoolVar(&a.isDryRun, "dry-run", false, "only show what would be added")
+	a := &escrowAddOptions{money: addAmountFlags(cmd, "amount", "amount that the buyer has paid"), table: addTableFlags(cmd, tableFormats)}
+	cmd.Flags().StringVar(&a.path, "file", "", "read the orders from this `file`; use - for standard input")
+	cmd.Flags().StringVar(&a.paidBy, "paid-by", "", "the buyer's `institution`; use \"other\" if that institution runs no risknet node")
+	cmd.Flags().StringVar(&a.currency, "currency", "", "currency `code` (ISO 4217), such as CNY")
+	cmd.Flags().BoolVar(&a.isDryRun, "dry-run", false, "show what would be added, without adding it")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		orders, err := a.readOrders(cmd, args[1:])
 		if err != nil {

@@ -19,15 +19,16 @@ import (
 // acquirer keeps the money in escrow.
 
 func addAcquirerFlag(cmd *cobra.Command) *string {
-	name := cmd.Flags().String("partner", "", "the acquirer: the `institution` that has the money (required)")
+	name := cmd.Flags().String("partner", "", "the merchant's acquirer, which is the `institution` that withholds the money (required)")
 	_ = cmd.MarkFlagRequired("partner")
 	return name
 }
 
 func newEscrowCustomersCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "customers --partner INSTITUTION", Short: "Ask an acquirer which of your customers' orders are in its escrows",
-		Long: `Ask an acquirer which orders of your customers are open in its escrows. You get no other orders, and
-your node stores nothing of the answer.`,
+		Long: `Ask a merchant's acquirer for the orders that your customers have paid and whose money is still in
+its escrows. You do not see the orders of other institutions' customers. Your node does not store
+the answer.`,
 		Example: "  risknet escrow customers --partner member-2", Args: cobra.NoArgs}
 	acquirer := addAcquirerFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -46,11 +47,12 @@ your node stores nothing of the answer.`,
 
 func newEscrowConfirmCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "confirm ORDER... --partner INSTITUTION", Short: "Confirm to an acquirer that your customers have received their orders",
-		Long: `Confirm to an acquirer that your customers have received their orders. The acquirer then pays the merchant,
-so ask your customer first: a confirmation cannot be undone.
+		Long: `Confirm to an acquirer that your customers have received their orders. The acquirer then pays the
+merchant. You cannot undo a confirmation, so ask your customer first.
 
-Your node signs the confirmation. If the acquirer's node is down, your node sends it later. The exit code
-is 1 if the acquirer has refused an order; the other orders still count.`,
+Your node signs the confirmation. If the acquirer's node is down, your node sends the confirmation
+later. If the acquirer refuses the confirmation of an order, the exit code is 1, but the other
+orders are not affected.`,
 		Example: "  risknet escrow confirm T-1 --partner member-2", Args: cobra.MinimumNArgs(1)}
 	acquirer := addAcquirerFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

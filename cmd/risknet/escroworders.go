@@ -62,22 +62,25 @@ func printEscrowOrders(w io.Writer, orders []*apiv1.EscrowOrder, emptyMessage st
 
 func newEscrowOrdersCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "orders [ESCROW]", Short: "List the orders in your escrows, or the tasks of your settlement system",
-		Long: `List the orders in one escrow, or in all of them. ` + escrowArgumentHelp + `
+		Long: `List the orders in one escrow. Without ESCROW, list the orders in all of your escrows.
 
-A settlement system reads the orders for which it has something to do (--to-do). In the JSON, the field
-to_do gives the task, and the field open gives the amount in minor units:
+` + escrowArgumentHelp + `
 
-  pay_out   record it (risknet escrow paid), then pay the merchant
-  return    record it (risknet escrow returned), then return the money to the buyer
+To feed a settlement system, use --to-do with -o ndjson. The "open" field of each order is the
+amount to move, in minor units such as fen. The "to_do" field tells the system what to do:
 
-Programs can do the same directly: with Escrows/WatchEscrowOrders over gRPC, or with
-Escrows/ListEscrowOrders over JSON, which waits for a change for up to waitMs.`,
+  pay_out   run "risknet escrow paid", and if it succeeds, pay the merchant
+  return    run "risknet escrow returned", and if it succeeds, return the money to the buyer
+
+A program can also call the API instead of this command: Escrows/WatchEscrowOrders over gRPC, or
+Escrows/ListEscrowOrders in the JSON API. ListEscrowOrders waits up to "waitMs" milliseconds for a
+change.`,
 		Example: "  risknet escrow orders 0102/4711\n  risknet escrow orders --to-do --follow -o ndjson | ./settlement", Args: cobra.MaximumNArgs(1)}
 	in := &apiv1.ListEscrowOrdersRequest{}
-	cmd.Flags().StringVar(&in.Order, "order", "", "only the order with this `number`")
-	cmd.Flags().BoolVar(&in.ToDo, "to-do", false, "only orders for which your settlement system has something to do")
-	cmd.Flags().Uint64Var(&in.After, "after", 0, "begin after the order with this `cursor`")
-	follow := cmd.Flags().Bool("follow", false, "wait for changes, even while the node is unreachable")
+	cmd.Flags().StringVar(&in.Order, "order", "", "show only the order with this `number`")
+	cmd.Flags().BoolVar(&in.ToDo, "to-do", false, "show only orders that your settlement system has to pay out or return")
+	cmd.Flags().Uint64Var(&in.After, "after", 0, "show only changes after this `cursor`; pass the \"cursor\" field of the last order in the JSON output")
+	follow := cmd.Flags().Bool("follow", false, "keep running and print orders as they change; retry if the node is unreachable")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if number, err := client.OrderNumber(in.Order); err == nil {
 			in.Order = number
@@ -181,8 +184,9 @@ func readEscrowAmount(cmd *cobra.Command, c *client.Client, order string, flags 
 
 func newEscrowDeliveredCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "delivered ORDER... --carrier-reference REFERENCE", Short: "Record that the carrier has confirmed a delivery",
-		Long: `Record that the carrier has confirmed the delivery of orders. They are then due to the merchant. Ask
-the carrier itself, because the merchant's word does not count.`,
+		Long: `Record that the carrier (the shipping company) has confirmed the delivery of orders. The orders then
+become payable to the merchant. Get the confirmation from the carrier itself; do not rely on the
+merchant's word.`,
 		Example: "  risknet escrow delivered T-2 --carrier-reference SF1400123456789"}
 	in := &apiv1.ChangeEscrowOrdersRequest{Change: escrow.Delivered}
 	cmd.Flags().StringVar(&in.Reference, "carrier-reference", "", "the carrier's `reference` for the delivery, such as its tracking number (required)")
@@ -192,40 +196,52 @@ the carrier itself, because the merchant's word does not count.`,
 
 func newEscrowRefundedCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "refunded ORDER...", Short: "Record that the merchant has refunded orders",
-		Long: `Record that the merchant has refunded orders. That ends them. For a partial refund, give its amount
-and its number; the rest of the order stays in the escrow.`,
+		Long: `Record that the merchant has refunded orders to their buyers. A full refund closes the order in the
+escrow.
+
+For a partial refund, give one order, the refunded amount, and the number of the refund
+(--reference). The rest of the order's money stays in the escrow.`,
 		Example: "  risknet escrow refunded T-3\n  risknet escrow refunded T-4 --amount-decimal 200.00 --reference R-881"}
 	in := &apiv1.ChangeEscrowOrdersRequest{Change: escrow.Refunded}
-	cmd.Flags().StringVar(&in.Reference, "reference", "", "the `number` of the refund; required with an amount")
-	return asEscrowOrdersChange(cmd, in, addAmountFlags(cmd, "amount", "the refunded part of one order"))
+	cmd.Flags().StringVar(&in.Reference, "reference", "", "the `number` that identifies the refund, such as R-881; required if you give an amount")
+	return asEscrowOrdersChange(cmd, in, addAmountFlags(cmd, "amount", "amount of a partial refund"))
 }
 
-const expectedAmountHelp = "for one order: fail unless exactly this amount is open"
+const expectedAmountHelp = "fail unless the order (give only one) has exactly this amount left in the escrow"
 
 func newEscrowPaidCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "paid ORDER...", Short: "Record that you pay due orders out to the merchant",
-		Long: `Record that you pay due orders out to the merchant. Move the money only if the command succeeds. It
-refuses an order whose money the escrow has not released yet, or that is under a partner's hold.`,
+	cmd := &cobra.Command{Use: "paid ORDER...", Short: "Record a payout to the merchant, before you move the money",
+		Long: `Record that you are paying the money of orders to the merchant. Run this command first, and move the
+money only if it succeeds.
+
+The command fails if an order is not payable yet, or if another institution has a hold on it. To see
+which orders are payable, run "risknet escrow orders --to-do".`,
 		Example: "  risknet escrow paid T-1 T-2\n  risknet escrow paid T-1 --amount 360000"}
 	return asEscrowOrdersChange(cmd, &apiv1.ChangeEscrowOrdersRequest{Change: escrow.PaidOut}, addAmountFlags(cmd, "amount", expectedAmountHelp))
 }
 
 func newEscrowReturnedCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "returned ORDER...", Short: "Record that you return the money of orders to their buyers",
-		Long: `Record that you return the money of orders to their buyers. This needs an earlier decision with
-"risknet escrow decide". Move the money only if the command succeeds. Money that you return under a
-partner's hold is recorded with risknet hold return, and the escrow counts it automatically.`,
+	cmd := &cobra.Command{Use: "returned ORDER...", Short: "Record a return to the buyers, before you move the money",
+		Long: `Record that you are returning the money of orders to their buyers. You must already have decided to
+return it, with "risknet escrow decide". Run this command first, and move the money only if it
+succeeds.
+
+If you return money because another institution has a hold on the order, use "risknet hold return"
+instead. The escrow then counts that money as returned.`,
 		Example: "  risknet escrow returned T-5 T-6"}
 	return asEscrowOrdersChange(cmd, &apiv1.ChangeEscrowOrdersRequest{Change: escrow.Returned}, addAmountFlags(cmd, "amount", expectedAmountHelp))
 }
 
 func newEscrowRemoveCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "remove ORDER... --reason REASON", Short: "Remove orders that were added by mistake",
-		Long: `Remove orders that were added by mistake, for example with a wrong amount. They no longer count in
-the escrow's totals, and can be added again. Only a kept order with all of its money can be removed.`,
+		Long: `Remove orders that were added to an escrow by mistake, for example with a wrong amount. Removed
+orders no longer count in the escrow's totals, and you can add them again.
+
+You can remove an order only while it is in the state "kept" and none of its money has been paid
+out, refunded or returned.`,
 		Example: "  risknet escrow remove T-9 --reason 'it is an order of another merchant'"}
 	in := &apiv1.ChangeEscrowOrdersRequest{Change: escrow.Remove}
-	cmd.Flags().StringVar(&in.Reference, "reason", "", "what was wrong; personal numbers are masked (required)")
+	cmd.Flags().StringVar(&in.Reference, "reason", "", "why you are removing the orders; phone numbers and similar personal data are masked (required)")
 	_ = cmd.MarkFlagRequired("reason")
 	return asEscrowOrdersChange(cmd, in, nil)
 }

@@ -145,15 +145,15 @@ type holdFilter struct {
 func addHoldFilterFlags(cmd *cobra.Command) *holdFilter {
 	f := &holdFilter{}
 	flags := cmd.Flags()
-	flags.BoolVar(&f.received, "received", false, "only requests of other institutions")
-	flags.BoolVar(&f.sent, "sent", false, "only your own requests")
-	flags.StringVar(&f.filter.Partner, "partner", "", "only with this `institution`")
-	flags.StringVar(&f.filter.Order, "order", "", "only for the order with this `number`")
-	flags.StringVar(&f.filter.Group, "group", "", "only in the group with this `id`")
-	flags.StringVar(&f.filter.Complaint, "complaint", "", "only your holds on a merchant whose listing was ended by the complaint with this `id`")
-	flags.StringSliceVar(&f.filter.States, "state", nil, "only in this `state`: "+strings.Join(partner.HoldStates, ", "))
-	flags.BoolVar(&f.filter.ToDo, "to-do", false, "only holds for which your settlement system has something to do")
-	flags.Uint64Var(&f.filter.After, "after", 0, "begin after the hold with this `cursor`")
+	flags.BoolVar(&f.received, "received", false, "show only requests that you have received")
+	flags.BoolVar(&f.sent, "sent", false, "show only requests that you have sent")
+	flags.StringVar(&f.filter.Partner, "partner", "", "show only requests sent to or received from this `institution`")
+	flags.StringVar(&f.filter.Order, "order", "", "show only holds on the order with this `number`")
+	flags.StringVar(&f.filter.Group, "group", "", "show only holds in the group with this `id`; a group is one request for several orders of a merchant")
+	flags.StringVar(&f.filter.Complaint, "complaint", "", "show only your requests that are affected because the complaint with this `id` ended a merchant's listing")
+	flags.StringSliceVar(&f.filter.States, "state", nil, "show only holds in this `state`: "+strings.Join(partner.HoldStates, ", "))
+	flags.BoolVar(&f.filter.ToDo, "to-do", false, "show only holds that your settlement system has to act on")
+	flags.Uint64Var(&f.filter.After, "after", 0, "show only changes after this `cursor`; pass the \"cursor\" field of the last hold in the JSON output")
 	return f
 }
 
@@ -201,8 +201,10 @@ func hasHolds(ctx context.Context, c *client.Client, req *apiv1.ListHoldsRequest
 
 func newHoldListCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "list [ID|ORDER]", Short: "List the holds that you or other institutions have asked for",
-		Long: `List the holds that you or other institutions have asked for. With an id or the number of
-an order, show only these, with all details.`,
+		Long: `List the holds that you or other institutions have asked for. A hold stops the payout of one order
+to the merchant.
+
+To see all details, give the id of a hold or an order number.`,
 		Example: "  risknet hold list\n  risknet hold list --received --state asked\n  risknet hold list 8c1f0a3b5d7e9f1a2b3c4d5e6f708192", Args: cobra.MaximumNArgs(1)}
 	flags := addHoldFilterFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -280,19 +282,19 @@ func printHolds(w io.Writer, holds []*apiv1.Hold, onlyOpenTasks bool) {
 
 func newHoldWatchCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "watch", Short: "Print holds as they change, for a settlement system",
-		Long: `Print holds as they change, and wait for more. Continue after the cursor of the last hold that you
-have handled.
+		Long: `Print the existing holds, then keep running and print each hold that changes. To resume after an
+interruption, pass the "cursor" field of the last hold that you handled to --after.
 
-A settlement system reads the holds for which it has something to do (--to-do). In the JSON, the
-field to_do gives the task:
+To feed a settlement system, use --to-do with -o ndjson. The "to_do" field of each hold tells the
+system what to do:
 
-  look_up   nobody has allowed the hold yet: refuse it if you cannot hold the money, otherwise do nothing
-  hold      hold the money, then confirm it: risknet hold place
-  extend    hold the money for longer, until wanted_until, then confirm it: risknet hold place
-  release   release the money, then confirm it: risknet hold release
+  look_up   nobody has allowed the hold yet; refuse it if you cannot hold the money, otherwise wait
+  hold      hold the money, then run "risknet hold place"
+  extend    hold the money until the time in "wanted_until", then run "risknet hold place"
+  release   release the money, then run "risknet hold release"
 
-Programs can do the same directly: with Holds/WatchHolds over gRPC, or with Holds/ListHolds over
-JSON, which waits for a change for up to waitMs.`,
+A program can also call the API instead of this command: Holds/WatchHolds over gRPC, or
+Holds/ListHolds in the JSON API. ListHolds waits up to "waitMs" milliseconds for a change.`,
 		Example: "  risknet hold watch --to-do -o ndjson --after 17 | ./settlement", Args: cobra.NoArgs}
 	flags := addHoldFilterFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {

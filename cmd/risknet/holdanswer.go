@@ -26,7 +26,7 @@ func newHoldAnswerCommand(use, short, long, example string, addFlags func(*cobra
 	}
 	req := &apiv1.AnswerHoldRequest{}
 	applyFlags := addFlags(cmd, req)
-	cmd.Flags().StringVar(&req.Words, "note", "", "a note for the partner; personal numbers are masked")
+	cmd.Flags().StringVar(&req.Words, "note", "", "a note for the other institution; phone numbers and similar personal data are masked")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if err := validateNote(req.Words); err != nil {
 			return err
@@ -87,25 +87,31 @@ func answerWithReason(answer string, reasons []string, usage string) func(*cobra
 const exampleID = "8c1f0a3b5d7e9f1a2b3c4d5e6f708192"
 
 func newHoldAllowCommand() *cobra.Command {
-	return newHoldAnswerCommand("allow ID|ORDER...", "Allow your settlement system to hold the money", `Allow your settlement system to hold the money that a partner asks for, or to hold it for longer.
-The system reads this from risknet hold watch, holds the money and confirms it. Without such a
-system, hold the money and confirm it yourself: risknet hold place.
+	return newHoldAnswerCommand("allow ID|ORDER...", "Approve a request to hold money", `Approve another institution's request to hold the money of an order, or to extend a hold. Give the
+id of the hold or the order number.
 
-If you give several holds, one that cannot be allowed does not affect the others. To allow holds
-automatically, use "risknet partner accept". --group allows all waiting orders of one merchant that
-the partner has asked for together.`, "  risknet hold allow "+exampleID+"\n  risknet hold allow --group "+exampleID, answerWithoutFlags(partner.Allow))
+This command does not hold the money. Your settlement system learns of the approval from "risknet
+hold watch", holds the money and confirms the hold. If no such system is connected, hold the money
+yourself and then run "risknet hold place".
+
+If you give several holds and one fails, the others are still approved. If the institution has asked
+for several orders of one merchant together, use --group to approve all that are waiting. To approve
+requests automatically, use "risknet partner accept".`, "  risknet hold allow "+exampleID+"\n  risknet hold allow --group "+exampleID, answerWithoutFlags(partner.Allow))
 }
 
 func newHoldPlaceCommand() *cobra.Command {
 	return newHoldAnswerCommand("place ID|ORDER --amount-decimal AMOUNT --paid-by INSTITUTION --order-amount-decimal AMOUNT", "Confirm that the money is held",
-		`Confirm that the money is held, after your settlement system has done so; risknet moves no money.
-Give the institution whose customer paid the order, and the whole amount of the order. Money is held
-only for an order that a customer of the asking institution has paid, and never more than was paid.`,
+		`Confirm to the requesting institution that you are holding the money of an order. Hold the money in
+your settlement system first, because risknet moves no money.
+
+Give the amount that you are holding, the total amount of the order, and the institution whose
+customer paid the order. The command fails if that is not the requesting institution, or if the held
+amount is more than was requested or paid.`,
 		"  risknet hold place "+exampleID+" --amount-decimal 500.00 --paid-by member-1 --order-amount-decimal 500.00",
 		func(cmd *cobra.Command, req *apiv1.AnswerHoldRequest) func(string) error {
-			heldAmount, orderAmount := addAmountFlags(cmd, "amount", "held amount"), addAmountFlags(cmd, "order-amount", "whole amount of the order")
+			heldAmount, orderAmount := addAmountFlags(cmd, "amount", "amount that you are holding"), addAmountFlags(cmd, "order-amount", "total amount of the order")
 			cmd.Flags().StringVar(&req.PaidBy, "paid-by", "", "the `institution` whose customer paid the order (required)")
-			until := cmd.Flags().String("until", "", "end of the hold, if it is earlier than requested: a `date` or time")
+			until := cmd.Flags().String("until", "", "`date` or time at which the hold ends, if you hold the money for less time than requested")
 			requireFlags(cmd, "paid-by")
 			return func(currency string) (err error) {
 				req.Answer = partner.Held
@@ -124,21 +130,31 @@ only for an order that a customer of the asking institution has paid, and never 
 }
 
 func newHoldRefuseCommand() *cobra.Command {
-	return newHoldAnswerCommand("refuse ID|ORDER --reason REASON", "Refuse to hold the money", `Refuse to hold the money that a partner asks for, or to hold it for longer. A reason is required,
-unless you refuse only an extension. You can correct a refusal until the request lapses: allow the
-hold, and confirm that the money is held.`,
-		"  risknet hold refuse "+exampleID+" --reason already_settled", answerWithReason(partner.Refused, partner.Refusals, "reason why the money is not held"))
+	return newHoldAnswerCommand("refuse ID|ORDER --reason REASON", "Refuse to hold the money", `Refuse another institution's request to hold the money of an order, or to extend a hold. You must
+give --reason, except when you refuse an extension.
+
+If you refused a hold by mistake, you can still hold the money within two hours of the request: run
+"risknet hold allow", then "risknet hold place".`,
+		"  risknet hold refuse "+exampleID+" --reason already_settled", answerWithReason(partner.Refused, partner.Refusals, "why you refuse"))
 }
 
 func newHoldReleaseCommand() *cobra.Command {
-	return newHoldAnswerCommand("release ID|ORDER --reason REASON", "Confirm that the money went to the merchant", `Confirm that the held money goes to the merchant: the goods were delivered, the merchant has
-refunded the payer, the suspicion was cleared, or a court has decided so.`,
+	return newHoldAnswerCommand("release ID|ORDER --reason REASON", "Confirm that the held money was released to the merchant", `Confirm that you have released the held money to the merchant. This ends the hold. Give one of these
+reasons with --reason:
+
+  delivered   the goods were delivered
+  refunded    the merchant has refunded the payer
+  cleared     the suspicion was cleared
+  court       a court has ordered the release`,
 		"  risknet hold release "+exampleID+" --reason delivered", answerWithReason(partner.Released, partner.Releases, "reason for the release"))
 }
 
 func newHoldReturnCommand() *cobra.Command {
-	return newHoldAnswerCommand("return ID|ORDER", "Confirm that the money went back to the payer", `Confirm that the held money went back to the payer. This ends the hold, and shows that the partner's
-request was right. You can also record it after the hold has expired or was released.`,
+	return newHoldAnswerCommand("return ID|ORDER", "Confirm that the money went back to the payer", `Confirm that the held money went back to the payer. This ends the hold, and "risknet partner list"
+counts the request as "right".
+
+You can also record a return after the hold has expired or was released, unless it was released
+because the merchant had refunded the payer.`,
 		"  risknet hold return "+exampleID, answerWithoutFlags(partner.Returned))
 }
 
@@ -147,13 +163,14 @@ type noticeJSON struct {
 }
 
 func newHoldNoticeCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "notice ID|ORDER", Short: "Write a notice to the merchant",
-		Long: `Write a notice to the merchant whose money is held: how much and until when, why, and how to object.
-It does not identify the institution that requested the hold.`,
+	cmd := &cobra.Command{Use: "notice ID|ORDER", Short: "Print a notice for the merchant whose money is held",
+		Long: `Print a notice that you can send to the merchant whose money you are holding. The notice states the
+amount, the end of the hold, the reason, and how to object. It does not name the institution that
+requested the hold.`,
 		Example: "  risknet hold notice " + exampleID + " --lang zh --contact 95516", Args: cobra.ExactArgs(1)}
 	req := &apiv1.GetHoldNoticeRequest{}
-	cmd.Flags().StringVar(&req.Language, "lang", "", "zh or en (default by LANG)")
-	cmd.Flags().StringVar(&req.Contact, "contact", "", "where the merchant can object: an address, a phone number")
+	cmd.Flags().StringVar(&req.Language, "lang", "", "language of the notice: zh or en (default: from the environment, such as LANG)")
+	cmd.Flags().StringVar(&req.Contact, "contact", "", "address or phone number at which the merchant can object; printed in the notice")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if req.Language == "" {
 			req.Language = inLocale("en", "zh")

@@ -24,8 +24,8 @@ type amountFlags struct {
 
 func addAmountFlags(cmd *cobra.Command, name, usage string) *amountFlags {
 	m := &amountFlags{}
-	cmd.Flags().Int64Var(&m.minor, name, 0, usage+", in minor units of the currency: 1 yuan is 100")
-	cmd.Flags().StringVar(&m.decimal, name+"-decimal", "", usage+", in the currency itself, such as 500.00")
+	cmd.Flags().Int64Var(&m.minor, name, 0, usage+", in minor units, such as 50000 for 500 yuan")
+	cmd.Flags().StringVar(&m.decimal, name+"-decimal", "", usage+", as a decimal number, such as 500.00 for 500 yuan")
 	return m
 }
 
@@ -46,7 +46,7 @@ func (m *amountFlags) minorUnits(currency, name string) (int64, error) {
 // addCodeFlags adds the flags that specify a request's risk type.
 func addCodeFlags(cmd *cobra.Command) *riskTypeFlag {
 	code := &riskTypeFlag{}
-	cmd.Flags().Var(code, "code", "reason: the `number` or name of a risk type (risknet codes; required)")
+	cmd.Flags().Var(code, "code", "the risk that you suspect, as a `number` or name from \"risknet codes\" (required)")
 	cmd.Flags().String("code-table", "", codeTableHelp)
 	return code
 }
@@ -104,16 +104,18 @@ func validateNote(note string) error {
 
 func newHoldAskCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "ask ORDER --partner INSTITUTION|--file FILE|--merchant MERCHANT --since TIME", Short: "Ask the institution that has the money of an order to hold it",
-		Long: `Ask the institution that has the money of an order to hold it. The order must have been paid by
-one of your customers. The partner decides within two hours; without an answer, the request
-lapses.
+		Long: `Ask another institution (the partner) to hold the money of an order instead of paying it out to the
+merchant. One of your customers must have paid the order. The partner has two hours to answer; after
+that, the request lapses. If the order already has an open hold that you asked for, the command
+shows that hold.
 
-Money is held for 72 hours at most, so that the payer can go to the police. For a longer hold,
-give the reference of police or a court with --reference and --until, here or later with risknet
-hold extend. If you ask again for the same order, you get the existing hold.
+A hold lasts at most 72 hours, which gives the payer time to go to the police. A longer hold needs a
+document from the police or a court. Give the document's number with --reference and its end date
+with --until, either now or later with "risknet hold extend".
 
-Give the merchant with --merchant; otherwise your node looks for it in your stored answers about the
-order. If the merchant complains about your listing and wins, your node withdraws the hold.
+Name the merchant with --merchant. Otherwise, your node looks up the merchant in its stored check of
+the payment. If you have reported the merchant for the same risk and it wins a complaint against
+your listing, your node withdraws the hold, unless the hold has a police or court document.
 
 ` + holdFileHelp + "\n\n" + storedOrdersHelp,
 		Example: "  risknet hold ask 4200002817202612 --partner member-2 --amount-decimal 500.00 --currency CNY --code 12 --note 'the payer was deceived'\n" +
@@ -122,7 +124,7 @@ order. If the merchant complains about your listing and wins, your node withdraw
 	file, storedOrders := &holdFile{}, addStoredOrdersFlags(cmd)
 	amount, code := addAmountFlags(cmd, "amount", "amount to hold"), addCodeFlags(cmd)
 	addFormFlags(cmd, fields.HoldRequestForm)
-	cmd.Flags().StringVar(&file.path, "file", "", "read orders from a csv, xlsx or ndjson `file`; - is standard input")
+	cmd.Flags().StringVar(&file.path, "file", "", "read the orders from this CSV, XLSX or NDJSON `file`; use - for standard input")
 	file.table = addTableFlags(cmd, tableFormats)
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		defaults := &holdDefaults{texts: readFormFlags(cmd, fields.HoldRequestForm), amount: *amount}
@@ -228,8 +230,11 @@ func isHoldOrWarningID(text string) bool {
 
 func newHoldWithdrawCommand() *cobra.Command {
 	return &cobra.Command{Use: "withdraw ID|ORDER...", Short: "Withdraw your request for a hold", Example: "  risknet hold withdraw 8c1f0a3b5d7e9f1a2b3c4d5e6f708192", Args: cobra.MinimumNArgs(1),
-		Long: `Withdraw your request for a hold that you do not need any more. The partner then releases the money.
-If you give several holds, one that cannot be withdrawn does not affect the others.`,
+		Long: `Withdraw your request for a hold that you no longer need. If the other institution is already
+holding the money, it is told to release the money.
+
+If you give several holds and one fails, the others are still withdrawn. --group does not withdraw a
+hold for which you have requested an extension.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return changeHolds(cmd, args, func(c *client.Client, idOrOrder string) (*apiv1.Hold, error) {
 				id, err := findHoldID(cmd.Context(), c, idOrOrder, partner.Withdraw)
@@ -242,9 +247,10 @@ If you give several holds, one that cannot be withdrawn does not affect the othe
 }
 
 func newHoldExtendCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "extend ID|ORDER --reference NUMBER --until DATE", Short: "Ask for a longer hold, with a document of police or a court",
-		Long: `Ask a partner to hold money for longer than 72 hours, until the date in a document of police or a
-court. The partner decides again. Unless it agrees, the hold keeps its original end.`,
+	cmd := &cobra.Command{Use: "extend ID|ORDER --reference NUMBER --until DATE", Short: "Ask to extend a hold, based on a police or court document",
+		Long: `Ask the institution that holds the money to extend the hold beyond 72 hours. You need a document
+from the police or a court; give its number and its end date. The hold keeps its original end unless
+the institution agrees to the extension.`,
 		Example: "  risknet hold extend 8c1f0a3b5d7e9f1a2b3c4d5e6f708192 --reference '京公(刑)冻字〔2026〕118号' --until 2027-03-31", Args: cobra.ExactArgs(1)}
 	addFormFlags(cmd, fields.HoldRequestForm, "reference", "until")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

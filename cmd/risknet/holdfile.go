@@ -17,13 +17,15 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-var holdFileHelp = `With --file, you can request holds for many orders. The file is CSV, XLSX or NDJSON, and can have the
-columns ` + fillableColumns(fields.HoldRequestForm) + `.
-Amounts are in the currency itself, such as 500.00. The flags give the values that a line does not have.
-If a line is wrong, nothing is sent. Orders that the table shows as failed, closed or refunded are left out.
+var holdFileHelp = `With --file, you can request holds for many orders at once. The file is CSV, XLSX or NDJSON, and can
+have these columns: ` + fillableColumns(fields.HoldRequestForm) + `.
+Write amounts as decimal numbers, such as 500.00. If a column is missing or a cell is empty, the
+value of the matching flag is used. If any line is invalid, nothing is sent. Orders that the file
+marks as failed, closed or fully refunded are skipped.
 
-If the command is interrupted, run it again: it does not repeat requests that were sent. It does repeat a
-request that was withdrawn or has lapsed; if you do not want that, remove the line.`
+If the command is interrupted, run it again with the same file. Requests that were already sent are
+not repeated, unless they were withdrawn or have lapsed. If you do not want to ask for those orders
+again, remove their lines first.`
 
 // holdFile is a table of purchase orders. For each order, the user asks another institution (the
 // partner) to hold the money rather than pay it out.

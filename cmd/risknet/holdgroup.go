@@ -18,8 +18,8 @@ import (
 // group is a set of holds that were requested together for one merchant. If the flag is given, the
 // command calls run with the group's holds and skips its usual action.
 func addGroupFlag(cmd *cobra.Command, run func(c *client.Client, group []*apiv1.Hold, yes bool) error) *cobra.Command {
-	id := cmd.Flags().String("group", "", "act on all holds of the group with this `id`; the inbox shows the id")
-	yes := cmd.Flags().Bool("yes", false, "with --group: do not ask for a confirmation")
+	id := cmd.Flags().String("group", "", "act on the group of holds with this `id` instead of on single holds; \"risknet inbox tail\" shows the id")
+	yes := cmd.Flags().Bool("yes", false, "with --group, do not ask for confirmation")
 	validateArgs, runSingle := cmd.Args, cmd.RunE
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		if *id == "" {

@@ -21,13 +21,17 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-const storedOrdersHelp = `With --merchant and --since, the orders come from your nodes' stored checks of payments to this
-merchant. Payments that were declined, charged back or confirmed as good are left out, and so are
-denied ones that you have not reported as approved. The command shows the orders, and asks before it
-sends them. Your node does not know which orders were delivered. To remove some, save the output of
---dry-run -o ndjson, delete their lines, and give the rest to --file.
+const storedOrdersHelp = `With --merchant and --since, the command finds the orders itself, in the checks that your nodes have
+stored for payments to this merchant. It skips payments that were declined, charged back or
+confirmed as good. It also skips payments with the advice "deny", unless you have reported them as
+approved. It then shows the orders and asks for confirmation.
 
-Orders of one merchant form a group: the partner gets one entry in its inbox, and answers all at once.`
+Your node does not know which orders were delivered. To leave some orders out, run the command with
+"--dry-run -o ndjson" and save the output. Delete the lines of those orders, then pass the file to
+--file.
+
+Requests for several orders of one merchant form a group. The partner gets one inbox entry for the
+group, and can answer all of its requests at once.`
 
 // storedOrdersFlags holds the flags with which `hold ask` finds a merchant's purchase orders by
 // itself. It finds them in the stored answers to this institution's payment checks.
@@ -38,9 +42,9 @@ type storedOrdersFlags struct {
 
 func addStoredOrdersFlags(cmd *cobra.Command) *storedOrdersFlags {
 	o := &storedOrdersFlags{}
-	cmd.Flags().StringVar(&o.since, "since", "", "ask for all orders of --merchant from this `time` on: 30d, 2026-12-31 or 2026-12-31 10:00")
-	cmd.Flags().BoolVar(&o.yes, "yes", false, "with --since: do not ask for a confirmation")
-	cmd.Flags().BoolVar(&o.dryRun, "dry-run", false, "with --since: only show the orders")
+	cmd.Flags().StringVar(&o.since, "since", "", "request holds on all orders of --merchant since this `time`, such as 30d (30 days ago), 2026-12-31 or \"2026-12-31 10:00\"")
+	cmd.Flags().BoolVar(&o.yes, "yes", false, "with --since, do not ask for confirmation")
+	cmd.Flags().BoolVar(&o.dryRun, "dry-run", false, "with --since, show the orders without requesting holds")
 	return o
 }
 

@@ -17,7 +17,7 @@ import (
 )
 
 func newInboxCommand() *cobra.Command {
-	return newNoun("inbox", "See and handle the tasks of your institution", newInboxTailCommand(), newInboxTakeCommand(), newInboxDoneCommand(), newInboxWatchCommand())
+	return newNoun("inbox", "Show and handle the tasks in your institution's inbox", newInboxTailCommand(), newInboxTakeCommand(), newInboxDoneCommand(), newInboxWatchCommand())
 }
 
 type inboxJSON struct {
@@ -175,18 +175,26 @@ func (j inboxJSON) partnerText() string {
 
 func newInboxTailCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "tail", Short: "Print the entries of your institution's inbox",
-		Long: `Print the tasks of your institution: your merchants that were listed, suspended or cleared (register
-them with risknet inbox watch), your listings that somebody has lifted or suspended, complaints that
-wait for you, changed rules, and past payments whose payee is listed now.
+		Long: `Print the open entries in your institution's inbox. You get an entry, for example, when:
 
-Each merchant has one entry, which becomes new again when something happens. Continue after the
-cursor of the last entry that you have handled. All nodes of your institution have the same entries,
-but each node has its own cursors.`,
+  - one of your merchants is listed, or its listing is suspended or ends
+    (register your merchants with "risknet inbox watch" first)
+  - another institution lifts or suspends one of your listings
+  - a complaint, a request for a hold or a warning needs your answer
+  - the rules change
+  - the payee of an earlier payment is listed
+
+Each merchant has one entry. When something else happens to the merchant, that entry is marked as
+new again.
+
+To resume after an interruption, pass the "cursor" field of the last entry that you handled to
+--after. All nodes of your institution have the same entries, but a cursor works only on the node
+that it came from.`,
 		Example: "  risknet inbox tail\n  risknet inbox tail --names merchants.txt --kind merchant\n  risknet inbox tail --after 17 --follow -o ndjson | ./handle", Args: cobra.NoArgs}
-	after := cmd.Flags().Uint64("after", 0, "begin after the entry with this `cursor`")
-	follow := cmd.Flags().Bool("follow", false, "wait for more entries, even while the node is unreachable")
-	all := cmd.Flags().Bool("all", false, "also entries that are done")
-	names := cmd.Flags().String("names", "", "`file` of your identifiers, to show them with the entries; it stays on this machine")
+	after := cmd.Flags().Uint64("after", 0, "show only changes after this `cursor`; pass the \"cursor\" field of the last entry in the JSON output")
+	follow := cmd.Flags().Bool("follow", false, "keep running and print new entries; retry if the node is unreachable")
+	all := cmd.Flags().Bool("all", false, "also show entries that are done")
+	names := cmd.Flags().String("names", "", "`file` with your customers' identifiers, to show which customer an entry is about; the file is not sent to the node")
 	fileFlags := addCustomerFileFlags(cmd, "kind of the identifiers in --names")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return withNode(cmd, func(c *client.Client) error {
@@ -241,16 +249,16 @@ func tailInbox(cmd *cobra.Command, c *client.Client, after uint64, follow bool, 
 
 // addEntryFileFlag adds --file, which reads entry ids from a file.
 func addEntryFileFlag(cmd *cobra.Command) *string {
-	return cmd.Flags().String("file", "", "read ids from this `file`, such as the output of inbox tail -o ndjson; - is standard input")
+	return cmd.Flags().String("file", "", "read entry ids from this `file`, such as the output of \"risknet inbox tail -o ndjson\"; use - for standard input")
 }
 
 func newInboxTakeCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "take ID...", Short: "Take entries, so that others know who handles them",
+	cmd := &cobra.Command{Use: "take ID...", Short: "Assign inbox entries to a person, so that colleagues know who is handling them",
 		Example: "  risknet inbox take complaint-5a386e6b68a2007898b5d3ce4845ae65 --by Li\n  risknet inbox tail -o ndjson | grep payments_passed | risknet inbox take - --by Li"}
 	file := addEntryFileFlag(cmd)
-	person := cmd.Flags().String("by", os.Getenv("USER"), "who handles them")
-	unassign := cmd.Flags().Bool("back", false, "give them back, so that others can take them")
-	anyway := cmd.Flags().Bool("anyway", false, "even if somebody else has taken or finished an entry")
+	person := cmd.Flags().String("by", os.Getenv("USER"), "name of the person who will handle the entries")
+	unassign := cmd.Flags().Bool("back", false, "remove the assignment, so that a colleague can take the entries")
+	anyway := cmd.Flags().Bool("anyway", false, "change an entry even if a colleague has taken it or marked it as done")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		state := "taken"
 		if *unassign {
@@ -262,15 +270,18 @@ func newInboxTakeCommand() *cobra.Command {
 }
 
 func newInboxDoneCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "done ID...", Short: "Finish entries, and report what you did because of their listings",
-		Long: `Finish entries. If an entry is about another institution's listing, others see that one more
-institution took this action and found this result, but not which (risknet feedback).`,
+	cmd := &cobra.Command{Use: "done ID...", Short: "Mark inbox entries as done, and record what action you took",
+		Long: `Mark inbox entries as done. "risknet inbox tail" shows the id of each entry.
+
+If an entry is about another institution's listing, you can report what you did (--action) and what
+you found (--result), as with "risknet feedback". Other institutions see how many institutions
+reported each action and result, but not their names.`,
 		Example: "  risknet inbox done subject-merchant-0a5c6f0e4b1d4f0a9b8c7d6e5f4a3b2c --action hold_funds --result confirmed\n  risknet inbox done payments-41.7 --result 3\n  risknet inbox done rules payments-41.8"}
 	file := addEntryFileFlag(cmd)
-	action := cmd.Flags().String("action", "", "what you did: allow, observe, step_up, limit, delay_settlement, hold_funds or deny")
-	result := cmd.Flags().String("result", "", "confirmed, wrong, or the `number` of a handling result from \"risknet codes\"")
-	person := cmd.Flags().String("by", "", "who has handled them (default: the person who took them)")
-	anyway := cmd.Flags().Bool("anyway", false, "even if somebody else has taken an entry, or finished it with another result")
+	action := cmd.Flags().String("action", "", "the action that you took: allow, observe, step_up, limit, delay_settlement, hold_funds or deny")
+	result := cmd.Flags().String("result", "", "what you found: \"confirmed\" (the listing is right), \"wrong\", or the `number` of a handling result from \"risknet codes\"")
+	person := cmd.Flags().String("by", "", "name of the person who handled the entries (default: the person they are assigned to)")
+	anyway := cmd.Flags().Bool("anyway", false, "change an entry even if a colleague has taken it, or marked it as done with a different result")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		actionTaken := risk.Advice(0)
 		if *action != "" {
@@ -334,23 +345,26 @@ func (j *watchedSubjectsJSON) print(w io.Writer) {
 }
 
 func newInboxWatchCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "watch FILE --kind KIND", Short: "Name your merchants, so that the inbox reports when one is listed",
-		Long: `Register your merchants or other customers. The inbox of your node then reports when one is listed,
-suspended or cleared. The format is that of risknet list import: one identifier a line, or a table.
+	cmd := &cobra.Command{Use: "watch FILE --kind KIND", Short: "Register your merchants, to get an inbox entry when any of them is listed",
+		Long: `Register your merchants or other customers. You then get an inbox entry when a customer is listed,
+and when its listing is suspended or ends. FILE has one identifier per line or is a table, as for
+"risknet list import".
 
-The node gets tokens and no identifiers, and no other institution gets them. They replace the tokens
-of the same kind from before. If the file is empty or has a line that cannot be read, the earlier
-tokens stay. Register all customers again whenever the network changes its key for hashing
-identifiers.
+The file replaces all identifiers of the same kind that you registered before, so give the complete
+list each time. Nothing changes if the file is empty, or if it has an invalid line and you do not
+use --partial.
 
-A table of merchants can have a column of credit codes (company registration numbers). If a credit
-code was reported with another merchant number, you are asked whether your merchant is the same one;
-see "risknet link".`,
+Your node receives only hashes of the identifiers, and does not send them to other institutions.
+Register all customers again whenever the network changes its key for hashing identifiers.
+
+A table of merchants can also have a column of credit codes (company registration numbers). If a
+merchant's credit code was reported under a different merchant number, your inbox asks you whether
+it is the same merchant. See "risknet link list --help".`,
 		Example: "  risknet inbox watch merchants.txt --kind merchant\n  risknet inbox watch customers.csv --kind phone --column 客户电话=phone\n  risknet inbox watch --none --kind phone",
 		Args:    cobra.MaximumNArgs(1)}
 	fileFlags := addCustomerFileFlags(cmd, "kind of the identifiers")
-	partial := cmd.Flags().Bool("partial", false, "leave out the lines that cannot be read, and watch the rest")
-	none := cmd.Flags().Bool("none", false, "stop watching identifiers of this kind; give no file")
+	partial := cmd.Flags().Bool("partial", false, "skip invalid lines, and register the identifiers in the other lines")
+	none := cmd.Flags().Bool("none", false, "stop watching all identifiers of the kind in --kind; use this flag instead of FILE")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *none == (len(args) == 1) {
 			return usagef("file: is missing; name a file of identifiers, or use --none without a file to stop watching this kind")

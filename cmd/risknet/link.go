@@ -15,14 +15,15 @@ import (
 )
 
 func newLinkCommand() *cobra.Command {
-	return newNoun("link", "Link a merchant's new number to the case in which it was reported",
+	return newNoun("link", "Link a reported merchant's new merchant number to its earlier fraud case",
 		newLinkListCommand(), newLinkYesCommand(), newLinkNoCommand(), newLinkEnterCommand(), newLinkRefuseCommand())
 }
 
 const linkJSONHelp = `
 
-JSON: [{"id","state","value","acquirer","case_listing","code","listing","reason","delivered","from",
-"own_code"}]; the state is asked, no, yes, entered, refused or ended.`
+With -o json, the output is an array of objects with the fields id, state, value (the merchant
+number), acquirer, case_listing, code, listing, reason, delivered, from and own_code. The state is
+one of: asked, no, yes, entered, refused, ended.`
 
 // linkJSON is a proposed link between a merchant and a fraud case. A reported merchant that moves
 // to another acquirer gets a new number. That acquirer is asked whether the new number belongs to
@@ -119,15 +120,22 @@ func noteLinkQuestions(cmd *cobra.Command, c *client.Client, o *checkOptions) {
 }
 
 func newLinkListCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "list", Short: "List the questions about whether a merchant's number belongs to a case",
-		Long: `A case is a group of identifiers that were reported together. It may contain the credit code
-(company registration number) of one of your merchants, but not your number for that merchant. You
-are then asked whether that number belongs to the case. Your nodes learn number and credit code from
-risknet inbox watch, and from checks with --purpose onboarding. The hub sees the requests of all
-acquirers.` + linkJSONHelp,
+	cmd := &cobra.Command{Use: "list", Short: "List merchants that may have been reported under another merchant number",
+		Long: `List your merchants that may have been reported under another merchant number.
+
+A merchant that moves to another acquirer gets a new merchant number, but keeps its credit code
+(company registration number). If the credit code of one of your merchants is part of a fraud case
+and its merchant number is not, your node asks you whether it is the same merchant. A case is a set
+of identifiers that were reported together. Answer with "risknet link yes" or "risknet link no".
+
+Your nodes learn the numbers and credit codes of your merchants from "risknet inbox watch" and from
+"risknet check --purpose onboarding".
+
+If you are the hub (the institution that runs the network), the command lists the requests that
+acquirers have made by answering yes. Answer with "risknet link enter" or "risknet link refuse".` + linkJSONHelp,
 		Example: "  risknet link list\n  risknet link list --all --names merchants.csv", Args: cobra.NoArgs}
-	all := cmd.Flags().Bool("all", false, "also list links that no longer need a decision")
-	names := cmd.Flags().String("names", "", "`file` of your merchants, to show their numbers; it stays on this machine")
+	all := cmd.Flags().Bool("all", false, "also show questions and requests that no longer need a decision")
+	names := cmd.Flags().String("names", "", "`file` with your merchant numbers, to show which merchant a question is about; the file is not sent to the node")
 	fileFlags := addCustomerFileFlags(cmd, "kind of the identifiers in --names")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return withNode(cmd, func(c *client.Client) error {
@@ -181,10 +189,13 @@ func newLinkDecision(cmd *cobra.Command, decide func(c *client.Client, ctx conte
 }
 
 func newLinkYesCommand() *cobra.Command {
-	return newLinkDecision(&cobra.Command{Use: "yes ID...", Short: "Answer that a merchant's number belongs to the case",
-		Long: `Your node passes the answer to the hub, with the identifiers hashed. The number is listed when the
-hub has entered the link, and your inbox tells you the decision. The ledger does not name your
-institution.`,
+	return newLinkDecision(&cobra.Command{Use: "yes ID...", Short: "Confirm that your merchant is the merchant reported in a case",
+		Long: `Confirm that your merchant is the same merchant that was reported in a fraud case. ID is the id of a
+question from "risknet link list".
+
+Your node asks the hub to list the merchant's new number, and sends only hashes of the identifiers.
+The number is listed only if the hub accepts the request. Your inbox shows the hub's decision. The
+ledger, which all members can read, does not name your institution.`,
 		Example: "  risknet link yes 3f9c01d27ab4"},
 		func(c *client.Client, ctx context.Context, id string) (*apiv1.MerchantLink, error) {
 			return c.AnswerLink(ctx, id, "yes")
@@ -192,9 +203,13 @@ institution.`,
 }
 
 func newLinkNoCommand() *cobra.Command {
-	return newLinkDecision(&cobra.Command{Use: "no ID...", Short: "Answer that a merchant's number does not belong to the case",
-		Long: `You are not asked again about this number and this case. No other institution learns of the answer,
-with one exception: the hub is told if your "no" withdraws a "yes" that it has not entered yet.`,
+	return newLinkDecision(&cobra.Command{Use: "no ID...", Short: "Answer that your merchant is not the merchant reported in a case",
+		Long: `Answer that your merchant is not the merchant that was reported in a fraud case. ID is the id of a
+question from "risknet link list". You will not be asked again about this merchant number and this
+case.
+
+If you answered yes earlier and the hub has not listed the number yet, this command withdraws your
+request, and the hub is told. Otherwise, no other institution learns of your answer.`,
 		Example: "  risknet link no 3f9c01d27ab4"},
 		func(c *client.Client, ctx context.Context, id string) (*apiv1.MerchantLink, error) {
 			return c.AnswerLink(ctx, id, "no")
@@ -202,18 +217,30 @@ with one exception: the hub is told if your "no" withdraws a "yes" that it has n
 }
 
 func newLinkEnterCommand() *cobra.Command {
-	return newLinkDecision(&cobra.Command{Use: "enter ID...", Short: "Accept an acquirer's request and list its merchant, as the hub",
-		Long: `Adds a listing for the merchant's new number, linked to its case. One signing key of the hub is
-enough. A link alone leads to step_up at most, and ends with its case. To end a wrong link, use
+	return newLinkDecision(&cobra.Command{Use: "enter ID...", Short: "Accept an acquirer's request to list a merchant's new number (hub only)",
+		Long: `Accept an acquirer's request to list the new number of a merchant that was reported earlier. ID is
+the id of a request from "risknet link list". Only the hub can run this command, and one of its
+signing keys is enough.
+
+The new listing is called a link, and ends when the original case ends. If the number has no other
+listing, a link makes checks advise at most "step_up" (extra verification). To end a wrong link, use
 "risknet list lift".`,
 		Example: "  risknet --profile hub.yaml link enter 8be2506c91f7"}, (*client.Client).EnterLink)
 }
 
 func newLinkRefuseCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "refuse ID... --reason REASON", Short: "Refuse an acquirer's request, as the hub",
-		Long:    `Nothing is listed. The acquirer reads the reason in its inbox, and can answer yes again.`,
+	cmd := &cobra.Command{Use: "refuse ID... --reason REASON", Short: "Refuse an acquirer's request to list a merchant's new number (hub only)",
+		Long: `Refuse an acquirer's request to list the new number of a merchant. ID is the id of a request from
+"risknet link list". Only the hub can run this command. The acquirer sees your reason in its inbox,
+and can repeat the request with "risknet link yes".
+
+Give one of these reasons with --reason:
+
+  other_merchant      the merchant is not the one that was reported
+  evidence_missing    nothing shows that it is the same merchant
+  not_your_merchant   the number belongs to another acquirer`,
 		Example: "  risknet --profile hub.yaml link refuse 8be2506c91f7 --reason evidence_missing"}
-	reason := cmd.Flags().String("reason", "", "other_merchant, evidence_missing or not_your_merchant (required)")
+	reason := cmd.Flags().String("reason", "", "why you refuse: other_merchant, evidence_missing or not_your_merchant (required)")
 	_ = cmd.MarkFlagRequired("reason")
 	return newLinkDecision(cmd, func(c *client.Client, ctx context.Context, id string) (*apiv1.MerchantLink, error) {
 		return c.RefuseLink(ctx, id, *reason)

@@ -20,7 +20,7 @@ import (
 )
 
 func newWarningCommand() *cobra.Command {
-	return newNoun("warning", "Warn another institution of suspicious orders, or answer such a warning",
+	return newNoun("warning", "Warn another institution about suspicious orders, or answer such a warning",
 		newWarningSendCommand(), newWarningListCommand(), newWarningSeenCommand(), newWarningDoneCommand())
 }
 
@@ -69,9 +69,10 @@ func changeWarning(cmd *cobra.Command, call func(*client.Client) (*apiv1.OrderWa
 }
 
 func newWarningSendCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "send ORDER... --partner INSTITUTION", Short: "Warn an institution of up to ten suspicious orders",
-		Long: `Warn an institution of up to ten suspicious orders. This stops no payment: the partner examines the orders,
-and answers what it did.`,
+	cmd := &cobra.Command{Use: "send ORDER... --partner INSTITUTION", Short: "Warn an institution about up to ten suspicious orders",
+		Long: `Warn another institution about up to ten suspicious orders. A warning does not stop any payment. The
+other institution examines the orders and tells you what action it took. To ask it to withhold the
+money, use "risknet hold ask".`,
 		Example: "  risknet warning send 4200002817202612 4200002817202613 --partner member-2 --code 12 --note 'goods that nobody sells at this price'", Args: cobra.MinimumNArgs(1)}
 	code := addCodeFlags(cmd)
 	addFormFlags(cmd, fields.WarningRequestForm)
@@ -99,15 +100,15 @@ and answers what it did.`,
 
 func newWarningListCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "list [ID|ORDER]", Short: "List the warnings that you have sent or received",
-		Long: `List the warnings that you have sent or received. With an id or the number of an order, show only these, with
-all details.`,
+		Long: `List the warnings about suspicious orders that you have sent or received. To see all details, give
+the id of a warning or an order number.`,
 		Example: "  risknet warning list --received --state delivered\n  risknet warning list 4200002817202612", Args: cobra.MaximumNArgs(1)}
 	req := &apiv1.ListWarningsRequest{}
-	received := cmd.Flags().Bool("received", false, "only warnings from other institutions")
-	sent := cmd.Flags().Bool("sent", false, "only your own warnings")
-	cmd.Flags().StringVar(&req.Partner, "partner", "", "only with this `institution`")
-	cmd.Flags().StringSliceVar(&req.States, "state", nil, "only in this `state`: "+strings.Join(partner.WarningStates, ", "))
-	cmd.Flags().Uint64Var(&req.After, "after", 0, "begin after the warning with this `cursor`")
+	received := cmd.Flags().Bool("received", false, "show only warnings that you have received")
+	sent := cmd.Flags().Bool("sent", false, "show only warnings that you have sent")
+	cmd.Flags().StringVar(&req.Partner, "partner", "", "show only warnings sent to or received from this `institution`")
+	cmd.Flags().StringSliceVar(&req.States, "state", nil, "show only warnings in this `state`: "+strings.Join(partner.WarningStates, ", "))
+	cmd.Flags().Uint64Var(&req.After, "after", 0, "show only changes after this `cursor`; pass the \"cursor\" field of the last warning in the JSON output")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return withNode(cmd, func(c *client.Client) error {
 			if *received != *sent {
@@ -198,7 +199,7 @@ func findWarningID(ctx context.Context, c *client.Client, text string) (string, 
 }
 
 func newWarningSeenCommand() *cobra.Command {
-	return &cobra.Command{Use: "seen ID|ORDER", Short: "Tell the partner that somebody is examining its warning", Example: "  risknet warning seen " + exampleID, Args: cobra.ExactArgs(1),
+	return &cobra.Command{Use: "seen ID|ORDER", Short: "Tell the sender of a warning that you are looking into it", Example: "  risknet warning seen " + exampleID, Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return changeWarning(cmd, func(c *client.Client) (*apiv1.OrderWarning, error) {
 				id, err := findWarningID(cmd.Context(), c, args[0])
@@ -211,14 +212,15 @@ func newWarningSeenCommand() *cobra.Command {
 }
 
 func newWarningDoneCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "done ID|ORDER --result NUMBER", Short: "Tell the partner what you did about its warning",
-		Long: `Tell the partner what you did, with the number of a handling result from "risknet codes". If you
-found nothing wrong, use --not-confirmed.`,
+	cmd := &cobra.Command{Use: "done ID|ORDER --result NUMBER", Short: "Tell the sender of a warning what action you took",
+		Long: `Close a warning that you have received, and tell its sender what action you took. Give the action
+with --result, as a number from the handling results in "risknet codes". If you found nothing wrong,
+use --not-confirmed instead.`,
 		Example: "  risknet warning done " + exampleID + " --result 3\n  risknet warning done " + exampleID + " --not-confirmed", Args: cobra.ExactArgs(1)}
 	req := &apiv1.AnswerWarningRequest{}
-	cmd.Flags().Uint32Var(&req.Result, "result", 0, "the `number` of a handling result (risknet codes)")
-	notConfirmed := cmd.Flags().Bool("not-confirmed", false, "you found nothing wrong")
-	cmd.Flags().StringVar(&req.Words, "note", "", "a note for the partner; personal numbers are masked")
+	cmd.Flags().Uint32Var(&req.Result, "result", 0, "the action that you took, as a `number` from \"risknet codes\", such as 3 (settlement suspended)")
+	notConfirmed := cmd.Flags().Bool("not-confirmed", false, "answer that you found nothing wrong with the orders")
+	cmd.Flags().StringVar(&req.Words, "note", "", "a note for the other institution; phone numbers and similar personal data are masked")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *notConfirmed == (req.Result != 0) {
 			return bilingualUsage("请填写处理结果编号（见 risknet codes）；经核实无异常时请使用 --not-confirmed", "result: give the number of a handling result (risknet codes), or --not-confirmed")

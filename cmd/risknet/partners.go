@@ -14,7 +14,7 @@ import (
 )
 
 func newPartnerCommand() *cobra.Command {
-	return newNoun("partner", "See how holds and warnings have ended, and accept holds automatically", newPartnerListCommand(), newPartnerAcceptCommand())
+	return newNoun("partner", "Show hold and warning statistics for other institutions, or approve their holds automatically", newPartnerListCommand(), newPartnerAcceptCommand())
 }
 
 type partnerJSON struct {
@@ -72,16 +72,18 @@ func (p partnerJSON) acceptanceText() string {
 
 func newPartnerListCommand() *cobra.Command {
 	return &cobra.Command{Use: "list", Short: "List other institutions, with the results of holds and warnings", Example: "  risknet partner list", Args: cobra.NoArgs,
-		Long: `List the other institutions that have a node, with the holds and warnings between you and them, as
-far as they are kept:
+		Long: `List the other institutions that run a node. For each institution, the command counts the holds and
+warnings that you have exchanged with it and that your node still stores. Holds are counted by
+result:
 
-  right         the money went back to the payer
-  wrong         the money was released: the goods were delivered, the suspicion was cleared, or a court decided so
-  not theirs    no customer of the asking institution had paid the order, or there is no such order
-  too late      the merchant had the money already
-  unanswered    nobody answered within two hours
-  withdrawn     the asking institution did not need the hold any more
-  expired       the money was held until the end of the hold`,
+  open          the request is waiting for an answer, or the money is being held
+  right         the payer got the money back, from the hold or as a refund from the merchant
+  wrong         the merchant got the money after a delivery, a cleared suspicion or a court decision
+  not theirs    the order does not exist, or was not paid by a customer of the requesting institution
+  too late      the merchant had already been paid, or had no balance left to hold
+  unanswered    nobody answered the request within two hours
+  withdrawn     the requesting institution withdrew its request
+  expired       the hold ran out before the money was released or returned`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return withNode(cmd, func(c *client.Client) error {
 				partners, err := c.Partners(cmd.Context())
@@ -140,17 +142,17 @@ func (r partnerRecordJSON) String() string {
 }
 
 func newPartnerAcceptCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "accept INSTITUTION --amount-decimal AMOUNT --currency CNY", Short: "Set which holds of a partner are allowed automatically",
-		Long: `Set which holds of a partner your settlement system may place without a person: up to an amount and
-a number of hours, in one currency. If the partner asks for more hours, the money is held for this
-number of hours. With --none, no hold in that currency is allowed automatically.
+	cmd := &cobra.Command{Use: "accept INSTITUTION --amount-decimal AMOUNT --currency CNY", Short: "Approve an institution's requests for holds automatically, up to a limit",
+		Long: `Approve an institution's requests for holds automatically, up to a maximum amount in one currency.
+Your settlement system can then hold the money without waiting for a person to run "risknet hold
+allow". If the institution asks for a longer hold than --hours, the money is held only for --hours.
 
-Holds with a reference of police or a court always need a person. The setting applies to requests
-from now on.`,
+Requests with a police or court document always need a person's approval. The setting applies only
+to future requests. To turn automatic approval off for a currency, use --none.`,
 		Example: "  risknet partner accept member-1 --amount-decimal 1000.00 --currency CNY --hours 24\n  risknet partner accept member-1 --currency CNY --none", Args: cobra.ExactArgs(1)}
-	amount := addAmountFlags(cmd, "amount", "the largest hold")
+	amount := addAmountFlags(cmd, "amount", "maximum amount of an automatically approved hold")
 	addFormFlags(cmd, fields.AcceptanceForm)
-	none := cmd.Flags().Bool("none", false, "a person decides about each hold in this currency")
+	none := cmd.Flags().Bool("none", false, "turn off automatic approval for this institution and currency")
 	requireFlags(cmd, "currency")
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		texts, in := readFormFlags(cmd, fields.AcceptanceForm), &apiv1.SetAcceptanceRequest{}
