@@ -17,7 +17,7 @@ import (
 )
 
 func newDecisionCommand() *cobra.Command {
-	return newNoun("decision", "See the answers of your nodes with their reasons, and record how payments ended",
+	return newNoun("decision", "Review past payment checks, and record how the payments turned out",
 		newDecisionShowCommand(), newDecisionListCommand(), newDecisionCountCommand(), newDecisionOutcomeCommand(), newDecisionReportCommand(), newReportCleanPlacesCommand())
 }
 
@@ -201,13 +201,16 @@ const decisionIDDigits = 32
 
 func newDecisionShowCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "show ID|--transaction T", Short: "Show why a payment got its advice",
-		Long: `Show why a payment got its advice: the query, each reason, the rules that matched, and
-the facts that they have read. The id is the decision_id of the answer. If the payment
-was checked several times, the newest answer is shown and the others are listed.
+		Long: `Shows why a payment got its advice: the request, the reasons for the advice, the rules that matched,
+and the values that these rules used.
 
-Identifiers are not kept, so none are shown.`,
+Pass the decision_id from the answer to the check as ID, or name the payment with --transaction. If
+the payment was checked several times, --transaction shows the newest check in full and lists the
+others.
+
+Nodes do not store identifiers such as card or phone numbers, so the output does not show them.`,
 		Example: "  risknet decision show --transaction T-1\n  risknet decision show 0193f0e2a1b2deadbeef000000000007 -o json", Args: cobra.MaximumNArgs(1)}
-	transaction := cmd.Flags().String("transaction", "", "transaction id of the payment, as given in the check")
+	transaction := cmd.Flags().String("transaction", "", "transaction id that you sent when you checked the payment")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if (len(args) == 0) == (*transaction == "") {
 			return bilingualUsage("请填写查询编号，或用 --transaction 填写交易号", "id: name the decision, or its payment with --transaction")

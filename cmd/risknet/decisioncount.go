@@ -31,14 +31,14 @@ type hourJSON struct {
 }
 
 func newDecisionCountCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "count", Short: "Count payments by hour and advice",
-		Long: `Counts the payments that your nodes have answered, by hour and advice. Hours are kept for a
-year, and an hour without payments is left out.
+	cmd := &cobra.Command{Use: "count", Short: "Count the payments checked in each hour, by advice",
+		Long: `Shows how many payments your nodes checked in each hour, and how many got each advice. Hours without
+payments are omitted. Nodes keep these counts for a year.
 
 JSON: {"hours":[{"at","payments","allow","observe","step_up","limit","delay_settlement",
-"hold_funds","deny"}],"kept_from"}. With -o ndjson each hour is a line.`,
+"hold_funds","deny"}],"kept_from"}. With -o ndjson, each hour is printed on its own line.`,
 		Example: "  risknet decision count\n  risknet decision count --since 30d -o json", Args: cobra.NoArgs}
-	since := cmd.Flags().String("since", "24h", "from this `time` on: 10:00, 2h for two hours ago, 2026-12-31 or 2026-12-31 10:00")
+	since := cmd.Flags().String("since", "24h", "count payments since this `time`, such as 10:00, 2h (two hours ago), 2026-12-31 or \"2026-12-31 10:00\"")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		from, _, err := parsePastPeriod(*since, "", wallclock.Now())
 		if err != nil {

@@ -23,17 +23,17 @@ type decisionFilter struct {
 
 func (o *decisionFilter) addFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.StringVar(&o.since, "since", "", "from this `time` on: 10:00, 2h for two hours ago, 2026-12-31 or 2026-12-31 10:00")
+	f.StringVar(&o.since, "since", "", "only answers since this `time`, such as 10:00, 2h (two hours ago), 2026-12-31 or \"2026-12-31 10:00\"")
 	f.StringVar(&o.from, "from", "", "the same as --since")
-	f.StringVar(&o.to, "to", "", "only before this `time`; a date includes that whole day")
-	f.StringVar(&o.request.TransactionId, "transaction", "", "about the payment with this transaction id")
-	f.StringVar(&o.request.Advice, "advice", "", "with this advice or a stricter one: observe, step_up, limit, delay_settlement, hold_funds or deny")
-	f.StringVar(&o.request.Rule, "rule", "", "for which this rule was a reason")
-	f.StringVar(&o.request.Listing, "listing", "", "for which this listing was a reason")
-	f.StringVar(&o.subject, "subject", "", "about `kind=value`, or role.kind=value such as payee.merchant=…")
-	f.StringVar(&o.request.Phase, "phase", "", "checked in this phase: pre, in or post")
-	f.StringVar(&o.request.Outcome, "outcome", "", "with this outcome: "+strings.Join(client.PaymentResults, ", ")+"; or none")
-	f.StringVar(&o.request.After, "after", "", "continue after a page, with the cursor at its end; repeat the other flags")
+	f.StringVar(&o.to, "to", "", "only answers before this `time`; if you pass a date, that day is included")
+	f.StringVar(&o.request.TransactionId, "transaction", "", "only answers for the payment with this transaction id")
+	f.StringVar(&o.request.Advice, "advice", "", "only answers with at least this advice; from mildest to strictest: observe, step_up, limit, delay_settlement, hold_funds, deny")
+	f.StringVar(&o.request.Rule, "rule", "", "only answers that give the rule with this id as a reason")
+	f.StringVar(&o.request.Listing, "listing", "", "only answers that give the listing with this id as a reason, such as 41.7")
+	f.StringVar(&o.subject, "subject", "", "only answers about this subject, written as `kind=value` or role.kind=value, such as payee.merchant=0102/M-100")
+	f.StringVar(&o.request.Phase, "phase", "", "only checks made in this phase: pre (before the payment), in (during it) or post (after it)")
+	f.StringVar(&o.request.Outcome, "outcome", "", "only payments with this outcome: "+strings.Join(client.PaymentResults, ", ")+"; \"none\" finds payments without an outcome")
+	f.StringVar(&o.request.After, "after", "", "show the next page: pass the value printed at the end of the previous page, and keep the other flags the same")
 	for name, values := range map[string][]string{"outcome": append([]string{"none"}, client.PaymentResults...), "phase": {"pre", "in", "post"}} {
 		_ = cmd.RegisterFlagCompletionFunc(name, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp))
 	}
@@ -71,21 +71,23 @@ type decisionsJSON struct {
 
 func newDecisionListCommand() *cobra.Command {
 	var o decisionFilter
-	cmd := &cobra.Command{Use: "list", Short: "Find answers by time, payment, advice, reason, subject and outcome",
-		Long: `Finds answers of your nodes, the newest first. An answer must match all flags. If there are
-more answers, a page ends with a cursor: run the same command with --after and this cursor.
+	cmd := &cobra.Command{Use: "list", Short: "Search the answers that your nodes gave to past checks",
+		Long: `Lists the answers that your nodes gave to past checks, newest first. If you pass several filters, an
+answer must match all of them. If the results do not fit on one page, the output ends with an
+--after value. Repeat the command with that value to get the next page.
 
---subject finds an ip only if the network had a listing with the same prefix length when the payment
-was checked. Likewise, a domain needs a listing with the same number of labels.
+--subject does not find every IP address or domain. It finds an address or range only if, at the
+time of the check, the network had a listing with the same prefix length (such as /24). It finds a
+domain only if a listed domain had the same number of parts (example.com has two).
 
-If older answers were removed, the output says since when answers are kept. Answers with
-allow are the most frequent, and are often removed earlier than the others.
+Nodes delete old answers, and often delete those with the advice allow first. If your search reaches
+back to deleted answers, the output says how far back the stored answers go.
 
 JSON: {"decisions":[…],"next","left_out","unreachable","kept_from","allowed_from",
-"advised_from"}. With -o ndjson the cursor is on stderr.`,
+"advised_from"}. "next" is the value for --after. With -o ndjson, it is printed to standard error.`,
 		Example: "  risknet decision list --since 10:00 --advice deny\n  risknet decision list --since 7d --subject payee.merchant=0102/M-100 --outcome charged_back -o json", Args: cobra.NoArgs}
 	o.addFlags(cmd)
-	limit := cmd.Flags().Uint32("limit", 50, "number of answers on a page")
+	limit := cmd.Flags().Uint32("limit", 50, "maximum number of answers per page")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *limit < 1 || *limit > maxPageSize {
 			return bilingualUsage("--limit 须为 1 至 %s；如需更多，请用 --after 继续", "limit: must be 1 to %s; use --after for more", formatCount(maxPageSize))

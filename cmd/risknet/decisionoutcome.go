@@ -32,32 +32,35 @@ func newDecisionOutcomeCommand() *cobra.Command {
 	var o outcomeOptions
 	var outcomeTime, paidAt string
 	var subjects []string
-	cmd := &cobra.Command{Use: "outcome [RESULT] --transaction T|--decision ID|--file FILE", Short: "Record how payments ended",
-		Long: `Record an outcome of a payment, or of the payments in a file: how its authorization ended
-(approved, declined), or what was found out later (charged_back, confirmed_fraud,
-confirmed_good). A later finding does not replace the result of the authorization. Outcomes stay in
-your institution. An outcome is recorded for each answer about the payment in the last 180 days, on
-all your nodes. Recording the same outcome again changes nothing, so you can run an interrupted file
-again.
+	cmd := &cobra.Command{Use: "outcome [RESULT] --transaction T|--decision ID|--file FILE", Short: "Record how payments turned out, such as approved or confirmed as fraud",
+		Long: `Records the outcome of one payment, or of all payments in a file. RESULT is either the result of the
+authorization (approved, declined) or a later finding (charged_back, confirmed_fraud,
+confirmed_good). A payment can have both: a finding does not replace the authorization result.
 
-If several payments have the same number, also give a subject of the payment, or when it was
-made.
+The outcome is added to every check of the payment from the last 180 days, on all your nodes.
+Outcomes stay within your institution. Recording the same outcome twice changes nothing, so it is
+safe to run the command again after an interruption.
 
-A file is CSV, XLSX or NDJSON with a column for transaction_id or decision_id. It also has a
-column for result, unless you give one result for all payments. The columns time and note are
-optional, and so are transaction_date, payer and payee, such as payee.merchant, which tell
-payments with the same number apart.`,
+If several payments share a transaction id, select one with --subject or --transaction-date.
+
+The file can be CSV, XLSX or NDJSON, with these columns:
+
+  transaction_id or decision_id   required
+  result                          required, unless you pass one RESULT for all payments
+  time, note                      optional
+  transaction_date                optional; distinguishes payments that share a transaction id
+  payee.merchant, payer.phone, …  optional; also distinguish such payments`,
 		Example: "  risknet decision outcome charged_back --transaction T-1\n" +
 			"  risknet decision outcome confirmed_fraud --transaction 635710 --subject payee.merchant=0102/M-100\n" +
 			"  risknet decision outcome --file outcomes.csv\n" +
 			"  risknet decision outcome charged_back --file chargebacks.csv --column 'Our ref'=transaction_id --column Date=time", Args: cobra.MaximumNArgs(1)}
 	f := cmd.Flags()
-	f.StringVar(&o.outcome.TransactionId, "transaction", "", "transaction id of the payment, as given in the check")
-	f.StringVar(&o.outcome.DecisionId, "decision", "", "decision_id of a single check, instead of --transaction")
-	f.StringArrayVar(&subjects, "subject", nil, "a subject of the payment, as `field=value` such as payee.merchant=…; may be repeated")
+	f.StringVar(&o.outcome.TransactionId, "transaction", "", "transaction id that you sent when you checked the payment")
+	f.StringVar(&o.outcome.DecisionId, "decision", "", "select a single check by its decision_id, instead of using --transaction")
+	f.StringArrayVar(&subjects, "subject", nil, "an identifier from the payment, as `field=value`, such as payee.merchant=0102/M-100; may be repeated")
 	f.StringVar(&paidAt, "transaction-date", "", "the day or `time` at which the payment was made")
 	f.StringVar(&outcomeTime, "time", "", "when the outcome happened (default: now)")
-	f.StringVar(&o.outcome.Note, "note", "", "your own note; personal numbers are masked")
+	f.StringVar(&o.outcome.Note, "note", "", "a note for your own records; personal numbers in it, such as card numbers, are masked")
 	f.StringVar(&o.file, "file", "", "read outcomes from a csv, xlsx or ndjson `file`; - is standard input")
 	o.table = addTableFlags(cmd, tableFormats)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

@@ -44,31 +44,35 @@ type fraudReportJSON struct {
 
 func newDecisionReportCommand() *cobra.Command {
 	var o fraudReportOptions
-	cmd := &cobra.Command{Use: "report --file PAYMENTS --subject FIELD", Short: "Report the subjects of your confirmed frauds to the network",
-		Long: `Reports subjects of payments with the outcome confirmed_fraud (see decision outcome) to the
-network. Your nodes keep no identifiers, so the command reads them from your own file of
-payments. The file has the format of check --file, plus a column for transaction_id. For each
-confirmed fraud in the file, the command reports only the subjects that you select with
---subject, because the payer is often the victim.
+	cmd := &cobra.Command{Use: "report --file PAYMENTS --subject FIELD", Short: "Report the merchants, accounts or terminals involved in your confirmed frauds",
+		Long: `Reports the merchants, accounts or other subjects involved in your confirmed frauds to the network.
+A confirmed fraud is a payment that you have marked as confirmed_fraud with
+"risknet decision outcome".
 
-If a card was misused at a terminal or in a shop, the command uses your stored checks and outcomes
-to find the cause. The terminal or shop is reported with risk type 44 and tier 2 (established). If
-the card was stolen elsewhere, it gets tier 0 (suspicion). The payer is not reported. The flags
---code, --tier and --role override this.
+Your nodes do not store identifiers such as account numbers, so the command reads them from your own
+file of payments. Use the same format as for "risknet check --file", and include a transaction_id
+column. Only the fields that you select with --subject are reported, because the payer is often the
+victim.
 
-The command first shows what it will report. It leaves out subjects that you have reported
-since the fraud was confirmed, so it can run every night. The flags for the contents of a
-listing are those of list import.`,
+For card fraud at a terminal or in a shop, the command uses your stored checks and outcomes to judge
+whether the place is to blame. If so, it reports the place with risk type 44 (stolen cards were used
+there) and evidence tier 2 (established). If the card was stolen elsewhere, it reports the place
+with tier 0 (suspicion). Use --code and --tier to set other values. The payer in such a fraud is
+reported only if you also pass --role.
+
+The command shows what it will report before it sends anything. It skips subjects that you have
+already reported since the fraud was confirmed, so you can run it every night. Flags that describe
+the listing, such as --level and --expires, work as in "risknet list import".`,
 		Example: "  risknet decision report --file payments.csv --subject payee.terminal\n" +
 			"  risknet decision report --file payments.csv --subject payee.merchant --code 12 --dry-run\n" +
 			"  risknet decision report --file payments.csv --column Beneficiary=payee.account --subject payee.account --yes", Args: cobra.NoArgs}
 	f := cmd.Flags()
-	f.StringVar(&o.file, "file", "", "your payments, a csv, xlsx or ndjson `file`; - is standard input")
-	f.StringArrayVar(&o.subjects, "subject", nil, "report this `field` of the file, such as payee.merchant; may be repeated")
+	f.StringVar(&o.file, "file", "", "csv, xlsx or ndjson `file` with your payments; - is standard input")
+	f.StringArrayVar(&o.subjects, "subject", nil, "`field` of the file that holds the subject to report, such as payee.merchant; may be repeated")
 	o.table = addTableFlags(cmd, tableFormats)
-	f.StringVar(&o.since, "since", "180d", "payments that were checked from this `time` on")
+	f.StringVar(&o.since, "since", "180d", "include only payments checked since this `time`, such as 30d (30 days ago) or 2026-12-31")
 	f.BoolVar(&o.dryRun, "dry-run", false, "show what would be reported, and send nothing")
-	f.BoolVar(&o.yes, "yes", false, "do not ask")
+	f.BoolVar(&o.yes, "yes", false, "do not ask for confirmation")
 	for _, flag := range reportFlags {
 		f.String(flag.name, flag.value, flag.usage)
 	}

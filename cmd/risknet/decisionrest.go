@@ -26,22 +26,28 @@ type restJSON struct {
 }
 
 func newReportCleanPlacesCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "rest", Short: "Report listed terminals and shops where payments are legitimate again",
-		Long: `Finds terminals and shops that are listed because stolen cards were used there (code 44), and
-where your customers' payments are legitimate again. It reports them to the network. The setting
-"rest" in the network's policy says how many institutions must report a place. Its listings then
-stop no payments until the next fraud is reported.
+	cmd := &cobra.Command{Use: "rest", Short: "Tell the network which listed terminals and shops appear free of fraud again",
+		Long: `Finds terminals and shops that other institutions have listed because stolen cards were used there
+(risk type 44), but where your customers now make legitimate payments. It tells the network that
+these places appear clean. It sends nothing about the payments, not even their number.
 
-A payment counts as legitimate if it passed after an identity check (see attest add), or if its
-outcome is confirmed_good. An approved payment also counts if nobody has disputed it for long
-enough. That period is the time in which you learn of 90% of your frauds. So record the outcomes
-first (see decision outcome). The payer must have ten earlier payments, and must have paid at least
-half of their mean amount. The network learns nothing about the payments, not even how many there
-were.
+Once enough institutions have found a place clean, its listings "rest": they no longer stop
+payments, until a new fraud is reported there. The setting "rest" in the network's policy is the
+number of institutions needed.
 
-Run the command every night. Repeating a report changes nothing.`,
+First record the outcomes of your payments with "risknet decision outcome". The command looks only
+at payments that were stopped at such a place. A payment counts as legitimate in any of these cases:
+
+  - The payer passed an identity check that you recorded with "risknet attest add".
+  - Its outcome is confirmed_good.
+  - It was approved, and has gone undisputed for as long as it takes you to discover 90% of frauds.
+
+In each case, the payer must have made at least ten earlier payments, and this payment must be at
+least half of their average amount.
+
+Run the command every night. Reporting the same place again changes nothing.`,
 		Example: "  risknet decision rest\n  risknet decision rest --dry-run", Args: cobra.NoArgs}
-	dryRun := cmd.Flags().Bool("dry-run", false, "show the listings, and send nothing")
+	dryRun := cmd.Flags().Bool("dry-run", false, "show which listings would be reported as clean, and send nothing")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *dryRun {
 			return withNode(cmd, func(c *client.Client) error { return reportCleanPlaces(cmd, c, nil) })

@@ -17,7 +17,7 @@ import (
 )
 
 func newPermitCommand() *cobra.Command {
-	return newNoun("permit", "Open products, such as App payment, to acquirers",
+	return newNoun("permit", "Manage which acquirers may offer payment products, such as App payment",
 		newPermitAskCommand(), newPermitGrantCommand(), newPermitRefuseCommand(), newPermitRevokeCommand(), newPermitListCommand(), newPermitCheckCommand(),
 		withDraft(newPermitProductCommand()))
 }
@@ -57,16 +57,18 @@ type permitsJSON struct {
 }
 
 func newPermitListCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "list", Short: "List which acquirers may use which product",
-		Long: `Lists which acquirers may use which product for their merchants, with their codes in the
-directory of institution codes. Everybody may read it. The hub also sees all open requests,
-and a member its own.
+	cmd := &cobra.Command{Use: "list", Short: "List which acquirers may offer which products",
+		Long: `Lists which acquirers may offer which products to their merchants. Every institution can see these
+permissions.
+
+The output also shows requests that the hub has not answered yet. The hub sees all of these
+requests, and a member sees only its own.
 
 JSON: {"products":[{"id","name","name_zh"}],"permits":[{"product","acquirer","names","state",
 "since","until","reason","way_out"}],"waiting":[{"product","acquirer","from","at"}]}.`,
 		Example: "  risknet permit list\n  risknet permit list --product app\n  risknet permit list --acquirer 0102 -o json", Args: cobra.NoArgs}
-	product := cmd.Flags().String("product", "", "only of this product, by its `id`")
-	acquirer := cmd.Flags().String("acquirer", "", "only of this acquirer, by its `code` or another name of it")
+	product := cmd.Flags().String("product", "", "show only the product with this `id`, such as app")
+	acquirer := cmd.Flags().String("acquirer", "", "show only the acquirer with this institution `code` or registered name")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return withNode(cmd, func(c *client.Client) error {
 			var code string
@@ -169,12 +171,14 @@ type permitAskedJSON struct {
 }
 
 func newPermitAskCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "ask --product ID --acquirer CODE", Short: "Ask the hub to open a product to you, or to extend it",
-		Long: `Asks the hub to open a product to your institution's merchants, or to extend it. Nodes pass the
-request to the hub, encrypted. It does not enter the ledger, because that would link your public
-code to the pseudonym under which you report. permit list shows the hub's decision.
+	cmd := &cobra.Command{Use: "ask --product ID --acquirer CODE", Short: "Ask the hub for permission to offer a product, or for an extension",
+		Long: `Asks the hub for permission to offer a product to your merchants, or to extend a permission that you
+already have. Use "risknet permit list" to see the hub's decision.
 
-JSON: {"product","acquirer","node"}; node is the hub's node that stores the request.`,
+The request is sent to the hub encrypted. It is not stored in the shared ledger, because other
+members could then link your acquirer code to the pseudonym under which you report fraud.
+
+JSON: {"product","acquirer","node"}. "node" is the hub's node that stores the request.`,
 		Example: "  risknet permit ask --product app --acquirer 0102", Args: cobra.NoArgs}
 	products, acquirers := addPermitFlags(cmd, false)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -202,8 +206,8 @@ func addPermitFlags(cmd *cobra.Command, allowSeveral bool) (products, acquirers 
 	if allowSeveral {
 		listHint = "; separate several with commas"
 	}
-	products = cmd.Flags().StringSlice("product", nil, "`id` of the product: app, pay_score, palm or one that the hub has entered"+listHint+" (required)")
-	acquirers = cmd.Flags().StringSlice("acquirer", nil, "the acquirer's `code` or another name of it in the directory of institution codes"+listHint+" (required)")
+	products = cmd.Flags().StringSlice("product", nil, "`id` of the product: app, pay_score, palm or a product that the hub has added"+listHint+" (required)")
+	acquirers = cmd.Flags().StringSlice("acquirer", nil, "the acquirer's institution `code`, such as 0102, or a name registered for that code"+listHint+" (required)")
 	_ = cmd.MarkFlagRequired("product")
 	_ = cmd.MarkFlagRequired("acquirer")
 	previousPreRun := cmd.PreRunE
@@ -315,15 +319,16 @@ func findShortenedPermits(ctx context.Context, c *client.Client, changes []risk.
 }
 
 func newPermitGrantCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "grant --product ID --acquirer CODE --until DATE", Short: "Open a product to an acquirer until a date, as the hub",
-		Long: `Opens a product to an acquirer for its merchants, or changes the end of a permission. This needs
-one key of the hub. The permission ends automatically.
+	cmd := &cobra.Command{Use: "grant --product ID --acquirer CODE --until DATE", Short: "Allow an acquirer to offer a product until a given date (hub only)",
+		Long: `Allows an acquirer to offer a product to its merchants. The permission expires automatically after
+the date in --until. If the acquirer already has the permission, the command changes its end date.
+This command needs a signature from one of the hub's keys.
 
 JSON: {"changes":[{"product","acquirer","act","until"}],"size"}.`,
 		Example: "  risknet --profile hub.yaml permit grant --product app --acquirer 0102 --until 2027-12-31\n" +
 			"  risknet --profile hub.yaml permit grant --product app,pay_score --acquirer 0102,0103 --until 2027-12-31", Args: cobra.NoArgs}
 	products, acquirers := addPermitFlags(cmd, true)
-	until := cmd.Flags().String("until", "", "last `date` of the permission, or a time; within three years (required)")
+	until := cmd.Flags().String("until", "", "last `date` on which the permission is valid, or the time when it ends; at most three years from now (required)")
 	_ = cmd.MarkFlagRequired("until")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		end, err := client.ParseUntil(resolveFutureTime(*until, wallclock.Now()))
@@ -341,19 +346,22 @@ func addReasonFlag(cmd *cobra.Command) *string {
 	for _, r := range risk.PermitReasons() {
 		names = append(names, r.String())
 	}
-	reason := cmd.Flags().String("reason", "", "reason, which also tells the acquirer what it can do: "+strings.Join(names, ", ")+" (required)")
+	reason := cmd.Flags().String("reason", "", "reason to show to the acquirer, one of: "+strings.Join(names, ", ")+" (required)")
 	_ = cmd.MarkFlagRequired("reason")
 	_ = cmd.RegisterFlagCompletionFunc("reason", cobra.FixedCompletions(names, cobra.ShellCompDirectiveNoFileComp))
 	return reason
 }
 
 func newPermitRefuseCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "refuse --product ID --acquirer CODE --reason REASON", Short: "Refuse a product to an acquirer, as the hub, with a reason",
-		Long: `Refuses to open a product to an acquirer, or to extend it. An existing permission stays valid until
-its end date. The reason is from a fixed list, because the ledger keeps it forever. Each reason also
-tells the acquirer what it can do.
+	cmd := &cobra.Command{Use: "refuse --product ID --acquirer CODE --reason REASON", Short: "Refuse an acquirer's request to offer a product (hub only)",
+		Long: `Refuses an acquirer's request for a new or extended permission. If the acquirer already has the
+permission, it stays valid until its end date. To end it now, use "risknet permit revoke".
 
-JSON: {"changes":[{"product","acquirer","act","reason","way_out"}],"size"}.`,
+Choose the reason from the values listed under --reason. Free text is not allowed, because the
+ledger keeps the reason forever. The acquirer sees the reason, with advice on what to do next.
+
+JSON: {"changes":[{"product","acquirer","act","reason","way_out"}],"size"}. "way_out" tells the
+acquirer what to do next.`,
 		Example: "  risknet --profile hub.yaml permit refuse --product app --acquirer 0102 --reason tests_missing", Args: cobra.NoArgs}
 	products, acquirers := addPermitFlags(cmd, true)
 	reason := addReasonFlag(cmd)
@@ -368,16 +376,17 @@ JSON: {"changes":[{"product","acquirer","act","reason","way_out"}],"size"}.`,
 }
 
 func newPermitRevokeCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "revoke --product ID --acquirer CODE --reason REASON", Short: "Take a product from an acquirer at once, as the hub",
-		Long: `Takes a product from an acquirer at once, before the permission ends. If the rules in force ask for
-the permission, payments to all merchants of the acquirer may be stopped from then on. This needs
-one key of the hub.
+	cmd := &cobra.Command{Use: "revoke --product ID --acquirer CODE --reason REASON", Short: "End an acquirer's permission to offer a product immediately (hub only)",
+		Long: `Ends an acquirer's permission to offer a product immediately. If the rules in force require this
+permission, nodes may then stop payments to any of the acquirer's merchants. This command needs a
+signature from one of the hub's keys.
 
-JSON: {"changes":[{"product","acquirer","act","reason","way_out"}],"size"}.`,
+JSON: {"changes":[{"product","acquirer","act","reason","way_out"}],"size"}. "way_out" tells the
+acquirer what to do next.`,
 		Example: "  risknet --profile hub.yaml permit revoke --product app --acquirer 0102 --reason fraud_too_high --yes", Args: cobra.NoArgs}
 	products, acquirers := addPermitFlags(cmd, true)
 	reason := addReasonFlag(cmd)
-	yes := cmd.Flags().Bool("yes", false, "do not ask")
+	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		parsedReason, err := risk.ParsePermitReason(*reason)
 		if err != nil {
@@ -392,14 +401,17 @@ JSON: {"changes":[{"product","acquirer","act","reason","way_out"}],"size"}.`,
 }
 
 func newPermitProductCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "product ID --name NAME --name-zh 名称", Short: "Add a product that can be opened to acquirers, as the hub",
-		Long: `Adds a product, or changes the names of a product that was added. The products app, pay_score and
-palm are built in. This needs the hub's threshold of keys, because no product can be removed again.
+	cmd := &cobra.Command{Use: "product ID --name NAME --name-zh 名称", Short: "Add or rename a product that acquirers can apply for (hub only)",
+		Long: `Adds a product that acquirers can apply for, or renames a product that was added earlier. The
+products app, pay_score and palm are built in.
+
+A product can never be removed, so the command needs as many signatures from the hub's keys as the
+network requires for major changes.
 
 JSON: {"id","name","name_zh","size"}.`,
 		Example: "  risknet --profile hub.yaml permit product mini_program --name 'Mini program' --name-zh 小程序", Args: cobra.ExactArgs(1)}
-	name := cmd.Flags().String("name", "", "its `name` in English (required)")
-	chinese := cmd.Flags().String("name-zh", "", "its `name` in Chinese (required)")
+	name := cmd.Flags().String("name", "", "English `name` of the product (required)")
+	chinese := cmd.Flags().String("name-zh", "", "Chinese `name` of the product (required)")
 	_ = cmd.MarkFlagRequired("name")
 	_ = cmd.MarkFlagRequired("name-zh")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -431,17 +443,22 @@ type permitCheckJSON struct {
 }
 
 func newPermitCheckCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "check --product ID --subject merchant=CODE/NUMBER", Short: "Ask whether a merchant may take payments by a product",
-		Long: `Asks whether a merchant may take payments by a product. Its acquirer must have the permission. Also,
-the reports against the merchant must not lead to the advice hold_funds or deny. The answer has the
-reason, and what the merchant can do.
+	cmd := &cobra.Command{Use: "check --product ID --subject merchant=CODE/NUMBER", Short: "Check whether a merchant may accept payments with a product",
+		Long: `Checks whether a merchant may accept payments with a product, such as App payment. The answer is yes
+if both of these are true:
 
-JSON: {"allowed","product","reason","text","way_out","acquirer","until","advice","size"}; the reason is
-granted, unknown_acquirer, retired_acquirer, none, refused, revoked, expired or listed.`,
+  - The merchant's acquirer has permission to offer the product.
+  - Fraud reports about the merchant do not lead to the advice hold_funds or deny.
+
+If the answer is no, the output says why and what to do next.
+
+JSON: {"allowed","product","reason","text","way_out","acquirer","until","advice","size"}. "reason"
+is granted, unknown_acquirer, retired_acquirer, none (the hub has made no decision), refused,
+revoked, expired or listed (the merchant has been reported).`,
 		Example: "  risknet permit check --product app --subject merchant=0102/4711", Args: cobra.NoArgs}
-	product := cmd.Flags().String("product", "", "`id` of the product (required)")
-	subject := cmd.Flags().String("subject", "", "the merchant, as `merchant=CODE/NUMBER` (required)")
-	minSize := cmd.Flags().Uint64("min-size", 0, "answer from a ledger of at least this number of leaves")
+	product := cmd.Flags().String("product", "", "`id` of the product, such as app (required)")
+	subject := cmd.Flags().String("subject", "", "the merchant, as `merchant=CODE/NUMBER`, where CODE is the acquirer's code and NUMBER is the merchant number (required)")
+	minSize := cmd.Flags().Uint64("min-size", 0, "wait until the node's ledger has at least this many entries before answering")
 	_ = cmd.MarkFlagRequired("product")
 	_ = cmd.MarkFlagRequired("subject")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {

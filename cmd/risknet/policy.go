@@ -15,13 +15,15 @@ import (
 )
 
 func newPolicyCommand() *cobra.Command {
-	return newNoun("policy", "See or set how reports are weighed", newPolicyShowCommand(), newPolicyTryCommand(), withDraft(newPolicySetCommand()), newPolicyRollbackCommand())
+	return newNoun("policy", "Show or change the policy that sets how much weight fraud reports carry", newPolicyShowCommand(), newPolicyTryCommand(), withDraft(newPolicySetCommand()), newPolicyRollbackCommand())
 }
 
 func newPolicyShowCommand() *cobra.Command {
-	return &cobra.Command{Use: "show", Short: "Show the policy in force, as a file that policy set takes",
-		Long: `Show how the network computes the confidence of reports, and the strictest advice that
-they may lead to. Version 0 is the built-in policy.`,
+	return &cobra.Command{Use: "show", Short: "Print the policy in force as YAML",
+		Long: `Prints the policy in force. The policy determines how much nodes trust the fraud reports about a
+subject, and the strictest advice that these reports can lead to. Version 0 is the built-in policy.
+
+To change the policy, save the output to a file, edit it, and pass it to "risknet policy set".`,
 		Example: "  risknet policy show > policy.yaml", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return withNode(cmd, func(c *client.Client) error {
@@ -41,18 +43,20 @@ type policySetJSON struct {
 }
 
 func newPolicySetCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "set FILE", Short: "Put a policy in force, on every node at once",
-		Long: `Put a policy in force. It affects every answer in the network, so the hub signs it with its
-threshold of keys. The version in the file is the version of the policy that it changes, as
-policy show prints it. So two people who change the policy at the same time do not undo each
-other's changes. A policy with the numbers of the one in force is refused.
+	cmd := &cobra.Command{Use: "set FILE", Short: "Put a new policy in force on every node",
+		Long: `Puts the policy in FILE in force on every node. The policy affects every check in the network, so
+the command needs as many signatures from the hub's keys as the network requires for major changes.
 
-Before the command asks, it shows the changes, and the effect that the policy would have had
-on the payments of the last day (see policy try). From protocol 8 on, policy rollback takes it
-back.`,
+Create FILE with "risknet policy show" and edit the settings, but leave the version as it is. If
+somebody else has changed the policy in the meantime, the command fails instead of overwriting that
+change. It also fails if FILE changes no setting.
+
+Before it asks for confirmation, the command shows the changes, and how they would have affected the
+payments of the last 24 hours. To undo the change, use "risknet policy rollback", which needs
+network protocol 8 or later.`,
 		Example: "  risknet policy show > policy.yaml\n  risknet --profile hub.yaml policy set policy.yaml", Args: cobra.ExactArgs(1)}
-	yes := cmd.Flags().Bool("yes", false, "do not ask")
-	cmd.Flags().Bool("no-trial", false, "do not run the policy over the payments of the last day first")
+	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
+	cmd.Flags().Bool("no-trial", false, "skip the trial run of the policy on the payments of the last 24 hours")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		policy, err := readPolicy(cmd, args[0])
 		if err != nil {

@@ -23,19 +23,19 @@ type policyRollbackJSON struct {
 }
 
 func newPolicyRollbackCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "rollback", Short: "Bring back the policy before the one in force",
-		Long: `Brings back the policy before the one in force, on every node. It gets a new version. A new policy
-needs several keys of the hub. A rollback needs only one, because the earlier policy was approved
-before. This needs protocol 8, and a policy that was set since the network has protocol 8.
+	cmd := &cobra.Command{Use: "rollback", Short: "Go back to the previous policy",
+		Long: `Restores the settings of the previous policy on every node, under a new version number. A rollback
+needs a signature from only one of the hub's keys, because these settings were already approved. It
+works only if the current policy was set under network protocol 8 or later.
 
-A second rollback would undo the first one. So the command refuses it unless you add --from.
-Otherwise two operators who see the same fault would undo each other's rollback.
+A second rollback in a row would undo the first, so the command refuses it unless you pass --from.
+This keeps two operators who react to the same problem from restoring the faulty policy.
 
 JSON: {"version","taken_back","like","size"}. "like" is the version whose settings were restored,
-and "size" is the ledger size.`,
+and "size" is the number of ledger entries after the change.`,
 		Example: "  risknet policy rollback\n  risknet policy rollback --from 3 --yes", Args: cobra.NoArgs}
-	from := cmd.Flags().Uint32("from", 0, "the `version` to deactivate; fail if another one is in force (default: the one in force)")
-	yes := cmd.Flags().Bool("yes", false, "do not ask")
+	from := cmd.Flags().Uint32("from", 0, "roll back only if this `version` is currently in force")
+	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 			if err := requireProtocol(cmd, c, firstProtocolWithPolicyRollback, "put the earlier numbers in force with risknet policy set"); err != nil {

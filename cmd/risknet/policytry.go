@@ -15,22 +15,24 @@ import (
 
 func newPolicyTryCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "try FILE", Short: "Show which past payments a policy would have stopped",
-		Long: `Repeats the checks that your nodes have stored, and weighs their listings under the policy in FILE.
-The trial uses the rules in force. It shows which allowed payments the policy would have stopped,
-and which stopped payments it would have allowed. It also shows how these payments ended, if you
-have recorded that (risknet decision outcome).
+		Long: `Repeats the past checks that your nodes have stored, using the policy in FILE and the rules in
+force. The output shows which allowed payments the policy would have stopped, and which stopped
+payments it would have allowed. If you have recorded their outcomes with "risknet decision outcome",
+it also shows how many were fraud.
 
-Listings count as they were when a payment was checked. If a listing or the precision of its
-reporter has changed too much since then, the result for the payment is not known.
+The trial uses each listing as it was when the payment was checked. If the listing, or the accuracy
+score of the institution that reported it, has changed too much since then, the result for that
+payment is shown as unknown.
 
-With a profile of the hub, the command asks a node of each member, as rules try does.
+If you run this command as the hub, it asks one node of each member. Members send only approximate
+counts.
 
 JSON: the same as for "risknet rules try". The field "unknown" counts the payments without a result.`,
 		Example: "  risknet policy show > policy.yaml\n  risknet policy try policy.yaml\n  risknet policy try policy.yaml --since 7d -o json", Args: cobra.ExactArgs(1)}
-	since := cmd.Flags().String("since", "24h", "only payments from this `time` on: 10:00, 2h for two hours ago, 2026-12-31 or 2026-12-31 10:00")
-	until := cmd.Flags().String("until", "", "only before this `time`; a date includes that whole day")
-	within := cmd.Flags().Duration("within", 10*time.Minute, "how long a node may work on it, up to 10m; the newest payments come first")
-	examples := cmd.Flags().Uint32("examples", 5, "show up to this number of payments that would be stopped, at most 100")
+	since := cmd.Flags().String("since", "24h", "include only payments since this `time`, such as 10:00, 2h (two hours ago), 2026-12-31 or \"2026-12-31 10:00\"")
+	until := cmd.Flags().String("until", "", "include only payments before this `time`; if you pass a date, that day is included")
+	within := cmd.Flags().Duration("within", 10*time.Minute, "time limit for each node, at most 10m; if time runs out, the oldest payments are left out")
+	examples := cmd.Flags().Uint32("examples", 5, "number of stopped payments to show as examples, at most 100")
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		req := &apiv1.TryRulesRequest{Examples: *examples}
 		if req.FromMs, req.ToMs, err = parseTrialPeriod(*since, *until, wallclock.Now()); err != nil {

@@ -24,7 +24,7 @@ import (
 )
 
 func newReportCommand() *cobra.Command {
-	return newNoun("report", "Close days and report a month of payments", newReportCloseCommand(), newReportMonthCommand(), newReportEarlierCommand())
+	return newNoun("report", "Submit daily payment totals, and create monthly reports", newReportCloseCommand(), newReportMonthCommand(), newReportEarlierCommand())
 }
 
 // reportCloseOptions holds the flags of `risknet report close`. An institution closes a day by
@@ -56,33 +56,36 @@ type rowFaultJSON struct {
 
 func newReportCloseCommand() *cobra.Command {
 	o := &reportCloseOptions{}
-	cmd := &cobra.Command{Use: "close --file FILE...", Short: "Submit the daily totals of your own payments, which closes these days",
-		Long: `Add up the payments of your own settlement files by day, and close these days. The payments stay on
-this machine. Only their sums go to your node and to the hub, encrypted for you, the hub and the
-auditors.
+	cmd := &cobra.Command{Use: "close --file FILE...", Short: "Submit your daily payment totals to the hub",
+		Long: `Adds up the payments in your settlement files by day, and submits the totals to your node and the
+hub. A day whose totals you have submitted is "closed". The individual payments stay on this
+machine. The totals are encrypted so that only you, the hub and the auditors can read them.
 
-Give all files of a day at once. If a payment is in two of them, it counts once, by its
-transaction_id. But two payments with one transaction_id both count if the files show different
-payees or payers. If a row cannot be read, no day is closed.
+Pass all files for a day in one command. A payment that appears in two files is recognised by its
+transaction_id and counted once. Rows with the same transaction_id but different payees or payers
+count as separate payments. If any row cannot be read, no day is closed.
 
-A closed day does not change. To correct it, close it again with all its files and --correct: this
-makes a new version, which the report shows.
+To correct a closed day, run the command again with --correct and all files for that day. The
+monthly report shows that the day was corrected.
 
-A file is csv, xlsx or ndjson. Each row has time and amount, and can have transaction_id, currency,
-rail (` + strings.Join(figures.Rails, ", ") + `), channel, scene, country, payer_country,
-wallet_name, result and transaction_type. Payments with the result declined do not count, and
-neither do refunds and reversals, by their type. --none closes a day without payments. Days begin at
-midnight of this machine's time zone (TZ).`,
+Files can be CSV, XLSX or NDJSON. The columns time and amount are required. The optional columns are
+transaction_id, currency, rail, channel, scene, country, payer_country, wallet_name, result and
+transaction_type. The scene is domestic, inbound or outbound. The rail is the clearing network:
+
+  ` + strings.Join(figures.Rails, ", ") + `
+
+Rows are not counted if their result is declined, or if their transaction_type is a refund or a
+reversal. Days begin at midnight in this machine's time zone (TZ).`,
 		Example: "  risknet report close --file settled-2026-12-03.csv\n  risknet report close --file december.xlsx --amounts yuan --rail netsunion --correct", Args: cobra.NoArgs}
 	f := cmd.Flags()
 	f.StringArrayVar(&o.files, "file", nil, "a `file` of payments; may be repeated")
 	o.table = addTableFlags(cmd, tableFormats)
-	f.StringVar(&o.amounts, "amounts", "", "the `unit` of the amounts: fen or yuan")
-	f.StringVar(&o.currency, "currency", "CNY", "currency of payments that have none")
-	f.StringVar(&o.rail, "rail", "", "rail of payments that have none")
-	f.BoolVar(&o.correct, "correct", false, "replace closed days that would change")
-	f.BoolVar(&o.dryRun, "dry-run", false, "show what would be closed or change, and close nothing")
-	f.StringSliceVar(&o.emptyDays, "none", nil, "a `date` without any payment, such as 2026-10-01; may be repeated")
+	f.StringVar(&o.amounts, "amounts", "", "the `unit` of the amounts in the files: fen or yuan")
+	f.StringVar(&o.currency, "currency", "CNY", "currency to use for rows that do not name one")
+	f.StringVar(&o.rail, "rail", "", "clearing network to use for rows that do not name one, such as unionpay")
+	f.BoolVar(&o.correct, "correct", false, "replace the totals of days that are already closed, if they differ")
+	f.BoolVar(&o.dryRun, "dry-run", false, "show which days would be closed or corrected, and submit nothing")
+	f.StringSliceVar(&o.emptyDays, "none", nil, "close this `date` as a day without payments, such as 2026-10-01; may be repeated")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if len(o.files)+len(o.emptyDays) == 0 {
 			return bilingualUsage("请指定交易文件；某日没有交易时，请用 --none 填写日期", "file: is missing; name a file of payments, or use --none DATE for a day without payments")
@@ -315,16 +318,21 @@ func sumsText(sums []figures.Sum) string {
 }
 
 func newReportMonthCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "month YYYY-MM", Short: "Report a month: by rail and channel, and foreign wallets by name",
-		Long: `Report a month from its closed days. The first tables have each rail by channel, and foreign
-wallets by name, with daily averages, the change from the month before, and totals since launch.
-Further tables have sums since January, and the checks, listings and complaints of the month. A
-member sees its own payments; the hub and auditors see the payments of all members.
+	cmd := &cobra.Command{Use: "month YYYY-MM", Short: "Create the monthly report of payment totals",
+		Long: `Creates the report for a month from the daily totals that were submitted with
+"risknet report close". A member sees only its own payments. The hub and the auditors see the
+payments of all members.
 
-The file of --out is a page that prints well (.html), a workbook (.xlsx) or a plain table (.csv).
-Pages and workbooks have charts. They are in Chinese, unless --lang or LANG selects another language.`,
+The first tables show the payments by clearing network (rail) and payment method (channel), and for
+each foreign wallet. They include daily averages, the change from the previous month, and totals
+since launch. Further tables show totals since January, and the month's checks, listings and
+complaints.
+
+Use --out to save the report as a printable page (.html), an Excel workbook (.xlsx) or a plain table
+(.csv). Pages and workbooks include charts. They are in Chinese, unless you select English with
+--lang or the environment variable LANG.`,
 		Example: "  risknet report month 2026-12 --out december.html --lang zh\n  risknet --profile hub.yaml report month 2026-12", Args: cobra.ExactArgs(1)}
-	language := cmd.Flags().String("lang", "", "zh or en (default by LANG)")
+	language := cmd.Flags().String("lang", "", "language of the report: zh or en (default: from the environment variable LANG)")
 	file := cmd.Flags().String("out", "", "write the report to this `file`: .html, .xlsx or .csv")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		lang, err := reportLanguage(*language, *file)

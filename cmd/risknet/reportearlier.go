@@ -35,28 +35,29 @@ type earlierTotalsJSON struct {
 
 func newReportEarlierCommand() *cobra.Command {
 	o := &reportEarlierOptions{}
-	cmd := &cobra.Command{Use: "earlier --file FILE --launched DATE --until DATE", Short: "Enter the payments from before daily reporting began, for the totals since launch",
-		Long: `Enter the number and the amount of all payments from the launch until the day before daily reporting
-began. A day whose totals an institution has reported is "closed". The hub does this once. The
-reports of the hub and the auditors add these earlier totals to the totals since launch. Closed days
-up to --until are not added again.
+	cmd := &cobra.Command{Use: "earlier --file FILE --launched DATE --until DATE", Short: "Enter the payment totals for the time before daily reporting began",
+		Long: `Enters the number and the amount of all payments from the launch of the payment service until daily
+reporting began. The hub runs this command once. The monthly reports of the hub and the auditors
+then include these payments in their totals since launch. To avoid counting payments twice, the
+totals since launch ignore daily totals for dates up to and including --until.
 
-The totals are encrypted for the hub and the auditors, and their hash enters the ledger. To change
-them, run the command again with --correct: this makes a new version, which the report shows.
+The totals are encrypted so that only the hub and the auditors can read them. The ledger stores only
+their hash. To change the totals, run the command again with --correct. The monthly report shows
+that they were corrected.
 
-The file is csv, xlsx or ndjson. Each row has count and amount, and can have rail, channel, scene,
-country, payer_country, wallet_name and currency, as in the files of "risknet report close". The
-rail is the clearing network, and the channel is the way the payer pays.`,
+The file can be CSV, XLSX or NDJSON. The columns count and amount are required. The optional columns
+are rail (the clearing network), channel (the payment method), scene, country, payer_country,
+wallet_name and currency. They have the same meaning as in "risknet report close".`,
 		Example: "  risknet --profile hub.yaml report earlier --file totals.csv --launched 2023-09-01 --until 2026-09-30", Args: cobra.NoArgs}
 	f := cmd.Flags()
-	f.StringVar(&o.file, "file", "", "a `file` with a row for each rail and channel, and for each foreign wallet (required)")
+	f.StringVar(&o.file, "file", "", "`file` of totals, with one row for each combination of rail and channel, and one for each foreign wallet (required)")
 	o.table = addTableFlags(cmd, tableFormats)
 	f.StringVar(&o.totals.Launched, "launched", "", "the first `date` that the totals include (required)")
 	f.StringVar(&o.totals.Until, "until", "", "the last `date` that the totals include (required)")
-	f.StringVar(&o.amounts, "amounts", "", "the `unit` of the amounts: fen or yuan")
-	f.StringVar(&o.currency, "currency", "CNY", "currency of rows that have none")
+	f.StringVar(&o.amounts, "amounts", "", "the `unit` of the amounts in the file: fen or yuan")
+	f.StringVar(&o.currency, "currency", "CNY", "currency to use for rows that do not name one")
 	f.BoolVar(&o.correct, "correct", false, "replace the totals that were entered before")
-	f.BoolVar(&o.dryRun, "dry-run", false, "show what would be entered, and enter nothing")
+	f.BoolVar(&o.dryRun, "dry-run", false, "show the totals without submitting them")
 	requireFlags(cmd, "file", "launched", "until")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return o.enter(cmd) }
 	return cmd

@@ -17,7 +17,7 @@ import (
 )
 
 func newRulesCommand() *cobra.Command {
-	return newNoun("rules", "Write, test, publish and put rule sets in force",
+	return newNoun("rules", "Write, test, publish and activate the rules that nodes apply to payments",
 		newRulesLintCommand(), newRulesTestCommand(), withDraft(newRulesPublishCommand()), withDraft(newRulesAddCommand()),
 		withDraft(newRulesActivateCommand()), withDraft(newRulesStageCommand()), newRulesRollbackCommand(), newRulesOffCommand(), newRulesBrakeCommand(), newRulesHistoryCommand(),
 		newRulesDiffCommand(), newRulesFactsCommand(), newRulesTryCommand(), newRulesHitsCommand(), newRulesAskedCommand())
@@ -83,13 +83,19 @@ type lintJSON struct {
 }
 
 func newRulesLintCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "lint FILE…", Short: "Compile rule sets, and show every problem with its place",
-		Long: `Compiles rule sets, and shows every problem with its place. It also warns of rules that
-compile but are probably wrong: they stop payments without any listing, are never true,
-are hidden by another rule, or compare a fact with a value that it never has. Nodes run
-such rules. With --strict a warning is a failure.`,
+	cmd := &cobra.Command{Use: "lint FILE…", Short: "Check rule set files for errors and likely mistakes",
+		Long: `Checks rule set files, and shows each error with its line and column. It also warns about a rule
+that is valid but probably wrong, for example because the rule:
+
+  - stops payments even if nobody in the payment is listed
+  - can never match
+  - is hidden by another rule
+  - compares a field with a value that the field can never have
+
+Warnings do not prevent nodes from running the rules. They make this command fail only with
+--strict.`,
 		Example: "  risknet rules lint rules.yaml\n  risknet rules lint --strict rules.yaml", Args: cobra.MinimumNArgs(1)}
-	strict := cmd.Flags().Bool("strict", false, "fail when there are warnings")
+	strict := cmd.Flags().Bool("strict", false, "treat warnings as errors")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		var out []lintJSON
 		failed, warnings := 0, 0
@@ -178,8 +184,11 @@ type testJSON struct {
 
 func newRulesTestCommand() *cobra.Command {
 	return &cobra.Command{Use: "test FILE [TESTS…]", Short: "Run a rule set's tests",
-		Long: `Runs test files against a rule set. Without a test file it uses tests.yaml beside the
-rule set, or NAME_test.yaml for NAME.yaml.`,
+		Long: `Runs the tests in the files TESTS against the rule set in FILE. If you name no test file, the
+command looks in the directory of the rule set. For rules.yaml, it uses rules_test.yaml, or
+tests.yaml if that file does not exist.
+
+Pass "starter" as FILE to test the rule set that comes with risknet.`,
 		Example: "  risknet rules test rules.yaml rules_test.yaml\n  risknet rules test starter", Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			program, _, err := compileFile(cmd, args[0])

@@ -26,16 +26,20 @@ type activationJSON struct {
 }
 
 func newRulesActivateCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "activate [VERSION|FILE]", Short: "Put a published rule set in force: by its number, by its file, or the newest",
-		Long: `Puts a published rule set in force on every node at once. To try it first at some institutions, or
-without any effect on the advice, use "risknet rules stage".
+	cmd := &cobra.Command{Use: "activate [VERSION|FILE]", Short: "Put a published rule set in force on every node",
+		Long: `Puts a published rule set in force on every node at once. Name the set by its version number or by
+the file that you published. The default is the newest set. To roll a set out gradually, use
+"risknet rules stage".
 
-For a day, each node counts the payments that the new set stops and the set before did not. If they
-are more than 1% of all payments, the node reverts the responsible rules to their previous version.
-If the set is meant to stop more, set a higher limit with --may-stop. This needs protocol 8, and can
-also change the limit of the set in force.`,
+As a safeguard, each node compares the new set with the previous set for one day. If the new set
+stops too many extra payments (by default, more than 1% of all payments), the node reverts the
+responsible rules to their previous version (see "risknet rules brake").
+
+If you expect the new set to stop more payments than that, raise the limit with --may-stop. To
+change the limit later, activate the same version again with --may-stop. This flag needs network
+protocol 8 or later.`,
 		Example: "  risknet rules activate 2 --yes\n  risknet rules activate rules.yaml --yes\n  risknet rules activate 2 --may-stop 3%", Args: cobra.MaximumNArgs(1)}
-	yes := cmd.Flags().Bool("yes", false, "do not ask")
+	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	stopLimit := addStopLimitFlag(cmd)
 	addTrialFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

@@ -35,16 +35,20 @@ type hubQuestionJSON struct {
 }
 
 func newRulesAskedCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "asked", Short: "Show the hub's questions about your payments, and the answers of your nodes",
-		Long: `The hub may try a rule set or a policy on the payments of all members (rules try, policy try), and
-ask how often rules matched (rules hits). Your nodes answer only with counts, and keep each question
-with its answer. If the hub has tried a set, the output shows its rules that were not in force. The
-JSON output has the full text of the rule set or the settings of the policy.
+	cmd := &cobra.Command{Use: "asked", Short: "Show the hub's queries about your payments, and what your nodes answered",
+		Long: `Shows the queries that the hub has run on your payments, and what your nodes answered. The hub sends
+a query to all members when it runs "risknet rules try", "risknet policy try" or
+"risknet rules hits". Your nodes answer only with counts.
 
-JSON: [{"at","key","node","answered_by","from","to","hash","source","policy","trial","hits","refusals"}]: the key
-of the hub that signed the question, the text of the set, and the answer as the hub got it.`,
+If the hub tried out a rule set, the table shows the rules that were new or changed. Use -o json to
+see the whole rule set or policy.
+
+JSON: [{"at","key","node","answered_by","from","to","hash","source","policy","trial","hits","refusals"}].
+  key                     the id of the hub's key that signed the query
+  source, policy          the rule set or the policy that the hub tried out
+  trial, hits, refusals   the answer that the hub received`,
 		Example: "  risknet rules asked\n  risknet rules asked --limit 1 -o json", Args: cobra.NoArgs}
-	limit := cmd.Flags().Uint32("limit", 20, "show this number of questions, the newest first, at most 100")
+	limit := cmd.Flags().Uint32("limit", 20, "number of queries to show, newest first, at most 100")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *limit < 1 || *limit > 100 {
 			return usagef("limit: must be 1 to 100")

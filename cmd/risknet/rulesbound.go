@@ -40,7 +40,7 @@ func (p *percentage) Set(text string) error {
 // addStopLimitFlag adds --may-stop, which sets a rule set's stop limit.
 func addStopLimitFlag(cmd *cobra.Command) *percentage {
 	limit := percentage(risk.DefaultStopLimit)
-	cmd.Flags().Var(&limit, "may-stop", "how many more payments the set may stop than the previous set, as a share of all payments; above 1%, two people at the hub must sign")
+	cmd.Flags().Var(&limit, "may-stop", "share of all payments that the rule set may stop in addition to those the previous set stops; a value above 1% needs the signatures of two people at the hub")
 	return &limit
 }
 

@@ -44,21 +44,25 @@ type brakedNodeJSON struct {
 }
 
 func newRulesBrakeCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "brake [off|on]", Short: "See which rules your node has reverted, because they stopped too many payments",
-		Long: `For a day after a rule set has come into force, each node counts payers that only the new set
-stops. If there are too many, the node runs the rules that stop them as in the set before. All
-other rules keep running. This command says whether the node watches the set, until when, what it has
-counted, and which rules run as before.
+	cmd := &cobra.Command{Use: "brake [off|on]", Short: "Show which rules your node has reverted because they stopped too many payments",
+		Long: `The brake protects you from a faulty rule set. For one day after a new set is put in force, each
+node counts the payers that the new set stops but the previous set would have allowed. If there are
+too many, the node reverts the responsible rules to their previous version. The other new rules
+still apply.
 
-With off, all rules of the set in force run unchanged, at all nodes of your institution. With on,
-the nodes watch the set again.
+Without an argument, the command shows whether your node is monitoring the set and until when, the
+counts so far, and the reverted rules.
+
+Pass "off" to turn off the brake for the current set on all your institution's nodes. They then
+apply every rule as published, however many payments it stops. Pass "on" to turn the brake back on.
 
 JSON: {"rules_version","state","since","until","former_version","may_stop","payments","stopped",
-"rules":[{"rule","stopped","braked_since"}],"other_nodes":[{"node","rules","since"}]}. The state is
-watching, off, over (after the day) or idle (there is no set to compare with). may_stop is in percent
-of all payments. stopped counts payers, each once.`,
+"rules":[{"rule","stopped","braked_since"}],"other_nodes":[{"node","rules","since"}]}.
+  state      watching, off, over (the first day has passed) or idle (no set to compare with)
+  may_stop   the extra share of all payments that the new set may stop, in percent
+  stopped    the number of different payers that only the new set stops`,
 		Example: "  risknet rules brake\n  risknet rules brake off --yes", Args: cobra.MaximumNArgs(1), ValidArgs: []string{"off", "on"}}
-	yes := cmd.Flags().Bool("yes", false, "do not ask")
+	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 1 && args[0] != "off" && args[0] != "on" {
 			return usagef("brake: %q is not known; use off or on, or nothing to see the state", args[0])

@@ -28,7 +28,9 @@ type diffJSON struct {
 }
 
 func newRulesDiffCommand() *cobra.Command {
-	return &cobra.Command{Use: "diff A [B]", Short: "Compare two rule sets, or one with the set in force; each is a file or a version",
+	return &cobra.Command{Use: "diff A [B]", Short: "Show the differences between two rule sets",
+		Long: `Shows the differences between the rule sets A and B. Name each set by a file or by a published
+version number. If you pass only A, the command compares the set in force with A.`,
 		Example: "  risknet rules diff rules.yaml\n  risknet rules diff 1 2\n  risknet rules diff old.yaml new.yaml", Args: cobra.RangeArgs(1, 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 1 {

@@ -22,10 +22,15 @@ type factJSON struct {
 }
 
 func newRulesFactsCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "facts [NAME]", Short: "List the facts that a rule may use, and their values",
-		Long: `Lists the facts that a rule may use. Without a name, the facts that many subjects share
-are shown once. With a name, such as payee or payment.channel, the command shows the matching facts
-and their values. JSON output has every fact.`,
+	cmd := &cobra.Command{Use: "facts [NAME]", Short: "List the fields (facts) that you can use in a rule",
+		Long: `Lists the facts that you can use in the condition of a rule. A fact is a field such as
+payment.amount or payee.count_1h.
+
+Many facts exist for the payer, the payee and other subjects alike. Without NAME, the table shows
+each of these facts once, with SUBJECT as its prefix. JSON output lists them separately.
+
+Pass a prefix such as payee to see all facts that begin with it. Pass a full name such as
+payment.channel to see that fact, and its possible values if it has a fixed set of values.`,
 		Example: "  risknet rules facts\n  risknet rules facts payment.channel\n  risknet rules facts payee --json", Args: cobra.MaximumNArgs(1)}
 	asJSON := cmd.Flags().Bool("json", false, "the same as -o json")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

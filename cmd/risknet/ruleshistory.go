@@ -45,7 +45,7 @@ func (h *historyJSON) addStageDetails(s *apiv1.StagedRules) {
 }
 
 func newRulesHistoryCommand() *cobra.Command {
-	return &cobra.Command{Use: "history", Short: "List every rule set that was published",
+	return &cobra.Command{Use: "history", Short: "List all published rule sets",
 		Example: "  risknet rules history -o json", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return withNode(cmd, func(c *client.Client) error {

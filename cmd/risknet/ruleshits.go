@@ -36,35 +36,37 @@ type ruleHitJSON struct {
 }
 
 func newRulesHitsCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "hits", Short: "Count the payments that each rule in force matched, and how they ended",
-		Long: `Counts the payments that each rule of the set in force matched, live and in shadow mode, with the
-rule's advice, and how these payments ended if you have recorded that (risknet decision outcome).
-Answers from earlier sets count if the rule had the same condition.
+	cmd := &cobra.Command{Use: "hits", Short: "Count the payments that each rule matched, and show how many were fraud",
+		Long: `Shows how many payments each rule in force has matched, and which advice it gave. Matches in shadow
+mode, where a rule does not affect the advice, are counted separately. Payments checked under an
+earlier rule set are included if the rule had the same condition then. If you have recorded outcomes
+with "risknet decision outcome", the output also shows how many payments were fraud.
 
-While a new rule set is being rolled out (risknet rules stage), the command also counts payments for
-each rule that the new set adds or changes. It shows them beside the counts for the current version
-of the rule.
+While a new rule set is being rolled out with "risknet rules stage", a second table shows the rules
+that the new set adds or changes. A changed rule is shown next to its current version.
 
-With a profile of the hub, the command asks a node of each member. Members send only counts, with
-random noise added for privacy. They send "few" for fewer than 20 payments or 5 payees. Each member
-sees the question.
+The last section counts refused payments by cause: either a rule or the risk type of a listing. It
+shows how many of these payments have a known outcome, and what share of those were fraud. A payment
+with several causes is counted under the first cause that gave the strictest advice. At the hub,
+this section shows the totals of all members, which the hub's nodes collect once a day.
 
-The last lines count refused payments by cause. A cause is a rule, or the risk type of a listing.
-Each line shows how many outcomes are known, and which share of these was fraud. If several rules
-refuse a payment, the first reason with the strictest advice counts. At the hub, the lines have the
-sums of all members. The hub's nodes ask each member for them once a day.
+If you run this command as the hub, it asks one node of each member. For privacy, members send only
+counts, with random noise added. A member sends the word "few" instead of a count that covers fewer
+than 20 payments or fewer than 5 payees. Members can see the hub's request with
+"risknet rules asked".
 
 JSON: {"from","to","payments","left_out","institutions","quiet","missing","cut","outcomes_cut",
-"in_force","rules":[{"rule","mode","live","by_advice","shadow"}],"staged"}. from and to are RFC 3339;
-live and shadow count payments. staged is as rules, with names such as large@3 for rule large of
-rule set 3; live counts payments where that set is in force. refusals has
-{"rule","code","payments","fraud","good","fraud_percent"}; fraud_percent is an interval. network_refusals
-has the sums of the members. The help of "risknet rules try" explains left_out, quiet, missing, cut
-and outcomes_cut.`,
+"in_force","rules":[{"rule","mode","live","by_advice","shadow"}],"staged"}.
+  live, shadow       the payments that the rule matched while in force, and in shadow mode
+  staged             like "rules", for the set being rolled out; large@3 is rule large of set 3
+  refusals           [{"rule","code","payments","fraud","good","fraud_percent"}]
+  fraud_percent      a low and a high estimate of the share of fraud
+  network_refusals   the refusals of all members added together
+For from, to, left_out, quiet, missing, cut and outcomes_cut, see "risknet rules try --help".`,
 		Example: "  risknet rules hits\n  risknet rules hits --since 7d -o json", Args: cobra.NoArgs}
-	since := cmd.Flags().String("since", "24h", "only payments from this `time` on: 10:00, 2h for two hours ago, 2026-12-31 or 2026-12-31 10:00")
-	until := cmd.Flags().String("until", "", "only before this `time`; a date includes that whole day")
-	within := cmd.Flags().Duration("within", 10*time.Minute, "how long a node may work on it, up to 10m; the newest payments come first")
+	since := cmd.Flags().String("since", "24h", "include only payments since this `time`, such as 10:00, 2h (two hours ago), 2026-12-31 or \"2026-12-31 10:00\"")
+	until := cmd.Flags().String("until", "", "include only payments before this `time`; if you pass a date, that day is included")
+	within := cmd.Flags().Duration("within", 10*time.Minute, "time limit for each node, at most 10m; if time runs out, the oldest payments are left out")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) (err error) {
 		req := &apiv1.CountHitsRequest{}
 		if req.FromMs, req.ToMs, err = parseTrialPeriod(*since, *until, wallclock.Now()); err != nil {

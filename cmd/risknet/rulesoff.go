@@ -25,21 +25,23 @@ type ruleOffJSON struct {
 const maxOffHours = int(risk.MaxRuleOffMillis / int64(time.Hour/time.Millisecond))
 
 func newRulesOffCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "off ID", Short: "Turn one rule off for a day at most",
-		Long: `Makes every node ignore one rule of the set in force, for 24 hours or the number in --hours.
-Then the rule turns on again automatically. Listings and all other rules stay in force. With one
-signing key, the hub can turn each rule off for one day per week. For more, it needs the same
-signatures as for activating a rule set.
+	cmd := &cobra.Command{Use: "off ID", Short: "Turn off one rule for up to 24 hours",
+		Long: `Turns off one rule of the rule set in force, on every node. The rule turns back on automatically
+after 24 hours, or after the time that you set with --hours. Listings and all other rules still
+apply. If a different rule set is put in force, all rules of that set are on.
 
-Every member sees it: in risknet cluster status, rules history and audit tail, in the log of
-each node and in the metric risknet_rules_off. When a rule set with another text comes into
-force, all its rules are on. This needs protocol 5.
+With a signature from one of its keys, the hub can turn off each rule for a total of 24 hours per
+week. More time needs as many signatures as activating a new rule set. This command needs network
+protocol 5 or later.
 
-JSON: {"rule","version","until"}, without until if the rule is on.`,
+Every member can see that the rule is off: in "risknet cluster status", "risknet rules history" and
+"risknet audit tail", in each node's log, and in the metric risknet_rules_off.
+
+JSON: {"rule","version","until"}. "until" is omitted if the rule is on.`,
 		Example: "  risknet rules off night-large --hours 6 --yes\n  risknet rules off night-large --end --yes", Args: cobra.ExactArgs(1)}
-	hours := cmd.Flags().Int("hours", maxOffHours, "how many `hours` it stays off")
-	turnOn := cmd.Flags().Bool("end", false, "turn it on again")
-	yes := cmd.Flags().Bool("yes", false, "do not ask")
+	hours := cmd.Flags().Int("hours", maxOffHours, "number of `hours` to keep the rule off, from 1 to 24")
+	turnOn := cmd.Flags().Bool("end", false, "turn the rule back on now")
+	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		switch {
 		case *turnOn && cmd.Flags().Changed("hours"):

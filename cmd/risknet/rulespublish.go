@@ -27,13 +27,18 @@ type publicationJSON struct {
 }
 
 func newRulesPublishCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "publish FILE", Short: "Send a rule set to the network; it is not yet in force",
-		Long: `Sends a rule set to the network. Once in force, it replaces the whole previous set. The command
-shows the changes, the removed rules, and the payments of the last day that the set would have
-stopped. Then it asks for confirmation. To add rules to the set in force, use risknet rules add.`,
+	cmd := &cobra.Command{Use: "publish FILE", Short: "Upload a rule set to the network, without putting it in force",
+		Long: `Uploads a rule set to the network, where it gets a version number. The set has no effect until you
+put it in force with --activate or "risknet rules activate". It then replaces all previous rules. To
+keep the current rules and add more, use "risknet rules add".
+
+Before it asks for confirmation, the command shows how the set differs from the set in force, and
+how many payments of the last 24 hours it would have stopped.
+
+Pass "starter" as FILE to publish the rule set that comes with risknet.`,
 		Example: "  risknet rules publish rules.yaml --yes\n  risknet rules publish starter --activate --yes", Args: cobra.ExactArgs(1)}
-	yes := cmd.Flags().Bool("yes", false, "do not ask")
-	activate := cmd.Flags().Bool("activate", false, "also put it in force")
+	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
+	activate := cmd.Flags().Bool("activate", false, "put the rule set in force after publishing it")
 	addTrialFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if err := validateDraftFlag(cmd, *activate); err != nil {
@@ -144,17 +149,21 @@ type mergedRulesJSON struct {
 }
 
 func newRulesAddCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "add FILE", Short: "Add rules to the set in force, and publish the result",
-		Long: `Adds the rules of a file to the text of the set in force, and publishes the whole text.
-The file is a rule set, a list of rules or one rule; - is standard input. The name,
-utc_offset and on_error of the set in force stay. If a rule has the id of a rule in
-force, it replaces that rule. Before the command asks, it shows the effect that the
-whole set would have had on the payments of the last day.`,
+	cmd := &cobra.Command{Use: "add FILE", Short: "Publish a new rule set made of the current rules and the rules in a file",
+		Long: `Copies the rule set in force, adds the rules in FILE, and publishes the result as a new version. The
+new version has no effect until you put it in force with --activate or "risknet rules activate".
+
+FILE can contain one rule, a list of rules or a whole rule set. Pass - to read standard input. A
+rule in FILE replaces an existing rule with the same id. The settings name, utc_offset and on_error
+are always copied from the set in force.
+
+Before it asks for confirmation, the command shows how the new set would have affected the payments
+of the last 24 hours.`,
 		Example: "  risknet rules add one-rule.yaml --dry-run > rules.yaml\n  risknet rules add one-rule.yaml --activate --yes", Args: cobra.ExactArgs(1)}
-	yes := cmd.Flags().Bool("yes", false, "do not ask")
-	activate := cmd.Flags().Bool("activate", false, "also put it in force")
+	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
+	activate := cmd.Flags().Bool("activate", false, "put the rule set in force after publishing it")
 	addTrialFlag(cmd)
-	dryRun := cmd.Flags().Bool("dry-run", false, "print the whole text and send nothing")
+	dryRun := cmd.Flags().Bool("dry-run", false, "print the combined rule set without publishing it")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if err := validateDraftFlag(cmd, *activate || *dryRun); err != nil {
 			return err

@@ -25,16 +25,17 @@ const firstProtocolWithApproval = 5
 const rollbackCooldown = 10 * time.Minute
 
 func newRulesRollbackCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "rollback [VERSION]", Short: "Bring back the rule set before the one in force, or any earlier one",
-		Long: `Brings back the rule set before the one in force. With VERSION it brings back any earlier
-one, which needs protocol 5. One key of the hub is enough.
+	cmd := &cobra.Command{Use: "rollback [VERSION]", Short: "Go back to the previous rule set, or to an earlier version",
+		Long: `Puts the previous rule set back in force on every node. To go back to any other set that was once in
+force, pass its VERSION; this needs network protocol 5 or later. A rollback needs a signature from
+only one of the hub's keys.
 
-From protocol 5 on, a second rollback within 10 minutes must give VERSION or --from, so
-that two operators who see the same fault do not go back twice. Under an older protocol it
-goes back one more set.`,
+For 10 minutes after a rollback, the command refuses another rollback unless you pass VERSION or
+--from. This keeps two operators who react to the same problem from going back two sets. Networks
+with protocol 4 or older do not have this safeguard.`,
 		Example: "  risknet rules rollback --yes\n  risknet rules rollback 4 --yes\n  risknet rules rollback --from 7 --yes", Args: cobra.MaximumNArgs(1)}
-	fromVersion := cmd.Flags().Uint32("from", 0, "the `version` to deactivate; fail if another one is in force (default: the one in force)")
-	yes := cmd.Flags().Bool("yes", false, "do not ask")
+	fromVersion := cmd.Flags().Uint32("from", 0, "roll back only if this `version` is currently in force")
+	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		toVersion := uint32(0)
 		if len(args) > 0 {

@@ -28,24 +28,28 @@ type ruleStageJSON struct {
 }
 
 func newRulesStageCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "stage VERSION shadow|INSTITUTION…|everywhere|off", Short: "Bring a rule set into force step by step: in shadow, at some institutions, then everywhere",
-		Long: `Moves a published rule set to a stage, forward or back. Each step is one command:
+	cmd := &cobra.Command{Use: "stage VERSION shadow|INSTITUTION…|everywhere|off", Short: "Roll out a rule set in stages: without effect, at some institutions, then everywhere",
+		Long: `Rolls out a published rule set in stages. Run the command once for each stage. You can also go back
+to an earlier stage. The stages are:
 
-  shadow        every node runs it beside the set in force; no advice changes
-  INSTITUTION…  it is in force at the nodes of these institutions, and in shadow at all others
-  everywhere    it replaces the set in force
-  off           it runs nowhere
+  shadow        every node evaluates the new set, but still answers with the current set
+  INSTITUTION…  the named institutions answer with the new set; all others run it in shadow
+  everywhere    the new set replaces the current set on every node
+  off           the rollout ends, and no node runs the new set
 
-Between the steps, risknet rules hits compares the set with the one in force. Only one set can be in
-a stage: its stage ends when another set comes to a stage or into force. Putting a set in force
-needs several signing keys of the hub. One key is enough for shadow and off, and for a rule set that
-was in force before. This needs protocol 8.
+During the rollout, use "risknet rules hits" to compare the two sets. Only one set can be rolled out
+at a time, so staging or activating another set ends the rollout.
 
-JSON: {"version","stage","institutions","may_stop","in_force","ended","size"}. may_stop is in percent of
-all payments. ended is another set, whose stage the command has ended. size is the ledger size after
-the change.`,
+Putting a set in force at any institution needs signatures from several of the hub's keys. One key
+is enough for the stages shadow and off, and for a set that has been in force before. This command
+needs network protocol 8 or later.
+
+JSON: {"version","stage","institutions","may_stop","in_force","ended","size"}.
+  may_stop   the value of --may-stop, in percent
+  ended      the version of another set, if this command ended the rollout of that set
+  size       the number of ledger entries after the change`,
 		Example: "  risknet rules stage 3 shadow\n  risknet rules stage 3 Bank Wallet --may-stop 2%\n  risknet rules stage 3 everywhere\n  risknet rules stage 3 off --yes", Args: cobra.MinimumNArgs(2)}
-	yes := cmd.Flags().Bool("yes", false, "do not ask")
+	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	stopLimit := addStopLimitFlag(cmd)
 	addTrialFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

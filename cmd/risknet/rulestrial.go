@@ -27,7 +27,7 @@ const (
 )
 
 func addTrialFlag(cmd *cobra.Command) {
-	cmd.Flags().Bool("no-trial", false, "do not run the set over the payments of the last day first")
+	cmd.Flags().Bool("no-trial", false, "skip the trial run of the rule set on the payments of the last 24 hours")
 }
 
 // tryRulesOnLastDay runs a trial of a rule set on the last day's payments. It returns the result,

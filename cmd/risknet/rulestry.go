@@ -15,34 +15,40 @@ import (
 
 func newRulesTryCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "try FILE|VERSION", Short: "Show which past payments a rule set would have stopped",
-		Long: `Runs a rule set beside the one in force, over the answers that your nodes keep. The output shows
-which allowed payments the set would have stopped, and which stopped payments it would have allowed.
-It groups them by rule, advice, channel and amount. It also shows how they ended, if you have
-recorded that (risknet decision outcome). A payment is stopped by any advice above observe. The
-advice of listings stays as it was.
+		Long: `Runs a rule set on the past payments that your nodes have stored, and compares the result with the
+set in force. The output shows which allowed payments the new set would have stopped, and which
+stopped payments it would have allowed. "Stopped" means any advice stricter than observe. Advice
+that came from a listing is not recalculated.
 
-A file with one rule or a list of rules is tried together with the set in force, as "risknet rules
-add" would publish it; - is standard input.
+The payments are grouped by rule, advice, channel and amount. If you have recorded their outcomes
+with "risknet decision outcome", the output also shows how many were fraud.
 
-With a profile of the hub, the command asks a node of each member. Members send only counts, with
-random noise added for privacy. They send "few" for fewer than 20 payments or 5 payees. Each member
-sees the question.
+If FILE contains only a rule or a list of rules, the trial adds them to the set in force, as
+"risknet rules add" would. Pass - to read standard input.
+
+If you run this command as the hub, it asks one node of each member. For privacy, members send only
+counts, with random noise added. A member sends the word "few" instead of a count that covers fewer
+than 20 payments or fewer than 5 payees. Members can see the hub's request with
+"risknet rules asked".
 
 JSON: {"from","to","payments","left_out","institutions","quiet","missing","cut","outcomes_cut",
-"in_force","hash","passing","stopped","released","blind","examples"}. from and to are RFC 3339.
-stopped and released have "payments", "few" (institutions that gave no number), counts by how
-payments ended, and the lists by_rule, by_advice, by_channel and by_amount.
-  left_out       checks that a node failed to store
-  quiet          members with few or no payments
-  missing        nodes or members that gave no result
+"in_force","hash","passing","stopped","released","blind","examples"}.
+  from, to       the period covered, as RFC 3339 times
+  left_out       the number of checks that a node failed to store
+  quiet          the number of members with few or no payments
+  missing        nodes or members that returned no result
   cut            why the period was shortened, if it was
   outcomes_cut   true if reading the outcomes timed out
-  blind          for each rule, the payments for which its counters did not exist yet`,
+  stopped        payments that only the new set stops
+  released       payments that only the set in force stops
+  blind          for each rule, the payments made before nodes kept the counters that it uses
+"stopped" and "released" each contain "payments", "few" (the number of members that answered "few"),
+a count for each outcome, and the lists by_rule, by_advice, by_channel and by_amount.`,
 		Example: "  risknet rules try one-rule.yaml\n  risknet rules try rules.yaml\n  risknet rules try 7 --since 2026-12-01 --until 2026-12-07 -o json", Args: cobra.ExactArgs(1)}
-	since := cmd.Flags().String("since", "24h", "only payments from this `time` on: 10:00, 2h for two hours ago, 2026-12-31 or 2026-12-31 10:00")
-	until := cmd.Flags().String("until", "", "only before this `time`; a date includes that whole day")
-	within := cmd.Flags().Duration("within", 10*time.Minute, "how long a node may work on it, up to 10m; the newest payments come first")
-	examples := cmd.Flags().Uint32("examples", 5, "show up to this number of payments that would be stopped, at most 100")
+	since := cmd.Flags().String("since", "24h", "include only payments since this `time`, such as 10:00, 2h (two hours ago), 2026-12-31 or \"2026-12-31 10:00\"")
+	until := cmd.Flags().String("until", "", "include only payments before this `time`; if you pass a date, that day is included")
+	within := cmd.Flags().Duration("within", 10*time.Minute, "time limit for each node, at most 10m; if time runs out, the oldest payments are left out")
+	examples := cmd.Flags().Uint32("examples", 5, "number of stopped payments to show as examples, at most 100")
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		req := &apiv1.TryRulesRequest{Examples: *examples}
 		if req.FromMs, req.ToMs, err = parseTrialPeriod(*since, *until, wallclock.Now()); err != nil {
