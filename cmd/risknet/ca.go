@@ -17,7 +17,7 @@ import (
 )
 
 func newCACommand() *cobra.Command {
-	return newNoun("ca", "Request certificates, issue them with the network's CA, revoke them, and renew the CA",
+	return newNoun("ca", "Request, issue and revoke certificates, and renew the network's certificate authority (CA)",
 		newCAIssueCommand(), newCARequestCommand(), newCARevokeCommand(), newCreateCACommand())
 }
 
@@ -43,19 +43,20 @@ func newCAIssueCommand() *cobra.Command {
 		Short: "Issue a certificate, valid for a year",
 		Long: `Issue a certificate that is valid for a year, and write it to DIR as tls.pem.
 
-With --request the certificate is for the key of a request (see ca request), and its
-holder keeps the key. The request names the identity. --role, --institution and --name
-add missing parts, and must not contradict it. The command asks whether the request
-comes from the institution: compare the fingerprint of the key with the one that the
-institution's ca request has printed.
+With --request, the certificate is issued for a request file made by "risknet ca request", so the
+private key never leaves its holder. The role, institution and name are taken from the request. If
+the request lacks any of them, pass --role, --institution or --name. These flags must not
+contradict the request. The command shows the fingerprint of the key and asks for confirmation.
+Confirm only if the requester has told you the same fingerprint.
 
-Without --request a new key is made, too, as tls.key. The certificate of a node needs
-its hosts: every name and address at which others reach it. A running node reads
-replaced files within seconds, and needs no restart. The old certificate stays valid
-until it expires or is revoked.
+Without --request, the command also makes a new private key, and writes it to DIR as tls.key. For a
+node's certificate, pass --host for every host name and IP address at which others reach the node.
+When you replace these files, a running node loads them within seconds, without a restart. The old
+certificate stays valid until it expires or is revoked.
 
-A copy of the certificate, without its key, is kept in the directory "issued" beside the
-CA's certificate, because ca revoke --institution needs it.`,
+A copy of each certificate, without its key, is saved in the directory "issued" next to the CA's
+certificate. "risknet ca revoke --institution" uses these copies to find an institution's
+certificates.`,
 		Example: "  risknet ca issue --ca ca.pem --ca-key ca.key --request teller.csr --institution acme --out teller\n" +
 			"  risknet ca issue --ca ca.pem --ca-key ca.key --role node --institution acme --name n2 --host 192.0.2.7 --out /etc/risknet\n" +
 			"  risknet ca issue --ca ca.pem --ca-key ca.key --role member --institution acme --name teller --out teller",
@@ -76,14 +77,14 @@ CA's certificate, because ca revoke --institution needs it.`,
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&o.ca, "ca", "ca.pem", "the CA's certificate `file`")
-	flags.StringVar(&o.caKey, "ca-key", "ca.key", "the CA's key `file`")
-	flags.StringVar(&o.request, "request", "", "certificate request `file`, made with ca request or openssl")
-	flags.BoolVar(&o.yes, "yes", false, "do not ask whether the request is genuine")
-	flags.StringVar(&o.identity.Role, "role", "", strings.Join(certificateRoles, ", ")+" (required without --request)")
-	flags.StringVar(&o.identity.Institution, "institution", "", "institution of the holder (required without --request)")
+	flags.StringVar(&o.caKey, "ca-key", "ca.key", "the CA's private key `file`")
+	flags.StringVar(&o.request, "request", "", "certificate request `file`, made with \"risknet ca request\" or openssl")
+	flags.BoolVar(&o.yes, "yes", false, "with --request: do not ask to confirm the key's fingerprint")
+	flags.StringVar(&o.identity.Role, "role", "", "role of the certificate's holder: "+strings.Join(certificateRoles, ", ")+" (required without --request)")
+	flags.StringVar(&o.identity.Institution, "institution", "", "institution of the certificate's holder (required without --request)")
 	flags.StringVar(&o.identity.Name, "name", "", "name of the node, program or person (required without --request)")
-	flags.StringArrayVar(&o.hosts, "host", nil, "a `name` or address at which a node is reached; may be repeated")
-	flags.StringVar(&o.out, "out", "", "`directory` to write into (required)")
+	flags.StringArrayVar(&o.hosts, "host", nil, "host `name` or IP address at which others reach the node, without a port; may be repeated")
+	flags.StringVar(&o.out, "out", "", "write the files to this `directory` (required)")
 	_ = cmd.MarkFlagRequired("out")
 	_ = cmd.RegisterFlagCompletionFunc("role", cobra.FixedCompletions(certificateRoles, cobra.ShellCompDirectiveNoFileComp))
 	return cmd

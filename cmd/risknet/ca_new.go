@@ -25,14 +25,20 @@ type createdCAJSON struct {
 func newCreateCACommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "new --out DIR",
-		Short: "Make a new CA, which replaces the network's old one step by step",
-		Long: `Make a new CA for the network of an old one, as ca.pem and ca.key in DIR. No node trusts it
-yet. Add its ca.pem to the ca.pem of every node and profile, issue all certificates again
-with the new CA, and then remove the old CA. "Renew the CA" in docs/operations.md has the
-commands.`,
+		Short: "Make a new CA to replace the network's current CA",
+		Long: `Make a new certificate authority (CA) to replace the network's current CA. The command writes the
+new CA to DIR as ca.pem and ca.key. It reads the current CA only to copy the network's name.
+
+No node trusts the new CA yet. To switch to it:
+
+1. Append the new ca.pem to the CA file of every node and every profile.
+2. Issue all certificates again with the new CA.
+3. Remove the old CA's certificate from the CA files.
+
+For the exact commands, see "Renew the CA" in docs/operations.md.`,
 		Example: "  risknet ca new --ca ca.pem --out new-ca", Args: cobra.NoArgs}
-	ca := cmd.Flags().String("ca", "ca.pem", "certificate `file` of the old CA")
-	dir := cmd.Flags().String("out", "", "`directory` to write into (required)")
+	ca := cmd.Flags().String("ca", "ca.pem", "certificate `file` of the network's current CA")
+	dir := cmd.Flags().String("out", "", "write the files to this `directory` (required)")
 	_ = cmd.MarkFlagRequired("out")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		out, err := createCA(*ca, *dir, time.Now())

@@ -40,17 +40,20 @@ func newCARequestCommand() *cobra.Command {
 	var o requestOptions
 	cmd := &cobra.Command{
 		Use:   "request --institution NAME --name NAME --out DIR",
-		Short: "Make a key for a program or person, and request its certificate from the hub",
-		Long: `Make a key for a program or a person of your institution, and a request for its
-certificate, as tls.key and request.pem in DIR. The key stays there. Send request.pem to
-the hub, and tell the hub the fingerprint in another way, such as by telephone. The hub
-sends back a certificate (ca issue --request). Save it beside the key as tls.pem.
+		Short: "Make a key and a certificate request for a program or person",
+		Long: `Make a private key and a certificate request for a program or a person at your institution. They
+are written to DIR as tls.key and request.pem. The command also prints the key's fingerprint.
 
-To renew a certificate, pass its key with --key. You can also make a new key in another
-directory, and replace both files. A program that uses the Go client picks up the new files without
-a restart. After a theft you need a new key, because a certificate is revoked together with its key.
+Keep tls.key on this machine, and send request.pem to the hub. Tell the hub the fingerprint
+separately, for example by telephone. The hub runs "risknet ca issue --request" and sends you a
+certificate. Save the certificate in DIR as tls.pem.
 
-A node gets its key with node join.`,
+To renew a certificate, pass its existing key with --key. Alternatively, make a new key in another
+directory, and then replace both tls.key and tls.pem. Programs that use the Go client load the new
+files without a restart. If the key was stolen, you must make a new key, because revoking a
+certificate also blocks its key.
+
+This command is not for nodes. A node gets its key and certificate with "risknet node join".`,
 		Example: "  risknet ca request --institution acme --name teller --out teller\n" +
 			"  risknet ca request --institution acme --name teller --key teller/tls.key --out teller",
 		Args: cobra.NoArgs,
@@ -66,11 +69,11 @@ A node gets its key with node join.`,
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&o.identity.Role, "role", node.RoleMember, strings.Join(requestableRoles, ", "))
-	flags.StringVar(&o.identity.Institution, "institution", "", "institution of the holder (required)")
+	flags.StringVar(&o.identity.Role, "role", node.RoleMember, "role of the certificate's holder: "+strings.Join(requestableRoles, ", "))
+	flags.StringVar(&o.identity.Institution, "institution", "", "name of your institution (required)")
 	flags.StringVar(&o.identity.Name, "name", "", "name of the program or person (required)")
-	flags.StringVar(&o.key, "key", "", "PEM `file` of an existing key (default: make a new one)")
-	flags.StringVar(&o.out, "out", "", "`directory` to write into (required)")
+	flags.StringVar(&o.key, "key", "", "PEM `file` of an existing key (default: make a new key)")
+	flags.StringVar(&o.out, "out", "", "write the files to this `directory` (required)")
 	for _, name := range []string{"institution", "name", "out"} {
 		_ = cmd.MarkFlagRequired(name)
 	}

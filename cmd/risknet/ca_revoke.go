@@ -25,25 +25,27 @@ func newCARevokeCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "revoke --certificate FILE | --fingerprint HEX | --institution NAME",
 		Short: "Revoke a certificate on every node",
-		Long: `Revoke a certificate whose key was stolen, or whose holder has left. From then on every node
-refuses it, at all ports and when it connects to others, and closes open connections with
-it. Nodes recognise the certificate by its key. So other certificates for the same key are
-revoked, too, and a certificate with a new key is not. This cannot be undone. One hub key
-signs it.
+		Long: `Revoke a certificate, for example because its key was stolen or its holder has left. All nodes then
+refuse incoming and outgoing connections that use the certificate, and close any that are open.
+This cannot be undone. Only the hub can revoke certificates, and one of its keys is enough to sign.
 
-Before you revoke a node's certificate, issue a new one (ca issue) and put it into the
-node's directory. Otherwise the node is cut off until you do.
+Nodes recognise a revoked certificate by its key. So all other certificates for the same key are
+revoked too. A certificate for a new key is not affected, even if it has the same name.
 
---institution revokes all certificates of an institution that are still valid. It finds them
-by the copies that ca issue and node invite keep in the directory "issued" beside the
-profile's ca. The JSON output is a list then.`,
+Before you revoke a node's certificate, issue a new certificate with "risknet ca issue" and put it
+in the node's directory. Otherwise the node is cut off from the network until you do so.
+
+With --institution, the command revokes all valid certificates of that institution, and the JSON
+output is a list. It looks for the certificates in the directory "issued" next to the CA file that
+your profile names. "risknet ca issue" and "risknet node invite" save a copy of each certificate
+there.`,
 		Example: "  risknet ca revoke --certificate teller/tls.pem --reason stolen\n  risknet ca revoke --fingerprint 5e0c…73 --yes\n  risknet ca revoke --institution acme --reason left",
 		Args:    cobra.NoArgs}
-	file := cmd.Flags().String("certificate", "", "PEM `file` of the certificate")
-	digits := cmd.Flags().String("fingerprint", "", "SHA-256 of its public key (SubjectPublicKeyInfo), 64 `hex` digits")
-	institution := cmd.Flags().String("institution", "", "all certificates that were issued to the institution of this `name`")
-	reason := cmd.Flags().String("reason", "", "why, in a few words; this is written to the ledger")
-	yes := cmd.Flags().Bool("yes", false, "do not ask")
+	file := cmd.Flags().String("certificate", "", "revoke the certificate in this PEM `file`")
+	digits := cmd.Flags().String("fingerprint", "", "revoke the certificate whose public key (SubjectPublicKeyInfo) has this SHA-256 hash, given as 64 `hex` digits")
+	institution := cmd.Flags().String("institution", "", "revoke all certificates of the institution with this `name`")
+	reason := cmd.Flags().String("reason", "", "a short reason for the revocation, which is stored in the ledger")
+	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	cmd.MarkFlagsMutuallyExclusive("certificate", "fingerprint", "institution")
 	cmd.MarkFlagsOneRequired("certificate", "fingerprint", "institution")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {

@@ -45,13 +45,24 @@ type statusJSON struct {
 }
 
 func newClusterStatusCommand() *cobra.Command {
-	return &cobra.Command{Use: "status", Short: "Show each configured node, even if it is down",
-		Long: `Shows a row for each configured node, even if it is down, and warnings about problems that a
-person has to solve. "in force" counts listings that are neither lifted, suspended nor expired. A
-node counts them at the first request, which takes about a second for a million. Until then the
-column shows an upper limit. In the JSON, listings are all listings that the node keeps,
-including ended ones, and api, http and log_key are the values of endpoint, http and log_key for
-a profile that names this node.`,
+	return &cobra.Command{Use: "status", Short: "Show the state of every node, including nodes that are down",
+		Long: `Shows one row for each node of the network, including nodes that are down. It also prints warnings
+about problems that need an operator's attention. The main columns are:
+
+  size         the number of entries in the node's ledger
+  root         the hash of the ledger; nodes with the same size and root have the same data
+  lag          how many entries the node is behind the longest ledger
+  age          how long ago the node last knew that it was up to date
+  in force     the number of listings that are not lifted, suspended or expired
+  rules        the version of the active rule set
+  ledger from  the first ledger entry on the node's disk; 0 means that it has the whole ledger
+
+A node starts to count the listings in force when it is first asked, and needs about a second per
+million listings. Until it has finished, the column shows an upper limit, marked with "≤".
+
+In the JSON output, "listings" counts all listings on the node, including those that have ended. To
+write a profile for a node, copy "api" to the profile's setting endpoint, and copy "http" and
+"log_key" to the settings of the same names.`,
 		Example: "  risknet cluster status -o json", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return withNode(cmd, func(c *client.Client) error {

@@ -17,21 +17,23 @@ type protocolJSON struct {
 }
 
 func newClusterProtocolCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "protocol [--raise N]", Short: "See which protocol the network has in force, or raise it",
-		Long: `All nodes apply the protocol that the network has in force. The hub raises it by one at a
-time, with its threshold of keys. It can never be lowered again. First, every node must
-run a program that knows the new protocol, because an older program stops at the command,
-and goes on from there after its upgrade. So the command asks each node, and refuses a
-protocol that one of them does not know.
+	cmd := &cobra.Command{Use: "protocol [--raise N]", Short: "Show or raise the network's protocol version",
+		Long: `Shows the protocol version that all nodes of the network use. With --raise, the hub moves the
+network to the next version, one version at a time. The required number of the hub's keys (usually
+two) must sign. The version can never be lowered again.
 
-Programs of protocol 1 and 2 also refuse data of a newer protocol, because the command
-leaves a record that they do not know. If an earlier program has raised the protocol, name
-the protocol in force: this only adds the record. From protocol 8 on, the data is marked,
-and every older program refuses it.`,
+Before you raise the version, upgrade risknet on every node. A node whose program does not support
+the new version stops, and continues only after you upgrade it. The command therefore asks every
+node first, and refuses if a node does not support the new version or is down.
+
+Raising the version also marks the network's data, so that programs that support only versions 1
+and 2 refuse to use it. From version 8 on, all older programs refuse the data. Some earlier
+releases of risknet did not add this mark. If such a release raised your network's version, add the
+mark by passing the current version to --raise. See docs/upgrading.md.`,
 		Example: "  risknet cluster protocol\n  risknet --profile hub.yaml cluster protocol --raise 2 --yes", Args: cobra.NoArgs}
-	raise := cmd.Flags().Uint32("raise", 0, "the next protocol")
-	yes := cmd.Flags().Bool("yes", false, "do not ask")
-	anyway := cmd.Flags().Bool("anyway", false, "also if nodes would stop, or are down and cannot answer")
+	raise := cmd.Flags().Uint32("raise", 0, "raise the protocol to this version, which is the current version plus 1")
+	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
+	anyway := cmd.Flags().Bool("anyway", false, "raise the version even if some nodes do not support it or are down")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *raise == 0 {
 			return showProtocol(cmd)

@@ -16,16 +16,18 @@ type removedJSON struct {
 }
 
 func newClusterRemoveCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "remove --node NAME", Short: "Remove a node from the network for good",
-		Long: `Removes a node. The other nodes refuse its connections, send it nothing, and no longer
-count its vote. Its data stays on its disk. Before you remove a node with a vote, add
-another voter, so that a majority is not lost. To replace a node, use node invite
---replace. One hub key signs it.
+	cmd := &cobra.Command{Use: "remove --node NAME", Short: "Permanently remove a node from the network",
+		Long: `Permanently removes a node from the network. The other nodes then refuse its connections, send it
+no more data, and no longer count its vote. The data on the node's disk is not deleted. Only the
+hub can remove a node, and one of its keys is enough to sign.
+
+Before you remove a voting node, add another voting node, so that the network keeps a working
+majority. To replace a node instead of removing it, use "risknet node invite --replace".
 
 JSON: {"name","size"}.`,
 		Example: "  risknet --profile hub.yaml cluster remove --node n4", Args: cobra.NoArgs}
 	name := cmd.Flags().String("node", "", "the node's `name` (required)")
-	yes := cmd.Flags().Bool("yes", false, "do not ask")
+	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	_ = cmd.MarkFlagRequired("node")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {

@@ -149,24 +149,27 @@ func newInstitutionSuspendCommand() *cobra.Command {
 	var o advanceOptions
 	var forGood, yes, revoke bool
 	cmd := &cobra.Command{Use: "suspend --reporter ID", Short: "Suspend an institution",
-		Long: `Suspends an institution: it can send nothing, and its answers are not enforced. For a day you can
-undo that: run "risknet institution advance" with its previous stage. After that the institution can
-only leave the network (institution advance --to exited). At a terminal, the command shows the
-institution and asks for a confirmation.
+		Long: `Suspends an institution. The network then refuses all its reports and other commands, and its nodes
+mark their answers as "unenforced", which tells its systems not to act on them. Only the hub can
+suspend an institution, and the required number of its keys (usually two) must sign. In a terminal,
+the command shows the institution and asks for confirmation.
 
-Under protocols before 4 a suspension cannot be undone. There, at a terminal, a live institution
-is only quarantined at first, and --for-good suspends it.
+To undo a suspension within a day, run "risknet institution advance" with the previous stage as
+--to. After that day, the institution can only leave the network (--to exited).
 
-The command also lists the payment products for which the institution still has permits (see
-"risknet permit"). --revoke-products revokes them.
+If the network's protocol version is below 4, a suspension cannot be undone. In that case, when run
+in a terminal, the command only quarantines a live institution, unless you pass --for-good.
+
+The command also lists the institution's remaining permits for payment products (see "risknet
+permit"). Pass --revoke-products to revoke these permits.
 
 JSON: {"reporter","stage","size"}.`,
 		Example: "  risknet --profile hub.yaml institution suspend --reporter 1cf7… --comment 'licence withdrawn'\n" +
 			"  risknet --profile hub.yaml institution suspend --reporter 1cf7… --for-good --yes", Args: cobra.NoArgs}
 	cmd.Flags().StringVar(&o.reporter, "reporter", "", "the institution's reporting `id` (required)")
-	cmd.Flags().StringVar(&o.comment, "comment", "", "one line for the ledger")
-	cmd.Flags().BoolVar(&forGood, "for-good", false, "suspend it even if that cannot be undone")
-	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask")
+	cmd.Flags().StringVar(&o.comment, "comment", "", "a one-line comment, which is stored in the ledger")
+	cmd.Flags().BoolVar(&forGood, "for-good", false, "suspend the institution even if the suspension cannot be undone")
+	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation")
 	cmd.Flags().BoolVar(&revoke, "revoke-products", false, "also revoke the institution's permits for payment products")
 	_ = cmd.MarkFlagRequired("reporter")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {

@@ -20,12 +20,12 @@ import (
 )
 
 func newEpochCommand() *cobra.Command {
-	return newNoun("epoch", "Change the key that turns identifiers into tokens",
+	return newNoun("epoch", "Rotate the token key, the secret with which identifiers are hashed",
 		newEpochNewCommand(), withDraft(newEpochOpenCommand()), withDraft(newEpochCloseCommand()), newEpochListCommand())
 }
 
-func epochFlag(cmd *cobra.Command) func() (risk.Epoch, error) {
-	number := cmd.Flags().Uint32("number", 0, "the epoch's `number`, one above the newest (required)")
+func epochFlag(cmd *cobra.Command, usage string) func() (risk.Epoch, error) {
+	number := cmd.Flags().Uint32("number", 0, usage)
 	_ = cmd.MarkFlagRequired("number")
 	return func() (risk.Epoch, error) {
 		if *number == 0 {
@@ -44,14 +44,22 @@ type newEpochJSON struct {
 func newEpochNewCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "new --number N --append FILE",
-		Short: "Make the token key of the next epoch; the network does not use it yet",
-		Long: `Make a random token key, and append it to a node's token_keys file as the line "N HEX".
-One operator does this for the whole network. All others copy that line in a way that
-nobody else can read, because anybody with the key can guess identifiers from tokens.
-Only the commitment of the key enters the ledger.`,
+		Short: "Make the token key for the next epoch, without activating it",
+		Long: `Make a random token key for the next epoch. A token key is the secret with which identifiers are
+hashed into tokens, and an epoch is the numbered period in which one such key is used.
+
+The command appends a line with the epoch's number and the key to FILE. FILE is normally the file
+that the setting token_keys names in a node's configuration.
+
+Only one operator in the network runs this command. All other operators copy the new line to the
+same file on their nodes. Send the line over a secure channel, because anyone who has the key can
+guess the identifiers behind tokens.
+
+The network starts to use the key when the hub runs "risknet epoch open". The ledger then stores
+only a hash of the key, which the output calls its commitment.`,
 		Example: "  risknet epoch new --number 2 --append /etc/risknet/token.keys", Args: cobra.NoArgs}
-	number := epochFlag(cmd)
-	file := cmd.Flags().String("append", "", "the token keys `file`, which is created if it does not exist (required)")
+	number := epochFlag(cmd, "`number` of the new epoch: the number of the newest open epoch plus 1 (required)")
+	file := cmd.Flags().String("append", "", "append the key to this `file`, which is created if it does not exist (required)")
 	_ = cmd.MarkFlagRequired("append")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		epoch, err := number()
@@ -85,7 +93,7 @@ func appendTokenKey(file string, key node.TokenKey) error {
 			return err
 		}
 		if slices.ContainsFunc(keys, func(k node.TokenKey) bool { return k.Epoch == key.Epoch }) {
-			return fmt.Errorf("%s holds a key of epoch %d already; open that one, or take the next number", file, key.Epoch)
+			return fmt.Errorf("%s holds a key of epoch %d already; open that epoch, or use the next number", file, key.Epoch)
 		}
 	}
 	if len(text) > 0 && !strings.HasSuffix(string(text), "\n") {
@@ -104,18 +112,21 @@ type epochChangeJSON struct {
 func newEpochOpenCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "open --number N --token-keys FILE",
-		Short: "Start to use a token key beside the old one, on every node",
-		Long: `Start to use a token key beside the old one. Checks then ask for the tokens of both, and
-new reports have tokens of the new key. This needs the hub's threshold of keys.
+		Short: "Start using a new token key alongside the old key, on every node",
+		Long: `Start using a new token key (the secret with which identifiers are hashed) alongside the old key.
+New reports then use the new key, and checks find listings that were made with either key. Only the
+hub can open an epoch, and the required number of its keys (usually two) must sign.
 
-First copy the key to every node, and restart each node. A node stops if its token_keys
-file lacks the key, or has another key with this number, and can start again when it has
-the right one. The command asks the nodes that are up. A node that has joined since the
-key was made needs the key, too.`,
+Before you run this command, make the key with "risknet epoch new", copy it to the token_keys file
+of every node, and restart each node. Include any nodes that have joined since the key was made.
+
+The command verifies that every running node has the key, but it cannot verify nodes that are down.
+Once the epoch is open, a node stops if its key for that epoch is missing or different. You can
+start the node again after you have given it the right key.`,
 		Example: "  risknet epoch open --number 2 --token-keys /etc/risknet/token.keys --yes", Args: cobra.NoArgs}
-	number := epochFlag(cmd)
-	file := cmd.Flags().String("token-keys", "", "a node's token keys `file`; only the key's commitment is sent (required)")
-	yes := cmd.Flags().Bool("yes", false, "do not ask")
+	number := epochFlag(cmd, "`number` of the new epoch: the number of the newest open epoch plus 1 (required)")
+	file := cmd.Flags().String("token-keys", "", "a node's token_keys `file` that contains the new key; only a hash of the key is sent (required)")
+	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	_ = cmd.MarkFlagRequired("token-keys")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		epoch, err := number()
@@ -146,22 +157,27 @@ func newEpochCloseCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "close --number N",
 		Short: "Stop using the older token key",
-		Long: `Stop using the older of two token keys. Checks then no longer ask for its tokens, so
-they do not find listings that have no tokens of the newer key, although these are in
-force. So the command refuses while there is such a listing, and names it, unless you
-add --anyway. The next import of a reporter moves its listings to the newer key. Nobody
-can move the listings of an institution that has left: the refusal then says when the
-last of them ends. This needs the hub's threshold of keys.
+		Long: `Stop using the older of the two token keys (the secrets with which identifiers are hashed). Checks
+then no longer find listings that were made only with the older key. Only the hub can close an
+epoch, and the required number of its keys (usually two) must sign.
 
-Exceptions of an institution (override) end, too, if they were not put again with the
-newer key. So the command asks each node whether it has such exceptions, and refuses if
-a node does not answer. --without ignores the missing answer of one node.`,
+The command refuses to close the epoch while such listings are in force, and tells you about them.
+To move its listings to the newer key, each institution imports them again. The listings of an
+institution that has left the network cannot be moved, so the error message says when the last of
+them expires.
+
+Closing the epoch also ends each institution's exceptions (see "risknet override"), unless they
+were entered again with the newer key. The command therefore asks every node, and refuses if a node
+still has old exceptions or does not answer. To go ahead without a node's answer, pass the node's
+name with --without.
+
+To close the epoch even though listings or exceptions will be lost, pass --anyway.`,
 		Example: "  risknet epoch close --number 1 --yes\n" +
 			"  risknet epoch close --number 1 --without n4 --yes", Args: cobra.NoArgs}
-	number := epochFlag(cmd)
-	yes := cmd.Flags().Bool("yes", false, "do not ask")
-	anyway := cmd.Flags().Bool("anyway", false, "also if listings or exceptions are then not found any more")
-	ignoredNodes := cmd.Flags().StringArray("without", nil, "do not wait for this `node` to say whether it has such exceptions; may be repeated")
+	number := epochFlag(cmd, "`number` of the epoch to close: the older of the two open epochs (required)")
+	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
+	anyway := cmd.Flags().Bool("anyway", false, "close the epoch even if checks will no longer find some listings or exceptions")
+	ignoredNodes := cmd.Flags().StringArray("without", nil, "go ahead even if this `node` does not answer whether it has exceptions made with the older key; may be repeated")
 	cmd.MarkFlagsMutuallyExclusive("anyway", "without")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		epoch, err := number()
@@ -215,10 +231,12 @@ type epochJSON struct {
 func newEpochListCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "list",
-		Short: "List the token epochs, with their numbers of listings in force",
-		Long: `List the token epochs, with the number of listings in force that have tokens of each.
-The node reads all its listings for this. Checks find no listings with tokens of a
-closed epoch.`,
+		Short: "List the epochs, and how many listings use the token key of each epoch",
+		Long: `List the epochs. An epoch is the numbered period in which one token key is used to hash
+identifiers. For each epoch, the command shows how many listings in force were made with its key.
+To count them, it reads all listings from the node.
+
+A closed epoch is shown only if it still has listings in force. Checks do not find those listings.`,
 		Example: "  risknet epoch list", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return withNode(cmd, func(c *client.Client) error {

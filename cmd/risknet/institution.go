@@ -33,14 +33,17 @@ type institutionJSON struct {
 }
 
 func newInstitutionListCommand() *cobra.Command {
-	return &cobra.Command{Use: "list", Short: "List the institutions by their reporting ids",
-		Long: `Lists the institutions by their reporting ids. The ledger does not have their names. The hub and
-the auditor also see the names, from the file of institution names. A member sees its own name, and
-letters for the others.
+	return &cobra.Command{Use: "list", Short: "List the institutions of the network",
+		Long: `Lists the institutions of the network. Each institution is shown by its reporting id, a pseudonym
+of 32 hex digits, because the ledger does not store names.
+
+The hub and the auditor also see the real names, if the file openings.txt is in the same directory
+as their profile. A member sees its own name, and labels such as "institution C" for the others.
 
 JSON: [{"reporter","role","keys","admitted_at","commitment","stage","purposes","reported","good",
-"errors","precision","name"}]. The purposes have + between them; see institution purposes. The
-precision, per mille, follows from the good reports and the errors; see docs/sharing.md.`,
+"errors","precision","name"}]. "purposes" lists the permitted uses of the shared data, joined by
+"+". "precision" rates how reliable the institution's reports are, from 0 to 1000. It is computed
+from "good" and "errors", as docs/sharing.md explains.`,
 		Example: "  risknet institution list", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return withNode(cmd, func(c *client.Client) error {
@@ -75,16 +78,20 @@ type admittedJSON struct {
 
 func newInstitutionAdmitCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "admit --name NAME --reporter-key FILE", Short: "Admit an institution at once, without the usual stages",
-		Long: `Admits an institution at once, without the usual stages. This is for the institutions
-that found the network, and needs the hub's threshold of keys. Others use institution
-apply. Other members see only the reporting id. The salt proves which name belongs to
-it: keep the salt, and show it only to the auditor.
+		Long: `Admits an institution and makes it live at once, without the usual stages of admission. Use this
+command for the founding members of the network. For later members, use "risknet institution
+apply". Only the hub can admit an institution, and the required number of its keys (usually two)
+must sign.
+
+The command prints the institution's reporting id and a random value, the salt. Other members see
+only the reporting id. You need the salt to prove which name belongs to that id, so keep the salt
+and show it only to the auditor.
 
 JSON: {"name","role","reporter","salt","size"}.`,
 		Example: "  risknet institution admit --name acme-pay --role member --reporter-key acme.key.pub", Args: cobra.NoArgs}
-	name := cmd.Flags().String("name", "", "the institution's name; it does not enter the ledger")
-	roleName := cmd.Flags().String("role", "member", "member or auditor")
-	files := cmd.Flags().StringArray("reporter-key", nil, "Ed25519 public key `file` (PEM) that will sign its reports; may be repeated")
+	name := cmd.Flags().String("name", "", "the institution's name; the ledger stores only a salted hash of it")
+	roleName := cmd.Flags().String("role", "member", "the institution's role: member or auditor")
+	files := cmd.Flags().StringArray("reporter-key", nil, "public key `file` (Ed25519, PEM) of a key with which the institution will sign its reports; may be repeated")
 	_ = cmd.MarkFlagRequired("name")
 	_ = cmd.MarkFlagRequired("reporter-key")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {

@@ -17,7 +17,7 @@ import (
 )
 
 func newInstitutionCodeCommand() *cobra.Command {
-	return newNoun("code", "Manage the codes and names of institutions",
+	return newNoun("code", "Manage the directory of bank and acquirer codes that are used in identifiers",
 		withDraft(newCodeAddCommand()), withDraft(newCodeRetireCommand()), newCodeListCommand(), withDraft(newCodeCloseCommand()))
 }
 
@@ -87,9 +87,12 @@ func retiredText(name institutionNameJSON) string {
 
 func newCodeListCommand() *cobra.Command {
 	return &cobra.Command{Use: "list", Short: "List the codes and names of institutions",
-		Long: `Lists the directory of codes and names of institutions. In an identifier, they are the part before
-the slash of a merchant, terminal or store, the bank of an account, or the operator of a wallet.
-Checks find an identifier by each name of its institution. Reporting ids are not in the directory.
+		Long: `Lists the network's directory of institution codes. The directory records which codes and names
+mean the same acquirer, bank or wallet operator.
+
+Identifiers of merchants, terminals, stores, accounts and wallets begin with such a code or name,
+for example 48021000 in the merchant 48021000/880000. A check finds the same listings whichever of
+the institution's codes or names you use. These codes are unrelated to reporting ids.
 
 JSON: {"version","closed","institutions":[{"code","kinds","names":[{"name","retired_at"}]}]}.`,
 		Example: "  risknet institution code list", Args: cobra.NoArgs,
@@ -136,27 +139,31 @@ func changeInstitutionCodes(cmd *cobra.Command, edit func(*client.CodesChange) (
 	})
 }
 
+const codeAddHelp = `Adds an institution to the network's directory of institution codes, or adds more names to an
+existing entry. CODE is the institution's main code. Each NAME is another code or name for the same
+institution, and may be in any language. A check then treats all of them alike: for example, a
+check of the merchant jialian/880000 also finds a listing of 48021000/880000.
+
+Only the hub can change the directory, and the required number of its keys (usually two) must sign.
+
+You do not need to add a bank's branches. A three-digit bank code such as 102 covers all CNAPS
+branch numbers that begin with it. An eight-character BIC covers all its branch BICs, including the
+form that ends in XXX. Codes that many banks share are refused, such as 313 for all city commercial
+banks. For such a bank, add its BIC and the full CNAPS numbers of its branches.
+
+To add many institutions, pass a CSV file with --file. Each line has one institution: first its
+code, then its other names. The file must not have a header line.`
+
 func newCodeAddCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "add CODE [NAME …]", Short: "Add an institution's code, or more names of it",
-		Long: `Adds an institution's code with its other codes and names, in any script, or more names
-of an institution that is in the directory. If a merchant is listed with one of these
-names, checks then find it by each of them. Only the hub can do this, and it needs the same
-signatures as for activating a rule set.
-
-A bank's clearing number also stands for the CNAPS numbers of all its branches, and a
-BIC for those of its branches, with or without XXX. Numbers such as 313 are refused,
-because they stand for all city commercial banks. Add such a bank by its BIC and its
-full CNAPS numbers.
-
-A file has one institution on each line, without a title line: its code and its other
-names, separated by commas.`,
+	cmd := &cobra.Command{Use: "add CODE [NAME …]", Short: "Add an institution's code to the directory, or add other names for it",
+		Long: codeAddHelp,
 		Example: "  risknet --profile hub.yaml institution code add 48021000 jialian 嘉联 --kind merchant,terminal,store\n" +
 			"  risknet --profile hub.yaml institution code add 102 ICBKCNBJ 工商银行 --kind account\n" +
 			"  risknet --profile hub.yaml institution code add 48021000 --replaces 48020000\n" +
 			"  risknet --profile hub.yaml institution code add --file banks.csv --kind account"}
-	kindNames := cmd.Flags().StringSlice("kind", nil, "identifiers with this code: merchant, terminal, store, account (also for wallets); needed for a new institution")
-	file := cmd.Flags().String("file", "", "add the institutions in this `file`")
-	replaces := cmd.Flags().String("replaces", "", "take over all names of the institution with this `code`, which has merged into this one or has a new code")
+	kindNames := cmd.Flags().StringSlice("kind", nil, "kinds of identifier that begin with this code: merchant, terminal, store, account (which includes wallets); required for a new institution")
+	file := cmd.Flags().String("file", "", "read the institutions from this CSV `file`")
+	replaces := cmd.Flags().String("replaces", "", "after a merger or a change of code: move this old `code` and all its names to CODE")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		var kinds risk.KindSet
 		for _, name := range *kindNames {
@@ -220,19 +227,22 @@ func readInstitutionCodes(path string) ([][]string, error) {
 }
 
 func newCodeRetireCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "retire NAME …", Short: "End the use of codes or names",
-		Long: `Ends the use of names. Imports then warn of them, and file the listings under the institution's code
-instead. If you retire the code itself, the whole institution is retired, and imports refuse all its
-names once the directory is closed. Checks still ask for retired names, as long as there may be
-listings with them. institution code add brings a name back.
+	cmd := &cobra.Command{Use: "retire NAME …", Short: "Mark codes or names as no longer in use",
+		Long: `Marks codes or names in the directory of institution codes as no longer in use. If an imported
+record uses a retired name, the import prints a warning and lists the record under the
+institution's main code. Checks still find older listings that use the retired name. To use a name
+again, add it with "risknet institution code add".
 
-If a name never belonged to its institution, remove it with --wrong. Checks then no longer
-treat the two names as one institution. Listings that were reported with this name
-meanwhile keep the institution's code, until their reporter lifts them.`,
+Retiring an institution's main code retires the whole institution. If the directory is closed (see
+"risknet institution code close"), imports then refuse all codes and names of that institution.
+
+If a name was added to an institution by mistake, remove it with --wrong. Checks then no longer
+treat the name as meaning that institution. Listings that were reported with the wrong name in the
+meantime stay under the institution's main code until their reporter lifts them.`,
 		Example: "  risknet --profile hub.yaml institution code retire 嘉联支付\n" +
 			"  risknet --profile hub.yaml institution code retire --wrong jialan --yes", Args: cobra.MinimumNArgs(1)}
-	isWrong := cmd.Flags().Bool("wrong", false, "the name was added by mistake: remove it")
-	yes := cmd.Flags().Bool("yes", false, "do not ask before names are removed")
+	isWrong := cmd.Flags().Bool("wrong", false, "remove the names instead of retiring them, because they were added by mistake")
+	yes := cmd.Flags().Bool("yes", false, "with --wrong: do not ask for confirmation")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *isWrong {
 			if err := confirm(cmd, *yes, "Checks then no longer find listings with %s by the other names, nor the other way round. Remove it?", strings.Join(args, ", ")); err != nil {
@@ -261,12 +271,14 @@ meanwhile keep the institution's code, until their reporter lifts them.`,
 
 func newCodeCloseCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "close", Short: "Make imports refuse codes that are not in the directory",
-		Long: `Declares that all codes in use are in the directory. From then on imports refuse records
-with other codes, and suggest the nearest code. Until then they only warn. Checks are
-answered in both cases. --undo opens the directory again.`,
+		Long: `Closes the directory of institution codes, which declares that it contains every code in use.
+
+While the directory is open, an import only warns about a record with an unknown code. Once the
+directory is closed, the import refuses the record and suggests the most similar known code.
+Checks with unknown codes are still answered. To reopen the directory, pass --undo.`,
 		Example: "  risknet --profile hub.yaml institution code close --yes", Args: cobra.NoArgs}
-	undo := cmd.Flags().Bool("undo", false, "open it again")
-	yes := cmd.Flags().Bool("yes", false, "do not ask")
+	undo := cmd.Flags().Bool("undo", false, "reopen the directory")
+	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if !*undo {
 			if err := confirm(cmd, *yes, "Imports of all institutions then refuse records with other codes. Close the directory?"); err != nil {

@@ -26,24 +26,27 @@ type purposesOptions struct {
 func newInstitutionPurposesCommand() *cobra.Command {
 	var o purposesOptions
 	cmd := &cobra.Command{Use: "purposes --reporter INSTITUTION --add PURPOSE|--remove PURPOSE", Short: "Change the purposes for which an institution may use the shared data",
-		Long: `Changes the purposes for which an institution may use the shared data (数据应用规则): onboarding,
-transaction_screening, aml and investigation. institution list shows them. The change needs the
-hub's threshold of keys, and protocol 8.
+		Long: `Changes the purposes for which an institution may use the shared data (数据应用规则). The purposes
+are onboarding, transaction_screening, aml and investigation. To see the current purposes, run
+"risknet institution list". The institution gets a message about the change in its inbox.
 
-If you take a purpose away, the institution's nodes refuse checks for it at once, also on open
-connections. A check without a purpose counts as transaction_screening. So does a SISMEMBER query
-over the Redis protocol. At least one purpose must remain. The institution's inbox tells it of the
-change.
+If you remove a purpose, the institution's nodes immediately refuse checks with that purpose, even
+on connections that are already open. Checks that state no purpose, and SISMEMBER queries over the
+Redis protocol, count as transaction_screening. You cannot remove an institution's last purpose.
 
-JSON: {"reporter","purposes","before","size"}; size is the ledger size after the change.`,
+Only the hub can change purposes, and the required number of its keys (usually two) must sign. The
+network must use protocol version 8 or later.
+
+JSON: {"reporter","purposes","before","size"}. "size" is the number of ledger entries after the
+change.`,
 		Example: "  risknet --profile hub.yaml institution purposes --reporter acme-pay --add aml,investigation --comment 'contract 2026/17'\n" +
 			"  risknet --profile hub.yaml institution purposes --reporter 1cf7… --remove onboarding --draft purposes.json", Args: cobra.NoArgs}
 	flags := cmd.Flags()
 	flags.StringVar(&o.reporter, "reporter", "", "the `institution`, by its reporting id or its name (required)")
-	flags.StringSliceVar(&o.add, "add", nil, "permit these `purposes`")
-	flags.StringSliceVar(&o.remove, "remove", nil, "take these `purposes` away")
-	flags.StringVar(&o.comment, "comment", "", "one line for the ledger")
-	flags.BoolVar(&o.yes, "yes", false, "do not ask before a purpose is taken away")
+	flags.StringSliceVar(&o.add, "add", nil, "allow these `purposes`, separated by commas")
+	flags.StringSliceVar(&o.remove, "remove", nil, "no longer allow these `purposes`, separated by commas")
+	flags.StringVar(&o.comment, "comment", "", "a one-line comment, which is stored in the ledger")
+	flags.BoolVar(&o.yes, "yes", false, "do not ask for confirmation before removing a purpose")
 	requireFlags(cmd, "reporter")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		added, removed, err := o.parsePurposes()

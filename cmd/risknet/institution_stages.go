@@ -30,28 +30,37 @@ type advanceOptions struct {
 func newInstitutionAdvanceCommand() *cobra.Command {
 	var o advanceOptions
 	cmd := &cobra.Command{Use: "advance --reporter ID --to STAGE", Short: "Move an institution to another stage",
-		Long: `Moves an institution to its next stage: applied, vetted (机构准入), sandbox (联调测试), shadow
-(生产验证), signed (协议签约), live. A live institution can be quarantined, and made live again. An
-institution can also be suspended and then exited. From exited it can never return.
+		Long: `Moves an institution to another stage. Only the hub can do this. A new institution goes through
+these stages in order: applied, vetted (机构准入), sandbox (联调测试), shadow (生产验证),
+signed (协议签约), live.
 
-For shadow, give the report of a conformance run that the institution's node has passed. For signed,
-name the purposes; the command first compares the root of that node with the hub's. The salt proves
-that the node belongs to the institution. The stages signed, live, suspended and exited need the
-hub's threshold of keys.
+Two of these steps need more flags:
 
-JSON: {"reporter","stage","size"}; the new stage is visible from size on.`,
+  --to shadow  needs --node, --salt and --proof. The proof is the report of a test that the
+               institution's node has passed (see "risknet institution conformance").
+  --to signed  needs --node, --salt and --purposes. The command first verifies that the
+               institution's node has the same ledger as the hub's node.
+
+A live institution can be moved to quarantined, where it cannot report new listings, and later
+back to live. To remove an institution from the network, move it to suspended and then to exited.
+An institution that has exited can never return.
+
+For a move to signed, live, suspended or exited, the required number of the hub's keys (usually
+two) must sign. For the other stages, one key is enough.
+
+JSON: {"reporter","stage","size"}. "size" is the number of ledger entries after the change.`,
 		Example: "  risknet --profile hub.yaml institution advance --reporter 1cf7… --to vetted --comment 'file 2026/17'\n" +
 			"  risknet --profile hub.yaml institution advance --reporter 1cf7… --to shadow --node n4 --salt 5f0c… --proof conformance.json\n" +
 			"  risknet --profile hub.yaml institution advance --reporter 1cf7… --to signed --node n4 --salt 5f0c… --purposes transaction_screening",
 		Args: cobra.NoArgs}
 	flags := cmd.Flags()
 	flags.StringVar(&o.reporter, "reporter", "", "the institution's reporting `id` (required)")
-	flags.StringVar(&o.to, "to", "", "the `stage` (required)")
-	flags.StringVar(&o.comment, "comment", "", "one line for the ledger")
-	flags.StringVar(&o.proof, "proof", "", "report `file` of institution conformance; needed for shadow")
-	flags.StringVar(&o.node, "node", "", "`name` of the institution's own node; needed for shadow and signed")
-	flags.StringVar(&o.salt, "salt", "", "salt from institution apply --send, in `hex`, which proves that the node belongs to the institution; needed for shadow and signed")
-	flags.StringSliceVar(&o.purposes, "purposes", nil, "purposes for which it may use shared data: onboarding, transaction_screening, aml, investigation; needed for signed")
+	flags.StringVar(&o.to, "to", "", "the `stage` to move the institution to, such as vetted (required)")
+	flags.StringVar(&o.comment, "comment", "", "a one-line comment, which is stored in the ledger")
+	flags.StringVar(&o.proof, "proof", "", "report `file` written by \"risknet institution conformance\"; needed with --to shadow")
+	flags.StringVar(&o.node, "node", "", "`name` of the institution's own node; needed with --to shadow and --to signed")
+	flags.StringVar(&o.salt, "salt", "", "the salt (32 `hex` digits) printed by \"risknet institution apply --send\", used to verify that the node belongs to the institution; needed with --to shadow and --to signed")
+	flags.StringSliceVar(&o.purposes, "purposes", nil, "purposes for which the institution may use the shared data: onboarding, transaction_screening, aml, investigation; needed with --to signed")
 	_ = cmd.MarkFlagRequired("reporter")
 	_ = cmd.MarkFlagRequired("to")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -150,30 +159,36 @@ type applyOptions struct {
 
 func newInstitutionApplyCommand() *cobra.Command {
 	var o applyOptions
-	cmd := &cobra.Command{Use: "apply --name NAME --reporter-key FILE --draft FILE", Short: "Enter an application in the ledger, signed by hub and applicant",
-		Long: `The hub and the applicant both sign an application, so that nobody is entered under a key that is
-not its own. The hub writes a draft, the applicant signs the file (which needs no profile and no
-network), and the hub sends it within a day.
+	cmd := &cobra.Command{Use: "apply --name NAME --reporter-key FILE --draft FILE", Short: "Record an institution's application to join the network",
+		Long: `Records that an institution applies to join the network. Both the hub and the applicant sign the
+application, so that nobody can be registered with someone else's key. There are three steps:
 
-The applicant gives its --name (and --role), and names all its keys besides --signing-key with
---reporter-key. The command signs only if the draft has the same name, role and keys, and shows
-which network the applicant joins. If both keys are on one machine, --signing-key does all steps at
-once.
+1. The hub writes the application to a file with --draft, and gives the file to the applicant.
+2. The applicant signs the file with --cosign, and returns it. This step works offline and needs
+   no profile.
+3. The hub submits the signed file with --send, within a day of step 1.
 
-JSON: {"reporter","stage","size"} of --draft and --cosign, where stage is drafted or
-signed; {"name","role","reporter","salt","size"} when it is sent.`,
+In step 2, the applicant passes its own --name, --role and --signing-key. If it has more keys, it
+passes each of them with --reporter-key. The command refuses to sign if the file has a different
+name or role, or any other key. It also prints the id of the network that the applicant will join.
+
+If the hub's key and the applicant's key are on the same machine, pass --signing-key instead of
+--draft in step 1. The command then does all three steps at once.
+
+JSON: steps 1 and 2 print {"reporter","stage","size"}, where "stage" is "drafted" or "signed".
+Step 3 prints {"name","role","reporter","salt","size"}.`,
 		Example: "  risknet --profile hub.yaml institution apply --name acme-pay --reporter-key acme.key.pub --draft acme.json\n" +
 			"  risknet institution apply --cosign acme.json --name acme-pay --signing-key acme.key\n" +
 			"  risknet --profile hub.yaml institution apply --send acme.json",
 		Args: cobra.NoArgs}
 	flags := cmd.Flags()
-	flags.StringVar(&o.name, "name", "", "the institution's name; it does not enter the ledger")
-	flags.StringVar(&o.role, "role", "member", "member or auditor")
-	flags.StringArrayVar(&o.keys, "reporter-key", nil, "Ed25519 public key `file` (PEM); the first one signs the application; may be repeated")
-	flags.StringVar(&o.draft, "draft", "", "write the application to this `file`")
-	flags.StringVar(&o.cosign, "cosign", "", "sign this application `file` as the applicant")
-	flags.StringVar(&o.send, "send", "", "send this application `file`")
-	flags.StringVar(&o.signingKey, "signing-key", "", "the applicant's own key `file` (PEM PKCS#8)")
+	flags.StringVar(&o.name, "name", "", "the institution's name; the ledger stores only a salted hash of it")
+	flags.StringVar(&o.role, "role", "member", "the institution's role: member or auditor")
+	flags.StringArrayVar(&o.keys, "reporter-key", nil, "public key `file` (Ed25519, PEM) of the applicant; may be repeated; the applicant must sign with the first key given in step 1")
+	flags.StringVar(&o.draft, "draft", "", "step 1, for the hub: write the application to this `file`")
+	flags.StringVar(&o.cosign, "cosign", "", "step 2, for the applicant: sign the application in this `file`")
+	flags.StringVar(&o.send, "send", "", "step 3, for the hub: submit the signed application in this `file`")
+	flags.StringVar(&o.signingKey, "signing-key", "", "the applicant's private key `file` (PEM PKCS#8)")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		switch {
 		case o.cosign != "":
@@ -247,7 +262,7 @@ func (o *applyOptions) cosignApplication(cmd *cobra.Command) error {
 	case o.signingKey == "":
 		return usagef("signing-key: is missing; name the applicant's own key")
 	case o.name == "":
-		return usagef("name: is missing; give the name under which you apply, as the auditor is to know you")
+		return usagef("name: is missing; give your institution's name, exactly as the hub entered it in the application")
 	}
 	app, err := readApplication(o.cosign)
 	if err != nil {
@@ -316,25 +331,29 @@ func (o *applyOptions) printApplied(cmd *cobra.Command, app *client.Application,
 func newInstitutionConformanceCommand() *cobra.Command {
 	var file string
 	var publish bool
-	cmd := &cobra.Command{Use: "conformance --report FILE", Short: "Test a node with the network's conformance vectors (联调测试)",
-		Long: `Sends test checks to the profile's own node, as the institution's systems would. They
-are about identifiers that nobody has and that the hub has listed for this test, in many
-spellings, about identifiers that are not listed, and about invalid identifiers. Each is
-checked raw and by tokens that are made here. Ends with 1 if an answer differs from the
-vectors, or if the node lets its systems act on its answers while the institution is not
-live.
+	cmd := &cobra.Command{Use: "conformance --report FILE", Short: "Test whether an institution's node answers checks correctly (联调测试)",
+		Long: `Tests whether an institution's node answers checks correctly, and writes a report for the hub.
 
-The report also says whether this program makes the right normal forms, tokens and
-commands. The hub can run the test itself, with --endpoint of the applicant's node.
+Before the test, the hub runs this command with --publish. That lists a fixed set of made-up
+identifiers as test data. These listings expire after 30 days.
 
-The hub lists the identifiers with --publish. They expire after 30 days.
+The institution then runs the command with --report. The command sends checks to the node in the
+profile, as the institution's own systems would. It checks the test identifiers in many spellings,
+identifiers that are not listed, and invalid identifiers. Identifiers are sent both as plain text
+and as tokens (keyed hashes) computed on this machine. The report also says whether this program
+normalises identifiers, computes tokens and encodes commands correctly.
 
-JSON: the report, {"network","node","protocol","vectors","time","size","root",
-"probes","failures"}; with --publish {"listed"}.`,
+The hub can also run the test itself, by passing the address of the applicant's node as --endpoint.
+
+The exit status is 1 if any result differs from the expected result. It is also 1 if the
+institution is not live, but its node does not mark its answers as "unenforced".
+
+JSON: {"network","node","protocol","vectors","time","size","root","probes","failures"}, the same
+as in the report. With --publish: {"listed"}.`,
 		Example: "  risknet --profile hub.yaml institution conformance --publish\n  risknet --profile acme.yaml institution conformance --report conformance.json",
 		Args:    cobra.NoArgs}
-	cmd.Flags().StringVar(&file, "report", "", "write the report to this `file`")
-	cmd.Flags().BoolVar(&publish, "publish", false, "list the vectors' identifiers, as the hub")
+	cmd.Flags().StringVar(&file, "report", "", "run the test and write the report to this `file`")
+	cmd.Flags().BoolVar(&publish, "publish", false, "for the hub: list the test identifiers instead of running the test")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if publish {
 			return publishConformance(cmd)

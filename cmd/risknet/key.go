@@ -15,7 +15,7 @@ import (
 )
 
 func newKeyCommand() *cobra.Command {
-	return newNoun("key", "Make, add and retire the keys that sign for an institution",
+	return newNoun("key", "Make, add and retire an institution's signing keys",
 		newKeyNewCommand(), newKeyShowCommand(), withDraft(newKeyAddCommand()), withDraft(newKeyRetireCommand()), newKeyListCommand(), withDraft(newKeyRescueCommand()), newKeySealCommand())
 }
 
@@ -29,11 +29,16 @@ type newKeyJSON struct {
 func newKeyNewCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "new --out FILE",
-		Short: "Make a signing key on this machine; the network does not know it yet",
-		Long: `Make an Ed25519 signing key. FILE (PEM, mode 0600) has the private key and stays here.
-FILE.pub has the public key. Others need it to add the key or to admit the institution.`,
+		Short: "Make a signing key on this machine, without registering it in the network",
+		Long: `Make an Ed25519 signing key, and write it to two files.
+
+FILE contains the private key (PEM, mode 0600). Keep this file on this machine.
+
+FILE.pub contains the public key. Give this file to the person who registers the key, with
+"risknet key add" or when your institution is admitted. Until then, the network does not accept
+the key's signatures.`,
 		Example: "  risknet key new --out acme-2027.key", Args: cobra.NoArgs}
-	file := cmd.Flags().String("out", "", "the `file` to write (required)")
+	file := cmd.Flags().String("out", "", "write the private key to this `file` (required)")
 	_ = cmd.MarkFlagRequired("out")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		public, err := client.NewSigningKey(*file)
@@ -51,7 +56,7 @@ FILE.pub has the public key. Others need it to add the key or to admit the insti
 func newKeyShowCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:     "show FILE",
-		Short:   "Show the id and the public key of a private or public key file",
+		Short:   "Show the key id and the public key from a key file (private or public)",
 		Example: "  risknet key show acme-2027.key", Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			public, err := client.PublicKeyFromPEMFile(args[0])
@@ -71,7 +76,7 @@ type keyChangeJSON struct {
 
 // reporterFlag adds --reporter. Without the flag, the command is about the profile's own institution.
 func reporterFlag(cmd *cobra.Command) func(risk.ID) (risk.ID, error) {
-	text := cmd.Flags().String("reporter", "", "reporting `id` of the institution (default the profile's own)")
+	text := cmd.Flags().String("reporter", "", "reporting `id` of the institution (default: your own institution)")
 	return func(ownID risk.ID) (risk.ID, error) {
 		if *text == "" {
 			return ownID, nil
@@ -87,11 +92,15 @@ func reporterFlag(cmd *cobra.Command) func(risk.ID) (risk.ID, error) {
 func newKeyAddCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "add --key FILE | --public HEX",
-		Short: "Let one more key sign for an institution",
-		Long: `Let one more key sign for an institution. Its other keys stay. An institution adds its
-own key with a key that it has. For a key of the hub, or of an institution that has no
-key left, the hub needs its threshold of keys (cosigning_keys of the profile, or
---draft).`,
+		Short: "Register an additional signing key for an institution",
+		Long: `Register an additional signing key for an institution. Its existing keys stay valid.
+
+An institution normally adds a key itself, and signs this command with one of its existing keys.
+If it has no key left, the hub can add a key for it with --reporter.
+
+When the hub adds a key, for itself or for another institution, the required number of the hub's
+keys (usually two) must sign. Either list the additional signing keys under cosigning_keys in the
+profile, or use --draft to collect the signatures from their holders.`,
 		Example: "  risknet key add --key acme-2027.key\n  risknet key add --reporter 5a386e6b68a2007898b5d3ce4845ae65 --key acme-2027.key.pub",
 		Args:    cobra.NoArgs}
 	file := cmd.Flags().String("key", "", "PEM `file` of the new key; only the public key is sent")
@@ -129,16 +138,20 @@ func readPublicKey(file, hex string) (risk.PublicKey, error) {
 func newKeyRetireCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "retire --id KEYID",
-		Short: "Retire a key: its signatures are refused from then on",
-		Long: `Retire a key, at once or after a while. Commands that it has signed before stay valid. A
-retired key never comes back. The hub needs one key to retire a stolen key of another
-institution, and its threshold of keys to retire one of its own.`,
+		Short: "Retire a signing key, so that the network no longer accepts it",
+		Long: `Retire a signing key, so that the network no longer accepts its signatures. This takes effect at
+once, unless you pass --after. Commands that the key signed earlier stay valid. A retired key can
+never be used again.
+
+The hub can retire a key of another institution, for example after a theft. One hub key is enough
+to sign that command. To retire one of the hub's own keys, the required number of its keys (usually
+two) must sign.`,
 		Example: "  risknet key retire --id 8f0c2a6be1f94c5d8f0c2a6be1f94c5d\n  risknet key retire --id 8f0c2a6be1f94c5d8f0c2a6be1f94c5d --after 7d",
 		Args:    cobra.NoArgs}
-	text := cmd.Flags().String("id", "", "the key's `id`, as key list shows it (required)")
-	after := periodFlag(cmd, "after", 0, "let the key sign for this time before it is retired")
+	text := cmd.Flags().String("id", "", "the key's `id`, as shown by \"risknet key list\" (required)")
+	after := periodFlag(cmd, "after", 0, "retire the key after this delay, such as 7d, instead of at once")
 	reporter := reporterFlag(cmd)
-	yes := cmd.Flags().Bool("yes", false, "do not ask, also about the last key of an institution")
+	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation, even if this is the institution's last key")
 	_ = cmd.MarkFlagRequired("id")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		id, err := risk.ParseID(*text)
@@ -146,7 +159,7 @@ institution, and its threshold of keys to retire one of its own.`,
 			return usagef("id: %v; see key list", err)
 		}
 		if *after < 0 {
-			return usagef("after: is past; leave it out to end the key at once")
+			return usagef("after: must not be negative; leave it out to retire the key at once")
 		}
 		at, result := int64(0), "is retired"
 		if *after > 0 {

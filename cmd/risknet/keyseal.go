@@ -18,17 +18,20 @@ type sealingKeyJSON struct {
 }
 
 func newKeySealCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "seal --out FILE", Short: "Make the key with which others encrypt texts for your institution",
-		Long: `Make the key with which others encrypt the texts of complaints for your institution. FILE has
-the private key and stays here. The network gets the public key, which replaces an older one.
+	cmd := &cobra.Command{Use: "seal --out FILE", Short: "Make and publish your institution's encryption key for complaint texts",
+		Long: `Make an encryption key for your institution. Other institutions use this key to encrypt the
+complaint texts that you may read. The private key is written to FILE and stays on this machine.
+The public key is published to the network, and replaces your previous encryption key.
 
-Put FILE first in sealing_keys of the profile. Keep older keys there until the complaints that
-are open now have ended, because nothing else decrypts their texts.
+Afterwards, add FILE as the first entry of sealing_keys in your profile. Keep your older keys in
+that list until all complaints that are open now have ended, because you need those keys to decrypt
+their texts.
 
-If an auditor makes such a key, it can read all later complaints, answers and decisions. The inbox
-of every institution says that the key is new.`,
+An auditor that makes an encryption key can read the complaints that are written from then on, with
+their answers and decisions. Every institution gets a message in its inbox about the auditor's
+new key.`,
 		Example: "  risknet --profile member.yaml key seal --out acme.seal", Args: cobra.NoArgs}
-	file := cmd.Flags().String("out", "", "the `file` to write (required)")
+	file := cmd.Flags().String("out", "", "write the private key to this `file` (required)")
 	_ = cmd.MarkFlagRequired("out")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return withAuthor(cmd, func(_ *client.Client, signer *client.Author) error {
@@ -38,7 +41,7 @@ of every institution says that the key is new.`,
 			}
 			receipt, err := signer.Do(cmd.Context(), &risk.SetSealingKey{Algorithm: risk.HPKE1, Public: public}, nil, nil)
 			if err != nil {
-				return fmt.Errorf("%w\n%s is written and not in use; remove it", err, *file)
+				return fmt.Errorf("%w\nthe key file %s was written, but is not in use; remove it", err, *file)
 			}
 			return emit(cmd, sealingKeyJSON{*file, fmt.Sprintf("%x", public), receipt.Leaf + 1}, func(w io.Writer) {
 				keyPath := *file

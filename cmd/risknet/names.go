@@ -114,18 +114,20 @@ type nameJSON struct {
 
 func newInstitutionNamesCommand() *cobra.Command {
 	var file string
-	cmd := &cobra.Command{Use: "names", Short: "Show the name of each reporting id, for the hub and the auditor",
-		Long: `The ledger does not have the names of institutions, only a salted hash of each name. The hub keeps a
-file that proves the names, with a line REPORTER SALT NAME for each institution, and gives it only
-to the auditor. This command reads such a file, which stays on this machine, and verifies each line
-against the ledger.
+	cmd := &cobra.Command{Use: "names", Short: "Show the real name behind each reporting id, for the hub and the auditor",
+		Long: `Shows the real name behind each reporting id. The ledger stores only a salted hash of each name.
+The hub keeps the names in a file, and shares that file only with the auditor. The file has one
+line for each institution, in the form "REPORTER SALT NAME".
 
-Other commands also show names if the file is called openings.txt and is beside the profile.
-Exits with 1 if a line does not match the ledger.
+This command reads the file and verifies each line against the ledger. The file is not sent
+anywhere. The exit status is 1 if a name does not match its hash in the ledger.
 
-JSON: [{"reporter","name","role","stage"}]; a name that is not known is empty.`,
+To see names in the output of other commands too, save the file as openings.txt in the same
+directory as your profile.
+
+JSON: [{"reporter","name","role","stage"}]. "name" is empty if the name is not known.`,
 		Example: "  risknet --profile hub.yaml institution names\n  risknet --profile auditor.yaml institution names --openings from-the-hub.txt", Args: cobra.NoArgs}
-	cmd.Flags().StringVar(&file, "openings", "", "the `file` (default openings.txt beside the profile)")
+	cmd.Flags().StringVar(&file, "openings", "", "read the names from this `file` (default: openings.txt in the profile's directory)")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		file := cmp.Or(file, institutionNamesFile(cmd))
 		if _, err := os.Stat(file); err != nil {

@@ -26,14 +26,17 @@ func newNetworkNewCommand() *cobra.Command {
 	noRules := false
 	cmd := &cobra.Command{
 		Use:   "new --name NAME --dir DIR --raft HOST:PORT --api HOST:PORT --http HOST:PORT",
-		Short: "Write the files of a new network: its CA, the hub's keys, and the first node",
-		Long: `Writes the first files of a new network: its CA, the hub's profile and signing keys, and
-the directory of the hub's first node. Copy only that directory to the node's machine.
-All other nodes join with risknet node invite and risknet node join, and make their own
-keys.
+		Short: "Create the files of a new network: its CA, the hub's keys and the first node's directory",
+		Long: `Creates the files of a new network in DIR: its certificate authority (CA), the profile and signing
+keys of the hub (the institution that runs the network), and a subdirectory for the hub's first
+node. Copy only that subdirectory to the node's machine.
 
-The hub gets one signing key more than its threshold. Without a spare key, a lost key
-would end the hub's powers for good. Keep the CA's key and the spare keys offline.`,
+Add all other nodes later with "risknet node invite" and "risknet node join". Those nodes make
+their own private keys.
+
+By default the hub gets three signing keys, and two of them must sign important commands. The third
+key is a spare, so that the hub can still sign if one key is lost. Keep the CA's key and the spare
+keys offline.`,
 		Example: "  risknet network new --name risk.example --dir founding --raft 10.0.0.1:7001 --api 10.0.0.1:7002 --http 10.0.0.1:7003",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -52,14 +55,14 @@ would end the hub's powers for good. Keep the CA's key and the spare keys offlin
 	flags := cmd.Flags()
 	flags.StringVar(&o.Name, "name", "", "`name` of the network, such as risk.example (required)")
 	flags.StringVar(&o.Dir, "dir", "", "directory to create (required)")
-	flags.StringVar(&o.Institution, "institution", "hub", "`name` of the hub")
+	flags.StringVar(&o.Institution, "institution", "hub", "`name` of the institution that acts as the hub")
 	flags.StringVar(&o.Node, "node", "n1", "`name` of the first node")
-	flags.StringVar(&o.Raft, "raft", "", "address for the other nodes, `host:port` (required)")
-	flags.StringVar(&o.API, "api", "", "address for programs and nodes, `host:port` (required)")
-	flags.StringVar(&o.HTTP, "http", "", "address for health and metrics, `host:port` (required)")
-	flags.IntVar(&o.Threshold, "threshold", 2, "how many of the hub's keys must sign commands that affect the whole network")
-	flags.IntVar(&o.Keys, "keys", 3, "how many keys the hub has")
-	flags.BoolVar(&noRules, "no-rules", false, "begin without the starter rules")
+	flags.StringVar(&o.Raft, "raft", "", "`host:port` of the first node for replication between nodes (required)")
+	flags.StringVar(&o.API, "api", "", "`host:port` of the first node's API, which clients and other nodes call (required)")
+	flags.StringVar(&o.HTTP, "http", "", "`host:port` of the first node for health checks and metrics (required)")
+	flags.IntVar(&o.Threshold, "threshold", 2, "how many of the hub's keys must sign important commands, such as admitting an institution")
+	flags.IntVar(&o.Keys, "keys", 3, "how many signing keys to make for the hub")
+	flags.BoolVar(&noRules, "no-rules", false, "create the network without the built-in set of risk rules")
 	for _, name := range []string{"name", "dir", "raft", "api", "http"} {
 		_ = cmd.MarkFlagRequired(name)
 	}

@@ -148,23 +148,25 @@ func newClusterRecoverCommand() *cobra.Command {
 	var o node.RecoverOptions
 	cmd := &cobra.Command{
 		Use:   "recover --config FILE --yes",
-		Short: "Make one stopped node the only voter, after a majority was lost for good",
-		Long: `Make a stopped node the only voter of its network. This is for a majority that is lost
-for good. Data that only the lost nodes had acknowledged is gone.
+		Short: "Restore the network from one node after most voting nodes were permanently lost",
+		Long: `Restore a network that has permanently lost the majority of its voting nodes. The command makes one
+of the remaining nodes the only voter. Data that only the lost nodes had stored cannot be recovered.
 
-Stop every remaining node with a vote, and run this command on each. Without --yes it
-changes nothing, and shows the last entry of the node's log. Choose the node whose last
-entry has the highest term, and of several in that term the highest number: it has all
-acknowledged data that is left. Recover this node with --yes, and start it. Then start
-the others without state and raft in their data directories: they join again by
-themselves.
+1. Stop every remaining voting node.
+2. Run this command without --yes on each of these nodes. It changes nothing, and prints the number
+   and the term (the Raft election period) of the node's last log entry.
+3. Choose the node with the highest term. If several nodes have that term, choose the node with the
+   highest entry number. That node has all the confirmed data that is left.
+4. Run this command with --yes on the chosen node, and start that node.
+5. On each of the other stopped nodes, run "risknet node rejoin --config FILE --yes" to move its old
+   data aside. Then start the node, and it joins the network again.
 
-Never do this while a majority may come back, because there would be two networks. The
-command first asks every other node that this one knows, and shows the answers. But a
-node that cannot be reached from here cannot answer.
+Never do this if the lost majority might come back, because you would then have two separate
+networks. As a safeguard, the command asks all other known nodes whether the network is still
+running, and shows the result. It cannot detect running nodes that this machine cannot reach.
 
-If a running node proves that it has more data than this one, the command refuses.
---fetch-from takes that node's state and ledger first; --without-it loses them.`,
+If a running node proves that it has more data than this node, the command refuses to continue.
+Either copy that node's data first with --fetch-from, or give up the extra data with --without-it.`,
 		Example: "  risknet cluster recover --config /etc/risknet/node.yaml\n  risknet cluster recover --config /etc/risknet/node.yaml --yes\n  risknet cluster recover --config /etc/risknet/node.yaml --fetch-from n4 --yes",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -190,9 +192,9 @@ If a running node proves that it has more data than this one, the command refuse
 		},
 	}
 	cmd.Flags().StringVar(&config, "config", "", "the node's configuration file (required)")
-	cmd.Flags().BoolVar(&yes, "yes", false, "make the node the only voter")
-	cmd.Flags().StringVar(&o.FetchFrom, "fetch-from", "", "with --yes: first take the state and ledger of this `node`, which has more data")
-	cmd.Flags().BoolVar(&o.AcceptLoss, "without-it", false, "with --yes: give up the data that only another node has")
+	cmd.Flags().BoolVar(&yes, "yes", false, "make this node the only voter; without this flag, nothing is changed")
+	cmd.Flags().StringVar(&o.FetchFrom, "fetch-from", "", "with --yes: first copy the data from the named `node`, which has more data")
+	cmd.Flags().BoolVar(&o.AcceptLoss, "without-it", false, "with --yes: recover even though another node has more data, and give up that extra data")
 	cmd.MarkFlagsMutuallyExclusive("fetch-from", "without-it")
 	_ = cmd.MarkFlagRequired("config")
 	return cmd

@@ -36,31 +36,35 @@ type rescueJSON struct {
 func newKeyRescueCommand() *cobra.Command {
 	var o rescueOptions
 	cmd := &cobra.Command{Use: "rescue --key FILE… --request FILE | --agree FILE --config FILE | --send FILE…",
-		Short: "Give the hub new keys when it has lost its own",
-		Long: `If the hub has lost so many keys that the rest do not reach its threshold, it cannot add
-a key. Then the operators of all nodes with a vote can give it new keys. The hub's own nodes need
-not sign, if the other voters are a majority.
+		Short: "Replace the hub's signing keys after too many of them were lost",
+		Long: `Replaces all signing keys of the hub. Use this command if the hub has too few keys left to sign
+"risknet key add". The operators of all voting nodes must approve the new keys. The hub's own nodes
+are left out if the other voting nodes form a majority without them.
 
-1. The hub makes keys (risknet key new) and a request for them: --request.
-2. The output lists nodes and a code. The hub sends the file to each node's operator, and reads
-   out the code over the telephone. The operator compares it, and signs with the node's log
-   key: --agree.
-3. The hub sends the signed file, or all signed copies: --send. All old keys end.
+1. The hub makes new keys with "risknet key new". It then runs this command with --key and
+   --request, which writes a request file. The output shows a verification code and the nodes
+   that must approve.
+2. The hub sends the file to the operator of each of these nodes, and reads the code to the
+   operator over the telephone.
+3. Each operator runs this command with --agree, and confirms that it shows the same code. The
+   command signs the file with the node's own key (log_key in its configuration). The operator
+   returns the file to the hub.
+4. The hub submits the signed files with --key and --send. This retires all its old keys.
 
-This needs protocol 4. The request is valid for six days.
+The request is valid for six days. The network must use protocol version 4 or later.
 
-JSON: {"file","code","missing","size"}.`,
+JSON: {"file","code","missing","size"}. "missing" lists the nodes that have not signed yet.`,
 		Example: "  risknet --profile hub.yaml key rescue --key a.key --key b.key --key c.key --request rescue.json\n" +
 			"  risknet key rescue --agree rescue.json --config /etc/risknet/node.yaml\n" +
 			"  risknet --profile hub.yaml key rescue --key a.key --key b.key --send from-n2.json --send from-n3.json",
 		Args: cobra.NoArgs}
 	flags := cmd.Flags()
-	flags.StringArrayVar(&o.keys, "key", nil, "a new signing key `file` of the hub; may be repeated")
-	flags.StringVar(&o.request, "request", "", "write a request for the new keys to this `file`")
-	flags.StringVar(&o.agree, "agree", "", "sign this request `file` for a node")
-	flags.StringArrayVar(&o.send, "send", nil, "send this request `file`; may be repeated for copies with different signatures")
-	flags.StringVar(&o.config, "config", "node.yaml", "configuration `file` of the node that agrees")
-	flags.BoolVar(&o.yes, "yes", false, "do not ask")
+	flags.StringArrayVar(&o.keys, "key", nil, "`file` of a new signing key for the hub; repeat the flag for each key")
+	flags.StringVar(&o.request, "request", "", "for the hub: write a request for the new keys to this `file`")
+	flags.StringVar(&o.agree, "agree", "", "for a node's operator: approve and sign the request in this `file`")
+	flags.StringArrayVar(&o.send, "send", nil, "for the hub: submit the signed request in this `file`; repeat the flag if operators signed separate copies")
+	flags.StringVar(&o.config, "config", "node.yaml", "with --agree: configuration `file` of your node")
+	flags.BoolVar(&o.yes, "yes", false, "do not ask for confirmation")
 	cmd.MarkFlagsMutuallyExclusive("request", "agree", "send")
 	cmd.MarkFlagsOneRequired("request", "agree", "send")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -130,7 +134,7 @@ func showRescue(cmd *cobra.Command, file string, rescue *client.Rescue, instruct
 	return emit(cmd, out, func(w io.Writer) {
 		fmt.Fprintf(w, "code: %s\n", out.Code)
 		if len(out.Missing) == 0 {
-			fmt.Fprintln(w, "All have signed: the hub can send it.")
+			fmt.Fprintln(w, "All required nodes have signed. The hub can now submit the request with --send.")
 			return
 		}
 		fmt.Fprintf(w, instruction+": %s\n", file, strings.Join(out.Missing, ", "))

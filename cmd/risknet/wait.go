@@ -19,13 +19,15 @@ func newClusterWaitCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "wait",
 		Short: "Wait until the nodes are up and have the same state, for example during an upgrade",
-		Long: `Wait until every configured node, or each node of --node, answers and has the same size
-and root, and exactly one of all nodes leads. With --voters, also wait until this number
-of nodes have a vote. If that takes too long, the command ends with 1 and says what is
-missing.`,
+		Long: `Wait until all nodes answer and have the same ledger, and the network has exactly one leader. With
+--node, only the named nodes have to answer and have the same ledger. With --voters, also wait
+until the network has at least that many voting nodes.
+
+If the timeout passes first, the command prints the conditions that are not met, and exits with
+status 1.`,
 		Example: "  risknet cluster wait --voters 3\n  risknet cluster wait --node n1 --node n2 --timeout 30s", Args: cobra.NoArgs}
-	names := cmd.Flags().StringArray("node", nil, "wait only for this node; may be repeated")
-	voters := cmd.Flags().Int("voters", 0, "also wait until this number of nodes have a vote")
+	names := cmd.Flags().StringArray("node", nil, "wait only for the node with this name; may be repeated")
+	voters := cmd.Flags().Int("voters", 0, "also wait until the network has at least this many voting nodes")
 	timeout := cmd.Flags().Duration("timeout", 2*time.Minute, "give up after this time")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return withNode(cmd, func(c *client.Client) error {
@@ -83,7 +85,7 @@ func describeUnmetConditions(list []*apiv1.StatusRow, names []string, voters int
 		case r.Role == "down":
 			missing = append(missing, r.Name+" is down")
 		case r.AgeMs > neverFresh:
-			missing = append(missing, r.Name+" has not compared its view with a leader's yet")
+			missing = append(missing, r.Name+" has not yet confirmed with a leader that it is up to date")
 		case r.Size < size:
 			missing = append(missing, fmt.Sprintf("%s is %d leaves behind", r.Name, size-r.Size))
 		case first != nil && string(first.Root) != string(r.Root):
@@ -93,7 +95,7 @@ func describeUnmetConditions(list []*apiv1.StatusRow, names []string, voters int
 		}
 	}
 	if !hasLeader {
-		missing = append(missing, "nobody leads")
+		missing = append(missing, "no node is the leader")
 	}
 	if warning := severalLeadersWarning(list); warning != "" {
 		missing = append(missing, warning)
