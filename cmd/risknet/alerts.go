@@ -52,24 +52,26 @@ func alertOf(a *apiv1.Alert) alertJSON {
 var errEnough = errors.New("enough")
 
 func newAlertsTailCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "tail", Short: "Print the alerts of your own node",
-		Long: `A node remembers the checks of its institution for a while, as tokens. If a listing of
-such a payment is made, becomes stricter or ends, the node writes an alert. The alert
-has the payment, the advice that it got, and the advice of the listing now. Each node
-has its own alerts, and sends each alert once. Continue after the cursor of the last
-alert that you have handled.
+	cmd := &cobra.Command{Use: "tail", Short: "Print your node's alerts about payments that it checked earlier",
+		Long: `Print alerts about payments that your node checked earlier. The node remembers your institution's
+checks, by default for up to 30 days. It creates an alert when a listing that affects one of these
+payments is added, becomes stricter or ends. The alert shows the payment, the advice at the time of
+the check, and the advice that the listing causes now.
 
-If the hub suspends a listing, the alert says lifted, with the cause suspended. The hub
-still examines the case and may bring the listing back into force, so release no money
-yet.
+Each node has alerts only for the payments that it checked, so read the alerts of all your nodes.
+Every alert has a number, called its cursor. To get each alert only once, pass the cursor of the
+last alert that you handled to --after.
 
-If the hub turns a rule off or activates another rule set, the node checks the payments
-again that rules had held or refused. An alert can_go_on means that listings, exceptions
-and rules all let the payment pass now.`,
+If the hub suspends a listing, the alert says "lifted" with the cause "suspended". Do not release
+any money yet, because the hub is still examining the case and may restore the listing.
+
+If the hub turns off a rule or activates another rule set, the node rechecks the payments that rules
+had held or refused. The alert "can_go_on" means that no listing, exception or rule stops the
+payment any more.`,
 		Example: "  risknet alerts tail\n  risknet alerts tail --after 1795444477123456 --follow -o ndjson | ./handle", Args: cobra.NoArgs}
-	after := cmd.Flags().Uint64("after", 0, "begin after the alert with this `cursor`")
-	follow := cmd.Flags().Bool("follow", false, "wait for more alerts, even while the node is unreachable")
-	count := cmd.Flags().Uint64("count", 0, "end after this number of alerts")
+	after := cmd.Flags().Uint64("after", 0, "print only the alerts that follow the alert with this `cursor`")
+	follow := cmd.Flags().Bool("follow", false, "keep waiting for new alerts, and reconnect if the node becomes unreachable")
+	count := cmd.Flags().Uint64("count", 0, "exit after printing this number of alerts")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return withNode(cmd, func(c *client.Client) error {
 			return tailAlerts(cmd, c, *after, *follow, *count)

@@ -36,23 +36,27 @@ type attestOptions struct {
 
 func newAttestAddCommand() *cobra.Command {
 	var o attestOptions
-	cmd := &cobra.Command{Use: "add --identity RESULT|--inspection RESULT --subject KIND=VALUE …|--file FILE", Short: "Add the result of an identity check or of inspections",
-		Long: `If a payer has passed an identity check (远程核身), your nodes do not ask for another one
-(step_up) from this payer on this device. This lasts 24 hours at most, and nodes of other
-institutions do not know of it. Give the device and each identifier of the payer that your
-payments contain. Advice stricter than step_up does not change. A node can still advise step_up if a
-newer listing appears, or if its own data is stale. If a later check fails, the earlier one is no
-longer valid.
+	cmd := &cobra.Command{Use: "add --identity RESULT|--inspection RESULT --subject KIND=VALUE …|--file FILE", Short: "Record the result of a payer's identity check, or of merchant inspections",
+		Long: `Record the result of a payer's identity check (远程核身), or of a merchant inspection (数字化巡检).
 
-A payer who pays with a card at a terminal or in a store has no device. Give the terminal or the
-store instead, and the payment with --transaction-id, --amount and --currency. The identity check
-is then valid for this one payment.
+After a payer has passed an identity check, your nodes stop advising step_up (verify the payer) for
+this payer on this device, for up to 24 hours. Use --subject to name the device and every identifier
+of the payer that your payments contain. Nodes of other institutions do not learn the result.
 
-A merchant that has failed an inspection (数字化巡检) is on the network's watch list until 30
-days after its next inspection. If it passes the next inspection, this listing ends. Other listings
-of the merchant stay. A file of inspections is CSV, XLSX or NDJSON with columns for merchant,
-result, next (the day of the next inspection) and note. Sending the same result again changes
-nothing.`,
+A passed identity check does not change advice that is stricter than step_up. A node can also advise
+step_up again if a new listing appears, or if the node's data is out of date. Recording a failed
+identity check cancels all earlier identity checks on that device.
+
+For a card payment at a terminal or in a store, name the terminal or store instead of a device.
+Identify the payment with --transaction-id, --amount and --currency. The identity check is then
+valid only for this payment.
+
+A merchant that fails an inspection is put on the network's watch list. This listing expires 30 days
+after the date given with --next. It ends earlier if you record a passed inspection. Other listings
+of the merchant are not affected. Sending the same result twice changes nothing.
+
+To record many inspections, use --file with a CSV, XLSX or NDJSON file. Its columns are "merchant",
+"result", "next" (the day of the next inspection) and "note".`,
 		Example: "  risknet attest add --identity passed --subject payer.phone=13800138000 --subject device=a8f5f167f44f4964e6c998dee827110c --hours 12\n" +
 			"  risknet attest add --identity passed --subject payer.card=6222021234567894 --subject payee.terminal=0102/T-1 --transaction-id P-1 --amount 5000 --currency CNY\n" +
 			"  risknet attest add --inspection failed --subject merchant=0102/4711 --next 2027-01-15 --note 'no shop at the address'\n" +
@@ -62,18 +66,18 @@ nothing.`,
 	flags := cmd.Flags()
 	flags.StringVar(&o.identity, "identity", "", "`result` of an identity check: passed or failed")
 	flags.StringArrayVar(&o.subjects, "subject", nil, "identifier of the payer, device, terminal or merchant, as `kind=value` or role.kind=value, such as payer.phone=…; may be repeated")
-	flags.StringVar(&o.transaction, "transaction-id", "", "`id` of the payment at a terminal or in a store for which the payer was identified")
-	flags.Int64Var(&o.amount, "amount", 0, "amount of this payment, in minor units of the currency: 1 yuan is 100")
-	flags.StringVar(&o.currency, "currency", "", "ISO 4217 `code` of its currency, such as CNY")
+	flags.StringVar(&o.transaction, "transaction-id", "", "`id` of the payment that the identity check is for; only for payments at a terminal or in a store")
+	flags.Int64Var(&o.amount, "amount", 0, "amount of the payment in minor units, such as 100 for 1 yuan")
+	flags.StringVar(&o.currency, "currency", "", "currency of the payment as an ISO 4217 `code`, such as CNY")
 	flags.IntVar(&o.hours, "hours", 24, "how many hours an identity check is valid, at most 24")
-	flags.Uint64Var(&o.size, "size", 0, "ledger size in the answer that advised step_up; the identity check does not cover listings added after that size (default: the present size)")
+	flags.Uint64Var(&o.size, "size", 0, "the \"size\" field of the answer that advised step_up; listings added after that answer can still cause step_up (default: the current ledger size)")
 	flags.StringVar(&o.inspection, "inspection", "", "`result` of an inspection: passed or failed")
-	flags.StringVar(&o.next, "next", "", "`day` of the next inspection, such as 2027-01-15")
+	flags.StringVar(&o.next, "next", "", "`day` of the next inspection, such as 2027-01-15; required with --inspection failed")
 	flags.StringVar(&o.note, "note", "", "findings of the inspection, which all institutions can read")
 	flags.StringVar(&o.file, "file", "", "read inspections from a csv, xlsx or ndjson `file`; - is standard input")
 	o.table = addTableFlags(cmd, tableFormats)
 	flags.StringVar(&o.rejects, "rejects", "", "write rejected lines to this `file` (default FILE.rejects.csv in the working directory)")
-	flags.BoolVar(&o.strict, "strict", false, "reject inspections whose notes contain a personal number, instead of masking it")
+	flags.BoolVar(&o.strict, "strict", false, "reject an inspection if its note contains a personal number, such as a phone number (default: mask the number)")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if err := o.validate(cmd); err != nil {
 			return err

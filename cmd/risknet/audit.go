@@ -106,32 +106,32 @@ type verifyOptions struct {
 
 func newAuditVerifyCommand() *cobra.Command {
 	var o verifyOptions
-	cmd := &cobra.Command{Use: "verify [--keep DIR] [--state] [--save FILE]", Short: "Verify every leaf, signature and tile, and the records of each node",
-		Long: `Reads the whole ledger from the profile's node over HTTP, and applies every command
-again. So it verifies every signature, refusal, result and state digest, every tile, the
-root and the signatures of the checkpoint. With --state it also reads every record that
-each node of the network stores, and compares the records with the digest in the ledger.
+	cmd := &cobra.Command{Use: "verify [--keep DIR] [--state] [--save FILE]", Short: "Verify the whole ledger, and optionally the data that each node stores",
+		Long: `Verify the ledger, which is the signed history of all commands in the network. The audit downloads
+the ledger from the node in your profile, and runs every command again on this machine. It verifies
+the signatures, the result of each command, and all hashes. With --state, it also downloads the data
+that each node stores, and verifies that the data matches the ledger.
 
-With --keep it saves its state in a directory. The next run with the same directory
-proves that the ledger has only grown since, and verifies only the new leaves. So a
-daily audit takes as long as the leaves of one day need. It finds the same errors as a
-run from the start, but it relies on the earlier run and on the directory. Damage in the
-directory is detected. But a person who can write there can forge the result, as if he
-had changed the profile. So protect the directory like the profile. Verify all leaves
-with --from-start after an upgrade of risknet, and before you accuse anybody. The
-directory has the state without identifiers, tokens and ledger: less than 100 bytes for
-each listing.
+The audit does not trust the node. It trusts only the settings "network" and "log_key" in your
+profile. If anything is wrong, the exit code is 1, and the output names the first wrong leaf (ledger
+entry), tile (block of hashes) or stored record.
 
-Besides, the audit trusts only network and log_key of the profile. It ends with 1 if
-anything is wrong, and names the first wrong leaf, tile or record.`,
+With --keep, the audit saves its progress in a directory. The next run with that directory verifies
+that the old entries are unchanged, and then verifies only the new entries. This is faster, and finds
+the same errors as a full run. The directory takes less than 100 bytes per listing, and contains
+neither identifiers nor their hashes.
+
+The audit detects accidental damage to the directory. But anybody who can write to the directory can
+forge the result of an audit, so protect it as well as you protect the profile. Run a full audit with
+--from-start after you upgrade risknet, and before you accuse anybody.`,
 		Example: "  risknet --profile auditor.yaml audit verify --state\n  risknet --profile auditor.yaml audit verify --keep /var/lib/audit\n" +
 			"  risknet --profile auditor.yaml audit verify --save march.checkpoint -o json",
 		Args: cobra.NoArgs}
 	flags := cmd.Flags()
-	flags.BoolVar(&o.state, "state", false, "also verify the records of every node")
-	flags.StringVar(&o.save, "save", "", "save the checkpoint in a `file`, for `prove --since`")
-	flags.StringVar(&o.keep, "keep", "", "continue from the last run with this `directory`, and save the state there for the next run")
-	flags.BoolVar(&o.fromStart, "from-start", false, "verify all leaves, and write the directory of --keep again")
+	flags.BoolVar(&o.state, "state", false, "also verify that the data stored on each node matches the ledger")
+	flags.StringVar(&o.save, "save", "", "save a checkpoint (the ledger's signed size and hash) to this `file`, for use with \"risknet audit prove --since\"")
+	flags.StringVar(&o.keep, "keep", "", "save progress in this `directory`, and continue from the progress that an earlier run saved there")
+	flags.BoolVar(&o.fromStart, "from-start", false, "verify the whole ledger again, and replace the progress saved in the --keep directory")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		a, err := openAudit(cmd)
 		if err != nil {
@@ -252,16 +252,16 @@ func newAuditTailCommand() *cobra.Command {
 	var author string
 	var from, last uint64
 	var follow bool
-	cmd := &cobra.Command{Use: "tail [--follow]", Short: "Read the ledger, leaf by leaf",
+	cmd := &cobra.Command{Use: "tail [--follow]", Short: "Print the entries of the ledger, oldest first",
 		Example: "  risknet --profile auditor.yaml audit tail --last 20\n  risknet --profile auditor.yaml audit tail --follow --kind listings --refused -o ndjson",
 		Args:    cobra.NoArgs}
 	flags := cmd.Flags()
-	flags.Uint64Var(&from, "from", 0, "first `leaf` to show")
-	flags.Uint64Var(&last, "last", 0, "begin this number of leaves before the end")
-	flags.BoolVarP(&follow, "follow", "f", false, "go on with new leaves until interrupted")
-	flags.StringVar(&author, "author", "", "only commands of the institution with this reporting `id`")
-	flags.StringVar(&filter.Kind, "kind", "", "only commands of this kind, such as listings or add_key")
-	flags.BoolVar(&filter.Refused, "refused", false, "only commands that were refused, or that have a refused item")
+	flags.Uint64Var(&from, "from", 0, "start at the ledger entry (`leaf`) with this number")
+	flags.Uint64Var(&last, "last", 0, "start this many entries before the end of the ledger")
+	flags.BoolVarP(&follow, "follow", "f", false, "keep printing new entries until interrupted")
+	flags.StringVar(&author, "author", "", "show only commands sent by the institution with this reporting `id`")
+	flags.StringVar(&filter.Kind, "kind", "", "show only commands of this kind, such as listings or add_key")
+	flags.BoolVar(&filter.Refused, "refused", false, "show only commands that the network refused in whole or in part")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if author != "" {
 			id, err := risk.ParseID(author)

@@ -26,26 +26,28 @@ type messagesOptions struct {
 
 func newAuditMessagesCommand() *cobra.Command {
 	var o messagesOptions
-	cmd := &cobra.Command{Use: "messages [ID|ORDER]", Short: "Verify the messages of two institutions about holds and order warnings",
-		Long: `Two institutions exchange messages about each hold or order warning. A hold is a request to delay a
-payout. This command reads the messages from one node, then from all nodes of both institutions, and
-compares the copies. Each message and each receipt is verified. The keys come from the ledger, which
-is verified first (see audit verify for --keep). The ledger itself stores no part of a hold or
-warning.
+	cmd := &cobra.Command{Use: "messages [ID|ORDER]", Short: "Verify the messages that two institutions exchanged about holds and order warnings",
+		Long: `Verify the messages that two institutions exchanged about holds (requests to delay a payout) and
+order warnings. These messages are not in the ledger. Only the two institutions store them.
 
-Exits with 1 if a signature is wrong, or if an institution lacks a message that it has signed or
-confirmed. If no node of one institution answers, the output says so, because it then shows only the
-messages of the other one.
+Name a node of either institution with --endpoint. The command reads the messages on that node, and
+compares them with the copies on all nodes of both institutions. It verifies the signature of every
+message and receipt. The public keys for this come from the ledger, so the command verifies the
+ledger first. To select one hold or warning, give its ID or the order number.
 
-With --out the messages are saved in a file, for example for a court. --verify verifies such a file.
-That needs no node if you pass the same --keep directory as when you saved the file.`,
+The exit code is 1 if a signature is wrong, or if an institution is missing a message that it signed
+or acknowledged. If none of an institution's nodes can be reached, the command warns you, and shows
+only the other institution's copies.
+
+Use --out to save the messages in a file, for example for a court, and --verify to verify that file
+later. Verifying works offline if you pass the same --keep directory as when you saved the file.`,
 		Example: "  risknet --profile auditor.yaml audit messages --endpoint n2.member-1.example:7002\n" +
 			"  risknet --profile auditor.yaml audit messages " + exampleID + " --endpoint n2.member-1.example:7002 --out hold.json\n" +
 			"  risknet audit messages --verify hold.json --keep /var/lib/audit", Args: cobra.MaximumNArgs(1)}
 	flags := cmd.Flags()
-	flags.StringVar(&o.stateDir, "keep", "", "continue from the last run of audit verify, or of this command, with this `directory`")
-	flags.StringVar(&o.outFile, "out", "", "new `file` for the messages and receipts")
-	flags.StringVar(&o.fileToVerify, "verify", "", "verify this `file`, written by --out, instead of reading from nodes")
+	flags.StringVar(&o.stateDir, "keep", "", "save the progress of verifying the ledger in this `directory`, and continue from it next time, like \"risknet audit verify --keep\"")
+	flags.StringVar(&o.outFile, "out", "", "save the messages and receipts in this `file`, which must not exist yet")
+	flags.StringVar(&o.fileToVerify, "verify", "", "verify a `file` that was saved with --out, instead of reading the messages from nodes")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if o.id = strings.Join(args, ""); o.id != "" && !isHoldOrWarningID(o.id) {
 			var err error

@@ -35,31 +35,34 @@ type monitorOptions struct {
 
 func newAuditMonitorCommand() *cobra.Command {
 	o := monitorOptions{every: durationValue(time.Second)}
-	cmd := &cobra.Command{Use: "monitor [--once] [--keep DIR] [--evidence DIR]", Short: "Watch the ledger, the nodes, and the use of your own name",
-		Long: `Keeps a replica of the ledger, and checks every second that
-  - the ledger only grows, and all its results are right
+	cmd := &cobra.Command{Use: "monitor [--once] [--keep DIR] [--evidence DIR]", Short: "Watch for changes to past ledger entries, and for misuse of your signing keys",
+		Long: `Keep a copy of the ledger, and check every second that:
+  - past entries have not changed, and the result of every command is correct
   - all nodes show the same ledger
-  - the leaves have the right time
-  - the ledger has all commands from the profile's outbox that a node has promised to add
-  - nobody else signs commands in the profile's name
+  - the entries have correct timestamps
+  - every command of yours that a node promised to add is in the ledger
+  - nobody else signs commands in your institution's name
 
-With --keep it saves what it has read in a directory, and the next start reads only new
-leaves. It then also detects whether the ledger was changed meanwhile. The directory can be
-that of "audit verify --keep", and needs the same protection. It takes as much disk space
-as the ledger.
+The last two checks need an outbox, which is a file that records the commands you send. Name the
+file under "outbox" in your profile.
 
-Each alarm is printed once. If a third party can verify an alarm offline, an evidence file
-of at most 10 KiB is written, too; see "audit evidence". The command ends with 1 if there
-was an alarm, and otherwise with 0.`,
+With --keep, the monitor saves its copy of the ledger in a directory. After a restart, it reads only
+the new entries, and detects whether old entries were changed while it was stopped. You can use the
+same directory as for "risknet audit verify --keep". Anybody who can write to the directory can
+deceive the monitor, so protect it. The directory takes as much disk space as the ledger.
+
+Each alarm is printed once. If the problem can be proven to a third party, the monitor also writes an
+evidence file of up to 10 KiB. Anybody can verify that file offline with "risknet audit evidence".
+The exit code is 1 if there was an alarm.`,
 		Example: "  risknet --profile acme.yaml audit monitor --keep /var/lib/audit --evidence evidence\n  risknet --profile acme.yaml audit monitor --once -o ndjson",
 		Args:    cobra.NoArgs}
 	flags := cmd.Flags()
-	flags.BoolVar(&o.once, "once", false, "check once and end")
+	flags.BoolVar(&o.once, "once", false, "check once and exit")
 	flags.Var(&o.every, "every", "time between two checks")
-	flags.Var(&o.duration, "for", "end after this time (default: when interrupted)")
-	flags.StringVar(&o.keep, "keep", "", "continue from the last start with this `directory`, and save the ledger there for the next start")
-	flags.StringVar(&o.evidenceDir, "evidence", "evidence", "`directory` to write evidence in")
-	flags.StringVar(&o.outbox, "outbox", "", "`file` of sent commands (default: the profile's outbox)")
+	flags.Var(&o.duration, "for", "exit after this time, such as 1h; 0s runs until interrupted")
+	flags.StringVar(&o.keep, "keep", "", "save the copy of the ledger in this `directory`, and continue from it after a restart")
+	flags.StringVar(&o.evidenceDir, "evidence", "evidence", "`directory` for evidence files")
+	flags.StringVar(&o.outbox, "outbox", "", "`file` that records the commands you have sent (default: \"outbox\" in the profile)")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if o.every < durationValue(10*time.Millisecond) {
 			return usagef("every: %s is too short; use 10ms or more", &o.every)
@@ -214,14 +217,17 @@ type findingJSON struct {
 
 func newAuditEvidenceCommand() *cobra.Command {
 	var network, leafFile string
-	cmd := &cobra.Command{Use: "evidence FILE [--network ID]", Short: "Verify evidence that a monitor has written, offline",
-		Long: `Verifies an evidence file offline. It trusts only the network's id, which is the hash of
-the founding command. That command names the hub's keys, and these keys have signed the
-records of the nodes that the evidence is about.`,
+	cmd := &cobra.Command{Use: "evidence FILE [--network ID]", Short: "Verify an evidence file from \"risknet audit monitor\", without contacting a node",
+		Long: `Verify an evidence file that "risknet audit monitor" has written. The command does not contact any
+node. It prints what the evidence proves, and who is accused.
+
+You need to trust only the id of the network. The id is the hash of the command that founded the
+network. That command contains the hub's public keys, and the hub's signatures identify the nodes
+that the evidence is about.`,
 		Example: "  risknet audit evidence evidence/20260301T101500Z.json --network a9bf536a…\n  risknet --profile auditor.yaml audit evidence broken.json -o json",
 		Args:    cobra.ExactArgs(1)}
-	cmd.Flags().StringVar(&network, "network", "", "the network's `id` (default: the profile's)")
-	cmd.Flags().StringVar(&leafFile, "leaf", "", "`file` of a leaf that did not fit into the evidence")
+	cmd.Flags().StringVar(&network, "network", "", "`id` of the network (default: \"network\" in the profile)")
+	cmd.Flags().StringVar(&leafFile, "leaf", "", "the .leaf `file` that the monitor wrote next to the evidence file, if a ledger entry was too large to include")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		id, err := networkID(cmd, network)
 		if err != nil {

@@ -32,21 +32,26 @@ type proveOptions struct {
 
 func newAuditProveCommand() *cobra.Command {
 	var o proveOptions
-	cmd := &cobra.Command{Use: "prove --leaf N [--since CHECKPOINT] --out FILE", Short: "Make or verify a proof that needs no network",
-		Long: `Makes a small file that proves that a leaf is in the ledger, that the ledger has only
-grown since a saved checkpoint, or both. Anybody who has the node's log key can verify
-such a file offline, with --verify. Add --leaf or --since to verify that the file is
-about this leaf or this checkpoint.`,
+	cmd := &cobra.Command{Use: "prove --leaf N [--since CHECKPOINT] --out FILE", Short: "Create a proof about the ledger, or verify a proof offline",
+		Long: `Write a small proof file about the ledger. You can use either or both of these flags:
+
+  --leaf N      Prove that entry number N is in the ledger. An entry is also called a leaf.
+  --since FILE  Prove that no entry was changed or removed since you saved the checkpoint FILE with
+                "risknet audit verify --save".
+
+Anybody can verify the proof offline with --verify. They need only the public key with which the node
+signs the ledger (--log-key). Combine --verify with --leaf or --since to make sure that the proof is
+about the entry or checkpoint that you expect.`,
 		Example: "  risknet --profile auditor.yaml audit prove --leaf 17 --out leaf17.json\n" +
 			"  risknet --profile auditor.yaml audit prove --since march.checkpoint --out since-march.json\n" +
 			"  risknet audit prove --verify leaf17.json --log-key 'risknet.example/testnet+1cfd3b72+ASnrYY…'",
 		Args: cobra.NoArgs}
 	flags := cmd.Flags()
-	flags.Uint64Var(&o.leaf, "leaf", 0, "prove this `leaf`")
-	flags.StringVar(&o.since, "since", "", "prove growth since a checkpoint `file`")
-	flags.StringVar(&o.out, "out", "", "`file` to write the proof in")
-	flags.StringVar(&o.fileToVerify, "verify", "", "verify this proof `file` instead")
-	flags.StringVar(&o.key, "log-key", "", "note verifier key of the node that signed (default: the profile's)")
+	flags.Uint64Var(&o.leaf, "leaf", 0, "number of the ledger entry (`leaf`) to prove")
+	flags.StringVar(&o.since, "since", "", "prove that entries were only added since this checkpoint `file` was saved")
+	flags.StringVar(&o.out, "out", "", "write the proof to this `file`")
+	flags.StringVar(&o.fileToVerify, "verify", "", "verify the proof in this `file`, instead of creating a proof")
+	flags.StringVar(&o.key, "log-key", "", "with --verify: public key of the node that signed the proof (default: \"log_key\" in the profile)")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		var leaf *uint64
 		if cmd.Flags().Changed("leaf") {

@@ -38,38 +38,39 @@ type replayOptions struct {
 
 func newAuditReplayCommand() *cobra.Command {
 	var o replayOptions
-	cmd := &cobra.Command{Use: "replay [--at TIME | --until SIZE] [--check FILE]", Short: "Apply the whole ledger again, and answer checks as of then",
-		Long: `Applies every leaf again in a state of its own, with the contents of listings that are
-still kept, and compares the digest after each leaf with the ledger's. --at stops at a time,
-and --until at a size of the ledger. --check then answers a file of checks as a node would
-have answered them then, with the same listings, rules and time. A node can lag behind the
-ledger by some seconds, so the size that an answer names is more exact than its time.
+	cmd := &cobra.Command{Use: "replay [--at TIME | --until SIZE] [--check FILE]", Short: "Replay the ledger, and show how checks would have been answered in the past",
+		Long: `Run the commands in the ledger again on this machine, and verify that each has the recorded result.
+Use --at to stop at a time, or --until to stop after a number of ledger entries.
 
-If a rule set was in force at some institutions only, name the institution whose node
-answered with --institution. Otherwise the answers are those of all other institutions.
+With --check, the command then answers the checks in a file as a node would have answered them at
+that point. To reproduce a past answer, pass the "size" field of that answer to --until. This is
+more exact than --at, because a node can be a few seconds behind the ledger.
 
-If an answer has braked_rules, name them with --braked. At the node that answered, these
-rules ran as in the rule set before, which is not in the ledger. If they ran as in an
-earlier set, add its number, as in too-large@2. The institution finds it with risknet rules
-brake.
+If a rule set was active at only some institutions, use --institution to name the institution whose
+node answered. Without this flag, you get the answers of an institution without that rule set.
 
-bodies_missing counts listings whose contents were destroyed or replaced since. If such a
-listing could have changed an answer, that answer has the advice "not_known", an error that
-names the listing, and in "remaining" the answer that follows from the other listings. The
-exit code is 1 then.`,
+A node falls back to the previous version of a rule if the new version stops too many payments. The
+ledger does not record this, but the node's answer lists such rules in "braked_rules". Pass their
+names to --braked. If the node fell back to an even older rule set, add the number of that set, as in
+too-large@2. The node's institution can look up the number with "risknet rules brake".
+
+The contents of some listings may have been erased or replaced in the meantime. The JSON field
+"bodies_missing" counts these listings. If such a listing could have changed an answer, the advice
+is "not_known" and the exit code is 1. The field "error" then names the listing, and "remaining"
+shows the answer without that listing.`,
 		Example: "  risknet --profile auditor.yaml audit replay\n  risknet --profile auditor.yaml audit replay --until 1200 --check payments.csv --column ip_address=ip\n  risknet --profile auditor.yaml audit replay --at \"2026-03-04 10:00\" --check phones.txt --kind phone",
 		Args:    cobra.NoArgs}
 	flags := cmd.Flags()
-	flags.Uint64Var(&o.until, "until", 0, "stop after this number of leaves (default: all)")
-	at := flags.String("at", "", "stop at this `time`: 10:00, 2h for two hours ago, or 2026-12-31 10:00")
-	flags.StringVar(&o.check.file, "check", "", "answer every record of a csv or ndjson `file`; - is standard input")
+	flags.Uint64Var(&o.until, "until", 0, "stop after this number of ledger entries (default: replay all entries)")
+	at := flags.String("at", "", "stop at this `time`, such as \"10:00\", \"2026-12-31 10:00\" or \"2h\" (two hours ago)")
+	flags.StringVar(&o.check.file, "check", "", "answer the checks in this csv or ndjson `file`; use - for standard input")
 	o.check.table = addTableFlags(cmd, listFormats)
 	amountsFlag(cmd, &o.check.question)
-	flags.StringSliceVar(&o.braked, "braked", nil, "`rules` that ran as in the rule set before, from braked_rules of an answer")
-	flags.StringVar(&o.institution, "institution", "", "`name` of the institution whose node answered, if a rule set was in force at some institutions only")
-	flags.StringVar(&o.keys, "token-keys", "", "`file` of token keys, for epochs that are closed (default: those in use, from the node)")
+	flags.StringSliceVar(&o.braked, "braked", nil, "run the previous version of these `rules`; copy their names from \"braked_rules\" in the original answer")
+	flags.StringVar(&o.institution, "institution", "", "`name` of the institution whose node answered; needed if a rule set was active at only some institutions")
+	flags.StringVar(&o.keys, "token-keys", "", "`file` with the keys that were used to hash identifiers; needed if those keys are no longer in use (default: get the current keys from the node)")
 	noSubjectsFlag(cmd, &o.check.question)
-	kind := kindFlag(cmd, "every line of the file is one value of this kind")
+	kind := kindFlag(cmd, "read the --check file as one identifier per line, all of this kind")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if len(o.braked) > 0 && o.check.file == "" {
 			return bilingualUsage("--braked 须与 --check 一起使用", "braked: works only with checks; name a file of them with --check")

@@ -36,13 +36,13 @@ func emitBackup(cmd *cobra.Command, verb, file string, info *node.BackupInfo) er
 func newNodeBackupCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "backup FILE",
-		Short: "Save the state and ledger of your running node, and verify the backup",
-		Long: `Save the state and ledger of the profile's node in FILE, while the node runs. The
-command then reads the file as a restore would, and verifies every record against the
-state's digest and every leaf against the tree's root. An existing FILE is not
-overwritten.
-The file has the same data as the node: tokens, and no raw identifiers. Protect it like
-the node's own disk.`,
+		Short: "Back up a running node, and verify the backup",
+		Long: `Back up the node that your profile names, while the node keeps running. The command saves the node's
+ledger and its copy of the network's data to FILE. It then reads FILE back, and verifies every record
+and every ledger entry. An existing file is never overwritten.
+
+Like the node, the backup contains identifiers only in hashed form. Even so, protect the backup as
+well as you protect the node's disk.`,
 		Example: "  risknet node backup --profile hub.yaml /backup/n1-2026-11-23.risknet",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -124,11 +124,14 @@ func verifyBackup(cmd *cobra.Command, file, scratch string) (node.BackupInfo, er
 }
 
 func newNodeCleanCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "clean --config FILE", Short: "Remove erased texts from the files of a stopped node", Args: cobra.NoArgs,
-		Long: `Write the state and ledger of a stopped node again, so that its files have no byte of erased
-texts (see risknet complaint erase). Meanwhile this takes about three times the disk space of the
-state. The node then starts as after a restore: the network brings it up to date, and gives it
-its vote back. Clean one node after the other. If the command is interrupted, run it again.`,
+	cmd := &cobra.Command{Use: "clean --config FILE", Short: "Remove all traces of erased data from the files of a stopped node", Args: cobra.NoArgs,
+		Long: `After "risknet complaint erase", traces of the erased data can remain in a node's files. This command
+removes the traces by rewriting the files. Stop the node first. While the command runs, it needs about
+three times as much disk space as the node's database.
+
+When you start the node again, it catches up with the network. If the node was a voter, it can vote
+again only after it has caught up, so clean only one node at a time. If the command is interrupted,
+run it again.`,
 		Example: "  risknet node clean --config /etc/risknet/node.yaml"}
 	config := cmd.Flags().String("config", "", "the node's configuration `file` (required)")
 	_ = cmd.MarkFlagRequired("config")
@@ -152,12 +155,15 @@ func newNodeRestoreCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "restore --config FILE BACKUP",
 		Short: "Restore a backup into the empty data directory of a stopped node",
-		Long: `Verify a backup, and restore it into the empty data directory of a stopped node. The
-node then starts as a new server without a vote, because the backup may be older than
-the network. If the network still runs, it first brings the node up to date. If no
-majority of the network is left, run risknet cluster recover next.
-With --verify the command only verifies the backup, in a directory below --scratch. That
-takes about as much disk space as the backup, and the unpacked files are removed again.`,
+		Long: `Verify a backup, and restore it into the empty data directory of a stopped node.
+
+The backup may be out of date, so the restored node cannot vote at first. If the network is still
+running, start the node, and it catches up with the other nodes. If the majority of the voting nodes
+is lost for good, run "risknet cluster recover" next.
+
+With --verify, the command verifies the backup without restoring it. It unpacks the backup in the
+--scratch directory, and removes the unpacked files afterwards. This needs about as much free disk
+space as the size of the backup.`,
 		Example: "  risknet node restore --config /etc/risknet/node.yaml /backup/n1-2026-11-23.risknet",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -187,8 +193,8 @@ takes about as much disk space as the backup, and the unpacked files are removed
 			return emitBackup(cmd, "restored", args[0], &info)
 		},
 	}
-	cmd.Flags().StringVar(&config, "config", "", "the node's configuration file")
-	cmd.Flags().BoolVar(&verify, "verify", false, "only verify the backup")
-	cmd.Flags().StringVar(&scratch, "scratch", os.TempDir(), "with --verify: the directory to unpack in")
+	cmd.Flags().StringVar(&config, "config", "", "the node's configuration file (required without --verify)")
+	cmd.Flags().BoolVar(&verify, "verify", false, "verify the backup without restoring it")
+	cmd.Flags().StringVar(&scratch, "scratch", os.TempDir(), "with --verify: directory in which to unpack the backup temporarily")
 	return cmd
 }

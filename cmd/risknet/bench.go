@@ -16,7 +16,7 @@ import (
 )
 
 func newBenchCommand() *cobra.Command {
-	return newNoun("bench", "Measure a network from outside",
+	return newNoun("bench", "Measure the speed of a running network",
 		newBenchCheckCommand(), newBenchPublishCommand(), newBenchImportCommand())
 }
 
@@ -106,13 +106,17 @@ type benchPublishJSON struct {
 }
 
 func newBenchPublishCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "publish", Short: "Measure the time until every node knows a report, or a lift",
-		Long: `Reports devices, each for an hour, and lifts them again. The time begins when the
-command is sent, and ends when the answer of the last node depends on it. A query waits
-at each node beforehand, so the time for sending queries is not included.`,
+	cmd := &cobra.Command{Use: "publish", Short: "Measure how long it takes until a new or lifted listing reaches every node",
+		Long: `Measure how long it takes until a change to the list reaches every node. The benchmark reports
+made-up devices one at a time, and then lifts (removes) each listing. If a listing is left behind, it
+expires after an hour.
+
+Each measurement starts when the report or lift is sent. It ends when every node has answered a check
+with the new data. These checks are sent in advance and wait at the nodes, so the time to send them
+is not included.`,
 		Example: "  risknet bench publish --count 100 --every 100ms -o json", Args: cobra.NoArgs}
-	count := cmd.Flags().Int("count", 100, "number of reports")
-	interval := daysFlag(cmd, "every", 0, "time from one report to the next, with the lift halfway between; 0: one after the other")
+	count := cmd.Flags().Int("count", 100, "number of devices to report")
+	interval := daysFlag(cmd, "every", 0, "time between two reports; each listing is lifted after half of this time; 0s means no pauses")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *count < 1 {
 			return usagef("count: must be at least 1")
@@ -157,9 +161,9 @@ type benchImportJSON struct {
 
 func newBenchImportCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "import", Short: "Measure how many new listings the network accepts in a second",
-		Long:    "Reports invented devices, each for an hour, and counts how many the network accepts in a second.",
+		Long:    "Report made-up devices, and measure how many listings the network accepts per second.\nThe listings expire after an hour.",
 		Example: "  risknet bench import --count 100000 -o json", Args: cobra.NoArgs}
-	count := cmd.Flags().Int("count", 100_000, "number of listings")
+	count := cmd.Flags().Int("count", 100_000, "number of devices to report")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *count < 1 {
 			return usagef("count: must be at least 1")

@@ -50,32 +50,39 @@ type benchCheckOptions struct {
 
 func newBenchCheckCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "check", Short: "Measure how fast one node answers checks",
-		Long: `Sends checks to one node for a while. With --mode unary each check is a call, with
-stream a message, with batch 64 checks are a message, and with client many goroutines
-share an Asker, which makes the batches. A latency is that of one call or message.
+		Long: `Send checks to one node, and measure throughput and latency. --mode selects how the checks are sent:
 
-Without --rate each caller sends its next check after the answer. The latencies are then
-corrected for coordinated omission: HdrHistogram adds the checks that others would have
-sent during a slow answer, one for each median latency. With --rate the checks arrive at
-that rate, a latency begins when the check arrives, and no correction is needed. unsent
-counts checks that arrived while all callers were busy. refused counts checks that the
-node refused because it was overloaded; these are neither errors nor answers.
-server_cpu_us is the processor time of the node's process for each answered check.
+  unary   one gRPC call for each check
+  stream  one message for each check, over 4 gRPC streams
+  batch   64 checks in each message, over 4 gRPC streams
+  client  many callers share the Go client library, which groups their checks into batches
 
-Subjects that the checks are to find are listed first, for an hour. At the end, the rule
-set from before replaces the benchmark's rules.`,
+Latency is measured per call or message. Without --rate, each caller waits for an answer before it
+sends the next check. A slow answer therefore delays later checks, which hides part of the latency
+("coordinated omission"). The reported latencies are corrected for this. With --rate, checks are
+scheduled at a fixed rate. Latency is then measured from the scheduled time, and needs no correction.
+
+Some fields of the JSON output:
+
+  unsent         scheduled checks that were still waiting for a free caller when the time ran out
+  refused        checks that the overloaded node refused; they count as neither answers nor errors
+  server_cpu_us  the node's CPU time per answered check, in microseconds
+
+The benchmark changes the network's data. Unless --hits is 0, it first reports made-up devices for the
+checks to find. These listings expire after an hour. With --rules, it also activates its own rule set.
+If another rule set was active before, the benchmark activates that set again at the end.`,
 		Example: "  risknet bench check --mode batch --duration 10s --subjects 6 --hits 0.01 --rules 100 -o json\n" +
 			"  risknet bench check --mode client --rate 50000 --plot latency.svg", Args: cobra.NoArgs}
 	o := &benchCheckOptions{}
 	flags := cmd.Flags()
-	flags.StringVar(&o.Mode, "mode", "unary", strings.Join(client.LoadModes, ", "))
+	flags.StringVar(&o.Mode, "mode", "unary", "how to send the checks: "+strings.Join(client.LoadModes, ", "))
 	duration := daysFlag(cmd, "duration", 10*time.Second, "how long to send checks")
-	flags.IntVar(&o.Subjects, "subjects", 6, "subjects in each check")
-	flags.Float64Var(&o.Hits, "hits", 0.01, "share of the subjects that are listed")
-	flags.IntVar(&o.Callers, "callers", 0, "callers at a time (unary, client), or messages in flight on each of 4 streams (default 50, 256, 32 or 4; with a rate 512, 512, 32 or 4)")
-	flags.Float64Var(&o.Rate, "rate", 0, "checks per second (default: as fast as they are answered)")
-	flags.StringVar(&o.plot, "plot", "", "write a plot of the latencies to `FILE`, .svg or .png")
-	flags.IntVar(&o.rules, "rules", 0, "publish and activate this number of benchmark rules first")
+	flags.IntVar(&o.Subjects, "subjects", 6, "number of identifiers in each check")
+	flags.Float64Var(&o.Hits, "hits", 0.01, "fraction of the checked identifiers that are listed, from 0 to 1")
+	flags.IntVar(&o.Callers, "callers", 0, "number of parallel callers (default: 50 in unary mode, 256 in client mode, 512 with --rate), or of unanswered messages per stream (default: 32 in stream mode, 4 in batch mode)")
+	flags.Float64Var(&o.Rate, "rate", 0, "number of checks to send per second (default: as many as the node can answer)")
+	flags.StringVar(&o.plot, "plot", "", "write a plot of the latencies to this `FILE`, whose name must end in .svg or .png")
+	flags.IntVar(&o.rules, "rules", 0, "activate a rule set with this number of generated rules before sending checks")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		o.Duration = time.Duration(*duration)
 		if err := o.validate(); err != nil {

@@ -75,14 +75,15 @@ func (j *complaintJSON) addSteps(c *apiv1.Complaint, p *client.Profile) {
 
 func newComplaintListCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "list", Short: "List complaints, the most urgent first",
-		Long: `List complaints, the most urgent first. By default only open ones are shown. A member sees
-complaints about its own listings, and those that it has passed to the hub. The hub and the auditor
-see all.`,
+		Long: `List complaints, the most urgent first. By default, only complaints that have not ended are shown.
+
+A member sees the complaints about its own listings, and the complaints that it has sent to the hub.
+The hub and the auditor see all complaints.`,
 		Example: "  risknet complaint list\n  risknet --profile hub.yaml complaint list --state confirmed,referred", Args: cobra.NoArgs}
-	states := cmd.Flags().StringSlice("state", nil, "only in these states, such as open, more_papers, confirmed, referred, conceded, upheld, amended, overturned, cancelled, lapsed and void")
-	listing := cmd.Flags().String("listing", "", "only about the listing with this `id`")
-	reporter := cmd.Flags().String("reporter", "", "only about listings of this institution, by reporting `id` or name; all means every institution")
-	limit := cmd.Flags().Uint32("limit", 100, "show at most this number of complaints")
+	states := cmd.Flags().StringSlice("state", nil, "show only complaints in these states, separated by commas: open, more_papers, confirmed, referred, conceded, upheld, amended, overturned, cancelled, lapsed, void")
+	listing := cmd.Flags().String("listing", "", "show only complaints about the listing with this `id`, such as 41.7")
+	reporter := cmd.Flags().String("reporter", "", "show only complaints about the listings of one institution; give its name or reporting `id`, or \"all\" for every institution")
+	limit := cmd.Flags().Uint32("limit", 100, "maximum number of complaints to show")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return withNode(cmd, func(c *client.Client) error {
 			var err error
@@ -136,15 +137,17 @@ func printComplaints(w io.Writer, complaints []complaintJSON, total uint32) {
 }
 
 func newComplaintShowCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "show ID", Short: "Show one complaint with its steps, or find it by the subject's receipt",
-		Long: `Show one complaint with its steps. The texts are encrypted. The reporter, the hub, the auditor and
-the institution that filed the complaint can read them. The private keys for this are listed under
-"sealing_keys" in the profile.
+	cmd := &cobra.Command{Use: "show ID", Short: "Show a complaint and its history, or look up its state by receipt number",
+		Long: `Show a complaint and its history.
 
-With --receipt, any institution can look up the state of a complaint for the holder of the
-receipt, and nothing else.`,
+The notes in a complaint are encrypted. Only the institution that reported the listing, the
+institution that filed the complaint, the hub and the auditor can read them. To read the notes, your
+profile must list your institution's decryption key under "sealing_keys".
+
+The person or merchant who complained has a receipt number. Any institution can pass this number to
+--receipt. The command then shows only the ground, the state and the next deadline of the complaint.`,
 		Example: "  risknet complaint show 5a386e6b68a2007898b5d3ce4845ae65\n  risknet complaint show --receipt 0b6d5c1e8f2a4d7c9e3b1a5f60718293", Args: cobra.MaximumNArgs(1)}
-	receipt := cmd.Flags().String("receipt", "", "the 32 `digits` of the receipt")
+	receipt := cmd.Flags().String("receipt", "", "look up the complaint by its receipt number (32 hex `digits`) instead of its ID")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if (len(args) == 0) == (*receipt == "") {
 			return bilingualUsage("请填写异议编号，或用 --receipt 填写受理编号", "ID: give the id of a complaint, or its receipt with --receipt")

@@ -33,8 +33,8 @@ type complaintAnswerOptions struct {
 }
 
 func (o *complaintAnswerOptions) addFlags(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&o.note, "note", "", "your reasons; the reporter, the hub, the auditor and the institution that filed the complaint can read it")
-	cmd.Flags().StringArrayVar(&o.papers, "paper", nil, "a `file` with evidence; only its name and hash are sent")
+	cmd.Flags().StringVar(&o.note, "note", "", "your reasons; they can be read by the hub, the auditor, and the institutions that reported the listing and filed the complaint")
+	cmd.Flags().StringArrayVar(&o.papers, "paper", nil, "a `file` with evidence; only the file's name and hash are sent, not its contents")
 }
 
 func (o *complaintAnswerOptions) run(cmd *cobra.Command, args []string) error {
@@ -99,36 +99,40 @@ func explainAnswerRefusal(name string) string {
 
 func newComplaintAnswerCommand() *cobra.Command {
 	o := &complaintAnswerOptions{}
-	cmd := &cobra.Command{Use: "answer ID...", Short: "Answer complaints about your listings, or continue complaints that you filed",
-		Long: `Answer complaints about your institution's listings within 7 days. If you do not, the listing
-advises step_up (an identity check) at most, and ends 14 days later. Importing the listing again
-does not count as an answer.
+	cmd := &cobra.Command{Use: "answer ID...", Short: "Answer complaints about your listings, or follow up on complaints that you filed",
+		Long: `Answer complaints about listings that your institution has reported. You have 7 days to answer. After
+that, the strictest advice that the listing can cause is step_up (verify the person's identity).
+After 14 more days without an answer, the listing ends. Importing the listing again is not an answer.
 
-  --concede         the listing was wrong, and ends. It counts as one false report, or two if you are late.
-                    Your node withdraws your holds on the merchant's orders with the same risk type
-  --confirm BASIS   the listing is right, and the hub decides. BASIS is identity_checked, facts_checked,
-                    with_police or not_cured (the reason for the listing still exists)
-  --ask-papers      you need documents. This stops the clock once, for 7 days at most
+  --concede         Admit that the listing is wrong, which ends it. Unless the complaint's ground is
+                    "cured", this counts against you as a false report, and counts more if you answer
+                    late. If the listing is about a merchant, your node also withdraws your holds on
+                    the merchant's orders that have the same risk type.
+  --confirm BASIS   State that the listing is right. The hub then decides the complaint. BASIS is
+                    identity_checked, facts_checked, with_police (the police or a court has an open
+                    case) or not_cured (the reason for the listing still exists).
+  --ask-papers      Ask the institution that filed the complaint for documents. Your deadline is
+                    paused while you wait, for up to 7 days. You can ask only once.
 
-If you filed the complaint:
+If your institution filed the complaint, use one of these flags:
 
-  --send-papers     you send the documents that the reporter has asked for
-  --cancel          you withdraw the complaint
+  --send-papers     Reply to a request for documents. Name each document with --paper.
+  --cancel          Withdraw the complaint.
 
-If the hub has opened the complaint for you, give its receipt instead of the ID. The hub then
-forwards your answer, and nobody else learns that it is yours.`,
+If the hub opened the complaint for you, use --receipt instead of an ID. The hub then forwards your
+answer, so that no other institution learns that the answer came from you.`,
 		Example: "  risknet complaint answer 5a386e6b68a2007898b5d3ce4845ae65 --confirm facts_checked --note \"Three victims, see case 2026-17.\"\n" +
 			"  risknet complaint answer 5a386e6b68a2007898b5d3ce4845ae65 --concede\n" +
 			"  risknet complaint answer --receipt 0b6d5c1e-8f2a4d7c-9e3b1a5f-60718293 --send-papers --paper lease.pdf"}
 	o.addFlags(cmd)
-	cmd.Flags().StringVar(&o.receipt, "receipt", "", "the `receipt` of a complaint that the hub has opened for you")
+	cmd.Flags().StringVar(&o.receipt, "receipt", "", "`receipt` number of a complaint that the hub opened for you; use it instead of an ID")
 	actByFlag := map[string]risk.ComplaintAct{"concede": risk.Concede, "ask-papers": risk.AskPapers, "send-papers": risk.SendPapers, "cancel": risk.Cancel}
-	usage := map[string]string{"concede": "the listing was wrong, and ends", "ask-papers": "ask for documents", "send-papers": "send the documents", "cancel": "withdraw the complaint"}
+	usage := map[string]string{"concede": "admit that the listing is wrong, and end it", "ask-papers": "ask the institution that filed the complaint for documents", "send-papers": "reply to a request for documents", "cancel": "withdraw a complaint that you filed"}
 	flagNames := []string{"concede", "ask-papers", "send-papers", "cancel"}
 	for _, name := range flagNames {
 		cmd.Flags().Bool(name, false, usage[name])
 	}
-	basis := cmd.Flags().String("confirm", "", "the listing is right, on this `basis`")
+	basis := cmd.Flags().String("confirm", "", "state that the listing is right; the `basis` is identity_checked, facts_checked, with_police or not_cured")
 	cmd.MarkFlagsMutuallyExclusive(append(flagNames, "confirm")...)
 	cmd.MarkFlagsOneRequired(append(flagNames, "confirm")...)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -155,20 +159,26 @@ forwards your answer, and nobody else learns that it is yours.`,
 func newComplaintDecideCommand() *cobra.Command {
 	o := &complaintAnswerOptions{}
 	cmd := &cobra.Command{Use: "decide ID...", Short: "Decide complaints as the hub, after the reporter has confirmed the listing",
-		Long: `Decide complaints if the reporter has confirmed the listing, or is not allowed to answer. For a
-complaint about one of the hub's own listings, an auditor decides with you: write a draft with
---draft FILE, let the auditor sign it (risknet sign FILE), and send it (risknet draft send FILE).
+		Long: `Decide complaints as the hub. You can decide a complaint after the reporter (the institution that
+reported the listing) has confirmed the listing. You can also decide if the reporter may not answer,
+for example because it is suspended or has left the network.
 
-  --uphold          the listing stays as it is
-  --at-most ADVICE  the listing stays, and advises no more than this: observe, step_up, limit, …
-  --victim          the listing stays, and its subject is a victim, so payments are not stopped for it
-  --overturn        the listing ends. This counts most against its reporter`,
+  --uphold          Keep the listing unchanged.
+  --at-most ADVICE  Keep the listing, but limit the advice that it can cause. From mild to strict,
+                    ADVICE is allow, observe, step_up, limit, delay_settlement or hold_funds.
+  --victim          Keep the listing, but mark the listed person or merchant as a victim. The listing
+                    then no longer stops payments.
+  --overturn        End the listing. Of all decisions, this one counts most against the reporter.
+
+If the hub itself reported the listing, an auditor must also sign the decision. Add --draft FILE to
+save the decision in a file. The auditor signs the file with "risknet sign FILE". Then send it with
+"risknet draft send FILE".`,
 		Example: "  risknet --profile hub.yaml complaint decide 5a386e6b68a2007898b5d3ce4845ae65 --overturn --note \"The account was opened after the fraud.\"", Args: cobra.MinimumNArgs(1)}
 	o.addFlags(cmd)
-	uphold := cmd.Flags().Bool("uphold", false, "the listing stays")
-	overturn := cmd.Flags().Bool("overturn", false, "the listing ends")
-	cmd.Flags().Bool("victim", false, "the subject is a victim")
-	strictestAdvice := cmd.Flags().String("at-most", "", "the listing advises no more than this `advice`")
+	uphold := cmd.Flags().Bool("uphold", false, "keep the listing unchanged")
+	overturn := cmd.Flags().Bool("overturn", false, "end the listing")
+	cmd.Flags().Bool("victim", false, "keep the listing, but mark the listed person or merchant as a victim")
+	strictestAdvice := cmd.Flags().String("at-most", "", "keep the listing, but make this the strictest `advice` that it can cause, such as step_up")
 	cmd.MarkFlagsMutuallyExclusive("uphold", "overturn", "victim", "at-most")
 	cmd.MarkFlagsOneRequired("uphold", "overturn", "victim", "at-most")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

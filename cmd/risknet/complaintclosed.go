@@ -22,14 +22,16 @@ type closedPeriodsJSON struct {
 }
 
 func newComplaintClosedCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "closed [FROM..TO]...", Short: "Show the days that do not count for deadlines of complaints, or set them as the hub",
-		Long: fmt.Sprintf(`Show the periods that do not count for deadlines of complaints, such as Spring Festival. The hub can set
-them: its list replaces the earlier list, and does not change deadlines of open complaints.
+	cmd := &cobra.Command{Use: "closed [FROM..TO]...", Short: "Show the holidays that do not count towards complaint deadlines, or set them as the hub",
+		Long: fmt.Sprintf(`Show the holiday periods, such as Spring Festival, that do not count towards complaint deadlines.
 
-A period includes its first and its last day, in this machine's time zone. It has at most %d days, and
-at least %d days must lie between two periods.`, risk.MaxClosedMillis/dayMillis, risk.ClosedApartMillis/dayMillis),
+The hub sets the periods by giving them as arguments. The new periods replace all earlier periods.
+Deadlines that are already running do not change.
+
+A period includes its first and its last day, in this machine's time zone. It can be up to %d days
+long. There must be at least %d days between two periods.`, risk.MaxClosedMillis/dayMillis, risk.ClosedApartMillis/dayMillis),
 		Example: "  risknet complaint closed\n  risknet --profile hub.yaml complaint closed 2027-02-05..2027-02-12 2027-10-01..2027-10-07", Args: cobra.MaximumNArgs(risk.MaxHolidays)}
-	removeAll := cmd.Flags().Bool("none", false, "remove all periods")
+	removeAll := cmd.Flags().Bool("none", false, "remove all holiday periods")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 && !*removeAll {
 			return showClosedPeriods(cmd)

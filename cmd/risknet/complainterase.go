@@ -27,16 +27,18 @@ type complaintEraseOptions struct {
 }
 
 func newComplaintEraseCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "erase --listing ID | --complaint ID", Short: "Destroy the texts of ended listings and complaints on every node, as the hub",
-		Long: `Destroy the texts of ended listings and of complaints on every node, when the law demands it. Only a
-hash of the identifier is kept, so that the network can still refuse a false report if it is sent
-again. The ledger can still be verified.
+	cmd := &cobra.Command{Use: "erase --listing ID | --complaint ID", Short: "Erase the contents of complaints and of ended listings on every node, as the hub",
+		Long: `Erase the contents of complaints and listings on every node, when the law requires it. Only the hub
+can do this, and it cannot be undone. A listing must have ended before you can erase it.
+
+For each erased listing, the network keeps a hash of the identifier, so that it can refuse the same
+false report if it is sent again. Erasing does not prevent auditors from verifying the ledger.
 ` + fmt.Sprintf(listingsHelp, "risknet complaint erase --yes"),
 		Example: "  risknet --profile hub.yaml complaint erase --listing 41.7\n  risknet --profile hub.yaml complaint erase --complaint 5a386e6b68a2007898b5d3ce4845ae65"}
 	o := &complaintEraseOptions{ids: addListingFlags(cmd)}
-	cmd.Flags().StringSliceVar(&o.listings, "listing", nil, "`id` of a listing that has ended; several are allowed")
-	cmd.Flags().StringSliceVar(&o.complaints, "complaint", nil, "`id` of a complaint; several are allowed")
-	cmd.Flags().BoolVar(&o.yes, "yes", false, "do not ask")
+	cmd.Flags().StringSliceVar(&o.listings, "listing", nil, "`id` of an ended listing to erase; may be repeated")
+	cmd.Flags().StringSliceVar(&o.complaints, "complaint", nil, "`id` of a complaint to erase; may be repeated")
+	cmd.Flags().BoolVar(&o.yes, "yes", false, "do not ask for confirmation")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		o.listings = append(o.listings, args...)
 		return o.run(cmd)

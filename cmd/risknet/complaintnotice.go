@@ -13,14 +13,19 @@ import (
 
 func newComplaintNoticeCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "notice DECISION", Short: "Write a notice to the person whose payment was stopped",
-		Long: `Write a notice to the person whose payment your institution has stopped: what was done and why,
-which institution is responsible, how to object, with which documents and by when, and that a human
-reviews the objection. It never names the reporter. If the law forbids a notice, the command writes
-none.`,
+		Long: `Print a notice for a person whose payment your institution has stopped. DECISION is the id of the
+answer that stopped the payment. You can find it with "risknet decision list".
+
+The notice says what was done, why, and which institution is responsible. It explains how to object,
+which documents are needed and what the deadline is. It also says that a human reviews every
+objection. It never names the institution that reported the listing.
+
+If the payment was stopped only because of money laundering, the law forbids a notice, and the
+command does not print one.`,
 		Example: "  risknet complaint notice 0b6d5c1e8f2a4d7c9e3b1a5f60718293 --lang zh\n  risknet complaint notice 0b6d5c1e8f2a4d7c9e3b1a5f60718293 --receipt 6f1d2c3b-0a9e8d7c-5b4f3e2d-1c0b9a88", Args: cobra.ExactArgs(1)}
-	language := cmd.Flags().String("lang", "", "zh or en (default by LANG)")
-	receipts := cmd.Flags().StringSlice("receipt", nil, "receipt number of a complaint, as printed by \"risknet complaint open\"; several are allowed")
-	contact := cmd.Flags().String("contact", "", "where the person can object: an address, a phone number")
+	language := cmd.Flags().String("lang", "", "language of the notice, zh or en (default: from the LANG environment variable)")
+	receipts := cmd.Flags().StringSlice("receipt", nil, "receipt number to include in the notice, as printed by \"risknet complaint open\"; may be repeated")
+	contact := cmd.Flags().String("contact", "", "address or phone number at which the person can object")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if !slices.Contains([]string{"", "zh", "en"}, *language) {
 			return bilingualUsage("--lang 只能是 zh 或 en", "lang: must be zh or en")

@@ -43,34 +43,36 @@ type complaintOpenOptions struct {
 func newComplaintOpenCommand() *cobra.Command {
 	o := &complaintOpenOptions{}
 	cmd := &cobra.Command{Use: "open --decision ID --ground GROUND", Short: "Object to the listings that stopped a payment",
-		Long: `Object to the listings in the answer to one of your checks. Run this command at your own
-institution, because others do not have its answers.
+		Long: `File a complaint about each listing that stopped a payment. Pass the id of the check's answer to
+--decision. Run the command at the institution that checked the payment, because only its nodes have
+that answer.
 
-The hub opens the complaints, so that nobody else learns which institution objects. Your node sends
-them to the hub, encrypted. With --request, the command writes them to a file for the hub instead.
-With --own your institution opens them itself, under its reporting id, at most ` + fmt.Sprint(risk.MaxOpenComplaints) + ` at a time.
+By default, your node sends the complaints to the hub in encrypted form. The hub opens them in its
+own name, so that no other institution learns who objected. With --request, the command writes the
+complaints to a file instead, and you give that file to the hub. With --own, you open them without
+the hub, under your institution's reporting id. You can have up to ` + fmt.Sprint(risk.MaxOpenComplaints) + ` such complaints open at once.
 
-The command prints a receipt. Give it to the listed person or merchant. With it, any institution
-finds the state and the deadline, and nothing else.
+The command prints a receipt number for each complaint. Give it to the listed person or merchant. Any
+institution can use the number to look up the complaint's state and deadline, but not its notes.
 ` + fmt.Sprintf(listingsHelp, "risknet complaint open --ground wrong_facts") + `
 
-Grounds:
-  not_me           the identifier belongs to somebody else
-  identity_stolen  somebody else used the subject's identity
+Values for --ground:
+  not_me           the listed identifier, such as a phone number, belongs to somebody else
+  identity_stolen  somebody else used the identity of the listed person or merchant
   wrong_facts      the report is wrong
   cured            the report was right, but the reason for it no longer exists
-  no_reason_given  the subject was not told why`,
+  no_reason_given  the person or merchant was not told the reason for the listing`,
 		Example: "  risknet complaint open --decision 0b6d5c1e8f2a4d7c9e3b1a5f60718293 --ground not_me --note \"The number changed hands in March.\" --request for-the-hub.json\n" +
 			"  risknet complaint open --listing 41.7 --ground wrong_facts --own"}
 	flags := cmd.Flags()
 	o.ids = addListingFlags(cmd)
-	flags.StringVar(&o.decision, "decision", "", "`id` of the answer, from check or decision list")
-	flags.StringSliceVar(&o.listings, "listing", nil, "`id` of a listing, instead of an answer; several are allowed")
-	flags.StringVar(&o.ground, "ground", "", "why you object (required)")
-	flags.StringVar(&o.note, "note", "", "statement of the subject; the reporter, the hub, the auditor and you can read it")
-	flags.StringArrayVar(&o.papers, "paper", nil, "a `file` with evidence; only its name and hash are sent")
-	flags.BoolVar(&o.isOwn, "own", false, "open the complaints under your own reporting id")
-	flags.StringVar(&o.request, "request", "", "write the complaints to this `file` for the hub, and send nothing")
+	flags.StringVar(&o.decision, "decision", "", "`id` of the answer that stopped the payment, as printed by \"risknet check\" or \"risknet decision list\"")
+	flags.StringSliceVar(&o.listings, "listing", nil, "`id` of a listing to object to, instead of --decision; may be repeated")
+	flags.StringVar(&o.ground, "ground", "", "reason for the complaint, one of the values listed above (required)")
+	flags.StringVar(&o.note, "note", "", "statement of the listed person or merchant; it can be read by you, the hub, the auditor and the institution that reported the listing")
+	flags.StringArrayVar(&o.papers, "paper", nil, "a `file` with evidence; only the file's name and hash are sent, not its contents")
+	flags.BoolVar(&o.isOwn, "own", false, "open the complaints under your own reporting id, instead of through the hub")
+	flags.StringVar(&o.request, "request", "", "write the complaints to this `file` for the hub, instead of sending them")
 	_ = cmd.MarkFlagRequired("ground")
 	cmd.MarkFlagsMutuallyExclusive("decision", "listing", "file")
 	cmd.MarkFlagsMutuallyExclusive("own", "request")

@@ -22,16 +22,19 @@ type textSharer struct {
 }
 
 func newComplaintShareCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "share [ID]...", Short: "Encrypt the texts of complaints for your newest key, or for an auditor",
-		Long: `Encrypt the texts of complaints again, for the newest sealing key of your institution and for the
-hub. Run this after risknet key seal, while sealing_keys of the profile lists both keys. Then you
-can remove the older key. Without an ID, the command selects all open complaints whose texts your
-newest key does not decrypt.
+	cmd := &cobra.Command{Use: "share [ID]...", Short: "Re-encrypt the notes in complaints for your newest key, or for an auditor",
+		Long: `Re-encrypt the notes in complaints, so that your institution's newest sealing key can decrypt them.
+A sealing key is the key with which an institution reads these notes. The hub keeps its access.
 
-As the hub, you can let others read the texts with --with: an auditor that had no sealing key yet
-when they were written, or an institution that has lost its key.`,
+Run this command after you have created a new key with "risknet key seal". Your profile must list
+both the old and the new key under "sealing_keys". Without an ID, the command re-encrypts all your
+open complaints that the new key cannot decrypt yet. Afterwards you can remove the old key. But if
+the hub opened a complaint for you, keep the old key until the hub has shared that complaint with you.
+
+The hub can use --with to let another institution read the notes. This helps an institution that has
+lost or replaced its key, or an auditor that had no sealing key when the notes were written.`,
 		Example: "  risknet complaint share\n  risknet --profile hub.yaml complaint share 5a386e6b68a2007898b5d3ce4845ae65 --with auditor"}
-	institutions := cmd.Flags().StringSlice("with", nil, "let this `institution` read the texts, by name or reporting id")
+	institutions := cmd.Flags().StringSlice("with", nil, "name or reporting id of an `institution` that may read the notes (hub only)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(*institutions) > 0 && len(args) == 0 {
 			return bilingualUsage("请填写异议编号，以指定共享哪些说明", "ID: give the ids of the complaints whose texts others may read")

@@ -11,10 +11,13 @@ import (
 )
 
 func newComplaintTakeCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "take [FILE]", Short: "Enter the complaints that institutions have sent to the hub in the ledger",
-		Long: `Enter the complaints that institutions have sent to the hub in the ledger. They wait at the hub's
-node, or come in a file from "risknet complaint open --request". The ledger names the hub as the
-filer, so it does not reveal which institution complained.`,
+	cmd := &cobra.Command{Use: "take [FILE]", Short: "Open the complaints that other institutions have sent to the hub",
+		Long: `Open the complaints that other institutions have sent to the hub. Only the hub can run this command.
+
+Without FILE, the command opens the complaints that are waiting at the hub's node. With FILE, it opens
+the complaints in a file that an institution wrote with "risknet complaint open --request".
+
+The ledger records the complaints in the hub's name, so it does not reveal which institution complained.`,
 		Example: "  risknet --profile hub.yaml complaint take\n  risknet --profile hub.yaml complaint take for-the-hub.json", Args: cobra.MaximumNArgs(1)}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {

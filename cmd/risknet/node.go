@@ -25,7 +25,7 @@ func newNodeRunCommand() *cobra.Command {
 	var config string
 	cmd := &cobra.Command{
 		Use:     "run --config FILE",
-		Short:   "Run one node in the foreground until SIGTERM",
+		Short:   "Run a node in the foreground until you stop it with Ctrl-C or SIGTERM",
 		Example: "  risknet node run --config /etc/risknet/node.yaml",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

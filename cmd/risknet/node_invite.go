@@ -32,14 +32,19 @@ func newNodeInviteCommand() *cobra.Command {
 	var o inviteOptions
 	cmd := &cobra.Command{
 		Use:   "invite --ca-key FILE --name NAME --institution NAME",
-		Short: "Invite one node: print a token, and wait for the node that joins with it",
-		Long: `Run this on the machine of the hub's operator, beside the CA key and the hub's profile,
-and never on a node that serves. It prints a token for risknet node join, and waits.
-When a node comes, the command shows its data, asks whether to accept it, and ends. The
-token works once, and only while this command runs. Keep it secret, like a password.
+		Short: "Print a token for a new node, and wait for that node to join",
+		Long: `Invite a new node to the network. The hub's operator runs this command on the machine that has the
+hub's profile and the private key of the certificate authority (CA). Never run it on a machine that
+runs a node.
 
-With --replace the new node replaces the node with this name. It has a vote if the old
-node had one, unless you add --voter=false.`,
+The command prints a token and waits. Give the token to the operator of the new node, who passes it
+to "risknet node join". The command then shows the new node's addresses and public key, and asks you
+whether to accept the node. The token works only once, and only while this command is running. Keep
+the token secret, like a password.
+
+With --replace, the new node takes the place of the existing node with the same name. If the old node
+was a voter of the same institution, the new node becomes a voter too, unless you add --voter=false.
+Voters are the nodes that elect the leader and confirm new ledger entries.`,
 		Example: "  risknet --profile hub.yaml node invite --ca ca.pem --ca-key ca.key --name n6 --institution member-5 --listen 0.0.0.0:7000 --advertise hub.example:7000",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -48,16 +53,16 @@ node had one, unless you add --voter=false.`,
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&o.ca, "ca", "", "the network's CA certificate `file` (default: the profile's)")
-	flags.StringVar(&o.caKey, "ca-key", "", "the CA's key `file` (required)")
+	flags.StringVar(&o.ca, "ca", "", "`file` with the network's CA certificate (default: \"ca\" in the profile)")
+	flags.StringVar(&o.caKey, "ca-key", "", "`file` with the CA's private key (required)")
 	flags.StringVar(&o.terms.Name, "name", "", "name of the new node, such as n6 (required)")
-	flags.StringVar(&o.terms.Institution, "institution", "", "institution of the node (required)")
-	flags.BoolVar(&o.voter, "voter", false, "give the node a vote once it has caught up (default with --replace: if the old node has one)")
-	flags.StringVar(&o.listen, "listen", "127.0.0.1:0", "listen at `host:port`")
-	flags.StringVar(&o.advertise, "advertise", "", "`host:port` at which the new node reaches this command (default: --listen)")
-	flags.DurationVar(&o.ttl, "ttl", 10*time.Minute, "how long the token works")
-	flags.BoolVar(&o.yes, "yes", false, "accept any node with the token, without asking")
-	flags.BoolVar(&o.replace, "replace", false, "replace the node with this name, which is lost or did not finish its join")
+	flags.StringVar(&o.terms.Institution, "institution", "", "name of the institution that runs the new node (required)")
+	flags.BoolVar(&o.voter, "voter", false, "make the node a voter once it has copied the network's data (default with --replace: same as the old node)")
+	flags.StringVar(&o.listen, "listen", "127.0.0.1:0", "`host:port` on which this command waits for the new node")
+	flags.StringVar(&o.advertise, "advertise", "", "`host:port` that the new node connects to (default: the --listen address)")
+	flags.DurationVar(&o.ttl, "ttl", 10*time.Minute, "how long the token is valid")
+	flags.BoolVar(&o.yes, "yes", false, "accept the node that presents the token, without asking for confirmation")
+	flags.BoolVar(&o.replace, "replace", false, "replace the existing node with the same name, for example because it was lost or failed to join")
 	for _, name := range []string{"ca-key", "name", "institution"} {
 		_ = cmd.MarkFlagRequired(name)
 	}

@@ -28,9 +28,12 @@ func newNodeJoinCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "join --token TOKEN --dir DIR --raft HOST:PORT --api HOST:PORT --http HOST:PORT",
 		Short: "Join a network with a token from the hub's operator",
-		Long: `Makes the node's keys, which never leave this machine, gets certificates for them from
-the network, and writes a directory for risknet node run. The node will listen at the
-given addresses, and the other nodes must reach it there.`,
+		Long: `Set up a new node, with a token from the hub's operator. The command creates the node's private keys,
+which never leave this machine, and gets certificates for them. It writes the keys, the certificates
+and a configuration file to DIR. Afterwards, start the node with "risknet node run".
+
+The node will listen on the addresses that you give with --raft, --api and --http. The other nodes
+must be able to reach these addresses.`,
 		Example: "  risknet node join --token risknet-join-1.AbC… --dir n6 --raft n6.example:7001 --api n6.example:7002 --http n6.example:7003",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
@@ -61,12 +64,12 @@ given addresses, and the other nodes must reach it there.`,
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&token, "token", "", "the `token` that 'risknet node invite' printed, or - to read it from standard input (required)")
-	flags.StringVar(&o.Dir, "dir", "", "directory to make for the node (required)")
-	flags.StringVar(&o.Raft, "raft", "", "address for the other nodes, `host:port` (required)")
-	flags.StringVar(&o.API, "api", "", "address for programs and nodes, `host:port` (required)")
-	flags.StringVar(&o.HTTP, "http", "", "address for health and metrics, `host:port` (required)")
-	flags.StringVar(&reporter, "reporter", "", "reporting `id` of your institution, for the node's settings (default: what the hub knows)")
+	flags.StringVar(&token, "token", "", "the `token` that \"risknet node invite\" printed, or - to read it from standard input (required)")
+	flags.StringVar(&o.Dir, "dir", "", "directory to create for the node's files (required)")
+	flags.StringVar(&o.Raft, "raft", "", "`host:port` for replication between nodes (required)")
+	flags.StringVar(&o.API, "api", "", "`host:port` for the gRPC API, which your programs and other nodes call (required)")
+	flags.StringVar(&o.HTTP, "http", "", "`host:port` for health checks, metrics and ledger downloads (required)")
+	flags.StringVar(&reporter, "reporter", "", "your institution's reporting `id`, to write to the node's configuration (default: the id that the hub has on record)")
 	for _, name := range []string{"token", "dir", "raft", "api", "http"} {
 		_ = cmd.MarkFlagRequired(name)
 	}

@@ -25,17 +25,19 @@ type movedNodeJSON struct {
 
 func newNodeMoveCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "move --node NAME", Short: "Change the addresses at which the other nodes find a node",
-		Long: `Changes the addresses in the record of a node, at which the other nodes find it. The
-node keeps its id, its keys and its data. Write the same addresses under "listen" in its node.yaml.
-Its certificate must cover their host. If you leave an address out, it stays as it is. One signing
-key of the hub is enough for this command.
+		Long: `Tell the network that a node has new addresses. The node keeps its id, its keys and its data.
+Addresses that you leave out do not change. The hub runs this command, and needs only one of its
+signing keys.
 
-JSON: {"name","raft","api","http","size"}.`,
+The node's operator must write the same addresses under "listen" in the node's configuration file.
+The node's certificate must be valid for the new host name or IP address.
+
+The JSON output has the fields "name", "raft", "api", "http" and "size" (number of ledger entries).`,
 		Example: "  risknet --profile hub.yaml node move --node n1 --raft 192.0.2.7:7001 --api 192.0.2.7:7002 --http 192.0.2.7:7003", Args: cobra.NoArgs}
 	name := cmd.Flags().String("node", "", "the node's `name` (required)")
-	raft := cmd.Flags().String("raft", "", "its new `host:port` for Raft")
-	api := cmd.Flags().String("api", "", "its new `host:port` for gRPC")
-	http := cmd.Flags().String("http", "", "its new `host:port` for HTTP")
+	raft := cmd.Flags().String("raft", "", "new `host:port` for replication between nodes")
+	api := cmd.Flags().String("api", "", "new `host:port` for the gRPC API")
+	http := cmd.Flags().String("http", "", "new `host:port` for health checks, metrics and ledger downloads")
 	_ = cmd.MarkFlagRequired("node")
 	cmd.MarkFlagsOneRequired("raft", "api", "http")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {

@@ -10,11 +10,12 @@ import (
 )
 
 func newNodeConfigCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "config --example", Short: "Print an example of a configuration file, with an explanation of every key",
-		Long: `Prints a configuration file with every key, what it does and its default. The values that
-have no default are placeholders; risknet node join writes a file with the right ones.`,
+	cmd := &cobra.Command{Use: "config --example", Short: "Print an example configuration file that explains every setting",
+		Long: `Print an example configuration file that explains every setting and shows its default. Settings
+without a default have placeholder values, which you must replace. For a new node, "risknet node join"
+writes a configuration file with the real values.`,
 		Example: "  risknet node config --example > node.yaml", Args: cobra.NoArgs}
-	example := cmd.Flags().Bool("example", false, "print the example")
+	example := cmd.Flags().Bool("example", false, "print the example configuration file (required)")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if !*example {
 			return usagef("example: is missing; write risknet node config --example")

@@ -131,14 +131,17 @@ func newNodeRejoinCommand() *cobra.Command {
 	var yes bool
 	cmd := &cobra.Command{
 		Use:   "rejoin --config FILE --yes",
-		Short: "Let a node join again if it has commands that the network lacks",
-		Long: `After all voters were lost and the network was restored from a backup, a node may have
-commands that the network lacks. It then keeps its data, and its answers are stale. Stop
-the node, and run this command to see which commands of its institution are missing.
-With --yes it moves the data aside, and the node joins without data at its next start.
-The missing commands are saved in a file for "risknet list republish". The institution's
-own files, such as exceptions and decisions, stay. Another node of the network has to be
-ready. If the command is interrupted, run it again.`,
+		Short: "Rejoin a network that was restored from a backup older than this node's data",
+		Long: `Use this command if the network was restored from a backup, and your node has newer ledger entries
+that the network has lost. Such a node keeps its data, gets no more updates, and marks its answers as
+stale. Stop the node before you run the command. Another node of the network must be ready.
+
+Without --yes, the command only shows which of your institution's entries the network has lost.
+
+With --yes, the command moves the node's copy of the network's data to a separate directory. At its
+next start, the node gets a fresh copy from the network. The command also saves your lost entries in
+a file, so that you can send them again with "risknet list republish". Your institution's local data,
+such as exceptions and recorded decisions, stays in place. If the command is interrupted, run it again.`,
 		Example: "  risknet node rejoin --config /etc/risknet/node.yaml\n  risknet node rejoin --config /etc/risknet/node.yaml --yes",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -167,7 +170,7 @@ ready. If the command is interrupted, run it again.`,
 		},
 	}
 	cmd.Flags().StringVar(&configPath, "config", "", "the node's configuration file (required)")
-	cmd.Flags().BoolVar(&yes, "yes", false, "move the data aside, so that the node joins again")
+	cmd.Flags().BoolVar(&yes, "yes", false, "set the node's data aside, so that the node gets a fresh copy at its next start")
 	_ = cmd.MarkFlagRequired("config")
 	return cmd
 }

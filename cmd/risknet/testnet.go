@@ -21,13 +21,13 @@ func newTestnetCommand() *cobra.Command {
 		verb, short string
 		inject      func(context.Context, *testnet.Processes, string) error
 	}{
-		{"kill", "End a node with SIGKILL", func(_ context.Context, p *testnet.Processes, n string) error { return p.Kill(n) }},
-		{"stop", "End a node cleanly (SIGTERM)", func(_ context.Context, p *testnet.Processes, n string) error { return p.Stop(n) }},
-		{"pause", "Stop a node's process (SIGSTOP)", func(_ context.Context, p *testnet.Processes, n string) error { return p.Pause(n) }},
-		{"resume", "Let a paused node go on (SIGCONT)", func(_ context.Context, p *testnet.Processes, n string) error { return p.Resume(n) }},
-		{"restart", "Start a node again, or without --node all of them, and wait until ready", restart},
-		{"cut", "Cut a node off from the other nodes", func(_ context.Context, p *testnet.Processes, n string) error { return p.Cut(n) }},
-		{"heal", "Bring a cut node back", func(_ context.Context, p *testnet.Processes, n string) error { return p.Heal(n) }},
+		{"kill", "Kill a node's process to simulate a crash (SIGKILL)", func(_ context.Context, p *testnet.Processes, n string) error { return p.Kill(n) }},
+		{"stop", "Shut down a node cleanly (SIGTERM)", func(_ context.Context, p *testnet.Processes, n string) error { return p.Stop(n) }},
+		{"pause", "Freeze a node's process until you resume it (SIGSTOP)", func(_ context.Context, p *testnet.Processes, n string) error { return p.Pause(n) }},
+		{"resume", "Resume a paused node (SIGCONT)", func(_ context.Context, p *testnet.Processes, n string) error { return p.Resume(n) }},
+		{"restart", "Restart a node and wait until it is ready; without --node, restart all nodes", restart},
+		{"cut", "Disconnect a node from the other nodes; clients can still reach it", func(_ context.Context, p *testnet.Processes, n string) error { return p.Cut(n) }},
+		{"heal", "Reconnect a node that was disconnected with \"risknet testnet cut\"", func(_ context.Context, p *testnet.Processes, n string) error { return p.Heal(n) }},
 	} {
 		verbs = append(verbs, newTestnetFaultCommand(fault.verb, fault.short, fault.inject))
 	}
@@ -39,7 +39,7 @@ func newTestnetUpCommand() *cobra.Command {
 	var timeout time.Duration
 	cmd := &cobra.Command{
 		Use:     "up --dir DIR --nodes N",
-		Short:   "Start a network and return when every node is ready",
+		Short:   "Start a test network in the background, and wait until every node is ready",
 		Example: "  risknet testnet up --dir /tmp/net --nodes 5 --voters 3",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -67,11 +67,11 @@ func newTestnetUpCommand() *cobra.Command {
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&o.Dir, "dir", "", "directory of the network (required)")
+	cmd.Flags().StringVar(&o.Dir, "dir", "", "directory with the test network's files (required)")
 	cmd.Flags().IntVar(&o.Nodes, "nodes", 3, "number of nodes")
-	cmd.Flags().IntVar(&o.Voters, "voters", 0, "number of nodes with a vote (default 3, or all if there are fewer)")
-	cmd.Flags().StringSliceVar(&o.Institutions, "institutions", nil, "institution of each node, such as hub,member-1,member-1 (default: each its own); this also sets the number of nodes")
-	cmd.Flags().Uint32Var(&o.Protocol, "protocol", risk.ProtocolVersion, "begin with this `protocol`, to rehearse raising it; a network with an older one has no starter rules")
+	cmd.Flags().IntVar(&o.Voters, "voters", 0, "number of nodes that vote in leader elections (default 3, or all nodes if there are fewer than 3)")
+	cmd.Flags().StringSliceVar(&o.Institutions, "institutions", nil, "the institution that runs each node, such as hub,member-1,member-1 for three nodes (default: a different institution for each node)")
+	cmd.Flags().Uint32Var(&o.Protocol, "protocol", risk.ProtocolVersion, "start with this `protocol` version, for example to rehearse an upgrade; with an older version than the default, the network starts without rules")
 	cmd.Flags().DurationVar(&timeout, "timeout", 2*time.Minute, "give up after this time")
 	_ = cmd.MarkFlagRequired("dir")
 	return cmd
@@ -92,9 +92,9 @@ func newTestnetAddCommand() *cobra.Command {
 	var timeout time.Duration
 	cmd := &cobra.Command{
 		Use:   "add --dir DIR",
-		Short: "Add one node without data, with a join token, and wait until it is ready",
-		Long: `Runs both risknet node invite and risknet node join on this machine, for a new node of a
-new institution, and starts the node. If the command is interrupted, run it again.`,
+		Short: "Add a new node to the test network, and wait until it is ready",
+		Long: `Add a node of a new institution to the test network, and start the node. This does the work of both
+"risknet node invite" and "risknet node join". If the command is interrupted, run it again.`,
 		Example: "  risknet testnet add --dir /tmp/net",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -117,9 +117,9 @@ new institution, and starts the node. If the command is interrupted, run it agai
 			})
 		},
 	}
-	cmd.Flags().StringVar(&dir, "dir", "", "directory of the network (required)")
-	cmd.Flags().BoolVar(&voter, "voter", false, "give the node a vote once it has caught up")
-	cmd.Flags().DurationVar(&timeout, "timeout", 2*time.Minute, "give up after this time; the node goes on catching up")
+	cmd.Flags().StringVar(&dir, "dir", "", "directory with the test network's files (required)")
+	cmd.Flags().BoolVar(&voter, "voter", false, "let the node vote in leader elections once it has copied the network's data")
+	cmd.Flags().DurationVar(&timeout, "timeout", 2*time.Minute, "stop waiting after this time; a node that has already started keeps running")
 	_ = cmd.MarkFlagRequired("dir")
 	return cmd
 }
@@ -128,7 +128,7 @@ func newTestnetDownCommand() *cobra.Command {
 	var dir string
 	cmd := &cobra.Command{
 		Use:     "down --dir DIR",
-		Short:   "End the network's processes, and keep its files",
+		Short:   "Stop all nodes of the test network, and keep their files",
 		Example: "  risknet testnet down --dir /tmp/net",
 		Args:    cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
@@ -139,7 +139,7 @@ func newTestnetDownCommand() *cobra.Command {
 			return p.Down()
 		},
 	}
-	cmd.Flags().StringVar(&dir, "dir", "", "directory of the network (required)")
+	cmd.Flags().StringVar(&dir, "dir", "", "directory with the test network's files (required)")
 	_ = cmd.MarkFlagRequired("dir")
 	return cmd
 }
@@ -148,7 +148,7 @@ func newTestnetStatusCommand() *cobra.Command {
 	var dir string
 	cmd := &cobra.Command{
 		Use:     "status --dir DIR",
-		Short:   "Show the state of the network's processes",
+		Short:   "Show the state of each node's process",
 		Example: "  risknet testnet status --dir /tmp/net",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -163,7 +163,7 @@ func newTestnetStatusCommand() *cobra.Command {
 			return printProcesses(cmd, rows)
 		},
 	}
-	cmd.Flags().StringVar(&dir, "dir", "", "directory of the network (required)")
+	cmd.Flags().StringVar(&dir, "dir", "", "directory with the test network's files (required)")
 	_ = cmd.MarkFlagRequired("dir")
 	return cmd
 }
@@ -185,7 +185,7 @@ func newTestnetFaultCommand(verb, short string, inject func(context.Context, *te
 			return inject(ctx, p, name)
 		},
 	}
-	cmd.Flags().StringVar(&dir, "dir", "", "directory of the network (required)")
+	cmd.Flags().StringVar(&dir, "dir", "", "directory with the test network's files (required)")
 	cmd.Flags().StringVar(&name, "node", "", "name of the node, such as n2")
 	_ = cmd.MarkFlagRequired("dir")
 	if verb != "restart" {

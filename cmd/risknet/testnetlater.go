@@ -21,15 +21,18 @@ func newTestnetLaterCommand() *cobra.Command {
 	var dir string
 	cmd := &cobra.Command{
 		Use:   "later --dir DIR --by DURATION",
-		Short: "Set the clocks of the network ahead, to see deadlines pass or a month end",
-		Long: `Restarts the running nodes with clocks that are ahead, to see deadlines pass. Nodes that are down
-stay down. This machine's clock does not change, but commands follow the network's clock if
-their profile is in DIR/profiles. Restart any running console, so that it follows that clock too.`,
+		Short: "Move the test network's clock forward, for example to test deadlines",
+		Long: `Move the test network's clock forward, for example to test what happens after a deadline or at the
+end of a month. The command restarts the running nodes with the new time. Stopped nodes stay stopped.
+
+This machine's clock does not change. Other risknet commands use the test network's time if you run
+them with a profile from DIR/profiles. If "risknet console" is running, restart it so that it uses the
+new time too.`,
 		Example: "  risknet testnet later --dir /tmp/net --by 25h",
 		Args:    cobra.NoArgs,
 	}
-	duration := daysFlag(cmd, "by", 0, "how far to set the clocks ahead, such as 25h or 3d (required)")
-	cmd.Flags().StringVar(&dir, "dir", "", "directory of the network (required)")
+	duration := daysFlag(cmd, "by", 0, "how far to move the clock forward, such as 25h or 3d (required)")
+	cmd.Flags().StringVar(&dir, "dir", "", "directory with the test network's files (required)")
 	requireFlags(cmd, "dir", "by")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *duration <= 0 {
