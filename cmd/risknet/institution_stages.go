@@ -264,7 +264,7 @@ func (o *applyOptions) cosignApplication(cmd *cobra.Command) error {
 	case o.name == "":
 		return usagef("name: is missing; give your institution's name, exactly as the hub entered it in the application")
 	}
-	app, err := readApplication(o.cosign)
+	app, _, err := readApplication(o.cosign)
 	if err != nil {
 		return err
 	}
@@ -299,23 +299,26 @@ func (o *applyOptions) publicKeys() (keys []risk.PublicKey, err error) {
 }
 
 func (o *applyOptions) sendApplication(cmd *cobra.Command) error {
-	app, err := readApplication(o.send)
+	app, params, err := readApplication(o.send)
 	if err != nil {
 		return err
 	}
+	if o.name != "" && !app.CommitsToName(o.name) {
+		return usagef("name: the application was not drafted for %q; leave out --name, or give the name that it was drafted for", o.name)
+	}
+	o.role = params.Role.String()
 	return withAuthor(cmd, func(_ *client.Client, signer *client.Author) error {
 		receipt, err := app.Send(cmd.Context(), signer)
 		return o.printApplied(cmd, app, receipt, err)
 	})
 }
 
-func readApplication(file string) (*client.Application, error) {
+func readApplication(file string) (*client.Application, *risk.RecordApplication, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
-		return nil, fmt.Errorf("application: %w; name the file that `institution apply --draft` has written", err)
+		return nil, nil, fmt.Errorf("application: %w; name the file that `institution apply --draft` has written", err)
 	}
-	app, _, err := client.ParseApplication(text)
-	return app, err
+	return client.ParseApplication(text)
 }
 
 func (o *applyOptions) printApplied(cmd *cobra.Command, app *client.Application, receipt *apiv1.Receipt, err error) error {
