@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"time"
-
-	"github.com/risknet/risknet/node/env"
 )
 
 // Payment checks read an in-memory view of the state. To learn how old that view is, a node
@@ -78,44 +76,9 @@ type freshnessCallback func(at time.Time, hasCaughtUp bool)
 // followLeader polls the leader for marks until ctx is done, and calls onFresh whenever the view
 // reaches a mark.
 func (r *replication) followLeader(ctx context.Context, onFresh freshnessCallback) {
-	var pending pendingMarks
-	for {
-		pause := r.cfg.Stale.AskEvery
-		if mark, isValid := r.fetchCommitMark(ctx, pending.lag(r.now())); !isValid {
-			pending = nil
-		} else if pending.add(mark); r.awaitMarks(ctx, &pending, onFresh) {
-			pause = 0 // awaitMarks has already waited
-		}
-		if !env.Pause(ctx, pause) {
-			return
-		}
-	}
-}
-
-// markPollInterval is how often awaitMarks compares the view with the marks.
-const markPollInterval = 10 * time.Millisecond
-
-// awaitMarks waits until the view reaches all marks or the next request is due. It reports whether
-// marks are still pending.
-func (r *replication) awaitMarks(ctx context.Context, pending *pendingMarks, onFresh freshnessCallback) (isBehind bool) {
-	// Use a deadline, not a number of polls: on a busy node, a pause can take ten times
-	// markPollInterval.
-	deadline := time.Now().Add(r.cfg.Stale.AskEvery)
-	for i := 0; i == 0 || time.Now().Before(deadline); i++ {
-		index := r.viewIndex()
-		// Unlike the view, raft.Applied also counts raft's internal entries. But it reads the next
-		// log entry, which can be large, so call it only on every tenth iteration.
-		if i%10 == 0 && index < (*pending)[len(*pending)-1].index {
-			index = max(index, r.raft.Applied())
-		}
-		if at, ok := pending.reach(index); ok {
-			onFresh(at, len(*pending) == 0)
-		}
-		if len(*pending) == 0 || !env.Pause(ctx, markPollInterval) {
-			return false
-		}
-	}
-	return true
+	poller := &leaderPoller{every: r.cfg.Stale.AskEvery, now: r.now, fetch: r.fetchCommitMark,
+		viewIndex: r.viewIndex, raftIndex: r.raft.Applied, onFresh: onFresh}
+	poller.run(ctx)
 }
 
 // viewIndex returns the last log index in the view. The view can lag behind the store: after a

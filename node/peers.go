@@ -165,6 +165,8 @@ func (s *peerService) Chunk(_ context.Context, req *apiv1.ChunkRequest) (*apiv1.
 }
 
 func (s *peerService) ReadIndex(ctx context.Context, req *apiv1.ReadIndexRequest) (*apiv1.ReadIndexResponse, error) {
+	// Slow the import down first. Under load, ReadIndex can take a second.
+	s.replication.importPace.recordLag(s.replication.now(), time.Duration(req.LagMs)*time.Millisecond, s.replication.cfg.Stale.MaxAge)
 	index, err := s.replication.raft.ReadIndex(ctx)
 	if err != nil {
 		return nil, status.Error(codes.Unavailable, err.Error())
@@ -173,7 +175,6 @@ func (s *peerService) ReadIndex(ctx context.Context, req *apiv1.ReadIndexRequest
 		caller := callerOf(ctx)
 		s.replication.clocks.record(clockOwner{caller.Institution, caller.Name}, time.UnixMilli(req.TimeMs), s.replication.now())
 	}
-	s.replication.importPace.recordLag(s.replication.now(), time.Duration(req.LagMs)*time.Millisecond, s.replication.cfg.Stale.MaxAge)
 	common := s.replication.clocks.commonTime()
 	return &apiv1.ReadIndexResponse{Index: index, TimeMs: common.at.UnixMilli(), Clocks: uint32(common.clocks)}, nil
 }

@@ -56,7 +56,8 @@ const compactors = 2
 
 // tableBytes is the size of a table. Each table needs a file, a descriptor and a mapping, so
 // smaller ones would cost more. With tables of twice the size, their buffer would be larger than
-// that of a table in memory. Tests use smaller tables.
+// that of a table in memory. With 24 MiB, badger would merge them in fewer goroutines and disturb
+// the node less, but an import of ten million took a node to 2.3 GB. Tests use smaller tables.
 var tableBytes int64 = 4 << 20
 
 // badgerOptions returns the options for a state that raft's log can complete after a crash. So

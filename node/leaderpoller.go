@@ -1,0 +1,132 @@
+package node
+
+import (
+	"context"
+	"sync"
+	"time"
+)
+
+const (
+	// markPollInterval is how often the view is compared with pending marks.
+	markPollInterval = 10 * time.Millisecond
+	// maxOpenRequests limits the requests that wait for the leader's response at one time.
+	maxOpenRequests = 8
+)
+
+// leaderPoller asks the leader for commit marks at a fixed rate, and reports when the view reaches
+// them.
+//
+// It sends the next request even if the last one has no response yet. While badger merges tables on
+// a small machine, a response can take more than a second. With one request at a time, the view
+// would then look twice that old, and the leader would learn too late that this node needs a pause
+// in the import.
+type leaderPoller struct {
+	every     time.Duration
+	now       func() time.Time
+	fetch     func(ctx context.Context, lag time.Duration) (mark commitMark, isValid bool)
+	viewIndex func() uint64 // the last log entry in the view
+	raftIndex func() uint64 // also counts raft's internal entries, which never enter the view
+	onFresh   freshnessCallback
+
+	pending pendingMarks
+	sent    uint64 // number of requests so far
+	running int    // requests whose goroutine has not delivered a response
+	// awaited has the times of the latest requests, oldest first. A response removes its own request
+	// and all earlier ones, because their marks would add nothing.
+	awaited []time.Time
+	// roundTrip is the shortest time that the leader has taken to respond, or zero if unknown.
+	roundTrip time.Duration
+}
+
+// markResponse is the result of one request. The first request has the number 1.
+type markResponse struct {
+	number  uint64
+	mark    commitMark
+	isValid bool
+}
+
+// run polls until ctx is done.
+func (p *leaderPoller) run(ctx context.Context) {
+	var requests sync.WaitGroup
+	defer requests.Wait()
+	responses := make(chan markResponse, maxOpenRequests)
+	ticker := time.NewTicker(p.every)
+	defer ticker.Stop()
+	p.startRequest(ctx, &requests, responses)
+	for polls := 0; ; polls++ {
+		var poll <-chan time.Time
+		if len(p.pending) > 0 {
+			poll = time.After(markPollInterval)
+		}
+		select {
+		case <-ticker.C:
+			p.startRequest(ctx, &requests, responses)
+		case response := <-responses:
+			p.addResponse(response)
+			polls = 0
+		case <-poll:
+		case <-ctx.Done():
+			return
+		}
+		p.reportReached(polls%10 == 0) // raftIndex is expensive: it reads a log entry
+	}
+}
+
+func (p *leaderPoller) startRequest(ctx context.Context, requests *sync.WaitGroup, responses chan<- markResponse) {
+	if p.running == maxOpenRequests {
+		return
+	}
+	now := p.now()
+	lag := p.lag(now)
+	p.sent++
+	p.running++
+	p.awaited = append(p.awaited, now)
+	number := p.sent
+	requests.Go(func() {
+		mark, isValid := p.fetch(ctx, lag)
+		responses <- markResponse{number, mark, isValid}
+	})
+}
+
+// lag returns how long the node has been waiting for a response, or for its view to reach a mark.
+// It leaves out the round trip, because a pause in an import does not help a node that is merely
+// far away.
+func (p *leaderPoller) lag(now time.Time) time.Duration {
+	wait := p.pending.lag(now)
+	if len(p.awaited) > 0 {
+		wait = max(wait, now.Sub(p.awaited[0]))
+	}
+	return max(0, wait-p.roundTrip)
+}
+
+// addResponse records a response, unless the response to a later request has overtaken it.
+func (p *leaderPoller) addResponse(response markResponse) {
+	p.running--
+	laterRequests := int(p.sent - response.number)
+	if laterRequests >= len(p.awaited) {
+		return
+	}
+	p.awaited = p.awaited[len(p.awaited)-laterRequests:]
+	if !response.isValid {
+		p.pending, p.roundTrip = nil, 0 // the next leader may be elsewhere
+		return
+	}
+	if took := p.now().Sub(response.mark.at); took > 0 && (p.roundTrip == 0 || took < p.roundTrip) {
+		p.roundTrip = took
+	}
+	p.pending.add(response.mark)
+}
+
+// reportReached calls onFresh if the view has reached a pending mark.
+func (p *leaderPoller) reportReached(useRaftIndex bool) {
+	if len(p.pending) == 0 {
+		return
+	}
+	index := p.viewIndex()
+	if useRaftIndex && index < p.pending[len(p.pending)-1].index {
+		index = max(index, p.raftIndex())
+	}
+	if at, ok := p.pending.reach(index); ok {
+		p.onFresh(at, len(p.pending) == 0)
+	}
+}

@@ -1,0 +1,106 @@
+package node
+
+import (
+	"context"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/risknet/risknet/node/env"
+)
+
+// polledLeader simulates the leader for a node that is at log index 7.
+type polledLeader struct {
+	// respond returns the delay, the commit index and the validity of a response.
+	respond func(request int64) (delay time.Duration, index uint64, isValid bool)
+
+	requests, lastLag atomic.Int64
+	freshAt           []time.Time
+	maxAge            time.Duration // the highest age of the view just before it was refreshed
+}
+
+// pollFor runs a poller against the leader, in simulated time.
+func (l *polledLeader) pollFor(t *testing.T, duration time.Duration) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), duration)
+		defer cancel()
+		position := func() uint64 { return 7 }
+		poller := &leaderPoller{every: 250 * time.Millisecond, now: time.Now, fetch: l.fetch, viewIndex: position, raftIndex: position, onFresh: l.recordFresh}
+		poller.run(ctx)
+	})
+}
+
+func (l *polledLeader) fetch(ctx context.Context, lag time.Duration) (commitMark, bool) {
+	requestedAt := time.Now()
+	l.lastLag.Store(int64(lag))
+	delay, index, isValid := l.respond(l.requests.Add(1))
+	return commitMark{requestedAt, index}, env.Pause(ctx, delay) && isValid
+}
+
+func (l *polledLeader) recordFresh(at time.Time, _ bool) {
+	if len(l.freshAt) > 0 {
+		l.maxAge = max(l.maxAge, time.Since(l.freshAt[len(l.freshAt)-1]))
+	}
+	l.freshAt = append(l.freshAt, at)
+}
+
+func TestSlowResponsesCountOnceInTheAge(t *testing.T) {
+	leader := &polledLeader{respond: func(int64) (time.Duration, uint64, bool) { return 1200 * time.Millisecond, 7, true }}
+	leader.pollFor(t, 10*time.Second)
+	if want := 1450 * time.Millisecond; leader.maxAge != want {
+		t.Errorf("got an age of up to %v, want %v", leader.maxAge, want)
+	}
+}
+
+func TestOnlyUnusuallySlowResponsesPauseAnImport(t *testing.T) {
+	for name, c := range map[string]struct {
+		firstDelay time.Duration
+		wantPause  bool
+	}{"a distant node": {600 * time.Millisecond, false}, "a node that has become slow": {time.Millisecond, true}} {
+		leader := &polledLeader{respond: func(request int64) (time.Duration, uint64, bool) {
+			if request == 1 {
+				return c.firstDelay, 7, true
+			}
+			return 600 * time.Millisecond, 7, true
+		}}
+		leader.pollFor(t, 5100*time.Millisecond)
+		if lag := time.Duration(leader.lastLag.Load()); lag >= minLagToPause != c.wantPause {
+			t.Errorf("%s reports a lag of %v; want a pause: %t", name, lag, c.wantPause)
+		}
+	}
+}
+
+func TestLateResponseDoesNotMakeTheViewOlder(t *testing.T) {
+	leader := &polledLeader{respond: func(request int64) (time.Duration, uint64, bool) {
+		return time.Duration(request%2)*900*time.Millisecond + time.Millisecond, 7, true
+	}}
+	leader.pollFor(t, 10*time.Second)
+	for i := 1; i < len(leader.freshAt); i++ {
+		if !leader.freshAt[i].After(leader.freshAt[i-1]) {
+			t.Fatalf("the view went back from %v to %v", leader.freshAt[i-1], leader.freshAt[i])
+		}
+	}
+	if len(leader.freshAt) != 20 {
+		t.Errorf("the view was refreshed %d times, want 20", len(leader.freshAt))
+	}
+}
+
+func TestViewIsNotFreshWithoutAValidMarkThatItHasReached(t *testing.T) {
+	for name, respond := range map[string]func(int64) (time.Duration, uint64, bool){
+		"invalid response":    func(int64) (time.Duration, uint64, bool) { return time.Millisecond, 7, false },
+		"the leader is ahead": func(int64) (time.Duration, uint64, bool) { return time.Millisecond, 8, true },
+	} {
+		leader := &polledLeader{respond: respond}
+		if leader.pollFor(t, 10*time.Second); len(leader.freshAt) != 0 || leader.requests.Load() < 40 {
+			t.Errorf("%s: the view was refreshed %d times after %d requests", name, len(leader.freshAt), leader.requests.Load())
+		}
+	}
+}
+
+func TestSilentLeaderGetsALimitedNumberOfRequests(t *testing.T) {
+	leader := &polledLeader{respond: func(int64) (time.Duration, uint64, bool) { return time.Hour, 7, true }}
+	if leader.pollFor(t, time.Minute); leader.requests.Load() != maxOpenRequests {
+		t.Errorf("got %d requests, want %d", leader.requests.Load(), maxOpenRequests)
+	}
+}
