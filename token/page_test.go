@@ -27,15 +27,15 @@ type kindDoc struct {
 }
 
 var kindDocs = []kindDoc{
-	{kind: risk.KindIP, zh: "IP 地址", form: "address or prefix, always with its length", alsoLookedUp: "every listed prefix around it",
+	{kind: risk.KindIP, zh: "IP 地址", form: "address or range (CIDR prefix), always with the prefix length", alsoLookedUp: "every listed range that contains it",
 		placeholders: []string{"10.0.0.6", "127.0.0.1"}, examples: []example{
 			{"192.0.2.1", "192.0.2.1/32"}, {"192.0.2.0/24", "192.0.2.0/24"}, {"2001:DB8:0:0::1", "2001:db8::1/128"}, {"::ffff:192.0.2.1", "192.0.2.1/32"},
 			{"192.0.2.1/24", ""}, {"192.0.2.01", ""}}},
-	{kind: risk.KindDomain, zh: "域名", form: "lower case; international names as `xn--…`", alsoLookedUp: "every listed domain above it",
+	{kind: risk.KindDomain, zh: "域名", form: "lower case; international names as `xn--…`", alsoLookedUp: "its listed parent domains",
 		placeholders: []string{"com.cn", "github.io"}, examples: []example{
 			{"Example.ORG.", "example.org"}, {"ｅｘａｍｐｌｅ．org", "example.org"}, {"bücher.example", "xn--bcher-kva.example"}, {"例子。中国", "xn--fsqu00a.xn--fiqs8s"},
 			{"https://example.org", ""}, {"*.example.org", ""}, {"192.0.2.1", ""}}},
-	{kind: risk.KindEmail, zh: "邮箱", form: "small letters, the domain as above", alsoLookedUp: "its domain and every listed domain above that, unless it is a public mail provider",
+	{kind: risk.KindEmail, zh: "邮箱", form: "lower case; the domain as for `domain`", alsoLookedUp: "its domain and the listed parent domains, unless the domain is a public mail provider",
 		placeholders: []string{"null@null.com"}, examples: []example{
 			{"A.b+c@Example.ORG", "a.b+c@example.org"}, {"123456789@QQ.com", "123456789@qq.com"}, {`"john.doe"@example.org`, "john.doe@example.org"},
 			{"John Doe <john@example.org>", ""}, {"john@example,org", ""}}},
@@ -62,21 +62,21 @@ var kindDocs = []kindDoc{
 		{"48021000 / 898440358120123", "48021000/898440358120123"}, {"acq-7/m 01", "ACQ-7/M 01"}, {"898440358120123", ""}}},
 	{kind: risk.KindTerminal, zh: "终端", form: "`acquirer/terminal number`, in capitals", alsoLookedUp: "as merchant", placeholders: []string{"48021000/null"}, examples: []example{{"48021000/t0000017", "48021000/T0000017"}, {"t0000017", ""}}},
 	{kind: risk.KindStore, zh: "门店", form: "`acquirer/store number`, in capitals", alsoLookedUp: "as merchant", placeholders: []string{"48021000/null"}, examples: []example{{"48021000/s-12", "48021000/S-12"}, {"s-12", ""}}},
-	{kind: risk.KindWallet, zh: "钱包", form: "`chain:address`, with the address's checksum verified; one key has one address on all EVM chains, which are `eth`. A wallet of K PLUS, the digital yuan and the like is `operator:number`", alsoLookedUp: "a wallet's number under [each code of its operator](#codes-of-institutions), and with the country's calling code", placeholders: []string{"eth:0x0000000000000000000000000000000000000000"}, examples: []example{
+	{kind: risk.KindWallet, zh: "钱包", form: "`chain:address`, with the address's checksum verified; all EVM chains are written `eth`, because they share their addresses. An e-wallet, such as K PLUS or the digital yuan, is `operator:number`", alsoLookedUp: "a wallet's number under [each code of its operator](#codes-of-institutions), and with the country's calling code", placeholders: []string{"eth:0x0000000000000000000000000000000000000000"}, examples: []example{
 		{"0x0123456789ABCDEF0123456789ABCDEF01234567", "eth:0x0123456789abcdef0123456789abcdef01234567"}, {"polygon:0x0123456789abcdef0123456789abcdef01234567", "eth:0x0123456789abcdef0123456789abcdef01234567"},
 		{"BITCOIN:BC1QW508D6QEJXTDG4Y5R3ZARVARY0C5XW7KV8F3T4", "btc:bc1qw508d6qejxtdg4y5r3zarvary0c5xw7kv8f3t4"}, {"USDT-TRC20:TR7NHqjeKQxGTCi8q8ZY4pL8otSzgjLj6t", "tron:TR7NHqjeKQxGTCi8q8ZY4pL8otSzgjLj6t"}, {"btc:41", ""},
 		{"K PLUS:0812345678", "kplus:0812345678"}, {"kplus/+66 81-234-5678", "kplus:0812345678"}, {"Touch 'n Go 0123456789", "touchngo:0123456789"}, {"支付宝香港:91234567", "alipayhk:91234567"},
 		{"数字人民币:0022 0000 1234 5678", "ecny:0022000012345678"}, {"New Pay:0812345678", "newpay:0812345678"}, {"0812345678", ""}, {"kplus:", ""}}},
-	{kind: risk.KindDevice, zh: "设备", form: "a UUID or MAC address in small letters, an IMEI as 15 digits; all else as its system gives it, with its capitals", placeholders: []string{"020000000000", "00000000-0000-0000-0000-000000000000"}, examples: []example{
+	{kind: risk.KindDevice, zh: "设备", form: "a UUID or MAC address in lower case, an IMEI as 15 digits; any other id is unchanged and case-sensitive", placeholders: []string{"020000000000", "00000000-0000-0000-0000-000000000000"}, examples: []example{
 		{" AbC-0123 ", "AbC-0123"}, {"38400000-8CF0-11BD-B23E-10B96E40000D", "38400000-8cf0-11bd-b23e-10b96e40000d"}, {"00-1A-2B-3C-4D-5E", "00:1a:2b:3c:4d:5e"}}},
-	{kind: risk.KindMiniProgram, zh: "小程序", form: "as its platform gives it, with its capitals", placeholders: []string{"null"}, examples: []example{{"wx0123456789abcdef", "wx0123456789abcdef"}}},
+	{kind: risk.KindMiniProgram, zh: "小程序", form: "the platform's id, unchanged and case-sensitive", placeholders: []string{"null"}, examples: []example{{"wx0123456789abcdef", "wx0123456789abcdef"}}},
 }
 
 func TestPageOfIdentifiers(t *testing.T) {
 	page := &strings.Builder{}
 	page.WriteString(`# Identifiers
 
-An identifier has a kind and a value: ` + "`--kind ip 192.0.2.1`, `--subject payee.phone=13800138000`" + `. Each value is brought into one normal form, so that all spellings of it find one listing. Then a keyed token takes its place: what is stored and shared with other institutions is the token. This page is made from the tests of package [token](../token) by ` + "`go generate ./docs`" + `.
+An identifier has a kind and a value: ` + "`--kind ip 192.0.2.1`, `--subject payee.phone=13800138000`" + `. risknet converts each value to a normal form, so that all its spellings match the same listing. It then replaces the normal form with a token (a keyed hash). Only the token is stored and shared with other institutions. This page is made from the tests of package [token](../token) by ` + "`go generate ./docs`" + `.
 
 For every kind, white space and quotation marks around the value are ignored. So is a leading apostrophe or backtick, which people add to make a spreadsheet treat a number as text. A double quote or backtick inside the value is refused for merchants, terminals, stores, accounts, devices and mini programs. A value that is empty, not UTF-8, or has a control character is refused.
 
@@ -86,7 +86,7 @@ For every kind, white space and quotation marks around the value are ignored. So
 	for _, doc := range kindDocs {
 		fmt.Fprintf(page, "| [`%s`](#%s) | %s | %s | %s |\n", doc.kind, doc.kind, doc.zh, doc.form, doc.alsoLookedUp)
 	}
-	page.WriteString("\nA `name/…` is a weak identifier, because several parties can have the same name. Its listing advises at most `step_up`.\n")
+	page.WriteString("\nA `name/…` is a weak identifier, because several parties can have the same name. Its listing advises at most `step_up` (verify the payer).\n")
 	for _, doc := range kindDocs {
 		fmt.Fprintf(page, "\n## %s\n\n| written | normal form |\n|---|---|\n", doc.kind)
 		for _, e := range doc.examples {
@@ -128,13 +128,13 @@ func writeCodes(page *strings.Builder) {
 	page.WriteString(`
 ## Codes of institutions
 
-A merchant, terminal, store or account begins with a code or name of an institution, followed by a slash. A wallet that is not on a blockchain begins with its operator's code or name, followed by a colon. The hub keeps a directory of these codes, which all nodes and programs use:
+A merchant, terminal, store or account begins with a code or name of an institution, followed by a slash. A wallet that is not on a blockchain begins with its operator's code or name, followed by a colon. One institution can have several codes and names. So the hub, which runs the network, keeps a directory of them for all nodes and programs:
 
     risknet institution code add 48021000 jialian 嘉联 --kind merchant,terminal,store
     risknet institution code add 102 ICBKCNBJ 工商银行 --kind account
     risknet institution code add 48060001 "K PLUS" --kind wallet
 
-New listings are then made under the institution's first code. A check looks up all of its codes and names, so it also finds listings that are older than the directory:
+New listings then use the first code of the institution's entry. A check looks up all of its codes and names, so it also finds listings that are older than the directory:
 
 | written | listed as | also looked up as |
 |---|---|---|
@@ -148,11 +148,11 @@ New listings are then made under the institution's first code. A check looks up 
 	}
 	page.WriteString(`
 - **A bank's branches** need no entry. In China's payment system CNAPS, a branch has a 12-digit number, whose first three digits identify the bank. In an 11-character BIC, the first 8 characters identify the bank. Some first digits stand for many banks, such as 313 for all city commercial banks. Add such a bank by its BIC, its name and the full numbers of its branches.
-- **A wallet** is an account at its operator, so ` + "`--kind wallet` and `--kind account`" + ` mean the same. The most usual wallets are known without an entry, by their English and Chinese names.
-- **An unknown code** is looked up unchanged. The check's answer then includes a note about the code, as a reason with the id ` + "`input`" + `. Imports warn of the code. ` + "`risknet institution code close`" + ` declares the directory complete. From then on, imports refuse such a record and name the nearest code.
-- **A retired name** (` + "`risknet institution code retire`" + `) is looked up as long as there can be listings under it, which is five years. Imports warn of it. Retiring the first code retires the whole institution. If the directory was declared complete, imports then refuse the institution's identifiers.
+- **A wallet** is an account at its operator, so ` + "`--kind wallet` and `--kind account`" + ` mean the same. Common wallets are known without an entry, by their English and Chinese names.
+- **An unknown code** is looked up unchanged. The check's answer then includes a note about the code, as a reason with the id ` + "`input`" + `. Imports warn of the code. ` + "`risknet institution code close`" + ` declares the directory complete. From then on, imports reject a record with an unknown code, and suggest the most similar known one.
+- **A retired name** (` + "`risknet institution code retire`" + `) is still looked up for five years, because listings can last that long. Imports warn of it. Retiring the first code retires the whole institution. If the directory was declared complete, imports then refuse the institution's identifiers.
 - **Upgrade all programs** that make tokens themselves before you add codes. Earlier versions look up only the written code, and miss listings under the first one.
-- The directory holds codes and names, and never the reporting ids of institutions.
+- The directory does not reveal the pseudonyms (reporter ids) under which institutions report.
 `)
 }
 
@@ -160,7 +160,7 @@ func writeNonIdentifying(page *strings.Builder) {
 	page.WriteString(`
 ## Values that name nobody in particular
 
-A listing of such a value would affect everybody who has it. Imports and ` + "`risknet override put`" + ` refuse them, and also ranges shorter than /16 (IPv6: /32). A check ignores what members have listed of them. With ` + "`list import --anybody`" + ` the hub can list one, and its listing counts. ` + "`risknet override put --anybody`" + ` accepts such a value too, but an override applies only on your own nodes.
+Some values are shared by many unrelated people, so a listing would affect them all. Imports and ` + "`risknet override put`" + ` refuse these values, and also IP ranges wider than /16 (IPv6: /32), unless you add ` + "`--anybody`" + `. Even then, checks ignore a listing of such a value unless it comes from the hub. An exception made with ` + "`risknet override put --anybody`" + ` does apply, but only on your own nodes.
 
 | the value | 中文 | for example | instead |
 |---|---|---|---|
@@ -177,7 +177,7 @@ A listing of such a value would affect everybody who has it. Imports and ` + "`r
 	for reason := Placeholder; reason < numReasons; reason++ {
 		fmt.Fprintf(page, "| %s | %s | %s | %s |\n", reason, reason.Chinese(), strings.Join(examplesByReason[reason], ", "), reason.Suggestion())
 	}
-	fmt.Fprintf(page, "\n**Words for a missing value**, in any letter case: %s. These words count too, except as the name of a person or company: %s. Further placeholders are numbers that consist of zeros, numbers that repeat one digit %d times or more, numbers that were masked with `*` or `x` (`6222****1234`) or rounded by a spreadsheet (`6.22202E+18`), merchants, terminals and stores whose acquirer is `null`, and mailboxes %s at a public provider.\n", codeList(alwaysPlaceholders), codeList(placeholdersExceptInNames), minRepeated, codeList(nullMailboxes))
+	fmt.Fprintf(page, "\n**Words for a missing value**, in any letter case: %s. The following words are placeholders too, except as the name of a person or company: %s. Further placeholders are numbers that consist of zeros, numbers that repeat one digit %d times or more, numbers that were masked with `*` or `x` (`6222****1234`) or rounded by a spreadsheet (`6.22202E+18`), merchants, terminals and stores whose acquirer is `null`, and mailboxes %s at a public provider.\n", codeList(alwaysPlaceholders), codeList(placeholdersExceptInNames), minRepeated, codeList(nullMailboxes))
 	fmt.Fprintf(page, "\n**Public mail providers**: %s.\n", strings.Join(slices.Sorted(maps.Keys(mailProviders)), ", "))
 	page.WriteString("\nPublic suffixes are those of [publicsuffix.org](https://publicsuffix.org).\n")
 }
