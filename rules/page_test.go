@@ -73,18 +73,18 @@ var wordMeanings = map[string]string{
 // activationSection is the section of the page about the activation of a rule set.
 const activationSection = `## How a set comes into force
 
-` + "`risknet rules activate 3`" + ` puts set 3 in force on every node at once. It can also go step by step, forward and back:
+` + "`risknet rules activate 3`" + ` puts set 3 in force on every node at once. You can also roll a set out in stages, and return to an earlier stage:
 
 | command | what runs |
 |---|---|
-| ` + "`risknet rules stage 3 shadow`" + ` | every node runs set 3 beside the one in force. Answers name its rules under ` + "`shadow`" + `, as ` + "`large-at-night@3`" + `, and no advice changes |
+| ` + "`risknet rules stage 3 shadow`" + ` | every node runs set 3 in shadow, beside the set in force. Answers name its matching rules under ` + "`shadow`" + `, as ` + "`large-at-night@3`" + `, and no advice changes |
 | ` + "`risknet rules stage 3 Bank Wallet`" + ` | set 3 is in force at the nodes of these institutions, and in shadow at all others |
 | ` + "`risknet rules stage 3 everywhere`" + ` | set 3 replaces the one in force |
 | ` + "`risknet rules stage 3 off`" + ` | set 3 runs nowhere |
 
-- Between the steps, ` + "`risknet rules hits`" + ` counts the payments that match each rule that set 3 adds or changes. It shows three separate counts: for set 3 in shadow, for set 3 in force, and for the same rule in the previous set.
-- A new set is allowed to stop more payments than the previous set, but the difference must stay within 1% of all payments. If a node sees a larger difference on the set's first day, the node finds the rules that cause it and [reverts them to their previous version](brake.md). ` + "`--may-stop 3%`" + ` sets another bound, also for the set in force. A bound above 1% needs [the signatures of two persons](signing.md), like a new set.
-- Only one set at a time can be in a stage. When another set comes into force, the stage ends. Stages need protocol 8 ([upgrading.md](upgrading.md)).
+- Between the stages, ` + "`risknet rules hits`" + ` counts the payments that match each rule that set 3 adds or changes. It shows three separate counts: for set 3 in shadow, for set 3 in force, and for the same rule in the previous set.
+- A new set may stop payments that the previous set allowed, up to a limit of 1% of all payments. If the set exceeds this limit at a node on its first day, the node finds the responsible rules and [reverts them to their previous version](brake.md). ` + "`--may-stop 3%`" + ` changes the limit, even for a set that is already in force. A limit above 1% needs [the signatures of two persons](signing.md), like a new set.
+- Only one set can be rolled out at a time. If another set comes into force, the rollout ends. Stages need version 8 of the network's protocol ([upgrading.md](upgrading.md)).
 
 `
 
@@ -92,7 +92,7 @@ func TestPageOfRulesIsUpToDate(t *testing.T) {
 	page := &strings.Builder{}
 	page.WriteString(`# Rules
 
-A node answers a check from two sources: the listings about the payer, the payee and other parties, and the rule set. The network's operator, the hub, publishes the rule set for all nodes. ` + "`risknet rules lint FILE`" + ` checks a set, ` + "`risknet rules test FILE TESTS`" + ` runs its tests, ` + "`risknet rules facts`" + ` shows what a condition can read, ` + "`risknet rules try FILE`" + ` shows [what the set would have done with past payments](trials.md). This page is made from package [rules](../rules) by ` + "`go generate ./docs`" + `.
+A node answers a check from two sources: the listings about the payer, the payee and other parties, and the rule set. The network's operator, the hub, publishes the rule set for all nodes. ` + "`risknet rules lint FILE`" + ` finds mistakes in a set, and ` + "`risknet rules test FILE TESTS`" + ` runs its tests. ` + "`risknet rules facts`" + ` shows the facts, which are the values that a rule can read. ` + "`risknet rules try FILE`" + ` shows [what the set would have done with past payments](trials.md). This page is made from package [rules](../rules) by ` + "`go generate ./docs`" + `.
 
 ## A rule set
 
@@ -102,7 +102,7 @@ A node answers a check from two sources: the listings about the payer, the payee
 |---|---|
 | ` + "`name`" + ` | name of the set |
 | ` + "`utc_offset`" + ` | the time zone of ` + "`payment.hour` and `payment.weekday`" + `; without it, ` + "`+08:00`" + ` |
-| ` + "`on_error`" + ` | for each phase, the advice of a rule that fails, for example by a division by zero. Never ` + "`allow`" + ` |
+| ` + "`on_error`" + ` | for each [phase](#phases), the advice to give if a rule cannot be evaluated, for example because it divides by zero. It must not be ` + "`allow`" + ` |
 | ` + "`rules`" + ` | the rules; their order does not change the advice |
 
 | field of a rule | meaning |
@@ -110,12 +110,12 @@ A node answers a check from two sources: the listings about the payer, the payee
 | ` + "`id`" + ` | lower-case words joined by hyphens; answers name the rule by it |
 | ` + "`phase`" + ` | one phase or a list of them |
 | ` + "`when`" + ` | the condition, in [CEL](https://cel.dev) |
-| ` + "`advice`" + ` | what the rule advises when the condition holds; stricter than ` + "`allow`" + ` |
-| ` + "`reason`" + ` | why, in English (` + "`en`" + `) and Chinese (` + "`zh`" + `); answers carry it |
+| ` + "`advice`" + ` | what the rule advises when its condition is true; must be stricter than ` + "`allow`" + ` |
+| ` + "`reason`" + ` | an explanation for the answer, in English (` + "`en`" + `) and Chinese (` + "`zh`" + `) |
 | ` + "`code`" + ` | optional: the [risk type](codes.md) that the rule is about |
-| ` + "`mode`" + ` | ` + "`on`" + ` (the default), or ` + "`shadow`" + `: answers name the rule under ` + "`shadow`" + `, and it does not change the advice |
+| ` + "`mode`" + ` | ` + "`on`" + ` (the default), or ` + "`shadow`" + `. A rule in shadow does not change the advice; if it matches, the answer only names it under ` + "`shadow`" + ` |
 
-A condition that has several lines, or begins with a sign such as ` + "`!`" + ` or ` + "`\"`" + `, belongs under ` + "`when: |`" + `. There a comment begins with ` + "`//`" + ` and ends with its line:
+If a condition has several lines, or begins with a character such as ` + "`!`" + ` or ` + "`\"`" + `, write it under ` + "`when: |`" + `. In such a block, a comment begins with ` + "`//`" + ` and ends with its line:
 
 ` + "```yaml\n" + exampleLines + "```" + `
 
@@ -123,7 +123,7 @@ A condition that has several lines, or begins with a sign such as ` + "`!`" + ` 
 
 ` + "```yaml\n" + exampleTests + "```" + `
 
-` + "`rules`" + ` and ` + "`shadow`" + ` must name exactly the rules that hold. ` + "`seen`" + ` gives a subject's velocity, as in ` + "`seen: {payer: {count_30d: 12}}`" + `.
+Under ` + "`want`" + `, ` + "`rules`" + ` and ` + "`shadow`" + ` must name all rules that match, and no others. To give a subject earlier payments, add ` + "`seen`" + `, as in ` + "`seen: {payer: {count_30d: 12}}`" + `.
 
 ` + activationSection + `## Phases
 
@@ -137,7 +137,8 @@ A condition that has several lines, or begins with a sign such as ` + "`!`" + ` 
 
 From mildest to strictest: ` + adviceOrder() + `.
 
-- Every rule of the phase is evaluated. The answer is the strictest advice among the rules that hold and the listings, except that [the payer comes first](sharing.md#the-payer-comes-first). An institution's own exception (` + "`risknet override`" + `) comes before both, unless an authority has listed the subject.
+- The node evaluates every rule of the phase, and answers with the strictest advice of all listings and matching rules. However, advice to hold or delay the payee's money [does not hide advice about the payer](sharing.md#the-payer-comes-first), such as ` + "`step_up`" + `.
+- An institution's own exception (` + "`risknet override`" + `) replaces the listings of its subject, so rules do not see these listings. Rules that match for other reasons, such as the amount, still apply. An exception cannot replace an authority's listing that may lead to ` + "`deny`" + `.
 - If a rule reads listings, its advice is never stricter than the network's policy allows for these listings ([sharing.md](sharing.md)).
 - In a condition, advice is written in capitals and can be compared: ` + "`payee.advice >= HOLD_FUNDS`" + `.
 
@@ -149,7 +150,7 @@ From mildest to strictest: ` + adviceOrder() + `.
 	for _, c := range documentedCalls {
 		fmt.Fprintf(page, "| %s | %s |\n", strings.ReplaceAll(c.syntax, "|", `\|`), c.purpose)
 	}
-	page.WriteString("\nThere are no regular expressions, dates and conversions. Facts are whole numbers, texts, truth values and lists of numbers. A comparison needs equal types: `payment.mcc == \"5411\"`.\n\n")
+	page.WriteString("\nConditions cannot use regular expressions, dates or type conversions. A fact is a whole number, a string, a boolean or a list of numbers. Both sides of a comparison must have the same type, so a merchant category needs quotes: `payment.mcc == \"5411\"`.\n\n")
 	writeLimits(page)
 	writeFacts(page)
 	writeWords(page)
@@ -182,7 +183,7 @@ func writeFacts(page *strings.Builder) {
 	page.WriteString(`
 ## Facts
 
-A fact of a subject is written ` + "`SUBJECT.FACT`" + `, as in ` + "`payee.level`" + `. The subject is a role in the payment (` + "`payer`, `payee`, `other`" + `), a [kind of identifier](identifiers.md) such as ` + "`phone` or `ip`" + `, or ` + "`any`" + ` of them. Where nothing is known, a fact is ` + "`false`, `0`, `\"\"`" + ` or an empty list; an unknown hour or weekday is -1. ` + "`WINDOW`" + ` stands for ` + strings.Join(WindowNames[:], ", ") + `.
+A fact of a subject is written ` + "`SUBJECT.FACT`" + `, as in ` + "`payee.level`" + `. The subject is a role in the payment (` + "`payer`, `payee`, `other`" + `), a [kind of identifier](identifiers.md) such as ` + "`phone` or `ip`" + `, or ` + "`any`" + `, which covers all subjects of the payment. An unknown fact is ` + "`false`, `0`, `\"\"`" + ` or an empty list; an unknown hour or weekday is -1. ` + "`WINDOW`" + ` stands for ` + strings.Join(WindowNames[:], ", ") + `.
 
 | fact | of | type | meaning | 中文 |
 |---|---|---|---|---|
@@ -200,19 +201,24 @@ A fact of a subject is written ` + "`SUBJECT.FACT`" + `, as in ` + "`payee.level
 		}
 		fmt.Fprintf(page, "| `%s` | %s | %s | %s | %s |\n", g.Name, subjects, g.Type, g.Doc, g.Chinese)
 	}
-	page.WriteString("\nA habit is a subject's usual payment amount. Each node computes counts, amounts, counterparties and habits from its own checks (`dynamics` in [config.md](config.md)), so they differ between nodes. A restart keeps them, and at most the last minute is missing. For the first moments, while the node reads them back, its answers say so in a reason with the id `input`.\n" + velocityText)
+	page.WriteString("\nA habit is a subject's usual payment amount. Each node computes counts, amounts, counterparties and habits from its own checks (`dynamics` in [config.md](config.md)), so they differ between nodes. These values survive a restart, except for at most the last minute. While a restarted node is still loading them, its answers say so in a reason with the id `input`.\n" + velocityText)
 }
 
 const velocityText = `
-A payment counts once, when it is first checked in phase ` + "`pre` or `in`" + `. When a payment is checked, the counts do not include that payment. A check within a day with the same ` + "`transaction_id`" + `, amount, currency and payee is about the same payment. Without a ` + "`transaction_id`" + `, or with a value that stands for none (` + "`null`, `0`, `N/A`" + `), two checks are about the same payment if they have the same payer, payee, amount and currency, and their times are at most a minute apart. So two real payments like that count as one. If payer, payee or amount is missing too, each check counts.
+A payment counts once, when it is first checked in phase ` + "`pre` or `in`" + `. The counts that a rule sees do not include the payment being checked. A node recognises a repeated check in this way:
 
-- In phase ` + "`pre`" + `, a check with neither amount nor ` + "`transaction_id`" + ` is a look-up and does not count, and neither does one for onboarding or an investigation.
-- The counterparties of a payee are its payers. The counterparties of a payer are its payees. For a subject without a role, such as a device or an IP address, the payers count: ` + "`device.parties_1h`" + ` is how many have paid with a device within an hour.
-- A node remembers recent payments in a table. The number of slots is ` + "`dynamics.subjects`" + ` multiplied by 32, and a slot has 8 bytes. A payment takes one slot for each of its subjects that rules count. When all slots are taken, the node forgets the oldest payments. It counts such a payment again if it is checked again.
+- With a ` + "`transaction_id`" + `: the id, amount, currency and payee are the same, and the checks are at most a day apart.
+- Without one, or with a placeholder (` + "`null`" + `, ` + "`0`" + `, ` + "`N/A`" + `): the payer, payee, amount and currency are the same, and the times are at most a minute apart. So two real payments that are this similar count as one. If the payer, payee or amount is missing too, each check counts.
+
+More about the counts:
+
+- In phase ` + "`pre`" + `, a check with neither amount nor ` + "`transaction_id`" + ` is only a look-up and does not count. Nor does a check whose purpose is onboarding or an investigation.
+- The counterparties of a payee are its payers. The counterparties of a payer are its payees. For a subject without a role, such as a device or an IP address, the counterparties are the payers: ` + "`device.parties_1h`" + ` is the number of payers who used the device in the last hour.
+- To recognise repeated checks, a node remembers recent payments in a table. The number of slots is ` + "`dynamics.subjects`" + ` multiplied by 32, and a slot has 8 bytes. A payment takes one slot for each of its subjects that rules count. When all slots are taken, the node forgets the oldest payments. If a forgotten payment is checked again, it counts twice.
 `
 
 func writeWords(page *strings.Builder) {
-	page.WriteString("\n## Words\n\nWhat a text fact can be. `risknet rules lint` warns of any other word in a condition, and names the right one.\n")
+	page.WriteString("\n## Words\n\nThese are the possible values of the string facts. If a condition uses any other value, `risknet rules lint` warns and suggests the right one.\n")
 	for _, f := range FactDocs() {
 		v := vocabularies[f.Name]
 		switch {
