@@ -13,7 +13,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} does not answer Prometheus."
-          description: Read the last lines of its log. Some alarms end a node, and a node whose data is in doubt answers nothing until it is rebuilt. If the node runs, Prometheus says under Status, Targets what is wrong; with 403 its certificate may not read this node's metrics.
+          description: "Read the end of its log. Some alarms stop a node, and a node with untrusted data answers nothing until it is rebuilt. If the node runs, see the error under Status, Targets in Prometheus. 403 means that the certificate of Prometheus may not read the metrics."
           log: "two nodes' directories may have been swapped; one of the two histories is forged"
           runbook: docs/operations.md#alarms
       - alert: RisknetNotWatched
@@ -21,15 +21,15 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: Prometheus asks no node, so no other alert can fire.
-          description: Its log says which file of the job risknet it cannot read. If the job has another name, give it this one.
+          summary: "Prometheus scrapes no node, so no other alert can fire."
+          description: "Look in the log of Prometheus for a file that it cannot read. The scrape job must be named risknet."
           runbook: docs/operations.md#watch-nodes-with-prometheus
       - alert: RisknetNotReady
         expr: risknet_ready == 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} must not be asked: its checks carry the stale advice, or get no answer."
+          summary: "{{ $labels.instance }} is not ready. It answers checks with at least stale.advice, or not at all. Use another node."
           log: "not ready: "
           runbook: docs/operations.md#alarms
       - alert: RisknetNoLeader
@@ -37,22 +37,22 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: No node knows a leader, so nothing new is taken.
-          description: See that a majority of the voters is up. If they are lost for good, recover the network.
+          summary: "The network has no leader, so it accepts no new commands."
+          description: "Make sure that a majority of the voters is up. If they are lost for good, recover the network."
           runbook: docs/operations.md#lose-a-majority
       - alert: RisknetBehind
         expr: risknet_size < on () group_left () max(risknet_size offset 1m)
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} lacks what another node had a minute ago."
+          summary: "{{ $labels.instance }} lacks ledger entries that another node had a minute ago."
           description: Look at its disk, then at its connection to the leader.
           runbook: docs/operations.md#slow-follower
       - alert: RisknetNeverCatchesUp
         expr: increase(risknet_raft_images_received_total[1h]) > 2
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} gets the whole state again and again, and never catches up by the log."
+          summary: "{{ $labels.instance }} keeps receiving snapshots, and never catches up from the Raft log."
           description: Raise raft.trailing_logs on all nodes.
           runbook: docs/operations.md#slow-follower
       - alert: RisknetDiskLow
@@ -60,8 +60,8 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B free, and takes nothing new below disk.reserve."
-          description: Free some room, or give it a larger disk.
+          summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B free. Below disk.reserve it accepts no new commands."
+          description: "Free some space, or enlarge the disk."
           runbook: docs/operations.md#full-disk
 
   - name: risknet-answers
@@ -85,21 +85,21 @@ groups:
         for: 2d
         labels: {severity: warning}
         annotations:
-          summary: "No node of the hub has ever made a backup. If a majority of the network is lost, so is the list."
+          summary: "No node of the hub has ever made a backup. If a majority of the nodes is lost, the blacklist may be lost too."
           description: Run risknet node backup once a day, for one node.
           runbook: docs/operations.md#back-up-and-verify
       - alert: RisknetDamage
         expr: risknet_damage_total > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} cannot read a listing, and answers such checks with deny."
+          summary: "{{ $labels.instance }} cannot read a listing, and answers deny to checks that need it."
           log: risknet_damage_total
           runbook: docs/operations.md#alarms
       - alert: RisknetStaleAnswers
         expr: increase(risknet_answers_stale_total[5m]) > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} answers from an old view, with the stale advice."
+          summary: "{{ $labels.instance }} answers from old data, so it advises at least stale.advice."
           description: Look at its connection to the other nodes, and at its clock.
           runbook: docs/operations.md#alarms
       - alert: RisknetUnreadableFields
@@ -115,15 +115,15 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: Far more payments are stopped than usual.
-          description: "The inbox says why: risknet inbox tail."
+          description: "Run risknet inbox tail to see why."
           runbook: docs/inbox.md#more-payments-are-stopped-than-usual
       - alert: RisknetRefusesChecks
         expr: sum by (job, instance) (increase(risknet_checks_refused_total[5m])) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} is asked for more than it can answer in time."
-          description: Ask another node too, or give this one more cores.
+          summary: "{{ $labels.instance }} gets more checks than it can answer in time."
+          description: "Send some to another node, or add cores."
           runbook: docs/metrics.md#alerts
       - alert: RisknetUnenforced
         expr: risknet_unenforced == 1
@@ -131,7 +131,7 @@ groups:
         labels: {severity: info}
         annotations:
           summary: "The institution of {{ $labels.instance }} is not live, so its answers must not be enforced."
-          description: If it is live, the setting reporter names another institution, or the hub has suspended yours.
+          description: "If it should be live, either the setting reporter names another institution, or the hub has suspended yours."
           runbook: docs/operations.md#let-an-institution-in
       - alert: RisknetRulesOff
         expr: risknet_rules_off > 0
@@ -144,7 +144,7 @@ groups:
         expr: increase(risknet_journal_dropped_total[15m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has left payments out of its journal, so look-back alerts about them will not come."
+          summary: "{{ $labels.instance }} could not record some payments in its journal. It cannot alert you if their subjects are listed later."
           description: Look at the disk.
           runbook: docs/operations.md#look-back-alerts
       - alert: RisknetJournalBehind
@@ -152,7 +152,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "Look-back alerts of {{ $labels.instance }} are late."
+          summary: "{{ $labels.instance }} is late with its alerts about earlier payments."
           description: Look at the disk.
           runbook: docs/operations.md#look-back-alerts
       - alert: RisknetJournalShort
@@ -160,14 +160,14 @@ groups:
         for: 1h
         labels: {severity: info}
         annotations:
-          summary: "{{ $labels.instance }} forgets payments before journal.keep, because journal.bytes is full."
+          summary: "{{ $labels.instance }} deletes payments from its journal earlier than journal.keep, because it has reached journal.bytes."
           description: Raise journal.bytes.
           runbook: docs/operations.md#look-back-alerts
       - alert: RisknetDecisionsLost
         expr: increase(risknet_decisions_lost_total[15m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} could not write down some of its answers, so they cannot be looked up."
+          summary: "{{ $labels.instance }} could not store some of its answers, so they cannot be looked up."
           description: Look at the disk.
           runbook: docs/decisions.md
       - alert: RisknetDecisionsShort
@@ -175,15 +175,15 @@ groups:
         for: 1h
         labels: {severity: info}
         annotations:
-          summary: "{{ $labels.instance }} keeps answers above allow for {{ $value | humanizeDuration }}, and not for decisions.keep."
-          description: Raise decisions.bytes, if a chargeback may take longer.
+          summary: "{{ $labels.instance }} can keep answers other than allow for only {{ $value | humanizeDuration }}, less than decisions.keep."
+          description: "Raise decisions.bytes if chargebacks can come later than that."
           runbook: docs/decisions.md#how-long-answers-are-kept
       - alert: RisknetAllowedDecisionsShort
         expr: risknet_decisions_allowed_expected_seconds < ignoring (name) 0.9 * risknet_setting{name="decisions.keep_allowed"}
         for: 1h
         labels: {severity: info}
         annotations:
-          summary: "{{ $labels.instance }} keeps answers of allow for {{ $value | humanizeDuration }}, and not for decisions.keep_allowed."
+          summary: "{{ $labels.instance }} can keep allow answers for only {{ $value | humanizeDuration }}, less than decisions.keep_allowed."
           description: Raise decisions.bytes, or lower decisions.keep_allowed to what you need.
           runbook: docs/decisions.md#how-long-answers-are-kept
 
@@ -201,7 +201,7 @@ groups:
         expr: risknet_alarm{alarm="new_life"} == 1
         labels: {severity: info}
         annotations:
-          summary: "{{ $labels.instance }} rebuilds itself, and has no vote until it has caught up."
+          summary: "{{ $labels.instance }} is rebuilding its data, and does not vote until it has caught up."
           log: "this node is rebuilt from the other nodes; aside-"
           runbook: docs/operations.md#alarms
       - alert: RisknetNoNetwork
@@ -209,7 +209,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} is empty and waits for other nodes."
+          summary: "{{ $labels.instance }} has no data yet and is waiting for other nodes."
           log: "this node has no network yet; this node was first started with a program older than the network's protocol"
           runbook: docs/operations.md#alarms
       - alert: RisknetLastWords
@@ -217,28 +217,28 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "A node does not answer, and its last alarm says why: see the warnings of risknet cluster status."
+          summary: "A node does not answer. risknet cluster status shows its last alarm."
           log: "does not answer, and said last"
           runbook: docs/operations.md#alarms
       - alert: RisknetPeerIgnored
         expr: risknet_alarm{alarm="peer_ignored"} == 1
         labels: {severity: warning}
         annotations:
-          summary: "Another node says what cannot be true about {{ $labels.instance }}."
+          summary: "{{ $labels.instance }} ignored an impossible answer from another node."
           log: "an impossible answer of another node is ignored"
           runbook: docs/operations.md#alarms
       - alert: RisknetAhead
         expr: risknet_alarm{alarm="ahead"} == 1
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} holds commands that the network lacks, because that goes on from an older state. Its checks carry the stale advice."
+          summary: "{{ $labels.instance }} has commands that the network lacks, because the network was restored to an older state. It advises at least stale.advice."
           log: "this node holds more than the network"
           runbook: docs/operations.md#a-node-that-holds-more-than-the-network
       - alert: RisknetTwoNetworks
         expr: risknet_alarm{alarm="two_networks"} == 1
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} is in one of two networks under one name. Checks in both carry the stale advice."
+          summary: "The network of {{ $labels.instance }} has split into two with the same name. Nodes in both advise at least stale.advice."
           log: "two networks run under one name"
           runbook: docs/operations.md#two-networks-under-one-name
       - alert: RisknetLeaderUnconfirmed
@@ -246,7 +246,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} takes no part, because too few voters confirm who leads."
+          summary: "{{ $labels.instance }} does not follow the leader, because too few voters confirm that leader."
           log: "too few of the voters that this node knows confirm it"
           runbook: docs/operations.md#lose-a-majority
       - alert: RisknetForked
@@ -260,7 +260,7 @@ groups:
         expr: risknet_alarm{alarm="diverged"} == 1
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} has another state than the majority, and signs nothing more."
+          summary: "The state of {{ $labels.instance }} differs from the majority's, so it has stopped signing checkpoints."
           log: "it has diverged, signs nothing more"
           runbook: docs/operations.md#alarms
       - alert: RisknetExceptionsOld
@@ -268,14 +268,14 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} may lack own exceptions that were put while it was down."
+          summary: "{{ $labels.instance }} may lack exceptions that your institution added while it was down."
           log: "the own exceptions may be old"
           runbook: docs/operations.md#your-own-exceptions
       - alert: RisknetExceptionsEnded
         expr: risknet_alarm{alarm="exceptions_ended"} == 1
         labels: {severity: warning}
         annotations:
-          summary: "Own exceptions of {{ $labels.instance }} have no effect any more, because their token key is closed."
+          summary: "Some of your exceptions on {{ $labels.instance }} no longer apply, because their token key is no longer in use."
           log: "own exceptions have no effect any more"
           runbook: docs/operations.md#your-own-exceptions
       - alert: RisknetPaymentsForgotten
@@ -290,49 +290,49 @@ groups:
         expr: risknet_alarm{alarm="journal_lost"} == 1
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has lost its journal: there are no alerts about earlier payments."
+          summary: "{{ $labels.instance }} has lost its journal, so it cannot raise alerts about earlier payments."
           log: "the journal begins anew, what it held is lost"
           runbook: docs/operations.md#alarms
       - alert: RisknetMessagesDamaged
         expr: risknet_alarm{alarm="messages_damaged"} == 1
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has lost some holds or warnings. Look at the disk, and ask again for what is missing."
+          summary: "{{ $labels.instance }} has lost some holds or warnings. Look at the disk, and request the missing holds again."
           log: "holds and warnings were damaged on the disk"
           runbook: docs/operations.md#alarms
       - alert: RisknetRulesBraked
         expr: risknet_alarm{alarm="rules_braked"} == 1
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} runs some rules as in the rule set before, because the new set stopped too many good payments."
+          summary: "{{ $labels.instance }} went back to the previous version of some rules, because the new rule set stopped too many good payments."
           log: "has stopped too many good payments here"
           runbook: docs/brake.md
       - alert: RisknetDiskFull
         expr: risknet_alarm{alarm="disk_full"} == 1
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} takes nothing new, because a disk is nearly full."
+          summary: "{{ $labels.instance }} accepts no new commands, because a disk is nearly full."
           log: "the disk of this node is nearly full; the disk of this node's anchor is full"
           runbook: docs/operations.md#full-disk
       - alert: RisknetDataGone
         expr: risknet_alarm{alarm="data_gone"} == 1
         labels: {severity: critical}
         annotations:
-          summary: "The data directory of {{ $labels.instance }} is gone, and the node is about to end."
+          summary: "The data directory of {{ $labels.instance }} is gone, and the node is about to stop."
           log: "the data directory of this node is gone"
           runbook: docs/operations.md#the-data-directory-is-gone
       - alert: RisknetClock
         expr: risknet_alarm{alarm="clock"} == 1
         labels: {severity: critical}
         annotations:
-          summary: "The clock of {{ $labels.instance }} is wrong, so its checks carry the stale advice."
+          summary: "The clock of {{ $labels.instance }} is wrong, so it advises at least stale.advice."
           log: "this node's clock is"
           runbook: docs/operations.md#clocks
       - alert: RisknetClocksApart
         expr: risknet_alarm{alarm="clocks_apart"} == 1
         labels: {severity: warning}
         annotations:
-          summary: "The clocks of the only two voters that are up differ."
+          summary: "Only two voters are up, and their clocks differ."
           log: "the clocks of"
           runbook: docs/operations.md#clocks
       - alert: RisknetRunsTwice
@@ -346,21 +346,21 @@ groups:
         expr: risknet_alarm{alarm="moved"} == 1
         labels: {severity: warning}
         annotations:
-          summary: "A node runs at another address than its record has, and is not followed."
+          summary: "A node is not at its registered address, so the other nodes do not follow it."
           log: "connects from the address"
           runbook: docs/operations.md#move-a-node
       - alert: RisknetMisplaced
         expr: risknet_alarm{alarm="misplaced"} == 1
         labels: {severity: critical}
         annotations:
-          summary: "The other nodes do not find {{ $labels.instance }} at the address of its record."
+          summary: "The other nodes cannot reach {{ $labels.instance }} at its registered address."
           log: "this node does not listen at the address in its record"
           runbook: docs/operations.md#move-a-node
       - alert: RisknetAddressTwice
         expr: risknet_alarm{alarm="address_twice"} == 1
         labels: {severity: warning}
         annotations:
-          summary: "The hub has given two nodes one address."
+          summary: "The hub has registered two nodes with the same address."
           log: "a node record has the raft address of another node"
           runbook: docs/operations.md#alarms
       - alert: RisknetHubKeys
@@ -368,7 +368,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "The hub has no key to spare: if one is lost, it can add none."
+          summary: "The hub has no spare key. If it loses one, too few remain to sign for a new one."
           log: "must sign together"
           runbook: docs/operations.md#an-institutions-key
       - alert: RisknetInstitutionLeft
@@ -383,7 +383,7 @@ groups:
         for: 60m
         labels: {severity: warning}
         annotations:
-          summary: "An institution has left, and the hub has still to replace what it knows: see the warnings of risknet cluster status."
+          summary: "An institution has left, but its certificates or a token key that it knows are still in use. See risknet cluster status."
           log: "has left. Still to do: "
           runbook: docs/operations.md#an-institution-leaves
       - alert: RisknetDiskFailing
@@ -404,21 +404,21 @@ groups:
         expr: risknet_alarm{alarm="certificate_unusable"} == 1
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} cannot use its new certificate, and must not be restarted before it can."
+          summary: "{{ $labels.instance }} cannot use its new certificate. Fix the files before you restart it."
           log: "the certificate files were changed and cannot be used; tls.certificate: was not issued by a CA in tls.ca"
           runbook: docs/operations.md#certificates
       - alert: RisknetCertificateRefused
         expr: risknet_alarm{alarm="certificate_refused"} == 1
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} and another node refuse each other's certificate, and part when one of them restarts."
+          summary: "{{ $labels.instance }} and another node refuse each other's certificate. They lose contact when either restarts."
           log: "open connections go on until one of the two restarts"
           runbook: docs/operations.md#renew-the-ca
       - alert: RisknetCertificateEnds
         expr: risknet_alarm{alarm="certificate_ends"} == 1
         labels: {severity: warning}
         annotations:
-          summary: "The certificate of {{ $labels.instance }} ends within 30 days; then no other node answers it."
+          summary: "The certificate of {{ $labels.instance }} expires within 30 days. After that, other nodes refuse it."
           log: "this node's certificate ends at"
           runbook: docs/operations.md#certificates
       - alert: RisknetCertificateHosts
@@ -446,26 +446,26 @@ groups:
         expr: risknet_alarm{alarm="token_key"} == 1
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} lacks the token key of an open epoch, and answers nothing."
+          summary: "{{ $labels.instance }} lacks a token key that the network uses, and answers nothing."
           log: "token_keys: the key of epoch"
           runbook: docs/operations.md#the-token-key
       - alert: RisknetHoldWaits
         expr: risknet_hold_request_age_seconds > 3600
         labels: {severity: critical}
         annotations:
-          summary: "A partner asks to hold money, and nobody has answered {{ $labels.instance }} for an hour. After two hours the request lapses."
-          description: Answer it on the page Holds of the console, or with risknet hold. See whether the settlement system runs.
+          summary: "A partner's request to hold money has waited at {{ $labels.instance }} for an hour. It lapses after two hours."
+          description: "Answer it on the console's Holds page, or with risknet hold. Make sure that your settlement system runs."
           runbook: docs/holds.md#answer
       - alert: RisknetPartnerUnreachable
         expr: risknet_undelivered_age_seconds > 900
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} cannot deliver a hold, a warning or an answer: the partner's nodes do not take it."
-          description: risknet hold list says why. Call the partner.
+          summary: "{{ $labels.instance }} cannot deliver a hold, a warning or an answer to a partner's nodes."
+          description: "Run risknet hold list to see why, and call the partner."
           runbook: docs/holds.md#if-the-partners-node-is-down
       - alert: RisknetAlarm
         expr: risknet_alarm{alarm="other"} == 1
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has raised an alarm that has no rule of its own: look for “alarm” in its log."
+          summary: "{{ $labels.instance }} has raised an alarm that has no alert of its own. Search its log for “alarm”."
           runbook: docs/operations.md#alarms

@@ -68,8 +68,8 @@ tests:
         exp_alerts:
           - exp_labels: {job: risknet, severity: critical}
             exp_annotations:
-              summary: Prometheus asks no node, so no other alert can fire.
-              description: Its log says which file of the job risknet it cannot read. If the job has another name, give it this one.
+              summary: Prometheus scrapes no node, so no other alert can fire.
+              description: Look in the log of Prometheus for a file that it cannot read. The scrape job must be named risknet.
               runbook: docs/operations.md#watch-nodes-with-prometheus
 
   - name: a node that stays behind, and gets one state after the other
@@ -99,8 +99,8 @@ tests:
         exp_alerts:
           - exp_labels: {instance: n1, severity: warning}
             exp_annotations:
-              summary: n1 has 1.5GiB free, and takes nothing new below disk.reserve.
-              description: Free some room, or give it a larger disk.
+              summary: n1 has 1.5GiB free. Below disk.reserve it accepts no new commands.
+              description: Free some space, or enlarge the disk.
               runbook: docs/operations.md#full-disk
 
   - name: answers that are not what they should be

@@ -57,14 +57,14 @@ func (m *metrics) gauge(name, help string, read func() float64) {
 // registerProgram adds the version of the program, its readiness and its settings.
 func (m *metrics) registerProgram(b *base, ready func() error) {
 	build := prometheus.NewGaugeVec(prometheus.GaugeOpts{
-		Name: "risknet_build_info", Help: "1; the labels are the version of the program, of Go, and the newest protocol that the program knows.",
+		Name: "risknet_build_info", Help: "Always 1. The labels are the program's version, the Go version, and the newest supported protocol.",
 	}, []string{"version", "goversion", "protocol"})
 	m.registry.MustRegister(build)
 	build.WithLabelValues(b.env.Version, runtime.Version(), fmt.Sprint(risk.ProtocolVersion)).Set(1)
 	m.gauge("risknet_ready", "1 if this node is ready, as in /readyz.",
 		func() float64 { return boolValue(ready() == nil) })
 	settings := prometheus.NewGaugeVec(prometheus.GaugeOpts{
-		Name: "risknet_setting", Help: "Settings of this node that its other metrics are compared with, in seconds or bytes.",
+		Name: "risknet_setting", Help: "Values of some of this node's settings, in seconds or bytes. Alerts compare other metrics with them.",
 	}, []string{"name"})
 	m.registry.MustRegister(settings)
 	settings.WithLabelValues("stale.max_age").Set(b.cfg.Stale.MaxAge.Seconds())
@@ -78,15 +78,15 @@ func (m *metrics) registerProgram(b *base, ready func() error) {
 
 // registerView adds the metrics of the view that checks use.
 func (m *metrics) registerView(view *check.Checker, own *ownInstitution) {
-	m.gauge("risknet_view_age_seconds", "How long ago this node last knew that it had everything that was committed.",
+	m.gauge("risknet_view_age_seconds", "Time since this node last confirmed that it had all committed commands.",
 		func() float64 { return view.Age().Seconds() })
-	m.gauge("risknet_size", "Size of the ledger that this node answers from, in leaves.",
+	m.gauge("risknet_size", "Number of entries in the ledger that this node answers from.",
 		func() float64 { return float64(view.Load().Head.Size) })
 	m.gauge("risknet_rules_version", "Version of the active rule set on this node.",
 		func() float64 { return float64(view.Load().ProgramVersion) })
 	m.gauge("risknet_rules_off", "Rules that the hub has turned off for some time. Checks ignore them.",
 		func() float64 { return float64(len(view.RulesOff())) })
-	m.gauge("risknet_rules_braked", "Rules that run as in the previous rule set on this node, because they stopped too many good payments.",
+	m.gauge("risknet_rules_braked", "Rules that this node has put back to their previous version, because they stopped too many good payments.",
 		func() float64 { return float64(len(view.BrakedRules())) })
 	m.gauge("risknet_unenforced", "1 while this node's institution is not live: its answers must not be enforced.",
 		func() float64 { return boolValue(own.stage.IsAdvisoryOnly()) })
@@ -94,7 +94,7 @@ func (m *metrics) registerView(view *check.Checker, own *ownInstitution) {
 		func() float64 { return float64(view.Stats().Tokens) })
 	m.gauge("risknet_filter_bytes", "Memory of the filter and of its exact part, the fingerprints.",
 		func() float64 { return float64(view.Stats().Bytes) })
-	m.gauge("risknet_filter_false_positive_ratio", "Measured share of unlisted tokens that the filter takes for listed. The fingerprints correct it.",
+	m.gauge("risknet_filter_false_positive_ratio", "Measured share of unlisted tokens that the filter mistakes for listed ones. The fingerprints catch these mistakes.",
 		func() float64 { return view.Stats().FalsePositiveRate })
 	m.gauge("risknet_filter_builds_total", "How often the filter was rebuilt.",
 		func() float64 { return float64(view.Stats().Builds) })
@@ -106,9 +106,9 @@ func (m *metrics) registerView(view *check.Checker, own *ownInstitution) {
 func (m *metrics) registerRaft(r *replication, f *features) {
 	m.gauge("risknet_applied_index", "Index of the last Raft entry that is part of the state.",
 		func() float64 { return float64(r.store.Position().Index) })
-	m.gauge("risknet_raft_leader", "1 if this node leads.",
+	m.gauge("risknet_raft_leader", "1 if this node is the leader.",
 		func() float64 { return boolValue(r.raft.Stats().Role == "leader") })
-	m.gauge("risknet_raft_leader_known", "1 if this node knows which node leads.",
+	m.gauge("risknet_raft_leader_known", "1 if this node knows the leader.",
 		func() float64 { return boolValue(r.raft.Stats().LeaderID != "") })
 	m.gauge("risknet_raft_voter", "1 if this node votes.",
 		func() float64 { stats := r.raft.Stats(); return boolValue(isVoter(&stats)) })
@@ -116,13 +116,13 @@ func (m *metrics) registerRaft(r *replication, f *features) {
 		func() float64 { return float64(r.raft.Stats().ImagesSent) })
 	m.gauge("risknet_raft_images_received_total", "Snapshots of the state received and installed (InstallSnapshot).",
 		func() float64 { return float64(r.raft.Stats().ImagesReceived) })
-	m.gauge("risknet_ledger_from", "First leaf of the ledger that this node has on its own disk. 0 means that it has the whole ledger.",
+	m.gauge("risknet_ledger_from", "First ledger entry that this node has on its own disk. 0 means that it has the whole ledger.",
 		func() float64 { return float64(r.store.LedgerFrom()) })
-	m.gauge("risknet_hub", "1 if this node belongs to the institution that runs the hub, which needs backups of the network.",
+	m.gauge("risknet_hub", "1 if this node belongs to the hub, which is responsible for backups.",
 		func() float64 { return boolValue(f.closedDays.IsHubNode()) })
 	m.gauge("risknet_backup_timestamp_seconds", "When this node made its last verified backup, in seconds since 1970; 0 if it never made one. Other nodes of the institution may have newer ones.",
 		func() float64 { return f.cluster.BackupVerifiedAt() })
-	m.gauge("risknet_certificate_expires_timestamp_seconds", "When this node's certificate ends, in seconds since 1970.",
+	m.gauge("risknet_certificate_expires_timestamp_seconds", "When this node's certificate expires, in seconds since 1970.",
 		func() float64 { return float64(r.creds.Expires().Unix()) })
 }
 
@@ -140,9 +140,9 @@ func (m *metrics) registerDisk(d *disk) {
 func (m *metrics) registerVelocity(view *check.Checker) {
 	m.gauge("risknet_dynamics_subjects", "Subjects whose payments this node remembers (velocity).",
 		func() float64 { return float64(view.Stats().Seen) })
-	m.gauge("risknet_dynamics_lost_total", "Payments missing from velocity, because another payment of the same subject was being counted at the same time.",
+	m.gauge("risknet_dynamics_lost_total", "Payments missing from the velocity counters, because another payment of the same subject was being counted at the same time.",
 		func() float64 { return float64(view.Stats().Unlearnt) })
-	m.gauge("risknet_dynamics_reach_seconds", "About how long velocity remembers a subject after its last payment. Until the number of subjects reaches dynamics.subjects, it is the time since the first payments.",
+	m.gauge("risknet_dynamics_reach_seconds", "Roughly how long the velocity counters remember a subject after its last payment. Until the number of subjects reaches dynamics.subjects, it is the time since the first payments.",
 		func() float64 { return view.VelocityRetention().Seconds() })
 }
 
@@ -156,35 +156,35 @@ func (m *metrics) registerJournal(f *features) {
 		func() float64 { return f.lookback.OldestNoteAge().Seconds() })
 	m.gauge("risknet_journal_dropped_total", "Answered checks missing from the journal, because it could not keep up or the disk was too full.",
 		func() float64 { return float64(f.lookback.Dropped()) })
-	m.gauge("risknet_journal_behind", "Leaves of the ledger for which the journal has not been searched yet.",
+	m.gauge("risknet_journal_behind", "Ledger entries that have not been compared with the checks in the journal yet.",
 		func() float64 { return f.lookback.UnsearchedLeaves() })
-	m.gauge("risknet_alerts", "Look-back alerts that are stored.",
+	m.gauge("risknet_alerts", "Stored look-back alerts: messages that a later change affects an earlier payment.",
 		func() float64 { return float64(f.lookback.Stats().Alerts) })
 }
 
 // registerDecisions adds the metrics of the stored decisions.
 func (m *metrics) registerDecisions(f *features) {
-	m.gauge("risknet_decisions_bytes", "Disk space of the stored decisions; see decisions.bytes.",
+	m.gauge("risknet_decisions_bytes", "Disk space of the stored answers; see decisions.bytes.",
 		func() float64 { return float64(f.answers.Stats().Bytes) })
-	m.gauge("risknet_decisions_reach_seconds", "Age of the oldest stored decision above allow.",
+	m.gauge("risknet_decisions_reach_seconds", "Age of the oldest stored answer other than allow.",
 		func() float64 { return f.answers.Stats().Advised.Current.Seconds() })
-	m.gauge("risknet_decisions_allowed_reach_seconds", "Age of the oldest stored decision of allow.",
+	m.gauge("risknet_decisions_allowed_reach_seconds", "Age of the oldest stored allow answer.",
 		func() float64 { return f.answers.Stats().Allowed.Current.Seconds() })
-	m.gauge("risknet_decisions_expected_seconds", "How long decisions above allow are expected to be kept: decisions.keep, or less if they need more than decisions.bytes.",
+	m.gauge("risknet_decisions_expected_seconds", "How long answers other than allow are expected to be kept: decisions.keep, or less if they need more than decisions.bytes.",
 		func() float64 { return f.answers.Stats().Advised.Expected.Seconds() })
-	m.gauge("risknet_decisions_allowed_expected_seconds", "The same for decisions of allow, which are kept for decisions.keep_allowed.",
+	m.gauge("risknet_decisions_allowed_expected_seconds", "How long allow answers are expected to be kept: decisions.keep_allowed, or less if decisions.bytes is too small.",
 		func() float64 { return f.answers.Stats().Allowed.Expected.Seconds() })
-	m.gauge("risknet_decisions_left_out_total", "Answers of allow that were not stored, because there were more a second than decisions.allowed.",
+	m.gauge("risknet_decisions_left_out_total", "Allow answers that were not stored, because their rate exceeded decisions.allowed.",
 		func() float64 { return float64(f.answers.Stats().LeftOut) })
-	m.gauge("risknet_decisions_lost_total", "Other answers, and outcomes of payments, that could not be written, because the disk was too slow or too full, or failed.",
+	m.gauge("risknet_decisions_lost_total", "Answers and payment outcomes that could not be stored, because the disk was slow, full or broken.",
 		func() float64 { return float64(f.answers.Stats().Lost) })
 }
 
 // registerPartners adds how long holds and messages have waited for another institution.
 func (m *metrics) registerPartners(f *features) {
-	m.gauge("risknet_hold_request_age_seconds", "For how long the oldest hold that a partner asks for has waited for an answer. It lapses after two hours.",
+	m.gauge("risknet_hold_request_age_seconds", "Age of the oldest unanswered hold request from a partner. A request lapses after two hours.",
 		func() float64 { asked, _ := f.partners.WaitingTimes(); return asked.Seconds() })
-	m.gauge("risknet_undelivered_age_seconds", "For how long the oldest hold, warning or answer of this institution has waited for a partner's node.",
+	m.gauge("risknet_undelivered_age_seconds", "Age of the oldest hold, warning or answer that has not reached the partner's node yet.",
 		func() float64 { _, unsaid := f.partners.WaitingTimes(); return unsaid.Seconds() })
 }
 

@@ -83,11 +83,12 @@ A node serves its metrics for Prometheus at ` + "`/metrics`" + ` of ` + "`listen
 
 [monitoring/alerts.yml](../monitoring/alerts.yml) has these rules for Prometheus. [operations.md](operations.md#watch-nodes-with-prometheus) says how to install them, and [what to do](operations.md#alarms) when one fires.
 
-| alert | severity | it says | after |
+| alert | severity | message | fires after |
 |---|---|---|---|
 `)
 	for _, a := range readAlerts(t) {
-		text := strings.NewReplacer("{{ $labels.instance }}", "NODE", "{{ $labels.field }}", "FIELD", "{{ $value | humanize1024 }}B", "…").Replace(a.Annotations.Summary + " " + a.Annotations.Description)
+		text := strings.NewReplacer("{{ $labels.instance }}", "NODE", "{{ $labels.field }}", "FIELD", "{{ $value | humanize1024 }}B", "…",
+			"{{ $value | humanizeDuration }}", "…").Replace(a.Annotations.Summary + " " + a.Annotations.Description)
 		fmt.Fprintf(page, "| %s | %s | %s | %s |\n", a.Alert, a.Labels.Severity, strings.TrimSpace(text), a.For)
 	}
 	metrics := risknetMetrics(t)
@@ -99,7 +100,7 @@ A node serves its metrics for Prometheus at ` + "`/metrics`" + ` of ` + "`listen
 		}
 		fmt.Fprintf(page, "| `%s` | %s | %s | %s |\n", m.name, m.kind, labels, m.help)
 	}
-	page.WriteString("\nBeside these there are the usual ones of the Go runtime (`go_…`) and of the process (`process_…`).\n")
+	page.WriteString("\nA node also has the usual metrics of the Go runtime (`go_…`) and of the process (`process_…`).\n")
 	docs.Check(t, "../docs/metrics.md", page.String())
 }
 

@@ -72,30 +72,33 @@ func TestPermissionsPageMatchesTheTables(t *testing.T) {
 
 const permissionsHead = `# Who may do what
 
-Written by a test from the tables in the code: ` + "`node/permissions.go` and `risk/commandkinds.go`" + `. Change these, and run ` + "`go generate ./docs`" + `.
+This page is generated from ` + "`node/permissions.go` and `risk/commandkinds.go`" + ` by ` + "`go generate ./docs`" + `.
 
-The **certificate** of a connection names a network, an institution, a role and a person or program. It decides which methods and paths of a node the connection may use. The **keys** that sign a command decide which institution writes it into the ledger. It does not matter who brings a signed command to a node.
+A node verifies two things:
+
+- The **certificate** of a connection decides which gRPC methods and HTTP paths the caller may use. It names a network, an institution, a role, and a person or program.
+- The **keys** that sign a command decide which institution is its author in the ledger. It does not matter who delivers the signed command to a node.
 
 ## Methods and paths, by the role in the certificate
 
 | | who may use it |
 |---|---|
-| ` + "`all`" + ` | this role, of every institution |
-| ` + "`own`" + ` | this role, of the institution that runs the node |
-| ` + "`served`" + ` | the same, and of the institutions in the node's setting ` + "`serves`" + ` |
-| ` + "`recorded`" + ` | nodes that have a record in the ledger, under that name and institution |
+| ` + "`all`" + ` | callers with this role, from any institution |
+| ` + "`own`" + ` | callers with this role, from the institution that runs the node |
+| ` + "`served`" + ` | callers with this role, from that institution or from one in the node's setting ` + "`serves`" + ` |
+| ` + "`recorded`" + ` | nodes that are registered in the ledger with the name and institution in their certificate |
 | – | nobody |
 
-What has no row is refused to everybody. A revoked certificate is refused everywhere.
+Nobody may use a method or path that is not in these tables. A revoked certificate is refused everywhere.
 
-A certificate of an institution's own CA (setting ` + "`tls.programs`" + `) counts as a member or operator of the institution that runs the node. Other nodes refuse it.
+An institution can also issue certificates from its own CA (setting ` + "`tls.programs`" + `). A node with this setting treats the caller as a member or operator of its own institution. Other nodes refuse these certificates.
 `
 
 func permissionsPage() string {
 	page := &strings.Builder{}
 	page.WriteString(permissionsHead)
 	for _, at := range everyListener {
-		fmt.Fprintf(page, "\n### %s\n\nAt the handshake: %s.\n\n| | %s |\n|---|%s\n", at, strings.Join(rolesAt(at), ", "), strings.Join(Roles, " | "), strings.Repeat("---|", len(Roles)))
+		fmt.Fprintf(page, "\n### %s\n\nRoles that may connect: %s.\n\n| | %s |\n|---|%s\n", at, strings.Join(rolesAt(at), ", "), strings.Join(Roles, " | "), strings.Repeat("---|", len(Roles)))
 		for _, row := range permissions {
 			if row.listener() != at {
 				continue
@@ -108,12 +111,12 @@ func permissionsPage() string {
 		}
 	}
 	page.WriteString(`
-` + "`Witness`" + ` tells a node only about itself. Callers check that the certificate names the node that they called. Reflection is available only with the setting ` + "`development`" + `.
+` + "`Witness`" + ` lets a node ask only about itself. Callers verify that a node's certificate names the node that they meant to call. gRPC reflection is available only with the setting ` + "`development`" + `.
 
 ## Commands, by the role of the institution whose keys sign
 
 `)
-	page.WriteString("| command | may be sent by | hub keys |\n|---|---|---|\n")
+	page.WriteString("| command | may be sent by | hub keys needed |\n|---|---|---|\n")
 	for _, a := range risk.CommandPermissions() {
 		keys := "–"
 		if a.Quorum {
@@ -123,16 +126,29 @@ func permissionsPage() string {
 			keys += fmt.Sprintf(", and at least %d", a.Least)
 		}
 		if len(a.To) > 0 {
-			keys += " to " + wordsOf(a.To)
+			keys += " for a move to " + wordsOf(a.To)
 		}
 		fmt.Fprintf(page, "| %s | %s | %s |\n", a.Kind, wordsOf(a.Roles), keys)
 	}
 	page.WriteString(`
-An institution changes only its own keys; the hub changes everybody's. The founding threshold is also needed for the hub's own keys, for a key that the hub adds to another institution, for listings of broad prefixes, and for an undo of what another institution has changed. One of the applicant's own keys signs an application (apply) too. The hub's new keys sign replace_hub_keys, and so do the nodes with a vote. From protocol 5 on, activate_rules also needs the threshold for a rule set whose text was never in force, and switch_rule to turn a rule off for more than a day in a week. From protocol 8 on, stage_rules needs it for such a rule set too, unless that runs in shadow, and for a rule set that may stop more than 1% of all payments.
+The *founding threshold* is the number of the hub's keys that must sign together, usually two. It is set when the network is founded. The hub also needs it to:
+
+- add or retire one of its own keys, or add a key for another institution;
+- undo another institution's changes;
+- activate a rule set whose text was never active before (activate_rules, from protocol 5 on);
+- turn a rule off for more than one day in a week (switch_rule, from protocol 5 on);
+- roll out a rule set that was never active, or that may stop more than 1% of all payments (stage_rules, from protocol 8 on). One key is enough to run a set in shadow.
+
+Other rules for signatures:
+
+- An institution can change only its own keys. The hub can change everybody's.
+- A very broad listing, such as an IPv4 prefix shorter than /16, needs two hub keys.
+- An application (apply) must also be signed with one of the applicant's keys.
+- replace_hub_keys is signed with the hub's new keys, and by the voting nodes.
 
 ## Stages of an institution
 
-What an institution other than the hub may send in each stage, if its role allows it, and the stages to which the hub can move it next.
+The stage of an institution limits the commands that its role may send. The hub has no stages, and moves the others from stage to stage. From protocol 4 on, it can also undo a suspension within a day, with the founding threshold.
 
 | stage | may send | next stages |
 |---|---|---|
@@ -140,8 +156,8 @@ What an institution other than the hub may send in each stage, if its role allow
 	for _, row := range risk.Stages() {
 		sends := wordsOf(row.May)
 		if row.Stage == risk.StageQuarantined {
-			sends = strings.Replace(sends, risk.KindListings.String(), risk.KindListings.String()+" (its own lifts alone)", 1)
-			sends = strings.Replace(sends, risk.KindUndo.String(), risk.KindUndo.String()+" (which brings none back)", 1)
+			sends = strings.Replace(sends, risk.KindListings.String(), risk.KindListings.String()+" (only to lift its own)", 1)
+			sends = strings.Replace(sends, risk.KindUndo.String(), risk.KindUndo.String()+" (only if it restores no listing)", 1)
 		}
 		fmt.Fprintf(page, "| %s | %s | %s |\n", row.Stage, sends, wordsOf(row.Ways))
 	}

@@ -22,21 +22,23 @@ import (
 type Config struct {
 	// The name of the node, such as n1. It appears in logs and in `cluster status`.
 	Name string `yaml:"name"`
-	// The id of the node, 32 hex digits, as in its record in the ledger.
+	// The id of the node, 32 hex digits, as registered in the ledger.
 	ID string `yaml:"id"`
 	// The id of the network, 64 hex digits. It is the hash of the command that founded the network.
 	// The node refuses a data directory that belongs to another network.
 	Network string `yaml:"network"`
-	// Directory of the state, the ledger and the log. No other program is allowed to write to it.
+	// Directory of the node's state, the ledger and the Raft log. No other program is allowed to
+	// write to it.
 	Data string `yaml:"data"`
 	// Directory in which the node records the size of its data. The node uses this record to detect
 	// an old or copied data directory. It must therefore be outside of `data`, and must never be in
 	// the same backup.
 	Anchor string `yaml:"anchor"`
-	// File of the keys with which identifiers are hashed into tokens, with mode 0600. Each line is
-	// "EPOCH HEX". The hub provides the keys.
+	// File of the keys that hash identifiers into tokens. It must have mode 0600. Each line is
+	// "EPOCH HEX": the number of a key, then the key. The hub provides the keys.
 	TokenKeys string `yaml:"token_keys"`
-	// File of the Ed25519 key (PEM, PKCS#8) that signs this node's checkpoints.
+	// File of the Ed25519 key (PEM, PKCS#8) with which the node signs checkpoints: the size and
+	// hash of its ledger.
 	LogKey string `yaml:"log_key"`
 	// File of signed commands that create a new network. Only the first node needs it. The node
 	// waits until all nodes listed in the commands have confirmed that they have no data. Then it
@@ -46,9 +48,9 @@ type Config struct {
 	// own institution and the hub.
 	Serves []string `yaml:"serves"`
 	// The reporting id, 32 hex digits, of the institution that runs this node. The node uses it to
-	// find out whether the institution is live. Until then, answers contain `"unenforced": true`,
-	// and the command line prints `"enforced": false`. If the id is missing, the node raises an
-	// alarm. The node does not send the id to anybody.
+	// find out whether the institution is live, that is, fully admitted. Until it is live, answers
+	// contain `"unenforced": true`, and the command line prints `"enforced": false`. If the id is
+	// missing, the node raises an alarm. The node does not send the id to anybody.
 	Reporter string `yaml:"reporter"`
 	// Turns gRPC reflection on. Leave it off in production.
 	Development bool `yaml:"development"`
@@ -73,15 +75,15 @@ type Config struct {
 	ResponseCodes ResponseCodes `yaml:"response_codes"`
 }
 
-// Velocity: velocity (事中交易动态). The node remembers the payments that it has checked, for rules that
-// count them.
+// Velocity: velocity counters (事中交易动态). The node remembers the payments that it has checked, so
+// that a rule can count, for example, a payer's payments in the last hour.
 type Velocity struct {
 	// Number of subjects, such as payers and payees, that the node remembers. Each needs 1,600
 	// bytes of memory after its first payment. With 0, rules see all payment counts as zero.
 	Subjects int `yaml:"subjects"`
 	// Number of payments that the node remembers, so that a payment counts only once if it is
-	// checked again within a day. Each payment needs 8 bytes per counted subject. A whole day of
-	// 100 payments a second, with three counted subjects each, needs a value of 26 million. 0 means
+	// checked again within a day. Each payment needs 8 bytes per counted subject. For example, set
+	// 26 million to cover a day of 100 payments a second with three counted subjects each. 0 means
 	// 32 times `dynamics.subjects`.
 	Payments int `yaml:"payments"`
 	// Number of customer identifiers whose usual amounts the node remembers for half a year, in
@@ -98,16 +100,16 @@ type Velocity struct {
 // Listen: the addresses at which the node listens, as host:port. All except `listen.probe` use
 // mutual TLS.
 type Listen struct {
-	// Raft, for other nodes only.
+	// Address for Raft replication. Only other nodes connect to it.
 	Raft string `yaml:"raft"`
-	// gRPC, for programs and the command line.
+	// Address of the gRPC API, for programs and the command line.
 	API string `yaml:"api"`
-	// HTTP: health, metrics and the ledger.
+	// Address for HTTP: the API as JSON, health probes, metrics and the ledger.
 	HTTP string `yaml:"http"`
-	// RESP, for programs that query a Redis set. Closed if empty.
+	// Address for Redis clients (RESP). If it is empty, the port is not opened.
 	Redis string `yaml:"redis"`
-	// HTTP without a certificate, for probes from this machine. It has only `/livez` and `/readyz`.
-	// The address must be a loopback address. Closed if empty.
+	// Loopback address that serves only `/livez` and `/readyz`, over HTTP without a certificate. If
+	// it is empty, the port is not opened.
 	Probe string `yaml:"probe"`
 }
 
@@ -126,30 +128,31 @@ type TLS struct {
 	Certificate string `yaml:"certificate"`
 	// The private key of the certificate.
 	Key string `yaml:"key"`
-	// CA certificates and revocation lists with which this node's institution certifies its own
-	// programs. A program with a certificate from one of these CAs may use this node on behalf of
-	// the institution. Its role is operator if the organizational unit (OU) is `operator`, and
-	// member otherwise. Other nodes do not accept these certificates. Leave this empty if the hub
-	// issues all certificates.
+	// Certificates and revocation lists of the institution's own CAs, if it issues certificates to
+	// its programs itself. A program with a certificate from one of these CAs may use this node on
+	// behalf of the institution. Its role is operator if the organizational unit (OU) is
+	// `operator`, and member otherwise. Other nodes do not accept these certificates. Leave this
+	// empty if the hub issues all certificates.
 	Programs string `yaml:"programs"`
 }
 
-// Stale: the answers of a node that has lost contact with the leader.
+// Stale: how a node answers after it has lost contact with the leader.
 type Stale struct {
 	// How often the node asks the leader which entries are committed. In an idle network, this is
 	// roughly the maximum age of the node's data.
 	AskEvery time.Duration `yaml:"ask_every"`
-	// Age at which the node's data becomes stale. Stale answers advise at least `stale.advice`, and
-	// the node is not ready. The value must be at least four times `stale.ask_every`.
+	// Age at which the node's data becomes stale. The node then reports that it is not ready, and
+	// its advice is `stale.advice` or stricter. The value must be at least four times
+	// `stale.ask_every`.
 	MaxAge time.Duration `yaml:"max_age"`
 	// The mildest advice of a stale answer: observe, step_up, limit, delay_settlement, hold_funds
 	// or deny.
 	Advice string `yaml:"advice"`
 }
 
-// Disk: the disk of `data`.
+// Disk: the disk that holds the `data` directory.
 type Disk struct {
-	// Bytes that must stay free. With less free space, the node accepts nothing new, but still
+	// Bytes that must stay free. With less free space, the node accepts no new commands, but still
 	// answers checks. A full disk would end the process in the middle of a write.
 	Reserve int64 `yaml:"reserve"`
 	// How often the node reads its whole state, to find a damaged listing before a check needs it.
@@ -168,9 +171,9 @@ type Journal struct {
 
 // Imports: lists that the institution imports. All nodes of the institution need the same settings.
 type Imports struct {
-	// Whether `risknet list import` in a script stops before it sends anything, if [unusually many
-	// subjects of the list were paid lately](importing.md#whom-a-list-would-hit). With `false`, the
-	// script continues, and the inbox gets an entry.
+	// Applies when a script runs `risknet list import`, and [unusually many subjects of the list
+	// were paid recently](importing.md#whom-a-list-would-hit). With `true`, the import fails and
+	// sends nothing. With `false`, it continues, and the inbox gets an entry.
 	Stop bool `yaml:"stop"`
 }
 
@@ -184,8 +187,9 @@ type Raft struct {
 	// How long a leader may be without contact with a majority before it steps down. At most
 	// `raft.heartbeat`.
 	Lease time.Duration `yaml:"lease"`
-	// How soon an idle leader repeats which entries are committed, in case a message was lost. The leader
-	// can take up to twice as long. Shorter values cost CPU time on every node.
+	// Interval at which an idle leader tells the followers again which entries are committed, in
+	// case a message was lost. The actual interval can be up to twice as long. Shorter values cost
+	// CPU time on every node.
 	CommitTimeout time.Duration `yaml:"commit_timeout"`
 	// Number of log entries that are kept for nodes that are behind. A node that lacks more entries
 	// gets a snapshot of the whole state.
@@ -209,9 +213,9 @@ type Limits struct {
 	ConnectionsEach int `yaml:"connections_each"`
 	// Maximum size of a request in bytes.
 	Message int `yaml:"message"`
-	// How long a command may wait for its receipt.
+	// How long the node waits for the result of a submitted command.
 	SubmitWait time.Duration `yaml:"submit_wait"`
-	// How long a check may wait until the node has reached the check's min_size.
+	// How long a check with `min_size` may wait for the node's ledger to reach that size.
 	SizeWait time.Duration `yaml:"size_wait"`
 	// How long a check may be queued under load. A check that would wait longer is refused at once
 	// (RESOURCE_EXHAUSTED), so that the other checks are answered in time.

@@ -11,7 +11,8 @@ import (
 type Decisions struct {
 	// How long an answer is kept, 1h to 87600h. A chargeback can come after four months.
 	Keep time.Duration `yaml:"keep"`
-	// How long `allow` answers are kept. Most answers are `allow`. 0 means as long as `keep`.
+	// How long `allow` answers are kept. Most answers are `allow`. 0 means as long as
+	// `decisions.keep`.
 	KeepAllowed time.Duration `yaml:"keep_allowed"`
 	// Approximate disk space for the answers, in bytes, at least 64 MiB. If it is exceeded, the
 	// oldest answers are deleted early. `allow` answers never displace other answers. See [Earlier
@@ -23,10 +24,11 @@ type Decisions struct {
 	Allowed int `yaml:"allowed"`
 }
 
-// ResponseCodes: the response code (ISO 8583, data element 39) of an answer for each advice, two
-// digits or capital letters. A payment host that reads only this code can neither verify a payer
-// nor hold money back. So by default, all advice except `allow` and `observe` stops the payment. If
-// your host also reads the advice, you can set every code except `deny` to `00`.
+// ResponseCodes: the response code (ISO 8583, data element 39) that an answer carries for each
+// advice. A code is two digits or capital letters. A payment host that reads only this code can
+// neither verify a payer nor hold money back. So by default, all advice except `allow` and
+// `observe` stops the payment. If your host also reads the advice, you can set every code except
+// `deny` to `00`.
 type ResponseCodes struct {
 	// Approved.
 	Allow string `yaml:"allow"`

@@ -4,15 +4,15 @@
 # The name of the node, such as n1. It appears in logs and in cluster status.
 name: n1
 
-# The id of the node, 32 hex digits, as in its record in the ledger.
+# The id of the node, 32 hex digits, as registered in the ledger.
 id: 00112233445566778899aabbccddeeff
 
 # The id of the network, 64 hex digits. It is the hash of the command that founded the
 # network. The node refuses a data directory that belongs to another network.
 network: 00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff
 
-# Directory of the state, the ledger and the log. No other program is allowed to write to
-# it.
+# Directory of the node's state, the ledger and the Raft log. No other program is allowed
+# to write to it.
 #data: data
 
 # Directory in which the node records the size of its data. The node uses this record to
@@ -20,11 +20,12 @@ network: 00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff
 # never be in the same backup.
 #anchor: anchor
 
-# File of the keys with which identifiers are hashed into tokens, with mode 0600. Each
-# line is "EPOCH HEX". The hub provides the keys.
+# File of the keys that hash identifiers into tokens. It must have mode 0600. Each line is
+# "EPOCH HEX": the number of a key, then the key. The hub provides the keys.
 token_keys: token.keys
 
-# File of the Ed25519 key (PEM, PKCS#8) that signs this node's checkpoints.
+# File of the Ed25519 key (PEM, PKCS#8) with which the node signs checkpoints: the size
+# and hash of its ledger.
 log_key: log.key
 
 # File of signed commands that create a new network. Only the first node needs it. The
@@ -38,9 +39,10 @@ log_key: log.key
 #serves: [member-2, member-3]
 
 # The reporting id, 32 hex digits, of the institution that runs this node. The node uses
-# it to find out whether the institution is live. Until then, answers contain
-# "unenforced": true, and the command line prints "enforced": false. If the id is missing,
-# the node raises an alarm. The node does not send the id to anybody.
+# it to find out whether the institution is live, that is, fully admitted. Until it is
+# live, answers contain "unenforced": true, and the command line prints "enforced": false.
+# If the id is missing, the node raises an alarm. The node does not send the id to
+# anybody.
 #reporter: ffeeddccbbaa99887766554433221100
 
 # Turns gRPC reflection on. Leave it off in production.
@@ -53,16 +55,16 @@ log_key: log.key
 # The addresses at which the node listens, as host:port. All except listen.probe use
 # mutual TLS.
 listen:
-  # Raft, for other nodes only.
+  # Address for Raft replication. Only other nodes connect to it.
   raft: n1.example:7001
-  # gRPC, for programs and the command line.
+  # Address of the gRPC API, for programs and the command line.
   api: n1.example:7002
-  # HTTP: health, metrics and the ledger.
+  # Address for HTTP: the API as JSON, health probes, metrics and the ledger.
   http: n1.example:7003
-  # RESP, for programs that query a Redis set. Closed if empty.
+  # Address for Redis clients (RESP). If it is empty, the port is not opened.
   #redis: 127.0.0.1:7004
-  # HTTP without a certificate, for probes from this machine. It has only /livez and
-  # /readyz. The address must be a loopback address. Closed if empty.
+  # Loopback address that serves only /livez and /readyz, over HTTP without a certificate.
+  # If it is empty, the port is not opened.
   #probe: 127.0.0.1:7005
 
 # PEM files. The node reads them again when they change.
@@ -73,29 +75,29 @@ tls:
   certificate: tls.pem
   # The private key of the certificate.
   key: tls.key
-  # CA certificates and revocation lists with which this node's institution certifies its
-  # own programs. A program with a certificate from one of these CAs may use this node on
-  # behalf of the institution. Its role is operator if the organizational unit (OU) is
-  # operator, and member otherwise. Other nodes do not accept these certificates. Leave
-  # this empty if the hub issues all certificates.
+  # Certificates and revocation lists of the institution's own CAs, if it issues
+  # certificates to its programs itself. A program with a certificate from one of these
+  # CAs may use this node on behalf of the institution. Its role is operator if the
+  # organizational unit (OU) is operator, and member otherwise. Other nodes do not accept
+  # these certificates. Leave this empty if the hub issues all certificates.
   #programs: 
 
-# The answers of a node that has lost contact with the leader.
+# How a node answers after it has lost contact with the leader.
 stale:
   # How often the node asks the leader which entries are committed. In an idle network,
   # this is roughly the maximum age of the node's data.
   #ask_every: 250ms
-  # Age at which the node's data becomes stale. Stale answers advise at least
-  # stale.advice, and the node is not ready. The value must be at least four times
-  # stale.ask_every.
+  # Age at which the node's data becomes stale. The node then reports that it is not
+  # ready, and its advice is stale.advice or stricter. The value must be at least four
+  # times stale.ask_every.
   #max_age: 30s
   # The mildest advice of a stale answer: observe, step_up, limit, delay_settlement,
   # hold_funds or deny.
   #advice: step_up
 
-# The disk of data.
+# The disk that holds the data directory.
 disk:
-  # Bytes that must stay free. With less free space, the node accepts nothing new, but
+  # Bytes that must stay free. With less free space, the node accepts no new commands, but
   # still answers checks. A full disk would end the process in the middle of a write.
   #reserve: 1073741824
   # How often the node reads its whole state, to find a damaged listing before a check
@@ -114,9 +116,9 @@ journal:
 
 # Lists that the institution imports. All nodes of the institution need the same settings.
 imports:
-  # Whether risknet list import in a script stops before it sends anything, if [unusually
-  # many subjects of the list were paid lately](importing.md#whom-a-list-would-hit). With
-  # false, the script continues, and the inbox gets an entry.
+  # Applies when a script runs risknet list import, and [unusually many subjects of the
+  # list were paid recently](importing.md#whom-a-list-would-hit). With true, the import
+  # fails and sends nothing. With false, it continues, and the inbox gets an entry.
   #stop: false
 
 # Timing and log of Raft. The defaults suit nodes within one country. 0 means the default.
@@ -129,9 +131,9 @@ raft:
   # How long a leader may be without contact with a majority before it steps down. At most
   # raft.heartbeat.
   #lease: 300ms
-  # How soon an idle leader repeats which entries are committed, in case a message was
-  # lost. The leader can take up to twice as long. Shorter values cost CPU time on every
-  # node.
+  # Interval at which an idle leader tells the followers again which entries are
+  # committed, in case a message was lost. The actual interval can be up to twice as long.
+  # Shorter values cost CPU time on every node.
   #commit_timeout: 50ms
   # Number of log entries that are kept for nodes that are behind. A node that lacks more
   # entries gets a snapshot of the whole state.
@@ -154,9 +156,9 @@ limits:
   #connections_each: 512
   # Maximum size of a request in bytes.
   #message: 4194304
-  # How long a command may wait for its receipt.
+  # How long the node waits for the result of a submitted command.
   #submit_wait: 10s
-  # How long a check may wait until the node has reached the check's min_size.
+  # How long a check with min_size may wait for the node's ledger to reach that size.
   #size_wait: 2s
   # How long a check may be queued under load. A check that would wait longer is refused
   # at once (RESOURCE_EXHAUSTED), so that the other checks are answered in time.
@@ -169,17 +171,17 @@ log:
   # Format of the lines: text or json.
   #format: text
 
-# Velocity (事中交易动态). The node remembers the payments that it has checked, for
-# rules that count them.
+# Velocity counters (事中交易动态). The node remembers the payments that it has
+# checked, so that a rule can count, for example, a payer's payments in the last hour.
 dynamics:
   # Number of subjects, such as payers and payees, that the node remembers. Each needs
   # 1,600 bytes of memory after its first payment. With 0, rules see all payment counts as
   # zero.
   #subjects: 32768
   # Number of payments that the node remembers, so that a payment counts only once if it
-  # is checked again within a day. Each payment needs 8 bytes per counted subject. A whole
-  # day of 100 payments a second, with three counted subjects each, needs a value of 26
-  # million. 0 means 32 times dynamics.subjects.
+  # is checked again within a day. Each payment needs 8 bytes per counted subject. For
+  # example, set 26 million to cover a day of 100 payments a second with three counted
+  # subjects each. 0 means 32 times dynamics.subjects.
   #payments: 0
   # Number of customer identifiers whose usual amounts the node remembers for half a year,
   # in addition to dynamics.subjects. Each needs up to 44 bytes of memory after its first
@@ -217,7 +219,8 @@ words:
 decisions:
   # How long an answer is kept, 1h to 87600h. A chargeback can come after four months.
   #keep: 4320h
-  # How long allow answers are kept. Most answers are allow. 0 means as long as keep.
+  # How long allow answers are kept. Most answers are allow. 0 means as long as
+  # decisions.keep.
   #keep_allowed: 0s
   # Approximate disk space for the answers, in bytes, at least 64 MiB. If it is exceeded,
   # the oldest answers are deleted early. allow answers never displace other answers. See
@@ -228,10 +231,11 @@ decisions:
   # Skipped answers are counted, and look-ups report their number.
   #allowed: 5000
 
-# The response code (ISO 8583, data element 39) of an answer for each advice, two digits
-# or capital letters. A payment host that reads only this code can neither verify a payer
-# nor hold money back. So by default, all advice except allow and observe stops the
-# payment. If your host also reads the advice, you can set every code except deny to 00.
+# The response code (ISO 8583, data element 39) that an answer carries for each advice. A
+# code is two digits or capital letters. A payment host that reads only this code can
+# neither verify a payer nor hold money back. So by default, all advice except allow and
+# observe stops the payment. If your host also reads the advice, you can set every code
+# except deny to 00.
 response_codes:
   # Approved.
   #allow: 00

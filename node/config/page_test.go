@@ -184,11 +184,11 @@ The configuration of a node. ` + "`risknet node config --example`" + ` prints a 
       raft: n1.example:7001
 
 - ` + "`listen.raft`" + ` means the key ` + "`raft`" + ` in the section ` + "`listen`" + `, as above.
-- File paths are relative to the directory of the file.
-- A duration has its unit: ` + "`250ms`, `30s`, `1h30m`" + `. Sizes are in bytes.
-- A file with an unknown key, with a key that appears twice, or with a value outside of its range is refused. The error names the line and the remedy.
-- An environment variable overrides the file. Its name is the key in capitals: ` + "`RISKNET_NODE_STALE_MAX_AGE=10s`" + `. A list has commas: ` + "`RISKNET_NODE_SERVES=member-2,member-3`" + `.
-- A node reads the file when it starts.
+- File paths are relative to the directory of this configuration file.
+- A duration needs a unit: ` + "`250ms`, `30s`, `1h30m`" + `. Sizes are in bytes.
+- The node refuses a file with an unknown key, a repeated key, or a value out of range. The error says what to correct.
+- An environment variable overrides the file. Its name is a prefix and the key in capitals, with an underscore for each dot: ` + "`RISKNET_NODE_STALE_MAX_AGE=10s`" + `. Separate the items of a list with commas: ` + "`RISKNET_NODE_SERVES=member-2,member-3`" + `.
+- A node reads the file only when it starts. Restart the node after a change.
 `)
 	rangeByKey := settingRanges()
 	for _, s := range sections {
@@ -201,9 +201,11 @@ The configuration of a node. ` + "`risknet node config --example`" + ` prints a 
 		for _, item := range s.settings {
 			defaultText := "`" + item.value() + "`"
 			if example := requiredSettings[item.key]; example != "" {
-				defaultText = "must be given, as `" + example + "`"
+				defaultText = "required; for example `" + example + "`"
 			} else if example := optionalSettings[item.key]; example != "" {
 				defaultText = "none; for example `" + example + "`"
+			} else if item.value() == "" {
+				defaultText = "none"
 			}
 			fmt.Fprintf(page, "| `%s` | %s | %s | %s | `%s` |\n", item.key, item.doc, defaultText, rangeByKey[item.key], envVarName(item.key))
 		}

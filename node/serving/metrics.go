@@ -46,7 +46,7 @@ func NewMetrics(registry prometheus.Registerer) *Metrics {
 	m.failed = newCounter("risknet_checks_failed_total", "Checks that got no answer: the input was invalid, or the ledger did not reach the requested min_size in time.").WithLabelValues()
 	m.errors = newCounter("risknet_check_errors_total", "Checks that got no answer, by gRPC code and by the field that the error names. The field is empty if the error names none.", "code", "field")
 	m.badFields = newCounter("risknet_check_notes_total", "Fields of checks that could not be read or were ignored, by field. The answers name them.", "field")
-	m.refused = newCounter("risknet_checks_refused_total", "Calls and stream messages refused under load. The label why is door if too many were waiting on arrival, late if this one had waited too long, and expired if its caller had stopped waiting.", "why")
+	m.refused = newCounter("risknet_checks_refused_total", "Calls and stream messages refused under load. The label gives the cause: door (the queue was full), late (the call had waited too long) or expired (the caller had stopped waiting).", "why")
 	m.latency = prometheus.NewHistogram(prometheus.HistogramOpts{
 		Name: "risknet_check_seconds", Help: "Time inside the node for one check; for a batch, its time divided by its checks.",
 		Buckets: latencyBuckets,
@@ -75,11 +75,11 @@ func (m *Metrics) registerAnswers(newCounter func(name, help string, labels ...s
 			m.answersByPhase[phase][advice] = byPhase.WithLabelValues(phase.String(), advice.String())
 		}
 	}
-	byCause := newCounter("risknet_answers_decided_total", "Answers above allow, by cause: listing, rule, or another cause such as stale or input. If several reasons have the same advice, the first one counts.", "reason")
+	byCause := newCounter("risknet_answers_decided_total", "Answers other than allow, by cause: listing, rule, or another cause such as stale or input. If several reasons have the same advice, the first one counts.", "reason")
 	for i, name := range causeNames {
 		m.answersByCause[i] = byCause.WithLabelValues(name)
 	}
-	m.stale = newCounter("risknet_answers_stale_total", "Answers from a view older than stale.max_age. They carry the stale advice.").WithLabelValues()
+	m.stale = newCounter("risknet_answers_stale_total", "Answers from data older than stale.max_age. They advise at least stale.advice.").WithLabelValues()
 }
 
 // CountBadField counts a request field that was unreadable or ignored.

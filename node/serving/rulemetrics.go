@@ -53,7 +53,7 @@ type RuleAnswers struct {
 }
 
 var ruleAnswersDesc = prometheus.NewDesc("risknet_rule_answers_total",
-	"Answers to checks, by the id of a rule of the active set. Mode on counts the answers that the rule decided. Mode shadow counts the matches of a rule that is only observed.",
+	"Answers to checks, by the id of a rule of the active set. With mode=on, it counts the answers that the rule decided. With mode=shadow, it counts the matches of a rule that is only observed.",
 	[]string{"rule", "mode"}, nil)
 
 // Describe implements [prometheus.Collector].
