@@ -111,10 +111,10 @@ func (c *Console) alertsPage(pc *pageContext) error {
 	}
 	page := &alertsView{NodeEndpoint: c.node.Profile().Endpoint}
 	if !isComplete {
-		page.Notes = append(page.Notes, pc.translate("There are many alerts, and this page has the ones until %s. Load it again for newer ones.", formatTime(alerts[len(alerts)-1].AtMs)))
+		page.Notes = append(page.Notes, pc.translate("There are many alerts, so this page shows only those up to %s. Reload it to see newer ones.", formatTime(alerts[len(alerts)-1].AtMs)))
 	}
 	if lostAlerts > 0 {
-		page.Notes = append(page.Notes, pc.translate("Alerts that the node had removed before they were read: %d.", lostAlerts))
+		page.Notes = append(page.Notes, pc.translate("Alerts that the node removed before the console could read them: %d.", lostAlerts))
 	}
 	groups := groupAlerts(alerts)
 	offset, _ := strconv.Atoi(pc.URL.Query().Get("from")) // defaults to the first page
@@ -228,7 +228,7 @@ func (c *Console) reportAction(pc *pageContext, listing string) (confirmation st
 	if err == nil {
 		_, err = client.SendFeedback(pc.Context(), author, action, id)
 	}
-	return pc.translate("Noted. Others who see the listing learn that one more institution did so, but not which one."), err
+	return pc.translate("Noted. The listing now shows that one more institution took this measure, but not which institution."), err
 }
 
 func (c *Console) recordResults(pc *pageContext, group *alertGroup) (string, error) {

@@ -65,7 +65,7 @@ func (l locale) explainAuditError(err error) *errorView {
 	}
 	var urlError *url.Error
 	if errors.As(err, &urlError) {
-		view.Hint = l.translate("The ledger cannot be read from the node. Check that the node runs, and that the profile has its address under http.")
+		view.Hint = l.translate("The ledger cannot be read from the node. Check that the node is running, and that the setting “http” in your profile has the node's address.")
 	}
 	if errors.Is(err, fs.ErrPermission) {
 		view.Hint = l.translate("You cannot write into the directory of your profile. Copy the profile and the files that it names into a directory of your own, and open the console with the copy.")

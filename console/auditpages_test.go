@@ -159,7 +159,7 @@ func TestVerificationReportsFaultyNodes(t *testing.T) {
 		{"a node lacks a record", audit.VerificationResult{Report: passedReport, Nodes: []audit.NodeReport{healthyNode, {Name: "n2", Institution: "Acme Bank", Err: errors.New("record 07 is missing"), Wrong: true}}}, nil,
 			[]string{"Something is wrong", "n2 (Acme Bank): the records of the node differ from the ledger", "record 07 is missing"}},
 		{"a node that is down", audit.VerificationResult{Report: passedReport, Nodes: []audit.NodeReport{healthyNode, {Name: "n2", Institution: "Acme Bank", Err: errors.New("no answer")}}}, nil,
-			[]string{"Nothing is wrong", "were not checked: n2 (Acme Bank)", "could not be read"}},
+			[]string{"Nothing is wrong", "was not checked: n2 (Acme Bank)", "could not be read"}},
 		{"an invalid entry", audit.VerificationResult{}, &audit.BadLeaf{Leaf: 17, Reason: "another state"}, []string{"n1 (Hub): entry 17 of the ledger breaks the rules", "the verification has failed"}},
 		{"a changed history", audit.VerificationResult{Alarms: []audit.Alarm{{Text: "n2 signed two histories", Accused: []string{"n2"}, Evidence: []byte(`{"kind":"two_roots"}`)}}}, &audit.ChangedError{Before: 30},
 			[]string{"n2 (Acme Bank): the ledger does not begin with the 30 entries", "Save the evidence"}},

@@ -24,10 +24,10 @@ var complaintsInChinese = map[string]string{
 	"There are no complaints here.":                          "暂无异议申诉。",
 	"The 32 digits of the receipt":                           "32 位受理编号",
 	"The hub has received your answer, and will pass it on.": "清算机构已收到答复，将代为提交。",
-	"Needed only if your institution has taken the objection. The person has the receipt.":                                                                                       "仅适用于由本机构受理的异议；受理编号在当事人手中。",
-	"There are more than 10,000 complaints. Only the ones with the nearest deadlines are shown.":                                                                                 "申诉超过 10,000 件，此处仅显示最先到期的部分。",
-	"To object for a person, search for the order, the merchant or the listing, and press “The person objects” on its page.":                                                     "当事人提出异议时，请查找订单、商户或名单记录，并在其页面点击“当事人提出异议”。",
-	"receipt: no complaint has it. The hub may not have opened the complaint yet, which takes a few days. Or a digit is wrong, or the complaint ended more than half a year ago": "受理编号：未查到对应的申诉。可能清算机构尚未受理（需数日）、编号有误，或办结已超过半年",
+	"You need the receipt only if the person objected at your institution. Ask the person for it.":                                                                                                           "仅适用于由本机构受理的异议；受理编号在当事人手中。",
+	"There are more than 10,000 complaints. Only the ones with the nearest deadlines are shown.":                                                                                                             "申诉超过 10,000 件，此处仅显示最先到期的部分。",
+	"To record a person's objection, search for the order, the merchant or the listing, and press “The person objects” on its page.":                                                                         "当事人提出异议时，请查找订单、商户或名单记录，并在其页面点击“当事人提出异议”。",
+	"receipt: no complaint has this receipt. Check the digits. If they are right, either the hub has not opened the complaint yet (that takes a few days), or the complaint ended more than half a year ago": "受理编号：未查到对应的申诉。可能清算机构尚未受理（需数日）、编号有误，或办结已超过半年",
 
 	// Grounds and states of complaints, and the basis of an answer
 	"The identifier is somebody else's":                                         "非本人：该标识属于他人",
@@ -74,10 +74,10 @@ var complaintsInChinese = map[string]string{
 	"The listings are being searched.": "正在查找名单记录。",
 
 	// If nobody answers
-	"The answer is late. The listing now only advises to verify the person, and does not support other listings. Without an answer, it ends on %s.": "答复已逾期：该名单记录目前仅建议核实身份，且不再作为其他记录的佐证；如仍不答复，将于 %s 解除。",
-	"If nobody answers by %s, the listing only advises to verify the person from then on. It ends on %s.":                                           "如 %s 前无人答复，该名单记录此后仅建议核实身份，并于 %s 解除。",
-	"The reporter's deadline is paused for 7 days at most. If no papers come, the reporter answers without them.":                                   "报送机构的答复期限最多中止 7 天；逾期未补充材料的，报送机构据现有材料答复。",
-	"The listing stays as it is. If the hub is %d days late, the listing only advises to verify the person from then on.":                           "名单记录暂时维持不变。清算机构逾期满 %d 天仍未裁定的，该记录此后仅建议核实身份。",
+	"The reporter's answer is late. The listing now advises at most verifying the person, and adds no weight to other listings. Without an answer, the listing ends on %s.": "答复已逾期：该名单记录目前仅建议核实身份，且不再作为其他记录的佐证；如仍不答复，将于 %s 解除。",
+	"If the reporter does not answer by %s, the listing then advises at most verifying the person. If there is still no answer, the listing ends on %s.":                    "如 %s 前无人答复，该名单记录此后仅建议核实身份，并于 %s 解除。",
+	"The reporter's deadline is paused for 7 days at most. If no papers come, the reporter answers without them.":                                                           "报送机构的答复期限最多中止 7 天；逾期未补充材料的，报送机构据现有材料答复。",
+	"The listing stays as it is. If the hub's decision is %d days late, the listing then advises at most verifying the person.":                                             "名单记录暂时维持不变。清算机构逾期满 %d 天仍未裁定的，该记录此后仅建议核实身份。",
 
 	// Answers to a complaint
 	"Accept the objection: the listing ends":               "认可异议：解除名单记录",
@@ -93,23 +93,23 @@ var complaintsInChinese = map[string]string{
 	"act: the complaint has changed since you opened the page; choose again":                                "处理意见：该申诉已有新进展，请重新选择",
 
 	// Effects of an answer
-	"If the hub ends the listing:":                "如清算机构裁定解除：",
-	"Errors that count against its reporter: %d.": "计报送机构误报 %d 次。",
-	"Confirm your answer":                         "请确认",
-	"The listing stays as it is. The hub decides within 14 days, and reads your text.":                                                                                  "名单记录维持不变。清算机构将在 14 天内裁定，并查阅您在此填写的内容。",
-	"The listing stays as it is. Your deadline is paused until the papers come, for 7 days at most. You can ask for papers only once.":                                  "名单记录维持不变。答复期限中止至材料补充为止，最多 7 天；只能要求一次。",
-	"The listing stays as it is. The reporter's deadline runs again.":                                                                                                   "名单记录维持不变，报送机构的答复期限继续计算。",
-	"The listing stays as it is, and is not reviewed any more. The next complaint about it is possible after 90 days, or when its reporter has reported something new.": "名单记录维持不变，不再复核。90 天后或报送机构更新内容后，方可再次申诉。",
-	"The listing stays as it is, and the complaint is closed. The next one is possible after 90 days, or when the reporter of the listing has reported something new.":  "名单记录维持不变，申诉办结。90 天后或报送机构更新内容后，方可再次申诉。",
-	"The listing stays, and says that its subject is a victim, so no institution stops a payment because of it.":                                                        "保留名单记录并注明当事人为受害人：各机构不因此拦截交易。",
-	"The listing stays. Its strictest advice is then: %s.":                                                                                                              "保留名单记录，此后向各机构建议的最严措施为：%s。",
-	"The listing %s ends at once, at all institutions. That cannot be undone.":                                                                                          "名单记录 %s 立即在所有机构解除，且无法撤销。",
-	"If it is one of several identifiers of a case, the others stay.":                                                                                                   "如该案件涉及多个标识，其余标识的记录保留。",
-	"If it is one of several identifiers of a case, all of them end.":                                                                                                   "如该案件涉及多个标识，相关记录一并解除。",
+	"If the hub ends the listing:":                      "如清算机构裁定解除：",
+	"Errors that this counts against the reporter: %d.": "计报送机构误报 %d 次。",
+	"Confirm your answer":                               "请确认",
+	"The listing stays as it is. The hub decides within 14 days, and reads your text.":                                                                                                          "名单记录维持不变。清算机构将在 14 天内裁定，并查阅您在此填写的内容。",
+	"The listing stays as it is. Your deadline is paused until the papers come, for 7 days at most. You can ask for papers only once.":                                                          "名单记录维持不变。答复期限中止至材料补充为止，最多 7 天；只能要求一次。",
+	"The listing stays as it is. The reporter's deadline runs again.":                                                                                                                           "名单记录维持不变，报送机构的答复期限继续计算。",
+	"The listing stays as it is, and the complaint is closed without a decision. A new complaint about the listing is possible after 90 days, or when its reporter has reported something new.": "名单记录维持不变，不再复核。90 天后或报送机构更新内容后，方可再次申诉。",
+	"The listing stays as it is, and the complaint is closed. The next one is possible after 90 days, or when the reporter of the listing has reported something new.":                          "名单记录维持不变，申诉办结。90 天后或报送机构更新内容后，方可再次申诉。",
+	"The listing stays, and says that its subject is a victim, so no institution stops a payment because of it.":                                                                                "保留名单记录并注明当事人为受害人：各机构不因此拦截交易。",
+	"The listing stays. Its strictest advice is then: %s.":                                                                                                                                      "保留名单记录，此后向各机构建议的最严措施为：%s。",
+	"The listing %s ends at once, at all institutions. That cannot be undone.":                                                                                                                  "名单记录 %s 立即在所有机构解除，且无法撤销。",
+	"If the listing belongs to a case with several identifiers, the other identifiers stay listed.":                                                                                             "如该案件涉及多个标识，其余标识的记录保留。",
+	"If the listing belongs to a case with several identifiers, the listings of all of them end.":                                                                                               "如该案件涉及多个标识，相关记录一并解除。",
 
 	// Decisions that an auditor also has to sign
 	"The auditor's key": "审计机构密钥",
-	"The listing is the hub's own, so an auditor has to sign too. The decision has no effect before that. The next page has it as a file for the auditor.": "该名单记录由清算机构报送，须由审计机构共同签署；签署前不会生效。下一页提供裁定文件。",
+	"The hub reported this listing itself, so the decision has no effect until an auditor signs it too. On the next page you can save the decision as a file for the auditor.": "该名单记录由清算机构报送，须由审计机构共同签署；签署前不会生效。下一页提供裁定文件。",
 	"Sign, and hand it to the auditor":                                                           "签署并转交审计机构",
 	"An auditor has to sign this decision, because the listing is the hub's own.":                "该名单记录由清算机构报送，本裁定须由审计机构共同签署。",
 	"Save the decision as a file":                                                                "保存裁定文件",
@@ -120,7 +120,7 @@ var complaintsInChinese = map[string]string{
 	"Decision about complaint %s":                                                                "关于申诉 %s 的裁定",
 	"cosigner: choose the auditor who signs; if there is none, the hub has to take one in first": "共同签署：请选择审计机构；如尚无审计机构，请先办理接入",
 	"Sign a decision of the hub":                                                                 "共同签署清算机构的裁定",
-	"The hub does not decide alone about a complaint against a listing of its own. It gives you its decision as a file. Open the file here, read what the decision does, and sign it.": "对清算机构自身报送记录的申诉，清算机构不得单独裁定。请在此读入其交来的裁定文件，核对内容后签署。",
+	"If a complaint is about one of the hub's own listings, an auditor has to sign the hub's decision. The hub gives you the decision as a file. Open the file here, read what the decision does, and sign it.": "对清算机构自身报送记录的申诉，清算机构不得单独裁定。请在此读入其交来的裁定文件，核对内容后签署。",
 	"File with the hub's decision":                   "清算机构的裁定文件",
 	"Read complaint %s":                              "查看申诉 %s",
 	"Sign it, and save the file":                     "签署并保存文件",
@@ -129,10 +129,10 @@ var complaintsInChinese = map[string]string{
 
 	// Form for an objection
 	"The person objects": "当事人提出异议",
-	"Write down what the person says. The hub receives the text sealed, and asks the reporter. No other institution learns that the objection came from you.": "请记录当事人的陈述。内容加密后提交清算机构，由其向报送机构核实；其他机构不会知道由本机构提交。",
-	"Description; numbers of persons are masked": "说明（个人号码将自动脱敏）",
-	"Papers as evidence":                         "证明材料",
-	"Papers chosen so far":                       "已登记的材料",
+	"Write down what the person says. The text goes to the hub sealed (encrypted), and the hub asks the reporter of the listing to answer. No other institution learns that the objection came from you.": "请记录当事人的陈述。内容加密后提交清算机构，由其向报送机构核实；其他机构不会知道由本机构提交。",
+	"Description; personal numbers are masked": "说明（个人号码将自动脱敏）",
+	"Papers as evidence":                       "证明材料",
+	"Papers chosen so far":                     "已登记的材料",
 	"The file stays on this machine. Only its name and hash are sent, so that everybody can check later that it is the same paper.": "文件保留在本机，仅提交文件名和哈希值，供日后核对是否为同一材料。",
 	"These readers have no sealing key, so they cannot read the text:":                                                              "以下各方尚无加密密钥，无法查看内容：",
 	"the reporter of the listing": "报送机构",
@@ -142,23 +142,23 @@ var complaintsInChinese = map[string]string{
 	"Send it to the hub":          "提交清算机构",
 	"The complaint is opened at once, and the reporter has 7 days to answer.":                                                                               "立即受理，报送机构应在 7 天内答复。",
 	"The objection goes to the hub, sealed. Once the hub has opened the complaint, the reporter has 7 days to answer.":                                      "内容加密后提交清算机构；受理后，报送机构应在 7 天内答复。",
-	"Until then the listing stays as it is, and is shown as disputed.":                                                                                      "在此期间名单记录维持不变，并标注为有异议。",
+	"The objection itself does not change the listing. While the complaint is open, the listing is shown as disputed.":                                      "在此期间名单记录维持不变，并标注为有异议。",
 	"The next page has the receipt for the person.":                                                                                                         "下一页提供当事人的受理编号。",
 	"The hub has received the objection at its node %s. Once it has opened the complaint, the reporter has 7 days to answer.":                               "已提交至清算机构节点 %s，待其受理；受理后，报送机构应在 7 天内答复。",
 	"Print the notice with this receipt":                                                                                                                    "打印附受理编号的告知书",
 	"ground: is missing; choose what is wrong":                                                                                                              "异议理由：未选择，请选择",
 	"decision: is missing; search for the payment, and start from its page":                                                                                 "决策编号：缺少，请查找该笔交易，并从其页面继续",
 	"decision: no listing is among its reasons. Your own rules or exceptions have stopped the payment, so your own institution decides about the objection": "决策：理由中没有名单记录。该交易由本机构自身的规则或例外拦截，请由本机构自行复核",
-	"decision: its only reasons are about money laundering. The law forbids telling the person of such a report, so there is no receipt for an objection either; ask your compliance officer": "决策：理由仅涉及反洗钱。法律禁止向当事人透露此类报告，因此也不能出具受理编号，请咨询合规部门",
-	"profile: an auditor cannot take objections; the institution that has stopped the payment can":                                                                                            "配置文件：审计机构不受理申诉，请由作出决策的机构办理",
-	"note: nobody who may read it has a sealing key yet; make yours on the page Complaints, or leave out the text and the papers":                                                             "说明：有权查看的各方均无加密密钥；请在“异议申诉”页面生成本机构密钥，或不填写说明和材料",
+	"decision: its only reasons are about money laundering. The law forbids telling the person of such a report, so you cannot give a receipt for an objection either; ask your compliance officer": "决策：理由仅涉及反洗钱。法律禁止向当事人透露此类报告，因此也不能出具受理编号，请咨询合规部门",
+	"profile: an auditor cannot take objections; the institution that has stopped the payment can":                                                                                                  "配置文件：审计机构不受理申诉，请由作出决策的机构办理",
+	"note: cannot be encrypted, because none of its readers has a sealing key yet; make your key on the Complaints page, or leave out the text and the papers":                                      "说明：有权查看的各方均无加密密钥；请在“异议申诉”页面生成本机构密钥，或不填写说明和材料",
 
 	// Refusals of the network
-	"complaint: there is an open one about this listing already":                                                                             "该名单记录已有处理中的申诉",
-	"complaint: the last one about this listing has ended less than 90 days ago and nothing new was reported, or too many of yours are open": "该名单记录的上次申诉办结不足 90 天且无新报送内容，或本机构处理中的申诉过多",
-	"complaint: it has ended, or its listing has ended":                                                                                      "该申诉已办结，或名单记录已终止",
-	"listing: it is your own, so you can take it back; or it repeats the report of an authority, and only that authority can change it":      "该名单记录由本机构报送，可自行撤销；或源自有权机构，只能由该机构变更",
-	"listing: the network has none with this id":                                                                                             "名单记录不存在",
+	"complaint: there is an open one about this listing already": "该名单记录已有处理中的申诉",
+	"complaint: cannot be opened now. Either the last complaint about this listing ended less than 90 days ago and nothing new was reported since, or your institution has too many open complaints": "该名单记录的上次申诉办结不足 90 天且无新报送内容，或本机构处理中的申诉过多",
+	"complaint: it has ended, or its listing has ended": "该申诉已办结，或名单记录已终止",
+	"listing: cannot be disputed here. Either it is your own, and you can take it back yourself, or it comes from an authority, and only that authority can change it": "该名单记录由本机构报送，可自行撤销；或源自有权机构，只能由该机构变更",
+	"listing: the network has none with this id": "名单记录不存在",
 
 	// Objections that wait for the hub
 	"New objections from institutions: %d": "各机构提交的待受理异议：%d 件",
@@ -171,15 +171,15 @@ var complaintsInChinese = map[string]string{
 
 	// Sealing key
 	"Make a sealing key": "生成加密密钥",
-	"The key file is stored beside your profile, and added to the profile. Keep a copy as safe as your signing key, and give one to colleagues who answer complaints.":                             "密钥文件保存在配置文件旁，并自动写入配置文件。请像签名密钥一样妥善备份，并提供给办理申诉的同事。",
-	"Your institution has no sealing key, so nobody can send it texts about complaints, and it cannot read the texts of others.":                                                                   "本机构尚无加密密钥：其他机构无法向本机构发送申诉内容，本机构也无法查看。",
-	"Your institution has a sealing key, but your profile does not name it. Get the key file from a colleague, and name it in sealing_keys. Or make a new key, which opens only later complaints.": "本机构已有加密密钥，但当前配置文件未包含。请向同事索取密钥文件并写入 sealing_keys；也可生成新密钥，但只能查看此后的申诉。",
-	"profile: this console does not know the path of its file; make the key with the command `risknet key seal`":                                                                                   "配置文件：无法确定其路径，请使用 risknet key seal",
+	"The key file is stored beside your profile, and added to the profile. Make a backup, and protect it like your signing key. Give a copy to colleagues who answer complaints.":                                                  "密钥文件保存在配置文件旁，并自动写入配置文件。请像签名密钥一样妥善备份，并提供给办理申诉的同事。",
+	"Your institution has no sealing key. The texts of complaints are encrypted, so it needs this key to receive and read them.":                                                                                                   "本机构尚无加密密钥：其他机构无法向本机构发送申诉内容，本机构也无法查看。",
+	"Your institution has a sealing key, but your profile does not name it. Get the key file from a colleague, and add it to sealing_keys in your profile. You can also make a new key, but it cannot decrypt earlier complaints.": "本机构已有加密密钥，但当前配置文件未包含。请向同事索取密钥文件并写入 sealing_keys；也可生成新密钥，但只能查看此后的申诉。",
+	"profile: this console does not know the path of its file; make the key with the command `risknet key seal`":                                                                                                                   "配置文件：无法确定其路径，请使用 risknet key seal",
 
 	// The notice
-	"Notice for the person":                                     "告知书",
-	"Notice for the person, to print":                           "打印告知书",
-	"The payment was let through, so there is nothing to tell.": "该交易已放行，无需告知。",
+	"Notice for the person":                                       "告知书",
+	"Notice for the person, to print":                             "打印告知书",
+	"The payment was let through, so the person needs no notice.": "该交易已放行，无需告知。",
 	"The law forbids telling the person: the only reasons are reports about money laundering. Give no notice and no reason, and ask your compliance officer.": "法律禁止告知当事人：该决策的理由仅涉及反洗钱报告。请勿出具告知书或说明理由，并咨询合规部门。",
 }
 

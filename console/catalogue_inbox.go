@@ -7,8 +7,8 @@ var inboxInChinese = map[string]string{
 	"Month":               "月报",
 	"Month of the report": "报表月份",
 	"To print":            "打印版",
-	"No day of this month is closed. Days are closed from files of settled payments:":                "本月尚无已报送的日期。请用已清算交易的文件报送：",
-	"transaction: several payments have this number; open the right one, and note the outcome there": "多笔交易使用此交易号；请打开所指的那一笔，并在其页面登记",
+	"No day of this month is closed yet. To close a day, an institution sends its totals to the hub from a file of settled payments:": "本月尚无已报送的日期。请用已清算交易的文件报送：",
+	"transaction: several payments have this number; open the right one, and note the outcome there":                                  "多笔交易使用此交易号；请打开所指的那一笔，并在其页面登记",
 	"it was right":           "情况属实",
 	"it was wrong":           "情况不属实",
 	"payments: %d":           "涉及交易 %d 笔",
@@ -32,8 +32,8 @@ var inboxInChinese = map[string]string{
 	"Leave out lines that cannot be read": "忽略无法识别的行",
 	"How the complaint ended":             "申诉结果",
 	"values: have lines that cannot be read, so nothing was changed; correct these lines, or tick the box below to leave them out": "有无法识别的行，未作任何更改：请更正，或勾选下方选项忽略这些行",
-	"Watch nobody of this kind": "不再关注该类客户",
-	"Enter one identifier a line, or a table with a header. The identifiers become tokens on this machine, and only your own nodes keep the tokens. The new list replaces the earlier one of the same kind.": "每行一个标识，或带表头的表格。标识在本机转换为令牌；令牌仅保存在本机构节点，并取代此前登记的同类客户。",
+	"Stop watching this kind": "不再关注该类客户",
+	"Enter one identifier per line, or a table with a header. This machine turns the identifiers into tokens (keyed hashes), and only your own nodes keep the tokens. The new list replaces your earlier list for this kind of identifier.": "每行一个标识，或带表头的表格。标识在本机转换为令牌；令牌仅保存在本机构节点，并取代此前登记的同类客户。",
 }
 
 // inboxWordsInChinese translates the words of the protocol in the inbox.

@@ -170,13 +170,13 @@ func (l locale) missingAnswerText(complaint *apiv1.Complaint) string {
 	switch complaint.State {
 	case risk.Open.String():
 		if complaint.Late {
-			return l.translate("The answer is late. The listing now only advises to verify the person, and does not support other listings. Without an answer, it ends on %s.", formatTime(complaint.EndsMs))
+			return l.translate("The reporter's answer is late. The listing now advises at most verifying the person, and adds no weight to other listings. Without an answer, the listing ends on %s.", formatTime(complaint.EndsMs))
 		}
-		return l.translate("If nobody answers by %s, the listing only advises to verify the person from then on. It ends on %s.", formatTime(complaint.DueMs), formatTime(complaint.EndsMs))
+		return l.translate("If the reporter does not answer by %s, the listing then advises at most verifying the person. If there is still no answer, the listing ends on %s.", formatTime(complaint.DueMs), formatTime(complaint.EndsMs))
 	case risk.AwaitingDocuments.String():
 		return l.translate("The reporter's deadline is paused for 7 days at most. If no papers come, the reporter answers without them.")
 	case risk.Confirmed.String(), risk.Referred.String():
-		return l.translate("The listing stays as it is. If the hub is %d days late, the listing only advises to verify the person from then on.", risk.HubLateDays)
+		return l.translate("The listing stays as it is. If the hub's decision is %d days late, the listing then advises at most verifying the person.", risk.HubLateDays)
 	}
 	return ""
 }
@@ -258,7 +258,7 @@ func (l locale) describeEffects(complaint *apiv1.Complaint, answer risk.Complain
 	case risk.SendPapers:
 		return []string{l.translate("The listing stays as it is. The reporter's deadline runs again.")}
 	case risk.Cancel:
-		return []string{l.translate("The listing stays as it is, and is not reviewed any more. The next complaint about it is possible after 90 days, or when its reporter has reported something new.")}
+		return []string{l.translate("The listing stays as it is, and the complaint is closed without a decision. A new complaint about the listing is possible after 90 days, or when its reporter has reported something new.")}
 	case risk.Uphold:
 		return []string{l.translate("The listing stays as it is, and the complaint is closed. The next one is possible after 90 days, or when the reporter of the listing has reported something new.")}
 	case risk.Amend:
@@ -278,13 +278,13 @@ func (l locale) falseReportText(complaint *apiv1.Complaint, n int) string {
 	if complaint.Ground == risk.NoLongerApplies.String() {
 		n--
 	}
-	return l.translate("Errors that count against its reporter: %d.", n)
+	return l.translate("Errors that this counts against the reporter: %d.", n)
 }
 
 func (l locale) describeLiftEffects(complaint *apiv1.Complaint) []string {
 	texts := []string{l.translate("The listing %s ends at once, at all institutions. That cannot be undone.", complaint.Listing)}
 	if complaint.Ground == risk.NotMe.String() {
-		return append(texts, l.translate("If it is one of several identifiers of a case, the others stay."))
+		return append(texts, l.translate("If the listing belongs to a case with several identifiers, the other identifiers stay listed."))
 	}
-	return append(texts, l.translate("If it is one of several identifiers of a case, all of them end."))
+	return append(texts, l.translate("If the listing belongs to a case with several identifiers, the listings of all of them end."))
 }

@@ -46,7 +46,7 @@ func TestLateDecisionStaysInListOfClosedComplaints(t *testing.T) {
 	node.complaints = []*apiv1.Complaint{decidedComplaint(1, 3*day), decidedComplaint(2, 17*day)}
 	web, lateComplaint := openConsole(t, node, ""), node.complaints[1]
 	due := time.UnixMilli(lateComplaint.Steps[1].AtMs).Add(14 * day).Format("2006-01-02 15:04")
-	wantTexts(t, web.get(200, "complaints?view=ended"), "complaints?view=late", "complaints/"+node.complaints[0].Id, "complaints/"+lateComplaint.Id, "late by 3 days", due, "follows from the times of the steps")
+	wantTexts(t, web.get(200, "complaints?view=ended"), "complaints?view=late", "complaints/"+node.complaints[0].Id, "complaints/"+lateComplaint.Id, "late by 3 days", due, "is calculated from the times")
 	page := web.get(200, "complaints?view=late")
 	wantTexts(t, page, "complaints/"+lateComplaint.Id, "late by 3 days", due)
 	if strings.Contains(page, node.complaints[0].Id) {

@@ -196,7 +196,7 @@ func (h *complaintHandlers) sendAnswer(pc *pageContext) error {
 // encryption key. Other errors are returned unchanged.
 func explainMissingReaderKey(pc *pageContext, err error) error {
 	if strings.HasPrefix(err.Error(), "note: ") {
-		return errors.New(pc.translate("note: nobody who may read it has a sealing key yet; make yours on the page Complaints, or leave out the text and the papers"))
+		return errors.New(pc.translate("note: cannot be encrypted, because none of its readers has a sealing key yet; make your key on the Complaints page, or leave out the text and the papers"))
 	}
 	return err
 }
@@ -209,11 +209,11 @@ func (l locale) complaintRefusalText(refusal string) string {
 	case risk.AlreadyExists.String():
 		return l.translate("complaint: there is an open one about this listing already")
 	case risk.TooMany.String():
-		return l.translate("complaint: the last one about this listing has ended less than 90 days ago and nothing new was reported, or too many of yours are open")
+		return l.translate("complaint: cannot be opened now. Either the last complaint about this listing ended less than 90 days ago and nothing new was reported since, or your institution has too many open complaints")
 	case risk.Ended.String():
 		return l.translate("complaint: it has ended, or its listing has ended")
 	case risk.NotPermitted.String():
-		return l.translate("listing: it is your own, so you can take it back; or it repeats the report of an authority, and only that authority can change it")
+		return l.translate("listing: cannot be disputed here. Either it is your own, and you can take it back yourself, or it comes from an authority, and only that authority can change it")
 	case risk.NotFound.String():
 		return l.translate("listing: the network has none with this id")
 	case risk.BadField.String():

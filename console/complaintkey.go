@@ -32,9 +32,9 @@ func (h *complaintHandlers) missingKeyNotice(pc *pageContext, form string) (*key
 	case profile.Reporter == "":
 		return nil, nil
 	case sealingKeys[profile.Reporter] == nil:
-		return newNotice(pc.translate("Your institution has no sealing key, so nobody can send it texts about complaints, and it cannot read the texts of others."))
+		return newNotice(pc.translate("Your institution has no sealing key. The texts of complaints are encrypted, so it needs this key to receive and read them."))
 	case len(profile.SealingKeys) == 0:
-		return newNotice(pc.translate("Your institution has a sealing key, but your profile does not name it. Get the key file from a colleague, and name it in sealing_keys. Or make a new key, which opens only later complaints."))
+		return newNotice(pc.translate("Your institution has a sealing key, but your profile does not name it. Get the key file from a colleague, and add it to sealing_keys in your profile. You can also make a new key, but it cannot decrypt earlier complaints."))
 	}
 	return nil, nil
 }

@@ -178,7 +178,7 @@ func (h *complaintHandlers) disputedListings(pc *pageContext, form url.Values) (
 	ids, err = client.DisclosableListings(decision)
 	switch {
 	case errors.Is(err, client.ErrNoticeForbidden):
-		err = errors.New(pc.translate("decision: its only reasons are about money laundering. The law forbids telling the person of such a report, so there is no receipt for an objection either; ask your compliance officer"))
+		err = errors.New(pc.translate("decision: its only reasons are about money laundering. The law forbids telling the person of such a report, so you cannot give a receipt for an objection either; ask your compliance officer"))
 	case errors.Is(err, client.ErrNoListing):
 		err = errors.New(pc.translate("decision: no listing is among its reasons. Your own rules or exceptions have stopped the payment, so your own institution decides about the objection"))
 	}

@@ -155,7 +155,7 @@ func TestObjectionWorkflow(t *testing.T) {
 	receipt := textBetween(t, page, `class="receipt">`, "<")
 	wantTexts(t, acquirer.get(200, "decisions/"+decision+"/appeal?in=zh-CN&objection=1"), receipt, "交易风险处置告知书")
 	wantTexts(t, acquirer.post(200, "complaints", "receipt", receipt), "has not opened the complaint yet")
-	wantTexts(t, reporter.post(400, "complaints", "receipt", receipt), "The hub may not have opened the complaint yet")
+	wantTexts(t, reporter.post(400, "complaints", "receipt", receipt), "either the hub has not opened the complaint yet")
 
 	wantTexts(t, hub.get(200, "complaints"), "objections from institutions: 1", "member-2")
 	wantTexts(t, hub.post(200, "complaints/passed"), "opened")
@@ -164,7 +164,7 @@ func TestObjectionWorkflow(t *testing.T) {
 	page = reporter.get(200, "complaints")
 	wantTexts(t, page, "Waiting for you: 1", "<strong>you</strong>", "6 days left")
 	complaint := firstComplaint(t, page)
-	wantTexts(t, reporter.get(200, "complaints/"+complaint), "The terminal changed hands.", "lease.pdf", "If nobody answers by", "Accept the objection: the listing ends")
+	wantTexts(t, reporter.get(200, "complaints/"+complaint), "The terminal changed hands.", "lease.pdf", "If the reporter does not answer by", "Accept the objection: the listing ends")
 	page = reporter.post(200, "complaints/listing/"+complaint)
 	for strings.Contains(page, `id="live"`) {
 		page = reporter.get(200, "complaints/listing/0")
@@ -184,7 +184,7 @@ func TestObjectionWorkflow(t *testing.T) {
 	hub.post(200, "complaints/share/"+complaint, "reader", textBetween(t, hub.get(200, "complaints/"+complaint), `name="reader"><option value=""></option><option value="`, `"`))
 	wantTexts(t, auditor.get(200, "complaints/"+complaint), "Two victims.", "The terminal changed hands.", "More institutions can read the text")
 
-	wantTexts(t, hub.postWithDocument(200, "complaints/papers", "", "", "do", "answer", "id", complaint, "act", "overturn"), "ends at once, at all institutions", "against its reporter: 3.")
+	wantTexts(t, hub.postWithDocument(200, "complaints/papers", "", "", "do", "answer", "id", complaint, "act", "overturn"), "ends at once, at all institutions", "against the reporter: 3.")
 	wantTexts(t, hub.post(200, "complaints/"+complaint, "act", "overturn"), "the hub has ended the listing")
 	wantTexts(t, hub.post(400, "complaints/"+complaint, "act", "uphold"), "has changed since")
 
@@ -206,7 +206,7 @@ func TestAuditorCosignsDecisionOnHubListing(t *testing.T) {
 	acquirer.post(200, "complaints/objected/0")
 	complaint := firstComplaint(t, hub.post(200, "complaints/passed"))
 	wantTexts(t, hub.post(200, "complaints/"+complaint, "act", "confirm facts_checked"), "the hub decides")
-	wantTexts(t, hub.postWithDocument(200, "complaints/papers", "", "", "do", "answer", "id", complaint, "act", "amend observe"), "an auditor has to sign too", "Its strictest advice is then: observe", `id="cosigner"`)
+	wantTexts(t, hub.postWithDocument(200, "complaints/papers", "", "", "do", "answer", "id", complaint, "act", "amend observe"), "until an auditor signs it too", "Its strictest advice is then: observe", `id="cosigner"`)
 	page := hub.post(200, "complaints/"+complaint, "act", "amend observe", "note", "The terminal was copied.")
 	wantTexts(t, page, "An auditor has to sign this decision")
 	draft := textBetween(t, page, "/complaints/drafts/", `"`)

@@ -344,7 +344,7 @@ func (h *complaintHandlers) findByReceipt(pc *pageContext) error {
 // returned unchanged.
 func (l locale) receiptError(err error) error {
 	if call, ok := errors.AsType[*client.CallError](err); ok && !call.Temporary() {
-		return errors.New(l.translate("receipt: no complaint has it. The hub may not have opened the complaint yet, which takes a few days. Or a digit is wrong, or the complaint ended more than half a year ago"))
+		return errors.New(l.translate("receipt: no complaint has this receipt. Check the digits. If they are right, either the hub has not opened the complaint yet (that takes a few days), or the complaint ended more than half a year ago"))
 	}
 	return err
 }

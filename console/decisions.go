@@ -126,16 +126,16 @@ func (pc *pageContext) explainMissingDecisions(request *apiv1.ListDecisionsReque
 		gaps = append(gaps, pc.translate("%s cannot be reached, so its answers are missing here.", strings.Join(names, ", ")))
 	}
 	if results.lastResponse.LeftOut > 0 {
-		gaps = append(gaps, pc.translate("Answers of that time that are not kept: %d. A node was too busy to store them, or its disk was full.", results.lastResponse.LeftOut))
+		gaps = append(gaps, pc.translate("Answers from this period that were not stored: %d. A node was too busy, or its disk was full.", results.lastResponse.LeftOut))
 	}
 	switch allowKeptSince, othersKeptSince := results.lastResponse.AllowedFromMs, results.lastResponse.AdvisedFromMs; {
 	case results.lastResponse.KeptFromMs <= request.FromMs:
 	case allowKeptSince > 0 && othersKeptSince > 0:
-		gaps = append(gaps, pc.translate("Answers with the advice allow are kept since %s, all others since %s.", formatTime(allowKeptSince), formatTime(othersKeptSince)))
+		gaps = append(gaps, pc.translate("Stored answers with the advice “allow” go back to %s, and all other answers to %s.", formatTime(allowKeptSince), formatTime(othersKeptSince)))
 	case allowKeptSince > 0:
-		gaps = append(gaps, pc.translate("Answers with the advice allow are kept since %s. All others are still there.", formatTime(allowKeptSince)))
+		gaps = append(gaps, pc.translate("Stored answers with the advice “allow” go back to %s. No other answers have been deleted.", formatTime(allowKeptSince)))
 	default:
-		gaps = append(gaps, pc.translate("Answers are kept since %s.", formatTime(results.lastResponse.KeptFromMs)))
+		gaps = append(gaps, pc.translate("Stored answers go back to %s.", formatTime(results.lastResponse.KeptFromMs)))
 	}
 	return gaps
 }

@@ -48,7 +48,7 @@ func TestDecisionListWarnsWhenIncomplete(t *testing.T) {
 	node := &fakeNode{fakeRiskData: fakeRiskData{pastDecisions: pastDecisions("T-1")}}
 	node.pastDecisions.Unreachable, node.pastDecisions.LeftOut, node.pastDecisions.Next = []string{"n3"}, 7, "older"
 	web := openConsole(t, node, "")
-	wantTexts(t, web.get(200, "decisions?advice=deny"), "n3 cannot be reached", "not kept: 7", "decisions?advice=deny&amp;after=older", "decisions.csv?advice=deny")
+	wantTexts(t, web.get(200, "decisions?advice=deny"), "n3 cannot be reached", "were not stored: 7", "decisions?advice=deny&amp;after=older", "decisions.csv?advice=deny")
 	wantTexts(t, web.get(400, "decisions.csv"), "n3 cannot be reached")
 }
 

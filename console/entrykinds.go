@@ -51,9 +51,9 @@ var (
 	holdTopic     = &entryTopic{"holds", phrase{"Hold request", "止付请求"}, phrase{}}
 	escrowTopic   = &entryTopic{"escrows", phrase{"Escrow", "资金监管"}, phrase{}}
 	warningTopic  = &entryTopic{"warnings", phrase{"Partner warning", "风险交易通知"}, phrase{}}
-	lookBackTopic = &entryTopic{"passed", phrase{"Look-back", "回溯预警"}, phrase{"Hold back what your system has not settled yet", "尚未结算的交易请暂缓结算"}}
+	lookBackTopic = &entryTopic{"passed", phrase{"Look-back", "回溯预警"}, phrase{"Hold back any money that is not settled yet", "尚未结算的交易请暂缓结算"}}
 	// waitingComplaintTopic is complaintTopic with a reminder of the deadline.
-	waitingComplaintTopic = &entryTopic{"complaints", phrase{"Complaint", "异议申诉"}, phrase{"If the deadline is missed, the report loses weight", "逾期未处理，该报送效力将降低"}}
+	waitingComplaintTopic = &entryTopic{"complaints", phrase{"Complaint", "异议申诉"}, phrase{"A missed deadline weakens the listing", "逾期未处理，该报送效力将降低"}}
 	complaintTopic        = &entryTopic{"complaints", waitingComplaintTopic.badge, phrase{}}
 	customerTopic         = &entryTopic{"customers", phrase{"Your customers", "本机构客户"}, phrase{}}
 	linkTopic             = &entryTopic{"links", phrase{"Moved merchants", "商户关联"}, phrase{}}
@@ -77,7 +77,7 @@ const (
 var entryKinds = []entryKind{
 	{"payments_stopped", paymentTopic, phrase{"More payments are stopped than usual", "被拦截的交易异常增多"}, phrase{"More payments are stopped than usual", "被拦截的交易异常增多"}, viewButton, oneMinute, true},
 	{"hold_asked", holdTopic, phrase{"Hold the money of an order", "止付一笔订单资金"}, phrase{"Hold the money of %d orders", "止付 %d 笔订单资金"}, decideButton, threeHours, true},
-	{"hold_longer", holdTopic, phrase{"Police or a court want a hold for longer", "公安或法院要求延长止付"}, phrase{"Police or a court want %d holds for longer", "公安或法院要求延长 %d 笔止付"}, decideButton, threeHours, true},
+	{"hold_longer", holdTopic, phrase{"Police or a court want a hold extended", "公安或法院要求延长止付"}, phrase{"Police or a court want %d holds extended", "公安或法院要求延长 %d 笔止付"}, decideButton, threeHours, true},
 	{"hold_allowed", holdTopic, phrase{"A hold was allowed: hold the money, then confirm it", "已批准止付：请止付资金并登记"}, phrase{"%d holds were allowed: hold the money, then confirm it", "已批准 %d 笔止付：请止付资金并登记"}, openButton, threeHours, true},
 	{"hold_withdrawn", holdTopic, phrase{"A hold is not needed any more: release the money", "对方已撤回止付：请解除止付"}, phrase{"%d holds are not needed any more: release the money", "对方已撤回 %d 笔止付：请解除止付"}, openButton, threeHours, true},
 	{"hold_ending", holdTopic, phrase{"A hold ends soon", "止付即将到期"}, phrase{"%d holds end soon", "%d 笔止付即将到期"}, viewButton, twelveHours, true},
@@ -96,7 +96,7 @@ var entryKinds = []entryKind{
 	{"escrow_suspended", escrowTopic, phrase{"An escrow is suspended, and takes no new orders", "一项资金监管已暂停，不再接收新订单"}, phrase{"%d escrows are suspended, and take no new orders", "%d 项资金监管已暂停，不再接收新订单"}, viewButton, twelveHours, false},
 	{"escrow_needs_merchant", escrowTopic, phrase{"Name the merchant of an escrow again", "请重新指定资金监管的商户"}, phrase{"Name the merchants of %d escrows again", "请重新指定 %d 项资金监管的商户"}, viewButton, twelveHours, false},
 	{"complaint_waits", waitingComplaintTopic, phrase{"A complaint about a report waits for you", "一起异议申诉待处理"}, phrase{"%d complaints about reports wait for you", "%d 起异议申诉待处理"}, answerButton, twelveHours, true},
-	{"complaint_late", complaintTopic, phrase{"A complaint waits for you, and is late", "一起异议申诉逾期未处理"}, phrase{"Late complaints that wait for you: %d", "%d 起异议申诉逾期未处理"}, answerButton, oneMinute, true},
+	{"complaint_late", complaintTopic, phrase{"A complaint waits for you, and is overdue", "一起异议申诉逾期未处理"}, phrase{"Late complaints that wait for you: %d", "%d 起异议申诉逾期未处理"}, answerButton, oneMinute, true},
 	{"complaints_passed", complaintTopic, phrase{"Institutions have passed complaints on to you", "有机构提交的异议申诉待受理"}, phrase{"Institutions have passed complaints on to you", "有机构提交的异议申诉待受理"}, openButton, twelveHours, false},
 	{"products_asked", productTopic, phrase{"Acquirers ask for products", "有收单机构申请开通产品"}, phrase{"Acquirers ask for products", "有收单机构申请开通产品"}, openButton, twelveHours, false},
 	{"subject_listed", customerTopic, phrase{"A customer of yours was listed", "一个本机构客户被列入名单"}, phrase{"%d customers of yours were listed", "%d 个本机构客户被列入名单"}, viewButton, twelveHours, false},
@@ -109,7 +109,7 @@ var entryKinds = []entryKind{
 	{"listings_doubted", reportTopic, phrase{"New listings may be wrong", "一批新增名单记录可能有误"}, phrase{"%d imports may be wrong", "%d 次批量导入可能有误"}, viewButton, threeHours, true},
 	{"import_hits_payees", reportTopic, phrase{"A list that you imported contains many recent payees", "本机构导入的名单中有大量近期收款方"}, phrase{"%d lists that you imported contain many recent payees", "本机构导入的 %d 份名单中有大量近期收款方"}, viewButton, threeHours, true},
 	{"payments_can_go_on", paymentTopic, phrase{"%d payments that rules had stopped can go on", "%d 笔被规则拦截的交易现可继续"}, phrase{"Payments that rules had stopped can go on", "有被规则拦截的交易现可继续"}, viewButton, threeHours, false},
-	{"payments_cleared", paymentTopic, phrase{"The payee of earlier payments was listed by mistake", "已通过交易收款方的名单记录属于误报"}, phrase{"Payees of earlier payments had %d mistaken listings", "%d 条涉及已通过交易的名单记录属于误报"}, viewButton, sevenDays, false},
+	{"payments_cleared", paymentTopic, phrase{"The payee of earlier payments was listed by mistake", "已通过交易收款方的名单记录属于误报"}, phrase{"%d listings of earlier payees were mistakes", "%d 条涉及已通过交易的名单记录属于误报"}, viewButton, sevenDays, false},
 	{"subject_suspended", customerTopic, phrase{"The listing of a customer of yours is suspended", "一个本机构客户的名单记录已暂停"}, phrase{"The listings of %d customers of yours are suspended", "%d 个本机构客户的名单记录已暂停"}, viewButton, sevenDays, false},
 	{"subject_cleared", customerTopic, phrase{"A customer of yours is not listed any more", "一个本机构客户已解除名单"}, phrase{"%d customers of yours are not listed any more", "%d 个本机构客户已解除名单"}, viewButton, sevenDays, false},
 	{"report_lifted", reportTopic, phrase{"Somebody else has ended a listing of yours", "本机构报送的一条记录已被解除"}, phrase{"Others have ended listings of yours: %d", "本机构报送的 %d 条记录已被解除"}, viewButton, sevenDays, false},

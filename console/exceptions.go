@@ -173,8 +173,8 @@ func (c *Console) showExceptions(pc *pageContext, formErr error) error {
 
 func (l locale) exceptionForm() []field {
 	return []field{{Name: "kind", Label: "Kind", Options: l.kindOptions()[1:], Value: risk.KindMerchant.String()}, {Name: "value", Label: "Identifier"},
-		{Name: "advice", Label: "Your own nodes answer", Terms: adviceNames()},
-		{Name: "until", Label: "Until the end of", Type: "date", Value: wallclock.Now().Add(defaultListingPeriod).Format(time.DateOnly)}, {Name: "comment", Label: "Why; it is shown with the answer"}}
+		{Name: "advice", Label: "Advice at your own nodes", Terms: adviceNames()},
+		{Name: "until", Label: "Until the end of", Type: "date", Value: wallclock.Now().Add(defaultListingPeriod).Format(time.DateOnly)}, {Name: "comment", Label: "Reason; shown with the answer"}}
 }
 
 func (c *Console) addException(pc *pageContext) error {
@@ -224,7 +224,7 @@ func (c *Console) showExtendException(pc *pageContext, formErr error) error {
 		return err
 	}
 	return pc.showConfirm(&confirmView{Title: "Extend an exception", Texts: []string{pc.translate("%s, %s: %s.", pc.subjectLabel("", exception.Kind), pc.termLabel(exception.Advice), exception.Comment),
-		pc.translate("It ends on %s. If you extend it, all nodes of your institution give this answer until the day that you choose, whatever is listed.", formatTime(exception.ExpiresAtMs))},
+		pc.translate("The exception ends on %s. If you extend it, all nodes of your institution give this advice until the day that you choose, whether the subject is listed or not.", formatTime(exception.ExpiresAtMs))},
 		Fields:     []field{{Name: "until", Label: "Until the end of", Type: "date", Value: time.UnixMilli(exception.ExpiresAtMs).Add(defaultListingPeriod).Format(time.DateOnly)}},
 		ButtonText: pc.translate("Extend it"), BackURL: "exceptions"}, formErr)
 }
@@ -257,7 +257,7 @@ func (c *Console) endExceptionPage(pc *pageContext) error {
 		return err
 	}
 	return pc.showConfirm(&confirmView{Title: "Take back an exception", Texts: []string{pc.translate("%s, %s: %s.", pc.subjectLabel("", exception.Kind), pc.termLabel(exception.Advice), exception.Comment),
-		pc.translate("The nodes of your institution then answer by the listings again, as they do for all other subjects.")},
+		pc.translate("Without the exception, the nodes of your institution use the listings for this subject again, as they do for all others.")},
 		ButtonText: pc.translate("Take it back"), BackURL: "exceptions"}, nil)
 }
 

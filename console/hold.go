@@ -57,7 +57,7 @@ type partnerStep struct {
 
 var messageLabels = []field{{Name: partner.Ask, Label: "asks for the hold"}, {Name: partner.Withdraw, Label: "does not need the hold any more"}, {Name: partner.Extend, Label: "asks for a later end"},
 	{Name: partner.Allow, Label: "allows it"}, {Name: partner.Held, Label: "holds the money"}, {Name: partner.Refused, Label: "refuses"}, {Name: partner.Released, Label: "has released the money"},
-	{Name: partner.Returned, Label: "has returned the money to the payer"}, {Name: partner.Warn, Label: "warns"}, {Name: partner.Seen, Label: "looks at it"},
+	{Name: partner.Returned, Label: "has returned the money to the payer"}, {Name: partner.Warn, Label: "warns"}, {Name: partner.Seen, Label: "is looking into it"},
 	{Name: partner.Confirmed, Label: "has done something about it"}, {Name: partner.NotConfirmed, Label: "has found nothing wrong"}}
 
 // partnerSteps returns the messages exchanged about a hold or a warning, oldest first. It returns

@@ -36,12 +36,12 @@ func (l locale) holdForms(hold *apiv1.Hold, now int64, values url.Values) (forms
 		forms = append(forms, l.confirmHeldForm(hold, values))
 	case fields.IsHeld(hold) && !hold.Withdrawn:
 		correctionForm := l.confirmHeldForm(hold, values)
-		correctionForm.Title, correctionForm.Explanation, correctionForm.Button = l.translate("Correct the amount"), l.translate("If another amount is held than this page says."), l.translate("Correct it")
+		correctionForm.Title, correctionForm.Explanation, correctionForm.Button = l.translate("Correct the amount"), l.translate("Use this if the amount held differs from the amount on this page."), l.translate("Correct it")
 		forms = append(forms, correctionForm)
 	}
 	switch {
 	case hold.State == partner.Asked, hold.State == partner.Refused && hold.ToDo == partner.ToHold:
-		forms = append(forms, holdForm{Action: partner.Refused, Title: l.translate("Refuse"), Explanation: l.translate("Nothing is held, and the partner reads the reason."), Button: l.translate("Refuse"),
+		forms = append(forms, holdForm{Action: partner.Refused, Title: l.translate("Refuse"), Explanation: l.translate("If you refuse, no money is held, and the partner sees your reason."), Button: l.translate("Refuse"),
 			Fields: l.prefixFields(partner.Refused, values, l.reasonField(fields.RefusalReasons), field{Name: "words", Label: "Words for the partner"})})
 	case isExtensionRequested || hold.ToDo == partner.ToExtend:
 		forms = append(forms, holdForm{Action: partner.Refused, Title: l.translate("Refuse the later end"), Explanation: l.translate("The money stays held until %s, as before.", formatTime(hold.HeldUntilMs)), Button: l.translate("Refuse the later end"),
@@ -49,7 +49,7 @@ func (l locale) holdForms(hold *apiv1.Hold, now int64, values url.Values) (forms
 	}
 	if partner.WentToMerchant(hold) {
 		forms = append(forms, holdForm{Action: partner.Returned, Title: l.translate("Return the money to the payer"), Button: l.translate("It is returned"),
-			Explanation: l.translate("The hold has ended. Press this only if the whole amount has gone back to the payer since."),
+			Explanation: l.translate("The hold has ended. Press this only if the whole amount has since been returned to the payer."),
 			Fields:      l.prefixFields(partner.Returned, values, field{Name: "words", Label: "Words for the partner"})})
 	}
 	if fields.IsHeld(hold) {
@@ -80,7 +80,7 @@ func (l locale) allowForm(hold *apiv1.Hold) holdForm {
 // settlement system does not confirm automatically.
 func (l locale) confirmHeldForm(h *apiv1.Hold, values url.Values) holdForm {
 	return holdForm{Action: partner.Held, Title: l.translate("Confirm that the money is held"), Button: l.translate("It is held"),
-		Explanation: l.translate("Press this when your settlement system holds the money. Look up the order first, because only money that a customer of %s has paid may be held.", h.Partner),
+		Explanation: l.translate("Press this when your settlement system holds the money. Look up the order first: you may hold the money only if a customer of %s paid it.", h.Partner),
 		Fields: l.prefixFields(partner.Held, values,
 			field{Name: "amount", Label: "Amount held", Value: figures.Money(cmp.Or(h.Held, h.Amount), h.Currency)},
 			field{Name: "whole", Label: "Whole amount of the order", Example: "500.00"},
@@ -94,7 +94,7 @@ func (l locale) requesterForms(hold *apiv1.Hold, values url.Values) (forms []hol
 		return nil
 	}
 	if fields.IsHeld(hold) {
-		forms = append(forms, holdForm{Action: partner.Extend, Title: l.translate("Have it held for longer"), Button: l.translate("Ask for a later end"),
+		forms = append(forms, holdForm{Action: partner.Extend, Title: l.translate("Extend the hold"), Button: l.translate("Ask for a later end"),
 			Explanation: l.translate("Only police or a court can have money held for more than %d hours. A person at %s decides.", partner.MaxHoldHours, hold.Partner),
 			Fields: l.prefixFields(partner.Extend, values, field{Name: "reference", Label: "Reference of police or court"},
 				field{Name: "until", Label: "End date in the document", Type: "date"})})
@@ -187,7 +187,7 @@ func (l locale) parseConfirmHeldForm(request *apiv1.AnswerHoldRequest, hold *api
 	}
 	if maxAmount := min(hold.Amount, request.OrderAmount); request.Amount == 0 || request.Amount > maxAmount {
 		return newPageError("止付金额须大于 0，且不超过 %s（请求金额与订单金额中的较小者）",
-			"amount: must be more than 0, and at most %s, the smaller one of the requested amount and the amount of the order", partner.Amount(maxAmount, hold.Currency))
+			"amount: must be more than 0, and at most %s (the requested amount or the amount of the order, whichever is smaller)", partner.Amount(maxAmount, hold.Currency))
 	}
 	switch formValue("payer") {
 	case "theirs":

@@ -79,7 +79,7 @@ func (l locale) holdGroupForms(group []*apiv1.Hold, values url.Values) (forms []
 	if pending := partner.Answerable(group, partner.Refused); len(pending) > 0 {
 		sum, _ := partner.Sum(pending)
 		forms = append(forms, holdGroupForm{holdForm{Action: partner.Refused, Title: l.translate("Refuse"), Button: l.translate("Refuse all %d", len(pending)),
-			Explanation: l.translate("Nothing is held, and the partner reads the reason."),
+			Explanation: l.translate("If you refuse, no money is held, and the partner sees your reason."),
 			Fields:      l.prefixFields("all", values, l.reasonField(fields.RefusalReasons), field{Name: "words", Label: "Words for the partner"})}, len(pending), sum})
 	}
 	return forms

@@ -96,9 +96,9 @@ func (l locale) requestSummary(request *apiv1.AskHoldRequest) []string {
 		texts = append(texts, l.translate("Words for the partner: %s", request.Words))
 	}
 	if request.Reference != "" {
-		texts = append(texts, l.translate("It is held until %s, for police or a court: %s", formatTime(request.UntilMs), request.Reference))
+		texts = append(texts, l.translate("The money is to be held until %s, for police or a court: %s", formatTime(request.UntilMs), request.Reference))
 	} else {
-		texts = append(texts, l.translate("It is held for %d hours at most.", request.Hours))
+		texts = append(texts, l.translate("The money is held for %d hours at most.", request.Hours))
 	}
 	return append(texts, l.translate("The request lapses if nobody answers within %d hours.", int(partner.AnswerWithin.Hours())),
 		l.translate("The merchant waits for the money as long as it is held. The partner sees how many of your requests have proved wrong."))

@@ -142,7 +142,7 @@ func TestWarningIsMarkedAsSeenOnlyByButton(t *testing.T) {
 	node := acquirerNode()
 	web, warningPage := openConsole(t, node, "warnings"), "warnings/"+warningID
 	wantTexts(t, web.get(200, "warnings"), "wait for your answer: 1", "B-1", "B-2")
-	wantTexts(t, web.get(200, warningPage), "ten alike", "Tell the partner that we look at it")
+	wantTexts(t, web.get(200, warningPage), "ten alike", "Tell the partner that we are looking into it")
 	if len(node.requests) != 0 {
 		t.Error("merely viewing the warning sent an answer")
 	}
@@ -155,7 +155,7 @@ func TestWarningIsMarkedAsSeenOnlyByButton(t *testing.T) {
 			t.Errorf("got request %v, want %v", node.requests[i], want)
 		}
 	}
-	wantTexts(t, web.post(400, "warnings/send", "partner", "wallet", "orders", "\r\n", "code", "12"), "“Orders, one a line, 10 at most” is missing")
+	wantTexts(t, web.post(400, "warnings/send", "partner", "wallet", "orders", "\r\n", "code", "12"), "“Orders, one per line, 10 at most” is missing")
 	web.post(200, "warnings/send", "partner", "wallet", "orders", "W-1\r\n\r\nW-2 ", "code", "12")
 	if want := (&apiv1.SendWarningRequest{Partner: "wallet", Orders: []string{"W-1", "W-2"}, Code: 12}); !proto.Equal(node.requests[3], want) {
 		t.Errorf("unexpected requests %v", node.requests[3])

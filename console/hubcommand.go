@@ -73,7 +73,7 @@ func (cmd *hubCommand) url() string {
 	return pageURL(cmd.formURL, values)
 }
 
-var errFieldsChanged = errors.New("fields: were changed, so nothing is signed yet; read what the command does now, and sign then")
+var errFieldsChanged = errors.New("fields: were changed, so nothing is signed yet; read what the command does now, then sign it")
 
 // effectView describes the effects of a command.
 type effectView struct {

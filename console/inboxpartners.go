@@ -14,7 +14,7 @@ import (
 
 // partnerEntryTitles holds the titles of inbox entries about partners. A partner is another
 // institution with which this one exchanges fraud warnings and hold requests.
-var partnerEntryTitles = []field{{Name: "hold_asked", Label: "A partner asks for a hold: decide"}, {Name: "hold_allowed", Label: "A hold was allowed: hold the money, then confirm it"}, {Name: "hold_longer", Label: "Police or a court want a hold for longer: decide"},
+var partnerEntryTitles = []field{{Name: "hold_asked", Label: "A partner asks for a hold: decide"}, {Name: "hold_allowed", Label: "A hold was allowed: hold the money, then confirm it"}, {Name: "hold_longer", Label: "Police or a court want a hold extended: decide"},
 	{Name: "hold_withdrawn", Label: "A hold is not needed any more: release the money"}, {Name: "hold_answered", Label: "Your hold request was answered"}, {Name: "hold_lapsed", Label: "Nobody has answered your hold request"}, {Name: "hold_ended", Label: "A hold that you have asked for has ended"},
 	{Name: "holds_not_theirs", Label: "A partner asks for holds on orders that its customers have not paid"},
 	{Name: "warning_received", Label: "A partner warns of orders"}, {Name: "warning_answered", Label: "Your warning was answered"}}

@@ -50,7 +50,7 @@ func (pc *pageContext) showInspections(page *inspectionsView, formErr error) err
 		shownResult.Ended, shownResult.Lifted = 0, 0 // importNotes would describe these as withdrawn listings
 		page.Notes = pc.importNotes(&shownResult)
 		if len(sent.Preview) > 0 && sent.Undated > 0 {
-			page.Notes = append(page.Notes, pc.translate("Results without a date: %d. They count from now on. So send files in the order in which they were written, or add a column with the day of each inspection.", sent.Undated))
+			page.Notes = append(page.Notes, pc.translate("Results without a date: %d. They are treated as if the inspection took place now. So send older files before newer ones, or add a column with the day of each inspection.", sent.Undated))
 		}
 		page.OmittedRejects = max(0, len(sent.Rejects)-maxInspectionRejects)
 		sent.Rejects = sent.Rejects[:len(sent.Rejects)-page.OmittedRejects]

@@ -110,7 +110,7 @@ func (c *Console) precisionText(pc *pageContext, institution *apiv1.Institution)
 	if err != nil {
 		return "", err
 	}
-	return fmt.Sprintf(pc.localize("Confirmed reports: %s. Every institution also gets a starting credit of %d. An error counts %d times.", "已印证的报送 %s 笔，另为每家机构初始计入 %d 笔；每次误报按 %d 笔计算。"),
+	return fmt.Sprintf(pc.localize("Confirmed reports: %s. Every institution is also credited with %d confirmed reports from the start. An error counts %d times as much as a confirmed report.", "已印证的报送 %s 笔，另为每家机构初始计入 %d 笔；每次误报按 %d 笔计算。"),
 		explain.FormatNumber(institution.Good), policy.Trust, policy.Penalty), nil
 }
 
@@ -147,7 +147,7 @@ func (c *Console) findInstitutionNode(pc *pageContext, reporter string) (*apiv1.
 	}
 	index := slices.IndexFunc(network.Nodes, func(n *apiv1.Node) bool { return n.Institution == opening.Name })
 	if index < 0 {
-		return nil, errors.New(pc.translate("node: %s has no node in the network yet; have one invited (risknet node invite)", opening.Name))
+		return nil, errors.New(pc.translate("node: %s has no node in the network yet; ask an operator to invite one (risknet node invite)", opening.Name))
 	}
 	return c.node.ItsNode(pc.Context(), opening.Opening, network.Nodes[index].Name) // verifies that the node belongs to the institution
 }

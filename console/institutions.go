@@ -75,11 +75,11 @@ func (l locale) describeMissingRequirements(institution *apiv1.Institution, hasN
 	case !hasName:
 		nodeProblem = l.translate("Its name is not in openings.txt, so its node is not known.")
 	case len(nodes) == 0:
-		nodeProblem = l.translate("It has no node yet. Have one invited (risknet node invite).")
+		nodeProblem = l.translate("It has no node yet. Ask an operator to invite one (risknet node invite).")
 	case nodes[0].IsDown:
 		nodeProblem = l.translate("Its node %s does not answer.", nodes[0].Name)
 	case nodes[0].ReporterMissing:
-		nodeProblem = l.translate("Its node %s has no reporting id. Have the id written into node.yaml.", nodes[0].Name)
+		nodeProblem = l.translate("Its node %s has no reporting id. Ask the node's operator to add the id to node.yaml.", nodes[0].Name)
 	}
 	switch stage {
 	case risk.StageApplied:
@@ -89,11 +89,11 @@ func (l locale) describeMissingRequirements(institution *apiv1.Institution, hasN
 	case risk.StageSandbox:
 		return strings.TrimSpace(l.translate("Its node has to pass the conformance test.") + " " + nodeProblem)
 	case risk.StageShadow:
-		return strings.TrimSpace(l.translate("The contract, which says for what it may use the data. Two persons have to sign.") + " " + nodeProblem)
+		return strings.TrimSpace(l.translate("A contract that says what the institution may use the data for. Two persons have to sign.") + " " + nodeProblem)
 	case risk.StageSigned:
-		return l.translate("Two persons have to sign. It is live then.")
+		return l.translate("Two persons have to sign. The institution is then live.")
 	case risk.StageQuarantined:
-		return l.translate("It can report nothing new. To end that, two persons have to sign.")
+		return l.translate("In quarantine, it can report nothing new. To end the quarantine, two persons have to sign.")
 	case risk.StageSuspended:
 		return l.translate("The suspension can be undone within a day.")
 	}

@@ -197,7 +197,7 @@ func (c *Console) showExtend(pc *pageContext, formErr error) error {
 	until := time.UnixMilli(max(listing.ExpiresAtMs, wallclock.Now().UnixMilli())).Add(defaultListingPeriod)
 	return pc.showConfirm(&confirmView{Title: "Extend a listing", Texts: []string{
 		pc.translate("%s, listing %s: %s.", pc.subjectLabel("", listing.Kind), listing.Id, pc.riskTypeName(listing.Code)),
-		pc.translate("It ends on %s. If you extend it, it stays in force at all institutions until the day that you choose. Its content does not change.", formatTime(listing.ExpiresAtMs)),
+		pc.translate("The listing ends on %s. If you extend it, it stays in force at all institutions until the day that you choose. Its content does not change.", formatTime(listing.ExpiresAtMs)),
 	}, Fields: []field{{Name: "until", Label: "Listed until the end of", Type: "date", Value: until.Format(time.DateOnly)}},
 		ButtonText: pc.translate("Extend it"), BackURL: c.newListingRow(pc, listing, nil).URL}, formErr)
 }
@@ -240,9 +240,9 @@ func (c *Console) showWithdraw(pc *pageContext, formErr error) error {
 	row := c.newListingRow(pc, listing, nil)
 	texts := []string{pc.translate("%s, listing %s: %s.", strings.TrimSpace(row.Kind+" "+row.Identifier), listing.Id, row.RiskType)}
 	if c.canUndo(pc) {
-		texts = append(texts, pc.translate("The listing is then not in force any more at any institution. If you say that the case is over, you can bring it back for 7 days; the next page says how. If you say that it was a mistake, you cannot bring it back."))
+		texts = append(texts, pc.translate("If you take the listing back, it ends at all institutions. If you choose “the case is over”, you can restore the listing within 7 days; the next page says how. If you choose “it was a mistake”, you cannot restore it."))
 	} else {
-		texts = append(texts, pc.translate("The listing is then not in force any more at any institution. That cannot be undone, but the subject can be reported again."))
+		texts = append(texts, pc.translate("If you take the listing back, it ends at all institutions. That cannot be undone, but the subject can be reported again."))
 	}
 	weightText := pc.localize("the weight of your reports falls", "本机构报送的权重随之降低")
 	if currentWeight, reducedWeight := c.ownReportWeight(pc); reducedWeight != "" {
@@ -250,12 +250,12 @@ func (c *Console) showWithdraw(pc *pageContext, formErr error) error {
 	} else if currentWeight != "" {
 		weightText += fmt.Sprintf(pc.localize("; it is %s now", "，当前为 %s"), currentWeight)
 	}
-	texts = append(texts, pc.localize("If it was a mistake, imports do not list the subject again without new evidence, and "+weightText+".", "属于误报的：没有新证据时，再次导入不会重新列入；"+weightText+"。"),
-		pc.translate("If the case is over, a later import of a list that still names the subject lists it again."))
+	texts = append(texts, pc.localize("If you choose “it was a mistake”, later imports need new evidence to list the subject again, and "+weightText+".", "属于误报的：没有新证据时，再次导入不会重新列入；"+weightText+"。"),
+		pc.translate("If you choose “the case is over” and later import a file that still names the subject, the subject is listed again."))
 	if otherIdentifiers := pc.otherIdentifiers(listing); otherIdentifiers != "" {
 		texts = append(texts, pc.translate("The listings of the other identifiers of the case end too: %s.", otherIdentifiers))
 	}
-	return pc.showConfirm(&confirmView{Title: "Take back a listing", Texts: texts, Fields: []field{{Name: "note", Label: "Note; numbers of persons are masked"}},
+	return pc.showConfirm(&confirmView{Title: "Take back a listing", Texts: texts, Fields: []field{{Name: "note", Label: "Note; personal numbers are masked"}},
 		ReasonButtons: []option{{"error", pc.translate("Take it back: it was a mistake")}, {"withdrawn", pc.translate("Take it back: the case is over")}}, BackURL: row.URL}, formErr)
 }
 

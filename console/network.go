@@ -118,7 +118,7 @@ func (l locale) nodeNotices(n *nodeView) (notices []string) {
 		notices = append(notices, l.translate("%s (%s) has lost contact with the other nodes, so its answers may be out of date.", n.Name, n.Institution))
 	}
 	if n.CertExpiresSoon {
-		notices = append(notices, l.translate("The certificate of %s (%s) ends at %s. Have it renewed before that.", n.Name, n.Institution, formatTime(n.CertificateExpiresAtMs)))
+		notices = append(notices, l.translate("The certificate of %s (%s) ends at %s. Ask the node's operator to renew it before then.", n.Name, n.Institution, formatTime(n.CertificateExpiresAtMs)))
 	}
 	for _, alarm := range n.Alarms {
 		if !ruleOffAlarmPattern.MatchString(alarm) {

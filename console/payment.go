@@ -232,7 +232,7 @@ func (l locale) verdictSentence(decision *apiv1.Decision, a *answerView) verdict
 // a rule. A reason about settlement with the payee can be stricter than the advice for the payment
 // itself. So if that advice is step_up or limit, reasons with the same advice are preferred.
 func (l locale) mainReasonSentence(decision *apiv1.Decision, a *answerView) verdict {
-	result := verdict{Advice: a.Advice, Text: l.translate("Nothing speaks against this payment.")}
+	result := verdict{Advice: a.Advice, Text: l.translate("Nothing was found against this payment.")}
 	if len(a.Reasons) == 0 {
 		return result
 	}
@@ -298,9 +298,9 @@ func (l locale) reportersText(institutions int, subjectName string, types []stri
 // weightText explains how strict the advice can be, given the number of independent reports about a
 // subject. A single report justifies only mild advice.
 func (l locale) weightText(w *apiv1.AnswerWeight) string {
-	text := fmt.Sprintf(l.localize("%d independent reports are enough for: %s.", "%d 份独立报送，最多支持：%s。"), w.Origins, l.termLabel(w.AtMost))
+	text := fmt.Sprintf(l.localize("With %d independent reports, the strictest possible advice is: %s.", "%d 份独立报送，最多支持：%s。"), w.Origins, l.termLabel(w.AtMost))
 	if w.Origins == 1 {
-		text = fmt.Sprintf(l.localize("One report alone is enough for: %s.", "仅一份独立报送，最多支持：%s。"), l.termLabel(w.AtMost))
+		text = fmt.Sprintf(l.localize("With one report alone, the strictest possible advice is: %s.", "仅一份独立报送，最多支持：%s。"), l.termLabel(w.AtMost))
 	}
 	if w.Authority {
 		text += l.localize(" An authority is among the reporters.", "其中包括主管机关。")
@@ -329,7 +329,7 @@ func (c *Console) newCallerInfo(pc *pageContext, decision *apiv1.Decision, a *an
 	if pc.chinese {
 		info.Appeal = &appeal.ZH
 	}
-	info.Text = fmt.Sprintf(pc.localize("Say that payment institutions have reported it. The person can object here, and gets an answer within %d days. Do not say who has reported.",
+	info.Text = fmt.Sprintf(pc.localize("Say that the reason is a report by payment institutions, but do not say which ones. The person can object at your institution, and gets an answer within %d days.",
 		"可告知：有支付机构报送了风险信息；可在本机构提出异议，%d 天内答复。不得透露报送机构。"), info.Appeal.Days)
 	return info
 }

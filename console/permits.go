@@ -191,9 +191,9 @@ func (c *Console) grantedProductWarnings(pc *pageContext, reporter string) ([]st
 	case err != nil || len(products) == 0:
 		return nil, err
 	case code == "":
-		return []string{pc.translate("If products are open to it, take them away on the page Products. The directory of institution codes has no code for it.")}, nil
+		return []string{pc.translate("The directory of institution codes has no code for this institution, so its products cannot be shown here. If any are open to it, take them away on the Products page.")}, nil
 	}
-	return []string{pc.translate("These products stay open to its code %s until you take them away on the page Products: %s", code, strings.Join(products, ", "))}, nil
+	return []string{pc.translate("The institution (code %s) can still use these products until you take them away on the Products page: %s", code, strings.Join(products, ", "))}, nil
 }
 
 func (c *Console) changePermitPage(pc *pageContext) error {
@@ -299,13 +299,13 @@ func (pc *pageContext) lastDayField(cmd *hubCommand, change *risk.PermitChange, 
 	now := pc.now().UnixMilli()
 	switch {
 	case err != nil || until <= now || until > now+risk.MaxPermitMillis:
-		cmd.err = errors.New(pc.translate("until: must be a day to come, within three years; write it as 2027-12-31"))
+		cmd.err = errors.New(pc.translate("until: must be a future day, within three years; write it as 2027-12-31"))
 		return input
 	case until == currentExpiry:
 		cmd.err = errors.New(pc.translate("until: %s is the last day already; choose another one", input.Value))
 		return input
 	case until < currentExpiry:
-		cmd.extraWarnings = append(cmd.extraWarnings, pc.translate("This shortens the permission: its last day is %s now.", formatLastDay(currentExpiry)))
+		cmd.extraWarnings = append(cmd.extraWarnings, pc.translate("This shortens the permission, which currently lasts until %s.", formatLastDay(currentExpiry)))
 	}
 	change.Until = until
 	return input

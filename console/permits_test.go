@@ -54,14 +54,14 @@ func TestSuspensionWarnsOfGrantedProducts(t *testing.T) {
 	node.institutions = []*apiv1.Institution{node.institution}
 	dir, page := t.TempDir(), "institutions/"+member.Reporter.String()+"/move?to=suspended"
 	web := openLink(t, startConsoleInDirectory(t, node, dir), "")
-	wantTexts(t, web.get(200, page), "The directory of institution codes has no code for it")
+	wantTexts(t, web.get(200, page), "The directory of institution codes has no code for this institution")
 	// The console reads the institutions' names from openings.txt.
 	if err := client.AddOpening(filepath.Join(dir, "openings.txt"), member); err != nil {
 		t.Fatal(err)
 	}
-	wantTexts(t, web.get(200, page), "These products stay open to its code 0102", ": app")
+	wantTexts(t, web.get(200, page), "(code 0102) can still use these products", ": app")
 	node.permits.Permits = nil
-	if page := web.get(200, page); strings.Contains(page, "page Products") {
+	if page := web.get(200, page); strings.Contains(page, "Products page") {
 		t.Errorf("page warns about products although none is granted: %s", page)
 	}
 }
@@ -143,7 +143,7 @@ func TestPermitEndDateField(t *testing.T) {
 	}
 	baseURL := "permits/change?act=grant&product=app&acquirer=0102&until="
 	wantTexts(t, web.get(400, baseURL+day), "is the last day already")
-	wantTexts(t, web.get(200, baseURL+until.AddDate(0, 0, -9).Format(time.DateOnly)), "This shortens the permission: its last day is "+day)
+	wantTexts(t, web.get(200, baseURL+until.AddDate(0, 0, -9).Format(time.DateOnly)), "This shortens the permission, which currently lasts until "+day)
 	if strings.Contains(web.get(200, baseURL+until.AddDate(0, 0, 9).Format(time.DateOnly)), "This shortens") {
 		t.Error("the page says that an extension shortens the permission")
 	}

@@ -69,7 +69,7 @@ func TestReportStartsWithDryRun(t *testing.T) {
 	node := &fakeNode{}
 	web := openConsole(t, node, "")
 	page := web.postReport(200, "bad.csv", csvWithTwoBadLines, "kind", "", "code", "12")
-	wantTexts(t, page, "Would be listed</dt><dd>2", "With errors, and left out</dt><dd>2", "<td>3</td>", "<td>5</td>", "has no country code", "Report 2 now")
+	wantTexts(t, page, "Would be listed</dt><dd>2", "Left out because of errors</dt><dd>2", "<td>3</td>", "<td>5</td>", "has no country code", "Report 2 now")
 	if len(node.sentCommands) != 0 {
 		t.Fatal("the dry run sent a command")
 	}

@@ -34,7 +34,7 @@ func (l locale) reportForm(now time.Time) (mainFields, otherFields []field) {
 		{Name: "list", Label: "List", Value: "black", Options: l.listOptions()},
 		{Name: "tier", Label: "How well it is proven", Value: "2", Options: []option{{"0", l.translate("suspicion")}, {"1", l.translate("probable")}, {"2", l.translate("established by an inquiry")}, {"3", l.translate("judged or confessed")}}},
 		{Name: "expires", Label: "Listed until the end of", Type: "date", Value: now.Add(defaultListingPeriod).Format(time.DateOnly)},
-		{Name: "note", Label: "Note; numbers of persons are masked"},
+		{Name: "note", Label: "Note; personal numbers are masked"},
 		{Name: "reference", Label: "Number of the case"},
 	}
 	otherFields = []field{
@@ -44,7 +44,7 @@ func (l locale) reportForm(now time.Time) (mainFields, otherFields []field) {
 		{Name: "origin", Label: "Source of the information", Options: []option{{"", l.translate("an own case")}, {"authority", l.translate("an authority")}, {"copy", l.translate("a copy of another list")}}},
 		{Name: "source", Label: "Name of that authority or list"},
 		{Name: "advice", Label: "Advice to all institutions", Terms: adviceNames()},
-		{Name: "here", Label: "Your own nodes answer meanwhile", Terms: adviceNames()[1:]},
+		{Name: "here", Label: "Advice at your own nodes only", Terms: adviceNames()[1:]},
 		{Name: "role", Label: "Role in the case", Value: "suspect", Terms: []string{"suspect", "victim", "linked"}},
 		{Name: "category", Label: "Category"},
 		{Name: "channel", Label: "Source channel", Options: l.channelOptions()},
@@ -52,7 +52,7 @@ func (l locale) reportForm(now time.Time) (mainFields, otherFields []field) {
 		{Name: "legal_basis", Label: "Legal basis"},
 		{Name: "occurred_from", Label: "It began on", Type: "date"}, {Name: "occurred_to", Label: "It ended on", Type: "date"},
 		{Name: "found", Label: "It was found on", Type: "date"}, {Name: "effective", Label: "In force from", Type: "date"}, {Name: "review", Label: "To be reviewed on", Type: "date"},
-		{Name: "exit_how", Label: "How to appeal"}, {Name: "exit_papers", Label: "Papers for an appeal"}, {Name: "exit_whom", Label: "Whom to ask"}, {Name: "exit_days", Label: "Days for an answer", Example: "7"},
+		{Name: "exit_how", Label: "How to appeal"}, {Name: "exit_papers", Label: "Papers for an appeal"}, {Name: "exit_whom", Label: "Contact for an appeal"}, {Name: "exit_days", Label: "Days to answer an appeal", Example: "7"},
 		{Name: "exact", Label: "Long numbers that end in zeros", Options: []option{{"", l.translate("were rounded by a spreadsheet: refuse them")}, {"yes", l.translate("are real")}}},
 	}
 	return mainFields, otherFields

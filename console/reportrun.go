@@ -174,32 +174,32 @@ func (l locale) importNotes(result *importResult) (notes []string) {
 		notes = append(notes, l.translate("Read as: %s.", l.describeFormat(result.FileFormat)))
 	}
 	if len(result.UnusedColumns) > 0 {
-		notes = append(notes, l.translate("Columns that are not used: %s. To use one, name its field under “Columns”, such as %s=note.", strings.Join(result.UnusedColumns, ", "), result.UnusedColumns[0]))
+		notes = append(notes, l.translate("Columns that are not used: %s. To use one, assign it to a field under “Columns”, such as %s=note.", strings.Join(result.UnusedColumns, ", "), result.UnusedColumns[0]))
 	}
 	if len(result.SkippedSheets) > 0 {
-		notes = append(notes, l.translate("Sheets that are not read: %s. Name one under “Sheet of the workbook” to read it.", strings.Join(result.SkippedSheets, ", ")))
+		notes = append(notes, l.translate("Sheets that were not read: %s. To read one, enter its name under “Sheet of the workbook”.", strings.Join(result.SkippedSheets, ", ")))
 	}
 	if len(result.UnknownStates) > 0 {
-		notes = append(notes, l.translate("These words are not known as states, so their rows are not left out: %s.", strings.Join(result.UnknownStates, ", ")))
+		notes = append(notes, l.translate("The file has states that were not recognised: %s. Rows with these states are not left out.", strings.Join(result.UnknownStates, ", ")))
 	}
 	if len(result.Preview) > 0 {
 		notes = append(notes, l.translate("The first rows are understood as: %s.", l.formatPreview(result.Preview)))
 	}
 	if result.Zone != "" {
-		notes = append(notes, l.translate("Dates are days in %s.", result.Zone))
+		notes = append(notes, l.translate("Dates are read in the time zone %s.", result.Zone))
 	}
 	if result.Masked > 0 {
-		notes = append(notes, l.translate("Numbers of persons are masked in the notes of %d records, because every member can read the notes.", result.Masked))
+		notes = append(notes, l.translate("Personal numbers are masked in the notes of %d records, because every member can read the notes.", result.Masked))
 	}
 	if result.Ended+result.Lifted > 0 {
-		notes = append(notes, l.translate("Records that the source has taken back: %d. Listings that end because of that: %d.", result.Ended, result.Lifted))
+		notes = append(notes, l.translate("Records that the source of the list has withdrawn: %d. Listings that end as a result: %d.", result.Ended, result.Lifted))
 	}
 	if result.Stale > 0 {
 		notes = append(notes, l.translate("This copy of a list is too old to renew its listings. Download the list again."))
 	}
 	if result.Unnamed != nil {
 		for _, code := range slices.Sorted(maps.Keys(result.Unnamed.Records)) {
-			notes = append(notes, l.translate("Code %d, of %d records, is no risk type; the nearest is %d.", code, result.Unnamed.Records[code], rules.NearestRiskCode(int64(code))))
+			notes = append(notes, l.translate("Code %d, used in %d records, is not a known risk type. The nearest known code is %d.", code, result.Unnamed.Records[code], rules.NearestRiskCode(int64(code))))
 		}
 	}
 	for _, reason := range slices.Sorted(maps.Keys(result.SkippedByReason)) {

@@ -80,7 +80,7 @@ func TestResultsAndActionsAreRecordedOnAlertPage(t *testing.T) {
 	if len(node.reportedOutcomes) != 1 || node.reportedOutcomes[0].TransactionId != "T-2" || node.reportedOutcomes[0].Result != "confirmed_fraud" {
 		t.Errorf("unexpected reported outcomes %v", node.reportedOutcomes)
 	}
-	wantTexts(t, web.post(200, "alerts/41.7", "action", "hold_funds"), "one more institution did so")
+	wantTexts(t, web.post(200, "alerts/41.7", "action", "hold_funds"), "one more institution took this measure")
 	if len(node.sentCommands) != 1 {
 		t.Errorf("got %d commands, want 1", len(node.sentCommands))
 	}
@@ -158,7 +158,7 @@ func TestHubReadsAnotherInstitutionsReports(t *testing.T) {
 	wantInOrder(t, hub.get(200, page), "Newest first", "159.0", "158.0", "110.0", "from=50", "Older ones")
 	wantInOrder(t, hub.get(200, page+"&from=50"), "109.0", "100.0")
 	node.findResponse.Next = "later" // simulates more listings than the page can fetch
-	wantTexts(t, hub.get(200, page), "These are too many to sort by time", "ledger?kind=listings&amp;institution="+otherReporter, "after=later")
+	wantTexts(t, hub.get(200, page), "too many listings to sort them by time", "ledger?kind=listings&amp;institution="+otherReporter, "after=later")
 
 	member := &fakeNode{fakeRiskData: fakeRiskData{findResponse: &apiv1.FindListingsResponse{}}}
 	member.profile.Reporter = "0b"
@@ -187,7 +187,7 @@ func TestExtendAndWithdrawNeedConfirmation(t *testing.T) {
 	subjectQuery := "?subject=" + testSubject
 	wantTexts(t, web.get(200, "listings/41.7"+subjectQuery), "/extend?subject=", "/lift?subject=")
 	wantTexts(t, web.get(200, "listings/41.7/extend"+subjectQuery), "it stays in force at all institutions")
-	wantTexts(t, web.get(200, "listings/41.7/lift"+subjectQuery), "not in force any more at any institution", `name="reason" value="error">Take it back: it was a mistake`)
+	wantTexts(t, web.get(200, "listings/41.7/lift"+subjectQuery), "it ends at all institutions", `name="reason" value="error">Take it back: it was a mistake`)
 	if len(node.sentCommands) != 0 {
 		t.Fatal("the command was sent before it was confirmed")
 	}
@@ -198,7 +198,7 @@ func TestExtendAndWithdrawNeedConfirmation(t *testing.T) {
 		t.Errorf("got %d commands, want 1", len(node.sentCommands))
 	}
 	node.network = &apiv1.NetworkResponse{Protocol: client.UndoProtocol}
-	wantTexts(t, web.get(200, "listings/41.7/lift"+subjectQuery), "you can bring it back for 7 days")
+	wantTexts(t, web.get(200, "listings/41.7/lift"+subjectQuery), "you can restore the listing within 7 days")
 	node.listings[0].State = "withdrawn"
 	wantTexts(t, web.post(200, "listings/41.7/lift"+subjectQuery, "reason", "withdrawn"), "risknet list undo ")
 	wantTexts(t, web.get(400, "listings/42.0"+subjectQuery), "is no longer here")
@@ -214,7 +214,7 @@ func TestDecisionPageLinksToHoldAndReport(t *testing.T) {
 	wantTexts(t, web.get(200, "decisions/"+decisionID), strings.ReplaceAll(holdURL, "&", "&amp;"), reportURL)
 	wantTexts(t, web.get(200, holdURL), `value="T-1"`, `value="99.50"`)
 	page := web.get(200, reportURL)
-	wantTexts(t, page, "Your own system has the number", `<option value="merchant" selected>`, "13 Merchant that takes part in fraud")
+	wantTexts(t, page, "Look up the order in your own system", `<option value="merchant" selected>`, "13 Merchant that takes part in fraud")
 	if strings.Contains(page, "(suspect)") {
 		t.Error("form for a merchant offers risk types for individuals")
 	}
@@ -229,7 +229,7 @@ func TestExceptionsWithoutEffectComeFirst(t *testing.T) {
 	}}}
 	web := openConsole(t, node, "")
 	page := web.get(200, "exceptions")
-	wantTexts(t, page, "because their token key is closed: 1.", "our office")
+	wantTexts(t, page, "Exceptions without effect: 1.", "our office")
 	if strings.Index(page, "ring 7") > strings.Index(page, "our office") || strings.Count(page, "exceptions/extend") != 1 {
 		t.Errorf("want ineffective exceptions first and not extendable, got:\n%s", page)
 	}
@@ -244,7 +244,7 @@ func TestExceptionsOfWithdrawnListings(t *testing.T) {
 	}}}
 	web := openConsole(t, node, "")
 	page := web.get(200, "exceptions")
-	wantTexts(t, page, "taken back by the hub or its reporter: 1", "allow subjects whose listing was taken back: 1", "our office")
+	wantTexts(t, page, "the reporter has taken its listing back: 1", "not needed any more: 1", "our office")
 	if strings.Index(page, "ring 7") > strings.Index(page, "our office") {
 		t.Error("got the allow exception first, want the deny exception first")
 	}
@@ -254,13 +254,13 @@ func TestExceptionsOfWithdrawnListings(t *testing.T) {
 	}
 	node.overrides = node.overrides[1:2]
 	subjectQuery := "?subject=" + testSubject
-	wantTexts(t, web.get(200, "exceptions/end"+subjectQuery), "ring 7", "answer by the listings again")
+	wantTexts(t, web.get(200, "exceptions/end"+subjectQuery), "ring 7", "use the listings for this subject again")
 	web.post(200, "exceptions/extend"+subjectQuery, "until", "2035-01-31")
 	web.post(200, "exceptions/end"+subjectQuery)
 	if len(node.savedOverrides) != 1 || node.savedOverrides[0].ExpiresAtMs < 2_000_000_000_000 || len(node.endedOverrides) != 1 {
 		t.Errorf("got saved %v and ended %v; want 1 extended and 1 ended", node.savedOverrides, node.endedOverrides)
 	}
-	wantTexts(t, web.post(400, "exceptions", "kind", "phone", "value", "13800138000", "advice", "deny", "until", "2035-01-31"), "“Why” is missing", `value="13800138000"`)
+	wantTexts(t, web.post(400, "exceptions", "kind", "phone", "value", "13800138000", "advice", "deny", "until", "2035-01-31"), "“Reason” is missing", `value="13800138000"`)
 }
 
 func TestPrintedNoticeHidesReporter(t *testing.T) {

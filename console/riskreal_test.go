@@ -48,7 +48,7 @@ func TestReportExtendAndWithdrawListing(t *testing.T) {
 	if page := web.post(400, "exceptions", "kind", "domain", "value", "com", "advice", "deny", "until", until, "comment", "our case 4"); strings.Contains(page, "--anybody") || !strings.Contains(page, "domain: is a suffix") {
 		t.Errorf("want an error without command-line flags, got: %s", page)
 	}
-	wantTexts(t, web.post(200, "exceptions", "kind", "phone", "value", "13800138001", "advice", "deny", "until", until, "comment", "our case 4"), "our case 4", "taken back by the hub or its reporter: 1")
+	wantTexts(t, web.post(200, "exceptions", "kind", "phone", "value", "13800138001", "advice", "deny", "until", until, "comment", "our case 4"), "our case 4", "the reporter has taken its listing back: 1")
 	wantTexts(t, web.get(200, "alerts"), "There are no alerts")
 }
 

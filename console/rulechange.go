@@ -64,7 +64,7 @@ func (c *Console) buildRuleCommand(pc *pageContext, values url.Values) (*hubComm
 		return cmd, c.prepareActivation(pc, cmd, values, network, sets)
 	case "off", "on":
 		if network.Protocol < approvalProtocol {
-			return nil, errors.New(pc.translate("protocol: to turn single rules off takes protocol %d; publish a rule set without the rule", approvalProtocol))
+			return nil, errors.New(pc.translate("protocol: turning off a single rule needs protocol %d; publish a rule set without the rule", approvalProtocol))
 		}
 		return cmd, c.prepareRuleSwitch(pc, cmd, values, sets)
 	}

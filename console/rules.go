@@ -113,9 +113,9 @@ func (c *Console) readRules(pc *pageContext) (*rulesView, error) {
 		return page, nil // no rule set is active yet
 	}
 	if staged := sets.Staged; staged != nil && staged.Version == sets.Running {
-		page.Notices = append(page.Notices, pc.translate("Rule set %d is in force at your institution first. All others still run %d.", sets.Running, sets.Active))
+		page.Notices = append(page.Notices, pc.translate("Rule set %d is in force at your institution first. The other institutions still run rule set %d.", sets.Running, sets.Active))
 	} else if sets.Running != sets.Active {
-		page.Notices = append(page.Notices, pc.translate("This node still runs rule set %d: its program cannot read the newer one. Have it updated.", sets.Running))
+		page.Notices = append(page.Notices, pc.translate("This node still runs rule set %d, because its program cannot read the newer set. Ask its operator to update risknet.", sets.Running))
 	}
 	source, err := c.node.RuleSource(pc.Context(), page.Version)
 	if err != nil {
@@ -160,7 +160,7 @@ func (c *Console) countHits(pc *pageContext, page *rulesView) error {
 	}
 	page.HasHitCounts = true
 	// Reach describes which payments the count covered.
-	page.Notices = append(page.Notices, pc.translate("Hits are of your institution's payments since %s: %d were looked at.", formatTime(result.Reach.GetFromMs()), result.Reach.GetPayments().GetPayments()))
+	page.Notices = append(page.Notices, pc.translate("Hits were counted in your institution's payments since %s. Payments examined: %d.", formatTime(result.Reach.GetFromMs()), result.Reach.GetPayments().GetPayments()))
 	for _, m := range result.Reach.GetMissing() {
 		page.Notices = append(page.Notices, pc.translate("%s cannot be reached, so its answers are missing here.", m.Name))
 	}

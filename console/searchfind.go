@@ -130,7 +130,7 @@ func (c *Console) missingListingReason(pc *pageContext, text string) string {
 	case err != nil:
 		return ""
 	case int(id.Item) < len(bodies) && bodies[id.Item].Erased():
-		return pc.localize("The text of this listing is deleted: it was taken back, or ended half a year ago. Search for its subject to see what is still kept. If this report only renewed an older listing, search for the number of the older listing.", "该名单记录的内容已清除：该记录已被撤回，或已终止满半年。可查找其主体，查看仍保留的信息。若该条目仅为续期，原名单记录沿用原编号。")
+		return pc.localize("The text of this listing is deleted, because the listing was taken back or ended at least half a year ago. Search for its subject to see what is still kept. If this report only renewed an older listing, search for the number of the older listing.", "该名单记录的内容已清除：该记录已被撤回，或已终止满半年。可查找其主体，查看仍保留的信息。若该条目仅为续期，原名单记录沿用原编号。")
 	}
 	return fmt.Sprintf(pc.localize("Entry %d of the ledger has no listing with this number.", "账本第 %d 条中没有该编号的名单记录。"), id.Leaf)
 }

@@ -80,7 +80,7 @@ func TestSubjectPageURLContainsOnlyToken(t *testing.T) {
 		wantTexts(t, web.get(200, strings.Replace(location, "about", form, 1)), `value="0102/4711"`)
 	}
 	// Another console knows only the identifier's hash, called a token, and the page says so.
-	if otherPage := openLink(t, startConsole(t, node), "").waitForPage(location); strings.Contains(otherPage, "4711") || !strings.Contains(otherPage, "leave a token here") {
+	if otherPage := openLink(t, startConsole(t, node), "").waitForPage(location); strings.Contains(otherPage, "4711") || !strings.Contains(otherPage, "stores only a token") {
 		t.Error("want a colleague's console to hide the identifier and explain why")
 	}
 	if page := web.get(200, location+"&lang=zh-CN"); !strings.Contains(page, "<title>商户 ") || !strings.Contains(page, "<h1>商户 <bdi>0102/4711") {

@@ -134,7 +134,7 @@ func (pc *pageContext) newDaySummary(hours *pastHours, unusualHours []unusualHou
 		result.Text = pc.localize("No payments have been checked yet.", "尚无查询交易。")
 	case !hours.hasBaseline():
 		from := time.UnixMilli(hours.baselineReadyAt())
-		result.Text = fmt.Sprintf(pc.localize("From %s on, this page says whether the last 24 hours were as usual. That takes a week of payments.", "自 %s起，本页将显示最近 24 小时的交易是否正常，需先积累一周的交易数据。"), from.Format(pc.localize("Monday, 2 January,", "1 月 2 日")))
+		result.Text = fmt.Sprintf(pc.localize("From %s on, this page says whether the last 24 hours were as usual. It needs a week of payments to compare them with.", "自 %s起，本页将显示最近 24 小时的交易是否正常，需先积累一周的交易数据。"), from.Format(pc.localize("Monday, 2 January,", "1 月 2 日")))
 	}
 	for _, hour := range unusualHours[:min(len(unusualHours), 3)] {
 		text, usual := hour.describe(pc.locale)

@@ -238,7 +238,7 @@ func (pc *pageContext) missingAnswersReason(s *stoppedSummary) string {
 	case pc.console.isPractice:
 		return pc.localize("the demo stores no details for the other payments", "其余交易在演示中仅虚构了笔数")
 	}
-	return pc.localize("the answers of the others are not kept, or are at a node that cannot be reached", "其余应答未保存，或所在节点无法连接")
+	return pc.localize("the answers for the other payments are not stored, or are at a node that cannot be reached", "其余应答未保存，或所在节点无法连接")
 }
 
 // figures returns the start page's figures that are computed from individual answers.

@@ -165,7 +165,7 @@ func (l locale) describeListings(listings []*apiv1.Listing, ownReporter string) 
 	if len(suspectListings) == 0 {
 		switch {
 		case slices.ContainsFunc(listings, func(listing *apiv1.Listing) bool { return listing.State == risk.Suspended.String() }):
-			return verdict{Badge: l.termLabel("suspended"), Tone: "warn", Text: l.localize("Its listing is suspended while the hub looks into the case.", "清算机构正在调查，名单记录已暂停。"), Explanation: l.localize("It stops no payment now, and may do so again.", "目前不拦截交易，之后可能恢复。")}
+			return verdict{Badge: l.termLabel("suspended"), Tone: "warn", Text: l.localize("Its listing is suspended while the hub looks into the case.", "清算机构正在调查，名单记录已暂停。"), Explanation: l.localize("The listing stops no payments now, but may come into force again.", "目前不拦截交易，之后可能恢复。")}
 		case len(listings) > 0:
 			return verdict{Badge: l.localize("ended", "已结束"), Text: l.localize("It is not listed any more.", "目前不在名单中。"), Explanation: l.localize("Its earlier listings have ended.", "此前的名单记录均已结束。")}
 		}
@@ -265,7 +265,7 @@ func (h *searchHandlers) addAlerts(pc *pageContext, page *subjectPageView, listi
 	}
 	for _, group := range groups {
 		alert := pc.newAlertView(group, 0)
-		page.Events = append(page.Events, subjectEvent{AtMS: alert.AtMS, Text: fmt.Sprintf(pc.localize("Payments that were looked at again: %d", "回溯交易 %d 笔"), alert.PaymentCount), URL: "alerts/" + alert.ID, Class: "t-warn"})
+		page.Events = append(page.Events, subjectEvent{AtMS: alert.AtMS, Text: fmt.Sprintf(pc.localize("Earlier payments in a look-back alert: %d", "回溯交易 %d 笔"), alert.PaymentCount), URL: "alerts/" + alert.ID, Class: "t-warn"})
 	}
 	if len(groups) > 0 {
 		passedGroup := *groups[0] // stopped payments are counted in another figure

@@ -123,7 +123,7 @@ func (pc *pageContext) newTrialView(r *trialResult) *trialView {
 	view.Summary = append(view.Summary, pc.format(explain.NewlyStopped(r.TrialResult)), pc.format(explain.NewlyAllowed(r.TrialResult)))
 	for _, b := range r.Blind { // rules that lacked counter data for some payments
 		if b.GetAll().GetPayments() > 0 {
-			view.Caveats = append(view.Caveats, pc.translate("Rule %s may apply more often. It reads counters, and these had no data yet for %s of the payments.", b.Name, pc.format(explain.Payments(b.All))))
+			view.Caveats = append(view.Caveats, pc.translate("Rule %s may apply more often than this trial shows. It uses payment counters, which had no data yet for %s of the payments.", b.Name, pc.format(explain.Payments(b.All))))
 		}
 	}
 	view.Charts = pc.newTrialCharts(r.Stopped)

@@ -157,10 +157,10 @@ func (l locale) verifiedAspects(r *verificationReport) []verifiedAspect {
 		tone = "warn"
 	}
 	return []verifiedAspect{
-		{"good", explain.FormatNumber(r.Size) + l.localize(" signatures", " 个签名"), l.localize("Each entry was signed by an institution that was allowed to, with a key that was valid then.", "每条记录均由当时有权限的机构以有效密钥签名。")},
+		{"good", explain.FormatNumber(r.Size) + l.localize(" signatures", " 个签名"), l.localize("Each entry was signed by an authorised institution, with a key that was valid at the time.", "每条记录均由当时有权限的机构以有效密钥签名。")},
 		{"good", explain.FormatNumber(r.Size) + l.localize(" decisions", " 项处理结果"), l.localize("Calculated again on this machine: each result follows from the entries before it.", "在本机重新推算，每项结果均由此前的记录得出。")},
 		{"good", l.localize("One history", "账本唯一"), historyText},
-		{tone, fmt.Sprintf(l.localize("%d of %d copies", "%[2]d 份副本中的 %[1]d 份"), matchingCopies, len(r.Nodes)), l.localize("What these nodes store is what the ledger says.", "节点实际存储的内容与账本一致。")},
+		{tone, fmt.Sprintf(l.localize("%d of %d copies", "%[2]d 份副本中的 %[1]d 份"), matchingCopies, len(r.Nodes)), l.localize("The data stored at these nodes matches the ledger.", "节点实际存储的内容与账本一致。")},
 	}
 }
 
@@ -197,7 +197,7 @@ func (h *auditHandlers) runVerification(ctx context.Context, t *task, lang local
 		t.setProgress(progress{Text: lang.translate("Checking each entry of the ledger."), Done: done, Total: total})
 	}
 	showNodeProgress := func(done, total int) {
-		t.setProgress(progress{Text: lang.translate("The ledger is right. The copy of each node is being checked now, which can take minutes."), Done: uint64(done), Total: uint64(total)})
+		t.setProgress(progress{Text: lang.translate("The ledger is right. The data stored at each node is being checked now, which can take minutes."), Done: uint64(done), Total: uint64(total)})
 	}
 	showEntryProgress(0, 0)
 	outcome, err := ledger.Verify(ctx, audit.Verification{States: true, Evidence: true, Passed: func() { showNodeProgress(0, len(nodes)) },
