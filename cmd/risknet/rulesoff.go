@@ -30,9 +30,9 @@ func newRulesOffCommand() *cobra.Command {
 after 24 hours, or after the time that you set with --hours. Listings and all other rules still
 apply. If a different rule set is put in force, all rules of that set are on.
 
-With a signature from one of its keys, the hub can turn off each rule for a total of 24 hours per
-week. More time needs as many signatures as activating a new rule set. This command needs network
-protocol 5 or later.
+One key of the hub can turn a rule off for up to 24 hours. Keeping the rule off after those 24
+hours, or turning it off again within a week, needs as many signatures as activating a new rule set.
+This command needs network protocol 5 or later.
 
 Every member can see that the rule is off: in "risknet cluster status", "risknet rules history" and
 "risknet audit tail", in each node's log, and in the metric risknet_rules_off.
