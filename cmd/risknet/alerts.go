@@ -56,7 +56,7 @@ func newAlertsTailCommand() *cobra.Command {
 		Long: `Print alerts about payments that your node checked earlier. The node remembers your institution's
 checks, by default for up to 30 days. It creates an alert when a listing that affects one of these
 payments is added, becomes stricter or ends. The alert shows the payment, the advice at the time of
-the check, and the advice that the listing causes now.
+the check, and the advice that now follows from the listing.
 
 Each node has alerts only for the payments that it checked, so read the alerts of all your nodes.
 Every alert has a number, called its cursor. To get each alert only once, pass the cursor of the
@@ -115,7 +115,7 @@ func tailAlerts(cmd *cobra.Command, c *client.Client, after uint64, follow bool,
 // printAlert prints an alert for people: the event, the payment, and the earlier and the present advice.
 func printAlert(cmd *cobra.Command, a *apiv1.Alert) {
 	if a.Lost > 0 {
-		note(cmd, "%s", inLocale(countText(int(a.Lost), "alert")+" before this one were removed unread", "此前有 "+formatCount(a.Lost)+" 条提醒未读即已删除"))
+		note(cmd, "%s", inLocale("the node deleted "+countText(int(a.Lost), "unread alert")+" before this one", "此前有 "+formatCount(a.Lost)+" 条提醒未读即已删除"))
 	}
 	if a.What == "can_go_on" {
 		printReleasedPayment(cmd, a)

@@ -39,13 +39,14 @@ func newAttestAddCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "add --identity RESULT|--inspection RESULT --subject KIND=VALUE …|--file FILE", Short: "Record the result of a payer's identity check, or of merchant inspections",
 		Long: `Record the result of a payer's identity check (远程核身), or of a merchant inspection (数字化巡检).
 
-After a payer has passed an identity check, your nodes stop advising step_up (verify the payer) for
-this payer on this device, for up to 24 hours. Use --subject to name the device and every identifier
-of the payer that your payments contain. Nodes of other institutions do not learn the result.
+After a payer has passed an identity check on a device, your nodes stop advising step_up (verify the
+payer) for this payer on this device. This lasts up to 24 hours. Use --subject to name the device and
+every identifier of the payer that your payments contain. Nodes of other institutions do not learn
+the result.
 
 A passed identity check does not change advice that is stricter than step_up. A node can also advise
-step_up again if a new listing appears, or if the node's data is out of date. Recording a failed
-identity check cancels all earlier identity checks on that device.
+step_up again if a new listing appears, or if the node's data is out of date. If you record a failed
+identity check, it cancels all earlier identity checks on that device.
 
 For a card payment at a terminal or in a store, name the terminal or store instead of a device.
 Identify the payment with --transaction-id, --amount and --currency. The identity check is then

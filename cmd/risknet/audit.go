@@ -38,7 +38,7 @@ func openAudit(cmd *cobra.Command) (*auditor, error) {
 	}
 	session, err := audit.Open(profile)
 	if profile.Network == "" {
-		note(cmd, "profile: has no network, so this verifies only that the ledger is consistent in itself")
+		note(cmd, "profile: has no network, so the audit cannot tell whether this ledger belongs to your network")
 	}
 	if err != nil {
 		return nil, err

@@ -35,12 +35,12 @@ compares them with the copies on all nodes of both institutions. It verifies the
 message and receipt. The public keys for this come from the ledger, so the command verifies the
 ledger first. To select one hold or warning, give its ID or the order number.
 
-The exit code is 1 if a signature is wrong, or if an institution is missing a message that it signed
-or acknowledged. If none of an institution's nodes can be reached, the command warns you, and shows
-only the other institution's copies.
+The exit code is 1 if a signature is wrong, or if an institution no longer has a message that it
+signed or acknowledged. If none of an institution's nodes can be reached, the command warns you, and
+shows only the other institution's copies.
 
 Use --out to save the messages in a file, for example for a court, and --verify to verify that file
-later. Verifying works offline if you pass the same --keep directory as when you saved the file.`,
+later. To verify offline, pass the same --keep directory both times.`,
 		Example: "  risknet --profile auditor.yaml audit messages --endpoint n2.member-1.example:7002\n" +
 			"  risknet --profile auditor.yaml audit messages " + exampleID + " --endpoint n2.member-1.example:7002 --out hold.json\n" +
 			"  risknet audit messages --verify hold.json --keep /var/lib/audit", Args: cobra.MaximumNArgs(1)}

@@ -40,7 +40,7 @@ func newAuditMonitorCommand() *cobra.Command {
   - past entries have not changed, and the result of every command is correct
   - all nodes show the same ledger
   - the entries have correct timestamps
-  - every command of yours that a node promised to add is in the ledger
+  - every command that a node has accepted from you is in the ledger
   - nobody else signs commands in your institution's name
 
 The last two checks need an outbox, which is a file that records the commands you send. Name the
@@ -78,7 +78,7 @@ The exit code is 1 if there was an alarm.`,
 		}
 		audit.LimitMemory()
 		if m.Keep = o.keep; m.Outbox == nil {
-			note(cmd, "profile: has no outbox or no reporter, so promises and the use of your own name are not watched")
+			note(cmd, "profile: has no outbox or no reporter, so the monitor cannot detect lost commands, or commands that others sign in your name")
 		}
 		return errors.Join(a.watch(cmd, m, o), m.Close())
 	}
@@ -169,7 +169,7 @@ func (a *auditor) watch(cmd *cobra.Command, m *audit.Monitor, o monitorOptions) 
 		return fmt.Errorf("audit: %s", countText(total, "alarm"))
 	case o.once && failed != nil:
 		if kept, ok := errors.AsType[*audit.SavedStateError](failed); ok {
-			return fmt.Errorf("keep: %w; remove that directory, and the monitor begins again", kept)
+			return fmt.Errorf("keep: %w; remove that directory, so that the monitor reads the ledger from the start", kept)
 		}
 		return failed
 	}
@@ -221,9 +221,9 @@ func newAuditEvidenceCommand() *cobra.Command {
 		Long: `Verify an evidence file that "risknet audit monitor" has written. The command does not contact any
 node. It prints what the evidence proves, and who is accused.
 
-You need to trust only the id of the network. The id is the hash of the command that founded the
-network. That command contains the hub's public keys, and the hub's signatures identify the nodes
-that the evidence is about.`,
+You need to trust only the id of the network. The id proves which keys are the hub's, because it is
+the hash of the network's first command, which lists them. The hub's signatures then prove which keys
+belong to the accused nodes.`,
 		Example: "  risknet audit evidence evidence/20260301T101500Z.json --network a9bf536a…\n  risknet --profile auditor.yaml audit evidence broken.json -o json",
 		Args:    cobra.ExactArgs(1)}
 	cmd.Flags().StringVar(&network, "network", "", "`id` of the network (default: \"network\" in the profile)")

@@ -134,9 +134,9 @@ func (o *proveOptions) verifyProof(data []byte, key ledger.Verifier, leaf *uint6
 	case err != nil:
 		return err
 	case leaf != nil && p.Leaf == nil:
-		return fmt.Errorf("proof: is about no leaf, and should prove leaf %d", *leaf)
+		return fmt.Errorf("proof: does not prove leaf %d, or any other leaf", *leaf)
 	case leaf != nil && p.Index != *leaf:
-		return fmt.Errorf("proof: is about leaf %d, and should prove leaf %d", p.Index, *leaf)
+		return fmt.Errorf("proof: is about leaf %d, but you asked for leaf %d", p.Index, *leaf)
 	case o.since == "":
 		return nil
 	}
@@ -149,7 +149,7 @@ func (o *proveOptions) verifyProof(data []byte, key ledger.Verifier, leaf *uint6
 	case err != nil:
 		return fmt.Errorf("since: %w", err)
 	case p.Since == nil || *p.Since != since:
-		return fmt.Errorf("proof: does not prove growth since the checkpoint of %d leaves in %s", since.Size, o.since)
+		return fmt.Errorf("proof: does not prove that the ledger has only grown since the checkpoint of %d leaves in %s", since.Size, o.since)
 	}
 	return nil
 }

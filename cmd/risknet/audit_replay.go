@@ -47,12 +47,13 @@ that point. To reproduce a past answer, pass the "size" field of that answer to 
 more exact than --at, because a node can be a few seconds behind the ledger.
 
 If a rule set was active at only some institutions, use --institution to name the institution whose
-node answered. Without this flag, you get the answers of an institution without that rule set.
+node answered. By default, you get the answers of the other institutions.
 
 A node falls back to the previous version of a rule if the new version stops too many payments. The
 ledger does not record this, but the node's answer lists such rules in "braked_rules". Pass their
-names to --braked. If the node fell back to an even older rule set, add the number of that set, as in
-too-large@2. The node's institution can look up the number with "risknet rules brake".
+names to --braked. If the node went back more than one rule set, add the set's number: "too-large@2"
+means the rule "too-large" as it was in set 2. The node's institution can look up the number with
+"risknet rules brake".
 
 The contents of some listings may have been erased or replaced in the meantime. The JSON field
 "bodies_missing" counts these listings. If such a listing could have changed an answer, the advice
@@ -73,10 +74,10 @@ shows the answer without that listing.`,
 	kind := kindFlag(cmd, "read the --check file as one identifier per line, all of this kind")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if len(o.braked) > 0 && o.check.file == "" {
-			return bilingualUsage("--braked 须与 --check 一起使用", "braked: works only with checks; name a file of them with --check")
+			return bilingualUsage("--braked 须与 --check 一起使用", "braked: works only with checks; name a file of checks with --check")
 		}
 		if o.institution != "" && o.check.file == "" {
-			return bilingualUsage("--institution 须与 --check 一起使用", "institution: works only with checks; name a file of them with --check")
+			return bilingualUsage("--institution 须与 --check 一起使用", "institution: works only with checks; name a file of checks with --check")
 		}
 		o.check.setKind(*kind)
 		if err := o.setTime(*at, wallclock.Now()); err != nil {

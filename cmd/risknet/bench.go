@@ -69,7 +69,7 @@ func restoreRules(cmd *cobra.Command, c *client.Client, signer *client.Author, v
 		_, err = client.ActivateRules(ctx, signer, version)
 	}
 	if err != nil {
-		note(cmd, "the benchmark's rules may be in force still: %v; run risknet rules activate %d", err, version)
+		note(cmd, "the benchmark's rules may still be active: %v; run risknet rules activate %d", err, version)
 	}
 }
 

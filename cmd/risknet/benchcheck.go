@@ -100,7 +100,7 @@ func (o *benchCheckOptions) validate() error {
 	case o.Duration <= 0 || o.Subjects < 1 || o.Subjects > risk.MaxSubjects || o.Hits < 0 || o.Hits > 1 || o.rules < 0 || o.rules > risk.MaxRules || o.Callers < 0:
 		return usagef("bench: give a duration above 0, 1 to %d subjects, hits from 0 to 1 and 0 to %d rules", risk.MaxSubjects, risk.MaxRules)
 	case !(o.Rate >= 0 && o.Rate <= maxRate):
-		return usagef("rate: %g; give checks a second, up to %s", o.Rate, formatCount(maxRate))
+		return usagef("rate: %g; give the number of checks per second, up to %s", o.Rate, formatCount(maxRate))
 	}
 	return validatePlotFile(o.plot)
 }

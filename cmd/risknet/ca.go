@@ -101,7 +101,7 @@ func (o *issueOptions) validate() error {
 	case !node.IsName(o.identity.Name):
 		return usagef("name: %q is not a name; use letters of any script, digits, dots, brackets, - and _", o.identity.Name)
 	case o.identity.Role == node.RoleNode && len(o.hosts) == 0:
-		return usagef("host: is missing; name the host at which others reach the node, because they look for it in the certificate")
+		return usagef("host: is missing; name the host at which others reach the node; the certificate must contain this name")
 	}
 	for _, host := range o.hosts {
 		if _, _, err := net.SplitHostPort(host); err == nil || host == "" {

@@ -172,7 +172,7 @@ func (o *issueOptions) certifyRequest(cmd *cobra.Command, now time.Time) (issued
 		return issuedJSON{}, err
 	}
 	o.identity.Network = authority.Network()
-	if err := confirm(cmd, o.yes, "The holder of the key %s will act as %s. Compare this fingerprint with the one from %s. Issue the certificate?",
+	if err := confirm(cmd, o.yes, "The holder of the key %s will act as %s. Compare this fingerprint with the one that %s has told you. Issue the certificate?",
 		risk.Hash(request.Fingerprint), o.identity, o.identity.Institution); err != nil {
 		return issuedJSON{}, err
 	}

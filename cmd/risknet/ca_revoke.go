@@ -78,7 +78,7 @@ there.`,
 func revokeAllOf(cmd *cobra.Command, institution, reason string, yes bool) error {
 	return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 		if institution == c.Profile().Institution {
-			return errors.New("institution: is the profile's own, and its nodes would be cut off; name one certificate with --certificate")
+			return errors.New("institution: is your own institution, so your nodes would be cut off; name one certificate with --certificate")
 		}
 		issued, err := readIssued(c.Profile().CA)
 		if err != nil {
@@ -160,7 +160,7 @@ func refuseOwnCertificate(p *client.Profile, fingerprint node.Fingerprint) error
 		return fmt.Errorf("profile: certificate: %w", err)
 	}
 	if node.FingerprintOf(pair.Leaf) == fingerprint {
-		return errors.New("certificate: this profile connects with it; issue another one, put it into the profile, and then revoke this one")
+		return errors.New("certificate: this profile connects with it; put a new certificate into the profile before you revoke this one")
 	}
 	return nil
 }

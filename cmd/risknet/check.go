@@ -39,14 +39,14 @@ func newCheckCommand() *cobra.Command {
 (identifiers such as a card, an account or an IP address), applies the rules, and answers with
 advice, such as allow or deny. With --file, every payment in the file is checked.
 
-If an identifier is invalid, the others are still looked up. The answer then names the problem
-in a reason called "input", and its advice is at least as strict as the advice that the rules
-set for errors. If all identifiers are invalid, the check fails.
+If an identifier is invalid, the others are still looked up. The answer then names the problem in a
+reason called "input", and gives at least the rule set's advice for errors. If all identifiers are
+invalid, the check fails.
 
 Each row of a file must contain at least one subject. If the file has payee columns, such as
-payee.account, each row must fill at least one of them. A row without a payee is reported as an
-error, unless its other subjects already stop the payment. Use --no-subjects to accept rows
-without a subject or without a payee.`,
+payee.account, each row must fill at least one of them. If the payee is missing, the other subjects
+may still stop the payment. Otherwise the row is an error. Use --no-subjects to accept rows without a
+subject or without a payee.`,
 		Example: "  risknet check --subject ip=203.0.113.9 --subject payee.account=0102/6222 --amount 500000 --currency CNY\n" +
 			"  risknet check --file payments.csv --column ip_address=ip --column payee=payee.account > answers.ndjson",
 		Args: cobra.NoArgs}
@@ -58,8 +58,8 @@ without a subject or without a payee.`,
 	for _, f := range checkFlags {
 		flags.String(f.name, "", f.usage)
 	}
-	flags.Uint64Var(&o.question.MinSize, "min-size", 0, "answer only when the node's ledger has at least this many entries; pass the size that an import printed to be sure that the answer includes the import")
-	age := daysFlag(cmd, "max-age", 0, "treat the node's data as stale if the node was last up to date longer ago than this, such as 10s; 0 uses the node's own limit")
+	flags.Uint64Var(&o.question.MinSize, "min-size", 0, "answer only when the node's ledger has at least this many entries; to include an import in the answer, pass the ledger size that the import printed")
+	age := daysFlag(cmd, "max-age", 0, "treat the node's data as out of date if it is older than this, such as 10s; 0 uses the node's own limit")
 	flags.BoolVar(&o.question.Explain, "explain", false, "show how each rule was evaluated")
 	flags.BoolVar(&o.exitCode, "exit-code", false, exitCodeHelp)
 	noSubjectsFlag(cmd, &o.question)

@@ -103,7 +103,7 @@ func emitStatus(cmd *cobra.Command, c *client.Client, list []*apiv1.StatusRow) e
 	printAlarms(cmd, list)
 	for _, r := range list {
 		if r.ExceptionsAlone {
-			note(cmd, "warning: %s has reached no other node of %s since it started, so its exceptions (risknet override) may be old; start another one", r.Name, r.Institution)
+			note(cmd, "warning: %s has reached no other node of %s since it started, so its exceptions (risknet override) may be out of date; start another node of that institution", r.Name, r.Institution)
 		}
 	}
 	return emit(cmd, out, func(w io.Writer) {

@@ -26,10 +26,10 @@ Before you raise the version, upgrade risknet on every node. A node whose progra
 the new version stops, and continues only after you upgrade it. The command therefore asks every
 node first, and refuses if a node does not support the new version or is down.
 
-Raising the version also marks the network's data, so that programs that support only versions 1
-and 2 refuse to use it. From version 8 on, all older programs refuse the data. Some earlier
-releases of risknet did not add this mark. If such a release raised your network's version, add the
-mark by passing the current version to --raise. See docs/upgrading.md.`,
+Raising the version also adds a mark to the network's data. Releases of risknet that support only
+versions 1 and 2 refuse marked data. From version 8 on, all older releases refuse the data. If you
+raised the version with a release that did not add the mark yet, pass the current version to --raise
+to add it. See docs/upgrading.md.`,
 		Example: "  risknet cluster protocol\n  risknet --profile hub.yaml cluster protocol --raise 2 --yes", Args: cobra.NoArgs}
 	raise := cmd.Flags().Uint32("raise", 0, "raise the protocol to this version, which is the current version plus 1")
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")

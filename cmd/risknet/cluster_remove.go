@@ -35,7 +35,7 @@ JSON: {"name","size"}.`,
 			if err != nil {
 				return err
 			}
-			if err := confirm(cmd, *yes, "Node %s then gets no data, and its vote does not count. Remove it?", *name); err != nil {
+			if err := confirm(cmd, *yes, "Node %s will get no more data, and its vote will no longer count. Remove it?", *name); err != nil {
 				return err
 			}
 			receipt, err := signer.Do(cmd.Context(), &risk.RemoveNode{Node: id}, nil, nil)

@@ -19,7 +19,7 @@ import (
 // A risk type is given by name or by number. The same number can mean different types for merchants
 // and for persons; --code-table selects which.
 
-const codeTableHelp = "table in which the number of a risk type is looked up: merchant or person (default merchant); see \"risknet codes\""
+const codeTableHelp = "merchants and persons have separate tables of risk types; use this table: merchant or person (default merchant); see \"risknet codes\""
 
 // codeTableFlag returns the value of --code-table, or zero if the flag is not given.
 func codeTableFlag(cmd *cobra.Command) (risk.CodeTable, error) {
@@ -41,7 +41,7 @@ func newCodeTablePrompt(cmd *cobra.Command) func(*client.AmbiguousTypeError) (ri
 		return nil
 	}
 	return func(ambiguousErr *client.AmbiguousTypeError) (risk.CodeTable, error) {
-		answer, err := askLine(cmd, "%s\nWhose types are meant? [merchant/person] ", ambiguousErr)
+		answer, err := askLine(cmd, "%s\nAre these risk types of merchants or of persons? [merchant/person] ", ambiguousErr)
 		if err != nil {
 			return 0, err
 		}
@@ -50,7 +50,7 @@ func newCodeTablePrompt(cmd *cobra.Command) func(*client.AmbiguousTypeError) (ri
 				return table, nil
 			}
 		}
-		return 0, bilingualUsage("未执行任何操作：请用 --code-table merchant（商户）或 --code-table person（个人）说明编号属于哪类风险类型", "code: nothing was done; say whose risk types the numbers are, with --code-table merchant or --code-table person")
+		return 0, bilingualUsage("未执行任何操作：请用 --code-table merchant（商户）或 --code-table person（个人）说明编号属于哪类风险类型", "code: nothing was done; choose the table of risk types with --code-table merchant or --code-table person")
 	}
 }
 

@@ -100,14 +100,15 @@ func explainAnswerRefusal(name string) string {
 func newComplaintAnswerCommand() *cobra.Command {
 	o := &complaintAnswerOptions{}
 	cmd := &cobra.Command{Use: "answer ID...", Short: "Answer complaints about your listings, or follow up on complaints that you filed",
-		Long: `Answer complaints about listings that your institution has reported. You have 7 days to answer. After
-that, the strictest advice that the listing can cause is step_up (verify the person's identity).
-After 14 more days without an answer, the listing ends. Importing the listing again is not an answer.
+		Long: `Answer complaints about listings that your institution has reported. You have 7 days to answer. If
+you miss this deadline, the listing leads at most to the advice step_up (verify the person's
+identity). After 14 more days without an answer, the listing ends. Importing the listing again is not
+an answer.
 
-  --concede         Admit that the listing is wrong, which ends it. Unless the complaint's ground is
-                    "cured", this counts against you as a false report, and counts more if you answer
-                    late. If the listing is about a merchant, your node also withdraws your holds on
-                    the merchant's orders that have the same risk type.
+  --concede         Admit that the listing is wrong, which ends it. This counts against you as one
+                    false report, or two if you are late; with the ground "cured", as one fewer.
+                    If the listing is about a merchant, your node also withdraws your holds that
+                    are on this merchant's orders and have the same risk type.
   --confirm BASIS   State that the listing is right. The hub then decides the complaint. BASIS is
                     identity_checked, facts_checked, with_police (the police or a court has an open
                     case) or not_cured (the reason for the listing still exists).
@@ -160,8 +161,8 @@ func newComplaintDecideCommand() *cobra.Command {
 	o := &complaintAnswerOptions{}
 	cmd := &cobra.Command{Use: "decide ID...", Short: "Decide complaints as the hub, after the reporter has confirmed the listing",
 		Long: `Decide complaints as the hub. You can decide a complaint after the reporter (the institution that
-reported the listing) has confirmed the listing. You can also decide if the reporter may not answer,
-for example because it is suspended or has left the network.
+reported the listing) has confirmed the listing. You can also decide when the reporter is not allowed
+to answer, for example because it is suspended or has left the network.
 
   --uphold          Keep the listing unchanged.
   --at-most ADVICE  Keep the listing, but limit the advice that it can cause. From mild to strict,

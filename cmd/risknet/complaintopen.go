@@ -47,10 +47,10 @@ func newComplaintOpenCommand() *cobra.Command {
 --decision. Run the command at the institution that checked the payment, because only its nodes have
 that answer.
 
-By default, your node sends the complaints to the hub in encrypted form. The hub opens them in its
+By default, your node encrypts the complaints and sends them to the hub. The hub opens them in its
 own name, so that no other institution learns who objected. With --request, the command writes the
 complaints to a file instead, and you give that file to the hub. With --own, you open them without
-the hub, under your institution's reporting id. You can have up to ` + fmt.Sprint(risk.MaxOpenComplaints) + ` such complaints open at once.
+the hub, under your institution's reporting id. You can have up to` + fmt.Sprint(risk.MaxOpenComplaints) + ` such complaints open at once.
 
 The command prints a receipt number for each complaint. Give it to the listed person or merchant. Any
 institution can use the number to look up the complaint's state and deadline, but not its notes.
@@ -98,7 +98,7 @@ func (o *complaintOpenOptions) run(cmd *cobra.Command) error {
 		}
 		if o.request != "" {
 			if len(ids) > maxComplaintsPerBatch {
-				return bilingualUsage("一个文件最多包含 %d 件异议，请减少名单记录，或去掉 --request", "request: a file holds %d complaints; name fewer listings, or leave out --request", maxComplaintsPerBatch)
+				return bilingualUsage("一个文件最多包含 %d 件异议，请减少名单记录，或去掉 --request", "request: a file holds at most %d complaints; name fewer listings, or leave out --request", maxComplaintsPerBatch)
 			}
 			complaints, err := o.newComplaints(cmd, c, ground, ids)
 			out := openedComplaintsJSON{Complaints: complaintRows(complaints)}
@@ -145,7 +145,7 @@ func (o *complaintOpenOptions) openComplaints(cmd *cobra.Command, c *client.Clie
 	printErr := emit(cmd, result, func(w io.Writer) {
 		result.print(w)
 		if result.Passed != "" {
-			fmt.Fprintf(w, "node %s of the hub has the complaints, and the hub opens them\n", result.Passed)
+			fmt.Fprintf(w, "node %s of the hub has the complaints; the hub will open them\n", result.Passed)
 		}
 	})
 	if err := errors.Join(sendErr, printErr); err != nil {
@@ -261,7 +261,7 @@ func (o *complaintOpenOptions) writeRequest(cmd *cobra.Command, c *client.Client
 	out.Request = o.request
 	return emit(cmd, out, func(w io.Writer) {
 		out.print(w)
-		fmt.Fprintf(w, "give %s to the hub, which opens them: risknet complaint take %s\n", o.request, o.request)
+		fmt.Fprintf(w, "give %s to the hub, which opens the complaints with: risknet complaint take %s\n", o.request, o.request)
 	})
 }
 
@@ -304,11 +304,11 @@ func explainComplaintRefusal(name string) string {
 	case risk.AlreadyExists.String():
 		return "a complaint about this listing is open; see risknet complaint list --listing"
 	case risk.TooMany.String():
-		return "the last complaint about it ended less than 90 days ago and nothing new was reported, or too many of your complaints are open"
+		return "either too many of your complaints are open, or the last complaint about this listing ended less than 90 days ago and nothing new was reported"
 	case risk.Ended.String():
 		return "it has ended already"
 	case risk.NotPermitted.String():
-		return "it is your own listing, which you can lift, or it comes from an authority, which alone can change it"
+		return "it is your own listing (lift it instead), or it comes from an authority (only the authority can change it)"
 	case risk.NotFound.String():
 		return "the network does not know it"
 	case risk.BadField.String():

@@ -46,7 +46,7 @@ func (o *complaintAnswerOptions) sendToHub(cmd *cobra.Command, c *client.Client,
 		return err
 	}
 	return emit(cmd, passedAnswerJSON{complaint.Id, node}, func(w io.Writer) {
-		fmt.Fprintf(w, "node %s of the hub has the answer, and the hub forwards it\n", node)
+		fmt.Fprintf(w, "node %s of the hub has the answer; the hub will forward it\n", node)
 	})
 }
 

@@ -29,7 +29,8 @@ A sealing key is the key with which an institution reads these notes. The hub ke
 Run this command after you have created a new key with "risknet key seal". Your profile must list
 both the old and the new key under "sealing_keys". Without an ID, the command re-encrypts all your
 open complaints that the new key cannot decrypt yet. Afterwards you can remove the old key. But if
-the hub opened a complaint for you, keep the old key until the hub has shared that complaint with you.
+the hub opened a complaint for you, keep the old key until the hub has run this command for you with
+--with.
 
 The hub can use --with to let another institution read the notes. This helps an institution that has
 lost or replaced its key, or an auditor that had no sealing key when the notes were written.`,
@@ -49,7 +50,7 @@ lost or replaced its key, or an auditor that had no sealing key when the notes w
 				return err
 			}
 			if sharer.undecryptableCount > 0 {
-				note(cmd, "%s texts that your profile cannot decrypt: keep older keys in sealing_keys until this is done, or ask the hub to share the texts with you", countText(sharer.undecryptableCount, "open complaint")+" "+map[bool]string{true: "has", false: "have"}[sharer.undecryptableCount == 1])
+				note(cmd, "%s texts that your profile cannot decrypt: add your older keys to sealing_keys and try again, or ask the hub to share the texts with you", countText(sharer.undecryptableCount, "open complaint")+" "+map[bool]string{true: "has", false: "have"}[sharer.undecryptableCount == 1])
 			}
 			if len(shares) == 0 && sharer.undecryptableCount > 0 {
 				return errors.New("nothing was shared")
@@ -67,7 +68,7 @@ func newTextSharer(cmd *cobra.Command, c *client.Client, institutions []string) 
 	}
 	sharer := &textSharer{Sealer: sealer, client: c}
 	if len(institutions) > 0 && sharer.Own != sharer.Hub {
-		return nil, usagef("with: only the hub lets others read the texts")
+		return nil, usagef("with: only the hub can let others read the texts")
 	}
 	if len(institutions) > client.MaxReaders-2 {
 		return nil, usagef("with: got %d institutions; at most %d are allowed at a time", len(institutions), client.MaxReaders-2)
@@ -78,7 +79,7 @@ func newTextSharer(cmd *cobra.Command, c *client.Client, institutions []string) 
 			return nil, err
 		}
 		if !sharer.HasKey(reporter) {
-			return nil, fmt.Errorf("with: %s has no sealing key; it makes one with risknet key seal", name)
+			return nil, fmt.Errorf("with: %s has no sealing key; ask it to make one with risknet key seal", name)
 		}
 		sharer.readers = append(sharer.readers, reporter)
 	}

@@ -270,7 +270,7 @@ func noteGaps(cmd *cobra.Command, page *apiv1.ListDecisionsResponse, showRetenti
 		note(cmd, inLocale("%s cannot be reached, so its answers are missing here", "无法连接 %s，其应答未列入"), strings.Join(page.Unreachable, ", "))
 	}
 	if page.LeftOut > 0 {
-		note(cmd, "%s", inLocale(countText(int(page.LeftOut), "answer")+" of that time are not kept: a node was too busy to store them, or its disk was full",
+		note(cmd, "%s", inLocale(countText(int(page.LeftOut), "answer")+" from that period could not be kept: a node was too busy to store them, or its disk was full",
 			"该时段有 "+formatCount(page.LeftOut)+" 条应答未保存：节点当时来不及写入，或磁盘空间不足"))
 	}
 	if retentionText := inLocale(page.KeptSince(localTime), keptSinceInChinese(page)); showRetention && retentionText != "" {

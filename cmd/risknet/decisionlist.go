@@ -76,11 +76,12 @@ func newDecisionListCommand() *cobra.Command {
 answer must match all of them. If the results do not fit on one page, the output ends with an
 --after value. Repeat the command with that value to get the next page.
 
---subject does not find every IP address or domain. It finds an address or range only if, at the
-time of the check, the network had a listing with the same prefix length (such as /24). It finds a
-domain only if a listed domain had the same number of parts (example.com has two).
+For IP addresses and domains, --subject depends on the listings at the time of the check. To find a
+/24 range, some /24 range must have been listed then; the same goes for other prefix lengths and
+single addresses. To find a domain, some listed domain must have had as many parts (example.com has
+two).
 
-Nodes delete old answers, and often delete those with the advice allow first. If your search reaches
+Nodes delete old answers, often starting with the answers that said "allow". If your search reaches
 back to deleted answers, the output says how far back the stored answers go.
 
 JSON: {"decisions":[…],"next","left_out","unreachable","kept_from","allowed_from",

@@ -45,9 +45,9 @@ type fraudReportJSON struct {
 func newDecisionReportCommand() *cobra.Command {
 	var o fraudReportOptions
 	cmd := &cobra.Command{Use: "report --file PAYMENTS --subject FIELD", Short: "Report the merchants, accounts or terminals involved in your confirmed frauds",
-		Long: `Reports the merchants, accounts or other subjects involved in your confirmed frauds to the network.
-A confirmed fraud is a payment that you have marked as confirmed_fraud with
-"risknet decision outcome".
+		Long: `Tells the network which merchants, accounts or other subjects were involved in your confirmed frauds.
+A confirmed fraud is a payment that you have marked as confirmed_fraud with "risknet decision
+outcome".
 
 Your nodes do not store identifiers such as account numbers, so the command reads them from your own
 file of payments. Use the same format as for "risknet check --file", and include a transaction_id
@@ -153,7 +153,7 @@ func findFraudSubjects(cmd *cobra.Command, o *fraudReportOptions, finder *client
 		return nil, err
 	}
 	if len(unreachableNodes) > 0 {
-		note(cmd, inLocale("%s cannot be reached; frauds that only it knows are missing", "无法连接 %s，仅由其登记的欺诈未列入"), strings.Join(unreachableNodes, ", "))
+		note(cmd, inLocale("%s cannot be reached; frauds recorded only on that node are missing", "无法连接 %s，仅由其登记的欺诈未列入"), strings.Join(unreachableNodes, ", "))
 	}
 	err = finder.Choose(cmd.Context(), rows, func(f client.Fraud) {
 		// f.Left is the reason for leaving the subject out, or empty.

@@ -27,9 +27,9 @@ type restJSON struct {
 
 func newReportCleanPlacesCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "rest", Short: "Tell the network which listed terminals and shops appear free of fraud again",
-		Long: `Finds terminals and shops that other institutions have listed because stolen cards were used there
-(risk type 44), but where your customers now make legitimate payments. It tells the network that
-these places appear clean. It sends nothing about the payments, not even their number.
+		Long: `Looks at terminals and shops that other institutions have listed because stolen cards were used there
+(risk type 44). If your customers now make legitimate payments at such a place, the command tells the
+network that the place appears clean. It sends nothing about the payments, not even their number.
 
 Once enough institutions have found a place clean, its listings "rest": they no longer stop
 payments, until a new fraud is reported there. The setting "rest" in the network's policy is the
@@ -41,6 +41,7 @@ at payments that were stopped at such a place. A payment counts as legitimate in
   - The payer passed an identity check that you recorded with "risknet attest add".
   - Its outcome is confirmed_good.
   - It was approved, and has gone undisputed for as long as it takes you to discover 90% of frauds.
+    This applies once you know of ten frauds.
 
 In each case, the payer must have made at least ten earlier payments, and this payment must be at
 least half of their average amount.
@@ -66,7 +67,7 @@ func reportCleanPlaces(cmd *cobra.Command, c *client.Client, signer *client.Auth
 	}
 	if policy.RestThreshold == 0 {
 		return bilingual.Errorf("当前共享策略未设置 rest，案件不会转入静止；清算机构可用 risknet policy set 设置",
-			"rest: is 0 in the network's policy, so no case rests; the hub can set it with risknet policy set")
+			"rest: is 0 in the network's policy, so reports of clean places have no effect; the hub can set it with risknet policy set")
 	}
 	reporter, err := risk.ParseID(c.Profile().Reporter)
 	if err != nil {

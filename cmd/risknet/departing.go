@@ -157,8 +157,9 @@ the command shows the institution and asks for confirmation.
 To undo a suspension within a day, run "risknet institution advance" with the previous stage as
 --to. After that day, the institution can only leave the network (--to exited).
 
-If the network's protocol version is below 4, a suspension cannot be undone. In that case, when run
-in a terminal, the command only quarantines a live institution, unless you pass --for-good.
+If the network's protocol version is below 4, a suspension cannot be undone. So in a terminal, the
+command quarantines a live institution instead, which stops its reports and can be undone. Pass
+--for-good to suspend it anyway.
 
 The command also lists the institution's remaining permits for payment products (see "risknet
 permit"). Pass --revoke-products to revoke these permits.
@@ -234,7 +235,7 @@ func confirmSuspensionStage(cmd *cobra.Command, institution *member, forGood, ye
 	case institution.Stage == risk.StageQuarantined.String():
 		return "", fmt.Errorf("reporter: %s is quarantined already and reports nothing; to suspend it, which cannot be undone, add --for-good", institution)
 	}
-	return suspended, confirm(cmd, yes, "%s is %s. Once suspended it must apply again. Suspend it?", institution, institution.Stage)
+	return suspended, confirm(cmd, yes, "%s is %s. Once suspended, it must apply again. Suspend it?", institution, institution.Stage)
 }
 
 // confirmSuspension asks for confirmation if the command would suspend an institution and runs at a
@@ -263,7 +264,7 @@ func (o *advanceOptions) exit(cmd *cobra.Command) error {
 		if err != nil {
 			return err
 		}
-		if err := confirm(cmd, !isTerminal(os.Stdin), "%s is %s. An institution that has left can never return. Let it leave?", institution, institution.Stage); err != nil {
+		if err := confirm(cmd, !isTerminal(os.Stdin), "%s is %s. An institution that has left can never return. Remove it from the network?", institution, institution.Stage); err != nil {
 			return err
 		}
 		id, err := risk.ParseID(o.reporter)

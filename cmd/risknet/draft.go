@@ -20,7 +20,7 @@ import (
 func withDraft(cmd *cobra.Command) *cobra.Command {
 	flags := cmd.Flags()
 	flags.String("draft", "", "save the command to this `file` instead of sending it, so that a second person can sign it with \"risknet sign\"; use \"--draft node:\" to save it on the hub's node")
-	flags.StringArray("cosigner", nil, "with --draft: the `key` that must also sign, given as a key id or a public key file; may be repeated (default: your institution's other key, or, if it has several, the key that usually signs with yours)")
+	flags.StringArray("cosigner", nil, "with --draft: the `key` that must also sign, given as a key id or a public key file; may be repeated (default: your institution's only other key, or the key that usually signs with yours)")
 	flags.String("why", "", "with --draft: a comment for the person who signs next; it is not stored in the ledger")
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -199,7 +199,7 @@ func chooseCosigners(cmd *cobra.Command, ownKeys, keysInUse, usualCosigners []ri
 	case len(chosen) == 0 && len(usualCosigners) == missingCount:
 		return usualCosigners, nil
 	case len(otherKeys) < len(chosen)+missingCount:
-		return nil, fmt.Errorf("draft: %d more keys must sign, and only these are in use: %s; add one with key add", missingCount, strings.Join(idTexts(slices.Concat(ownKeys, otherKeys)), ", "))
+		return nil, fmt.Errorf("draft: %d more keys must sign, and only these are in use: %s; add a key with risknet key add", missingCount, strings.Join(idTexts(slices.Concat(ownKeys, otherKeys)), ", "))
 	}
 	return nil, usagef("cosigner: %d more keys must sign; choose them from %s", missingCount, strings.Join(idTexts(otherKeys), ", "))
 }

@@ -145,7 +145,7 @@ start the node again after you have given it the right key.`,
 		if err := verifyNodeKeys(cmd, epoch, commitment); err != nil {
 			return err
 		}
-		if err := confirm(cmd, *yes, "Open epoch %d? A node without its key stops.", epoch); err != nil {
+		if err := confirm(cmd, *yes, "Open epoch %d? Any node that lacks this epoch's key will stop.", epoch); err != nil {
 			return err
 		}
 		return changeEpoch(cmd, &risk.OpenEpoch{Epoch: epoch, Commitment: commitment}, epoch, "live", nil)
@@ -166,10 +166,10 @@ To move its listings to the newer key, each institution imports them again. The 
 institution that has left the network cannot be moved, so the error message says when the last of
 them expires.
 
-Closing the epoch also ends each institution's exceptions (see "risknet override"), unless they
-were entered again with the newer key. The command therefore asks every node, and refuses if a node
-still has old exceptions or does not answer. To go ahead without a node's answer, pass the node's
-name with --without.
+Closing the epoch also ends exceptions (see "risknet override") that were made with the older key. To
+keep them, each institution enters them again first. The command therefore asks every node, and
+refuses if a node still has old exceptions or does not answer. To go ahead without a node's answer,
+pass the node's name with --without.
 
 To close the epoch even though listings or exceptions will be lost, pass --anyway.`,
 		Example: "  risknet epoch close --number 1 --yes\n" +
@@ -177,14 +177,14 @@ To close the epoch even though listings or exceptions will be lost, pass --anywa
 	number := epochFlag(cmd, "`number` of the epoch to close: the older of the two open epochs (required)")
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	anyway := cmd.Flags().Bool("anyway", false, "close the epoch even if checks will no longer find some listings or exceptions")
-	ignoredNodes := cmd.Flags().StringArray("without", nil, "go ahead even if this `node` does not answer whether it has exceptions made with the older key; may be repeated")
+	ignoredNodes := cmd.Flags().StringArray("without", nil, "go ahead even if this `node` cannot be asked about its exceptions; may be repeated")
 	cmd.MarkFlagsMutuallyExclusive("anyway", "without")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		epoch, err := number()
 		if err != nil {
 			return err
 		}
-		if err := confirm(cmd, *yes, "Close epoch %d? Listings that have only its tokens are not found any more.%s", epoch, lostExceptionsText(*anyway, *ignoredNodes)); err != nil {
+		if err := confirm(cmd, *yes, "Close epoch %d? Checks will no longer find listings that were made only with this epoch's key.%s", epoch, lostExceptionsText(*anyway, *ignoredNodes)); err != nil {
 			return err
 		}
 		validate := func(c *client.Client) error {

@@ -24,7 +24,7 @@ func verifyNoExceptionIsLost(cmd *cobra.Command, c *client.Client, ignoredNodes 
 	}
 	for _, name := range ignoredNodes {
 		if err == nil && !slices.Contains(answeringNodes, name) {
-			note(cmd, "%s does not say whether its institution has exceptions that were hashed only with the old key. Any such exceptions end now. When the node is back, put them again (risknet override list marks them)", name)
+			note(cmd, "%s does not say whether its institution has exceptions that were hashed only with the old key. Any such exceptions end now. When the node is back, enter them again (risknet override list marks them)", name)
 		}
 	}
 	return err
@@ -35,9 +35,9 @@ func verifyNoExceptionIsLost(cmd *cobra.Command, c *client.Client, ignoredNodes 
 func lostExceptionsText(acceptsLoss bool, ignoredNodes []string) string {
 	switch {
 	case acceptsLoss:
-		return " Exceptions that were hashed only with this epoch's key end, too."
+		return " This also ends exceptions that were hashed only with this epoch's key."
 	case len(ignoredNodes) > 0:
-		return fmt.Sprintf(" Exceptions of the institution of %s that were hashed only with this epoch's key end, too.", strings.Join(ignoredNodes, ", "))
+		return fmt.Sprintf(" At the institution of %s, this also ends exceptions that were hashed only with this epoch's key.", strings.Join(ignoredNodes, ", "))
 	}
 	return ""
 }

@@ -43,7 +43,7 @@ func verifyNodeKeys(cmd *cobra.Command, epoch risk.Epoch, commitment risk.Hash) 
 			case n.Role == "down":
 				note(cmd, "%s is down and could not be asked; without the key of epoch %d it will not start", n.Name, epoch)
 			case !hasCommitment && slices.Contains(n.TokenEpochs, uint32(epoch)):
-				note(cmd, "%s runs an older program, which does not say which key of epoch %d it holds; check that its file of token keys has the same line for that epoch as yours", n.Name, epoch)
+				note(cmd, "%s runs an older program, so its key of epoch %d cannot be verified; check that its file of token keys has the same line for that epoch as yours", n.Name, epoch)
 			}
 		}
 		return explain.VerifyNodesHaveKey(nodes, epoch, commitment)

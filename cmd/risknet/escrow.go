@@ -110,9 +110,9 @@ func newEscrowStartCommand() *cobra.Command {
 each order until the order is delivered. Starting an escrow is your own decision, and your contract
 with the merchant must permit it. risknet keeps the records but moves no money.
 
-The command fails unless an authority or two independent sources have reported that money paid to
-the merchant in advance is at risk (risk type 09, 13 or 14). If the merchant is already in escrow,
-the command shows the existing escrow.
+An escrow needs reports that the merchant's customers may lose prepaid money (risk type 09, 13 or
+14). The reports must come from an authority or from two independent sources. If the merchant is
+already in escrow, the command shows the existing escrow.
 
 Next, add the merchant's unsettled orders with "risknet escrow add", and print a notice for the
 merchant with "risknet escrow notice".`,

@@ -125,7 +125,7 @@ func (a *escrowAddOptions) readOrders(cmd *cobra.Command, args []string) ([]*api
 	case (a.path == "") == (len(args) == 0):
 		return nil, bilingualUsage("请填写一个订单号，或用 --file 指定文件", "order: give the number of one order, or a --file")
 	case a.path != "" && *a.money != (amountFlags{}):
-		return nil, bilingualUsage("使用 --file 时，金额须写在文件中", "amount: is only for one order; with --file, each line has its own")
+		return nil, bilingualUsage("使用 --file 时，金额须写在文件中", "amount: is only for one order; with --file, put the amounts in the file")
 	case a.path != "":
 		return a.readTable(cmd)
 	}
@@ -266,7 +266,7 @@ func (a *escrowAddOptions) readLine(columns []client.Column, row *client.Row) (*
 		return o, errors.New(row.Fault)
 	}
 	if _, hasOrder := orderCell(columns, row); !hasOrder {
-		return o, bilingual.Errorf("请填写含数字的订单号；如为合计行，请从表中删除", "order: is missing, or has no digit; give the number of the order, and remove sums from the table")
+		return o, bilingual.Errorf("请填写含数字的订单号；如为合计行，请从表中删除", "order: is missing, or has no digit; give the number of the order, and remove rows with totals from the table")
 	}
 	for i, c := range columns {
 		texts[c.Field] = cmp.Or(row.Cells[i], texts[c.Field])

@@ -26,9 +26,8 @@ func addAcquirerFlag(cmd *cobra.Command) *string {
 
 func newEscrowCustomersCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "customers --partner INSTITUTION", Short: "Ask an acquirer which of your customers' orders are in its escrows",
-		Long: `Ask a merchant's acquirer for the orders that your customers have paid and whose money is still in
-its escrows. You do not see the orders of other institutions' customers. Your node does not store
-the answer.`,
+		Long: `Ask a merchant's acquirer which of your customers' orders it still keeps in escrow. You do not see
+the orders of other institutions' customers. Your node does not store the answer.`,
 		Example: "  risknet escrow customers --partner member-2", Args: cobra.NoArgs}
 	acquirer := addAcquirerFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {

@@ -207,7 +207,7 @@ For a partial refund, give one order, the refunded amount, and the number of the
 	return asEscrowOrdersChange(cmd, in, addAmountFlags(cmd, "amount", "amount of a partial refund"))
 }
 
-const expectedAmountHelp = "fail unless the order (give only one) has exactly this amount left in the escrow"
+const expectedAmountHelp = "for one order: succeed only if exactly this amount is left in the escrow"
 
 func newEscrowPaidCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "paid ORDER...", Short: "Record a payout to the merchant, before you move the money",

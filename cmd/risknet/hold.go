@@ -121,17 +121,17 @@ func nextStepText(h *apiv1.Hold) string {
 	case h.ToDo == partner.ToExtend:
 		return fmt.Sprintf("allowed by %s until %s: hold it for longer, then confirm it (hold place)", oneLine(h.AllowedBy), localTimeIfSet(h.WantedUntilMs))
 	case h.ToDo == partner.ToRelease:
-		return h.Partner + " does not need it any more: release the money (hold release)"
+		return h.Partner + " no longer needs the hold: release the money (hold release)"
 	case h.EndedAtMs != 0:
 		return ""
 	case h.Withdrawn:
-		return "withdrawn: " + h.Partner + " is to release it"
+		return "withdrawn: " + h.Partner + " must release the money"
 	case h.Longer == partner.Asked && h.Received: // Longer: state of a request to extend it
-		return fmt.Sprintf("%s wants it until %s: allow or refuse that", h.Partner, localTimeIfSet(h.WantedUntilMs))
+		return fmt.Sprintf("%s asks to extend the hold until %s: allow or refuse that", h.Partner, localTimeIfSet(h.WantedUntilMs))
 	case h.Longer == partner.Asked:
-		return fmt.Sprintf("you want it until %s: %s decides", localTimeIfSet(h.WantedUntilMs), h.Partner)
+		return fmt.Sprintf("you asked to extend the hold until %s: %s decides", localTimeIfSet(h.WantedUntilMs), h.Partner)
 	case h.Longer == partner.Refused:
-		return "a later end was refused"
+		return "the extension was refused"
 	}
 	return ""
 }
@@ -150,7 +150,7 @@ func addHoldFilterFlags(cmd *cobra.Command) *holdFilter {
 	flags.StringVar(&f.filter.Partner, "partner", "", "show only requests sent to or received from this `institution`")
 	flags.StringVar(&f.filter.Order, "order", "", "show only holds on the order with this `number`")
 	flags.StringVar(&f.filter.Group, "group", "", "show only holds in the group with this `id`; a group is one request for several orders of a merchant")
-	flags.StringVar(&f.filter.Complaint, "complaint", "", "show only your requests that are affected because the complaint with this `id` ended a merchant's listing")
+	flags.StringVar(&f.filter.Complaint, "complaint", "", "show only your holds on the merchant that won the complaint with this `id`")
 	flags.StringSliceVar(&f.filter.States, "state", nil, "show only holds in this `state`: "+strings.Join(partner.HoldStates, ", "))
 	flags.BoolVar(&f.filter.ToDo, "to-do", false, "show only holds that your settlement system has to act on")
 	flags.Uint64Var(&f.filter.After, "after", 0, "show only changes after this `cursor`; pass the \"cursor\" field of the last hold in the JSON output")
@@ -288,7 +288,7 @@ interruption, pass the "cursor" field of the last hold that you handled to --aft
 To feed a settlement system, use --to-do with -o ndjson. The "to_do" field of each hold tells the
 system what to do:
 
-  look_up   nobody has allowed the hold yet; refuse it if you cannot hold the money, otherwise wait
+  look_up   look up the order; refuse if you cannot hold its money, otherwise wait for approval
   hold      hold the money, then run "risknet hold place"
   extend    hold the money until the time in "wanted_until", then run "risknet hold place"
   release   release the money, then run "risknet hold release"

@@ -61,7 +61,7 @@ func warnOfPayout(cmd *cobra.Command, c *client.Client, h *apiv1.Hold) {
 	}
 	// Excess is the amount that may have been moved twice.
 	if o := list[0]; o.PaidOut > 0 && (h.State != partner.Returned || o.Excess > 0) {
-		note(cmd, "WARNING: the escrow has paid %s of order %s out to the merchant; what goes back to the payer is paid twice, unless you recover it from the merchant",
+		note(cmd, "WARNING: the escrow has paid %s of order %s out to the merchant; the money that you return to the payer is paid twice, unless you recover it from the merchant",
 			partner.Amount(o.PaidOut, o.Currency), oneLine(o.Order))
 	} else if o.Excess > 0 {
 		note(cmd, "WARNING: the escrow has also recorded a refund or return for order %s, so the payer may have received %s twice", oneLine(o.Order), partner.Amount(o.Excess, o.Currency))
@@ -105,8 +105,8 @@ func newHoldPlaceCommand() *cobra.Command {
 your settlement system first, because risknet moves no money.
 
 Give the amount that you are holding, the total amount of the order, and the institution whose
-customer paid the order. The command fails if that is not the requesting institution, or if the held
-amount is more than was requested or paid.`,
+customer paid the order. That institution must be the one that requested the hold. You cannot hold
+more than was requested or paid.`,
 		"  risknet hold place "+exampleID+" --amount-decimal 500.00 --paid-by member-1 --order-amount-decimal 500.00",
 		func(cmd *cobra.Command, req *apiv1.AnswerHoldRequest) func(string) error {
 			heldAmount, orderAmount := addAmountFlags(cmd, "amount", "amount that you are holding"), addAmountFlags(cmd, "order-amount", "total amount of the order")
@@ -130,8 +130,8 @@ amount is more than was requested or paid.`,
 }
 
 func newHoldRefuseCommand() *cobra.Command {
-	return newHoldAnswerCommand("refuse ID|ORDER --reason REASON", "Refuse to hold the money", `Refuse another institution's request to hold the money of an order, or to extend a hold. You must
-give --reason, except when you refuse an extension.
+	return newHoldAnswerCommand("refuse ID|ORDER --reason REASON", "Refuse to hold the money", `Refuse another institution's request to hold the money of an order, or to extend a hold. --reason is
+required for a hold, and optional for an extension.
 
 If you refused a hold by mistake, you can still hold the money within two hours of the request: run
 "risknet hold allow", then "risknet hold place".`,
@@ -150,11 +150,11 @@ reasons with --reason:
 }
 
 func newHoldReturnCommand() *cobra.Command {
-	return newHoldAnswerCommand("return ID|ORDER", "Confirm that the money went back to the payer", `Confirm that the held money went back to the payer. This ends the hold, and "risknet partner list"
-counts the request as "right".
+	return newHoldAnswerCommand("return ID|ORDER", "Confirm that the money went back to the payer", `Confirm that the held money went back to the payer. This ends the hold. "risknet partner list" then
+counts the request as justified ("right").
 
-You can also record a return after the hold has expired or was released, unless it was released
-because the merchant had refunded the payer.`,
+You can also record a return after the hold has expired or was released. The only exception is a hold
+released with the reason "refunded".`,
 		"  risknet hold return "+exampleID, answerWithoutFlags(partner.Returned))
 }
 

@@ -114,8 +114,8 @@ document from the police or a court. Give the document's number with --reference
 with --until, either now or later with "risknet hold extend".
 
 Name the merchant with --merchant. Otherwise, your node looks up the merchant in its stored check of
-the payment. If you have reported the merchant for the same risk and it wins a complaint against
-your listing, your node withdraws the hold, unless the hold has a police or court document.
+the payment. If the merchant wins a complaint against your listing, your node withdraws your holds
+that have the same risk type. Holds with a police or court document stay.
 
 ` + holdFileHelp + "\n\n" + storedOrdersHelp,
 		Example: "  risknet hold ask 4200002817202612 --partner member-2 --amount-decimal 500.00 --currency CNY --code 12 --note 'the payer was deceived'\n" +
@@ -178,7 +178,7 @@ func requestOneHold(cmd *cobra.Command, c *client.Client, req *apiv1.AskHoldRequ
 	}
 	noteOtherMerchants(cmd, c, []holdLine{{request: req, coveredBy: hold}})
 	if err := awaitDelivery(cmd.Context(), c, holds); err != nil {
-		note(cmd, "whether %s has the request is not known: %v; see risknet hold list %s", hold.Partner, err, hold.Id)
+		note(cmd, "cannot tell whether %s has received the request: %v; see risknet hold list %s", hold.Partner, err, hold.Id)
 	}
 	return hold, nil
 }
@@ -187,7 +187,7 @@ func requestOneHold(cmd *cobra.Command, c *client.Client, req *apiv1.AskHoldRequ
 // specified.
 func noteUnrecordedMerchants(cmd *cobra.Command, count int) {
 	if count > 0 {
-		note(cmd, "the merchant is not recorded for %s, because the request was made before without it, or your node is of an older release", countText(count, "hold"))
+		note(cmd, "the merchant is not recorded for %s, because the original request named no merchant, or your node runs an older release", countText(count, "hold"))
 	}
 }
 
@@ -248,9 +248,9 @@ hold for which you have requested an extension.`,
 
 func newHoldExtendCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "extend ID|ORDER --reference NUMBER --until DATE", Short: "Ask to extend a hold, based on a police or court document",
-		Long: `Ask the institution that holds the money to extend the hold beyond 72 hours. You need a document
-from the police or a court; give its number and its end date. The hold keeps its original end unless
-the institution agrees to the extension.`,
+		Long: `Ask the institution that holds the money to extend the hold beyond 72 hours. You need a document from
+the police or a court; give its number and its end date. The end of the hold changes only if the
+institution agrees.`,
 		Example: "  risknet hold extend 8c1f0a3b5d7e9f1a2b3c4d5e6f708192 --reference '京公(刑)冻字〔2026〕118号' --until 2027-03-31", Args: cobra.ExactArgs(1)}
 	addFormFlags(cmd, fields.HoldRequestForm, "reference", "until")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

@@ -36,7 +36,7 @@ func openOrderRows(in io.Reader, options client.RowOptions, columns []listfile.F
 	for _, c := range rows.Columns {
 		title := strings.ToLower(c.Name)
 		if c.Field == "amount" && slices.ContainsFunc([]string{"分", "fen", "cent", "minor"}, func(unit string) bool { return strings.Contains(title, unit) }) {
-			return nil, bilingualUsage("列 %q 以分为单位，请改为以元填写，如 500.00", "column: %q is in minor units; write the amounts in the currency itself, such as 500.00", c.Name)
+			return nil, bilingualUsage("列 %q 以分为单位，请改为以元填写，如 500.00", "column: %q is in minor units; write the amounts as decimal numbers, such as 500.00", c.Name)
 		}
 	}
 	return rows, nil
