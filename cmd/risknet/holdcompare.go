@@ -259,7 +259,7 @@ func noteOtherMerchants(cmd *cobra.Command, c *client.Client, lines []holdLine) 
 		if tokens[merchant] == nil {
 			subject, err := c.DecisionSubject(cmd.Context(), risk.KindMerchant.String(), merchant)
 			if err != nil {
-				note(cmd, "whether earlier requests have the same merchant is not known: %v", err)
+				note(cmd, "cannot tell whether your earlier requests named the same merchant: %v", err)
 				return
 			}
 			tokens[merchant] = subject.Tokens

@@ -23,9 +23,9 @@ Write amounts as decimal numbers, such as 500.00. If a column is missing or a ce
 value of the matching flag is used. If any line is invalid, nothing is sent. Orders that the file
 marks as failed, closed or fully refunded are skipped.
 
-If the command is interrupted, run it again with the same file. Requests that were already sent are
-not repeated, unless they were withdrawn or have lapsed. If you do not want to ask for those orders
-again, remove their lines first.`
+If the command is interrupted, run it again with the same file. It skips requests that were already
+sent. However, it sends withdrawn and lapsed requests again. To prevent that, remove their lines
+from the file first.`
 
 // holdFile is a table of purchase orders. For each order, the user asks another institution (the
 // partner) to hold the money rather than pay it out.
@@ -58,7 +58,7 @@ func (f *holdFile) requestHolds(cmd *cobra.Command, defaults *holdDefaults) erro
 		return err
 	}
 	if defaults.invalidMerchantCount > 0 && defaults.texts["merchant"] == "" {
-		note(cmd, "the merchant of %s is not used, because it is not an identifier such as 0102/4711; your node looks up the merchant in its stored checks instead", countText(defaults.invalidMerchantCount, "line"))
+		note(cmd, "the merchant in %s is ignored, because it is not an identifier such as 0102/4711; your node looks up the merchant in its stored checks instead", countText(defaults.invalidMerchantCount, "line"))
 	}
 	return withNode(cmd, func(c *client.Client) error {
 		noteZone(cmd, c, f.zone)

@@ -95,7 +95,7 @@ func withGroupWithdrawal(cmd *cobra.Command) *cobra.Command {
 			}
 		}
 		if len(withdrawable) == 0 {
-			return bilingual.Errorf("该批请求中没有本机构可以撤回的订单", "group: contains none of your open requests; see risknet hold list --group %s", group[0].Group)
+			return bilingual.Errorf("该批请求中没有本机构可以撤回的订单", "group: has no request that you can withdraw; see risknet hold list --group %s", group[0].Group)
 		}
 		if err := confirm(cmd, yes, "withdraw your request to %s about %s?", withdrawable[0].Partner, ordersText(withdrawable)); err != nil {
 			return err

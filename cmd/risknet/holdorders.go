@@ -23,8 +23,8 @@ import (
 
 const storedOrdersHelp = `With --merchant and --since, the command finds the orders itself, in the checks that your nodes have
 stored for payments to this merchant. It skips payments that were declined, charged back or
-confirmed as good. It also skips payments with the advice "deny", unless you have reported them as
-approved. It then shows the orders and asks for confirmation.
+confirmed as good. A payment with the advice "deny" is included only if you have recorded that it
+went through anyway. The command then shows the orders and asks for confirmation.
 
 Your node does not know which orders were delivered. To leave some orders out, run the command with
 "--dry-run -o ndjson" and save the output. Delete the lines of those orders, then pass the file to
@@ -174,7 +174,7 @@ func (o *storedOrdersFlags) readTemplate(cmd *cobra.Command, defaults *holdDefau
 	}
 	if defaults.amount != (amountFlags{}) || defaults.texts["reference"] != "" || defaults.texts["until"] != "" {
 		return nil, bilingualUsage("--since 按支付金额止付最多 72 小时，不能与金额或文书同时使用；如有需要，请用 --file",
-			"since: requests holds for the paid amounts, for 72 hours at most; for other amounts, or with a reference, give the orders with --file")
+			"since: always asks to hold the paid amount, for 72 hours at most; to set an amount or a reference, give the orders with --file")
 	}
 	texts := maps.Clone(defaults.texts)
 	texts["order"], texts["amount"], texts["currency"] = "1", "1", cmp.Or(texts["currency"], "CNY") // dummy values, so that the template is valid

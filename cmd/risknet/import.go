@@ -22,11 +22,11 @@ import (
 // reportFlags are the fields of a listing that can be set for a whole import.
 var reportFlags = []struct{ name, value, usage string }{
 	{"code-table", "", codeTableHelp},
-	{"code", "99", "risk type, as a number or a name from \"risknet codes\""},
+	{"code", "99", "risk type, as a number or a name from \"risknet codes\", for any kind of identifier"},
 	{"level", "2", "severity of the risk: 1 (most severe), 2 or 3"},
 	{"list", "black", "list to put the identifiers on: black, hint or watch"},
-	{"expires", "720h", "when the listings expire: a duration such as 30d, a time, or their last day, such as 2026-12-31"},
-	{"advice", "", "action that you recommend: allow, observe, step_up, limit, delay_settlement, hold_funds or deny (default: deny on the black list, step_up at level 3 or on the hint list, observe on the watch list)"},
+	{"expires", "720h", "when the listings expire: after a duration such as 30d, at a given time, or at the end of a day such as 2026-12-31"},
+	{"advice", "", "action that you recommend: allow, observe, step_up, limit, delay_settlement, hold_funds or deny (default: observe on the watch list, step_up on the hint list, deny on the black list; but step_up on the black list at level 3)"},
 	{"origin", "own", "where the information comes from: own or own:NAME (your own cases), authority:NAME, or copy:NAME (somebody else's list); for un-xml and ofac-sdn, the default is the authority that publishes the list"},
 	{"tier", "2", "strength of the evidence: 0 suspicion, 1 probable, 2 established by an inquiry, 3 judged or confessed"},
 	{"role", "suspect", "role of the listed party in the case: suspect, victim or linked"},
@@ -61,8 +61,8 @@ func newListImportCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "import --kind KIND FILE", Short: "Report the identifiers in a file to the network",
 		Long: `Reports every identifier in FILE to the network, which creates a listing for it. Use - to read
 standard input. Invalid lines are rejected with their line number and the reason, and the other
-lines are imported. If a record has several identifiers, they form one case: they count as one
-report, and their listings end together.
+lines are imported. One line can have several identifiers, such as a merchant and its phone
+number. These form a case: they count as one report, and their listings end together.
 
 You can safely run an interrupted import again, because listings with the same data stay
 unchanged. A later import renews the listings that are still in the file.
@@ -74,13 +74,13 @@ The sanctions lists of the UN Security Council (--format un-xml) and of the US T
 (--format ofac-sdn, with the files sdn.csv and alt.csv) contain several kinds of identifiers.
 Use --kind to import only one kind.
 
-A record is not reported if the date in its "delisted" column has passed. If you imported that
-record earlier from the same source, its listing ends. With --sync, listings also end if they
-are no longer in the file.
+If the date in a line's "delisted" column has passed, the line is not reported. If you imported
+it earlier from the same source (see --source), its listing ends. With --sync, a listing also
+ends if its identifier is no longer in the file.
 
-If only one institution has listed an identifier, checks advise at most step_up (verify the
-person again). To make your own nodes deny these payments anyway, add "--here deny". This lasts
-until the listing expires or is lifted.`,
+If only one institution has listed an identifier, the strictest advice for its payments is step_up
+(verify the person again). To make your own nodes deny these payments anyway, add "--here deny".
+This lasts until the listing expires or is lifted.`,
 		Example: "  risknet list import --kind ip --format ipsum ipsum.txt\n" +
 			"  risknet list import --format csv --column number=phone --column why=note --level 1 phones.csv\n" +
 			"  risknet list import --format csv --column id=merchant --column tel=phone --column why=note merchants.csv\n" +
@@ -97,11 +97,11 @@ until the listing expires or is lifted.`,
 	flags.StringVar(&o.ownAdvice, "here", "", "also make your own nodes give this `advice` for the imported identifiers while they are listed: observe, step_up, limit, delay_settlement, hold_funds or deny")
 	flags.BoolVar(&o.dryRun, "dry-run", false, "validate every line, but report nothing")
 	flags.BoolVar(&o.yes, "yes", false, "do not ask for confirmation, and allow --sync to end more than half of the source's listings")
-	flags.BoolVar(&o.anybody, "anybody", false, "also report very broad values, such as com.cn or 11.0.0.0/8; such listings have an effect only if the hub reports them")
-	flags.StringVar(&o.source, "source", "", "`name` that groups repeated imports of the same list, for --sync (default: the letters in the file name, so fraud-2026-12-22.csv gives fraud)")
-	flags.BoolVar(&o.exact, "exact", false, "accept long numbers that have only zeros after the 15th digit; by default they are rejected, because a spreadsheet may have rounded them")
-	flags.BoolVar(&o.isListConfirmed, "paid-too", false, "confirm that the file is correct, even if your customers have recently paid unusually many of the parties in it")
-	flags.BoolVar(&o.sync, "sync", false, "also end your listings from the same source (see --source) that are no longer in the file")
+	flags.BoolVar(&o.anybody, "anybody", false, "accept very broad values, such as com.cn or 11.0.0.0/8; useful only for the hub, because checks ignore such listings from members")
+	flags.StringVar(&o.source, "source", "", "`name` of this list; --sync compares the file with earlier imports of the same name (default: taken from the file name, such as \"fraud\" for fraud-2026-12-22.csv)")
+	flags.BoolVar(&o.exact, "exact", false, "accept numbers that look rounded by a spreadsheet, such as 6222021234567890000 (only zeros after the 15th digit)")
+	flags.BoolVar(&o.isListConfirmed, "paid-too", false, "confirm that the file is correct; otherwise the import warns you or stops if it lists an unusual number of recent payees")
+	flags.BoolVar(&o.sync, "sync", false, "also end your earlier listings from this source (see --source) if their identifiers are no longer in the file")
 	flags.BoolVar(&o.strict, "strict", false, "reject a record if its notes contain a personal number, such as a phone or card number (default: mask the number)")
 	for _, f := range reportFlags {
 		flags.String(f.name, f.value, f.usage)
@@ -255,7 +255,7 @@ func unknownKindError(lines *client.RowReader) error {
 	for _, separator := range []string{",", ";", "\t"} {
 		if len(rows) > 1 && strings.Contains(rows[0].Text, separator) && strings.Count(rows[0].Text, separator) == strings.Count(rows[1].Text, separator) {
 			return bilingualUsage("未识别出标识所在的列：请用 --column 指明，如 --column '联系号码=phone'；如每行为一个标识，请用 --kind 指明类型",
-				"kind: no column title is known; name the column of the subjects, such as --column 'contact number=phone', or use --kind if each line is one identifier")
+				"kind: no column title was recognised; name the column with the identifiers, such as --column 'contact number=phone', or use --kind if each line is one identifier")
 		}
 	}
 	_, err := parseKind("")
@@ -395,11 +395,11 @@ func noteReading(cmd *cobra.Command, path string, im *client.Importer, result cl
 		}
 	}
 	if result.Stale > 0 {
-		note(cmd, inLocale("%s has not changed since %s, which is longer than its listings last, so it renews nothing; fetch it again, or give --source-date if it is up to date",
+		note(cmd, inLocale("%s has not changed since %s, so it is too old to renew its listings; fetch it again, or give --source-date if it is up to date",
 			"%s 自 %s 起没有更新，已超过名单记录的有效期，因此不会续期；请重新获取，如确为最新请加 --source-date"), path, sourceDay)
 	}
 	if result.Kept > 0 {
-		note(cmd, inLocale("%s that the file does not name were kept, because they were reported after the date of the file, %s; if the file is newer, give a later --source-date",
+		note(cmd, inLocale("%s missing from the file were kept, because they were reported after the date of the file, %s; if the file is newer, give a later --source-date",
 			"文件中没有的 %s 条名单记录已保留：其报送时间晚于文件生成日期 %s；如文件为最新请用 --source-date 指定更晚的日期"), inLocale(countText(result.Kept, "listing"), formatCount(result.Kept)), sourceDay)
 	}
 }
@@ -449,7 +449,7 @@ func printImport(w io.Writer, r client.ImportResult, rejects *rejectsFile, dry b
 	}
 	printCount(r.Own, "own exception", "%s kept while the listings are in force", "保留 %s 条自定义例外，直至名单记录终止")
 	printCount(r.Masked, "record", "personal numbers masked in the notes of %s, because every member can read them", "%s 条记录的备注含个人号码，已遮盖：备注对所有成员机构可见")
-	printCount(r.Moved, "listing", "%s with tokens of the older key ended, because the same listings now have tokens of the newer key", "旧令牌密钥下的 %s 条名单记录已终止，已改用新密钥")
+	printCount(r.Moved, "listing", "%s hashed with the old token key ended, because they were reported again with the new key", "旧令牌密钥下的 %s 条名单记录已终止，已改用新密钥")
 	rejects.print(w)
 	if r.Size > 0 {
 		fmt.Fprintf(w, inLocale("done (ledger size %d)\n", "已完成（账本大小 %d）\n"), r.Size)

@@ -66,7 +66,7 @@ func (o *importOptions) validateWholeFile(cmd *cobra.Command, template client.Re
 			return nil, err
 		}
 		if len(text) > maxPipedBytes {
-			note(cmd, "more than %d MiB came from a pipe, so the list could not be searched first for a heading, such as 白名单, below which rows must not be listed; give the name of a file", maxPipedBytes>>20)
+			note(cmd, "more than %d MiB came from a pipe, so the list was not checked in advance for sections that must not be imported, such as 白名单; give the name of a file", maxPipedBytes>>20)
 			return io.MultiReader(bytes.NewReader(text), file), nil
 		}
 		seeker = bytes.NewReader(text)
@@ -99,7 +99,7 @@ func (f *twoFiles) Close() error { return cmp.Or(f.first.Close(), f.second.Close
 func noteLeftOut(cmd *cobra.Command, rows *client.RowReader, result client.ImportResult) {
 	noteSkippedRows(cmd, rows)
 	if missingFile := rows.MissingFile(); missingFile != "" {
-		note(cmd, "%s is missing, which has most aliases; pass it as the second file", missingFile)
+		note(cmd, "%s is missing; it has most of the aliases, so pass it as the second file", missingFile)
 	}
 	if result.Elsewhere > 0 { // listings kept because the missing file may have them
 		note(cmd, "%s that are not in the file were kept, because %s may contain them", countText(result.Elsewhere, "listing"), rows.MissingFile())
@@ -117,7 +117,7 @@ const firstProtocolWithSources = 3
 func verifySources(cmd *cobra.Command, c *client.Client, o importOptions, origin risk.Origin) error {
 	hasName := origin.Kind == risk.OriginOwn && !origin.Ref.IsZero()
 	if o.source != "" && (hasName || origin.Kind != risk.OriginOwn) {
-		return bilingualUsage("--source 与 --origin 只能二选一，请去掉其中一项", "source: --source is for lists of own cases, and --origin for other lists; give only one of them")
+		return bilingualUsage("--source 与 --origin 只能二选一，请去掉其中一项", "source: --source is for lists of your own cases, and --origin for other lists; give only one of them")
 	}
 	hasName = hasName || o.source != ""
 	if !hasName && (o.format.Source() == "" || cmd.Flags().Changed("code")) {
@@ -128,8 +128,8 @@ func verifySources(cmd *cobra.Command, c *client.Client, o importOptions, origin
 		return err
 	}
 	if hasName {
-		return usagef("origin: the network has protocol %d in force, and naming your own lists needs %d; use only --origin own, or ask the hub to raise it with risknet cluster protocol", network.Protocol, firstProtocolWithSources)
+		return usagef("origin: the network has protocol %d in force, and naming your own lists needs %d; use only --origin own, or ask the hub to raise the protocol with risknet cluster protocol", network.Protocol, firstProtocolWithSources)
 	}
-	note(cmd, "the network has protocol %d in force: if another list names the same subject with the same code, the later import replaces the earlier one; give each list its own code (--code) until the hub raises it to %d", network.Protocol, firstProtocolWithSources)
+	note(cmd, "the network has protocol %d in force: if another list names the same subject with the same code, the later import replaces the earlier one; give each list its own code (--code) until the hub raises the protocol to %d", network.Protocol, firstProtocolWithSources)
 	return nil
 }

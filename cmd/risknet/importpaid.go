@@ -121,7 +121,7 @@ func (p *paymentComparison) confirmUnusual(cmd *cobra.Command) error {
 	case p.dryRun: // nothing is sent, so nobody has to confirm it
 	case isTerminal(os.Stdin) && isTerminal(os.Stderr):
 		p.confirmed = true
-		return confirm(cmd, false, "%s, which is unusual for this list. Report them all the same?", p.sentence())
+		return confirm(cmd, false, "%s, which is unusual for this list. Report them anyway?", p.sentence())
 	case p.BlocksUnattendedImports: // the institution blocks unattended unusual imports
 		return fmt.Errorf("import: %s, which is unusual for this list, so nothing was sent; if the list is right, add --paid-too", p.sentence())
 	}

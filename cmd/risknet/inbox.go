@@ -187,8 +187,8 @@ func newInboxTailCommand() *cobra.Command {
 Each merchant has one entry. When something else happens to the merchant, that entry is marked as
 new again.
 
-To resume after an interruption, pass the "cursor" field of the last entry that you handled to
---after. All nodes of your institution have the same entries, but a cursor works only on the node
+To resume after an interruption, use --after with the "cursor" field of the last entry that you
+handled. All nodes of your institution have the same entries, but a cursor works only on the node
 that it came from.`,
 		Example: "  risknet inbox tail\n  risknet inbox tail --names merchants.txt --kind merchant\n  risknet inbox tail --after 17 --follow -o ndjson | ./handle", Args: cobra.NoArgs}
 	after := cmd.Flags().Uint64("after", 0, "show only changes after this `cursor`; pass the \"cursor\" field of the last entry in the JSON output")
@@ -351,8 +351,8 @@ and when its listing is suspended or ends. FILE has one identifier per line or i
 "risknet list import".
 
 The file replaces all identifiers of the same kind that you registered before, so give the complete
-list each time. Nothing changes if the file is empty, or if it has an invalid line and you do not
-use --partial.
+list each time. An empty file changes nothing. A file with an invalid line is refused; to skip such
+lines, use --partial.
 
 Your node receives only hashes of the identifiers, and does not send them to other institutions.
 Register all customers again whenever the network changes its key for hashing identifiers.

@@ -83,15 +83,15 @@ command for the founding members of the network. For later members, use "risknet
 apply". Only the hub can admit an institution, and the required number of its keys (usually two)
 must sign.
 
-The command prints the institution's reporting id and a random value, the salt. Other members see
-only the reporting id. You need the salt to prove which name belongs to that id, so keep the salt
-and show it only to the auditor.
+The command prints the institution's reporting id (its pseudonym) and a random value, the salt.
+Other members see only the reporting id. You need the salt to prove which name belongs to that id,
+so keep the salt and show it only to the auditor.
 
 JSON: {"name","role","reporter","salt","size"}.`,
 		Example: "  risknet institution admit --name acme-pay --role member --reporter-key acme.key.pub", Args: cobra.NoArgs}
 	name := cmd.Flags().String("name", "", "the institution's name; the ledger stores only a salted hash of it")
 	roleName := cmd.Flags().String("role", "member", "the institution's role: member or auditor")
-	files := cmd.Flags().StringArray("reporter-key", nil, "public key `file` (Ed25519, PEM) of a key with which the institution will sign its reports; may be repeated")
+	files := cmd.Flags().StringArray("reporter-key", nil, "`file` with a public key (Ed25519, PEM) for signing the institution's reports; may be repeated")
 	_ = cmd.MarkFlagRequired("name")
 	_ = cmd.MarkFlagRequired("reporter-key")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {

@@ -91,8 +91,8 @@ func newCodeListCommand() *cobra.Command {
 mean the same acquirer, bank or wallet operator.
 
 Identifiers of merchants, terminals, stores, accounts and wallets begin with such a code or name,
-for example 48021000 in the merchant 48021000/880000. A check finds the same listings whichever of
-the institution's codes or names you use. These codes are unrelated to reporting ids.
+for example 48021000 in the merchant 48021000/880000. You can use any of an institution's codes or
+names in a check, and get the same listings. These codes are unrelated to reporting ids.
 
 JSON: {"version","closed","institutions":[{"code","kinds","names":[{"name","retired_at"}]}]}.`,
 		Example: "  risknet institution code list", Args: cobra.NoArgs,
@@ -148,8 +148,8 @@ Only the hub can change the directory, and the required number of its keys (usua
 
 You do not need to add a bank's branches. A three-digit bank code such as 102 covers all CNAPS
 branch numbers that begin with it. An eight-character BIC covers all its branch BICs, including the
-form that ends in XXX. Codes that many banks share are refused, such as 313 for all city commercial
-banks. For such a bank, add its BIC and the full CNAPS numbers of its branches.
+form that ends in XXX. The command refuses a code that many banks share, such as 313 for all city
+commercial banks. For such a bank, add its BIC and the full CNAPS numbers of its branches.
 
 To add many institutions, pass a CSV file with --file. Each line has one institution: first its
 code, then its other names. The file must not have a header line.`
@@ -184,7 +184,7 @@ func newCodeAddCommand() *cobra.Command {
 			}
 		}
 		if len(records) == 0 || len(records[0]) == 0 || *file != "" && (len(args) > 0 || *replaces != "") {
-			return usagef("code: is missing, or given together with --file; give an institution's code and its other names, or a file of them")
+			return usagef("code: is missing, or given together with --file; give either an institution's code and its other names, or --file")
 		}
 		return changeInstitutionCodes(cmd, func(change *client.CodesChange) (changedEntries []institutionCodeJSON, err error) {
 			for _, names := range records {
@@ -215,7 +215,7 @@ func readInstitutionCodes(path string) ([][]string, error) {
 	reader.FieldsPerRecord, reader.TrimLeadingSpace = -1, true
 	records, err := reader.ReadAll()
 	if err != nil {
-		return nil, fmt.Errorf("file: %s: %w; write one institution a line, with commas between its names", path, err)
+		return nil, fmt.Errorf("file: %s: %w; write one institution per line, with commas between its names", path, err)
 	}
 	for i, names := range records {
 		for len(names) > 1 && names[len(names)-1] == "" { // spreadsheets pad short lines with empty cells
@@ -237,15 +237,15 @@ Retiring an institution's main code retires the whole institution. If the direct
 "risknet institution code close"), imports then refuse all codes and names of that institution.
 
 If a name was added to an institution by mistake, remove it with --wrong. Checks then no longer
-treat the name as meaning that institution. Listings that were reported with the wrong name in the
-meantime stay under the institution's main code until their reporter lifts them.`,
+treat the name as meaning that institution. Listings that were already reported with the wrong name
+are not corrected: they keep that institution's main code until their reporters lift them.`,
 		Example: "  risknet --profile hub.yaml institution code retire 嘉联支付\n" +
 			"  risknet --profile hub.yaml institution code retire --wrong jialan --yes", Args: cobra.MinimumNArgs(1)}
 	isWrong := cmd.Flags().Bool("wrong", false, "remove the names instead of retiring them, because they were added by mistake")
 	yes := cmd.Flags().Bool("yes", false, "with --wrong: do not ask for confirmation")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *isWrong {
-			if err := confirm(cmd, *yes, "Checks then no longer find listings with %s by the other names, nor the other way round. Remove it?", strings.Join(args, ", ")); err != nil {
+			if err := confirm(cmd, *yes, "Checks will no longer treat %s and the other names as the same institution. Remove it?", strings.Join(args, ", ")); err != nil {
 				return err
 			}
 		}
@@ -271,7 +271,7 @@ meantime stay under the institution's main code until their reporter lifts them.
 
 func newCodeCloseCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "close", Short: "Make imports refuse codes that are not in the directory",
-		Long: `Closes the directory of institution codes, which declares that it contains every code in use.
+		Long: `Closes the directory of institution codes. Do this once it contains every code in use.
 
 While the directory is open, an import only warns about a record with an unknown code. Once the
 directory is closed, the import refuses the record and suggests the most similar known code.

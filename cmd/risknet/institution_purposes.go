@@ -31,8 +31,9 @@ are onboarding, transaction_screening, aml and investigation. To see the current
 "risknet institution list". The institution gets a message about the change in its inbox.
 
 If you remove a purpose, the institution's nodes immediately refuse checks with that purpose, even
-on connections that are already open. Checks that state no purpose, and SISMEMBER queries over the
-Redis protocol, count as transaction_screening. You cannot remove an institution's last purpose.
+on connections that are already open. A check that states no purpose counts as
+transaction_screening. So does a look-up by a Redis client (SISMEMBER). Every institution must keep
+at least one purpose.
 
 Only the hub can change purposes, and the required number of its keys (usually two) must sign. The
 network must use protocol version 8 or later.
@@ -100,7 +101,7 @@ func (o *purposesOptions) change(cmd *cobra.Command, c *client.Client, signer *c
 		return err
 	}
 	if revoked := params.From &^ params.To; revoked != 0 {
-		if err := confirm(cmd, o.yes || writesDraft(cmd), "The nodes of %s then refuse checks for %s at once. Take that away?", institution, revoked); err != nil {
+		if err := confirm(cmd, o.yes || writesDraft(cmd), "The nodes of %s then refuse checks for %s at once. Continue?", institution, revoked); err != nil {
 			return err
 		}
 		noteNodesWithoutReporter(cmd, c, institution.name)
@@ -121,7 +122,7 @@ func (o *purposesOptions) change(cmd *cobra.Command, c *client.Client, signer *c
 func noteNodesWithoutReporter(cmd *cobra.Command, c *client.Client, institution string) {
 	rows, err := c.Status(cmd.Context())
 	if err != nil {
-		note(cmd, "warning: it is not known whether all nodes of the institution follow its purposes: %v", err)
+		note(cmd, "warning: cannot tell whether all nodes of the institution enforce its purposes: %v", err)
 	}
 	for _, row := range rows {
 		if row.ReporterMissing && (institution == "" || row.Institution == institution) {

@@ -36,17 +36,17 @@ signed (协议签约), live.
 
 Two of these steps need more flags:
 
-  --to shadow  needs --node, --salt and --proof. The proof is the report of a test that the
-               institution's node has passed (see "risknet institution conformance").
+  --to shadow  needs --node, --salt and --proof. The institution's node must first pass the test
+               "risknet institution conformance". The proof is the report of that test.
   --to signed  needs --node, --salt and --purposes. The command first verifies that the
                institution's node has the same ledger as the hub's node.
 
-A live institution can be moved to quarantined, where it cannot report new listings, and later
-back to live. To remove an institution from the network, move it to suspended and then to exited.
-An institution that has exited can never return.
+To stop a live institution from reporting new listings, move it to "quarantined". You can move it
+back to "live" later. To remove an institution from the network, move it to "suspended" and then to
+"exited". An institution that has exited can never return.
 
-For a move to signed, live, suspended or exited, the required number of the hub's keys (usually
-two) must sign. For the other stages, one key is enough.
+For a move to "signed", "live", "suspended" or "exited", the required number of the hub's keys
+(usually two) must sign. For the other stages, one key is enough.
 
 JSON: {"reporter","stage","size"}. "size" is the number of ledger entries after the change.`,
 		Example: "  risknet --profile hub.yaml institution advance --reporter 1cf7… --to vetted --comment 'file 2026/17'\n" +
@@ -112,7 +112,7 @@ func (o *advanceOptions) inspectNode(cmd *cobra.Command, c *client.Client, param
 	}
 	salt, err := hex.DecodeString(o.salt)
 	if err != nil || len(salt) != 16 {
-		return usagef("salt: %q is not a salt of 32 hex digits; give the one that `institution apply --send` printed, because it proves whose node %s is", o.salt, o.node)
+		return usagef("salt: %q is not a salt of 32 hex digits; give the salt that `institution apply --send` printed, which proves that %s is the institution's node", o.salt, o.node)
 	}
 	node, err := c.ItsNode(cmd.Context(), client.CommitmentOpening{Reporter: params.Reporter, Salt: [16]byte(salt)}, o.node)
 	if err != nil {
@@ -169,8 +169,9 @@ application, so that nobody can be registered with someone else's key. There are
 3. The hub submits the signed file with --send, within a day of step 1.
 
 In step 2, the applicant passes its own --name, --role and --signing-key. If it has more keys, it
-passes each of them with --reporter-key. The command refuses to sign if the file has a different
-name or role, or any other key. It also prints the id of the network that the applicant will join.
+passes each of them with --reporter-key. The command signs only if the file has the same name and
+role, and contains only keys that the applicant has passed. It also prints the id of the network
+that the applicant will join.
 
 If the hub's key and the applicant's key are on the same machine, pass --signing-key instead of
 --draft in step 1. The command then does all three steps at once.
@@ -337,8 +338,8 @@ func newInstitutionConformanceCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "conformance --report FILE", Short: "Test whether an institution's node answers checks correctly (联调测试)",
 		Long: `Tests whether an institution's node answers checks correctly, and writes a report for the hub.
 
-Before the test, the hub runs this command with --publish. That lists a fixed set of made-up
-identifiers as test data. These listings expire after 30 days.
+Before the test, the hub runs this command with --publish, to create listings for a fixed set of
+made-up identifiers. These listings expire after 30 days.
 
 The institution then runs the command with --report. The command sends checks to the node in the
 profile, as the institution's own systems would. It checks the test identifiers in many spellings,
@@ -348,15 +349,15 @@ normalises identifiers, computes tokens and encodes commands correctly.
 
 The hub can also run the test itself, by passing the address of the applicant's node as --endpoint.
 
-The exit status is 1 if any result differs from the expected result. It is also 1 if the
-institution is not live, but its node does not mark its answers as "unenforced".
+Until the institution is live, its node must mark every answer as "unenforced" (for information
+only). The exit status is 1 if this mark is missing, or if any result is wrong.
 
 JSON: {"network","node","protocol","vectors","time","size","root","probes","failures"}, the same
 as in the report. With --publish: {"listed"}.`,
 		Example: "  risknet --profile hub.yaml institution conformance --publish\n  risknet --profile acme.yaml institution conformance --report conformance.json",
 		Args:    cobra.NoArgs}
 	cmd.Flags().StringVar(&file, "report", "", "run the test and write the report to this `file`")
-	cmd.Flags().BoolVar(&publish, "publish", false, "for the hub: list the test identifiers instead of running the test")
+	cmd.Flags().BoolVar(&publish, "publish", false, "for the hub: create the test listings instead of running the test")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if publish {
 			return publishConformance(cmd)

@@ -34,9 +34,9 @@ func newKeyNewCommand() *cobra.Command {
 
 FILE contains the private key (PEM, mode 0600). Keep this file on this machine.
 
-FILE.pub contains the public key. Give this file to the person who registers the key, with
-"risknet key add" or when your institution is admitted. Until then, the network does not accept
-the key's signatures.`,
+FILE.pub contains the public key. The network accepts the key's signatures only after this file has
+been registered. Register it with "risknet key add". If your institution is still applying, give
+the file to the hub.`,
 		Example: "  risknet key new --out acme-2027.key", Args: cobra.NoArgs}
 	file := cmd.Flags().String("out", "", "write the private key to this `file` (required)")
 	_ = cmd.MarkFlagRequired("out")
@@ -151,7 +151,7 @@ two) must sign.`,
 	text := cmd.Flags().String("id", "", "the key's `id`, as shown by \"risknet key list\" (required)")
 	after := periodFlag(cmd, "after", 0, "retire the key after this delay, such as 7d, instead of at once")
 	reporter := reporterFlag(cmd)
-	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation, even if this is the institution's last key")
+	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation before retiring the institution's last key")
 	_ = cmd.MarkFlagRequired("id")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		id, err := risk.ParseID(*text)

@@ -23,13 +23,12 @@ func newKeySealCommand() *cobra.Command {
 complaint texts that you may read. The private key is written to FILE and stays on this machine.
 The public key is published to the network, and replaces your previous encryption key.
 
-Afterwards, add FILE as the first entry of sealing_keys in your profile. Keep your older keys in
-that list until all complaints that are open now have ended, because you need those keys to decrypt
-their texts.
+Afterwards, add FILE as the first entry of sealing_keys in your profile. Complaints that are open
+now can be decrypted only with your older keys, so keep those keys in the list until the complaints
+have ended.
 
-An auditor that makes an encryption key can read the complaints that are written from then on, with
-their answers and decisions. Every institution gets a message in its inbox about the auditor's
-new key.`,
+If an auditor makes an encryption key, it can read all later complaints, with their answers and
+decisions. Every institution gets a message in its inbox about the auditor's new key.`,
 		Example: "  risknet --profile member.yaml key seal --out acme.seal", Args: cobra.NoArgs}
 	file := cmd.Flags().String("out", "", "write the private key to this `file` (required)")
 	_ = cmd.MarkFlagRequired("out")

@@ -124,9 +124,9 @@ func newLinkListCommand() *cobra.Command {
 		Long: `List your merchants that may have been reported under another merchant number.
 
 A merchant that moves to another acquirer gets a new merchant number, but keeps its credit code
-(company registration number). If the credit code of one of your merchants is part of a fraud case
-and its merchant number is not, your node asks you whether it is the same merchant. A case is a set
-of identifiers that were reported together. Answer with "risknet link yes" or "risknet link no".
+(company registration number). Suppose that a fraud report (a case) names the credit code of one of
+your merchants, but not your number for that merchant. Your node then asks you whether it is the
+same merchant. Answer with "risknet link yes" or "risknet link no".
 
 Your nodes learn the numbers and credit codes of your merchants from "risknet inbox watch" and from
 "risknet check --purpose onboarding".
@@ -222,9 +222,9 @@ func newLinkEnterCommand() *cobra.Command {
 the id of a request from "risknet link list". Only the hub can run this command, and one of its
 signing keys is enough.
 
-The new listing is called a link, and ends when the original case ends. If the number has no other
-listing, a link makes checks advise at most "step_up" (extra verification). To end a wrong link, use
-"risknet list lift".`,
+The new listing is called a link, and ends when the original case ends. If the link is the
+number's only listing, the strictest advice is "step_up" (extra verification). To end a wrong link,
+use "risknet list lift".`,
 		Example: "  risknet --profile hub.yaml link enter 8be2506c91f7"}, (*client.Client).EnterLink)
 }
 

@@ -125,7 +125,7 @@ func newListGetCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "get --kind KIND VALUE | get LISTING", Short: "Show all listings of one identifier, including ended ones, or one listing by its id",
 		Example: "  risknet list get --kind ip 203.0.113.9 -o json\n  risknet list get 51.0", Args: cobra.ExactArgs(1)}
 	kindName := kindFlag(cmd, "kind of the identifier")
-	size := cmd.Flags().Uint64("min-size", 0, "answer only when the node's ledger has at least this many entries; pass the size that an import printed to be sure that the answer includes the import")
+	size := cmd.Flags().Uint64("min-size", 0, "answer only when the node's ledger has at least this many entries; to see the result of an import, pass the \"ledger size\" from its output")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if id, err := risk.ParseItemID(args[0]); err == nil && *kindName == "" {
 			return showListing(cmd, id)
@@ -181,7 +181,7 @@ func showListing(cmd *cobra.Command, id risk.ListingID) error {
 			return err
 		}
 		if l == nil {
-			return bilingual.Errorf("找不到名单记录 %s：该记录已被撤回，或已终止满半年；可用 list get 加主体标识查询", "listing: there is no listing %s, or its text is deleted because it was taken back or ended half a year ago; look for its subject with list get", id)
+			return bilingual.Errorf("找不到名单记录 %s：该记录已被撤回，或已终止满半年；可用 list get 加主体标识查询", "listing: there is no listing %s; a listing is deleted when it is taken back, or half a year after it ends; search by its identifier with list get --kind", id)
 		}
 		names, err := reporterNames(cmd, c)
 		if err != nil {

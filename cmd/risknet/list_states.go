@@ -97,10 +97,9 @@ func newListLivesCommand() *cobra.Command {
 		Long: `Shows the maximum lifetime of a listing for each risk type. "risknet codes" lists the risk types
 and their codes.
 
-The hub can change the limits with --set. The change must be signed by the required number of
-the hub's keys. Risk types that you do not name keep their limits. From then on, the network
-refuses reports that would last longer than the limit. Existing listings keep their expiry
-dates.`,
+The hub can change the limit of a risk type with --set. The required number of the hub's keys
+(usually two) must sign. From then on, the network refuses reports that would last longer than the
+new limit. Existing listings keep their expiry dates, and other risk types keep their limits.`,
 		Example: "  risknet list lives\n  risknet --profile hub.yaml list lives --set 04=180d --set 06=28d --yes", Args: cobra.NoArgs}
 	set := cmd.Flags().StringSlice("set", nil, "set the limit of a risk type, as CODE=DURATION in whole days, such as 04=180d; CODE=0 restores the general limit of five years")
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
@@ -116,7 +115,7 @@ dates.`,
 			if lives, err = changeLives(lives, *set); err != nil {
 				return err
 			}
-			if err := confirm(cmd, *yes, "Every node then refuses reports that would last longer. Set it?"); err != nil {
+			if err := confirm(cmd, *yes, "Every node then refuses reports that would last longer. Set the limit?"); err != nil {
 				return err
 			}
 			return withAuthor(cmd, func(_ *client.Client, signer *client.Author) error {

@@ -49,14 +49,14 @@ func (o *findOptions) addFlags(cmd *cobra.Command) {
 	f.StringSliceVar(&o.states, "state", nil, "only listings in this state: "+strings.Join(states, ", ")+"; may be repeated")
 	f.StringVar(&o.endsBefore, "ends-before", "", "only listings that end (expire or were lifted) before this `time`, such as 2026-12-31 10:00, 2026-12-31 (the start of that day) or 7d (seven days from now)")
 	f.StringVar(&o.changedSince, "changed-since", "", "only listings that were reported, revised, suspended, resumed or lifted since this `time`, such as 10:00, 2h (two hours ago), 2026-12-31 or 2026-12-31 10:00")
-	f.Uint32Var(&o.epoch, "epoch", 0, "only listings whose identifier was hashed with this token key, given as a number from \"risknet epoch list\"")
+	f.Uint32Var(&o.epoch, "epoch", 0, "only listings from this epoch, the period in which one key is used to hash identifiers; \"risknet epoch list\" shows the numbers")
 	f.StringVar(&o.after, "after", "", "get the next listings: pass the cursor that the previous run printed, and keep the other flags the same")
 	for name, values := range map[string][]string{"kind": kinds, "state": states, "list": {"black", "hint", "watch"}} {
 		_ = cmd.RegisterFlagCompletionFunc(name, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp))
 	}
 }
 
-const reporterHelp = `--reporter takes a reporting id, which is the pseudonym of an institution in
+const reporterHelp = `--reporter takes a reporting id: an institution's pseudonym, as shown by
 "risknet institution list". You can also pass the name of your own institution. The hub can pass
 any institution's name, because it keeps the names in the file openings.txt next to its profile.
 Members see other institutions under labels such as "institution C", and can pass such a label:

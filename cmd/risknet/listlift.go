@@ -29,11 +29,11 @@ type liftOptions struct {
 func newListLiftCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "lift ID … | lift --kind KIND VALUE", Short: "End listings before they expire",
 		Long: `Ends (lifts) listings before they expire. Pass the ids of the listings, or pass --kind and an
-identifier to end your own listings of that identifier. Identifiers that were reported in one
-record form a case. Ending one listing ends its whole case, unless you add --alone.
+identifier to end your own listings of that identifier. Identifiers that were reported together,
+on one line of a file, form a case. Ending one listing ends its whole case, unless you add --alone.
 
-At a terminal, the command asks for confirmation before it ends more than 20 listings. It also
-asks if your listings of the identifier come from several imports.
+At a terminal, the command asks for confirmation in two situations: when it would end more than 20
+listings, and when your listings of the identifier come from several imports.
 
 You can restore a withdrawn listing within 7 days: the output shows the "risknet list undo"
 command to run. A listing that you end with "--reason error" cannot be restored, and the network
@@ -61,7 +61,7 @@ func (o *liftOptions) run(cmd *cobra.Command, args []string) error {
 	}
 	if o.keepRestOfCase {
 		if reason == risk.LiftWrongReport {
-			return bilingualUsage("误报适用于整个案件，请去掉 --alone 或 --reason error", "alone: an error concerns the whole case; leave out --alone or --reason error")
+			return bilingualUsage("误报适用于整个案件，请去掉 --alone 或 --reason error", "alone: --reason error always applies to the whole case; leave out --alone or --reason error")
 		}
 		reason = risk.LiftKeepingCase
 	}

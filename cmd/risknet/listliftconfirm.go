@@ -78,7 +78,7 @@ func printLifts(w io.Writer, listings []*apiv1.Listing) {
 		fmt.Fprintf(w, inLocale("%s, reported %s, from %s%s\n", "%s，报送于 %s，来自%s%s\n"), l.Id, time.UnixMilli(l.ReportedAtMs).Format("2006-01-02 15:04"), name, listingCodeText(l))
 	}
 	if newest := listings[len(listings)-1]; len(listings) > 1 {
-		fmt.Fprintf(w, inLocale("to end the newest alone: %s\n", "仅终止最新一条：%s\n"), "risknet list lift "+newest.Id)
+		fmt.Fprintf(w, inLocale("to end only the newest: %s\n", "仅终止最新一条：%s\n"), "risknet list lift "+newest.Id)
 	}
 }
 

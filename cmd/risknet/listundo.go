@@ -28,29 +28,28 @@ func newListUndoCommand() *cobra.Command {
 		Long: `Undoes changes that your institution has made to listings. FROM-TO is a range of ledger entries,
 such as 51-57. You can copy it from the last line of the output of "risknet list import".
 
-New listings end, changed listings get their earlier contents back, and lifted listings come
-back into force. Changed and lifted listings can be restored for 7 days only. An extended expiry
-date stays extended. A listing that was ended by a complaint, by the hub or by an erasure stays
-ended.
+The command ends the listings that you added, restores those that you changed, and brings back
+those that you lifted. The last two are possible for 7 days only. An extended expiry date stays
+extended. A listing that was ended by a complaint, by the hub or by an erasure stays ended.
 
 The command first shows what it will do, and asks for confirmation. If it is interrupted, run it
 again.
 
-The hub can undo another institution's changes with --reporter. This must be signed by the
-required number of the hub's keys. In an emergency, the hub can add --suspend, which needs only
-one key and suspends the listings at once. --resume ends that suspension.`,
+The hub can undo another institution's changes with --reporter. The required number of the hub's
+keys (usually two) must sign. In an emergency, the hub can add --suspend, which needs only one key
+and suspends the listings at once. --resume ends that suspension.`,
 		Example: "  risknet list undo 51-57\n" +
 			"  risknet list undo --since 2026-12-18T18:00 --dry-run\n" +
 			"  risknet --profile hub.yaml list undo 51-57 --reporter member-2 --suspend",
 		Args: cobra.MaximumNArgs(1)}
 	f := cmd.Flags()
 	f.StringVar(&o.since, "since", "", "undo all changes since this `time`, such as 18:00, 2h (two hours ago), 2026-12-31 or 2026-12-31T18:00")
-	f.BoolVar(&o.allSources, "all-sources", false, "if FROM-TO contains imports of several source lists, undo all of them (default: only the list that was imported first)")
+	f.BoolVar(&o.allSources, "all-sources", false, "undo the imports of all lists in FROM-TO (default: only the first list, so that other imports that ran at the same time are kept)")
 	f.StringVar(&o.reporter, "reporter", "", "hub only: undo the changes of this institution, given as a reporting id or a name")
 	f.BoolVar(&o.isAbuse, "abuse", false, "hub only: mark the changes as deliberate abuse, so that each report counts as a false report")
 	f.BoolVar(&o.suspend, "suspend", false, "hub only: suspend the listings instead of undoing the changes; needs only one key")
 	f.BoolVar(&o.resume, "resume", false, "hub only: bring the suspended listings back into force")
-	f.BoolVar(&o.liftsAsFalseReports, "as-errors", false, "for networks below protocol version 8, which cannot undo: end the new listings, and count each as an error of its reporter")
+	f.BoolVar(&o.liftsAsFalseReports, "as-errors", false, "end the new listings as false reports; only for networks that cannot undo, because their protocol version is below 8")
 	f.StringVar(&o.note, "note", "", "with --suspend or --resume: explanation, as free text")
 	f.BoolVar(&o.dryRun, "dry-run", false, "show what would be undone, but change nothing")
 	f.BoolVar(&o.yes, "yes", false, "do not ask for confirmation")
@@ -70,7 +69,7 @@ func (o *undoOptions) parseRange(cmd *cobra.Command, args []string) (r client.Un
 	case modeCount > 1:
 		return r, usagef("suspend: give one of --suspend, --resume, --abuse and --as-errors")
 	case o.note != "" && !o.suspend && !o.resume:
-		return r, usagef("note: goes with --suspend or --resume; leave it out")
+		return r, usagef("note: works only with --suspend or --resume; leave it out")
 	case len(args) == 0 == (o.since == ""):
 		return r, bilingualUsage("请填写变更范围（见 list import 输出的末尾，如 51-57），或使用 --since", "range: name the changes by FROM-TO, as list import has printed it, or by --since")
 	case o.since != "" && o.allSources:
@@ -187,7 +186,7 @@ func (o *undoOptions) validateProtocol(protocol uint32, plan *client.UndoPlan) e
 	case !isOld:
 		return usagef("as-errors: the network has protocol %d and can undo an import without counting false reports; leave it out", protocol)
 	}
-	text := fmt.Sprintf("protocol: the network has protocol %d, and an undo needs %d, which the hub brings into force (cluster protocol).", protocol, client.UndoProtocol)
+	text := fmt.Sprintf("protocol: the network has protocol %d, and an undo needs %d; the hub can raise it with risknet cluster protocol.", protocol, client.UndoProtocol)
 	if n := plan.NewListings.Total(); n > 0 {
 		text += fmt.Sprintf(" Until then --as-errors ends the %s; each counts as an error of its reporter, and all other changes stay", countText(n, "new listing"))
 	}

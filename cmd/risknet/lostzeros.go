@@ -62,4 +62,4 @@ func (f *idFile) verifyTrailingZeros(cmd *cobra.Command) error {
 	})
 }
 
-const lostZerosHint = "use the original file, or write each id with an apostrophe, as '41.1; nothing was sent"
+const lostZerosHint = "use the original file, or put an apostrophe before each id, as in '41.1; nothing was sent"

@@ -157,7 +157,7 @@ JSON: [{"reporter","name","role","stage"}]. "name" is empty if the name is not k
 					continue
 				}
 				if !slices.ContainsFunc(institutions, opening.Matches) {
-					return fmt.Errorf("openings: %s says that %s is %q, and the ledger's commitment is to another name; ask the hub", file, opening.Reporter, oneLine(opening.Name))
+					return fmt.Errorf("openings: %s says that %s is %q, but that name does not match its hash in the ledger; ask the hub", file, opening.Reporter, oneLine(opening.Name))
 				}
 			}
 			return nil

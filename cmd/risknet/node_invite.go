@@ -43,8 +43,8 @@ whether to accept the node. The token works only once, and only while this comma
 the token secret, like a password.
 
 With --replace, the new node takes the place of the existing node with the same name. If the old node
-was a voter of the same institution, the new node becomes a voter too, unless you add --voter=false.
-Voters are the nodes that elect the leader and confirm new ledger entries.`,
+was a voter (a node that elects the leader and confirms new ledger entries), the new node is one
+too, provided that it belongs to the same institution. To prevent this, add --voter=false.`,
 		Example: "  risknet --profile hub.yaml node invite --ca ca.pem --ca-key ca.key --name n6 --institution member-5 --listen 0.0.0.0:7000 --advertise hub.example:7000",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -150,7 +150,7 @@ func openInvitation(cmd *cobra.Command, c *client.Client, o *inviteOptions) (*en
 	}
 	listener, err := net.Listen("tcp", o.listen)
 	if err != nil {
-		return nil, fmt.Errorf("listen: %w; name an address of this machine that nobody listens on", err)
+		return nil, fmt.Errorf("listen: %w; name a free address and port on this machine", err)
 	}
 	if o.advertise == "" {
 		o.advertise = listener.Addr().String()
@@ -194,7 +194,7 @@ func (o *inviteOptions) changes(r *enrol.Request) []string {
 	case o.voter:
 		voteText = "the old one had no vote, and the new one will have one"
 	}
-	list := []string{fmt.Sprintf("it replaces the %s that the network has, which leaves for good; %s", old.Name, voteText)}
+	list := []string{fmt.Sprintf("it replaces the existing %s, which leaves for good; %s", old.Name, voteText)}
 	if old.Institution != o.terms.Institution {
 		list = append(list, fmt.Sprintf("the old one is a node of %s, and the new one will be of %s", old.Institution, o.terms.Institution))
 	}
@@ -219,9 +219,9 @@ func approve(ctx context.Context, cmd *cobra.Command, o inviteOptions, r enrol.R
 	for _, change := range o.changes(&r) {
 		note(cmd, "  %s", change)
 	}
-	question := "Is this log key the one that the joiner shows, and are these its addresses?"
+	question := "Does the new node's operator see the same log key, and are these addresses correct?"
 	if o.replaced != nil {
-		question = "Is this log key the one that the joiner shows, are these its addresses, and is it to replace the old node like this?"
+		question = "Does the new node's operator see the same log key, are these addresses correct, and should it replace the old node?"
 	}
 	answer := make(chan error, 1)
 	go func() {

@@ -55,7 +55,7 @@ must be able to reach these addresses.`,
 				return err
 			}
 			if e.Reporter.IsZero() {
-				note(cmd, "the reporting id of %s is not known: write it as `reporter: ID` into %s as soon as the hub has admitted your institution; without it, answers count before the institution is live", e.Institution, e.Config)
+				note(cmd, "the reporting id of %s is not known: write it as `reporter: ID` into %s as soon as the hub has admitted your institution; without it, the node answers as if your institution were already live", e.Institution, e.Config)
 			}
 			out := enteredJSON{e.Name, e.Institution, e.Suffrage.String(), e.Network, e.Node.String(), e.Config, e.LogKey}
 			return emit(cmd, out, func(w io.Writer) {

@@ -64,7 +64,7 @@ The JSON output has the fields "name", "raft", "api", "http" and "size" (number 
 			}
 			out := movedNodeJSON{Name: record.Name, Raft: record.Raft, API: record.API, HTTP: record.HTTP, Size: receipt.Leaf + 1}
 			return emit(cmd, out, func(w io.Writer) {
-				fmt.Fprintf(w, "the others look for %s at %s (raft), %s (api) and %s (http)\n", out.Name, out.Raft, out.API, out.HTTP)
+				fmt.Fprintf(w, "the other nodes now look for %s at %s (raft), %s (api) and %s (http)\n", out.Name, out.Raft, out.API, out.HTTP)
 			})
 		})
 	}

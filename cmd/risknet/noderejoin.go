@@ -86,7 +86,7 @@ func (out *rejoinJSON) print(w io.Writer) {
 		printColumns(w, 5, table.Row{"day (UTC)", "command", "kinds", "codes", "sources", "items", "lifts"}, rows)
 	}
 	for _, o := range out.Others {
-		fmt.Fprintf(w, "%s of institution %s, the first at %s. That institution must repeat its reports from then on; the hub knows its name.\n",
+		fmt.Fprintf(w, "%s from institution %s, the first at %s. That institution must repeat its reports from then on; the hub knows its name.\n",
 			countWithIsOrAre(o.Commands), o.Reporter, o.Since.Format(time.RFC3339))
 	}
 	if !out.Done {
@@ -98,7 +98,7 @@ func (out *rejoinJSON) print(w io.Writer) {
 		fmt.Fprintf(w, "When it is ready, report again with your institution's profile: risknet list republish %s\n", out.MissingCommandsFile)
 	}
 	for _, file := range out.EarlierFiles {
-		fmt.Fprintf(w, "An earlier rejoin has left %s. If that was not reported again: risknet list republish %s\n", filepath.Base(file), file)
+		fmt.Fprintf(w, "An earlier rejoin has left %s. If you have not sent that file yet: risknet list republish %s\n", filepath.Base(file), file)
 	}
 }
 
@@ -178,10 +178,10 @@ such as exceptions and recorded decisions, stays in place. If the command is int
 func newListRepublishCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "republish FILE",
-		Short: "Report again what the network has lost, with a file from risknet node rejoin",
-		Long: `Send lost commands again, with new signatures. FILE comes from "risknet node rejoin", and contains
-the commands that reported or lifted listings. Its identifiers are hashed. Listings that were lifted
-later are not reported. Sending a file twice changes nothing.`,
+		Short: "Send your reports again after the network has lost them in a restore from a backup",
+		Long: `A network that is restored from a backup loses all later changes to listings. "risknet node rejoin"
+saves your lost changes in FILE, with hashed identifiers. This command signs and sends them again.
+It skips reports that you lifted afterwards. Sending a file twice changes nothing.`,
 		Example: "  risknet list republish /var/lib/risknet/data/unreported-1798037721006.ndjson",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

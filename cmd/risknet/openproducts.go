@@ -29,9 +29,9 @@ func (o *advanceOptions) listOrRevokePermits(cmd *cobra.Command, revoke bool) er
 		case len(products) == 0:
 			return nil
 		case isCodeUnknown && revoke:
-			return fmt.Errorf("revoke-products: the institution is suspended, and nothing was revoked: the directory of institution codes has no code for %s; see risknet permit list, and revoke them with risknet permit revoke", cmp.Or(institution.name, institution.Reporter))
+			return fmt.Errorf("revoke-products: the institution is suspended, and nothing was revoked: the directory of institution codes has no code for %s; see risknet permit list, and revoke its permits with risknet permit revoke", cmp.Or(institution.name, institution.Reporter))
 		case isCodeUnknown:
-			note(cmd, "if it has products, revoke them: the directory of institution codes has no code for %s; see risknet permit list", cmp.Or(institution.name, institution.Reporter))
+			note(cmd, "if the institution has permits for products, revoke them yourself: the directory of institution codes has no code for %s; see risknet permit list", cmp.Or(institution.name, institution.Reporter))
 			return nil
 		case !revoke:
 			note(cmd, "the institution with code %s still has permits for %s; to revoke them: risknet permit revoke --acquirer %s --product %s --reason %s", code, strings.Join(products, ", "), code, strings.Join(products, ","), risk.NotInStanding)
@@ -52,7 +52,7 @@ func (o *advanceOptions) listOrRevokePermits(cmd *cobra.Command, revoke bool) er
 		case err != nil:
 			return fmt.Errorf("revoke-products: the institution is suspended, and its products are not revoked: %w", err)
 		}
-		note(cmd, "%s was taken from its code %s", strings.Join(products, ", "), code)
+		note(cmd, "%s: revoked for the institution with code %s", strings.Join(products, ", "), code)
 		return nil
 	})
 }

@@ -130,7 +130,7 @@ the id of a warning or an order number.`,
 				return err
 			}
 			if idOrOrder != "" && len(matches) == 0 {
-				return bilingual.Errorf("没有编号或订单号为 %q 的风险交易通知；全部通知见 risknet warning list", "id: %q is neither the id nor an order of such a warning; see risknet warning list", idOrOrder)
+				return bilingual.Errorf("没有编号或订单号为 %q 的风险交易通知；全部通知见 risknet warning list", "id: %q is not the id or order number of any matching warning; see risknet warning list", idOrOrder)
 			}
 			return emit(cmd, fields.Warning.Objects(matches), func(out io.Writer) {
 				if idOrOrder == "" {
@@ -186,7 +186,7 @@ func findWarningID(ctx context.Context, c *client.Client, text string) (string, 
 	case len(matches) == 0 && isHoldOrWarningID(text):
 		return text, nil // looks like an id; the node may still know how that warning ended
 	case len(matches) == 0:
-		return "", bilingual.Errorf("没有编号或订单号为 %q 的风险交易通知；全部通知见 risknet warning list", "id: %q is neither the id nor an order of a warning that you have received; see risknet warning list", text)
+		return "", bilingual.Errorf("没有编号或订单号为 %q 的风险交易通知；全部通知见 risknet warning list", "id: %q is not the id or order number of any warning that you have received; see risknet warning list", text)
 	}
 	openWarnings := slices.DeleteFunc(slices.Clone(matches), func(w *apiv1.OrderWarning) bool { return w.EndedAtMs != 0 })
 	switch len(openWarnings) {

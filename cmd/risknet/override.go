@@ -87,7 +87,7 @@ func emitOverrides(cmd *cobra.Command, c *client.Client, list []*apiv1.Override)
 		out = append(out, row)
 	}
 	if ended > 0 {
-		note(cmd, "%s without effect: the token key that they were put under is closed. Put them again with override put, then run risknet override remove --closed", countText(ended, "exception"))
+		note(cmd, "%s without effect, because the hub has closed the token key that they were hashed with. Add them again with override put, then run risknet override remove --closed", countText(ended, "exception"))
 	}
 	if err := markUnneeded(cmd, c, list, out); err != nil { // the exceptions themselves are as they should be
 		note(cmd, "not all exceptions were compared with listings: %v", err)
@@ -156,10 +156,10 @@ func newOverrideRemoveCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "remove {--kind KIND VALUE | --closed}", Short: "End an exception early",
 		Long: `Ends the exception for an identifier before it expires.
 
-An exception stops working when the hub closes the token key that its identifier was hashed with
-(see "risknet epoch"). --closed removes all such exceptions. The command shows them and asks for
-confirmation first, because their comments are not stored anywhere else. If you still need one
-of these exceptions, add it again with "risknet override put".`,
+Identifiers are hashed with a token key, which the hub can replace (see "risknet epoch"). When the
+hub closes an old key, the exceptions made with that key stop working. --closed removes them. It
+shows them and asks for confirmation first, because their comments are not stored anywhere else.
+If you still need one of these exceptions, add it again with "risknet override put".`,
 		Example: "  risknet override remove --kind ip 203.0.113.9\n" +
 			"  risknet override remove --closed --yes"}
 	kindName := kindFlag(cmd, "kind of the identifier")
@@ -186,7 +186,7 @@ of these exceptions, add it again with "risknet override put".`,
 				return err
 			}
 			if !ended {
-				return fmt.Errorf("%s: this institution has no exception in force for it; see override list, and write the identifier or range as it was put", kind)
+				return fmt.Errorf("%s: this institution has no exception in force for it; see override list, and write the identifier or range as you did in override put", kind)
 			}
 			return emitOverrides(cmd, c, list)
 		})
