@@ -174,9 +174,9 @@ func (m *metrics) registerDecisions(f *features) {
 		func() float64 { return f.answers.Stats().Advised.Expected.Seconds() })
 	m.gauge("risknet_decisions_allowed_expected_seconds", "How long allow answers are expected to be kept: decisions.keep_allowed, or less if decisions.bytes is too small.",
 		func() float64 { return f.answers.Stats().Allowed.Expected.Seconds() })
-	m.gauge("risknet_decisions_left_out_total", "Allow answers that were not stored, because their rate exceeded decisions.allowed.",
+	m.gauge("risknet_decisions_left_out_total", "Allow answers that were not stored, because their rate exceeded decisions.allowed or the write failed.",
 		func() float64 { return float64(f.answers.Stats().LeftOut) })
-	m.gauge("risknet_decisions_lost_total", "Answers and payment outcomes that could not be stored, because the disk was slow, full or broken.",
+	m.gauge("risknet_decisions_lost_total", "Payment outcomes, and answers other than allow, that could not be stored, because the disk was slow, full or broken.",
 		func() float64 { return float64(f.answers.Stats().Lost) })
 }
 

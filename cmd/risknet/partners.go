@@ -178,7 +178,7 @@ to future requests. To turn automatic approval off for a currency, use --none.`,
 			out := newPartnerJSON(p)
 			return emit(cmd, out, func(w io.Writer) {
 				if len(out.Accepted) == 0 {
-					fmt.Fprintf(w, "a person decides about each hold of %s\n", out.Institution)
+					fmt.Fprintf(w, "each hold from %s now needs a person's approval\n", out.Institution)
 					return
 				}
 				fmt.Fprintf(w, "holds from %s are allowed automatically %s\n", out.Institution, out.acceptanceText())

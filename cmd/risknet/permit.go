@@ -192,7 +192,7 @@ JSON: {"product","acquirer","node"}. "node" is the hub's node that stores the re
 				return err
 			}
 			return emit(cmd, permitAskedJSON{(*products)[0], code, nodeName}, func(w io.Writer) {
-				fmt.Fprintf(w, "the hub has the request at %s, and decides; see permit list --acquirer %s\n", nodeName, code)
+				fmt.Fprintf(w, "the hub has the request at %s; for its decision, see permit list --acquirer %s\n", nodeName, code)
 			})
 		})
 	}
@@ -392,7 +392,7 @@ acquirer what to do next.`,
 		if err != nil {
 			return usageError{err}
 		}
-		if err := confirm(cmd, *yes, "No merchant of %s may use %s then. Take it away?", strings.Join(*acquirers, ", "), strings.Join(*products, ", ")); err != nil {
+		if err := confirm(cmd, *yes, "The merchants of %s will no longer be allowed to use %s. Revoke the permission?", strings.Join(*acquirers, ", "), strings.Join(*products, ", ")); err != nil {
 			return err
 		}
 		return decidePermits(cmd, *products, *acquirers, risk.PermitChange{Act: risk.RevokePermit, Reason: parsedReason})
@@ -424,7 +424,7 @@ JSON: {"id","name","name_zh","size"}.`,
 				productJSON
 				Size uint64 `json:"size"`
 			}{productJSON{args[0], *name, *chinese}, receipt.Leaf + 1}
-			return emit(cmd, out, func(w io.Writer) { fmt.Fprintf(w, "%s can be opened to acquirers now\n", out.ID) })
+			return emit(cmd, out, func(w io.Writer) { fmt.Fprintf(w, "acquirers can now apply for %s\n", out.ID) })
 		})
 	}
 	return cmd

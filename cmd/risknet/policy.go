@@ -15,7 +15,7 @@ import (
 )
 
 func newPolicyCommand() *cobra.Command {
-	return newNoun("policy", "Show or change the policy that sets how much weight fraud reports carry", newPolicyShowCommand(), newPolicyTryCommand(), withDraft(newPolicySetCommand()), newPolicyRollbackCommand())
+	return newNoun("policy", "Show or change the policy that determines how much nodes trust fraud reports", newPolicyShowCommand(), newPolicyTryCommand(), withDraft(newPolicySetCommand()), newPolicyRollbackCommand())
 }
 
 func newPolicyShowCommand() *cobra.Command {
@@ -121,7 +121,7 @@ func readPolicy(cmd *cobra.Command, name string) (policy *risk.Policy, err error
 func notePolicy(cmd *cobra.Command, active, next *risk.Policy) {
 	changes := explain.PolicyChanges(active, next)
 	if len(changes) == 0 {
-		note(cmd, "the numbers are those of policy %d, which is in force", active.Version)
+		note(cmd, "the settings are the same as in policy %d, which is in force", active.Version)
 		return
 	}
 	note(cmd, "compared with policy %d, which is in force:", active.Version)

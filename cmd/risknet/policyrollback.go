@@ -38,7 +38,7 @@ and "size" is the number of ledger entries after the change.`,
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
-			if err := requireProtocol(cmd, c, firstProtocolWithPolicyRollback, "put the earlier numbers in force with risknet policy set"); err != nil {
+			if err := requireProtocol(cmd, c, firstProtocolWithPolicyRollback, "restore the earlier settings with risknet policy set"); err != nil {
 				return err
 			}
 			active, previous, err := c.Policies(cmd.Context())
@@ -72,9 +72,9 @@ func validateRollback(active *risk.Policy, previous *risk.FormerPolicy, from uin
 	case hasFromFlag && from != active.Version:
 		return fmt.Errorf("from: policy %d is in force, not %d; nothing was done", active.Version, from)
 	case active.Version == 0:
-		return errors.New("policy: policy 0, which is built in, is in force, and there was none before it")
+		return errors.New("policy: the built-in policy 0 is in force, so there is no earlier policy to go back to")
 	case previous == nil:
-		return fmt.Errorf("policy: the policy before %d was not kept, because %d came into force under a protocol older than 8, or this node runs an older program; put the earlier numbers in force with risknet policy set", active.Version, active.Version)
+		return fmt.Errorf("policy: the policy before %d was not kept, because %d came into force under a protocol older than 8, or this node runs an older program; restore the earlier settings with risknet policy set", active.Version, active.Version)
 	case previous.RolledBack && !hasFromFlag:
 		return fmt.Errorf("policy: policy %d was taken back, and %d is in force in its place; nothing was done. To bring %d back, run: risknet policy rollback --from %d",
 			previous.Policy.Version, active.Version, previous.Policy.Version, active.Version)

@@ -20,9 +20,9 @@ force. The output shows which allowed payments the policy would have stopped, an
 payments it would have allowed. If you have recorded their outcomes with "risknet decision outcome",
 it also shows how many were fraud.
 
-The trial uses each listing as it was when the payment was checked. If the listing, or the accuracy
-score of the institution that reported it, has changed too much since then, the result for that
-payment is shown as unknown.
+The trial uses each listing as it was when the payment was checked. The result for a payment is
+unknown if a listing has changed too much since then. The same applies if the reporter's precision
+(its accuracy score) has changed too much.
 
 If you run this command as the hub, it asks one node of each member. Members send only approximate
 counts.

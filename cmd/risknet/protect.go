@@ -29,8 +29,8 @@ type protectJSON struct {
 func newProtectAddCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "add --kind KIND VALUE", Short: "Protect an identifier on every node",
 		Long: `Protects an identifier, such as a hospital's salary account, on every node. Reports about a
-protected identifier lead to step_up (verify the person again) at most, unless they come from an
-authority.
+protected identifier lead to step_up (verify the person again) at most. Only a report from an
+authority can override the protection.
 
 Only the hub can do this. The command must be signed by the required number of the hub's keys,
 and by at least two. A protection expires after a year at most.`,
@@ -50,7 +50,7 @@ and by at least two. A protection expires after a year at most.`,
 			return err
 		}
 		if subject, err := token.Normalise(kind, args[0]); err == nil && subject.Scope.Broad() {
-			if err := confirm(cmd, *yes, "%s is so broad that reports could stop nobody in it. Protect all of it?", args[0]); err != nil {
+			if err := confirm(cmd, *yes, "%s is very broad, and reports could no longer block anybody within it. Protect all of it?", args[0]); err != nil {
 				return err
 			}
 		}
@@ -66,7 +66,7 @@ and by at least two. A protection expires after a year at most.`,
 				return err
 			}
 			out := protectJSON{id, timeText(until.UnixMilli()), receipt.Leaf + 1}
-			return emit(cmd, out, func(w io.Writer) { fmt.Fprintf(w, "protection %s holds until %s\n", out.ID, out.ExpiresAt) })
+			return emit(cmd, out, func(w io.Writer) { fmt.Fprintf(w, "protection %s lasts until %s\n", out.ID, out.ExpiresAt) })
 		})
 	}
 	return cmd

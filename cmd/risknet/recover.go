@@ -80,13 +80,13 @@ func emitRecover(cmd *cobra.Command, name string, done bool, info *node.RecoverI
 	return emit(cmd, out, func(w io.Writer) { out.print(w, name, done) })
 }
 
-const startOthersAnew = `Start this node now. Do not start other nodes that had a vote with their old data: there could be two
-networks under one name. While this node is up, first run on each of them:
+const startOthersAnew = `Start this node now. Do not start the other former voters yet: with their old data, they could form a
+second network. While this node is up, first run on each of them:
   risknet node rejoin --config node.yaml --yes
 That moves the directories state and raft aside. Other files stay, such as your exceptions.`
 
 func (out *recoverJSON) print(w io.Writer, name string, done bool) {
-	verb, next := "would go on alone", "Nothing was changed. Choose the node with the highest term; if several have it, the one with the highest entry. Run the command there with --yes."
+	verb, next := "would go on alone", "Nothing was changed. Choose the node with the highest term; in a tie, choose the highest entry. Run the command there with --yes."
 	if done {
 		verb, next = "goes on alone, as server "+out.Server+",", startOthersAnew
 	}
@@ -95,13 +95,13 @@ func (out *recoverJSON) print(w io.Writer, name string, done bool) {
 	fmt.Fprintf(w, "Its state has %s listings at %d leaves, root %s…\n", formatCount(out.Listings), out.Size, out.Root[:16])
 	fmt.Fprintln(w, out.otherNodesText())
 	if out.Moved != "" {
-		fmt.Fprintf(w, "Its record names other addresses than its settings. If the other nodes do not reach it there any more, they cannot join it. After the start, the hub has to correct the record, with the addresses at which they reach it:\n  %s\n", out.Moved)
+		fmt.Fprintf(w, "The ledger has different addresses for this node than its settings. Other nodes use the addresses in the ledger, and cannot join if these no longer work. After the start, the hub has to enter the working addresses:\n  %s\n", out.Moved)
 	}
 	if m := out.Claimed; m != nil {
 		fmt.Fprintf(w, "%s of %s says that it holds %d leaves; no node of another institution confirms that\n", m.Node, m.Institution, m.Size)
 	}
 	if m := out.More; m != nil && done {
-		fmt.Fprintf(w, "The network lacks %s leaves from now on, the first of %s. Their record stays at %s of %s, and at other nodes that hold them. On each, `risknet node rejoin` lists what its institution has to report again\n",
+		fmt.Fprintf(w, "The network has lost %s ledger entries, starting at %s. Node %s of %s still has them, and other nodes may too. On each such node, `risknet node rejoin` lists what its institution has to report again\n",
 			formatCount(m.Leaves), cmp.Or(m.Since, "an unknown time"), m.Node, m.Institution)
 	} else if !done && (m != nil || out.Live || out.Refused > 0) { // --yes alone is refused
 		next = "Nothing was changed."
@@ -111,11 +111,11 @@ func (out *recoverJSON) print(w io.Writer, name string, done bool) {
 
 func (out *recoverJSON) otherNodesText() string {
 	if out.Asked == 0 {
-		return "This node knows no other node, so none was asked whether the network still runs. Make sure yourself that it does not."
+		return "This node knows no other node to ask. Make sure yourself that the network is no longer running."
 	}
 	result := "none has a majority."
 	if out.Refused > 0 {
-		result = fmt.Sprintf("%d of these have no record of this one: it has left, and cannot go on with the network. Ask the hub to invite a new node.", out.Refused)
+		result = fmt.Sprintf("%d of them have no record of this node. It has left the network, so it cannot be used for recovery. Ask the hub to invite a new node.", out.Refused)
 	}
 	if out.Live {
 		result = "a majority follows one of them: the network still runs, so start this node instead. If it does not get ready, stop it, run `risknet node rejoin --config node.yaml --yes`, and start it."
@@ -131,11 +131,11 @@ func missingDecisionError(info *node.RecoverInfo, o node.RecoverOptions) error {
 	if info.Asked.Live || info.Asked.Refused > 0 {
 		return nil // already reported, and --yes does not help
 	}
-	holding := "no node that is up proves that it holds more than this one"
+	holding := "no running node has proved that it has more data than this node"
 	if m := &info.MissingData; m.Node != "" {
 		holding = fmt.Sprintf("%s of %s holds %s leaves, and this node lacks %s of them", m.Node, m.Institution, formatCount(m.Size), formatCount(m.Leaves))
 	}
-	effect := "go on without what others hold"
+	effect := "give up any data that only other nodes have"
 	if o.FetchFrom != "" {
 		effect = "take the state of " + o.FetchFrom + " first"
 	}

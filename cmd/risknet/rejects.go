@@ -115,7 +115,7 @@ func (o *importOptions) openRejects(cmd *cobra.Command, paths []string, file io.
 		return &readCloser{buffered, file}, nil
 	}
 	if format, _ := cmd.Flags().GetString("format"); client.Format(format).Source() != "" {
-		return file, usagef("file: has only rejected lines, which cannot be read in this format without the rest of the list; import the list itself again")
+		return file, usagef("file: has only the rejected lines of a list, but this format needs the whole list; import the original file again")
 	}
 	if o.sync {
 		note(cmd, inLocale("%s has only the rejected lines of a list, so --sync lifts nothing", "%s 只有名单中被拒收的行，因此 --sync 不撤销任何记录"), paths[0])

@@ -65,7 +65,7 @@ type simulationOptions struct {
 
 func newReplayCommand() *cobra.Command {
 	o := simulationOptions{}
-	cmd := &cobra.Command{Use: "replay FILE…", Short: "Simulate a network on past payments, to measure how much fraud sharing stops",
+	cmd := &cobra.Command{Use: "replay FILE…", Short: "Simulate a network on past payments, to measure the benefit of sharing reports",
 		Long: `Runs past payments, each marked as fraud or genuine, through a simulated network that uses the
 real checks and rules. Customers are divided among the institutions by customer number. After a
 fraud, the customer's institution reports the terminal once --delay has passed.
@@ -88,9 +88,9 @@ give the same results on every machine.`,
 	flags := cmd.Flags()
 	flags.Uint32Var(&o.Institutions, "institutions", 10, "number of simulated institutions")
 	o.delay = periodFlag(cmd, "delay", 168*time.Hour, "time between a fraud and its report")
-	o.life = periodFlag(cmd, "life", 28*24*time.Hour, "how long a report stays in force under the policies alone, shared_one and shared_two")
+	o.life = periodFlag(cmd, "life", 28*24*time.Hour, "how long a report stays in force under the policies \"alone\", \"shared_one\" and \"shared_two\"")
 	flags.BoolVar(&o.NoAmountRule, "without-amount-rule", false, "leave out the rule that stops payments of large amounts")
-	flags.Uint16Var(&o.RestThreshold, "rest", 0, "let payments at a listed terminal through again once this many institutions have found it free of fraud, like the policy setting \"rest\"; 0 means never")
+	flags.Uint16Var(&o.RestThreshold, "rest", 0, "allow payments at a listed terminal again once this many institutions have found no more fraud there, like the policy setting \"rest\"; 0 means never")
 	flags.BoolVar(&o.WatchPayers, "watch-payers", false, "enforce the starter rule unusual-amount-after-sign, which stops an unusual amount from a payer who recently made a suspicious payment")
 	flags.StringArrayVar(&o.columns, "column", nil, "read a column as a field, written as `name=field`, such as at=time; the fields are time, customer, terminal, amount, fraud and scenario; may be repeated")
 	flags.StringVar(&o.plot, "plot", "", "write a chart of the results to `FILE`, which must end in .svg or .png")

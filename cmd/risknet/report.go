@@ -202,7 +202,7 @@ func (o *reportCloseOptions) newSigner(cmd *cobra.Command, c *client.Client) (*c
 		return nil, err
 	}
 	if minProtocol := risk.KindCloseDays.Protocol(); network.Protocol < minProtocol {
-		note(cmd, "the hashes of closed days enter the ledger from protocol %d on; the network has %d", minProtocol, network.Protocol)
+		note(cmd, "the ledger records the hashes of closed days only from protocol %d on; the network uses protocol %d", minProtocol, network.Protocol)
 		return nil, nil
 	}
 	signer, err := client.NewAuthor(cmd.Context(), c)
@@ -211,7 +211,7 @@ func (o *reportCloseOptions) newSigner(cmd *cobra.Command, c *client.Client) (*c
 	}
 	institution, err := c.FindInstitution(cmd.Context(), signer.Reporter.String())
 	if err == nil && institution.Stage != risk.StageLive.String() {
-		err = fmt.Errorf("profile: your institution is %s, and only a live one closes days", institution.Stage)
+		err = fmt.Errorf("profile: your institution is %s, but it must be live to close days", institution.Stage)
 	}
 	return signer, err
 }
@@ -329,8 +329,8 @@ since launch. Further tables show totals since January, and the month's checks, 
 complaints.
 
 Use --out to save the report as a printable page (.html), an Excel workbook (.xlsx) or a plain table
-(.csv). Pages and workbooks include charts. They are in Chinese, unless you select English with
---lang or the environment variable LANG.`,
+(.csv). Pages and workbooks include charts. Choose their language with --lang or the environment
+variable LANG. If neither names a language, they are in Chinese.`,
 		Example: "  risknet report month 2026-12 --out december.html --lang zh\n  risknet --profile hub.yaml report month 2026-12", Args: cobra.ExactArgs(1)}
 	language := cmd.Flags().String("lang", "", "language of the report: zh or en (default: from the environment variable LANG)")
 	file := cmd.Flags().String("out", "", "write the report to this `file`: .html, .xlsx or .csv")

@@ -39,7 +39,7 @@ func newKeyRescueCommand() *cobra.Command {
 		Short: "Replace the hub's signing keys after too many of them were lost",
 		Long: `Replaces all signing keys of the hub. Use this command if the hub has too few keys left to sign
 "risknet key add". The operators of all voting nodes must approve the new keys. The hub's own nodes
-are left out if the other voting nodes form a majority without them.
+need not approve if the other voting nodes form a majority.
 
 1. The hub makes new keys with "risknet key new". It then runs this command with --key and
    --request, which writes a request file. The output shows a verification code and the nodes
@@ -165,7 +165,7 @@ func (o *rescueOptions) signRequest(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	if err := confirm(cmd, o.yes, "The hub asks for %d new keys in place of all %d that it has. Whoever holds them acts on the whole network.\nCall the hub at a number that you know already. Does it read this code to you: %s?", len(rescue.Keys), len(rescue.Ended), code); err != nil {
+	if err := confirm(cmd, o.yes, "The hub asks for %d new keys in place of all %d that it has. Whoever holds the new keys can act as the hub.\nCall the hub at a number that you already know, and ask for the code. Is it %s?", len(rescue.Keys), len(rescue.Ended), code); err != nil {
 		return err
 	}
 	if err := writeRescue(o.agree, rescue, 0); err != nil {
@@ -217,7 +217,7 @@ func (o *rescueOptions) sendRequest(cmd *cobra.Command) error {
 			return fmt.Errorf("send: %w", err)
 		}
 		return emit(cmd, rescueJSON{Code: code, Missing: []string{}, Size: receipt.Leaf + 1}, func(w io.Writer) {
-			fmt.Fprintf(w, "The hub has %d new keys, and all old ones have ended.\nName them in its profile: signing_key for one, cosigning_keys for those that sign with it\n", len(rescue.Keys))
+			fmt.Fprintf(w, "The hub has %d new keys, and all old ones have ended.\nAdd the new keys to the hub's profile: one as signing_key, and any others as cosigning_keys\n", len(rescue.Keys))
 		})
 	})
 }

@@ -33,7 +33,7 @@ the file that you published. The default is the newest set. To roll a set out gr
 
 As a safeguard, each node compares the new set with the previous set for one day. If the new set
 stops too many extra payments (by default, more than 1% of all payments), the node reverts the
-responsible rules to their previous version (see "risknet rules brake").
+rules that stop them to their previous version (see "risknet rules brake").
 
 If you expect the new set to stop more payments than that, raise the limit with --may-stop. To
 change the limit later, activate the same version again with --may-stop. This flag needs network

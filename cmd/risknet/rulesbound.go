@@ -40,7 +40,7 @@ func (p *percentage) Set(text string) error {
 // addStopLimitFlag adds --may-stop, which sets a rule set's stop limit.
 func addStopLimitFlag(cmd *cobra.Command) *percentage {
 	limit := percentage(risk.DefaultStopLimit)
-	cmd.Flags().Var(&limit, "may-stop", "share of all payments that the rule set may stop in addition to those the previous set stops; a value above 1% needs the signatures of two people at the hub")
+	cmd.Flags().Var(&limit, "may-stop", "limit on the extra payments that the new set stops, as a share of all payments; above 1%, several people at the hub must sign")
 	return &limit
 }
 
@@ -54,7 +54,7 @@ func stopLimitText(stopLimit percentage, previousVersion uint32, trial *client.D
 	if trial != nil && trial.Stopped != nil {
 		trialText = "in the trial it stopped " + formatRoundedPercent(*trial.Stopped)
 	}
-	return fmt.Sprintf(" It may stop %s more of all payments than rule set %d; %s.", &stopLimit, previousVersion, trialText)
+	return fmt.Sprintf(" It may stop an extra %s of all payments, compared with rule set %d; %s.", &stopLimit, previousVersion, trialText)
 }
 
 // formatRoundedPercent formats millionths as a percentage. One decimal is enough, because a trial

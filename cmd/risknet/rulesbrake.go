@@ -47,7 +47,7 @@ func newRulesBrakeCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "brake [off|on]", Short: "Show which rules your node has reverted because they stopped too many payments",
 		Long: `The brake protects you from a faulty rule set. For one day after a new set is put in force, each
 node counts the payers that the new set stops but the previous set would have allowed. If there are
-too many, the node reverts the responsible rules to their previous version. The other new rules
+too many, the node reverts the rules that stop them to their previous version. The other new rules
 still apply.
 
 Without an argument, the command shows whether your node is monitoring the set and until when, the
@@ -87,7 +87,7 @@ JSON: {"rules_version","state","since","until","former_version","may_stop","paym
 func switchBrake(cmd *cobra.Command, c *client.Client, status *apiv1.BrakeStatus, off, yes bool) (*apiv1.BrakeStatus, error) {
 	question := fmt.Sprintf("Watch rule set %d again, at all nodes of your institution?", status.RulesVersion)
 	if off {
-		question = fmt.Sprintf("Run all rules of rule set %d as they are, at all nodes of your institution, however much they stop?", status.RulesVersion)
+		question = fmt.Sprintf("Apply all rules of rule set %d at all your nodes, however many payments they stop?", status.RulesVersion)
 	}
 	if err := confirm(cmd, yes, "%s", question); err != nil {
 		return nil, err
@@ -116,11 +116,11 @@ func (brake *brakeJSON) print(w io.Writer) {
 	case "watching":
 		fmt.Fprintf(w, "rule set %d is watched until %s: it may stop an extra %s%% of all payments, compared with rule set %d\n", brake.RulesVersion, brake.Until, strconv.FormatFloat(brake.MayStop, 'f', -1, 64), brake.FormerVersion)
 	case "off":
-		fmt.Fprintf(w, "the brake is off for rule set %d: all its rules run as they are\n", brake.RulesVersion)
+		fmt.Fprintf(w, "the brake is off for rule set %d: all its rules apply as published\n", brake.RulesVersion)
 	case "over":
 		fmt.Fprintf(w, "rule set %d is not watched any more, because its first day is over\n", brake.RulesVersion)
 	default:
-		fmt.Fprintf(w, "rule set %d is not watched: there is no set before it to compare it with, the hub has gone back to it, or the network's protocol is older than 5\n", brake.RulesVersion)
+		fmt.Fprintf(w, "rule set %d is not watched. Either it is the first set, or the hub has rolled back to it, or the network's protocol is older than 5\n", brake.RulesVersion)
 		return
 	}
 	if brake.NoPayers {
@@ -129,7 +129,7 @@ func (brake *brakeJSON) print(w io.Writer) {
 	fmt.Fprintf(w, "counted at this node: %s by payers seen before; payers that only rule set %d stops: %s\n", countText(int(brake.Payments), "payment"), brake.RulesVersion, formatCount(brake.Stopped))
 	var rows []table.Row
 	for _, r := range brake.Rules {
-		status := "as it is"
+		status := "as published"
 		if r.BrakedSince != "" {
 			status = fmt.Sprintf("as in rule set %d since %s", brake.FormerVersion, r.BrakedSince)
 		}
@@ -139,6 +139,6 @@ func (brake *brakeJSON) print(w io.Writer) {
 		printTable(w, table.Row{"rule", "payers stopped", "runs"}, rows)
 	}
 	for _, n := range brake.OtherNodes {
-		fmt.Fprintf(w, "%s runs these as in rule set %d since %s: %s\n", n.Node, brake.FormerVersion, n.Since, strings.Join(n.Rules, ", "))
+		fmt.Fprintf(w, "%s reverted these rules to rule set %d at %s: %s\n", n.Node, brake.FormerVersion, n.Since, strings.Join(n.Rules, ", "))
 	}
 }

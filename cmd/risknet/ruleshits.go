@@ -38,27 +38,27 @@ type ruleHitJSON struct {
 func newRulesHitsCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "hits", Short: "Count the payments that each rule matched, and show how many were fraud",
 		Long: `Shows how many payments each rule in force has matched, and which advice it gave. Matches in shadow
-mode, where a rule does not affect the advice, are counted separately. Payments checked under an
-earlier rule set are included if the rule had the same condition then. If you have recorded outcomes
-with "risknet decision outcome", the output also shows how many payments were fraud.
+mode, where a rule does not affect the advice, are counted separately. If an earlier rule set had
+the same rule with the same condition, those matches count too. If you have recorded outcomes with
+"risknet decision outcome", the output also shows how many payments were fraud.
 
 While a new rule set is being rolled out with "risknet rules stage", a second table shows the rules
 that the new set adds or changes. A changed rule is shown next to its current version.
 
 The last section counts refused payments by cause: either a rule or the risk type of a listing. It
-shows how many of these payments have a known outcome, and what share of those were fraud. A payment
-with several causes is counted under the first cause that gave the strictest advice. At the hub,
-this section shows the totals of all members, which the hub's nodes collect once a day.
+shows how many of these payments have a known outcome, and what share of those were fraud. Each
+payment counts once, under the reason with the strictest advice. In a tie, the first reason counts.
+At the hub, this section shows the totals of all members, which its nodes collect once a day.
 
 If you run this command as the hub, it asks one node of each member. For privacy, members send only
-counts, with random noise added. A member sends the word "few" instead of a count that covers fewer
-than 20 payments or fewer than 5 payees. Members can see the hub's request with
+counts, with random noise added. They send "few" instead of a count below 20, or if the payments went
+to fewer than 5 payees or mostly to one. Members can see the hub's request with
 "risknet rules asked".
 
 JSON: {"from","to","payments","left_out","institutions","quiet","missing","cut","outcomes_cut",
 "in_force","rules":[{"rule","mode","live","by_advice","shadow"}],"staged"}.
   live, shadow       the payments that the rule matched while in force, and in shadow mode
-  staged             like "rules", for the set being rolled out; large@3 is rule large of set 3
+  staged             like "rules", for the set being rolled out; "large@3" means the rule "large" in set 3
   refusals           [{"rule","code","payments","fraud","good","fraud_percent"}]
   fraud_percent      a low and a high estimate of the share of fraud
   network_refusals   the refusals of all members added together

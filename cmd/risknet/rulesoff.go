@@ -30,9 +30,9 @@ func newRulesOffCommand() *cobra.Command {
 after 24 hours, or after the time that you set with --hours. Listings and all other rules still
 apply. If a different rule set is put in force, all rules of that set are on.
 
-One key of the hub can turn a rule off for up to 24 hours. Keeping the rule off after those 24
-hours, or turning it off again within a week, needs as many signatures as activating a new rule set.
-This command needs network protocol 5 or later.
+One of the hub's keys is enough for one period of 24 hours per rule and week. For any further time in
+that week, you need as many signatures as for activating a new rule set. This command needs network
+protocol 5 or later.
 
 Every member can see that the rule is off: in "risknet cluster status", "risknet rules history" and
 "risknet audit tail", in each node's log, and in the metric risknet_rules_off.
@@ -45,7 +45,7 @@ JSON: {"rule","version","until"}. "until" is omitted if the rule is on.`,
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		switch {
 		case *turnOn && cmd.Flags().Changed("hours"):
-			return usagef("hours: a rule that is turned on stays on; leave out --hours or --end")
+			return usagef("hours: cannot be used with --end; leave one of them out")
 		case *hours < 1 || *hours > maxOffHours:
 			return usagef("hours: must be 1 to %d; for a longer time, publish a new rule set (risknet rules publish)", maxOffHours)
 		}

@@ -264,7 +264,7 @@ func publishMerged(cmd *cobra.Command, out *mergedRulesJSON, source []byte, acti
 			return err
 		}
 		if sets.Active != out.Before {
-			return fmt.Errorf("rules: rule set %d came into force in place of %d meanwhile, and nothing was sent; run the command again to add to that one", sets.Active, out.Before)
+			return fmt.Errorf("rules: rule set %d came into force in place of %d meanwhile, so nothing was sent; run the command again to add your rules to the new set", sets.Active, out.Before)
 		}
 		if activate {
 			if err := verifyKeysToActivate(cmd, c, signer, source); err != nil {

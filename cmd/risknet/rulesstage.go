@@ -40,9 +40,8 @@ to an earlier stage. The stages are:
 During the rollout, use "risknet rules hits" to compare the two sets. Only one set can be rolled out
 at a time, so staging or activating another set ends the rollout.
 
-Putting a set in force at any institution needs signatures from several of the hub's keys. One key
-is enough for the stages shadow and off, and for a set that has been in force before. This command
-needs network protocol 8 or later.
+For the stages shadow and off, one of the hub's keys is enough. The other stages need several keys
+if the set has never been in force. This command needs network protocol 8 or later.
 
 JSON: {"version","stage","institutions","may_stop","in_force","ended","size"}.
   may_stop   the value of --may-stop, in percent

@@ -27,8 +27,8 @@ If FILE contains only a rule or a list of rules, the trial adds them to the set 
 "risknet rules add" would. Pass - to read standard input.
 
 If you run this command as the hub, it asks one node of each member. For privacy, members send only
-counts, with random noise added. A member sends the word "few" instead of a count that covers fewer
-than 20 payments or fewer than 5 payees. Members can see the hub's request with
+counts, with random noise added. They send "few" instead of a count below 20, or if the payments went
+to fewer than 5 payees or mostly to one. Members can see the hub's request with
 "risknet rules asked".
 
 JSON: {"from","to","payments","left_out","institutions","quiet","missing","cut","outcomes_cut",
@@ -41,7 +41,7 @@ JSON: {"from","to","payments","left_out","institutions","quiet","missing","cut",
   outcomes_cut   true if reading the outcomes timed out
   stopped        payments that only the new set stops
   released       payments that only the set in force stops
-  blind          for each rule, the payments made before nodes kept the counters that it uses
+  blind          for each rule, the payments for which a counter such as payer.count_1h had no data yet
 "stopped" and "released" each contain "payments", "few" (the number of members that answered "few"),
 a count for each outcome, and the lists by_rule, by_advice, by_channel and by_amount.`,
 		Example: "  risknet rules try one-rule.yaml\n  risknet rules try rules.yaml\n  risknet rules try 7 --since 2026-12-01 --until 2026-12-07 -o json", Args: cobra.ExactArgs(1)}

@@ -63,7 +63,7 @@ var unchangedReasons = []struct{ reason, english, chinese string }{
 	{"reporter", "the reporter has lifted as an error", "报送机构已作误报撤销"},
 	{"time", "expired meanwhile", "其间已到期"},
 	{"changed", "the reporter has changed again since", "报送机构此后又作了变更"},
-	{"source", "came from another list (--all-sources takes it back too)", "来自其他名单（--all-sources 可一并撤回）"},
+	{"source", "came from another list (add --all-sources to undo that list too)", "来自其他名单（--all-sources 可一并撤回）"},
 }
 
 // print prints the planned changes, with the number of listings and their codes.

@@ -36,7 +36,7 @@ func flagError(cmd *cobra.Command, err error) error {
 		case "int", "int64", "uint16", "uint32", "uint64":
 			if name := invalidErr.GetFlag().Name; cmd.Flags().Lookup(name+"-decimal") != nil && !errors.Is(err, strconv.ErrRange) {
 				return bilingualUsage("--%[1]s 以分为单位，须为整数，不能是 %[2]q；以元为单位的金额请用 --%[1]s-decimal",
-					"%[1]s: must be a whole number, and is %[2]q; it is in minor units, so give yuan or the like with --%[1]s-decimal", name, invalidErr.GetValue())
+					"%[1]s: must be a whole number, and is %[2]q; it is in minor units, such as fen. For an amount in yuan, use --%[1]s-decimal", name, invalidErr.GetValue())
 			}
 			problem := "must be a whole number"
 			if errors.Is(err, strconv.ErrRange) {
