@@ -78,7 +78,7 @@ func TestPageOfIdentifiers(t *testing.T) {
 
 An identifier has a kind and a value: ` + "`--kind ip 192.0.2.1`, `--subject payee.phone=13800138000`" + `. risknet converts each value to a normal form, so that all its spellings match the same listing. It then replaces the normal form with a token (a keyed hash). Only the token is stored and shared with other institutions. This page is made from the tests of package [token](../token) by ` + "`go generate ./docs`" + `.
 
-For every kind, white space and quotation marks around the value are ignored. So is a leading apostrophe or backtick, which people add to make a spreadsheet treat a number as text. A double quote or backtick inside the value is refused for merchants, terminals, stores, accounts, devices and mini programs. A value that is empty, not UTF-8, or has a control character is refused.
+For every kind, white space and quotation marks around the value are ignored. So is a leading apostrophe or backtick, which people add to make a spreadsheet treat a number as text. Identifiers of merchants, terminals, stores, accounts, devices and mini programs must not contain a double quote or backtick. A value that is empty, not UTF-8, or has a control character is refused.
 
 | kind | 中文 | normal form | a check also looks up |
 |---|---|---|---|
@@ -151,7 +151,7 @@ New listings then use the first code of the institution's entry. A check looks u
 - **A wallet** is an account at its operator, so ` + "`--kind wallet` and `--kind account`" + ` mean the same. Common wallets are known without an entry, by their English and Chinese names.
 - **An unknown code** is looked up unchanged. The check's answer then includes a note about the code, as a reason with the id ` + "`input`" + `. Imports warn of the code. ` + "`risknet institution code close`" + ` declares the directory complete. From then on, imports reject a record with an unknown code, and suggest the most similar known one.
 - **A retired name** (` + "`risknet institution code retire`" + `) is still looked up for five years, because listings can last that long. Imports warn of it. Retiring the first code retires the whole institution. If the directory was declared complete, imports then refuse the institution's identifiers.
-- **Upgrade all programs** that make tokens themselves before you add codes. Earlier versions look up only the written code, and miss listings under the first one.
+- **Upgrade all programs** that make tokens themselves before you add codes. Earlier versions look up only the written code, so they miss listings under the institution's first code.
 - The directory does not reveal the pseudonyms (reporter ids) under which institutions report.
 `)
 }
@@ -160,7 +160,7 @@ func writeNonIdentifying(page *strings.Builder) {
 	page.WriteString(`
 ## Values that name nobody in particular
 
-Some values are shared by many unrelated people, so a listing would affect them all. Imports and ` + "`risknet override put`" + ` refuse these values, and also IP ranges wider than /16 (IPv6: /32), unless you add ` + "`--anybody`" + `. Even then, checks ignore a listing of such a value unless it comes from the hub. An exception made with ` + "`risknet override put --anybody`" + ` does apply, but only on your own nodes.
+Some values are shared by many unrelated people, so a listing would affect them all. Imports and ` + "`risknet override put`" + ` refuse these values, and also IP ranges wider than /16 (IPv6: /32), unless you add ` + "`--anybody`" + `. Even then, a listing of such a value counts in checks only if the hub made it. An exception made with ` + "`risknet override put --anybody`" + ` does apply, but only on your own nodes.
 
 | the value | 中文 | for example | instead |
 |---|---|---|---|
