@@ -217,7 +217,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "A node does not answer. risknet cluster status shows its last alarm."
+          summary: "A node does not answer. Run risknet cluster status to see its last alarm."
           log: "does not answer, and said last"
           runbook: docs/operations.md#alarms
       - alert: RisknetPeerIgnored
@@ -238,7 +238,7 @@ groups:
         expr: risknet_alarm{alarm="two_networks"} == 1
         labels: {severity: critical}
         annotations:
-          summary: "The network of {{ $labels.instance }} has split into two with the same name. Nodes in both advise at least stale.advice."
+          summary: "The network of {{ $labels.instance }} has split into two with the same name. All their nodes advise at least stale.advice."
           log: "two networks run under one name"
           runbook: docs/operations.md#two-networks-under-one-name
       - alert: RisknetLeaderUnconfirmed
@@ -368,7 +368,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "The hub has no spare key. If it loses one, too few remain to sign for a new one."
+          summary: "The hub has no spare key. If it loses a key, too few remain to approve a replacement."
           log: "must sign together"
           runbook: docs/operations.md#an-institutions-key
       - alert: RisknetInstitutionLeft
@@ -383,7 +383,7 @@ groups:
         for: 60m
         labels: {severity: warning}
         annotations:
-          summary: "An institution has left, but its certificates or a token key that it knows are still in use. See risknet cluster status."
+          summary: "An institution has left, and the hub still has tasks, such as revoking its certificates. Run risknet cluster status to see them."
           log: "has left. Still to do: "
           runbook: docs/operations.md#an-institution-leaves
       - alert: RisknetDiskFailing

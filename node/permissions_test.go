@@ -85,7 +85,7 @@ A node verifies two things:
 |---|---|
 | ` + "`all`" + ` | callers with this role, from any institution |
 | ` + "`own`" + ` | callers with this role, from the institution that runs the node |
-| ` + "`served`" + ` | callers with this role, from that institution or from one in the node's setting ` + "`serves`" + ` |
+| ` + "`served`" + ` | callers with this role, from the node's institution or from one in the node's setting ` + "`serves`" + ` |
 | ` + "`recorded`" + ` | nodes that are registered in the ledger with the name and institution in their certificate |
 | – | nobody |
 
@@ -111,7 +111,7 @@ func permissionsPage() string {
 		}
 	}
 	page.WriteString(`
-` + "`Witness`" + ` lets a node ask only about itself. Callers verify that a node's certificate names the node that they meant to call. gRPC reflection is available only with the setting ` + "`development`" + `.
+` + "`Witness`" + ` lets a node ask only about itself. Callers verify the node's name in its certificate. gRPC reflection is available only with the setting ` + "`development`" + `.
 
 ## Commands, by the role of the institution whose keys sign
 

@@ -82,7 +82,7 @@ const activationSection = `## How a set comes into force
 | ` + "`risknet rules stage 3 everywhere`" + ` | set 3 replaces the one in force |
 | ` + "`risknet rules stage 3 off`" + ` | set 3 runs nowhere |
 
-- Between the stages, ` + "`risknet rules hits`" + ` counts the payments that match each rule that set 3 adds or changes. It shows three separate counts: for set 3 in shadow, for set 3 in force, and for the same rule in the previous set.
+- Between the stages, ` + "`risknet rules hits`" + ` counts the matching payments for each new or changed rule of set 3. It shows three separate counts: for set 3 in shadow, for set 3 in force, and for the same rule in the previous set.
 - A new set may stop payments that the previous set allowed, up to a limit of 1% of all payments. If the set exceeds this limit at a node on its first day, the node finds the responsible rules and [reverts them to their previous version](brake.md). ` + "`--may-stop 3%`" + ` changes the limit, even for a set that is already in force. A limit above 1% needs [the signatures of two persons](signing.md), like a new set.
 - Only one set can be rolled out at a time. If another set comes into force, the rollout ends. Stages need version 8 of the network's protocol ([upgrading.md](upgrading.md)).
 
@@ -137,8 +137,8 @@ Under ` + "`want`" + `, ` + "`rules`" + ` and ` + "`shadow`" + ` must name all r
 
 From mildest to strictest: ` + adviceOrder() + `.
 
-- The node evaluates every rule of the phase, and answers with the strictest advice of all listings and matching rules. However, advice to hold or delay the payee's money [does not hide advice about the payer](sharing.md#the-payer-comes-first), such as ` + "`step_up`" + `.
-- An institution's own exception (` + "`risknet override`" + `) replaces the listings of its subject, so rules do not see these listings. Rules that match for other reasons, such as the amount, still apply. An exception cannot replace an authority's listing that may lead to ` + "`deny`" + `.
+- The node evaluates every rule of the phase, and answers with the strictest advice of all listings and matching rules. Advice to hold or delay the payee's money, however, [does not hide advice about the payer](sharing.md#the-payer-comes-first), such as ` + "`step_up`" + `.
+- An institution's own exception (` + "`risknet override`" + `) replaces the listings of its subject, so rules do not see these listings. Rules that match for other reasons, such as the amount, still apply. However, the listings still count if an authority, such as a court, has listed the subject and the policy allows ` + "`deny`" + `.
 - If a rule reads listings, its advice is never stricter than the network's policy allows for these listings ([sharing.md](sharing.md)).
 - In a condition, advice is written in capitals and can be compared: ` + "`payee.advice >= HOLD_FUNDS`" + `.
 
@@ -214,7 +214,7 @@ More about the counts:
 
 - In phase ` + "`pre`" + `, a check with neither amount nor ` + "`transaction_id`" + ` is only a look-up and does not count. Nor does a check whose purpose is onboarding or an investigation.
 - The counterparties of a payee are its payers. The counterparties of a payer are its payees. For a subject without a role, such as a device or an IP address, the counterparties are the payers: ` + "`device.parties_1h`" + ` is the number of payers who used the device in the last hour.
-- To recognise repeated checks, a node remembers recent payments in a table. The number of slots is ` + "`dynamics.subjects`" + ` multiplied by 32, and a slot has 8 bytes. A payment takes one slot for each of its subjects that rules count. When all slots are taken, the node forgets the oldest payments. If a forgotten payment is checked again, it counts twice.
+- To recognise repeated checks, a node remembers recent payments in a table. By default, the number of slots is ` + "`dynamics.subjects`" + ` multiplied by 32, and a slot has 8 bytes. A payment takes one slot per counted subject: two if rules count both payer and payee. When all slots are taken, the node forgets the oldest payments. If a forgotten payment is checked again, it counts twice.
 `
 
 func writeWords(page *strings.Builder) {

@@ -124,10 +124,10 @@ func (t *table) addPayment(offset time.Duration) {
 // another one, so a rule can find a product with contains.
 func (t *table) addProducts() {
 	t.add(&fact{name: "payment.products", products: true, size: risk.MaxProducts * (risk.MaxProductIDBytes + 1),
-		doc: "ids of the products that the payee's acquirer may use, with a space between: payment.products.contains(\"app\"); empty if the merchant names no acquirer",
+		doc: "ids of the products that the payee's acquirer may use, separated by spaces. Test for one with payment.products.contains(\"app\"). Empty if the acquirer is unknown",
 		zh:  "收款商户的收单机构可使用的产品", text: func(f *Facts) string { return f.Payment.Products }})
 	t.add(&fact{name: "payment.products_in_use", products: true,
-		doc: "the hub has opened some product to some acquirer; before that, payment.products is empty for everybody",
+		doc: "true once the hub has allowed any acquirer to use a product, such as App payment. Until then, payment.products is always empty",
 		zh:  "清算机构已向收单机构开放产品", flag: func(f *Facts) bool { return f.Payment.ProductsInUse }})
 }
 
@@ -143,7 +143,7 @@ func (t *table) addSubjectFacts(prefix, who, zh string, bit subjects, at func(*F
 	flag("present", "takes part in the payment", "出现在交易中", func(a *SubjectFacts) bool { return a.Present })
 	t.byName[prefix+".present"].isKnownIfUnlisted = true
 	flag("listed", "has a listing in force, other than one that protects it as a victim", "有生效名单", func(a *SubjectFacts) bool { return a.Suspect })
-	num("level", "gravest level, 1 (gravest) to 3 or 0 for none, of the listings about ", "最高风险等级", func(a *SubjectFacts) int64 { return int64(a.Level) })
+	num("level", "gravest level (1 is the worst, 3 the mildest, 0 none) among the listings about ", "最高风险等级", func(a *SubjectFacts) int64 { return int64(a.Level) })
 	t.add(&fact{name: prefix + ".codes", doc: "risk codes of the listings about " + who, zh: zh + "风险类型代码", subjectSet: bit, size: MaxCodes,
 		codes: func(f *Facts) []uint16 { return at(f).Codes }})
 	num("reporters", "number of institutions that report ", "报送机构数", func(a *SubjectFacts) int64 { return int64(a.Reporters) })

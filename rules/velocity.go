@@ -42,18 +42,18 @@ func (t *table) addVelocityFacts(prefix, who, zh string, bit subjects, at func(*
 	}
 	for w, window := range WindowNames {
 		windows = 1 << w
-		num("count_"+window, "number of payments in the last "+window+" that this node was asked about, of ", windowZH[w]+"内交易笔数",
+		num("count_"+window, "number of payments that this node has checked in the last "+window+" for ", windowZH[w]+"内交易笔数",
 			func(m *Velocity) int64 { return m.Count[w] })
-		num("amount_"+window, "sum of the amounts of these payments in the last "+window+", in minor units, of ", windowZH[w]+"内交易金额",
+		num("amount_"+window, "total amount, in minor units, that this node has checked in the last "+window+" for ", windowZH[w]+"内交易金额",
 			func(m *Velocity) int64 { return m.Amount[w] })
-		num("parties_"+window, "approximate number of different counterparties that, in the last "+window+", paid or were paid by ", windowZH[w]+"内对手方数",
+		num("parties_"+window, "approximate number of different counterparties in the last "+window+" for ", windowZH[w]+"内对手方数",
 			func(m *Velocity) int64 { return m.Parties[w] })
 	}
 	windows = 0
-	num("habit_payments", "number of earlier payments (same currency, not stopped) behind habit_mean and habit_spread, of ", "习惯样本笔数", func(m *Velocity) int64 { return m.Payments })
-	num("habit_mean", "mean amount of the earlier payments, in minor units, of ", "习惯金额均值", func(m *Velocity) int64 { return m.Mean })
-	num("habit_spread", "standard deviation of these amounts, in minor units, of ", "习惯金额标准差", func(m *Velocity) int64 { return m.Spread })
-	num("excess", "how far this amount is above the mean, in hundredths of the standard deviation, of ", "金额超出习惯的程度（百分之一标准差）", func(m *Velocity) int64 { return m.Excess })
+	num("habit_payments", "number of earlier payments (same currency, not stopped) used to compute the usual amount of ", "习惯样本笔数", func(m *Velocity) int64 { return m.Payments })
+	num("habit_mean", "usual amount, in minor units: the mean of the earlier payments of ", "习惯金额均值", func(m *Velocity) int64 { return m.Mean })
+	num("habit_spread", "standard deviation, in minor units, of the earlier payments of ", "习惯金额标准差", func(m *Velocity) int64 { return m.Spread })
+	num("excess", "how unusual this amount is: 300 means 3 standard deviations above the usual amount of ", "金额超出习惯的程度（百分之一标准差）", func(m *Velocity) int64 { return m.Excess })
 }
 
 // firstWithSigns is the first protocol in which a rule set may read payer.signs_7d. Nodes that apply only older
@@ -63,7 +63,7 @@ const firstWithSigns = 8
 // addStolenCardFacts adds the fact about signs that the payer's card is stolen.
 func (t *table) addStolenCardFacts(prefix string) {
 	t.add(&fact{name: prefix + ".signs_7d", subjectSet: roleBit(risk.RolePayer), isKnownIfUnlisted: true, velocity: true, stolenCardSigns: true, protocol: firstWithSigns,
-		doc: "number of suspicious payments in the last 7 days, counting at most two per day. A payment is suspicious if it was stopped for its amount and not found to be genuine. It is also suspicious if it proved to be fraud and no listing had stopped it",
+		doc: "number of suspicious payments in the last 7 days, counting at most two per day. Two sorts count: payments stopped for their amount, until they prove genuine; and confirmed frauds that no listing had stopped",
 		zh:  "近7天内的可疑交易笔数（因金额异常被拦截且未澄清，或非因名单被拦截而确认为欺诈），每天最多计两笔", num: func(f *Facts) int64 { return f.ByRole[risk.RolePayer].Moves.StolenCardSigns }})
 }
 

@@ -45,7 +45,7 @@ func NewMetrics(registry prometheus.Registerer) *Metrics {
 	m.registerAnswers(newCounter)
 	m.failed = newCounter("risknet_checks_failed_total", "Checks that got no answer: the input was invalid, or the ledger did not reach the requested min_size in time.").WithLabelValues()
 	m.errors = newCounter("risknet_check_errors_total", "Checks that got no answer, by gRPC code and by the field that the error names. The field is empty if the error names none.", "code", "field")
-	m.badFields = newCounter("risknet_check_notes_total", "Fields of checks that could not be read or were ignored, by field. The answers name them.", "field")
+	m.badFields = newCounter("risknet_check_notes_total", "Unreadable or ignored fields in checks, by field name. The answers also name these fields.", "field")
 	m.refused = newCounter("risknet_checks_refused_total", "Calls and stream messages refused under load. The label gives the cause: door (the queue was full), late (the call had waited too long) or expired (the caller had stopped waiting).", "why")
 	m.latency = prometheus.NewHistogram(prometheus.HistogramOpts{
 		Name: "risknet_check_seconds", Help: "Time inside the node for one check; for a batch, its time divided by its checks.",
