@@ -270,8 +270,8 @@ func noteGaps(cmd *cobra.Command, page *apiv1.ListDecisionsResponse, showRetenti
 		note(cmd, inLocale("%s cannot be reached, so its answers are missing here", "无法连接 %s，其应答未列入"), strings.Join(page.Unreachable, ", "))
 	}
 	if page.LeftOut > 0 {
-		note(cmd, "%s", inLocale(countText(int(page.LeftOut), "answer")+" from that period could not be kept: a node was too busy to store them, or its disk was full",
-			"该时段有 "+formatCount(page.LeftOut)+" 条应答未保存：节点当时来不及写入，或磁盘空间不足"))
+		note(cmd, "%s", inLocale(countText(int(page.LeftOut), "answer")+" in the whole period that was searched could not be kept, because a node was too busy or its disk was full; the result may be incomplete",
+			"所查询的整个时段内有 "+formatCount(page.LeftOut)+" 条应答未保存：节点当时来不及写入，或磁盘空间不足；结果可能不完整"))
 	}
 	if retentionText := inLocale(page.KeptSince(localTime), keptSinceInChinese(page)); showRetention && retentionText != "" {
 		note(cmd, "%s", retentionText)

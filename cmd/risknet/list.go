@@ -181,7 +181,7 @@ func showListing(cmd *cobra.Command, id risk.ListingID) error {
 			return err
 		}
 		if l == nil {
-			return bilingual.Errorf("找不到名单记录 %s：该记录已被撤回，或已终止满半年；可用 list get 加主体标识查询", "listing: there is no listing %s; a listing is deleted when it is taken back, or half a year after it ends; search by its identifier with list get --kind", id)
+			return bilingual.Errorf("找不到名单记录 %s：该记录已被撤回或销毁，或已终止满半年；可用 list get 加主体标识查询", "listing: there is no listing %s; a listing is deleted when it is taken back or erased, or half a year after it ends; search by its identifier with list get --kind", id)
 		}
 		names, err := reporterNames(cmd, c)
 		if err != nil {
