@@ -160,7 +160,7 @@ func (r *replication) validateErasure(erase *risk.Erase) error {
 	if err != nil || conflict == nil {
 		return err
 	}
-	return status.Errorf(codes.FailedPrecondition, "listings: erasing %s needs protocol 8, because listing %s has the same identifier and must stay; raise the protocol first (risknet cluster protocol), or leave out %[1]s",
+	return status.Errorf(codes.FailedPrecondition, "listings: erasing %s needs protocol 8, because its reporter listed the same identifier again as %s; raise the protocol first (risknet cluster protocol), or leave out %[1]s",
 		conflict.Erased, conflict.Hidden)
 }
 

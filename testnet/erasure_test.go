@@ -21,7 +21,7 @@ func TestErasureKeepsNewerListingOfSameIdentifier(t *testing.T) {
 
 	erase := &risk.Erase{Listings: []risk.ListingID{first}}
 	_, err = twoKeyAuthor.Do(n.ctx, erase, nil, nil)
-	if want := "erasing " + first.String() + " needs protocol 8, because listing " + second.String(); err == nil || !strings.Contains(err.Error(), want) {
+	if want := "erasing " + first.String() + " needs protocol 8, because its reporter listed the same identifier again as " + second.String(); err == nil || !strings.Contains(err.Error(), want) {
 		t.Fatalf("protocol 7: got %v, want %q", err, want)
 	}
 

@@ -181,7 +181,7 @@ func showListing(cmd *cobra.Command, id risk.ListingID) error {
 			return err
 		}
 		if l == nil {
-			return bilingual.Errorf("找不到名单记录 %s：该记录已被撤回或销毁，或已终止满半年；可用 list get 加主体标识查询", "listing: there is no listing %s; a listing is deleted when it is taken back or erased, or half a year after it ends; search by its identifier with list get --kind", id)
+			return bilingual.Errorf("找不到名单记录 %s：该记录已被撤回或销毁、已终止满半年，或已被同一报送方对该主体的新记录取代；可用 list get 加主体标识查询", "listing: there is no listing %s; it may have been taken back or erased, have ended half a year ago, or have been replaced by a newer listing of the same reporter; search by its identifier with list get --kind", id)
 		}
 		names, err := reporterNames(cmd, c)
 		if err != nil {
