@@ -2,7 +2,8 @@ package node
 
 import (
 	"context"
-	"sync/atomic"
+	"maps"
+	"sync"
 	"time"
 
 	"github.com/risknet/risknet/node/env"
@@ -17,6 +18,8 @@ const (
 	// once. It sends eight commands of 512 reports at a time, so even a follower that lies about
 	// its lag cannot slow an import below 4,000 reports a second.
 	maxImportDelay = time.Second
+	// pausePollInterval is how often a delayed command tests whether the pause has ended.
+	pausePollInterval = 10 * time.Millisecond
 	// minImportReports is the minimum number of reports for a command to count as part of an import.
 	minImportReports = 64
 )
@@ -26,42 +29,49 @@ const (
 // answers were stale. Commands that are not part of an import, such as single reports and removals,
 // are never delayed.
 type importPace struct {
-	pausedUntil atomic.Int64 // Unix nanoseconds
+	mu          sync.Mutex
+	pausedUntil map[string]time.Time // by the name of the follower that lags
 }
 
 // recordLag records how long a follower has been waiting to apply committed entries. It ignores a
 // lag above maxLag, because that follower is stuck or was down, and a pause would not help it.
 //
-// The pause is as long as the lag, up to maxImportDelay. By default, a follower reports its lag
-// every 250 ms, so it can renew the pause before the pause ends.
-func (p *importPace) recordLag(now time.Time, lag, maxLag time.Duration) {
-	if minLagToPause <= lag && lag <= maxLag {
-		p.pausedUntil.Store(now.Add(min(lag, maxImportDelay)).UnixNano())
+// The pause ends when the follower reports that it has caught up, or after maxImportDelay without
+// a report.
+func (p *importPace) recordLag(follower string, now time.Time, lag, maxLag time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if lag < minLagToPause || lag > maxLag {
+		delete(p.pausedUntil, follower)
+		return
 	}
+	if p.pausedUntil == nil {
+		p.pausedUntil = map[string]time.Time{}
+	}
+	p.pausedUntil[follower] = now.Add(maxImportDelay)
 }
 
 // wait returns at once, unless a follower lags and the command is part of an import. In that case,
 // it waits until the follower has caught up, or for maxDelay.
 func (p *importPace) wait(ctx context.Context, now func() time.Time, signed *risk.Signed, maxDelay time.Duration) {
-	if p.remainingPause(now()) <= 0 || !isImportCommand(signed) {
+	if !p.isPaused(now()) || !isImportCommand(signed) {
 		return
 	}
-	for maxDelay > 0 {
-		pause := min(p.remainingPause(now()), maxDelay)
-		if pause <= 0 || !env.Pause(ctx, pause) {
+	for deadline := time.Now().Add(maxDelay); time.Now().Before(deadline); {
+		if !env.Pause(ctx, pausePollInterval) || !p.isPaused(now()) {
 			return
 		}
-		maxDelay -= pause
 	}
 }
 
-// remainingPause returns zero or less if imports are not paused.
-func (p *importPace) remainingPause(now time.Time) time.Duration {
-	remaining := time.Duration(p.pausedUntil.Load() - now.UnixNano())
-	if remaining > maxImportDelay {
-		return 0 // the clock was set back
-	}
-	return remaining
+func (p *importPace) isPaused(now time.Time) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	maps.DeleteFunc(p.pausedUntil, func(_ string, until time.Time) bool {
+		remaining := until.Sub(now)
+		return remaining <= 0 || remaining > 2*maxImportDelay // the latter if the clock was set back
+	})
+	return len(p.pausedUntil) > 0
 }
 
 // isImportCommand reports whether a command adds many blacklist entries, or extends the expiry of

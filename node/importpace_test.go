@@ -33,7 +33,7 @@ func TestLeaderDelaysOnlyImportsWhileFollowerLags(t *testing.T) {
 		wantDelay   time.Duration
 	}{
 		{"import, follower is up to date", commandWithItems(t, report, 512), 100 * time.Millisecond, time.Minute, 0},
-		{"import, follower catches up", commandWithItems(t, report, 512), 500 * time.Millisecond, 300 * time.Millisecond, 750 * time.Millisecond},
+		{"import, follower catches up", commandWithItems(t, report, 512), 500 * time.Millisecond, 305 * time.Millisecond, 310 * time.Millisecond},
 		{"import, follower always claims a lag", commandWithItems(t, report, 512), time.Second, time.Minute, maxImportDelay},
 		{"import, follower is stuck", commandWithItems(t, report, 512), time.Hour, time.Minute, 0},
 		{"single entry", commandWithItems(t, report, 1), time.Second, time.Minute, 0},
@@ -44,8 +44,10 @@ func TestLeaderDelaysOnlyImportsWhileFollowerLags(t *testing.T) {
 				var pace importPace
 				start := time.Now()
 				for elapsed := time.Duration(0); elapsed < c.lagDuration; elapsed += 250 * time.Millisecond {
-					defer time.AfterFunc(elapsed, func() { pace.recordLag(time.Now(), c.lag, 30*time.Second) }).Stop()
+					defer time.AfterFunc(elapsed, func() { pace.recordLag("slow", time.Now(), c.lag, 30*time.Second) }).Stop()
 				}
+				defer time.AfterFunc(100*time.Millisecond, func() { pace.recordLag("fast", time.Now(), 0, 30*time.Second) }).Stop()
+				defer time.AfterFunc(c.lagDuration, func() { pace.recordLag("slow", time.Now(), 0, 30*time.Second) }).Stop()
 				synctest.Wait()
 				pace.wait(t.Context(), time.Now, c.command, maxImportDelay)
 				if delay := time.Since(start); delay != c.wantDelay {
@@ -53,5 +55,14 @@ func TestLeaderDelaysOnlyImportsWhileFollowerLags(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+func TestPauseEndsIfTheFollowerFallsSilent(t *testing.T) {
+	var pace importPace
+	start := time.Unix(1_800_000_000, 0)
+	pace.recordLag("slow", start, time.Second, 30*time.Second)
+	if !pace.isPaused(start.Add(maxImportDelay/2)) || pace.isPaused(start.Add(maxImportDelay)) {
+		t.Errorf("the pause does not last %v", maxImportDelay)
 	}
 }

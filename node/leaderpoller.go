@@ -36,6 +36,7 @@ type leaderPoller struct {
 	awaited []time.Time
 	// roundTrip is the shortest time that the leader has taken to respond, or zero if unknown.
 	roundTrip time.Duration
+	sentLag   time.Duration // in the latest request
 }
 
 // markResponse is the result of one request. The first request has the number 1.
@@ -69,6 +70,9 @@ func (p *leaderPoller) run(ctx context.Context) {
 			return
 		}
 		p.reportReached(polls%10 == 0) // raftIndex is expensive: it reads a log entry
+		if p.sentLag >= minLagToPause && p.lag(p.now()) < minLagToPause/2 {
+			p.startRequest(ctx, &requests, responses) // the leader can end its pause now
+		}
 	}
 }
 
@@ -78,6 +82,7 @@ func (p *leaderPoller) startRequest(ctx context.Context, requests *sync.WaitGrou
 	}
 	now := p.now()
 	lag := p.lag(now)
+	p.sentLag = lag
 	p.sent++
 	p.running++
 	p.awaited = append(p.awaited, now)

@@ -81,8 +81,8 @@ func TestLateResponseDoesNotMakeTheViewOlder(t *testing.T) {
 			t.Fatalf("the view went back from %v to %v", leader.freshAt[i-1], leader.freshAt[i])
 		}
 	}
-	if len(leader.freshAt) != 20 {
-		t.Errorf("the view was refreshed %d times, want 20", len(leader.freshAt))
+	if len(leader.freshAt) < 20 {
+		t.Errorf("the view was refreshed %d times, want at least 20", len(leader.freshAt))
 	}
 }
 
@@ -103,4 +103,19 @@ func TestSilentLeaderGetsALimitedNumberOfRequests(t *testing.T) {
 	if leader.pollFor(t, time.Minute); leader.requests.Load() != maxOpenRequests {
 		t.Errorf("got %d requests, want %d", leader.requests.Load(), maxOpenRequests)
 	}
+}
+
+func TestLeaderHearsAtOnceThatTheNodeHasCaughtUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), 330*time.Millisecond) // before the third regular request
+		defer cancel()
+		start := time.Now()
+		position := func() uint64 { return uint64(time.Since(start) / (300 * time.Millisecond)) }
+		leader := &polledLeader{respond: func(int64) (time.Duration, uint64, bool) { return time.Millisecond, 1, true }}
+		poller := &leaderPoller{every: 250 * time.Millisecond, now: time.Now, fetch: leader.fetch, viewIndex: position, raftIndex: position, onFresh: leader.recordFresh}
+		poller.run(ctx)
+		if requests, lag := leader.requests.Load(), leader.lastLag.Load(); requests != 3 || lag != 0 {
+			t.Errorf("got %d requests, the last with a lag of %v; want 3, and no lag", requests, time.Duration(lag))
+		}
+	})
 }

@@ -166,13 +166,13 @@ func (s *peerService) Chunk(_ context.Context, req *apiv1.ChunkRequest) (*apiv1.
 
 func (s *peerService) ReadIndex(ctx context.Context, req *apiv1.ReadIndexRequest) (*apiv1.ReadIndexResponse, error) {
 	// Slow the import down first. Under load, ReadIndex can take a second.
-	s.replication.importPace.recordLag(s.replication.now(), time.Duration(req.LagMs)*time.Millisecond, s.replication.cfg.Stale.MaxAge)
+	caller := callerOf(ctx)
+	s.replication.importPace.recordLag(caller.Name, s.replication.now(), time.Duration(req.LagMs)*time.Millisecond, s.replication.cfg.Stale.MaxAge)
 	index, err := s.replication.raft.ReadIndex(ctx)
 	if err != nil {
 		return nil, status.Error(codes.Unavailable, err.Error())
 	}
 	if req.TimeMs != 0 {
-		caller := callerOf(ctx)
 		s.replication.clocks.record(clockOwner{caller.Institution, caller.Name}, time.UnixMilli(req.TimeMs), s.replication.now())
 	}
 	common := s.replication.clocks.commonTime()
