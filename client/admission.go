@@ -55,7 +55,7 @@ func ParseApplication(text []byte) (*Application, *risk.RecordApplication, error
 	}
 	params, ok := command.Params.(*risk.RecordApplication)
 	if !ok || params.Reporter.String() != app.Reporter {
-		return nil, nil, errors.New("application: is none; give the file that `institution apply --draft` has written")
+		return nil, nil, errors.New("application: the file is not an application; give the file that `institution apply --draft` has written")
 	}
 	return app, params, nil
 }
@@ -79,7 +79,7 @@ func (a *Application) read() (*risk.Command, *risk.RecordApplication, error) {
 	}
 	params, ok := command.Params.(*risk.RecordApplication)
 	if !ok {
-		return nil, nil, errors.New("application: is none")
+		return nil, nil, errors.New("application: the file is not an application")
 	}
 	return command, params, nil
 }
@@ -96,15 +96,15 @@ func (a *Application) Cosign(key ed25519.PrivateKey, of Admission) error {
 	own := publicKey(key.Public().(ed25519.PublicKey))
 	switch last := command.Signers[len(command.Signers)-1]; {
 	case last.Key != own.ID() || last.Reporter != params.Reporter:
-		return fmt.Errorf("key: is %s, and the application is to be signed with %s", own.ID(), last.Key)
+		return fmt.Errorf("key: is %s, but the application must be signed with %s", own.ID(), last.Key)
 	case params.Role != of.Role:
-		return fmt.Errorf("role: the application is one of a %s; have the hub draft it anew if you are a %s", params.Role, of.Role)
+		return fmt.Errorf("role: the application is for the role %s; if your role is %s, ask the hub for a new draft", params.Role, of.Role)
 	case params.Commitment != risk.CommitInstitution(a.Salt, params.Reporter, of.Name):
-		return fmt.Errorf("name: the application does not commit to %q; have the hub draft it anew with this very name, or give the one that it was told", of.Name)
+		return fmt.Errorf("name: the application was not drafted for the name %q; give the name that the hub used, or ask the hub for a new draft with exactly this name", of.Name)
 	}
 	for _, k := range params.Keys {
 		if k != own && !slices.Contains(of.Keys, k) {
-			return fmt.Errorf("keys: the application brings the key %s too; name its file with --reporter-key if it is yours, and do not sign otherwise", k.ID())
+			return fmt.Errorf("keys: the application also contains the key %s; if that key is yours, give its file with --reporter-key; if not, do not sign", k.ID())
 		}
 	}
 	a.Signature = ed25519.Sign(key, risk.SigningBytes(a.Header))
@@ -136,7 +136,7 @@ func (a *Application) Send(ctx context.Context, author *Author) (*apiv1.Receipt,
 		}
 	}
 	if own := author.KeyIDs(); !slices.Equal(hub, own) {
-		return nil, fmt.Errorf("application: was drafted with key %s of the hub, and this profile signs with %s; have its holder send it, or draft it anew", joinIDs(hub), joinIDs(own))
+		return nil, fmt.Errorf("application: was drafted with key %s of the hub, and this profile signs with %s; ask the holder of the first key to send it, or draft it again", joinIDs(hub), joinIDs(own))
 	}
 	signed := &risk.Signed{Header: a.Header}
 	for _, key := range author.Keys {
@@ -190,7 +190,7 @@ func (c *Client) ItsNode(ctx context.Context, institution CommitmentOpening, nam
 	}
 	named := NamedCommitmentOpening{institution, node.Institution}
 	if !slices.ContainsFunc(list, named.Matches) {
-		return nil, fmt.Errorf("node: %s is a node of %s, and %s has applied under another name: name its own node, and its own salt", node.Name, node.Institution, institution.Reporter)
+		return nil, fmt.Errorf("node: %s is a node of %s, but %s has applied under another name; give the applicant's own node and salt", node.Name, node.Institution, institution.Reporter)
 	}
 	return node, nil
 }

@@ -56,10 +56,10 @@ func TestAnApplicantSignsForItsOwnKeysAlone(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := app.Cosign(key, acme); err == nil || !strings.Contains(err.Error(), "brings the key "+slipped.ID().String()) || app.Signature != nil {
+	if err := app.Cosign(key, acme); err == nil || !strings.Contains(err.Error(), "also contains the key "+slipped.ID().String()) || app.Signature != nil {
 		t.Errorf("with another key in it: %v", err)
 	}
-	if err := app.Cosign(stranger, acme); err == nil || !strings.Contains(err.Error(), "is to be signed with") {
+	if err := app.Cosign(stranger, acme); err == nil || !strings.Contains(err.Error(), "must be signed with") {
 		t.Errorf("signed with another key: %v", err)
 	}
 }
@@ -73,8 +73,8 @@ func TestAnApplicantSignsForItsOwnNameAndRole(t *testing.T) {
 		t.Fatal(err)
 	}
 	for want, of := range map[string]client.Admission{
-		"name: the application does not commit to": {Name: "acme", Role: risk.RoleAuditor},
-		"role: the application is one of":          {Name: "another bank", Role: risk.RoleMember},
+		"name: the application was not drafted for": {Name: "acme", Role: risk.RoleAuditor},
+		"role: the application is for the role":     {Name: "another bank", Role: risk.RoleMember},
 	} {
 		if err := app.Cosign(key, of); err == nil || !strings.Contains(err.Error(), want) || app.Signature != nil {
 			t.Errorf("%v, not %q", err, want)

@@ -151,13 +151,13 @@ func (c AskerConfig) withDefaults() (AskerConfig, error) {
 	c.Hedge.Share = cmp.Or(c.Hedge.Share, defaultHedgeShare)
 	switch {
 	case c.MostNodes < 1 || c.MostNodes > maxTried || c.Streams < 1 || c.Window < 1 || c.Queue < 1 || c.Timeout < 0 || c.AnswerWithin < 0 || c.MaxAge < 0 || c.Hedge.After < 0:
-		return c, fmt.Errorf("asker: a bound is negative, or there are more than %d nodes; leave out what is not needed", maxTried)
+		return c, fmt.Errorf("asker: a limit or duration is negative, or MostNodes is more than %d; correct it, or leave it at zero for the default", maxTried)
 	case c.Batch < 1 || c.Batch > maxMessageChecks:
 		return c, fmt.Errorf("asker: batch: %d; a message carries 1 to %d checks", c.Batch, maxMessageChecks)
 	case c.NoAnswer == risk.Allow || c.NoAnswer != 0 && !c.NoAnswer.Valid():
-		return c, fmt.Errorf("asker: no_answer: %v; silence is never an allow, use observe or more", c.NoAnswer)
+		return c, fmt.Errorf("asker: no_answer: %v; an unanswered check must not be allowed, so use observe or a stricter advice", c.NoAnswer)
 	case c.Stale > StaleRefuse:
-		return c, fmt.Errorf("asker: stale: %d is no policy", c.Stale)
+		return c, fmt.Errorf("asker: stale: %d is not a known policy", c.Stale)
 	case c.Hedge.Share < 0 || c.Hedge.Share > 1:
 		return c, fmt.Errorf("asker: hedge share: %g; give a share from 0 to 1", c.Hedge.Share)
 	}

@@ -93,8 +93,8 @@ func (a *Asker) isShedding() bool {
 	return false
 }
 
-var errShedding = status.Error(codes.ResourceExhausted, "asker: the nodes shed load, and want nothing more within this check's time; ask again later, or ask for more nodes")
+var errShedding = status.Error(codes.ResourceExhausted, "asker: the nodes are overloaded and accept no more checks before this check's deadline; try again later, or use more nodes")
 
 func (a *Asker) errFull() error {
-	return status.Errorf(codes.ResourceExhausted, "asker: queue: %d checks wait for each stream already; ask fewer at a time, or ask for more nodes or a longer queue", a.cfg.Queue)
+	return status.Errorf(codes.ResourceExhausted, "asker: queue: is full, with %d checks waiting for each stream; send fewer checks at a time, or use more nodes or a longer queue", a.cfg.Queue)
 }

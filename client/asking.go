@@ -31,7 +31,7 @@ const (
 const neverCompared = 100 * 365 * 24 * time.Hour
 
 // ErrStale is the error of a check under [StaleRefuse] if no node has data that is new enough.
-var ErrStale = errors.New("asker: max_age: every node that answers has a view older than that; ask with a longer one, or see how the nodes are")
+var ErrStale = errors.New("asker: max_age: the data of every node that answered is older than this limit; raise the limit, or check the status of the nodes")
 
 // call receives the outcomes of a check from the lanes. It is reused when no lane has the check any more.
 type call struct {
@@ -266,7 +266,7 @@ func (s *pendingCheck) decodeAnswer(o outcome) (*apiv1.CheckResponse, error) {
 	case answer.Error != "":
 		return nil, explain(o.lane.node.address, status.Error(cmp.Or(codes.Code(answer.ErrorCode), codes.InvalidArgument), answer.Error))
 	case answer.Advice == "" || answer.Stale && answer.Advice == risk.Allow.String():
-		return nil, fmt.Errorf("answer of %s: advice %q of a view that is stale (%t); use the same version for client and node", o.lane.node.address, answer.Advice, answer.Stale)
+		return nil, fmt.Errorf("answer of %s: the advice %q is not valid (stale: %t); use the same version for client and node", o.lane.node.address, answer.Advice, answer.Stale)
 	}
 	if s.asker.hasOtherInstitutions {
 		if err := s.applyOwnExceptions(answer, o.lane); err != nil {
@@ -321,7 +321,7 @@ func (s *pendingCheck) nextWake() time.Duration {
 }
 
 func (s *pendingCheck) timeout() error {
-	return status.Errorf(codes.DeadlineExceeded, "asker: no node has answered within %s; ask again, or see how the nodes are", s.asker.cfg.Timeout)
+	return status.Errorf(codes.DeadlineExceeded, "asker: no node has answered within %s; try again, or check the status of the nodes", s.asker.cfg.Timeout)
 }
 
 // giveUp ends a check without a fresh answer. It returns the stale answer if there is one and the configuration allows

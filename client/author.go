@@ -59,7 +59,7 @@ func NewAuthor(ctx context.Context, c *Client) (*Author, error) {
 		return nil, err
 	}
 	if len(network.NetworkId) != len(risk.Hash{}) {
-		return nil, errors.New("network: the node has joined none yet; wait until it has")
+		return nil, errors.New("network: the node has not joined a network yet; wait until it has")
 	}
 	a := &Author{Network: risk.Hash(network.NetworkId), Reporter: reporter, Keys: keys, To: c}
 	a.Outbox, err = c.outbox()
@@ -130,7 +130,7 @@ func (a *Author) Send(ctx context.Context, signed *risk.Signed) (*apiv1.Receipt,
 		case !retryable(err):
 			return nil, err
 		case time.Since(began) >= patience:
-			return nil, fmt.Errorf("nothing is known of this command after %s: %w; do the same again when more nodes are up, nothing is taken twice", patience, err)
+			return nil, fmt.Errorf("the result of this command is still unknown after %s: %w; try again when more nodes are up; nothing is applied twice", patience, err)
 		}
 		if a.Retrying != nil {
 			a.Retrying(err)

@@ -43,7 +43,7 @@ func NewSigningKey(file string) (risk.PublicKey, error) {
 func newFile(path string, block *pem.Block, mode os.FileMode) error {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, mode)
 	if errors.Is(err, os.ErrExist) {
-		return fmt.Errorf("%s is there already; name another file", path)
+		return fmt.Errorf("%s already exists; name another file", path)
 	}
 	if err != nil {
 		return err

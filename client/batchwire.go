@@ -154,7 +154,7 @@ func (batchCodec) Name() string { return proto.Name }
 func (batchCodec) Marshal(v any) (mem.BufferSlice, error) {
 	batch, ok := v.(*rawBatch)
 	if !ok {
-		return nil, fmt.Errorf("asker: a %T is no batch", v)
+		return nil, fmt.Errorf("asker: a %T is not a batch", v)
 	}
 	return mem.BufferSlice{mem.SliceBuffer(batch.data)}, nil
 }
@@ -163,7 +163,7 @@ func (batchCodec) Marshal(v any) (mem.BufferSlice, error) {
 func (batchCodec) Unmarshal(data mem.BufferSlice, v any) error {
 	answers, ok := v.(*rawAnswers)
 	if !ok {
-		return fmt.Errorf("asker: a %T is no answer", v)
+		return fmt.Errorf("asker: a %T is not an answer", v)
 	}
 	return answers.read(data.Materialize())
 }

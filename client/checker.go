@@ -278,7 +278,7 @@ func (run *checkRun) ask(ctx context.Context) error {
 }
 
 // errTooMany means that the node cannot answer the batches of this run in time.
-var errTooMany = bilingual.Errorf("节点繁忙，请稍后重试", "the node has more checks to answer than it can in time; ask again later")
+var errTooMany = bilingual.Errorf("节点繁忙，请稍后重试", "the node has too many checks to answer them in time; ask again later")
 
 // session sends batches over one stream until all are answered or the stream breaks. Then run.left has the batches that
 // must be sent again.

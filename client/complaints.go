@@ -49,7 +49,7 @@ func (c *Client) ComplaintByReceipt(ctx context.Context, receipt string) (*apiv1
 	}
 	complaint, err := c.complaint(ctx, &apiv1.GetComplaintRequest{Id: id.String()})
 	if callErr, ok := errors.AsType[*CallError](err); ok && callErr.IsNotFound() {
-		return nil, errors.New("receipt: no complaint has it; the hub may not have opened the complaint yet, or a digit is wrong, or the complaint ended more than half a year ago")
+		return nil, errors.New("receipt: no complaint has this number; the hub may not have opened the complaint yet, or a digit is wrong, or the complaint ended more than half a year ago")
 	}
 	if complaint != nil {
 		for _, step := range complaint.Steps {

@@ -109,7 +109,7 @@ type Conformance struct {
 func ProveConformance(text, network []byte, node string, now time.Time) (risk.Hash, error) {
 	var report Conformance
 	if err := json.Unmarshal(text, &report); err != nil || report.Network == "" {
-		return risk.Hash{}, errors.New("is no report of `institution conformance`")
+		return risk.Hash{}, errors.New("is not a report of `institution conformance`")
 	}
 	set, err := vectors()
 	if err != nil {
@@ -117,17 +117,17 @@ func ProveConformance(text, network []byte, node string, now time.Time) (risk.Ha
 	}
 	switch at, err := time.Parse(time.RFC3339, report.Time); {
 	case err != nil || at.After(now.Add(time.Hour)) || at.Before(now.Add(-conformanceLife)):
-		return risk.Hash{}, fmt.Errorf("is of %q and not of the last 30 days; run the vectors again", report.Time)
+		return risk.Hash{}, fmt.Errorf("is dated %q, which is not within the last 30 days; run the vectors again", report.Time)
 	case report.Node != node:
-		return risk.Hash{}, fmt.Errorf("is of the node at %s, and the applicant's is at %s; run the vectors there", report.Node, node)
+		return risk.Hash{}, fmt.Errorf("was made at the node %s, but the applicant's node is %s; run the vectors there", report.Node, node)
 	case report.Network != fmt.Sprintf("%x", network):
-		return risk.Hash{}, fmt.Errorf("is of network %.16s…, not of this one", report.Network)
+		return risk.Hash{}, fmt.Errorf("was made in network %.16s…, not in this one", report.Network)
 	case report.Vectors != VectorsHash():
-		return risk.Hash{}, errors.New("is of other vectors than this program's; run them again with a risknet of the hub's version")
+		return risk.Hash{}, errors.New("was made with different vectors from this program's; run them again with a risknet of the hub's version")
 	case len(report.Failures) > 0:
 		return risk.Hash{}, fmt.Errorf("%d of %d probes failed, such as %s; have the applicant mend its node and run them again", len(report.Failures), report.Probes, report.Failures[0])
 	case report.Probes != set.probes():
-		return risk.Hash{}, fmt.Errorf("has %d probes of %d; run them again, to the end", report.Probes, set.probes())
+		return risk.Hash{}, fmt.Errorf("has only %d of %d probes; run them again, and let the run finish", report.Probes, set.probes())
 	}
 	return sha256.Sum256(text), nil
 }

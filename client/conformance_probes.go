@@ -85,12 +85,12 @@ func (r *conformanceRun) refuses(kind, value string) error {
 		return err
 	}
 	if _, err := token.Normalise(known, value); err == nil {
-		return errors.New("this program takes it for an identifier")
+		return errors.New("this program wrongly accepts it as an identifier")
 	}
 	_, err = r.raw(kind, value)
 	switch {
 	case err == nil:
-		return errors.New("the node takes it for an identifier")
+		return errors.New("the node wrongly accepts it as an identifier")
 	case status.Code(err) != codes.InvalidArgument:
 		return err
 	case !strings.HasPrefix(status.Convert(err).Message(), "subjects[0]."):
@@ -191,7 +191,7 @@ func (v *commandVector) read() ([]byte, error) {
 	case command.Params.Kind().String() != v.Kind || signed.ID().String() != v.ID:
 		return nil, fmt.Errorf("this program reads a %s command %s", command.Params.Kind(), signed.ID())
 	case !bytes.Equal(again, signed.Header) || !bytes.Equal(signed.Encode(), raw):
-		return nil, errors.New("this program writes it otherwise")
+		return nil, errors.New("this program encodes it differently")
 	}
 	return raw, nil
 }

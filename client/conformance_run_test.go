@@ -22,7 +22,7 @@ func TestANodeThatIsOtherwiseDoesNotPass(t *testing.T) {
 	for _, want := range []string{
 		"ip \"192.0.2.254\": listed is false for the raw value, want true",
 		"ip \"192.0.2.253\": the answer names no size and root",
-		"card \"4111111111111112\": the node takes it for an identifier",
+		"card \"4111111111111112\": the node wrongly accepts it as an identifier",
 		"enforced: the node lets its systems act on its answers",
 		"command as it is \"listings\": the node answers",
 	} {

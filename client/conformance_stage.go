@@ -21,7 +21,7 @@ func (c *Client) ownReporter(network *apiv1.NetworkResponse) string {
 
 // errEnforced is an error rather than one more probe in the conformance report, because existing
 // callers expect a fixed number of probes.
-var errEnforced = errors.New("enforced: the node lets its systems act on its answers, and its institution is not live: write its reporting id as `reporter` in node.yaml and restart the node")
+var errEnforced = errors.New("enforced: the node lets its systems act on its answers, but its institution is not live; write its reporting id as `reporter` in node.yaml and restart the node")
 
 // verifyStage returns an error if the node marks its answers as enforceable before its institution
 // has gone live.

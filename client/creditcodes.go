@@ -101,7 +101,7 @@ func (c *Client) WatchCreditCodes(ctx context.Context, list *CreditCodes) (quest
 			return nil, numbers, nil
 		}
 		if err != nil {
-			return questions, numbers, fmt.Errorf("the merchants are watched, but not all of their credit codes are compared with those of reported merchants: %w", err)
+			return questions, numbers, fmt.Errorf("the merchants are watched, but not all of their credit codes could be compared with the codes of reported merchants: %w", err)
 		}
 		for _, question := range out.Links {
 			numbers[hex.EncodeToString(question.Merchant.GetToken())] = numbersByToken[string(question.Merchant.GetToken())]

@@ -224,7 +224,7 @@ func (d *CommandDraft) verify(network risk.Hash, now time.Time, lookupKeys func(
 	first := d.commands[0]
 	switch {
 	case first.Network != network:
-		return fmt.Errorf("is of network %.16s, and this profile is of %.16s; use a profile of that network", first.Network, network)
+		return fmt.Errorf("is for network %.16s, but this profile is for %.16s; use a profile of that network", first.Network, network)
 	case now.After(d.EndsAt()):
 		return fmt.Errorf("expired at %s, because a draft is valid for 24 hours; have it written again", d.EndsAt().UTC().Format(time.RFC3339))
 	}
@@ -287,7 +287,7 @@ func (d *CommandDraft) MaySign(keys ...risk.ID) (bool, error) {
 	signed, missing := d.Signers()
 	isGiven := func(id risk.ID) bool { return slices.Contains(keys, id) }
 	if !slices.ContainsFunc(signed, isGiven) && !slices.ContainsFunc(missing, isGiven) {
-		return false, fmt.Errorf("is to be signed by key %s, and not by %s; use the profile of that key, or have it written again with --cosigner", joinIDs(missing), joinIDs(keys))
+		return false, fmt.Errorf("must be signed by key %s, not by %s; use the profile of that key, or have it written again with --cosigner", joinIDs(missing), joinIDs(keys))
 	}
 	return slices.ContainsFunc(missing, isGiven), nil
 }

@@ -170,7 +170,7 @@ func TestInvalidDraftIsRefusedBeforeSigning(t *testing.T) {
 		now     time.Time
 		want    string
 	}{
-		"another network":  {risk.Hash{9}, network.hubKeys, time.Now(), "is of network " + network.id.String()[:16]},
+		"another network":  {risk.Hash{9}, network.hubKeys, time.Now(), "is for network " + network.id.String()[:16]},
 		"an expired draft": {network.id, network.hubKeys, time.Now().Add(24*time.Hour + time.Second), "expired at 20"},
 		"a retired key":    {network.id, keysWithRetired, time.Now(), "names key " + network.hubKeys[1].Id + ", which is not in use"},
 		"an unknown key":   {network.id, network.hubKeys[1:], time.Now(), "names key " + network.hubKeys[0].Id + ", which is not in use"},
@@ -183,7 +183,7 @@ func TestInvalidDraftIsRefusedBeforeSigning(t *testing.T) {
 			}
 		})
 	}
-	if _, err := network.parseDraft(t, text).MaySign(keyID(network.spareKey)); err == nil || !strings.HasPrefix(err.Error(), "is to be signed by key "+keyID(network.secondKey).String()) {
+	if _, err := network.parseDraft(t, text).MaySign(keyID(network.spareKey)); err == nil || !strings.HasPrefix(err.Error(), "must be signed by key "+keyID(network.secondKey).String()) {
 		t.Errorf("MaySign with a non-signer's key: %v", err)
 	}
 	if err := network.newAuthor(network.spareKey).Cosign(network.parseDraft(t, text)); err == nil {

@@ -65,7 +65,7 @@ func connectionCause(message string) string {
 	message = strings.TrimPrefix(message, "transport: ")
 	for _, other := range []string{"missing selected ALPN property", "first record does not look like a TLS handshake"} {
 		if strings.Contains(message, other) {
-			return "something else than a node's API listens there; `risknet cluster status` shows the addresses"
+			return "the service at that address is not a node's API; `risknet cluster status` shows the addresses"
 		}
 	}
 	return strings.TrimPrefix(message, "Error while dialing: ")
@@ -103,17 +103,17 @@ func (e *RefusedError) Error() string {
 // cures has advice on refusals of which only the kind is known.
 var cures = map[risk.Refusal]string{
 	risk.Malformed:     "the item is not in this protocol's form; use a risknet of the network's version",
-	risk.UnknownKey:    "the network does not know the signing key; add it with one that it knows, or have the hub do so",
+	risk.UnknownKey:    "the network does not know the signing key; add it by signing with a known key, or ask the hub to add it",
 	risk.KeyRetired:    "the signing key was retired; sign with one that is in use, or have the hub add one",
 	risk.TooNew:        "this machine's clock is ahead of the network's; set it",
 	risk.TooOld:        "the command came too late; send it again",
-	risk.NotPermitted:  "this institution may not do this: its role or its stage is another (risknet institution list), or the listing is another institution's",
-	risk.NeedsCosigner: "so broad a prefix or domain needs two hub keys; name more cosigning_keys in the profile, or import them with --draft for another person to sign",
+	risk.NotPermitted:  "this institution may not do this: its role or stage does not allow it (risknet institution list), or the listing belongs to another institution",
+	risk.NeedsCosigner: "a prefix or domain this broad needs two hub keys; name more cosigning_keys in the profile, or import them with --draft for another person to sign",
 	risk.NotFound:      "there is no such listing",
-	risk.Ended:         "the listing has ended; report it again, or take a withdrawal back with list undo",
+	risk.Ended:         "the listing has ended; report it again, or undo its withdrawal with list undo",
 	risk.BadField:      "a field has a value that the network does not allow",
-	risk.BadExpiry:     "the expiry is missing, past or further away than its code allows; see list lives",
-	risk.EpochClosed:   "the token key changed on the way; run the import again",
+	risk.BadExpiry:     "the expiry is missing, in the past, or later than its code allows; see risknet list lives",
+	risk.EpochClosed:   "the token key changed while the command was being sent; run the import again",
 	risk.TooMany:       "a limit of the network is reached",
 	risk.AlreadyExists: "it exists already",
 	risk.NothingToDo:   "there is nothing to do",

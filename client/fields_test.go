@@ -50,7 +50,7 @@ func TestADateOfListingIsNotStillToCome(t *testing.T) {
 	if err := report.Set("listed", "2026-11-24"); err != nil {
 		t.Errorf("it is tomorrow in the east: %v", err)
 	}
-	if err := report.Set("listed", "2031-01-01"); err == nil || !strings.Contains(err.Error(), "still to come") {
+	if err := report.Set("listed", "2031-01-01"); err == nil || !strings.Contains(err.Error(), "in the future") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -32,7 +32,7 @@ func (c *Client) DraftStore(ctx context.Context, key ed25519.PrivateKey) (*Draft
 		return nil, err
 	}
 	if len(network.NetworkId) != len(risk.Hash{}) {
-		return nil, fmt.Errorf("network: the node has joined none yet; wait until it has")
+		return nil, fmt.Errorf("network: the node has not joined a network yet; wait until it has")
 	}
 	return &DraftStore{client: c, network: risk.Hash(network.NetworkId), key: key}, nil
 }

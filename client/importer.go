@@ -206,7 +206,7 @@ type importRun struct {
 func (im *Importer) Run(ctx context.Context, rows *RowReader) (ImportResult, error) {
 	if unread := rows.UnreadTables(); im.Sync && !im.Anyway && len(unread) > 0 {
 		return ImportResult{}, bilingual.Errorf("工作表 %s 未读取，其中的主体将被撤销报送；请使用 --sheet all，如不属于该名单请使用 --yes",
-			"sync: the sheets %s have tables that are not read, and what they name would be lifted; say --sheet all, or --yes if they are no part of the list", strings.Join(unread, ", "))
+			"sync: the sheets %s have tables that are not read, so the listings in them would be lifted; add --sheet all, or --yes if they are not part of the list", strings.Join(unread, ", "))
 	}
 	marked := *im
 	im = &marked

@@ -111,7 +111,7 @@ func addWhyNoFailover(err error) error {
 		return err
 	}
 	failed.Alone = true
-	return fmt.Errorf("token key: it comes from your institution's own node alone: %w", err)
+	return fmt.Errorf("token key: only your institution's own node can supply it: %w", err)
 }
 
 // checkTokens returns the tokens that a check looks up for an identifier.

@@ -26,7 +26,7 @@ func (l Load) callers(usual int) int {
 // answers as it goes, as a payment system does.
 func (c *Client) loadAsker(ctx context.Context, l Load) (LoadResult, error) {
 	if l.Raw || l.Address != "" {
-		return LoadResult{}, errors.New("load: an asker makes tokens itself, and asks the client's nodes; leave out raw and address")
+		return LoadResult{}, errors.New("load: an asker makes its own tokens and uses the client's nodes; leave out the options raw and address")
 	}
 	l.Asker.Streams = cmp.Or(l.Asker.Streams, l.Streams)
 	a, err := NewAsker(ctx, c, l.Asker)

@@ -126,7 +126,7 @@ func (loadCodec) Name() string { return proto.Name }
 func (loadCodec) Marshal(v any) (mem.BufferSlice, error) {
 	q, ok := v.(*loadQuestion)
 	if !ok {
-		return nil, fmt.Errorf("load: a %T is no question", v)
+		return nil, fmt.Errorf("load: a %T is not a query", v)
 	}
 	return q.wire, nil
 }
@@ -134,7 +134,7 @@ func (loadCodec) Marshal(v any) (mem.BufferSlice, error) {
 func (loadCodec) Unmarshal(data mem.BufferSlice, v any) error {
 	a, ok := v.(*loadAnswer)
 	if !ok {
-		return fmt.Errorf("load: a %T is no answer", v)
+		return fmt.Errorf("load: a %T is not an answer", v)
 	}
 	buffer := data.MaterializeToBuffer(mem.DefaultBufferPool())
 	defer buffer.Free()

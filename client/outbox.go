@@ -89,7 +89,7 @@ func (o *Outbox) recordSending(signed *risk.Signed) error {
 	}
 	// If a sent command is missing from the outbox, an audit reports it as signed with a stolen key.
 	if err := o.file.Sync(); err != nil {
-		return fmt.Errorf("outbox: %w; nothing is sent that could not be noted", err)
+		return fmt.Errorf("outbox: %w; the command was not sent, because it could not be recorded", err)
 	}
 	return nil
 }
@@ -126,7 +126,7 @@ func (o *Outbox) write(line OutboxLine) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if _, err := o.file.Write(append(text, '\n')); err != nil {
-		return fmt.Errorf("outbox: %w; nothing more is sent that could not be noted", err)
+		return fmt.Errorf("outbox: %w; sending has stopped, because the outbox cannot be written", err)
 	}
 	return nil
 }
@@ -150,12 +150,12 @@ func ReadOutbox(in io.Reader) (map[risk.Hash]*Sent, error) {
 		text, err := lines.ReadSlice('\n')
 		if errors.Is(err, io.EOF) {
 			if skipped > 0 && len(sent) == 0 {
-				return nil, fmt.Errorf("outbox: none of its %d lines is one; name the file in which this institution's programs note what they send", skipped)
+				return nil, fmt.Errorf("outbox: none of the file's %d lines is an outbox record; give the file in which this institution's programs record the commands they send", skipped)
 			}
 			return sent, nil
 		}
 		if errors.Is(err, bufio.ErrBufferFull) || len(text) > maxOutboxLine {
-			return nil, fmt.Errorf("outbox: line %d has more than %d bytes, and no line of an outbox has; name the file in which this institution's programs note what they send", n, maxOutboxLine)
+			return nil, fmt.Errorf("outbox: line %d has more than %d bytes, which is too long for an outbox record; give the file in which this institution's programs record the commands they send", n, maxOutboxLine)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("outbox: %w", err)

@@ -108,7 +108,7 @@ func TestImportReportsOmittedIdentifiers(t *testing.T) {
 		_, err = rows.Next()
 	}
 	want := map[string]int{"ships and aircraft, because there is no kind of identifier for them": 2, "aliases of one word, which many people have": 1,
-		"aliases of up to three letters, which stand for many names": 1, "document numbers of an unknown type": 1}
+		"aliases of up to three letters, which could match many names": 1, "document numbers of an unknown type": 1}
 	if got := rows.SkippedByReason(); !reflect.DeepEqual(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}

@@ -87,7 +87,7 @@ func WritePolicy(p *risk.Policy) PolicyText {
 func ReadPolicy(in io.Reader) (*risk.Policy, error) {
 	text, err := settings.Read(in, settings.MaxBytes)
 	if err != nil {
-		return nil, fmt.Errorf("policy: %w; begin from what policy show prints", err)
+		return nil, fmt.Errorf("policy: %w; start from the output of policy show", err)
 	}
 	given, err := settings.Keys(text)
 	if err != nil {
@@ -100,7 +100,7 @@ func ReadPolicy(in io.Reader) (*risk.Policy, error) {
 	}
 	var t PolicyText
 	if err := settings.Decode(text, &t); err != nil {
-		return nil, fmt.Errorf("policy: %w; begin from what policy show prints", err)
+		return nil, fmt.Errorf("policy: %w; start from the output of policy show", err)
 	}
 	if err := settings.EachEmptyKey(text, refuseEmpty); err != nil {
 		return nil, err
@@ -139,5 +139,5 @@ func refuseEmpty(key, written string) error {
 
 func missingInPolicy(key string) error {
 	return bilingual.Errorf("共享策略文件缺少 %s 的值，该项会按 0 计算；请以 risknet policy show 的输出为基础修改",
-		"%s: is missing, and would be nothing; begin from what policy show prints", key)
+		"%s: is missing, and would count as 0; start from the output of policy show", key)
 }

@@ -116,10 +116,10 @@ func (p *Profile) check() error {
 		}
 	}
 	if p.SigningKey != "" && p.Reporter == "" {
-		return bilingual.Errorf("缺少 reporter：使用 signing_key 签名须填写报送机构编号", "reporter: is missing; a signing_key signs under a reporting id")
+		return bilingual.Errorf("缺少 reporter：使用 signing_key 签名须填写报送机构编号", "reporter: is missing; a profile with a signing_key needs a reporting id")
 	}
 	if p.SigningKey == "" && len(p.CosigningKeys) > 0 {
-		return bilingual.Errorf("缺少 signing_key：cosigning_keys 只能与其共同签名", "signing_key: is missing; cosigning_keys sign beside it")
+		return bilingual.Errorf("缺少 signing_key：cosigning_keys 只能与其共同签名", "signing_key: is missing; cosigning_keys can only be used together with it")
 	}
 	return nil
 }

@@ -180,7 +180,7 @@ func (c *Client) Revocations(ctx context.Context) ([]*apiv1.Revocation, error) {
 		return apiv1.NewRegistryClient(conn).Revocations(ctx, &apiv1.RevocationsRequest{})
 	})
 	if status.Code(err) == codes.Unimplemented {
-		return nil, fmt.Errorf("endpoint: the program of this node is older and does not list revoked certificates; upgrade it, or ask another with --endpoint (%w)", errors.ErrUnsupported)
+		return nil, fmt.Errorf("endpoint: the node runs an older release and does not list revoked certificates; upgrade it, or ask another with --endpoint (%w)", errors.ErrUnsupported)
 	}
 	return out.GetRevocations(), err
 }

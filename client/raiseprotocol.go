@@ -43,7 +43,7 @@ func RaiseProtocol(ctx context.Context, node *Client, sender Sender, version uin
 		}
 		switch {
 		case err != nil && !isSavedForCosigning(err):
-			return nil, fmt.Errorf("protocol %d is in force, but programs of protocol 1 and 2 do not stop yet; run the same command again: %w", protocol, err)
+			return nil, fmt.Errorf("protocol %d is in force, but the record that stops programs of protocol 1 and 2 may be missing; run the same command again: %w", protocol, err)
 		case receipt != nil || err != nil:
 			return receipt, err
 		}

@@ -63,7 +63,7 @@ func (r *Report) isStale() bool {
 	return r.hasFileDate() && r.fileTime != 0 && r.Item.Origin.Kind == risk.OriginCopy && now-r.fileTime > r.Item.Expiry-now
 }
 
-var errStale = errors.New("expires: the listing has ended, and this copy has not changed for longer than the lifetime of its listings; fetch it again, or give --source-date if it is up to date")
+var errStale = errors.New("expires: the listing has ended, and this copy of the list is older than the lifetime of its listings; fetch the list again, or give --source-date if it is up to date")
 
 // hasEnded reports whether a listing was already imported from this copy, or a newer one, and has
 // since ended. A stale copy must not revive it.

@@ -183,7 +183,7 @@ func (r *Report) parseUntil(text string) (int64, error) {
 			"%q is neither a duration nor a time; write 30d, 3 months, 2026-12-31 or permanent", text)
 	case at <= r.now.UnixMilli():
 		return 0, bilingual.Errorf("日期已过（%[2]s），请填写今后的日期",
-			"%q is %s, which is past; write 720h, 30d or a day to come", text, time.UnixMilli(at).In(r.now.Location()).Format(time.DateOnly))
+			"%q is %s, which is in the past; write 720h, 30d or a future date", text, time.UnixMilli(at).In(r.now.Location()).Format(time.DateOnly))
 	}
 	return at, nil
 }
@@ -197,7 +197,7 @@ func (r *Report) setListed(text string) error {
 	case err != nil:
 		return err
 	case at > r.now.Add(24*time.Hour).UnixMilli():
-		return bilingual.Errorf("%s 尚未到来，请核对该列是否为列入日期", "%s is still to come; see that the column holds the date of listing", text)
+		return bilingual.Errorf("%s 尚未到来，请核对该列是否为列入日期", "%s is in the future; check that the column contains the date of listing", text)
 	case at <= r.now.UnixMilli():
 		r.Body.OccurredFrom, r.Body.Effective = at, at
 	}

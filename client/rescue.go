@@ -51,7 +51,7 @@ func NewRescue(ctx context.Context, c *Client, keys []risk.PublicKey) (*Rescue, 
 		return nil, fmt.Errorf("network: %w", err)
 	}
 	if len(keys) < int(network.Threshold) {
-		return nil, fmt.Errorf("key: %d are given, and %d of the hub's keys must sign together; give enough keys, and a spare in case one is lost", len(keys), network.Threshold)
+		return nil, fmt.Errorf("key: %d are given, but %d of the hub's keys must sign together; give enough keys, and a spare in case one is lost", len(keys), network.Threshold)
 	}
 	r := &Rescue{Network: hex.EncodeToString(network.NetworkId), Until: wallclock.Now().Add(rescueDays * 24 * time.Hour).UTC().Truncate(time.Second)}
 	for _, key := range keys {
@@ -274,7 +274,7 @@ func (r *Rescue) signAndSend(ctx context.Context, c *Client, keys []ed25519.Priv
 	}
 	threshold := int(network.Threshold)
 	if len(keys)+len(cosigners) < threshold {
-		return nil, fmt.Errorf("key: %d are given, and %d of the new keys must sign; if other people hold them, add --draft FILE", len(keys), threshold)
+		return nil, fmt.Errorf("key: %d are given, but %d of the new keys must sign; if other people hold them, add --draft FILE", len(keys), threshold)
 	}
 	author := &Author{Network: risk.Hash(network.NetworkId), Reporter: hub, Keys: keys[:min(len(keys), threshold)], To: c}
 	if len(cosigners) > 0 {

@@ -178,7 +178,7 @@ func validateCodeProtocol(code uint16, protocol uint32) error {
 		alternative = "code 99 and the role victim"
 	}
 	return bilingual.Errorf("风险类型：%d 为个人风险类型，网络启用协议 %d 后才能使用（目前为协议 %d）；在此之前请使用类型 99",
-		"code: %d is a risk type for persons, which needs protocol %d, and the network has protocol %d in force; have the hub raise it (risknet cluster protocol), or report with %s until then",
+		"code: %d is a risk type for persons, which needs protocol %d, and the network uses protocol %d; ask the hub to raise it (risknet cluster protocol), or report with %s until then",
 		code, risk.ProtocolOfPersonTypes, protocol, alternative)
 }
 

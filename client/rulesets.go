@@ -54,7 +54,7 @@ func (c *Client) PublishRules(ctx context.Context, author *Author, source []byte
 			return version, nil
 		}
 		if !time.Now().Before(deadline) || !pause(ctx, wait) {
-			return 0, errors.New("rules: the set was published, and the node does not show it yet; see rules history")
+			return 0, errors.New("rules: the set was published, but the node does not show it yet; see rules history")
 		}
 	}
 }
@@ -111,7 +111,7 @@ func (c *Client) ReplaceRules(ctx context.Context, author *Author, version, befo
 }
 
 func otherActivatedError(now, before uint32) error {
-	return fmt.Errorf("rules: rule set %d was put in force in place of %d meanwhile, and stays; do the same again to start from it", now, before)
+	return fmt.Errorf("rules: rule set %d has replaced %d in the meantime, and stays active; run the command again to base your change on it", now, before)
 }
 
 // RollbackRules activates the rule set that was active before the present one, and returns the version of the one

@@ -95,7 +95,7 @@ func TestReplaceRulesKeepsNewerRuleSet(t *testing.T) {
 			hooked.beforeSubmit = func() { activate(2) }
 		}
 		err := c.ReplaceRules(t.Context(), author, 3, 1)
-		if err == nil || !strings.Contains(err.Error(), "rule set 2 was put in force in place of 1 meanwhile") {
+		if err == nil || !strings.Contains(err.Error(), "rule set 2 has replaced 1 in the meantime") {
 			t.Errorf("%s: got %v", when, err)
 		}
 		if sets, err := c.RuleSets(t.Context()); err != nil || sets.Active != 2 {

@@ -68,7 +68,7 @@ func streamError(ctx context.Context, err error) error {
 	case errors.Is(context.Cause(ctx), errSilent):
 		return errSilent
 	case ctx.Err() == nil && status.Code(err) == codes.Canceled:
-		return status.Error(codes.Unavailable, "the node gave the stream up")
+		return status.Error(codes.Unavailable, "the node abandoned the stream")
 	}
 	return streamEndError(err)
 }

@@ -40,10 +40,10 @@ type ShrunkError struct {
 
 func (e *ShrunkError) Error() string {
 	if e.Other {
-		return fmt.Sprintf("sync: all that the file names was reported after the %d own listings that it does not name, so it is another list of the same name and they were left; give each list a name with --source, or end the old ones with an empty file and --yes",
+		return fmt.Sprintf("sync: the file lacks %d of your listings and has only newer ones, so it seems to be another list with the same name, and the old listings were not lifted; give each list its own name with --source, or lift the old listings with an empty file and --yes",
 			e.Dropped)
 	}
-	return fmt.Sprintf("sync: the file names %d listings, less than half of the %d that stood, so the %d that it does not name were left; see that the file is whole, and say --yes if it is",
+	return fmt.Sprintf("sync: the file has %d entries and lacks more than half of the %d current listings, so it may be cut off, and the %d missing listings were not lifted; if the file is complete, add --yes",
 		e.Held, e.Stood, e.Dropped)
 }
 

@@ -212,7 +212,7 @@ func TestAuditorCosignsDecisionOnHubListing(t *testing.T) {
 	draft := textBetween(t, page, "/complaints/drafts/", `"`)
 	file := hub.get(200, "complaints/drafts/"+draft)
 
-	wantTexts(t, acquirer.postFile(400, "complaints/sign", "own.draft", []byte(file)), "is to be signed by key")
+	wantTexts(t, acquirer.postFile(400, "complaints/sign", "own.draft", []byte(file)), "must be signed by key")
 	page = auditor.postFile(200, "complaints/sign", "own.draft", []byte(file))
 	wantTexts(t, page, "advises observe at most", "The terminal was copied.", "complaints/"+complaint, "Decision about complaint "+complaint)
 	signed := auditor.postFile(200, "complaints/sign", "", nil, "do", "sign", "text", strings.ReplaceAll(textBetween(t, page, `name="text" value="`, `">`), "&#34;", `"`))

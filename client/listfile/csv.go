@@ -71,7 +71,7 @@ func completeRecord(r *lineReader, rec *record) (more []line, err error) {
 			more = append(more, next)
 		}
 		if err != nil || next.err != nil || len(more) >= maxRecordLines {
-			rec.err = bilingual.Errorf("引号没有成对，请补全，其中的引号写两次", "a quote is opened and not closed; close it, or write two for one inside")
+			rec.err = bilingual.Errorf("引号没有成对，请补全，其中的引号写两次", "a quote is opened and not closed; close it, or double each quote that is part of the value")
 			return more, nil
 		}
 		text.WriteString("\n")
@@ -120,7 +120,7 @@ func (rec *record) parse(separator byte) {
 		rec.err = bilingual.Errorf("不是有效的 CSV：%s", "not CSV: %s", oneLine(err))
 		if parse, ok := errors.AsType[*csv.ParseError](err); ok {
 			rec.err = bilingual.Errorf("不是有效的 CSV：第 %[2]d 个字符处有误（%[1]s），请用引号括起该字段，其中的引号写两次",
-				"not CSV: %s at column %d; put the field in quotes and write two quotes for one inside", oneLine(parse.Err), parse.Column)
+				"not CSV: %s at column %d; put the field in quotes and double each quote inside it", oneLine(parse.Err), parse.Column)
 		}
 		return
 	}

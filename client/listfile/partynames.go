@@ -19,7 +19,7 @@ const (
 // Reasons for skipping a name, as shown in the import summary.
 const (
 	skipReasonOneWord    = "aliases of one word, which many people have"
-	skipReasonFewLetters = "aliases of up to three letters, which stand for many names"
+	skipReasonFewLetters = "aliases of up to three letters, which could match many names"
 )
 
 // addNames adds the names of a party. A semicolon separates two names. Weak aliases go on the watch

@@ -29,7 +29,7 @@ func (r *RowReader) readRecord() (row Row, keep bool, err error) {
 			rec.fields = rec.fields[:len(rec.fields)-1]
 		}
 		if len(rec.fields) != r.width {
-			row.setError(bilingual.Errorf("列数（%d）与表头（%d）不一致，请逐列填写或留空", "the record has %d fields and the header %d; give each column a value or leave it empty", len(rec.fields), r.width))
+			row.setError(bilingual.Errorf("列数（%d）与表头（%d）不一致，请逐列填写或留空", "the record has %d fields, but the header has %d; give each column a value or leave it empty", len(rec.fields), r.width))
 			return row, true, nil
 		}
 	}

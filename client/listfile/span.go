@@ -153,7 +153,7 @@ func parseDayAndMonth(text string) (time.Time, error) {
 		switch {
 		case dayMonthErr == nil && monthDayErr == nil && !asDayMonth.Equal(asMonthDay):
 			return time.Time{}, bilingual.Errorf("%[1]q 的月和日无法区分，请写成 %[4]s 或 %[5]s",
-				"%q is %s or %s; write %s or %s", text, asDayMonth.Format("2 January"), asMonthDay.Format("2 January"), asDayMonth.Format(time.DateOnly), asMonthDay.Format(time.DateOnly))
+				"%q could be %s or %s; write %s or %s", text, asDayMonth.Format("2 January"), asMonthDay.Format("2 January"), asDayMonth.Format(time.DateOnly), asMonthDay.Format(time.DateOnly))
 		case dayMonthErr == nil:
 			return asDayMonth, nil
 		case monthDayErr == nil:

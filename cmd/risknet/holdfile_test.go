@@ -85,7 +85,7 @@ func TestHoldTableErrorsIncludeLineNumber(t *testing.T) {
 		"T-1,6,":                "line 3: order: line 2 has the same number",
 		"T-2,5,100":             "line 3: hours: 100 must be from 1 to 72",
 		"T-2,5,a day":           `line 3: hours: "a day" is not a whole number`,
-		"T-2,5":                 "line 3: the record has 2 fields and the header 3",
+		"T-2,5":                 "line 3: the record has 2 fields, but the header has 3",
 		"T 2,5,":                "line 3: order: ",
 		"T-2,5.000,":            `line 3: amount: "5.000" has 3 decimals`,
 		"T-2,USD 5,":            "line 3: currency: is CNY",
