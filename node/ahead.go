@@ -40,7 +40,7 @@ var errAheadOfNetwork = errors.New("this node holds more than the network")
 // Error returns the text of the alarm. The text includes the number of missing commands, and the
 // time of the first missing command.
 func (e *aheadError) Error() string {
-	return fmt.Sprintf("%s, which lacks %d of its commands, the first of %s. The network continues from an older state. This node keeps its data, and its checks carry the stale advice. Stop this node, run `risknet node rejoin --config node.yaml --yes`, and start it again. The command puts the data aside and lists the commands that your institution has to report again",
+	return fmt.Sprintf("%s, which lacks %d of this node's commands. The first of them dates from %s. The network continues from an older state. This node keeps its data, and its checks carry the stale advice. Stop this node, run `risknet node rejoin --config node.yaml --yes`, and start it again. The command puts the data aside and lists the commands that your institution has to report again",
 		errAheadOfNetwork, e.commands, e.since.UTC().Format(time.RFC3339))
 }
 
@@ -439,5 +439,5 @@ func (r *recovery) fetchNodeRecord(ctx context.Context, address nodeAddress) (*r
 			return &risk.NodeRecord{Name: address.name, Institution: address.institution, HTTP: node.Http}, nil
 		}
 	}
-	return nil, fmt.Errorf("%s has no record of itself", address.name)
+	return nil, fmt.Errorf("%s does not list itself among the network's nodes", address.name)
 }

@@ -308,7 +308,7 @@ func (c *checkpoints) earlierRounds(head *signedHead) (lines map[risk.ID]cosigne
 	if last == nil { // this process has just begun
 		var err error
 		if lines, err = c.loadSavedSignatures(head.checkpoint); err != nil {
-			c.log.Warn("the last process's cosignatures cannot be read", "error", err)
+			c.log.Warn("the cosignatures that were saved before this start cannot be read", "error", err)
 		}
 	}
 	return lines, 1

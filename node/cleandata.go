@@ -87,7 +87,7 @@ func requireMajorityWithout(s *store.Store, nodeID string) error {
 		}
 	}
 	if hasVote && voters < 3 {
-		return fmt.Errorf("data: %d nodes of this network have a vote, so without this one it has no majority; add more nodes first", voters)
+		return fmt.Errorf("data: the network has only %d voters, so it would have no majority without this node; add more voters first", voters)
 	}
 	return nil
 }

@@ -51,7 +51,7 @@ const (
 	maxAddressChecks   = 8 // limits concurrent checks, since a peer can claim any address
 )
 
-var errAddressUnverified = errors.New("it uses another address than its record has, and the node at the recorded address has not answered yet")
+var errAddressUnverified = errors.New("its address differs from the one in its record, and the node at the recorded address has not answered yet")
 
 // cloneError returns an error if a peer may be a clone, in which case its raft messages are
 // rejected. It must not block.

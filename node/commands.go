@@ -217,7 +217,7 @@ func (r *replication) propose(ctx context.Context, signed *risk.Signed, promised
 	case errors.Is(err, consensus.ErrBusy):
 		return nil, status.Errorf(codes.ResourceExhausted, "the leader has reached its limit of commands; send the same bytes again in a moment")
 	case err != nil:
-		return nil, status.Errorf(codes.Unavailable, "the outcome is not known (%v); send the same bytes again, they are applied once", err)
+		return nil, status.Errorf(codes.Unavailable, "the outcome is not known (%v); send the same bytes again; the command will not be applied twice", err)
 	}
 	applied, ok := result.(store.Applied)
 	if !ok || applied.Err != nil {
@@ -286,7 +286,7 @@ func (r *replication) forward(ctx context.Context, req *apiv1.SubmitRequest, mov
 	}()
 	receipt, err := handOver(ctx, peer, req, promised)
 	if status.Code(err) == codes.Canceled || status.Code(err) == codes.DeadlineExceeded {
-		return nil, status.Errorf(codes.Unavailable, "the leader did not answer in time; send the same bytes again, they are applied once")
+		return nil, status.Errorf(codes.Unavailable, "the leader did not answer in time; send the same bytes again; the command will not be applied twice")
 	}
 	return receipt, err
 }

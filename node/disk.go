@@ -81,7 +81,7 @@ func (d *disk) requireSpace(bytes uint64) error {
 		return err
 	}
 	if freeBytes < d.reserve+bytes {
-		return fmt.Errorf("the disk of this node is too full: %d bytes are free, %d are needed beside disk.reserve of %d", freeBytes, bytes, d.reserve)
+		return fmt.Errorf("the disk of this node is too full: %d bytes are free, but %d are needed in addition to disk.reserve of %d", freeBytes, bytes, d.reserve)
 	}
 	return nil
 }

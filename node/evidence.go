@@ -81,7 +81,7 @@ func (e *peerEvidence) validate(self incarnation, now time.Time) error {
 	case node != self.Node:
 		return fmt.Errorf("%s: server %q: is not this node", e.from.Name, e.Server)
 	case number > nextNumber(self.Number, now.Add(maxIncarnationAhead)):
-		return fmt.Errorf("%s: server %q: such an incarnation cannot exist yet", e.from.Name, e.Server)
+		return fmt.Errorf("%s: server %q: the incarnation number is too high to exist yet", e.from.Name, e.Server)
 	}
 	e.number = number
 	return nil

@@ -59,11 +59,11 @@ func (b *base) takeFault(line string) string {
 func armCrash(text string) string {
 	space := strings.LastIndexByte(text, ' ')
 	if space < 0 {
-		return "crash: name a point and the passing at which to end, such as: crash store: cut committed 1"
+		return "crash: name a point and a count N, to crash when the point is reached for the Nth time, such as: crash store: cut committed 1"
 	}
 	skipped, err := strconv.Atoi(text[space+1:])
 	if err != nil || skipped < 1 {
-		return fmt.Sprintf("crash: %q is not a passing; count from 1", text[space+1:])
+		return fmt.Sprintf("crash: %q is not a valid number of times; count from 1", text[space+1:])
 	}
 	if !fault.Arm(text[:space], skipped) {
 		return "this build has no crash points"

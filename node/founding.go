@@ -53,7 +53,7 @@ func loadFounding(path string, network risk.Hash) ([]*risk.Signed, error) {
 		return nil, errors.New("founding: the file has no command")
 	}
 	if commands[0].ID() != network {
-		return nil, fmt.Errorf("founding: %s founds network %s, the configuration names %s", path, commands[0].ID(), network)
+		return nil, fmt.Errorf("founding: %s founds network %s, but the configuration names network %s", path, commands[0].ID(), network)
 	}
 	return commands, nil
 }
@@ -103,7 +103,7 @@ func (r *recovery) saveFounded() {
 		return
 	}
 	if err := env.WriteFile(r.foundedFile(), []byte(r.network.String()+"\n")); err != nil {
-		r.log.Warn("if this node loses both its directories, it will not know that its network was founded", "error", err)
+		r.log.Warn("cannot record that the network was founded; if this node loses its data and anchor directories, it will not know that the network exists", "error", err)
 	}
 }
 

@@ -47,7 +47,7 @@ func splitServer(server string) (node risk.ID, number uint64, err error) {
 		return node, 1, nil
 	}
 	if number, err = strconv.ParseUint(suffix, 10, 64); err != nil || number < 2 {
-		return node, 0, fmt.Errorf("server %q: is not a node's id, with or without + and a number from 2", server)
+		return node, 0, fmt.Errorf("server %q: must be a node's id, optionally followed by + and an incarnation number of 2 or more", server)
 	}
 	return node, number, nil
 }

@@ -91,10 +91,10 @@ func (n *Node) open(ctx context.Context) (err error) {
 		return err
 	}
 	if n.creds.Identity.Role != RoleNode {
-		return fmt.Errorf("tls.certificate: is of role %q; a node needs one of role node", n.creds.Identity.Role)
+		return fmt.Errorf("tls.certificate: has the role %q; a node needs a certificate with the role node", n.creds.Identity.Role)
 	}
 	if n.creds.Identity.Name != n.cfg.Name {
-		return fmt.Errorf("tls.certificate: is of node %q, and this one is %q; name its own certificate", n.creds.Identity.Name, n.cfg.Name)
+		return fmt.Errorf("tls.certificate: belongs to node %q, but this is node %q; use this node's own certificate", n.creds.Identity.Name, n.cfg.Name)
 	}
 	n.creds.LimitConnections(n.cfg.Limits.ConnectionsEach)
 	n.peers = newPeers(n.creds, n.gate.Dialer(n.env.Dial))
@@ -194,7 +194,7 @@ func (n *Node) listen() error {
 		}
 		listener, err := n.env.Listen(l.address)
 		if err != nil {
-			return fmt.Errorf("listen.%s: %w; name an address of this machine that nobody listens on", l.name, err)
+			return fmt.Errorf("listen.%s: %w; use an address of this machine with a free port", l.name, err)
 		}
 		*l.into = n.creds.Listen(listener, n.cfg.Limits.Connections)
 	}

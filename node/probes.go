@@ -37,7 +37,7 @@ func openProbes(address string, env Environment, log *slog.Logger) (*probes, err
 	}
 	listener, err := env.Listen(address)
 	if err != nil {
-		return nil, fmt.Errorf("listen.probe: %w; name an address of this machine that nobody listens on", err)
+		return nil, fmt.Errorf("listen.probe: %w; use an address of this machine with a free port", err)
 	}
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /livez", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") })

@@ -142,7 +142,7 @@ func (r *replication) readPromise(note []byte) (ledger.Promise, error) {
 
 func (r *replication) requireFreshView() error {
 	if age := r.checker.Age(); age > maxAbsenceAge {
-		return fmt.Errorf("the view is %s old; ask again in a moment", age.Round(time.Millisecond))
+		return fmt.Errorf("this node last confirmed %s ago that its data was up to date; ask again in a moment", age.Round(time.Millisecond))
 	}
 	return nil
 }

@@ -123,7 +123,7 @@ func (r *replication) admitEntry(proposer string, payload []byte) error {
 		}
 	}
 	if ahead := time.UnixMilli(entry.At).Sub(r.now()); ahead > maxStampAhead {
-		return fmt.Errorf("the leader's stamp is %s ahead of this node's clock; at most %s are allowed", ahead, maxStampAhead)
+		return fmt.Errorf("the leader's timestamp is %s ahead of this node's clock; at most %s are allowed", ahead, maxStampAhead)
 	}
 	return nil
 }

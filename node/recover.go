@@ -170,7 +170,7 @@ func RecoverWith(ctx context.Context, cfg Config, o RecoverOptions, log *slog.Lo
 // refuseRecovery returns why this node must not continue alone, or nil.
 func (a *PeerSurvey) refuseRecovery() error {
 	if a.Live {
-		return fmt.Errorf("yes: a node with %d leaves is up, and a majority with it: the network lives, start this node instead. If it does not get ready, stop it, run `risknet node rejoin --config node.yaml --yes`, and start it", a.Size)
+		return fmt.Errorf("yes: a node with %d leaves is up and in touch with a majority, so the network is still running; start this node instead. If it does not become ready, stop it, run `risknet node rejoin --config node.yaml --yes`, and start it", a.Size)
 	}
 	if a.Refused > 0 {
 		return fmt.Errorf("yes: %d nodes of the network are up and have no record of this one, so it has left the network; ask the hub to invite a new node", a.Refused)

@@ -149,7 +149,7 @@ func verifyServers(nodes []*risk.NodeRecord, current, servers []consensus.Server
 		switch {
 		case !s.Voter || isKnown && record == nil:
 		case record == nil || !isKnown && s.Address != record.Raft:
-			return fmt.Errorf("configuration of a snapshot: %s at %s has a vote, and no record says so", s.ID, s.Address)
+			return fmt.Errorf("configuration of a snapshot: %s at %s is listed as a voter, but no node record confirms this", s.ID, s.Address)
 		default:
 			present[id] = true
 		}

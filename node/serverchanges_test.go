@@ -81,8 +81,8 @@ func TestServersOfASnapshotMustFollowFromItsRecords(t *testing.T) {
 		{"an unknown server without a vote", all, add(all, watcher), ""},
 		{"only the leader", all, all[:1], "only 1 of the 5 recorded voters"},
 		{"fewer than half", all, all[:2], "only 2 of the 5 recorded voters"},
-		{"an unknown voter", all, add(all, evil), "no record says so"},
-		{"a voter at a wrong address", all, add(all[:4], moved), "no record says so"},
+		{"an unknown voter", all, add(all, evil), "no node record confirms this"},
+		{"a voter at a wrong address", all, add(all[:4], moved), "no node record confirms this"},
 	} {
 		err := verifyServers(nodes, test.known, test.servers)
 		if (err == nil) != (test.says == "") || err != nil && !strings.Contains(err.Error(), test.says) {

@@ -34,8 +34,8 @@ func TestNodeWithWrongSettingsDoesNotStart(t *testing.T) {
 	}{
 		"taken port":          {map[string]string{"LISTEN_HTTP": taken.Addr().String()}, "listen.http"},
 		"no such port":        {map[string]string{"LISTEN_API": "127.0.0.1:99999"}, "listen.api"},
-		"a client's papers":   {map[string]string{"TLS_CERTIFICATE": hub + "/tls.pem", "TLS_KEY": hub + "/tls.key"}, `is of role "hub"`},
-		"another's papers":    {map[string]string{"TLS_CERTIFICATE": neighbour + "/tls.pem", "TLS_KEY": neighbour + "/tls.key"}, `is of node "n1"`},
+		"a client's papers":   {map[string]string{"TLS_CERTIFICATE": hub + "/tls.pem", "TLS_KEY": hub + "/tls.key"}, `has the role "hub"`},
+		"another's papers":    {map[string]string{"TLS_CERTIFICATE": neighbour + "/tls.pem", "TLS_KEY": neighbour + "/tls.key"}, `belongs to node "n1"`},
 		"a key that is not":   {map[string]string{"TLS_KEY": neighbour + "/tls.key"}, "a matching certificate and key"},
 		"no CA":               {map[string]string{"TLS_CA": empty}, "tls.ca"},
 		"no token key":        {map[string]string{"TOKEN_KEYS": empty}, "has no key"},

@@ -46,7 +46,7 @@ func TestRecoveryReadsLogAndAsksOtherNodes(t *testing.T) {
 	cfg.Founding = ""
 	n.awaitLeader() // or the network does not live
 	info, err := node.Recover(n.ctx, cfg, slog.New(slog.DiscardHandler))
-	if err == nil || !strings.Contains(err.Error(), "the network lives") || info.Asked.Nodes != 2 || info.Asked.Answered != 2 {
+	if err == nil || !strings.Contains(err.Error(), "the network is still running") || info.Asked.Nodes != 2 || info.Asked.Answered != 2 {
 		t.Errorf("of a network that lives: %+v, %v", info.Asked, err)
 	}
 	n.must(n.Kill("n1"))

@@ -56,8 +56,8 @@ func TestSplitBrainAfterRecoveryReportsRemedy(t *testing.T) {
 	})
 	n.must(n.Kill("n2"))
 	n.must(n.Kill("n3"))
-	// Recover must refuse. "The network lives" means that the network is still running.
-	if _, err := node.Recover(n.ctx, n.loadConfig("n3"), slog.New(slog.DiscardHandler)); err == nil || !strings.Contains(err.Error(), "the network lives") {
+	// Recover must refuse, because the network is still running.
+	if _, err := node.Recover(n.ctx, n.loadConfig("n3"), slog.New(slog.DiscardHandler)); err == nil || !strings.Contains(err.Error(), "the network is still running") {
 		t.Errorf("a third network was created beside a running one: %v", err)
 	}
 	for _, name := range []string{"n2", "n3"} {

@@ -55,7 +55,7 @@ func (k *Keeper) SwitchBrake(ctx context.Context, req *apiv1.SwitchBrakeRequest)
 	case req.RulesVersion != watched.version:
 		return nil, status.Errorf(codes.FailedPrecondition, "rules_version: rule set %d is active here, not %d; check the active set and try again", watched.version, req.RulesVersion)
 	case watched.formerVersion == 0:
-		return nil, status.Errorf(codes.FailedPrecondition, "rules_version: the brake does not watch rule set %d, so there is nothing to switch", watched.version)
+		return nil, status.Errorf(codes.FailedPrecondition, "rules_version: the brake does not watch rule set %d, so it cannot be turned on or off", watched.version)
 	}
 	record := shared.Record{ID: offPrefix + watched.hash.String(), IsRemoved: !req.Off}
 	if req.Off {

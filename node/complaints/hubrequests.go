@@ -246,7 +246,7 @@ func (s *Service) enforceLimits(request *apiv1.PassedComplaints) error {
 		}
 	}
 	if len(pending) >= maxRequests || size > maxTotalBytes || institutionCount >= maxRequestsPerInstitution {
-		return status.Errorf(codes.ResourceExhausted, "sealed: the hub has not opened %d of your requests yet, and %d in all; wait until it has opened some, or hand over a file with --request", institutionCount, len(pending))
+		return status.Errorf(codes.ResourceExhausted, "sealed: too many requests are waiting at the hub (%d of yours, %d in all); wait until the hub has opened some, or hand over a file with --request", institutionCount, len(pending))
 	}
 	return nil
 }

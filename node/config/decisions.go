@@ -62,7 +62,7 @@ func (d *Decisions) validate() error {
 		return fmt.Errorf("decisions.keep_allowed: %s, and decisions.keep is 0, so no answer is kept; remove keep_allowed, or set decisions.keep to at least the same duration", shortDuration(d.KeepAllowed))
 	}
 	if d.KeepAllowed != 0 && (d.KeepAllowed < minDecisionKeep || d.KeepAllowed > d.Keep) {
-		return fmt.Errorf("decisions.keep_allowed: %s; give %s to %s, which is decisions.keep, or 0 for as long as the others", shortDuration(d.KeepAllowed), shortDuration(minDecisionKeep), shortDuration(d.Keep))
+		return fmt.Errorf("decisions.keep_allowed: %s; give %s to %s (the value of decisions.keep), or 0 to keep allow answers as long as other answers", shortDuration(d.KeepAllowed), shortDuration(minDecisionKeep), shortDuration(d.Keep))
 	}
 	if d.Bytes != 0 && d.Bytes < minDecisionBytes {
 		return fmt.Errorf("decisions.bytes: %d is too little; give %d or more, or 0 to keep none", d.Bytes, minDecisionBytes)

@@ -62,7 +62,7 @@ func TestInvalidConfigsAreRefused(t *testing.T) {
 		"an import setting that is not a boolean": {extraText: "imports: {stop: maybe}", wantErr: "imports.stop"},
 		"decisions kept for a minute":             {extraText: "decisions: {keep: 1m}", wantErr: "decisions.keep: 1m; give 0 to keep none, or 1h to 87600h"},
 		"too high a rate of stored allow answers": {extraText: "decisions: {allowed: 1e9}", wantErr: "decisions.allowed: 1000000000; give 0 to 1000000"},
-		"keep_allowed longer than keep":           {extraText: "decisions: {keep: 2h, keep_allowed: 3h}", wantErr: "decisions.keep_allowed: 3h; give 1h to 2h, which is decisions.keep"},
+		"keep_allowed longer than keep":           {extraText: "decisions: {keep: 2h, keep_allowed: 3h}", wantErr: "decisions.keep_allowed: 3h; give 1h to 2h (the value of decisions.keep)"},
 		"keep_allowed without keep":               {extraText: "decisions: {keep: 0, keep_allowed: 3h}", wantErr: "decisions.keep_allowed: 3h, and decisions.keep is 0, so no answer is kept; remove keep_allowed"},
 		"a megabyte for decisions":                {extraText: "decisions: {bytes: 1000000}", wantErr: "decisions.bytes: 1000000 is too little"},
 		"a code of three digits":                  {extraText: "response_codes: {limit: 061}", wantErr: "response_codes.limit: \"061\" is not a code of ISO 8583"},

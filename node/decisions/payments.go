@@ -48,7 +48,7 @@ func FindAnswersOf(o *apiv1.PaymentOutcome, answers []*apiv1.Decision) ([]*apiv1
 		}
 	}
 	if len(selected) == 0 || !apiv1.AreOnePayment(selected) {
-		return nil, fmt.Errorf("transaction_id: several payments have the number %q, with different payers or payees; say also whom the payment names, such as payee.merchant, or when it was made", o.TransactionId)
+		return nil, fmt.Errorf("transaction_id: several payments have the number %q, with different payers or payees; also give the payer or payee, such as payee.merchant, or the time of the payment", o.TransactionId)
 	}
 	return selected, nil
 }

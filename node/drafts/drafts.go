@@ -111,7 +111,7 @@ func (k *Keeper) newRecord(draft *apiv1.KeptDraft, removedID string) (shared.Rec
 		}
 	}
 	if count > maxDrafts || size > maxTotalBytes {
-		return shared.Record{}, status.Errorf(codes.ResourceExhausted, "put: there would be %d drafts with %d bytes; at most %d and %d are stored. Remove some with risknet draft remove, or hand this one over as a file", count, size, maxDrafts, maxTotalBytes)
+		return shared.Record{}, status.Errorf(codes.ResourceExhausted, "put: there would be %d drafts with %d bytes; the limit is %d drafts and %d bytes. Remove some with risknet draft remove, or hand this one over as a file", count, size, maxDrafts, maxTotalBytes)
 	}
 	data, err := draft.MarshalVT()
 	if err != nil {

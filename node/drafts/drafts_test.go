@@ -145,7 +145,7 @@ func TestInvalidDraftsAreRefused(t *testing.T) {
 		change func(*apiv1.DraftsCall)
 		want   string
 	}{
-		"a draft that is too large":   {node.putDraft("a", time.Hour, maxTotalBytes+1), "at most 64 and 8388608 are"}, // maxDrafts and maxTotalBytes
+		"a draft that is too large":   {node.putDraft("a", time.Hour, maxTotalBytes+1), "the limit is 64 drafts and 8388608 bytes"}, // maxDrafts and maxTotalBytes
 		"a draft that lasts two days": {node.putDraft("a", 48*time.Hour, 1), "put.ends_at_ms: must be within the next day"},
 		"an expired draft":            {node.putDraft("a", -time.Second, 1), "put.ends_at_ms: must be within the next day"},
 		"a path as the id":            {func(c *apiv1.DraftsCall) { node.putDraft("a", time.Hour, 1)(c); c.Put.Id = "../../anchor" }, "put.id: "},

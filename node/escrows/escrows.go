@@ -157,7 +157,7 @@ func validateEscrowChange(req *apiv1.ChangeEscrowRequest) error {
 	case req.Change != escrow.Postpone && req.UntilMs != 0:
 		return bilingual.Errorf("只有继续监管（keep）时才填写日期", "until: is only for keep; leave it out")
 	case len(req.Orders) > 0 && !appliesToOrders:
-		return wire.Refuse(codes.InvalidArgument, bilingual.Errorf("只有结算（pay）和退回（return）可以指定订单", "orders: are only for pay and return; %s is about the whole escrow", req.Change))
+		return wire.Refuse(codes.InvalidArgument, bilingual.Errorf("只有结算（pay）和退回（return）可以指定订单", "orders: can be given only with pay or return; %s applies to the whole escrow", req.Change))
 	case len(req.Orders) > 0:
 		if err := validateOrderNumbers(req.Orders, escrow.MaxOrdersPerCall); err != nil {
 			return err

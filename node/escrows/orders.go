@@ -66,7 +66,7 @@ func (s *Service) parseNewOrders(ctx context.Context, req *apiv1.AddEscrowOrders
 		paidBy := findName(validNames, o.PaidBy)
 		if paidBy == "" { // with a misspelled name, the buyer's institution could never confirm the delivery
 			return nil, bilingual.Errorf("订单 %s 的付款机构 %.40q 在网络中没有节点；请填写以下机构之一，或填写 other：%s",
-				"paid_by: order %s names %.40q, which has no node in this network; write other, or one of %s", o.Order, o.PaidBy, joinNames(names))
+				"paid_by: order %s names %.40q, which has no node in this network; write \"other\", or one of %s", o.Order, o.PaidBy, joinNames(names))
 		}
 		events = append(events, &escrow.Event{Escrow: req.Id, Order: o.Order, What: escrow.Add, By: callerName, PaidBy: paidBy, Amount: o.Amount, Currency: o.Currency})
 	}

@@ -122,7 +122,7 @@ func (s *Server) tile(tile ledger.Tile) ([]byte, error) {
 func (s *Server) serveBodies(w http.ResponseWriter, r *http.Request) {
 	index, err := strconv.ParseUint(r.PathValue("leaf"), 10, 64)
 	if err != nil || index >= s.Head().Size {
-		http.Error(w, fmt.Sprintf("%q is not a leaf of this ledger of %d", r.PathValue("leaf"), s.Head().Size), http.StatusNotFound)
+		http.Error(w, fmt.Sprintf("%q is not a leaf of this ledger, which has %d leaves", r.PathValue("leaf"), s.Head().Size), http.StatusNotFound)
 		return
 	}
 	bodies, err := s.State.Bodies(index)

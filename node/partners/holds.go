@@ -197,7 +197,7 @@ func (s *Service) validateLateReturn(h *partner.HoldState) error {
 		}
 		if remaining -= other.Held; remaining < 0 {
 			return bilingual.Errorf("订单 %s 的该笔资金已为另一请求（%s）止付或已退回付款人，请在该请求中登记",
-				"id: this money of order %s is held or was returned for another request; record it only there: %s", h.Order, other.Id)
+				"id: this money of order %s is already held or was returned for another request; record it only in that request: %s", h.Order, other.Id)
 		}
 	}
 	return nil

@@ -70,7 +70,7 @@ func (h *Historical) AnswerAs(institution string) error {
 		return err
 	}
 	if !slices.ContainsFunc(nodes, func(n *risk.NodeRecord) bool { return n.Institution == institution }) {
-		return bilingual.Errorf("institution: 当时网络中没有机构 %q 的节点；请按 risknet cluster status 所列名称填写", "institution: no node of %q was in the network then; write the name as risknet cluster status does", institution)
+		return bilingual.Errorf("institution: 当时网络中没有机构 %q 的节点；请按 risknet cluster status 所列名称填写", "institution: no node of %q was in the network then; use the name that risknet cluster status shows", institution)
 	}
 	state, err := StateForInstitution(h.store, institution)
 	if err != nil {
