@@ -79,7 +79,7 @@ func (c *chain) complete(e *Evidence, network risk.Hash, leaf []byte) error {
 	all := &court{Evidence: e, origin: hub.founding.Origin, nodes: (&chain{records: records}).nodes(), leaf: leaf}
 	if _, err := all.judge(); err != nil {
 		if len(records) < len(c.records) {
-			return fmt.Errorf("nodes that came after the hub's keys were replaced cannot be shown to outsiders, and without them: %w", err)
+			return fmt.Errorf("outsiders cannot verify nodes that were added after the hub's keys were replaced, and the evidence fails without these nodes: %w", err)
 		}
 		return err
 	}

@@ -88,7 +88,7 @@ const backdatedBy = 30 * time.Second
 func (e *Evidence) Encode() ([]byte, error) {
 	data, err := json.Marshal(e)
 	if err == nil && len(data) >= MaxEvidenceBytes {
-		err = fmt.Errorf("evidence: has %d bytes; at most %d are taken", len(data), MaxEvidenceBytes)
+		err = fmt.Errorf("evidence: has %d bytes; at most %d are allowed", len(data), MaxEvidenceBytes)
 	}
 	return append(data, '\n'), err
 }
@@ -97,7 +97,7 @@ func (e *Evidence) Encode() ([]byte, error) {
 // fit into it, or nil. An error says that it shows nothing.
 func VerifyEvidence(data []byte, network risk.Hash, leaf []byte) (*Finding, error) {
 	if len(data) > MaxEvidenceBytes {
-		return nil, fmt.Errorf("evidence: has %d bytes; at most %d are taken", len(data), MaxEvidenceBytes)
+		return nil, fmt.Errorf("evidence: has %d bytes; at most %d are allowed", len(data), MaxEvidenceBytes)
 	}
 	e := &Evidence{}
 	in := json.NewDecoder(bytes.NewReader(data))
@@ -218,7 +218,7 @@ func (c *court) brokenPromise() (*Finding, error) {
 		case absence.Promise != promise.Hash():
 			return nil, fmt.Errorf("absence[%d]: denies another promise of the command", i)
 		case absence.Time < promise.By+denialTolerance.Milliseconds():
-			return nil, fmt.Errorf("absence[%d]: was said %d ms after the promised time, which is too soon", i, absence.Time-promise.By)
+			return nil, fmt.Errorf("absence[%d]: was signed %d ms after the promised time, which is too soon to count", i, absence.Time-promise.By)
 		case by.Node == leader.Node:
 			itself = true
 		default:
@@ -228,9 +228,9 @@ func (c *court) brokenPromise() (*Finding, error) {
 	text := fmt.Sprintf("%s promised that command %x would be a leaf by %s", leader.Name, promise.Command, clock(promise.By))
 	switch {
 	case itself:
-		return &Finding{Accused: []string{leader.Name}, Text: text + "; later it signed that it is not"}, nil
+		return &Finding{Accused: []string{leader.Name}, Text: text + "; later it signed a statement that the command is absent"}, nil
 	case len(others) >= 2:
-		return &Finding{Accused: []string{leader.Name}, Text: text + fmt.Sprintf("; later %s signed that it is not", names(others))}, nil
+		return &Finding{Accused: []string{leader.Name}, Text: text + fmt.Sprintf("; later %s signed statements that the command is absent", names(others))}, nil
 	}
 	return nil, errors.New("neither the leader itself nor nodes of two other institutions say that the command is absent")
 }
@@ -296,7 +296,7 @@ func (c *court) holds(l *EvidenceLeaf) (*risk.NodeRecord, error) {
 		return nil, err
 	}
 	if len(l.Hash) != len(ledger.Hash{}) {
-		return nil, errors.New("leaf hash: is not of 32 bytes")
+		return nil, errors.New("leaf hash: is not 32 bytes long")
 	}
 	return by, ledger.VerifyInclusion(path, head.Size, head.Root, l.Index, ledger.Hash(l.Hash))
 }
@@ -304,7 +304,7 @@ func (c *court) holds(l *EvidenceLeaf) (*risk.NodeRecord, error) {
 // backdated: Heads are the cosigned checkpoint and the later one; Leaves is the leaf.
 func (c *court) backdated() (*Finding, error) {
 	if len(c.Heads) != 2 || len(c.Leaves) != 1 || c.Leaves[0].Head != 1 {
-		return nil, errors.New("needs a cosigned checkpoint, a later one and a leaf in that")
+		return nil, errors.New("needs a cosigned checkpoint, a later checkpoint, and a leaf of the later one")
 	}
 	before, _, err := c.head(0)
 	if err != nil {
@@ -327,14 +327,14 @@ func (c *court) backdated() (*Finding, error) {
 	}
 	leader := c.byID(leaf.Proposer)
 	if leader == nil {
-		return nil, fmt.Errorf("the node %s that stamped the leaf is not named", leaf.Proposer)
+		return nil, fmt.Errorf("the node %s that timestamped the leaf is not named in the evidence", leaf.Proposer)
 	}
 	if one.Index < before.Size {
 		return nil, errors.New("the leaf was there before the checkpoint that was cosigned")
 	}
 	witnesses, at := c.witnesses(before, leader, time.UnixMilli(leaf.At).Add(backdatedBy))
 	if len(witnesses) < 2 {
-		return nil, fmt.Errorf("nodes of %d other institutions cosigned the checkpoint %s or more behind the stamp; two are needed", len(witnesses), backdatedBy)
+		return nil, fmt.Errorf("nodes of %d other institutions cosigned the checkpoint %s or more after the leaf's timestamp; two are needed", len(witnesses), backdatedBy)
 	}
 	return &Finding{Accused: []string{leader.Name}, Text: fmt.Sprintf("%s stamped leaf %d with %s, and %s had cosigned the ledger without it at %s",
 		leader.Name, one.Index, clock(leaf.At), names(witnesses), clock(at.UnixMilli()))}, nil

@@ -195,7 +195,7 @@ func (l *Log) verifyLeaves(ctx context.Context, c ledger.Checkpoint, first uint6
 	}
 	for i, leaf := range leaves {
 		if ledger.LeafHash(leaf) != hashes[first%ledger.TileWidth+uint64(i)] {
-			return &BadLeaf{first + uint64(i), "what is served is not what the tree of the checkpoint holds"}
+			return &BadLeaf{first + uint64(i), "the node served data that does not match the checkpoint"}
 		}
 	}
 	return nil

@@ -237,7 +237,7 @@ func (m *Monitor) contradicts(ctx context.Context, log *Log, signed *SignedCheck
 	if err != nil || same {
 		return false, err
 	}
-	text := fmt.Sprintf("%s shows another history than %s within %d leaves", log.address, m.Log.address, size)
+	text := fmt.Sprintf("%s and %s show different histories within the first %d leaves", log.address, m.Log.address, size)
 	if m.last == nil {
 		m.alarm(Alarm{Text: text + " (no evidence: there is no signed checkpoint of the earlier one)"})
 		return true, nil
@@ -309,7 +309,7 @@ func (m *Monitor) promises(ctx context.Context, nodes []*risk.NodeRecord) error 
 	case errors.Is(err, fs.ErrNotExist) && len(m.ownCommands) == 0:
 		return nil // nothing was ever sent
 	case errors.Is(err, fs.ErrNotExist):
-		return fmt.Errorf("outbox: %w, and %d leaves are in our name; name the file in which this institution's programs note what they send", err, len(m.ownCommands))
+		return fmt.Errorf("outbox: %w, and %d leaves are in our name; give the file in which this institution's programs record the commands they send", err, len(m.ownCommands))
 	case err != nil:
 		return err
 	}
@@ -342,7 +342,7 @@ func (m *Monitor) inOurName(sent map[risk.Hash]*client.Sent) {
 	}
 	slices.SortFunc(foreign, func(a, b risk.Hash) int { return cmp.Compare(m.ownCommands[a], m.ownCommands[b]) })
 	if own == 0 && len(foreign) > 1 {
-		m.alarm(Alarm{Text: fmt.Sprintf("none of the %d leaves in our name is in the outbox: see that it is the one in which this institution's programs note what they send. If it is, a signing key of ours is in other hands; retire it", len(foreign))})
+		m.alarm(Alarm{Text: fmt.Sprintf("none of the %d leaves in our name is in the outbox: check that this institution's programs record their commands in this outbox. If they do, a signing key of ours is in other hands; retire it", len(foreign))})
 		return
 	}
 	for _, id := range foreign {
@@ -354,7 +354,7 @@ func (m *Monitor) inOurName(sent map[risk.Hash]*client.Sent) {
 func (m *Monitor) promised(ctx context.Context, id risk.Hash, note string, nodes []*risk.NodeRecord) error {
 	promise, leader := openPromise(note, m.Log.origin, m.chain.nodes())
 	if leader == nil || risk.Hash(promise.Command) != id {
-		m.alarm(Alarm{Text: fmt.Sprintf("the promise of command %s is signed by no node of the network, or is about another", id)})
+		m.alarm(Alarm{Text: fmt.Sprintf("the promise of command %s is not signed by a node of the network, or is about another command", id)})
 		m.settled[id] = true
 		return nil
 	}

@@ -120,7 +120,7 @@ type Proven struct {
 // VerifyProof checks a proof offline, under the key of the node that signed it.
 func VerifyProof(data []byte, key ledger.Verifier) (*Proven, error) {
 	if len(data) > maxProofBytes {
-		return nil, fmt.Errorf("proof: has %d bytes; at most %d are taken", len(data), maxProofBytes)
+		return nil, fmt.Errorf("proof: has %d bytes; at most %d are allowed", len(data), maxProofBytes)
 	}
 	var p Proof
 	in := json.NewDecoder(bytes.NewReader(data))
@@ -133,7 +133,7 @@ func VerifyProof(data []byte, key ledger.Verifier) (*Proven, error) {
 		return nil, fmt.Errorf("proof: %w; give a file that `risknet audit prove` has written", err)
 	}
 	if p.Leaf == nil && p.Since == nil {
-		return nil, errors.New("proof: proves nothing; it must have a leaf or a since")
+		return nil, errors.New("proof: proves nothing; it must have the field leaf or the field since")
 	}
 	c, _, err := ledger.OpenCheckpoint([]byte(p.Checkpoint), key.Name(), key)
 	if errors.Is(err, ledger.ErrOtherKeys) {

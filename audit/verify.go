@@ -53,7 +53,7 @@ func Verify(ctx context.Context, log *Log, o Options) (*Replica, *Report, error)
 // VerifyAt is [Verify] for the first leaves of a checkpoint's ledger, up to the given size.
 func VerifyAt(ctx context.Context, log *Log, signed *SignedCheckpoint, size uint64, o Options) (*Replica, *Report, error) {
 	if size == 0 || size > signed.Size {
-		return nil, nil, fmt.Errorf("size: %d is not one of the checkpoint's; give 1 to %d", size, signed.Size)
+		return nil, nil, fmt.Errorf("size: %d is out of range for this checkpoint; give 1 to %d", size, signed.Size)
 	}
 	r, err := NewReplica(log, o)
 	if err != nil {
@@ -111,7 +111,7 @@ func (r *Replica) signers(signed *SignedCheckpoint, report *Report) error {
 		}
 	}
 	if own == nil {
-		return fmt.Errorf("log_key: is of no node that the ledger names at %d leaves; ask the hub which node this is", report.Size)
+		return fmt.Errorf("log_key: does not belong to any node in the ledger at %d leaves; ask the hub which node this is", report.Size)
 	}
 	return nil
 }
@@ -206,7 +206,7 @@ func (r *Replica) state(ctx context.Context, log *Log, report *NodeReport) error
 	}
 	wrong := error(wrongState{fmt.Errorf("at %d leaves its %d records give digest %s, leaf %d says %s", head.Size, report.Records, sum.Digest(), head.Size-1, want)})
 	if r.isStateOnly() {
-		return fmt.Errorf("%w; an audit that keeps nothing names the record", wrong) // this replica has no leaves to find it
+		return fmt.Errorf("%w; to find the record, run an audit that does not keep its state on disk", wrong) // this replica has no leaves to find it
 	}
 	return cmp.Or(r.firstBadRecord(ctx, log), wrong)
 }

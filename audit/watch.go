@@ -105,7 +105,7 @@ func (m *Monitor) backdated(signed *SignedCheckpoint) {
 	if suspect.data == nil {
 		return
 	}
-	text := fmt.Sprintf("leaf %d is stamped long before it came", suspect.index)
+	text := fmt.Sprintf("leaf %d has a timestamp long before it appeared in the ledger", suspect.index)
 	leaf, err := proveHash(1, signed.Size, suspect.index, m.replica.store.Hashes)
 	if err != nil {
 		m.alarm(Alarm{Text: fmt.Sprintf("%s (no evidence: %v)", text, err)})

@@ -57,7 +57,7 @@ func (d *disk) do(what string, write func() error) (took time.Duration, err erro
 	err = write()
 	end()
 	if err != nil {
-		return 0, d.lose(fmt.Errorf("%w: %s: %w; see to the disk, then start again", ErrDisk, what, err))
+		return 0, d.lose(fmt.Errorf("%w: %s: %w; check the disk, then restart the node", ErrDisk, what, err))
 	}
 	return time.Since(start), nil
 }
@@ -75,7 +75,7 @@ func (d *disk) watch(what string) (end func()) {
 		}
 	})
 	limit := time.AfterFunc(d.limit, func() {
-		d.lose(fmt.Errorf("%w: %s: has not returned for %v; see to the disk, then start again", ErrDisk, what, d.limit))
+		d.lose(fmt.Errorf("%w: %s: has not returned for %v; check the disk, then restart the node", ErrDisk, what, d.limit))
 	})
 	return func() {
 		stall.Stop()

@@ -110,7 +110,7 @@ func TestFailingDiskEndsTheServer(t *testing.T) {
 					s.propose(n.timeoutContext(time.Second), "in vain")
 					n.publish(n.leader(others...), "after")
 					err := <-s.Failed()
-					if !errors.Is(err, ErrDisk) || !errors.Is(err, test.cause) || !strings.Contains(err.Error(), "see to the disk") {
+					if !errors.Is(err, ErrDisk) || !errors.Is(err, test.cause) || !strings.Contains(err.Error(), "check the disk") {
 						t.Fatalf("Failed says %v", err)
 					}
 					s.store.clearFault() // too late: the contents of the disk are unknown

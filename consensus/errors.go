@@ -35,7 +35,7 @@ var (
 	ErrDamaged = errors.New("the log is damaged")
 	// ErrRestart: images arrive, but the log does not continue after them. Stop this replica and start
 	// it again.
-	ErrRestart = errors.New("images from other servers lead nowhere; this server must be restarted")
+	ErrRestart = errors.New("the log does not continue after images from other servers; this server must be restarted")
 )
 
 // cureDamage is the last part of each error text with ErrDamaged.

@@ -127,7 +127,7 @@ func (d *delivery) syncUpTo(index, term uint64) error {
 	fault.Point("consensus: before sync")
 	if err := d.machine.Sync(); err != nil {
 		// The next sync may succeed, although data of this one is lost.
-		return d.fail(fmt.Errorf("%w: sync the state at %d: %w; see to the disk, then start again", ErrDisk, index, err))
+		return d.fail(fmt.Errorf("%w: sync the state at %d: %w; check the disk, then restart the node", ErrDisk, index, err))
 	}
 	// If we crash here, raft has not cut its log yet.
 	fault.Point("consensus: after sync")

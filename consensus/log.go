@@ -189,7 +189,7 @@ func isSuperseded(log raft.LogStore, at Position) (bool, error) {
 		return false, err
 	}
 	if first > at.Index+1 {
-		return false, fmt.Errorf("the state ends at entry %d but the log begins at %d: the entries in between are lost on this disk; remove state and raft from the data directory, and the node joins anew", at.Index, first)
+		return false, fmt.Errorf("the state ends at entry %d but the log begins at %d: the entries in between are lost on this disk; remove state and raft from the data directory so that the node joins again", at.Index, first)
 	}
 	if at.Index == 0 {
 		return false, nil

@@ -82,7 +82,7 @@ func (m *metaStore) noFiles() error {
 func decodeMeta(raw []byte) (held metaContent, err error) {
 	head := len(metaMagic) + 4
 	if len(raw) < head || string(raw[:len(metaMagic)]) != metaMagic {
-		return held, fmt.Errorf("%w: %s begins with other bytes than a meta file", ErrDamaged, metaName)
+		return held, fmt.Errorf("%w: %s does not begin like a meta file", ErrDamaged, metaName)
 	}
 	if binary.LittleEndian.Uint32(raw[head-4:]) != crc32.Checksum(raw[head:], castagnoli) {
 		return held, fmt.Errorf("%w: the checksum of %s does not match", ErrDamaged, metaName)

@@ -69,7 +69,7 @@ func (r *Replica) verifyOld(upTo uint64) {
 		}
 		cure := cureDamage
 		if !errors.Is(err, ErrDamaged) { // the disk cannot read the entry, but the entry may be intact
-			cure = "see to the disk, then start again"
+			cure = "check the disk, then restart the node"
 		}
 		r.disk.log.Error("the log cannot be read: this server applies nothing more", "error", err)
 		_ = r.delivery.fail(fmt.Errorf("read the log: %w; %s", err, cure))

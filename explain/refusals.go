@@ -16,7 +16,7 @@ func Refusals(r *apiv1.Refusals) Text {
 	case ok:
 		return Textf("%[1]s; the outcome is known for %[2]s; %[3]d to %[4]d%% of them were fraud", "%[1]s，其中 %[2]s 笔结果已知，欺诈占 %[3]d%% 至 %[4]d%%", total, FormatNumber(knownOutcomes), minPercent, maxPercent)
 	case knownOutcomes > 0:
-		return Textf("%[1]s; the outcome is known for %[2]s, which is too few for a share of fraud", "%[1]s，其中仅 %[2]s 笔结果已知，不足以计算欺诈占比", total, FormatNumber(knownOutcomes))
+		return Textf("%[1]s; the outcome is known for %[2]s, which is too few to estimate the share of fraud", "%[1]s，其中仅 %[2]s 笔结果已知，不足以计算欺诈占比", total, FormatNumber(knownOutcomes))
 	}
 	return Textf("%[1]s; no outcome is known", "%[1]s，结果均未知", total)
 }

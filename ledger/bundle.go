@@ -48,7 +48,7 @@ func DecodeEntries(data []byte, width int) ([][]byte, error) {
 		entries[i], data = data[2:n:n], data[n:]
 	}
 	if len(data) != 0 {
-		return nil, fmt.Errorf("bundle has %d bytes behind its %d entries", len(data), width)
+		return nil, fmt.Errorf("bundle has %d extra bytes after its %d entries", len(data), width)
 	}
 	return entries, nil
 }

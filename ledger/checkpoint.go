@@ -50,7 +50,7 @@ func ParseCheckpoint(text string) (Checkpoint, error) {
 		return Checkpoint{}, err
 	}
 	if c.Text() != text {
-		return Checkpoint{}, errors.New("checkpoint is not in its one spelling: no leading zeros, no sign, padded base64")
+		return Checkpoint{}, errors.New("checkpoint is not in canonical form, which has no leading zeros, no sign, and padded base64")
 	}
 	return c, nil
 }
@@ -63,7 +63,7 @@ func (c Checkpoint) check() error {
 		return fmt.Errorf("checkpoint size %d %w", c.Size, errTooLarge)
 	}
 	if c.Size == 0 && c.Root != EmptyRoot() {
-		return errors.New("checkpoint of an empty tree has another root than the empty one")
+		return errors.New("checkpoint of an empty tree does not have the root of an empty tree")
 	}
 	return nil
 }

@@ -84,7 +84,7 @@ func ReadPromise(signed []byte, origin string) (Promise, error) {
 	text, _, ok := strings.Cut(string(signed), "\n\n")
 	lines := strings.Split(text, "\n")
 	if !ok || len(lines) != 5 || lines[0] != origin+"/promise" {
-		return Promise{}, fmt.Errorf("this note is no promise of %s", origin)
+		return Promise{}, fmt.Errorf("this note is not a promise of %s", origin)
 	}
 	return parsePromise(origin, lines)
 }
@@ -123,7 +123,7 @@ func OpenAbsence(signed []byte, verifier Verifier) (Absence, error) {
 	return a, err
 }
 
-var errSpelling = errors.New("statement is not in its one spelling")
+var errSpelling = errors.New("statement is not in canonical form")
 
 func openStatement(signed []byte, word string, count int, verifier Verifier) ([]string, error) {
 	opened, err := note.Open(signed, note.VerifierList(verifier))

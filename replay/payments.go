@@ -125,7 +125,7 @@ func places(header []string, named map[string]string) (map[string]int, error) {
 	}
 	for field := range named {
 		if _, known := columns[field]; !known {
-			return nil, fmt.Errorf("column: %q is no field of a payment; there are time, customer, terminal, amount, fraud and scenario", field)
+			return nil, fmt.Errorf("column: %q is not a field of a payment; the fields are time, customer, terminal, amount, fraud and scenario", field)
 		}
 	}
 	return at, nil
@@ -143,7 +143,7 @@ func payment(row []string, at map[string]int) (p Payment, err error) {
 	}
 	amount, err := strconv.ParseFloat(row[at["amount"]], 64)
 	if err != nil || amount < 0 || amount > 1e12 {
-		return p, fmt.Errorf("amount: %q is not one, such as 57.16", row[at["amount"]])
+		return p, fmt.Errorf("amount: %q is not a valid amount; write it like 57.16", row[at["amount"]])
 	}
 	p.Amount = int64(math.Round(amount * 100))
 	switch row[at["fraud"]] {
@@ -180,5 +180,5 @@ func moment(text string) (int64, error) {
 			return at.UnixMilli(), nil
 		}
 	}
-	return 0, fmt.Errorf("time: %q is not one, such as 2018-04-01T00:00:31", text)
+	return 0, fmt.Errorf("time: %q is not a valid time; write it like 2018-04-01T00:00:31", text)
 }

@@ -11,7 +11,7 @@ var messages = []struct {
 	theirs *regexp.Regexp
 	ours   string
 }{
-	{regexp.MustCompile(`^comprehension exceeds nesting limit$`), "a loop stands inside another: a rule loops over one list at a time"},
+	{regexp.MustCompile(`^comprehension exceeds nesting limit$`), "loops cannot be nested; loop over one list at a time"},
 	{regexp.MustCompile(`^undeclared reference to '([^']*)'(?: \(in container ''\))?$`), "unknown function %q; a rule may call size, startsWith, endsWith, contains, exists, all, exists_one, filter and map"},
 	{regexp.MustCompile(`^Syntax error: (?:mismatched|extraneous) input '<EOF>'`), "the expression ends too early"},
 	{regexp.MustCompile(`^Syntax error: (?:mismatched|extraneous) input '(.*?)' expecting`), "%q is not expected here"},

@@ -126,9 +126,9 @@ func (s *yamlReader) advice(n *yaml.Node, what string) risk.Advice {
 		}
 		s.errorAt(n, "%s: %q is not advice%s", what, n.Value, cure)
 	case advice == risk.Allow && strings.HasPrefix(what, "on_error"):
-		s.errorAt(n, "%s must not be allow: a failing rule never lets a payment through in silence", what)
+		s.errorAt(n, "%s must not be allow: a rule that fails must not let a payment through unnoticed", what)
 	case advice == risk.Allow:
-		s.errorAt(n, "%s must be harder than allow: a rule can only raise the advice", what)
+		s.errorAt(n, "%s must be stricter than allow: a rule can only raise the advice", what)
 	}
 	return advice
 }

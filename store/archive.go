@@ -60,7 +60,7 @@ func (s *Store) WriteArchive(ctx context.Context, w io.Writer) (ArchiveInfo, err
 	}
 	defer image.Close()
 	if m.version() == 0 {
-		return ArchiveInfo{}, errors.New("this state is empty; there is nothing to write an archive of")
+		return ArchiveInfo{}, errors.New("this state is empty; there is nothing to archive")
 	}
 	info, err := infoOf(m)
 	if err != nil {
@@ -96,7 +96,7 @@ func (w *imageWriter) copy(ctx context.Context, from io.Reader) {
 	}
 }
 
-var errReplaced = errors.New("an image has taken the place of the state meanwhile; try again")
+var errReplaced = errors.New("the state was replaced by an image in the meantime; try again")
 
 // chunks writes the ledger before the last leaf of the image, and the end mark. It returns the
 // first leaf.
@@ -131,7 +131,7 @@ func ReadArchive(dir string, r io.Reader, o Options) (info ArchiveInfo, err erro
 		return info, err
 	}
 	if there, err := os.ReadDir(dir); err != nil || len(there) > 0 {
-		return info, errors.Join(err, fmt.Errorf("%s is not empty; name a directory that is, or that is not there yet", dir))
+		return info, errors.Join(err, fmt.Errorf("%s is not empty; name an empty or a new directory", dir))
 	}
 	const name = "state-1"
 	s := &Store{dir: dir, opts: o, hasher: lthash.NewHasher()}
@@ -246,7 +246,7 @@ func (r *archiveReader) chunks(m *meta) error {
 		}
 		size := binary.BigEndian.Uint32(length)
 		if kind[0] != 1 || size > MaxChunkBytes {
-			return fmt.Errorf("%w: it has a part that is no chunk", ErrArchive)
+			return fmt.Errorf("%w: it has a part that is not a valid chunk", ErrArchive)
 		}
 		data, err := r.take(int(size))
 		if err != nil {
@@ -279,7 +279,7 @@ func (r *archiveReader) end(chunks uint32) error {
 		return fmt.Errorf("%w: its checksum is wrong", ErrArchive)
 	}
 	if _, err := r.in.ReadByte(); !errors.Is(err, io.EOF) {
-		return fmt.Errorf("%w: there is more behind its end", ErrArchive)
+		return fmt.Errorf("%w: it has extra data after its end", ErrArchive)
 	}
 	return nil
 }

@@ -89,7 +89,7 @@ func DecodeChunk(data []byte) (*Chunk, error) {
 		c.Leaves = append(c.Leaves, bytes.Clone(leaf))
 	}
 	if len(rest) > 0 {
-		return nil, badChunk("there is more behind its end")
+		return nil, badChunk("it has extra data after its end")
 	}
 	return c, nil
 }

@@ -20,7 +20,7 @@ import (
 var ErrDamaged = errors.New("the store is damaged")
 
 // cure is the last part of messages about damage.
-const cure = "remove state and raft from its data directory, and it joins anew, or restore a backup"
+const cure = "remove state and raft from the node's data directory so that it joins again, or restore a backup"
 
 // caught turns a panic of badger, which damaged data can cause, into an error. Panics of our own
 // code continue, because otherwise the node would seem to have a damaged disk.

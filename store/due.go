@@ -57,14 +57,14 @@ func dueGroupKey(due int64, listing []byte) (key dueGroupAt, bit uint64) {
 // valid until the next call.
 func eachDue(key, value []byte, visit func(due int64, key []byte) error) error {
 	if len(key) <= dueHead {
-		return damage("entry %x of what is due names no record", key)
+		return damage("entry %x of the index of due times names no record", key)
 	}
 	due := int64(binary.BigEndian.Uint64(key[2:]))
 	if key[1] != risk.TableListings {
 		return visit(due, key[dueHead:])
 	}
 	if len(key) != dueGroupBytes || len(value) != 8 {
-		return damage("entry %x of what is due names no record", key)
+		return damage("entry %x of the index of due times names no record", key)
 	}
 	record := append(make([]byte, 0, itemAt+2), key[dueHead:dueHead+itemAt]...)
 	first := uint16(key[dueGroupBytes-1]) * dueGroupItems
@@ -175,7 +175,7 @@ func (c *stateTxn) dropDue(due int64, key []byte) error {
 		return err
 	}
 	if g.bits&bit == 0 { // writing the incomplete group would lose the others
-		return damage("record %x is due at %d and is not among those that are", key, due)
+		return damage("record %x is due at %d but is missing from the index of due times", key, due)
 	}
 	g.bits &^= bit
 	return nil

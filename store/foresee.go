@@ -11,7 +11,7 @@ import (
 )
 
 // errFar is returned if the entries do not fit into one transaction.
-var errFar = errors.New("the state is too far behind to foresee that; ask again when it has applied more")
+var errFar = errors.New("the state is too far behind to predict the result; try again when it has caught up")
 
 // PreviewNodes returns the node records as they will be after some entries. It does not change the
 // state, and may run at the same time as Apply. Entries that the state already has are skipped.

@@ -209,7 +209,7 @@ func (r *imageReader) end() error {
 			return err
 		}
 	}
-	return badImage("there is more behind its end")
+	return badImage("it has extra data after its end")
 }
 
 // wellFormed verifies the lengths of keys that other functions split.

@@ -103,7 +103,7 @@ func (s *listingScan) hold(id risk.ListingID, version uint64, raw []byte) error 
 	}
 	if speaker := l.ContentItem(); speaker != (risk.ItemID{}) {
 		if said, err := readBody(s.txn, speaker); err != nil || said.Erased() {
-			return fmt.Errorf("listing %s: the body %s that speaks for it is missing: %v", id, speaker, err)
+			return fmt.Errorf("listing %s: the body %s with its current content is missing: %v", id, speaker, err)
 		}
 	}
 	key := (&risk.ListingDetail{Listing: *l, Body: *content}).Key()

@@ -99,7 +99,7 @@ func decodeMeta(b []byte) (*meta, error) {
 		return nil, errMeta
 	}
 	if b[0] != metaFormat && b[0] != metaFormat8 {
-		return nil, fmt.Errorf("the state is kept in format %d and this program reads %d and %d: start the program that wrote it, or remove state and raft from its data directory, and it joins anew", b[0], metaFormat, metaFormat8)
+		return nil, fmt.Errorf("the state is kept in format %d and this program reads %d and %d: start the program that wrote it, or remove state and raft from the node's data directory so that it joins again", b[0], metaFormat, metaFormat8)
 	}
 	var n [metaNumbers]uint64
 	for i := range n {

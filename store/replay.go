@@ -118,18 +118,18 @@ func differs(leaf *risk.Leaf, res *risk.Result, digest risk.Hash) string {
 		refusal = res.Refusal.Kind
 	}
 	if refusal != leaf.Refusal {
-		return fmt.Sprintf("its outcome is %s, the law gives %s", leaf.Refusal, refusal)
+		return fmt.Sprintf("its outcome is %s, but replaying it gives %s", leaf.Refusal, refusal)
 	}
 	if len(res.Outcomes) != len(leaf.Outcomes) {
-		return fmt.Sprintf("has %d outcomes, the law gives %d", len(leaf.Outcomes), len(res.Outcomes))
+		return fmt.Sprintf("has %d outcomes, but replaying it gives %d", len(leaf.Outcomes), len(res.Outcomes))
 	}
 	for i, o := range res.Outcomes {
 		if o != leaf.Outcomes[i] {
-			return fmt.Sprintf("outcome of item %d is %s, the law gives %s", i, describe(leaf.Outcomes[i]), describe(o))
+			return fmt.Sprintf("outcome of item %d is %s, but replaying it gives %s", i, describe(leaf.Outcomes[i]), describe(o))
 		}
 	}
 	if digest != leaf.State {
-		return fmt.Sprintf("has state digest %s, the law gives %s", leaf.State, digest)
+		return fmt.Sprintf("has state digest %s, but replaying it gives %s", leaf.State, digest)
 	}
 	return ""
 }

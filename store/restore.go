@@ -35,7 +35,7 @@ func (s *Store) leave(old *generation) {
 	// If we crash here, the next start removes the old state.
 	fault.Point("store: restore before the old state is removed")
 	if err := errors.Join(err, os.RemoveAll(old.dir)); err != nil {
-		s.opts.Logger.Warn("the state before the image is not removed; the next start does it", "dir", old.dir, "error", err)
+		s.opts.Logger.Warn("the old state was not removed after an image arrived; the next start removes it", "dir", old.dir, "error", err)
 	}
 }
 
@@ -81,7 +81,7 @@ func (s *Store) receive(dir string, image io.Reader) (*imageHead, error) {
 func (h *imageHead) isAt(want *Position) error {
 	at := h.meta.position
 	if at.Index == 0 || want != nil && (at.Index != want.Index || at.Term != want.Term || !bytes.Equal(at.Configuration, want.Configuration)) {
-		return badImage("it is at index %d of term %d, with another position or configuration than was said", at.Index, at.Term)
+		return badImage("it is at index %d of term %d, which is not the announced position or configuration", at.Index, at.Term)
 	}
 	return nil
 }

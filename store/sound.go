@@ -81,8 +81,8 @@ type tableRef struct {
 
 var (
 	// errMerged means that badger has merged a table before it was verified.
-	errMerged = errors.New("a table was merged into others before its checksums were looked at")
-	errEnded  = errors.New("the state was closed before all of it was looked at")
+	errMerged = errors.New("a table was merged into others before its checksums were verified")
+	errEnded  = errors.New("the state was closed before all of it was verified")
 )
 
 // inParallel calls do for each table, on several processors.

@@ -92,7 +92,7 @@ func checkCuts(m *meta, txn *badger.Txn) error {
 		return nil
 	})
 	if err == nil && n == 0 && m.version() > 0 {
-		err = fmt.Errorf("%w: the mark of its last cut is missing; %s", ErrDamaged, cure)
+		err = fmt.Errorf("%w: the marker of its last transaction is missing; %s", ErrDamaged, cure)
 	}
 	return err
 }

@@ -16,7 +16,7 @@ type reader struct {
 	txn  *badger.Txn // nil if only small tables are read
 }
 
-var errReadOnly = errors.New("this is a question; it changes nothing")
+var errReadOnly = errors.New("a read-only transaction cannot change the state")
 
 func (r *reader) Record(key []byte) ([]byte, error) {
 	if isSmall(key[0]) {

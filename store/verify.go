@@ -145,7 +145,7 @@ func (v *verifier) record(item *badger.Item, raw []byte) error {
 	if isSmall(table) {
 		v.smallTableRecords++
 		if string(v.meta.smallTables[table][string(key)]) != string(value) {
-			return damage("record %x is not what it is in memory", key)
+			return damage("record %x differs from its copy in memory", key)
 		}
 	}
 	due, err := risk.DueOf(key, value)
@@ -243,7 +243,7 @@ func (v *verifier) dues() error {
 	if err := walkDue(v.txn, v.isDue); err != nil {
 		return err
 	}
-	return damage("%d entries of what is due, for %d records", index.Count, v.due.Count)
+	return damage("the index of due times has %d entries for %d records", index.Count, v.due.Count)
 }
 
 // isIndexed verifies that the index has the due time of a record.
@@ -253,7 +253,7 @@ func (v *verifier) isIndexed(key, value []byte) error {
 		return err
 	}
 	if found, err := isDueAt(v.txn, due, key); err != nil || !found {
-		return damage("record %x is due at %d and is not among those that are; %v", key, due, err)
+		return damage("record %x is due at %d but is missing from the index of due times; %v", key, due, err)
 	}
 	return nil
 }
@@ -261,7 +261,7 @@ func (v *verifier) isIndexed(key, value []byte) error {
 // isDue verifies that a record has the due time that the index has for it.
 func (v *verifier) isDue(at int64, key []byte) error {
 	if !wellFormed(key) {
-		return damage("entry %x of what is due names no record", dueKey(at, key))
+		return damage("entry %x of the index of due times names no record", dueKey(at, key))
 	}
 	value, err := record(v.txn, key)
 	due := int64(0)
@@ -269,7 +269,7 @@ func (v *verifier) isDue(at int64, key []byte) error {
 		due, err = risk.DueOf(key, value)
 	}
 	if err != nil || due == 0 || due != at {
-		return damage("entry %x of what is due is not what its record says; %v", dueKey(at, key), err)
+		return damage("entry %x of the index of due times does not match its record; %v", dueKey(at, key), err)
 	}
 	return nil
 }

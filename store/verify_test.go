@@ -35,7 +35,7 @@ func TestVerifyAllNamesAWrongRecord(t *testing.T) {
 		"a body is there twice":   {bodyKey(id), make([]byte, 40), "3 bodies for 2"},
 		"a listing is cut short":  {risk.ListingRecordKey(id), joinListing(alone, nil)[:20], "cut short"},
 		"a body too many":         {bodyKey(risk.ItemID{Leaf: 1}), make([]byte, 40), "3 bodies for 2"},
-		"what is due is unknown":  {dueIndexKey(startTime, id), []byte{0, 0, 0, 0, 0, 0, 0, 1}, "of what is due"},
+		"what is due is unknown":  {dueIndexKey(startTime, id), []byte{0, 0, 0, 0, 0, 0, 0, 1}, "of the index of due times"},
 		"a leaf is lost":          {numbered(prefixLeaf, 2), nil, "leaf 2"},
 		"a leaf is changed":       {numbered(prefixLeaf, 2), []byte{1}, "leaf 2"},
 		"a hash is lost":          {numbered(prefixHash, ledger.StoredIndex(1, 0)), nil, "hash 2"},
@@ -93,10 +93,10 @@ func TestVerifyAllNamesAMisplacedRecord(t *testing.T) {
 		"what is due is due at another time":   {lost: due, put: dueIndexKey(startTime, sound), value: together, names: "30002 is due"},
 		"what is due names another":            {lost: due, put: dueIndexKey(startTime, listingAt(9, 9)), value: together, names: "30002 is due"},
 		"what is due has another of its leaf":  {put: due, value: []byte{0, 0, 0, 0, 0, 0, 0, 2}, names: "30002 is due"},
-		"what is due has one too many":         {put: due, value: []byte{0, 0, 0, 0, 0, 0, 1, 4}, names: "30008 of what is due"},
+		"what is due has one too many":         {put: due, value: []byte{0, 0, 0, 0, 0, 0, 1, 4}, names: "30008 of the index of due times"},
 		"what is due is cut short":             {put: due, value: []byte{0, 0, 5}, names: "names no record"},
 		"what is due names no record":          {put: []byte{prefixDue, risk.TableListings}, value: []byte{}, names: "names no record"},
-		"what is due names what is never due":  {put: dueKey(1, append([]byte{risk.TableInstitutions}, log.acquirer.id[:]...)), value: []byte{}, names: "what is due"},
+		"what is due names what is never due":  {put: dueKey(1, append([]byte{risk.TableInstitutions}, log.acquirer.id[:]...)), value: []byte{}, names: "index of due times"},
 		"a hash of the tree has a longer tail": {put: numbered(prefixHash, 3), value: make([]byte, 33), names: "hash 3"},
 	} {
 		t.Run(what, func(t *testing.T) {

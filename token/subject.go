@@ -185,7 +185,7 @@ var (
 	errRawURLLong = &fault{"is longer than 4096 bytes", "give one url", "过长，请仅填写一个网址"}
 	errNotUTF8    = &fault{"is not UTF-8 text", "convert the input to UTF-8", "编码无法识别，请将文件另存为 UTF-8"}
 	errControl    = &fault{"contains a control character", "give one identifier, without tabs or line breaks", "含有制表符、换行等控制字符，请仅填写一个标识"}
-	errInvisible  = &fault{"contains a character that nobody sees", "write it without, by hand if it was copied from a text", "含有不可见字符，请手工重新输入"}
+	errInvisible  = &fault{"contains a character that nobody sees", "remove the character; if the identifier was copied, type it by hand", "含有不可见字符，请手工重新输入"}
 	errLong       = &fault{"is longer than 255 bytes in normal form", "check that it is one identifier", "过长，请核对是否为单个标识"}
 	errURLLong    = &fault{"is longer than 2048 bytes in normal form", "list its domain instead", "网址过长，请改为报送其域名"}
 	errSlashTwo   = &fault{"is not of two parts", "write acquirer/number", "应为“机构代码/编号”两部分"}
