@@ -44,7 +44,7 @@ func TestTimes(t *testing.T) {
 			t.Errorf("%q was taken for %d", text, got)
 		}
 	}
-	if _, err := client.ParseTime("6/10/2025 10:00"); err == nil || !strings.Contains(err.Error(), "is 6 October or 10 June") {
+	if _, err := client.ParseTime("6/10/2025 10:00"); err == nil || !strings.Contains(err.Error(), "could be 6 October or 10 June") {
 		t.Errorf("what day and month are is not asked: %v", err)
 	}
 }

@@ -162,7 +162,7 @@ func TestBundleIsRefused(t *testing.T) {
 		{"of no entries", nil, 0, "must hold 1 to 256"},
 		{"of too many", make([]byte, 514), 257, "must hold 1 to 256"},
 		{"fewer than named", good, 3, "ends before entry 2"},
-		{"more than named", good, 1, "4 bytes behind"},
+		{"more than named", good, 1, "4 extra bytes"},
 		{"cut in an entry", good[:len(good)-1], 2, "within entry 1: 1 bytes of 2"},
 		{"cut in a length", good[:4], 2, "before entry 1"},
 	} {

@@ -201,7 +201,7 @@ A fact of a subject is written ` + "`SUBJECT.FACT`" + `, as in ` + "`payee.level
 		}
 		fmt.Fprintf(page, "| `%s` | %s | %s | %s | %s |\n", g.Name, subjects, g.Type, g.Doc, g.Chinese)
 	}
-	page.WriteString("\nA habit is a subject's usual payment amount. Each node computes counts, amounts, counterparties and habits from its own checks (`dynamics` in [config.md](config.md)), so they differ between nodes. These values survive a restart, except for at most the last minute. While a restarted node is still loading them, its answers say so in a reason with the id `input`.\n" + velocityText)
+	page.WriteString("\nA habit is a subject's usual payment amount. A node remembers it for half a year. Each node computes counts, amounts, counterparties and habits from its own checks (`dynamics` in [config.md](config.md)), so they differ between nodes. These values survive a restart, except for at most the last minute. While a restarted node is still loading them, its answers say so in a reason with the id `input`.\n" + velocityText)
 }
 
 const velocityText = `

@@ -282,7 +282,7 @@ func TestDocumentedAlarmsHaveAlertRules(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, table, _ := strings.Cut(string(guide), "\n## Alarms\n")
-	table, _, _ = strings.Cut(table, "\nTwo errors of commands")
+	table, _, _ = strings.Cut(table, "|\n\n") // the end of the first table
 	var logTexts []string
 	for _, log := range regexp.MustCompile(`(?m)^ +log: "?(.*?)"?$`).FindAllStringSubmatch(string(rules), -1) {
 		logTexts = append(logTexts, strings.Split(log[1], "; ")...)
