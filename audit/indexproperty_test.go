@@ -25,12 +25,8 @@ func TestEveryCurrentListingIsFoundByItsToken(t *testing.T) {
 			r.Fatal(err)
 		}
 		defer os.RemoveAll(dir)
-		history := &randomLedger{T: r, Ledger: ledgertest.New(t), sent: map[uint64][]risk.Body{}}
-		history.Store = history.open(filepath.Join(dir, "original"))
+		history := newRandomLedger(t, r, dir, rapid.SampledFrom([]uint32{7, risk.ProtocolVersion}).Draw(r, "protocol"))
 		defer history.Store.Close()
-		history.Protocol = rapid.SampledFrom([]uint32{7, risk.ProtocolVersion}).Draw(r, "protocol")
-		history.CreateNetwork([32]byte{1})
-		history.index = history.Store.Position().Index
 		for range 80 {
 			history.applyRandom()
 			for _, id := range history.ids {
@@ -82,7 +78,13 @@ func TestReplayAcceptsReportAfterHiddenListing(t *testing.T) {
 	l.Change(bank, risk.ItemLift, risk.LiftWithdrawn, first)
 	l.Report(bank, 2, phone)
 	l.Apply(l.Hub, &risk.Erase{Listings: []risk.ListingID{first}}, nil, nil)
+	if _, err := l.Store.VerifyAll(t.Context()); err == nil {
+		t.Fatal("the erasure has hidden no listing, so this test does not meet the fault of protocol 7")
+	}
 	l.Report(bank, 1, phone)
+	if _, err := l.Store.VerifyAll(t.Context()); err != nil {
+		t.Fatalf("a new report does not repair the index: %v", err)
+	}
 
 	replayed := open()
 	for index := range l.Store.Head().Size {

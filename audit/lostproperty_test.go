@@ -29,6 +29,15 @@ type randomLedger struct {
 	ids   []risk.ListingID
 }
 
+// newRandomLedger founds a network in a new store below dir. The caller must close the store.
+func newRandomLedger(t *testing.T, r *rapid.T, dir string, protocol uint32) *randomLedger {
+	history := &randomLedger{T: r, Ledger: ledgertest.New(t), sent: map[uint64][]risk.Body{}}
+	history.Store, history.Protocol = history.open(filepath.Join(dir, "original")), protocol
+	history.CreateNetwork([32]byte{1})
+	history.index = history.Store.Position().Index
+	return history
+}
+
 // A check of a past state must either find each listing with the body that it had then, or report
 // that the answer is unknown. This must hold whatever later commands revised, lifted or erased.
 func TestLostListingsAreAlwaysReported(t *testing.T) {
@@ -39,11 +48,8 @@ func TestLostListingsAreAlwaysReported(t *testing.T) {
 			r.Fatal(err)
 		}
 		defer os.RemoveAll(dir)
-		history := &randomLedger{T: r, Ledger: ledgertest.New(t), sent: map[uint64][]risk.Body{}}
-		history.Store = history.open(filepath.Join(dir, "original"))
+		history := newRandomLedger(t, r, dir, risk.ProtocolVersion)
 		defer history.Store.Close()
-		history.CreateNetwork([32]byte{1}) // creates the network
-		history.index = history.Store.Position().Index
 		for range rapid.IntRange(5, 40).Draw(r, "commands") {
 			history.applyRandom()
 		}

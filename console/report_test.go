@@ -181,7 +181,8 @@ func TestNonTabularFilesAreExplained(t *testing.T) {
 		{"empty.csv", "", "文件中没有任何记录"},
 		{"title.csv", "手机号,备注\n", "文件中没有任何记录"},
 		{"photo.jpg", "\xff\xd8\xff\xe0\x00\x10JFIF\n\n\n", "文件：是图片而不是名单"},
-		{"list.txt.gz", "\x1f\x8b\x08\x00", "文件：是 gzip 压缩文件"},
+		{"list.txt.gz", "\x1f\x8b\x08\x00", "文件：是压缩文件"},
+		{"list.rar", "Rar!\x1a\x07\x01\x00", "文件：是压缩文件"},
 		{"scan.pdf", "%PDF-1.4\n1 0 obj\n", "文件：是 PDF 文档而不是名单"},
 		{"old.xls", "\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1", "旧版 Excel"},
 	} {

@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// minLagToPause is the follower lag at which the leader delays imports. With default settings, a
-	// follower exceeds it if, at one poll, it has not yet applied the commit index of the poll before.
+	// minLagToPause is the follower lag at which the leader delays imports. It is a little less than
+	// the default time between two polls, so a follower that is one poll behind causes a pause.
 	minLagToPause = 200 * time.Millisecond
 	// maxImportDelay limits the delay of one command. An import adds many listings at
 	// once. It sends eight commands of 512 reports at a time, so even a follower that lies about

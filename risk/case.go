@@ -199,7 +199,7 @@ func (b *ListingBody) ForIdentifier(target *ListingBody) *ListingBody {
 func (c *Case) ID() ListingID {
 	oldest := c.Members[0].Listing
 	for _, m := range c.Members {
-		if m.Listing.Leaf < oldest.Leaf || m.Listing.Leaf == oldest.Leaf && m.Listing.Item < oldest.Item {
+		if compareIDs(m.Listing, oldest) < 0 {
 			oldest = m.Listing
 		}
 	}
@@ -210,4 +210,9 @@ func (c *Case) ID() ListingID {
 // another listing of the same case.
 func (r *Reason) SameCase(listing ListingID) bool {
 	return r.Listing == listing || r.Case != nil && slices.ContainsFunc(r.Case.Members, func(m CaseMember) bool { return m.Listing == listing })
+}
+
+// compareIDs orders listings by their age. The older listing comes first.
+func compareIDs(a, b ListingID) int {
+	return cmp.Or(cmp.Compare(a.Leaf, b.Leaf), cmp.Compare(a.Item, b.Item))
 }

@@ -27,14 +27,12 @@ func (s *stateMachine) findHiddenBy(l *Listing, token Token) (other ListingID, m
 	if err != nil || !isIndexed || other == l.ID {
 		return other, false, err
 	}
-	if isNewer(other, l.ID) {
+	if compareIDs(other, l.ID) > 0 {
 		return other, true, nil
 	}
 	_, isCurrent, err := s.loadCurrent(other)
 	return other, isCurrent, err
 }
-
-func isNewer(a, b ListingID) bool { return a.Leaf > b.Leaf || a.Leaf == b.Leaf && a.Item > b.Item }
 
 // HiddenListing says that erasing one listing would drop another from the index of tokens.
 type HiddenListing struct{ Erased, Hidden ListingID }
@@ -90,7 +88,7 @@ func (s *stateMachine) findHiddenByErasure(id ListingID) (hidden ListingID, isFo
 	return s.findHiddenBy(l, computeMark(content.Token, l.Reporter, l.Item.Origin))
 }
 
-// wasHidden is called if a report finds a listing to continue. It reports whether this is a replay,
+// wasHidden is called if a report finds a listing to update. It reports whether this is a replay,
 // and the nodes did not find that listing at the time, because an erasure had dropped it from their
 // index. A replay lacks the erased token, so it cannot repeat that mistake by itself.
 func (s *stateMachine) wasHidden() bool {

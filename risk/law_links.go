@@ -1,7 +1,6 @@
 package risk
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 )
@@ -133,9 +132,7 @@ func (s *stateMachine) validateLink(item *Item) error {
 func (s *stateMachine) updateLinks() error {
 	changes := s.changedSources
 	s.changedSources = nil
-	for _, id := range slices.SortedFunc(maps.Keys(changes), func(a, b ListingID) int {
-		return cmp.Or(cmp.Compare(a.Leaf, b.Leaf), cmp.Compare(a.Item, b.Item))
-	}) {
+	for _, id := range slices.SortedFunc(maps.Keys(changes), compareIDs) {
 		if err := s.updateLinksOf(id, changes[id]); err != nil {
 			return err
 		}

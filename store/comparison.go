@@ -1,10 +1,6 @@
 package store
 
-import (
-	"github.com/dgraph-io/badger/v4"
-
-	"github.com/risknet/risknet/risk"
-)
+import "github.com/risknet/risknet/risk"
 
 // FindHidden returns a listing that an erasure would hide from checks, or nil if there is none. It
 // may be called concurrently with Apply.
@@ -24,17 +20,4 @@ func (s *Store) CompareReports(comparison *risk.Comparison, now int64) (result r
 		return err
 	})
 	return result, err
-}
-
-// preview calls read with a write transaction that is never committed. Unlike a plain reader, a
-// transaction can search the index for all listings of a key. It also prefetches listings, which is
-// faster if the same reports were submitted before.
-func (s *Store) preview(read func(*stateTxn, *meta) error) error {
-	return s.newest(func(m *meta, _ *badger.Txn) error {
-		scratch := &Store{opts: s.opts} // shares no mutable state with Apply
-		scratch.committed.Store(m)
-		txn := scratch.begin()
-		defer txn.end()
-		return read(txn, m)
-	})
 }

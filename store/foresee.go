@@ -13,14 +13,23 @@ import (
 // errFar is returned if the entries do not fit into one transaction.
 var errFar = errors.New("the state is too far behind to predict the result; try again when it has caught up")
 
+// preview calls use with a write transaction that is never committed. Unlike a plain reader, a
+// transaction can search the index for all listings of a key. It also prefetches listings, which is
+// faster if the same reports were submitted before.
+func (s *Store) preview(use func(*stateTxn, *meta) error) error {
+	return s.newest(func(m *meta, _ *badger.Txn) error {
+		scratch := &Store{opts: s.opts, hasher: lthash.NewHasher()} // shares no mutable state with Apply
+		scratch.committed.Store(m)
+		txn := scratch.begin()
+		defer txn.end()
+		return use(txn, m)
+	})
+}
+
 // PreviewNodes returns the node records as they will be after some entries. It does not change the
 // state, and may run at the same time as Apply. Entries that the state already has are skipped.
 func (s *Store) PreviewNodes(entries []Entry) (nodes []*risk.NodeRecord, err error) {
-	err = s.newest(func(m *meta, _ *badger.Txn) error {
-		apart := &Store{opts: s.opts, hasher: lthash.NewHasher()} // does not share the data with which Apply works
-		apart.committed.Store(m)
-		c := apart.begin()
-		defer c.end()
+	err = s.preview(func(c *stateTxn, _ *meta) error {
 		applied := 0
 		for i := range entries {
 			if !touchesNodes(&entries[i]) {

@@ -35,11 +35,18 @@ type otherSheets struct {
 }
 
 var (
-	errPicture  = bilingual.Errorf("文件：是图片而不是名单，请取得 Excel 或文本格式的名单", "file: is a picture, not a list; get the list as a workbook or as text")
-	errDocument = bilingual.Errorf("文件：是 PDF 文档而不是名单，请取得 Excel 或文本格式的名单", "file: is a PDF document, not a list; get the list as a workbook or as text")
-	errGzip     = bilingual.Errorf("文件：是 gzip 压缩文件，请先解压", "file: is compressed with gzip; unpack it first, for example with gunzip")
+	errPicture    = bilingual.Errorf("文件：是图片而不是名单，请取得 Excel 或文本格式的名单", "file: is a picture, not a list; get the list as a workbook or as text")
+	errDocument   = bilingual.Errorf("文件：是 PDF 文档而不是名单，请取得 Excel 或文本格式的名单", "file: is a PDF document, not a list; get the list as a workbook or as text")
+	errCompressed = bilingual.Errorf("文件：是压缩文件，请先解压", "file: is compressed; unpack it first")
 	// fileErrors maps the magic bytes of commonly mistaken file types to helpful errors.
-	fileErrors = map[string]error{"%PDF-": errDocument, "\xff\xd8\xff": errPicture, "\x89PNG": errPicture, "GIF8": errPicture, "\x1f\x8b\x08": errGzip}
+	fileErrors = map[string]error{
+		"%PDF-": errDocument, "\xff\xd8\xff": errPicture, "\x89PNG": errPicture, "GIF8": errPicture,
+		"\x1f\x8b\x08":       errCompressed, // gzip
+		"Rar!\x1a\x07":       errCompressed,
+		"7z\xbc\xaf\x27\x1c": errCompressed,
+		"\xfd7zXZ\x00":       errCompressed,
+		"\x28\xb5\x2f\xfd":   errCompressed, // zstd
+	}
 )
 
 // Open detects the encoding of a file and returns a reader for its text. An unknown encoding is

@@ -30,21 +30,13 @@ func TestEachStageOfAnImportShowsItsProgress(t *testing.T) {
 
 // The importer reads megabytes ahead. The progress must follow the lines that are done.
 func TestProgressIgnoresLinesThatWereOnlyRead(t *testing.T) {
-	if isTerminal(os.Stderr) {
-		t.Skip("stderr is a terminal and gets a bar")
-	}
-	var output bytes.Buffer
-	cmd := &cobra.Command{}
-	cmd.SetErr(&output)
 	file := strings.Repeat("203.0.113.7\n", 1000)
-	m := newMeter(cmd, "import", int64(len(file)))
+	m := &meter{total: int64(len(file))}
 	if _, err := m.countBytes(strings.NewReader(file)).Read(make([]byte, 1<<20)); err != nil {
 		t.Fatal(err)
 	}
-	m.start, m.lastShown = m.start.Add(-2*lineEvery), m.lastShown.Add(-2*lineEvery)
-	m.update(250)
-	if got := output.String(); !strings.Contains(got, "25%, 30s left") {
-		t.Errorf("got progress %q, want 25%% and 30s left", got)
+	if got, want := m.estimateBytesDone(250), m.total/4; got != want {
+		t.Errorf("250 of 1,000 lines are done: got %d bytes, want %d", got, want)
 	}
 }
 
