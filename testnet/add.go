@@ -19,28 +19,28 @@ import (
 	"github.com/risknet/risknet/settings"
 )
 
-// Added is a node that came into a running network.
+// Added describes a node that was added to a running network.
 type Added struct {
 	Node    PlannedNode
-	Profile string // file of its institution's profile
-	Token   string // with which it joined; used up
+	Profile string // path of its institution's client profile
+	Token   string // invitation token; the join has used it up
 }
 
-// inviteTime is how long the hub's operator and the new node have to find each other on one machine.
-// If the caller's context has a deadline, the invitation lasts for this time after it, so that it never
-// ends first.
-const inviteTime = time.Minute
+// inviteTTL is how long an invitation is valid. If the caller's context has a deadline, inviteTTL
+// counts from that deadline, so that the invitation does not expire first.
+const inviteTTL = time.Minute
 
-// Add lets one more node in, empty, as the hub's operator and the newcomer's
-// would: an invitation, a join with its token, a start. It returns when the node
-// is ready. After an error, Add again goes on where this one broke off.
+// Add adds a node without data to the network, and returns when the node is ready. It performs the
+// steps of both operators: the hub (the institution that operates the network) creates an
+// invitation, and the new node joins with the invitation's token and starts. After an error,
+// another call of Add resumes the work.
 func (p *Processes) Add(ctx context.Context, voter bool) (*Added, error) {
 	plan := p.plan()
-	e := &entry{plan: plan, voter: voter, base: p.Nodes[0].Config}
-	added, err := e.enter(ctx)
+	adder := &nodeAdder{plan: plan, voter: voter, baseConfig: p.Nodes[0].Config}
+	added, err := adder.prepare(ctx)
 	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return nil, fmt.Errorf("%s does not run yet: the time was over while %s; `risknet testnet add --dir %s` goes on where this broke off, and %s says what %s did",
-			e.name, e.doing, p.Dir, p.Nodes[0].log(), p.Nodes[0].Name)
+			adder.name, adder.currentStep, p.Dir, p.Nodes[0].logFile(), p.Nodes[0].Name)
 	}
 	if err != nil {
 		return nil, err
@@ -61,7 +61,7 @@ func (p *Processes) Add(ctx context.Context, voter bool) (*Added, error) {
 	return added, nil
 }
 
-// plan is what an entry needs to know of this network.
+// plan returns a Plan with only the fields that a nodeAdder needs.
 func (p *Processes) plan() *Plan {
 	plan := &Plan{Dir: p.Dir, Network: p.Network, Profiles: p.Profiles}
 	for _, n := range p.Nodes {
@@ -71,10 +71,10 @@ func (p *Processes) plan() *Plan {
 	return plan
 }
 
-// Add lets one more node in, as [Processes.Add] does.
+// Add adds a node to the network, as [Processes.Add] does.
 func (l *Local) Add(ctx context.Context, voter bool) (*Added, error) {
-	e := &entry{plan: l.Plan, voter: voter, base: l.Plan.Nodes[0].Config}
-	added, err := e.enter(ctx)
+	adder := &nodeAdder{plan: l.Plan, voter: voter, baseConfig: l.Plan.Nodes[0].Config}
+	added, err := adder.prepare(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -85,131 +85,131 @@ func (l *Local) Add(ctx context.Context, voter bool) (*Added, error) {
 	return added, l.AwaitReady(ctx, added.Node.Name)
 }
 
-// entry is one node on its way in.
-type entry struct {
-	plan  *Plan
-	voter bool
-	base  string // configuration file whose tuning the newcomer takes over
+// nodeAdder prepares one new node for a running network.
+type nodeAdder struct {
+	plan       *Plan
+	voter      bool
+	baseConfig string // file from which timeouts and limits are copied
 
-	client *client.Client
-	author *client.Author
-	name   string // of the newcomer
-	doing  string // what the caller's time may end in
+	client      *client.Client
+	author      *client.Author
+	name        string // of the new node
+	currentStep string // named in the error after a timeout
 }
 
-// enter does both ends up to the node's first start. Each step finds what an
-// earlier attempt has left: a profile, or a whole directory.
-func (e *entry) enter(ctx context.Context) (_ *Added, err error) {
-	if have := len(e.plan.Nodes); have >= MaxNodes {
-		return nil, fmt.Errorf("--dir: the network has %d nodes, and one machine is asked to carry at most %d", have, MaxNodes)
+// prepare performs all steps of the hub and of the new node, up to the node's first start. If an
+// earlier attempt has left the node's directory or its institution's profile, prepare reuses them.
+func (a *nodeAdder) prepare(ctx context.Context) (_ *Added, err error) {
+	if nodeCount := len(a.plan.Nodes); nodeCount >= MaxNodes {
+		return nil, fmt.Errorf("--dir: the network has %d nodes, and one machine is asked to carry at most %d", nodeCount, MaxNodes)
 	}
-	e.name, e.doing = "the new node", "the network was asked who is in it"
-	hub, err := client.LoadProfile(e.plan.Profiles[hubName])
+	a.name, a.currentStep = "the new node", "the network was asked who is in it"
+	hub, err := client.LoadProfile(a.plan.Profiles[hubName])
 	if err != nil {
 		return nil, err
 	}
-	if e.client, err = client.Dial(hub, ""); err != nil {
+	if a.client, err = client.Dial(hub, ""); err != nil {
 		return nil, err
 	}
-	defer e.client.Close()
-	if e.author, err = client.NewAuthor(ctx, e.client); err != nil {
+	defer a.client.Close()
+	if a.author, err = client.NewAuthor(ctx, a.client); err != nil {
 		return nil, err
 	}
-	number, err := e.vacancy(ctx)
+	index, err := a.findFreeIndex(ctx)
 	if err != nil {
 		return nil, err
 	}
-	name := nodeName(number)
-	e.name, e.doing = name, "it joined"
-	dir := filepath.Join(e.plan.Dir, "nodes", name)
-	added := &Added{Node: PlannedNode{Name: name, Institution: institutionOf(number), Voter: e.voter,
+	name := nodeName(index)
+	a.name, a.currentStep = name, "it joined"
+	dir := filepath.Join(a.plan.Dir, "nodes", name)
+	added := &Added{Node: PlannedNode{Name: name, Institution: institutionOf(index), Voter: a.voter,
 		Dir: dir, Config: filepath.Join(dir, "node.yaml")}}
 	if _, err := os.Stat(dir); errors.Is(err, os.ErrNotExist) {
-		if err := e.join(ctx, added); err != nil {
+		if err := a.join(ctx, added); err != nil {
 			return nil, err
 		}
 	}
-	e.doing = institutionOf(number) + " was admitted"
-	// If we crash here, the next Add finds a directory that has joined.
-	return added, e.settle(ctx, added)
+	a.currentStep = institutionOf(index) + " was admitted"
+	// If we crash here, the next Add finds the node's directory and skips the join.
+	return added, a.finishSetup(ctx, added)
 }
 
 func nodeName(i int) string { return fmt.Sprintf("n%d", i+1) }
 
-// vacancy is the first number whose name is free. A record of the same name and
-// institution that is no node of the plan is what an attempt left that broke off;
-// one of another institution, or one that is up, is a node that somebody let in
-// by hand.
-func (e *entry) vacancy(ctx context.Context) (int, error) {
-	network, err := e.client.Network(ctx)
+// findFreeIndex returns the index of the first node name that is free. A name is taken if its node
+// is in the plan, is running, or is registered for an unexpected institution. In the last two cases
+// somebody has added the node by hand. Any other registered node is left over from a failed
+// attempt, so its name counts as free.
+func (a *nodeAdder) findFreeIndex(ctx context.Context) (int, error) {
+	network, err := a.client.Network(ctx)
 	if err != nil {
 		return 0, err
 	}
-	rows, err := e.client.Status(ctx)
+	rows, err := a.client.Status(ctx)
 	if err != nil {
 		return 0, err
 	}
 	taken := map[string]bool{}
-	for _, n := range e.plan.Nodes {
+	for _, n := range a.plan.Nodes {
 		taken[n.Name] = true
 	}
 	for _, row := range rows {
 		taken[row.Name] = taken[row.Name] || row.Role != "down"
 	}
-	number := len(e.plan.Nodes)
-	for ; ; number++ {
-		byHand := slices.ContainsFunc(network.Nodes, func(n *apiv1.Node) bool {
-			return n.Name == nodeName(number) && n.Institution != institutionOf(number)
+	index := len(a.plan.Nodes)
+	for ; ; index++ {
+		addedByHand := slices.ContainsFunc(network.Nodes, func(n *apiv1.Node) bool {
+			return n.Name == nodeName(index) && n.Institution != institutionOf(index)
 		})
-		if !byHand && !taken[nodeName(number)] {
-			return number, nil
+		if !addedByHand && !taken[nodeName(index)] {
+			return index, nil
 		}
 	}
 }
 
-// join invites on a loopback port and takes the invitation up.
-func (e *entry) join(ctx context.Context, added *Added) error {
-	addresses, err := freeAddresses(4)
+// join opens an invitation on a loopback port, and joins the new node with it.
+func (a *nodeAdder) join(ctx context.Context, added *Added) error {
+	addresses, err := freeAddresses(4) // Raft, API, HTTP and Redis
 	if err != nil {
 		return err
 	}
-	open := inviteTime
-	if end, ok := ctx.Deadline(); ok {
-		open = min(max(time.Until(end), 0)+inviteTime, enrol.MaxTTL)
+	ttl := inviteTTL
+	if deadline, ok := ctx.Deadline(); ok {
+		ttl = min(max(time.Until(deadline), 0)+inviteTTL, enrol.MaxTTL)
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	invitation, err := e.invite(added.Node, open)
+	invitation, err := a.invite(added.Node, ttl)
 	if err != nil {
 		return err
 	}
 	added.Token = invitation.Token().String()
-	waited := make(chan error, 1)
+	waitResult := make(chan error, 1)
 	go func() {
 		joined, err := invitation.Wait(ctx)
 		if err == nil && !joined.Confirmed {
 			err = errors.New("the newcomer did not confirm")
 		}
-		waited <- err
+		waitResult <- err
 	}()
 	token, err := enrol.ParseToken(added.Token)
 	if err == nil {
 		_, err = enrol.Join(ctx, enrol.JoinOptions{Token: token, Dir: added.Node.Dir,
 			Raft: addresses[0], API: addresses[1], HTTP: addresses[2], Tune: func(cfg *node.Config) {
-				e.tune(cfg)
+				a.tune(cfg)
 				cfg.Listen.Redis, cfg.Redis.Plain = addresses[3], true
 			}})
 	}
 	if err != nil {
-		cancel() // nobody else will join
+		cancel() // stop the invitation's wait for a join
 	}
-	return errors.Join(err, <-waited)
+	return errors.Join(err, <-waitResult)
 }
 
-// invite opens an invitation with the CA key that lies in the network's
-// directory. What an attempt before has left under this name, it replaces.
-func (e *entry) invite(n PlannedNode, open time.Duration) (*enrol.Invitation, error) {
-	ca, err := e.authority()
+// invite opens an invitation, using the CA key in the network's directory. If an earlier attempt
+// has registered a node of this name, the new node replaces it.
+func (a *nodeAdder) invite(n PlannedNode, ttl time.Duration) (*enrol.Invitation, error) {
+	ca, err := a.loadAuthority()
 	if err != nil {
 		return nil, err
 	}
@@ -221,39 +221,40 @@ func (e *entry) invite(n PlannedNode, open time.Duration) (*enrol.Invitation, er
 	if n.Voter {
 		terms.Suffrage = risk.Voter
 	}
-	invitation, err := enrol.Open(enrol.Offer{Terms: terms, Network: e.plan.Network, Inviter: hubName, Authority: ca,
-		Registrar: &enrol.Hub{Client: e.client, Author: e.author, Replace: true},
-		Listener:  listener, Advertise: listener.Addr().String(), TTL: open})
+	invitation, err := enrol.Open(enrol.Offer{Terms: terms, Network: a.plan.Network, Inviter: hubName, Authority: ca,
+		Registrar: &enrol.Hub{Client: a.client, Author: a.author, Replace: true},
+		Listener:  listener, Advertise: listener.Addr().String(), TTL: ttl})
 	if err != nil {
 		return nil, errors.Join(err, listener.Close())
 	}
 	return invitation, nil
 }
 
-func (e *entry) authority() (*node.Authority, error) {
-	cert, err := os.ReadFile(filepath.Join(e.plan.Dir, "ca.pem"))
+func (a *nodeAdder) loadAuthority() (*node.Authority, error) {
+	cert, err := os.ReadFile(filepath.Join(a.plan.Dir, "ca.pem"))
 	if err != nil {
 		return nil, fmt.Errorf("--dir: %w", err)
 	}
-	key, err := os.ReadFile(filepath.Join(e.plan.Dir, "ca.key"))
+	key, err := os.ReadFile(filepath.Join(a.plan.Dir, "ca.key"))
 	if err != nil {
 		return nil, fmt.Errorf("--dir: %w", err)
 	}
 	return node.LoadAuthority(cert, key)
 }
 
-// tune gives the new node the timeouts and limits of the other nodes, and a fault socket.
-func (e *entry) tune(cfg *node.Config) {
-	if base, err := node.LoadConfig(e.base); err == nil {
+// tune copies the timeouts and limits of the other nodes to the new node's configuration. It also
+// enables the socket through which tests inject faults.
+func (a *nodeAdder) tune(cfg *node.Config) {
+	if base, err := node.LoadConfig(a.baseConfig); err == nil {
 		cfg.Raft, cfg.Stale, cfg.Disk, cfg.Limits = base.Raft, base.Stale, base.Disk, base.Limits
 		cfg.Log, cfg.Development = base.Log, base.Development
 	}
 	cfg.FaultControl = "fault.sock"
 }
 
-// settle reads the addresses of a node that has joined, and gives its
-// institution a profile that speaks to it.
-func (e *entry) settle(ctx context.Context, added *Added) error {
+// finishSetup reads the addresses of a node that has joined. It then points the client profile of
+// the node's institution at that node. If the institution has no profile yet, it is admitted first.
+func (a *nodeAdder) finishSetup(ctx context.Context, added *Added) error {
 	n := &added.Node
 	cfg, err := node.LoadConfig(n.Config)
 	if err != nil {
@@ -267,22 +268,22 @@ func (e *entry) settle(ctx context.Context, added *Added) error {
 	if err != nil {
 		return err
 	}
-	file, known := e.plan.Profiles[n.Institution]
-	if known {
-		err = moveProfile(file, *n, node.LogVerifier(e.plan.origin(), logKey))
+	file, hasProfile := a.plan.Profiles[n.Institution]
+	if hasProfile {
+		err = setProfileNode(file, *n, node.LogVerifier(a.plan.origin(), logKey))
 	} else {
-		file, err = e.admit(ctx, *n, logKey)
+		file, err = a.admitInstitution(ctx, *n, logKey)
 	}
 	added.Profile = file
 	if err != nil || cfg.Reporter != "" {
 		return err
 	}
-	return nameReporter(n.Config, file)
+	return addReporterToConfig(n.Config, file)
 }
 
-// nameReporter copies the institution's reporting id from its profile into the configuration of the
-// node.
-func nameReporter(config, profile string) error {
+// addReporterToConfig copies the reporter id (the pseudonym under which an institution reports)
+// from the institution's profile into the node's configuration file.
+func addReporterToConfig(config, profile string) error {
 	p, err := client.LoadProfile(profile)
 	if err != nil {
 		return err
@@ -294,31 +295,32 @@ func nameReporter(config, profile string) error {
 	return write(config, fmt.Appendf(text, "reporter: %s\n", p.Reporter))
 }
 
-// admit takes the node's institution in and writes its profile. If we crash
-// between the two, an institution stays in the network that nobody speaks for.
-func (e *entry) admit(ctx context.Context, home PlannedNode, logKey ed25519.PrivateKey) (string, error) {
-	ca, err := e.authority()
+// admitInstitution admits the node's institution to the network, writes its profile, and returns
+// the profile's path. If we crash between the two steps, the institution stays in the network, but
+// its keys are lost.
+func (a *nodeAdder) admitInstitution(ctx context.Context, home PlannedNode, logKey ed25519.PrivateKey) (string, error) {
+	ca, err := a.loadAuthority()
 	if err != nil {
 		return "", err
 	}
-	p := newParty(home.Institution, risk.RoleMember, 1)
-	_, err = e.author.Do(ctx, &risk.Admit{Reporter: p.reporter, Role: p.role, Commitment: p.commitment(), Keys: p.publicKeys()}, nil, nil)
+	p := newInstitution(home.Institution, risk.RoleMember, 1) // with one signing key
+	_, err = a.author.Do(ctx, &risk.Admit{Reporter: p.reporter, Role: p.role, Commitment: p.commitment(), Keys: p.publicKeys()}, nil, nil)
 	if err != nil {
 		return "", fmt.Errorf("admit %s: %w", p.name, err)
 	}
-	alone := &Plan{Dir: e.plan.Dir, Network: e.plan.Network, ID: e.author.Network, Nodes: []PlannedNode{home}, Profiles: e.plan.Profiles}
-	w := &writer{plan: alone, ca: ca, now: time.Now(), logKeys: map[string]ed25519.PrivateKey{home.Name: logKey}}
-	err = errors.Join(w.profile(p), w.addOpening(p))
-	return alone.Profiles[p.name], err
+	oneNodePlan := &Plan{Dir: a.plan.Dir, Network: a.plan.Network, ID: a.author.Network, Nodes: []PlannedNode{home}, Profiles: a.plan.Profiles}
+	w := &planWriter{plan: oneNodePlan, ca: ca, now: time.Now(), logKeys: map[string]ed25519.PrivateKey{home.Name: logKey}}
+	err = errors.Join(w.writeProfile(p), w.addOpening(p))
+	return oneNodePlan.Profiles[p.name], err
 }
 
-// moveProfile points a profile at another node.
-func moveProfile(file string, to PlannedNode, verifier string) error {
+// setProfileNode points a client profile at another node.
+func setProfileNode(file string, to PlannedNode, verifier string) error {
 	text, err := settings.ReadFile(file, settings.MaxBytes)
 	if err != nil {
 		return err
 	}
-	var profile client.Profile // its paths stay relative to the file
+	var profile client.Profile // decoded directly, so its paths stay relative
 	if err := settings.Decode(text, &profile); err != nil {
 		return fmt.Errorf("profile %s: %w", file, err)
 	}

@@ -15,7 +15,7 @@ import (
 func TestAskerLosesNoCheckWhenItsNodeIsKilled(t *testing.T) {
 	n := start(t, 3, 1)
 	r := n.report("member-1", "n2", risk.KindDevice, "stolen")
-	for _, at := range n.names() {
+	for _, at := range n.runningNames() {
 		n.check(at, "device", "stolen", r.Size)
 	}
 	c := n.client("member-2", "")

@@ -17,7 +17,7 @@ import (
 // A metric reports the time of the last verified backup, and survives a restart.
 func TestMetricShowsTimeOfLastVerifiedBackup(t *testing.T) {
 	n := start(t, 1, 1)
-	n.report("hub", "n1", risk.KindIP, values(0, 20)...)
+	n.report("hub", "n1", risk.KindIP, testIPs(0, 20)...)
 	backupTime := func() time.Time {
 		t.Helper()
 		match := regexp.MustCompile(`(?m)^risknet_backup_timestamp_seconds (.+)$`).FindStringSubmatch(n.metrics("n1"))

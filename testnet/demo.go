@@ -21,63 +21,64 @@ import (
 	"github.com/risknet/risknet/rules/industry"
 )
 
-// Demo is a whole network in one process that shows what it does.
+// Demo runs a whole network in one process, and prints a step-by-step tour of its features.
 type Demo struct {
 	Nodes int
 	Out   io.Writer
 	Log   *slog.Logger
-	// Chinese tells the story in Chinese.
+	// Chinese selects Chinese output.
 	Chinese bool
-	// Stay keeps the network up after the story until the context ends, with payments, listings and failures of a node.
+	// Stay keeps the network running after the last step, until the context ends. Meanwhile the
+	// demo simulates payments, listings and failures of a node.
 	Stay bool
-	// Open, if set, is called when the network stays. It serves people under the profiles, which are files by
-	// institution, until the context ends.
+	// Open is optional, and is called after the last step if Stay is set. It serves users until the
+	// context ends. The map has the path of each institution's client profile.
 	Open func(ctx context.Context, profiles map[string]string) error
 
 	net           *Local
 	step          int
-	title         explain.Text // of the step
+	title         explain.Text // of the current step
 	begin         time.Time
-	lastMessageAt time.Time     // when it last said something
+	lastMessageAt time.Time     // time of the latest output
 	startDuration time.Duration // time to make the nodes' keys on this machine
-	listed        []string
-	eventTimes    eventTimes // of the events after the story; zero means defaultEventTimes
+	listedDomains []string
+	eventTimes    eventTimes // timing of the events that Stay simulates; zero means defaultEventTimes
 	pastResults
 }
 
-// demoSeed makes the demo's list the same every time.
+// demoSeed makes the demo's blacklist the same in every run.
 const demoSeed = 20250601
 
-// Run tells the story. The network's files are in a temporary directory that is
-// removed at the end.
+// Run runs the demo. The network's files are in a temporary directory that is removed at the end.
 func (d *Demo) Run(ctx context.Context) (err error) {
 	dir, err := os.MkdirTemp("", "risknet-demo-")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	if err := d.plan(dir); err != nil {
+	if err := d.writePlan(dir); err != nil {
 		return err
 	}
 	defer func() {
-		if stopped := d.net.Stop(); err == nil {
-			err = stopped // otherwise err already says why a node died
+		if stopErr := d.net.Stop(); err == nil {
+			err = stopErr // otherwise err already says why a node died
 		}
 	}()
-	if err := d.story(ctx); err != nil {
+	if err := d.runSteps(ctx); err != nil {
 		return err
 	}
 	if !d.Stay {
 		return nil
 	}
-	d.say("the network stays up until Ctrl-C; profiles are in %s/profiles", "网络继续运行，按 Ctrl-C 结束；配置文件在 %s/profiles", dir)
+	d.printStep("the network stays up until Ctrl-C; profiles are in %s/profiles", "网络继续运行，按 Ctrl-C 结束；配置文件在 %s/profiles", dir)
 	return d.keepRunning(ctx)
 }
 
-// plan writes the files of the network. If the demo stays, the clocks of its nodes begin in the past.
-func (d *Demo) plan(dir string) (err error) {
+// writePlan writes the files of the network. If Stay is set, the nodes' clocks start in the past,
+// so that the demo can simulate a history of payments.
+func (d *Demo) writePlan(dir string) (err error) {
 	d.begin = time.Now()
-	d.say("start %d nodes, each with its own keys, certificate and disk", "启动 %d 个节点，各有自己的密钥、证书和磁盘", d.Nodes)
+	d.printStep("start %d nodes, each with its own keys, certificate and disk", "启动 %d 个节点，各有自己的密钥、证书和磁盘", d.Nodes)
 	if d.Stay {
 		d.setClockDelay(pastDays * 24 * time.Hour)
 	}
@@ -85,11 +86,11 @@ func (d *Demo) plan(dir string) (err error) {
 	return err
 }
 
-func (d *Demo) story(ctx context.Context) error {
-	for _, chapter := range []func(context.Context) error{
-		d.addPastPayments, d.start, d.simulatePast, d.importList, d.checkEverywhere, d.confirm, d.publishRule, d.killLeader, d.equalRoots, d.showBenefit,
+func (d *Demo) runSteps(ctx context.Context) error {
+	for _, step := range []func(context.Context) error{
+		d.addPastPayments, d.start, d.simulatePast, d.importList, d.checkEverywhere, d.addSecondReport, d.publishRule, d.killLeader, d.compareRoots, d.showBenefit,
 	} {
-		err := chapter(ctx)
+		err := step(ctx)
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
@@ -100,28 +101,28 @@ func (d *Demo) story(ctx context.Context) error {
 	return nil
 }
 
-// say prints the title of the next step.
-func (d *Demo) say(english, chinese string, args ...any) {
+// printStep starts the next step and prints its title.
+func (d *Demo) printStep(english, chinese string, args ...any) {
 	d.step++
 	d.title, d.lastMessageAt = explain.Textf(english, chinese, args...), time.Now()
-	fmt.Fprintf(d.Out, "\n%d. %s (%.1fs)\n", d.step, d.words(d.title), time.Since(d.begin).Seconds())
+	fmt.Fprintf(d.Out, "\n%d. %s (%.1fs)\n", d.step, d.localize(d.title), time.Since(d.begin).Seconds())
 }
 
-// tell prints a line of the current step. An empty text prints an empty line.
-func (d *Demo) tell(english, chinese string, args ...any) {
+// printLine prints a line of the current step. An empty text prints an empty line.
+func (d *Demo) printLine(english, chinese string, args ...any) {
 	d.lastMessageAt = time.Now()
-	fmt.Fprintln(d.Out, strings.TrimRight("   "+d.words(explain.Textf(english, chinese, args...)), " "))
+	fmt.Fprintln(d.Out, strings.TrimRight("   "+d.localize(explain.Textf(english, chinese, args...)), " "))
 }
 
-// words puts a text into the language of the story.
-func (d *Demo) words(text explain.Text) string {
+// localize returns the text in the language of the demo.
+func (d *Demo) localize(text explain.Text) string {
 	if d.Chinese {
 		return text.Chinese()
 	}
 	return text.String()
 }
 
-// start brings the nodes of the plan up, one after the other.
+// start starts the nodes one after the other, and waits until they have elected a leader.
 func (d *Demo) start(ctx context.Context) error {
 	for _, n := range d.net.Plan.Nodes {
 		if err := d.startNode(ctx, n.Name); err != nil {
@@ -133,7 +134,7 @@ func (d *Demo) start(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := d.await(ctx, explain.Textf("every voter to get its vote", "各投票节点获得投票权"), d.net.awaitVotes); err != nil {
+	if err := d.await(ctx, explain.Textf("every voter to get its vote", "各投票节点获得投票权"), d.net.awaitPlannedVoters); err != nil {
 		return err
 	}
 	leader, err := d.awaitLeader(ctx)
@@ -144,8 +145,8 @@ func (d *Demo) start(ctx context.Context) error {
 	for _, n := range d.net.Plan.Nodes {
 		owners = append(owners, n.Name+" "+n.Institution)
 	}
-	d.tell("each institution runs its own node: %s (the hub is the clearing house)", "各机构运行自己的节点：%s（hub 是清算机构）", strings.Join(owners, ", "))
-	d.tell("the nodes have elected %s as their leader; a starter set of rules is in force", "各节点选出 %s 为主节点；初始规则集已生效", leader)
+	d.printLine("each institution runs its own node: %s (the hub is the clearing house)", "各机构运行自己的节点：%s（hub 是清算机构）", strings.Join(owners, ", "))
+	d.printLine("the nodes have elected %s as their leader; a starter set of rules is in force", "各节点选出 %s 为主节点；初始规则集已生效", leader)
 	return nil
 }
 
@@ -165,8 +166,8 @@ func (d *Demo) awaitLeader(ctx context.Context) (leader string, err error) {
 	return leader, err
 }
 
-// demoList is the demo's own small blacklist, from addresses and names that are
-// kept for documentation and belong to nobody.
+// demoList returns the demo's small blacklist. Its domains end in .example, which is reserved for
+// documentation, so they belong to nobody.
 func demoList() []string {
 	r := rand.New(rand.NewPCG(demoSeed, 1))
 	var list []string
@@ -177,15 +178,16 @@ func demoList() []string {
 }
 
 func (d *Demo) importList(ctx context.Context) error {
-	d.listed = demoList()
-	d.say("%s reports %d fake web shops to its own node", "%s 向自己的节点报送 %d 家虚假网店", d.member(1), len(d.listed))
-	return d.report(ctx, d.member(1), d.listed)
+	d.listedDomains = demoList()
+	d.printStep("%s reports %d fake web shops to its own node", "%s 向自己的节点报送 %d 家虚假网店", d.member(1), len(d.listedDomains))
+	return d.report(ctx, d.member(1), d.listedDomains)
 }
 
-// confirm is what a second, independent voice does.
-func (d *Demo) confirm(ctx context.Context) error {
-	d.say("the hub has a case of its own about one of these shops, and reports it too", "清算机构自己的案件也涉及其中一家网店，同样报送")
-	if err := d.report(ctx, hubName, d.listed[7:8]); err != nil {
+// addSecondReport shows that a second, independent report makes the advice stricter. The report
+// comes from the hub, the institution that operates the network.
+func (d *Demo) addSecondReport(ctx context.Context) error {
+	d.printStep("the hub has a case of its own about one of these shops, and reports it too", "清算机构自己的案件也涉及其中一家网店，同样报送")
+	if err := d.report(ctx, hubName, d.listedDomains[7:8]); err != nil {
 		return err
 	}
 	for _, planned := range d.net.Plan.Nodes {
@@ -193,18 +195,18 @@ func (d *Demo) confirm(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		err = d.expect(ctx, c, planned.Name, d.listed[7], true)
+		err = d.checkDomain(ctx, c, planned.Name, d.listedDomains[7], true)
 		c.Close()
 		if err != nil {
 			return err
 		}
 	}
-	d.tell("deny: refuse the payment, because two institutions have reported the shop independently of each other",
+	d.printLine("deny: refuse the payment, because two institutions have reported the shop independently of each other",
 		"deny（拒绝）：两家机构各自独立报送了这家网店，应拒绝交易")
 	return nil
 }
 
-// report reports domains to an institution's own node, and waits until all know.
+// report reports domains to an institution's own node, and waits until every node has the listings.
 func (d *Demo) report(ctx context.Context, institution string, domains []string) error {
 	var result client.ImportResult
 	err := d.await(ctx, explain.Textf("the report to be taken", "报送被受理"), func(ctx context.Context) (err error) {
@@ -217,13 +219,13 @@ func (d *Demo) report(ctx context.Context, institution string, domains []string)
 	if err := d.awaitSize(ctx, result.Size); err != nil {
 		return err
 	}
-	d.tell("every node has %[1]s now", "每个节点都已有这 %[2]s 条新的名单记录", explain.FormatCount(int(result.Accepted), "new listing"), explain.FormatNumber(result.Accepted))
+	d.printLine("every node has %[1]s now", "每个节点都已有这 %[2]s 条新的名单记录", explain.FormatCount(int(result.Accepted), "new listing"), explain.FormatNumber(result.Accepted))
 	return nil
 }
 
 func (d *Demo) importDomains(ctx context.Context, institution string, domains []string) (none client.ImportResult, err error) {
 	template := client.NewReport(risk.KindDomain, d.now())
-	if err := template.Set("code", "3"); err != nil {
+	if err := template.Set("code", "3"); err != nil { // the type of risk; see docs/codes.md
 		return none, err
 	}
 	return d.importValues(ctx, institution, template, domains)
@@ -243,10 +245,10 @@ func (d *Demo) importValues(ctx context.Context, institution string, template cl
 	return r.report(ctx, template, values...)
 }
 
-// member gives a member that exists at every number of nodes.
+// member returns the name of the i-th member institution, or of the last member if there are fewer.
 func (d *Demo) member(i int) string { return institutionOf(min(i, max(1, d.Nodes-1))) }
 
-// awaitSize waits until every running node shows a size.
+// awaitSize waits until the ledger of every running node has at least size entries.
 func (d *Demo) awaitSize(ctx context.Context, size uint64) error {
 	return d.await(ctx, explain.Textf("every node to reach size %d", "每个节点的账本达到 %d 条", size), func(ctx context.Context) error {
 		return d.net.awaitSize(ctx, size)
@@ -254,18 +256,18 @@ func (d *Demo) awaitSize(ctx context.Context, size uint64) error {
 }
 
 func (d *Demo) checkEverywhere(ctx context.Context) error {
-	d.say("may a payment to such a shop go on? Every node answers from its own copy of the blacklist", "向这样的网店付款，能不能放行？每个节点都凭自己的黑名单副本回答")
-	if err := d.checkAll(ctx, "pay."+d.listed[7], "shop.example.org"); err != nil {
+	d.printStep("may a payment to such a shop go on? Every node answers from its own copy of the blacklist", "向这样的网店付款，能不能放行？每个节点都凭自己的黑名单副本回答")
+	if err := d.checkAll(ctx, "pay."+d.listedDomains[7], "shop.example.org"); err != nil {
 		return err
 	}
-	d.tell("allow: the payment may go on", "allow（放行）：交易可以继续")
-	d.tell("step_up: verify the payer first; one institution alone has reported the shop, so the advice goes no further",
+	d.printLine("allow: the payment may go on", "allow（放行）：交易可以继续")
+	d.printLine("step_up: verify the payer first; one institution alone has reported the shop, so the advice goes no further",
 		"step_up（远程核身）：先核验付款人身份；只有一家机构报送时，最严只建议到这一级")
 	return nil
 }
 
-// checkAll asks each running node about a listed and a clean domain.
-func (d *Demo) checkAll(ctx context.Context, bad, good string) error {
+// checkAll checks a listed and an unlisted domain at each running node.
+func (d *Demo) checkAll(ctx context.Context, listed, unlisted string) error {
 	for _, planned := range d.net.Plan.Nodes {
 		if d.net.Node(planned.Name) == nil {
 			continue
@@ -274,7 +276,7 @@ func (d *Demo) checkAll(ctx context.Context, bad, good string) error {
 		if err != nil {
 			return err
 		}
-		err = errors.Join(d.expect(ctx, c, planned.Name, bad, true), d.expect(ctx, c, planned.Name, good, false))
+		err = errors.Join(d.checkDomain(ctx, c, planned.Name, listed, true), d.checkDomain(ctx, c, planned.Name, unlisted, false))
 		c.Close()
 		if err != nil {
 			return err
@@ -283,7 +285,9 @@ func (d *Demo) checkAll(ctx context.Context, bad, good string) error {
 	return nil
 }
 
-func (d *Demo) expect(ctx context.Context, c *client.Client, name, domain string, listed bool) error {
+// checkDomain checks a domain at the named node and prints the answer. It returns an error if the
+// answer does not match wantListed.
+func (d *Demo) checkDomain(ctx context.Context, c *client.Client, name, domain string, wantListed bool) error {
 	var q client.Question
 	if err := q.Set("payee.domain", domain); err != nil {
 		return err
@@ -296,14 +300,14 @@ func (d *Demo) expect(ctx context.Context, c *client.Client, name, domain string
 	if err != nil {
 		return err
 	}
-	why := explain.Textf("it is not listed", "不在名单上")
+	reason := explain.Textf("it is not listed", "不在名单上")
 	if len(answer.Reasons) > 0 {
-		why = explain.Textf(answer.Reasons[0].Text, answer.Reasons[0].TextZh)
+		reason = explain.Textf(answer.Reasons[0].Text, answer.Reasons[0].TextZh)
 	}
 	const columns = "%s: %-28s %-8s %s"
-	d.tell(columns, columns, name, domain, answer.Advice, why)
-	if answer.Listed != listed {
-		return fmt.Errorf("%s: %s: listed is %v, expected %v", name, domain, answer.Listed, listed)
+	d.printLine(columns, columns, name, domain, answer.Advice, reason)
+	if answer.Listed != wantListed {
+		return fmt.Errorf("%s: %s: listed is %v, expected %v", name, domain, answer.Listed, wantListed)
 	}
 	return nil
 }
@@ -320,18 +324,18 @@ const demoRule = `
 `
 
 func (d *Demo) publishRule(ctx context.Context) error {
-	d.say("the hub publishes a rule: from midnight to six, verify the payer of 50,000 yuan or more",
+	d.printStep("the hub publishes a rule: from midnight to six, verify the payer of 50,000 yuan or more",
 		"清算机构发布一条规则：零点至六点，单笔 50,000 元及以上的交易须先核验付款人")
-	version, err := d.publish(ctx, append(slices.Clone(industry.Source), demoRule...))
+	version, err := d.publishRuleSet(ctx, append(slices.Clone(industry.Source), demoRule...))
 	if err != nil {
 		return err
 	}
-	d.tell("rule set %d is in force on every node", "规则集 %d 已在每个节点生效", version)
+	d.printLine("rule set %d is in force on every node", "规则集 %d 已在每个节点生效", version)
 	return nil
 }
 
-// anyNode names a node that runs.
-func (d *Demo) anyNode() string {
+// anyRunningNode returns the name of a running node, or "" if there is none.
+func (d *Demo) anyRunningNode() string {
 	for _, planned := range d.net.Plan.Nodes {
 		if d.net.Node(planned.Name) != nil {
 			return planned.Name
@@ -340,30 +344,30 @@ func (d *Demo) anyNode() string {
 	return ""
 }
 
-// publish brings a rule set in force and waits until every node has it.
-func (d *Demo) publish(ctx context.Context, source []byte) (version uint32, err error) {
+// publishRuleSet publishes and activates a rule set, and waits until every node has it.
+func (d *Demo) publishRuleSet(ctx context.Context, source []byte) (version uint32, err error) {
 	body := risk.NewBody(source)
 	item := risk.Item{Op: risk.ItemDocument, Commitment: body.Commit()}
-	if err := d.command(ctx, &risk.PublishRules{Hash: sha256.Sum256(source)}, []risk.Item{item}, []risk.Body{body}); err != nil {
+	if err := d.sendHubCommand(ctx, &risk.PublishRules{Hash: sha256.Sum256(source)}, []risk.Item{item}, []risk.Body{body}); err != nil {
 		return 0, err
 	}
-	err = d.ask(ctx, explain.Textf("the rule set's version", "返回规则集版本"), func(ctx context.Context, c *client.Client) error {
+	err = d.withHubClient(ctx, explain.Textf("the rule set's version", "返回规则集版本"), func(ctx context.Context, c *client.Client) error {
 		sets, err := c.RuleSets(ctx)
 		for _, set := range sets.GetRuleSets() {
-			version = max(version, set.Version) // nobody else publishes here
+			version = max(version, set.Version) // only the demo publishes, so the newest is ours
 		}
 		return err
 	})
 	if err != nil {
 		return 0, err
 	}
-	return version, d.command(ctx, &risk.ActivateRules{Version: version}, nil, nil)
+	return version, d.sendHubCommand(ctx, &risk.ActivateRules{Version: version}, nil, nil)
 }
 
-// command has the hub send a command, and waits until every node has applied it.
-func (d *Demo) command(ctx context.Context, params risk.Params, items []risk.Item, bodies []risk.Body) error {
+// sendHubCommand sends a command signed by the hub, and waits until every node has applied it.
+func (d *Demo) sendHubCommand(ctx context.Context, params risk.Params, items []risk.Item, bodies []risk.Body) error {
 	var receipt *apiv1.Receipt
-	err := d.ask(ctx, explain.Textf("a leader to take the hub's command", "主节点受理清算机构的命令"), func(ctx context.Context, c *client.Client) error {
+	err := d.withHubClient(ctx, explain.Textf("a leader to take the hub's command", "主节点受理清算机构的命令"), func(ctx context.Context, c *client.Client) error {
 		hub, err := d.reporter(ctx, c)
 		if err != nil {
 			return err
@@ -377,33 +381,34 @@ func (d *Demo) command(ctx context.Context, params risk.Params, items []risk.Ite
 	return d.awaitSize(ctx, receipt.Leaf+1)
 }
 
-// ask runs work with a client of the hub at a running node.
-func (d *Demo) ask(ctx context.Context, what explain.Text, work func(context.Context, *client.Client) error) error {
-	c, err := d.net.Client(hubName, d.anyNode())
+// withHubClient calls work with a client that uses the hub's profile and is connected to a running
+// node.
+func (d *Demo) withHubClient(ctx context.Context, description explain.Text, work func(context.Context, *client.Client) error) error {
+	c, err := d.net.Client(hubName, d.anyRunningNode())
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	return d.await(ctx, what, func(ctx context.Context) error { return work(ctx, c) })
+	return d.await(ctx, description, func(ctx context.Context) error { return work(ctx, c) })
 }
 
 func (d *Demo) killLeader(ctx context.Context) error {
 	if d.Nodes < 3 {
-		d.say("with fewer than three nodes there is no majority without the leader, so none is killed", "节点少于三个时，停掉主节点就没有多数，因此不演示故障")
+		d.printStep("with fewer than three nodes there is no majority without the leader, so none is killed", "节点少于三个时，停掉主节点就没有多数，因此不演示故障")
 		return nil
 	}
 	leader, err := d.awaitLeader(ctx)
 	if err != nil {
 		return err
 	}
-	d.say("kill the leader %s; the other nodes go on answering, and elect another", "主节点 %s 突然停机；其他节点照常应答，并选出新的主节点", leader)
+	d.printStep("kill the leader %s; the other nodes go on answering, and elect another", "主节点 %s 突然停机；其他节点照常应答，并选出新的主节点", leader)
 	if err := d.awaitLocal(ctx, explain.Textf("%s to end", "%s 停止", leader), func(context.Context) error { return d.net.Kill(leader) }); err != nil {
 		return err
 	}
-	if err := d.checkAll(ctx, d.listed[42], "shop.example.org"); err != nil {
+	if err := d.checkAll(ctx, d.listedDomains[42], "shop.example.org"); err != nil {
 		return err
 	}
-	version, err := d.publish(ctx, industry.Source)
+	version, err := d.publishRuleSet(ctx, industry.Source)
 	if err != nil {
 		return err
 	}
@@ -411,20 +416,20 @@ func (d *Demo) killLeader(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	d.tell("%s leads now, and the network takes changes as before: the hub has published the starter rules again, as rule set %d",
+	d.printLine("%s leads now, and the network takes changes as before: the hub has published the starter rules again, as rule set %d",
 		"%s 成为主节点，网络照常接受变更：清算机构重新发布了初始规则，即规则集 %d", next, version)
-	d.say("start %s again; it catches up", "重新启动 %s；它会补齐数据", leader)
+	d.printStep("start %s again; it catches up", "重新启动 %s；它会补齐数据", leader)
 	if err := d.startNode(ctx, leader); err != nil {
 		return err
 	}
 	if err := d.awaitReady(ctx, leader); err != nil {
 		return err
 	}
-	return d.checkAll(ctx, d.listed[42], "shop.example.org")
+	return d.checkAll(ctx, d.listedDomains[42], "shop.example.org")
 }
 
-func (d *Demo) equalRoots(ctx context.Context) error {
-	d.say("all nodes have the same ledger: one hash over all of it, the root, shows that", "所有节点的账本完全一致：对整个账本计算的根哈希可以证明")
+func (d *Demo) compareRoots(ctx context.Context) error {
+	d.printStep("all nodes have the same ledger: one hash over all of it, the root, shows that", "所有节点的账本完全一致：对整个账本计算的根哈希可以证明")
 	var heads []risk.Head
 	err := d.await(ctx, explain.Textf("all nodes to be at one size", "所有节点的账本条数一致"), func(ctx context.Context) error {
 		return d.net.until(ctx, func() bool {
@@ -436,7 +441,7 @@ func (d *Demo) equalRoots(ctx context.Context) error {
 		return err
 	}
 	for i, head := range heads {
-		d.tell("%s: %d entries, root %s", "%s：%d 条，根哈希 %s", d.net.Plan.Nodes[i].Name, head.Size, head.Root)
+		d.printLine("%s: %d entries, root %s", "%s：%d 条，根哈希 %s", d.net.Plan.Nodes[i].Name, head.Size, head.Root)
 	}
 	if len(slices.Compact(heads)) != 1 {
 		return errors.New("the roots differ: a replica has diverged")

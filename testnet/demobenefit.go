@@ -27,7 +27,7 @@ func (d *Demo) showBenefit(ctx context.Context) error {
 	world := replay.DefaultWorld()
 	world.Days, world.Customers, world.Terminals = 60, 200, 300
 	payments := world.Generate()
-	d.say("what sharing is worth: %s made-up payments at ten institutions, on a simulated clock", "共享的价值：十家机构的 %s 笔模拟交易，用模拟时钟计算", explain.FormatNumber(len(payments)))
+	d.printStep("what sharing is worth: %s made-up payments at ten institutions, on a simulated clock", "共享的价值：十家机构的 %s 笔模拟交易，用模拟时钟计算", explain.FormatNumber(len(payments)))
 	if !d.Stay { // unless the demo keeps running, stop the nodes to free CPU time
 		if err := d.awaitLocal(ctx, explain.Textf("the nodes to end", "各节点停止"), func(context.Context) error { return d.net.Stop() }); err != nil {
 			return err
@@ -48,10 +48,10 @@ func (d *Demo) showBenefit(ctx context.Context) error {
 // printComparison prints the result of each policy, and explains the figures.
 func (d *Demo) printComparison(result *replay.Result) {
 	frauds, good := explain.FormatNumber(result.Total()), explain.FormatNumber(result.Payments-result.Total())
-	d.tell("Each row decides the same payments in a different way. An institution learns of a fraud a week later.",
+	d.printLine("Each row decides the same payments in a different way. An institution learns of a fraud a week later.",
 		"每一行用一种办法判断同一批交易。机构在欺诈发生一周后才得知。")
-	d.tell("Stopped means that the payer had to be verified, or that the advice was stricter.", "“拦截”指至少要求核验付款人身份。")
-	d.tell("", "")
+	d.printLine("Stopped means that the payer had to be verified, or that the advice was stricter.", "“拦截”指至少要求核验付款人身份。")
+	d.printLine("", "")
 	tableWriter := table.NewWriter()
 	tableWriter.SetStyle(table.StyleLight)
 	tableWriter.Style().Options = table.OptionsNoBordersAndSeparators
@@ -59,25 +59,25 @@ func (d *Demo) printComparison(result *replay.Result) {
 	tableWriter.Style().Box.PaddingLeft, tableWriter.Style().Box.PaddingRight = "", "  "
 	tableWriter.SetColumnConfigs([]table.ColumnConfig{{Number: 1, Align: text.AlignRight}, {Number: 2, Align: text.AlignRight}})
 	tableWriter.AppendHeader(table.Row{
-		d.words(explain.Textf("frauds stopped, of %s", "拦截欺诈（共 %s 笔）", frauds)),
-		d.words(explain.Textf("good payments stopped, of %s", "误拦正常交易（共 %s 笔）", good)),
+		d.localize(explain.Textf("frauds stopped, of %s", "拦截欺诈（共 %s 笔）", frauds)),
+		d.localize(explain.Textf("good payments stopped, of %s", "误拦正常交易（共 %s 笔）", good)),
 	})
 	for _, name := range replay.Policies() {
 		tally := result.Policies[name]
 		// Caught counts the frauds that were stopped. Stopped counts only the good payments that were
 		// stopped.
-		tableWriter.AppendRow(table.Row{explain.FormatNumber(tally.Caught()), explain.FormatNumber(tally.Stopped), d.words(policyDescriptions[name])})
+		tableWriter.AppendRow(table.Row{explain.FormatNumber(tally.Caught()), explain.FormatNumber(tally.Stopped), d.localize(policyDescriptions[name])})
 	}
 	for _, line := range strings.Split(tableWriter.Render(), "\n") {
-		d.tell("%s", "%s", line)
+		d.printLine("%s", "%s", line)
 	}
-	d.tell("", "")
+	d.printLine("", "")
 	shared, unshared, alone := result.Policies[replay.Default], result.Policies[replay.DefaultUnshared], result.Policies[replay.Alone]
-	d.tell("risknet stops %s frauds. Institutions on their own stop %s, but they also stop %s good payments, where risknet stops %s.",
+	d.printLine("risknet stops %s frauds. Institutions on their own stop %s, but they also stop %s good payments, where risknet stops %s.",
 		"共享后拦截欺诈 %s 笔；各机构只凭自己报送的名单时为 %s 笔，误拦的正常交易则是 %s 笔，而不是 %s 笔。",
 		explain.FormatNumber(shared.Caught()), explain.FormatNumber(alone.Caught()), explain.FormatNumber(alone.Stopped), explain.FormatNumber(shared.Stopped))
-	d.tell("With the same rules, sharing stops %s frauds instead of %s, and %s good payments instead of %s.",
+	d.printLine("With the same rules, sharing stops %s frauds instead of %s, and %s good payments instead of %s.",
 		"规则相同时，共享使拦截的欺诈从 %[2]s 笔增加到 %[1]s 笔，误拦的正常交易从 %[4]s 笔增加到 %[3]s 笔。",
 		explain.FormatNumber(shared.Caught()), explain.FormatNumber(unshared.Caught()), explain.FormatNumber(shared.Stopped), explain.FormatNumber(unshared.Stopped))
-	d.tell("`risknet replay` does this with your own payments.", "用 risknet replay 可以测算自己的交易。")
+	d.printLine("`risknet replay` does this with your own payments.", "用 risknet replay 可以测算自己的交易。")
 }

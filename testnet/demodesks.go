@@ -49,7 +49,7 @@ func (sim *simulation) createConsoleTasks(ctx context.Context) error {
 		}
 	}
 	if sim.refusedOrder.number != "" {
-		sim.tell("for the search field: order %s, merchant %s, listing %s, receipt of a complaint %s", "可在搜索框中试查：订单 %s、商户 %s、名单记录 %s、申诉回执 %s", sim.refusedOrder.number, sim.refusedOrder.merchant, sim.refusedMerchantListing, sim.receipt)
+		sim.printLine("for the search field: order %s, merchant %s, listing %s, receipt of a complaint %s", "可在搜索框中试查：订单 %s、商户 %s、名单记录 %s、申诉回执 %s", sim.refusedOrder.number, sim.refusedOrder.merchant, sim.refusedMerchantListing, sim.receipt)
 	}
 	return nil
 }
@@ -85,7 +85,7 @@ func (sim *simulation) admitInstitution(ctx context.Context) error {
 		return err
 	}
 	defer c.Close()
-	applicant := newParty(institutionOf(max(2, sim.Nodes)), risk.RoleMember, 1)
+	applicant := newInstitution(institutionOf(max(2, sim.Nodes)), risk.RoleMember, 1)
 	admission := client.Admission{Name: applicant.name, Role: applicant.role, Keys: applicant.publicKeys()}
 	application, err := client.Draft(author, admission)
 	if err == nil {
@@ -101,13 +101,13 @@ func (sim *simulation) admitInstitution(ctx context.Context) error {
 		return err
 	}
 	// The opening is the salt that proves which institution is behind a reporter's pseudonym.
-	applicant.opening = application.Salt
+	applicant.salt = application.Salt
 	for _, to := range []risk.Stage{risk.StageVetted, risk.StageSandbox} {
 		if _, err := author.Do(ctx, &risk.ChangeStage{Reporter: applicant.reporter, To: to, Comment: "the licence and the papers are in order"}, nil, nil); err != nil {
 			return err
 		}
 	}
-	return (&writer{plan: sim.net.Plan}).addOpening(applicant)
+	return (&planWriter{plan: sim.net.Plan}).addOpening(applicant)
 }
 
 func (sim *simulation) connectHub(ctx context.Context) (*client.Client, *client.Author, error) {

@@ -42,7 +42,7 @@ func newDemoFixture(t *testing.T) *demoFixture {
 		}
 		p.must(os.RemoveAll(dir))
 	})
-	p.must(d.plan(dir))
+	p.must(d.writePlan(dir))
 	for _, step := range []func(context.Context) error{d.addPastPayments, d.start, d.simulatePast} {
 		p.must(step(p.ctx))
 	}

@@ -209,7 +209,7 @@ func (d *Demo) simulatePast(ctx context.Context) error {
 	if err := d.await(ctx, explain.Textf("the payments of the last night", "昨夜的交易"), p.makeNightPayments); err != nil {
 		return err
 	}
-	d.tell("the network has eight weeks of history to browse in the web console later; its reports and payments are made up",
+	d.printLine("the network has eight weeks of history to browse in the web console later; its reports and payments are made up",
 		"为便于体验最后的页面，网络已有八周的历史；其中的报送和交易均为虚构")
 	return nil
 }

@@ -12,7 +12,7 @@ import (
 func (d *Demo) addSealingKeys(ctx context.Context) error {
 	ledgerSize := uint64(0)
 	for _, name := range slices.Sorted(maps.Keys(d.net.Plan.Profiles)) {
-		c, err := d.net.Client(name, d.anyNode())
+		c, err := d.net.Client(name, d.anyRunningNode())
 		if err != nil {
 			return err
 		}

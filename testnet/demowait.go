@@ -129,7 +129,7 @@ func (d *Demo) watchProgress(ctx context.Context, description explain.Text, prog
 				description, maxChecksWithoutChange*checkInterval, statusText)
 		}
 		if time.Since(d.lastMessageAt) >= messageInterval {
-			d.tell("still waiting for %s%s (%.1fs)", "仍在等待“%s”%s（%.1f 秒）", description, statusText, time.Since(d.begin).Seconds())
+			d.printLine("still waiting for %s%s (%.1fs)", "仍在等待“%s”%s（%.1f 秒）", description, statusText, time.Since(d.begin).Seconds())
 			messageInterval = min(2*messageInterval, maxMessageInterval)
 		}
 	}

@@ -12,7 +12,7 @@ import (
 // second. Protocol 7 cannot do that, so there the node refuses the command.
 func TestErasureKeepsNewerListingOfSameIdentifier(t *testing.T) {
 	t.Parallel()
-	n := startWithOptions(t, Options{Nodes: 1, Tune: quick, Protocol: 7})
+	n := startWithOptions(t, Options{Nodes: 1, Tune: shortElections, Protocol: 7})
 	author, twoKeyAuthor := n.hubAuthors()
 	first := risk.ListingID{Leaf: n.report("hub", "", risk.KindDevice, "device-1").Size - 1}
 	_, err := client.Lift(n.ctx, author, risk.LiftWithdrawn, "", first)

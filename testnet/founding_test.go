@@ -15,8 +15,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// deleteData takes everything from a node that does not run, except for what its
-// operator gave it.
+// deleteData deletes the data directory and the anchor of a stopped node. The anchor is a separate
+// directory that records how far the node's data had advanced. The configuration and the keys
+// remain.
 func (n *network) deleteData(name string) {
 	n.t.Helper()
 	for _, dir := range []string{"data", "anchor"} {
@@ -24,16 +25,17 @@ func (n *network) deleteData(name string) {
 	}
 }
 
-// awaitReason waits until a node that is not ready gives a reason that holds all words.
-func (n *network) awaitReason(name string, words ...string) {
+// awaitNotReadyReason waits until the error from the node's Ready method contains all the given
+// phrases. The test fails if the node becomes ready.
+func (n *network) awaitNotReadyReason(name string, phrases ...string) {
 	n.t.Helper()
-	n.until(name+" says "+strings.Join(words, " ... "), func() bool {
+	n.until(name+" says "+strings.Join(phrases, " ... "), func() bool {
 		err := n.Node(name).Ready()
 		if err == nil {
 			n.t.Fatalf("%s is ready, with %d leaves", name, n.Node(name).Head().Size)
 		}
-		for _, word := range words {
-			if !strings.Contains(err.Error(), word) {
+		for _, phrase := range phrases {
+			if !strings.Contains(err.Error(), phrase) {
 				return false
 			}
 		}
@@ -44,29 +46,31 @@ func (n *network) awaitReason(name string, words ...string) {
 func (n *network) wantNoAnswer(name, profile string) {
 	n.t.Helper()
 	question := &apiv1.CheckRequest{Subjects: []*apiv1.Subject{{Kind: "ip", Value: "198.18.0.7"}}}
-	if a, err := apiv1.NewChecksClient(n.conn(profile, name)).Check(n.ctx, question); err == nil || !strings.Contains(err.Error(), "no data yet") {
-		n.t.Errorf("%s, which has nothing, answers %v, %v", name, a, err)
+	if answer, err := apiv1.NewChecksClient(n.conn(profile, name)).Check(n.ctx, question); err == nil || !strings.Contains(err.Error(), "no data yet") {
+		n.t.Errorf("%s has no data, but answers %v, %v", name, answer, err)
 	}
 }
 
-const foundedNote = "founding.bin.done"
+// foundedMarker is the marker file that a node writes next to its founding file once it has founded
+// the network.
+const foundedMarker = "founding.bin.done"
 
-// The founder with nothing left, not even its anchor, must not found the network
-// a second time, whether its configuration remembers that it did or not.
+// The founder is the node that creates the network from its founding file. After losing all its
+// data, it must not found the network a second time. This holds with and without the marker file.
 func TestFounderFoundsNetworkOnlyOnce(t *testing.T) {
-	for name, remembered := range map[string]bool{"noted": true, "with its first configuration": false} {
+	for name, hasMarker := range map[string]bool{"with marker file": true, "without marker file": false} {
 		t.Run(name, func(t *testing.T) {
 			n := startQuick(t, 3, 3)
-			last := n.report("member-1", "n2", risk.KindIP, values(0, 50)...)
+			last := n.report("member-1", "n2", risk.KindIP, testIPs(0, 50)...)
 			n.awaitEqualRoots()
 			n.must(n.Kill("n1"))
 			n.deleteData("n1")
-			if !remembered {
-				n.must(os.Remove(filepath.Join(n.dir("n1"), foundedNote)))
+			if !hasMarker {
+				n.must(os.Remove(filepath.Join(n.dir("n1"), foundedMarker)))
 			}
 			n.restart("n1")
-			if a := n.check("n1", "ip", "198.18.0.7", last.Size); !a.Listed {
-				t.Errorf("n1 answers %v", a)
+			if answer := n.check("n1", "ip", "198.18.0.7", last.Size); !answer.Listed {
+				t.Errorf("n1 answers %v", answer)
 			}
 			n.awaitEqualRoots()
 			n.awaitVoters(3)
@@ -74,35 +78,35 @@ func TestFounderFoundsNetworkOnlyOnce(t *testing.T) {
 	}
 }
 
-// The power fails everywhere, and the founder, with new disks, is up first.
+// All nodes lose power. The founder has lost its data, and starts before the other nodes.
 func TestFounderWithoutDataWaitsForOtherNodes(t *testing.T) {
 	for name, c := range map[string]struct {
-		remembered bool
-		alone      string
+		hasMarker  bool
+		wantReason string
 	}{
-		"noted":                        {true, "founded before"},
-		"with its first configuration": {false, "waiting for n2, n3"},
+		"with marker file":    {true, "founded before"},
+		"without marker file": {false, "waiting for n2, n3"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			n := startQuick(t, 3, 3)
-			last := n.report("member-1", "n2", risk.KindIP, values(0, 50)...)
+			last := n.report("member-1", "n2", risk.KindIP, testIPs(0, 50)...)
 			n.awaitEqualRoots()
 			for _, name := range []string{"n1", "n2", "n3"} {
 				n.must(n.Kill(name))
 			}
 			n.deleteData("n1")
-			if !c.remembered {
-				n.must(os.Remove(filepath.Join(n.dir("n1"), foundedNote)))
+			if !c.hasMarker {
+				n.must(os.Remove(filepath.Join(n.dir("n1"), foundedMarker)))
 			}
 			n.must(n.Start("n1"))
-			n.awaitReason("n1", c.alone)
+			n.awaitNotReadyReason("n1", c.wantReason)
 			n.wantNoAnswer("n1", hubName)
 			for _, name := range []string{"n2", "n3"} {
 				n.must(n.Start(name))
 			}
 			n.must(n.AwaitReady(n.ctx, "n1"))
-			if a := n.check("n1", "ip", "198.18.0.7", last.Size); !a.Listed {
-				t.Errorf("n1 answers %v", a)
+			if answer := n.check("n1", "ip", "198.18.0.7", last.Size); !answer.Listed {
+				t.Errorf("n1 answers %v", answer)
 			}
 			n.awaitEqualRoots()
 			n.awaitVoters(3)
@@ -110,41 +114,41 @@ func TestFounderWithoutDataWaitsForOtherNodes(t *testing.T) {
 	}
 }
 
-// A node that was alone has nobody to ask; the note beside its founding file
-// keeps it from beginning again as if nothing had been.
+// A single node cannot ask other nodes whether the network already exists. So only the marker file
+// stops it from founding the network again.
 func TestSingleNodeFoundsNetworkOnlyOnce(t *testing.T) {
 	n := start(t, 1, 1)
 	n.must(n.Kill("n1"))
 	n.deleteData("n1")
-	for range 2 { // its directories are not empty any more at the second start
+	for range 2 { // at the second start its directories are not empty
 		n.must(n.Start("n1"))
-		n.awaitReason("n1", "founded before", "restore a backup", foundedNote)
+		n.awaitNotReadyReason("n1", "founded before", "restore a backup", foundedMarker)
 		n.wantNoAnswer("n1", hubName)
 		n.must(n.Kill("n1"))
 	}
 	n.deleteData("n1")
-	n.must(os.Remove(filepath.Join(n.dir("n1"), foundedNote))) // as the reason says
+	n.must(os.Remove(filepath.Join(n.dir("n1"), foundedMarker))) // as the node's error advises
 	n.restart("n1")
 }
 
-// The founder is up first and waits for the last node that the founding names.
+// The founder starts first. It waits until all nodes named in the founding file are running.
 func TestFoundingWaitsForAllFoundingNodes(t *testing.T) {
 	t.Parallel()
 	ctx := await.Context(t)
-	plan, err := NewPlan(Options{Nodes: 3, Voters: 1, Tune: quick, Dir: quicktests.Dir(t), Now: time.Now()})
+	plan, err := NewPlan(Options{Nodes: 3, Voters: 1, Tune: shortElections, Dir: quicktests.Dir(t), Now: time.Now()})
 	if err != nil {
 		t.Fatal(err)
 	}
-	l := &Local{Plan: plan, Log: slog.New(slog.NewTextHandler(io.Discard, nil)), running: map[string]*running{}}
+	l := &Local{Plan: plan, Log: slog.New(slog.NewTextHandler(io.Discard, nil)), running: map[string]*runningNode{}}
 	n := &network{Local: l, t: t, ctx: ctx}
 	defer func() { n.must(l.Stop()) }()
 	n.must(n.Start("n1"))
-	n.awaitReason("n1", "waiting for n2, n3")
+	n.awaitNotReadyReason("n1", "waiting for n2, n3")
 	n.must(n.Start("n3"))
-	n.awaitReason("n1", "waiting for n2:")
-	n.must(n.Kill("n1")) // it goes on waiting
+	n.awaitNotReadyReason("n1", "waiting for n2:")
+	n.must(n.Kill("n1")) // after a restart it must still wait
 	n.must(n.Start("n1"))
-	n.awaitReason("n1", "waiting for n2:")
+	n.awaitNotReadyReason("n1", "waiting for n2:")
 	n.must(n.Start("n2"))
 	for _, name := range []string{"n1", "n2", "n3"} {
 		n.must(n.AwaitReady(ctx, name))

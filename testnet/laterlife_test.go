@@ -11,34 +11,38 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A node that came by invitation loses its disks, and its clock, which was ahead, is
-// right now: its new life has a lower number than the lost one. It knows nobody whom it
-// could ask; that its leader calls it by the later number is all that it hears.
+// A node gets a new incarnation number whenever it starts without data. The number comes from the
+// clock, and is part of the node's Raft server id.
+//
+// Here n4 joins by invitation while its clock is ahead. It then loses its data, and restarts with a
+// correct clock. So its new incarnation number is lower than the old one. n4 knows no other node
+// that it could ask. It can learn the old number only from the server id by which the leader
+// addresses it.
 func TestLostNodeWithFastClockCanRejoin(t *testing.T) {
-	var ahead atomic.Int64
-	ahead.Store(int64(25 * time.Second))
+	var clockOffset atomic.Int64
+	clockOffset.Store(int64(25 * time.Second))
 	t.Parallel()
 	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Environment: func(name string) node.Environment {
 		if name != "n4" {
 			return node.Environment{}
 		}
-		return node.Environment{Now: func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }}
+		return node.Environment{Now: func() time.Time { return time.Now().Add(time.Duration(clockOffset.Load())) }}
 	}})
-	n.addNode(false)
+	n.addNode(false) // n4, a non-voter
 	report := n.report("member-1", "", risk.KindIP, "203.0.113.7")
 	n.must(n.Node("n4").AwaitSize(n.ctx, report.Size))
-	before := n.server("n4")
+	before := n.serverID("n4")
 	n.must(n.Kill("n4"))
 	for _, name := range []string{"data", "anchor"} {
 		n.must(os.RemoveAll(filepath.Join(n.dir("n4"), name)))
 	}
-	ahead.Store(0)
+	clockOffset.Store(0)
 	n.must(n.Start("n4"))
-	n.eventually("it holds everything again", func() bool {
-		at := n.Node("n4")
-		return at != nil && at.Head().Size >= report.Size
+	n.eventually("n4 has the whole ledger again", func() bool {
+		n4 := n.Node("n4")
+		return n4 != nil && n4.Head().Size >= report.Size
 	})
-	if n.server("n4") <= before {
-		t.Errorf("it goes on as %s, and was %s", n.server("n4"), before)
+	if n.serverID("n4") <= before {
+		t.Errorf("the new server id %s is not higher than the old id %s", n.serverID("n4"), before)
 	}
 }

@@ -17,41 +17,43 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Local is a network whose nodes run inside this process, each with its own
-// directory, ports and certificates. One goroutine uses it.
+// Local is a network whose nodes run inside this process, each with its own directory, ports and
+// certificates. It is not safe for concurrent use.
 type Local struct {
 	Plan *Plan
 	Log  *slog.Logger
 
 	environment func(node string) node.Environment
-	running     map[string]*running
+	running     map[string]*runningNode
 }
 
-// running is one node that runs. It may live several lives; see node.Serve.
-type running struct {
-	life atomic.Pointer[node.Node]
-	stop context.CancelFunc
-	done chan error
+// runningNode is a node that has been started. node.Serve reopens the node after a recoverable
+// failure, and current then points to the new instance.
+type runningNode struct {
+	current atomic.Pointer[node.Node]
+	stop    context.CancelFunc
+	done    chan error
 }
 
-// localSubjects is the number of subjects for which a node counts payments. It is small, because several nodes share
-// one process, and each one allocates the memory for all of its subjects when it starts.
+// localSubjects is the number of subjects (such as cards or merchants) for which a node counts
+// payments. It is small, because several nodes share one process, and each node allocates the
+// memory for all of its subjects when it starts.
 const localSubjects = 2048
 
-// NewLocal writes a plan and starts its nodes; it returns when all are ready.
-// The caller ends it with Stop, also after an error.
+// NewLocal writes the files of a network, starts its nodes, and returns when all are ready. If the
+// result is not nil, the caller must call Stop, even after an error.
 //
-// On a busy machine the nodes are slow, but no leader steps down and no call is given up for
-// that. Options.Tune may set shorter times, for a test that waits for an election or a refusal.
+// The timeouts are long, so that a busy machine causes no elections and no failed calls. A test
+// that waits for an election or a timeout can set shorter ones with Options.Tune.
 func NewLocal(ctx context.Context, o Options, log *slog.Logger) (*Local, error) {
-	tune, machine := o.Tune, &Demo{begin: time.Now()}
+	tune, speedMeter := o.Tune, &Demo{begin: time.Now()}
 	o.Tune = func(cfg *node.Config) {
 		setElectionTimeout(cfg, maxElectionTimeout)
 		cfg.Limits.SubmitWait, cfg.Limits.SizeWait, cfg.Limits.CheckWait = time.Minute, time.Minute, time.Minute
 		cfg.Dynamics.Subjects, cfg.Dynamics.Habits = localSubjects, 16*localSubjects
 		if tune != nil {
 			tune(cfg)
-			machine.setTimeouts(cfg)
+			speedMeter.setTimeouts(cfg)
 		}
 	}
 	l, err := planLocal(o, log)
@@ -68,20 +70,20 @@ func NewLocal(ctx context.Context, o Options, log *slog.Logger) (*Local, error) 
 			return l, err
 		}
 	}
-	return l, l.awaitVotes(ctx)
+	return l, l.awaitPlannedVoters(ctx)
 }
 
-// planLocal writes a plan and starts nothing yet.
+// planLocal writes the files of a network, but starts no node.
 func planLocal(o Options, log *slog.Logger) (*Local, error) {
 	plan, err := NewPlan(o)
 	if err != nil {
 		return nil, err
 	}
-	return &Local{Plan: plan, Log: log, environment: o.Environment, running: map[string]*running{}}, nil
+	return &Local{Plan: plan, Log: log, environment: o.Environment, running: map[string]*runningNode{}}, nil
 }
 
-// awaitVotes waits until every voter of the plan has its vote.
-func (l *Local) awaitVotes(ctx context.Context) error {
+// awaitPlannedVoters waits until all voters of the plan have become Raft voters.
+func (l *Local) awaitPlannedVoters(ctx context.Context) error {
 	voters := 0
 	for _, n := range l.Plan.Nodes {
 		if n.Voter {
@@ -96,51 +98,51 @@ func (l *Local) awaitVotes(ctx context.Context) error {
 	return awaitVoters(ctx, c, voters)
 }
 
-// awaitVoters waits until the network has as many voters as were planned: until
-// then it does not survive its leader.
+// awaitVoters waits until the network has at least want voters. With fewer voters, the network may
+// not survive the loss of its leader.
 func awaitVoters(ctx context.Context, c *client.Client, want int) error {
-	last := &fewVotersError{want: want, unasked: errors.New("no node has answered yet")}
+	lastErr := &fewVotersError{want: want, statusErr: errors.New("no node has answered yet")}
 	for {
 		rows, err := c.Status(ctx)
-		now := &fewVotersError{want: want, unasked: err}
+		current := &fewVotersError{want: want, statusErr: err}
 		for _, row := range rows {
 			if row.Role == "leader" || row.Role == "voter" {
-				now.have = append(now.have, row.Name)
+				current.have = append(current.have, row.Name)
 			}
 		}
-		if err == nil && len(now.have) >= want {
+		if err == nil && len(current.have) >= want {
 			return nil
 		}
-		if ctx.Err() == nil { // otherwise the error may only say that the time is over
-			last = now
+		if ctx.Err() == nil { // otherwise err may only be the context's error
+			lastErr = current
 		}
 		select {
 		case <-ctx.Done():
-			return last
+			return lastErr
 		case <-time.After(20 * time.Millisecond):
 		}
 	}
 }
 
-// fewVotersError is of a network that was not waited for any longer.
+// fewVotersError means that the wait ended before the network had enough voters.
 type fewVotersError struct {
-	have    []string // names of nodes
-	want    int
-	unasked error // why no node could report the voters
+	have      []string // names of the voters
+	want      int
+	statusErr error // why no node could report the voters
 }
 
 func (e *fewVotersError) Error() string {
-	if e.unasked != nil {
-		return fmt.Sprintf("nobody says which nodes have a vote: %v", e.unasked)
+	if e.statusErr != nil {
+		return fmt.Sprintf("nobody says which nodes have a vote: %v", e.statusErr)
 	}
 	return fmt.Sprintf("%d of %d voters are in the network", len(e.have), e.want)
 }
 
-// Start runs a node of the plan.
+// Start starts a node of the plan.
 func (l *Local) Start(name string) error { return l.start(context.Background(), name) }
 
-// start runs a node, and waits until it is open. The context limits only the wait. It may be long,
-// because other nodes first have to rebuild a node whose data is untrusted.
+// start starts a node, and waits until the node is open. The context limits only the wait. The wait
+// may be long, because a node with damaged or outdated data must first be rebuilt from other nodes.
 func (l *Local) start(ctx context.Context, name string) error {
 	planned, err := l.planned(name)
 	if err != nil {
@@ -150,19 +152,19 @@ func (l *Local) start(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	living, stop := context.WithCancel(context.Background())
-	r := &running{stop: stop, done: make(chan error, 1)}
+	serveCtx, stop := context.WithCancel(context.Background())
+	r := &runningNode{stop: stop, done: make(chan error, 1)}
 	opened := make(chan struct{}, 1)
 	env := node.Environment{}
 	if l.environment != nil {
 		env = l.environment(name)
 	}
 	go func() {
-		r.done <- node.Serve(living, cfg, env, l.Log.With("node", name), func(n *node.Node) {
-			r.life.Store(n)
+		r.done <- node.Serve(serveCtx, cfg, env, l.Log.With("node", name), func(n *node.Node) {
+			r.current.Store(n)
 			select {
 			case opened <- struct{}{}:
-			default: // it was another life before
+			default: // the node was reopened, and nobody is waiting
 			}
 		})
 	}()
@@ -188,31 +190,31 @@ func (l *Local) planned(name string) (*PlannedNode, error) {
 	return nil, fmt.Errorf("no node %q", name)
 }
 
-// AwaitReady waits until a node's view has caught up.
+// AwaitReady waits until a node has caught up and can answer checks.
 func (l *Local) AwaitReady(ctx context.Context, name string) error {
 	r, ok := l.running[name]
 	if !ok {
 		return fmt.Errorf("%s is not running", name)
 	}
 	for {
-		err := r.life.Load().Ready()
+		err := r.current.Load().Ready()
 		if err == nil {
 			return nil
 		}
 		select {
 		case <-ctx.Done():
 			return fmt.Errorf("%s is not ready: %w", name, err)
-		case ended := <-r.done:
-			r.done <- ended
-			return fmt.Errorf("%s ended: %w", name, ended)
+		case serveErr := <-r.done:
+			r.done <- serveErr
+			return fmt.Errorf("%s ended: %w", name, serveErr)
 		case <-time.After(20 * time.Millisecond):
 		}
 	}
 }
 
-// until waits until something holds of the nodes that run.
-func (l *Local) until(ctx context.Context, holds func() bool) error {
-	for !holds() {
+// until polls a condition until it is true or ctx is done.
+func (l *Local) until(ctx context.Context, condition func() bool) error {
+	for !condition() {
 		select {
 		case <-ctx.Done():
 			return context.Cause(ctx)
@@ -222,87 +224,87 @@ func (l *Local) until(ctx context.Context, holds func() bool) error {
 	return nil
 }
 
-// awaitSize waits until every running node shows a size.
+// awaitSize waits until the ledger of every running node has at least size entries.
 func (l *Local) awaitSize(ctx context.Context, size uint64) error {
 	return l.until(ctx, func() bool {
 		return !slices.ContainsFunc(l.heads(), func(h risk.Head) bool { return h.Size < size })
 	})
 }
 
-// progress returns a look at the nodes that run now. It may be called in another goroutine than the
-// methods of l.
+// progress returns a function that reports the state of the nodes that are running now. That
+// function may be called concurrently with the methods of l.
 func (l *Local) progress() progressCheck {
 	nodes := maps.Clone(l.running)
 	names := slices.Sorted(maps.Keys(nodes))
-	return func() (state string, sentence explain.Text, err error) {
-		leads, first := explain.Textf("no node leads", "尚无主节点"), explain.Text{}
+	return func() (state string, statusText explain.Text, err error) {
+		leaderText, notReadyText := explain.Textf("no node leads", "尚无主节点"), explain.Text{}
 		for _, name := range names {
 			select {
-			case ended := <-nodes[name].done:
-				nodes[name].done <- ended // Stop needs the error too
-				return "", sentence, bilingual.Errorf("%s 已停止：%v", "%s has ended: %w", name, ended)
+			case serveErr := <-nodes[name].done:
+				nodes[name].done <- serveErr // Stop needs the error too
+				return "", statusText, bilingual.Errorf("%s 已停止：%v", "%s has ended: %w", name, serveErr)
 			default:
 			}
-			n := nodes[name].life.Load()
-			size, why := n.Head().Size, n.Ready()
-			state += fmt.Sprintf("%s %p %d %t\n", name, n, size, why == nil)
-			if why != nil && first.String() == "" {
-				first = explain.Textf("%s is %v, ", "%s 尚未就绪（%v），", name, why)
+			n := nodes[name].current.Load()
+			size, readyErr := n.Head().Size, n.Ready()
+			state += fmt.Sprintf("%s %p %d %t\n", name, n, size, readyErr == nil)
+			if readyErr != nil && notReadyText.String() == "" {
+				notReadyText = explain.Textf("%s is %v, ", "%s 尚未就绪（%v），", name, readyErr)
 			}
-			if why != nil && size == 0 {
-				state += why.Error() // it names the nodes that the founding still waits for
+			if readyErr != nil && size == 0 {
+				state += readyErr.Error() // names the nodes that a new network still waits for
 			}
 			if n.Leads() {
-				leads = explain.Textf("%s leads", "主节点是 %s", name)
+				leaderText = explain.Textf("%s leads", "主节点是 %s", name)
 			}
 		}
-		return state, explain.Textf("%s%s", "%s%s", first, leads), nil
+		return state, explain.Textf("%s%s", "%s%s", notReadyText, leaderText), nil
 	}
 }
 
-// Node gives a running node; nil if it does not run.
+// Node returns the named node, or nil if it is not running.
 func (l *Local) Node(name string) *node.Node {
 	if r, ok := l.running[name]; ok {
-		return r.life.Load()
+		return r.current.Load()
 	}
 	return nil
 }
 
-// heads returns the heads of the running nodes, in the order of the plan.
+// heads returns the size and root hash of each running node's ledger, in the order of the plan.
 func (l *Local) heads() []risk.Head {
 	var heads []risk.Head
 	for _, n := range l.Plan.Nodes {
 		if r, ok := l.running[n.Name]; ok {
-			heads = append(heads, r.life.Load().Head())
+			heads = append(heads, r.current.Load().Head())
 		}
 	}
 	return heads
 }
 
-// Leader names the node that leads; empty if none does.
+// Leader returns the name of the leader, or "" if there is none.
 func (l *Local) Leader() string {
 	for _, n := range l.Plan.Nodes {
-		if r, ok := l.running[n.Name]; ok && r.life.Load().Leads() {
+		if r, ok := l.running[n.Name]; ok && r.current.Load().Leads() {
 			return n.Name
 		}
 	}
 	return ""
 }
 
-// Kill drops a node as a crash would: it says goodbye to nobody.
+// Kill stops a node as a crash would, without notifying the other nodes.
 func (l *Local) Kill(name string) error {
 	r, ok := l.running[name]
 	if !ok {
 		return fmt.Errorf("%s is not running", name)
 	}
 	delete(l.running, name)
-	r.life.Load().Abandon()
+	r.current.Load().Abandon()
 	r.stop()
 	<-r.done
 	return nil
 }
 
-// Stop ends all nodes cleanly.
+// Stop shuts all nodes down cleanly.
 func (l *Local) Stop() error {
 	var errs []error
 	for _, r := range l.running {
@@ -315,8 +317,8 @@ func (l *Local) Stop() error {
 	return errors.Join(errs...)
 }
 
-// Client speaks under one of the plan's profiles; endpoint may name a node to
-// ask instead of the profile's own.
+// Client returns a client that uses the named profile of the plan. It connects to the node
+// nodeName, or to the profile's own node if nodeName is empty.
 func (l *Local) Client(profile, nodeName string) (*client.Client, error) {
 	p, err := client.LoadProfile(l.Plan.Profiles[profile])
 	if err != nil {

@@ -29,15 +29,17 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	// More at a time than processors; see start. -parallel has its say after this.
+	// Run more tests at a time than there are processors; see start. The flag -parallel overrides
+	// this.
 	if err := flag.Set("test.parallel", strconv.Itoa(max(6, runtime.GOMAXPROCS(0)))); err != nil {
 		panic(err)
 	}
 	goleak.VerifyTestMain(quicktests.New(m))
 }
 
-// quick makes elections short, where the machine allows it; see Demo.pace.
-func quick(cfg *node.Config) { setElectionTimeout(cfg, 300*time.Millisecond) }
+// shortElections sets a short election timeout. On a slow machine, Demo.setTimeouts raises it
+// again.
+func shortElections(cfg *node.Config) { setElectionTimeout(cfg, 300*time.Millisecond) }
 
 // network is a running network and the test that uses it.
 type network struct {
@@ -46,8 +48,8 @@ type network struct {
 	ctx context.Context
 }
 
-// start gives a network that runs beside that of another test: most of their time is
-// elections and syncs, in which no processor is busy.
+// start marks the test as parallel and starts a network. Parallel tests save time, because a
+// network mostly waits for elections and disk syncs, and needs little CPU.
 func start(t *testing.T, nodes, voters int) *network {
 	t.Helper()
 	t.Parallel()
@@ -58,10 +60,11 @@ func start(t *testing.T, nodes, voters int) *network {
 func startQuick(t *testing.T, nodes, voters int) *network {
 	t.Helper()
 	t.Parallel()
-	return startWithOptions(t, Options{Nodes: nodes, Voters: voters, Tune: quick})
+	return startWithOptions(t, Options{Nodes: nodes, Voters: voters, Tune: shortElections})
 }
 
-// startAlone is for who looks at what belongs to the whole process.
+// startAlone starts a network without marking the test as parallel. It is for tests that measure
+// the whole process, such as its heap.
 func startAlone(t *testing.T, nodes, voters int) *network {
 	t.Helper()
 	return startWithOptions(t, Options{Nodes: nodes, Voters: voters})
@@ -89,9 +92,9 @@ func startWithOptions(t *testing.T, o Options) *network {
 	return &network{Local: l, t: t, ctx: ctx}
 }
 
-func (n *network) client(profile, at string) *client.Client {
+func (n *network) client(profile, nodeName string) *client.Client {
 	n.t.Helper()
-	c, err := n.Client(profile, at)
+	c, err := n.Client(profile, nodeName)
 	if err != nil {
 		n.t.Fatal(err)
 	}
@@ -99,18 +102,19 @@ func (n *network) client(profile, at string) *client.Client {
 	return c
 }
 
-// report has an institution list identifiers, through a node of its choice.
-func (n *network) report(profile, at string, kind risk.Kind, values ...string) client.ImportResult {
+// report puts identifiers on the blacklist as the institution named by profile. It sends them to
+// the named node, or to the institution's own node if nodeName is empty.
+func (n *network) report(profile, nodeName string, kind risk.Kind, values ...string) client.ImportResult {
 	n.t.Helper()
-	result, err := n.tryReport(profile, at, kind, values...)
+	result, err := n.tryReport(profile, nodeName, kind, values...)
 	if err != nil {
-		n.t.Fatalf("%s reports through %s: %v", profile, at, err)
+		n.t.Fatalf("%s reports through %s: %v", profile, nodeName, err)
 	}
 	return result
 }
 
-func (n *network) tryReport(profile, at string, kind risk.Kind, values ...string) (client.ImportResult, error) {
-	c := n.client(profile, at)
+func (n *network) tryReport(profile, nodeName string, kind risk.Kind, values ...string) (client.ImportResult, error) {
+	c := n.client(profile, nodeName)
 	author, err := client.NewAuthor(n.ctx, c)
 	if err != nil {
 		return client.ImportResult{}, err
@@ -130,21 +134,22 @@ func (n *network) tryReport(profile, at string, kind risk.Kind, values ...string
 	return importer.Run(n.ctx, rows)
 }
 
-// check asks one node about one identifier, at a size it must have reached.
-func (n *network) check(at string, field, value string, size uint64) *apiv1.CheckResponse {
+// check checks one identifier at one node. The node answers once its ledger has at least minSize
+// entries.
+func (n *network) check(nodeName string, field, value string, minSize uint64) *apiv1.CheckResponse {
 	n.t.Helper()
-	q := &client.Question{MinSize: size}
+	q := &client.Question{MinSize: minSize}
 	if err := q.Set(field, value); err != nil {
 		n.t.Fatal(err)
 	}
-	answer, err := n.client(n.institution(at), at).Check(n.ctx, q)
+	answer, err := n.client(n.institution(nodeName), nodeName).Check(n.ctx, q)
 	if err != nil {
-		n.t.Fatalf("check %s at %s: %v", value, at, err)
+		n.t.Fatalf("check %s at %s: %v", value, nodeName, err)
 	}
 	return answer
 }
 
-// institution names who runs a node.
+// institution returns the institution that runs a node.
 func (n *network) institution(name string) string {
 	planned, err := n.planned(name)
 	if err != nil {
@@ -153,7 +158,7 @@ func (n *network) institution(name string) string {
 	return planned.Institution
 }
 
-func (n *network) names() []string {
+func (n *network) runningNames() []string {
 	var names []string
 	for _, planned := range n.Plan.Nodes {
 		if n.Node(planned.Name) != nil {
@@ -163,22 +168,24 @@ func (n *network) names() []string {
 	return names
 }
 
-// awaitLeader waits for a leader: on a busy machine one may have just stepped down.
+// awaitLeader returns the name of the leader. It waits, because on a busy machine the leader may
+// have just stepped down.
 func (n *network) awaitLeader() (name string) {
 	n.t.Helper()
 	n.until("a leader", func() bool { name = n.Leader(); return name != "" })
 	return name
 }
 
-// awaitEqualRoots waits until all running nodes are at one size and compares their roots.
+// awaitEqualRoots waits until the ledgers of all running nodes have the same size, and asserts that
+// their root hashes are equal.
 func (n *network) awaitEqualRoots() {
 	n.t.Helper()
 	size := uint64(0)
-	for _, name := range n.names() {
+	for _, name := range n.runningNames() {
 		size = max(size, n.Node(name).Head().Size)
 	}
 	var heads []risk.Head
-	for _, name := range n.names() {
+	for _, name := range n.runningNames() {
 		if err := n.Node(name).AwaitSize(n.ctx, size); err != nil {
 			n.t.Fatalf("%s does not reach size %d: %v", name, size, err)
 		}
@@ -189,7 +196,8 @@ func (n *network) awaitEqualRoots() {
 	}
 }
 
-func values(from, count int) []string {
+// testIPs returns count consecutive IP addresses. The address with index 0 is 198.18.0.0.
+func testIPs(from, count int) []string {
 	var list []string
 	for i := from; i < from+count; i++ {
 		list = append(list, fmt.Sprintf("198.%d.%d.%d", 18+i>>16, i>>8&255, i&255))
@@ -199,19 +207,19 @@ func values(from, count int) []string {
 
 func TestEachNodeKnowsListingsOfAllInstitutions(t *testing.T) {
 	n := start(t, 5, 3)
-	result := n.report("member-1", "n2", risk.KindIP, values(0, 1500)...)
+	result := n.report("member-1", "n2", risk.KindIP, testIPs(0, 1500)...)
 	if result.Accepted != 1500 || result.Rejected != 0 {
 		t.Fatalf("result %+v", result)
 	}
-	for _, name := range n.names() {
-		if a := n.check(name, "ip", "198.18.2.7", result.Size); !a.Listed || a.Advice != "step_up" || len(a.Reasons) == 0 {
-			t.Errorf("%s: a listed address is answered %v", name, a)
+	for _, name := range n.runningNames() {
+		if answer := n.check(name, "ip", "198.18.2.7", result.Size); !answer.Listed || answer.Advice != "step_up" || len(answer.Reasons) == 0 {
+			t.Errorf("%s: a listed address is answered %v", name, answer)
 		}
-		if a := n.check(name, "ip", "203.0.113.9", result.Size); a.Listed || a.Advice != "allow" {
-			t.Errorf("%s: a clean address is answered %v", name, a)
+		if answer := n.check(name, "ip", "203.0.113.9", result.Size); answer.Listed || answer.Advice != "allow" {
+			t.Errorf("%s: a clean address is answered %v", name, answer)
 		}
 	}
-	again := n.report("member-1", "n5", risk.KindIP, values(0, 1500)...)
+	again := n.report("member-1", "n5", risk.KindIP, testIPs(0, 1500)...)
 	if again.Accepted != 0 || again.Unchanged != 1500 {
 		t.Errorf("the same list again: %+v", again)
 	}
@@ -220,21 +228,21 @@ func TestEachNodeKnowsListingsOfAllInstitutions(t *testing.T) {
 
 func TestAcknowledgedListingsSurviveLossOfLeader(t *testing.T) {
 	n := startQuick(t, 3, 3)
-	first := n.report("member-1", "n2", risk.KindIP, values(0, 600)...)
+	first := n.report("member-1", "n2", risk.KindIP, testIPs(0, 600)...)
 	leader := n.awaitLeader()
 	if leader == "" {
-		t.Fatal("nobody leads")
+		t.Fatal("there is no leader")
 	}
 	if err := n.Kill(leader); err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range n.names() {
-		if a := n.check(name, "ip", "198.18.1.1", first.Size); !a.Listed {
+	for _, name := range n.runningNames() {
+		if answer := n.check(name, "ip", "198.18.1.1", first.Size); !answer.Listed {
 			t.Errorf("%s forgot a listing when %s died", name, leader)
 		}
 	}
-	survivor := n.names()[0]
-	second := n.report(n.institution(survivor), survivor, risk.KindIP, values(600, 600)...)
+	survivor := n.runningNames()[0]
+	second := n.report(n.institution(survivor), survivor, risk.KindIP, testIPs(600, 600)...)
 	if second.Accepted != 600 {
 		t.Fatalf("after the leader died: %+v", second)
 	}
@@ -244,16 +252,16 @@ func TestAcknowledgedListingsSurviveLossOfLeader(t *testing.T) {
 	if err := n.AwaitReady(n.ctx, leader); err != nil {
 		t.Fatal(err)
 	}
-	if a := n.check(leader, "ip", "198.18.3.3", second.Size); !a.Listed {
-		t.Errorf("%s came back without what was listed meanwhile: %v", leader, a)
+	if answer := n.check(leader, "ip", "198.18.3.3", second.Size); !answer.Listed {
+		t.Errorf("%s lacks a listing that was added while it was down: %v", leader, answer)
 	}
 	n.awaitEqualRoots()
 }
 
-// The caller does not see an election: the one call that it made is answered.
+// The client does not notice the election. Its single call succeeds without a retry.
 func TestWriteWaitsForNextLeader(t *testing.T) {
 	n := startQuick(t, 3, 3)
-	items, bodies := publication(time.Now().Add(time.Hour), "")
+	items, bodies := newListing(time.Now().Add(time.Hour), "")
 	signed, err := n.author("member-1").Sign(&risk.Listings{}, items, bodies)
 	if err != nil {
 		t.Fatal(err)
@@ -261,7 +269,7 @@ func TestWriteWaitsForNextLeader(t *testing.T) {
 	if err := n.Kill(n.awaitLeader()); err != nil {
 		t.Fatal(err)
 	}
-	receipt, err := n.submit(hubName, n.names()[0], signed.Encode())
+	receipt, err := n.submit(hubName, n.runningNames()[0], signed.Encode())
 	if err != nil || receipt.Result != risk.Accepted.String() || !receipt.Visible {
 		t.Errorf("a write right after the leader died: %v, %v", receipt, err)
 	}
@@ -269,17 +277,17 @@ func TestWriteWaitsForNextLeader(t *testing.T) {
 
 func TestListedPrefixesAndParentDomainsMatch(t *testing.T) {
 	n := start(t, 1, 1)
-	if a := n.check("n1", "ip", "203.0.113.77", 0); a.Listed {
-		t.Fatalf("nothing is listed yet: %v", a)
+	if answer := n.check("n1", "ip", "203.0.113.77", 0); answer.Listed {
+		t.Fatalf("nothing is listed yet: %v", answer)
 	}
 	r := n.report("hub", "n1", risk.KindIP, "203.0.113.0/24")
-	if a := n.check("n1", "ip", "203.0.113.77", r.Size); !a.Listed {
-		t.Errorf("an address in a listed prefix is answered %v", a)
+	if answer := n.check("n1", "ip", "203.0.113.77", r.Size); !answer.Listed {
+		t.Errorf("an address in a listed prefix is answered %v", answer)
 	}
 	r = n.report("hub", "n1", risk.KindDomain, "fraud.example")
 	for field, value := range map[string]string{"domain": "pay.fraud.example", "email": "a@pay.fraud.example", "url": "https://pay.fraud.example/x"} {
-		if a := n.check("n1", field, value, r.Size); !a.Listed {
-			t.Errorf("%s %s under a listed domain is answered %v", field, value, a)
+		if answer := n.check("n1", field, value, r.Size); !answer.Listed {
+			t.Errorf("%s %s under a listed domain is answered %v", field, value, answer)
 		}
 	}
 }
@@ -291,9 +299,9 @@ func TestRuleSetIsActivatedAndRestoredOnAllNodes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	hiding := strings.Replace(string(industry.Source), "when: ", "when: payee.listed // of anybody\n      && ", 1)
-	if _, err := c.PublishRules(n.ctx, author, []byte(hiding)); err == nil || !strings.Contains(err.Error(), "hides the next line") {
-		t.Errorf("a set whose remark hides a condition is published: %v", err)
+	withHiddenCondition := strings.Replace(string(industry.Source), "when: ", "when: payee.listed // of anybody\n      && ", 1)
+	if _, err := c.PublishRules(n.ctx, author, []byte(withHiddenCondition)); err == nil || !strings.Contains(err.Error(), "hides the next line") {
+		t.Errorf("a rule set in which a comment hides a condition was not refused: %v", err)
 	}
 	version, err := c.PublishRules(n.ctx, author, append(slices.Clone(industry.Source), demoRule...))
 	if err != nil {
@@ -303,39 +311,39 @@ func TestRuleSetIsActivatedAndRestoredOnAllNodes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range n.names() {
-		if a := n.check(name, "ip", "203.0.113.9", receipt.Leaf+1); a.RulesVersion != version {
-			t.Errorf("%s answers by rule set %d, not %d", name, a.RulesVersion, version)
+	for _, name := range n.runningNames() {
+		if answer := n.check(name, "ip", "203.0.113.9", receipt.Leaf+1); answer.RulesVersion != version {
+			t.Errorf("%s answers by rule set %d, not %d", name, answer.RulesVersion, version)
 		}
 	}
 	if _, err := c.RollbackRules(n.ctx, author); err != nil {
 		t.Fatal(err)
 	}
 	n.awaitEqualRoots()
-	if a := n.check("n3", "ip", "203.0.113.9", 0); a.RulesVersion != 1 {
-		t.Errorf("after the rollback rule set %d decides, not 1", a.RulesVersion)
+	if answer := n.check("n3", "ip", "203.0.113.9", 0); answer.RulesVersion != 1 {
+		t.Errorf("after the rollback rule set %d decides, not 1", answer.RulesVersion)
 	}
 }
 
-// A node that missed what the log has dropped gets an image, and checks go on
-// everywhere meanwhile.
+// If a node needs entries that were truncated from the Raft log, it gets an image (a Raft
+// snapshot).
 func TestNodeThatIsFarBehindGetsImage(t *testing.T) {
 	t.Parallel()
 	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: func(cfg *node.Config) {
 		cfg.Raft.TrailingLogs, cfg.Raft.SnapshotThreshold, cfg.Raft.SnapshotInterval = 4, 8, 100*time.Millisecond
 	}})
-	n.report("member-1", "n2", risk.KindIP, values(0, 100)...)
-	_, known := n.Node("n3").Log()
+	n.report("member-1", "n2", risk.KindIP, testIPs(0, 100)...)
+	_, lastIndexOfN3 := n.Node("n3").Log()
 	if err := n.Kill("n3"); err != nil {
 		t.Fatal(err)
 	}
-	dropped := func(name string) bool {
+	hasTruncated := func(name string) bool {
 		first, _ := n.Node(name).Log()
-		return first > known+1
+		return first > lastIndexOfN3+1
 	}
 	var last client.ImportResult
-	for i := 0; i < 40 || !dropped("n1") || !dropped("n2"); i++ {
-		last = n.report("member-1", "n2", risk.KindIP, values(1000+10*i, 10)...)
+	for i := 0; i < 40 || !hasTruncated("n1") || !hasTruncated("n2"); i++ {
+		last = n.report("member-1", "n2", risk.KindIP, testIPs(1000+10*i, 10)...)
 	}
 	if err := n.Start("n3"); err != nil {
 		t.Fatal(err)
@@ -344,19 +352,19 @@ func TestNodeThatIsFarBehindGetsImage(t *testing.T) {
 		t.Fatal(err)
 	}
 	for value, listed := range map[string]bool{"198.18.0.7": true, "198.18.5.100": true, "203.0.113.9": false} {
-		if a := n.check("n3", "ip", value, last.Size); a.Listed != listed {
-			t.Errorf("%s is answered %v at n3", value, a)
+		if answer := n.check("n3", "ip", value, last.Size); answer.Listed != listed {
+			t.Errorf("%s is answered %v at n3", value, answer)
 		}
 	}
 	if images := n.Node("n3").ImagesReceived(); images == 0 {
-		t.Error("n3 got no image, so the test shows nothing")
+		t.Error("n3 received no snapshot, so the test proves nothing")
 	}
 	n.awaitEqualRoots()
 	n.wantWholeLedger("n3")
 }
 
-// wantWholeLedger waits until a node has fetched what was before its image, and
-// compares it with what the first node holds.
+// wantWholeLedger waits until a node has fetched the ledger entries that are older than its
+// snapshot. It then asserts that each entry equals the entry of n1.
 func (n *network) wantWholeLedger(name string) {
 	n.t.Helper()
 	n.must(n.Node(name).AwaitLedger(n.ctx))
@@ -364,13 +372,15 @@ func (n *network) wantWholeLedger(name string) {
 		want, err := n.Node("n1").Leaf(i)
 		n.must(err)
 		if got, err := n.Node(name).Leaf(i); err != nil || !bytes.Equal(got, want) {
-			n.t.Fatalf("%s: leaf %d is not the first node's: %v", name, i, err)
+			n.t.Fatalf("%s: ledger entry %d differs from n1's: %v", name, i, err)
 		}
 	}
 }
 
-// A node without the key of an epoch in use would miss what is listed under it.
-// So an epoch opens only where the key is, and a node that lost it does not start.
+// Listings are stored as tokens, which are keyed hashes of identifiers. An epoch is the period in
+// which one token key is used. A node without the key of an open epoch would miss that epoch's
+// listings. So a node refuses to open an epoch without its key, and does not start if it has lost
+// the key.
 func TestEpochNeedsItsTokenKey(t *testing.T) {
 	n := start(t, 1, 1)
 	c := n.client(hubName, "n1")
@@ -383,7 +393,7 @@ func TestEpochNeedsItsTokenKey(t *testing.T) {
 		t.Errorf("opened without the key: %v", err)
 	}
 	if head := n.Node("n1").Head(); head != before {
-		t.Errorf("the refused command left %v, before it was %v", head, before)
+		t.Errorf("after the refused command the ledger head is %v, want %v", head, before)
 	}
 	old := n.report("hub", "n1", risk.KindPhone, "+8613800138000")
 
@@ -398,8 +408,8 @@ func TestEpochNeedsItsTokenKey(t *testing.T) {
 	}
 	fresh := n.report("hub", "n1", risk.KindPhone, "+8613800138001")
 	for value, size := range map[string]uint64{"+8613800138000": old.Size, "+8613800138001": fresh.Size} {
-		if a := n.check("n1", "phone", value, size); !a.Listed {
-			t.Errorf("%s, listed under one of two epochs, is answered %v", value, a)
+		if answer := n.check("n1", "phone", value, size); !answer.Listed {
+			t.Errorf("%s, listed under one of two epochs, is answered %v", value, answer)
 		}
 	}
 	if err := n.tryRestartWithKeys(func(keys []node.TokenKey) []node.TokenKey { return keys[:1] }); err == nil || !strings.Contains(err.Error(), "the key of epoch 2 is missing") {
@@ -434,22 +444,22 @@ func (n *network) tryRestartWithKeys(change func([]node.TokenKey) []node.TokenKe
 	return n.Start("n1")
 }
 
-// Who was told that its listing is visible reads it at once, on the node that
-// told it, whichever that is.
+// Once a node has returned the receipt for a listing, a check at that node finds the listing. This
+// holds for followers as well as for the leader.
 func TestListingAppliesOnceItsReceiptIsReturned(t *testing.T) {
 	t.Parallel()
 	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: func(c *node.Config) {
-		c.Raft.CommitTimeout = 200 * time.Millisecond // so long a follower does not hear that something is committed
+		c.Raft.CommitTimeout = 200 * time.Millisecond // followers learn of a commit this late
 	}})
 	for i := range 3 {
-		for _, name := range n.names() {
-			value := values(100*i, 1)[0]
+		for _, name := range n.runningNames() {
+			value := testIPs(100*i, 1)[0]
 			last := n.report(n.institution(name), name, risk.KindIP, value)
 			if size := n.Node(name).Head().Size; size < last.Size {
-				t.Errorf("%s: the receipt is there at leaf %d, and the view ends at %d", name, last.Size-1, size)
+				t.Errorf("%s: the receipt is for ledger entry %d, but the node has only %d entries", name, last.Size-1, size)
 			}
-			if a := n.check(name, "ip", value, 0); !a.Listed {
-				t.Fatalf("%s: its own listing %d is answered %v", name, i, a)
+			if answer := n.check(name, "ip", value, 0); !answer.Listed {
+				t.Fatalf("%s: its own listing %d is answered %v", name, i, answer)
 			}
 		}
 	}

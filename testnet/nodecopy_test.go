@@ -48,16 +48,16 @@ func (n *network) duplicateAlarm(name string) string {
 func TestCopyWithSameAddressIsReportedAndNeverLeads(t *testing.T) {
 	t.Parallel()
 	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: func(cfg *node.Config) {
-		quick(cfg)
+		shortElections(cfg)
 		// Keep elections rare, or the copy falls behind.
 		cfg.Raft.Heartbeat, cfg.Raft.Election, cfg.Raft.Lease = 3*time.Second, 3*time.Second, 1500*time.Millisecond
 	}})
 	n.report("member-1", "", risk.KindIP, "192.0.2.1")
 	n.awaitEqualRoots()
-	leader, original, thirdNode := n.roles()
+	leader, original, thirdNode := n.leaderAndFollowers()
 	n.must(n.Kill(original))
 	dir := n.dir(original) + "-copy"
-	n.copy(n.dir(original), dir)
+	n.copyDir(n.dir(original), dir)
 	n.restart(original)
 	n.awaitVoters(3)
 	n.startCopy(dir)
@@ -81,10 +81,10 @@ func TestCopyWithSameAddressIsReportedAndNeverLeads(t *testing.T) {
 // the other nodes must report why it cannot rejoin.
 func TestOldCopyIsReported(t *testing.T) {
 	n := start(t, 3, 3)
-	_, original, thirdNode := n.roles()
+	_, original, thirdNode := n.leaderAndFollowers()
 	n.must(n.Kill(original))
 	dir := n.dir(original) + "-copy"
-	n.copy(n.dir(original), dir)
+	n.copyDir(n.dir(original), dir)
 	n.restart(original)
 	n.report("member-1", original, risk.KindIP, "192.0.2.1")
 	n.awaitEqualRoots()
@@ -102,11 +102,11 @@ func TestOldCopyIsReported(t *testing.T) {
 func TestRestartedNodeIsNotReportedAsCopy(t *testing.T) {
 	n := startQuick(t, 3, 3)
 	for range 3 {
-		for _, name := range n.names() {
+		for _, name := range n.runningNames() {
 			n.must(n.Kill(name))
 			n.restart(name)
 			n.awaitVoters(3)
-			for _, observer := range n.names() {
+			for _, observer := range n.runningNames() {
 				if alarm := n.duplicateAlarm(observer); alarm != "" {
 					t.Fatalf("%s was restarted, and %s has the alarm: %s", name, observer, alarm)
 				}

@@ -22,7 +22,7 @@ func TestRaiseProtocolLocksOutOldReleases(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			n := startWithOptions(t, Options{Nodes: 1, Tune: quick, Protocol: 2})
+			n := startWithOptions(t, Options{Nodes: 1, Tune: shortElections, Protocol: 2})
 			hub := n.client("hub", "")
 			_, twoKeyAuthor := n.hubAuthors()
 			for version := uint32(3); version <= c.raisedBefore; version++ {
@@ -48,7 +48,7 @@ func TestRaiseProtocolLocksOutOldReleases(t *testing.T) {
 // If the raise needs a second signature, the draft must contain both the raise and the record.
 func TestRaiseProtocolDraftLocksOutOldReleases(t *testing.T) {
 	t.Parallel()
-	n := startWithOptions(t, Options{Nodes: 1, Tune: quick, Protocol: 2})
+	n := startWithOptions(t, Options{Nodes: 1, Tune: shortElections, Protocol: 2})
 	oneKeyAuthor, twoKeyAuthor := n.hubAuthors()
 	_, err := client.RaiseProtocol(n.ctx, n.client("hub", ""), oneKeyAuthor.Drafting(twoKeyAuthor.KeyIDs()[1]), 3)
 	drafted, ok := errors.AsType[*client.AddedToDraftError](err)

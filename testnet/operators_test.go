@@ -55,7 +55,7 @@ func findLeader(rows map[string]*apiv1.StatusRow) string {
 func TestNodeWithFullAnchorDiskDoesNotLead(t *testing.T) {
 	t.Parallel()
 	var fullNode atomic.Pointer[string]
-	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: quick, Environment: func(name string) node.Environment {
+	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: shortElections, Environment: func(name string) node.Environment {
 		return node.Environment{Free: func(dir string) (uint64, error) {
 			if fullName := fullNode.Load(); fullName != nil && *fullName == name && filepath.Base(dir) == "anchor" {
 				return 4096, nil
@@ -77,7 +77,7 @@ func TestNodeWithFullAnchorDiskDoesNotLead(t *testing.T) {
 func startWithClocks(t *testing.T, nodes int) (n *network, setClock func(name string, offset time.Duration)) {
 	var clockOffsets sync.Map
 	tune := func(cfg *node.Config) {
-		quick(cfg)
+		shortElections(cfg)
 		// A node waits this long to see a submitted command applied. With a slow clock, it waits in vain.
 		cfg.Limits.SubmitWait = 2 * time.Second // a node with a slow clock does not see its own reports
 	}
@@ -100,7 +100,7 @@ func TestLeaderWithWrongClockIsReplaced(t *testing.T) {
 		n.awaitStatus("n1", "another node leads, and the status shows whose clock is wrong", func(rows map[string]*apiv1.StatusRow) bool {
 			return findLeader(rows) != "" && findLeader(rows) != leader && hasAlarm(rows[leader], "this node's clock is 1h0m0s")
 		})
-		for i, name := range n.names() { // also through the node with the wrong clock
+		for i, name := range n.runningNames() { // also through the node with the wrong clock
 			if _, err := n.tryReport("member-1", name, risk.KindIP, fmt.Sprintf("203.0.%d.%d", 100+int(offset.Hours()), i)); err != nil {
 				t.Errorf("a report through %s while the clock of %s is %s off: %v", name, leader, offset, err)
 			}
@@ -116,12 +116,12 @@ func TestClockSkewAlarmWithTwoNodes(t *testing.T) {
 	n, setClock := startWithClocks(t, 3)
 	leader, other := "", ""
 	n.awaitStatus("n1", "a node leads", func(rows map[string]*apiv1.StatusRow) bool { leader = findLeader(rows); return leader != "" })
-	for _, name := range n.names() {
+	for _, name := range n.runningNames() {
 		if name != leader {
 			other = name
 		}
 	}
-	for _, name := range n.names() {
+	for _, name := range n.runningNames() {
 		if name != leader && name != other {
 			n.must(n.Kill(name))
 		}
@@ -141,13 +141,13 @@ func TestClockSkewAlarmWithTwoNodes(t *testing.T) {
 func TestNodeWithAddressAliasCanLead(t *testing.T) {
 	t.Parallel()
 	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: func(cfg *node.Config) {
-		quick(cfg)
+		shortElections(cfg)
 		cfg.Listen.Raft = strings.Replace(cfg.Listen.Raft, "127.0.0.1", "localhost", 1)
 	}})
 	firstLeader := ""
 	n.awaitStatus("n1", "a node leads", func(rows map[string]*apiv1.StatusRow) bool { firstLeader = findLeader(rows); return firstLeader != "" })
 	n.must(n.Kill(firstLeader))
-	name := n.names()[0]
+	name := n.runningNames()[0]
 	n.awaitStatus(name, "another node leads, and there is no alarm", func(rows map[string]*apiv1.StatusRow) bool {
 		newLeader := findLeader(rows)
 		return newLeader != "" && newLeader != firstLeader && len(rows[newLeader].Alarms) == 0

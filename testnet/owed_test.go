@@ -15,23 +15,26 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A leader that is cut off gives its word and crashes, the others go on with another
-// leader, and the author's key is retired meanwhile. The word is kept all the same: the
-// command becomes a leaf, if only one that says so.
+// A leader that accepts a command promises the client that the ledger will record the command. Here
+// a leader makes that promise while it is disconnected from the other nodes, and then crashes.
+// Meanwhile the other nodes elect a new leader, and the key that signed the command is retired. The
+// ledger must still record the command, even if only as refused.
+//
+// The old leader saves promised commands in the directory "owed" until they are in the ledger.
 func TestPromisedCommandIsRecordedAfterCrash(t *testing.T) {
 	t.Parallel()
 	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: func(cfg *node.Config) {
-		quick(cfg)
-		cfg.Limits.SubmitWait = time.Second // of the leader that is cut off
+		shortElections(cfg)
+		cfg.Limits.SubmitWait = time.Second // limits the call to the disconnected leader
 	}})
 	member := n.author("member-1")
-	items, bodies := publication(time.Now().Add(time.Hour), "")
+	items, bodies := newListing(time.Now().Add(time.Hour), "")
 	signed, err := member.Sign(&risk.Listings{}, items, bodies)
 	n.must(err)
-	var leader, one, other string
+	var leader, follower1, follower2 string
 	var promise []byte
 	for try := 1; promise == nil; try++ {
-		leader, one, other = n.roles()
+		leader, follower1, follower2 = n.leaderAndFollowers()
 		n.fault(leader, "cut")
 		_, err = n.submit("member-1", leader, signed.Encode())
 		for _, detail := range status.Convert(err).Details() {
@@ -41,25 +44,25 @@ func TestPromisedCommandIsRecordedAfterCrash(t *testing.T) {
 		}
 		if promise == nil { // the node may step down before it gets the command
 			if try == 5 {
-				t.Fatalf("a leader that is cut off promised nothing: %v", err)
+				t.Fatalf("the disconnected leader returned no promise: %v", err)
 			}
 			n.fault(leader, "heal")
-			n.until("a node leads again", func() bool { return n.Leader() != "" && n.Node(leader).Ready() == nil })
+			n.until("there is a leader again", func() bool { return n.Leader() != "" && n.Node(leader).Ready() == nil })
 		}
 	}
-	n.until("another leads", func() bool { return n.Node(one).Leads() || n.Node(other).Leads() })
-	hub, err := client.NewAuthor(n.ctx, n.client(hubName, one))
+	n.until("another node is the leader", func() bool { return n.Node(follower1).Leads() || n.Node(follower2).Leads() })
+	hub, err := client.NewAuthor(n.ctx, n.client(hubName, follower1))
 	n.must(err)
 	_, err = hub.Do(n.ctx, &risk.RetireKey{Reporter: member.Reporter, Key: publicKey(member.Keys[0]).ID()}, nil, nil)
 	n.must(err)
 	n.must(n.Kill(leader))
 	n.must(n.Start(leader))
-	n.until("the promised command is a leaf", func() bool {
-		answer, err := apiv1.NewCommandsClient(n.conn(hubName, one)).Absent(n.ctx, &apiv1.AbsentRequest{Promise: promise})
+	n.until("the promised command is in the ledger", func() bool {
+		answer, err := apiv1.NewCommandsClient(n.conn(hubName, follower1)).Absent(n.ctx, &apiv1.AbsentRequest{Promise: promise})
 		return err == nil && answer.Leaf != nil
 	})
 	planned := n.Plan.Nodes[slices.IndexFunc(n.Plan.Nodes, func(p PlannedNode) bool { return p.Name == leader })]
-	n.until("nothing is owed any more", func() bool {
+	n.until("the old leader has deleted its saved commands", func() bool {
 		left, _ := os.ReadDir(filepath.Join(planned.Dir, "data", "owed"))
 		return len(left) == 0
 	})

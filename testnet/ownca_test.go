@@ -73,7 +73,7 @@ func TestPrivateCAIsAcceptedOnlyByOwnNode(t *testing.T) {
 		ownNode, otherNode := n.callerWith("n2", id, certificate), n.callerWith("n1", id, certificate)
 		for _, row := range node.Permissions() {
 			if row.Door == "raft" { // Door is the endpoint
-				if err := ownNode.raft(); err == nil {
+				if err := ownNode.tryRaft(); err == nil {
 					t.Errorf("%s was admitted on the Raft port", role)
 				}
 				continue

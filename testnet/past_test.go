@@ -12,7 +12,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// dir is a node's own directory.
+// dir returns a node's own directory.
 func (n *network) dir(name string) string {
 	n.t.Helper()
 	planned, err := n.planned(name)
@@ -36,20 +36,20 @@ func (n *network) restart(name string) {
 	n.must(n.AwaitReady(n.ctx, name))
 }
 
-func (n *network) copy(from, to string) {
+func (n *network) copyDir(from, to string) {
 	n.t.Helper()
 	if out, err := exec.Command("cp", "-a", "--sparse=always", from, to).CombinedOutput(); err != nil {
 		n.t.Fatalf("%v: %s", err, out)
 	}
 }
 
-// server is the id under which a node takes part in raft.
-func (n *network) server(name string) string {
+// serverID returns a node's Raft server id. The id changes whenever the node's data is rebuilt.
+func (n *network) serverID(name string) string {
 	n.t.Helper()
 	return n.Node(name).Server()
 }
 
-// awaitVoters waits until so many nodes vote.
+// awaitVoters waits until the network has at least want voters.
 func (n *network) awaitVoters(want int) {
 	n.t.Helper()
 	n.must(awaitVoters(n.ctx, n.client(hubName, ""), want))
@@ -57,28 +57,28 @@ func (n *network) awaitVoters(want int) {
 
 func TestVoterWithOldBackupIsRebuilt(t *testing.T) {
 	n := start(t, 3, 3)
-	n.report("member-1", "n2", risk.KindIP, values(0, 200)...)
+	n.report("member-1", "n2", risk.KindIP, testIPs(0, 200)...)
 	n.awaitEqualRoots()
-	before := n.server("n2")
+	before := n.serverID("n2")
 	n.must(n.Kill("n2"))
 	data, backup := filepath.Join(n.dir("n2"), "data"), filepath.Join(t.TempDir(), "data")
-	n.copy(data, backup)
+	n.copyDir(data, backup)
 	n.restart("n2")
-	last := n.report("member-1", "n2", risk.KindIP, values(200, 1000)...)
+	last := n.report("member-1", "n2", risk.KindIP, testIPs(200, 1000)...)
 	if last.Accepted != 1000 {
 		t.Fatalf("result %+v", last)
 	}
 	n.awaitEqualRoots()
 	n.must(n.Kill("n2"))
 	n.must(os.RemoveAll(data))
-	n.copy(backup, data)
+	n.copyDir(backup, data)
 	n.restart("n2")
-	if n.server("n2") == before {
-		t.Errorf("n2 goes on as %s, although its directory was old", n.server("n2"))
+	if n.serverID("n2") == before {
+		t.Errorf("n2 kept the server id %s, although its data directory was outdated", n.serverID("n2"))
 	}
 	for _, value := range []string{"198.18.0.7", "198.18.4.100"} {
-		if a := n.check("n2", "ip", value, last.Size); !a.Listed {
-			t.Errorf("%s is answered %v from the lost past", value, a)
+		if answer := n.check("n2", "ip", value, last.Size); !answer.Listed {
+			t.Errorf("%s is not listed after the rebuild: %v", value, answer)
 		}
 	}
 	n.awaitEqualRoots()
@@ -87,54 +87,54 @@ func TestVoterWithOldBackupIsRebuilt(t *testing.T) {
 
 func TestLostDataDirectoryIsRebuilt(t *testing.T) {
 	n := startQuick(t, 3, 3)
-	last := n.report("member-1", "n2", risk.KindIP, values(0, 200)...)
+	last := n.report("member-1", "n2", risk.KindIP, testIPs(0, 200)...)
 	n.awaitEqualRoots()
-	for _, name := range []string{"n1", "n2"} { // n1 is the founder
-		before := n.server(name)
+	for _, name := range []string{"n1", "n2"} { // n1 has founded the network
+		before := n.serverID(name)
 		n.must(n.Kill(name))
 		n.must(os.RemoveAll(filepath.Join(n.dir(name), "data")))
 		n.restart(name)
-		if n.server(name) == before {
-			t.Errorf("%s goes on as %s", name, n.server(name))
+		if n.serverID(name) == before {
+			t.Errorf("%s kept the server id %s", name, n.serverID(name))
 		}
-		if a := n.check(name, "ip", "198.18.0.7", last.Size); !a.Listed {
-			t.Errorf("%s answers %v", name, a)
+		if answer := n.check(name, "ip", "198.18.0.7", last.Size); !answer.Listed {
+			t.Errorf("%s answers %v", name, answer)
 		}
 		n.awaitEqualRoots()
 		n.awaitVoters(3)
 	}
 }
 
-// A node that lost its anchor too cannot know which lives it has lived, and must
-// not go on under one of them.
+// A node that has lost both its data and its anchor (a separate record of its progress) cannot know
+// its earlier server ids. Even so, it must not reuse any of them.
 func TestNodeWithoutDataGetsNewServerID(t *testing.T) {
 	n := start(t, 3, 3)
-	last := n.report("member-1", "n2", risk.KindIP, values(0, 50)...)
+	last := n.report("member-1", "n2", risk.KindIP, testIPs(0, 50)...)
 	n.awaitEqualRoots()
 	for range 2 {
-		before := n.server("n3")
+		before := n.serverID("n3")
 		n.must(n.Kill("n3"))
 		for _, name := range []string{"data", "anchor"} {
 			n.must(os.RemoveAll(filepath.Join(n.dir("n3"), name)))
 		}
 		n.restart("n3")
-		if n.server("n3") == before {
-			t.Errorf("n3 goes on as %s with an empty disk", before)
+		if n.serverID("n3") == before {
+			t.Errorf("n3 kept the server id %s, although it lost its data", before)
 		}
-		if a := n.check("n3", "ip", "198.18.0.7", last.Size); !a.Listed {
-			t.Errorf("n3 answers %v", a)
+		if answer := n.check("n3", "ip", "198.18.0.7", last.Size); !answer.Listed {
+			t.Errorf("n3 answers %v", answer)
 		}
 		n.awaitEqualRoots()
 		n.awaitVoters(3)
 	}
 }
 
-// A node that has only just begun has heard of nothing, so it says nothing.
+// A node that has just started without data knows no listings, so it must not answer checks.
 func TestRebuiltNodeAnswersOnlyOnceItHasState(t *testing.T) {
 	n := startQuick(t, 3, 3)
-	n.report("member-1", "n2", risk.KindIP, values(0, 50)...)
+	n.report("member-1", "n2", risk.KindIP, testIPs(0, 50)...)
 	n.awaitEqualRoots()
-	for _, name := range []string{"n1", "n2", "n3"} { // nobody is left to bring it up to date
+	for _, name := range []string{"n1", "n2", "n3"} { // so that no node can send data to n3
 		n.must(n.Kill(name))
 	}
 	n.must(os.RemoveAll(filepath.Join(n.dir("n3"), "data")))
@@ -144,28 +144,30 @@ func TestRebuiltNodeAnswersOnlyOnceItHasState(t *testing.T) {
 		n.must(n.Start(name))
 	}
 	n.must(n.AwaitReady(n.ctx, "n3"))
-	if a := n.check("n3", "ip", "198.18.0.7", 0); !a.Listed {
-		t.Errorf("n3 is ready and answers %v", a)
+	if answer := n.check("n3", "ip", "198.18.0.7", 0); !answer.Listed {
+		t.Errorf("n3 is ready and answers %v", answer)
 	}
 }
 
+// The anchor is a separate directory that records how far a node's data had advanced. Without it,
+// the node cannot know whether its data is outdated.
 func TestNodeWithoutAnchorIsRebuiltByOtherNodes(t *testing.T) {
-	for name, harm := range map[string]func(n *network, anchor string){
+	for name, damage := range map[string]func(n *network, anchor string){
 		"missing": func(n *network, anchor string) { n.must(os.RemoveAll(anchor)) },
-		"damaged": func(n *network, anchor string) { flip(n, filepath.Join(anchor, "head")) },
+		"damaged": func(n *network, anchor string) { flipBit(n, filepath.Join(anchor, "head")) },
 		"incarnation damaged": func(n *network, anchor string) {
-			flip(n, filepath.Join(anchor, "incarnation"))
+			flipBit(n, filepath.Join(anchor, "incarnation"))
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			n := start(t, 3, 3)
-			last := n.report("member-1", "n2", risk.KindIP, values(0, 50)...)
+			last := n.report("member-1", "n2", risk.KindIP, testIPs(0, 50)...)
 			n.awaitEqualRoots()
 			n.must(n.Kill("n3"))
-			harm(n, filepath.Join(n.dir("n3"), "anchor"))
+			damage(n, filepath.Join(n.dir("n3"), "anchor"))
 			n.restart("n3")
-			if a := n.check("n3", "ip", "198.18.0.7", last.Size); !a.Listed {
-				t.Errorf("n3 answers %v", a)
+			if answer := n.check("n3", "ip", "198.18.0.7", last.Size); !answer.Listed {
+				t.Errorf("n3 answers %v", answer)
 			}
 			n.awaitEqualRoots()
 			n.awaitVoters(3)
@@ -173,27 +175,27 @@ func TestNodeWithoutAnchorIsRebuiltByOtherNodes(t *testing.T) {
 	}
 }
 
-// No check reads the damaged data, and the node finds the damage anyway.
+// The node finds the damage even though no check reads the damaged data.
 func TestDamagedTableIsFoundWhileNodeRuns(t *testing.T) {
 	t.Parallel()
 	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: func(c *node.Config) {
 		c.Disk.VerifyEvery = time.Second
 	}})
-	last := n.report("member-1", "n2", risk.KindIP, values(0, 500)...)
+	last := n.report("member-1", "n2", risk.KindIP, testIPs(0, 500)...)
 	n.awaitEqualRoots()
 	n.must(n.Kill("n3"))
-	n.restart("n3") // now what it holds is in tables
-	before := n.server("n3")
+	n.restart("n3") // its data is now in the store's table files
+	before := n.serverID("n3")
 	n.damageTable("n3")
-	n.until("n3 begins another life", func() bool { return n.Node("n3").Server() != before })
+	n.until("n3 has a new server id", func() bool { return n.Node("n3").Server() != before })
 	n.must(n.AwaitReady(n.ctx, "n3"))
-	if a := n.check("n3", "ip", "198.18.0.7", last.Size); !a.Listed {
-		t.Errorf("n3 answers %v", a)
+	if answer := n.check("n3", "ip", "198.18.0.7", last.Size); !answer.Listed {
+		t.Errorf("n3 answers %v", answer)
 	}
 	n.awaitEqualRoots()
 }
 
-func flip(n *network, file string) {
+func flipBit(n *network, file string) {
 	text, err := os.ReadFile(file)
 	n.must(err)
 	text[len(text)/2] ^= 4
@@ -202,14 +204,14 @@ func flip(n *network, file string) {
 
 func TestSwappedDirectoriesAreRefused(t *testing.T) {
 	n := start(t, 3, 3)
-	n.report("member-1", "n2", risk.KindIP, values(0, 50)...)
+	n.report("member-1", "n2", risk.KindIP, testIPs(0, 50)...)
 	n.awaitEqualRoots()
-	a, b := filepath.Join(n.dir("n2"), "data"), filepath.Join(n.dir("n3"), "data")
+	answer, b := filepath.Join(n.dir("n2"), "data"), filepath.Join(n.dir("n3"), "data")
 	swap := func() {
 		t.Helper()
-		n.must(os.Rename(a, a+".x"))
-		n.must(os.Rename(b, a))
-		n.must(os.Rename(a+".x", b))
+		n.must(os.Rename(answer, answer+".x"))
+		n.must(os.Rename(b, answer))
+		n.must(os.Rename(answer+".x", b))
 	}
 	n.must(n.Kill("n2"))
 	n.must(n.Kill("n3"))
@@ -231,7 +233,7 @@ func TestTwoProcessesCannotShareDataDirectory(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "another process uses") {
 		t.Errorf("a second n1 started: %v", err)
 	}
-	if a := n.check("n1", "ip", "203.0.113.9", 0); a.Advice != "allow" {
-		t.Errorf("the first one suffered: %v", a)
+	if answer := n.check("n1", "ip", "203.0.113.9", 0); answer.Advice != "allow" {
+		t.Errorf("the first n1 no longer answers correctly: %v", answer)
 	}
 }

@@ -26,7 +26,7 @@ import (
 	"github.com/risknet/risknet/node"
 )
 
-// authority is the network's own CA.
+// authority returns the network's CA.
 func (n *network) authority() *node.Authority {
 	n.t.Helper()
 	cert, err := os.ReadFile(filepath.Join(n.Plan.Dir, "ca.pem"))
@@ -38,7 +38,7 @@ func (n *network) authority() *node.Authority {
 	return ca
 }
 
-// certificate is one that the network's CA has issued.
+// certificate issues a certificate for id from the network's CA.
 func (n *network) certificate(id node.Identity) tls.Certificate {
 	n.t.Helper()
 	cert, key, err := n.authority().Issue(id, []string{"127.0.0.1"}, time.Now())
@@ -52,29 +52,31 @@ func (n *network) certificate(id node.Identity) tls.Certificate {
 	return pair
 }
 
-// caller shows one certificate at every door of one node.
+// caller is a client that presents one certificate to one node. It can try each of the node's
+// doors. A door is anything that has a row in node.Permissions, such as a gRPC method, an HTTP
+// route or the Raft port.
 type caller struct {
 	t                       *testing.T
-	at                      *PlannedNode
+	target                  *PlannedNode
 	role, institution, name string
 	config                  *tls.Config
 	conn                    *grpc.ClientConn
 	web                     *http.Client
 }
 
-func (n *network) caller(at, role, institution, name string) *caller {
+func (n *network) caller(nodeName, role, institution, name string) *caller {
 	n.t.Helper()
-	return n.callerAs(at, node.Identity{Network: n.Plan.Network, Institution: institution, Role: role, Name: name})
+	return n.callerAs(nodeName, node.Identity{Network: n.Plan.Network, Institution: institution, Role: role, Name: name})
 }
 
-func (n *network) callerAs(at string, id node.Identity) *caller {
+func (n *network) callerAs(nodeName string, id node.Identity) *caller {
 	n.t.Helper()
-	return n.callerWith(at, id, n.certificate(id))
+	return n.callerWith(nodeName, id, n.certificate(id))
 }
 
-func (n *network) callerWith(at string, id node.Identity, certificate tls.Certificate) *caller {
+func (n *network) callerWith(nodeName string, id node.Identity, certificate tls.Certificate) *caller {
 	n.t.Helper()
-	planned, err := n.planned(at)
+	planned, err := n.planned(nodeName)
 	if err != nil {
 		n.t.Fatal(err)
 	}
@@ -93,37 +95,38 @@ func (n *network) callerWith(at string, id node.Identity, certificate tls.Certif
 	return &caller{n.t, planned, id.Role, id.Institution, id.Name, config, conn, &http.Client{Transport: transport, Timeout: 20 * time.Second}}
 }
 
-// try gives what a door says to this caller: nil where it is let through,
-// whatever comes of a request that is empty.
+// try sends a minimal request to a door. It returns nil if the caller gets access, even if the
+// request then fails for another reason.
 func (c *caller) try(ctx context.Context, door string) error {
 	switch {
 	case door == "raft":
-		return c.raft()
+		return c.tryRaft()
 	case strings.HasPrefix(door, "GET "):
 		return c.get(strings.Replace(strings.TrimPrefix(door, "GET "), "{leaf}", "0", 1))
 	case door == "POST /{service}/{method}":
-		return c.post("/risknet.v1.Registry/Network") // a row of its own tests who may call a method
+		return c.post("/risknet.v1.Registry/Network") // each method also has its own row
 	case strings.HasPrefix(door, "/"):
-		return c.call(ctx, door)
+		return c.tryGRPC(ctx, door)
 	case door == "the Redis door":
-		return c.redis(ctx)
+		return c.tryRedis(ctx)
 	}
 	_, err := apiv1.NewChecksClient(c.conn).Check(ctx, &apiv1.CheckRequest{Subjects: []*apiv1.Subject{{Kind: "device", Value: "x"}}})
-	return refusal(err)
+	return accessError(err)
 }
 
-func (c *caller) call(ctx context.Context, method string) error {
+func (c *caller) tryGRPC(ctx context.Context, method string) error {
 	stream, err := c.conn.NewStream(ctx, &grpc.StreamDesc{ServerStreams: true, ClientStreams: true}, method)
 	if err == nil {
-		_, _ = stream.SendMsg(&emptypb.Empty{}), stream.CloseSend() // what they met is told by the answer
+		_, _ = stream.SendMsg(&emptypb.Empty{}), stream.CloseSend() // RecvMsg reports their errors
 		err = stream.RecvMsg(&emptypb.Empty{})
 	}
-	return refusal(err)
+	return accessError(err)
 }
 
-// refusal keeps of an answer only that the caller may not, or was not even let in:
-// of that it hears as much as its system tells of a connection that was ended.
-func refusal(err error) error {
+// accessError returns err if it means that the caller was denied access, and nil otherwise. A
+// refused TLS handshake counts as a denial. The client sees it only as Unavailable, with a text
+// that depends on the operating system.
+func accessError(err error) error {
 	code, text := status.Code(err), status.Convert(err).Message()
 	if code == codes.PermissionDenied && strings.Contains(text, "may not use") || code == codes.Unavailable && !strings.Contains(text, "does not lead") {
 		return err
@@ -131,21 +134,21 @@ func refusal(err error) error {
 	return nil
 }
 
-func (c *caller) redis(ctx context.Context) error {
-	client := redis.NewClient(&redis.Options{Addr: c.at.Redis, TLSConfig: c.config, Protocol: 2, DisableIdentity: true, MaxRetries: -1})
+func (c *caller) tryRedis(ctx context.Context) error {
+	client := redis.NewClient(&redis.Options{Addr: c.target.Redis, TLSConfig: c.config, Protocol: 2, DisableIdentity: true, MaxRetries: -1})
 	defer client.Close()
 	return client.SIsMember(ctx, "risk:device", "x").Err()
 }
 
 func (c *caller) get(path string) error {
-	return refusedOverHTTP(c.web.Get("https://" + c.at.HTTP + path))
+	return httpAccessError(c.web.Get("https://" + c.target.HTTP + path))
 }
 
 func (c *caller) post(path string) error {
-	return refusedOverHTTP(c.web.Post("https://"+c.at.HTTP+path, "application/json", strings.NewReader("{}")))
+	return httpAccessError(c.web.Post("https://"+c.target.HTTP+path, "application/json", strings.NewReader("{}")))
 }
 
-func refusedOverHTTP(resp *http.Response, err error) error {
+func httpAccessError(resp *http.Response, err error) error {
 	if err != nil {
 		return err
 	}
@@ -157,15 +160,16 @@ func refusedOverHTTP(resp *http.Response, err error) error {
 	return nil
 }
 
-// raft is let in where the node hears what the caller wants, which is another
-// server here, and then ends the connection without an alert.
-func (c *caller) raft() error {
-	conn, err := tls.Dial("tcp", c.at.Raft, c.config)
+// tryRaft returns nil if the caller gets access to the Raft port. It asks for the unknown server
+// "x". If the node accepts the certificate, it reads that request and closes the connection without
+// a TLS alert.
+func (c *caller) tryRaft() error {
+	conn, err := tls.Dial("tcp", c.target.Raft, c.config)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
-	_, _ = conn.Write([]byte{1, 1, 'x'})
+	_, _ = conn.Write([]byte{1, 1, 'x'}) // version, length, server id
 	_ = conn.SetReadDeadline(time.Now().Add(time.Minute))
 	if _, err = conn.Read(make([]byte, 1)); errors.Is(err, io.EOF) {
 		return nil
@@ -173,9 +177,9 @@ func (c *caller) raft() error {
 	return err
 }
 
-// Every door, every role, of the node's own institution, of one that it serves and
-// of another, over real TLS: whom the table lets in is let in, and whom it does not
-// is told that this role may not use this door.
+// The test tries every door with every role, over real TLS. The callers come from the node's own
+// institution, from an institution that the node serves, and from another institution. A caller
+// must get access exactly if node.Permissions allows it. A refusal must name the role and the door.
 func TestPermissionsOfEachRole(t *testing.T) {
 	t.Parallel()
 	n := startWithOptions(t, Options{Nodes: 2, Voters: 1, Tune: func(cfg *node.Config) {
@@ -183,11 +187,11 @@ func TestPermissionsOfEachRole(t *testing.T) {
 		cfg.Serves = append(cfg.Serves, "guest")
 		cfg.Redis.Plain = false
 	}})
-	doors := 0
+	attempts := 0
 	for _, role := range node.Roles {
 		for _, from := range []struct {
 			institution, name string
-			covers            []string
+			scopes            []string // the access scopes that include this caller
 		}{
 			{"member-1", "n2", []string{"own", "served", "all", "recorded"}},
 			{"guest", "n3", []string{"served", "all"}},
@@ -195,24 +199,24 @@ func TestPermissionsOfEachRole(t *testing.T) {
 		} {
 			c := n.caller("n2", role, from.institution, from.name)
 			for _, row := range node.Permissions() {
-				c.wantAccess(n.ctx, row.Door, slices.Contains(from.covers, row.Extent(role).String()))
-				doors++
+				c.wantAccess(n.ctx, row.Door, slices.Contains(from.scopes, row.Extent(role).String()))
+				attempts++
 			}
 		}
 	}
-	t.Logf("%d times a door was tried", doors)
+	t.Logf("%d combinations of caller and door were tried", attempts)
 }
 
 func (c *caller) wantAccess(ctx context.Context, door string, allowed bool) {
-	says := fmt.Sprintf("role %q of %s may not use %s", c.role, c.institution, door)
+	wantText := fmt.Sprintf("role %q of %s may not use %s", c.role, c.institution, door)
 	switch {
 	case door == "raft", door == "the Redis door" && c.role == node.RoleNode:
-		says = "bad certificate" // all that TLS tells the other side
+		wantText = "bad certificate" // TLS gives the client no more detail
 	case strings.HasPrefix(door, "raw ") && c.role == node.RoleNode:
-		allowed = false // only the node itself, and not as a caller
+		allowed = false // nodes never send checks as clients
 		fallthrough
 	case strings.HasPrefix(door, "raw ") && c.role == node.RoleOperator:
-		says = "may not use /risknet.v1.Checks/Check" // which comes before it
+		wantText = "may not use /risknet.v1.Checks/Check" // this permission is tested first
 	}
 	if allowed && strings.Contains(door, "/Watch") { // an accepted caller waits for an event
 		short, cancel := context.WithTimeout(ctx, 100*time.Millisecond)
@@ -223,7 +227,7 @@ func (c *caller) wantAccess(ctx context.Context, door string, allowed bool) {
 	if allowed && err != nil {
 		c.t.Errorf("%s of %s is refused at %s: %v", c.role, c.institution, door, err)
 	}
-	if !allowed && (err == nil || !strings.Contains(err.Error(), says)) {
-		c.t.Errorf("%s of %s at %s: %v; want %q", c.role, c.institution, door, err, says)
+	if !allowed && (err == nil || !strings.Contains(err.Error(), wantText)) {
+		c.t.Errorf("%s of %s at %s: %v; want %q", c.role, c.institution, door, err, wantText)
 	}
 }

@@ -16,14 +16,14 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Plan is a network before it runs: all its files are written and its first
-// commands are signed.
+// Plan is a network that is ready to start: all its files are written and its first commands are
+// signed.
 type Plan struct {
 	Dir     string
 	Network string // the network's name
 	ID      risk.Hash
 	Nodes   []PlannedNode
-	// Profiles names the profile files by who speaks through them.
+	// Profiles has the path of each institution's client profile, by the institution's name.
 	Profiles map[string]string
 }
 
@@ -37,21 +37,23 @@ type PlannedNode struct {
 	Raft        string
 	API         string
 	HTTP        string
-	Redis       string // the Redis door, plain on loopback
+	Redis       string // address of the Redis port, on loopback without TLS
 	Voter       bool
 }
 
-// Options say what network to plan.
+// Options describe the network to plan.
 type Options struct {
 	Dir    string
 	Nodes  int
-	Voters int // 0 means 3, or all if there are fewer
-	// Institutions says who runs each node, in order: hub, member-1, member-2, … One may run
-	// several. Nil means the hub the first, and each other one another member.
+	Voters int // 0 means 3, or all nodes if there are fewer
+	// Institutions has the institution that runs each node, in the order of the nodes. The names
+	// are hub (the network's operator), member-1, member-2 and so on. An institution may run
+	// several nodes. If Institutions is nil, the hub runs the first node, and each further node has
+	// its own member.
 	Institutions []string
 	// Rules is the source of the rule set to publish and activate; nil for none.
 	Rules []byte
-	// Protocol is the one that the network begins with; 0 means the newest.
+	// Protocol is the network's initial protocol version. Zero means the newest.
 	Protocol uint32
 	// Tune may change a node's configuration before it is written.
 	Tune func(*node.Config)
@@ -60,15 +62,16 @@ type Options struct {
 	Hosts []string
 	// Prepare may change the command that starts a node process.
 	Prepare func(node string, cmd *exec.Cmd)
-	// Environment is the world around a node in this process; nil is the real one.
+	// Environment returns the clock, network and disk for a node that runs in this process. Nil
+	// means the real ones.
 	Environment func(node string) node.Environment
 	Now         time.Time
 }
 
-// MaxNodes is how many nodes one machine is asked to carry.
+// MaxNodes is the maximum number of nodes in a test network, which runs on one machine.
 const MaxNodes = 25
 
-func (o *Options) check() error {
+func (o *Options) validate() error {
 	if o.Nodes < 1 || o.Nodes > MaxNodes {
 		return fmt.Errorf("--nodes: %d; 1 to %d are possible", o.Nodes, MaxNodes)
 	}
@@ -78,7 +81,7 @@ func (o *Options) check() error {
 	if o.Voters < 1 || o.Voters > o.Nodes {
 		return fmt.Errorf("--voters: %d; 1 to the number of nodes, %d, are possible", o.Voters, o.Nodes)
 	}
-	if err := o.checkInstitutions(); err != nil {
+	if err := o.validateInstitutions(); err != nil {
 		return err
 	}
 	if _, err := os.Stat(filepath.Join(o.Dir, stateFile)); err == nil {
@@ -87,22 +90,22 @@ func (o *Options) check() error {
 	return nil
 }
 
-// checkInstitutions sets the institutions of the nodes if none are given. The first node founds the
-// network, so it has to belong to the hub.
-func (o *Options) checkInstitutions() error {
-	var usual []string
+// validateInstitutions validates o.Institutions, after setting the default if it is nil. The first
+// node founds the network, so it has to belong to the hub.
+func (o *Options) validateInstitutions() error {
+	var defaults []string
 	for i := range max(2, o.Nodes) {
-		usual = append(usual, institutionOf(i))
+		defaults = append(defaults, institutionOf(i))
 	}
 	if o.Institutions == nil {
-		o.Institutions = usual[:o.Nodes]
+		o.Institutions = defaults[:o.Nodes]
 	}
 	if len(o.Institutions) != o.Nodes || o.Institutions[0] != hubName {
 		return fmt.Errorf("--institutions: %s; name one for each of the %d nodes, the hub first", strings.Join(o.Institutions, ","), o.Nodes)
 	}
 	for _, name := range o.Institutions {
-		if !slices.Contains(usual, name) {
-			return fmt.Errorf("--institutions: %q is not in a test network of %d nodes; there are %s", name, o.Nodes, strings.Join(usual, ", "))
+		if !slices.Contains(defaults, name) {
+			return fmt.Errorf("--institutions: %q is not in a test network of %d nodes; there are %s", name, o.Nodes, strings.Join(defaults, ", "))
 		}
 	}
 	return nil
@@ -110,7 +113,7 @@ func (o *Options) checkInstitutions() error {
 
 // NewPlan writes the files of a network.
 func NewPlan(o Options) (*Plan, error) {
-	if err := o.check(); err != nil {
+	if err := o.validate(); err != nil {
 		return nil, err
 	}
 	dir, err := filepath.Abs(o.Dir)
@@ -122,47 +125,47 @@ func NewPlan(o Options) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	w := &writer{plan: p, ca: ca, now: o.Now, parties: map[string]*party{}, logKeys: map[string]ed25519.PrivateKey{}}
+	w := &planWriter{plan: p, ca: ca, now: o.Now, institutions: map[string]*institution{}, logKeys: map[string]ed25519.PrivateKey{}}
 	_, _ = rand.Read(w.tokenKey[:]) // never fails since Go 1.24
-	if err := w.authority(); err != nil {
+	if err := w.writeAuthority(); err != nil {
 		return nil, err
 	}
-	if err := p.place(o); err != nil {
+	if err := p.addNodes(o); err != nil {
 		return nil, err
 	}
 	for _, n := range p.Nodes {
 		_, w.logKeys[n.Name], _ = ed25519.GenerateKey(rand.Reader) // never fails since Go 1.24
 	}
-	w.institutions()
-	if err := w.found(o); err != nil {
+	w.createInstitutions()
+	if err := w.writeFounding(o); err != nil {
 		return nil, err
 	}
-	if err := w.profiles(); err != nil { // they name the network that was founded
+	if err := w.writeProfiles(); err != nil { // profiles need the network id from the step above
 		return nil, err
 	}
 	for i := range p.Nodes {
-		if err := w.nodeFiles(&p.Nodes[i]); err != nil {
+		if err := w.writeNodeKeys(&p.Nodes[i]); err != nil {
 			return nil, err
 		}
 	}
 	for i := range p.Nodes {
-		if err := w.nodeConfig(i, o.Tune); err != nil {
+		if err := w.writeNodeConfig(i, o.Tune); err != nil {
 			return nil, err
 		}
 	}
 	return p, nil
 }
 
-// place gives each node a name, an institution and free ports.
-func (p *Plan) place(o Options) error {
-	addresses, err := freeAddresses(4 * o.Nodes)
+// addNodes adds the nodes to the plan, each with a name, an institution and free ports.
+func (p *Plan) addNodes(o Options) error {
+	addresses, err := freeAddresses(4 * o.Nodes) // Raft, API, HTTP and Redis
 	if err != nil {
 		return err
 	}
 	for i := range o.Nodes {
 		n := PlannedNode{Name: fmt.Sprintf("n%d", i+1), Institution: o.Institutions[i], Voter: i < o.Voters,
-			Raft: o.at(i, addresses[4*i]), API: o.at(i, addresses[4*i+1]), HTTP: o.at(i, addresses[4*i+2])}
-		if len(o.Hosts) == 0 { // without TLS it stays on loopback
+			Raft: o.withHostOf(i, addresses[4*i]), API: o.withHostOf(i, addresses[4*i+1]), HTTP: o.withHostOf(i, addresses[4*i+2])}
+		if len(o.Hosts) == 0 { // the Redis port has no TLS, so it is only for loopback
 			n.Redis = addresses[4*i+3]
 		}
 		_, _ = rand.Read(n.ID[:])
@@ -173,8 +176,8 @@ func (p *Plan) place(o Options) error {
 	return nil
 }
 
-// at moves an address to the host of the i-th node.
-func (o *Options) at(i int, address string) string {
+// withHostOf replaces the host in address with the host of the i-th node, if o.Hosts has one.
+func (o *Options) withHostOf(i int, address string) string {
 	if i >= len(o.Hosts) {
 		return address
 	}
@@ -182,7 +185,8 @@ func (o *Options) at(i int, address string) string {
 	return net.JoinHostPort(o.Hosts[i], port)
 }
 
-// institutionOf says who runs the i-th node: the hub the first, each member one.
+// institutionOf returns the default institution of the i-th node: the hub for the first node, and a
+// different member for each other node.
 func institutionOf(i int) string {
 	if i == 0 {
 		return hubName
@@ -195,33 +199,34 @@ const (
 	auditorName = "auditor"
 )
 
-// party is an institution of the plan and its secrets.
-type party struct {
+// institution is an institution of the plan, with its secrets.
+type institution struct {
 	name     string
 	role     risk.InstitutionRole
-	reporter risk.ID
-	opening  [16]byte
+	reporter risk.ID  // pseudonym under which it reports
+	salt     [16]byte // hides the name in the commitment
 	keys     []ed25519.PrivateKey
 }
 
-func newParty(name string, role risk.InstitutionRole, keys int) *party {
-	p := &party{name: name, role: role}
+func newInstitution(name string, role risk.InstitutionRole, keyCount int) *institution {
+	p := &institution{name: name, role: role}
 	_, _ = rand.Read(p.reporter[:])
-	_, _ = rand.Read(p.opening[:])
-	for range keys {
+	_, _ = rand.Read(p.salt[:])
+	for range keyCount {
 		_, key, _ := ed25519.GenerateKey(rand.Reader)
 		p.keys = append(p.keys, key)
 	}
 	return p
 }
 
-func (p *party) commitment() risk.Hash {
-	return risk.CommitInstitution(p.opening, p.reporter, p.name)
+// commitment returns the salted hash that the ledger stores in place of the institution's name.
+func (inst *institution) commitment() risk.Hash {
+	return risk.CommitInstitution(inst.salt, inst.reporter, inst.name)
 }
 
-func (p *party) publicKeys() []risk.PublicKey {
+func (inst *institution) publicKeys() []risk.PublicKey {
 	var keys []risk.PublicKey
-	for _, key := range p.keys {
+	for _, key := range inst.keys {
 		keys = append(keys, publicKey(key))
 	}
 	return keys
@@ -231,5 +236,5 @@ func publicKey(key ed25519.PrivateKey) risk.PublicKey {
 	return risk.PublicKey{Algorithm: risk.Ed25519, Bytes: [32]byte(key.Public().(ed25519.PublicKey))}
 }
 
-// origin is the name of the network's ledger.
+// origin returns the name of the network's ledger.
 func (p *Plan) origin() string { return "risknet.example/" + p.Network }

@@ -14,19 +14,18 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// probe asks a node's HTTP side how it is.
+// probe asks nodes over HTTP whether they are ready.
 type probe struct{ http *http.Client }
 
 const (
-	// statusPatience is how long a node may take to say how it is, before it counts as
-	// one that does not answer.
-	statusPatience = 2 * time.Second
-	// waitPatience is the same for who waits for it anyway: a busy machine is no reason
-	// to begin again with another connection.
-	waitPatience = 15 * time.Second
+	// statusProbeTimeout is how long Status waits for a node's response.
+	statusProbeTimeout = 2 * time.Second
+	// startProbeTimeout is the timeout of one request while we wait for a node to become ready. It
+	// is longer, because on a busy machine a new connection would be no faster.
+	startProbeTimeout = 15 * time.Second
 )
 
-func newProbe(profileFile string, patience time.Duration) (*probe, error) {
+func newProbe(profileFile string, timeout time.Duration) (*probe, error) {
 	profile, err := client.LoadProfile(profileFile)
 	if err != nil {
 		return nil, err
@@ -35,7 +34,7 @@ func newProbe(profileFile string, patience time.Duration) (*probe, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &probe{http: &http.Client{Timeout: patience, Transport: &http.Transport{TLSClientConfig: config, DisableKeepAlives: true}}}, nil
+	return &probe{http: &http.Client{Timeout: timeout, Transport: &http.Transport{TLSClientConfig: config, DisableKeepAlives: true}}}, nil
 }
 
 func (p *probe) ready(ctx context.Context, address string) error {
@@ -44,7 +43,7 @@ func (p *probe) ready(ctx context.Context, address string) error {
 		return err
 	}
 	resp, err := p.http.Do(req)
-	if late, ok := errors.AsType[net.Error](err); ok && late.Timeout() {
+	if netErr, ok := errors.AsType[net.Error](err); ok && netErr.Timeout() {
 		return fmt.Errorf("it did not answer at %s within %s", address, p.http.Timeout)
 	}
 	if errors.Is(err, syscall.ECONNREFUSED) {
@@ -61,7 +60,7 @@ func (p *probe) ready(ctx context.Context, address string) error {
 	return nil
 }
 
-// ProcessStatus is how one node process is.
+// ProcessStatus is the state of one node process.
 type ProcessStatus struct {
 	Name  string `json:"name"`
 	PID   int    `json:"pid"`
@@ -69,9 +68,9 @@ type ProcessStatus struct {
 	Note  string `json:"note,omitempty"`
 }
 
-// Status says how each process is.
+// Status returns the state of each node process.
 func (p *Processes) Status(ctx context.Context) ([]ProcessStatus, error) {
-	probe, err := newProbe(p.Profiles[hubName], statusPatience)
+	probe, err := newProbe(p.Profiles[hubName], statusProbeTimeout)
 	if err != nil {
 		return nil, err
 	}
@@ -82,7 +81,7 @@ func (p *Processes) Status(ctx context.Context) ([]ProcessStatus, error) {
 		switch {
 		case !n.isRunning():
 			row.State = "down"
-		case stopped(n.PID):
+		case isPaused(n.PID):
 			row.State = "paused"
 		default:
 			if err := probe.ready(ctx, n.HTTP); err != nil {

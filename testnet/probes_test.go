@@ -17,7 +17,7 @@ func TestIsolatedNodeIsAliveButNotReady(t *testing.T) {
 	const probe = "127.0.0.1:7005"
 	var probeAddress atomic.Pointer[string] // a free port that replaces the configured one
 	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: func(cfg *node.Config) {
-		quick(cfg)
+		shortElections(cfg)
 		if cfg.Name == "n3" {
 			cfg.Listen.Probe, cfg.Stale.MaxAge = probe, time.Second
 		}

@@ -21,11 +21,11 @@ import (
 
 const stateFile = "testnet.json"
 
-// maxPlanBytes is far above the size of the files for a network of MaxNodes.
-const maxPlanBytes = 1 << 20
+// maxStateFileBytes limits the size of stateFile. A network of MaxNodes nodes needs far less.
+const maxStateFileBytes = 1 << 20
 
-// Processes is a network whose nodes are processes of their own. It lives in
-// DIR/testnet.json, so that a later command finds it again.
+// Processes is a network in which each node is a separate process. It is saved in DIR/testnet.json,
+// so that a later command can load it.
 type Processes struct {
 	Dir      string            `json:"-"`
 	Network  string            `json:"network"`
@@ -41,18 +41,18 @@ type ProcessNode struct {
 	Name        string `json:"name"`
 	Institution string `json:"institution"`
 	PID         int    `json:"pid"`
-	Raft        string `json:"raft,omitempty"` // empty in networks of earlier programs
+	Raft        string `json:"raft,omitempty"` // empty if an older version created the network
 	API         string `json:"api"`
 	HTTP        string `json:"http"`
-	Resp        string `json:"resp"` // the Redis door; empty if it is shut
+	Resp        string `json:"resp"` // address of the Redis port; empty if disabled
 	Data        string `json:"data"`
 	Config      string `json:"config"`
 }
 
-// Up writes a plan, starts its nodes and returns when all are ready. If it
-// fails, what it started is ended again.
+// Up writes the files of a network, starts its nodes, and returns when all are ready. After an
+// error, it stops the nodes that it has started.
 func Up(ctx context.Context, o Options) (*Processes, error) {
-	if err := o.check(); err != nil {
+	if err := o.validate(); err != nil {
 		return nil, err
 	}
 	plan, err := NewPlan(o)
@@ -66,9 +66,9 @@ func Up(ctx context.Context, o Options) (*Processes, error) {
 	}
 	err = p.startAll(ctx, o.Voters)
 	if err != nil {
-		if late, ok := errors.AsType[*notReadyError](err); ok {
+		if notReady, ok := errors.AsType[*notReadyError](err); ok {
 			err = fmt.Errorf("%s is not ready: %w; what was started is ended again, and %s says what it did: remove %s, or start the nodes with `risknet testnet restart --dir %s`",
-				late.node, late.last, late.log, p.Dir, p.Dir)
+				notReady.node, notReady.lastErr, notReady.logFile, p.Dir, p.Dir)
 		}
 		return nil, errors.Join(err, p.Down())
 	}
@@ -96,30 +96,30 @@ func (p *Processes) startAll(ctx context.Context, voters int) error {
 	}
 	defer c.Close()
 	err = awaitVoters(ctx, c, voters)
-	if few, ok := errors.AsType[*fewVotersError](err); ok {
-		return p.withoutVote(few)
+	if fewVoters, ok := errors.AsType[*fewVotersError](err); ok {
+		return p.missingVoterError(fewVoters)
 	}
 	return err
 }
 
-// withoutVote returns an error about the first node that should have a vote and has none. The first
-// nodes of the plan are the voters.
-func (p *Processes) withoutVote(few *fewVotersError) error {
-	n, last := &p.Nodes[0], error(few)
-	lacks := func(n ProcessNode) bool { return !slices.Contains(few.have, n.Name) }
-	if i := slices.IndexFunc(p.Nodes, lacks); i >= 0 && few.unasked == nil {
-		n, last = &p.Nodes[i], fmt.Errorf("it has no vote yet, %w", few)
+// missingVoterError returns an error about the first node that should be a voter and is not. It
+// relies on the voters being the first nodes of the plan.
+func (p *Processes) missingVoterError(fewVoters *fewVotersError) error {
+	n, lastErr := &p.Nodes[0], error(fewVoters)
+	isNotVoter := func(n ProcessNode) bool { return !slices.Contains(fewVoters.have, n.Name) }
+	if i := slices.IndexFunc(p.Nodes, isNotVoter); i >= 0 && fewVoters.statusErr == nil {
+		n, lastErr = &p.Nodes[i], fmt.Errorf("it has no vote yet, %w", fewVoters)
 	}
-	return &notReadyError{node: n.Name, dir: p.Dir, log: n.log(), last: last}
+	return &notReadyError{node: n.Name, dir: p.Dir, logFile: n.logFile(), lastErr: lastErr}
 }
 
-// log returns the path of the node's log file.
-func (n *ProcessNode) log() string { return filepath.Join(filepath.Dir(n.Config), "node.log") }
+// logFile returns the path of the node's log file.
+func (n *ProcessNode) logFile() string { return filepath.Join(filepath.Dir(n.Config), "node.log") }
 
-// Load finds the network that Up left in a directory.
+// Load loads the network that Up has saved in a directory.
 func Load(dir string) (*Processes, error) {
 	file := filepath.Join(dir, stateFile)
-	text, err := settings.ReadFile(file, maxPlanBytes)
+	text, err := settings.ReadFile(file, maxStateFileBytes)
 	if err != nil {
 		return nil, fmt.Errorf("--dir: %w; start a network there with `risknet testnet up`", err)
 	}
@@ -155,15 +155,14 @@ func (p *Processes) Node(name string) (*ProcessNode, error) {
 	return nil, fmt.Errorf("--node: no node %q; there are %s", name, strings.Join(names, ", "))
 }
 
-// start runs `risknet node run` as a session of its own, so that it outlives
-// this process and its terminal. What it logs goes to node.log beside its
-// configuration.
+// start runs `risknet node run` in a new session, so that the node outlives this process and its
+// terminal. The node's output goes to node.log, next to its configuration file.
 func (p *Processes) start(n *ProcessNode) error {
 	program, err := os.Executable()
 	if err != nil {
 		return err
 	}
-	log, err := os.OpenFile(n.log(), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+	log, err := os.OpenFile(n.logFile(), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
 		return err
 	}
@@ -178,22 +177,22 @@ func (p *Processes) start(n *ProcessNode) error {
 		return errors.Join(fmt.Errorf("start %s: %w", n.Name, err), log.Close())
 	}
 	n.PID = cmd.Process.Pid
-	go func() { // if it ends before we do
-		_ = cmd.Wait() // its state says more
-		fmt.Fprintf(log, "%s%d ended: %s\n", endedPrefix, cmd.ProcessState.Pid(), cmd.ProcessState)
-		_ = log.Close() // it is a note
+	go func() { // logs the exit status, if the node exits before we do
+		_ = cmd.Wait() // ProcessState has more detail
+		fmt.Fprintf(log, "%s%d ended: %s\n", exitLinePrefix, cmd.ProcessState.Pid(), cmd.ProcessState)
+		_ = log.Close() // an error would lose only that line
 	}()
 	return p.save()
 }
 
-// portsWithin is how long a node that starts waits for its ports.
-const portsWithin = time.Minute
+// portWaitTimeout is how long start waits for a node's ports to become free.
+const portWaitTimeout = time.Minute
 
-// awaitPorts waits until nobody listens on the node's ports. While the node was down, another test
-// network may have taken one of them, and such networks end soon. If the port stays taken, the node
-// reports that.
+// awaitPorts waits until the node's ports are free. While the node was down, another test network
+// may have taken one of them, and test networks usually end soon. If a port stays in use, the node
+// itself reports the error.
 func (n *ProcessNode) awaitPorts() {
-	for end := time.Now().Add(portsWithin); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
+	for deadline := time.Now().Add(portWaitTimeout); time.Now().Before(deadline); time.Sleep(100 * time.Millisecond) {
 		taken := slices.ContainsFunc([]string{n.Raft, n.API, n.HTTP, n.Resp}, func(address string) bool {
 			if address == "" {
 				return false
@@ -210,70 +209,73 @@ func (n *ProcessNode) awaitPorts() {
 	}
 }
 
-// endedPrefix begins the note of how a process ended, behind what it said itself.
-const endedPrefix = "process "
+// exitLinePrefix begins the line with the exit status, which start appends to the node's log.
+const exitLinePrefix = "process "
 
-// awaitReady waits until the node's view has caught up, or says how it ended.
+// awaitReady waits until the node has caught up and can answer checks. If the node exits, the error
+// quotes the end of its log.
 func (p *Processes) awaitReady(ctx context.Context, n *ProcessNode) error {
-	probe, err := newProbe(p.Profiles[hubName], waitPatience)
+	probe, err := newProbe(p.Profiles[hubName], startProbeTimeout)
 	if err != nil {
 		return err
 	}
-	last := errors.New("it has not answered yet")
+	lastErr := errors.New("it has not answered yet")
 	for {
 		err := probe.ready(ctx, n.HTTP)
 		if err == nil {
 			return nil
 		}
 		if ctx.Err() == nil {
-			last = err
+			lastErr = err
 		}
-		if _, foreign := errors.AsType[x509.UnknownAuthorityError](err); foreign {
+		if _, isOtherCA := errors.AsType[x509.UnknownAuthorityError](err); isOtherCA {
 			return fmt.Errorf("%s has a certificate that this network's CA has not issued, so no other node talks to it; put its own certificate and key back, which %s names, and then: risknet testnet restart --dir %s --node %s", n.Name, n.Config, p.Dir, n.Name)
 		}
-		if !alive(n.PID) {
-			return fmt.Errorf("%s ended: %s; %s holds all that it said", n.Name, lastLine(n.log()), n.log())
+		if !isAlive(n.PID) {
+			return fmt.Errorf("%s ended: %s; %s holds all that it said", n.Name, lastLine(n.logFile()), n.logFile())
 		}
 		select {
 		case <-ctx.Done():
-			return &notReadyError{node: n.Name, dir: p.Dir, log: n.log(), last: last}
+			return &notReadyError{node: n.Name, dir: p.Dir, logFile: n.logFile(), lastErr: lastErr}
 		case <-time.After(50 * time.Millisecond):
 		}
 	}
 }
 
-// notReadyError is of a node that was not waited for any longer.
+// notReadyError means that the wait ended before a node was ready.
 type notReadyError struct {
-	node, dir, log string
-	last           error
+	node, dir, logFile string
+	lastErr            error
 }
 
 func (e *notReadyError) Error() string {
-	return fmt.Sprintf("%s is not ready: %v; it goes on by itself: `risknet testnet status --dir %s` says when it is, and %s what it does", e.node, e.last, e.dir, e.log)
+	return fmt.Sprintf("%s is not ready: %v; it goes on by itself: `risknet testnet status --dir %s` says when it is, and %s what it does", e.node, e.lastErr, e.dir, e.logFile)
 }
 
-func (e *notReadyError) Unwrap() error { return e.last }
+func (e *notReadyError) Unwrap() error { return e.lastErr }
 
+// lastLine returns the last line that a node wrote to its log, followed by its exit status if known.
 func lastLine(file string) string {
 	text, _ := os.ReadFile(file)
 	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
 	last := lines[len(lines)-1]
-	if len(lines) > 1 && strings.HasPrefix(last, endedPrefix) {
+	if len(lines) > 1 && strings.HasPrefix(last, exitLinePrefix) {
 		last = lines[len(lines)-2] + " (" + last + ")"
 	}
 	return last
 }
 
-// alive reports whether a process exists and is not a zombie. Its state is read
-// first: once it was reaped there is none to be read, and no process either.
-func alive(pid int) bool {
+// isAlive reports whether a process exists and is not a zombie. It reads the state before it tests
+// for existence. In the opposite order, a zombie that is reaped between the two steps would seem
+// alive.
+func isAlive(pid int) bool {
 	state := processState(pid)
 	return pid > 0 && state != "Z" && state != "X" && kill(pid, 0) == nil
 }
 
-func stopped(pid int) bool { return processState(pid) == "T" }
+func isPaused(pid int) bool { return processState(pid) == "T" }
 
-// processState is the letter that /proc gives; empty where there is no /proc.
+// processState returns the letter for the process's state in /proc, or "" if it cannot be read.
 func processState(pid int) string {
 	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
@@ -283,70 +285,71 @@ func processState(pid int) string {
 	return after[:min(1, len(after))]
 }
 
-// isRunning reports whether the process is still the node it was, and not another
-// that was given the same number. In the moment in which a program takes its
-// process over there is no command line.
+// isRunning reports whether the node's process is alive. It compares the command line, because
+// another process may have reused the PID. During exec the command line is empty for a moment, and
+// then the PID alone decides.
 func (n *ProcessNode) isRunning() bool {
-	if !alive(n.PID) {
+	if !isAlive(n.PID) {
 		return false
 	}
 	cmdline, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", n.PID))
 	if err != nil || len(cmdline) == 0 {
-		return alive(n.PID)
+		return isAlive(n.PID)
 	}
 	return strings.Contains(string(cmdline), n.Config)
 }
 
-// Down ends all nodes: SIGTERM, and SIGKILL for what does not end in time.
+// Down stops all nodes with SIGTERM. A node that does not exit in time gets SIGKILL.
 func (p *Processes) Down() error {
 	var errs []error
 	for i := range p.Nodes {
-		errs = append(errs, p.end(&p.Nodes[i], 15*time.Second))
+		errs = append(errs, p.terminate(&p.Nodes[i], 15*time.Second))
 	}
 	return errors.Join(errs...)
 }
 
-func (p *Processes) end(n *ProcessNode, patience time.Duration) error {
+// terminate sends SIGTERM to a node, and SIGKILL if the node has not exited after the timeout.
+func (p *Processes) terminate(n *ProcessNode, timeout time.Duration) error {
 	if !n.isRunning() {
 		return nil
 	}
 	_ = kill(n.PID, sigContinue)
 	_ = kill(n.PID, syscall.SIGTERM)
-	if waitGone(n.PID, patience) {
+	if waitForExit(n.PID, timeout) {
 		return nil
 	}
 	_ = kill(n.PID, syscall.SIGKILL)
-	if !waitGone(n.PID, 5*time.Second) {
+	if !waitForExit(n.PID, 5*time.Second) {
 		return fmt.Errorf("%s (process %d) does not end", n.Name, n.PID)
 	}
 	return nil
 }
 
-func waitGone(pid int, patience time.Duration) bool {
-	for end := time.Now().Add(patience); time.Now().Before(end); <-time.After(10 * time.Millisecond) {
-		if !alive(pid) {
+func waitForExit(pid int, timeout time.Duration) bool {
+	for deadline := time.Now().Add(timeout); time.Now().Before(deadline); <-time.After(10 * time.Millisecond) {
+		if !isAlive(pid) {
 			return true
 		}
 	}
-	return !alive(pid)
+	return !isAlive(pid)
 }
 
-// Kill ends a node with SIGKILL.
+// Kill stops a node with SIGKILL.
 func (p *Processes) Kill(name string) error {
 	n, err := p.signal(name, syscall.SIGKILL)
-	if err == nil && !waitGone(n.PID, 5*time.Second) {
+	if err == nil && !waitForExit(n.PID, 5*time.Second) {
 		err = fmt.Errorf("%s (process %d) does not end", name, n.PID)
 	}
 	return err
 }
 
-// Pause stops a node's process, Resume lets it go on.
+// Pause suspends a node's process until Resume is called.
 func (p *Processes) Pause(name string) error {
 	_, err := p.signal(name, sigStop)
 	return err
 }
 
-// Resume lets a paused node go on.
+// Resume continues a paused node.
 func (p *Processes) Resume(name string) error {
 	_, err := p.signal(name, sigContinue)
 	return err
@@ -363,7 +366,7 @@ func (p *Processes) signal(name string, s syscall.Signal) (*ProcessNode, error) 
 	return n, kill(n.PID, s)
 }
 
-// Start starts a node that does not run, and does not wait for it.
+// Start starts a stopped node. It does not wait until the node is ready.
 func (p *Processes) Start(name string) error {
 	n, err := p.Node(name)
 	if err != nil {
@@ -375,13 +378,13 @@ func (p *Processes) Start(name string) error {
 	return p.start(n)
 }
 
-// Stop ends a node cleanly.
+// Stop shuts a node down cleanly.
 func (p *Processes) Stop(name string) error {
 	n, err := p.Node(name)
 	if err != nil {
 		return err
 	}
-	return p.end(n, 15*time.Second)
+	return p.terminate(n, 15*time.Second)
 }
 
 // Runs reports whether a node's process exists.
@@ -394,13 +397,13 @@ func (p *Processes) notRunning(name string) error {
 	return fmt.Errorf("%s is not running; start it with `risknet testnet restart --dir %s --node %s`", name, p.Dir, name)
 }
 
-// Restart ends a node if it runs, starts it and returns when it is ready.
+// Restart stops a node if it is running, starts it, and returns when it is ready.
 func (p *Processes) Restart(ctx context.Context, name string) error {
 	n, err := p.Node(name)
 	if err != nil {
 		return err
 	}
-	if err := p.end(n, 15*time.Second); err != nil {
+	if err := p.terminate(n, 15*time.Second); err != nil {
 		return err
 	}
 	if err := p.start(n); err != nil {
@@ -409,8 +412,7 @@ func (p *Processes) Restart(ctx context.Context, name string) error {
 	return p.awaitReady(ctx, n)
 }
 
-// RestartAll ends and starts every node, and returns when all are ready: a
-// network that was taken down comes back.
+// RestartAll restarts every node, and returns when all are ready. It also works after Down.
 func (p *Processes) RestartAll(ctx context.Context) error {
 	if err := p.Down(); err != nil {
 		return err
@@ -418,44 +420,44 @@ func (p *Processes) RestartAll(ctx context.Context) error {
 	return p.startAll(ctx, 1)
 }
 
-// Cut takes a node off the others' network; its own clients still reach it.
+// Cut disconnects a node from the other nodes. Clients can still reach it.
 func (p *Processes) Cut(name string) error { return p.fault(name, "cut") }
 
-// Heal brings a cut node back.
+// Heal reconnects a node after Cut.
 func (p *Processes) Heal(name string) error { return p.fault(name, "heal") }
 
-// CrashAt has a node of a test build end itself at the n-th passing of a crash
-// point from now on.
+// CrashAt makes a node exit when it reaches the named crash point for the n-th time from now. Only
+// test builds have crash points.
 func (p *Processes) CrashAt(name, point string, n int) error {
 	return p.fault(name, fmt.Sprintf("crash %s %d", point, n))
 }
 
-// fault sends a word to the node's fault control socket and expects "ok".
-func (p *Processes) fault(name, word string) error {
+// fault sends a command to the node's fault control socket, and expects the reply "ok".
+func (p *Processes) fault(name, command string) error {
 	n, err := p.Node(name)
 	if err != nil {
 		return err
 	}
-	if err = n.sendFault(word); err != nil && !n.isRunning() { // the socket of a killed process may last a little longer
+	if err = n.sendFault(command); err != nil && !n.isRunning() { // a killed process may keep its socket for a moment
 		return p.notRunning(name)
 	}
 	return err
 }
 
-func (n *ProcessNode) sendFault(word string) error {
+func (n *ProcessNode) sendFault(command string) error {
 	conn, err := net.DialTimeout("unix", n.faultControl(), 2*time.Second)
 	if err != nil {
-		return fmt.Errorf("%s %s: %w", word, n.Name, err)
+		return fmt.Errorf("%s %s: %w", command, n.Name, err)
 	}
 	defer conn.Close()
 	_ = conn.SetDeadline(time.Now().Add(5 * time.Second))
-	if _, err := fmt.Fprintln(conn, word); err != nil {
-		return fmt.Errorf("%s %s: %w", word, n.Name, err)
+	if _, err := fmt.Fprintln(conn, command); err != nil {
+		return fmt.Errorf("%s %s: %w", command, n.Name, err)
 	}
 	answer := make([]byte, 64)
 	count, err := conn.Read(answer)
 	if err != nil || strings.TrimSpace(string(answer[:count])) != "ok" {
-		return fmt.Errorf("%s %s: the node answered %q, %v", word, n.Name, answer[:count], err)
+		return fmt.Errorf("%s %s: the node answered %q, %v", command, n.Name, answer[:count], err)
 	}
 	return nil
 }

@@ -13,8 +13,8 @@ import (
 	"time"
 )
 
-// Whoever saw a process end starts another in its place: it must not seem to be
-// back in the moment in which it is reaped.
+// Once isRunning has returned false, a caller may start a replacement. So isRunning must not return
+// true again at the moment when the old process is reaped.
 func TestEndedProcessIsNotRunning(t *testing.T) {
 	for range 100 {
 		cmd := exec.Command("true")
@@ -26,22 +26,22 @@ func TestEndedProcessIsNotRunning(t *testing.T) {
 		go func() { reaped <- cmd.Wait() }()
 		for n.isRunning() {
 		}
-		for over := false; !over; {
+		for isReaped := false; !isReaped; {
 			select {
 			case err := <-reaped:
-				if over = true; err != nil {
+				if isReaped = true; err != nil {
 					t.Fatal(err)
 				}
 			default:
 			}
 			if n.isRunning() {
-				t.Fatalf("process %d is back", n.PID)
+				t.Fatalf("process %d is reported as running after it ended", n.PID)
 			}
 		}
 	}
 }
 
-// expiredContext returns a context whose deadline is over.
+// expiredContext returns a context whose deadline has passed.
 func expiredContext(t *testing.T) context.Context {
 	ctx, cancel := context.WithDeadline(t.Context(), time.Now().Add(-time.Second))
 	t.Cleanup(cancel)
@@ -54,19 +54,19 @@ func TestTimeoutErrorNamesLogFile(t *testing.T) {
 	for _, n := range net.Plan.Nodes {
 		p.Nodes = append(p.Nodes, ProcessNode{Name: n.Name, API: n.API, HTTP: n.HTTP, Config: n.Config, PID: os.Getpid()})
 	}
-	few := &fewVotersError{have: []string{"n1"}, want: 2}
-	silent := &fewVotersError{unasked: errors.New("no answer"), want: 2}
-	two := &Processes{Dir: p.Dir, Nodes: append(slices.Clone(p.Nodes), ProcessNode{Name: "n2", Config: "nodes/n2/node.yaml"})}
-	_, added := p.Add(expiredContext(t), false)
+	fewVoters := &fewVotersError{have: []string{"n1"}, want: 2}
+	silent := &fewVotersError{statusErr: errors.New("no answer"), want: 2}
+	twoNodes := &Processes{Dir: p.Dir, Nodes: append(slices.Clone(p.Nodes), ProcessNode{Name: "n2", Config: "nodes/n2/node.yaml"})}
+	_, addErr := p.Add(expiredContext(t), false)
 	for name, test := range map[string]struct {
 		err  error
 		want []string
 	}{
-		"a node that joins":            {added, []string{"the new node does not run yet", "testnet add --dir", "n1/node.log"}},
-		"a node that becomes ready":    {p.awaitReady(expiredContext(t), &p.Nodes[0]), []string{"n1 is not ready", "n1/node.log"}},
-		"a node that gets its vote":    {two.withoutVote(few), []string{"n2 is not ready: it has no vote yet, 1 of 2", "n2/node.log"}},
-		"a network that does not say":  {two.withoutVote(silent), []string{"n1 is not ready: nobody says", "no answer", "n1/node.log"}},
-		"voters that nobody waits for": {awaitVoters(expiredContext(t), net.client(hubName, ""), 2), []string{"which nodes have a vote", "no node has answered yet"}},
+		"timeout while a node joins": {addErr, []string{"the new node does not run yet", "testnet add --dir", "n1/node.log"}},
+		"node is not ready":          {p.awaitReady(expiredContext(t), &p.Nodes[0]), []string{"n1 is not ready", "n1/node.log"}},
+		"node is not a voter yet":    {twoNodes.missingVoterError(fewVoters), []string{"n2 is not ready: it has no vote yet, 1 of 2", "n2/node.log"}},
+		"status request fails":       {twoNodes.missingVoterError(silent), []string{"n1 is not ready: nobody says", "no answer", "n1/node.log"}},
+		"timeout before any status":  {awaitVoters(expiredContext(t), net.client(hubName, ""), 2), []string{"which nodes have a vote", "no node has answered yet"}},
 	} {
 		for _, want := range test.want {
 			if test.err == nil || !strings.Contains(test.err.Error(), want) || strings.Contains(test.err.Error(), "context deadline") {
@@ -90,7 +90,8 @@ func TestErrorSaysThatNodeDoesNotAnswer(t *testing.T) {
 	}
 }
 
-// While a node was down, another network has taken its port. The node starts as soon as that one ends.
+// While a node was down, another test network has taken its port. The node must wait until the port
+// is free.
 func TestNodeWaitsForItsPorts(t *testing.T) {
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -73,14 +73,14 @@ func TestProtocol5IsRaisedWhileNetworkRuns(t *testing.T) {
 	receipt, err := client.TurnRuleOff(n.ctx, oneKeyAuthor, secondVersion, "stop-large", time.Hour)
 	n.must(err)
 	n.restart("n3")
-	for _, name := range n.names() {
+	for _, name := range n.runningNames() {
 		if got := n.checkLargePayment(name, receipt.Leaf+1); got != "allow" {
 			t.Errorf("%s with the rule off: got %s, want allow", name, got)
 		}
 	}
 	receipt, err = client.TurnRuleOff(n.ctx, oneKeyAuthor, secondVersion, "stop-large", 0)
 	n.must(err)
-	for _, name := range n.names() {
+	for _, name := range n.runningNames() {
 		if got := n.checkLargePayment(name, receipt.Leaf+1); got != "deny" {
 			t.Errorf("%s with the rule on again: got %s, want deny", name, got)
 		}

@@ -16,11 +16,12 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// intruder speaks raft with the certificate of one node, or of anybody.
+// intruder is a raft.StreamLayer through which a test sends forged Raft messages to a node. It
+// presents the certificate in config.
 type intruder struct {
-	config *tls.Config
-	meant  string // the server that it wants
-	closed chan struct{}
+	config   *tls.Config
+	serverID string // Raft server id of the node to connect to
+	closed   chan struct{}
 }
 
 func (i *intruder) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
@@ -30,7 +31,7 @@ func (i *intruder) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn,
 	if err != nil {
 		return nil, err
 	}
-	_, err = conn.Write(append([]byte{1, byte(len(i.meant))}, i.meant...))
+	_, err = conn.Write(append([]byte{1, byte(len(i.serverID))}, i.serverID...)) // version, length, server id
 	return conn, err
 }
 
@@ -46,8 +47,8 @@ func (i *intruder) Close() error {
 
 func (i *intruder) Addr() net.Addr { return &net.TCPAddr{} }
 
-// certificateOf gives what a node of the network shows.
-func (n *network) certificateOf(name string) *tls.Config {
+// tlsConfigOf returns a client TLS configuration with the certificate of the named node.
+func (n *network) tlsConfigOf(name string) *tls.Config {
 	n.t.Helper()
 	planned, err := n.planned(name)
 	if err != nil {
@@ -62,61 +63,61 @@ func (n *network) certificateOf(name string) *tls.Config {
 	return config
 }
 
-// The known attacks on raft's port, over TLS, with the certificate of a node of the
-// network that does not lead: entries, configurations and images in its own name, in
-// the leader's and in that of a stranger, in this term and the next.
+// The test sends forged log entries, configurations and snapshots to a follower's Raft port, using
+// the certificate of the other follower. The messages claim to come from that other follower, from
+// the leader, or from an unknown server. They use the current term, the next term and a huge term.
 func TestForgedRaftMessagesChangeNothing(t *testing.T) {
 	n := start(t, 3, 3)
 	n.report("member-1", "", risk.KindIP, "192.0.2.1", "192.0.2.2")
-	leader, from, victim := n.roles()
+	leader, attacker, victim := n.leaderAndFollowers()
 	term, size := n.Node(leader).Status().Term, n.Node(leader).Status().Size
 	conf := raft.EncodeConfiguration(raft.Configuration{Servers: []raft.Server{{ID: "evil", Address: "evil:1"}}})
 	transport := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Stream: &intruder{config: n.certificateOf(from), meant: n.Node(victim).Server(), closed: make(chan struct{})}, MaxPool: 1, Timeout: 2 * time.Second})
+		Stream: &intruder{config: n.tlsConfigOf(attacker), serverID: n.Node(victim).Server(), closed: make(chan struct{})}, MaxPool: 1, Timeout: 2 * time.Second})
 	defer transport.Close()
-	to := raft.ServerAddress(n.plannedRaft(victim))
-	taken, refusals := 0, ""
-	for _, as := range []string{n.Node(from).Server(), n.Node(leader).Server(), "00112233445566778899aabbccddeeff"} {
-		header := raft.RPCHeader{ProtocolVersion: 3, ID: []byte(as), Addr: []byte("127.0.0.1:1")}
-		for _, in := range []uint64{term, term + 1, 1 << 63} {
-			for _, entries := range [][]*raft.Log{nil, {nil}, {{Index: 2, Term: in, Data: []byte("forged")}}, {{Index: 2, Term: in, Type: 99}},
-				{{Index: 2, Term: in, Type: raft.LogConfiguration, Data: conf}}, {{Index: 2, Term: in, Data: make([]byte, 2<<20)}}} {
+	to := raft.ServerAddress(n.raftAddress(victim))
+	accepted, refusals := 0, ""
+	for _, claimedID := range []string{n.Node(attacker).Server(), n.Node(leader).Server(), "00112233445566778899aabbccddeeff"} {
+		header := raft.RPCHeader{ProtocolVersion: 3, ID: []byte(claimedID), Addr: []byte("127.0.0.1:1")}
+		for _, claimedTerm := range []uint64{term, term + 1, 1 << 63} {
+			for _, entries := range [][]*raft.Log{nil, {nil}, {{Index: 2, Term: claimedTerm, Data: []byte("forged")}}, {{Index: 2, Term: claimedTerm, Type: 99}},
+				{{Index: 2, Term: claimedTerm, Type: raft.LogConfiguration, Data: conf}}, {{Index: 2, Term: claimedTerm, Data: make([]byte, 2<<20)}}} {
 				resp := new(raft.AppendEntriesResponse)
-				err := transport.AppendEntries("x", to, &raft.AppendEntriesRequest{RPCHeader: header, Term: in, PrevLogEntry: 1, PrevLogTerm: 1, Entries: entries, LeaderCommitIndex: 99}, resp)
+				err := transport.AppendEntries("x", to, &raft.AppendEntriesRequest{RPCHeader: header, Term: claimedTerm, PrevLogEntry: 1, PrevLogTerm: 1, Entries: entries, LeaderCommitIndex: 99}, resp)
 				if err == nil && resp.Success {
-					taken++
+					accepted++
 				} else if err != nil {
 					refusals += err.Error() + "\n"
 				}
 			}
 			for _, content := range []string{"poison", strings.Repeat("bomb", 1<<18)} {
 				resp := new(raft.InstallSnapshotResponse)
-				err := transport.InstallSnapshot("x", to, &raft.InstallSnapshotRequest{RPCHeader: header, SnapshotVersion: 1, Term: in, LastLogIndex: 1 << 40, LastLogTerm: in,
+				err := transport.InstallSnapshot("x", to, &raft.InstallSnapshotRequest{RPCHeader: header, SnapshotVersion: 1, Term: claimedTerm, LastLogIndex: 1 << 40, LastLogTerm: claimedTerm,
 					Configuration: conf, ConfigurationIndex: 1 << 40, Size: 6}, resp, strings.NewReader(content))
 				if err == nil && resp.Success {
-					taken++
+					accepted++
 				}
 			}
 		}
 	}
-	if taken > 0 {
-		t.Errorf("%d messages were taken", taken)
+	if accepted > 0 {
+		t.Errorf("%d forged messages were accepted", accepted)
 	}
-	// They came as far as the guards that this is about.
+	// These refusals show that the messages reached the validation under test.
 	for _, want := range []string{"is not that of server", "leads in term", "whether this server leads"} {
 		if !strings.Contains(refusals, want) {
 			t.Errorf("nothing was refused with %q:\n%s", want, refusals)
 		}
 	}
 	if now := n.Node(leader).Status(); now.Term != term || now.Size != size || !n.Node(leader).Leads() {
-		t.Errorf("term %d and size %d have become %d and %d; it leads: %v", term, size, now.Term, now.Size, n.Node(leader).Leads())
+		t.Errorf("term %d and size %d have become %d and %d; same leader: %v", term, size, now.Term, now.Size, n.Node(leader).Leads())
 	}
 	n.report("member-1", "", risk.KindIP, "192.0.2.3")
-	n.sameRoots()
+	n.awaitSameHeads()
 }
 
-// roles names the leader and the two others.
-func (n *network) roles() (leader, one, other string) {
+// leaderAndFollowers returns the names of the leader and the two followers of a three-node network.
+func (n *network) leaderAndFollowers() (leader, follower1, follower2 string) {
 	leader = n.awaitLeader()
 	var rest []string
 	for _, p := range n.Plan.Nodes {
@@ -127,7 +128,7 @@ func (n *network) roles() (leader, one, other string) {
 	return leader, rest[0], rest[1]
 }
 
-func (n *network) plannedRaft(name string) string {
+func (n *network) raftAddress(name string) string {
 	n.t.Helper()
 	planned, err := n.planned(name)
 	if err != nil {
@@ -136,10 +137,10 @@ func (n *network) plannedRaft(name string) string {
 	return planned.Raft
 }
 
-// sameRoots waits until all nodes hold the same.
-func (n *network) sameRoots() {
+// awaitSameHeads waits until the ledgers of all nodes have the same size and root hash.
+func (n *network) awaitSameHeads() {
 	n.t.Helper()
-	n.eventually("all nodes hold the same", func() bool {
+	n.eventually("all nodes have the same ledger head", func() bool {
 		first := n.Node(n.Plan.Nodes[0].Name).Head()
 		for _, p := range n.Plan.Nodes {
 			if n.Node(p.Name).Head() != first {
@@ -150,11 +151,11 @@ func (n *network) sameRoots() {
 	})
 }
 
-// Whoever has no certificate of a node does not get past the handshake; ten thousand
-// connections that say nothing cost little, at every port, and hold up nobody.
+// The test opens ten thousand connections that never start a TLS handshake, spread over the
+// leader's ports. They must use little memory, and must not block other clients.
 func TestIdleConnectionsDoNotBlockOthers(t *testing.T) {
 	n := startAlone(t, 3, 3)
-	leader, _, _ := n.roles()
+	leader, _, _ := n.leaderAndFollowers()
 	planned, err := n.planned(leader)
 	if err != nil {
 		t.Fatal(err)
@@ -162,7 +163,7 @@ func TestIdleConnectionsDoNotBlockOthers(t *testing.T) {
 	before := heapInUse()
 	for _, address := range []string{planned.Raft, planned.API, planned.HTTP} {
 		var conns []net.Conn
-		for range 3_400 { // ten thousand in all; a process has so many files
+		for range 3_400 { // per port, because open files are limited
 			conn, err := net.DialTimeout("tcp", address, 2*time.Second)
 			if err != nil {
 				break
@@ -177,7 +178,7 @@ func TestIdleConnectionsDoNotBlockOthers(t *testing.T) {
 			conn.Close()
 		}
 	}
-	n.sameRoots()
+	n.awaitSameHeads()
 }
 
 func heapInUse() int64 {

@@ -15,18 +15,19 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// What was acknowledged may lie in a log alone: whoever chooses a node to recover
-// must be shown how far the log goes. And who recovers one asks every node that
-// its state names, though its lists of addresses are gone.
+// A recovery restarts a lost network from the data of one node. An acknowledged command may be only
+// in that node's Raft log, and not yet in its state. So Inspect must show the operator where the
+// log ends. Also, Recover must contact every node named in the state, even if the address lists
+// (peers.json) are lost.
 func TestRecoveryReadsLogAndAsksOtherNodes(t *testing.T) {
 	n := start(t, 3, 3)
-	n.report("member-1", "n2", risk.KindIP, values(0, 20)...)
+	n.report("member-1", "n2", risk.KindIP, testIPs(0, 20)...)
 	n.awaitEqualRoots()
 	n.must(n.Kill("n3"))
 	state, older := filepath.Join(n.dir("n3"), "data", "state"), t.TempDir()
 	n.must(os.CopyFS(older, os.DirFS(state)))
 	n.restart("n3")
-	n.report("member-1", "n2", risk.KindIP, values(20, 20)...)
+	n.report("member-1", "n2", risk.KindIP, testIPs(20, 20)...)
 	n.awaitEqualRoots()
 	n.must(n.Kill("n3"))
 	n.must(os.RemoveAll(state))
@@ -44,22 +45,22 @@ func TestRecoveryReadsLogAndAsksOtherNodes(t *testing.T) {
 		n.must(os.Remove(filepath.Join(dir, "peers.json")))
 	}
 	cfg.Founding = ""
-	n.awaitLeader() // or the network does not live
+	n.awaitLeader() // without a leader the network counts as down
 	info, err := node.Recover(n.ctx, cfg, slog.New(slog.DiscardHandler))
 	if err == nil || !strings.Contains(err.Error(), "the network is still running") || info.Asked.Nodes != 2 || info.Asked.Answered != 2 {
-		t.Errorf("of a network that lives: %+v, %v", info.Asked, err)
+		t.Errorf("recovery while the network is running: %+v, %v", info.Asked, err)
 	}
 	n.must(n.Kill("n1"))
 	n.must(n.Kill("n2"))
-	sound, err := node.Inspect(n.ctx, configOf("n2"))
+	upToDate, err := node.Inspect(n.ctx, configOf("n2"))
 	n.must(err)
-	seen, err := node.Inspect(n.ctx, cfg) // whoever only looks hears of it too
+	inspected, err := node.Inspect(n.ctx, cfg) // Inspect also contacts the other nodes
 	n.must(err)
-	if seen.Asked != (node.PeerSurvey{Nodes: 2}) {
-		t.Errorf("of a network that is down: %+v", seen.Asked)
+	if inspected.Asked != (node.PeerSurvey{Nodes: 2}) {
+		t.Errorf("inspection while the network is down: %+v", inspected.Asked)
 	}
-	if seen.State.Index >= sound.State.Index || seen.Last != seen.Log || seen.Last.Index < sound.State.Index || seen.Last.Term != sound.Last.Term {
-		t.Errorf("of the node with the older state: %+v; of the sound one: %+v", seen, sound)
+	if inspected.State.Index >= upToDate.State.Index || inspected.Last != inspected.Log || inspected.Last.Index < upToDate.State.Index || inspected.Last.Term != upToDate.Last.Term {
+		t.Errorf("node with the older state: %+v; up-to-date node: %+v", inspected, upToDate)
 	}
 	recovered, err := node.Recover(n.ctx, cfg, slog.New(slog.DiscardHandler))
 	if err != nil || recovered.Listings != 40 {
@@ -67,18 +68,18 @@ func TestRecoveryReadsLogAndAsksOtherNodes(t *testing.T) {
 	}
 }
 
-// All voters are lost, and the nodes without a vote have more data than the last backup. A recovery
-// from this backup names the data that would be lost, and can fetch it.
+// All voters are lost, and the non-voters have more data than the last backup. A recovery from this
+// backup reports the data that would be lost, and can fetch it.
 func TestRecoveryFetchesNewerDataFromOtherNode(t *testing.T) {
 	n := start(t, 5, 3)
-	n.report("member-1", "n2", risk.KindIP, values(0, 20)...)
+	n.report("member-1", "n2", risk.KindIP, testIPs(0, 20)...)
 	n.awaitEqualRoots()
 	backup, err := os.Create(filepath.Join(t.TempDir(), "n1.backup"))
 	n.must(err)
 	defer backup.Close()
 	_, err = n.client("hub", "n1").Backup(n.ctx, backup)
 	n.must(err)
-	n.report("member-1", "n2", risk.KindIP, values(20, 20)...)
+	n.report("member-1", "n2", risk.KindIP, testIPs(20, 20)...)
 	n.awaitEqualRoots()
 	for _, name := range []string{"n1", "n2", "n3"} {
 		n.must(n.Kill(name))
@@ -93,35 +94,35 @@ func TestRecoveryFetchesNewerDataFromOtherNode(t *testing.T) {
 	restored, err := node.Restore(n.ctx, cfg, backup)
 	n.must(err)
 
-	log, held := slog.New(slog.DiscardHandler), n.Node("n4").Head().Size
-	seen, err := node.Inspect(n.ctx, cfg)
+	log, fullSize := slog.New(slog.DiscardHandler), n.Node("n4").Head().Size
+	inspected, err := node.Inspect(n.ctx, cfg)
 	n.must(err)
-	if m := seen.MissingData; m.Size != held || m.Leaves != held-restored.Size || m.Forked || m.Since.IsZero() || m.Cosigners == "" {
-		t.Errorf("a look at the backup of %d leaves shows %+v, and n4 has %d leaves", restored.Size, m, held)
+	if m := inspected.MissingData; m.Size != fullSize || m.Leaves != fullSize-restored.Size || m.Forked || m.Since.IsZero() || m.Cosigners == "" {
+		t.Errorf("the backup has %d ledger entries and Inspect reports %+v as missing, but n4 has %d entries", restored.Size, m, fullSize)
 	}
-	// If the questions to the other nodes are interrupted, the recovery must not go on.
+	// If the requests to the other nodes are interrupted, the recovery must stop.
 	interrupted, interrupt := context.WithCancel(n.ctx)
 	interrupt()
 	if _, err := node.Recover(interrupted, cfg, log); !errors.Is(err, context.Canceled) {
-		t.Errorf("an interrupted recovery answers %v", err)
+		t.Errorf("an interrupted recovery returns %v", err)
 	}
-	if _, err := node.Recover(n.ctx, cfg, log); err == nil || !strings.Contains(err.Error(), "--fetch-from "+seen.MissingData.Node) {
-		t.Errorf("the recovery answers %v", err)
+	if _, err := node.Recover(n.ctx, cfg, log); err == nil || !strings.Contains(err.Error(), "--fetch-from "+inspected.MissingData.Node) {
+		t.Errorf("the recovery returns %v, want a hint to use --fetch-from", err)
 	}
 	if _, err := node.RecoverWith(n.ctx, cfg, node.RecoverOptions{FetchFrom: "n3"}, log); err == nil {
 		t.Error("a state is fetched from a node that is down")
 	}
 	if again, err := node.Inspect(n.ctx, cfg); err != nil || again.Size != restored.Size {
-		t.Errorf("after the refusals the node has %d leaves, %v", again.Size, err)
+		t.Errorf("after the refusals the node has %d ledger entries, %v", again.Size, err)
 	}
 	recovered, err := node.RecoverWith(n.ctx, cfg, node.RecoverOptions{FetchFrom: "n5"}, log)
 	n.must(err)
-	if recovered.Listings != 40 || recovered.Size != held {
-		t.Errorf("the recovered node has %d listings of 40, at %d leaves of %d", recovered.Listings, recovered.Size, held)
+	if recovered.Listings != 40 || recovered.Size != fullSize {
+		t.Errorf("the recovered node has %d of 40 listings, and %d of %d ledger entries", recovered.Listings, recovered.Size, fullSize)
 	}
-	again, err := node.RecoverWith(n.ctx, cfg, node.RecoverOptions{FetchFrom: "n5"}, log) // as after a crash
-	if err != nil || again.Size != held {
-		t.Errorf("the same again gives %d leaves, %v", again.Size, err)
+	again, err := node.RecoverWith(n.ctx, cfg, node.RecoverOptions{FetchFrom: "n5"}, log) // repeated, as after a crash
+	if err != nil || again.Size != fullSize {
+		t.Errorf("the repeated recovery results in %d ledger entries, %v", again.Size, err)
 	}
 	for _, name := range []string{"n1", "n2", "n3"} {
 		n.must(n.Start(name))
@@ -133,16 +134,16 @@ func TestRecoveryFetchesNewerDataFromOtherNode(t *testing.T) {
 // recovery names the node and continues.
 func TestUnconfirmedSizeDoesNotStopRecovery(t *testing.T) {
 	n := start(t, 4, 3)
-	n.report("member-1", "n2", risk.KindIP, values(0, 20)...)
+	n.report("member-1", "n2", risk.KindIP, testIPs(0, 20)...)
 	n.awaitEqualRoots()
 	backup, err := os.Create(filepath.Join(t.TempDir(), "n1.backup"))
 	n.must(err)
 	defer backup.Close()
 	_, err = n.client("hub", "n1").Backup(n.ctx, backup)
 	n.must(err)
-	n.report("member-1", "n2", risk.KindIP, values(20, 20)...)
+	n.report("member-1", "n2", risk.KindIP, testIPs(20, 20)...)
 	n.awaitEqualRoots()
-	for _, name := range n.names() {
+	for _, name := range n.runningNames() {
 		n.must(n.Kill(name))
 	}
 	n.deleteData("n1")
@@ -162,25 +163,25 @@ func TestUnconfirmedSizeDoesNotStopRecovery(t *testing.T) {
 	n.must(err)
 	restored, err := node.Restore(n.ctx, cfg, backup)
 	n.must(err)
-	n.until("n4 says what it holds", func() bool {
-		seen, err := node.Inspect(n.ctx, cfg)
+	n.until("n4 reports the size of its ledger", func() bool {
+		inspected, err := node.Inspect(n.ctx, cfg)
 		n.must(err)
-		return seen.ClaimedData.Node == "n4" && seen.ClaimedData.Size > restored.Size && seen.MissingData.Node == ""
+		return inspected.ClaimedData.Node == "n4" && inspected.ClaimedData.Size > restored.Size && inspected.MissingData.Node == ""
 	})
 	log := slog.New(slog.DiscardHandler)
 	if _, err := node.RecoverWith(n.ctx, cfg, node.RecoverOptions{FetchFrom: "n4"}, log); err == nil || !strings.Contains(err.Error(), "no node of another institution confirms the ledger of n4") {
-		t.Errorf("to fetch from it is refused with %v", err)
+		t.Errorf("fetching from n4 returns %v, want a refusal", err)
 	}
 	if info, err := node.Recover(n.ctx, cfg, log); err != nil || info.Size != restored.Size {
-		t.Errorf("the recovery goes on with %d leaves, %v", info.Size, err)
+		t.Errorf("the recovery results in %d ledger entries, %v", info.Size, err)
 	}
 }
 
-// A restore that is interrupted, and one into a directory that was prepared, leave
-// what the next one needs and nothing else.
+// An interrupted restore removes its temporary files, so that the next restore succeeds. Neither an
+// empty state directory nor the leftovers of a killed restore may block a restore.
 func TestInterruptedRestoreCanBeRepeated(t *testing.T) {
 	n := start(t, 3, 3)
-	n.report("member-1", "n2", risk.KindIP, values(0, 20)...)
+	n.report("member-1", "n2", risk.KindIP, testIPs(0, 20)...)
 	n.awaitEqualRoots()
 	backup, err := os.Create(filepath.Join(t.TempDir(), "n3.backup"))
 	n.must(err)
@@ -196,7 +197,7 @@ func TestInterruptedRestoreCanBeRepeated(t *testing.T) {
 		n.must(os.RemoveAll(filepath.Join(cfg.Data, name)))
 	}
 	n.must(os.MkdirAll(filepath.Join(cfg.Data, "state"), 0o700))
-	n.must(os.MkdirAll(filepath.Join(cfg.Data, "restoring", "state-1"), 0o700)) // of one that was killed
+	n.must(os.MkdirAll(filepath.Join(cfg.Data, "restoring", "state-1"), 0o700)) // left by a killed restore
 
 	interrupted, interrupt := context.WithCancel(n.ctx)
 	interrupt()
@@ -210,36 +211,36 @@ func TestInterruptedRestoreCanBeRepeated(t *testing.T) {
 		t.Errorf("an interrupted restore: %v", err)
 	}
 	if _, err := os.Stat(filepath.Join(cfg.Data, "restoring")); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("it leaves what it had unpacked: %v", err)
+		t.Errorf("the interrupted restore left its unpacked files: %v", err)
 	}
 	n.must(restore(n.ctx))
 	n.restart("n3")
 	n.awaitEqualRoots()
 }
 
-// Each backup takes as much room as the state.
+// Backups must not overlap, because each needs as much disk space as the node's state.
 func TestOnlyOneBackupRunsAtOnce(t *testing.T) {
 	n := start(t, 1, 1)
-	n.report("hub", "n1", risk.KindIP, values(0, 4000)...) // more than a connection holds
-	under, goOn := make(chan struct{}), make(chan struct{})
+	n.report("hub", "n1", risk.KindIP, testIPs(0, 4000)...) // more than the connection can buffer
+	started, resume := make(chan struct{}), make(chan struct{})
 	first := make(chan error, 1)
 	c := n.client("hub", "n1")
 	go func() {
 		_, err := c.Backup(n.ctx, writerFunc(func(p []byte) (int, error) {
 			select {
-			case under <- struct{}{}:
+			case started <- struct{}{}:
 			default:
 			}
-			<-goOn
+			<-resume
 			return len(p), nil
 		}))
 		first <- err
 	}()
-	<-under
+	<-started
 	if _, err := n.client("hub", "n1").Backup(n.ctx, io.Discard); err == nil || !strings.Contains(err.Error(), "another backup is running") {
-		t.Errorf("a second backup beside the first: %v", err)
+		t.Errorf("a second backup while the first is running: %v", err)
 	}
-	close(goOn)
+	close(resume)
 	n.must(<-first)
 }
 
@@ -247,7 +248,7 @@ type writerFunc func(p []byte) (int, error)
 
 func (f writerFunc) Write(p []byte) (int, error) { return f(p) }
 
-// What a backup, an image or a restore has left may be what fills the disk.
+// The disk may be full only because of files left by a backup, a snapshot or a restore.
 func TestLeftoverFilesAreRemovedBeforeFreeSpaceIsMeasured(t *testing.T) {
 	n := start(t, 1, 1)
 	n.must(n.Stop())
@@ -255,23 +256,23 @@ func TestLeftoverFilesAreRemovedBeforeFreeSpaceIsMeasured(t *testing.T) {
 	n.must(err)
 	cfg, err := node.LoadConfig(planned.Config)
 	n.must(err)
-	var left []string
+	var leftovers []string
 	for _, dir := range []string{"restoring", "state/images", "state/staging", "state/state-9"} {
 		dir = filepath.Join(cfg.Data, filepath.FromSlash(dir))
-		left = append(left, dir)
+		leftovers = append(leftovers, dir)
 		n.must(os.MkdirAll(filepath.Join(dir, "something"), 0o700))
 	}
-	full := func(string) (uint64, error) {
-		for _, dir := range left {
+	freeSpace := func(string) (uint64, error) {
+		for _, dir := range leftovers {
 			if _, err := os.Stat(dir); err == nil {
 				return 0, nil
 			}
 		}
 		return 1 << 40, nil
 	}
-	one, err := node.New(n.ctx, cfg, node.Environment{Free: full}, n.Log)
+	reopened, err := node.New(n.ctx, cfg, node.Environment{Free: freeSpace}, n.Log)
 	n.must(err)
 	ended, end := context.WithCancel(n.ctx)
 	end()
-	n.must(one.Run(ended))
+	n.must(reopened.Run(ended))
 }

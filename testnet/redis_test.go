@@ -16,7 +16,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Whoever asks a Redis set today changes an address: go-redis is the client.
+// A program that looks up its blacklist in a Redis set only has to change the server address. The
+// test uses the ordinary client go-redis.
 func TestRedisPortAnswersAsSet(t *testing.T) {
 	n := start(t, 2, 1)
 	r := n.report("member-1", "n2", risk.KindIP, "203.0.113.0/28", "198.51.100.7")
@@ -46,26 +47,26 @@ func TestRedisPortAnswersAsSet(t *testing.T) {
 	if err != nil || len(answers) != 200 || !answers[199].(*redis.BoolCmd).Val() {
 		t.Errorf("%d answers, %v", len(answers), err)
 	}
-	whole, err := c.Do(n.ctx, "RISK.CHECK", "payee.ip=198.51.100.7", "amount=1000", "currency=CNY", "transaction-id=T-9", "time=2026-01-31T12:00:00+08:00").Text()
+	answerJSON, err := c.Do(n.ctx, "RISK.CHECK", "payee.ip=198.51.100.7", "amount=1000", "currency=CNY", "transaction-id=T-9", "time=2026-01-31T12:00:00+08:00").Text()
 	n.must(err)
-	var answer apiv1.Answer // as risknet check -o json has it
-	if err := json.Unmarshal([]byte(whole), &answer); err != nil || answer.Advice != "step_up" || !answer.Listed ||
+	var answer apiv1.Answer // the format of `risknet check -o json`
+	if err := json.Unmarshal([]byte(answerJSON), &answer); err != nil || answer.Advice != "step_up" || !answer.Listed ||
 		answer.Size == 0 || len(answer.Root) != 64 || len(answer.Reasons) == 0 {
-		t.Errorf("%s, %v", whole, err)
+		t.Errorf("%s, %v", answerJSON, err)
 	}
 	if info, err := c.Info(n.ctx).Result(); err != nil || !strings.Contains(info, "risknet_ready:1") {
 		t.Errorf("%s, %v", info, err)
 	}
-	for _, wrong := range [][]any{{"SISMEMBER", "ip", "1.2.3.4"}, {"SISMEMBER", "risk:nothing", "x"}, {"SISMEMBER", "risk:ip", "x"}, {"SISMEMBER", "risk:ip"},
+	for _, badCommand := range [][]any{{"SISMEMBER", "ip", "1.2.3.4"}, {"SISMEMBER", "risk:nothing", "x"}, {"SISMEMBER", "risk:ip", "x"}, {"SISMEMBER", "risk:ip"},
 		{"SMISMEMBER", "risk:ip", "1.2.3.4", "x"}, {"RISK.CHECK"}, {"RISK.CHECK", "ip"}, {"RISK.CHECK", "ip=1.2.3.4", "amount=much"}, {"RISK.CHECK", "ip=1.2.3.4", "time=noon"}, {"SADD", "risk:ip", "1.2.3.4"}, {"KEYS", "*"}} {
-		if err := c.Do(n.ctx, wrong...).Err(); err == nil || strings.ContainsAny(err.Error(), "\r\n") {
-			t.Errorf("%v: %v", wrong, err)
+		if err := c.Do(n.ctx, badCommand...).Err(); err == nil || strings.ContainsAny(err.Error(), "\r\n") {
+			t.Errorf("%v: %v", badCommand, err)
 		}
 	}
 }
 
-// What a caller sends ends somewhere, whatever length it announces, and others are
-// answered meanwhile.
+// The node limits the size of a command, whatever length the client announces. It still answers
+// other clients.
 func TestRedisPortRefusesEndlessCommand(t *testing.T) {
 	n := start(t, 1, 1)
 	planned, err := n.planned("n1")
@@ -73,23 +74,23 @@ func TestRedisPortRefusesEndlessCommand(t *testing.T) {
 	conn, err := net.Dial("tcp", planned.Redis)
 	n.must(err)
 	defer conn.Close()
-	late, _ := n.ctx.Deadline()
-	n.must(conn.SetDeadline(late))
+	deadline, _ := n.ctx.Deadline()
+	n.must(conn.SetDeadline(deadline))
 	_, err = fmt.Fprintf(conn, "*3\r\n$9\r\nSISMEMBER\r\n$7\r\nrisk:ip\r\n$536870912\r\n")
 	n.must(err)
 	sent, chunk := 0, []byte(strings.Repeat("x", 64<<10))
 	for err == nil && sent < 64<<20 {
-		var some int
-		some, err = conn.Write(chunk)
-		sent += some
+		var written int
+		written, err = conn.Write(chunk)
+		sent += written
 	}
 	if err == nil {
-		t.Errorf("%d bytes of one command were taken", sent)
+		t.Errorf("the node accepted %d bytes of one command", sent)
 	}
 	other, err := net.Dial("tcp", planned.Redis)
 	n.must(err)
 	defer other.Close()
-	n.must(other.SetDeadline(late))
+	n.must(other.SetDeadline(deadline))
 	_, err = fmt.Fprint(other, "PING\r\n")
 	n.must(err)
 	if line, err := bufio.NewReader(other).ReadString('\n'); err != nil || line != "+PONG\r\n" {
@@ -97,24 +98,25 @@ func TestRedisPortRefusesEndlessCommand(t *testing.T) {
 	}
 }
 
-// A view that has lost touch must not say that somebody is clear.
+// A node that has lost contact with the other nodes may have outdated data. So it must not answer
+// that an address is not listed.
 func TestRedisPortOfIsolatedNodeReturnsError(t *testing.T) {
 	t.Parallel()
 	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: func(c *node.Config) {
-		c.Stale.MaxAge = 2 * time.Second // the door has no max_age of a question
+		c.Stale.MaxAge = 2 * time.Second // a Redis command cannot set its own max_age
 	}})
 	n.report("member-1", "n2", risk.KindIP, "198.51.100.7")
 	planned, err := n.planned("n3")
 	n.must(err)
 	c := redis.NewClient(&redis.Options{Addr: planned.Redis, MaxRetries: -1})
 	defer c.Close()
-	n.until("a listed and a clean address", func() bool {
+	n.until("correct answers for a listed and an unlisted address", func() bool {
 		listed, err := c.SIsMember(n.ctx, "risk:ip", "198.51.100.7").Result()
 		clean, err2 := c.SIsMember(n.ctx, "risk:ip", "192.0.2.1").Result()
 		return err == nil && err2 == nil && listed && !clean
 	})
 	n.fault("n3", "cut")
-	n.until("an error in place of a no", func() bool { return c.SIsMember(n.ctx, "risk:ip", "192.0.2.1").Err() != nil })
+	n.until("an error for the unlisted address", func() bool { return c.SIsMember(n.ctx, "risk:ip", "192.0.2.1").Err() != nil })
 	if listed, err := c.SIsMember(n.ctx, "risk:ip", "198.51.100.7").Result(); err != nil || !listed {
 		t.Errorf("a listed address: %v, %v", listed, err)
 	}

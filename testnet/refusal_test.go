@@ -23,14 +23,15 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// conn speaks to a node as a profile, without what the client room adds.
-func (n *network) conn(profile, at string) grpc.ClientConnInterface {
+// conn returns a plain gRPC connection to a node, with the certificate of the named profile. Calls
+// on it bypass the validation and retries of package client.
+func (n *network) conn(profile, nodeName string) grpc.ClientConnInterface {
 	n.t.Helper()
-	planned, err := n.planned(at)
+	planned, err := n.planned(nodeName)
 	if err != nil {
 		n.t.Fatal(err)
 	}
-	conn, err := n.client(profile, at).Conn(planned.API)
+	conn, err := n.client(profile, nodeName).Conn(planned.API)
 	if err != nil {
 		n.t.Fatal(err)
 	}
@@ -46,8 +47,9 @@ func (n *network) author(profile string) *client.Author {
 	return a
 }
 
-// publication is one listing, ready to be signed.
-func publication(expires time.Time, note string) ([]risk.Item, []risk.Body) {
+// newListing returns the item and the body of one listing, ready to be signed. If expires is zero,
+// the listing has no expiry date.
+func newListing(expires time.Time, note string) ([]risk.Item, []risk.Body) {
 	content := risk.ListingBody{Token: risk.Token{1}, Epoch: 1, Part: risk.CaseRoleSuspect, Action: risk.Deny, Purposes: risk.AllPurposes, Note: note}
 	data, err := content.Encode()
 	if err != nil {
@@ -62,37 +64,37 @@ func publication(expires time.Time, note string) ([]risk.Item, []risk.Body) {
 	return []risk.Item{item}, []risk.Body{body}
 }
 
-// Each bad command gets one clear error, and the ledger stays as it was.
+// Each bad command gets a clear error, and leaves the ledger unchanged.
 func TestBadCommandIsRefusedWithoutTrace(t *testing.T) {
 	n := start(t, 1, 1)
 	member := n.author("member-1")
 	commands := apiv1.NewCommandsClient(n.conn("member-1", "n1"))
-	items, bodies := publication(time.Now().Add(time.Hour), "")
-	sound, err := member.Sign(&risk.Listings{}, items, bodies)
+	items, bodies := newListing(time.Now().Add(time.Hour), "")
+	valid, err := member.Sign(&risk.Listings{}, items, bodies)
 	if err != nil {
 		t.Fatal(err)
 	}
-	spoilt := func(change func(*risk.Signed)) []byte {
-		s := &risk.Signed{Header: bytes.Clone(sound.Header), Bodies: append([]risk.Body(nil), sound.Bodies...)}
-		for _, sig := range sound.Signatures {
+	corrupted := func(change func(*risk.Signed)) []byte {
+		s := &risk.Signed{Header: bytes.Clone(valid.Header), Bodies: append([]risk.Body(nil), valid.Bodies...)}
+		for _, sig := range valid.Signatures {
 			s.Signatures = append(s.Signatures, bytes.Clone(sig))
 		}
 		change(s)
 		return s.Encode()
 	}
 	resigned := func(change func(*risk.Command)) []byte {
-		cmd, err := risk.DecodeCommand(sound.Header)
+		cmd, err := risk.DecodeCommand(valid.Header)
 		if err != nil {
 			t.Fatal(err)
 		}
 		change(cmd)
-		s, err := risk.Sign(cmd, sound.Bodies, member.Keys...)
+		s, err := risk.Sign(cmd, valid.Bodies, member.Keys...)
 		if err != nil {
 			t.Fatal(err)
 		}
 		return s.Encode()
 	}
-	stranger := ed25519.NewKeyFromSeed(make([]byte, 32))
+	unknownKey := ed25519.NewKeyFromSeed(make([]byte, 32))
 	now := time.Now().UnixMilli()
 	before := n.Node("n1").Head()
 	for name, c := range map[string]struct {
@@ -100,19 +102,19 @@ func TestBadCommandIsRefusedWithoutTrace(t *testing.T) {
 		want   string
 	}{
 		"nothing":         {nil, "malformed"},
-		"truncated":       {sound.Encode()[:100], "malformed: command: is cut short"},
-		"one byte more":   {append(sound.Encode(), 0), "unknown fields are refused"},
-		"unsigned":        {spoilt(func(s *risk.Signed) { s.Signatures = nil }), "bad_signature"},
-		"wrongly signed":  {spoilt(func(s *risk.Signed) { s.Signatures[0][5] ^= 1 }), "bad_signature"},
-		"body swapped":    {spoilt(func(s *risk.Signed) { s.Bodies[0] = risk.NewBody([]byte("other")) }), "body_mismatch: bodies[0]"},
-		"body missing":    {spoilt(func(s *risk.Signed) { s.Bodies = nil }), "body_mismatch"},
+		"truncated":       {valid.Encode()[:100], "malformed: command: is cut short"},
+		"one byte more":   {append(valid.Encode(), 0), "unknown fields are refused"},
+		"unsigned":        {corrupted(func(s *risk.Signed) { s.Signatures = nil }), "bad_signature"},
+		"wrongly signed":  {corrupted(func(s *risk.Signed) { s.Signatures[0][5] ^= 1 }), "bad_signature"},
+		"body swapped":    {corrupted(func(s *risk.Signed) { s.Bodies[0] = risk.NewBody([]byte("other")) }), "body_mismatch: bodies[0]"},
+		"body missing":    {corrupted(func(s *risk.Signed) { s.Bodies = nil }), "body_mismatch"},
 		"another network": {resigned(func(c *risk.Command) { c.Network[0] ^= 1 }), "wrong_network"},
 		"too new":         {resigned(func(c *risk.Command) { c.Time, c.NotAfter = now+10*60_000, now+20*60_000 }), "too_new: time"},
 		"too old":         {resigned(func(c *risk.Command) { c.Time, c.NotAfter = now-20*60_000, now-10*60_000 }), "too_old: not_after"},
 		"unknown key": {func() []byte {
-			cmd, _ := risk.DecodeCommand(sound.Header)
-			cmd.Signers[0].Key = publicKey(stranger).ID()
-			s, err := risk.Sign(cmd, sound.Bodies, stranger)
+			cmd, _ := risk.DecodeCommand(valid.Header)
+			cmd.Signers[0].Key = publicKey(unknownKey).ID()
+			s, err := risk.Sign(cmd, valid.Bodies, unknownKey)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -124,19 +126,19 @@ func TestBadCommandIsRefusedWithoutTrace(t *testing.T) {
 			t.Errorf("%s: error is %v; it should say %q", name, err, c.want)
 		}
 	}
-	request := &apiv1.SubmitRequest{Signed: sound.Encode()}
+	request := &apiv1.SubmitRequest{Signed: valid.Encode()}
 	request.ProtoReflect().SetUnknown(protowire.AppendVarint(protowire.AppendTag(nil, 99, protowire.VarintType), 1))
 	if _, err := commands.Submit(n.ctx, request); status.Code(err) != codes.InvalidArgument {
 		t.Errorf("unknown field: %v", err)
 	}
 	if head := n.Node("n1").Head(); head != before {
-		t.Errorf("what was refused left %v, before it was %v", head, before)
+		t.Errorf("after the refused commands the ledger head is %v, want %v", head, before)
 	}
 }
 
 func TestListingWithoutExpiryIsRecordedAsRefused(t *testing.T) {
 	n := start(t, 1, 1)
-	items, bodies := publication(time.Time{}, "")
+	items, bodies := newListing(time.Time{}, "")
 	receipt, err := n.author("member-1").Do(n.ctx, &risk.Listings{}, items, bodies)
 	if err != nil || receipt.Outcomes[0].Refusal != "bad_expiry" {
 		t.Errorf("receipt %v, %v", receipt, err)
@@ -160,14 +162,14 @@ func TestRuleSetWithErrorIsNotPublished(t *testing.T) {
 		}
 	}
 	if head := n.Node("n1").Head(); head != before {
-		t.Errorf("the ledger went on to %v", head)
+		t.Errorf("the ledger head changed to %v", head)
 	}
 }
 
-// The same bytes from many callers through all nodes are one leaf.
+// Many callers send the same command through all nodes. The ledger must record it only once.
 func TestRepeatedCommandIsAppliedOnce(t *testing.T) {
 	n := start(t, 3, 3)
-	items, bodies := publication(time.Now().Add(time.Hour), "once")
+	items, bodies := newListing(time.Now().Add(time.Hour), "once")
 	signed, err := n.author("member-1").Sign(&risk.Listings{}, items, bodies)
 	if err != nil {
 		t.Fatal(err)
@@ -176,7 +178,7 @@ func TestRepeatedCommandIsAppliedOnce(t *testing.T) {
 	var wait sync.WaitGroup
 	leaves := make([]uint64, 20)
 	for i := range leaves {
-		commands := apiv1.NewCommandsClient(n.conn("member-1", n.names()[i%3]))
+		commands := apiv1.NewCommandsClient(n.conn("member-1", n.runningNames()[i%3]))
 		wait.Go(func() {
 			receipt, err := commands.Submit(n.ctx, &apiv1.SubmitRequest{Signed: signed.Encode()})
 			if err != nil || receipt.Result != "accepted" || !receipt.Visible {
@@ -188,7 +190,7 @@ func TestRepeatedCommandIsAppliedOnce(t *testing.T) {
 	wait.Wait()
 	for _, leaf := range leaves {
 		if leaf != leaves[0] {
-			t.Errorf("leaves %v differ", leaves)
+			t.Errorf("the receipts name different ledger entries: %v", leaves)
 		}
 	}
 	n.awaitEqualRoots()
@@ -214,13 +216,13 @@ func TestErrorOfBadCheckDoesNotContainIdentifier(t *testing.T) {
 		code codes.Code
 		want string
 	}{
-		"check digit":      {own, ask(&apiv1.Subject{Kind: "card", Value: card}), codes.InvalidArgument, "subjects[0].value: this card cannot be read: it "},
-		"unknown kind":     {own, ask(&apiv1.Subject{Kind: "cat", Value: "x"}), codes.InvalidArgument, "kind"},
-		"too many":         {own, ask(many...), codes.InvalidArgument, "at most 16"},
-		"negative amount":  {own, &apiv1.CheckRequest{Payment: &apiv1.Payment{Amount: -1}}, codes.InvalidArgument, "payment.amount"},
-		"foreign raw":      {foreign, ask(&apiv1.Subject{Kind: "device", Value: "x"}), codes.PermissionDenied, "send tokens"},
-		"old scopes":       {foreign, &apiv1.CheckRequest{Subjects: []*apiv1.Subject{{Kind: "ip", Tokens: []*apiv1.AskedToken{{Scope: &apiv1.Scope{Family: 1, Length: 32}, Token: make([]byte, 16)}}}}}, codes.FailedPrecondition, "scopes_version"},
-		"size never there": {own, &apiv1.CheckRequest{MinSize: 1 << 40, Subjects: many[:1]}, codes.Unavailable, "min_size"},
+		"check digit":     {own, ask(&apiv1.Subject{Kind: "card", Value: card}), codes.InvalidArgument, "subjects[0].value: this card cannot be read: it "},
+		"unknown kind":    {own, ask(&apiv1.Subject{Kind: "cat", Value: "x"}), codes.InvalidArgument, "kind"},
+		"too many":        {own, ask(many...), codes.InvalidArgument, "at most 16"},
+		"negative amount": {own, &apiv1.CheckRequest{Payment: &apiv1.Payment{Amount: -1}}, codes.InvalidArgument, "payment.amount"},
+		"raw identifier from another institution": {foreign, ask(&apiv1.Subject{Kind: "device", Value: "x"}), codes.PermissionDenied, "send tokens"},
+		"old scopes":             {foreign, &apiv1.CheckRequest{Subjects: []*apiv1.Subject{{Kind: "ip", Tokens: []*apiv1.AskedToken{{Scope: &apiv1.Scope{Family: 1, Length: 32}, Token: make([]byte, 16)}}}}}, codes.FailedPrecondition, "scopes_version"},
+		"min_size never reached": {own, &apiv1.CheckRequest{MinSize: 1 << 40, Subjects: many[:1]}, codes.Unavailable, "min_size"},
 	} {
 		_, err := c.at.Check(n.ctx, c.req)
 		message := status.Convert(err).Message()
@@ -232,7 +234,7 @@ func TestErrorOfBadCheckDoesNotContainIdentifier(t *testing.T) {
 		t.Errorf("the token keys were given to another institution: %v", err)
 	}
 	if _, err := apiv1.NewPeersClient(n.conn(hubName, "n1")).ReadIndex(n.ctx, &apiv1.ReadIndexRequest{}); status.Code(err) != codes.PermissionDenied {
-		t.Errorf("a client called what is for nodes: %v", err)
+		t.Errorf("a client was not denied a method that is only for nodes: %v", err)
 	}
 }
 
@@ -240,7 +242,7 @@ func TestAnswerFromOldDataIsStale(t *testing.T) {
 	n := start(t, 1, 1)
 	checks := apiv1.NewChecksClient(n.conn(hubName, "n1"))
 	answer, err := checks.Check(n.ctx, &apiv1.CheckRequest{MaxAgeMs: 1, Subjects: []*apiv1.Subject{{Kind: "device", Value: "x"}}})
-	for err == nil && !answer.Stale { // it was fresh to the millisecond
+	for err == nil && !answer.Stale { // retry if the data was at most 1 ms old
 		answer, err = checks.Check(n.ctx, &apiv1.CheckRequest{MaxAgeMs: 1, Subjects: []*apiv1.Subject{{Kind: "device", Value: "x"}}})
 	}
 	if err != nil || answer.Advice != "step_up" || answer.Reasons[0].Rule != risk.ReasonStale {
@@ -283,7 +285,8 @@ func TestStreamAnswersInOrderWithErrorsInPlace(t *testing.T) {
 	}
 }
 
-// An institution's own exception stands in the answer, and ends.
+// An exception is an institution's own advice about an identifier. It replaces the shared advice at
+// that institution's nodes, appears among the reasons of the answer, and must have an end date.
 func TestExceptionAppliesOnlyToItsInstitution(t *testing.T) {
 	n := start(t, 2, 1)
 	r := n.report("hub", "n1", risk.KindPhone, "+8613800138000")
@@ -304,18 +307,18 @@ func TestExceptionAppliesOnlyToItsInstitution(t *testing.T) {
 		t.Errorf("the exception of one institution changed another's answer: %v", a)
 	}
 	if _, err := own.PutOverride(n.ctx, client.Exception{Kind: risk.KindPhone, Value: "+8613800138001", Advice: risk.Allow, Comment: "for ever"}); err == nil {
-		t.Error("an exception without an end was taken")
+		t.Error("an exception without an end date was accepted")
 	}
 }
 
 func TestConnectionWithoutCertificateOfNetworkIsRefused(t *testing.T) {
 	n := start(t, 1, 1)
 	planned := n.Plan.Nodes[0]
-	elsewhere, err := node.NewAuthority("testnet", time.Now())
+	otherCA, err := node.NewAuthority("testnet", time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
-	certPEM, keyPEM, err := elsewhere.Issue(node.Identity{Network: "testnet", Institution: "hub", Role: "node", Name: "n1"}, nil, time.Now())
+	certPEM, keyPEM, err := otherCA.Issue(node.Identity{Network: "testnet", Institution: "hub", Role: "node", Name: "n1"}, nil, time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -323,14 +326,14 @@ func TestConnectionWithoutCertificateOfNetworkIsRefused(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, certs := range map[string][]tls.Certificate{"nobody": nil, "another CA": {forged}} {
-		for door, address := range map[string]string{"api": planned.API, "http": planned.HTTP, "raft": planned.Raft} {
+	for name, certs := range map[string][]tls.Certificate{"no certificate": nil, "another CA": {forged}} {
+		for port, address := range map[string]string{"api": planned.API, "http": planned.HTTP, "raft": planned.Raft} {
 			config := &tls.Config{InsecureSkipVerify: true, Certificates: certs} //nolint:gosec // the server is what is tested
 			transport := &http.Transport{TLSClientConfig: config, DisableKeepAlives: true}
 			resp, err := (&http.Client{Transport: transport, Timeout: 3 * time.Second}).Get("https://" + address + "/livez")
 			if err == nil {
 				resp.Body.Close()
-				t.Errorf("%s was let in at %s", name, door)
+				t.Errorf("%s was let in at %s", name, port)
 			}
 		}
 	}

@@ -15,7 +15,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// revokeCertificates has the hub end certificates, with one of its keys.
+// revokeCertificates revokes certificates, and waits until every running node has applied the
+// revocations. The hub (the network's operator) signs them with a single key.
 func (n *network) revokeCertificates(certs ...*x509.Certificate) {
 	n.t.Helper()
 	hub := n.author(hubName)
@@ -25,7 +26,7 @@ func (n *network) revokeCertificates(certs ...*x509.Certificate) {
 		if err != nil {
 			n.t.Fatal(err)
 		}
-		for _, name := range n.names() {
+		for _, name := range n.runningNames() {
 			if err := n.Node(name).AwaitSize(n.ctx, receipt.Leaf+1); err != nil {
 				n.t.Fatal(err)
 			}
@@ -35,19 +36,19 @@ func (n *network) revokeCertificates(certs ...*x509.Certificate) {
 
 func (c *caller) certificate() *x509.Certificate { return c.config.Certificates[0].Leaf }
 
-// What a revoked certificate has open ends at every node, with the streams on it,
-// and no port lets it in again; others of the same institution stay.
+// After a revocation, every node closes the certificate's connections and streams, and refuses the
+// certificate at every port. Other certificates of the same institution still work.
 func TestRevokedCertificateIsRefusedAndItsConnectionsAreClosed(t *testing.T) {
 	n := startQuick(t, 2, 2)
 	var streams []apiv1.Checks_CheckStreamClient
 	var stolen []*caller
-	for _, at := range []string{"n1", "n2"} {
+	for _, nodeName := range []string{"n1", "n2"} {
 		for _, role := range []string{node.RoleMember, node.RoleNode} {
-			stolen = append(stolen, n.caller(at, role, "member-1", "n2"))
+			stolen = append(stolen, n.caller(nodeName, role, "member-1", "n2"))
 		}
 	}
-	stays := n.caller("n2", node.RoleMember, "member-1", "teller")
-	for _, c := range append(stolen, stays) {
+	unrevoked := n.caller("n2", node.RoleMember, "member-1", "teller")
+	for _, c := range append(stolen, unrevoked) {
 		if c.role != node.RoleMember {
 			continue
 		}
@@ -73,17 +74,17 @@ func TestRevokedCertificateIsRefusedAndItsConnectionsAreClosed(t *testing.T) {
 	n.revokeCertificates(certs...)
 	for i, stream := range streams[:len(streams)-1] {
 		if _, err := stream.Recv(); err == nil || errors.Is(err, io.EOF) {
-			t.Errorf("stream %d of a revoked certificate goes on: %v", i, err)
+			t.Errorf("stream %d of a revoked certificate was not aborted: %v", i, err)
 		}
 	}
 	for _, c := range stolen {
-		doors := []string{"/risknet.v1.Registry/Network", "GET /livez"}
+		endpoints := []string{"/risknet.v1.Registry/Network", "GET /livez"}
 		if c.role == node.RoleNode {
-			doors = append(doors, "raft", "/risknet.v1.Peers/ReadIndex")
+			endpoints = append(endpoints, "raft", "/risknet.v1.Peers/ReadIndex")
 		}
-		for _, door := range doors {
-			if err := c.try(n.ctx, door); err == nil {
-				t.Errorf("a revoked certificate of role %s is let in at %s of %s", c.role, door, c.at.Name)
+		for _, endpoint := range endpoints {
+			if err := c.try(n.ctx, endpoint); err == nil {
+				t.Errorf("a revoked certificate of role %s is let in at %s of %s", c.role, endpoint, c.target.Name)
 			}
 		}
 	}
@@ -103,20 +104,20 @@ func TestRevokedCertificateIsRefusedAndItsConnectionsAreClosed(t *testing.T) {
 	}
 }
 
-// wantOpenStream fails where a stream has ended.
-func wantOpenStream(t *testing.T, last apiv1.Checks_CheckStreamClient) {
+// wantOpenStream asserts that the stream still answers requests.
+func wantOpenStream(t *testing.T, stream apiv1.Checks_CheckStreamClient) {
 	t.Helper()
-	err := last.Send(&apiv1.CheckBatchRequest{})
+	err := stream.Send(&apiv1.CheckBatchRequest{})
 	if err == nil {
-		_, err = last.Recv()
+		_, err = stream.Recv()
 	}
 	if err != nil {
 		t.Errorf("another certificate of the institution was cut off too: %v", err)
 	}
 }
 
-// A node whose certificate is revoked is out of everything, raft as well, until it
-// has another, and then comes back without a restart.
+// A node with a revoked certificate is excluded from the network, including Raft. Once it has a new
+// certificate, it rejoins without a restart.
 func TestNodeWithRevokedCertificateIsExcludedUntilItHasNewOne(t *testing.T) {
 	n := start(t, 3, 3)
 	planned, err := n.planned("n3")
@@ -132,17 +133,17 @@ func TestNodeWithRevokedCertificateIsExcludedUntilItHasNewOne(t *testing.T) {
 		t.Fatal(err)
 	}
 	hub := n.author(hubName)
-	n.eventually("n1 leads", func() bool { return n.Leader() == "n1" || n.Leader() == "n2" })
+	n.eventually("n1 or n2 is the leader", func() bool { return n.Leader() == "n1" || n.Leader() == "n2" })
 	if _, err := hub.Do(n.ctx, &risk.RevokeCertificate{Fingerprint: risk.Hash(node.FingerprintOf(cert)), Reason: "stolen"}, nil, nil); err != nil {
 		t.Fatal(err)
 	}
-	n.eventually("n3 is down to the others", func() bool { return n.roleOf("n3") == "down" })
+	n.eventually("the cluster status shows n3 as down", func() bool { return n.roleOf("n3") == "down" })
 	result := n.report("member-1", "n2", risk.KindIP, "203.0.113.7")
 	if result.Accepted != 1 {
-		t.Errorf("the others go on: %+v", result)
+		t.Errorf("the other nodes did not accept a report: %+v", result)
 	}
 	if size := n.Node("n3").Head().Size; size >= n.Node("n1").Head().Size {
-		t.Errorf("n3 still hears what is new: %d leaves", size)
+		t.Errorf("n3 still receives updates: its ledger has %d entries", size)
 	}
 	certPEM, keyPEM, err := n.authority().Issue(node.Identity{Network: n.Plan.Network, Institution: planned.Institution, Role: node.RoleNode, Name: "n3"},
 		[]string{"127.0.0.1", "localhost"}, time.Now())
@@ -153,10 +154,10 @@ func TestNodeWithRevokedCertificateIsExcludedUntilItHasNewOne(t *testing.T) {
 	if err := n.Node("n3").AwaitSize(n.ctx, n.Node("n1").Head().Size); err != nil {
 		t.Fatal(err)
 	}
-	n.eventually("n3 has its vote", func() bool { return n.roleOf("n3") == "voter" || n.roleOf("n3") == "leader" })
+	n.eventually("n3 is a voter again", func() bool { return n.roleOf("n3") == "voter" || n.roleOf("n3") == "leader" })
 }
 
-// roleOf is what n1 says of a node.
+// roleOf returns a node's role in the cluster status from n1, or "" if the role is unknown.
 func (n *network) roleOf(name string) string {
 	rows, err := n.client(hubName, "n1").Status(n.ctx)
 	if err != nil {

@@ -56,10 +56,10 @@ func (h *logWatcher) Write(line []byte) (int, error) {
 func TestDamagedNodeKeepsItsVoteWhileItIsNeeded(t *testing.T) {
 	t.Parallel()
 	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: func(c *node.Config) {
-		quick(c)
+		shortElections(c)
 		c.Disk.VerifyEvery = time.Second
 	}})
-	n.report("member-1", "n2", risk.KindIP, values(0, 500)...)
+	n.report("member-1", "n2", risk.KindIP, testIPs(0, 500)...)
 	n.awaitEqualRoots()
 	alarm := &logWatcher{words: [][]byte{[]byte("node=n3"), []byte("alarm"), []byte("damaged")}, done: make(chan struct{})}
 	n.Log = slog.New(slog.NewTextHandler(alarm, nil))
@@ -75,7 +75,7 @@ func TestDamagedNodeKeepsItsVoteWhileItIsNeeded(t *testing.T) {
 		t.Fatal("n3 does not find it")
 	}
 	for i := range 5 {
-		last := n.report("member-1", "n2", risk.KindIP, values(1000+i, 1)...)
+		last := n.report("member-1", "n2", risk.KindIP, testIPs(1000+i, 1)...)
 		if a := n.check("n2", "ip", "198.18.0.7", last.Size); !a.Listed || a.Stale {
 			t.Errorf("n2 answers %v", a)
 		}

@@ -18,7 +18,7 @@ rules:
 
 func TestTheftSignalRulesRequireProtocol8(t *testing.T) {
 	t.Parallel()
-	n := startWithOptions(t, Options{Nodes: 1, Tune: quick, Protocol: 7})
+	n := startWithOptions(t, Options{Nodes: 1, Tune: shortElections, Protocol: 7})
 	author, twoKeyAuthor := n.hubAuthors()
 	hub := n.client("hub", "")
 	_, err := hub.PublishRules(n.ctx, author, []byte(theftSignalRules))

@@ -25,7 +25,7 @@ func (n *network) corruptState(name string) {
 	term := n.Node(name).Status().Term
 	var servers raft.Configuration
 	for _, p := range n.Plan.Nodes {
-		servers.Servers = append(servers.Servers, raft.Server{ID: raft.ServerID(n.server(p.Name)), Address: raft.ServerAddress(p.Raft)})
+		servers.Servers = append(servers.Servers, raft.Server{ID: raft.ServerID(n.serverID(p.Name)), Address: raft.ServerAddress(p.Raft)})
 	}
 	n.must(n.Kill(name))
 	dir := filepath.Join(n.dir(name), "data", "state")
@@ -52,11 +52,11 @@ func TestNodeReplaysSkippedLog(t *testing.T) {
 	n := start(t, 3, 3)
 	n.report("member-1", "", risk.KindIP, "192.0.2.1")
 	n.awaitEqualRoots()
-	serverID := n.server("n3")
+	serverID := n.serverID("n3")
 	n.corruptState("n3")
 	n.restart("n3")
-	if n.server("n3") != serverID {
-		t.Errorf("the node continues as server %s, want %s", n.server("n3"), serverID)
+	if n.serverID("n3") != serverID {
+		t.Errorf("the node continues as server %s, want %s", n.serverID("n3"), serverID)
 	}
 	n.awaitEqualRoots()
 	n.wantWholeLedger("n3")
@@ -70,7 +70,7 @@ func TestAlarmWhenSkippedLogIsTruncated(t *testing.T) {
 		cfg.Raft.TrailingLogs, cfg.Raft.SnapshotThreshold, cfg.Raft.SnapshotInterval = 4, 8, 100*time.Millisecond
 	}})
 	for firstIndex := uint64(1); firstIndex == 1; firstIndex, _ = n.Node("n3").Log() {
-		n.report("member-1", "n2", risk.KindIP, values(0, 100)...)
+		n.report("member-1", "n2", risk.KindIP, testIPs(0, 100)...)
 	}
 	n.corruptState("n3")
 	n.must(n.Start("n3"))

@@ -29,7 +29,7 @@ func (n *network) loadConfig(name string) node.Config {
 // that resolves it.
 func TestSplitBrainAfterRecoveryReportsRemedy(t *testing.T) {
 	n := start(t, 3, 3)
-	n.report("member-1", "n2", risk.KindIP, values(0, 5)...)
+	n.report("member-1", "n2", risk.KindIP, testIPs(0, 5)...)
 	n.awaitEqualRoots()
 	for _, name := range []string{"n1", "n2", "n3"} {
 		n.must(n.Kill(name))
@@ -99,15 +99,15 @@ func TestVoterWithOldBackupRejoinsRecoveredNetwork(t *testing.T) {
 	n := start(t, 3, 3)
 	n.must(n.Kill("n2"))
 	data, oldData := filepath.Join(n.dir("n2"), "data"), filepath.Join(t.TempDir(), "data")
-	n.copy(data, oldData)
+	n.copyDir(data, oldData)
 	n.restart("n2")
-	n.report("member-1", "n2", risk.KindIP, values(0, 5)...)
+	n.report("member-1", "n2", risk.KindIP, testIPs(0, 5)...)
 	n.awaitEqualRoots()
 	for _, name := range []string{"n1", "n2", "n3"} {
 		n.must(n.Kill(name))
 	}
 	n.must(os.RemoveAll(data))
-	n.copy(oldData, data)
+	n.copyDir(oldData, data)
 	_, err := node.Recover(n.ctx, n.loadConfig("n1"), slog.New(slog.DiscardHandler))
 	n.must(err)
 	n.restart("n1")

@@ -12,7 +12,7 @@ import (
 // entries (listings) as false reports. Each of these counts against the reporter's reputation.
 func TestRetractImportBeforeUndoProtocol(t *testing.T) {
 	t.Parallel()
-	n := startWithOptions(t, Options{Nodes: 1, Tune: quick, Protocol: client.UndoProtocol - 1})
+	n := startWithOptions(t, Options{Nodes: 1, Tune: shortElections, Protocol: client.UndoProtocol - 1})
 	earlierImport := n.report("hub", "", risk.KindDevice, "true-1")
 	wrongImport := n.report("hub", "", risk.KindDevice, "wrong-1", "wrong-2")
 	hub := n.client("hub", "")

@@ -20,19 +20,19 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// writer puts a plan's files on disk. Secrets are readable by their owner alone.
-type writer struct {
-	plan     *Plan
-	ca       *node.Authority
-	now      time.Time
-	tokenKey [32]byte
-	parties  map[string]*party
-	order    []string // of parties
-	logKeys  map[string]ed25519.PrivateKey
-	spare    ed25519.PrivateKey // the hub's third key
+// planWriter writes a plan's files. Only their owner can read them.
+type planWriter struct {
+	plan         *Plan
+	ca           *node.Authority
+	now          time.Time
+	tokenKey     [32]byte
+	institutions map[string]*institution
+	order        []string // institution names, in the order of creation
+	logKeys      map[string]ed25519.PrivateKey
+	spareKey     ed25519.PrivateKey // the hub's third key
 }
 
-func (w *writer) authority() error {
+func (w *planWriter) writeAuthority() error {
 	key, err := w.ca.KeyPEM()
 	if err != nil {
 		return err
@@ -43,42 +43,44 @@ func (w *writer) authority() error {
 	return write(w.caFile(), w.ca.CertificatePEM())
 }
 
-func (w *writer) caFile() string { return filepath.Join(w.plan.Dir, "ca.pem") }
+func (w *planWriter) caFile() string { return filepath.Join(w.plan.Dir, "ca.pem") }
 
-// institutions makes the hub, as many members as run a node but at least one,
-// and an auditor.
-func (w *writer) institutions() {
-	hub := newParty(hubName, risk.RoleHub, 3)
+// createInstitutions creates the hub (the network's operator), an auditor and the members. There is
+// one member for each node after the first, but at least one.
+func (w *planWriter) createInstitutions() {
+	hub := newInstitution(hubName, risk.RoleHub, 3) // two signing keys and a spare
 	client.SortKeys(hub.keys)
-	hub.keys, w.spare = hub.keys[:2], hub.keys[2]
-	w.addParty(hub)
+	hub.keys, w.spareKey = hub.keys[:2], hub.keys[2]
+	w.addInstitution(hub)
 	for i := 1; i < max(2, len(w.plan.Nodes)); i++ {
-		w.addParty(newParty(institutionOf(i), risk.RoleMember, 1))
+		w.addInstitution(newInstitution(institutionOf(i), risk.RoleMember, 1))
 	}
-	w.addParty(newParty(auditorName, risk.RoleAuditor, 1))
+	w.addInstitution(newInstitution(auditorName, risk.RoleAuditor, 1))
 }
 
-// profiles writes one for each institution. No profile names the hub's spare key.
-func (w *writer) profiles() error {
+// writeProfiles writes a client profile for each institution, the hub's spare key and openings.txt.
+// No profile refers to the spare key.
+func (w *planWriter) writeProfiles() error {
 	for _, name := range w.order {
-		if err := w.profile(w.parties[name]); err != nil {
+		if err := w.writeProfile(w.institutions[name]); err != nil {
 			return err
 		}
 	}
-	spare, err := node.SigningKeyPEM(w.spare)
+	spare, err := node.SigningKeyPEM(w.spareKey)
 	if err != nil {
 		return err
 	}
-	return errors.Join(write(filepath.Join(w.plan.Dir, "profiles", hubName, "spare.key"), spare), w.openings())
+	return errors.Join(write(filepath.Join(w.plan.Dir, "profiles", hubName, "spare.key"), spare), w.writeOpenings())
 }
 
-func (w *writer) addParty(p *party) {
-	w.parties[p.name] = p
-	w.order = append(w.order, p.name)
+func (w *planWriter) addInstitution(inst *institution) {
+	w.institutions[inst.name] = inst
+	w.order = append(w.order, inst.name)
 }
 
-// home is the node that serves a party: its own, else the first.
-func (w *writer) home(name string) *PlannedNode {
+// homeNode returns the node that serves an institution: its own node, or the first node if it has
+// none.
+func (w *planWriter) homeNode(name string) *PlannedNode {
 	for i := range w.plan.Nodes {
 		if w.plan.Nodes[i].Institution == name {
 			return &w.plan.Nodes[i]
@@ -87,44 +89,45 @@ func (w *writer) home(name string) *PlannedNode {
 	return &w.plan.Nodes[0]
 }
 
-// openings is what the hub keeps and shows the auditor: who is behind each
-// reporting id.
-func (w *writer) openings() error {
+// writeOpenings writes openings.txt, which the hub keeps and shows to the auditor. The ledger
+// identifies an institution only by a pseudonym (its reporter id) and a salted hash of its name. An
+// opening is a line with the reporter id, the salt and the name.
+func (w *planWriter) writeOpenings() error {
 	var text bytes.Buffer
 	for _, name := range w.order {
-		p := w.parties[name]
-		fmt.Fprintf(&text, "%s %x %s\n", p.reporter, p.opening, p.name)
+		inst := w.institutions[name]
+		fmt.Fprintf(&text, "%s %x %s\n", inst.reporter, inst.salt, inst.name)
 	}
 	return write(filepath.Join(w.plan.Dir, "profiles", "openings.txt"), text.Bytes())
 }
 
-// addOpening keeps one more line of the openings.
-func (w *writer) addOpening(p *party) error {
+// addOpening appends an institution's line to openings.txt.
+func (w *planWriter) addOpening(inst *institution) error {
 	file := filepath.Join(w.plan.Dir, "profiles", "openings.txt")
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return err
 	}
-	return write(file, fmt.Appendf(text, "%s %x %s\n", p.reporter, p.opening, p.name))
+	return write(file, fmt.Appendf(text, "%s %x %s\n", inst.reporter, inst.salt, inst.name))
 }
 
-func (w *writer) profile(p *party) error {
-	dir := filepath.Join(w.plan.Dir, "profiles", p.name)
-	cert, key, err := w.ca.Issue(node.Identity{Network: w.plan.Network, Institution: p.name, Role: p.role.String(), Name: p.name}, nil, w.now)
+func (w *planWriter) writeProfile(inst *institution) error {
+	dir := filepath.Join(w.plan.Dir, "profiles", inst.name)
+	cert, key, err := w.ca.Issue(node.Identity{Network: w.plan.Network, Institution: inst.name, Role: inst.role.String(), Name: inst.name}, nil, w.now)
 	if err != nil {
 		return err
 	}
-	var signing []string
-	for i, k := range p.keys {
+	var keyFiles []string
+	for i, k := range inst.keys {
 		text, err := node.SigningKeyPEM(k)
 		if err != nil {
 			return err
 		}
-		file := fmt.Sprintf("%s/signing-%d.key", p.name, i+1)
+		file := fmt.Sprintf("%s/signing-%d.key", inst.name, i+1)
 		if err := write(filepath.Join(w.plan.Dir, "profiles", file), text); err != nil {
 			return err
 		}
-		signing = append(signing, file)
+		keyFiles = append(keyFiles, file)
 	}
 	if err := write(filepath.Join(dir, "tls.pem"), cert); err != nil {
 		return err
@@ -132,22 +135,22 @@ func (w *writer) profile(p *party) error {
 	if err := write(filepath.Join(dir, "tls.key"), key); err != nil {
 		return err
 	}
-	home := w.home(p.name)
+	home := w.homeNode(inst.name)
 	profile := map[string]any{
 		"endpoint": home.API, "http": home.HTTP, "ca": "../ca.pem",
-		"certificate": p.name + "/tls.pem", "key": p.name + "/tls.key",
-		"signing_key": signing[0], "outbox": p.name + "/outbox.ndjson", "institution": p.name, "reporter": p.reporter.String(),
+		"certificate": inst.name + "/tls.pem", "key": inst.name + "/tls.key",
+		"signing_key": keyFiles[0], "outbox": inst.name + "/outbox.ndjson", "institution": inst.name, "reporter": inst.reporter.String(),
 		"network": w.plan.ID.String(), "log_key": node.LogVerifier(w.plan.origin(), w.logKeys[home.Name]),
 	}
-	if len(signing) > 1 {
-		profile["cosigning_keys"] = signing[1:]
+	if len(keyFiles) > 1 {
+		profile["cosigning_keys"] = keyFiles[1:]
 	}
-	file := filepath.Join(w.plan.Dir, "profiles", p.name+".yaml")
-	w.plan.Profiles[p.name] = file
+	file := filepath.Join(w.plan.Dir, "profiles", inst.name+".yaml")
+	w.plan.Profiles[inst.name] = file
 	return writeYAML(file, profile)
 }
 
-func (w *writer) nodeFiles(n *PlannedNode) error {
+func (w *planWriter) writeNodeKeys(n *PlannedNode) error {
 	id := node.Identity{Network: w.plan.Network, Institution: n.Institution, Role: node.RoleNode, Name: n.Name}
 	host, _, err := net.SplitHostPort(n.API)
 	if err != nil {
@@ -173,19 +176,19 @@ func (w *writer) nodeFiles(n *PlannedNode) error {
 	return nil
 }
 
-func (w *writer) nodeConfig(i int, tune func(*node.Config)) error {
+func (w *planWriter) writeNodeConfig(i int, tune func(*node.Config)) error {
 	n := &w.plan.Nodes[i]
 	cfg := node.DefaultConfig()
 	cfg.Name, cfg.ID, cfg.Network = n.Name, n.ID.String(), w.plan.ID.String()
-	cfg.Reporter = w.parties[n.Institution].reporter.String()
+	cfg.Reporter = w.institutions[n.Institution].reporter.String()
 	cfg.Data, cfg.TokenKeys, cfg.LogKey = "data", "token.keys", "log.key"
 	cfg.FaultControl = "fault.sock"
-	cfg.Disk.Reserve = 256 << 20 // several nodes share one disk, and keep little
+	cfg.Disk.Reserve = 256 << 20 // small, because several nodes with little data share a disk
 	cfg.Listen = node.ListenConfig{Raft: n.Raft, API: n.API, HTTP: n.HTTP, Redis: n.Redis}
 	cfg.Redis.Plain = true
 	cfg.TLS = node.TLSConfig{CA: "../../ca.pem", Certificate: "tls.pem", Key: "tls.key"}
 	for _, name := range w.order {
-		if w.home(name) == n && name != n.Institution {
+		if w.homeNode(name) == n && name != n.Institution {
 			cfg.Serves = append(cfg.Serves, name)
 		}
 	}
@@ -202,12 +205,13 @@ func (w *writer) nodeConfig(i int, tune func(*node.Config)) error {
 	return write(n.Config, text)
 }
 
-// found signs the first commands of the network: the founding, the nodes, the
-// institutions and the rules. The first node brings them in.
-func (w *writer) found(o Options) error {
-	hub := w.parties[hubName]
+// writeFounding signs the first commands of the network, which found it and add the nodes, the
+// institutions and the rules. It writes them to the hub's outbox and to founding.bin. The first
+// node submits the commands from founding.bin.
+func (w *planWriter) writeFounding(o Options) error {
+	hub := w.institutions[hubName]
 	first := &risk.FoundNetwork{Name: w.plan.Network, Origin: w.plan.origin(),
-		Protocol: cmp.Or(o.Protocol, risk.ProtocolVersion), Threshold: 2, HubKeys: append(hub.publicKeys(), publicKey(w.spare)),
+		Protocol: cmp.Or(o.Protocol, risk.ProtocolVersion), Threshold: 2, HubKeys: append(hub.publicKeys(), publicKey(w.spareKey)),
 		HubCommitment: hub.commitment(), EpochKey: risk.CommitEpochKey(w.tokenKey)}
 	founding, err := w.sign(first, nil)
 	if err != nil {
@@ -234,7 +238,7 @@ func (w *writer) found(o Options) error {
 		write(filepath.Join(w.plan.Nodes[0].Dir, "founding.bin"), node.FormatFounding(commands)))
 }
 
-func (w *writer) firstCommands(rules []byte) []risk.Params {
+func (w *planWriter) firstCommands(rules []byte) []risk.Params {
 	var list []risk.Params
 	for i := range w.plan.Nodes {
 		n := &w.plan.Nodes[i]
@@ -246,8 +250,8 @@ func (w *writer) firstCommands(rules []byte) []risk.Params {
 			Raft: n.Raft, API: n.API, HTTP: n.HTTP, Suffrage: suffrage, LogKey: publicKey(w.logKeys[n.Name])})
 	}
 	for _, name := range w.order[1:] {
-		p := w.parties[name]
-		list = append(list, &risk.Admit{Reporter: p.reporter, Role: p.role, Commitment: p.commitment(), Keys: p.publicKeys()})
+		inst := w.institutions[name]
+		list = append(list, &risk.Admit{Reporter: inst.reporter, Role: inst.role, Commitment: inst.commitment(), Keys: inst.publicKeys()})
 	}
 	if len(rules) > 0 {
 		list = append(list, &risk.PublishRules{Hash: sha256.Sum256(rules)}, &risk.ActivateRules{Version: 1})
@@ -255,8 +259,8 @@ func (w *writer) firstCommands(rules []byte) []risk.Params {
 	return list
 }
 
-func (w *writer) sign(params risk.Params, document []byte) (*risk.Signed, error) {
-	hub := w.parties[hubName]
+func (w *planWriter) sign(params risk.Params, document []byte) (*risk.Signed, error) {
+	hub := w.institutions[hubName]
 	now := w.now.UnixMilli()
 	c := &risk.Command{Network: w.plan.ID, Author: hub.reporter, Time: now,
 		NotAfter: now + risk.MaxCommandValidityMillis, Params: params}
@@ -286,7 +290,7 @@ func writeYAML(path string, fields map[string]any) error {
 	return write(path, text)
 }
 
-// names gives the profile names in a steady order.
+// names returns the profile names, sorted.
 func (p *Plan) names() []string {
 	var names []string
 	for name := range p.Profiles {
