@@ -59,7 +59,7 @@ var hints = []struct{ word, way string }{
 
 // firstWay is the one that reached the point before, or that its name suggests.
 func (r *rig) firstWay(point string) int {
-	if known, ok := r.way[point]; ok {
+	if known, ok := r.wayByPoint[point]; ok {
 		return known
 	}
 	for _, h := range hints {
@@ -90,9 +90,9 @@ func crashPoints(ctx context.Context, r *rig) error {
 		if err := r.settled(ctx); err != nil {
 			return fmt.Errorf("%s: the network does not heal: %w", point, err)
 		}
-		r.logf("%s: %d hits, the last %s, in %s, whole after %s", point, r.counted[point], ways[r.firstWay(point)].name, struck.Sub(began).Round(time.Millisecond), time.Since(struck).Round(time.Millisecond))
+		r.logf("%s: %d hits, the last %s, in %s, whole after %s", point, r.hitCounts[point], ways[r.firstWay(point)].name, struck.Sub(began).Round(time.Millisecond), time.Since(struck).Round(time.Millisecond))
 	}
-	r.renew = r.run%runsANetwork == 0
+	r.replaceNetwork = r.run%runsANetwork == 0
 	return nil
 }
 
@@ -100,7 +100,7 @@ func crashPoints(ctx context.Context, r *rig) error {
 func (n *network) settled(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, healTime)
 	defer cancel()
-	return until(ctx, 50*time.Millisecond, func() error { return n.agreed(ctx) })
+	return retryUntilOK(ctx, 50*time.Millisecond, func() error { return n.agreed(ctx) })
 }
 
 // pointsLeft reports whether a crash point lacks hits.
@@ -113,19 +113,19 @@ func pointsLeft(r *rig) bool {
 // were not hit often enough.
 func (r *rig) leastHit() (string, bool) {
 	points := slices.DeleteFunc(slices.Clone(r.points), func(p string) bool {
-		return r.result.Unreached[p] != "" || r.counted[p] >= r.hitGoal || r.tried[p] >= 3*r.hitGoal
+		return r.result.Unreached[p] != "" || r.hitCounts[p] >= r.hitGoal || r.attempts[p] >= 3*r.hitGoal
 	})
 	if len(points) == 0 {
 		return "", false
 	}
 	return slices.MinFunc(points, func(a, b string) int {
-		return cmp.Or(r.counted[a]-r.counted[b], r.tried[a]-r.tried[b])
+		return cmp.Or(r.hitCounts[a]-r.hitCounts[b], r.attempts[a]-r.attempts[b])
 	}), true
 }
 
 // hit tries the ways until one reaches the point.
 func (r *rig) hit(ctx context.Context, point string) error {
-	r.tried[point]++
+	r.attempts[point]++
 	first := r.firstWay(point)
 	for i := range ways {
 		w := ways[(first+i)%len(ways)]
@@ -134,12 +134,12 @@ func (r *rig) hit(ctx context.Context, point string) error {
 			return fmt.Errorf("%s: %w", w.name, err)
 		}
 		if r.hitsOf(point) > before {
-			r.way[point] = (first + i) % len(ways)
-			r.counted[point]++
+			r.wayByPoint[point] = (first + i) % len(ways)
+			r.hitCounts[point]++
 			return nil
 		}
 	}
-	if _, known := r.way[point]; r.tried[point] >= 2 && !known {
+	if _, known := r.wayByPoint[point]; r.attempts[point] >= 2 && !known {
 		r.result.Unreached[point] = "no scenario of this harness passes it"
 	}
 	return nil
@@ -152,7 +152,7 @@ const never = 1 << 30
 func (r *rig) gone(ctx context.Context, name string, patience time.Duration) bool {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	return until(ctx, 10*time.Millisecond, func() error {
+	return retryUntilOK(ctx, 10*time.Millisecond, func() error {
 		if r.Runs(name) {
 			return fmt.Errorf("%s runs", name)
 		}
@@ -162,8 +162,8 @@ func (r *rig) gone(ctx context.Context, name string, patience time.Duration) boo
 
 // crashLive arms a node that runs: the leader, or any.
 func crashLive(ctx context.Context, r *rig, point string) error {
-	name := r.any()
-	if r.dice.IntN(2) == 0 {
+	name := r.randomNode()
+	if r.random.IntN(2) == 0 {
 		leader, err := r.leader(ctx)
 		if err != nil {
 			return err
@@ -171,11 +171,11 @@ func crashLive(ctx context.Context, r *rig, point string) error {
 		name = leader
 	}
 	r.expectFailures(name)
-	if err := r.CrashAt(name, point, 1+r.dice.IntN(3)); err != nil {
+	if err := r.CrashAt(name, point, 1+r.random.IntN(3)); err != nil {
 		return err
 	}
 	if !r.gone(ctx, name, 2500*time.Millisecond) {
-		r.spare(name)
+		r.expectAnswers(name)
 		if err := r.CrashAt(name, point, never); err != nil && r.Runs(name) {
 			return err
 		}
@@ -212,22 +212,22 @@ func crashElecting(ctx context.Context, r *rig, point string) error {
 	if fell {
 		return r.startNodes(ctx, leader, name)
 	}
-	r.spare(name)
+	r.expectAnswers(name)
 	return r.startNodes(ctx, leader)
 }
 
 // armed starts a node with a point armed, waits until it ended there or is ready,
 // and sees that it runs in the end.
 func (r *rig) armed(ctx context.Context, name, point string) error {
-	r.arm(name, fmt.Sprintf("%s@1", point))
-	err := r.network.run(name)
-	r.arm(name, "")
+	r.setCrashPoint(name, fmt.Sprintf("%s@1", point))
+	err := r.network.startProcess(name)
+	r.setCrashPoint(name, "")
 	if err != nil {
 		return err
 	}
 	limit, cancel := context.WithTimeout(ctx, 60*time.Second)
 	defer cancel()
-	err = until(limit, 20*time.Millisecond, func() error {
+	err = retryUntilOK(limit, 20*time.Millisecond, func() error {
 		if !r.Runs(name) {
 			return nil
 		}
@@ -247,12 +247,12 @@ func (r *rig) armed(ctx context.Context, name, point string) error {
 	if !r.Runs(name) {
 		return r.startNodes(ctx, name)
 	}
-	r.spare(name)
+	r.expectAnswers(name)
 	return nil
 }
 
 func crashAtStart(ctx context.Context, r *rig, point string) error {
-	name := r.any()
+	name := r.randomNode()
 	if err := r.kill(name); err != nil {
 		return err
 	}
@@ -314,7 +314,7 @@ func crashSender(ctx context.Context, r *rig, point string) error {
 	if err := r.CrashAt(leader, point, 1); err != nil {
 		return err
 	}
-	if err := r.network.run(name); err != nil {
+	if err := r.network.startProcess(name); err != nil {
 		return err
 	}
 	if r.gone(ctx, leader, 5*time.Second) {
@@ -324,8 +324,8 @@ func crashSender(ctx context.Context, r *rig, point string) error {
 	} else {
 		_ = r.CrashAt(leader, point, never)
 	}
-	r.spare(leader)
-	return r.await(ctx, name)
+	r.expectAnswers(leader)
+	return r.awaitReady(ctx, name)
 }
 
 // follower gives a node that does not lead.
@@ -334,12 +334,12 @@ func (r *rig) follower(ctx context.Context) (int, string, error) {
 	if err != nil {
 		return 0, "", err
 	}
-	names := others(r.names(), leader)
-	name := names[r.dice.IntN(len(names))]
+	names := namesExcept(r.names(), leader)
+	name := names[r.random.IntN(len(names))]
 	return slices.Index(r.names(), name), name, nil
 }
 
 // images counts how often a node was brought up to date by an image.
 func (n *network) images(name string) int {
-	return strings.Count(n.logs[name].all(), "Installed remote snapshot")
+	return strings.Count(n.logs[name].readAll(), "Installed remote snapshot")
 }

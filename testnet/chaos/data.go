@@ -55,7 +55,7 @@ func crashDamaged(ctx context.Context, r *rig, point string) error {
 // and puts the copy back: the node's past is lost, and it must not answer from
 // it as if it were fresh. The anchor stays where it is.
 func oldBackup(ctx context.Context, r *rig) error {
-	name := r.any()
+	name := r.randomNode()
 	r.expectFailures(name)
 	data, backup := r.data(name), filepath.Join(r.dir, "backup")
 	if err := r.Stop(name); err != nil {
@@ -80,7 +80,7 @@ func oldBackup(ctx context.Context, r *rig) error {
 	if err := os.Rename(backup, data); err != nil {
 		return err
 	}
-	return r.network.run(name)
+	return r.network.startProcess(name)
 }
 
 func copyTree(from, to string) error {
@@ -92,20 +92,20 @@ func copyTree(from, to string) error {
 
 // lostData starts a node without its data directory: an empty disk.
 func lostData(ctx context.Context, r *rig) error {
-	name := r.any()
+	name := r.randomNode()
 	if err := r.kill(name); err != nil {
 		return err
 	}
 	if err := os.RemoveAll(r.data(name)); err != nil {
 		return err
 	}
-	return r.network.run(name)
+	return r.network.startProcess(name)
 }
 
 // swapped exchanges the data directories of two nodes. Both must see it and end;
 // then the mistake is undone.
 func swapped(ctx context.Context, r *rig) error {
-	pick := r.dice.Perm(len(r.Nodes))
+	pick := r.random.Perm(len(r.Nodes))
 	a, b := r.names()[pick[0]], r.names()[pick[1]]
 	if err := r.kill(a, b); err != nil {
 		return err
@@ -113,7 +113,7 @@ func swapped(ctx context.Context, r *rig) error {
 	if err := r.swap(a, b); err != nil {
 		return err
 	}
-	if err := errors.Join(r.network.run(a), r.network.run(b)); err != nil {
+	if err := errors.Join(r.network.startProcess(a), r.network.startProcess(b)); err != nil {
 		return err
 	}
 	for _, name := range []string{a, b} {
@@ -124,11 +124,11 @@ func swapped(ctx context.Context, r *rig) error {
 			}
 		}
 	}
-	r.result.note("the nodes end with: %s", shorten(r.logs[a].last()))
+	r.result.note("the nodes end with: %s", shorten(r.logs[a].lastLines()))
 	if err := r.swap(a, b); err != nil {
 		return err
 	}
-	return errors.Join(r.network.run(a), r.network.run(b))
+	return errors.Join(r.network.startProcess(a), r.network.startProcess(b))
 }
 
 func (r *rig) swap(a, b string) error {
@@ -144,18 +144,18 @@ func (r *rig) swap(a, b string) error {
 // damaged flips bits in the files of stopped nodes: of one or two, which must
 // come back by themselves.
 func damaged(_ context.Context, r *rig) error {
-	pick := r.dice.Perm(len(r.Nodes))[:1+r.dice.IntN(2)]
+	pick := r.random.Perm(len(r.Nodes))[:1+r.random.IntN(2)]
 	for _, i := range pick {
 		name := r.names()[i]
 		if err := r.kill(name); err != nil {
 			return err
 		}
-		if err := r.flip(r.data(name), 1+r.dice.IntN(8)); err != nil {
+		if err := r.flip(r.data(name), 1+r.random.IntN(8)); err != nil {
 			return err
 		}
 	}
 	for _, i := range pick {
-		if err := r.network.run(r.names()[i]); err != nil {
+		if err := r.network.startProcess(r.names()[i]); err != nil {
 			return err
 		}
 	}
@@ -166,24 +166,24 @@ func damaged(_ context.Context, r *rig) error {
 // itself is fine; what does not waits for a person, so the network is given up,
 // after it was seen that it does not answer wrong.
 func damagedMost(ctx context.Context, r *rig) error {
-	pick := r.dice.Perm(len(r.Nodes))[1:]
+	pick := r.random.Perm(len(r.Nodes))[1:]
 	for _, i := range pick {
 		name := r.names()[i]
 		if err := r.kill(name); err != nil {
 			return err
 		}
-		if err := r.flip(r.data(name), 1+r.dice.IntN(8)); err != nil {
+		if err := r.flip(r.data(name), 1+r.random.IntN(8)); err != nil {
 			return err
 		}
 	}
 	for _, i := range pick {
-		if err := r.network.run(r.names()[i]); err != nil {
+		if err := r.network.startProcess(r.names()[i]); err != nil {
 			return err
 		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
-	if err := until(ctx, 50*time.Millisecond, func() error { return r.agreed(ctx) }); err != nil {
+	if err := retryUntilOK(ctx, 50*time.Millisecond, func() error { return r.agreed(ctx) }); err != nil {
 		r.abandoned = true
 	}
 	return nil
@@ -206,7 +206,7 @@ func (r *rig) flip(dir string, count int) error {
 		return err
 	}
 	for range count {
-		if err := r.flipIn(files[r.dice.IntN(len(files))]); err != nil {
+		if err := r.flipIn(files[r.random.IntN(len(files))]); err != nil {
 			return err
 		}
 	}
@@ -227,7 +227,7 @@ func (r *rig) flipIn(path string) error {
 	if len(written) == 0 {
 		return nil
 	}
-	at, bit := written[r.dice.IntN(len(written))], r.dice.IntN(8)
+	at, bit := written[r.random.IntN(len(written))], r.random.IntN(8)
 	file, err := os.OpenFile(path, os.O_WRONLY, 0)
 	if err != nil {
 		return err

@@ -56,7 +56,7 @@ const (
 )
 
 // onSmallDisk puts the data of the second node on a disk of its own.
-func onSmallDisk(_ context.Context, r *rig, s *setting) (func(), error) {
+func onSmallDisk(_ context.Context, r *rig, s *networkOptions) (func(), error) {
 	undo, err := mountDisk(r.dir, smallDisk)
 	if err != nil {
 		return nil, err
@@ -89,13 +89,13 @@ func lastByte(ctx context.Context, r *rig) error {
 		return err
 	}
 	r.expectFailures(smallDiskNode)
-	r.tolerate("fatal error: fault")
+	r.tolerateCrash("fatal error: fault")
 	if err := r.fill(ctx, 0); err != nil {
 		return err
 	}
 	if r.gone(ctx, smallDiskNode, time.Second) {
 		r.result.note("the node ended: %s", shorten(r.logs[smallDiskNode].errorLine()))
-		return r.network.run(smallDiskNode)
+		return r.network.startProcess(smallDiskNode)
 	}
 	return nil
 }
@@ -166,7 +166,7 @@ func canTrace() error {
 // strace can: EIO or ENOSPC, each call or now and then. The node may end, and
 // is started again then. Writes through mapped files are out of its reach.
 func badDisk(ctx context.Context, r *rig) error {
-	name := r.any()
+	name := r.randomNode()
 	if r.run%2 == 0 {
 		leader, err := r.leader(ctx)
 		if err != nil {
@@ -174,9 +174,9 @@ func badDisk(ctx context.Context, r *rig) error {
 		}
 		name = leader
 	}
-	calls := []string{"pwrite64", "fsync,fdatasync", "pwrite64,fsync,fdatasync,openat,renameat,ftruncate"}[r.dice.IntN(3)]
-	failure := []string{"EIO", "ENOSPC"}[r.dice.IntN(2)]
-	when := []string{"1+", "3+7", "10+"}[r.dice.IntN(3)]
+	calls := []string{"pwrite64", "fsync,fdatasync", "pwrite64,fsync,fdatasync,openat,renameat,ftruncate"}[r.random.IntN(3)]
+	failure := []string{"EIO", "ENOSPC"}[r.random.IntN(2)]
+	when := []string{"1+", "3+7", "10+"}[r.random.IntN(3)]
 	r.expectFailures(name)
 	trace := exec.Command("strace", "-f", "-qq", "-o", "/dev/null", "-e", "trace="+calls,
 		"-e", fmt.Sprintf("inject=%s:error=%s:when=%s", calls, failure, when), "-p", strconv.Itoa(r.pid(name)))
@@ -191,7 +191,7 @@ func badDisk(ctx context.Context, r *rig) error {
 	// A node that cannot write tries for some seconds more before it ends.
 	if r.gone(ctx, name, 12*time.Second) {
 		r.result.note("%s of %s ended the node: %s", failure, calls, shorten(r.logs[name].errorLine()))
-		return r.network.run(name)
+		return r.network.startProcess(name)
 	}
 	return nil
 }

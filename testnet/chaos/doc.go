@@ -1,22 +1,30 @@
-// Package chaos torments a network of real processes and holds it to its
-// invariants.
+// Package chaos injects faults into a network of real processes, and verifies that the network
+// keeps its invariants.
 //
-// One command measures: it builds the binary with crash points in it, starts
-// networks of three and five nodes, writes and asks all the time, makes one
-// fault after the other, and writes the matrix of docs/results/reliability.md:
+// TestMatrix builds risknet with crash points, which are named places where a process can be made
+// to kill itself. It starts networks of three and five nodes, and sends writes and checks while it
+// injects one fault after another. Each kind of fault is one row of the results page,
+// docs/results/reliability.md:
 //
 //	go test -tags chaos -timeout 6h ./testnet/chaos -run TestMatrix
 //
-// RISKNET_CHAOS_ROWS chooses rows by name (all), RISKNET_CHAOS_RUNS the runs of
-// each (20), RISKNET_CHAOS_RESULTS the file of JSON lines to which each row is
-// added and from which the page is rendered, so that rows can be measured in
-// several goes; RISKNET_CHAOS_HITS is how often each crash point is to be hit in
-// all of them (50); RISKNET_CHAOS_PAGE is the page (docs/results/reliability.md),
-// RISKNET_CHAOS_DIR is where networks live (the temporary directory),
-// RISKNET_CHAOS_SEED repeats the choices of a run. RISKNET_CHAOS_RELEASES is a directory with
-// programs of earlier releases, named by their commits (built from the repository's history).
+// The result of each row is appended to a file of JSON lines, and the page is rendered from that
+// file. So the rows can be measured in several test runs.
 //
-// Without the build tag there are only the judges: [Witness], which compares
-// what clients were told with what nodes answer, [Linearizable], and the page.
-// They know no process and are tested by themselves.
+// These environment variables control the test. Defaults are in parentheses.
+//
+//	RISKNET_CHAOS_ROWS      names of the rows to measure, separated by commas (all)
+//	RISKNET_CHAOS_RUNS      number of runs of each row (20)
+//	RISKNET_CHAOS_RESULTS   results file (docs/results/reliability.jsonl)
+//	RISKNET_CHAOS_POINTS    crash points to hit, by their prefix before ":", with commas (all)
+//	RISKNET_CHAOS_HITS      hits wanted for each crash point, counting earlier results (50)
+//	RISKNET_CHAOS_PAGE      results page (docs/results/reliability.md)
+//	RISKNET_CHAOS_DIR       directory for the networks' files (the temporary directory)
+//	RISKNET_CHAOS_SEED      seed, to repeat the random choices of a test run (the time)
+//	RISKNET_CHAOS_RELEASES  directory with programs of earlier releases, built from the
+//	                        repository's history and named by their commits
+//
+// Without the build tag, the package contains only code that starts no processes and has its own
+// unit tests. [Witness] compares the acknowledgements that clients received with the answers of the
+// nodes. [Linearizable] verifies a history of reads and writes. [Page] renders the results.
 package chaos

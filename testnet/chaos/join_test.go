@@ -24,7 +24,7 @@ import (
 // A sixth node joins five that hold 240,000 listings (RISKNET_CHAOS_LISTINGS) and
 // keep 64 entries of their log, while every node is asked and judged.
 func TestASixthNodeJoins(t *testing.T) {
-	count := number(t, "RISKNET_CHAOS_LISTINGS", 240_000)
+	count := intFromEnv(t, "RISKNET_CHAOS_LISTINGS", 240_000)
 	program := filepath.Join(t.TempDir(), "risknet")
 	build := exec.Command("go", "build", "-tags", "faults", "-o", program, "./cmd/risknet")
 	build.Dir = moduleRoot(t)
@@ -33,12 +33,12 @@ func TestASixthNodeJoins(t *testing.T) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Minute)
 	defer cancel()
-	n, err := start(ctx, program, filepath.Join(workDir(t), "net"), setting{nodes: 5, voters: 3, tune: cutsItsLog})
+	n, err := startNetwork(ctx, program, filepath.Join(workDir(t), "net"), networkOptions{nodes: 5, voters: 3, tune: truncateLogOften})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer func() {
-		if err := n.end(); err != nil {
+		if err := n.shutDown(); err != nil {
 			t.Error(err)
 		}
 	}()
@@ -65,7 +65,7 @@ func TestASixthNodeJoins(t *testing.T) {
 	if err != nil || images < 1 {
 		t.Errorf("n6 received %d images, %v", images, err)
 	}
-	if err := until(ctx, 50*time.Millisecond, func() error { return n.sameRoot(ctx, "n6") }); err != nil {
+	if err := retryUntilOK(ctx, 50*time.Millisecond, func() error { return n.sameRoot(ctx, "n6") }); err != nil {
 		t.Error(err)
 	}
 	last, stop := context.WithTimeout(ctx, 10*time.Second)

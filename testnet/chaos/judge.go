@@ -23,7 +23,7 @@ func (n *network) healthy(ctx context.Context, l *load) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*healTime)
 	defer cancel()
 	began := time.Now()
-	if err := until(ctx, 50*time.Millisecond, func() error { return n.agreed(ctx) }); err != nil {
+	if err := retryUntilOK(ctx, 50*time.Millisecond, func() error { return n.agreed(ctx) }); err != nil {
 		return err
 	}
 	_, err := l.awaitBegunAfter(ctx, began)
@@ -67,7 +67,7 @@ func (n *network) compare(ctx context.Context, l *load) error {
 	expected := n.witness.Expected()
 	byToken := map[string]string{}
 	for name := range expected {
-		asked, err := n.ring.TokenForListing(kindOfLoad, name)
+		asked, err := n.keyring.TokenForListing(loadSubjectKind, name)
 		if err != nil {
 			return err
 		}
@@ -86,7 +86,7 @@ func (n *network) equal(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
 	var rows []*apiv1.NodeStatusResponse
-	err := until(ctx, 50*time.Millisecond, func() error {
+	err := retryUntilOK(ctx, 50*time.Millisecond, func() error {
 		rows = nil
 		for _, name := range n.names() {
 			row, err := n.nodeStatus(ctx, name)

@@ -83,7 +83,7 @@ func (l *load) awaitAcks(ctx context.Context, more int64) error {
 	goal := l.acks.Load() + more
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
-	return until(ctx, 10*time.Millisecond, func() error {
+	return retryUntilOK(ctx, 10*time.Millisecond, func() error {
 		if l.acks.Load() < goal {
 			return fmt.Errorf("%d of %d commands were acknowledged", l.acks.Load(), goal)
 		}
@@ -96,7 +96,7 @@ func (l *load) awaitAcks(ctx context.Context, more int64) error {
 func (l *load) awaitBegunAfter(ctx context.Context, moment time.Time) (time.Time, error) {
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
-	err := until(ctx, 2*time.Millisecond, func() error {
+	err := retryUntilOK(ctx, 2*time.Millisecond, func() error {
 		if l.lastAck.Load() <= moment.UnixNano() {
 			return errors.New("no command was acknowledged")
 		}
@@ -110,7 +110,7 @@ func (l *load) awaitBegunAfter(ctx context.Context, moment time.Time) (time.Time
 func (l *load) write(me int, author *client.Author, dice *rand.Rand) {
 	listed := map[string]bool{} // hot subjects
 	var mine []string           // cold ones that are listed
-	for i := 0; wait(l.ctx, time.Duration(dice.Int64N(int64(2*l.n.pause)))); i++ {
+	for i := 0; wait(l.ctx, time.Duration(dice.Int64N(int64(2*l.n.writePause)))); i++ {
 		switch pick := dice.IntN(10); {
 		case pick < 4:
 			var names []string
@@ -254,7 +254,7 @@ func (l *load) took(signed *risk.Signed, receipt *apiv1.Receipt, names []string,
 
 // item makes a listing of a device.
 func (n *network) item(name string) (risk.Item, risk.Body, error) {
-	asked, err := n.ring.TokenForListing(risk.KindDevice, name)
+	asked, err := n.keyring.TokenForListing(risk.KindDevice, name)
 	if err != nil {
 		return risk.Item{}, risk.Body{}, err
 	}
@@ -306,7 +306,7 @@ func (n *network) check(ctx context.Context, me int, name, subject string, newes
 	if err != nil {
 		return
 	}
-	spell, down := n.spell(name)
+	spell, down := n.faultState(name)
 	pid := n.pid(name)
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
@@ -317,7 +317,7 @@ func (n *network) check(ctx context.Context, me int, name, subject string, newes
 	r, err := apiv1.NewChecksClient(conn).Check(ctx, &apiv1.CheckRequest{MinSize: size,
 		Subjects: []*apiv1.Subject{{Kind: risk.KindDevice.String(), Value: subject}}})
 	if err != nil {
-		again, _ := n.spell(name)
+		again, _ := n.faultState(name)
 		if size == 0 && !down && again == spell && !errors.Is(context.Cause(ctx), context.Canceled) {
 			n.witness.Violate(Uninterrupt, name, "a check failed after %s: %v", time.Since(asked).Round(time.Millisecond), err)
 		}

@@ -17,11 +17,12 @@ import (
 	"time"
 )
 
-// TestMatrix measures the rows that were asked for and writes the page.
+// TestMatrix measures the selected rows and writes the results page. A row is one kind of fault.
+// The package comment lists the environment variables.
 func TestMatrix(t *testing.T) {
 	root := moduleRoot(t)
-	m := &matrix{dir: workDir(t), runs: number(t, "RISKNET_CHAOS_RUNS", 20),
-		seed: uint64(number(t, "RISKNET_CHAOS_SEED", int(time.Now().Unix())))}
+	m := &matrix{dir: workDir(t), runs: intFromEnv(t, "RISKNET_CHAOS_RUNS", 20),
+		seed: uint64(intFromEnv(t, "RISKNET_CHAOS_SEED", int(time.Now().Unix())))}
 	var err error
 	if m.points, err = CrashPoints(root); err != nil {
 		t.Fatal(err)
@@ -29,7 +30,7 @@ func TestMatrix(t *testing.T) {
 	all := m.points
 	if names := os.Getenv("RISKNET_CHAOS_POINTS"); names != "" {
 		m.points = slices.DeleteFunc(slices.Clone(all), func(p string) bool {
-			return !slices.ContainsFunc(strings.Split(names, ","), func(room string) bool { return strings.HasPrefix(p, room+":") })
+			return !slices.ContainsFunc(strings.Split(names, ","), func(pkg string) bool { return strings.HasPrefix(p, pkg+":") })
 		})
 	}
 	m.program = filepath.Join(t.TempDir(), "risknet")
@@ -38,72 +39,72 @@ func TestMatrix(t *testing.T) {
 	if text, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("build: %v\n%s", err, text)
 	}
-	file := os.Getenv("RISKNET_CHAOS_RESULTS")
-	if file == "" {
-		file = filepath.Join(root, "docs", "results", "reliability.jsonl")
+	resultsFile := os.Getenv("RISKNET_CHAOS_RESULTS")
+	if resultsFile == "" {
+		resultsFile = filepath.Join(root, "docs", "results", "reliability.jsonl")
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
-	m.hitGoal = number(t, "RISKNET_CHAOS_HITS", 50)
-	before, err := ReadResults(file)
+	m.hitGoal = intFromEnv(t, "RISKNET_CHAOS_HITS", 50)
+	earlierResults, err := ReadResults(resultsFile)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		t.Fatal(err)
 	}
-	for _, r := range before {
+	for _, r := range earlierResults {
 		m.hits = addCounts(m.hits, r.Hits)
 	}
-	some, others := chosen(t)
-	for _, w := range some {
-		t.Run(w.name, func(t *testing.T) {
+	localRows, externalRows := selectRows(t)
+	for _, faultRow := range localRows {
+		t.Run(faultRow.name, func(t *testing.T) {
 			m.logf = t.Logf
-			result, err := m.measure(ctx, &w)
+			result, err := m.measure(ctx, &faultRow)
 			if err != nil {
 				t.Errorf("%v", err)
 			}
-			for i, count := range result.Broken {
-				t.Errorf("%s was broken %d times", i, count)
+			for invariant, count := range result.Broken {
+				t.Errorf("invariant %s was violated %d times", invariant, count)
 			}
 			if result.Runs == 0 && result.Skipped == "" {
 				return
 			}
-			if err := AppendResult(file, result); err != nil {
+			if err := AppendResult(resultsFile, result); err != nil {
 				t.Error(err)
 			}
 		})
 	}
-	for _, name := range others {
-		t.Run(name, func(t *testing.T) { measureElsewhere(ctx, t, root, name, file) })
+	for _, name := range externalRows {
+		t.Run(name, func(t *testing.T) { measureElsewhere(ctx, t, root, name, resultsFile) })
 	}
 	page := filepath.Join(root, "docs", "results", "reliability.md")
 	if path := os.Getenv("RISKNET_CHAOS_PAGE"); path != "" {
 		page = path
 	}
-	writePage(t, file, page, all)
+	writePage(t, resultsFile, page, all)
 }
 
-// chosen gives the rows to measure here, and the names of those that other rooms
-// measure.
-func chosen(t *testing.T) ([]row, []string) {
-	all, some, others := rows(), []row(nil), []string(nil)
+// selectRows returns the rows that RISKNET_CHAOS_ROWS selects. The first result has the rows that
+// this package measures. The second has the names of the rows that tests of other packages measure.
+func selectRows(t *testing.T) ([]row, []string) {
+	all, localRows, externalRows := rows(), []row(nil), []string(nil)
 	names := os.Getenv("RISKNET_CHAOS_ROWS")
 	if names == "" {
 		for _, e := range elsewhereRows {
-			others = append(others, e.name)
+			externalRows = append(externalRows, e.name)
 		}
-		return all, others
+		return all, externalRows
 	}
 	for name := range strings.SplitSeq(names, ",") {
-		at := slices.IndexFunc(all, func(w row) bool { return w.name == name })
+		at := slices.IndexFunc(all, func(faultRow row) bool { return faultRow.name == name })
 		if at >= 0 {
-			some = append(some, all[at])
+			localRows = append(localRows, all[at])
 			continue
 		}
 		if name != "page" && !slices.ContainsFunc(elsewhereRows, func(e elsewhereRow) bool { return e.name == name }) {
 			t.Fatalf("RISKNET_CHAOS_ROWS: there is no row %q", name)
 		}
-		others = append(others, name) // "page" measures nothing and writes the page
+		externalRows = append(externalRows, name) // the name "page" only rewrites the page
 	}
-	return some, others
+	return localRows, externalRows
 }
 
 func writePage(t *testing.T, results, page string, points []string) {
@@ -116,10 +117,10 @@ func writePage(t *testing.T, results, page string, points []string) {
 	}
 }
 
-func number(t *testing.T, name string, otherwise int) int {
+func intFromEnv(t *testing.T, name string, fallback int) int {
 	text := os.Getenv(name)
 	if text == "" {
-		return otherwise
+		return fallback
 	}
 	n, err := strconv.Atoi(text)
 	if err != nil {
@@ -133,7 +134,7 @@ func workDir(t *testing.T) string {
 	if base == "" {
 		base = os.TempDir()
 	}
-	// The path of a node's fault control socket has at most 107 bytes.
+	// The name is short, because the path of a node's fault control socket is limited to 107 bytes.
 	dir, err := os.MkdirTemp(base, "rn")
 	if err != nil {
 		t.Fatal(err)

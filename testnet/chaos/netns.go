@@ -60,7 +60,7 @@ func canNamespaces() error {
 }
 
 // inNamespaces puts each node of a row into a namespace.
-func inNamespaces(_ context.Context, _ *rig, s *setting) (func(), error) {
+func inNamespaces(_ context.Context, _ *rig, s *networkOptions) (func(), error) {
 	undo := func() {
 		for i := range s.nodes {
 			_ = runProgram("ip", "netns", "del", namespace(i))
@@ -121,7 +121,7 @@ func silence(ctx context.Context, edges []edge, d time.Duration) error {
 // cutReal takes one or two nodes off the others, both ways, in the kernel.
 func cutReal(ctx context.Context, r *rig) error {
 	count := len(r.Nodes)
-	away := r.dice.Perm(count)[:1+r.dice.IntN(2)]
+	away := r.random.Perm(count)[:1+r.random.IntN(2)]
 	gone := map[int]bool{}
 	for _, i := range away {
 		gone[i] = true
@@ -147,7 +147,7 @@ func cutOneWay(ctx context.Context, r *rig) error {
 		if err != nil {
 			return err
 		}
-		at, inward := 0, r.dice.IntN(2) == 0
+		at, inward := 0, r.random.IntN(2) == 0
 		for i, name := range r.names() {
 			if name == leader {
 				at = i
@@ -163,7 +163,7 @@ func cutOneWay(ctx context.Context, r *rig) error {
 	} else {
 		for i := range count {
 			for j := range count {
-				if i != j && r.dice.IntN(4) == 0 {
+				if i != j && r.random.IntN(4) == 0 {
 					edges = append(edges, edge{i, j})
 				}
 			}
@@ -192,14 +192,14 @@ func slowImage(ctx context.Context, r *rig) error {
 		return err
 	}
 	defer runProgram("tc", "qdisc", "del", "dev", veth, "root") //nolint:errcheck // it is gone already when all went well
-	if err := r.network.run(name); err != nil {
+	if err := r.network.startProcess(name); err != nil {
 		return err
 	}
 	wait(ctx, 5*time.Second)
 	if err := tools("tc qdisc del dev " + veth + " root"); err != nil {
 		return err
 	}
-	if err := r.await(ctx, name); err != nil {
+	if err := r.awaitReady(ctx, name); err != nil {
 		return err
 	}
 	r.result.Images += r.images(name) - before

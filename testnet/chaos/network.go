@@ -27,88 +27,89 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// staleAfter is the nodes' limit on the age of a view: short, so that a fault of
-// seconds passes it.
+// staleAfter is how long a node may be out of contact with the leader before its answers are marked
+// stale. It is short, so that a fault of a few seconds exceeds it.
 const staleAfter = 3 * time.Second
 
-// network is a network under torment: its processes, who asks them, and the
-// witness of what they say. The goroutine of the runs makes faults; pollers and
-// the load read beside it.
+// network is a running test network: the node processes, their clients, and a Witness, which
+// verifies the nodes' answers. One goroutine injects faults. The status pollers and the load
+// generator use the network concurrently.
 type network struct {
 	*testnet.Processes
-	dir           string
-	pause         time.Duration
-	voters        int // as planned
-	witness       *Witness
-	history       *History // of the run under way
-	ring          *token.Keyring
-	clientsByNode map[string]*client.Client // by node, as the hub
-	armed         map[string]string         // by node: the crash point of its next start
-	programs      map[string]string         // by node: the program of its next start, if it is another
-	authors       []*client.Author
-	web           *http.Client
-	runs          int
+	dir            string
+	writePause     time.Duration
+	voters         int // planned number of voters
+	witness        *Witness
+	history        *History // reads and writes of the current run
+	keyring        *token.Keyring
+	clientsByNode  map[string]*client.Client // clients with the hub operator's identity
+	nextCrashPoint map[string]string         // by node: the crash point of its next start
+	programs       map[string]string         // by node: overrides the program of its next start
+	authors        []*client.Author
+	httpClient     *http.Client
+	runs           int
 
-	mu     sync.Mutex
-	struck map[string]int  // how often a node was struck
-	down   map[string]bool // struck now
-	pids   map[string]int
-	logs   map[string]*nodeLog
-	peaks  Peaks
-	excuse string // what a log may say once a process falls
+	mu              sync.Mutex
+	faultChanges    map[string]int  // by node: how often failureExpected was set or cleared
+	failureExpected map[string]bool // by node: whether it may fail to answer now
+	pids            map[string]int
+	logs            map[string]*nodeLog
+	peaks           Peaks
+	toleratedCrash  string // prefix of a crash log line that is no violation
 
 	stop    context.CancelFunc
 	pollers sync.WaitGroup
 }
 
-// setting is what a row asks of its network.
-type setting struct {
+// networkOptions describes the network that a fault is tested on.
+type networkOptions struct {
 	nodes, voters int
-	protocol      uint32        // that the network begins with; zero means the newest
-	pause         time.Duration // of a writer between two commands; zero means writerPause
+	protocol      uint32        // initial protocol version; zero means the newest
+	writePause    time.Duration // between a writer's commands; zero means writerPause
 	tune          func(*node.Config)
 	hosts         []string
 	prepare       func(node string, cmd *exec.Cmd)
 }
 
-// start brings a network up and begins to watch it.
-func start(ctx context.Context, program, dir string, s setting) (*network, error) {
+// startNetwork starts the nodes, and a status poller for each of them.
+func startNetwork(ctx context.Context, program, dir string, opts networkOptions) (*network, error) {
 	tune := func(c *node.Config) {
 		c.Stale.MaxAge = staleAfter
-		if s.tune != nil {
-			s.tune(c)
+		if opts.tune != nil {
+			opts.tune(c)
 		}
 	}
-	armed, programs := map[string]string{}, map[string]string{}
+	nextCrashPoint, programs := map[string]string{}, map[string]string{}
 	prepare := func(name string, cmd *exec.Cmd) {
 		cmd.Path = cmp.Or(programs[name], program)
 		cmd.Args[0] = cmd.Path
-		cmd.Env = append(os.Environ(), "GOTRACEBACK=all", "GOMEMLIMIT=512MiB", "RISKNET_CRASH_AT="+armed[name])
-		if s.prepare != nil {
-			s.prepare(name, cmd)
+		cmd.Env = append(os.Environ(), "GOTRACEBACK=all", "GOMEMLIMIT=512MiB", "RISKNET_CRASH_AT="+nextCrashPoint[name])
+		if opts.prepare != nil {
+			opts.prepare(name, cmd)
 		}
 	}
-	up, cancel := context.WithTimeout(ctx, 90*time.Second)
+	startCtx, cancel := context.WithTimeout(ctx, 90*time.Second)
 	defer cancel()
-	p, err := testnet.Up(up, testnet.Options{Dir: dir, Nodes: s.nodes, Voters: s.voters, Protocol: s.protocol, Rules: industry.Source,
-		Tune: tune, Hosts: s.hosts, Prepare: prepare, Now: time.Now()})
+	p, err := testnet.Up(startCtx, testnet.Options{Dir: dir, Nodes: opts.nodes, Voters: opts.voters, Protocol: opts.protocol, Rules: industry.Source,
+		Tune: tune, Hosts: opts.hosts, Prepare: prepare, Now: time.Now()})
 	if err != nil {
 		return nil, err
 	}
-	n := &network{Processes: p, dir: dir, pause: cmp.Or(s.pause, writerPause), voters: s.voters, armed: armed, programs: programs, witness: NewWitness(staleAfter), history: NewHistory(), clientsByNode: map[string]*client.Client{},
-		struck: map[string]int{}, down: map[string]bool{}, pids: map[string]int{}, logs: map[string]*nodeLog{}}
+	n := &network{Processes: p, dir: dir, writePause: cmp.Or(opts.writePause, writerPause), voters: opts.voters, nextCrashPoint: nextCrashPoint, programs: programs, witness: NewWitness(staleAfter), history: NewHistory(), clientsByNode: map[string]*client.Client{},
+		faultChanges: map[string]int{}, failureExpected: map[string]bool{}, pids: map[string]int{}, logs: map[string]*nodeLog{}}
 	if err := n.connect(ctx); err != nil {
-		return nil, errors.Join(err, n.end())
+		return nil, errors.Join(err, n.shutDown())
 	}
-	inner, stop := context.WithCancel(context.Background())
+	pollCtx, stop := context.WithCancel(context.Background())
 	n.stop = stop
 	for _, name := range n.names() {
-		n.pollers.Go(func() { n.poll(inner, name) })
+		n.pollers.Go(func() { n.poll(pollCtx, name) })
 	}
 	return n, nil
 }
 
-// connect opens a client to each node and an author for each writer.
+// connect opens a client to each node. It also creates one author for each node, which signs and
+// sends the commands of the load.
 func (n *network) connect(ctx context.Context) error {
 	hub, err := client.LoadProfile(n.Profiles["hub"])
 	if err != nil {
@@ -121,7 +122,7 @@ func (n *network) connect(ctx context.Context) error {
 			return err
 		}
 	}
-	n.web = &http.Client{Timeout: 2 * time.Second, Transport: &http.Transport{TLSClientConfig: n.clientsByNode["n1"].TLSConfig(), DisableKeepAlives: true}}
+	n.httpClient = &http.Client{Timeout: 2 * time.Second, Transport: &http.Transport{TLSClientConfig: n.clientsByNode["n1"].TLSConfig(), DisableKeepAlives: true}}
 	if err := n.fetchKeys(ctx); err != nil {
 		return err
 	}
@@ -140,24 +141,24 @@ func (n *network) connect(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		author.To = &hasty{c}
+		author.To = &shortTimeoutClient{c}
 		n.authors = append(n.authors, author)
 	}
 	return nil
 }
 
-// hasty gives up an attempt sooner than the client does: a node that hangs is
-// passed over for the next.
-type hasty struct{ *client.Client }
+// shortTimeoutClient is a client with a shorter timeout for Submit, so that a writer soon moves on
+// from a hanging node to the next node.
+type shortTimeoutClient struct{ *client.Client }
 
-// Submit hands a command over, once.
-func (h *hasty) Submit(ctx context.Context, in *apiv1.SubmitRequest) (*apiv1.Receipt, error) {
+// Submit makes one attempt to submit a command.
+func (h *shortTimeoutClient) Submit(ctx context.Context, in *apiv1.SubmitRequest) (*apiv1.Receipt, error) {
 	ctx, cancel := context.WithTimeout(ctx, 4*time.Second)
 	defer cancel()
 	return h.Client.Submit(ctx, in)
 }
 
-// fetchKeys takes over the token keys of the network.
+// fetchKeys fetches the network's keys for hashing identifiers into tokens.
 func (n *network) fetchKeys(ctx context.Context) error {
 	p := n.Nodes[0]
 	conn, err := n.clientsByNode[p.Name].Conn(p.API)
@@ -172,7 +173,7 @@ func (n *network) fetchKeys(ctx context.Context) error {
 	for _, k := range in.Keys {
 		keys = append(keys, token.NewKey(risk.Epoch(k.Epoch), [32]byte(k.Secret)))
 	}
-	n.ring, err = token.NewKeyring(keys...)
+	n.keyring, err = token.NewKeyring(keys...)
 	return err
 }
 
@@ -184,8 +185,8 @@ func (n *network) names() []string {
 	return names
 }
 
-// end takes the network down and keeps its files.
-func (n *network) end() error {
+// shutDown stops the pollers and the nodes. It keeps the network's files.
+func (n *network) shutDown() error {
 	if n.stop != nil {
 		n.stop()
 	}
@@ -196,48 +197,49 @@ func (n *network) end() error {
 	return n.Down()
 }
 
-// expectFailures says that nodes are about to be struck: what they fail to answer from
-// now on is no violation.
+// expectFailures marks nodes as targets of a fault. From now on, it is no violation if they fail to
+// answer.
 func (n *network) expectFailures(names ...string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for _, name := range names {
-		n.struck[name]++
-		n.down[name] = true
+		n.faultChanges[name]++
+		n.failureExpected[name] = true
 	}
 }
 
-// spare says that nodes answer again.
-func (n *network) spare(names ...string) {
+// expectAnswers undoes expectFailures: the nodes must answer again.
+func (n *network) expectAnswers(names ...string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for _, name := range names {
-		n.struck[name]++
-		n.down[name] = false
+		n.faultChanges[name]++
+		n.failureExpected[name] = false
 	}
 }
 
-// tolerate says that a process may fall with these words.
-func (n *network) tolerate(words string) {
+// tolerateCrash allows a process to log a crash message that begins with prefix.
+func (n *network) tolerateCrash(prefix string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.excuse = words
+	n.toleratedCrash = prefix
 }
 
-func (n *network) tolerated(line string) bool {
+func (n *network) isToleratedCrash(line string) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.excuse != "" && strings.HasPrefix(line, n.excuse)
+	return n.toleratedCrash != "" && strings.HasPrefix(line, n.toleratedCrash)
 }
 
-// spell tells the times apart in which a node was struck and was not.
-func (n *network) spell(name string) (count int, down bool) {
+// faultState reports whether a node may fail now, and how often this mark was set or cleared. A
+// caller compares two counts to find out whether a fault began or ended between two calls.
+func (n *network) faultState(name string) (count int, failureExpected bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.struck[name], n.down[name]
+	return n.faultChanges[name], n.failureExpected[name]
 }
 
-// kill ends nodes with SIGKILL, all at once.
+// kill sends SIGKILL to the nodes, all at once.
 func (n *network) kill(names ...string) error {
 	n.expectFailures(names...)
 	errs := make([]error, len(names))
@@ -249,30 +251,30 @@ func (n *network) kill(names ...string) error {
 	return errors.Join(errs...)
 }
 
-// startNodes starts nodes that do not run, and spares them when they are ready.
+// startNodes starts stopped nodes and waits until they are ready.
 func (n *network) startNodes(ctx context.Context, names ...string) error {
 	for _, name := range names {
-		if err := n.run(name); err != nil {
+		if err := n.startProcess(name); err != nil {
 			return err
 		}
 	}
 	for _, name := range names {
-		if err := n.await(ctx, name); err != nil {
+		if err := n.awaitReady(ctx, name); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// run starts a node, once the process before it is gone: one that was killed
-// holds its files until its last thread has ended.
-func (n *network) run(name string) error {
-	before := n.pid(name)
+// startProcess starts a node's process. It first waits up to five seconds for the previous process
+// to exit, because a killed process keeps its files open until its last thread has ended.
+func (n *network) startProcess(name string) error {
+	oldPID := n.pid(name)
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
-	_ = until(ctx, 5*time.Millisecond, func() error {
-		if syscall.Kill(before, 0) == nil {
-			return fmt.Errorf("process %d is there", before)
+	_ = retryUntilOK(ctx, 5*time.Millisecond, func() error {
+		if syscall.Kill(oldPID, 0) == nil {
+			return fmt.Errorf("process %d is there", oldPID)
 		}
 		return nil
 	})
@@ -285,8 +287,8 @@ func (n *network) run(name string) error {
 	return err
 }
 
-// arm has a node end itself at a crash point of its next start.
-func (n *network) arm(name, point string) { n.armed[name] = point }
+// setCrashPoint makes a node kill itself at the named place in the code after its next start.
+func (n *network) setCrashPoint(name, point string) { n.nextCrashPoint[name] = point }
 
 func (n *network) pid(name string) int {
 	n.mu.Lock()
@@ -294,15 +296,15 @@ func (n *network) pid(name string) int {
 	return n.pids[name]
 }
 
-// await waits until a node is ready, and spares it.
-func (n *network) await(ctx context.Context, name string) error {
+// awaitReady waits until a node is ready. From then on, the node must answer again.
+func (n *network) awaitReady(ctx context.Context, name string) error {
 	ctx, cancel := context.WithTimeout(ctx, 60*time.Second)
 	defer cancel()
-	err := until(ctx, 50*time.Millisecond, func() error {
+	err := retryUntilOK(ctx, 50*time.Millisecond, func() error {
 		status, err := n.nodeStatus(ctx, name)
 		switch {
 		case err != nil && !n.Runs(name):
-			return fmt.Errorf("ended: %s", n.logs[name].last())
+			return fmt.Errorf("ended: %s", n.logs[name].lastLines())
 		case err != nil:
 			return err
 		case !status.Ready:
@@ -313,11 +315,11 @@ func (n *network) await(ctx context.Context, name string) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
-	n.spare(name)
+	n.expectAnswers(name)
 	return nil
 }
 
-// nodeStatus gives a node's own row.
+// nodeStatus asks a node for its own status.
 func (n *network) nodeStatus(ctx context.Context, name string) (*apiv1.NodeStatusResponse, error) {
 	p, err := n.Node(name)
 	if err != nil {
@@ -332,12 +334,12 @@ func (n *network) nodeStatus(ctx context.Context, name string) (*apiv1.NodeStatu
 	return apiv1.NewClusterClient(conn).NodeStatus(ctx, &apiv1.NodeStatusRequest{})
 }
 
-// leader names the node that the others follow.
+// leader waits until a node reports that it is the leader, and returns its name.
 func (n *network) leader(ctx context.Context) (string, error) {
 	var leader string
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
-	err := until(ctx, 50*time.Millisecond, func() error {
+	err := retryUntilOK(ctx, 50*time.Millisecond, func() error {
 		for _, name := range n.names() {
 			if status, err := n.nodeStatus(ctx, name); err == nil && status.Role == "leader" {
 				leader = name
@@ -349,12 +351,12 @@ func (n *network) leader(ctx context.Context) (string, error) {
 	return leader, err
 }
 
-// until asks again and again until there is no error or no time.
-func until(ctx context.Context, every time.Duration, ask func() error) error {
-	ticker := time.NewTicker(every)
+// retryUntilOK calls try at each interval, until try returns nil or ctx ends.
+func retryUntilOK(ctx context.Context, interval time.Duration, try func() error) error {
+	ticker := time.NewTicker(interval)
 	defer ticker.Stop()
 	for {
-		err := ask()
+		err := try()
 		if err == nil {
 			return nil
 		}
@@ -366,17 +368,17 @@ func until(ctx context.Context, every time.Duration, ask func() error) error {
 	}
 }
 
-// nodeLog reads what a node has logged, piece by piece. The poller of the node
-// owns it, but for last.
+// nodeLog reads a node's log file. Only the node's poller may call newLines and use reopens. The
+// other methods read the whole file, so any goroutine may call them.
 type nodeLog struct {
-	path   string
-	offset int64
-	rest   string
-	lives  int // how often the node began again within a process
+	path        string
+	offset      int64
+	partialLine string
+	reopens     int // how often the node was reopened without a new process
 }
 
-// fresh gives the lines that came since the last call.
-func (l *nodeLog) fresh() []string {
+// newLines returns the complete lines that were logged since the last call.
+func (l *nodeLog) newLines() []string {
 	file, err := os.Open(l.path)
 	if err != nil {
 		return nil
@@ -385,20 +387,20 @@ func (l *nodeLog) fresh() []string {
 	buffer := make([]byte, 1<<20)
 	count, _ := file.ReadAt(buffer, l.offset)
 	l.offset += int64(count)
-	lines := strings.Split(l.rest+string(buffer[:count]), "\n")
-	l.rest = lines[len(lines)-1]
+	lines := strings.Split(l.partialLine+string(buffer[:count]), "\n")
+	l.partialLine = lines[len(lines)-1]
 	return lines[:len(lines)-1]
 }
 
-func (l *nodeLog) all() string {
+func (l *nodeLog) readAll() string {
 	text, _ := os.ReadFile(l.path)
 	return string(text)
 }
 
-// errorLine gives the last line that says what ended the node.
+// errorLine returns the last fatal error or panic in the log, or "" if there is none.
 func (l *nodeLog) errorLine() string {
 	found := ""
-	for line := range strings.SplitSeq(l.all(), "\n") {
+	for line := range strings.SplitSeq(l.readAll(), "\n") {
 		if strings.HasPrefix(line, "risknet: ") || strings.HasPrefix(line, "fatal error: ") || strings.HasPrefix(line, "panic: ") {
 			found = line
 		}
@@ -406,16 +408,17 @@ func (l *nodeLog) errorLine() string {
 	return found
 }
 
-func (l *nodeLog) last() string {
-	lines := strings.Split(strings.TrimSpace(l.all()), "\n")
+// lastLines returns the last three lines of the log, joined into one.
+func (l *nodeLog) lastLines() string {
+	lines := strings.Split(strings.TrimSpace(l.readAll()), "\n")
 	return strings.Join(lines[max(0, len(lines)-3):], " / ")
 }
 
-// hits counts how often nodes ended at each crash point.
+// hits counts how often nodes killed themselves at each crash point.
 func (n *network) hits() map[string]int {
 	hits := map[string]int{}
 	for _, name := range n.names() {
-		for line := range strings.SplitSeq(n.logs[name].all(), "\n") {
+		for line := range strings.SplitSeq(n.logs[name].readAll(), "\n") {
 			if _, point, found := strings.Cut(line, "crash point hit: "); found {
 				hits[point]++
 			}
@@ -424,11 +427,12 @@ func (n *network) hits() map[string]int {
 	return hits
 }
 
+// diskMiB returns the disk space that the files below dir occupy.
 func diskMiB(dir string) int {
 	var sum int64
 	_ = filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil {
-			return nil //nolint:nilerr // a file that went away meanwhile takes no room
+			return nil //nolint:nilerr // a deleted file uses no disk space
 		}
 		if info, err := entry.Info(); err == nil && info.Mode().IsRegular() {
 			sum += allocated(info)
@@ -438,6 +442,6 @@ func diskMiB(dir string) int {
 	return int(sum >> 20)
 }
 
-func others(names []string, but ...string) []string {
-	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(but, name) })
+func namesExcept(names []string, excluded ...string) []string {
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(excluded, name) })
 }

@@ -35,7 +35,7 @@ func checkReleasesAvailable() error {
 
 // buildReleases builds the earlier releases from the git history, unless RISKNET_CHAOS_RELEASES
 // points to prebuilt binaries.
-func buildReleases(ctx context.Context, r *rig, _ *setting) (func(), error) {
+func buildReleases(ctx context.Context, r *rig, _ *networkOptions) (func(), error) {
 	r.releasesDir = os.Getenv("RISKNET_CHAOS_RELEASES")
 	if r.releasesDir != "" {
 		return nil, nil
@@ -61,13 +61,13 @@ func startOlderProgram(ctx context.Context, r *rig) error {
 		return err
 	}
 	olderReleases := slices.DeleteFunc(slices.Sorted(maps.Keys(releases)), func(commit string) bool { return releases[commit] >= protocol })
-	release, name := olderReleases[r.dice.IntN(len(olderReleases))], r.any()
+	release, name := olderReleases[r.random.IntN(len(olderReleases))], r.randomNode()
 	r.expectFailures(name)
 	if err := r.Stop(name); err != nil {
 		return err
 	}
 	r.programs[name] = filepath.Join(r.releasesDir, release)
-	err = r.network.run(name)
+	err = r.network.startProcess(name)
 	delete(r.programs, name)
 	if err != nil {
 		return err
@@ -86,8 +86,8 @@ func startOlderProgram(ctx context.Context, r *rig) error {
 }
 
 // raiseProtocol raises the network's protocol version to 7, or sometimes from 7 to 8, and returns
-// the new version. The version cannot be lowered, so at version 8 it sometimes sets r.renew to get
-// a fresh network for the next run.
+// the new version. The version cannot be lowered, so at version 8 it sometimes sets
+// r.replaceNetwork to get a fresh network for the next run.
 func (r *rig) raiseProtocol(ctx context.Context) (uint32, error) {
 	hub := r.clientsByNode["n1"]
 	network, err := hub.Network(ctx)
@@ -95,7 +95,7 @@ func (r *rig) raiseProtocol(ctx context.Context) (uint32, error) {
 		return 0, err
 	}
 	protocol, target := network.Protocol, uint32(7)
-	if protocol >= target && r.dice.IntN(2) == 0 {
+	if protocol >= target && r.random.IntN(2) == 0 {
 		target = 8
 	}
 	author, err := client.NewAuthor(ctx, hub)
@@ -105,6 +105,6 @@ func (r *rig) raiseProtocol(ctx context.Context) (uint32, error) {
 	if err != nil {
 		return 0, fmt.Errorf("raise protocol %d: %w", protocol, err)
 	}
-	r.renew = protocol == 8 && r.dice.IntN(3) == 0
+	r.replaceNetwork = protocol == 8 && r.random.IntN(3) == 0
 	return protocol, nil
 }

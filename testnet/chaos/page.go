@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// pageHead is what the page says before its figures.
+// pageHead is the introduction of the results page.
 const pageHead = `# Reliability
 
 One command runs networks of real processes, injects faults, checks the promises below all the time, and writes this page:
@@ -37,12 +37,13 @@ The aim is 20 runs of each fault, 50 hits of each crash point, 10 simulated clus
 | UP | no process ends by itself |
 `
 
-// Page renders the results.
+// Page renders the results as Markdown. points has the names of all crash points, the places in the
+// source where a test can make a process kill itself.
 func Page(all []Result, points []string) string {
-	var rows, other []Result
+	var rows, externalRows []Result
 	for _, r := range Merge(all) {
 		if r.elsewhere() {
-			other = append(other, r)
+			externalRows = append(externalRows, r)
 		} else {
 			rows = append(rows, r)
 		}
@@ -50,17 +51,18 @@ func Page(all []Result, points []string) string {
 	var page strings.Builder
 	page.WriteString(pageHead)
 	page.WriteString("\n## Fault × invariant × runs × violations\n\n")
-	faultTable(&page, rows)
-	evidence(&page, rows)
-	leaderKills(&page, rows)
-	pointTable(&page, rows, points)
-	simulatedTable(&page, other)
-	damageTable(&page, other)
-	notes(&page, rows)
+	writeFaultTable(&page, rows)
+	writeMeasurementTable(&page, rows)
+	writeFailoverTimes(&page, rows)
+	writeCrashPointTable(&page, rows, points)
+	simulatedTable(&page, externalRows)
+	damageTable(&page, externalRows)
+	writeNotes(&page, rows)
 	return page.String()
 }
 
-func faultTable(page *strings.Builder, rows []Result) {
+// writeFaultTable writes the number of violations for each fault and invariant.
+func writeFaultTable(page *strings.Builder, rows []Result) {
 	page.WriteString("| fault | nodes | runs |")
 	for _, i := range Invariants {
 		fmt.Fprintf(page, " %s |", i)
@@ -84,7 +86,8 @@ func faultTable(page *strings.Builder, rows []Result) {
 	fmt.Fprintf(page, "\n%d runs, %d violations.\n", runs, total)
 }
 
-func evidence(page *strings.Builder, rows []Result) {
+// writeMeasurementTable writes the amount of load, the recovery times and the peak resource use.
+func writeMeasurementTable(page *strings.Builder, rows []Result) {
 	page.WriteString("\n## What was seen on the way\n\n| fault | acknowledged changes | answers judged | porcupine | healthy after p50 / max | resident MiB | goroutines | descriptors | disk MiB |\n|---|---|---|---|---|---|---|---|---|\n")
 	for i := range rows {
 		r := &rows[i]
@@ -92,16 +95,17 @@ func evidence(page *strings.Builder, rows []Result) {
 			continue
 		}
 		fmt.Fprintf(page, "| %s | %d | %d | %d | %s / %s | %d | %d | %d | %d |\n", r.What, r.Acked, r.Answers, r.Operations,
-			span(Percentile(r.HealMillis, 0.5)), span(Percentile(r.HealMillis, 1)), r.Peaks.ResidentMiB, r.Peaks.Goroutines, r.Peaks.Descriptors, r.Peaks.DiskMiB)
+			formatMillis(Percentile(r.HealMillis, 0.5)), formatMillis(Percentile(r.HealMillis, 1)), r.Peaks.ResidentMiB, r.Peaks.Goroutines, r.Peaks.Descriptors, r.Peaks.DiskMiB)
 	}
 	page.WriteString("\nMemory, goroutines, descriptors and disk are the largest of any process at any time.\n")
 }
 
-func span(millis int64) string {
+func formatMillis(millis int64) string {
 	return (time.Duration(millis) * time.Millisecond).Round(10 * time.Millisecond).String()
 }
 
-func leaderKills(page *strings.Builder, rows []Result) {
+// writeFailoverTimes writes how long writes were interrupted after a leader was killed.
+func writeFailoverTimes(page *strings.Builder, rows []Result) {
 	var list []int64
 	for i := range rows {
 		list = append(list, rows[i].Failover...)
@@ -110,18 +114,18 @@ func leaderKills(page *strings.Builder, rows []Result) {
 		return
 	}
 	fmt.Fprintf(page, "\n## A leader is killed under load\n\nFrom the kill to the next acknowledged write that was begun after it, over %d kills: p50 %s, p99 %s, longest %s (the aim is p99 ≤ 3 s). Checks on the other nodes went on meanwhile (AVA).\n",
-		len(list), span(Percentile(list, 0.5)), span(Percentile(list, 0.99)), span(Percentile(list, 1)))
+		len(list), formatMillis(Percentile(list, 0.5)), formatMillis(Percentile(list, 0.99)), formatMillis(Percentile(list, 1)))
 }
 
-func pointTable(page *strings.Builder, rows []Result, points []string) {
-	hits, why := map[string]int{}, map[string]string{}
+func writeCrashPointTable(page *strings.Builder, rows []Result, points []string) {
+	hits, unreachedReasons := map[string]int{}, map[string]string{}
 	for i := range rows {
 		hits = addCounts(hits, rows[i].Hits)
-		maps.Copy(why, rows[i].Unreached)
+		maps.Copy(unreachedReasons, rows[i].Unreached)
 	}
 	page.WriteString("\n## Crash points\n\nEach name stands once in the source, at one side of a durable step. A hit is a process that ended itself there with SIGKILL; the run around it is judged like every other.\n\n| crash point | hits | |\n|---|---|---|\n")
 	for _, point := range points {
-		note := why[point]
+		note := unreachedReasons[point]
 		if hits[point] > 0 {
 			note = ""
 		}
@@ -132,7 +136,7 @@ func pointTable(page *strings.Builder, rows []Result, points []string) {
 	}
 }
 
-func notes(page *strings.Builder, rows []Result) {
+func writeNotes(page *strings.Builder, rows []Result) {
 	page.WriteString("\n## Notes\n\n")
 	for i := range rows {
 		r := &rows[i]
@@ -142,16 +146,16 @@ func notes(page *strings.Builder, rows []Result) {
 		for _, note := range r.Notes[:min(1, len(r.Notes))] {
 			fmt.Fprintf(page, "- **%s**: %s.\n", r.What, note)
 		}
-		for _, v := range firstOfEach(r.Violations) {
+		for _, v := range firstPerInvariant(r.Violations) {
 			fmt.Fprintf(page, "- **%s**: violation of %s on %s: %s.\n", r.What, v.Invariant, v.Node, v.Text)
 		}
 	}
 	fmt.Fprintf(page, "- Linux, all processes on one machine with %d cores; the seeds stand in the results file.\n", runtime.NumCPU())
 }
 
-// firstOfEach gives one violation of each invariant: enough for the page, the
-// rest stands in the results file.
-func firstOfEach(list []Violation) []Violation {
+// firstPerInvariant returns the first violation of each invariant. The page shows only these. The
+// results file has the others too.
+func firstPerInvariant(list []Violation) []Violation {
 	var first []Violation
 	for _, v := range list {
 		if !slices.ContainsFunc(first, func(o Violation) bool { return o.Invariant == v.Invariant }) {

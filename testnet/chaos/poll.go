@@ -48,27 +48,27 @@ func (n *network) poll(ctx context.Context, name string) {
 // again within it.
 func (n *network) readLog(name string, pid int) string {
 	log := n.logs[name]
-	for _, line := range log.fresh() {
+	for _, line := range log.newLines() {
 		switch {
 		case strings.Contains(line, "opening the node again"):
-			log.lives++
+			log.reopens++
 		case strings.HasPrefix(line, "panic:"), strings.HasPrefix(line, "fatal error:"), strings.HasPrefix(line, "SIGBUS:"):
-			if !n.tolerated(line) {
+			if !n.isToleratedCrash(line) {
 				n.witness.Violate(StaysUp, name, "%s", line)
 			}
 		}
 	}
-	return fmt.Sprintf("%s/%d/%d", name, pid, log.lives)
+	return fmt.Sprintf("%s/%d/%d", name, pid, log.reopens)
 }
 
 // checkAlive sees that a process that nobody struck is there.
 func (n *network) checkAlive(name string, pid int, log *nodeLog) {
-	count, down := n.spell(name)
+	count, down := n.faultState(name)
 	if down || n.Runs(name) {
 		return
 	}
-	if again, down := n.spell(name); again == count && !down && n.pid(name) == pid {
-		n.witness.Violate(StaysUp, name, "process %d ended by itself: %s", pid, log.last())
+	if again, down := n.faultState(name); again == count && !down && n.pid(name) == pid {
+		n.witness.Violate(StaysUp, name, "process %d ended by itself: %s", pid, log.lastLines())
 		n.expectFailures(name)
 	}
 }
@@ -106,7 +106,7 @@ func (n *network) metric(name, metric string) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	answer, err := n.web.Get("https://" + p.HTTP + "/metrics")
+	answer, err := n.httpClient.Get("https://" + p.HTTP + "/metrics")
 	if err != nil {
 		return 0, err
 	}

@@ -85,7 +85,7 @@ func (r *rig) afterRecovery(ctx context.Context, leader string) error {
 	if err := r.startNodes(ctx, leader); err != nil {
 		return err
 	}
-	rest := others(r.names(), leader)
+	rest := namesExcept(r.names(), leader)
 	var errs []error
 	for _, name := range rest {
 		errs = append(errs, os.RemoveAll(r.data(name)))

@@ -45,7 +45,7 @@ func recoverOldBackup(ctx context.Context, r *rig) error {
 	_, rest, _ := strings.Cut(output, "--fetch-from ")
 	source, _, _ := strings.Cut(rest, " ")
 	// Crash the command while it replaces the state, and then run it again.
-	crashPoint := []string{"store: archive before CURRENT", "store: restore before CURRENT", "store: restore after CURRENT"}[r.dice.IntN(3)]
+	crashPoint := []string{"store: archive before CURRENT", "store: restore before CURRENT", "store: restore after CURRENT"}[r.random.IntN(3)]
 	if err := r.twice(crashPoint, "cluster", "recover", "--config", firstNode.Config, "--yes", "--fetch-from", source); err != nil {
 		return err
 	}
@@ -64,12 +64,12 @@ func (r *rig) loseVoters(ctx context.Context) error {
 	}
 	voters, nonVoters := r.names()[:r.voters], r.names()[r.voters:]
 	r.expectFailures(r.names()...) // without a leader, all nodes become stale
-	if err := r.kill(others(voters, leader)...); err != nil {
+	if err := r.kill(namesExcept(voters, leader)...); err != nil {
 		return err
 	}
 	catchUpCtx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
-	err = until(catchUpCtx, 20*time.Millisecond, func() error {
+	err = retryUntilOK(catchUpCtx, 20*time.Millisecond, func() error {
 		leaderStatus, err := r.nodeStatus(catchUpCtx, leader)
 		if err != nil {
 			return err

@@ -10,51 +10,52 @@ import (
 	"github.com/risknet/risknet/node"
 )
 
-// rows are the faults, in the order of the page.
+// rows returns one row for each kind of fault, in the order of the results page.
 func rows() []row {
-	three, five := setting{nodes: 3, voters: 3}, setting{nodes: 5, voters: 5}
-	// Few commands come while an image is installed: more than stay in so short a
-	// log would make another image necessary, again and again.
-	cutting := setting{nodes: 3, voters: 3, tune: cutsItsLog, pause: 200 * time.Millisecond}
+	threeVoters, fiveVoters := networkOptions{nodes: 3, voters: 3}, networkOptions{nodes: 5, voters: 5}
+	// With a short Raft log, the writers must be slow. If more commands arrived during the
+	// installation of a snapshot than the log keeps, the node would need one snapshot after
+	// another.
+	shortLog := networkOptions{nodes: 3, voters: 3, tune: truncateLogOften, writePause: 200 * time.Millisecond}
 	return []row{
-		{name: "kill", what: "SIGKILL of a random node", setting: three, fault: killOne},
-		{name: "kill-leader", what: "SIGKILL of the leader", setting: three, fault: killLeader},
-		{name: "kill-all", what: "SIGKILL of all nodes at once", setting: five, fault: killAll},
-		{name: "pause", what: "SIGSTOP of a random node for 1 to 60 s", setting: three, fault: pause},
-		{name: "rolling", what: "rolling restart", setting: three, fault: rolling},
-		{name: "cut", what: "partition: a random node or two of five, both ways", setting: five, fault: cut},
-		{name: "cut-real", what: "partition in the kernel: a random node or two of five, both ways", setting: five, can: canNamespaces, prepare: inNamespaces, fault: cutReal},
-		{name: "cut-one-way", what: "partition in the kernel: single directions, also those of the leader", setting: five, can: canNamespaces, prepare: inNamespaces, fault: cutOneWay},
-		{name: "slow-image", what: "a slow link while an image is on its way", setting: cutting, can: canNamespaces, prepare: inNamespaces, fault: slowImage},
-		{name: "points", what: "SIGKILL at the named crash points", setting: cutting, more: pointsLeft, fault: crashPoints},
-		{name: "old-backup", what: "an old copy of a voter's data is put back", setting: three, fault: oldBackup},
-		{name: "recovered", what: "all nodes with a vote are lost, and an old backup is restored and recovered", setting: setting{nodes: 5, voters: 3}, fault: recoverOldBackup},
-		{name: "lost", what: "a voter's data is gone", setting: three, fault: lostData},
-		{name: "swapped", what: "two nodes' data directories are exchanged", setting: five, fault: swapped},
-		{name: "damaged", what: "bits of a stopped node's files are turned, on one or two nodes of five", setting: five, fault: damaged},
-		{name: "damaged-most", what: "bits of stopped nodes' files are turned, on all nodes but one", setting: three, fault: damagedMost},
-		{name: "full-disk", what: "a node's disk fills up until half of its reserve is left", setting: three, can: canMount, prepare: onSmallDisk, fault: fullDisk},
-		{name: "last-byte", what: "a node's disk is filled to the last byte by somebody else", setting: three, can: canMount, prepare: onSmallDisk, fault: lastByte},
-		{name: "older-program", what: "a program of an earlier release is started again, after the protocol was raised", setting: setting{nodes: 3, voters: 3, protocol: 2}, can: checkReleasesAvailable, prepare: buildReleases, fault: startOlderProgram},
-		{name: "bad-disk", what: "EIO or ENOSPC of a node's writes and syncs", setting: three, can: canTrace, fault: badDisk},
+		{name: "kill", description: "SIGKILL of a random node", options: threeVoters, fault: killOne},
+		{name: "kill-leader", description: "SIGKILL of the leader", options: threeVoters, fault: killLeader},
+		{name: "kill-all", description: "SIGKILL of all nodes at once", options: fiveVoters, fault: killAll},
+		{name: "pause", description: "SIGSTOP of a random node for 1 to 60 s", options: threeVoters, fault: pauseOne},
+		{name: "rolling", description: "rolling restart", options: threeVoters, fault: rollingRestart},
+		{name: "cut", description: "partition: a random node or two of five, both ways", options: fiveVoters, fault: partition},
+		{name: "cut-real", description: "partition in the kernel: a random node or two of five, both ways", options: fiveVoters, checkSupport: canNamespaces, prepare: inNamespaces, fault: cutReal},
+		{name: "cut-one-way", description: "partition in the kernel: single directions, also those of the leader", options: fiveVoters, checkSupport: canNamespaces, prepare: inNamespaces, fault: cutOneWay},
+		{name: "slow-image", description: "a slow link while an image is on its way", options: shortLog, checkSupport: canNamespaces, prepare: inNamespaces, fault: slowImage},
+		{name: "points", description: "SIGKILL at the named crash points", options: shortLog, needsMoreRuns: pointsLeft, fault: crashPoints},
+		{name: "old-backup", description: "an old copy of a voter's data is put back", options: threeVoters, fault: oldBackup},
+		{name: "recovered", description: "all nodes with a vote are lost, and an old backup is restored and recovered", options: networkOptions{nodes: 5, voters: 3}, fault: recoverOldBackup},
+		{name: "lost", description: "a voter's data is gone", options: threeVoters, fault: lostData},
+		{name: "swapped", description: "two nodes' data directories are exchanged", options: fiveVoters, fault: swapped},
+		{name: "damaged", description: "bits of a stopped node's files are turned, on one or two nodes of five", options: fiveVoters, fault: damaged},
+		{name: "damaged-most", description: "bits of stopped nodes' files are turned, on all nodes but one", options: threeVoters, fault: damagedMost},
+		{name: "full-disk", description: "a node's disk fills up until half of its reserve is left", options: threeVoters, checkSupport: canMount, prepare: onSmallDisk, fault: fullDisk},
+		{name: "last-byte", description: "a node's disk is filled to the last byte by somebody else", options: threeVoters, checkSupport: canMount, prepare: onSmallDisk, fault: lastByte},
+		{name: "older-program", description: "a program of an earlier release is started again, after the protocol was raised", options: networkOptions{nodes: 3, voters: 3, protocol: 2}, checkSupport: checkReleasesAvailable, prepare: buildReleases, fault: startOlderProgram},
+		{name: "bad-disk", description: "EIO or ENOSPC of a node's writes and syncs", options: threeVoters, checkSupport: canTrace, fault: badDisk},
 	}
 }
 
-// cutsItsLog makes a node cut its log all the time, so that who was away for
-// seconds needs an image.
-func cutsItsLog(c *node.Config) {
+// truncateLogOften makes a node truncate its Raft log all the time. A node that was down for a few
+// seconds then needs a snapshot to catch up.
+func truncateLogOften(c *node.Config) {
 	c.Raft.TrailingLogs, c.Raft.SnapshotThreshold, c.Raft.SnapshotInterval = 64, 64, 500*time.Millisecond
 }
 
-// randomDuration is how long a network goes on with the fault before it ends.
+// randomDuration returns a random duration in [low, high).
 func (r *rig) randomDuration(low, high time.Duration) time.Duration {
-	return low + time.Duration(r.dice.Int64N(int64(high-low)))
+	return low + time.Duration(r.random.Int64N(int64(high-low)))
 }
 
-func (r *rig) any() string { return r.names()[r.dice.IntN(len(r.Nodes))] }
+func (r *rig) randomNode() string { return r.names()[r.random.IntN(len(r.Nodes))] }
 
 func killOne(ctx context.Context, r *rig) error {
-	name := r.any()
+	name := r.randomNode()
 	if err := r.kill(name); err != nil {
 		return err
 	}
@@ -62,7 +63,8 @@ func killOne(ctx context.Context, r *rig) error {
 	return r.startNodes(ctx, name)
 }
 
-// killLeader also measures how long no write went through.
+// killLeader kills and restarts the leader. It records the time from the kill until a new write is
+// acknowledged.
 func killLeader(ctx context.Context, r *rig) error {
 	name, err := r.leader(ctx)
 	if err != nil {
@@ -72,11 +74,11 @@ func killLeader(ctx context.Context, r *rig) error {
 	if err := r.kill(name); err != nil {
 		return err
 	}
-	back, err := r.load.awaitBegunAfter(ctx, killed)
+	ackedAt, err := r.load.awaitBegunAfter(ctx, killed)
 	if err != nil {
 		return err
 	}
-	r.result.Failover = append(r.result.Failover, back.Sub(killed).Milliseconds())
+	r.result.Failover = append(r.result.Failover, ackedAt.Sub(killed).Milliseconds())
 	return r.startNodes(ctx, name)
 }
 
@@ -87,10 +89,10 @@ func killAll(ctx context.Context, r *rig) error {
 	return r.startNodes(ctx, r.names()...)
 }
 
-// pause stops a process: mostly for a second or a few, now and then for up to a
-// minute.
-func pause(ctx context.Context, r *rig) error {
-	name := r.any()
+// pauseOne suspends a random node with SIGSTOP for 1 to 6 seconds. In every tenth run, the pause
+// lasts up to a minute.
+func pauseOne(ctx context.Context, r *rig) error {
+	name := r.randomNode()
 	longest := 6 * time.Second
 	if r.run%10 == 0 {
 		longest = 60 * time.Second
@@ -103,10 +105,10 @@ func pause(ctx context.Context, r *rig) error {
 	if err := r.Resume(name); err != nil {
 		return err
 	}
-	return r.await(ctx, name)
+	return r.awaitReady(ctx, name)
 }
 
-func rolling(ctx context.Context, r *rig) error {
+func rollingRestart(ctx context.Context, r *rig) error {
 	for _, name := range r.names() {
 		r.expectFailures(name)
 		if err := r.Stop(name); err != nil {
@@ -119,12 +121,12 @@ func rolling(ctx context.Context, r *rig) error {
 	return nil
 }
 
-// cut takes one node or two off the others' network. Their own clients still
-// reach them, so they answer all the time: stale, once the limit is past.
-func cut(ctx context.Context, r *rig) error {
+// partition disconnects one or two nodes from the others. Clients can still reach these nodes, so
+// the nodes keep answering. After staleAfter, they mark their answers as stale.
+func partition(ctx context.Context, r *rig) error {
 	names := r.names()
-	r.dice.Shuffle(len(names), func(i, j int) { names[i], names[j] = names[j], names[i] })
-	names = names[:1+r.dice.IntN(2)]
+	r.random.Shuffle(len(names), func(i, j int) { names[i], names[j] = names[j], names[i] })
+	names = names[:1+r.random.IntN(2)]
 	for _, name := range names {
 		if err := r.Cut(name); err != nil {
 			return err

@@ -14,138 +14,143 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-const kindOfLoad = risk.KindDevice
+// loadSubjectKind is the kind of identifier that the load puts on the blacklist and checks.
+const loadSubjectKind = risk.KindDevice
 
-// row is one fault, and how it is made.
+// row describes one kind of fault and how to inject it. It is one row of the results page. A run
+// injects the fault once.
 type row struct {
-	name    string
-	what    string // a line of the page
-	setting setting
-	// can says why this machine cannot run the row.
-	can func() error
-	// prepare makes ready what the row needs outside of the network, and gives
-	// what takes it away again.
-	prepare func(ctx context.Context, r *rig, s *setting) (func(), error)
-	// more asks for runs beyond the number that was asked for.
-	more func(r *rig) bool
-	// fault makes one fault under load and ends it: when it returns, every process
-	// runs again and nothing is cut.
+	name        string
+	description string // shown on the results page
+	options     networkOptions
+	// checkSupport returns an error if this machine cannot run the row. It may be nil.
+	checkSupport func() error
+	// prepare sets up resources outside the network, such as a small disk, and returns a function
+	// that removes them. It may be nil.
+	prepare func(ctx context.Context, r *rig, opts *networkOptions) (func(), error)
+	// needsMoreRuns reports whether to continue after the requested number of runs. It may be nil.
+	needsMoreRuns func(r *rig) bool
+	// fault injects the fault under load and then ends it. When it returns, all processes are
+	// running and connected again.
 	fault func(ctx context.Context, r *rig) error
 }
 
-// rig is what a row's fault works with.
+// rig holds the network, the load and the other state that the runs of one row share. A crash point
+// is a named place in the source where a process can be made to kill itself. A hit is one such
+// kill.
 type rig struct {
 	logf func(format string, args ...any)
 	*network
 	load   *load
-	dice   *rand.Rand
+	random *rand.Rand
 	result *Result
-	dir    string // of the row's networks
+	dir    string // parent directory of the row's networks
 	run    int
 
-	program     string
-	releasesDir string         // directory with the programs of earlier releases, named by their commits
-	abandoned   bool           // the network of this run waits for a person, and is given up
-	renew       bool           // the next run begins with another network
-	points      []string       // crash points of the source
-	hitGoal     int            // hits that each of them should have
-	tried       map[string]int // by crash point
-	counted     map[string]int // by crash point: hits, also of earlier goes
-	way         map[string]int // by crash point: which of the ways reached it
-	toolHits    map[string]int // by crash point, in programs that are no nodes
-	flips       []string       // bits that were turned
+	program        string
+	releasesDir    string         // programs of earlier releases, named by commit
+	abandoned      bool           // the network needs manual repair, so it is discarded
+	replaceNetwork bool           // the next run starts a new network
+	points         []string       // names of the crash points to hit
+	hitGoal        int            // hits wanted for each crash point
+	attempts       map[string]int // by crash point: attempts to hit it
+	hitCounts      map[string]int // by crash point: hits, including earlier results
+	wayByPoint     map[string]int // by crash point: the index in ways that hit it
+	toolHits       map[string]int // by crash point: hits in programs other than nodes
+	flips          []string       // descriptions of the bits flipped in files
 }
 
-// matrix measures rows.
+// matrix holds the settings that are common to all rows of a test run.
 type matrix struct {
 	program string
 	dir     string
 	runs    int
 	seed    uint64
 	points  []string
-	hits    map[string]int // by crash point, in earlier goes
+	hits    map[string]int // by crash point, from earlier test runs
 	hitGoal int
 	logf    func(format string, args ...any)
 }
 
-// measure runs one row, and gives what it measured even if there is an error:
-// then the row could not be carried out.
-func (m *matrix) measure(ctx context.Context, w *row) (*Result, error) {
-	result := &Result{Row: w.name, What: w.what, Nodes: w.setting.nodes, Began: time.Now(), Seed: m.seed, Broken: map[Invariant]int{}}
+// measure performs all runs of one row. An error means that the row could not be completed. The
+// result then contains the measurements up to the error.
+func (m *matrix) measure(ctx context.Context, faultRow *row) (*Result, error) {
+	result := &Result{Row: faultRow.name, What: faultRow.description, Nodes: faultRow.options.nodes, Began: time.Now(), Seed: m.seed, Broken: map[Invariant]int{}}
 	defer func() { result.Seconds = time.Since(result.Began).Seconds() }()
-	if w.can != nil {
-		if err := w.can(); err != nil {
+	if faultRow.checkSupport != nil {
+		if err := faultRow.checkSupport(); err != nil {
 			result.Skipped = err.Error()
 			return result, nil
 		}
 	}
 	result.Unreached = map[string]string{}
-	r := &rig{logf: m.logf, points: m.points, hitGoal: m.hitGoal, tried: map[string]int{}, counted: addCounts(m.hits, nil), way: map[string]int{}, toolHits: map[string]int{}, program: m.program, dice: rand.New(rand.NewPCG(m.seed, uint64(len(w.name)))), result: result, dir: filepath.Join(m.dir, w.name)}
+	r := &rig{logf: m.logf, points: m.points, hitGoal: m.hitGoal, attempts: map[string]int{}, hitCounts: addCounts(m.hits, nil), wayByPoint: map[string]int{}, toolHits: map[string]int{}, program: m.program, random: rand.New(rand.NewPCG(m.seed, uint64(len(faultRow.name)))), result: result, dir: filepath.Join(m.dir, faultRow.name)}
 	defer func() { result.Hits = addCounts(result.Hits, r.toolHits) }()
 	if err := os.MkdirAll(r.dir, 0o700); err != nil {
 		return result, err
 	}
-	set := w.setting
-	if w.prepare != nil {
-		undo, err := w.prepare(ctx, r, &set)
-		if undo != nil {
-			defer undo()
+	opts := faultRow.options
+	if faultRow.prepare != nil {
+		cleanUp, err := faultRow.prepare(ctx, r, &opts)
+		if cleanUp != nil {
+			defer cleanUp()
 		}
 		if err != nil {
 			return result, err
 		}
 	}
-	for r.run = 1; r.run <= m.runs || w.more != nil && w.more(r); r.run++ {
-		if err := m.once(ctx, w, r, set); err != nil {
-			return result, fmt.Errorf("%s: run %d: %w", w.name, r.run, errors.Join(err, m.close(r, true)))
+	for r.run = 1; r.run <= m.runs || faultRow.needsMoreRuns != nil && faultRow.needsMoreRuns(r); r.run++ {
+		if err := m.runOnce(ctx, faultRow, r, opts); err != nil {
+			return result, fmt.Errorf("%s: run %d: %w", faultRow.name, r.run, errors.Join(err, m.closeNetwork(r, true /* keepFiles */)))
 		}
 	}
-	return result, m.close(r, false)
+	return result, m.closeNetwork(r, false /* keepFiles */)
 }
 
-// once is one run. A network on which something broke is put aside with its
-// files, and the next run begins with another.
-func (m *matrix) once(ctx context.Context, w *row, r *rig, s setting) error {
+// runOnce performs one run, and starts a network if there is none. After an error or a violated
+// invariant, it stops the network and keeps its files. The next run then starts a new network.
+func (m *matrix) runOnce(ctx context.Context, faultRow *row, r *rig, opts networkOptions) error {
 	if r.network == nil {
 		dir := filepath.Join(r.dir, fmt.Sprintf("net-%d", r.run))
-		n, err := start(ctx, m.program, dir, s)
+		n, err := startNetwork(ctx, m.program, dir, opts)
 		if err != nil {
 			return fmt.Errorf("start the network: %w", err)
 		}
 		r.network = n
 	}
 	began := time.Now()
-	err := m.torment(ctx, w, r)
+	err := m.injectAndVerify(ctx, faultRow, r)
 	if ctx.Err() == nil {
 		r.result.Runs++
 	}
 	_, broken := r.witness.Violations()
-	m.logf("%s: run %d of %d: %s, violations %v, writers failed %d times%s", w.name, r.run, m.runs,
-		time.Since(began).Round(time.Millisecond), broken, len(r.load.failures), firstLine(r.load.failures))
-	if err != nil || r.abandoned || r.renew || len(broken) > 0 {
-		r.abandoned, r.renew = false, false
-		if closed := m.close(r, err != nil || len(broken) > 0); err == nil {
-			err = closed
+	m.logf("%s: run %d of %d: %s, violations %v, writers failed %d times%s", faultRow.name, r.run, m.runs,
+		time.Since(began).Round(time.Millisecond), broken, len(r.load.failures), describeFirstFailure(r.load.failures))
+	if err != nil || r.abandoned || r.replaceNetwork || len(broken) > 0 {
+		r.abandoned, r.replaceNetwork = false, false
+		if closeErr := m.closeNetwork(r, err != nil || len(broken) > 0); err == nil {
+			err = closeErr
 		}
 	}
 	return err
 }
 
-func firstLine(failures []string) string {
+func describeFirstFailure(failures []string) string {
 	if len(failures) == 0 {
 		return ""
 	}
 	return ", first with: " + failures[0]
 }
 
-// torment makes the fault under load and judges what came of it.
-func (m *matrix) torment(ctx context.Context, w *row, r *rig) error {
-	r.load = r.startLoad(r.dice)
+// injectAndVerify injects the fault under load, waits for the network to recover, and verifies the
+// nodes' data. It records violated invariants in r.witness and does not return them as errors.
+func (m *matrix) injectAndVerify(ctx context.Context, faultRow *row, r *rig) error {
+	r.load = r.startLoad(r.random)
 	defer r.load.finish()
 	if err := r.load.awaitAcks(ctx, 10); err != nil {
 		return fmt.Errorf("before the fault: %w", err)
 	}
-	if err := w.fault(ctx, r); err != nil && ctx.Err() != nil {
+	if err := faultRow.fault(ctx, r); err != nil && ctx.Err() != nil {
 		return fmt.Errorf("the fault: %w", err)
 	} else if err != nil {
 		r.witness.Violate(Heals, "", "the fault could not be made, or did not end: %v", err)
@@ -157,18 +162,18 @@ func (m *matrix) torment(ctx context.Context, w *row, r *rig) error {
 	}
 	ended := time.Now()
 	err := r.healthy(ctx, r.load)
-	healed := time.Since(ended)
+	healDuration := time.Since(ended)
 	if ctx.Err() != nil {
 		return fmt.Errorf("interrupted: %w", err)
 	}
-	r.spare(r.names()...)
-	if err != nil || healed > healTime {
-		r.witness.Violate(Heals, "", "not healthy after %s: %v", healed.Round(time.Millisecond), err)
+	r.expectAnswers(r.names()...)
+	if err != nil || healDuration > healTime {
+		r.witness.Violate(Heals, "", "not healthy after %s: %v", healDuration.Round(time.Millisecond), err)
 	}
 	if err != nil {
-		return nil // a violation; there is nothing more to compare
+		return nil // the violation is recorded; skip the comparison
 	}
-	r.result.HealMillis = append(r.result.HealMillis, healed.Milliseconds())
+	r.result.HealMillis = append(r.result.HealMillis, healDuration.Milliseconds())
 	if err := r.load.awaitAcks(ctx, 10); err != nil {
 		return fmt.Errorf("after the fault: %w", err)
 	}
@@ -179,15 +184,15 @@ func (m *matrix) torment(ctx context.Context, w *row, r *rig) error {
 	return r.judgeHistory(r.result)
 }
 
-// close ends the network and takes over what it measured; files are kept where
-// something broke.
-func (m *matrix) close(r *rig, keep bool) error {
+// closeNetwork stops the network and adds its measurements to r.result. It removes the network's
+// files unless keepFiles is true.
+func (m *matrix) closeNetwork(r *rig, keepFiles bool) error {
 	if r.network == nil {
 		return nil
 	}
 	n := r.network
 	r.network = nil
-	err := n.end()
+	err := n.shutDown()
 	violations, broken := n.witness.Violations()
 	answers, acks := n.witness.Counts()
 	r.result.Violations = append(r.result.Violations, violations...)
@@ -198,12 +203,12 @@ func (m *matrix) close(r *rig, keep bool) error {
 	for _, v := range violations {
 		m.logf("VIOLATION %s %s at %s: %s", v.Invariant, v.Node, v.At.Format(time.StampMilli), v.Text)
 	}
-	if keep {
+	if keepFiles {
 		m.logf("the files of the network are kept in %s", n.dir)
 		return err
 	}
-	if removed := os.RemoveAll(n.dir); err == nil {
-		err = removed
+	if removeErr := os.RemoveAll(n.dir); err == nil {
+		err = removeErr
 	}
 	return err
 }
