@@ -139,7 +139,7 @@ func (w *longRun) awaitReady() {
 				return fmt.Errorf("%s: %w", m.Name, err)
 			}
 		}
-		return w.voting()
+		return w.checkVoters()
 	}); err != nil {
 		w.Fatalf("day %d: %v", w.day, err)
 	}
@@ -411,7 +411,7 @@ func (w *longRun) runEvents() {
 			w.Errorf("after 18 days: got %d refused complaints, want 2", n)
 		}
 	case 46:
-		from := w.begin.AddDate(0, 0, 48).UnixMilli()
+		from := w.createdAt.AddDate(0, 0, 48).UnixMilli()
 		sendAsHub(&risk.SetHolidays{Periods: []risk.Holiday{{From: from, To: from + (7 * 24 * time.Hour).Milliseconds()}}})
 	case 58:
 		sendAsHub(&risk.ChangeStage{Reporter: w.reporter("member-2"), To: risk.StageSuspended})

@@ -10,9 +10,9 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// contents compares what every node holds in the end with what was acknowledged:
+// verifyListings compares what every node holds in the end with what was acknowledged:
 // each listing once, in the state that the receipts gave it.
-func (w *World) contents(ctx context.Context) error {
+func (w *World) verifyListings(ctx context.Context) error {
 	var first map[string]bool
 	for _, m := range w.machines {
 		held, err := w.export(ctx, m)
@@ -23,7 +23,7 @@ func (w *World) contents(ctx context.Context) error {
 			first = held
 			w.acknowledged(held)
 		} else if !maps.Equal(first, held) {
-			w.watch.report("I3", "%s holds %d listings and %s %d, or in other states", w.machines[0].Name, len(first), m.Name, len(held))
+			w.monitor.report("I3", "%s holds %d listings and %s %d, or in other states", w.machines[0].Name, len(first), m.Name, len(held))
 		}
 	}
 	return nil
@@ -63,9 +63,9 @@ func (w *World) acknowledged(held map[string]bool) {
 		is, there := held[id]
 		switch {
 		case !there && want: // one that was lifted may be gone
-			w.watch.report("I1", "listing %s was acknowledged and is not in the state", id)
+			w.monitor.report("I1", "listing %s was acknowledged and is not in the state", id)
 		case there && is != want && !unsure[id]:
-			w.watch.report("I1", "listing %s: in force is %v, and its receipts say %v", id, is, want)
+			w.monitor.report("I1", "listing %s: in force is %v, and its receipts say %v", id, is, want)
 		}
 	}
 	strange := 0
@@ -75,6 +75,6 @@ func (w *World) acknowledged(held map[string]bool) {
 		}
 	}
 	if strange > unanswered {
-		w.watch.report("I1", "%d listings are in the state, and only %d commands have no known outcome", strange, unanswered)
+		w.monitor.report("I1", "%d listings are in the state, and only %d commands have no known outcome", strange, unanswered)
 	}
 }

@@ -9,10 +9,10 @@ import (
 	"time"
 )
 
-// happen makes an event happen.
-func (w *World) happen(e Event) error {
-	w.story.tell(w.now(), strings.Join(e.Words, " "))
-	w.still()
+// applyEvent makes an event happen.
+func (w *World) applyEvent(e Event) error {
+	w.eventLog.add(w.now(), strings.Join(e.Words, " "))
+	w.waitIdle()
 	verb, rest := e.Words[0], e.Words[1:]
 	switch verb {
 	case "heal":
@@ -23,7 +23,7 @@ func (w *World) happen(e Event) error {
 	case "isolate":
 		m, err := w.find(rest[0])
 		if err == nil {
-			w.it = m
+			w.lastTarget = m
 			err = w.part([]string{m.Name}, w.others(m.Name))
 		}
 		return err
@@ -34,7 +34,7 @@ func (w *World) happen(e Event) error {
 		}
 		return w.part(rest[:i], rest[i+1:])
 	case "publish", "lift":
-		return w.command(verb, rest[0])
+		return w.runCommand(verb, rest[0])
 	case "expect":
 		return w.expect(rest)
 	default:
@@ -48,7 +48,7 @@ func (w *World) machineEvent(verb string, rest []string) error {
 	if err != nil {
 		return err
 	}
-	w.it = m
+	w.lastTarget = m
 	switch {
 	case verb == "crash" && m.life != nil:
 		return m.crash(len(rest) > 1 && rest[1] == "unsynced")
@@ -70,7 +70,7 @@ func (w *World) machineEvent(verb string, rest []string) error {
 		if err != nil {
 			return err
 		}
-		w.watch.skewed(m.clock.set(offset))
+		w.monitor.recordClockSetBack(m.clock.set(offset))
 	}
 	return nil
 }
@@ -79,7 +79,7 @@ func (w *World) machineEvent(verb string, rest []string) error {
 func (w *World) heal() {
 	w.Switch.Heal()
 	for _, m := range w.machines {
-		w.watch.skewed(m.clock.set(0))
+		w.monitor.recordClockSetBack(m.clock.set(0))
 		if m.life == nil {
 			w.restart(m)
 			continue
@@ -92,7 +92,7 @@ func (w *World) heal() {
 // restart starts a node that is down. What its crash left must be enough.
 func (w *World) restart(m *machine) {
 	if err := m.restart(); err != nil {
-		w.watch.report("I4", "%s does not come back: %v", m.Name, err)
+		w.monitor.report("I4", "%s does not come back: %v", m.Name, err)
 	}
 }
 

@@ -14,11 +14,11 @@ const subjectKind = risk.KindDevice
 
 // subject is one identifier. Its writer alone changes the fields below value.
 type subject struct {
-	number   int
-	value    string
-	listing  string // id of the listing in force, as far as its writer knows
-	writes   int
-	doubtful bool // the outcome of a command is not known; nothing more is written
+	number         int
+	value          string
+	listing        string // id of the listing in force, as far as its writer knows
+	writes         int
+	outcomeUnknown bool // the outcome of a command is not known; nothing more is written
 }
 
 // kind of an operation.
@@ -116,8 +116,8 @@ func (h *history) returned(op *operation, size uint64) {
 	h.largest = max(h.largest, size)
 }
 
-// seen is the largest size that any client was ever told of.
-func (h *history) seen() uint64 {
+// largestSize is the largest size that any client was ever told of.
+func (h *history) largestSize() uint64 {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return h.largest

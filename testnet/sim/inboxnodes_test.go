@@ -150,7 +150,7 @@ func TestReminderKeepsAssignee(t *testing.T) {
 		e := network.awaitEntryText("complaint_waits new", network.nodes...)
 		network.must(network.handleEntry(network.nodes[0], e.Id, "taken", "Li", ""))
 		network.awaitEntryText("complaint_waits taken Li", network.nodes...)
-		dueDay := int(time.UnixMilli(e.DueMs).Sub(network.begin) / (24 * time.Hour))
+		dueDay := int(time.UnixMilli(e.DueMs).Sub(network.createdAt) / (24 * time.Hour))
 		network.advanceToDay(dueDay)
 		if e := network.awaitEntryText("complaint_waits taken Li", network.nodes...); e.HoursLeft == 0 || e.HoursLeft > 24 {
 			t.Errorf("on the last day: got %d hours left, want 1 to 24", e.HoursLeft)

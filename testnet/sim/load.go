@@ -50,7 +50,7 @@ func (w *World) startLoad(perSecond float64) (end func(), err error) {
 }
 
 func (l *load) institution(ctx context.Context, name string) error {
-	dice, others := l.world.dice(), l.world.dice()
+	dice, others := l.world.newRandom(), l.world.newRandom()
 	wr, err := l.world.newWriter(ctx, name, dice)
 	if err != nil {
 		return err
@@ -64,8 +64,8 @@ func (l *load) institution(ctx context.Context, name string) error {
 	return nil
 }
 
-// dice gives a goroutine a source of its own, from the world's seed.
-func (w *World) dice() *rand.Rand { return rand.New(rand.NewPCG(w.random.Uint64(), 3)) }
+// newRandom gives a goroutine a source of its own, from the world's seed.
+func (w *World) newRandom() *rand.Rand { return rand.New(rand.NewPCG(w.random.Uint64(), 3)) }
 
 func (l *load) run(ctx context.Context, dice *rand.Rand, step func()) {
 	for pause(ctx, 1+time.Duration(dice.ExpFloat64()*float64(l.mean))) == nil {
@@ -159,7 +159,7 @@ func (wr *writer) step() {
 func (wr *writer) choose() *subject {
 	alive := wr.own[:0]
 	for _, s := range wr.own {
-		if s.writes < maxWrites && !s.doubtful {
+		if s.writes < maxWrites && !s.outcomeUnknown {
 			alive = append(alive, s)
 		}
 	}
@@ -230,13 +230,13 @@ func (wr *writer) settle(op *operation, s *subject, receipt *apiv1.Receipt, err 
 	case isRefused && refused.Receipt.Recorded:
 		op.outcome, op.leaf = rejected, refused.Receipt.Leaf
 	default:
-		op.outcome, s.doubtful = open, true
+		op.outcome, s.outcomeUnknown = open, true
 	}
 	text := fmt.Sprintf("%s %s: leaf %d", op.kind, s.value, op.leaf)
 	if err != nil {
 		text = fmt.Sprintf("%s %s: %v", op.kind, s.value, err)
 	}
-	wr.world.story.tell(wr.world.now(), text)
+	wr.world.eventLog.add(wr.world.now(), text)
 	wr.world.history.returned(op, receipt.GetHead().GetSize())
 }
 
@@ -277,7 +277,7 @@ func (ch *checker) step(dice *rand.Rand) {
 	defer cancel()
 	op := ch.world.history.call(check, s)
 	if dice.IntN(2) == 0 {
-		op.minSize = ch.world.history.seen()
+		op.minSize = ch.world.history.largestSize()
 	}
 	answer, err := ask(ctx, ch.clients[dice.IntN(len(ch.clients))], s.value, op.minSize)
 	if err != nil {

@@ -83,7 +83,7 @@ func TestNodeKeepsDataThatNetworkLacks(t *testing.T) {
 				wantKept("after a restart")
 			}
 		}
-		w.pass(w.now() + 2*time.Minute)
+		w.advanceTo(w.now() + 2*time.Minute)
 		wantKept("after the voters have advanced")
 
 		w.replaceData(voters, laterDir, newerDir)

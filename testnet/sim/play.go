@@ -12,43 +12,44 @@ import (
 	"github.com/risknet/risknet/node"
 )
 
-// Run is one scenario to play.
+// Run describes one simulation: a scenario and the settings to run it with.
 type Run struct {
 	Scenario *Scenario
 	Seed     uint64
-	Dir      string // empty, and on a disk that is quick
+	Dir      string // an empty directory on a fast disk
 	Log      *slog.Logger
 	Tune     func(*node.Config)
-	Progress *atomic.Int64 // how far fake time has come, if not nil
+	Progress *atomic.Int64 // if not nil, receives the elapsed fake time in ns
 }
 
-// Result is what a run found.
+// Result is the outcome of a simulation.
 type Result struct {
 	Scenario   string
 	Seed       uint64
 	Simulated  time.Duration
 	Violations []Violation
-	Story      string // what happened last
+	Story      string // log of the latest events
 	Faults     map[string]int
 	Commands   int
 	Checks     int
-	Subjects   int // whose histories porcupine held linearizable, or not
-	Undecided  int // for which it had not enough time
+	Subjects   int // subjects whose history was tested for linearizability
+	Undecided  int // subjects for which that test timed out
 	Goroutines int
 	Size       uint64
 }
 
-// healLimit is how soon the network is well after its faults have ended.
+// healLimit is the time that the network has to become healthy after all faults have ended.
 const healLimit = 30 * time.Second
 
-// Play runs a scenario in the bubble that calls it. The error is one of the
-// scenario or of the set-up; what the network does wrong is in the result.
+// Play runs the scenario. It must be called inside a testing/synctest bubble. An error means that
+// the scenario is invalid or the setup failed. Violated invariants are in the result, under labels
+// such as "I9" that docs/results/reliability.md explains.
 func (r Run) Play() (result *Result, err error) {
 	s := r.Scenario
 	w, err := newWorld(settings{seed: r.Seed, dir: r.Dir, nodes: s.Nodes, voters: s.Voters, log: r.Log, tune: r.Tune})
 	defer func() {
-		if stopped := w.stop(); stopped != nil && err == nil {
-			w.watch.report("end", "%v", stopped)
+		if stopErr := w.stop(); stopErr != nil && err == nil {
+			w.monitor.report("end", "%v", stopErr)
 		}
 		w.verify()
 		result = w.result(r)
@@ -59,73 +60,76 @@ func (r Run) Play() (result *Result, err error) {
 	if r.Progress != nil {
 		w.progress = r.Progress
 	}
-	return nil, w.play(s)
+	return nil, w.runScenario(s)
 }
 
-func (w *World) play(s *Scenario) error {
-	if err := w.await(time.Minute, func() error { return cmp.Or(w.healthy(), w.voting()) }); err != nil {
+func (w *World) runScenario(s *Scenario) error {
+	if err := w.await(time.Minute, func() error { return cmp.Or(w.checkHealthy(), w.checkVoters()) }); err != nil {
 		return fmt.Errorf("the network was never well: %w", err)
 	}
-	w.begun = w.now()
+	w.scenarioStart = w.now()
 	var err error
-	if w.director, err = w.newWriter(context.Background(), "hub", w.dice()); err != nil {
+	if w.scenarioWriter, err = w.newWriter(context.Background(), "hub", w.newRandom()); err != nil {
 		return err
 	}
-	defer w.director.close()
-	end, err := w.startLoad(s.Load)
+	defer w.scenarioWriter.close()
+	stopLoad, err := w.startLoad(s.Load)
 	if err != nil {
 		return err
 	}
-	defer end()
+	defer stopLoad()
 	for _, e := range s.Events {
-		w.pass(w.begun + e.At)
+		w.advanceTo(w.scenarioStart + e.At)
 		w.faults[e.Words[0]]++
-		if err := w.happen(e); err != nil {
+		if err := w.applyEvent(e); err != nil {
 			return fmt.Errorf("%s:%d: %s: %w", s.Name, e.Line, e, err)
 		}
 	}
-	w.pass(w.begun + s.For)
-	return w.afterwards(end)
+	w.advanceTo(w.scenarioStart + s.For)
+	return w.healAndVerify(stopLoad)
 }
 
-// afterwards ends all faults, then the load, and looks at what is left.
-func (w *World) afterwards(end func()) error {
-	w.story.tell(w.now(), "heal")
+// healAndVerify ends all faults, waits for the network to recover, and stops the load. Then it
+// verifies that every node has all acknowledged commands.
+func (w *World) healAndVerify(stopLoad func()) error {
+	w.eventLog.add(w.now(), "heal")
 	w.heal()
-	if err := w.await(healLimit, w.healthy); err != nil {
-		w.watch.report("I9", "%s after all faults ended: %v", healLimit, err)
+	if err := w.await(healLimit, w.checkHealthy); err != nil {
+		w.monitor.report("I9", "%s after all faults ended: %v", healLimit, err)
 		return nil
 	}
-	end()
+	stopLoad()
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
-	size := w.history.seen()
+	size := w.history.largestSize()
 	for _, m := range w.machines {
 		if err := m.running().AwaitSize(ctx, size); err != nil {
-			w.watch.report("I1", "%s never came to size %d, which a client was told of", m.Name, size)
+			w.monitor.report("I1", "%s never came to size %d, which a client was told of", m.Name, size)
 		}
 	}
-	return w.contents(ctx)
+	return w.verifyListings(ctx)
 }
 
-// await asks again until a condition holds, and watches all nodes meanwhile.
-func (w *World) await(limit time.Duration, holds func() error) error {
+// await advances fake time until condition returns nil or limit has passed. It returns the last
+// result of condition.
+func (w *World) await(limit time.Duration, condition func() error) error {
 	for until := w.now() + limit; ; {
-		w.still()
-		err := holds()
+		w.waitIdle()
+		err := condition()
 		if err == nil || w.now() >= until {
 			return err
 		}
-		w.pass(w.now() + 200*time.Millisecond)
+		w.advanceTo(w.now() + 200*time.Millisecond)
 	}
 }
 
-// command has the director list or lift a subject that the scenario names.
-func (w *World) command(verb, name string) error {
-	s := w.named[name]
+// runCommand adds a subject to the blacklist if verb is "publish", and otherwise lifts (removes)
+// its listing. name is the subject's name in the scenario.
+func (w *World) runCommand(verb, name string) error {
+	s := w.subjectsByName[name]
 	if s == nil {
 		s = w.history.newSubject()
-		w.named[name] = s
+		w.subjectsByName[name] = s
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), writePatience)
 	defer cancel()
@@ -133,42 +137,43 @@ func (w *World) command(verb, name string) error {
 	go func() {
 		defer close(ended)
 		if verb == "publish" {
-			w.director.list(ctx, s)
+			w.scenarioWriter.list(ctx, s)
 		} else {
-			w.director.lift(ctx, s)
+			w.scenarioWriter.lift(ctx, s)
 		}
 	}()
 	for {
 		select {
 		case <-ended:
-			if s.doubtful {
+			if s.outcomeUnknown {
 				return errors.New("nobody said what became of it")
 			}
 			return nil
 		case <-time.After(time.Second):
-			w.still()
-			w.watch.look()
+			w.waitIdle()
+			w.monitor.checkNodes()
 		}
 	}
 }
 
-// expect holds the network to a sentence of the scenario.
+// expect verifies an "expect" line of the scenario. words are the words after "expect". An unmet
+// expectation is recorded as a violation. An error means that the line could not be evaluated.
 func (w *World) expect(words []string) error {
 	switch words[0] {
 	case "healthy":
-		if err := w.await(healLimit, w.healthy); err != nil {
-			w.watch.report("I9", "%v", err)
+		if err := w.await(healLimit, w.checkHealthy); err != nil {
+			w.monitor.report("I9", "%v", err)
 		}
 		return nil
 	case "leader":
 		err := w.await(healLimit, func() error { _, err := w.find("leader"); return err })
 		if err != nil {
-			w.watch.report("I9", "nobody leads: %v", err)
+			w.monitor.report("I9", "nobody leads: %v", err)
 		}
 		return nil
 	case "no":
 		if m, err := w.find("leader"); err == nil {
-			w.watch.report("expect", "%s leads", m.Name)
+			w.monitor.report("expect", "%s leads", m.Name)
 		}
 		return nil
 	}
@@ -176,23 +181,25 @@ func (w *World) expect(words []string) error {
 	if err != nil || len(words) < 2 {
 		return errors.Join(err, errors.New("expect healthy, leader, no leader, or NODE and what"))
 	}
-	return w.expectOf(m, words[1:])
+	return w.expectNodeState(m, words[1:])
 }
 
-func (w *World) expectOf(m *machine, words []string) error {
+// expectNodeState verifies an expectation about one node: that it is "stale" or "ready", or that
+// it answers "listed" or "clear" (not listed) for a subject.
+func (w *World) expectNodeState(m *machine, words []string) error {
 	n := m.running()
 	if n == nil {
-		w.watch.report("expect", "%s is down", m.Name)
+		w.monitor.report("expect", "%s is down", m.Name)
 		return nil
 	}
 	switch words[0] {
 	case "stale", "ready":
 		if err := n.Ready(); (err == nil) != (words[0] == "ready") {
-			w.watch.report("expect", "%s is not %s: %v", m.Name, words[0], err)
+			w.monitor.report("expect", "%s is not %s: %v", m.Name, words[0], err)
 		}
 		return nil
 	case "listed", "clear":
-		s := w.named[words[len(words)-1]]
+		s := w.subjectsByName[words[len(words)-1]]
 		if s == nil {
 			return fmt.Errorf("%s was never published", words[len(words)-1])
 		}
@@ -209,19 +216,19 @@ func (w *World) expectAnswer(m *machine, s *subject, listed bool) error {
 	defer c.Close()
 	ctx, cancel := context.WithTimeout(context.Background(), checkPatience)
 	defer cancel()
-	answer, err := ask(ctx, c, s.value, 0)
+	answer, err := ask(ctx, c, s.value, 0 /* minSize */)
 	switch {
 	case err != nil:
-		w.watch.report("expect", "%s does not answer: %v", m.Name, err)
+		w.monitor.report("expect", "%s does not answer: %v", m.Name, err)
 	case answer.Listed != listed:
-		w.watch.report("expect", "%s at size %d says that listed is %v", m.Name, answer.Size, answer.Listed)
+		w.monitor.report("expect", "%s at size %d says that listed is %v", m.Name, answer.Size, answer.Listed)
 	}
 	return nil
 }
 
 func (w *World) result(r Run) *Result {
-	out := &Result{Scenario: r.Scenario.Name, Seed: r.Seed, Simulated: w.now() - w.begun, Violations: w.watch.violations,
-		Story: w.story.String(), Faults: w.faults, Goroutines: w.watch.goroutines, Size: w.history.largest,
+	out := &Result{Scenario: r.Scenario.Name, Seed: r.Seed, Simulated: w.now() - w.scenarioStart, Violations: w.monitor.violations,
+		Story: w.eventLog.String(), Faults: w.faults, Goroutines: w.monitor.goroutines, Size: w.history.largest,
 		Subjects: w.subjects, Undecided: w.undecided}
 	for _, op := range w.history.operations {
 		switch {

@@ -27,9 +27,10 @@ func simLog() *slog.Logger {
 	return slog.New(slog.NewTextHandler(io.Discard, nil))
 }
 
-// guard panics, with every stack, when fake time stands still for long: then some
-// goroutine waits for what is not of the bubble, or for a lock whose holder waits.
-func guard(t *testing.T, run *Run) (end func()) {
+// startWatchdog panics and prints all stacks if fake time does not advance for three real minutes.
+// This happens if a goroutine waits for something outside the synctest bubble, or for a lock whose
+// holder is blocked.
+func startWatchdog(t *testing.T, run *Run) (stop func()) {
 	const patience = 3 * time.Minute
 	before := run.Progress.Load()
 	var timer *time.Timer
@@ -37,7 +38,7 @@ func guard(t *testing.T, run *Run) (end func()) {
 		now := run.Progress.Load()
 		if now == before {
 			debug.SetTraceback("all")
-			panic(fmt.Sprintf("%s: fake time stands still at %s", t.Name(), time.Duration(now)))
+			panic(fmt.Sprintf("%s: fake time is stuck at %s", t.Name(), time.Duration(now)))
 		}
 		before = now
 		timer.Reset(patience)
@@ -45,27 +46,28 @@ func guard(t *testing.T, run *Run) (end func()) {
 	return func() { timer.Stop() }
 }
 
-// play runs a scenario and fails the test on what it found.
-func play(t *testing.T, s *Scenario, seed uint64) *Result {
+// runScenario runs a scenario, and fails the test if an invariant is violated. Seeds from FirstLong
+// on simulate an hour, so their nodes send fewer heartbeats to save time.
+func runScenario(t *testing.T, s *Scenario, seed uint64) *Result {
 	t.Helper()
-	dir, real := t.TempDir(), time.Now()
+	dir, startedAt := t.TempDir(), time.Now()
 	var result *Result
 	var err error
 	run := Run{Scenario: s, Seed: seed, Dir: dir, Log: simLog(), Progress: new(atomic.Int64)}
 	if seed >= FirstLong {
 		run.Tune = Unhurried
 	}
-	defer guard(t, &run)()
+	defer startWatchdog(t, &run)()
 	synctest.Test(t, func(*testing.T) { result, err = run.Play() })
-	took := time.Since(real)
+	took := time.Since(startedAt)
 	if err := result.Report(os.Getenv("RISKNET_SIM_REPORT"), took.Seconds()); err != nil {
 		t.Error(err)
 	}
-	t.Logf("seed %d: %s simulated in %s (%.0f times), %d commands, %d checks, size %d, %d subjects linearizable, at most %d goroutines",
+	t.Logf("seed %d: %s simulated in %s (%.0f times real time), %d commands, %d checks, size %d, %d subjects linearizable, at most %d goroutines",
 		seed, result.Simulated, took.Round(time.Millisecond), result.Simulated.Seconds()/took.Seconds(),
 		result.Commands, result.Checks, result.Size, result.Subjects, result.Goroutines)
 	if err != nil || len(result.Violations) > 0 {
-		t.Errorf("repeat with RISKNET_SIM_SEED=%d\nscenario %s:\n%s\nwhat happened last:\n%s\n", seed, s.Name, s, result.Story)
+		t.Errorf("repeat with RISKNET_SIM_SEED=%d\nscenario %s:\n%s\nlatest events:\n%s\n", seed, s.Name, s, result.Story)
 	}
 	if err != nil {
 		t.Error(err)
@@ -93,23 +95,25 @@ func TestScenarios(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			play(t, s, 1)
+			runScenario(t, s, 1 /* seed */)
 		})
 	}
 }
 
-// TestSeeds plays scenarios that a seed makes: a few short ones; with
-// RISKNET_SIM_DAYS as many simulated days of a network as it says, in runs of an
-// hour from RISKNET_SIM_SEED on; with RISKNET_SIM_SEED alone just that one.
-// RISKNET_SIM_REPORT names a file that gets a line of JSON for each run. Ten days
-// need go test's -timeout 0.
+// TestSeeds runs scenarios that are generated from seeds. By default it runs four short scenarios.
+//
+// RISKNET_SIM_SEED alone selects a single seed. RISKNET_SIM_DAYS simulates that many days, in runs
+// of one hour each. Their seeds begin at RISKNET_SIM_SEED or FirstLong, whichever is larger. Ten
+// days need go test's -timeout 0.
+//
+// RISKNET_SIM_REPORT names a file that gets one line of JSON for each run.
 func TestSeeds(t *testing.T) {
 	first, last := uint64(1), uint64(4)
-	seed, err := number("RISKNET_SIM_SEED")
+	seed, err := floatFromEnv("RISKNET_SIM_SEED")
 	if err != nil {
 		t.Fatal(err)
 	}
-	days, err := number("RISKNET_SIM_DAYS")
+	days, err := floatFromEnv("RISKNET_SIM_DAYS")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -124,12 +128,12 @@ func TestSeeds(t *testing.T) {
 		s := Generate(seed)
 		t.Run(s.Name, func(t *testing.T) {
 			t.Parallel()
-			play(t, s, seed)
+			runScenario(t, s, seed)
 		})
 	}
 }
 
-func number(name string) (float64, error) {
+func floatFromEnv(name string) (float64, error) {
 	text := os.Getenv(name)
 	if text == "" {
 		return 0, nil

@@ -7,24 +7,24 @@ import (
 	"time"
 )
 
-// story remembers what happened last, for who has to find out why.
-type story struct {
+// eventLog keeps the latest events of a simulation, to help in debugging a failure.
+type eventLog struct {
 	mu    sync.Mutex
 	lines []string
 }
 
-const storyLines = 200
+const maxEventLogLines = 200
 
-func (s *story) tell(at time.Duration, text string) {
+func (s *eventLog) add(at time.Duration, text string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.lines = append(s.lines, fmt.Sprintf("%10s  %s", at.Round(time.Millisecond), text))
-	if len(s.lines) > storyLines {
+	if len(s.lines) > maxEventLogLines {
 		s.lines = s.lines[1:]
 	}
 }
 
-func (s *story) String() string {
+func (s *eventLog) String() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return strings.Join(s.lines, "\n")

@@ -14,7 +14,7 @@ import (
 // when everything has ended.
 func (w *World) verify() {
 	h := w.history
-	w.watch.violations = append(w.watch.violations, h.complaints...)
+	w.monitor.violations = append(w.monitor.violations, h.complaints...)
 	w.order(h.operations)
 	w.answers(h.operations)
 	w.linear(h.operations)
@@ -33,10 +33,10 @@ func (w *World) order(all []*operation) {
 	latest := time.Duration(-1)
 	for i, op := range writes {
 		if i > 0 && writes[i-1].leaf == op.leaf {
-			w.watch.report("I1", "two commands are one leaf: %s; %s", writes[i-1], op)
+			w.monitor.report("I1", "two commands are one leaf: %s; %s", writes[i-1], op)
 		}
 		if op.ret < latest {
-			w.watch.report("I1", "%s lies behind a command that was sent after its receipt", op)
+			w.monitor.report("I1", "%s lies behind a command that was sent after its receipt", op)
 		}
 		latest = max(latest, op.call)
 	}
@@ -67,7 +67,7 @@ func (w *World) answers(all []*operation) {
 // answer holds one check against its subject's writes, which are in their order.
 func (w *World) answer(op *operation, writes []*operation) {
 	if op.size < op.minSize {
-		w.watch.report("I5", "%s", op)
+		w.monitor.report("I5", "%s", op)
 	}
 	expected, either := false, false
 	for _, write := range writes {
@@ -78,10 +78,10 @@ func (w *World) answer(op *operation, writes []*operation) {
 		}
 	}
 	if op.listed != expected && !either {
-		w.watch.report("I7", "expected listed %v: %s", expected, op)
+		w.monitor.report("I7", "expected listed %v: %s", expected, op)
 	}
-	if before, known := w.watch.heads[op.size]; known && string(op.root) != string(before.root[:]) {
-		w.watch.report("I10", "size %d has root %s on %s and %x in an answer", op.size, before.root, before.by, op.root)
+	if before, known := w.monitor.heads[op.size]; known && string(op.root) != string(before.root[:]) {
+		w.monitor.report("I10", "size %d has root %s on %s and %x in an answer", op.size, before.root, before.nodeName, op.root)
 	}
 }
 
@@ -105,15 +105,15 @@ func earliestMissing(acknowledged []*operation) []missing {
 // was acknowledged before. Past the limit the declared policy joins it.
 func (w *World) ageOf(op *operation, horizon []missing) {
 	if len(op.root) != len(risk.Hash{}) || op.age < 0 {
-		w.watch.report("I6", "an answer without head or age: %s", op)
+		w.monitor.report("I6", "an answer without head or age: %s", op)
 	}
 	i, _ := slices.BinarySearchFunc(horizon, op.size, func(m missing, size uint64) int { return cmp.Compare(m.leaf, size) })
-	if i < len(horizon) && op.age < 1<<62 && horizon[i].ret < op.call-op.age-w.watch.setBack-time.Millisecond {
-		w.watch.report("I6", "leaf %d was acknowledged at %s, and is not in an answer that says to be no older: %s", horizon[i].leaf, horizon[i].ret, op)
+	if i < len(horizon) && op.age < 1<<62 && horizon[i].ret < op.call-op.age-w.monitor.clockSetBack-time.Millisecond {
+		w.monitor.report("I6", "leaf %d was acknowledged at %s, and is not in an answer that says to be no older: %s", horizon[i].leaf, horizon[i].ret, op)
 	}
 	advice, err := risk.ParseAdvice(op.advice)
 	if past := op.age > staleLimit; past != op.stale || err != nil || (past && advice < risk.StepUp) {
-		w.watch.report("I6", "the limit is %s; stale %v, advice %q: %s", staleLimit, op.stale, op.advice, op)
+		w.monitor.report("I6", "the limit is %s; stale %v, advice %q: %s", staleLimit, op.stale, op.advice, op)
 	}
 }
 
@@ -153,7 +153,7 @@ func (w *World) linear(all []*operation) {
 		w.subjects++
 		switch porcupine.CheckOperationsTimeout(register, operations, 10*time.Second) {
 		case porcupine.Illegal:
-			w.watch.report("linearizable", "%s: no order explains its %d operations", s.value, len(operations))
+			w.monitor.report("linearizable", "%s: no order explains its %d operations", s.value, len(operations))
 		case porcupine.Unknown:
 			w.undecided++
 		}

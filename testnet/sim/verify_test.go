@@ -23,8 +23,8 @@ type told struct {
 var root [32]byte
 
 func judge(lines []told) []Violation {
-	w := &World{begin: time.Now(), history: newHistory(time.Now())}
-	w.watch = newWatch(w)
+	w := &World{createdAt: time.Now(), history: newHistory(time.Now())}
+	w.monitor = newMonitor(w)
 	s := w.history.newSubject()
 	for _, l := range lines {
 		op := &operation{kind: l.kind, subject: s, call: time.Duration(l.call) * time.Second, ret: time.Duration(l.ret) * time.Second,
@@ -36,7 +36,7 @@ func judge(lines []told) []Violation {
 		w.history.operations = append(w.history.operations, op)
 	}
 	w.verify()
-	return w.watch.violations
+	return w.monitor.violations
 }
 
 func TestAHistoryIsHeldToWhatWasPromised(t *testing.T) {
@@ -74,15 +74,15 @@ func TestAHistoryIsHeldToWhatWasPromised(t *testing.T) {
 }
 
 func TestTwoRootsAtOneSizeAreSeen(t *testing.T) {
-	w := &World{begin: time.Now()}
-	w.watch = newWatch(w)
-	w.watch.head("n1", 7, standing{root: risk.Hash{1}, by: "n1"})
-	w.watch.head("n2", 7, standing{root: risk.Hash{1}, digest: risk.Hash{1}, by: "n2"})
-	w.watch.head("n3", 7, standing{root: risk.Hash{2}, by: "n3"})
-	w.watch.node("n1", 1, 7, 9)
-	w.watch.node("n1", 1, 6, 8)
+	w := &World{createdAt: time.Now()}
+	w.monitor = newMonitor(w)
+	w.monitor.checkHashes("n1", 7, headHashes{root: risk.Hash{1}, nodeName: "n1"})
+	w.monitor.checkHashes("n2", 7, headHashes{root: risk.Hash{1}, digest: risk.Hash{1}, nodeName: "n2"})
+	w.monitor.checkHashes("n3", 7, headHashes{root: risk.Hash{2}, nodeName: "n3"})
+	w.monitor.checkProgress("n1", 1, 7, 9)
+	w.monitor.checkProgress("n1", 1, 6, 8)
 	var found []string
-	for _, v := range w.watch.violations {
+	for _, v := range w.monitor.violations {
 		found = append(found, v.Invariant)
 	}
 	if len(found) != 4 || found[0] != "I3" || found[1] != "I10" || found[2] != "I2" || found[3] != "I10" {

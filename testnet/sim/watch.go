@@ -9,19 +9,21 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// watch holds every node to what must be true at each moment.
-type watch struct {
+// monitor verifies the invariants that must hold at every moment of a simulation, and collects all
+// violations. docs/results/reliability.md explains their labels, such as "I9".
+type monitor struct {
 	world *World
-	// heads has the root and the digest of every size that a node was seen at.
-	heads map[uint64]standing
-	nodes map[string]*seen
+	// heads has the hashes that were first seen at each ledger size. The ledger is the replicated
+	// log of commands, and its size is the number of commands.
+	heads map[uint64]headHashes
+	nodes map[string]*nodeProgress
 
-	setBack    time.Duration // how far clocks went back, all in all
-	violations []Violation
-	goroutines int // the most at one time
+	clockSetBack time.Duration // total time by which clocks were set back
+	violations   []Violation
+	goroutines   int // highest number seen at one time
 }
 
-// Violation is something that must never be.
+// Violation records that an invariant did not hold. At is the fake time since the start.
 type Violation struct {
 	Invariant string        `json:"invariant"`
 	At        time.Duration `json:"at"`
@@ -30,80 +32,85 @@ type Violation struct {
 
 func (v Violation) String() string { return fmt.Sprintf("%s at %s: %s", v.Invariant, v.At, v.Text) }
 
-type standing struct {
+// headHashes has the Merkle root of a ledger, the digest of the state, and the node that had them.
+type headHashes struct {
 	root, digest risk.Hash
-	by           string
+	nodeName     string
 }
 
-// seen is what a node said of itself last, in one life.
-type seen struct {
-	life          int
+// nodeProgress is the last observed position of a node. generation changes whenever the node is
+// restarted or reopened. Only then may the position go back.
+type nodeProgress struct {
+	generation    int
 	applied, size uint64
 }
 
-func newWatch(w *World) *watch {
-	return &watch{world: w, heads: map[uint64]standing{}, nodes: map[string]*seen{}}
+func newMonitor(w *World) *monitor {
+	return &monitor{world: w, heads: map[uint64]headHashes{}, nodes: map[string]*nodeProgress{}}
 }
 
-func (w *watch) report(invariant, format string, args ...any) {
-	v := Violation{Invariant: invariant, At: w.world.now(), Text: fmt.Sprintf(format, args...)}
-	w.violations = append(w.violations, v)
-	w.world.story.tell(w.world.now(), "VIOLATION "+v.Invariant+": "+v.Text)
+func (mon *monitor) report(invariant, format string, args ...any) {
+	v := Violation{Invariant: invariant, At: mon.world.now(), Text: fmt.Sprintf(format, args...)}
+	mon.violations = append(mon.violations, v)
+	mon.world.eventLog.add(mon.world.now(), "VIOLATION "+v.Invariant+": "+v.Text)
 }
 
-// maxGoroutines bounds what one node with its peers and clients may start.
+// maxGoroutines is the limit of goroutines per node, including the goroutines of its clients.
 const maxGoroutines = 1000
 
-// look compares all nodes while none of their goroutines runs.
-func (w *watch) look() {
-	for _, m := range w.world.machines {
+// checkNodes verifies the invariants on all nodes. The caller must first wait until all goroutines
+// of the nodes are blocked.
+func (mon *monitor) checkNodes() {
+	for _, m := range mon.world.machines {
 		if err := m.ended(); err != nil {
-			w.report("I9", "%s ended by itself: %v", m.Name, err)
+			mon.report("I9", "%s ended by itself: %v", m.Name, err)
 		}
 		if n := m.running(); n != nil {
-			s := n.Status()
-			life := 1000*m.life.number + int(m.life.opens.Load())
-			w.node(m.Name, life, s.Size, s.Applied)
-			if alarms := strings.Join(s.Alarms, "; "); strings.Contains(alarms, "two networks run under one name") {
-				w.report("two networks", "%s says: %s", m.Name, alarms)
+			status := n.Status()
+			// Combine the counts of starts and of reopenings into one number.
+			generation := 1000*m.life.number + int(m.life.opens.Load())
+			mon.checkProgress(m.Name, generation, status.Size, status.Applied)
+			if alarms := strings.Join(status.Alarms, "; "); strings.Contains(alarms, "two networks run under one name") {
+				mon.report("two networks", "%s says: %s", m.Name, alarms)
 			}
-			w.head(m.Name, s.Size, standing{root: risk.Hash(s.Root), digest: risk.Hash(s.Digest), by: m.Name})
+			mon.checkHashes(m.Name, status.Size, headHashes{root: risk.Hash(status.Root), digest: risk.Hash(status.Digest), nodeName: m.Name})
 		}
 	}
-	if n := runtime.NumGoroutine(); n > w.goroutines {
-		if w.goroutines = n; n > maxGoroutines*len(w.world.machines) {
-			w.report("I8", "%d goroutines", n)
+	if n := runtime.NumGoroutine(); n > mon.goroutines {
+		if mon.goroutines = n; n > maxGoroutines*len(mon.world.machines) {
+			mon.report("I8", "%d goroutines", n)
 		}
 	}
 }
 
-// node compares a node with itself a moment before.
-func (w *watch) node(name string, life int, size, applied uint64) {
-	before := w.nodes[name]
-	if before != nil && before.life == life {
+// checkProgress verifies that a node's applied Raft index and ledger size have not decreased.
+func (mon *monitor) checkProgress(name string, generation int, size, applied uint64) {
+	before := mon.nodes[name]
+	if before != nil && before.generation == generation {
 		if applied < before.applied {
-			w.report("I2", "%s: the applied index went from %d back to %d", name, before.applied, applied)
+			mon.report("I2", "%s: the applied index went from %d back to %d", name, before.applied, applied)
 		}
 		if size < before.size {
-			w.report("I10", "%s: the head went from %d back to %d", name, before.size, size)
+			mon.report("I10", "%s: the head went from %d back to %d", name, before.size, size)
 		}
 	}
-	w.nodes[name] = &seen{life: life, applied: applied, size: size}
+	mon.nodes[name] = &nodeProgress{generation: generation, applied: applied, size: size}
 }
 
-// head compares a node with every other that was ever at this size.
-func (w *watch) head(name string, size uint64, now standing) {
-	before, known := w.heads[size]
+// checkHashes verifies that a node has the same hashes as the first node seen at this ledger size.
+func (mon *monitor) checkHashes(name string, size uint64, current headHashes) {
+	before, known := mon.heads[size]
 	switch {
 	case !known:
-		w.heads[size] = now
-	case before.root != now.root:
-		w.report("I10", "size %d has root %s on %s and %s on %s", size, before.root, before.by, now.root, name)
-	case before.digest != now.digest:
-		w.report("I3", "size %d has digest %s on %s and %s on %s", size, before.digest, before.by, now.digest, name)
+		mon.heads[size] = current
+	case before.root != current.root:
+		mon.report("I10", "size %d has root %s on %s and %s on %s", size, before.root, before.nodeName, current.root, name)
+	case before.digest != current.digest:
+		mon.report("I3", "size %d has digest %s on %s and %s on %s", size, before.digest, before.nodeName, current.digest, name)
 	}
 }
 
-// skewed notes that a clock went back. A node's clock and its measure of time are
-// one here, so until it is in touch again it takes its view for younger than it is.
-func (w *watch) skewed(back time.Duration) { w.setBack += back }
+// recordClockSetBack records that a node's clock was set back. Simulated nodes have no separate
+// monotonic clock. So the node underestimates the age of its data until its next contact with the
+// leader, and the verification of answers must allow for that.
+func (mon *monitor) recordClockSetBack(back time.Duration) { mon.clockSetBack += back }

@@ -20,56 +20,58 @@ import (
 	"github.com/risknet/risknet/testnet"
 )
 
-// World is a network of whole nodes on fake time. It lives in one bubble of
-// testing/synctest, and one goroutine directs it.
+// World is a simulated network of complete nodes that run on fake time. It must be used inside one
+// testing/synctest bubble, and only one goroutine may control it.
 type World struct {
 	Plan   *testnet.Plan
 	Switch *Switch
 
-	log      *slog.Logger
-	random   *rand.Rand
-	begin    time.Time
-	dir      string
-	machines []*machine
-	it       *machine // the one that a fault met last
-	watch    *watch
-	history  *history
-	story    story
+	log        *slog.Logger
+	random     *rand.Rand
+	createdAt  time.Time
+	dir        string
+	machines   []*machine
+	lastTarget *machine // the machine that the latest fault hit
+	monitor    *monitor
+	history    *history
+	eventLog   eventLog
 
-	director *writer // carries the scenario's own commands
-	named    map[string]*subject
+	scenarioWriter *writer // sends the scenario's publish and lift commands
+	subjectsByName map[string]*subject
 
-	progress  *atomic.Int64
-	begun     time.Duration // when the network was well
-	faults    map[string]int
-	subjects  int // that porcupine looked at
-	undecided int // for which it had not enough time
+	progress      *atomic.Int64
+	scenarioStart time.Duration // when the network first became healthy
+	faults        map[string]int
+	subjects      int // subjects whose history was tested for linearizability
+	undecided     int // subjects for which that test timed out
 }
 
-// settings are what a world is made with.
+// settings are the parameters of newWorld.
 type settings struct {
 	seed   uint64
 	dir    string
 	nodes  int
 	voters int
-	// institutions say who runs each node; nil means one each.
+	// institutions names the operator of each node. If it is nil, each node has its own
+	// institution.
 	institutions []string
 	log          *slog.Logger
 	tune         func(*node.Config)
 }
 
-// newWorld plans a network and starts its nodes. The caller ends it with stop,
-// also after an error.
+// newWorld configures a network and starts its nodes. The caller must call stop, even after an
+// error.
 func newWorld(s settings) (*World, error) {
 	w := &World{Switch: NewSwitch(s.seed), log: s.log, random: rand.New(rand.NewPCG(s.seed, 2)),
-		begin: time.Now(), dir: s.dir}
-	w.watch, w.history, w.named = newWatch(w), newHistory(w.begin), map[string]*subject{}
+		createdAt: time.Now(), dir: s.dir}
+	w.monitor, w.history, w.subjectsByName = newMonitor(w), newHistory(w.createdAt), map[string]*subject{}
 	w.faults, w.progress = map[string]int{}, new(atomic.Int64)
 	plan, err := testnet.NewPlan(testnet.Options{Dir: filepath.Join(s.dir, "net"), Nodes: s.nodes, Voters: s.voters, Institutions: s.institutions,
-		Now: w.begin, Tune: func(c *node.Config) {
-			c.FaultControl = "" // a socket of the machine stops the fake clock
-			c.Listen.Redis = "" // nobody asks there
-			// The nodes share one process, and each start clears the memory of all subjects.
+		Now: w.createdAt, Tune: func(c *node.Config) {
+			c.FaultControl = "" // a real socket would block the fake clock
+			c.Listen.Redis = "" // no simulated client uses the Redis port
+			// Keep the tables of payment counters small. All nodes share one process, and each
+			// start of a node clears its whole tables.
 			c.Dynamics.Subjects, c.Dynamics.Habits = 2048, 32_768
 			c.Raft.CommitTimeout = 100 * time.Millisecond
 			c.Raft.SnapshotThreshold, c.Raft.TrailingLogs = 64, 64
@@ -97,15 +99,15 @@ func newWorld(s settings) (*World, error) {
 	return w, nil
 }
 
-// now is how long the world has lived.
-func (w *World) now() time.Duration { return time.Since(w.begin) }
+// now returns the fake time since the World was created.
+func (w *World) now() time.Duration { return time.Since(w.createdAt) }
 
-// stop ends every node, at once.
+// stop stops all nodes at once and waits for them.
 func (w *World) stop() error {
 	w.Switch.Heal()
 	var errs []error
 	for _, m := range w.machines {
-		m.clock.freeze(false)
+		m.clock.freeze(false) // let the clock run again
 		w.Switch.Reset(m.Name)
 		w.Switch.SetUnresponsive(m.Name, false)
 		if m.life != nil {
@@ -120,59 +122,63 @@ func (w *World) stop() error {
 	return errors.Join(errs...)
 }
 
-// find gives a machine by its name, or by its part at this moment: leader,
-// follower (the first voter that runs and does not lead), down, or it (the one
-// that a fault met last).
+// find returns the machine with the given name. It also accepts these words:
+//
+//	leader    the current leader
+//	follower  the first running voter that is not the leader
+//	down      the first machine that is down
+//	it        the machine that the latest fault hit
 func (w *World) find(name string) (*machine, error) {
-	part := func(m *machine) bool { return m.Name == name }
+	matches := func(m *machine) bool { return m.Name == name }
 	switch name {
 	case "it":
-		if w.it == nil {
+		if w.lastTarget == nil {
 			return nil, errors.New("it: no fault has met a node before")
 		}
-		return w.it, nil
+		return w.lastTarget, nil
 	case "leader":
-		part = func(m *machine) bool { return m.running() != nil && m.running().Leads() }
+		matches = func(m *machine) bool { return m.running() != nil && m.running().Leads() }
 	case "follower":
-		part = func(m *machine) bool { return m.running() != nil && m.Voter && !m.running().Leads() }
+		matches = func(m *machine) bool { return m.running() != nil && m.Voter && !m.running().Leads() }
 	case "down":
-		part = func(m *machine) bool { return m.life == nil }
+		matches = func(m *machine) bool { return m.life == nil }
 	}
-	i := slices.IndexFunc(w.machines, part)
+	i := slices.IndexFunc(w.machines, matches)
 	if i < 0 {
 		return nil, fmt.Errorf("%s: there is none", name)
 	}
 	return w.machines[i], nil
 }
 
-// still waits until no goroutine of the world can go on without the clock, and
-// returns before it moves.
-func (w *World) still() { synctest.Wait() }
+// waitIdle waits until all other goroutines of the simulation are blocked. Fake time does not
+// advance meanwhile.
+func (w *World) waitIdle() { synctest.Wait() }
 
-// pass lets time go by, and looks at every node once a second.
-func (w *World) pass(until time.Duration) {
+// advanceTo advances fake time until w.now() reaches until. It verifies the invariants on all nodes
+// once per simulated second.
+func (w *World) advanceTo(until time.Duration) {
 	for w.now() < until {
 		time.Sleep(min(time.Second, until-w.now()))
-		w.still()
-		w.watch.look()
+		w.waitIdle()
+		w.monitor.checkNodes()
 		w.progress.Store(int64(w.now()))
 	}
 }
 
-// healthy reports what keeps the network from being well: every node runs and is
-// ready, one leads, and all have the same head.
-func (w *World) healthy() error {
-	var missing []string
+// checkHealthy returns an error unless all nodes are running and ready, exactly one is the leader,
+// and their ledgers (the replicated logs) differ in size by at most 20 commands.
+func (w *World) checkHealthy() error {
+	var problems []string
 	leaders := 0
 	var sizes []uint64
 	for _, m := range w.machines {
 		n := m.running()
 		if n == nil {
-			missing = append(missing, m.Name+" is down")
+			problems = append(problems, m.Name+" is down")
 			continue
 		}
 		if err := n.Ready(); err != nil {
-			missing = append(missing, m.Name+" is "+err.Error())
+			problems = append(problems, m.Name+" is "+err.Error())
 		}
 		if n.Leads() {
 			leaders++
@@ -180,20 +186,20 @@ func (w *World) healthy() error {
 		sizes = append(sizes, n.Head().Size)
 	}
 	if leaders != 1 {
-		missing = append(missing, fmt.Sprintf("%d nodes lead", leaders))
+		problems = append(problems, fmt.Sprintf("%d nodes lead", leaders))
 	}
 	if len(sizes) > 0 && slices.Min(sizes)+20 < slices.Max(sizes) {
-		missing = append(missing, fmt.Sprintf("sizes are %v", sizes))
+		problems = append(problems, fmt.Sprintf("sizes are %v", sizes))
 	}
-	if missing != nil {
-		return errors.New(strings.Join(missing, "; "))
+	if problems != nil {
+		return errors.New(strings.Join(problems, "; "))
 	}
 	return nil
 }
 
-// voting returns an error if a planned voter has no vote yet. A new network begins with one voter.
-// While it has two, it needs both of them.
-func (w *World) voting() error {
+// checkVoters returns an error if a planned voter has no vote yet. A new network begins with one
+// voter. While it has two, it needs both of them.
+func (w *World) checkVoters() error {
 	for _, m := range w.machines {
 		if n := m.running(); n != nil && m.Voter && n.Status().Role == "follower" {
 			return fmt.Errorf("%s has no vote yet", m.Name)
@@ -202,16 +208,16 @@ func (w *World) voting() error {
 	return nil
 }
 
-// dial gives a client on a host of its own that speaks for an institution. With
-// a node it asks that one alone.
-func (w *World) dial(host, institution string, at *machine) (*client.Client, error) {
+// dial returns a client that runs on the simulated host and has the institution's identity. If
+// target is not nil, the client connects only to that machine.
+func (w *World) dial(host, institution string, target *machine) (*client.Client, error) {
 	profile, err := client.LoadProfile(w.Plan.Profiles[institution])
 	if err != nil {
 		return nil, err
 	}
 	endpoint := ""
-	if at != nil {
-		endpoint = at.API
+	if target != nil {
+		endpoint = target.API
 	}
 	return client.DialVia(func(ctx context.Context, address string) (net.Conn, error) {
 		return w.Switch.Dial(ctx, host, address)
