@@ -10,138 +10,142 @@ import (
 	"testing"
 )
 
-// bug is a change to one file, and the tests that have to notice it.
+// bug is a deliberate edit of one source file, with the tests that must fail because of it. The
+// edit replaces the text before with the text after.
 type bug struct {
 	file          string
 	before, after string
-	room, tests   string // -run of the tests
+	pkg, tests    string // package directory, and pattern for go test -run
 }
 
+// bugs lists known bugs that the test suite must catch. Each key describes the faulty behaviour.
+// A listing is an entry of the blacklist, and a check is a query about a payment. The ledger is the
+// Merkle tree of all commands.
 var bugs = map[string]bug{
-	"a snapshot is adopted unseen": {"consensus/fsm.go",
+	"a received snapshot is never installed": {"consensus/fsm.go",
 		"if err := staged.staging.Install(want); err != nil {", "if err := error(nil); err != nil {",
 		"consensus", "Image"},
 	"an entry is applied twice": {"store/apply.go",
 		"if e.Index <= c.meta.position.Index {", "if e.Index < c.meta.position.Index {",
 		"store", "SameEntries"},
-	"the sync before a cut of the log is skipped": {"consensus/fsm.go",
+	"the state is not synced before the log is truncated": {"consensus/fsm.go",
 		"if err := d.machine.Sync(); err != nil {", "if err := error(nil); err != nil {",
 		"consensus", "TruncatedOnly|Barrier"},
-	"the view is swapped after the receipt": {"node/commands.go",
+	"a receipt is returned before checks can see the command": {"node/commands.go",
 		"view, err := r.checker.Wait(ctx, size)", "_ = size\n\tview, err := r.checker.Load(), error(nil)",
 		"testnet", "AReceiptIsVisible"},
-	"the configuration in the log is lost": {"consensus/fsm.go",
+	"Raft configuration entries are not recognised": {"consensus/fsm.go",
 		"if l.Type == raft.LogConfiguration {", "if l.Type == raft.LogType(99) {",
 		"consensus", "Restart|Image|SnapshotStore|ReconcileMakes"},
-	"not found on damage is taken for not listed": {"check/check.go",
+	"a damaged listing is treated as not listed": {"check/check.go",
 		"if err != nil || len(list) == 0 || found != sum && sum != 0 {\n\t\t\t\tw.reportDamage(key, err, i)", "if _, _ = found, sum; err != nil || len(list) == 0 {",
 		"check", "Damage|Transcripts"},
-	"a part of what a token is listed for is taken for all of it": {"check/check.go",
+	"an incomplete set of listings is not detected by its checksum": {"check/check.go",
 		"|| found != sum && sum != 0 {", "|| found != sum && sum != found && false {",
 		"check", "FewerOrOlder"},
-	"what a newer view lacks is taken for what the state lacked": {"check/view.go",
+	"IsUnlisted answers from the wrong version of the data": {"check/view.go",
 		"if v.Version != version || v.source == nil {\n\t\treturn false\n", "if v.source == nil {\n\t\treturn false\n",
 		"check", "LacksIsFalse"},
-	"the disk is not asked for a link that a filter may know": {"store/links.go",
+	"the store skips the disk lookup for a key that may exist": {"store/links.go",
 		"if !guessed && !c.store.opts.Lacks(", "if !guessed && c.store.opts.Lacks(",
 		"store", "SameEntries"},
-	"a body is not destroyed where it stands beside its record": {"store/beside.go",
+	"a body that is stored together with its record is not deleted": {"store/beside.go",
 		"return c.set(key, joinListing(record, nil))", "_ = record\n\t\treturn nil",
 		"store", "FoundInEachPlace"},
-	"what is due of a leaf is written over": {"store/due.go",
+	"the stored bitmap of due listings is overwritten": {"store/due.go",
 		"g.bits = binary.BigEndian.Uint64(raw)", "g.bits = 0",
 		"store", "ReturnedInOrder"},
-	"a layer that took keys away is folded": {"check/fold.go",
+	"an index layer with removed keys is merged into the base": {"check/fold.go",
 		"return len(l.removed) == 0 && ", "return ",
 		"check", "RemovedKeyPrevents"},
-	"a link keeps its version when its record changes": {"store/txn.go",
+	"an index entry keeps its old version when its record changes": {"store/txn.go",
 		"if err := c.relink(&ch); err != nil {", "if err := error(nil); err != nil {",
 		"store", "OlderLinks|TokenSums"},
-	"the digest is without one record": {"store/txn.go",
+	"the state digest omits one table": {"store/txn.go",
 		"c.meta.lanes.Add(c.store.hasher, ch.Key, ch.New)", "if ch.Key[0] != risk.TableScopes {\n\t\t\tc.meta.lanes.Add(c.store.hasher, ch.Key, ch.New)\n\t\t}",
 		"store", "SameEntries|Transcripts"},
-	"a lifted listing stays in the filter's exact set, and a check finds nothing": {"check/weigh.go",
+	"a check counts listings that are not in force": {"check/weigh.go",
 		"if s.ActiveAt(w.now) {", "if true {",
 		"check", "Transcripts"},
-	"a server answers for the one whose disk it lost": {"consensus/transport.go",
+	"a server accepts connections meant for another server id": {"consensus/transport.go",
 		"if id == t.id {", "if true {",
 		"consensus", "Wiped|Preface|Meant"},
-	"a vote goes out before its term is remembered elsewhere": {"consensus/terms.go",
+	"a vote is sent before the new term is reported for saving": {"consensus/terms.go",
 		"if term <= t.told || t.onTerm == nil {", "if true {",
 		"consensus", "TermIsReportedBefore"},
-	"an old data directory is taken for the newest": {"node/evidence.go",
+	"an outdated data directory is accepted as current": {"node/evidence.go",
 		"if logEnd.index >= anchored.LogIndex && logEnd.term >= anchored.Term {", "if true {",
 		"node", "TestDataOlderThanTheAnchor"},
-	"what the others saw of a node is not asked": {"node/evidence.go",
+	"a node ignores that its peers have seen it with a longer log": {"node/evidence.go",
 		"case answer.number == self.Number && (answer.Term > logEnd.term || answer.Term == logEnd.term && answer.Index > logEnd.index):", "case false:",
 		"node", "TestDataIsUntrustedIfAPeerHasSeen"},
-	"a node that lost its data goes on under its old id": {"node/datacheck.go",
+	"a node that lost its data keeps its old id": {"node/datacheck.go",
 		"return startPlan{number: next(inAnchor.Number), startEmpty: true, reason: \"the data is missing, and the anchor shows that there was some\"}, nil", "return startPlan{number: inAnchor.Number, startEmpty: true}, nil",
 		"node", "TestDecideStart"},
-	"one node talks another out of its data": {"node/evidence.go",
+	"a single peer can make a node discard its data": {"node/evidence.go",
 		"return ready, voters/2 + 1", "return ready, 1",
 		"node", "Majority"},
-	"an answer that cannot be true is believed": {"node/evidence.go",
+	"a peer's answer about a different server is accepted": {"node/evidence.go",
 		"return fmt.Errorf(\"%s: server %q: is not this node\", e.from.Name, e.Server)", "return nil",
 		"node", "TestImpossibleAnswer"},
-	"a founder that lost its disks does not see that it founded": {"node/datacheck.go",
+	"the first node may create the network again after losing its disks": {"node/datacheck.go",
 		"r.setMayCreateNetwork(!r.wasFounded())", "r.setMayCreateNetwork(true)",
 		"testnet", "NetworkOfOne"},
-	"a founder with an empty disk takes silence for permission": {"node/founding.go",
+	"the first node creates a network although some peers did not answer": {"node/founding.go",
 		"if len(silent) > 0 {", "if false {",
 		"testnet", "FounderThatLostEverything"},
-	"a state that ends before its last sync is taken for whole": {"store/synced.go",
+	"a state older than its last sync is accepted as complete": {"store/synced.go",
 		"if m.version() < at.Index {", "if false {",
 		"store", "DamageIsRefused"},
-	"a hole in the state is not looked for": {"store/synced.go",
+	"a lost transaction in the state is not detected": {"store/synced.go",
 		"if version, ok := readNumber(item.Key()[1:]); !ok || version != m.version() {", "if version, ok := readNumber(item.Key()[1:]); !ok && version > 0 {",
 		"store", "DamageIsRefused|TableLost|Middle"},
-	"a chunk of the ledger is believed": {"store/chunk.go",
+	"a chunk of the ledger is not verified against the root": {"store/chunk.go",
 		"if edge != *trusted {", "if false {",
 		"store", "Chunk"},
-	"a torn write leaves the beginning of an index": {"consensus/meta.go",
+	"the remains of a torn write are not cleared": {"consensus/meta.go",
 		"if err := clearAfter(file, scan.end); err != nil ||", "if err := error(nil); err != nil ||",
 		"consensus", "TornWriteAtTheEnd"},
-	"a log that lost its last batch is taken for whole": {"consensus/mark.go",
+	"a log that lost its last batch is accepted as complete": {"consensus/mark.go",
 		"if last < m.last {", "if false {",
 		"consensus", "LastBatch|DamagedLog"},
-	"a disk that hangs keeps its leader": {"consensus/disk.go",
+	"a leader whose disk hangs does not step down": {"consensus/disk.go",
 		"hangs = true\n\t\t\td.hang(what)", "_ = what",
 		"consensus", "HangingLeader"},
-	"an empty node answers": {"node/serving/answer.go",
+	"a node without data answers checks": {"node/serving/answer.go",
 		"if s.checker.Load().Head.Size == 0 {", "if false {",
 		"testnet", "NewLifeAnswersNothing"},
-	"an image that hides a link is installed": {"store/restore.go",
+	"a snapshot with a missing index entry is installed": {"store/restore.go",
 		"if err := errors.Join(verifyListings(m, txn, early), verifyRuleSets(txn), verifyProtections(txn), verifyCauses(txn), verifyEarlierVersions(txn)); err != nil {", "if err := error(nil); err != nil {",
 		"store", "WithoutALinkOrBody|Damaged"},
 }
 
-// TestEachEditFits is the quick part: a defence whose words have moved on would not be
-// taken out at all when its turn comes.
+// TestEachEditFits verifies that the text of each edit still occurs exactly once in its file, and
+// that the edited file parses. It compiles nothing, so it quickly finds edits that are out of date.
 func TestEachEditFits(t *testing.T) {
 	all := maps.Clone(bugs)
 	maps.Copy(all, guards)
 	if len(all) != len(bugs)+len(guards) {
-		t.Error("a guard and a bug have one name")
+		t.Error("the maps guards and bugs have a key in common")
 	}
 	for name, b := range all {
 		t.Run(name, func(t *testing.T) {
-			if _, err := parser.ParseFile(token.NewFileSet(), b.file, b.bad(t), 0); err != nil {
+			if _, err := parser.ParseFile(token.NewFileSet(), b.file, b.editedSource(t), 0); err != nil {
 				t.Error(err)
 			}
 		})
 	}
 }
 
-// bad is the file with the change made.
-func (b *bug) bad(t *testing.T) string {
+// editedSource returns the text of the file with the edit applied.
+func (b *bug) editedSource(t *testing.T) string {
 	t.Helper()
 	source, err := os.ReadFile(filepath.Join("../..", b.file))
 	if err != nil {
 		t.Fatal(err)
 	}
 	if n := strings.Count(string(source), b.before); n != 1 {
-		t.Fatalf("%s has the words %d times, not once:\n%s", b.file, n, b.before)
+		t.Fatalf("%s contains the text to replace %d times, want once:\n%s", b.file, n, b.before)
 	}
 	return strings.Replace(string(source), b.before, b.after, 1)
 }
