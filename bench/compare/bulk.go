@@ -150,7 +150,7 @@ func (n *network) gotImage(ctx context.Context) error {
 }
 
 // besideBadger measures the peer once for a network: it takes minutes.
-func (n *network) besideBadger(ctx context.Context, count int) (a alone, err error) {
+func (n *network) besideBadger(ctx context.Context, count int) (a badgerTimes, err error) {
 	if n.beside == nil {
 		if a, err = measureBadger(ctx, count); err != nil {
 			return a, err

@@ -10,8 +10,8 @@ import (
 
 const subjectsPerCheck = 6
 
-// anAnswer is what the node says to a clean check.
-func (n *network) anAnswer(ctx context.Context) ([]byte, error) {
+// sampleAnswer returns the node's encoded answer to a check whose subject is not on the blacklist.
+func (n *network) sampleAnswer(ctx context.Context) ([]byte, error) {
 	var answer *apiv1.CheckResponse
 	q := client.Question{Payment: &apiv1.Payment{Amount: 100, Currency: "CNY", Phase: "in"}}
 	if err := q.Set("payee.device", "nobody has this"); err != nil {
@@ -24,54 +24,57 @@ func (n *network) anAnswer(ctx context.Context) ([]byte, error) {
 	return answer.MarshalVT()
 }
 
-// checkTrials are checks over gRPC: six clean subjects, a hundred rules, TLS.
-func (n *network) checkTrials(o options) []trial {
-	patient := row{name: "stream-p99", what: "the same, p99 of a message", peer: anEcho, unit: "ms", most: 5}
+// checkTrials returns the benchmarks of payment checks over gRPC with TLS. Each check has six
+// unlisted subjects, and the node has 100 rules. In a row, least and most are limits for the node's
+// result, and reach is the minimum ratio of that result to the echo server's.
+func (n *network) checkTrials(opts options) []trial {
+	streamLatency := row{name: "stream-p99", what: "the same, p99 of a message", peer: echoPeerName, unit: "ms", most: 5}
 	return []trial{
-		n.checks(o, checkLoads["unary"], row{name: "unary", what: "one call a check, 50 callers", reach: 0.8}),
-		n.checks(o, checkLoads["stream"], row{name: "stream", what: "one message a check, 64 in flight", least: 172_000}, patient),
-		n.checks(o, checkLoads["batch"], row{name: "batch", what: "64 checks a message, tokens given", least: 450_000}),
-		n.checks(o, checkLoads["raw"], row{name: "raw", what: "64 checks a message, raw identifiers", least: 200_000}),
-		n.jsonTrial(o),
+		n.checkTrial(opts, checkLoads["unary"], row{name: "unary", what: "one call a check, 50 callers", reach: 0.8}),
+		n.checkTrial(opts, checkLoads["stream"], row{name: "stream", what: "one message a check, 64 in flight", least: 172_000}, streamLatency),
+		n.checkTrial(opts, checkLoads["batch"], row{name: "batch", what: "64 checks a message, tokens given", least: 450_000}),
+		n.checkTrial(opts, checkLoads["raw"], row{name: "raw", what: "64 checks a message, raw identifiers", least: 200_000}),
+		n.jsonTrial(opts),
 	}
 }
 
-// checkLoads are how the rows of checks ask.
+// checkLoads has the load generator's settings, by the name of the report row.
 var checkLoads = map[string]client.Load{
 	"unary": {Mode: "unary"}, "stream": {Mode: "stream", Callers: 16}, "batch": {Mode: "batch"}, "raw": {Mode: "batch", Raw: true},
 }
 
-const anEcho = "a bare gRPC echo"
+const echoPeerName = "a bare gRPC echo"
 
-// checks is one load beside an echo of the same messages: checks a second and, if a row
-// asks for it, the time of a message.
-func (n *network) checks(o options, l client.Load, r row, latency ...row) trial {
-	r.peer, r.unit = anEcho, "checks/s"
-	l.Duration, l.Subjects = o.runDuration, subjectsPerCheck
+// checkTrial returns a benchmark that sends the same load first to an echo server and then to the
+// node. It measures checks per second for the row throughput, and the 99th percentile of a
+// message's round trip for the optional row latency.
+func (n *network) checkTrial(opts options, baseLoad client.Load, throughput row, latency ...row) trial {
+	throughput.peer, throughput.unit = echoPeerName, "checks/s"
+	baseLoad.Duration, baseLoad.Subjects = opts.runDuration, subjectsPerCheck
 	address := ""
-	ask := func(ctx context.Context, at string) (figures, error) {
-		load := l
-		load.Address = at
+	measureAt := func(ctx context.Context, target string) (figures, error) {
+		load := baseLoad
+		load.Address = target
 		result, err := n.client.Load(ctx, load)
 		if err == nil && result.Errors > 0 {
 			err = fmt.Errorf("%d of %d checks failed", result.Errors, result.Checks)
 		}
-		seen := figures{r.name: float64(result.Checks) / result.Seconds}
+		results := figures{throughput.name: float64(result.Checks) / result.Seconds}
 		for _, p99 := range latency {
-			seen[p99.name] = float64(result.Percentile(99).Microseconds()) / 1000
+			results[p99.name] = float64(result.Percentile(99).Microseconds()) / 1000
 		}
-		return seen, err
+		return results, err
 	}
-	return trial{rows: append([]row{r}, latency...),
+	return trial{rows: append([]row{throughput}, latency...),
 		prepare: func(ctx context.Context) (stop func(), err error) {
 			address, stop, err = n.startEcho(ctx)
 			return stop, err
 		},
 		measure: func(ctx context.Context) (theirs, ours figures, err error) {
-			if theirs, err = ask(ctx, address); err != nil {
-				return nil, nil, fmt.Errorf("%s: %w", anEcho, err)
+			if theirs, err = measureAt(ctx, address); err != nil {
+				return nil, nil, fmt.Errorf("%s: %w", echoPeerName, err)
 			}
-			ours, err = ask(ctx, "")
+			ours, err = measureAt(ctx, "")
 			return theirs, ours, err
 		}}
 }

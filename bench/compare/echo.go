@@ -23,37 +23,37 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// echo is the peer of checks: a bare gRPC server with the same TLS and the same
-// messages through the same generated code, which answers each check with one answer
-// that it was given. It is a process of its own, as a node is.
+// echo is the baseline for the benchmarks of checks: a bare gRPC server that returns one fixed
+// answer to every check. It uses the same TLS, messages and generated code as a node. Like a node,
+// it runs in its own process.
 type echo struct {
-	listen, cert, key, ca, answer string
-	json                          bool // over HTTPS, see serveJSON
+	listen, certFile, keyFile, caFile, answerFile string
+	json                                          bool // serve JSON over HTTPS instead; see serveJSON
 }
 
 func echoFlags() *echo {
 	e := &echo{}
 	flag.StringVar(&e.listen, "echo", "", "be the echo server at this address")
-	flag.StringVar(&e.cert, "cert", "", "its certificate")
-	flag.StringVar(&e.key, "key", "", "its key")
-	flag.StringVar(&e.ca, "ca", "", "the CA of its callers")
-	flag.StringVar(&e.answer, "answer", "", "file of the answer to each check")
+	flag.StringVar(&e.certFile, "cert", "", "its certificate")
+	flag.StringVar(&e.keyFile, "key", "", "its key")
+	flag.StringVar(&e.caFile, "ca", "", "the CA of its callers")
+	flag.StringVar(&e.answerFile, "answer", "", "file of the answer to each check")
 	flag.BoolVar(&e.json, "json", false, "answer JSON over HTTPS")
 	return e
 }
 
 func (e *echo) serve(ctx context.Context) error {
-	cert, err := tls.LoadX509KeyPair(e.cert, e.key)
+	cert, err := tls.LoadX509KeyPair(e.certFile, e.keyFile)
 	if err != nil {
 		return err
 	}
-	ca, err := os.ReadFile(e.ca)
+	ca, err := os.ReadFile(e.caFile)
 	if err != nil {
 		return err
 	}
 	pool := x509.NewCertPool()
 	pool.AppendCertsFromPEM(ca)
-	data, err := os.ReadFile(e.answer)
+	data, err := os.ReadFile(e.answerFile)
 	if err != nil {
 		return err
 	}
@@ -107,10 +107,10 @@ func (s *echoService) CheckStream(stream grpc.BidiStreamingServer[apiv1.CheckBat
 	}
 }
 
-// codec is the generated code and nothing else.
+// codec is a gRPC codec that only calls the generated MarshalVT and UnmarshalVT methods.
 type codec struct{ other encoding.CodecV2 }
 
-type generated interface {
+type vtMessage interface {
 	MarshalVT() ([]byte, error)
 	UnmarshalVT([]byte) error
 }
@@ -118,20 +118,20 @@ type generated interface {
 func (c codec) Name() string { return proto.Name }
 
 func (c codec) Marshal(v any) (mem.BufferSlice, error) {
-	data, err := v.(generated).MarshalVT()
+	data, err := v.(vtMessage).MarshalVT()
 	return mem.BufferSlice{mem.SliceBuffer(data)}, err
 }
 
 func (c codec) Unmarshal(data mem.BufferSlice, v any) error {
 	buffer := data.MaterializeToBuffer(mem.DefaultBufferPool())
 	defer buffer.Free()
-	return v.(generated).UnmarshalVT(buffer.ReadOnlyData())
+	return v.(vtMessage).UnmarshalVT(buffer.ReadOnlyData())
 }
 
-// startEcho runs this program again as an echo server, with the node's certificate
-// and an answer that the node has given.
-func (n *network) startEcho(ctx context.Context, more ...string) (address string, stop func(), err error) {
-	answer, err := n.anAnswer(ctx)
+// startEcho starts a copy of this program as an echo server, and waits up to five seconds for it to
+// listen. The server uses the first node's certificate and a real answer of that node.
+func (n *network) startEcho(ctx context.Context, extraArgs ...string) (address string, stop func(), err error) {
+	answer, err := n.sampleAnswer(ctx)
 	if err != nil {
 		return "", nil, err
 	}
@@ -139,12 +139,12 @@ func (n *network) startEcho(ctx context.Context, more ...string) (address string
 	if err := os.WriteFile(file, answer, 0o600); err != nil {
 		return "", nil, err
 	}
-	free, err := net.Listen("tcp", "127.0.0.1:0")
+	probe, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return "", nil, err
 	}
-	address = free.Addr().String()
-	if err := free.Close(); err != nil {
+	address = probe.Addr().String()
+	if err := probe.Close(); err != nil {
 		return "", nil, err
 	}
 	self, err := os.Executable()
@@ -152,7 +152,7 @@ func (n *network) startEcho(ctx context.Context, more ...string) (address string
 		return "", nil, err
 	}
 	cmd := exec.Command(self, append([]string{"-echo", address, "-answer", file, "-ca", n.path("ca.pem"),
-		"-cert", n.path("nodes", "n1", "tls.pem"), "-key", n.path("nodes", "n1", "tls.key")}, more...)...)
+		"-cert", n.path("nodes", "n1", "tls.pem"), "-key", n.path("nodes", "n1", "tls.key")}, extraArgs...)...)
 	cmd.Stderr = os.Stderr
 	if err := cmd.Start(); err != nil {
 		return "", nil, err

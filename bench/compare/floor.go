@@ -19,7 +19,7 @@ func floorTrial(o options) trial {
 		if err != nil {
 			return nil, nil, err
 		}
-		out, err := peers(ctx, "-floor", strconv.Itoa(o.importListingCount))
+		out, err := runPeers(ctx, "-floor", strconv.Itoa(o.importListingCount))
 		if err != nil {
 			return nil, nil, err
 		}

@@ -116,7 +116,7 @@ func (j *judge) stream(ctx context.Context, node plannedNode, dice *rand.Rand, p
 		if err != nil {
 			return
 		}
-		if err := j.hold(truth, answers); err != nil {
+		if err := j.verify(truth, answers); err != nil {
 			err = fmt.Errorf("%s: %w", node.Name, err)
 			j.wrong.CompareAndSwap(nil, &err)
 			return
@@ -153,8 +153,8 @@ func (j *judge) questions(dice *rand.Rand) ([]expected, *apiv1.CheckBatchRequest
 	return truth, request
 }
 
-// hold compares answers with the truth, each at the size that it was given at.
-func (j *judge) hold(truth []expected, answers *apiv1.CheckBatchResponse) error {
+// verify compares answers with the truth, each at the size that it was given at.
+func (j *judge) verify(truth []expected, answers *apiv1.CheckBatchResponse) error {
 	if len(answers.Checks) != len(truth) {
 		return fmt.Errorf("%d answers to %d questions", len(answers.Checks), len(truth))
 	}

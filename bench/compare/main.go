@@ -1,16 +1,19 @@
-// Command compare measures the project's promises beside alternatives that a user could choose. It
-// does so in one run on one machine, and writes docs/results/speed.md. Absolute times say little if
-// others use the machine too, but ratios do.
+// Command compare benchmarks risknet against its performance targets, and against alternatives that
+// a user could choose. It writes the report docs/results/speed.md, with one row for each
+// measurement. Both sides of a row are measured on the same machine in the same run, so their ratio
+// is meaningful even if the machine is busy.
 //
 //	go run ./bench/compare [--rows unary,stream,…] [--goes 5] [--for 5s] [--out docs/results/speed.md]
 //
 //	go run ./bench/compare --against OTHER-RISKNET --goes 10 --rows unary,batch > both.txt
 //	benchstat -col program both.txt
 //
-// The command builds risknet, starts networks in directories of their own, and removes them at the
-// end. Rows that need Redis install it with apt-get, as root. If that is not possible, they report it.
-// All rows together take about an hour, 20 GB of disk space and 12 GB of memory. With --rows only some
-// are measured, and the report keeps the latest figures of the others.
+// The command builds risknet, starts networks in temporary directories, and removes them at the
+// end. If a row needs Redis and the command runs as root, it installs Redis with apt-get. If that
+// is not possible, the report says so.
+//
+// All rows together take about an hour, 20 GB of disk space and 12 GB of memory. With --rows, only
+// the named rows are measured, and the report keeps the latest figures of the other rows.
 package main
 
 import (
@@ -28,35 +31,35 @@ type options struct {
 	rows               string
 	runCount           int
 	runDuration        time.Duration
-	redisSetSize       int // of the set that the Redis rows ask
-	importListingCount int // listings of the rows that import a million
-	many               int // listings of the rows with ten million
-	checks             int // answers that are judged
+	redisSetSize       int // members of the set that the Redis rows query
+	importListingCount int // blacklist entries in the import rows
+	largeListingCount  int // blacklist entries in the largest rows
+	answerCount        int // answers to verify under load
 	out                string
 }
 
 func main() {
-	var o options
-	flag.StringVar(&o.rows, "rows", "", "only these rows, by name")
-	flag.IntVar(&o.runCount, "goes", 5, "measurements of each side of a row, in turn; the median counts")
-	flag.DurationVar(&o.runDuration, "for", 5*time.Second, "how long one measurement takes")
-	flag.IntVar(&o.redisSetSize, "members", 1_000_000, "members of the set that the Redis rows ask")
-	flag.IntVar(&o.importListingCount, "million", 1_000_000, "listings of the rows that import a million")
-	flag.IntVar(&o.many, "many", 10_000_000, "listings of the rows with ten million")
-	flag.IntVar(&o.checks, "checks", 10_000_000, "answers to judge under load")
-	flag.StringVar(&o.out, "out", "docs/results/speed.md", "the report; its figures (.jsonl) and its plot (.svg) lie beside it")
-	other := flag.String("against", "", "a risknet `program` of another version: measure both in turn, for benchstat")
-	again := flag.Bool("report", false, "measure nothing and write the report of what is kept")
+	var opts options
+	flag.StringVar(&opts.rows, "rows", "", "only these rows, by name")
+	flag.IntVar(&opts.runCount, "goes", 5, "measurements of each side of a row, in turn; the median counts")
+	flag.DurationVar(&opts.runDuration, "for", 5*time.Second, "how long one measurement takes")
+	flag.IntVar(&opts.redisSetSize, "members", 1_000_000, "members of the set that the Redis rows ask")
+	flag.IntVar(&opts.importListingCount, "million", 1_000_000, "listings of the rows that import a million")
+	flag.IntVar(&opts.largeListingCount, "many", 10_000_000, "listings of the rows with ten million")
+	flag.IntVar(&opts.answerCount, "checks", 10_000_000, "answers to judge under load")
+	flag.StringVar(&opts.out, "out", "docs/results/speed.md", "the report; its figures (.jsonl) and its plot (.svg) lie beside it")
+	otherProgram := flag.String("against", "", "a risknet `program` of another version: measure both in turn, for benchstat")
+	reportOnly := flag.Bool("report", false, "measure nothing and write the report of what is kept")
 	echo := echoFlags()
 	flag.Parse()
 	ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer cancel()
-	run := func() error { return compare(ctx, o) }
-	if *again {
-		run = func() error { return report(o) }
+	run := func() error { return compare(ctx, opts) }
+	if *reportOnly {
+		run = func() error { return writeReport(opts) }
 	}
-	if *other != "" {
-		run = func() error { return runComparison(ctx, o, *other) }
+	if *otherProgram != "" {
+		run = func() error { return runComparison(ctx, opts, *otherProgram) }
 	}
 	if echo.listen != "" {
 		run = func() error { return echo.serve(ctx) }
@@ -67,13 +70,13 @@ func main() {
 	}
 }
 
-func compare(ctx context.Context, o options) error {
+func compare(ctx context.Context, opts options) error {
 	program, err := build(ctx)
 	if err != nil {
 		return err
 	}
 	defer program.remove()
-	suites, known := suitesOf(o), map[string]bool{}
+	suites, known := suitesOf(opts), map[string]bool{}
 	for _, s := range suites {
 		for _, t := range s.trials {
 			for _, r := range t.rows {
@@ -81,29 +84,29 @@ func compare(ctx context.Context, o options) error {
 			}
 		}
 	}
-	wanted := func(name string) bool { return o.rows == "" || slices.Contains(strings.Split(o.rows, ","), name) }
-	for name := range strings.SplitSeq(o.rows, ",") {
+	wanted := func(name string) bool { return opts.rows == "" || slices.Contains(strings.Split(opts.rows, ","), name) }
+	for name := range strings.SplitSeq(opts.rows, ",") {
 		if name != "" && !known[name] {
 			return fmt.Errorf("rows: there is none named %q", name)
 		}
 	}
 	for _, s := range suites {
-		if err := s.run(ctx, o, program, wanted); err != nil {
+		if err := s.run(ctx, opts, program, wanted); err != nil {
 			return err
 		}
 	}
-	return report(o)
+	return writeReport(opts)
 }
 
-// suite is trials of one network, or of none.
+// suite is a group of trials (benchmarks) that share one network. network is nil if they need none.
 type suite struct {
 	network *network
 	trials  []trial
 }
 
-// run starts the network if one of its rows is wanted, and keeps each row as soon as
-// it is measured: a run can be broken off.
-func (s *suite) run(ctx context.Context, o options, program *program, wanted func(string) bool) error {
+// run runs the trials that have a wanted row, and starts the network before the first of them. It
+// saves the results after each trial, so that an interruption does not lose them.
+func (s *suite) run(ctx context.Context, opts options, program *program, wanted func(string) bool) error {
 	started := false
 	for i := range s.trials {
 		t := &s.trials[i]
@@ -117,14 +120,14 @@ func (s *suite) run(ctx context.Context, o options, program *program, wanted fun
 			defer s.network.close()
 			started = true
 		}
-		results := t.run(ctx, o.runCount)
+		results := t.run(ctx, opts.runCount)
 		if err := ctx.Err(); err != nil {
 			return err
 		}
 		for i := range results {
 			fmt.Println(results[i].line())
 		}
-		if err := keep(o, results); err != nil {
+		if err := saveResults(opts, results); err != nil {
 			return err
 		}
 	}

@@ -16,18 +16,18 @@ import (
 // manyTrials are of three nodes with ten million listings.
 func (n *network) manyTrials(o options) []trial {
 	imports := trial{runCount: 1, rows: []row{
-		{name: "import-10m", what: fmt.Sprintf("%d listings through consensus until three nodes have them", o.many), peer: onlyBadger, unit: "s", most: 300},
+		{name: "import-10m", what: fmt.Sprintf("%d listings through consensus until three nodes have them", o.largeListingCount), peer: onlyBadger, unit: "s", most: 300},
 		{name: "import-10m-anon", what: "RssAnon of a node meanwhile, highest", unit: "MiB", most: 1536},
 	}, measure: func(ctx context.Context) (figures, figures, error) {
-		theirs, err := n.besideBadger(ctx, o.many)
+		theirs, err := n.besideBadger(ctx, o.largeListingCount)
 		if err != nil {
 			return nil, nil, err
 		}
-		t, err := n.takeIn(ctx, o.many)
+		t, err := n.takeIn(ctx, o.largeListingCount)
 		return figures{"import-10m": theirs.Load}, figures{"import-10m": t.seconds, "import-10m-anon": t.anon}, err
 	}}
-	join := joinTrial(n, o.many,
-		row{name: "image-10m", what: fmt.Sprintf("a new node with %d listings, from the invitation to ready", o.many), peer: onlyBadger, unit: "s"},
+	join := joinTrial(n, o.largeListingCount,
+		row{name: "image-10m", what: fmt.Sprintf("a new node with %d listings, from the invitation to ready", o.largeListingCount), peer: onlyBadger, unit: "s"},
 		row{name: "image-10m-anon", what: "RssAnon of sender and receiver meanwhile, the higher", unit: "MiB", most: 1536})
 	join.runCount = 1
 	return n.having(o, []trial{imports, n.restTrial(o), n.restartTrial(o), join})
@@ -38,7 +38,7 @@ func (n *network) having(o options, trials []trial) []trial {
 	for i := range trials[1:] {
 		prepare := trials[1+i].prepare
 		trials[1+i].prepare = func(ctx context.Context) (func(), error) {
-			if err := n.list(ctx, o.many); err != nil {
+			if err := n.list(ctx, o.largeListingCount); err != nil {
 				return nil, err
 			}
 			if err := n.idle(ctx); err != nil || prepare == nil {
@@ -54,7 +54,7 @@ func (n *network) having(o options, trials []trial) []trial {
 // the work before it took.
 func (n *network) restTrial(o options) trial {
 	return trial{runCount: 1, rows: []row{
-		{name: "rest-anon", what: fmt.Sprintf("RssAnon of a node at rest with %d listings, highest of three", o.many), unit: "MiB", most: 600},
+		{name: "rest-anon", what: fmt.Sprintf("RssAnon of a node at rest with %d listings, highest of three", o.largeListingCount), unit: "MiB", most: 600},
 		{name: "filter-bytes", what: "filter and fingerprints, a listing", unit: "bytes", most: 12},
 	}, measure: func(ctx context.Context) (figures, figures, error) {
 		ours := figures{}
@@ -81,10 +81,10 @@ func (n *network) restTrial(o options) trial {
 // fast as before.
 func (n *network) restartTrial(o options) trial {
 	return trial{rows: []row{
-		{name: "restart-right", what: fmt.Sprintf("SIGKILL with %d listings, from the new process to right answers; theirs is to open it and see all keys", o.many), peer: onlyBadger, unit: "s", most: 2},
+		{name: "restart-right", what: fmt.Sprintf("SIGKILL with %d listings, from the new process to right answers; theirs is to open it and see all keys", o.largeListingCount), peer: onlyBadger, unit: "s", most: 2},
 		{name: "restart-fast", what: "the same, to nine tenths of the speed of before", unit: "s", most: 20},
 	}, measure: func(ctx context.Context) (figures, figures, error) {
-		theirs, err := n.besideBadger(ctx, o.many)
+		theirs, err := n.besideBadger(ctx, o.largeListingCount)
 		if err != nil {
 			return nil, nil, err
 		}

@@ -14,51 +14,52 @@ import (
 	"gonum.org/v1/plot/vg"
 )
 
-// report writes the table of all rows that were ever measured, in the order of the
-// suites, and a plot of the ratios beside it. The text that people wrote below the table
-// stays.
-func report(o options) error {
-	latest, err := kept(o)
+// writeReport writes a Markdown table with the latest saved figures of all rows, and a plot of the
+// ratios. It keeps the existing report's text from the first "## " heading on, because that part is
+// written by hand.
+func writeReport(opts options) error {
+	latest, err := loadResults(opts)
 	if err != nil {
 		return err
 	}
-	var list []dated
-	for _, s := range suitesOf(o) {
+	var list []reportRow
+	for _, s := range suitesOf(opts) {
 		for _, t := range s.trials {
 			for _, r := range t.rows {
-				list = append(list, lookUp(latest, r))
+				list = append(list, findResult(latest, r))
 			}
 		}
 	}
-	if err := draw(list, o.beside(".svg")); err != nil {
+	if err := plotRatios(list, opts.siblingPath(".svg")); err != nil {
 		return err
 	}
-	text := table(o, list)
-	if before, err := os.ReadFile(o.out); err == nil {
+	text := formatTable(opts, list)
+	if before, err := os.ReadFile(opts.out); err == nil {
 		if _, remarks, found := strings.Cut(string(before), "\n## "); found {
 			text += "\n## " + remarks
 		}
 	}
-	return os.WriteFile(o.out, []byte(text), 0o644)
+	return os.WriteFile(opts.out, []byte(text), 0o644)
 }
 
-// dated is a row with its latest figures.
-type dated struct {
+// reportRow is a row with its latest figures, and the day and machine of their measurement.
+type reportRow struct {
 	measured
-	on, machine string
+	day, machine string
 }
 
-// lookUp takes no figures of a smaller trial for those of this one.
-func lookUp(latest []result, r row) dated {
+// findResult returns the saved figures of a row. It ignores figures that were saved with a
+// different description, because the description includes the size of the benchmark.
+func findResult(latest []result, r row) reportRow {
 	for _, l := range latest {
 		if l.Row == r.name && (l.What == r.what || l.What == "") {
-			return dated{measured{row: r, theirsAll: l.Theirs, oursAll: l.Ours, missing: l.Missing}, l.On, l.Machine}
+			return reportRow{measured{row: r, theirsAll: l.Theirs, oursAll: l.Ours, missing: l.Missing}, l.On, l.Machine}
 		}
 	}
-	return dated{measured: measured{row: r, missing: "not measured yet"}}
+	return reportRow{measured: measured{row: r, missing: "not measured yet"}}
 }
 
-func table(o options, list []dated) string {
+func formatTable(opts options, list []reportRow) string {
 	var b strings.Builder
 	var machines []string
 	for i := range list {
@@ -82,13 +83,13 @@ func table(o options, list []dated) string {
 			reached = map[bool]string{true: "yes", false: "**no**"}[m.reached()]
 		}
 		fmt.Fprintf(&b, "| %s | %s | %s | %s | %s | %s | %s | %s | %s | %d, %s |\n",
-			m.name, m.what, m.peer, theirs, ours, m.unit, ratio, m.target(), reached, len(m.oursAll), m.on)
+			m.name, m.what, m.peer, theirs, ours, m.unit, ratio, m.target(), reached, len(m.oursAll), m.day)
 	}
-	fmt.Fprintf(&b, "\n![ratio of ours to the peer's, by row](%s)\n", filepath.Base(o.beside(".svg")))
+	fmt.Fprintf(&b, "\n![ratio of ours to the peer's, by row](%s)\n", filepath.Base(opts.siblingPath(".svg")))
 	return b.String()
 }
 
-func machine() string { return fmt.Sprintf("%d cores (%s)", runtime.NumCPU(), cpuName()) }
+func describeMachine() string { return fmt.Sprintf("%d cores (%s)", runtime.NumCPU(), cpuName()) }
 
 func cpuName() string {
 	text, _ := os.ReadFile("/proc/cpuinfo")
@@ -100,8 +101,9 @@ func cpuName() string {
 	return runtime.GOARCH
 }
 
-// draw shows the rows that ask for a ratio.
-func draw(list []dated, path string) error {
+// plotRatios draws a bar chart of the ratios of risknet's results to the alternatives' results. It
+// omits rows that have no ratio or have an absolute upper limit (most).
+func plotRatios(list []reportRow, path string) error {
 	p := plot.New()
 	p.Title.Text, p.Y.Label.Text, p.Y.Min = "ours by the peer's", "ratio", 0
 	var ratios plotter.Values

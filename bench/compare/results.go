@@ -25,21 +25,21 @@ type result struct {
 	Missing string    `json:"missing,omitempty"`
 }
 
-func (o *options) beside(extension string) string {
+func (o *options) siblingPath(extension string) string {
 	return strings.TrimSuffix(o.out, filepath.Ext(o.out)) + extension
 }
 
-// keep writes what was measured beside the report, in place of what stood there of the
+// saveResults writes what was measured beside the report, in place of what stood there of the
 // same rows.
-func keep(o options, results []measured) error {
-	kept, err := kept(o)
+func saveResults(o options, results []measured) error {
+	kept, err := loadResults(o)
 	if err != nil {
 		return err
 	}
 	for i := range results {
 		m := &results[i]
 		kept = slices.DeleteFunc(kept, func(r result) bool { return r.Row == m.name })
-		kept = append(kept, result{Row: m.name, What: m.what, On: time.Now().UTC().Format(time.DateOnly), Machine: machine(), Theirs: m.theirsAll, Ours: m.oursAll, Missing: m.missing})
+		kept = append(kept, result{Row: m.name, What: m.what, On: time.Now().UTC().Format(time.DateOnly), Machine: describeMachine(), Theirs: m.theirsAll, Ours: m.oursAll, Missing: m.missing})
 	}
 	var text []byte
 	for i := range kept {
@@ -49,12 +49,12 @@ func keep(o options, results []measured) error {
 		}
 		text = append(append(text, line...), '\n')
 	}
-	return os.WriteFile(o.beside(".jsonl"), text, 0o644)
+	return os.WriteFile(o.siblingPath(".jsonl"), text, 0o644)
 }
 
-// kept reads what was measured until now.
-func kept(o options) ([]result, error) {
-	file, err := os.Open(o.beside(".jsonl"))
+// loadResults reads what was measured until now.
+func loadResults(o options) ([]result, error) {
+	file, err := os.Open(o.siblingPath(".jsonl"))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}

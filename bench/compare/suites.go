@@ -8,7 +8,7 @@ func suitesOf(o options) []suite {
 	five := &network{size: 5}
 	three := &network{size: 3}
 	return []suite{
-		{trials: []trial{insideTrial(o)}},
+		{trials: []trial{inProcessTrial(o)}},
 		{network: one, trials: slices.Concat(one.checkTrials(o), one.overloadTrials(o), one.redisTrials(o))},
 		{network: five, trials: five.protectionTrials(o)},
 		{trials: millionTrials(o)},

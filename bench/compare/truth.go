@@ -17,7 +17,7 @@ import (
 // leader is killed and comes back, and filters are built anew.
 func truthTrial(o options) trial {
 	r := row{name: "right", what: fmt.Sprintf("answers judged on three nodes during an import of %d, a leader's death and return, and filter builds: right ones", o.importListingCount),
-		unit: "answers", least: float64(o.checks)}
+		unit: "answers", least: float64(o.answerCount)}
 	return trial{runCount: 1, rows: []row{r}, measure: func(ctx context.Context) (figures, figures, error) {
 		n, program, err := fresh(ctx, &network{size: 3, rules: 100})
 		if err != nil {
@@ -46,7 +46,7 @@ func (n *network) judged(ctx context.Context, o options) (int64, error) {
 	judge := newJudge(n, before)
 	asking := judge.ask(ctx, 0)
 	err = n.trouble(ctx, judge, o.importListingCount)
-	for err == nil && ctx.Err() == nil && judge.right.Load() < int64(o.checks) && judge.fault() == nil {
+	for err == nil && ctx.Err() == nil && judge.right.Load() < int64(o.answerCount) && judge.fault() == nil {
 		pause(ctx, 100*time.Millisecond)
 	}
 	if wrong := asking.stop(); wrong != nil {
