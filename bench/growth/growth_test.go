@@ -9,9 +9,10 @@ import (
 	"time"
 )
 
-// TestMain lets the test's own binary be the leader.
+// TestMain runs the test binary as the leader process if it is started with that argument. It also
+// sets long Raft timeouts, so that the leader does not step down on a busy machine.
 func TestMain(m *testing.M) {
-	pace.Heartbeat, pace.Election, pace.Lease = 10*time.Second, 10*time.Second, 5*time.Second // no leader steps down on a busy machine
+	raftSettings.Heartbeat, raftSettings.Election, raftSettings.Lease = 10*time.Second, 10*time.Second, 5*time.Second
 	if len(os.Args) == 3 && os.Args[1] == leaderRole {
 		main()
 		return
@@ -19,34 +20,34 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-func TestARowIsWhatServersAddToTheIdleAndTheBusyLeader(t *testing.T) {
+func TestNewRowComputesCostPerNonVoter(t *testing.T) {
 	var rows []row
-	for _, n := range []int{0, 10} {
+	for _, nonVoters := range []int{0, 10} {
 		var idle row
-		more := float64(n)
+		added := float64(nonVoters)
 		for i, l := range []load{{Name: "idle"}, {Name: "reports", PerSecond: 20}} {
-			cpu, commands := 1+more/10, 0 // of 20 s; a server adds 5 thousandths of a core
+			cpu, commands := 1+added/10, 0 // CPU seconds in 20 s; 5 millicores per non-voter
 			if i > 0 {
-				cpu, commands = cpu+0.4+more*0.04, 400 // 1 ms a command, and 100 us for a server
+				cpu, commands = cpu+0.4+added*0.04, 400 // per command: 1 ms, plus 100 µs per non-voter
 			}
-			rows = append(rows, rowOf(n, l, answer{Seconds: 20, CPU: cpu, Commands: commands}, &idle, rows))
+			rows = append(rows, newRow(nonVoters, l, leaderResponse{Seconds: 20, CPU: cpu, Commands: commands}, &idle, rows))
 		}
 	}
-	near := func(what string, is, want float64) {
+	wantNear := func(what string, got, want float64) {
 		t.Helper()
-		if is < want*0.999 || is > want*1.001 {
-			t.Errorf("%s is %v; want %v", what, is, want)
+		if got < want*0.999 || got > want*1.001 {
+			t.Errorf("%s is %v; want %v", what, got, want)
 		}
 	}
-	near("a command at the first", rows[1].Command, 1000)
-	near("a command at ten", rows[3].Command, 2000)
-	near("a server's part of a command", rows[3].Each, 100)
-	near("a server's part of the idle leader", rows[2].EachIdle, 5)
+	wantNear("µs per command without non-voters", rows[1].Command, 1000)
+	wantNear("µs per command with ten non-voters", rows[3].Command, 2000)
+	wantNear("µs per command and non-voter", rows[3].Each, 100)
+	wantNear("idle millicores per non-voter", rows[2].EachIdle, 5)
 }
 
-func TestGrowthMeasuresALeaderOfItsOwnProcess(t *testing.T) {
+func TestGrowthMeasuresLeaderInSeparateProcess(t *testing.T) {
 	var out bytes.Buffer
-	rows, err := grow(t.Context(), []int{0, 1}, 200*time.Millisecond, &out)
+	rows, err := measureGrowth(t.Context(), []int{0, 1}, 200*time.Millisecond, &out)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -61,9 +62,9 @@ func TestGrowthMeasuresALeaderOfItsOwnProcess(t *testing.T) {
 		}
 	}
 	if len(rows) != 2*len(loads) {
-		t.Errorf("%d rows", len(rows))
+		t.Errorf("got %d rows, want two for each load", len(rows))
 	}
-	if err := draw(filepath.Join(t.TempDir(), "growth.svg"), rows); err != nil {
+	if err := drawPlot(filepath.Join(t.TempDir(), "growth.svg"), rows); err != nil {
 		t.Error(err)
 	}
 }

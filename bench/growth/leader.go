@@ -42,7 +42,7 @@ func startLeader(ctx context.Context, dir string) (*leader, error) {
 	return l, l.process.Start()
 }
 
-func (l *leader) ask(o order) (a answer, err error) {
+func (l *leader) ask(o leaderRequest) (a leaderResponse, err error) {
 	if err := json.NewEncoder(l.in).Encode(o); err != nil {
 		return a, err
 	}
@@ -80,7 +80,7 @@ func lead(ctx context.Context, dir string, in io.Reader, out io.Writer) error {
 	orders := bufio.NewScanner(in)
 	orders.Buffer(nil, 1<<20)
 	for orders.Scan() {
-		var o order
+		var o leaderRequest
 		if err := json.Unmarshal(orders.Bytes(), &o); err != nil {
 			return err
 		}
@@ -95,10 +95,10 @@ func lead(ctx context.Context, dir string, in io.Reader, out io.Writer) error {
 	return orders.Err()
 }
 
-func (s *server) follow(ctx context.Context, o *order) (answer, error) {
+func (s *server) follow(ctx context.Context, o *leaderRequest) (leaderResponse, error) {
 	if o.Load == nil {
 		err := s.take(ctx, o.Members)
-		return answer{Last: s.Applied()}, err
+		return leaderResponse{Last: s.Applied()}, err
 	}
 	return s.carry(ctx, o.Load, o.Duration)
 }
@@ -126,7 +126,7 @@ func (s *server) take(ctx context.Context, others []consensus.Server) error {
 
 // carry proposes at an even rate, whatever becomes of what was proposed before, and
 // measures this process.
-func (s *server) carry(ctx context.Context, l *load, duration time.Duration) (answer, error) {
+func (s *server) carry(ctx context.Context, l *load, duration time.Duration) (leaderResponse, error) {
 	var all sync.WaitGroup
 	var mu sync.Mutex
 	var took []float64
@@ -149,7 +149,7 @@ func (s *server) carry(ctx context.Context, l *load, duration time.Duration) (an
 	}
 	wait(ctx, time.Until(begun.Add(duration)))
 	all.Wait()
-	a := answer{Commands: len(took), Seconds: time.Since(begun).Seconds(), CPU: (processCPU() - cpu).Seconds()}
+	a := leaderResponse{Commands: len(took), Seconds: time.Since(begun).Seconds(), CPU: (processCPU() - cpu).Seconds()}
 	if slices.Sort(took); len(took) > 0 {
 		a.P50 = took[len(took)/2]
 	}

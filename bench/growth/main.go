@@ -1,12 +1,15 @@
-// Command growth measures what a server without a vote costs the leader: real raft over
-// mutual TLS with the log on disk, three voters, and more and more servers beside them.
+// Command growth measures how much CPU each non-voting server costs the Raft leader. It runs real
+// Raft over mutual TLS with the log on disk. There are three voters and a growing number of
+// non-voters.
 //
 //	go run ./bench/growth
 //
-// The leader is a process of its own, so that its CPU can be told from that of the
-// others, which share another and discard what they apply. The leader discards too: what
-// it costs to apply a command does not depend on who else does. Each line of the output
-// is one measurement as JSON; the plot is the CPU of the leader over the servers.
+// The leader runs in its own process, so that its CPU time can be measured separately. All other
+// servers share a second process. Every server discards the commands instead of applying them,
+// because the cost of applying does not depend on the number of servers.
+//
+// Each line of the output is one measurement as JSON. The plot shows the leader's CPU use by the
+// number of non-voters.
 package main
 
 import (
@@ -25,7 +28,7 @@ import (
 	"github.com/risknet/risknet/consensus"
 )
 
-// leaderRole is the first argument of the process that leads.
+// leaderRole is the first argument of the leader process.
 const leaderRole = "lead"
 
 func main() {
@@ -45,27 +48,28 @@ func run(ctx context.Context, args []string, in io.Reader, out io.Writer) error 
 	flags := flag.NewFlagSet("growth", flag.ContinueOnError)
 	counts := flags.String("non-voters", "0,10,25,50", "how many servers without a vote, in rising order")
 	duration := flags.Duration("duration", 20*time.Second, "of each measurement")
-	plots := flags.String("out", "docs/results", "write growth.svg into this directory; empty: no plot")
+	plotDir := flags.String("out", "docs/results", "write growth.svg into this directory; empty: no plot")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
-	var steps []int
+	var nonVoterCounts []int
 	for word := range strings.SplitSeq(*counts, ",") {
-		n, err := strconv.Atoi(word)
-		if err != nil || n < 0 || len(steps) > 0 && n <= steps[len(steps)-1] {
+		nonVoters, err := strconv.Atoi(word)
+		if err != nil || nonVoters < 0 || len(nonVoterCounts) > 0 && nonVoters <= nonVoterCounts[len(nonVoterCounts)-1] {
 			return fmt.Errorf("non-voters: %q: give numbers in rising order", *counts)
 		}
-		steps = append(steps, n)
+		nonVoterCounts = append(nonVoterCounts, nonVoters)
 	}
-	measured, err := grow(ctx, steps, *duration, out)
-	if err != nil || *plots == "" {
+	measured, err := measureGrowth(ctx, nonVoterCounts, *duration, out)
+	if err != nil || *plotDir == "" {
 		return err
 	}
-	return draw(filepath.Join(*plots, "growth.svg"), measured)
+	return drawPlot(filepath.Join(*plotDir, "growth.svg"), measured)
 }
 
-// loads are what the leader is given to order: nothing, reports as they come in, and an
-// import. The sizes are those of commands with one listing and with 512.
+// loads are the workloads of the leader: none, single reports to the blacklist, and a bulk import.
+// Bytes is the size of a real command with that number of Items (blacklist entries). The idle load
+// must be first, because the other loads are compared with it.
 var loads = []load{
 	{Name: "idle"},
 	{Name: "reports", Items: 1, Bytes: 612, PerSecond: 100},
@@ -79,33 +83,35 @@ type load struct {
 	PerSecond int
 }
 
-// row is one measurement.
+// row is the measurement of one load with one number of non-voters.
 type row struct {
 	NonVoters int     `json:"non_voters"`
 	Load      string  `json:"load"`
 	Items     int     `json:"items_per_command"`
 	Bytes     int     `json:"bytes_per_command"`
 	PerSecond float64 `json:"commands_per_s"`
-	Share     float64 `json:"leader_cpu_share"` // of one core
-	// Command is the leader's CPU for one command, above what it uses when idle. Commands
-	// take the place of some of an idle leader's messages, so it costs a little more.
+	Share     float64 `json:"leader_cpu_share"` // fraction of one core
+	// Command is the leader's CPU time per command in microseconds, after subtracting its idle CPU
+	// use. The true cost is a little higher, because commands replace some of the messages that an
+	// idle leader sends.
 	Command float64 `json:"leader_us_per_command,omitempty"`
-	// Each is what one server without a vote adds, against none: to a command, and to
-	// the idle leader in thousandths of a core.
+	// Each is the time that one non-voter adds to Command. EachIdle is the CPU use that one
+	// non-voter adds to an idle leader, in thousandths of a core. Both are relative to the
+	// measurement with the fewest non-voters.
 	Each     float64 `json:"per_non_voter_us_per_command,omitempty"`
 	EachIdle float64 `json:"per_non_voter_idle_millicores,omitempty"`
 	P50      float64 `json:"commit_p50_ms,omitempty"`
 }
 
-// grow measures every load at every number of servers.
-func grow(ctx context.Context, steps []int, duration time.Duration, out io.Writer) ([]row, error) {
+// measureGrowth measures every load with every number of non-voters, and prints the rows to out.
+func measureGrowth(ctx context.Context, nonVoterCounts []int, duration time.Duration, out io.Writer) ([]row, error) {
 	dir, err := os.MkdirTemp("", "growth-")
 	if err != nil {
 		return nil, err
 	}
 	defer os.RemoveAll(dir)
-	servers := steps[len(steps)-1] + 3
-	if err := issue(dir, servers); err != nil {
+	servers := nonVoterCounts[len(nonVoterCounts)-1] + 3 // plus the three voters
+	if err := writeCertificates(dir, servers); err != nil {
 		return nil, err
 	}
 	leader, err := startLeader(ctx, dir)
@@ -113,27 +119,27 @@ func grow(ctx context.Context, steps []int, duration time.Duration, out io.Write
 		return nil, err
 	}
 	defer leader.stop()
-	f := &fleet{dir: dir}
-	defer f.stop()
+	followers := &fleet{dir: dir}
+	defer followers.stop()
 	var rows []row
-	for _, n := range steps {
-		if err := f.growTo(n + 2); err != nil {
+	for _, nonVoters := range nonVoterCounts {
+		if err := followers.growTo(nonVoters + 2); err != nil { // plus two voters; the third is the leader
 			return nil, err
 		}
-		joined, err := leader.ask(order{Members: f.members()})
+		joined, err := leader.ask(leaderRequest{Members: followers.members()})
 		if err != nil {
 			return nil, err
 		}
-		if err := f.await(ctx, joined.Last); err != nil {
+		if err := followers.awaitApplied(ctx, joined.Last); err != nil {
 			return nil, err
 		}
 		var idle row
 		for _, l := range loads {
-			result, err := leader.ask(order{Load: &l, Duration: duration})
+			result, err := leader.ask(leaderRequest{Load: &l, Duration: duration})
 			if err != nil {
 				return nil, err
 			}
-			r := rowOf(n, l, result, &idle, rows)
+			r := newRow(nonVoters, l, result, &idle, rows)
 			rows = append(rows, r)
 			if err := json.NewEncoder(out).Encode(r); err != nil {
 				return nil, err
@@ -143,9 +149,11 @@ func grow(ctx context.Context, steps []int, duration time.Duration, out io.Write
 	return rows, nil
 }
 
-// rowOf compares a result with that of the idle leader, and with the first of its load.
-func rowOf(n int, l load, result answer, idle *row, rows []row) row {
-	r := row{NonVoters: n, Load: l.Name, Items: l.Items, Bytes: l.Bytes, PerSecond: float64(result.Commands) / result.Seconds,
+// newRow computes a row from the leader's measurement. It stores the row of an idle load in *idle,
+// and subtracts *idle from other loads. The cost per non-voter is relative to the first of the
+// earlier rows that has the same load.
+func newRow(nonVoters int, l load, result leaderResponse, idle *row, rows []row) row {
+	r := row{NonVoters: nonVoters, Load: l.Name, Items: l.Items, Bytes: l.Bytes, PerSecond: float64(result.Commands) / result.Seconds,
 		Share: result.CPU / result.Seconds, P50: result.P50 * 1000}
 	if result.Commands == 0 {
 		*idle = r
@@ -153,11 +161,11 @@ func rowOf(n int, l load, result answer, idle *row, rows []row) row {
 		r.Command = (r.Share - idle.Share) / r.PerSecond * 1e6
 	}
 	for _, first := range rows {
-		if first.Load == l.Name && n > first.NonVoters {
-			if more := float64(n - first.NonVoters); result.Commands > 0 {
-				r.Each = (r.Command - first.Command) / more
+		if first.Load == l.Name && nonVoters > first.NonVoters {
+			if added := float64(nonVoters - first.NonVoters); result.Commands > 0 {
+				r.Each = (r.Command - first.Command) / added
 			} else {
-				r.EachIdle = (r.Share - first.Share) / more * 1000
+				r.EachIdle = (r.Share - first.Share) / added * 1000
 			}
 			break
 		}
@@ -165,18 +173,20 @@ func rowOf(n int, l load, result answer, idle *row, rows []row) row {
 	return r
 }
 
-// order is what the leader is told, a line of JSON each, and answer what it says.
-type order struct {
+// leaderRequest is sent to the leader process as one line of JSON. If Load is nil, the leader adds
+// Members to the cluster. Otherwise it runs Load for Duration.
+type leaderRequest struct {
 	Members  []consensus.Server
 	Load     *load
 	Duration time.Duration
 }
 
-type answer struct {
+// leaderResponse is the leader's reply to a leaderRequest.
+type leaderResponse struct {
 	Error    string
 	Commands int
 	Seconds  float64
-	CPU      float64 // seconds
-	P50      float64 // seconds until a command was applied here
-	Last     uint64  // entry
+	CPU      float64 // the leader's CPU time in seconds
+	P50      float64 // median seconds until the leader applied a command
+	Last     uint64  // index of the last applied log entry
 }

@@ -7,9 +7,9 @@ import (
 	"gonum.org/v1/plot/vg"
 )
 
-// draw plots the leader's share of a core over the servers without a vote, a line for
+// drawPlot plots the leader's share of a core over the servers without a vote, a line for
 // each load.
-func draw(path string, rows []row) error {
+func drawPlot(path string, rows []row) error {
 	p := plot.New()
 	p.Title.Text = "CPU of the leader, three voters, followers discard"
 	p.X.Label.Text, p.Y.Label.Text = "servers without a vote", "% of one core"

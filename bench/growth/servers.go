@@ -25,8 +25,8 @@ import (
 
 func serverName(i int) string { return fmt.Sprintf("s%d", i) }
 
-// issue writes a CA, and a certificate and key for each server.
-func issue(dir string, servers int) error {
+// writeCertificates writes a CA certificate to dir, and a certificate and key for each server.
+func writeCertificates(dir string, servers int) error {
 	caKey, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return err
@@ -52,12 +52,12 @@ func issue(dir string, servers int) error {
 		if err != nil {
 			return err
 		}
-		secret, err := x509.MarshalPKCS8PrivateKey(key)
+		keyDER, err := x509.MarshalPKCS8PrivateKey(key)
 		if err != nil {
 			return err
 		}
 		at := filepath.Join(dir, serverName(i))
-		if err := errors.Join(writePEM(at+".pem", "CERTIFICATE", raw), writePEM(at+".key", "PRIVATE KEY", secret)); err != nil {
+		if err := errors.Join(writePEM(at+".pem", "CERTIFICATE", raw), writePEM(at+".key", "PRIVATE KEY", keyDER)); err != nil {
 			return err
 		}
 	}
@@ -68,61 +68,62 @@ func writePEM(path, kind string, raw []byte) error {
 	return os.WriteFile(path, pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: raw}), 0o600)
 }
 
-// discard is a machine that keeps nothing but its position.
-type discard struct {
-	mu sync.Mutex
-	at consensus.Position
+// discardMachine is a Raft state machine that discards all commands. It keeps only its log
+// position.
+type discardMachine struct {
+	mu       sync.Mutex
+	position consensus.Position
 }
 
-func (d *discard) Position() consensus.Position {
+func (d *discardMachine) Position() consensus.Position {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.at
+	return d.position
 }
 
-func (d *discard) LastAt() int64 { return 0 }
+func (d *discardMachine) LastAt() int64 { return 0 }
 
-func (d *discard) ApplyBatch(entries []consensus.Entry) ([]any, error) {
+func (d *discardMachine) ApplyBatch(entries []consensus.Entry) ([]any, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, e := range entries {
-		d.at.Index, d.at.Term = e.Index, e.Term
+		d.position.Index, d.position.Term = e.Index, e.Term
 		if e.Kind == consensus.Configuration {
-			d.at.Configuration, d.at.ConfigurationIndex = e.Data, e.Index
+			d.position.Configuration, d.position.ConfigurationIndex = e.Data, e.Index
 		}
 	}
 	return make([]any, len(entries)), nil
 }
 
-func (d *discard) Sync() error { return nil }
+func (d *discardMachine) Sync() error { return nil }
 
-var errNoImage = errors.New("a state that is discarded has no image")
+var errNoSnapshot = errors.New("a state that is discarded has no image")
 
-func (d *discard) OpenImage(func() error) (consensus.Image, error) { return nil, errNoImage }
-func (d *discard) StageImage() (consensus.Staging, error)          { return nil, errNoImage }
+func (d *discardMachine) OpenImage(func() error) (consensus.Image, error) { return nil, errNoSnapshot }
+func (d *discardMachine) StageImage() (consensus.Staging, error)          { return nil, errNoSnapshot }
 
-// server is a replica behind mutual TLS.
+// server is a Raft replica that uses mutual TLS.
 type server struct {
 	consensus.Server
 	*consensus.Replica
 }
 
-// named is who is at the other end.
-type named string
+// peerName is the common name in the certificate at the other end of a connection.
+type peerName string
 
-func (n named) Key() string { return string(n) }
+func (n peerName) Key() string { return string(n) }
 
-func (n named) SpeaksFor(server string) error {
+func (n peerName) SpeaksFor(server string) error {
 	if server != string(n) {
 		return fmt.Errorf("the certificate of %s is not that of %s", string(n), server)
 	}
 	return nil
 }
 
-// pace has the Raft settings of a node. A test that measures nothing uses longer times.
-var pace = node.DefaultConfig().Raft
+// raftSettings are the default Raft settings of a node. The tests set longer timeouts.
+var raftSettings = node.DefaultConfig().Raft
 
-// startServer runs one with the settings that a node has.
+// startServer starts server number i. Servers 0 to 2 are the voters.
 func startServer(dir string, i int) (*server, error) {
 	name := serverName(i)
 	ca, err := os.ReadFile(filepath.Join(dir, "ca.pem"))
@@ -142,32 +143,34 @@ func startServer(dir string, i int) (*server, error) {
 		return nil, err
 	}
 	dialer := &tls.Dialer{Config: config}
-	raft, home := pace, filepath.Join(dir, name)
-	if err := os.Mkdir(home, 0o700); err != nil {
+	raft, dataDir := raftSettings, filepath.Join(dir, name)
+	if err := os.Mkdir(dataDir, 0o700); err != nil {
 		return nil, errors.Join(err, listener.Close())
 	}
 	s := &server{Server: consensus.Server{ID: name, Address: listener.Addr().String(), Voter: i < 3}}
 	s.Replica, err = consensus.Start(consensus.Config{
-		ID: name, Advertise: s.Address, Dir: home, Listener: listener,
+		ID: name, Advertise: s.Address, Dir: dataDir, Listener: listener,
 		Dial:      func(ctx context.Context, at string) (net.Conn, error) { return dialer.DialContext(ctx, "tcp", at) },
-		Peer:      peerOf,
+		Peer:      identifyPeer,
 		Logger:    slog.New(slog.DiscardHandler),
 		Heartbeat: raft.Heartbeat, Election: raft.Election, Lease: raft.Lease, CommitTimeout: raft.CommitTimeout,
 		TrailingLogs: raft.TrailingLogs, SnapshotThreshold: raft.SnapshotThreshold, SnapshotInterval: raft.SnapshotInterval,
-	}, &discard{})
+	}, &discardMachine{})
 	if err != nil {
 		return nil, errors.Join(err, listener.Close())
 	}
 	return s, nil
 }
 
-func peerOf(ctx context.Context, conn net.Conn) (consensus.Peer, error) {
+// identifyPeer unwraps conn down to its TLS connection, and returns the name in the peer's
+// certificate.
+func identifyPeer(ctx context.Context, conn net.Conn) (consensus.Peer, error) {
 	for {
 		if secure, ok := conn.(*tls.Conn); ok {
 			if err := secure.HandshakeContext(ctx); err != nil {
 				return nil, err
 			}
-			return named(secure.ConnectionState().PeerCertificates[0].Subject.CommonName), nil
+			return peerName(secure.ConnectionState().PeerCertificates[0].Subject.CommonName), nil
 		}
 		inner, ok := conn.(interface{ NetConn() net.Conn })
 		if !ok {
@@ -177,7 +180,7 @@ func peerOf(ctx context.Context, conn net.Conn) (consensus.Peer, error) {
 	}
 }
 
-// fleet are all servers but the leader, which is number 0.
+// fleet holds all servers except the leader, which is server number 0.
 type fleet struct {
 	dir     string
 	servers []*server
@@ -194,8 +197,9 @@ func (f *fleet) growTo(count int) error {
 	return nil
 }
 
-// await returns when all have an entry: a newcomer gets the whole log first.
-func (f *fleet) await(ctx context.Context, index uint64) error {
+// awaitApplied waits until all servers have applied the log entry at index. A new server must first
+// receive the whole log.
+func (f *fleet) awaitApplied(ctx context.Context, index uint64) error {
 	for _, s := range f.servers {
 		for s.Applied() < index {
 			if wait(ctx, 20*time.Millisecond); ctx.Err() != nil {
@@ -216,7 +220,7 @@ func (f *fleet) members() (list []consensus.Server) {
 func (f *fleet) stop() {
 	var all sync.WaitGroup
 	for _, s := range f.servers {
-		all.Go(func() { _ = s.Stop() }) // the directory goes too
+		all.Go(func() { _ = s.Stop() }) // ignore errors: the data is deleted next
 	}
 	all.Wait()
 }
