@@ -16,29 +16,29 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// engine evaluates all rules of a set over the facts of one payment, and says how many
-// of them fire.
+// engine is a third-party rule engine (a peer) that risknet is compared with. countMatches
+// evaluates all rules for one payment and returns the number of rules that match.
 type engine struct {
-	name string
-	fire func() (int, error)
+	name         string
+	countMatches func() (int, error)
 }
 
-// facts are what the rules of this benchmark read, as each peer takes them at its
-// fastest: made once, not anew at each call.
+// facts returns the input that the rules read. Each engine converts it once to its fastest form, so
+// the conversion is not measured.
 func facts() (nested map[string]any) {
 	p := payment()
-	about := func() map[string]any { return map[string]any{"listed": false, "level": 0, "reporters": 0} }
+	unlisted := func() map[string]any { return map[string]any{"listed": false, "level": 0, "reporters": 0} }
 	return map[string]any{
 		"payment": map[string]any{"amount": int(p.Amount), "mcc": p.MCC, "channel": p.Channel, "country": p.Country, "payer_country": p.PayerCountry},
-		"payer":   about(), "payee": about(), "any": about(),
+		"payer":   unlisted(), "payee": unlisted(), "any": unlisted(),
 	}
 }
 
-// celEngine is a loop over one cel-go program a rule, over variables with dotted names
-// as ours are declared, boxed once.
+// celEngine compiles one cel-go program for each rule, and evaluates the programs in a loop. The
+// variables have dotted names, as in risknet. Their values are put into an activation only once.
 func celEngine(rules []string) (engine, error) {
 	types := map[string]*cel.Type{"amount": cel.IntType, "level": cel.IntType, "reporters": cel.IntType, "listed": cel.BoolType}
-	options := []cel.EnvOption{cel.CostModelVersion(1)} // as in rules, whatever the library's newest is
+	options := []cel.EnvOption{cel.CostModelVersion(1)} // pinned to the version that package rules uses
 	flat := map[string]any{}
 	for subject, fields := range facts() {
 		for field, value := range fields.(map[string]any) {
@@ -70,26 +70,27 @@ func celEngine(rules []string) (engine, error) {
 	if err != nil {
 		return engine{}, err
 	}
-	return engine{"a loop over cel-go", func() (fired int, err error) {
+	return engine{"a loop over cel-go", func() (matches int, err error) {
 		for _, program := range programs {
 			value, _, err := program.Eval(activation)
 			if err != nil {
 				return 0, err
 			}
 			if value.Value() == true {
-				fired++
+				matches++
 			}
 		}
-		return fired, nil
+		return matches, nil
 	}}, nil
 }
 
-// exprFacts are the same as structs, which expr reads faster than maps.
+// exprFacts has the same data as facts, but in structs, because expr reads structs faster than
+// maps.
 type exprFacts struct {
 	Payment exprPayment `expr:"payment"`
-	Payer   exprAbout   `expr:"payer"`
-	Payee   exprAbout   `expr:"payee"`
-	Any     exprAbout   `expr:"anybody"` // any is a word of expr
+	Payer   exprSubject `expr:"payer"`
+	Payee   exprSubject `expr:"payee"`
+	Any     exprSubject `expr:"anybody"` // "any" is a built-in function of expr
 }
 
 type exprPayment struct {
@@ -100,7 +101,7 @@ type exprPayment struct {
 	PayerCountry string `expr:"payer_country"`
 }
 
-type exprAbout struct {
+type exprSubject struct {
 	Listed    bool `expr:"listed"`
 	Level     int  `expr:"level"`
 	Reporters int  `expr:"reporters"`
@@ -118,22 +119,22 @@ func exprEngine(rules []string) (engine, error) {
 		programs = append(programs, program)
 	}
 	machine := &vm.VM{}
-	return engine{"expr", func() (fired int, err error) {
+	return engine{"expr", func() (matches int, err error) {
 		for _, program := range programs {
 			value, err := machine.Run(program, env)
 			if err != nil {
 				return 0, err
 			}
 			if value == true {
-				fired++
+				matches++
 			}
 		}
-		return fired, nil
+		return matches, nil
 	}}, nil
 }
 
-// opaEngine is one prepared query over one partial set, whose rules OPA may index as
-// it likes; its input is parsed ahead.
+// opaEngine compiles all rules into one Rego partial set, which OPA is free to index. The query is
+// prepared and the input is parsed before the measurement.
 func opaEngine(ctx context.Context, rules []string) (engine, error) {
 	var module strings.Builder
 	module.WriteString("package bench\n\nimport rego.v1\n\n")
@@ -155,23 +156,25 @@ func opaEngine(ctx context.Context, rules []string) (engine, error) {
 		if err != nil {
 			return 0, err
 		}
-		fired, ok := results[0].Expressions[0].Value.([]any)
+		matches, ok := results[0].Expressions[0].Value.([]any)
 		if !ok {
 			return 0, fmt.Errorf("the result is %v", results)
 		}
-		return len(fired), nil
+		return len(matches), nil
 	}}, nil
 }
 
+// bareField matches the start of a variable in a rule. Rego needs the prefix "input." there.
 var bareField = regexp.MustCompile(`\b((?:payment|payer|payee|any)\.)`)
 
-// peerRows put each peer beside ours, with rules that an index helps with and with
-// rules that none does.
+// peerRows returns the comparisons of each engine with risknet, for two rule sets. An index can
+// skip rules of the first set, but every rule of the second set must be evaluated.
 func peerRows(o options, c *check.Checker) (rows []row, err error) {
 	ctx := context.Background()
 	for _, set := range []ruleSet{bench(100), asked(100)} {
 		ours := checkSide(o.each, c, set)
-		short := strings.Fields(set.name)[len(strings.Fields(set.name))-1]
+		// The last word of the set's name, "check" or "asked", ends the names of its rows.
+		setSuffix := strings.Fields(set.name)[len(strings.Fields(set.name))-1]
 		celRun, err := celEngine(set.expressions)
 		if err != nil {
 			return nil, err
@@ -185,27 +188,30 @@ func peerRows(o options, c *check.Checker) (rows []row, err error) {
 			return nil, err
 		}
 		for i, peer := range []engine{celRun, exprRun, opaRun} {
-			// Ours raises the advice where a rule fires, and checkSide refuses that.
-			if fired, err := peer.fire(); err != nil || fired != 0 {
-				return nil, fmt.Errorf("%s: %d of %s fire, and none with us (%w)", peer.name, fired, set.name, err)
+			// No rule may match, so that both sides have the same result. checkSide verifies this
+			// for risknet.
+			if matches, err := peer.countMatches(); err != nil || matches != 0 {
+				return nil, fmt.Errorf("%s: %d of %s fire, and none with us (%w)", peer.name, matches, set.name, err)
 			}
-			name := []string{"cel-go", "expr", "opa"}[i] + "-" + short
+			name := []string{"cel-go", "expr", "opa"}[i] + "-" + setSuffix
 			theirs := func() (float64, error) {
-				return nanos(o.each, func(int) error { _, err := peer.fire(); return err })
+				return nanos(o.each, func(int) error { _, err := peer.countMatches(); return err })
 			}
 			rows = append(rows, row{name: name, what: fmt.Sprintf("%s over the same facts; ours with the filter over %d listings for six subjects", set.name, o.listings),
 				peer: peer.name, unit: "ns/check", theirs: theirs, ours: ours})
-			if short == "check" {
+			if setSuffix == "check" {
 				rows = append(rows, row{name: "allocations-" + name, what: "allocations of one check, " + set.name, peer: peer.name, unit: "allocations",
-					theirs: func() (float64, error) { return allocations(func() error { _, err := peer.fire(); return err }) },
-					ours:   oursAllocations(c, set)})
+					theirs: func() (float64, error) {
+						return allocations(func() error { _, err := peer.countMatches(); return err })
+					},
+					ours: measureOurAllocations(c, set)})
 			}
 		}
 	}
 	return rows, nil
 }
 
-func oursAllocations(c *check.Checker, set ruleSet) func() (float64, error) {
+func measureOurAllocations(c *check.Checker, set ruleSet) func() (float64, error) {
 	return func() (float64, error) {
 		c.ApplyBatch(check.Batch{Head: risk.Head{Size: 1}, Rules: []check.RuleSet{{Version: set.version, Text: set.text}}})
 		q, v := sixSubjects(), &risk.Verdict{}
