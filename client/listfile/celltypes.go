@@ -137,7 +137,7 @@ func (t cellType) normalise(cell string) string {
 	case transactionIDCell:
 		return removePointZeros(removeCommas(cell))
 	case countryCell:
-		return plainCountry(cell)
+		return normaliseCountry(cell)
 	case amountCell:
 		return normaliseAmount(cell)
 	case levelCell:

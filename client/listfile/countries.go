@@ -9,9 +9,9 @@ import (
 	"golang.org/x/text/language/display"
 )
 
-// moreCountries are the names that public lists use beside those of the Unicode
-// CLDR, folded.
-var moreCountries = map[string]string{
+// extraCountryNames are names that public sanctions lists use in addition to the names in the
+// Unicode CLDR. The keys are in the form that foldCountry returns.
+var extraCountryNames = map[string]string{
 	"bahamas, the": "BS", "bolivia (plurinational state of)": "BO", "brunei darussalam": "BN", "burma": "MM",
 	"cabo verde": "CV", "congo": "CG", "congo, democratic republic of the": "CD", "congo, republic of the": "CG",
 	"cote d'ivoire": "CI", "czech republic": "CZ", "democratic people's republic of korea": "KP",
@@ -25,7 +25,7 @@ var moreCountries = map[string]string{
 	"united states of america": "US", "us": "US", "venezuela (bolivarian republic of)": "VE", "viet nam": "VN", "virgin islands, british": "VG", "virgin islands, u.s.": "VI",
 }
 
-// countryCodes maps folded English names to ISO 3166-1 codes.
+// countryCodes maps English names, as foldCountry returns them, to ISO 3166-1 codes.
 var countryCodes = sync.OnceValue(func() map[string]string {
 	codes := map[string]string{}
 	names := display.English.Regions()
@@ -38,7 +38,7 @@ var countryCodes = sync.OnceValue(func() map[string]string {
 			}
 		}
 	}
-	for name, code := range moreCountries {
+	for name, code := range extraCountryNames {
 		codes[name] = code
 	}
 	return codes
@@ -53,16 +53,16 @@ var chineseCountries = sync.OnceValue(func() map[string]string {
 	return codes
 })
 
-// plainCountry gives the code of two letters for a country that a table names in words, or by
-// another code: 泰国, THA, 764. Other texts stay.
-func plainCountry(text string) string {
+// normaliseCountry returns the two-letter code of a country that is given by its name or by another
+// code, such as 泰国, THA or 764. It returns other texts unchanged.
+func normaliseCountry(text string) string {
 	if len(text) == 2 {
 		return text
 	}
 	if region, err := language.ParseRegion(text); err == nil && len(text) == 3 && region.IsCountry() {
 		return region.String()
 	}
-	return cmp.Or(chineseCountries()[text], countryOf(text), text)
+	return cmp.Or(chineseCountries()[text], lookupCountry(text), text)
 }
 
 var countrySpelling = strings.NewReplacer("’", "'", "&", "and", "st. ", "saint ")
@@ -71,8 +71,9 @@ func foldCountry(name string) string {
 	return countrySpelling.Replace(strings.ToLower(strings.Join(strings.Fields(name), " ")))
 }
 
-// countryOf gives the code of a country by its English name, or nothing.
-func countryOf(name string) string {
+// lookupCountry returns the two-letter code for an English country name, or "" if the name is
+// unknown.
+func lookupCountry(name string) string {
 	if name = foldCountry(name); name == "" {
 		return ""
 	}

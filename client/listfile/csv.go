@@ -8,25 +8,26 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// A quoted field may hold line ends, so a record may span lines. A quote that is
-// opened by mistake must not swallow the rest of the file: after so many lines
-// the first one is rejected and the reading goes on with the second.
+// maxRecordLines limits the lines of one record. A record can span lines, because a quoted field
+// may contain line breaks. Without a limit, a stray quote would swallow the rest of the file. At
+// the limit, the record's first line is rejected, and reading resumes at its second line.
 const maxRecordLines = 64
 
-// record is one CSV record, or one line that is none.
+// record is one CSV record or one row of a workbook. If err is set, it is a line that could not be
+// parsed.
 type record struct {
-	line   int // the physical line on which it begins
+	line   int // number of the record's first line in the file
 	text   string
 	fields []string
 	err    error
 
-	merged       []mergedRange // see line
+	merged       []mergedRange // these three fields are copied from the type line
 	uncalculated []int
 	amountStyles []amountStyle
 }
 
-// nextRecord reads RFC 4180 as far as encoding/csv does; blank lines are passed
-// over.
+// nextRecord reads the next record, and skips blank lines. It accepts the same dialect of RFC 4180
+// as encoding/csv.
 func nextRecord(r *lineReader) (record, error) {
 	first, err := r.next()
 	for err == nil && first.err == nil && len(first.cells) < 2 && strings.TrimSpace(first.text) == "" {
@@ -43,49 +44,50 @@ func nextRecord(r *lineReader) (record, error) {
 		rec.fields = strings.Split(first.text, string(r.separator))
 		return rec, nil
 	}
-	more, err := completeRecord(r, &rec)
+	extraLines, err := completeRecord(r, &rec)
 	if err != nil {
 		return rec, err
 	}
 	if rec.err == nil {
 		rec.parse(r.separator)
 	}
-	if rec.err != nil && len(more) > 0 {
-		r.putBack(more)
+	if rec.err != nil && len(extraLines) > 0 {
+		r.putBack(extraLines)
 		rec.text = first.text
 	}
 	return rec, nil
 }
 
-// completeRecord appends lines while a quote stands open.
-func completeRecord(r *lineReader, rec *record) (more []line, err error) {
-	open := quoteOpen(rec.text, r.separator, false)
+// completeRecord appends further lines to rec until its quoted field is closed. It returns the
+// lines that it has read, so that the caller can put them back if the record is invalid.
+func completeRecord(r *lineReader, rec *record) (extraLines []line, err error) {
+	open := endsInsideQuotes(rec.text, r.separator, false)
 	var text strings.Builder
 	text.WriteString(rec.text)
 	for open {
 		next, err := r.next()
 		if err != nil && !isEOF(err) {
-			return more, err
+			return extraLines, err
 		}
 		if err == nil {
-			more = append(more, next)
+			extraLines = append(extraLines, next)
 		}
-		if err != nil || next.err != nil || len(more) >= maxRecordLines {
+		if err != nil || next.err != nil || len(extraLines) >= maxRecordLines {
 			rec.err = bilingual.Errorf("引号没有成对，请补全，其中的引号写两次", "a quote is opened and not closed; close it, or double each quote that is part of the value")
-			return more, nil
+			return extraLines, nil
 		}
 		text.WriteString("\n")
 		text.WriteString(next.text)
-		open = quoteOpen(next.text, r.separator, true)
+		open = endsInsideQuotes(next.text, r.separator, true)
 	}
 	rec.text = text.String()
-	return more, nil
+	return extraLines, nil
 }
 
-// quoteOpen reports whether the text ends inside a quoted field. A quote opens a
-// field only as its first character.
-func quoteOpen(text string, separator byte, inside bool) bool {
-	start := !inside
+// endsInsideQuotes reports whether text ends inside a quoted field. inside is whether text begins
+// inside such a field. A quote opens a quoted field only if it is the field's first character.
+func endsInsideQuotes(text string, separator byte, inside bool) bool {
+	atFieldStart := !inside
 	for i := 0; i < len(text); i++ {
 		switch {
 		case inside && text[i] == '"':
@@ -95,10 +97,10 @@ func quoteOpen(text string, separator byte, inside bool) bool {
 				inside = false
 			}
 		case inside:
-		case start && text[i] == '"':
-			inside, start = true, false
+		case atFieldStart && text[i] == '"':
+			inside, atFieldStart = true, false
 		default:
-			start = text[i] == separator
+			atFieldStart = text[i] == separator
 		}
 	}
 	return inside
@@ -107,27 +109,27 @@ func quoteOpen(text string, separator byte, inside bool) bool {
 func oneLine(err error) string { return strings.Join(strings.Fields(err.Error()), " ") }
 
 func (rec *record) parse(separator byte) {
-	fields, err := fieldsOf(rec.text, separator)
-	if err != nil { // perhaps because of ="4200…", which keeps spreadsheets from rounding a number
-		begin := string(separator) + `"`
-		if text := strings.ReplaceAll(string(separator)+rec.text, string(separator)+`="`, begin)[1:]; text != rec.text {
-			if plain, bad := fieldsOf(text, separator); bad == nil {
-				fields, err = plain, nil
+	fields, err := splitCSVFields(rec.text, separator)
+	if err != nil { // retry without the = of ="4200…", a guard against rounding
+		quotedStart := string(separator) + `"`
+		if text := strings.ReplaceAll(string(separator)+rec.text, string(separator)+`="`, quotedStart)[1:]; text != rec.text {
+			if retried, retryErr := splitCSVFields(text, separator); retryErr == nil {
+				fields, err = retried, nil
 			}
 		}
 	}
 	if err != nil {
 		rec.err = bilingual.Errorf("不是有效的 CSV：%s", "not CSV: %s", oneLine(err))
-		if parse, ok := errors.AsType[*csv.ParseError](err); ok {
+		if parseErr, ok := errors.AsType[*csv.ParseError](err); ok {
 			rec.err = bilingual.Errorf("不是有效的 CSV：第 %[2]d 个字符处有误（%[1]s），请用引号括起该字段，其中的引号写两次",
-				"not CSV: %s at column %d; put the field in quotes and double each quote inside it", oneLine(parse.Err), parse.Column)
+				"not CSV: %s at column %d; put the field in quotes and double each quote inside it", oneLine(parseErr.Err), parseErr.Column)
 		}
 		return
 	}
 	rec.fields = fields
 }
 
-func fieldsOf(text string, separator byte) ([]string, error) {
+func splitCSVFields(text string, separator byte) ([]string, error) {
 	reader := csv.NewReader(strings.NewReader(text))
 	reader.Comma, reader.FieldsPerRecord = rune(separator), -1
 	return reader.Read()

@@ -26,7 +26,7 @@ func (d *document) issuers(words, number, brackets string, reg register) []strin
 	var codes []string
 	for _, names := range [][]string{d.likelyIssuers, d.fallbackCountries} {
 		for _, name := range names {
-			if code := countryOf(name); code != "" && !slices.Contains(codes, code) && len(codes) < maxIssuers {
+			if code := lookupCountry(name); code != "" && !slices.Contains(codes, code) && len(codes) < maxIssuers {
 				codes = append(codes, code)
 			}
 		}

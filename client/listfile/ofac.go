@@ -204,7 +204,7 @@ func sdnNationalities(items []string) []string {
 // countryAtEnd returns the country at the end of a place: "Korea, North" for "Pyongyang, Korea, North".
 func countryAtEnd(place string) string {
 	parts := strings.Split(place, ", ")
-	if n := len(parts); n > 1 && countryOf(parts[n-2]+", "+parts[n-1]) != "" {
+	if n := len(parts); n > 1 && lookupCountry(parts[n-2]+", "+parts[n-1]) != "" {
 		return parts[n-2] + ", " + parts[n-1]
 	}
 	return parts[len(parts)-1]
@@ -219,7 +219,7 @@ func sdnIssuers(items []string) (issuers []string) {
 		}
 		_, number, found := cutNumberLabel(trimRemark(item))
 		_, _, brackets := splitNumber(removeDates(number))
-		if found && countryOf(brackets) != "" && !slices.Contains(issuers, brackets) {
+		if found && lookupCountry(brackets) != "" && !slices.Contains(issuers, brackets) {
 			issuers = append(issuers, brackets)
 		}
 	}

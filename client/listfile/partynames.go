@@ -146,7 +146,7 @@ func haveDifferentScripts(a, b string) bool {
 // one word: EXICO stands for EXAMPLE INDUSTRIAL COMPANY. A country name is never an acronym,
 // because it marks a branch.
 func isAcronym(name, abbreviation string) bool {
-	if countryOf(abbreviation) != "" || strings.ContainsAny(abbreviation, " ") {
+	if lookupCountry(abbreviation) != "" || strings.ContainsAny(abbreviation, " ") {
 		return false
 	}
 	letters, words := upperLetters(abbreviation), [][]rune{}

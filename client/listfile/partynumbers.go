@@ -119,7 +119,7 @@ func issuerFromLabel(label string) string {
 	}
 	for _, word := range strings.Fields(label) {
 		word = strings.ToLower(strings.Trim(word, ".,:()"))
-		if code := cmp.Or(countriesByWord[word], countryOf(word)); code != "" {
+		if code := cmp.Or(countriesByWord[word], lookupCountry(word)); code != "" {
 			return code
 		}
 	}
@@ -204,7 +204,7 @@ func (d *document) issuer(words, number, note string, reg register) (country str
 	case globalRegisterCountries[reg.name] != "":
 		return globalRegisterCountries[reg.name], true
 	case d.country != "":
-		return countryOf(d.country), true
+		return lookupCountry(d.country), true
 	}
 	code := leadingCountry(note)
 	for _, description := range append([]string{words}, d.descriptions...) {
@@ -241,7 +241,7 @@ func splitNumber(text string) (words, number, note string) {
 		}
 		if content := text[open+1 : len(text)-1]; len(content) == 1 && text[open-1] != ' ' {
 			text = text[:open] + content // the brackets hold a check digit, as in K123456(7)
-		} else if text = strings.TrimSpace(text[:open]); countryOf(note) == "" {
+		} else if text = strings.TrimSpace(text[:open]); lookupCountry(note) == "" {
 			note = content
 		}
 	}
@@ -277,7 +277,7 @@ func splitNumber(text string) (words, number, note string) {
 func leadingCountry(text string) string {
 	fields := strings.Fields(text)
 	for n := min(len(fields), 10); n > 0; n-- {
-		if code := countryOf(strings.Join(fields[:n], " ")); code != "" {
+		if code := lookupCountry(strings.Join(fields[:n], " ")); code != "" {
 			return code
 		}
 	}

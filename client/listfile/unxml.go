@@ -11,30 +11,31 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// unReader reads the consolidated list of the UN Security Council, whose schema
-// is at https://www.un.org/sc/resources/sc-sanctions.xsd: an INDIVIDUAL or an
-// ENTITY after the other, of which one is in memory at a time.
+// unReader reads the consolidated sanctions list of the UN Security Council. The schema is at
+// https://www.un.org/sc/resources/sc-sanctions.xsd. The list is a sequence of INDIVIDUAL and ENTITY
+// elements. The reader keeps only one element in memory at a time.
 type unReader struct {
-	in        *bounded
+	in        *boundedReader
 	xml       *xml.Decoder
 	createdAt string // when the list was generated
 }
 
-// maxPartyBytes bounds what is read for one record; the longest have 10 KiB.
+// maxPartyBytes limits the bytes that are read for one person or company. The longest real records
+// have 10 KiB.
 const maxPartyBytes = 1 << 20
 
-// bounded gives an error after so many bytes.
-type bounded struct {
-	in   io.Reader
-	left int
+// boundedReader returns an error once it has read the permitted number of bytes.
+type boundedReader struct {
+	in        io.Reader
+	remaining int
 }
 
-func (b *bounded) Read(p []byte) (int, error) {
-	if b.left <= 0 {
+func (b *boundedReader) Read(p []byte) (int, error) {
+	if b.remaining <= 0 {
 		return 0, bilingual.Errorf("有记录超过 %d 字节", "a record is longer than %d bytes", maxPartyBytes)
 	}
-	n, err := b.in.Read(p[:min(len(p), b.left)])
-	b.left -= n
+	n, err := b.in.Read(p[:min(len(p), b.remaining)])
+	b.remaining -= n
 	return n, err
 }
 
@@ -57,14 +58,15 @@ type unParty struct {
 	Comments    string       `xml:"COMMENTS1"`
 }
 
-// Numbers of companies have no element of their own.
+// The schema has no elements for a company's SWIFT code or IMO number. These patterns find them in
+// the comments.
 var (
-	unBank  = regexp.MustCompile(`\bSWIFT(?:/BIC)?:? ([A-Z]{6}[A-Z0-9]{2}(?:[A-Z0-9]{3})?)\b`)
-	unOwner = regexp.MustCompile(`\bIMO\)? [Nn]umber:? (\d{7})\b|\b[Nn]umber:? IMO (\d{7})\b`)
+	unSWIFTPattern = regexp.MustCompile(`\bSWIFT(?:/BIC)?:? ([A-Z]{6}[A-Z0-9]{2}(?:[A-Z0-9]{3})?)\b`)
+	unIMOPattern   = regexp.MustCompile(`\bIMO\)? [Nn]umber:? (\d{7})\b|\b[Nn]umber:? IMO (\d{7})\b`)
 )
 
 type unAlias struct {
-	Quality string `xml:"QUALITY"` // Good or Low; of companies a.k.a. or f.k.a.
+	Quality string `xml:"QUALITY"` // "Good" or "Low"; for companies "a.k.a." or "f.k.a."
 	Name    string `xml:"ALIAS_NAME"`
 }
 
@@ -76,9 +78,9 @@ type unDocument struct {
 	At     string `xml:"COUNTRY_OF_ISSUE"`
 }
 
-// newUNReader reads up to the root element.
+// newUNReader returns a reader that has consumed the start tag of the root element.
 func newUNReader(in io.Reader) (*unReader, error) {
-	r := &unReader{in: &bounded{in, maxPartyBytes}}
+	r := &unReader{in: &boundedReader{in, maxPartyBytes}}
 	r.xml = xml.NewDecoder(r.in)
 	for {
 		token, err := r.xml.Token()
@@ -106,7 +108,7 @@ func newUNReader(in io.Reader) (*unReader, error) {
 }
 
 func (r *unReader) next() (party, error) {
-	r.in.left = maxPartyBytes
+	r.in.remaining = maxPartyBytes
 	for {
 		line, _ := r.xml.InputPos()
 		token, err := r.xml.Token()
@@ -125,31 +127,34 @@ func (r *unReader) next() (party, error) {
 	}
 }
 
-// unDay reads a date. Some have a time zone, and no time.
+// unDay returns the date at the start of text. Some dates in the list are followed by a time zone,
+// which unDay removes.
 func unDay(text string) string {
 	text = collapseSpaces(text)
 	return text[:min(len(text), len("2026-01-31"))]
 }
 
-// committees are those that are about a country, by the first letters of their references.
-var committees = map[string]string{
+// committeeCountries has the country of each sanctions committee that deals with one country. The
+// key is the first two letters of a record's reference number.
+var committeeCountries = map[string]string{
 	"CD": "Congo, Democratic Republic of the", "CF": "Central African Republic", "HT": "Haiti", "IQ": "Iraq", "IR": "Iran", "KP": "Korea, North",
 	"LY": "Libya", "ML": "Mali", "SD": "Sudan", "SO": "Somalia", "SS": "South Sudan", "TA": "Afghanistan", "YE": "Yemen",
 }
 
-// near are the countries in which a person lives, and that of the committee.
-func (un *unParty) near() []string {
+// relatedCountries returns the countries of a person's addresses, followed by the country of the
+// sanctions committee.
+func (un *unParty) relatedCountries() []string {
 	reference := collapseSpaces(un.Reference)
-	return append(slices.Clone(un.Homes), committees[reference[:min(2, len(reference))]])
+	return append(slices.Clone(un.Homes), committeeCountries[reference[:min(2, len(reference))]])
 }
 
-func (un *unParty) party(line int, person bool) party {
+func (un *unParty) party(line int, isPerson bool) party {
 	p := party{line: line, reference: collapseSpaces(un.Reference), listed: unDay(un.Listed), delisted: unDay(un.Delisted)}
 	if p.reference == "" {
 		p.reference = collapseSpaces(un.DataID)
 	}
 	kind := risk.KindCompany
-	if person {
+	if isPerson {
 		kind = risk.KindPerson
 	}
 	p.addNames(kind, strings.Join([]string{un.First, un.Second, un.Third, un.Fourth}, " "), primaryName)
@@ -161,28 +166,28 @@ func (un *unParty) party(line int, person bool) party {
 			p.addNames(kind, alias.Name, strongAlias)
 		}
 	}
-	nations := slices.DeleteFunc(un.Nationality, func(name string) bool { return countryOf(name) == "" })
+	nations := slices.DeleteFunc(un.Nationality, func(name string) bool { return lookupCountry(name) == "" })
 	if len(nations) == 0 {
-		nations = slices.DeleteFunc(slices.Compact(un.Births), func(name string) bool { return countryOf(name) == "" })
+		nations = slices.DeleteFunc(slices.Compact(un.Births), func(name string) bool { return lookupCountry(name) == "" })
 	}
 	for _, d := range un.Documents {
 		if number := collapseSpaces(d.Number); number == "" || strings.EqualFold(number, "na") {
-			continue // the schema has an empty element where there is no document
+			continue // a person without documents has an empty element
 		}
 		country := d.Issuer
 		if collapseSpaces(country) == "" {
 			country = d.At
 		}
-		p.addNumber(kind, document{descriptions: []string{d.Exact, d.Type}, number: d.Number, country: country, likelyIssuers: nations, fallbackCountries: un.near()})
+		p.addNumber(kind, document{descriptions: []string{d.Exact, d.Type}, number: d.Number, country: country, likelyIssuers: nations, fallbackCountries: un.relatedCountries()})
 	}
-	if person {
+	if isPerson {
 		return p
 	}
-	for _, bank := range unBank.FindAllStringSubmatch(un.Comments, -1) {
-		p.addBank(bank[1])
+	for _, match := range unSWIFTPattern.FindAllStringSubmatch(un.Comments, -1) {
+		p.addBank(match[1])
 	}
-	for _, owner := range unOwner.FindAllStringSubmatch(un.Comments, -1) {
-		p.addNumber(kind, document{descriptions: []string{"Company Number IMO"}, number: owner[1] + owner[2]})
+	for _, match := range unIMOPattern.FindAllStringSubmatch(un.Comments, -1) {
+		p.addNumber(kind, document{descriptions: []string{"Company Number IMO"}, number: match[1] + match[2]})
 	}
 	return p
 }
