@@ -17,18 +17,22 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Asker sends the checks of many goroutines to nodes, as a payment system needs it. The calling goroutine makes the
-// tokens. Checks travel in batches, over a few streams that stay open to each of a few nodes. A batch has the checks
-// that came while earlier ones were on their way, so no check waits for a batch to fill, and a single one is sent at
-// once.
+// Asker sends the checks of many goroutines to nodes. It is meant for payment systems. The calling
+// goroutine turns the identifiers into tokens (keyed hashes). The checks are sent in batches, over
+// a few streams that stay open to each of a few nodes. A batch contains the checks that arrived
+// while earlier batches were in flight. So no check waits for a batch to fill, and a single check
+// is sent at once.
 //
-// The client's own node is asked first. If it is silent, refuses or ends its stream, another node is asked, within the
-// time of the check. If no node answers, the check fails, or returns the advice in AskerConfig.NoAnswer. The nodes of
-// other institutions do not know the exceptions of the asking institution (risknet override). So the Asker keeps a copy
-// of these exceptions, and applies them to the answers of such nodes.
+// The client's own node is asked first. If that node does not respond, refuses the check or ends
+// its stream, another node is asked before the check times out. If no node answers, the check
+// fails, or returns the advice in AskerConfig.NoAnswer.
 //
-// A check may reach two nodes, or one node twice, if a stream breaks or if the check is hedged. Each node that answers
-// it counts the payment in its velocity counters.
+// An institution can have exceptions: its own advice about an identifier, set with `risknet
+// override`. The nodes of other institutions do not know these exceptions. So the Asker keeps a
+// copy of them, and applies it to the answers of such nodes.
+//
+// If a stream breaks or a check is hedged (see [Hedge]), the check may reach two nodes, or one node
+// twice. Each node that answers it adds the payment to its payment counters.
 type Asker struct {
 	client *Client
 	cfg    AskerConfig
@@ -36,96 +40,107 @@ type Asker struct {
 	// The next three fields are set before keys is stored for the first time.
 	nodes                []*askedNode
 	hasOtherInstitutions bool     // nodes of other institutions may answer
-	ownAddresses         []string // further nodes of the own institution
+	ownAddresses         []string // further nodes of the client's institution
 
-	keys       atomic.Pointer[Keyring] // nil until the first contact
-	startError atomic.Pointer[error]   // why there was no first contact yet
-	starting   sync.WaitGroup          // for the goroutine that makes the first contact
+	keys       atomic.Pointer[Keyring] // nil until a node has been reached
+	startError atomic.Pointer[error]   // why no node has been reached yet
+	starting   sync.WaitGroup          // waits for the goroutine that first reaches a node
 
-	exceptions atomic.Pointer[ownExceptions] // nil until they are known
-	changed    atomic.Pointer[chan struct{}] // closed when a lane comes up
-	recent     latencies
-	hedges     hedgeBudget
-	calls      sync.Pool // of *call
-	began      time.Time
-	ctx        context.Context
-	cancel     context.CancelCauseFunc
-	fetching   atomic.Pointer[fetch] // nil when no keyring is being fetched
-	mu         sync.Mutex            // guards the fields below; not held while sending
-	fetched    time.Time
-	closed     bool
-	group      sync.WaitGroup
+	exceptions      atomic.Pointer[ownExceptions] // nil until they have been fetched
+	changed         atomic.Pointer[chan struct{}] // replaced and closed to wake waiting checks
+	recentLatencies latencies
+	hedges          hedgeBudget
+	calls           sync.Pool // contains *call values
+	began           time.Time
+	ctx             context.Context
+	cancel          context.CancelCauseFunc
+	keyringFetch    atomic.Pointer[fetch] // nil when no keyring is being fetched
+	mu              sync.Mutex            // guards the fields below; not held while sending
+	keysFetchedAt   time.Time
+	closed          bool
+	group           sync.WaitGroup
 }
 
-// askedNode is a node and the streams to it.
+// askedNode is a node that the Asker sends checks to. Each lane is one stream to the node.
 type askedNode struct {
 	address string
 	index   int
 	lanes   []*lane
 }
 
-// AskerConfig configures an Asker. The zero value suits a payment system that has its own node beside it.
+// AskerConfig configures an Asker. The zero value suits a payment system that runs next to its
+// institution's node.
 type AskerConfig struct {
-	// Nodes are the gRPC addresses of further nodes, in the order in which they are asked after the client's own. If
-	// Nodes is empty, the nodes of the same institution are used, from the network's records. A client that was given
-	// an endpoint asks only that node.
+	// Nodes are the gRPC addresses of further nodes. They are asked in this order, after the
+	// client's own node. If Nodes is empty, the Asker uses the nodes that the network has on record
+	// for the client's institution. A client that was dialled with an explicit endpoint asks only
+	// that node.
 	Nodes []string
-	// OtherInstitutions also allows nodes of other institutions, after the ones of the own institution. Such a node
-	// gets tokens and no identifiers. But it learns of the payment, it sees that this institution asks about tokens
-	// that are listed, and it sees the lengths of the prefixes and domains in the institution's exceptions. The
-	// exceptions themselves are not sent. CheckResponse.OtherInstitution names the institution whose node has answered.
-	// If OtherInstitutions is false, each node must have a certificate of the own institution.
+	// OtherInstitutions also allows nodes of other institutions. They are asked after the nodes of
+	// the client's institution. Such a node receives no identifiers and no exceptions, but it
+	// learns:
+	// - the data of the payment, and its tokens;
+	// - that the client's institution asks about listed tokens;
+	// - the lengths of the IP prefixes and domains in the institution's exceptions.
+	//
+	// CheckResponse.OtherInstitution names the institution whose node has answered. If
+	// OtherInstitutions is false, each node must have a certificate of the client's institution.
 	OtherInstitutions bool
 	// MostNodes is the largest number of nodes to which streams are kept. Zero means 3.
 	MostNodes int
 	// Streams is the number of streams to each node. Zero means 2.
 	Streams int
-	// Batch is how many checks one message carries at most; zero means 128.
+	// Batch is the largest number of checks in one message. Zero means 128.
 	Batch int
-	// Window is how many messages may be on their way on a stream; zero means 2.
+	// Window is the largest number of unanswered messages on one stream. Zero means 2.
 	Window int
-	// Queue is how many checks may wait for a stream. When the queues of all nodes are
-	// full, a check is refused at once with RESOURCE_EXHAUSTED; zero means 4,096.
+	// Queue is the largest number of checks that may wait for one stream. If the queues of all
+	// nodes are full, a check fails at once with RESOURCE_EXHAUSTED. Zero means 4,096.
 	Queue int
-	// Timeout is how long a check goes on at most, if its context does not end before;
-	// zero means 2 seconds.
+	// Timeout is the time limit of a check. The check's context may end it earlier. Zero means 2
+	// seconds.
 	Timeout time.Duration
-	// AnswerWithin is how long a stream may be silent while answers are due. After that, the stream is given up, and
-	// its checks are sent to other nodes. Zero means 500 ms.
+	// AnswerWithin is how long a stream with unanswered checks may deliver no answer. After that,
+	// the stream is closed, and its checks are sent to other nodes. Zero means 500 ms.
 	AnswerWithin time.Duration
-	// MaxAge is the greatest age of a node's data, for questions that do not set their own; see [Question].
+	// MaxAge is the limit for the age of a node's data. It applies if Question.MaxAge is zero.
 	MaxAge time.Duration
-	// Stale says what to do with an answer that is made from older data than MaxAge allows.
+	// Stale selects how to handle an answer whose data is older than MaxAge.
 	Stale StalePolicy
-	// NoAnswer is the advice that a check returns if no node has answered in time, with the reason "no_answer". It
-	// cannot be allow. If it is zero, the check returns an error instead.
+	// NoAnswer is the advice that a check returns if no node has answered in time. The response
+	// then has the reason "no_answer". NoAnswer must not be risk.Allow. If it is zero, the check
+	// returns an error instead.
 	NoAnswer risk.Advice
-	// Hedge says whether a second node is asked before the first one has failed.
+	// Hedge sets whether a second node is asked before the first node has failed.
 	Hedge Hedge
 }
 
-// StalePolicy says what to do with a stale answer. No policy turns such an answer into an allow, because the node has
-// already applied its own policy for stale data.
+// StalePolicy selects how to handle a stale answer, which is an answer based on data that is too
+// old. No policy changes the advice to allow, because the node has already applied its own setting
+// for stale data.
 type StalePolicy uint8
 
 const (
-	// StaleTake returns the answer unchanged, with the reason "stale" and with Stale set. If the node has just started
-	// and has not found the others yet, another node of the institution is asked first.
+	// StaleTake returns the answer unchanged, with the reason "stale" and with Stale set. However,
+	// if the node has just started and has not found its peers yet, another node of the institution
+	// is asked first.
 	StaleTake StalePolicy = iota
-	// StaleAskAnother asks the other nodes first. If none of them has a fresh answer, it returns the one from the
-	// newest data.
+	// StaleAskAnother asks the other nodes first. If none of them has a fresh answer, the check
+	// returns the answer with the newest data.
 	StaleAskAnother
-	// StaleRefuse asks the other nodes first. If none of them has a fresh answer, it returns an error.
+	// StaleRefuse asks the other nodes first. If none of them has a fresh answer, the check returns
+	// an error.
 	StaleRefuse
 )
 
-// Hedge says when a second node is asked before the first one has failed. The first
-// answer counts.
+// Hedge configures hedging: a slow check is also sent to a second node, before the first node has
+// failed. The answer that arrives first is used.
 type Hedge struct {
 	On bool
-	// After is how long to wait for the first node. Zero means the 95th percentile of recent checks.
+	// After is how long to wait for the first node. Zero means the 95th percentile of recent
+	// latencies.
 	After time.Duration
-	// Share is the largest share of all checks that a second node is asked about. Zero means 0.05.
+	// Share is the largest fraction of all checks that may be hedged. Zero means 0.05.
 	Share float64
 }
 
@@ -138,10 +153,10 @@ const (
 	defaultTimeout      = 2 * time.Second
 	defaultAnswerWithin = 500 * time.Millisecond
 	defaultHedgeShare   = 0.05
-	maxMessageChecks    = 1024 // a node accepts no more; see check.proto
+	maxMessageChecks    = 1024 // a node's limit per message; see check.proto
 )
 
-// ErrAskerClosed is the error of checks that wait during Close or begin after it.
+// ErrAskerClosed is returned by checks that are waiting when Close is called, and by later checks.
 var ErrAskerClosed = errors.New("asker: it was closed")
 
 func (c AskerConfig) withDefaults() (AskerConfig, error) {
@@ -164,14 +179,15 @@ func (c AskerConfig) withDefaults() (AskerConfig, error) {
 	return c, c.validateNodes()
 }
 
-// NewAsker fetches the token keys and the records of the nodes from the client's own node, and opens the streams. The
-// caller ends it with Close, and closes c after it.
+// NewAsker fetches the token keys and the list of nodes from the client's own node, and opens the
+// streams. The caller must close the Asker first, and c after it.
 //
-// If the client's own node is down or refuses the certificate, NewAsker still returns an Asker, which keeps trying to
-// reach a node. Without the token keys it cannot make a request. It gets them only from nodes of the own institution:
-// the client's own node, and the ones in AskerConfig.Nodes. Until it has the keys, a check waits as long as it would
-// wait for an answer, and then returns AskerConfig.NoAnswer or an error, with the cause. Await returns as soon as a
-// node can be asked.
+// If the client's own node is down or refuses the certificate, NewAsker still returns an Asker,
+// which keeps trying to reach a node. The Asker needs the token keys to make a request. It fetches
+// them only from nodes of the client's institution: the client's own node and AskerConfig.Nodes.
+// While the keys are missing, a check waits for them as long as it would wait for an answer. It
+// then returns AskerConfig.NoAnswer or an error, both with the cause. Use [Asker.Await] to wait
+// until a node can be asked.
 func NewAsker(ctx context.Context, c *Client, cfg AskerConfig) (*Asker, error) {
 	cfg, err := cfg.withDefaults()
 	if err != nil {
@@ -181,8 +197,8 @@ func NewAsker(ctx context.Context, c *Client, cfg AskerConfig) (*Asker, error) {
 	a.ctx, a.cancel = context.WithCancelCause(context.WithoutCancel(ctx))
 	a.hedges.share = int64(cfg.Hedge.Share * hedgeUnit)
 	a.calls.New = func() any { return newCall() }
-	never := make(chan struct{})
-	a.changed.Store(&never)
+	firstChange := make(chan struct{})
+	a.changed.Store(&firstChange)
 	if err := a.start(ctx); err != nil {
 		a.Close()
 		return nil, err
@@ -190,47 +206,50 @@ func NewAsker(ctx context.Context, c *Client, cfg AskerConfig) (*Asker, error) {
 	return a, nil
 }
 
-// nodesToAsk returns the addresses of the nodes to ask, with the client's own node first. Allowed are the institutions to
-// which these nodes may belong, and exceptions are the nodes from which the own exceptions can be copied. If network is
-// nil, only the client's own node is asked.
-func (c *Client) nodesToAsk(network *apiv1.NetworkResponse, cfg AskerConfig) (addresses, allowed []string, exceptions []*Client) {
+// nodesToAsk returns:
+// - addresses: the nodes to ask, with the client's own node first;
+// - allowedInstitutions: the institutions to which these nodes may belong;
+// - exceptionSources: the nodes from which the institution's exceptions can be copied.
+//
+// If network is nil, it returns only the address of the client's own node.
+func (c *Client) nodesToAsk(network *apiv1.NetworkResponse, cfg AskerConfig) (addresses, allowedInstitutions []string, exceptionSources []*Client) {
 	addresses = []string{c.Endpoint()}
 	if network == nil {
 		return addresses, nil, nil
 	}
 	c.addNodes(network)
-	allowed = c.ownInstitutions(network)
+	allowedInstitutions = c.ownInstitutions(network)
 	further := cfg.Nodes
 	if len(further) == 0 {
-		further = recordedAddresses(network, allowed, cfg.OtherInstitutions)
+		further = recordedAddresses(network, allowedInstitutions, cfg.OtherInstitutions)
 	}
 	for _, address := range further {
 		if !slices.Contains(addresses, address) && len(addresses) < cfg.MostNodes {
 			addresses = append(addresses, address)
 		}
 	}
-	return addresses, allowed, c.ownNodes(network)
+	return addresses, allowedInstitutions, c.ownNodes(network)
 }
 
-// ownInstitutions returns the names under which the network's records may have the own institution, and all
-// institutions that the client's own node serves.
+// ownInstitutions returns the names that the client's institution may have in the network's
+// records. It adds all institutions that the client's own node serves.
 func (c *Client) ownInstitutions(network *apiv1.NetworkResponse) []string {
 	names := []string{c.profile.Institution, c.institution()}
 	for _, n := range network.Nodes {
-		if n.Api == c.Endpoint() { // it may serve several institutions
+		if n.Api == c.Endpoint() { // one node may serve several institutions
 			names = append(names, n.Institution)
 		}
 	}
 	return names
 }
 
-// recordedAddresses returns the addresses of the nodes of some institutions. If others is set, the addresses of all other nodes
-// follow.
-func recordedAddresses(network *apiv1.NetworkResponse, institutions []string, others bool) (list []string) {
-	for _, same := range []bool{true, false} {
+// recordedAddresses returns the addresses of the nodes that belong to the given institutions. If
+// includeOthers is set, it appends the addresses of all other nodes.
+func recordedAddresses(network *apiv1.NetworkResponse, institutions []string, includeOthers bool) (list []string) {
+	for _, wantOurs := range []bool{true, false} {
 		for _, n := range network.Nodes {
-			ours := n.Institution != "" && slices.Contains(institutions, n.Institution)
-			if n.Api != "" && ours == same && (same || others) {
+			isOurs := n.Institution != "" && slices.Contains(institutions, n.Institution)
+			if n.Api != "" && isOurs == wantOurs && (wantOurs || includeOthers) {
 				list = append(list, n.Api)
 			}
 		}
@@ -238,7 +257,7 @@ func recordedAddresses(network *apiv1.NetworkResponse, institutions []string, ot
 	return list
 }
 
-// Close ends all streams. Checks that wait are answered with [ErrAskerClosed].
+// Close closes all streams. Waiting checks return [ErrAskerClosed].
 func (a *Asker) Close() {
 	a.mu.Lock()
 	a.closed = true
@@ -249,7 +268,8 @@ func (a *Asker) Close() {
 	a.group.Wait()
 }
 
-// spawn starts a goroutine that Close waits for.
+// spawn runs work in a goroutine that Close waits for. If the Asker is closed, spawn starts nothing
+// and returns false.
 func (a *Asker) spawn(work func()) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -260,38 +280,39 @@ func (a *Asker) spawn(work func()) bool {
 	return true
 }
 
-// Check asks one question. It may be called by many goroutines at a time, and does not change the question. An error
-// has the gRPC code of its cause, such as RESOURCE_EXHAUSTED if too many checks wait or a node sheds load.
+// Check sends one check and returns the answer. It is safe for concurrent use, and does not change
+// q. An error has the gRPC code of its cause. For example, the code is RESOURCE_EXHAUSTED if too
+// many checks are waiting or a node sheds load.
 func (a *Asker) Check(ctx context.Context, q *Question) (*apiv1.CheckResponse, error) {
 	if err := q.Validate(); err != nil {
 		return nil, err
 	}
 	question := *q
 	question.MaxAge = cmp.Or(question.MaxAge, a.cfg.MaxAge)
-	asking := pendingCheck{asker: a, question: &question, began: a.sinceBegun()}
-	answer, err := asking.run(ctx)
+	pending := pendingCheck{asker: a, question: &question, began: a.sinceBegun()}
+	answer, err := pending.run(ctx)
 	if err == nil {
 		q.addReasonsForDummyValues(answer)
 		q.reportUnknownCodes(a.keys.Load(), answer)
 	}
-	if err == nil || a.cfg.NoAnswer == 0 || !unanswered(err) {
+	if err == nil || a.cfg.NoAnswer == 0 || !isUnanswered(err) {
 		return answer, err
 	}
 	return a.noAnswer(err), nil
 }
 
-// reasonNoAnswer is the reason in a response that no node has given.
+// reasonNoAnswer marks a response that the Asker made itself, because no node answered.
 const reasonNoAnswer = "no_answer"
 
-// noAnswer returns a response with the advice that the caller has configured for this case.
+// noAnswer returns a response with the advice in AskerConfig.NoAnswer, and with err as its reason.
 func (a *Asker) noAnswer(err error) *apiv1.CheckResponse {
 	advice := a.cfg.NoAnswer.String()
 	return &apiv1.CheckResponse{Advice: advice, Stale: true, Reasons: []*apiv1.Reason{{Rule: reasonNoAnswer, Advice: advice,
 		Subject: -1, Text: "no node has answered: " + err.Error(), TextZh: "没有节点作出应答"}}}
 }
 
-// unanswered reports whether an error means that no node could answer. It is false if the question is invalid or if the
-// caller has cancelled the check.
-func unanswered(err error) bool {
+// isUnanswered reports whether err means that no node could answer. It returns false if the
+// question is invalid or if the caller has cancelled the check.
+func isUnanswered(err error) bool {
 	return retryable(err) || errors.Is(err, ErrStale) || status.Code(err) == codes.FailedPrecondition
 }

@@ -46,8 +46,8 @@ func TestTheChecksOfManyGoroutinesShareMessages(t *testing.T) {
 		group.Wait()
 		n.mu.Lock()
 		defer n.mu.Unlock()
-		if n.checks != 5000 || n.batches > 2500 || n.raw != 0 {
-			t.Errorf("%d checks in %d messages, %d of them raw", n.checks, n.batches, n.raw)
+		if n.checks != 5000 || n.batches > 2500 || n.rawValues != 0 {
+			t.Errorf("%d checks in %d messages, %d of them raw", n.checks, n.batches, n.rawValues)
 		}
 	})
 }

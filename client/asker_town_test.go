@@ -90,14 +90,14 @@ func newAsker(t testing.TB, c *client.Client, cfg client.AskerConfig) *client.As
 func (n *fakeNode) setBeforeAnswer(before func(context.Context, *apiv1.CheckRequest) error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.before = before
+	n.beforeCheck = before
 }
 
 // setAnswerChange sets a function that changes the answers of a node.
 func (n *fakeNode) setAnswerChange(shape func(*apiv1.CheckResponse)) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.shape = shape
+	n.editAnswer = shape
 }
 
 func (n *fakeNode) answered() int {

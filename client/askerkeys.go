@@ -24,11 +24,11 @@ const renewEvery = 50 * time.Millisecond
 func (a *Asker) renewKeys(old *Keyring) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.closed || a.fetching.Load() != nil || a.keys.Load() != old || time.Since(a.fetched) < renewEvery {
+	if a.closed || a.keyringFetch.Load() != nil || a.keys.Load() != old || time.Since(a.keysFetchedAt) < renewEvery {
 		return
 	}
 	f := &fetch{old: old, done: make(chan struct{})}
-	a.fetching.Store(f)
+	a.keyringFetch.Store(f)
 	a.group.Go(func() {
 		ctx, cancel := context.WithTimeout(a.ctx, askTimeout)
 		defer cancel()
@@ -41,9 +41,9 @@ func (a *Asker) renewKeys(old *Keyring) {
 			a.keys.Store(keys)
 		}
 		a.mu.Lock()
-		a.fetched = time.Now()
+		a.keysFetchedAt = time.Now()
 		a.mu.Unlock()
-		a.fetching.Store(nil)
+		a.keyringFetch.Store(nil)
 		close(f.done)
 	})
 }
@@ -65,7 +65,7 @@ func (a *Asker) hedgeAfter() time.Duration {
 	case a.cfg.Hedge.After > 0:
 		return a.cfg.Hedge.After
 	default:
-		return a.recent.p95()
+		return a.recentLatencies.p95()
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 // background.
 func (a *Asker) start(ctx context.Context) error {
 	err := a.connect(ctx)
-	if err == nil || !unanswered(err) || errors.Is(ctx.Err(), context.Canceled) {
+	if err == nil || !isUnanswered(err) || errors.Is(ctx.Err(), context.Canceled) {
 		return err
 	}
 	a.startError.Store(&err)
@@ -84,7 +84,7 @@ func (a *Asker) callOwnNodes(ctx context.Context, call func(context.Context, grp
 		if firstErr == nil {
 			firstErr = addWhyNoFailover(explain(address, err))
 		}
-		if !unanswered(err) {
+		if !isUnanswered(err) {
 			break
 		}
 	}

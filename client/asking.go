@@ -138,7 +138,7 @@ func (s *pendingCheck) encode(keys *Keyring) {
 // send gives the check to a lane. If no lane accepts it, send waits until one may do so, and returns false.
 func (s *pendingCheck) send(ctx context.Context) (sent bool, err error) {
 	a := s.asker
-	if f := a.fetching.Load(); f != nil && f.old == s.keys {
+	if f := a.keyringFetch.Load(); f != nil && f.old == s.keys {
 		return false, s.wait(ctx, f.done, s.timeLeft())
 	}
 	if keys := a.keys.Load(); keys != s.keys {
@@ -275,7 +275,7 @@ func (s *pendingCheck) decodeAnswer(o outcome) (*apiv1.CheckResponse, error) {
 	}
 	if !answer.Stale || s.asker.cfg.Stale == StaleTake && answer.AgeMs < neverCompared.Milliseconds() {
 		if s.asker.cfg.Hedge.On {
-			s.asker.recent.record(s.asker.sinceBegun() - s.began)
+			s.asker.recentLatencies.record(s.asker.sinceBegun() - s.began)
 			s.asker.hedges.earn()
 		}
 		return answer, nil

@@ -16,34 +16,37 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Submitter sends a signed command to a node, once. [Client] is one.
+// Submitter makes one attempt to send a signed command to a node. [Client] implements it.
 type Submitter interface {
 	Submit(context.Context, *apiv1.SubmitRequest) (*apiv1.Receipt, error)
 }
 
-// Author signs commands and sends each until its outcome is known.
+// Author signs commands for an institution. It resends each command until the outcome is known.
+// Network is the id of the network, and Reporter is the id under which the institution reports.
 type Author struct {
 	Network  risk.Hash
 	Reporter risk.ID
-	// Keys sign each command. All belong to the same reporting id, and the author's own key comes first.
+	// Keys all sign each command. They belong to Reporter. The author's own key comes first.
 	Keys []ed25519.PrivateKey
 	// To sends the commands to the network.
 	To Submitter
 	// Lifetime is how long a command stays valid. Zero means 15 minutes.
 	Lifetime time.Duration
-	// Patience is how long a command is sent again while its outcome is not known. Zero means Lifetime.
+	// Patience is how long to keep resending a command whose outcome is unknown. Zero means
+	// Lifetime.
 	Patience time.Duration
 	// Retrying, if set, is called with the error before a command is sent again.
 	Retrying func(error)
-	// Outbox, if set, records every command.
+	// Outbox, if set, is a file that records every command for later audits.
 	Outbox *Outbox
 
-	draftWriter *draftWriter // nil if commands are sent; see [Author.Drafting]
+	draftWriter *draftWriter // set if commands go to a draft; see [Author.Drafting]
 }
 
 const (
 	defaultLifetime = 15 * time.Minute
-	// submitTimeout is the time limit of one attempt. A node answers earlier, if need be with visible:false.
+	// submitTimeout is the time limit of one attempt. A node answers before this limit, even if its
+	// state does not show the command yet. Receipt.Visible is then false.
 	submitTimeout = 30 * time.Second
 )
 
@@ -83,7 +86,8 @@ func (a *Author) Do(ctx context.Context, params risk.Params, items []risk.Item, 
 	return receipt, err
 }
 
-// Sign makes and signs a command with the present time. Personal numbers in its free texts are masked.
+// Sign makes a command with the current time and signs it. It masks personal numbers, such as phone
+// numbers, in the command's free texts.
 func (a *Author) Sign(params risk.Params, items []risk.Item, bodies []risk.Body) (*risk.Signed, error) {
 	params = maskParams(params)
 	items, bodies, err := maskBodies(items, bodies)
@@ -103,8 +107,8 @@ func (a *Author) Sign(params risk.Params, items []risk.Item, bodies []risk.Body)
 	return risk.Sign(c, bodies, a.Keys...)
 }
 
-// Send sends the same bytes again until a node returns the outcome or Patience is over. The network applies a command
-// only once, even if it gets it twice.
+// Send sends a signed command, and resends it until a node returns the outcome or Patience has
+// passed. Resending is safe, because the network applies a command only once.
 func (a *Author) Send(ctx context.Context, signed *risk.Signed) (*apiv1.Receipt, error) {
 	in := &apiv1.SubmitRequest{Signed: signed.Encode()}
 	if len(in.Signed) > risk.MaxEntryBytes {
@@ -118,9 +122,9 @@ func (a *Author) Send(ctx context.Context, signed *risk.Signed) (*apiv1.Receipt,
 		patience = a.lifetime()
 	}
 	for wait := minRetryPause; ; wait = nextWait(wait) {
-		receipt, err := a.once(ctx, in)
-		if noted := a.Outbox.recordAnswer(signed, receipt, err); noted != nil {
-			return receipt, noted
+		receipt, err := a.submitOnce(ctx, in)
+		if outboxErr := a.Outbox.recordAnswer(signed, receipt, err); outboxErr != nil {
+			return receipt, outboxErr
 		}
 		switch {
 		case err == nil && receipt.Result != risk.Accepted.String():
@@ -141,7 +145,7 @@ func (a *Author) Send(ctx context.Context, signed *risk.Signed) (*apiv1.Receipt,
 	}
 }
 
-func (a *Author) once(ctx context.Context, in *apiv1.SubmitRequest) (*apiv1.Receipt, error) {
+func (a *Author) submitOnce(ctx context.Context, in *apiv1.SubmitRequest) (*apiv1.Receipt, error) {
 	attempt, cancel := context.WithTimeout(ctx, submitTimeout)
 	defer cancel()
 	receipt, err := a.To.Submit(attempt, in)

@@ -20,7 +20,7 @@ var errLost = status.Error(codes.Unavailable, "the leader was killed")
 func TestALostReceiptIsAskedForWithTheSameBytes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork(t)
-		n.lose = func(attempt int) error {
+		n.loseReceipt = func(attempt int) error {
 			if attempt < 4 {
 				return errLost
 			}

@@ -12,30 +12,33 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Each caller encodes its own question and decodes its own answer. So the sending and the receiving goroutine only move
-// bytes, and do not become a bottleneck.
+// This file encodes the checks of an Asker and splits their answers. Each goroutine that calls
+// Asker.Check encodes its own question and decodes its own answer. So the goroutines that send and
+// receive on a stream only move bytes, and do not become a bottleneck.
 
-// rawBatch is a CheckBatchRequest, or a CheckRequest for a call by itself.
+// rawBatch is an encoded CheckBatchRequest. In a unary call, it is an encoded CheckRequest.
 type rawBatch struct{ data []byte }
 
-// rawAnswers is a CheckBatchResponse cut into its CheckResponses, or a single one.
+// rawAnswers holds the encoded CheckResponses of one CheckBatchResponse. In a unary call, single is
+// set, and the message is one CheckResponse.
 type rawAnswers struct {
 	single bool
 	checks [][]byte
 }
 
-// appendCheck appends a question to a CheckBatchRequest. It writes the bytes that the generated code would write,
-// without its forty messages and slices. The field numbers are from check.proto and common.proto.
-func (q *Question) appendCheck(data []byte, k *Keyring, room []risk.TokenLookup) ([]byte, []risk.TokenLookup) {
-	data, check := openField(data, 1)
-	if q.Payment != nil {
+// appendCheck appends q to an encoded CheckBatchRequest. It writes the same bytes as the generated
+// code, but avoids the allocation of forty messages and slices. scratch is a buffer for tokens, and
+// is returned for reuse. The field numbers are from check.proto and common.proto.
+func (q *Question) appendCheck(data []byte, k *Keyring, scratch []risk.TokenLookup) ([]byte, []risk.TokenLookup) {
+	data, check := openField(data, 1) // CheckBatchRequest.checks
+	if q.Payment != nil {             // field 1 of CheckRequest
 		size := q.Payment.SizeVT()
 		data = protowire.AppendVarint(protowire.AppendTag(data, 1, protowire.BytesType), uint64(size))
 		data = append(data, make([]byte, size)...)
-		_, _ = q.Payment.MarshalToSizedBufferVT(data[len(data)-size:]) // it fails only without enough space
+		_, _ = q.Payment.MarshalToSizedBufferVT(data[len(data)-size:]) // fails only if the buffer is too small
 	}
 	for i := range q.subjects {
-		data, room = k.appendSubject(data, &q.subjects[i], room)
+		data, scratch = k.appendSubject(data, &q.subjects[i], scratch)
 	}
 	data = appendNumber(data, 3, q.MinSize)
 	data = appendNumber(data, 4, uint64(q.maxAgeMillis()))
@@ -46,27 +49,27 @@ func (q *Question) appendCheck(data []byte, k *Keyring, room []risk.TokenLookup)
 	if q.NoSubjects {
 		data = appendNumber(data, 7, 1)
 	}
-	return closeField(data, check), room
+	return closeField(data, check), scratch
 }
 
-func (k *Keyring) appendSubject(data []byte, s *askedSubject, room []risk.TokenLookup) ([]byte, []risk.TokenLookup) {
-	data, subject := openField(data, 2)
+func (k *Keyring) appendSubject(data []byte, s *askedSubject, scratch []risk.TokenLookup) ([]byte, []risk.TokenLookup) {
+	data, subject := openField(data, 2) // CheckRequest.subjects
 	data = appendText(data, 1, s.subject.Kind.String())
 	data = appendText(data, 2, s.role)
 	if s.invalidReason != "" {
-		return closeField(appendText(data, 5, s.invalidReason), subject), room
+		return closeField(appendText(data, 5, s.invalidReason), subject), scratch
 	}
-	room = k.checkTokens(s.subject, room)
-	for i := range room {
-		a := &room[i]
+	scratch = k.checkTokens(s.subject, scratch)
+	for i := range scratch {
+		a := &scratch[i]
 		var token int
-		data, token = openField(data, 4)
+		data, token = openField(data, 4) // Subject.tokens
 		if a.Kind != s.subject.Kind {
 			data = appendText(data, 1, a.Kind.String())
 		}
 		if a.Scope != (risk.Scope{}) {
 			var scope int
-			data, scope = openField(data, 2)
+			data, scope = openField(data, 2) // AskedToken.scope
 			data = appendNumber(data, 1, uint64(a.Scope.Family))
 			data = appendNumber(data, 2, uint64(a.Scope.Length))
 			data = closeField(data, scope)
@@ -76,26 +79,29 @@ func (k *Keyring) appendSubject(data []byte, s *askedSubject, room []risk.TokenL
 		data = closeField(append(data, a.Token[:]...), token)
 	}
 	data = appendText(data, 6, k.acquirerToSend(s.role, s.subject))
-	return closeField(data, subject), room
+	return closeField(data, subject), scratch
 }
 
-// openField begins an embedded message. closeField adds its length, which is not known before.
+// openField begins an embedded message, and reserves one byte for its length, which is not known
+// yet. It also returns the offset of the message's content, for closeField.
 func openField(data []byte, number protowire.Number) ([]byte, int) {
 	data = append(protowire.AppendTag(data, number, protowire.BytesType), 0)
 	return data, len(data)
 }
 
-// closeField writes the length of an embedded message. It moves the message if the length takes more than one byte.
-func closeField(data []byte, from int) []byte {
-	size := len(data) - from
-	if more := protowire.SizeVarint(uint64(size)) - 1; more > 0 {
-		data = append(data, make([]byte, more)...)
-		copy(data[from+more:], data[from:from+size])
+// closeField writes the length of the embedded message whose content begins at offset start. If the
+// length needs more than one byte, closeField moves the content to make space.
+func closeField(data []byte, start int) []byte {
+	size := len(data) - start
+	if extraBytes := protowire.SizeVarint(uint64(size)) - 1; extraBytes > 0 {
+		data = append(data, make([]byte, extraBytes)...)
+		copy(data[start+extraBytes:], data[start:start+size])
 	}
-	protowire.AppendVarint(data[:from-1], uint64(size))
+	protowire.AppendVarint(data[:start-1], uint64(size))
 	return data
 }
 
+// appendNumber appends a varint field. It omits a zero value, as proto3 does.
 func appendNumber(data []byte, number protowire.Number, value uint64) []byte {
 	if value == 0 {
 		return data
@@ -110,14 +116,15 @@ func appendText(data []byte, number protowire.Number, text string) []byte {
 	return protowire.AppendString(protowire.AppendTag(data, number, protowire.BytesType), text)
 }
 
-// singleCheck removes the tag and the length that make an encoded question a part of a batch.
+// singleCheck converts an encoded batch of one check into a CheckRequest, by removing the field's
+// tag and length.
 func singleCheck(data []byte) []byte {
-	_, _, tag := protowire.ConsumeTag(data)
-	value, _ := protowire.ConsumeBytes(data[tag:])
+	_, _, tagSize := protowire.ConsumeTag(data)
+	value, _ := protowire.ConsumeBytes(data[tagSize:])
 	return value
 }
 
-// read splits the message into answers, which share its memory.
+// read splits data into answers. The answers are slices of data, not copies.
 func (a *rawAnswers) read(data []byte) error {
 	a.checks = a.checks[:0]
 	if a.single {
@@ -133,11 +140,11 @@ func (a *rawAnswers) read(data []byte) error {
 		if number != 1 || kind != protowire.BytesType {
 			return fmt.Errorf("CheckBatchResponse has a field %d that this program does not know", number)
 		}
-		one, n := protowire.ConsumeBytes(data)
+		answer, n := protowire.ConsumeBytes(data)
 		if n < 0 {
 			return protowire.ParseError(n)
 		}
-		a.checks, data = append(a.checks, one), data[n:]
+		a.checks, data = append(a.checks, answer), data[n:]
 	}
 	return nil
 }
@@ -149,8 +156,8 @@ var batchOption = grpc.ForceCodecV2(encoding.CodecV2(batchCodec{}))
 
 func (batchCodec) Name() string { return proto.Name }
 
-// Marshal returns the bytes without a copy. They do not change before the answer has come, and by then gRPC no longer
-// uses them.
+// Marshal returns the bytes without copying them. This is safe, because they do not change until
+// the answer has arrived, and by then gRPC no longer uses them.
 func (batchCodec) Marshal(v any) (mem.BufferSlice, error) {
 	batch, ok := v.(*rawBatch)
 	if !ok {
@@ -159,7 +166,7 @@ func (batchCodec) Marshal(v any) (mem.BufferSlice, error) {
 	return mem.BufferSlice{mem.SliceBuffer(batch.data)}, nil
 }
 
-// Unmarshal copies the data once, because the answers are used longer than the transport's buffers.
+// Unmarshal copies the data once, because the answers outlive the transport's buffers.
 func (batchCodec) Unmarshal(data mem.BufferSlice, v any) error {
 	answers, ok := v.(*rawAnswers)
 	if !ok {

@@ -26,17 +26,17 @@ func TestRecordWithSeveralIdentifiersIsOneCase(t *testing.T) {
 	if got := source.importList(shopRecords); got.err != nil || got.counts() != "read 2 accepted 2 unchanged 0 revised 0 extended 0 rejected 0" {
 		t.Fatalf("got %s (%v)", got.counts(), got.err)
 	}
-	if network.listings() != 7 {
-		t.Errorf("got %d listings, want 7", network.listings())
+	if network.listingCount() != 7 {
+		t.Errorf("got %d listings, want 7", network.listingCount())
 	}
-	if got := source.importList(shopRecords); got.Unchanged != 2 || network.listings() != 7 {
-		t.Errorf("second import of the file: %s, %d listings", got.counts(), network.listings())
+	if got := source.importList(shopRecords); got.Unchanged != 2 || network.listingCount() != 7 {
+		t.Errorf("second import of the file: %s, %d listings", got.counts(), network.listingCount())
 	}
 	if got := source.importList(strings.Replace(shopRecords, ",a\n", ",c\n", 1)); got.Revised != 1 || got.Unchanged != 1 {
 		t.Errorf("record with a new note: %s", got.counts())
 	}
-	if got := source.importList("merchant,phone\nacq/3,12\n"); got.Rejected != 1 || network.listings() != 7 {
-		t.Errorf("record with an invalid phone number: %s, %d listings", got.counts(), network.listings())
+	if got := source.importList("merchant,phone\nacq/3,12\n"); got.Rejected != 1 || network.listingCount() != 7 {
+		t.Errorf("record with an invalid phone number: %s, %d listings", got.counts(), network.listingCount())
 	}
 	if got := source.importList("merchant,wallet,chain\nacq/5,0x52908400098527886e0f7030069857d2e4169ee7,eth\n"); got.Accepted != 1 {
 		t.Errorf("record with a wallet and its chain: %s %v", got.counts(), got.err)

@@ -22,21 +22,27 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// Checker makes a check for every record of a file, in batches over one stream, and returns the answers in the order of
-// the file.
+// Checker makes a check for every record of a file. It sends the checks in batches over one stream,
+// and delivers the answers in the order of the file.
 //
-// If the stream breaks, the checks without an answer are sent again. If the caller has named a node, they go to the
-// same node. Otherwise they go to the other nodes of the institution, and then to nodes of other institutions. The own
-// institution's exceptions are applied to the answers of such nodes, and CheckResponse.OtherInstitution names their
-// institution. If a node reports that the tokens lack a range that is now in use, the keyring is fetched and the tokens
-// are made again.
+// If the stream breaks, the unanswered checks are sent again. If the caller has named a node, they
+// go to the same node. Otherwise they go to the institution's other nodes, and then to nodes of
+// other institutions.
+//
+// A node of another institution does not know this institution's exceptions (its own advice about
+// identifiers). So the Checker applies the exceptions to that node's answers. In such an answer,
+// CheckResponse.OtherInstitution names the node's institution.
+//
+// A check needs a token (a keyed hash) for each size of range that listings use, such as an IP
+// prefix length. If a node reports that a size is missing, the Checker fetches the keyring again
+// and makes new tokens.
 type Checker struct {
 	Client *Client
 	// Template has the values that all questions have in common.
 	Template Question
-	// Answer is called with each answer, one at a time. An error from it ends the run.
+	// Answer is called with each answer, one at a time. If it returns an error, the run ends.
 	Answer func(Answer) error
-	// Progress, if set, is called now and then with the number of answered records.
+	// Progress, if set, is called after each batch with the number of records answered so far.
 	Progress func(answered int)
 	// Patience is how long the run continues while no node answers. Zero means a minute.
 	Patience time.Duration
@@ -50,46 +56,47 @@ type Answer struct {
 }
 
 const (
-	// batchRows is large enough for throughput and, with risk.MaxTokenLookups tokens a
-	// question, small enough for a node's limit on messages.
+	// batchRows is the number of rows in a batch. It is large enough for good throughput. It is
+	// small enough for a node's message size limit, even if each question has risk.MaxTokenLookups
+	// tokens.
 	batchRows = 128
-	// batchWindow is the largest number of batches that wait for an answer. If the node refuses the last ones because
-	// they have waited too long, the number is halved, down to leastWindow.
+	// batchWindow is the initial limit on the number of unanswered batches. If the node refuses
+	// checks because they have waited too long, the limit is halved, down to minBatchWindow.
 	batchWindow     = 16
-	leastWindow     = 2
+	minBatchWindow  = 2
 	defaultPatience = time.Minute
 )
 
-// batch is some records in a row, from the file to their answers.
+// batch holds consecutive rows of the file, with their questions and answers.
 type batch struct {
-	rows      []Row
-	questions []Question // of the rows that can be asked
-	answers   []Answer   // of all rows; Response is missing until it comes
-	asked     []int      // index in answers of each question
-	payeeless []bool     // questions that lack a payee which they should name
-	end       error      // the error that ends the run after these answers
+	rows        []Row
+	questions   []Question // one for each valid row
+	answers     []Answer   // one for each row; Response is nil until it arrives
+	answerIndex []int      // for each question, its index in answers
+	lacksPayee  []bool     // for each question, whether an expected payee is missing
+	fatalErr    error      // if set, ends the run after this batch
 
-	keys    *Keyring // with which the request was made
+	keys    *Keyring // the keyring that made the tokens in request
 	request *apiv1.CheckBatchRequest
-	ready   chan struct{} // closed when the questions are made
+	ready   chan struct{} // closed when prepare has finished
 }
 
-// checkRun is one run of a checker.
+// checkRun is the state of one call of Checker.Run.
 type checkRun struct {
 	*Checker
-	columns    []Column
-	doubled    [][2]int           // see doubledColumns
-	exceptions *checkerExceptions // nil if the caller named a node
-	payees     bool               // the file has a column with payees
-	keys       atomic.Pointer[Keyring]
-	inOrder    chan *batch
-	window     int      // batches on their way
-	left       []*batch // sent, but not answered before the stream broke
-	answered   int
-	moved      time.Time // when the last answer came
+	columns        []Column
+	doubled        [][2]int           // pairs of columns for one field; see doubledColumns
+	exceptions     *checkerExceptions // nil if the caller named a node
+	hasPayeeColumn bool
+	keys           atomic.Pointer[Keyring]
+	inOrder        chan *batch
+	window         int      // current limit on unanswered batches
+	unanswered     []*batch // left over from a broken stream; to be sent again
+	answered       int
+	lastAnswerAt   time.Time // when the last answer arrived
 }
 
-// Run makes all checks, and returns the number of records that were answered. Records with errors are included.
+// Run checks all rows. It returns the number of answered records, including records with errors.
 func (c *Checker) Run(ctx context.Context, rows *RowReader) (int, error) {
 	c, err := c.withAmountUnit(rows)
 	if err != nil {
@@ -101,21 +108,21 @@ func (c *Checker) Run(ctx context.Context, rows *RowReader) (int, error) {
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	var home *checkerExceptions
+	var exceptions *checkerExceptions
 	if !c.Client.pinned {
 		network, err := c.Client.Network(ctx)
 		if err != nil {
 			return 0, err
 		}
-		home = c.Client.startExceptionDownload(ctx, network)
-		defer home.wait()
+		exceptions = c.Client.startExceptionDownload(ctx, network)
+		defer exceptions.wait()
 		defer cancel()
 	}
-	run := &checkRun{Checker: c, columns: rows.Columns, doubled: doubledColumns(rows.Columns), exceptions: home, payees: slices.ContainsFunc(rows.Columns, isPayeeColumn), inOrder: make(chan *batch, batchWindow), window: batchWindow, moved: time.Now()}
+	run := &checkRun{Checker: c, columns: rows.Columns, doubled: doubledColumns(rows.Columns), exceptions: exceptions, hasPayeeColumn: slices.ContainsFunc(rows.Columns, isPayeeColumn), inOrder: make(chan *batch, batchWindow), window: batchWindow, lastAnswerAt: time.Now()}
 	run.keys.Store(keys)
 	work := make(chan *batch, batchWindow)
 	var group errgroup.Group
-	group.Go(func() error { return run.read(ctx, rows, work) })
+	group.Go(func() error { return run.readBatches(ctx, rows, work) })
 	for range runtime.GOMAXPROCS(0) {
 		group.Go(func() error {
 			for b := range work {
@@ -124,24 +131,25 @@ func (c *Checker) Run(ctx context.Context, rows *RowReader) (int, error) {
 			return nil
 		})
 	}
-	err = run.ask(ctx)
+	err = run.sendWithRetries(ctx)
 	cancel()
-	if read := group.Wait(); err == nil {
-		err = read
+	if readErr := group.Wait(); err == nil {
+		err = readErr
 	}
 	return run.answered, err
 }
 
-// read cuts the file into batches.
-func (run *checkRun) read(ctx context.Context, rows *RowReader, work chan<- *batch) error {
+// readBatches splits the file into batches. It sends each batch to work, where it is prepared in
+// parallel, and to run.inOrder, which keeps the order of the file.
+func (run *checkRun) readBatches(ctx context.Context, rows *RowReader, work chan<- *batch) error {
 	defer close(work)
 	defer close(run.inOrder)
 	for {
 		b := &batch{ready: make(chan struct{})}
-		var fault error
-		for len(b.rows) < batchRows && fault == nil {
+		var readErr error
+		for len(b.rows) < batchRows && readErr == nil {
 			var row Row
-			if row, fault = rows.Next(); fault == nil {
+			if row, readErr = rows.Next(); readErr == nil {
 				b.rows = append(b.rows, row)
 			}
 		}
@@ -157,11 +165,11 @@ func (run *checkRun) read(ctx context.Context, rows *RowReader, work chan<- *bat
 				return nil
 			}
 		}
-		if isEnd(fault) {
+		if isEnd(readErr) {
 			return nil
 		}
-		if fault != nil {
-			return bilingual.Errorf("第 %d 行：%v", "read line %d: %w", rows.LineOf(Row{}), fault)
+		if readErr != nil {
+			return bilingual.Errorf("第 %d 行：%v", "read line %d: %w", rows.LineOf(Row{}), readErr)
 		}
 	}
 }
@@ -177,9 +185,9 @@ func (run *checkRun) prepare(b *batch) {
 		if row.Fault != "" {
 			continue
 		}
-		q, err := run.question(row)
+		q, err := run.makeQuestion(row)
 		if errors.Is(err, errNoUnit) {
-			b.answers, b.end = b.answers[:i], lateUnitError(row.Line, err)
+			b.answers, b.fatalErr = b.answers[:i], lateUnitError(row.Line, err)
 			break
 		}
 		if err == nil && len(q.subjects) == 0 && !q.NoSubjects {
@@ -190,14 +198,14 @@ func (run *checkRun) prepare(b *batch) {
 			continue
 		}
 		b.questions = append(b.questions, q)
-		b.asked = append(b.asked, i)
-		b.payeeless = append(b.payeeless, run.payees && !q.NoSubjects && !q.hasPayee())
+		b.answerIndex = append(b.answerIndex, i)
+		b.lacksPayee = append(b.lacksPayee, run.hasPayeeColumn && !q.NoSubjects && !q.hasPayee())
 	}
 	b.rows = nil
 	b.tokenise(run.keys.Load())
 }
 
-func (run *checkRun) question(row *Row) (Question, error) {
+func (run *checkRun) makeQuestion(row *Row) (Question, error) {
 	q := run.Template
 	q.subjects = slices.Clip(q.subjects)
 	if q.Payment != nil {
@@ -223,12 +231,13 @@ func (run *checkRun) question(row *Row) (Question, error) {
 	return q, q.Validate()
 }
 
-// doubledColumns returns the pairs of columns that the caller has mapped to the same field of the payment. Each row may
-// fill either, for example if a table has one column for credits and one for debits.
+// doubledColumns returns the pairs of columns that the caller has mapped to the same field of the
+// payment. A row may fill either column of a pair. For example, a table may have one column for
+// credits and one for debits.
 func doubledColumns(columns []Column) (pairs [][2]int) {
 	for i, c := range columns {
 		first := slices.IndexFunc(columns, func(other Column) bool { return other.Field == c.Field })
-		if _, subject := subjectFields[c.Field]; first < i && !subject {
+		if _, isSubject := subjectFields[c.Field]; first < i && !isSubject {
 			pairs = append(pairs, [2]int{first, i})
 		}
 	}
@@ -238,70 +247,71 @@ func doubledColumns(columns []Column) (pairs [][2]int) {
 func (b *batch) tokenise(keys *Keyring) {
 	b.keys = keys
 	b.request = &apiv1.CheckBatchRequest{Checks: make([]*apiv1.CheckRequest, len(b.questions))}
-	var room []risk.TokenLookup
+	var scratch []risk.TokenLookup
 	for i := range b.questions {
-		b.request.Checks[i], room = b.questions[i].request(keys, room)
+		b.request.Checks[i], scratch = b.questions[i].request(keys, scratch)
 	}
 }
 
-// ask opens new streams until every batch is answered.
-func (run *checkRun) ask(ctx context.Context) error {
+// sendWithRetries sends all batches, and opens a new stream whenever one breaks. It stops at a
+// permanent error, or if no answer has arrived for the time in Patience.
+func (run *checkRun) sendWithRetries(ctx context.Context) error {
 	limit := run.Patience
 	if limit == 0 {
 		limit = defaultPatience
 	}
 	for wait := minRetryPause; ; wait = nextWait(wait) {
-		before := run.moved
-		address, err := run.Client.attempt(ctx, !run.Client.pinned, run.session)
+		before := run.lastAnswerAt
+		address, err := run.Client.attempt(ctx, !run.Client.pinned, run.runStream)
 		if err == nil {
 			return nil
 		}
-		if run.moved != before {
+		if run.lastAnswerAt != before {
 			wait = minRetryPause
 		}
-		stale := status.Code(err) == codes.FailedPrecondition
-		tooMany := errors.Is(err, errTooMany)
-		if !stale && !tooMany && !retryable(err) || time.Since(run.moved) > limit || !pause(ctx, wait) {
+		keyringOutdated := status.Code(err) == codes.FailedPrecondition
+		nodeBusy := errors.Is(err, errNodeBusy)
+		if !keyringOutdated && !nodeBusy && !retryable(err) || time.Since(run.lastAnswerAt) > limit || !pause(ctx, wait) {
 			return explain(address, err)
 		}
-		if stale {
+		if keyringOutdated {
 			keys, err := run.Client.FreshKeyring(ctx)
 			if err != nil {
 				return err
 			}
 			run.keys.Store(keys)
 		}
-		if tooMany {
-			run.window = max(leastWindow, run.window/2)
+		if nodeBusy {
+			run.window = max(minBatchWindow, run.window/2)
 		}
 	}
 }
 
-// errTooMany means that the node cannot answer the batches of this run in time.
-var errTooMany = bilingual.Errorf("节点繁忙，请稍后重试", "the node has too many checks to answer them in time; ask again later")
+// errNodeBusy means that the node cannot answer the batches of this run in time.
+var errNodeBusy = bilingual.Errorf("节点繁忙，请稍后重试", "the node has too many checks to answer them in time; ask again later")
 
-// session sends batches over one stream until all are answered or the stream breaks. Then run.left has the batches that
-// must be sent again.
-func (run *checkRun) session(ctx context.Context, conn grpc.ClientConnInterface) error {
+// runStream sends batches over one stream until all are answered or the stream breaks. Afterwards,
+// run.unanswered has the batches that must be sent again.
+func (run *checkRun) runStream(ctx context.Context, conn grpc.ClientConnInterface) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	stream, err := apiv1.NewChecksClient(conn).CheckStream(withShortAnswers(ctx))
 	if err != nil {
 		return err
 	}
-	sent := make(chan *batch, run.window-1) // the receiver has one more
+	sent := make(chan *batch, run.window-1) // -1 for the batch that is being received
 	var sender sync.WaitGroup
-	again := run.left
-	sender.Go(func() { run.send(ctx, stream, again, sent) })
-	run.left = nil
+	resend := run.unanswered
+	sender.Go(func() { run.send(ctx, stream, resend, sent) })
+	run.unanswered = nil
 	var restorer apiv1.AnswerRestorer
 	for b := range sent {
 		if err == nil {
 			err = run.receive(stream, &restorer, b)
 		}
 		if err != nil {
-			cancel() // ends the sender, which closes the queue
-			run.left = append(run.left, b)
+			cancel() // stops the sender, which then closes sent
+			run.unanswered = append(run.unanswered, b)
 		}
 	}
 	sender.Wait()
@@ -311,11 +321,12 @@ func (run *checkRun) session(ctx context.Context, conn grpc.ClientConnInterface)
 	return err
 }
 
-// send puts each batch into the queue before it sends it, so that no batch is lost if the stream breaks in between. It
-// also queues batches that can no longer be sent.
-func (run *checkRun) send(ctx context.Context, stream apiv1.Checks_CheckStreamClient, again []*batch, sent chan<- *batch) {
+// send sends the batches in resend, and then new batches. It puts each batch into the channel sent
+// before it writes the batch to the stream, so that no batch is lost if the stream breaks. For the
+// same reason, it puts all batches of resend into the channel even after ctx is done.
+func (run *checkRun) send(ctx context.Context, stream apiv1.Checks_CheckStreamClient, resend []*batch, sent chan<- *batch) {
 	defer close(sent)
-	for _, b := range again {
+	for _, b := range resend {
 		sent <- b
 		if ctx.Err() == nil {
 			run.sendOne(ctx, stream, b)
@@ -337,7 +348,8 @@ func (run *checkRun) send(ctx context.Context, stream apiv1.Checks_CheckStreamCl
 	}
 }
 
-// sendOne ignores errors, because the receiver finds out why the stream has ended.
+// sendOne sends one batch, with new tokens if the keyring has changed. It ignores errors, because
+// receive gets the reason why the stream has ended.
 func (run *checkRun) sendOne(ctx context.Context, stream apiv1.Checks_CheckStreamClient, b *batch) {
 	if keys := run.keys.Load(); b.keys != keys {
 		b.tokenise(keys)
@@ -362,20 +374,20 @@ func (run *checkRun) receive(stream apiv1.Checks_CheckStreamClient, restorer *ap
 			if codes.Code(response.ErrorCode) != codes.ResourceExhausted {
 				continue
 			}
-			if run.window > leastWindow {
-				return errTooMany
+			if run.window > minBatchWindow {
+				return errNodeBusy
 			}
 			return status.Error(codes.ResourceExhausted, response.Error)
 		}
 		for i, response := range out.Checks {
-			answer := &b.answers[b.asked[i]]
+			answer := &b.answers[b.answerIndex[i]]
 			answer.Response, answer.Error = response, response.Error
 			if err := run.exceptions.apply(stream.Context(), b, i, response); err != nil {
 				return err
 			}
 			b.questions[i].addReasonsForDummyValues(response)
 			b.questions[i].reportUnknownCodes(b.keys, response)
-			if b.payeeless[i] && isPaymentAllowed(response) {
+			if b.lacksPayee[i] && isPaymentAllowed(response) {
 				answer.Response, answer.Error = nil, errNoPayee.Error()
 			}
 		}
@@ -386,14 +398,15 @@ func (run *checkRun) receive(stream apiv1.Checks_CheckStreamClient, restorer *ap
 		}
 	}
 	run.answered += len(b.answers)
-	run.moved = time.Now()
+	run.lastAnswerAt = time.Now()
 	if run.Progress != nil {
 		run.Progress(run.answered)
 	}
-	return b.end
+	return b.fatalErr
 }
 
-// streamEndError returns a retryable error if the node has ended the stream without an error before all answers have come.
+// streamEndError converts io.EOF into a retryable error. Here, io.EOF means that the node has
+// closed the stream before it sent all answers. Other errors are returned unchanged.
 func streamEndError(err error) error {
 	if isEnd(err) {
 		return status.Error(codes.Unavailable, "the node ended the stream")
@@ -401,8 +414,8 @@ func streamEndError(err error) error {
 	return err
 }
 
-// PaymentRowOptions sets the columns that a file of checks may have. The caller sets Identity, the kind of the identifiers
-// in a file without columns.
+// PaymentRowOptions returns o with the fields that a file of checks may have. For a file without
+// columns, the caller must set o.Identity to the kind of the file's identifiers.
 func PaymentRowOptions(o RowOptions) RowOptions {
 	o.Fields, o.Repeat = QuestionFields(), true
 	return o

@@ -104,8 +104,8 @@ func TestAnswersComeInTheOrderOfTheFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	equal(t, got, want)
-	if n.raw != 0 {
-		t.Errorf("%d raw values were sent", n.raw)
+	if n.rawValues != 0 {
+		t.Errorf("%d raw values were sent", n.rawValues)
 	}
 }
 
@@ -113,7 +113,7 @@ func TestABrokenStreamIsAskedAgainWhereItBroke(t *testing.T) {
 	text, listed, want := deviceFile(t, 5000)
 	p := newPKI(t)
 	n := p.startNode(t, listed)
-	n.breaks = []int{3, 4, 20, 37}
+	n.breakAtBatches = []int{3, 4, 20, 37}
 	got, err := checkText(t, dialNode(t, p, n.address, ""), text, deviceLines)
 	if err != nil {
 		t.Fatal(err)
@@ -129,7 +129,7 @@ func TestAnotherNodeAnswersForADeadOneUnlessOneWasNamed(t *testing.T) {
 		always[i] = i + 5 // the first four batches are answered
 	}
 	dying, other := p.startNode(t, listed), p.startNode(t, listed)
-	dying.breaks, dying.peers = always, []string{other.address}
+	dying.breakAtBatches, dying.peers = always, []string{other.address}
 	got, err := checkText(t, dialNode(t, p, dying.address, ""), text, deviceLines)
 	if err != nil {
 		t.Fatal(err)

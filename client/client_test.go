@@ -19,7 +19,7 @@ func TestQuestionsGoToAnotherNodeUnlessOneWasNamed(t *testing.T) {
 	if _, err := c.Network(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	home.down, other.down = true, false
+	home.failsStatus, other.failsStatus = true, false
 	if _, err := c.Status(t.Context()); err != nil {
 		t.Errorf("the other node was not asked: %v", err)
 	}

@@ -126,8 +126,8 @@ func ProveConformance(text, network []byte, node string, now time.Time) (risk.Ha
 		return risk.Hash{}, errors.New("was made with different vectors from this program's; run them again with a risknet of the hub's version")
 	case len(report.Failures) > 0:
 		return risk.Hash{}, fmt.Errorf("%d of %d probes failed, such as %s; have the applicant mend its node and run them again", len(report.Failures), report.Probes, report.Failures[0])
-	case report.Probes != set.probes():
-		return risk.Hash{}, fmt.Errorf("has only %d of %d probes; run them again, and let the run finish", report.Probes, set.probes())
+	case report.Probes != set.probeCount():
+		return risk.Hash{}, fmt.Errorf("has only %d of %d probes; run them again, and let the run finish", report.Probes, set.probeCount())
 	}
 	return sha256.Sum256(text), nil
 }
@@ -155,13 +155,13 @@ func RunConformanceOf(ctx context.Context, c *Client, reporter string) (*Conform
 		Protocol: network.Protocol, Vectors: VectorsHash(), Time: wallclock.Now().UTC().Format(time.RFC3339), Size: network.Head.GetSize(),
 		Root: fmt.Sprintf("%x", network.Head.GetRoot()), Failures: []string{}}}
 	for i := range set.Checks {
-		r.check(&set.Checks[i])
+		r.probeChecks(&set.Checks[i])
 	}
 	for i := range set.Tokens {
-		r.note("token of "+set.Tokens[i].Kind, set.Tokens[i].Raw, set.Tokens[i].holds())
+		r.recordProbe("token of "+set.Tokens[i].Kind, set.Tokens[i].Raw, set.Tokens[i].verify())
 	}
 	for i := range set.Commands {
-		r.command(&set.Commands[i])
+		r.probeCommand(&set.Commands[i])
 	}
 	if reporter == "" {
 		reporter = c.ownReporter(network)

@@ -17,23 +17,25 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
+// conformanceRun is one run of the conformance test, which verifies that a node and this program
+// handle known inputs (test vectors) correctly. A probe is one step of the test.
 type conformanceRun struct {
 	ctx    context.Context
 	client *Client
 	report *Conformance
 
-	enforced bool // an answer did not say that it must not be enforced
+	enforced bool // true once an answer lacks the flag Unenforced
 }
 
-func (r *conformanceRun) note(what, value string, err error) {
+func (r *conformanceRun) recordProbe(probe, value string, err error) {
 	r.report.Probes++
 	if err != nil {
-		r.report.Failures = append(r.report.Failures, fmt.Sprintf("%s %q: %s", what, value, status.Convert(err).Message()))
+		r.report.Failures = append(r.report.Failures, fmt.Sprintf("%s %q: %s", probe, value, status.Convert(err).Message()))
 	}
 }
 
-// probes returns the number of results that a complete run records.
-func (s *conformanceSet) probes() int {
+// probeCount returns the number of results that a complete run records.
+func (s *conformanceSet) probeCount() int {
 	n := len(s.Tokens) + len(commandForms)*len(s.Commands)
 	for _, v := range s.Checks {
 		n += 1 + len(v.Spelled) + len(v.Clear) + len(v.Refused)
@@ -41,21 +43,24 @@ func (s *conformanceSet) probes() int {
 	return n
 }
 
-func (r *conformanceRun) check(v *checkVector) {
+// probeChecks verifies that all spellings of a listed value are found, that similar values are not
+// found, and that invalid values are refused.
+func (r *conformanceRun) probeChecks(v *checkVector) {
 	for _, value := range append([]string{v.Listed}, v.Spelled...) {
-		r.note(v.Kind, value, r.answers(v.Kind, value, true))
+		r.recordProbe(v.Kind, value, r.verifyListed(v.Kind, value, true))
 	}
 	for _, value := range v.Clear {
-		r.note(v.Kind, value, r.answers(v.Kind, value, false))
+		r.recordProbe(v.Kind, value, r.verifyListed(v.Kind, value, false))
 	}
 	for _, value := range v.Refused {
-		r.note(v.Kind, value, r.refuses(v.Kind, value))
+		r.recordProbe(v.Kind, value, r.verifyRefused(v.Kind, value))
 	}
 }
 
-// answers makes a check with the raw value and one with its tokens, and compares the results.
-func (r *conformanceRun) answers(kind, value string, listed bool) error {
-	raw, err := r.raw(kind, value)
+// verifyListed makes two checks: one with the raw value, and one with its tokens (keyed hashes). It
+// verifies that Listed equals wantListed in both answers.
+func (r *conformanceRun) verifyListed(kind, value string, wantListed bool) error {
+	raw, err := r.checkRawValue(kind, value)
 	if err != nil {
 		return err
 	}
@@ -67,27 +72,27 @@ func (r *conformanceRun) answers(kind, value string, listed bool) error {
 	switch {
 	case err != nil:
 		return err
-	case raw.Listed != listed:
-		return fmt.Errorf("listed is %v for the raw value, want %v", raw.Listed, listed)
-	case tokens.Listed != listed:
-		return fmt.Errorf("listed is %v for tokens, want %v", tokens.Listed, listed)
+	case raw.Listed != wantListed:
+		return fmt.Errorf("listed is %v for the raw value, want %v", raw.Listed, wantListed)
+	case tokens.Listed != wantListed:
+		return fmt.Errorf("listed is %v for tokens, want %v", tokens.Listed, wantListed)
 	case len(raw.Root) != len(risk.Hash{}) || raw.Size == 0:
 		return errors.New("the answer names no size and root")
 	}
 	return nil
 }
 
-// refuses verifies that neither this program nor the node accepts an invalid identifier, and that the node's error
-// names it.
-func (r *conformanceRun) refuses(kind, value string) error {
-	known, err := risk.ParseKind(kind)
+// verifyRefused verifies that both this program and the node refuse an invalid identifier. The
+// node's error must name the subject.
+func (r *conformanceRun) verifyRefused(kind, value string) error {
+	parsedKind, err := risk.ParseKind(kind)
 	if err != nil {
 		return err
 	}
-	if _, err := token.Normalise(known, value); err == nil {
+	if _, err := token.Normalise(parsedKind, value); err == nil {
 		return errors.New("this program wrongly accepts it as an identifier")
 	}
-	_, err = r.raw(kind, value)
+	_, err = r.checkRawValue(kind, value)
 	switch {
 	case err == nil:
 		return errors.New("the node wrongly accepts it as an identifier")
@@ -99,7 +104,7 @@ func (r *conformanceRun) refuses(kind, value string) error {
 	return nil
 }
 
-func (r *conformanceRun) raw(kind, value string) (answer *apiv1.CheckResponse, err error) {
+func (r *conformanceRun) checkRawValue(kind, value string) (answer *apiv1.CheckResponse, err error) {
 	err = r.client.Ask(r.ctx, func(ctx context.Context, conn grpc.ClientConnInterface) error {
 		answer, err = apiv1.NewChecksClient(conn).Check(ctx, &apiv1.CheckRequest{Subjects: []*apiv1.Subject{{Kind: kind, Value: value}}})
 		return err
@@ -108,7 +113,7 @@ func (r *conformanceRun) raw(kind, value string) (answer *apiv1.CheckResponse, e
 	return answer, err
 }
 
-// tokenVector is an identifier, its normal form, and its token under the test key.
+// tokenVector is a test vector: an identifier, its normal form, and its token under the test key.
 type tokenVector struct {
 	Kind  string `json:"kind"`
 	Raw   string `json:"raw"`
@@ -116,11 +121,11 @@ type tokenVector struct {
 	Token string `json:"token"`
 }
 
-// holds verifies the vector with the normal form of the first release, for which the first vectors were
-// written.
-func (v *tokenVector) holds() error { return v.holdsUnder(token.NormaliseLegacy) }
+// verify verifies the vector with the normalisation of the first release, because the first vectors
+// were written for that release.
+func (v *tokenVector) verify() error { return v.verifyWith(token.NormaliseLegacy) }
 
-func (v *tokenVector) holdsUnder(normalise func(risk.Kind, string) (token.Subject, error)) error {
+func (v *tokenVector) verifyWith(normalise func(risk.Kind, string) (token.Subject, error)) error {
 	kind, err := risk.ParseKind(v.Kind)
 	if err != nil {
 		return err
@@ -130,26 +135,26 @@ func (v *tokenVector) holdsUnder(normalise func(risk.Kind, string) (token.Subjec
 		return err
 	}
 	secret := [32]byte(bytes.Repeat([]byte{1}, 32))
-	made := token.NewHasher(token.NewKey(1, secret)).Token(kind, subject.Value)
+	gotToken := token.NewHasher(token.NewKey(1, secret)).Token(kind, subject.Value)
 	switch {
 	case subject.Value != v.Value:
 		return fmt.Errorf("the normal form is %q, want %q", subject.Value, v.Value)
-	case made.String() != v.Token:
-		return fmt.Errorf("the token is %s, want %s", made, v.Token)
+	case gotToken.String() != v.Token:
+		return fmt.Errorf("the token is %s, want %s", gotToken, v.Token)
 	}
 	return nil
 }
 
-// commandVector is a signed command with its bodies, and its id.
+// commandVector is a test vector: a signed command with its bodies, in hex, and the command's id.
 type commandVector struct {
 	Kind   string `json:"kind"`
 	ID     string `json:"id"`
 	Signed string `json:"signed"`
 }
 
-// commandForms are the forms in which each command is sent to the node, with the expected refusals. The node can decode
-// the complete command, and refuses it because it is for another network. It cannot decode a command that has lost or
-// gained a byte.
+// commandForms are the forms in which each command is sent to the node, with the expected refusals.
+// The node can decode the unchanged command, and refuses it because it is for another network. The
+// node cannot decode a command that has lost or gained a byte.
 var commandForms = []struct {
 	name, answer string
 	spoil        func(signed []byte) []byte
@@ -159,19 +164,19 @@ var commandForms = []struct {
 	{"with a byte too many", risk.Malformed.String(), func(signed []byte) []byte { return append(bytes.Clone(signed), 0) }},
 }
 
-// command sends a command to the node in each form, and also decodes it here.
-func (r *conformanceRun) command(v *commandVector) {
-	raw, read := v.read()
+// probeCommand decodes a command locally, and then sends it to the node in each of commandForms.
+func (r *conformanceRun) probeCommand(v *commandVector) {
+	raw, decodeErr := v.decodeAndVerify()
 	for _, form := range commandForms {
-		err := read
+		err := decodeErr
 		if err == nil {
-			err = r.submits(form.spoil(raw), form.answer)
+			err = r.verifySubmitRefused(form.spoil(raw), form.answer)
 		}
-		r.note("command "+form.name, v.Kind, err)
+		r.recordProbe("command "+form.name, v.Kind, err)
 	}
 }
 
-func (v *commandVector) read() ([]byte, error) {
+func (v *commandVector) decodeAndVerify() ([]byte, error) {
 	raw, err := hex.DecodeString(v.Signed)
 	if err != nil {
 		return nil, err
@@ -184,19 +189,20 @@ func (v *commandVector) read() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	again, err := command.Encode()
+	encoded, err := command.Encode()
 	switch {
 	case err != nil:
 		return nil, err
 	case command.Params.Kind().String() != v.Kind || signed.ID().String() != v.ID:
 		return nil, fmt.Errorf("this program reads a %s command %s", command.Params.Kind(), signed.ID())
-	case !bytes.Equal(again, signed.Header) || !bytes.Equal(signed.Encode(), raw):
+	case !bytes.Equal(encoded, signed.Header) || !bytes.Equal(signed.Encode(), raw):
 		return nil, errors.New("this program encodes it differently")
 	}
 	return raw, nil
 }
 
-func (r *conformanceRun) submits(signed []byte, answer string) error {
+// verifySubmitRefused submits a command, and verifies that the node refuses it with the given answer.
+func (r *conformanceRun) verifySubmitRefused(signed []byte, answer string) error {
 	conn, err := r.client.Conn(r.client.Endpoint())
 	if err != nil {
 		return err

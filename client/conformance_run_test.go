@@ -38,7 +38,7 @@ func TestANodeThatIsOtherwiseDoesNotPass(t *testing.T) {
 func TestNoOtherNodeAnswersForTheApplicants(t *testing.T) {
 	p := newPKI(t)
 	other, n := p.startNode(t, nil), p.startNode(t, nil)
-	n.peers, n.deaf = []string{other.address}, true
+	n.peers, n.failsChecks = []string{other.address}, true
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	var asked atomic.Int64

@@ -38,7 +38,7 @@ func TestConformanceVectors(t *testing.T) {
 	}
 	for i := range set.Tokens {
 		tokened[set.Tokens[i].Kind] = true
-		if err := set.Tokens[i].holds(); err != nil {
+		if err := set.Tokens[i].verify(); err != nil {
 			t.Errorf("%s %q: %v", set.Tokens[i].Kind, set.Tokens[i].Raw, err)
 		}
 	}
@@ -70,7 +70,7 @@ func TestConformanceCommandsAreTheFrozenOnes(t *testing.T) {
 	}
 	for i := range set.Commands {
 		v := &set.Commands[i]
-		if _, err := v.read(); err != nil || v.Signed != frozen["command/"+v.Kind+"/signed"] {
+		if _, err := v.decodeAndVerify(); err != nil || v.Signed != frozen["command/"+v.Kind+"/signed"] {
 			t.Errorf("the %s command: %v", v.Kind, err)
 		}
 		delete(frozen, "command/"+v.Kind+"/signed")
@@ -97,7 +97,7 @@ func vectorsOfProtocol(t *testing.T, protocol int) (set conformanceSet) {
 // The normal forms that listings have from protocol 3 on.
 func TestVectorsOfTheNormalFormsHold(t *testing.T) {
 	for _, v := range vectorsOfProtocol(t, 3).Tokens {
-		if err := v.holdsUnder(token.Normalise); err != nil {
+		if err := v.verifyWith(token.Normalise); err != nil {
 			t.Errorf("%s %q: %v", v.Kind, v.Raw, err)
 		}
 	}
@@ -110,17 +110,17 @@ func TestVectorsThatDoNotHoldAreSeen(t *testing.T) {
 	}
 	one := set.Tokens[0]
 	one.Token = set.Tokens[1].Token
-	if one.holds() == nil {
+	if one.verify() == nil {
 		t.Error("another's token")
 	}
 	one = set.Tokens[0]
 	one.Value += "x"
-	if one.holds() == nil {
+	if one.verify() == nil {
 		t.Error("another normal form")
 	}
 	command := set.Commands[0]
 	command.ID = set.Commands[1].ID
-	if _, err := command.read(); err == nil {
+	if _, err := command.decodeAndVerify(); err == nil {
 		t.Error("another's id")
 	}
 }
@@ -132,7 +132,7 @@ func TestOnlyAReportThatPassedProves(t *testing.T) {
 	}
 	network := make([]byte, 32)
 	now := time.Date(2026, 11, 23, 0, 0, 0, 0, time.UTC)
-	good := Conformance{Network: strings.Repeat("00", 32), Node: "192.0.2.1:7002", Time: "2026-11-22T10:00:00Z", Vectors: VectorsHash(), Probes: set.probes(), Failures: []string{}}
+	good := Conformance{Network: strings.Repeat("00", 32), Node: "192.0.2.1:7002", Time: "2026-11-22T10:00:00Z", Vectors: VectorsHash(), Probes: set.probeCount(), Failures: []string{}}
 	for name, c := range map[string]struct {
 		bend  func(*Conformance)
 		wrong string

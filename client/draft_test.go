@@ -126,7 +126,7 @@ func TestSendingSucceedsAfterLostReceipt(t *testing.T) {
 		if err := network.newAuthor(network.secondKey).Cosign(d); err != nil {
 			t.Fatal(err)
 		}
-		network.lose = func(attempt int) error {
+		network.loseReceipt = func(attempt int) error {
 			if attempt == 1 {
 				return errLost
 			}

@@ -47,7 +47,7 @@ func Extend(ctx context.Context, sender Sender, listing *apiv1.Listing, until ti
 		return nil, err
 	}
 	receipt, err := sendItems(ctx, sender, []risk.Item{item}, []risk.Body{body})
-	return receipt, errors.Join(err, refusedOf(receipt, []risk.ListingID{id}))
+	return receipt, errors.Join(err, firstRefusal(receipt, []risk.ListingID{id}))
 }
 
 // itemAndBody reconstructs the command item and body that would publish the listing.

@@ -13,12 +13,12 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// CallError is the error of a call to a node, or of the connection to it. It has the gRPC code, and its text is one
-// sentence for a person.
+// CallError is the error of a call to a node, or of the connection to the node. It carries the gRPC
+// code. Its text is a sentence for the user.
 type CallError struct {
 	Address string
 	Status  *status.Status
-	Alone   bool // no other node can be asked for it
+	Alone   bool // true if no other node can serve the call
 }
 
 func (e *CallError) Error() string {
@@ -42,21 +42,21 @@ func (e *CallError) Error() string {
 	}
 }
 
-// Chinese returns the Chinese text of the error, from the node or from the failed connection. It is empty if there is
-// none.
+// Chinese returns the Chinese text of the error, or "" if there is none. The text either comes from
+// the node or describes a failed TLS handshake.
 func (e *CallError) Chinese() string {
 	if text := handshakeMessage(e.Status.Message()); text != "" {
 		return handshakeInChinese(text)
 	}
 	for _, detail := range e.Status.Details() {
-		if text, is := detail.(*errdetails.LocalizedMessage); is && strings.HasPrefix(text.Locale, "zh") {
+		if text, ok := detail.(*errdetails.LocalizedMessage); ok && strings.HasPrefix(text.Locale, "zh") {
 			return text.Message
 		}
 	}
 	return ""
 }
 
-// Temporary reports whether the same call may be answered later, or by another node.
+// Temporary reports whether the same call may succeed later, or at another node.
 func (e *CallError) Temporary() bool { return retryable(e) }
 
 // connectionCause returns the cause of a failed connection, without the text that gRPC adds.
@@ -74,7 +74,8 @@ func connectionCause(message string) string {
 // GRPCStatus lets [status.Code] see the code.
 func (e *CallError) GRPCStatus() *status.Status { return e.Status }
 
-// explain turns an error of a call into a sentence.
+// explain wraps a gRPC error in an error with a readable text, usually a [CallError]. It returns
+// other errors unchanged.
 func explain(address string, err error) error {
 	if err == nil {
 		return nil
@@ -89,19 +90,21 @@ func explain(address string, err error) error {
 	return &CallError{Address: address, Status: s}
 }
 
-// RefusedError means that the network has refused a command, either after it was recorded in the ledger or before.
+// RefusedError means that the network has refused a command. The refused command may or may not be
+// recorded in the ledger; see Receipt.Recorded.
 type RefusedError struct{ Receipt *apiv1.Receipt }
 
 func (e *RefusedError) Error() string {
 	r := e.Receipt
 	if r.Field == "" && r.Text == "" {
-		return r.Result + ": " + cureOf(r.Result)
+		return r.Result + ": " + refusalHint(r.Result)
 	}
 	return fmt.Sprintf("%s: %s: %s", r.Result, r.Field, r.Text)
 }
 
-// cures has advice on refusals of which only the kind is known.
-var cures = map[risk.Refusal]string{
+// refusalHints has an explanation for each kind of refusal. It is used if the node has sent only
+// the kind, without a text.
+var refusalHints = map[risk.Refusal]string{
 	risk.Malformed:     "the item is not in this protocol's form; use a risknet of the network's version",
 	risk.UnknownKey:    "the network does not know the signing key; add it by signing with a known key, or ask the hub to add it",
 	risk.KeyRetired:    "the signing key was retired; sign with one that is in use, or have the hub add one",
@@ -120,10 +123,10 @@ var cures = map[risk.Refusal]string{
 	risk.Cleared:       "it was lifted as an error; to list it again, import this record alone, with the reference or the date of new evidence (--reference, --occurred-to)",
 }
 
-func cureOf(name string) string {
+func refusalHint(name string) string {
 	kind, err := risk.ParseRefusal(name)
-	if err == nil && cures[kind] != "" {
-		return cures[kind]
+	if err == nil && refusalHints[kind] != "" {
+		return refusalHints[kind]
 	}
 	return "the network refused it"
 }
@@ -133,5 +136,5 @@ func refusal(name string) error { return &refusedRecord{name} }
 
 type refusedRecord struct{ name string }
 
-func (r *refusedRecord) Error() string   { return r.name + ": " + cureOf(r.name) }
+func (r *refusedRecord) Error() string   { return r.name + ": " + refusalHint(r.name) }
 func (r *refusedRecord) Chinese() string { return RefusalInChinese(r.name) }

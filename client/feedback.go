@@ -13,41 +13,41 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// SendFeedback reports to the network which measure the author's institution took on some listings. The outcomes of the receipt
-// are in the order of the listings.
-func SendFeedback(ctx context.Context, to Sender, action risk.Advice, on ...risk.ListingID) (*apiv1.Receipt, error) {
+// SendFeedback reports to the network which action the sender's institution took because of the
+// given listings. The receipt has one outcome for each listing, in the same order.
+func SendFeedback(ctx context.Context, to Sender, action risk.Advice, listings ...risk.ListingID) (*apiv1.Receipt, error) {
 	p := &risk.Feedback{}
-	for _, id := range on {
+	for _, id := range listings {
 		p.Acts = append(p.Acts, risk.Act{Target: id, Action: action})
 	}
 	receipt, err := to.Do(ctx, p, nil, nil)
-	return receipt, errors.Join(err, refusedOf(receipt, on))
+	return receipt, errors.Join(err, firstRefusal(receipt, listings))
 }
 
-// SendFinding reports to the network what the author's institution has found out about some listings. The outcomes of the
-// receipt are in the order of the listings.
-func SendFinding(ctx context.Context, to Sender, result risk.FindingResult, on ...risk.ListingID) (*apiv1.Receipt, error) {
+// SendFinding reports to the network the result of the sender's investigation of the given
+// listings. The receipt has one outcome for each listing, in the same order.
+func SendFinding(ctx context.Context, to Sender, result risk.FindingResult, listings ...risk.ListingID) (*apiv1.Receipt, error) {
 	p := &risk.Findings{}
-	for _, id := range on {
+	for _, id := range listings {
 		p.List = append(p.List, risk.Finding{Target: id, Result: result})
 	}
 	receipt, err := to.Do(ctx, p, nil, nil)
-	return receipt, errors.Join(err, refusedOf(receipt, on))
+	return receipt, errors.Join(err, firstRefusal(receipt, listings))
 }
 
-// Lives returns the longest time that a listing may last, by its risk code. Others is that time for all other codes, in
-// days.
-func (c *Client) Lives(ctx context.Context) (lives []risk.MaxLifetime, others uint32, err error) {
+// Lives returns the maximum lifetime of listings, by risk code. otherDays is the maximum lifetime
+// in days for all codes that are not in lifetimes.
+func (c *Client) Lives(ctx context.Context) (lifetimes []risk.MaxLifetime, otherDays uint32, err error) {
 	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.LivesResponse, error) {
 		return apiv1.NewRegistryClient(conn).Lives(ctx, &apiv1.LivesRequest{})
 	})
 	for _, l := range out.GetLives() {
-		lives = append(lives, risk.MaxLifetime{Code: uint16(l.Code), Days: uint16(l.Days)})
+		lifetimes = append(lifetimes, risk.MaxLifetime{Code: uint16(l.Code), Days: uint16(l.Days)})
 	}
-	return lives, out.GetOtherDays(), err
+	return lifetimes, out.GetOtherDays(), err
 }
 
-// Protections lists the protected subjects, ended ones too.
+// Protections returns all protections, including ended ones. See [Protect].
 func (c *Client) Protections(ctx context.Context) ([]*apiv1.Protection, error) {
 	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.ProtectionsResponse, error) {
 		return apiv1.NewRegistryClient(conn).Protections(ctx, &apiv1.ProtectionsRequest{})
@@ -55,16 +55,17 @@ func (c *Client) Protections(ctx context.Context) ([]*apiv1.Protection, error) {
 	return out.GetProtections(), err
 }
 
-// ProtectionSubject is a subject that is to be protected.
+// ProtectionSubject describes a subject to protect, such as a hospital's salary account.
 type ProtectionSubject struct {
 	Kind    risk.Kind
-	Value   string // as written; it is not sent
+	Value   string // the raw identifier; only its keyed hash is sent
 	Until   time.Time
-	Covers  string // what the protection is for, in words
-	Comment string // why, and who approved it
+	Covers  string // the purpose of the protection, as free text
+	Comment string // the reason, and the name of the approver
 }
 
-// Protect sets a protection for a subject, and returns the id of the protection.
+// Protect sets a protection for a subject, and returns the id of the protection. Members' reports
+// about a protected subject lead at most to the advice step_up (verify the person again).
 func Protect(ctx context.Context, to Sender, keys *Keyring, p ProtectionSubject) (id string, receipt *apiv1.Receipt, err error) {
 	subject, err := keys.listedToken(p.Kind, p.Value)
 	if err != nil {
@@ -85,12 +86,12 @@ func Protect(ctx context.Context, to Sender, keys *Keyring, p ProtectionSubject)
 		return "", receipt, err
 	}
 	if out := receipt.Outcomes[0]; out.Status == risk.Refused.String() {
-		return "", receipt, errors.New(out.Refusal + ": " + cureOf(out.Refusal))
+		return "", receipt, errors.New(out.Refusal + ": " + refusalHint(out.Refusal))
 	}
 	return receipt.Outcomes[0].Listing, receipt, nil
 }
 
-// Unprotect ends protections before their time.
+// Unprotect ends protections before they expire.
 func Unprotect(ctx context.Context, to Sender, note string, ids ...risk.ItemID) (*apiv1.Receipt, error) {
 	var items []risk.Item
 	var bodies []risk.Body

@@ -18,19 +18,20 @@ type importOutcome struct {
 	err     error
 }
 
-// importText imports a text into a network; a nil network is a dry run.
-func importText(t testing.TB, n *fakeNetwork, kind risk.Kind, text string, o client.RowOptions, set ...string) importOutcome {
+// importText imports text into the network n. If n is nil, it makes a dry run. fields are pairs of
+// a name and a value, which are set in the report template.
+func importText(t testing.TB, n *fakeNetwork, kind risk.Kind, text string, o client.RowOptions, fields ...string) importOutcome {
 	t.Helper()
 	report := client.NewReport(kind, time.Now())
-	for i := 0; i < len(set); i += 2 {
-		if err := report.Set(set[i], set[i+1]); err != nil {
+	for i := 0; i < len(fields); i += 2 {
+		if err := report.Set(fields[i], fields[i+1]); err != nil {
 			t.Fatal(err)
 		}
 	}
 	return importReport(t, n, report, text, o)
 }
 
-// importReport is like importText, with a template.
+// importReport is like importText, but takes a finished report template.
 func importReport(t testing.TB, n *fakeNetwork, report client.Report, text string, o client.RowOptions) importOutcome {
 	t.Helper()
 	rows, err := report.OpenRows(strings.NewReader(text), time.UnixMilli(1000), o)
@@ -64,24 +65,24 @@ func TestImportCounts(t *testing.T) {
 		want    string
 		rejects []int
 	}{
-		{"values, comments and blanks are not counted", risk.KindIP, "# list\n\n1.2.3.4\n  5.6.7.8\r\n1.2.3.4\n",
+		{"values format: comments and blank lines are not counted", risk.KindIP, "# list\n\n1.2.3.4\n  5.6.7.8\r\n1.2.3.4\n",
 			client.RowOptions{Format: client.FormatValues}, "read 3 accepted 2 unchanged 1 revised 0 extended 0 rejected 0", nil},
 		{"two spellings of one subject", risk.KindDomain, "Example.COM\nexample.com\nbücher.example\nxn--bcher-kva.example",
 			client.RowOptions{Format: client.FormatValues}, "read 4 accepted 2 unchanged 2 revised 0 extended 0 rejected 0", nil},
-		{"a bad line is rejected and the rest goes on", risk.KindIP, "1.2.3.4\n1.2.3.400\n\xff\n5.6.7.8",
+		{"a bad line is rejected and the import continues", risk.KindIP, "1.2.3.4\n1.2.3.400\n\xff\n5.6.7.8",
 			client.RowOptions{Format: client.FormatValues}, "read 4 accepted 2 unchanged 0 revised 0 extended 0 rejected 2", []int{2, 3}},
-		{"ipsum's count is not used", risk.KindIP, "# feed\n1.2.3.4\t9\n1.2.3.4\t3\n5.6.7.8\tmany\n",
+		{"ipsum format: a different count does not change the listing", risk.KindIP, "# feed\n1.2.3.4\t9\n1.2.3.4\t3\n5.6.7.8\tmany\n",
 			client.RowOptions{Format: client.FormatIPsum}, "read 3 accepted 1 unchanged 1 revised 0 extended 0 rejected 1", []int{4}},
 		{"csv over several lines", risk.KindIP, "addr,why\n1.2.3.4,\"two\nlines\"\n9.9.9,\n5.6.7.8,x\n",
 			client.RowOptions{Format: client.FormatCSV, Columns: columns("addr=value", "why=note")},
 			"read 3 accepted 2 unchanged 0 revised 0 extended 0 rejected 1", []int{4}},
-		{"csv: one subject says something else later", risk.KindIP, "ip,code,note\n1.2.3.4,1,a\n1.2.3.4,1,b\n1.2.3.4,2,a\n1.2.3.4,1,b\n",
+		{"csv: a later record revises the same subject", risk.KindIP, "ip,code,note\n1.2.3.4,1,a\n1.2.3.4,1,b\n1.2.3.4,2,a\n1.2.3.4,1,b\n",
 			client.RowOptions{Format: client.FormatCSV}, "read 4 accepted 2 unchanged 1 revised 1 extended 0 rejected 0", nil},
 		{"csv: a bad field", risk.KindIP, "ip,level\n1.2.3.4,4\n5.6.7.8,3\n",
 			client.RowOptions{Format: client.FormatCSV}, "read 2 accepted 1 unchanged 0 revised 0 extended 0 rejected 1", []int{2}},
 		{"ndjson with kinds as keys", 0, `{"ip":"1.2.3.4","level":1}` + "\n" + `{"card":4111111111111112}` + "\n{\n" + `{"ip":"::1","card":"4111111111111111"}`,
 			client.RowOptions{Format: client.FormatNDJSON}, "read 4 accepted 1 unchanged 0 revised 0 extended 0 rejected 3", []int{2, 3, 4}},
-		{"a broad prefix has to be meant", risk.KindIP, "11.0.0.0/8\n11.1.0.0/16",
+		{"a broad prefix is rejected by default", risk.KindIP, "11.0.0.0/8\n11.1.0.0/16",
 			client.RowOptions{Format: client.FormatValues}, "read 2 accepted 1 unchanged 0 revised 0 extended 0 rejected 1", []int{1}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -121,7 +122,7 @@ func repetitiveFile(lines int) (text string, distinct int) {
 	return b.String(), len(seen)
 }
 
-func TestRepeatsAreUnchangedWhicheverCommandComesFirst(t *testing.T) {
+func TestRepeatedSubjectsCountAsUnchangedInAnyCommandOrder(t *testing.T) {
 	text, distinct := repetitiveFile(6000)
 	n := newNetwork(t)
 	o := client.RowOptions{Format: client.FormatValues}
@@ -129,8 +130,8 @@ func TestRepeatsAreUnchangedWhicheverCommandComesFirst(t *testing.T) {
 	if first.err != nil || first.Accepted != distinct || first.Unchanged != 6000-distinct {
 		t.Fatalf("got %s (%v), want %d distinct", first.counts(), first.err, distinct)
 	}
-	if n.listings() != distinct || first.Size != n.leaves {
-		t.Errorf("%d listings stand; size %d of %d leaves", n.listings(), first.Size, n.leaves)
+	if n.listingCount() != distinct || first.Size != n.leaves {
+		t.Errorf("%d current listings; the import reports ledger size %d, want %d", n.listingCount(), first.Size, n.leaves)
 	}
 	again := importText(t, n, risk.KindDevice, text, o)
 	if again.Accepted != 0 || again.Unchanged != 6000 {
@@ -138,8 +139,9 @@ func TestRepeatsAreUnchangedWhicheverCommandComesFirst(t *testing.T) {
 	}
 }
 
-func TestARevisionStandsBetweenItsNeighboursInTheFile(t *testing.T) {
-	// The three records about one subject fall into different commands.
+func TestLaterRecordsReviseAListingAcrossCommands(t *testing.T) {
+	// The three records about the device "the-one" are so far apart that they go into different
+	// commands.
 	var b strings.Builder
 	b.WriteString("device,note\n")
 	for i := range 1600 {
@@ -154,7 +156,7 @@ func TestARevisionStandsBetweenItsNeighboursInTheFile(t *testing.T) {
 	}
 }
 
-func TestAnInterruptedImportGoesOn(t *testing.T) {
+func TestInterruptedImportCanBeResumed(t *testing.T) {
 	n := newNetwork(t)
 	killed := errors.New("killed")
 	n.fail = func(attempt int) error {
@@ -169,10 +171,10 @@ func TestAnInterruptedImportGoesOn(t *testing.T) {
 		t.Fatalf("got %s (%v)", broken.counts(), broken.err)
 	}
 	n.fail = nil
-	stood := n.listings()
+	listedBefore := n.listingCount()
 	got := importText(t, n, risk.KindDevice, text, o)
-	if got.err != nil || got.Accepted != distinct-stood || n.listings() != distinct {
-		t.Errorf("got %s (%v); %d stood, %d of %d stand", got.counts(), got.err, stood, n.listings(), distinct)
+	if got.err != nil || got.Accepted != distinct-listedBefore || n.listingCount() != distinct {
+		t.Errorf("got %s (%v); %d listings before the second run, %d after it, want %d", got.counts(), got.err, listedBefore, n.listingCount(), distinct)
 	}
 }
 
@@ -208,16 +210,16 @@ func TestAdviceFollowsListAndLevel(t *testing.T) {
 	}
 }
 
-func TestWhatAReportRefuses(t *testing.T) {
-	for _, c := range []struct{ field, value, says string }{
+func TestReportRejectsInvalidFieldValues(t *testing.T) {
+	for _, c := range []struct{ field, value, wantError string }{
 		{"code", "x", "code: "}, {"code", "70000", "999"}, {"level", "0", "level: "}, {"list", "grey", "black, hint, watch"},
 		{"expires", "soon", "expires: "}, {"expires", "30", "neither a duration nor a time"}, {"origin", "copy", "copy:NAME"}, {"origin", "own:", "own"}, {"origin", "hearsay:x", "authority:NAME"},
 		{"advice", "forbid", "deny"}, {"tier", "4", "tier: "}, {"purposes", "fun", "purpose"}, {"phases", "never", "phase"},
 		{"found", "yesterday", "found: "}, {"note", strings.Repeat("x", 513), "512"}, {"colour", "red", "not a field"},
 	} {
 		report := client.NewReport(risk.KindIP, time.Now())
-		if err := report.Set(c.field, c.value); err == nil || !strings.Contains(err.Error(), c.says) {
-			t.Errorf("%s=%s: %v, want %q", c.field, c.value, err, c.says)
+		if err := report.Set(c.field, c.value); err == nil || !strings.Contains(err.Error(), c.wantError) {
+			t.Errorf("%s=%s: %v, want %q", c.field, c.value, err, c.wantError)
 		}
 	}
 }
@@ -234,8 +236,9 @@ func columns(texts ...string) []client.Column {
 	return list
 }
 
-// A listing of a placeholder would apply to everybody without a value.
-func TestAnImportRefusesWhatNamesNobody(t *testing.T) {
+// A listing of a placeholder such as NULL would match everybody who has no real value. Wide ranges
+// and public domains also match many people. Report.Anybody permits such values.
+func TestImportRejectsValuesThatMatchManyPeople(t *testing.T) {
 	for _, test := range []struct {
 		kind         risk.Kind
 		value, cause string
@@ -267,13 +270,13 @@ func TestAnImportRefusesWhatNamesNobody(t *testing.T) {
 			t.Errorf("%s %s: rejected for %q, want %q", test.kind, test.value, got, test.cause)
 		}
 		if got := run(true); got != "" {
-			t.Errorf("%s %s: rejected although it is meant: %s", test.kind, test.value, got)
+			t.Errorf("%s %s: rejected although Anybody is set: %s", test.kind, test.value, got)
 		}
 	}
 }
 
-// A dry run rejects the same lines as the import, also those that only the network refuses.
-func TestADryRunPredictsWhoMayListABroadPrefix(t *testing.T) {
+// A dry run rejects the same lines as a real import, including lines that only the network refuses.
+func TestDryRunRejectsTheSameBroadPrefixesAsAnImport(t *testing.T) {
 	report, o := client.NewReport(risk.KindIP, time.Now()), client.RowOptions{Format: client.FormatValues}
 	report.Anybody = true
 	for _, text := range []string{"11.0.0.0/8\n", "11.0.0.0/16\n"} {

@@ -65,7 +65,7 @@ func (run *importRun) countLifted(ids []risk.ListingID, receipt *apiv1.Receipt, 
 			run.result.Lifted++
 		case outcome.Refusal == risk.Ended.String() || outcome.Refusal == risk.NotFound.String():
 		default:
-			return fmt.Errorf("lift: listing %s: %s: %s", ids[min(i, len(ids)-1)], outcome.Refusal, cureOf(outcome.Refusal))
+			return fmt.Errorf("lift: listing %s: %s: %s", ids[min(i, len(ids)-1)], outcome.Refusal, refusalHint(outcome.Refusal))
 		}
 	}
 	run.result.includeLedgerIndex(receipt.Leaf)

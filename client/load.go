@@ -18,63 +18,69 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// Load asks one node as fast as it answers, from outside, as the systems of an
-// institution would.
+// Load configures a load test. The test sends checks to one node over the node's API, as the
+// systems of an institution would. Unless Rate is set, it sends as fast as the node answers.
 type Load struct {
-	// Mode is unary (one call a question), stream (one question a message), batch (64
-	// questions a message, over streams) or client (an [Asker] that many share).
+	// Mode is one of:
+	// - "unary": one call for each check;
+	// - "stream": streams with one check in each message;
+	// - "batch": streams with 64 checks in each message;
+	// - "client": one [Asker] that many goroutines share.
 	Mode     string
 	Duration time.Duration
-	Subjects int     // in each question
-	Hits     float64 // share of subjects that are listed
-	// Raw asks with identifiers and not with tokens: the node makes them.
+	Subjects int     // number of subjects in each check
+	Hits     float64 // fraction of subjects that are listed
+	// Raw sends identifiers instead of tokens (keyed hashes), so the node has to make the tokens.
 	Raw bool
-	// Address is asked in the place of the client's own node, if it is set. It must
-	// have a certificate of the network.
+	// Address, if set, is the node to test instead of the client's own node. That node must have a
+	// certificate of the network.
 	Address string
-	// Callers is the number of unary callers, or of messages in flight on each of
-	// the streams; zero means what suits the mode.
+	// Callers is the number of calling goroutines in the modes "unary" and "client". In the other
+	// modes, it is the number of messages in flight on each stream. Zero selects a default for the
+	// mode.
 	Callers int
-	// Streams is how many streams there are, each on a connection of its own, or over
-	// how many connections unary callers spread; zero means 4.
+	// Streams is the number of streams, each with its own connection. In the mode "unary", it is
+	// the number of connections that the callers share. Zero means 4, or the Asker's default in the
+	// mode "client".
 	Streams int
-	// Rate is how many checks come in a second, however fast they are answered; zero
-	// has each caller ask again when it is answered.
+	// Rate is the number of checks that are scheduled per second, however fast the node answers. If
+	// it is zero, each caller sends its next check as soon as it has an answer.
 	Rate float64
-	// Asker is how the client asks, in its mode.
+	// Asker configures the Asker in the mode "client".
 	Asker AskerConfig
 }
 
-// LoadResult is what a load met with. A percentile is of one call or message, from the
-// moment at which it was sent, or should have been if the load has a rate.
+// LoadResult is the result of a load test. Latency has one sample for each call or message,
+// measured from the time of sending. If the test has a Rate, it is measured from the scheduled time
+// instead.
 type LoadResult struct {
 	Checks  int64
 	Errors  int64
-	Refused int64 // checks that were shed (RESOURCE_EXHAUSTED); they are no errors
-	Unsent  int64 // checks that came and could not be sent before the end
+	Refused int64 // checks shed with RESOURCE_EXHAUSTED; not in Errors
+	Unsent  int64 // scheduled checks that were not sent before the end
 	Seconds float64
 	Latency *hdrhistogram.Histogram // microseconds
 }
 
-// Percentile gives a latency.
+// Percentile returns the latency at percentile p, which is from 0 to 100.
 func (r *LoadResult) Percentile(p float64) time.Duration {
 	return time.Duration(r.Latency.ValueAtPercentile(p)) * time.Microsecond
 }
 
 const (
-	loadPool     = 2048 // different questions
-	loadBatch    = 64
-	loadStreams  = 4
-	unaryCallers = 50
-	drainTime    = 5 * time.Second // for what is in flight when the time is over
-	benchListed  = 512             // benchmark subjects that are listed
+	loadPoolSize        = 2048 // number of different questions
+	loadBatchSize       = 64
+	defaultLoadStreams  = 4
+	defaultUnaryCallers = 50
+	drainTime           = 5 * time.Second // wait for outstanding answers after the test ends
+	benchListed         = 512             // number of devices in BenchListed
 )
 
-// LoadModes names the modes.
+// LoadModes are the valid values of Load.Mode.
 var LoadModes = []string{"unary", "stream", "batch", "client"}
 
-// Load runs until its duration has passed. Questions are made before, so that
-// the caller's side costs little.
+// Load runs a load test for l.Duration. It prepares the questions in advance, so that the client
+// uses little CPU during the test.
 func (c *Client) Load(ctx context.Context, l Load) (LoadResult, error) {
 	if l.Mode == "client" {
 		return c.loadAsker(ctx, l)
@@ -83,18 +89,18 @@ func (c *Client) Load(ctx context.Context, l Load) (LoadResult, error) {
 	if err != nil {
 		return LoadResult{}, err
 	}
-	size := 1
+	batchSize := 1
 	if l.Mode == "batch" {
-		size = loadBatch
+		batchSize = loadBatchSize
 	}
-	pool, err := loadQuestions(keys, l, size)
+	pool, err := loadQuestions(keys, l, batchSize)
 	if err != nil {
 		return LoadResult{}, err
 	}
-	streams := cmp.Or(l.Streams, loadStreams)
-	callers, one := streams, streamLoad
+	streams := cmp.Or(l.Streams, defaultLoadStreams)
+	callers, runMode := streams, streamLoad
 	if l.Mode == "unary" {
-		callers, one = cmp.Or(l.Callers, l.callers(unaryCallers)), unaryLoad
+		callers, runMode = cmp.Or(l.Callers, l.defaultCallers(defaultUnaryCallers)), unaryLoad
 	}
 	var conns []*grpc.ClientConn
 	for range min(callers, streams) {
@@ -105,38 +111,40 @@ func (c *Client) Load(ctx context.Context, l Load) (LoadResult, error) {
 		defer conn.Close()
 		conns = append(conns, conn)
 	}
-	return l.measure(ctx, callers, size, func(ctx context.Context, i int, p *pace, g *gauge) {
-		one(ctx, p, &caller{conn: conns[i%len(conns)], pool: pool[i%len(pool):], window: l.window(), gauge: g})
+	return l.measure(ctx, callers, batchSize, func(ctx context.Context, i int, p *pace, stats *loadStats) {
+		runMode(ctx, p, &loadCaller{conn: conns[i%len(conns)], pool: pool[i%len(pool):], window: l.window(), loadStats: stats})
 	})
 }
 
-// caller is one goroutine of a load, or one stream.
-type caller struct {
+// loadCaller is the state of one calling goroutine, or of one stream, in a load test.
+type loadCaller struct {
 	conn   *grpc.ClientConn
 	pool   []*loadQuestion
 	window int
-	*gauge
+	*loadStats
 }
 
-// measure has so many callers ask until the time is over.
-func (l Load) measure(ctx context.Context, callers, size int, one func(ctx context.Context, i int, p *pace, g *gauge)) (LoadResult, error) {
-	gauges := make([]*gauge, min(callers, mostGauges))
-	for i := range gauges {
-		gauges[i] = &gauge{histogram: newHistogram()}
+// measure calls runCaller in the given number of goroutines, waits for them, and merges their
+// statistics. The context of runCaller ends after l.Duration.
+func (l Load) measure(ctx context.Context, callers, batchSize int, runCaller func(ctx context.Context, i int, p *pace, stats *loadStats)) (LoadResult, error) {
+	allStats := make([]*loadStats, min(callers, maxLoadStats))
+	for i := range allStats {
+		allStats[i] = &loadStats{histogram: newHistogram()}
 	}
 	start := time.Now()
 	deadline, cancel := context.WithDeadline(ctx, start.Add(l.Duration))
 	defer cancel()
-	p := newPace(start, l.Duration, l.Rate/float64(size))
+	p := newPace(start, l.Duration, l.Rate/float64(batchSize))
 	var group sync.WaitGroup
 	for i := range callers {
-		group.Go(func() { one(deadline, i, p, gauges[i%len(gauges)]) })
+		group.Go(func() { runCaller(deadline, i, p, allStats[i%len(allStats)]) })
 	}
 	group.Wait()
-	p.missed(gauges[0], size)
-	return joinGauges(gauges, time.Since(start)), ctx.Err()
+	p.missed(allStats[0], batchSize)
+	return mergeLoadStats(allStats, time.Since(start)), ctx.Err()
 }
 
+// window returns the number of messages to keep in flight on each stream.
 func (l Load) window() int {
 	switch {
 	case l.Callers > 0:
@@ -148,60 +156,65 @@ func (l Load) window() int {
 	}
 }
 
+// newHistogram returns a histogram for 1 to 60 million microseconds, with 3 significant digits.
 func newHistogram() *hdrhistogram.Histogram { return hdrhistogram.New(1, 60_000_000, 3) }
 
-// mostGauges bounds the memory of a load: a histogram takes a fifth of a megabyte.
-const mostGauges = 64
+// maxLoadStats limits the number of loadStats in a test, because each histogram takes about 200 kB.
+// If there are more callers, they share the loadStats.
+const maxLoadStats = 64
 
-// gauge is what some callers measure.
-type gauge struct {
+// loadStats collects the counts and latencies of one or more callers.
+type loadStats struct {
 	mu                              sync.Mutex
 	checks, errors, refused, unsent int64
 	histogram                       *hdrhistogram.Histogram
 }
 
-// note counts what came back for a question; what did not come is an error.
-func (g *gauge) note(started time.Time, asked *loadQuestion, out *loadAnswer) {
+// recordAnswer records the response to one message. Each missing or surplus answer in the response
+// counts as an error.
+func (stats *loadStats) recordAnswer(started time.Time, asked *loadQuestion, out *loadAnswer) {
 	if out.refused > 0 {
-		g.mu.Lock()
-		g.refused += int64(out.refused)
-		g.mu.Unlock()
+		stats.mu.Lock()
+		stats.refused += int64(out.refused)
+		stats.mu.Unlock()
 	}
 	if answered := out.checks - out.refused; answered > 0 {
-		g.took(started, int64(answered), int64(out.errs+max(asked.checks-out.checks, out.checks-asked.checks)))
+		stats.recordLatency(started, int64(answered), int64(out.errs+max(asked.checks-out.checks, out.checks-asked.checks)))
 	}
 }
 
-func (g *gauge) took(started time.Time, checks, errors int64) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	_ = g.histogram.RecordValue(max(1, time.Since(started).Microseconds()))
-	g.checks, g.errors = g.checks+checks, g.errors+errors
+func (stats *loadStats) recordLatency(started time.Time, checks, errors int64) {
+	stats.mu.Lock()
+	defer stats.mu.Unlock()
+	_ = stats.histogram.RecordValue(max(1, time.Since(started).Microseconds()))
+	stats.checks, stats.errors = stats.checks+checks, stats.errors+errors
 }
 
-// lost counts checks without an answer.
-func (g *gauge) lost(err error, checks int) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
+// recordFailure counts checks that got no answer because of err.
+func (stats *loadStats) recordFailure(err error, checks int) {
+	stats.mu.Lock()
+	defer stats.mu.Unlock()
 	if status.Code(err) == codes.ResourceExhausted {
-		g.refused += int64(checks)
+		stats.refused += int64(checks)
 	} else {
-		g.errors += int64(checks)
+		stats.errors += int64(checks)
 	}
 }
 
-func joinGauges(gauges []*gauge, took time.Duration) LoadResult {
-	r := LoadResult{Seconds: took.Seconds(), Latency: newHistogram()}
-	for _, g := range gauges {
-		r.Checks, r.Errors = r.Checks+g.checks, r.Errors+g.errors
-		r.Refused, r.Unsent = r.Refused+g.refused, r.Unsent+g.unsent
-		r.Latency.Merge(g.histogram)
+func mergeLoadStats(allStats []*loadStats, elapsed time.Duration) LoadResult {
+	r := LoadResult{Seconds: elapsed.Seconds(), Latency: newHistogram()}
+	for _, stats := range allStats {
+		r.Checks, r.Errors = r.Checks+stats.checks, r.Errors+stats.errors
+		r.Refused, r.Unsent = r.Refused+stats.refused, r.Unsent+stats.unsent
+		r.Latency.Merge(stats.histogram)
 	}
 	return r
 }
 
-func unaryLoad(ctx context.Context, p *pace, c *caller) {
-	inner, cancel := draining(ctx)
+// unaryLoad makes one call after another until the test ends. p schedules the calls, and is nil if
+// the test has no Rate.
+func unaryLoad(ctx context.Context, p *pace, c *loadCaller) {
+	drainCtx, cancel := withDrainTime(ctx)
 	defer cancel()
 	answer := &loadAnswer{unary: true}
 	for i := 0; ; i++ {
@@ -210,10 +223,10 @@ func unaryLoad(ctx context.Context, p *pace, c *caller) {
 			return
 		}
 		question := c.pool[i%len(c.pool)]
-		if err := c.conn.Invoke(inner, apiv1.Checks_Check_FullMethodName, question, answer, loadOption); err == nil {
-			c.note(started, question, answer)
+		if err := c.conn.Invoke(drainCtx, apiv1.Checks_Check_FullMethodName, question, answer, loadOption); err == nil {
+			c.recordAnswer(started, question, answer)
 		} else {
-			c.lost(err, 1)
+			c.recordFailure(err, 1)
 			if p == nil {
 				pause(ctx, time.Millisecond)
 			}
@@ -221,43 +234,44 @@ func unaryLoad(ctx context.Context, p *pace, c *caller) {
 	}
 }
 
-// draining outlives the load a little: what was asked in time is answered, and is
-// no error.
-func draining(ctx context.Context) (context.Context, context.CancelFunc) {
+// withDrainTime returns a context that ends drainTime after the deadline of ctx. So a check that
+// was sent just before the deadline can still be answered, and does not count as an error.
+func withDrainTime(ctx context.Context) (context.Context, context.CancelFunc) {
 	until, _ := ctx.Deadline()
 	return context.WithDeadline(context.WithoutCancel(ctx), until.Add(drainTime))
 }
 
-func streamLoad(ctx context.Context, p *pace, c *caller) {
-	for oneStream(ctx, p, c) != nil && pause(ctx, minRetryPause) {
+// streamLoad sends over a stream until the test ends, and opens a new stream whenever one breaks.
+func streamLoad(ctx context.Context, p *pace, c *loadCaller) {
+	for runLoadStream(ctx, p, c) != nil && pause(ctx, minRetryPause) {
 	}
 }
 
-// oneStream keeps a window of messages in flight until the time is over or the
-// stream breaks; what is in flight then has no answer.
-func oneStream(ctx context.Context, p *pace, c *caller) error {
-	inner, cancel := draining(ctx)
+// runLoadStream keeps about c.window messages in flight until the test ends or the stream breaks.
+// If the stream breaks, the messages in flight count as failed.
+func runLoadStream(ctx context.Context, p *pace, c *loadCaller) error {
+	drainCtx, cancel := withDrainTime(ctx)
 	defer cancel()
-	stream, err := c.conn.NewStream(withShortAnswers(inner), &apiv1.Checks_ServiceDesc.Streams[0], apiv1.Checks_CheckStream_FullMethodName, loadOption)
+	stream, err := c.conn.NewStream(withShortAnswers(drainCtx), &apiv1.Checks_ServiceDesc.Streams[0], apiv1.Checks_CheckStream_FullMethodName, loadOption)
 	if err != nil {
-		c.lost(err, 1)
+		c.recordFailure(err, 1)
 		return err
 	}
 	type flight struct {
 		started  time.Time
 		question *loadQuestion
 	}
-	flying := make(chan flight, c.window)
+	inFlight := make(chan flight, c.window)
 	var sender sync.WaitGroup
 	sender.Go(func() {
-		defer close(flying)
-		for i := 0; inner.Err() == nil; i++ {
+		defer close(inFlight)
+		for i := 0; drainCtx.Err() == nil; i++ {
 			started, ok := p.next(ctx)
 			if !ok {
 				break
 			}
 			question := c.pool[i%len(c.pool)]
-			flying <- flight{started, question}
+			inFlight <- flight{started, question}
 			if stream.SendMsg(question) != nil {
 				return
 			}
@@ -265,21 +279,21 @@ func oneStream(ctx context.Context, p *pace, c *caller) error {
 		_ = stream.CloseSend()
 	})
 	answer := &loadAnswer{}
-	for one := range flying {
+	for sent := range inFlight {
 		if err == nil {
 			if err = stream.RecvMsg(answer); err == nil {
-				c.note(one.started, one.question, answer)
+				c.recordAnswer(sent.started, sent.question, answer)
 				continue
 			}
 			cancel()
 		}
-		c.lost(err, one.question.checks)
+		c.recordFailure(err, sent.question.checks)
 	}
 	sender.Wait()
 	return err
 }
 
-// BenchListed are the devices that a benchmark wants listed, one a line.
+// BenchListed returns the device ids that must be listed before a benchmark, one per line.
 func BenchListed() string {
 	var text strings.Builder
 	for i := range benchListed {
@@ -288,38 +302,40 @@ func BenchListed() string {
 	return text.String()
 }
 
-// BenchValues is a file of made-up devices that no run at another time has.
+// BenchValues returns a file of count made-up device ids. The ids contain the start time, so they
+// differ from the ids of other runs.
 func BenchValues(count int, start time.Time) io.Reader {
-	return &benchValues{left: count, run: start.UnixNano()}
+	return &benchValues{remaining: count, runID: start.UnixNano()}
 }
 
 type benchValues struct {
-	left int
-	run  int64
-	rest []byte
+	remaining int
+	runID     int64
+	unread    []byte
 }
 
 func (v *benchValues) Read(p []byte) (int, error) {
-	if len(v.rest) == 0 {
-		if v.left == 0 {
+	if len(v.unread) == 0 {
+		if v.remaining == 0 {
 			return 0, io.EOF
 		}
-		v.rest = fmt.Appendf(nil, "risknet-bench-%d-%d\n", v.run, v.left)
-		v.left--
+		v.unread = fmt.Appendf(nil, "risknet-bench-%d-%d\n", v.runID, v.remaining)
+		v.remaining--
 	}
-	n := copy(p, v.rest)
-	v.rest = v.rest[n:]
+	n := copy(p, v.unread)
+	v.unread = v.unread[n:]
 	return n, nil
 }
 
-// loadQuestions makes the messages of a load, the same at each run.
-func loadQuestions(keys *Keyring, l Load, size int) ([]*loadQuestion, error) {
-	dice := rand.New(rand.NewPCG(1, 2))
-	pool := make([]*loadQuestion, max(loadPool/size, 2*loadStreams))
+// loadQuestions makes the messages of a load test. The seed is fixed, so each run has the same
+// questions.
+func loadQuestions(keys *Keyring, l Load, batchSize int) ([]*loadQuestion, error) {
+	random := rand.New(rand.NewPCG(1, 2))
+	pool := make([]*loadQuestion, max(loadPoolSize/batchSize, 2*defaultLoadStreams))
 	for i := range pool {
 		batch := &apiv1.CheckBatchRequest{}
-		for range size {
-			q, err := l.question(dice)
+		for range batchSize {
+			q, err := l.question(random)
 			if err != nil {
 				return nil, err
 			}
@@ -339,30 +355,32 @@ func loadQuestions(keys *Keyring, l Load, size int) ([]*loadQuestion, error) {
 	return pool, nil
 }
 
-func (l Load) question(dice *rand.Rand) (q Question, err error) {
-	q.Payment = &apiv1.Payment{Amount: dice.Int64N(1_000_000), Currency: "CNY",
-		Mcc: fmt.Sprint(5000 + dice.IntN(1000)), Channel: "netsunion", Country: "CN", PayerCountry: "CN", Phase: "in"}
+func (l Load) question(random *rand.Rand) (q Question, err error) {
+	q.Payment = &apiv1.Payment{Amount: random.Int64N(1_000_000), Currency: "CNY",
+		Mcc: fmt.Sprint(5000 + random.IntN(1000)), Channel: "netsunion", Country: "CN", PayerCountry: "CN", Phase: "in"}
 	q.NoSubjects = l.Subjects == 0
 	for s := 0; s < l.Subjects && err == nil; s++ {
-		err = q.Set(loadSubject(dice, s, l.Hits))
+		err = q.Set(loadSubject(random, s, l.Hits))
 	}
 	return q, err
 }
 
-func loadSubject(dice *rand.Rand, at int, hits float64) (field, value string) {
+// loadSubject makes up a subject. index is its position in the question, and selects its role and
+// kind. With the probability hits, the subject is one of the listed devices.
+func loadSubject(random *rand.Rand, index int, hits float64) (field, value string) {
 	roles := []string{"payer.", "payee.", ""}
-	role := roles[at%len(roles)]
-	if dice.Float64() < hits {
-		return role + "device", fmt.Sprintf("risknet-bench-listed-%d", dice.IntN(benchListed))
+	role := roles[index%len(roles)]
+	if random.Float64() < hits {
+		return role + "device", fmt.Sprintf("risknet-bench-listed-%d", random.IntN(benchListed))
 	}
-	name := fmt.Sprintf("%012x", dice.Uint64()>>16)
-	switch at % 6 {
+	name := fmt.Sprintf("%012x", random.Uint64()>>16)
+	switch index % 6 {
 	case 0:
 		return role + "account", "0102/" + name
 	case 1:
 		return role + "merchant", "bench/" + name
 	case 2:
-		return "ip", fmt.Sprintf("203.0.%d.%d", dice.IntN(256), dice.IntN(256))
+		return "ip", fmt.Sprintf("203.0.%d.%d", random.IntN(256), random.IntN(256))
 	case 3:
 		return role + "device", "bench-" + name
 	case 4:
@@ -372,7 +390,7 @@ func loadSubject(dice *rand.Rand, at int, hits float64) (field, value string) {
 	}
 }
 
-// BenchRules is a rule set of n rules of the shapes that institutions write.
+// BenchRules returns a rule set with n rules that resemble the rules of real institutions.
 func BenchRules(n int) []byte {
 	var text strings.Builder
 	fmt.Fprintf(&text, "name: risknet-bench-%d\non_error: {pre: step_up, in: step_up, post: observe}\nrules:\n", n)

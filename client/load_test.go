@@ -36,8 +36,8 @@ func TestALoadCountsWhatTheNodeAnswers(t *testing.T) {
 			t.Errorf("%s: %+v", mode, got)
 		}
 	}
-	if n.raw != 0 {
-		t.Errorf("%d raw values were sent", n.raw)
+	if n.rawValues != 0 {
+		t.Errorf("%d raw values were sent", n.rawValues)
 	}
 }
 

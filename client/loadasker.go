@@ -8,22 +8,23 @@ import (
 )
 
 const (
-	// askerCallers share an asker if nothing else is said.
-	askerCallers = 256
-	// openCallers is for a load with a rate: a check that finds them all busy waits.
-	openCallers = 512
+	// defaultAskerCallers is the default number of goroutines that share the Asker in a load test.
+	defaultAskerCallers = 256
+	// fixedRateCallers is the default number of goroutines if Load.Rate is set. If they are all
+	// busy when a check is due, the check waits.
+	fixedRateCallers = 512
 )
 
-// callers is how many there are if nothing is said.
-func (l Load) callers(usual int) int {
+// defaultCallers returns the number of goroutines to use if Load.Callers is zero.
+func (l Load) defaultCallers(withoutRate int) int {
 	if l.Rate > 0 {
-		return openCallers
+		return fixedRateCallers
 	}
-	return usual
+	return withoutRate
 }
 
-// loadAsker is a load through an asker. Unlike the others it makes tokens and reads the
-// answers as it goes, as a payment system does.
+// loadAsker runs a load test through an [Asker]. Unlike the other modes, it hashes the identifiers
+// and decodes the answers during the test, as a payment system does.
 func (c *Client) loadAsker(ctx context.Context, l Load) (LoadResult, error) {
 	if l.Raw || l.Address != "" {
 		return LoadResult{}, errors.New("load: an asker makes its own tokens and uses the client's nodes; leave out the options raw and address")
@@ -34,31 +35,31 @@ func (c *Client) loadAsker(ctx context.Context, l Load) (LoadResult, error) {
 		return LoadResult{}, err
 	}
 	defer a.Close()
-	soon, cancel := context.WithTimeout(ctx, retryTimeout)
+	awaitCtx, cancel := context.WithTimeout(ctx, retryTimeout)
 	defer cancel()
-	if err := a.Await(soon); err != nil {
+	if err := a.Await(awaitCtx); err != nil {
 		return LoadResult{}, err
 	}
-	dice := rand.New(rand.NewPCG(1, 2))
-	pool := make([]Question, loadPool)
+	random := rand.New(rand.NewPCG(1, 2))
+	pool := make([]Question, loadPoolSize)
 	for i := range pool {
-		if pool[i], err = l.question(dice); err != nil {
+		if pool[i], err = l.question(random); err != nil {
 			return LoadResult{}, err
 		}
 	}
-	callers := cmp.Or(l.Callers, l.callers(askerCallers))
-	return l.measure(ctx, callers, 1, func(ctx context.Context, i int, p *pace, g *gauge) {
-		inner, cancel := draining(ctx)
+	callers := cmp.Or(l.Callers, l.defaultCallers(defaultAskerCallers))
+	return l.measure(ctx, callers, 1, func(ctx context.Context, i int, p *pace, stats *loadStats) {
+		drainCtx, cancel := withDrainTime(ctx)
 		defer cancel()
 		for ; ; i++ {
 			started, ok := p.next(ctx)
 			if !ok {
 				return
 			}
-			if _, err := a.Check(inner, &pool[i%len(pool)]); err == nil {
-				g.took(started, 1, 0)
+			if _, err := a.Check(drainCtx, &pool[i%len(pool)]); err == nil {
+				stats.recordLatency(started, 1, 0)
 			} else {
-				g.lost(err, 1)
+				stats.recordFailure(err, 1)
 			}
 		}
 	})

@@ -13,17 +13,17 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// A load shares the machine with the node that it measures, so what it spends on
-// coding is missing there. Its questions are encoded before it begins, and answers are
-// looked at where they lie and never made into messages.
+// A load test runs on the same machine as the node that it measures. Any CPU time that the test
+// spends on encoding and decoding is lost to the node. So the questions are encoded before the test
+// begins, and the answers are inspected in their wire format, without decoding them into structs.
 
-// loadQuestion is a message as it goes on the wire, sent again and again.
+// loadQuestion is an encoded request that a load test sends many times.
 type loadQuestion struct {
 	wire   mem.BufferSlice
 	checks int
 }
 
-// newLoadQuestion encodes a batch for streams, or its first check alone for a call.
+// newLoadQuestion encodes a batch for a stream. If unary is set, it encodes only the first check.
 func newLoadQuestion(m *apiv1.CheckBatchRequest, unary bool) (*loadQuestion, error) {
 	data, err := m.MarshalVT()
 	if unary {
@@ -32,66 +32,67 @@ func newLoadQuestion(m *apiv1.CheckBatchRequest, unary bool) (*loadQuestion, err
 	return &loadQuestion{mem.BufferSlice{mem.SliceBuffer(data)}, len(m.Checks)}, err
 }
 
-// loadAnswer counts the answers in a message, and those among them that are none: with
-// an error, or without advice and the state that it came from. One that the node had no
-// time for is refused, and no error.
+// loadAnswer counts the answers in one response message. checks is the number of all answers.
+// refused counts the checks that the node shed because it was overloaded. errs counts the answers
+// that have another error, or that lack the advice or the ledger's root hash.
 type loadAnswer struct {
 	unary                 bool
 	checks, errs, refused int
-	hasRoot               bool // short answers have the root of an earlier answer on the stream
+	hasRoot               bool // carries over, as a stream may omit a repeated root
 }
 
 func (a *loadAnswer) read(data []byte) error {
 	a.checks, a.errs, a.refused = 0, 0, 0
 	if a.unary {
 		a.hasRoot = false
-		return a.one(data)
+		return a.countResponse(data)
 	}
 	return eachField(data, func(number protowire.Number, value []byte) error {
-		if number == 1 {
-			return a.one(value)
+		if number == 1 { // CheckBatchResponse.checks
+			return a.countResponse(value)
 		}
 		return nil
 	})
 }
 
-// errSkipped ends a walk over a message early.
-var errSkipped = errors.New("what follows is not looked at")
+// errStopFields makes eachField stop early.
+var errStopFields = errors.New("what follows is not looked at")
 
-// one reads a CheckResponse; the numbers are those of check.proto. A node writes the fields in
-// the order of their numbers.
-func (a *loadAnswer) one(data []byte) error {
-	var advice, failed, refused bool
+// countResponse counts one encoded CheckResponse. The field numbers are from check.proto. A node
+// writes the fields in the order of their numbers, so the scan can stop after field 17.
+func (a *loadAnswer) countResponse(data []byte) error {
+	var hasAdvice, failed, refused bool
 	err := eachField(data, func(number protowire.Number, value []byte) error {
 		switch number {
-		case 1:
-			advice = len(value) > 0
-		case 8:
+		case 1: // advice
+			hasAdvice = len(value) > 0
+		case 8: // root, a hash of 32 bytes
 			a.hasRoot = len(value) == 32
-		case 13:
+		case 13: // error
 			failed = len(value) > 0
-		case 17: // when to ask again
+		case 17: // retry_after_ms
 			refused = true
 		}
 		if number > 17 {
-			return errSkipped
+			return errStopFields
 		}
 		return nil
 	})
-	if errors.Is(err, errSkipped) {
+	if errors.Is(err, errStopFields) {
 		err = nil
 	}
 	a.checks++
 	switch {
 	case failed && refused:
 		a.refused++
-	case failed || !advice || !a.hasRoot:
+	case failed || !hasAdvice || !a.hasRoot:
 		a.errs++
 	}
 	return err
 }
 
-// eachField walks over a message; numbers have no value here.
+// eachField calls visit for each field of an encoded message. The value is nil unless the field is
+// length-delimited.
 func eachField(data []byte, visit func(protowire.Number, []byte) error) error {
 	for len(data) > 0 {
 		number, kind, n := protowire.ConsumeTag(data)
@@ -116,7 +117,7 @@ func eachField(data []byte, visit func(protowire.Number, []byte) error) error {
 	return nil
 }
 
-// loadCodec is for these two alone.
+// loadCodec is a gRPC codec that only encodes loadQuestion and decodes loadAnswer.
 type loadCodec struct{}
 
 var loadOption = grpc.ForceCodecV2(encoding.CodecV2(loadCodec{}))

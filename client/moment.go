@@ -11,7 +11,7 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// ParseDuration reads Go's durations (168h, 90m) and days (30d, 1.5d, 1d12h).
+// ParseDuration parses a Go duration (168h, 90m) or a duration with days (30d, 1.5d, 1d12h).
 func ParseDuration(text string) (time.Duration, error) {
 	days, rest, found := strings.Cut(text, "d")
 	if !found {
@@ -42,35 +42,42 @@ func badDuration(text string) error {
 	return bilingual.Errorf("%q 不是有效时长，请按 720h、30d 或 90m 填写", "%q is not a duration; write 720h, 30d or 90m", text)
 }
 
-// ParseTime reads a time as milliseconds since the Unix epoch: RFC 3339, a date
-// (midnight UTC), or a whole number that can be one time alone: such milliseconds,
-// seconds, a date without separators, a spreadsheet's day. Empty is zero.
+// ParseTime parses a time and returns it in Unix milliseconds. An empty text yields zero. The
+// formats include:
+// - RFC 3339;
+// - a date, which means midnight UTC;
+// - Unix milliseconds or Unix seconds;
+// - a date without separators;
+// - the day number of a spreadsheet.
+//
+// The length of an integer decides its format. An ambiguous integer is an error.
 func ParseTime(text string) (int64, error) {
 	s, err := parseSpan(text, time.UTC)
 	return s.first, err
 }
 
-// localTime reads a time. A date means the beginning of the day in this machine's time zone.
+// localTime is like [ParseTime], but a date or a time without a zone is in this machine's time
+// zone.
 func localTime(text string) (int64, error) {
 	s, err := parseSpan(text, time.Local)
 	return s.first, err
 }
 
-// span is the time that a text names. It is a day from its first to its last millisecond, or a single moment, which
-// is both first and last.
+// span is the interval that a date or time denotes, in Unix milliseconds. first and last are
+// inclusive. A date spans the whole day. For an exact instant, first and last are equal.
 type span struct {
 	first, last int64
 	day         bool
 }
 
-// parseSpan reads what [ParseTime] does, and a date as a day of the zone.
+// parseSpan parses the same formats as [ParseTime]. zone applies if the text names no time zone.
 func parseSpan(text string, zone *time.Location) (span, error) {
 	s, err := listfile.ParseSpan(text, zone)
 	return span{first: s.First, last: s.Last, day: s.IsDay}, err
 }
 
-// zoneName names a time's zone for a person. Go calls the zone of a machine that sets
-// no TZ "Local"; /etc/localtime then links to the file that bears its name.
+// zoneName returns a readable name of t's time zone. If TZ is not set, Go calls the machine's zone
+// "Local". The real name is then in the path that /etc/localtime links to.
 func zoneName(t time.Time) string {
 	if name := t.Location().String(); name != "Local" {
 		return name

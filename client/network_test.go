@@ -15,22 +15,23 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// fakeNetwork applies commands to a state in memory by the rules of package risk. It stands for all
-// nodes at once.
+// fakeNetwork replaces the whole network of nodes in tests. It applies commands to a state in
+// memory, using the real state machine of package risk.
 type fakeNetwork struct {
 	mu        sync.Mutex
 	records   map[string][]byte
 	links     map[risk.ListingKey]risk.ListingID
 	bodies    map[risk.ItemID]risk.Body
 	leaves    uint64
-	leafBytes int      // of all leaves
-	sent      [][]byte // what was submitted, in order
+	leafBytes int      // total encoded size of all ledger entries (leaves)
+	sent      [][]byte // the submitted commands, in order
 	id        risk.Hash
 	reporter  risk.ID
 	key       ed25519.PrivateKey
 
-	// fail, if set, answers before the command is applied; lose after it.
-	fail, lose func(attempt int) error
+	// These hooks, if set, can make Submit return an error. fail runs before the command is
+	// applied. loseReceipt runs after the command is applied, and so simulates a lost response.
+	fail, loseReceipt func(attempt int) error
 }
 
 func newNetwork(t testing.TB) *fakeNetwork {
@@ -80,8 +81,8 @@ func (n *fakeNetwork) Submit(ctx context.Context, in *apiv1.SubmitRequest) (*api
 		n.leafBytes += len((&risk.Leaf{Header: signed.Header, Signatures: signed.Signatures, Outcomes: result.Outcomes}).Encode())
 	}
 	receipt := n.receipt(&result)
-	if n.lose != nil {
-		if err := n.lose(len(n.sent)); err != nil {
+	if n.loseReceipt != nil {
+		if err := n.loseReceipt(len(n.sent)); err != nil {
 			return nil, err
 		}
 	}
@@ -119,7 +120,8 @@ func (n *fakeNetwork) receipt(result *risk.Result) *apiv1.Receipt {
 	return r
 }
 
-// compareReports encodes and decodes the comparison, as a client and a node do.
+// compareReports runs a comparison against the state. It first encodes and decodes the comparison,
+// as a real client and node do.
 func (n *fakeNetwork) compareReports(_ context.Context, c *risk.Comparison) (risk.ComparisonResult, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -130,8 +132,9 @@ func (n *fakeNetwork) compareReports(_ context.Context, c *risk.Comparison) (ris
 	return decoded.Run(n, n.leaves, time.Now().UnixMilli())
 }
 
-// Export calls each for the current listings, and also for ended ones if asked, as a node does.
-func (n *fakeNetwork) Export(_ context.Context, ended bool, each func(*apiv1.Listing) error) error {
+// Export calls the function each for every current listing, as a node does. If includeEnded is set,
+// it includes listings that have ended.
+func (n *fakeNetwork) Export(_ context.Context, includeEnded bool, each func(*apiv1.Listing) error) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for key, id := range n.links {
@@ -139,7 +142,7 @@ func (n *fakeNetwork) Export(_ context.Context, ended bool, each func(*apiv1.Lis
 		if err != nil {
 			return err
 		}
-		if !ended && !l.ActiveAt(time.Now().UnixMilli()) {
+		if !includeEnded && !l.ActiveAt(time.Now().UnixMilli()) {
 			continue
 		}
 		content, err := risk.DecodeListingBody(n.bodies[l.Rev].Data)
@@ -165,7 +168,7 @@ func (n *fakeNetwork) Export(_ context.Context, ended bool, each func(*apiv1.Lis
 	return nil
 }
 
-// currentListings returns the current listings of a kind by their tokens.
+// currentListings returns the current listings, keyed by token.
 func (n *fakeNetwork) currentListings(t *testing.T) map[risk.Token]*apiv1.Listing {
 	t.Helper()
 	all := map[risk.Token]*apiv1.Listing{}
@@ -179,8 +182,8 @@ func (n *fakeNetwork) currentListings(t *testing.T) map[risk.Token]*apiv1.Listin
 	return all
 }
 
-// listings counts the current listings.
-func (n *fakeNetwork) listings() int { return len(n.links) }
+// listingCount returns the number of current listings.
+func (n *fakeNetwork) listingCount() int { return len(n.links) }
 
 func (n *fakeNetwork) Record(key []byte) ([]byte, error) { return n.records[string(key)], nil }
 
@@ -202,7 +205,8 @@ func (n *fakeNetwork) Find(key risk.ListingKey) (risk.ListingID, bool, error) {
 	return id, ok, nil
 }
 
-// Beside is asked where two cases name one subject.
+// Beside returns the parallel listings of a key, sorted by id. They exist if one reporter has
+// listed the same subject in several cases.
 func (n *fakeNetwork) Beside(key risk.ListingKey) (ids []risk.ListingID, err error) {
 	for one, id := range n.links {
 		if beside := one.Beside; beside != (risk.ListingID{}) {
@@ -237,7 +241,8 @@ func (n *fakeNetwork) DropBody(id risk.ItemID) error {
 	return nil
 }
 
-// testKeyring makes tokens under one key; the scopes are in use.
+// testKeyring returns a keyring with one token key. scopes are the sizes of ranges that listings
+// use, such as IP prefix lengths. version is the version of that list.
 func testKeyring(t testing.TB, version uint64, scopes ...*apiv1.Scope) *client.Keyring {
 	t.Helper()
 	keys, err := client.NewKeyring(keyringResponse(version, scopes...))

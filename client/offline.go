@@ -28,7 +28,7 @@ func (c *Checker) RunOffline(ctx context.Context, rows *RowReader, keys *Keyring
 		}
 		answer := Answer{Line: row.Line, Error: row.Fault}
 		if row.Fault == "" {
-			q, err := run.question(&row)
+			q, err := run.makeQuestion(&row)
 			if errors.Is(err, errNoUnit) {
 				return answered, lateUnitError(row.Line, err)
 			}

@@ -56,12 +56,12 @@ func (p *pace) next(ctx context.Context) (time.Time, bool) {
 
 // missed notes what came and found no caller before the end, as having waited until
 // now. These are the last ones: callers take them in order.
-func (p *pace) missed(g *gauge, size int) {
+func (p *pace) missed(g *loadStats, size int) {
 	if p == nil {
 		return
 	}
 	for i := p.given.Load(); i < p.count; i++ {
-		g.took(p.moment(i), 0, 0)
+		g.recordLatency(p.moment(i), 0, 0)
 		g.unsent += int64(size)
 	}
 }

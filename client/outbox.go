@@ -16,27 +16,30 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Outbox is the file in which an author records every command before it is sent, and later the promise of the
-// network and the result. With it, an auditor of the author's institution can check whether promises were kept, and
-// whether somebody else signs commands in the author's name. It has no raw identifiers and no bodies.
+// Outbox is a file in which an [Author] records every command before sending it. The author later
+// adds the result and the leader's promise, which is a signed statement that the command will be
+// added to the ledger. With this file, the institution's auditor can verify that the promises were
+// kept, and that nobody else signs commands in the institution's name. The file contains only the
+// ids of commands, so it has no raw identifiers and no command contents.
 //
-// The file has one JSON object a line. Several processes may append to it.
+// The file has one JSON object per line. Several processes may append to it.
 type Outbox struct {
 	mu   sync.Mutex
 	file *os.File
 }
 
-// OutboxLine is a line of the outbox: a command that is about to be sent, or an answer to it.
+// OutboxLine is a line of the outbox. It records either a command that is about to be sent, or the
+// answer to a command.
 type OutboxLine struct {
 	Command string `json:"command"`
 	// Promise is the leader's promise, as a signed note.
 	Promise string `json:"promise,omitempty"`
-	// Leaf is the leaf that the node has named for the command.
+	// Leaf is the command's position in the ledger, as the node reported it.
 	Leaf   *uint64 `json:"leaf,omitempty"`
 	Result string  `json:"result,omitempty"`
 }
 
-// OpenOutbox opens the file, or begins it.
+// OpenOutbox opens the file at path, and creates it if necessary.
 func OpenOutbox(path string) (*Outbox, error) {
 	file, err := os.OpenFile(path, os.O_CREATE|os.O_APPEND|os.O_RDWR, 0o600)
 	if err == nil {
@@ -48,7 +51,8 @@ func OpenOutbox(path string) (*Outbox, error) {
 	return &Outbox{file: file}, nil
 }
 
-// endLine ends a line that a crash has cut off, so that the next line is separate from it.
+// endLine appends a newline if a crash has left the last line incomplete, so that the next record
+// starts on its own line.
 func endLine(file *os.File) error {
 	last := []byte{'\n'}
 	end, err := file.Seek(0, io.SeekEnd)
@@ -64,8 +68,8 @@ func endLine(file *os.File) error {
 // Close closes the file.
 func (o *Outbox) Close() error { return o.file.Close() }
 
-// OutboxOf returns an outbox for commands that were signed and sent without one, such as the commands that found a
-// network.
+// OutboxOf returns the content of an outbox file that records the given commands. It is for
+// commands that were sent without an outbox, such as the commands that create a network.
 func OutboxOf(commands []*risk.Signed) ([]byte, error) {
 	var text []byte
 	for _, signed := range commands {
@@ -78,8 +82,8 @@ func OutboxOf(commands []*risk.Signed) ([]byte, error) {
 	return text, nil
 }
 
-// recordSending records a command before it is sent. If the program crashes after that, the outbox has a command that no
-// node has seen, which does no harm.
+// recordSending records a command before it is sent. If the program crashes between recording and
+// sending, the outbox has a command that no node has seen. That does no harm.
 func (o *Outbox) recordSending(signed *risk.Signed) error {
 	if o == nil {
 		return nil
@@ -117,7 +121,8 @@ func (o *Outbox) recordAnswer(signed *risk.Signed, receipt *apiv1.Receipt, failu
 	return o.write(line)
 }
 
-// write writes a line with one call, so that lines of several processes are not mixed.
+// write appends a line with a single Write call, so that lines of several processes do not
+// interleave.
 func (o *Outbox) write(line OutboxLine) error {
 	text, err := json.Marshal(line)
 	if err != nil {
@@ -131,18 +136,18 @@ func (o *Outbox) write(line OutboxLine) error {
 	return nil
 }
 
-// maxOutboxLine is more than a promise needs.
+// maxOutboxLine is the limit for a line, in bytes. It is more than a line with a promise needs.
 const maxOutboxLine = 16 << 10
 
 // Sent has everything that an outbox has recorded about one command.
 type Sent struct {
 	Promises []string
-	Leaf     *uint64 // the leaf that the node has named
+	Leaf     *uint64 // position in the ledger, or nil if unknown
 }
 
-// ReadOutbox returns the records of an outbox by command. It skips a line that was cut off by a crash or a full
-// disk, because a command is sent only after its line is complete. It returns an error if the file has only such
-// lines.
+// ReadOutbox returns the records of an outbox, keyed by command id. It skips lines that a crash or
+// a full disk has left incomplete. This is safe, because a command is sent only after its line is
+// complete. If all lines are skipped, ReadOutbox returns an error.
 func ReadOutbox(in io.Reader) (map[risk.Hash]*Sent, error) {
 	sent, skipped := map[risk.Hash]*Sent{}, 0
 	lines := bufio.NewReaderSize(in, 64<<10)
@@ -169,12 +174,12 @@ func ReadOutbox(in io.Reader) (map[risk.Hash]*Sent, error) {
 		if err != nil || len(id) != len(risk.Hash{}) {
 			return nil, fmt.Errorf("outbox: line %d: command: %q is not an id", n, line.Command)
 		}
-		one := sent[risk.Hash(id)]
-		if one == nil {
-			one = &Sent{}
-			sent[risk.Hash(id)] = one
+		record := sent[risk.Hash(id)]
+		if record == nil {
+			record = &Sent{}
+			sent[risk.Hash(id)] = record
 		}
-		one.addLine(&line)
+		record.addLine(&line)
 	}
 }
 

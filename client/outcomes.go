@@ -145,7 +145,7 @@ func SetOutcome(o *apiv1.PaymentOutcome, field, text string) (err error) {
 			return bilingual.Errorf("交易结果没有 %q 这个字段", "%s: is not a field of an outcome", field)
 		}
 		subject := &apiv1.Subject{Role: f.role, Kind: f.kind.String(), Value: text}
-		if subject.Unread = f.read(text).invalidReason; subject.Unread != "" {
+		if subject.Unread = f.parse(text).invalidReason; subject.Unread != "" {
 			subject.Value = ""
 		}
 		o.Subjects = append(o.Subjects, subject)

@@ -45,7 +45,7 @@ func FuzzPayments(f *testing.F) {
 		}
 		count := len(b.rows)
 		run.prepare(b)
-		if b.end == nil && len(b.answers) != count { // no error has ended the run
+		if b.fatalErr == nil && len(b.answers) != count { // no error has ended the run
 			t.Fatalf("got %d answers, want %d", len(b.answers), count)
 		}
 		invalid, lastLine := 0, 0

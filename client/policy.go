@@ -14,14 +14,15 @@ import (
 	"github.com/risknet/risknet/settings"
 )
 
-// Policy says how the network weighs reports.
+// Policy returns the active policy. A policy has the parameters from which all nodes compute their
+// confidence in the reports about a subject.
 func (c *Client) Policy(ctx context.Context) (*risk.Policy, error) {
 	policy, _, err := c.Policies(ctx)
 	return policy, err
 }
 
-// Policies returns the active policy and the one before it. The former policy is nil if the network does not have
-// it: it is kept from protocol 8 on.
+// Policies returns the active policy and the previous policy. former is nil if the network has not
+// stored a previous policy. Networks store it only from protocol version 8 on.
 func (c *Client) Policies(ctx context.Context) (active *risk.Policy, former *risk.FormerPolicy, err error) {
 	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.PolicyResponse, error) {
 		return apiv1.NewRegistryClient(conn).Policy(ctx, &apiv1.PolicyRequest{})
@@ -39,9 +40,11 @@ func (c *Client) Policies(ctx context.Context) (active *risk.Policy, former *ris
 	return active, &risk.FormerPolicy{RolledBack: out.TakenBack, Policy: *before}, nil
 }
 
-// PolicyText is a policy as people write it. Shares and confidences are per mille.
+// PolicyText is a policy in the form of a YAML or JSON file. Shares and confidences are in
+// thousandths. [risk.Policy] explains the fields.
 type PolicyText struct {
-	// Version is that of the policy in force, or of the one that a file changes.
+	// Version is the version of the active policy. In an edited file, it is the version on which
+	// the edit is based.
 	Version  uint32            `yaml:"version" json:"version"`
 	Tiers    []uint16          `yaml:"tiers,flow" json:"tiers"`
 	Copied   uint16            `yaml:"copied" json:"copied"`
@@ -55,21 +58,23 @@ type PolicyText struct {
 	Hold     uint16            `yaml:"hold_funds" json:"hold_funds"`
 	Deny     uint16            `yaml:"deny" json:"deny"`
 	Cases    []CaseText        `yaml:"cases" json:"cases"`
-	// RestThreshold is the number of institutions that put a case to rest. A file may leave it out, and then no case rests.
+	// RestThreshold is the number of institutions that must find no more fraud at a terminal or
+	// shop before its listings no longer stop payments. A file may omit it. Zero turns this rule
+	// off.
 	RestThreshold uint16 `yaml:"rest,omitempty" json:"rest"`
 }
 
-// policyFields are the keys of a policy's text.
+// policyFields are the keys that a policy file must have.
 var policyFields = []string{"version", "tiers", "copied", "kinds", "name", "fade_days", "trust", "penalty", "least_precision",
 	"step_up", "hold_funds", "deny", "cases"}
 
-// CaseText is how long a case of one code speaks.
+// CaseText is the number of days after which a fraud case with the given risk code ends.
 type CaseText struct {
 	Code uint16 `yaml:"code" json:"code"`
 	Days uint16 `yaml:"days" json:"days"`
 }
 
-// WritePolicy gives the text of a policy.
+// WritePolicy converts a policy to the form that is written to files.
 func WritePolicy(p *risk.Policy) PolicyText {
 	t := PolicyText{Version: p.Version, Tiers: p.Tiers[:], Copied: p.Copied, Kinds: map[string]uint16{}, Name: p.Name,
 		FadeDays: p.Fade, Trust: p.Trust, Penalty: p.Penalty, Least: p.Least, StepUp: p.StepUp, Hold: p.Hold, Deny: p.Deny, RestThreshold: p.RestThreshold}
@@ -82,8 +87,8 @@ func WritePolicy(p *risk.Policy) PolicyText {
 	return t
 }
 
-// ReadPolicy reads the text of a policy. It refuses a text in which a field is missing or has no value, because
-// that field would count as 0.
+// ReadPolicy parses a policy file. It returns an error if a field is missing or has no value,
+// because that field would silently count as 0.
 func ReadPolicy(in io.Reader) (*risk.Policy, error) {
 	text, err := settings.Read(in, settings.MaxBytes)
 	if err != nil {
@@ -128,8 +133,8 @@ func ReadPolicy(in io.Reader) (*risk.Policy, error) {
 	return p, p.Check()
 }
 
-// refuseEmpty returns an error for a field without a value. It permits null for cases, because policy show -o json
-// writes that if there are none.
+// refuseEmpty returns an error for a key without a value. It permits null for the key "cases",
+// because `risknet policy show -o json` writes null if there are no cases.
 func refuseEmpty(key, written string) error {
 	if key == "cases" && written != "" {
 		return nil

@@ -19,37 +19,40 @@ import (
 // ProfileEnv names the environment variable that holds a profile's path.
 const ProfileEnv = "RISKNET_PROFILE"
 
-// Profile says how to reach a node and who is speaking. It is a YAML file;
-// unknown keys are refused, and file paths are relative to the file.
+// Profile has the address of a node, and the client's certificate and keys. It is stored as a YAML
+// file. Unknown keys are an error. Relative paths are relative to the file's directory.
 type Profile struct {
 	// Endpoint is the gRPC address of the institution's own node, host:port.
 	Endpoint string `yaml:"endpoint"`
-	// HTTP is the address of that node's health, metrics and ledger, host:port.
+	// HTTP is the address at which that node serves its health, metrics and ledger, host:port.
 	HTTP string `yaml:"http"`
-	// CA is the certificate (PEM) that vouches for the network's nodes.
+	// CA is the path of the CA certificate (PEM) that verifies the network's nodes.
 	CA string `yaml:"ca"`
-	// Certificate and Key (PEM) are this client's own.
+	// Certificate and Key are the paths of this client's TLS certificate and private key (PEM).
 	Certificate string `yaml:"certificate"`
 	Key         string `yaml:"key"`
-	// SigningKey is the author's Ed25519 key, PEM PKCS#8. Without it the profile
-	// asks and does not report.
+	// SigningKey is the path of the Ed25519 key (PEM PKCS#8) that signs commands. Without it, the
+	// profile can make checks but cannot send reports.
 	SigningKey string `yaml:"signing_key"`
-	// CosigningKeys sign with it, under the same reporting id: further hub keys.
+	// CosigningKeys are the paths of further keys that sign together with SigningKey, for the same
+	// Reporter. The hub, which operates the network, needs several signatures for some commands.
 	CosigningKeys []string `yaml:"cosigning_keys"`
-	// SealingKeys open the words of complaints that were sealed for the institution: the
-	// newest first, and older ones as long as their complaints are open.
+	// SealingKeys are the paths of the keys that decrypt the texts of complaints sent to the
+	// institution. The newest key comes first. Keep an older key as long as a complaint that was
+	// encrypted for it is open.
 	SealingKeys []string `yaml:"sealing_keys"`
-	// Institution is the name of who is speaking.
+	// Institution is the name of the client's institution.
 	Institution string `yaml:"institution"`
-	// Reporter is the institution's reporting id, 32 hex digits.
+	// Reporter is the pseudonymous id under which the institution reports, 32 hex digits.
 	Reporter string `yaml:"reporter"`
-	// LogKey is the note verifier key of the node at HTTP.
+	// LogKey is the public key that verifies the ledger checkpoints of the node at the address
+	// HTTP. It has the format of a verifier key for signed notes.
 	LogKey string `yaml:"log_key"`
-	// Outbox is a file that notes every command sent under this profile, for
-	// `risknet audit monitor`. Empty for none.
+	// Outbox is the path of a file that records every command sent with this profile, for `risknet
+	// audit monitor`. If it is empty, commands are not recorded.
 	Outbox string `yaml:"outbox"`
-	// Network is the network's id, 64 hex digits: the id of its founding command.
-	// An audit trusts nothing else.
+	// Network is the network's id, 64 hex digits. It is the id of the command that founded the
+	// network. An audit takes only this id on trust.
 	Network string `yaml:"network"`
 }
 
@@ -67,14 +70,14 @@ func LoadProfile(path string) (*Profile, error) {
 	if err := settings.Decode(text, p); err != nil {
 		return nil, fmt.Errorf("profile %s: %w", path, err)
 	}
-	p.resolve(filepath.Dir(path))
-	if err := p.check(); err != nil {
+	p.resolvePaths(filepath.Dir(path))
+	if err := p.validate(); err != nil {
 		return nil, fmt.Errorf("profile %s: %w", path, err)
 	}
 	return p, nil
 }
 
-func (p *Profile) resolve(dir string) {
+func (p *Profile) resolvePaths(dir string) {
 	paths := []*string{&p.CA, &p.Certificate, &p.Key, &p.SigningKey, &p.Outbox}
 	for i := range p.CosigningKeys {
 		paths = append(paths, &p.CosigningKeys[i])
@@ -89,7 +92,7 @@ func (p *Profile) resolve(dir string) {
 	}
 }
 
-func (p *Profile) check() error {
+func (p *Profile) validate() error {
 	for _, f := range []struct{ key, value, cure string }{
 		{"endpoint", p.Endpoint, "give the node's gRPC address, host:port"},
 		{"ca", p.CA, "name the network's CA certificate"},
@@ -124,12 +127,13 @@ func (p *Profile) check() error {
 	return nil
 }
 
-// ErrNoSigningKey says that a profile can ask but not report.
+// ErrNoSigningKey means that a profile has no signing key, so it cannot send commands.
 var ErrNoSigningKey = bilingual.Errorf("没有签名密钥，不能报送或签署；请换用有签名密钥的配置文件",
 	"profile: signing_key: is missing; use the profile of an institution that may sign this")
 
-// Signers reads the reporting id and the keys that sign for it. A key that cannot be read is left out if there is
-// another one, because many commands need only one signature. See SigningKeyErrors.
+// Signers returns the reporter id and loads its signing keys. It skips keys that cannot be read,
+// because many commands need only one signature. It fails if no key can be read.
+// [Profile.SigningKeyErrors] reports the skipped keys.
 func (p *Profile) Signers() (risk.ID, []ed25519.PrivateKey, error) {
 	if p.SigningKey == "" {
 		return risk.ID{}, nil, ErrNoSigningKey
@@ -138,9 +142,9 @@ func (p *Profile) Signers() (risk.ID, []ed25519.PrivateKey, error) {
 	if err != nil {
 		return risk.ID{}, nil, fmt.Errorf("profile: reporter: %w", err)
 	}
-	keys, lost := p.signingKeys()
+	keys, keyErrors := p.signingKeys()
 	if len(keys) == 0 {
-		return risk.ID{}, nil, lost[0]
+		return risk.ID{}, nil, keyErrors[0]
 	}
 	return reporter, keys, nil
 }
@@ -150,11 +154,11 @@ func (p *Profile) SigningKeyErrors() []error {
 	if p.SigningKey == "" {
 		return nil
 	}
-	_, lost := p.signingKeys()
-	return lost
+	_, keyErrors := p.signingKeys()
+	return keyErrors
 }
 
-func (p *Profile) signingKeys() (keys []ed25519.PrivateKey, lost []error) {
+func (p *Profile) signingKeys() (keys []ed25519.PrivateKey, keyErrors []error) {
 	for i, path := range append([]string{p.SigningKey}, p.CosigningKeys...) {
 		field := "signing_key"
 		if i > 0 {
@@ -162,15 +166,16 @@ func (p *Profile) signingKeys() (keys []ed25519.PrivateKey, lost []error) {
 		}
 		key, err := LoadSigningKey(path)
 		if err != nil {
-			lost = append(lost, fmt.Errorf("profile: %s: %w", field, err))
+			keyErrors = append(keyErrors, fmt.Errorf("profile: %s: %w", field, err))
 			continue
 		}
 		keys = append(keys, key)
 	}
-	return keys, lost
+	return keys, keyErrors
 }
 
-// HubKeys returns the number of signing keys in the hub's profile. It is zero for the profiles of others.
+// HubKeys returns the number of readable signing keys if the profile belongs to the hub. For other
+// profiles, it returns zero.
 func (p *Profile) HubKeys() int {
 	if p.Role() != identity.RoleHub {
 		return 0
@@ -192,8 +197,8 @@ func (p *Profile) Role() string {
 // LoadSigningKey reads an Ed25519 private key, PEM PKCS#8.
 func LoadSigningKey(path string) (ed25519.PrivateKey, error) { return identity.LoadSigningKey(path) }
 
-// LoadPublicKey reads an Ed25519 public key, PEM PKIX, as openssl pkey -pubout
-// writes it.
+// LoadPublicKey reads an Ed25519 public key in PEM PKIX format, as written by `openssl pkey
+// -pubout`.
 func LoadPublicKey(path string) (risk.PublicKey, error) {
 	key, err := identity.LoadPublicKey(path)
 	if err != nil {

@@ -15,32 +15,37 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Spread is how long publications took to protect, and lifts to clear, from when they
-// were sent: until the receipt of the node that took them is back, and until the
-// answer of the last node of the network is.
+// Spread is the result of MeasurePublish: how fast commands take effect in the network. All times
+// are measured from the sending of a command.
+//
+// Own and All are for reports, which list a subject. Own ends when the receipt arrives from the
+// node that accepted the command. All ends when the last node of the network has answered a check
+// with the new state. OwnLift and AllLift are the same for lifts, which end a listing.
 type Spread struct {
 	Own, All         *hdrhistogram.Histogram // microseconds
 	OwnLift, AllLift *hdrhistogram.Histogram
 	Nodes            int
-	Failures         int // of All and AllLift
+	Failures         int // commands that are missing from All or AllLift
 }
 
-// Pace is what MeasurePublish does and when.
+// Pace sets how many reports MeasurePublish sends, and how often.
 type Pace struct {
 	Count int
-	// Every is the time from one report to the next, each lifted half-way between;
-	// zero: one after the other. What is sent late because the one before it took
-	// longer counts from when it was due.
+	// Every is the interval between two reports. Each listing is lifted half an interval after its
+	// report. If a command is late because the previous one was slow, its latency is measured from
+	// its scheduled time. If Every is zero, the commands are sent back to back.
 	Every time.Duration
-	Done  func(count int) // may be nil
+	Done  func(count int) // if set, called after each lift
 }
 
-// MeasurePublish reports one subject after the other and lifts it again.
+// MeasurePublish measures how fast commands reach all nodes. It reports pace.Count made-up
+// subjects, one at a time, and lifts each listing again.
 //
-// A question waits at each node (min_size) before a command is sent, and is answered
-// by the first view that has it: asking takes none of the time that is measured.
+// Before it sends a command, it sends each node a check whose MinSize is above the current size of
+// the ledger. The node holds this check, and answers as soon as it has applied the command. So
+// sending the check adds nothing to the measured time.
 func (c *Client) MeasurePublish(ctx context.Context, author *Author, pace Pace) (Spread, error) {
-	p := &publishing{client: c, author: author, due: time.Now(), gap: pace.Every / 2,
+	p := &publishRun{client: c, author: author, due: time.Now(), gap: pace.Every / 2,
 		spread: Spread{Own: newHistogram(), All: newHistogram(), OwnLift: newHistogram(), AllLift: newHistogram()}}
 	network, err := c.Network(ctx)
 	if err != nil {
@@ -57,7 +62,7 @@ func (c *Client) MeasurePublish(ctx context.Context, author *Author, pace Pace) 
 		return p.spread, err
 	}
 	for i := range pace.Count {
-		if err := p.pair(ctx, fmt.Sprintf("risknet-bench-publish-%d-%d", time.Now().UnixNano(), i)); err != nil {
+		if err := p.reportAndLift(ctx, fmt.Sprintf("risknet-bench-publish-%d-%d", time.Now().UnixNano(), i)); err != nil {
 			return p.spread, err
 		}
 		if pace.Done != nil {
@@ -67,20 +72,20 @@ func (c *Client) MeasurePublish(ctx context.Context, author *Author, pace Pace) 
 	return p.spread, ctx.Err()
 }
 
-// publishing is a measurement under way.
-type publishing struct {
+// publishRun is the state of one call of MeasurePublish.
+type publishRun struct {
 	client *Client
 	author *Author
 	keys   *Keyring
 	nodes  []string
-	size   uint64    // of the ledger, as far as it is known
-	due    time.Time // of the next command
+	size   uint64    // the largest known size of the ledger
+	due    time.Time // scheduled time of the next command
 	gap    time.Duration
 	spread Spread
 }
 
-// pair reports one subject and lifts it.
-func (p *publishing) pair(ctx context.Context, value string) error {
+// reportAndLift reports one subject and then lifts its listing.
+func (p *publishRun) reportAndLift(ctx context.Context, value string) error {
 	report := NewReport(risk.KindDevice, wallclock.Now())
 	_ = report.Set("expires", "1h")
 	report.Value = value
@@ -94,21 +99,22 @@ func (p *publishing) pair(ctx context.Context, value string) error {
 	}
 	q := Question{subjects: []askedSubject{{subject: subject}}}
 	in, _ := q.request(p.keys, nil)
-	reported, err := p.step(ctx, in, true, item, body)
+	reported, err := p.measureCommand(ctx, in, true, item, body)
 	if err != nil {
 		return err
 	}
 	lift, empty := risk.Item{Op: risk.ItemLift, Target: risk.ItemID{Leaf: reported.Leaf}, Reason: risk.LiftWithdrawn}, risk.NewBody([]byte{})
 	lift.Commitment = empty.Commit()
-	_, err = p.step(ctx, in, false, lift, empty)
+	_, err = p.measureCommand(ctx, in, false, lift, empty)
 	return err
 }
 
-// step sends one command when it is due and measures until all nodes answer by it.
-func (p *publishing) step(ctx context.Context, in *apiv1.CheckRequest, listed bool, item risk.Item, body risk.Body) (*apiv1.Receipt, error) {
-	asking, cancel := context.WithCancel(ctx)
+// measureCommand sends one command at its scheduled time, and measures how long it takes until the
+// answers of all nodes reflect it. wantListed is true for a report and false for a lift.
+func (p *publishRun) measureCommand(ctx context.Context, in *apiv1.CheckRequest, wantListed bool, item risk.Item, body risk.Body) (*apiv1.Receipt, error) {
+	watchCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	seen := p.ask(asking, in, listed)
+	waitForNodes := p.watchNodes(watchCtx, in, wantListed)
 	start := p.due
 	if wait := time.Until(p.due); wait > 0 {
 		if !pause(ctx, wait) {
@@ -124,14 +130,14 @@ func (p *publishing) step(ctx context.Context, in *apiv1.CheckRequest, listed bo
 		return nil, err
 	}
 	own, all := p.spread.Own, p.spread.All
-	if !listed {
+	if !wantListed {
 		own, all = p.spread.OwnLift, p.spread.AllLift
 	}
 	_ = own.RecordValue(max(1, time.Since(start).Microseconds()))
 	p.size = max(p.size, receipt.Leaf+1)
 	timeout := time.AfterFunc(metricsTimeout, cancel)
 	defer timeout.Stop()
-	last, err := seen()
+	last, err := waitForNodes()
 	if err != nil {
 		p.spread.Failures++
 		return receipt, ctx.Err()
@@ -140,29 +146,31 @@ func (p *publishing) step(ctx context.Context, in *apiv1.CheckRequest, listed bo
 	return receipt, nil
 }
 
-// ask asks every node until it answers that the subject is listed, or that it is not,
-// from a state larger than the one known so far. Seen waits for all of them and gives
-// the time of the last.
-func (p *publishing) ask(ctx context.Context, in *apiv1.CheckRequest, listed bool) (seen func() (last time.Time, err error)) {
+// watchNodes starts a goroutine for each node. The goroutine repeats the check until the node's
+// ledger has grown beyond p.size and the answer's Listed equals wantListed. The returned function
+// waits for all nodes, and returns the time of the last answer.
+func (p *publishRun) watchNodes(ctx context.Context, in *apiv1.CheckRequest, wantListed bool) (waitForNodes func() (last time.Time, err error)) {
 	var group sync.WaitGroup
-	at, faults := make([]time.Time, len(p.nodes)), make([]error, len(p.nodes))
+	answeredAt, errs := make([]time.Time, len(p.nodes)), make([]error, len(p.nodes))
 	for i, address := range p.nodes {
 		question := proto.CloneOf(in)
 		question.MinSize = p.size + 1
-		group.Go(func() { at[i], faults[i] = p.client.seen(ctx, address, question, listed) })
+		group.Go(func() { answeredAt[i], errs[i] = p.client.waitForListedState(ctx, address, question, wantListed) })
 	}
 	return func() (last time.Time, err error) {
 		group.Wait()
-		for _, t := range at {
+		for _, t := range answeredAt {
 			if t.After(last) {
 				last = t
 			}
 		}
-		return last, errors.Join(faults...)
+		return last, errors.Join(errs...)
 	}
 }
 
-func (c *Client) seen(ctx context.Context, address string, in *apiv1.CheckRequest, listed bool) (time.Time, error) {
+// waitForListedState repeats a check at one node until the answer's Listed equals wantListed. It
+// returns the time of that answer.
+func (c *Client) waitForListedState(ctx context.Context, address string, in *apiv1.CheckRequest, wantListed bool) (time.Time, error) {
 	conn, err := c.Conn(address)
 	if err != nil {
 		return time.Time{}, err
@@ -170,10 +178,10 @@ func (c *Client) seen(ctx context.Context, address string, in *apiv1.CheckReques
 	for {
 		answer, err := apiv1.NewChecksClient(conn).Check(ctx, in)
 		switch {
-		case err == nil && answer.Listed == listed:
+		case err == nil && answer.Listed == wantListed:
 			return time.Now(), nil
 		case err == nil:
-			in.MinSize = answer.Size + 1 // somebody else's command
+			in.MinSize = answer.Size + 1 // another command came first; wait for the next
 		case !retryable(err):
 			return time.Time{}, explain(address, err)
 		case !pause(ctx, time.Millisecond):

@@ -15,7 +15,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// query makes one call of the Registry, or of another service that only reads.
+// query makes a read-only gRPC call, such as a call of the Registry service, and returns its
+// result.
 func query[Out any](ctx context.Context, c *Client, call func(context.Context, grpc.ClientConnInterface) (Out, error)) (Out, error) {
 	var out Out
 	err := c.Ask(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
@@ -25,9 +26,12 @@ func query[Out any](ctx context.Context, c *Client, call func(context.Context, g
 	return out, err
 }
 
-// Listings returns all listings of the identifier itself, in any state. If size is set, the node answers from a
-// state with at least size leaves. A node accepts as many tokens at a time as there are token keys.
-func (c *Client) Listings(ctx context.Context, kind risk.Kind, raw string, size uint64) ([]*apiv1.Listing, error) {
+// Listings returns the listings of exactly this identifier, in any state. If minSize is not zero,
+// the node answers only when its ledger has at least minSize entries.
+//
+// The identifier is sent as tokens (keyed hashes). They may need several requests, because a node
+// accepts only risk.MaxLiveEpochs tokens in one request.
+func (c *Client) Listings(ctx context.Context, kind risk.Kind, raw string, minSize uint64) ([]*apiv1.Listing, error) {
 	keys, err := c.Keyring(ctx)
 	if err != nil {
 		return nil, err
@@ -37,8 +41,8 @@ func (c *Client) Listings(ctx context.Context, kind risk.Kind, raw string, size 
 		return nil, err
 	}
 	var all []*apiv1.Listing
-	for some := range slices.Chunk(tokens, risk.MaxLiveEpochs) {
-		list, err := c.listings(ctx, &apiv1.ListingsRequest{Kind: kind.String(), Tokens: some, MinSize: size})
+	for chunk := range slices.Chunk(tokens, risk.MaxLiveEpochs) {
+		list, err := c.listings(ctx, &apiv1.ListingsRequest{Kind: kind.String(), Tokens: chunk, MinSize: minSize})
 		if err != nil {
 			return nil, err
 		}
@@ -47,19 +51,20 @@ func (c *Client) Listings(ctx context.Context, kind risk.Kind, raw string, size 
 	return all, nil
 }
 
-// EnclosingListings returns the listings that a check finds in addition to those of the identifier itself: listings of the
-// prefixes of an address, the parents of a domain, and the domain of an e-mail address.
+// EnclosingListings returns the listings of the ranges that contain the identifier: the prefixes of
+// an IP address, the parents of a domain, and the domain of an e-mail address. A check finds these
+// listings in addition to the listings of the identifier itself.
 func (c *Client) EnclosingListings(ctx context.Context, kind risk.Kind, raw string) (list []*apiv1.Listing, err error) {
 	keys, err := c.Keyring(ctx)
 	if err != nil {
 		return nil, err
 	}
-	asked, err := keys.widerTokens(kind, raw)
+	lookups, err := keys.widerTokens(kind, raw)
 	if err != nil {
 		return nil, err
 	}
-	for _, a := range asked {
-		in := &apiv1.ListingsRequest{Kind: a.Kind.String(), Tokens: []*apiv1.AskedListing{{Epoch: uint32(a.Epoch), Token: a.Token[:]}}}
+	for _, lookup := range lookups {
+		in := &apiv1.ListingsRequest{Kind: lookup.Kind.String(), Tokens: []*apiv1.AskedListing{{Epoch: uint32(lookup.Epoch), Token: lookup.Token[:]}}}
 		more, err := c.listings(ctx, in)
 		if err != nil {
 			return nil, err
@@ -76,7 +81,7 @@ func (c *Client) listings(ctx context.Context, in *apiv1.ListingsRequest) ([]*ap
 	return out.GetListings(), err
 }
 
-// InForce reports whether a listing is in force at a time.
+// InForce reports whether a listing counts in checks at the time now.
 func InForce(l *apiv1.Listing, now time.Time) bool {
 	at := now.UnixMilli()
 	switch l.State {
@@ -87,18 +92,19 @@ func InForce(l *apiv1.Listing, now time.Time) bool {
 	return false
 }
 
-// Export calls each for every listing of the node.
+// Export calls the function each for every current listing of the node. If ended is set, it
+// includes listings that have ended.
 func (c *Client) Export(ctx context.Context, ended bool, each func(*apiv1.Listing) error) error {
 	return c.export(ctx, &apiv1.ExportListingsRequest{Ended: ended}, each)
 }
 
-// ExportByReporter exports the listings of one reporter.
+// ExportByReporter is like Export, but only for the listings of one reporter.
 func (c *Client) ExportByReporter(ctx context.Context, reporter risk.ID, ended bool, each func(*apiv1.Listing) error) error {
 	in := &apiv1.ExportListingsRequest{Ended: ended, Reporter: reporter.String()}
-	return c.export(ctx, in, ofReporter(in.Reporter, each)) // an older node sends the listings of all
+	return c.export(ctx, in, filterByReporter(in.Reporter, each)) // older nodes ignore in.Reporter
 }
 
-func ofReporter(reporter string, each func(*apiv1.Listing) error) func(*apiv1.Listing) error {
+func filterByReporter(reporter string, each func(*apiv1.Listing) error) func(*apiv1.Listing) error {
 	return func(l *apiv1.Listing) error {
 		if l.Reporter != reporter {
 			return nil
@@ -124,7 +130,8 @@ func (c *Client) export(ctx context.Context, in *apiv1.ExportListingsRequest, ea
 	return explain(address, err)
 }
 
-// Suspend suspends listings, or resumes them. It is for the hub.
+// Suspend suspends or resumes listings, depending on op. Only the hub, which operates the network,
+// may do so.
 func Suspend(ctx context.Context, to Sender, op risk.ItemOp, note string, ids ...risk.ListingID) (*apiv1.Receipt, error) {
 	var items []risk.Item
 	var bodies []risk.Body
@@ -133,11 +140,12 @@ func Suspend(ctx context.Context, to Sender, op risk.ItemOp, note string, ids ..
 		items, bodies = append(items, risk.Item{Op: op, Target: id, Commitment: body.Commit()}), append(bodies, body)
 	}
 	receipt, err := sendItems(ctx, to, items, bodies)
-	return receipt, errors.Join(err, refusedOf(receipt, ids))
+	return receipt, errors.Join(err, firstRefusal(receipt, ids))
 }
 
-// refusedOf returns the first refusal among the outcomes of some listings.
-func refusedOf(receipt *apiv1.Receipt, ids []risk.ItemID) error {
+// firstRefusal returns an error for the first refused outcome in the receipt, or nil if there is
+// none. ids are the listings that the command named, in the order of the outcomes.
+func firstRefusal(receipt *apiv1.Receipt, ids []risk.ItemID) error {
 	for i, out := range receipt.GetOutcomes() {
 		if out.Status == risk.Refused.String() {
 			return refusalOf(ids[min(i, len(ids)-1)], out)
@@ -146,14 +154,14 @@ func refusedOf(receipt *apiv1.Receipt, ids []risk.ItemID) error {
 	return nil
 }
 
-// Lift ends listings by their ids.
+// Lift ends the listings with the given ids before they expire.
 func Lift(ctx context.Context, to Sender, reason risk.LiftReason, note string, ids ...risk.ListingID) (*apiv1.Receipt, error) {
 	if len(ids) == 0 {
 		return nil, errors.New("lift: names no listing; give an id, as list get shows it")
 	}
 	items, bodies := liftItems(reason, note, ids)
 	receipt, err := sendItems(ctx, to, items, bodies)
-	return receipt, errors.Join(err, refusedOf(receipt, ids))
+	return receipt, errors.Join(err, firstRefusal(receipt, ids))
 }
 
 func liftItems(reason risk.LiftReason, note string, ids []risk.ListingID) (items []risk.Item, bodies []risk.Body) {
@@ -165,7 +173,7 @@ func liftItems(reason risk.LiftReason, note string, ids []risk.ListingID) (items
 	return items, bodies
 }
 
-// Institutions lists the institutions of the network, by reporting id.
+// Institutions returns the institutions of the network, by reporter id.
 func (c *Client) Institutions(ctx context.Context) ([]*apiv1.Institution, error) {
 	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.InstitutionsResponse, error) {
 		return apiv1.NewRegistryClient(conn).Institutions(ctx, &apiv1.InstitutionsRequest{})
@@ -173,8 +181,8 @@ func (c *Client) Institutions(ctx context.Context) ([]*apiv1.Institution, error)
 	return out.GetInstitutions(), err
 }
 
-// Revocations lists the certificates that the hub has revoked. For a node with an older program, the error is
-// [errors.ErrUnsupported].
+// Revocations returns the certificates that the hub has revoked. If the node's release is too old
+// for this call, the error wraps [errors.ErrUnsupported].
 func (c *Client) Revocations(ctx context.Context) ([]*apiv1.Revocation, error) {
 	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.RevocationsResponse, error) {
 		return apiv1.NewRegistryClient(conn).Revocations(ctx, &apiv1.RevocationsRequest{})
@@ -185,13 +193,13 @@ func (c *Client) Revocations(ctx context.Context) ([]*apiv1.Revocation, error) {
 	return out.GetRevocations(), err
 }
 
-// Status has a row for each configured node, also one that is down.
+// Status returns a row for each configured node, including nodes that are down.
 func (c *Client) Status(ctx context.Context) ([]*apiv1.StatusRow, error) {
 	out, err := c.NetworkStatus(ctx)
 	return out.GetRows(), err
 }
 
-// NetworkStatus returns the rows of Status, and the tasks of the hub in the whole network.
+// NetworkStatus returns the rows of Status, and the hub's open tasks for the whole network.
 func (c *Client) NetworkStatus(ctx context.Context) (*apiv1.StatusResponse, error) {
 	return query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.StatusResponse, error) {
 		return apiv1.NewClusterClient(conn).Status(ctx, &apiv1.StatusRequest{})

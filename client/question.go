@@ -19,31 +19,33 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// Question is one check before its identifiers are tokens. The zero value is
-// ready; [Question.Set] fills it field by field.
+// Question is the input of one check: a payment and the identifiers of its subjects. The
+// identifiers are turned into tokens (keyed hashes) when the request is made. The zero value is
+// ready to use. [Question.Set] fills it field by field.
 type Question struct {
 	Payment *apiv1.Payment
 	MinSize uint64
 	MaxAge  time.Duration
 	Explain bool
-	// NoSubjects says that the payment has no subjects on purpose. Without it, a payment without subjects gets at
-	// least the advice that the rule set declares for errors.
+	// NoSubjects declares that the payment has no subjects on purpose. Without this flag, a payment
+	// without subjects is treated as an error: its advice is at least as strict as the rule set's
+	// advice for errors.
 	NoSubjects bool
-	// Amounts says how Set and SetLenient read amounts.
+	// Amounts is the unit in which Set and SetLenient read amounts.
 	Amounts  AmountUnit
 	subjects []askedSubject
 }
 
-// askedSubject has only a kind if its identifier cannot be read. Unread is then the reason, without any part of the
-// identifier.
+// askedSubject is one subject of a question. If its identifier is invalid, subject has only a kind,
+// and invalidReason explains the problem without quoting any part of the identifier.
 type askedSubject struct {
 	role          string
 	subject       token.Subject
 	invalidReason string
-	err           error // the same, with the name of the kind
+	err           error // invalidReason, prefixed with the name of the kind
 }
 
-// paymentFields are the fields of a check that are not identifiers.
+// paymentFields has a setter for each field of a check that is not an identifier.
 var paymentFields = map[string]func(*apiv1.Payment, string) error{
 	"transaction_id": func(p *apiv1.Payment, v string) error {
 		return setText(&p.TransactionId, listfile.NormaliseOrderNumber(v), risk.MaxNameBytes)
@@ -52,18 +54,18 @@ var paymentFields = map[string]func(*apiv1.Payment, string) error{
 	"amount":         func(p *apiv1.Payment, v string) error { return parseInto(&p.Amount, v, AmountUnit("").parseMinor) },
 	"amount_decimal": func(p *apiv1.Payment, v string) error { return setText(&p.AmountDecimal, v, risk.MaxNameBytes) },
 	"currency": func(p *apiv1.Payment, v string) error {
-		return newAcquirerSource(&p.Currency, v, risk.IsCurrency, errCurrency)
+		return setISOCode(&p.Currency, v, risk.IsCurrency, errCurrency)
 	},
 	"mcc": func(p *apiv1.Payment, v string) error {
-		return newAcquirerSource(&p.Mcc, v, risk.IsMCC, errMCC)
+		return setISOCode(&p.Mcc, v, risk.IsMCC, errMCC)
 	},
 	"channel": func(p *apiv1.Payment, v string) error { return setText(&p.Channel, v, risk.MaxNameBytes) },
 	"scene":   func(p *apiv1.Payment, v string) error { return setText(&p.Scene, v, risk.MaxNameBytes) },
 	"country": func(p *apiv1.Payment, v string) error {
-		return newAcquirerSource(&p.Country, v, risk.IsCountry, errCountry)
+		return setISOCode(&p.Country, v, risk.IsCountry, errCountry)
 	},
 	"payer_country": func(p *apiv1.Payment, v string) error {
-		return newAcquirerSource(&p.PayerCountry, v, risk.IsCountry, errCountry)
+		return setISOCode(&p.PayerCountry, v, risk.IsCountry, errCountry)
 	},
 	"phase": func(p *apiv1.Payment, v string) error {
 		p.Phase = v
@@ -77,28 +79,29 @@ var paymentFields = map[string]func(*apiv1.Payment, string) error{
 	},
 }
 
-// The errors for codes in a wrong form.
+// These errors describe malformed ISO codes.
 var (
 	errCurrency = bilingual.Errorf("不是三位币种代码，例如 CNY", "is not three capital letters (ISO 4217), such as CNY")
 	errMCC      = bilingual.Errorf("不是四位商户类别码，例如 5411", "is not four digits (ISO 18245), such as 5411")
 	errCountry  = bilingual.Errorf("不是两位国家或地区代码，例如 CN", "is not two capital letters (ISO 3166), such as CN")
 )
 
-// newAcquirerSource sets a field to a code, in capital letters. It returns the given error if the
-// code does not have the right form.
-func newAcquirerSource(into *string, text string, is func(string) bool, wrong error) error {
+// setISOCode normalises text to a code in capital letters, and stores the code in *into. If isValid
+// rejects the code, it returns an error that wraps errInvalid.
+func setISOCode(into *string, text string, isValid func(string) bool, errInvalid error) error {
 	code := strings.ToUpper(norm.NFKC.String(text))
 	if code == "人民币" {
 		code = "CNY"
 	}
-	if !is(code) {
-		return bilingual.Errorf("%q %v", "%q %w", text, wrong)
+	if !isValid(code) {
+		return bilingual.Errorf("%q %v", "%q %w", text, errInvalid)
 	}
 	*into = code
 	return nil
 }
 
-// subjectField is the meaning of a field such as payee.account: a role in the payment, and a kind.
+// subjectField is a parsed field name such as payee.account: a role in the payment, and a kind of
+// identifier.
 type subjectField struct {
 	role string
 	kind risk.Kind
@@ -115,8 +118,9 @@ var subjectFields = func() map[string]subjectField {
 	return fields
 }()
 
-// QuestionFields lists the fields of a check that a column may be mapped to: a kind, a kind with its role in
-// the payment such as payee.account, and the fields of the payment.
+// QuestionFields returns the names of all fields of a check, to which the columns of a file can be
+// mapped. These are the fields of the payment, the kinds of identifiers such as ip, and the kinds
+// with a role such as payee.account.
 func QuestionFields() []string {
 	fields := slices.Sorted(maps.Keys(paymentFields))
 	var roles []string
@@ -132,41 +136,41 @@ func QuestionFields() []string {
 	return append(fields, roles...)
 }
 
-// read brings an identifier into normal form.
-func (f subjectField) read(text string) askedSubject {
+// parse normalises an identifier. If the identifier is invalid, the result contains the error.
+func (f subjectField) parse(text string) askedSubject {
 	subject, err := token.Normalise(f.kind, text)
-	one := askedSubject{role: f.role, subject: subject}
+	parsed := askedSubject{role: f.role, subject: subject}
 	if err != nil {
-		one.subject.Kind, one.err = f.kind, asFieldError(err)
-		one.invalidReason = strings.TrimPrefix(one.err.Error(), f.kind.String()+": ")
+		parsed.subject.Kind, parsed.err = f.kind, asFieldError(err)
+		parsed.invalidReason = strings.TrimPrefix(parsed.err.Error(), f.kind.String()+": ")
 	}
-	return one
+	return parsed
 }
 
-// SetLenient is like [Question.Set], but is for data that may be damaged. It returns no error for an identifier that
-// is empty or cannot be read. The node then looks up the other identifiers, adds a reason for the unreadable
-// one, and returns at least the advice that the rule set declares for errors. [Question.Validate] returns an error
-// if no identifier can be read.
+// SetLenient is like [Question.Set], but is for data that may be damaged. It returns no error for
+// an empty or invalid identifier. The node then looks up the other identifiers, and adds a reason
+// about the invalid one to its answer. The advice is at least as strict as the rule set's advice
+// for errors. [Question.Validate] returns an error if all identifiers are invalid.
 func (q *Question) SetLenient(field, text string) error {
 	f, ok := subjectFields[field]
 	if !ok {
 		return q.Set(field, text)
 	}
-	q.subjects = append(q.subjects, f.read(text))
+	q.subjects = append(q.subjects, f.parse(text))
 	return nil
 }
 
-// Set reads a field by its name. An empty text leaves the field out.
+// Set parses text into the named field. If text is empty, Set does nothing.
 func (q *Question) Set(field, text string) error {
 	if text == "" {
 		return nil
 	}
 	if f, ok := subjectFields[field]; ok {
-		one := f.read(text)
-		if one.invalidReason != "" {
-			return one.fault()
+		parsed := f.parse(text)
+		if parsed.invalidReason != "" {
+			return parsed.parseError()
 		}
-		q.subjects = append(q.subjects, one)
+		q.subjects = append(q.subjects, parsed)
 		return nil
 	}
 	set := paymentFields[field]
@@ -187,10 +191,10 @@ func (q *Question) Set(field, text string) error {
 	return err
 }
 
-// fault returns the error of an identifier that cannot be read.
-func (s *askedSubject) fault() error { return s.err }
+// parseError returns the error for an invalid identifier, or nil.
+func (s *askedSubject) parseError() error { return s.err }
 
-// Validate returns an error if the question cannot be asked.
+// Validate returns an error if the question is not a valid check.
 func (q *Question) Validate() error {
 	readable := func(s askedSubject) bool { return s.invalidReason == "" }
 	switch {
@@ -199,12 +203,13 @@ func (q *Question) Validate() error {
 	case len(q.subjects) > risk.MaxSubjects:
 		return bilingual.Errorf("共有 %d 个主体标识，每次查询最多 %d 个", "subject: %d are given; at most %d are allowed in one check", len(q.subjects), risk.MaxSubjects)
 	case len(q.subjects) > 0 && !slices.ContainsFunc(q.subjects, readable):
-		return q.subjects[0].fault()
+		return q.subjects[0].parseError()
 	}
 	return q.Amounts.validateCurrency(q.Payment)
 }
 
-// maxAgeMillis rounds up, because a node takes zero for its own limit.
+// maxAgeMillis returns MaxAge in milliseconds. It rounds up, because zero would make the node use
+// its own limit.
 func (q *Question) maxAgeMillis() int64 {
 	millis := q.MaxAge.Milliseconds()
 	if q.MaxAge > time.Duration(millis)*time.Millisecond {
@@ -213,21 +218,25 @@ func (q *Question) maxAgeMillis() int64 {
 	return millis
 }
 
-// request returns the message for a node, with the tokens of all identifiers.
-func (q *Question) request(k *Keyring, room []risk.TokenLookup) (*apiv1.CheckRequest, []risk.TokenLookup) {
+// request returns the message for a node, with the tokens of all identifiers. scratch is a buffer
+// for tokens, and is returned for reuse. It may be nil.
+func (q *Question) request(k *Keyring, scratch []risk.TokenLookup) (*apiv1.CheckRequest, []risk.TokenLookup) {
 	in := &apiv1.CheckRequest{Payment: q.Payment, MinSize: q.MinSize, MaxAgeMs: q.maxAgeMillis(),
 		Explain: q.Explain, NoSubjects: q.NoSubjects, ScopesVersion: k.version, Subjects: make([]*apiv1.Subject, len(q.subjects))}
 	for i := range q.subjects {
 		if s := &q.subjects[i]; s.invalidReason != "" {
 			in.Subjects[i] = &apiv1.Subject{Kind: s.subject.Kind.String(), Role: s.role, Unread: s.invalidReason}
 		} else {
-			in.Subjects[i], room = k.makeSubject(s.role, s.subject, room)
+			in.Subjects[i], scratch = k.makeSubject(s.role, s.subject, scratch)
 		}
 	}
-	return in, room
+	return in, scratch
 }
 
-// Check asks one question. If the keyring lacks a scope that has come into use, Check fetches it again.
+// Check sends one check and returns the answer.
+//
+// A check needs a token for each size of range that listings use, such as an IP prefix length. If
+// the node reports that a size is missing, Check fetches the keyring again and retries.
 func (c *Client) Check(ctx context.Context, q *Question) (*apiv1.CheckResponse, error) {
 	if err := q.Validate(); err != nil {
 		return nil, err

@@ -27,7 +27,7 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// pki has a CA with the certificates of a server and a client, all in PEM.
+// pki is a test CA with one server certificate and one client certificate. The strings are in PEM.
 type pki struct {
 	pool                  *x509.CertPool
 	ca                    string
@@ -38,10 +38,10 @@ type pki struct {
 	authorityKey *ecdsa.PrivateKey
 }
 
-// certificate returns the certificate of an institution's server.
-func (p *pki) certificate(t testing.TB, who string) tls.Certificate {
+// certificate issues a server certificate. identity has the form network/institution/role/name.
+func (p *pki) certificate(t testing.TB, identity string) tls.Certificate {
 	t.Helper()
-	_, _, cert, key := issueCertificate(t, p.authority, p.authorityKey, 4, who)
+	_, _, cert, key := issueCertificate(t, p.authority, p.authorityKey, 4, identity)
 	pair, err := tls.X509KeyPair([]byte(cert), []byte(key))
 	if err != nil {
 		t.Fatal(err)
@@ -59,20 +59,22 @@ func newPKI(t testing.TB) *pki {
 	return p
 }
 
-func issueCertificate(t testing.TB, parent *x509.Certificate, signer *ecdsa.PrivateKey, number int64, who string) (*ecdsa.PrivateKey, *x509.Certificate, string, string) {
+// issueCertificate returns a new key and its certificate, followed by the certificate and the key in
+// PEM. If parent is nil, the certificate is a self-signed CA.
+func issueCertificate(t testing.TB, parent *x509.Certificate, signer *ecdsa.PrivateKey, serial int64, identity string) (*ecdsa.PrivateKey, *x509.Certificate, string, string) {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		t.Fatal(err)
 	}
-	template := &x509.Certificate{SerialNumber: big.NewInt(number), Subject: pkix.Name{CommonName: "test"},
+	template := &x509.Certificate{SerialNumber: big.NewInt(serial), Subject: pkix.Name{CommonName: "test"},
 		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour),
 		IsCA: parent == nil, BasicConstraintsValid: true, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)},
 		KeyUsage: x509.KeyUsageDigitalSignature | x509.KeyUsageCertSign}
 	if parent == nil {
 		parent, signer = template, key
 	} else {
-		network, path, _ := strings.Cut(who, "/")
+		network, path, _ := strings.Cut(identity, "/")
 		template.URIs = []*url.URL{{Scheme: "risknet", Host: network, Path: "/" + path}}
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, parent, key.Public(), signer)
@@ -92,7 +94,8 @@ func (p *pki) profile(t testing.TB, endpoint string) *client.Profile {
 		Certificate: write(t, dir, "me.pem", p.clientCert), Key: write(t, dir, "me.key", p.clientKey)}
 }
 
-// fakeNode answers over real mutual TLS: a subject is listed if one of its tokens is.
+// fakeNode is a gRPC server with real mutual TLS that imitates a node. It answers that a subject is
+// listed if one of the subject's tokens (keyed hashes) is in the map listed.
 type fakeNode struct {
 	apiv1.UnimplementedChecksServer
 	apiv1.UnimplementedTokensServer
@@ -102,31 +105,32 @@ type fakeNode struct {
 	apiv1.UnimplementedTrialsServer
 
 	address     string
-	peers       []string // api addresses of other nodes
-	institution string   // the institution of all nodes, by its records
-	isOwn       bool     // but for this one, which is of the client's
-	ownPeers    []string // and for these peers, likewise
+	peers       []string // API addresses of other nodes
+	institution string   // default institution of the nodes that Network returns
+	isOwn       bool     // this node belongs to "acme", the client's institution
+	ownPeers    []string // peers that belong to "acme"
 	stop        func()
 
-	mu      sync.Mutex
-	keyring *apiv1.KeyringResponse
-	listed  map[string]bool // by token
-	ends    int             // number of streams that end after their first answer
-	breaks  []int           // break the stream before these batches, counted over all streams
-	batches int
-	down    bool
-	deaf    bool // answers no single check
-	checks  int
-	raw     int // raw values that were sent, which must stay 0
+	mu             sync.Mutex
+	keyring        *apiv1.KeyringResponse
+	listed         map[string]bool // keyed by token
+	streamsToEnd   int             // number of streams to end after their first answer
+	breakAtBatches []int           // batch numbers, over all streams, at which a stream breaks
+	batches        int
+	failsStatus    bool
+	failsChecks    bool // every check fails with Unavailable
+	checks         int
+	rawValues      int // identifiers received in place of tokens; must stay 0
 
-	// before, if set, may refuse a question or hold it up; shape may change an answer.
-	before func(context.Context, *apiv1.CheckRequest) error
-	shape  func(*apiv1.CheckResponse)
+	// beforeCheck, if set, can refuse or delay a check. editAnswer, if set, can change an answer.
+	beforeCheck func(context.Context, *apiv1.CheckRequest) error
+	editAnswer  func(*apiv1.CheckResponse)
 
-	trialErr error // what a trial ends with
+	trialErr error // returned by a trial of a rule set
 
-	// copyExceptions gives the exceptions, and overrides those of a node of the first release;
-	// without either the node has none to give.
+	// These fields supply the institution's exceptions (its own advice about identifiers).
+	// copyExceptions serves CopyOverrides. overrides serves ListOverrides, which a node of the
+	// first release offers. If a field is nil, its call fails.
 	copyExceptions func(*apiv1.ExceptionsRequest) *apiv1.ExceptionsPart
 	overrides      []*apiv1.Override
 }
@@ -198,7 +202,7 @@ func (n *fakeNode) ListOverrides(context.Context, *apiv1.OverridesRequest) (*api
 }
 
 func (n *fakeNode) Status(context.Context, *apiv1.StatusRequest) (*apiv1.StatusResponse, error) {
-	if n.down {
+	if n.failsStatus {
 		return nil, status.Error(codes.Unavailable, "going down")
 	}
 	return &apiv1.StatusResponse{}, nil
@@ -206,17 +210,17 @@ func (n *fakeNode) Status(context.Context, *apiv1.StatusRequest) (*apiv1.StatusR
 
 func (n *fakeNode) Check(ctx context.Context, in *apiv1.CheckRequest) (*apiv1.CheckResponse, error) {
 	n.mu.Lock()
-	before, shape := n.before, n.shape
+	beforeCheck, editAnswer := n.beforeCheck, n.editAnswer
 	n.mu.Unlock()
-	if before != nil {
-		if err := before(ctx, in); err != nil {
+	if beforeCheck != nil {
+		if err := beforeCheck(ctx, in); err != nil {
 			return nil, err
 		}
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.checks++
-	if n.deaf {
+	if n.failsChecks {
 		return nil, status.Error(codes.Unavailable, "going down")
 	}
 	out := &apiv1.CheckResponse{Advice: "allow", Root: make([]byte, 32)}
@@ -228,7 +232,7 @@ func (n *fakeNode) Check(ctx context.Context, in *apiv1.CheckRequest) (*apiv1.Ch
 			return nil, status.Error(codes.FailedPrecondition, "more scopes are in use")
 		}
 		if s.Value != "" {
-			n.raw++
+			n.rawValues++
 		}
 		for _, asked := range s.Tokens {
 			if n.listed[string(asked.Token)] {
@@ -239,8 +243,8 @@ func (n *fakeNode) Check(ctx context.Context, in *apiv1.CheckRequest) (*apiv1.Ch
 	if in.Payment.GetCurrency() == "XXX" {
 		out = &apiv1.CheckResponse{Error: "currency: XXX is none"}
 	}
-	if shape != nil {
-		shape(out)
+	if editAnswer != nil {
+		editAnswer(out)
 	}
 	return out, nil
 }
@@ -271,14 +275,14 @@ func (n *fakeNode) CheckStream(stream apiv1.Checks_CheckStreamServer) error {
 	}
 }
 
-// endStream ends a stream after its first answer, if this node does so.
+// endStream returns an error that ends the stream, as long as streamsToEnd is not zero.
 func (n *fakeNode) endStream() error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.ends == 0 {
+	if n.streamsToEnd == 0 {
 		return nil
 	}
-	n.ends--
+	n.streamsToEnd--
 	return status.Error(codes.InvalidArgument, "this stream is over")
 }
 
@@ -286,7 +290,7 @@ func (n *fakeNode) shouldBreak() bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.batches++
-	return slices.Contains(n.breaks, n.batches)
+	return slices.Contains(n.breakAtBatches, n.batches)
 }
 
 func dialNode(t testing.TB, p *pki, home, endpoint string) *client.Client {

@@ -39,7 +39,7 @@ func hashParties(columns []Column, row *Row) (parties figures.Parties) {
 			continue
 		}
 		field, text := subjectFields[name], row.Cells[col]
-		if brand := cellByField(columns, row, walletNameField.Name); field.kind == risk.KindWallet && brand != "" && field.read(text).invalidReason != "" {
+		if brand := cellByField(columns, row, walletNameField.Name); field.kind == risk.KindWallet && brand != "" && field.parse(text).invalidReason != "" {
 			text = brand + ":" + text // the wallet brand is in a separate column
 		}
 		if isMerchant { // drop the acquirer's code, which other files may lack
@@ -47,7 +47,7 @@ func hashParties(columns []Column, row *Row) (parties figures.Parties) {
 			if text = token.TrimQuotationMarks(text); text == "" || token.IsMissingNumber(text) || strings.Contains(text, "*") {
 				continue
 			}
-		} else if subject := field.read(text); subject.invalidReason == "" {
+		} else if subject := field.parse(text); subject.invalidReason == "" {
 			text = subject.subject.Value
 		} else {
 			continue

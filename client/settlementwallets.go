@@ -39,7 +39,7 @@ func walletBrand(columns []Column, row *Row) string {
 		if text == "" {
 			continue
 		}
-		if wallet := subjectFields[field].read(text); wallet.invalidReason == "" {
+		if wallet := subjectFields[field].parse(text); wallet.invalidReason == "" {
 			text = wallet.subject.Value
 		}
 		brand, _, hasColon := strings.Cut(text, ":") // the number may be masked

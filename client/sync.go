@@ -23,7 +23,7 @@ func (run *importRun) exportOwn(ctx context.Context, from Exporter, ended bool, 
 	if own, can := from.(byReporter); can {
 		return own.ExportByReporter(ctx, run.Reporter, ended, each)
 	}
-	return from.Export(ctx, ended, ofReporter(run.Reporter.String(), each))
+	return from.Export(ctx, ended, filterByReporter(run.Reporter.String(), each))
 }
 
 // ShrunkError says that the file names less than half as many listings as its source had before, or that it is

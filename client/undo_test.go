@@ -205,7 +205,7 @@ func TestUndoSurvivesLostReceipt(t *testing.T) {
 		t.Fatal(err)
 	}
 	isLost := false
-	network.lose = func(int) error {
+	network.loseReceipt = func(int) error {
 		if isLost {
 			return nil
 		}
