@@ -6,8 +6,9 @@ import (
 	"unicode"
 )
 
-// RecordApplication records the application of an institution. The hub sends it. One of the applicant's keys,
-// which are in the command, must sign it too, to prove that the applicant has this key.
+// RecordApplication is the command that records an institution's application to join the network.
+// The hub, which operates the network, sends it. The applicant must also sign it with one of Keys,
+// to prove that it owns that key. The byte layout is:
 //
 //	reporter 16 | u8 role | commitment 32 | keys
 type RecordApplication struct {
@@ -17,7 +18,8 @@ type RecordApplication struct {
 	Keys       []PublicKey
 }
 
-// ChangeStage moves an institution to another stage.
+// ChangeStage is the command that moves an institution to another [Stage] of its admission.
+// Reporter is the institution's pseudonymous id. The byte layout is:
 //
 //	reporter 16 | u8 to | u8 purposes | proof 32 | u64 size | root 32 |
 //	text comment
@@ -26,15 +28,15 @@ type ChangeStage struct {
 	To       Stage
 	Purposes Purpose // permitted uses of shared data; only for StageSigned
 	Proof    Hash    // hash of the conformance report; only for StageShadow
-	// Size and Root are the size and the root of the ledger at which the institution's node and the
-	// hub had the same root; only for StageSigned.
+	// Size and Root are set only for StageSigned. They show that the institution's node agrees with
+	// the hub: at this ledger size, both had this Merkle root.
 	Size    uint64
 	Root    Hash
 	Comment string
 }
 
-// RevokeCertificate revokes a TLS certificate before it expires. Nodes then refuse every
-// certificate with the same key.
+// RevokeCertificate is the command that revokes a TLS certificate before it expires. Nodes then
+// refuse every certificate with the same key. The byte layout is:
 //
 //	fingerprint 32 | text reason
 type RevokeCertificate struct {
@@ -73,10 +75,12 @@ func (p *RevokeCertificate) appendTo(dst []byte) []byte {
 
 func (p *RevokeCertificate) read(r *reader) { p.Fingerprint, p.Reason = r.hash(), r.text(MaxNameBytes) }
 
-// nextStages has the stages to which an institution can move from each stage. From StageExited there is
-// no way back. The keys of an institution that exits are not retired, because this would need a
-// search for them. The network refuses their commands because of the stage. The institution also
-// still knows the token key; [OpenEpoch] replaces it.
+// nextStages maps each stage to the stages to which an institution can move next. StageExited is
+// final. A suspended institution can also be reinstated; see validateReinstatement.
+//
+// An exit does not retire the institution's keys, because that would need a search for them.
+// Instead, the network refuses the institution's commands because of its stage. The institution
+// also still knows the token key, with which identifiers are hashed. [OpenEpoch] replaces that key.
 var nextStages = map[Stage][]Stage{
 	StageApplied:     {StageVetted, StageSuspended},
 	StageVetted:      {StageSandbox, StageSuspended},
@@ -88,13 +92,15 @@ var nextStages = map[Stage][]Stage{
 	StageSuspended:   {StageExited},
 }
 
-// needsThreshold has the stages to which an institution moves only with the founding threshold of hub keys,
-// so that one stolen key is not enough. One key is enough for the other steps of an admission, and
-// for a quarantine, because it can be undone. The way back to StageLive needs the threshold.
+// needsThreshold is the set of stages that an institution can enter only if [Network.Threshold] hub
+// keys sign the move. So one stolen key is not enough. One key is enough for the other steps of an
+// admission. One key can also start a quarantine, because a quarantine can be undone. The return to
+// StageLive needs the threshold again.
 var needsThreshold = map[Stage]bool{StageSigned: true, StageLive: true, StageSuspended: true, StageExited: true}
 
-// stageAllows reports, for each stage, whether an institution may send a command that its role permits. It
-// does not apply to the hub.
+// stageAllows maps each stage to a function that reports whether an institution in that stage may
+// send a kind of command. The institution's role must permit the command too. The table does not
+// apply to the hub.
 var stageAllows = map[Stage]func(CommandKind) bool{
 	StageApplied:     changesOwnKeys,
 	StageVetted:      changesOwnKeys,
@@ -102,14 +108,14 @@ var stageAllows = map[Stage]func(CommandKind) bool{
 	StageShadow:      changesOwnKeys,
 	StageSigned:      changesOwnKeys,
 	StageLive:        func(CommandKind) bool { return true },
-	StageQuarantined: func(kind CommandKind) bool { return changesOwnKeys(kind) || kind == KindListings || kind == KindUndo }, // to end listings
+	StageQuarantined: func(kind CommandKind) bool { return changesOwnKeys(kind) || kind == KindListings || kind == KindUndo }, // so that it can still end its listings
 	StageSuspended:   func(CommandKind) bool { return false },
 	StageExited:      func(CommandKind) bool { return false },
 }
 
 func changesOwnKeys(kind CommandKind) bool { return kind == KindAddKey || kind == KindRetireKey }
 
-// joinStages lists stages for an error text.
+// joinStages joins the names of stages with "or", for an error message.
 func joinStages(stages []Stage) string {
 	names := make([]string, len(stages))
 	for i, stage := range stages {
@@ -163,14 +169,14 @@ func (p *ChangeStage) apply(s *stateMachine) error {
 	return s.save(raw, inst)
 }
 
-// validateFields validates the fields of the command. Each stage needs its own fields, and refuses those
-// of other stages.
+// validateFields returns an error if a field that the new stage needs is missing, or if a field for
+// another stage is set. It also refuses a comment with control characters.
 func (p *ChangeStage) validateFields() error {
-	compared := p.Size > 0 && !p.Root.IsZero()
+	hasSizeAndRoot := p.Size > 0 && !p.Root.IsZero()
 	switch {
 	case (p.To == StageShadow) == p.Proof.IsZero():
 		return refuse(BadField, "proof", "give the hash of the conformance report for the move to shadow, and for no other move")
-	case (p.To == StageSigned) != compared || !compared && (p.Size > 0 || !p.Root.IsZero()):
+	case (p.To == StageSigned) != hasSizeAndRoot || !hasSizeAndRoot && (p.Size > 0 || !p.Root.IsZero()):
 		return refuse(BadField, "size", "give the size and the root that were compared for the move to signed, and for no other move")
 	case (p.To == StageSigned) != (p.Purposes != 0) || p.Purposes&^AllPurposes != 0:
 		return refuse(BadField, "purposes", "give the permitted purposes for the move to signed, and for no other move")
@@ -186,11 +192,11 @@ func hasControlCharacter(text string) bool {
 
 func (p *RevokeCertificate) apply(s *stateMachine) error {
 	r := &Revocation{Fingerprint: p.Fingerprint, At: s.now, Reason: p.Reason}
-	known, err := s.Record(r.key())
+	existing, err := s.Record(r.key())
 	switch {
 	case err != nil:
 		return err
-	case known != nil:
+	case existing != nil:
 		return refuse(NothingToDo, "fingerprint", "this certificate is revoked already")
 	case p.Fingerprint.IsZero():
 		return refuse(BadField, "fingerprint", "must be the SHA-256 of the certificate's public key")
@@ -200,9 +206,10 @@ func (p *RevokeCertificate) apply(s *stateMachine) error {
 	return s.save(nil, r)
 }
 
-// Revocation is the record of a revoked certificate.
+// Revocation is the record of a revoked certificate. The byte layout is:
 //
-//	key v fingerprint 32 | i64 at | text reason
+//	key:   'v' | fingerprint 32
+//	value: i64 at | text reason
 type Revocation struct {
 	Fingerprint Hash
 	At          int64

@@ -39,7 +39,7 @@ func BenchmarkListings(b *testing.B) {
 func newReportsEntry(b *testing.B, network *testNetwork, n int) *Entry {
 	items, bodies := make([]Item, n), make([]Body, n)
 	for i := range items {
-		items[i], bodies[i] = reportOn(KindPhone, uint64(network.now)*1000+uint64(i), network.now).sealed(b)
+		items[i], bodies[i] = reportOn(KindPhone, uint64(network.now)*1000+uint64(i), network.now).itemAndBody(b)
 	}
 	return network.entry(network.sign(network.command(acquirer, 1, &Listings{}, items...), bodies))
 }

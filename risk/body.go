@@ -2,32 +2,34 @@ package risk
 
 import "unicode/utf8"
 
-// Tier is the standard of proof behind a report, from T0 (a suspicion) to T3
-// (a court or the confession of the subject).
+// Tier is the strength of the proof for a report. It ranges from 0 (a suspicion) to 3 (a court's
+// judgment or a confession).
 type Tier uint8
 
 // MaxTier is the highest tier.
 const MaxTier Tier = 3
 
-// Evidence describes a document that two institutions may exchange. The document itself is not in
-// the listing.
+// Evidence describes a document that supports a report. The listing does not contain the document,
+// but two institutions may exchange it directly.
 type Evidence struct {
 	Hash   Hash
 	Type   string
-	Holder ID // reporting id of the institution that has the document
+	Holder ID // pseudonymous id of the institution with the document
 }
 
-// AppealInstructions tells a listed subject how to appeal. The law demands that it names the remedy and the
-// necessary papers.
+// AppealInstructions explains how a listed person or merchant can appeal against the listing. It is
+// a legal requirement to name the remedy and the necessary papers.
 type AppealInstructions struct {
 	How    string
 	Papers string
 	Whom   string
-	Days   uint16 // days until there is an answer
+	Days   uint16 // days within which an appeal is answered
 }
 
-// ListingBody is the body of a published listing. Its encoding is its fields in
-// order, after a version byte:
+// ListingBody holds the details of a listing, which is one institution's entry about one subject,
+// such as a merchant or a phone number. The other fields of the listing are in its [Item]. All
+// times are in Unix milliseconds. PCAC is the Payment & Clearing Association of China. The byte
+// layout is:
 //
 //	u8 version=1 | token 16 | u32 epoch | u8 part | text category | u8 action |
 //	u8 phases | u8 purposes | text legal_basis | i64 occurred_from |
@@ -41,8 +43,8 @@ type ListingBody struct {
 
 	Part       CaseRole
 	Category   string
-	Action     Advice // the advice of the reporter
-	Phases     uint8  // a bit for each phase, 1<<phase; zero means all
+	Action     Advice // the action that the reporter recommends
+	Phases     uint8  // bit 1<<phase for each [Phase]; zero means all phases
 	Purposes   Purpose
 	LegalBasis string
 
@@ -52,17 +54,18 @@ type ListingBody struct {
 	Effective    int64
 	Review       int64
 
-	Channel   string // PCAC source channel: GA, RH, HY, …
-	Reference string // the authority's own number
+	Channel   string // PCAC code of the source; see [SourceChannels]
+	Reference string // the source's own number for the case
 	Tier      Tier
-	Handling  uint16 // PCAC handling result: the measure of the reporter
+	Handling  uint16 // PCAC code of the measure that the reporter has taken
 	Evidence  []Evidence
 	Exit      AppealInstructions
 	Note      string
 	NoteZH    string
 }
 
-// Encode returns the canonical bytes. If a field breaks a limit, the error names this field.
+// Encode returns the canonical encoding of the body. If a field is invalid or too long, it returns
+// an error.
 func (b *ListingBody) Encode() ([]byte, error) {
 	dst := append(make([]byte, 0, 192), codecVersion)
 	dst = append(dst, b.Token[:]...)
@@ -90,19 +93,20 @@ func (b *ListingBody) Encode() ([]byte, error) {
 	dst = putU16(dst, b.Exit.Days)
 	dst = putText(dst, b.Note)
 	dst = putText(dst, b.NoteZH)
-	if b.fits() && len(dst) <= MaxBodyBytes {
+	if b.isKnownValid() && len(dst) <= MaxBodyBytes {
 		return dst, nil
 	}
-	var same ListingBody // decode finds the field that breaks a limit
-	if err := same.decode(dst); err != nil {
+	var decoded ListingBody // decoding finds the error, if there is one
+	if err := decoded.decode(dst); err != nil {
 		return nil, err
 	}
 	return dst, nil
 }
 
-// fits reports whether the body is within all limits. It may be false for a valid body that is
-// expensive to check.
-func (b *ListingBody) fits() bool {
+// isKnownValid is a fast test that lets Encode skip decoding its own output. True means that all
+// fields are valid. False means that they may be invalid: for example, the result is false for
+// every body with evidence, because evidence takes longer to validate.
+func (b *ListingBody) isKnownValid() bool {
 	for _, name := range [...]string{b.Category, b.Channel, b.Reference} {
 		if len(name) > MaxNameBytes || !utf8.ValidString(name) {
 			return false
@@ -116,7 +120,7 @@ func (b *ListingBody) fits() bool {
 	return len(b.Evidence) == 0 && b.validate() == nil
 }
 
-// DecodeListingBody reads a body strictly.
+// DecodeListingBody decodes and validates a body. It accepts only the canonical encoding.
 func DecodeListingBody(data []byte) (*ListingBody, error) {
 	b := &ListingBody{}
 	if err := b.decode(data); err != nil {
@@ -149,7 +153,7 @@ func (b *ListingBody) decode(data []byte) error {
 }
 
 func readEvidence(r *reader) []Evidence {
-	n := r.count(MaxEvidence, 50)
+	n := r.count(MaxEvidence, 50) // an entry has at least 50 bytes: hash, text length and id
 	if n == 0 {
 		return nil
 	}
@@ -178,9 +182,9 @@ func (b *ListingBody) validate() error {
 	return nil
 }
 
-// sameContent reports whether two publications are equal, apart from their expiry, source date and
-// salt.
+// sameContent reports whether two reports are equal. Each is passed as its item and its encoded
+// body. The comparison ignores the expiry, the source date and the body's salt.
 func sameContent(a *Item, bodyA []byte, b *Item, bodyB []byte) bool {
-	var roomA, roomB [itemBytes]byte
-	return string(a.appendContent(roomA[:0])) == string(b.appendContent(roomB[:0])) && string(bodyA) == string(bodyB)
+	var bufA, bufB [maxItemBytes]byte
+	return string(a.appendContent(bufA[:0])) == string(b.appendContent(bufB[:0])) && string(bodyA) == string(bodyB)
 }

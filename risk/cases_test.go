@@ -255,7 +255,7 @@ func TestOlderProtocolsRefuseCases(t *testing.T) {
 	var items []Item
 	var bodies []Body
 	for _, r := range newCaseReports(network, nil, KindMerchant, KindPhone) {
-		item, body := r.sealed(t)
+		item, body := r.itemAndBody(t)
 		items, bodies = append(items, item), append(bodies, body)
 	}
 	// Leaf reports whether the command was added to the ledger.

@@ -32,7 +32,7 @@ type TextRecord struct {
 	Until      int64  // when the record and the text can be removed
 }
 
-func causeKey(id ItemID) []byte { return keyOf(tableCause, id.AppendTo(nil)) }
+func causeKey(id ItemID) []byte { return keyOf(tableTextRecord, id.AppendTo(nil)) }
 
 func (c *TextRecord) key() []byte { return causeKey(c.ID) }
 
@@ -106,7 +106,7 @@ func (s *stateMachine) extendCauseRetention(l *Listing) error {
 
 // sweepCauses removes expired causes and destroys their texts.
 func (s *stateMachine) sweepCauses(now int64) error {
-	keys, err := s.Due(tableCause, now, MaxRemovals)
+	keys, err := s.Due(tableTextRecord, now, MaxRemovals)
 	if err != nil {
 		return err
 	}

@@ -42,7 +42,7 @@ func computeMark(token Token, reporter ID, origin Origin) Token {
 	if origin.Kind == OriginOwn {
 		origin.Ref = ID{} // one mark for all of the reporter's internal lists
 	}
-	sum := hashUnder(domainCleared, token[:], reporter[:], []byte{uint8(origin.Kind)}, origin.Ref[:])
+	sum := hashWithDomain(domainCleared, token[:], reporter[:], []byte{uint8(origin.Kind)}, origin.Ref[:])
 	return Token(sum[:16])
 }
 
@@ -59,7 +59,7 @@ func referenceHash(reference string) []byte {
 	if reference == "" {
 		return make([]byte, 4)
 	}
-	sum := hashUnder(domainCleared, []byte(reference))
+	sum := hashWithDomain(domainCleared, []byte(reference))
 	return sum[:4]
 }
 

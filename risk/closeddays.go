@@ -99,7 +99,7 @@ func LoadClosedDay(st State, reporter ID, day uint32) (*ClosedDay, error) {
 
 // CommitDay returns the hash for a [DayCommitment]. The text must include a random salt, or the
 // totals could be guessed.
-func CommitDay(text []byte) Hash { return hashUnder(domainClosedDay, text) }
+func CommitDay(text []byte) Hash { return hashWithDomain(domainClosedDay, text) }
 
 // DayNumber converts a date such as 2026-12-03 to the number 20261203. It returns zero if the text
 // is not a date.

@@ -2,26 +2,27 @@ package risk
 
 import "fmt"
 
-// Signer names one key that signs a command.
+// Signer identifies one key that signs a command. Reporter is the id of the key's institution.
 type Signer struct {
 	Reporter  ID
 	Key       ID
 	Algorithm Algorithm
 }
 
-// Command is the part of a command that its author signs. It has the fields that the network must
-// always be able to read, and a salted commitment to the body of each item. Its encoding
-// ("header"):
+// Command is a request to change the replicated state. Its encoding is called the header, and the
+// author signs these bytes. The header holds the fields that must stay readable for ever. Data that
+// may have to be erased is sent separately, in one [Body] for each item. The header contains only a
+// salted hash of each body. The byte layout is:
 //
 //	u8 version=1 | network 32 | author 16 | i64 time | i64 not_after |
 //	u8 signers { reporter 16 | key 16 | u8 algorithm } |
 //	u8 kind | params by kind | u16 items { item }
 //
-// The first signer is the author's own key. The signed bytes name all signers, so that nobody can
-// remove a second signature on the way.
+// The first signer is a key of the author. The header lists all signers, so nobody can remove a
+// signature in transit. Time and NotAfter are in Unix milliseconds.
 type Command struct {
-	Network  Hash // id of the founding command; zero in the founding command itself
-	Author   ID   // reporting id
+	Network  Hash // id of the [FoundNetwork] command; zero in that command
+	Author   ID   // pseudonymous id of the sending institution
 	Time     int64
 	NotAfter int64
 	Signers  []Signer
@@ -29,21 +30,22 @@ type Command struct {
 	Items    []Item
 }
 
-// Params are the fields of one kind of command.
+// Params holds the fields that are specific to one kind of command.
 type Params interface {
 	Kind() CommandKind
 	appendTo(dst []byte) []byte
 	read(*reader)
 
-	// apply changes the state. It refuses before its first write, and must do the same on every node:
-	// it uses no clock, no order of a map and no floating point.
+	// apply changes the state. If it refuses the command, it must do so before its first write. It
+	// must have the same result on every node, so it must not depend on a clock, on the iteration
+	// order of a map or on floating point.
 	apply(*stateMachine) error
 }
 
-// Encode returns the bytes to sign. It refuses a command that breaks a limit of the format, so that
-// nobody signs it.
+// Encode returns the header, which is the bytes to sign. It returns an error if the command breaks
+// a limit of the format, so that nobody signs an invalid command.
 func (c *Command) Encode() ([]byte, error) {
-	header := c.appendTo(make([]byte, 0, 256+len(c.Items)*itemBytes))
+	header := c.appendTo(make([]byte, 0, 256+len(c.Items)*maxItemBytes))
 	if _, err := DecodeCommand(header); err != nil {
 		return nil, err
 	}
@@ -71,8 +73,8 @@ func (c *Command) appendTo(dst []byte) []byte {
 	return dst
 }
 
-// DecodeCommand decodes a header strictly. It refuses unknown numbers, broken limits and bytes that
-// belong to no field.
+// DecodeCommand decodes and validates a header. It refuses unknown enumeration values, exceeded
+// limits and trailing bytes.
 func DecodeCommand(header []byte) (*Command, error) {
 	if len(header) > MaxHeaderBytes {
 		return nil, refuse(Malformed, "command", "has %d bytes; at most %d are allowed, so send fewer items", len(header), MaxHeaderBytes)
@@ -93,19 +95,21 @@ func DecodeCommand(header []byte) (*Command, error) {
 	return c, c.validate()
 }
 
-// readParams reads the fields of a command. Calling read() through the interface allocates a reader on the
-// heap. Most commands are listings, which have no fields, so they skip the call.
+// readParams reads the fields that are specific to the kind of command.
+//
+// A reader that is passed to an interface method escapes to the heap, so Params.read gets a copy of
+// r. Most commands are of KindListings, which has no fields. They skip the call and its allocation.
 func readParams(r *reader, kind CommandKind) Params {
-	row := kind.spec()
-	if row.params == nil {
+	spec := kind.spec()
+	if spec.params == nil {
 		r.fail("is of kind %d, which this protocol does not know", kind)
 		return nil
 	}
-	p := row.params()
+	p := spec.params()
 	if kind != KindListings {
-		lent := *r
-		p.read(&lent)
-		*r = lent
+		readerCopy := *r
+		p.read(&readerCopy)
+		*r = readerCopy
 	}
 	return p
 }
@@ -126,7 +130,7 @@ func readSigners(r *reader) []Signer {
 	return signers
 }
 
-// validate validates a command as far as this is possible without the state.
+// validate runs the tests on a command that do not need the replicated state.
 func (c *Command) validate() error {
 	if c.Time <= 0 || c.Time > MaxTimeMillis {
 		return refuse(BadLifetime, "time", "must be in milliseconds since 1970, up to the year 9999")
@@ -144,22 +148,22 @@ func (c *Command) validate() error {
 			}
 		}
 	}
-	want := c.Params.Kind().spec().mainItemOp
+	mainOp := c.Params.Kind().spec().mainItemOp
 	for i := range c.Items {
-		if itemOperations[c.Items[i].Op].comesWith != want {
+		if itemOperations[c.Items[i].Op].mainItemOp != mainOp {
 			return refuse(Malformed, fmt.Sprintf("items[%d]", i), "a %s command cannot carry this item", c.Params.Kind())
 		}
 	}
 	switch {
-	case want == 0 && len(c.Items) > 0:
+	case mainOp == 0 && len(c.Items) > 0:
 		return refuse(Malformed, "items", "a %s command has no items", c.Params.Kind())
-	case want == ItemDocument && len(c.Items) != 1:
+	case mainOp == ItemDocument && len(c.Items) != 1:
 		return refuse(Malformed, "items", "a %s command has exactly one item", c.Params.Kind())
-	case want != 0 && len(c.Items) == 0:
+	case mainOp != 0 && len(c.Items) == 0:
 		return refuse(Malformed, "items", "a %s command has at least one item", c.Params.Kind())
 	}
 	return nil
 }
 
 // CommandID returns the id of a command. It is the hash of the signed bytes.
-func CommandID(header []byte) Hash { return hashUnder(domainCommand, header) }
+func CommandID(header []byte) Hash { return hashWithDomain(domainCommand, header) }

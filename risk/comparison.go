@@ -35,7 +35,7 @@ type ComparisonResult struct {
 func (c *Comparison) Encode() []byte {
 	size := len(c.Reporter) + 2
 	for i := range c.Bodies {
-		size += itemBytes + 4 + len(c.Bodies[i].Data)
+		size += maxItemBytes + 4 + len(c.Bodies[i].Data)
 	}
 	dst := putU16(append(make([]byte, 0, size), c.Reporter[:]...), uint16(len(c.Items)))
 	for i := range c.Items {

@@ -193,7 +193,7 @@ func (c *Complaint) Due(t int64) int64 {
 
 // ComplaintID derives a complaint's id from its receipt, a random code that the complainant holds.
 func ComplaintID(receipt [16]byte) ID {
-	sum := hashUnder(domainReceipt, receipt[:])
+	sum := hashWithDomain(domainReceipt, receipt[:])
 	return ID(sum[:16])
 }
 
@@ -270,7 +270,7 @@ type OpenComplaintCount struct {
 	Open  uint16
 }
 
-func (f *OpenComplaintCount) key() []byte                { return keyOf(tableFiled, f.Filer[:]) }
+func (f *OpenComplaintCount) key() []byte                { return keyOf(tableOpenComplaintCount, f.Filer[:]) }
 func (f *OpenComplaintCount) appendTo(dst []byte) []byte { return putU16(dst, f.Open) }
 func (f *OpenComplaintCount) read(r *reader)             { f.Open = r.u16() }
 
@@ -396,7 +396,7 @@ func (*SetHolidays) Kind() CommandKind { return KindSetHolidays }
 func (p *SetHolidays) appendTo(dst []byte) []byte { return appendPeriods(dst, p.Periods) }
 func (p *SetHolidays) read(r *reader)             { p.Periods = readPeriods(r) }
 
-func (*Holidays) key() []byte                  { return []byte{tableClosedDays} }
+func (*Holidays) key() []byte                  { return []byte{tableHolidays} }
 func (d *Holidays) appendTo(dst []byte) []byte { return appendPeriods(dst, d.Periods) }
 func (d *Holidays) read(r *reader)             { d.Periods = readPeriods(r) }
 

@@ -196,7 +196,7 @@ func TestUnansweredComplaintWeakensListing(t *testing.T) {
 
 func (network *testNetwork) publishAs(author actor, r report) Result {
 	network.t.Helper()
-	item, body := r.sealed(network.t)
+	item, body := r.itemAndBody(network.t)
 	return network.signAndApply(network.command(author, 1, &Listings{}, item), []Body{body})
 }
 

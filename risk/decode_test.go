@@ -208,7 +208,7 @@ var text512 = strings.Repeat("x", MaxTextBytes)
 // The largest command must fit in a leaf, with any outcome.
 func TestTheLargestLeafFits(t *testing.T) {
 	eight := actorNamed("eight", "1", "2", "3", "4", "5", "6", "7", "8")
-	item, body := reportOn(KindIP, 1, foundingTime).sealed(t)
+	item, body := reportOn(KindIP, 1, foundingTime).itemAndBody(t)
 	c := &Command{Author: eight.id, Time: foundingTime, NotAfter: foundingTime, Signers: eight.signers(MaxSigners),
 		Params: &Listings{}, Items: slices.Repeat([]Item{item}, MaxItems)}
 	signed, err := Sign(c, slices.Repeat([]Body{body}, MaxItems), eight.keys...)
@@ -226,8 +226,8 @@ func TestTheLargestLeafFits(t *testing.T) {
 	if back, err := DecodeLeaf(l.Encode()); err != nil || len(back.Outcomes) != MaxItems {
 		t.Errorf("the largest leaf is not read back: %v", err)
 	}
-	if got := len(decodeAndEncodeItem(t, item)); got != itemBytes {
-		t.Errorf("an item has %d bytes, not %d", got, itemBytes)
+	if got := len(decodeAndEncodeItem(t, item)); got != maxItemBytes {
+		t.Errorf("an item has %d bytes, not %d", got, maxItemBytes)
 	}
 }
 

@@ -2,8 +2,9 @@ package risk
 
 import "encoding/binary"
 
-// DueOf returns the time from which a record may be removed, or zero for never. A store needs it to
-// rebuild its index of due times.
+// DueOf returns the due time of a state record, in Unix milliseconds. From that time on, the record
+// may be removed. A complaint is instead due at [Complaint.Next]. Zero means that the record is
+// never due. A store calls DueOf to rebuild its index of due times.
 func DueOf(key, value []byte) (int64, error) {
 	switch key[0] {
 	case tableListing:
@@ -18,13 +19,13 @@ func DueOf(key, value []byte) (int64, error) {
 			return 0, err
 		}
 		return p.purgeAt(), nil
-	case tableCause:
+	case tableTextRecord:
 		c, err := ReadTextRecord(key, value)
 		if err != nil {
 			return 0, err
 		}
 		return c.Until, nil
-	case tableEarlier:
+	case tableEarlierVersion:
 		e, err := ReadEarlierVersion(key, value)
 		if err != nil {
 			return 0, err
@@ -42,12 +43,12 @@ func DueOf(key, value []byte) (int64, error) {
 			return 0, err
 		}
 		return c.Next, nil
-	case tableRemembered:
-		m := &CommandOutcome{}
-		if err := readRecord(value, m.read); err != nil {
+	case tableCommandOutcome:
+		outcome := &CommandOutcome{}
+		if err := readRecord(value, outcome.read); err != nil {
 			return 0, err
 		}
-		return m.NotAfter + 1, nil
+		return outcome.NotAfter + 1, nil
 	default:
 		return 0, nil
 	}
@@ -56,10 +57,10 @@ func DueOf(key, value []byte) (int64, error) {
 // ItemIDBytes is the length of an encoded [ItemID].
 const ItemIDBytes = 10
 
-// AppendTo writes u64 leaf | u16 item.
+// AppendTo appends the encoded id to dst. The byte layout is u64 leaf | u16 item.
 func (id ItemID) AppendTo(dst []byte) []byte { return putU16(putU64(dst, id.Leaf), id.Item) }
 
-// ReadItemID is the inverse of [ItemID.AppendTo]; b has [ItemIDBytes] bytes.
+// ReadItemID decodes an id that [ItemID.AppendTo] wrote. b must have at least [ItemIDBytes] bytes.
 func ReadItemID(b []byte) ItemID {
 	return ItemID{Leaf: binary.BigEndian.Uint64(b), Item: binary.BigEndian.Uint16(b[8:])}
 }

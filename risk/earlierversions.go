@@ -38,7 +38,9 @@ type VersionHistory struct {
 	Count uint8 // upper bound on the number of versions in the list
 }
 
-func (e *EarlierVersion) key() []byte { return putU64(keyOf(tableEarlier, e.ID.AppendTo(nil)), e.Leaf) }
+func (e *EarlierVersion) key() []byte {
+	return putU64(keyOf(tableEarlierVersion, e.ID.AppendTo(nil)), e.Leaf)
+}
 
 func (e *EarlierVersion) appendTo(dst []byte) []byte {
 	return e.Listing.appendTo(putBool(putI64(dst, e.Until), e.ReplacedBody))
@@ -199,7 +201,7 @@ func (s *stateMachine) dropEarlierVersion(version *EarlierVersion, restoredRev I
 // sweepEarlierVersions removes expired records. Each command can remove more records than it adds,
 // so they do not pile up, even if an import revises many listings every night.
 func (s *stateMachine) sweepEarlierVersions(now int64) error {
-	keys, err := s.Due(tableEarlier, now, MaxRemovals+s.savedVersions)
+	keys, err := s.Due(tableEarlierVersion, now, MaxRemovals+s.savedVersions)
 	if err != nil {
 		return err
 	}

@@ -154,7 +154,7 @@ func (s *stateMachine) validateEpoch(l *Listing, wasClosed bool) error {
 		if err := content.decode(body.Data); err != nil {
 			return err
 		}
-		isClosed = !s.isLive(content.Epoch)
+		isClosed = !s.isEpochLive(content.Epoch)
 	}
 	if isClosed {
 		return refuse(EpochClosed, "epoch", "the token epoch of listing %s is not in use", l.ID)

@@ -152,7 +152,7 @@ func FuzzComparison(f *testing.F) {
 	network.raiseProtocol(ProtocolVersion)
 	r := reportOn(KindPhone, 1, network.now)
 	network.publish(acquirer, 1, r)
-	item, body := r.sealed(f)
+	item, body := r.itemAndBody(f)
 	f.Add((&Comparison{Reporter: acquirer.id, Items: []Item{item}, Bodies: []Body{body}}).Encode())
 	f.Add((&Comparison{Reporter: acquirer.id, Items: []Item{{Op: ItemAddIdentifier}, item, {Op: ItemAddIdentifier, Kind: KindCard}}, Bodies: []Body{body, body, {}}}).Encode())
 	before := network.state.digest()

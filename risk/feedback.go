@@ -5,15 +5,17 @@ import (
 	"math"
 )
 
-// Act is a measure that an institution has taken because of a listing.
+// Act is a measure that an institution has taken because of a listing, such as denying a payment. A
+// listing is an entry in the shared blacklist.
 type Act struct {
 	Target ListingID
 	Action Advice
 }
 
-// Feedback reports the measures that its author has taken because of listings. A newer report about
-// a listing replaces the author's older one. The command has no items, because it contains nothing
-// that must ever be destroyed.
+// Feedback is the command with which an institution reports the measures that it has taken because
+// of listings. A new measure replaces the institution's earlier measure for the same listing. The
+// acts are part of the signed header and not of items, because they contain nothing that must ever
+// be erased. The byte layout is:
 //
 //	u16 n { u64 leaf | u16 item | u8 action }
 type Feedback struct{ Acts []Act }
@@ -38,56 +40,58 @@ func (p *Feedback) read(r *reader) {
 	}
 }
 
-// CountsByMeasure counts the institutions that have taken a measure because of a listing, for each measure.
-// It does not name them.
+// CountsByMeasure holds, for one listing, the number of institutions that have taken each measure.
+// The index is an [Advice]. The institutions are not named.
 type CountsByMeasure [adviceCount]uint16
 
-// Total is the number of institutions.
-func (t *CountsByMeasure) Total() int {
+// Total returns the number of institutions that have taken any measure.
+func (c *CountsByMeasure) Total() int {
 	n := 0
-	for _, of := range t {
-		n += int(of)
+	for _, count := range c {
+		n += int(count)
 	}
 	return n
 }
 
-// The counts follow the other fields in a listing's record, if any of them is not zero:
+// appendTo appends the counts to a listing's record, as seven u16 in the order of [Advice]. If all
+// counts are zero, it appends nothing, so the record is the same as in protocol version 1.
 //
-//	7 u16 institutions, by action
+// The counts are stored, and not computed on demand, for three reasons:
 //
-// They are stored, and not computed when somebody asks. So a check needs no further read, the
-// checksum of the token covers them, and a removal knows how many records it must find. Without
-// counts, the record is the same as under protocol 1.
-func (t *CountsByMeasure) appendTo(dst []byte) []byte {
-	if *t == (CountsByMeasure{}) {
+//   - A payment check needs no extra read.
+//   - The checksum over a subject's listings covers the counts.
+//   - The removal of a listing knows how many [MeasureRecord] records it must find.
+func (c *CountsByMeasure) appendTo(dst []byte) []byte {
+	if *c == (CountsByMeasure{}) {
 		return dst
 	}
-	return t.appendAll(dst)
+	return c.appendAll(dst)
 }
 
-func (t *CountsByMeasure) appendAll(dst []byte) []byte {
-	for _, n := range t[1:] {
+func (c *CountsByMeasure) appendAll(dst []byte) []byte {
+	for _, n := range c[1:] {
 		dst = putU16(dst, n)
 	}
 	return dst
 }
 
-func (t *CountsByMeasure) read(r *reader) {
+func (c *CountsByMeasure) read(r *reader) {
 	if len(r.rest) == 0 {
 		return
 	}
-	for i := range t[1:] {
-		t[1+i] = r.u16()
+	for i := range c[1:] {
+		c[1+i] = r.u16()
 	}
-	if *t == (CountsByMeasure{}) && len(r.rest) == 0 {
+	if *c == (CountsByMeasure{}) && len(r.rest) == 0 {
 		r.fail("has counts of measures, and all are zero")
 	}
 }
 
-// MeasureRecord is the record of a measure that one institution has taken because of one listing. It is
-// removed with the listing, whose own record counts it.
+// MeasureRecord is the record of a measure that one institution has taken because of one listing.
+// It is counted in [Listing.Taken], and is removed together with the listing. The byte layout is:
 //
-//	key y u64 leaf u16 item reporter 16 | u8 action | i64 at
+//	key:   'y' | u64 leaf | u16 item | reporter 16
+//	value: u8 action | i64 at
 type MeasureRecord struct {
 	Target   ListingID
 	Reporter ID
@@ -95,23 +99,25 @@ type MeasureRecord struct {
 	At       int64
 }
 
-func (t *MeasureRecord) key() []byte { return keyOf(tableAct, t.Target.AppendTo(nil), t.Reporter[:]) }
-
-func (t *MeasureRecord) appendTo(dst []byte) []byte {
-	return putI64(append(dst, uint8(t.Action)), t.At)
+func (m *MeasureRecord) key() []byte {
+	return keyOf(tableMeasure, m.Target.AppendTo(nil), m.Reporter[:])
 }
 
-func (t *MeasureRecord) read(r *reader) {
-	t.Action, t.At = Advice(r.u8()), r.i64()
-	if !t.Action.Valid() {
-		r.fail("has action %d, which this protocol does not know", t.Action)
+func (m *MeasureRecord) appendTo(dst []byte) []byte {
+	return putI64(append(dst, uint8(m.Action)), m.At)
+}
+
+func (m *MeasureRecord) read(r *reader) {
+	m.Action, m.At = Advice(r.u8()), r.i64()
+	if !m.Action.Valid() {
+		r.fail("has action %d, which this protocol does not know", m.Action)
 	}
 }
 
-// ReadMeasureRecord decodes the record of a [MeasureRecord].
+// ReadMeasureRecord decodes a [MeasureRecord] from its stored key and value.
 func ReadMeasureRecord(key, value []byte) (*MeasureRecord, error) {
-	t := &MeasureRecord{Target: ReadItemID(key[1:]), Reporter: ID(key[1+ItemIDBytes:])}
-	return t, readRecord(value, t.read)
+	measure := &MeasureRecord{Target: ReadItemID(key[1:]), Reporter: ID(key[1+ItemIDBytes:])}
+	return measure, readRecord(value, measure.read)
 }
 
 // MeasureRecordKeyBytes is the length of the key of a [MeasureRecord].
@@ -122,103 +128,106 @@ func ParseMeasureRecordKey(key []byte) (ListingID, ID) {
 	return ListingID{Leaf: binary.BigEndian.Uint64(key[1:]), Item: binary.BigEndian.Uint16(key[9:])}, ID(key[11:])
 }
 
-// apply handles each act by itself, so a refused act does not stop the others.
+// apply applies each act separately, so a refused act does not stop the others.
 func (p *Feedback) apply(s *stateMachine) error {
 	if len(p.Acts) == 0 {
 		return refuse(BadField, "acts", "the command names no listing; give the listings and the measures")
 	}
 	s.outcomes = make([]Outcome, len(p.Acts))
 	for i, act := range p.Acts {
-		out, err := s.applyAct(act)
+		outcome, err := s.applyAct(act)
 		if refusal, ok := asRefusal(err); ok {
-			out, err = Outcome{Status: Refused, Refusal: refusal}, nil
+			outcome, err = Outcome{Status: Refused, Refusal: refusal}, nil
 		}
 		if err != nil {
 			return err
 		}
-		s.outcomes[i] = out
+		s.outcomes[i] = outcome
 	}
 	return nil
 }
 
+// applyAct records a measure for its target listing, and for the other listings from the same
+// report. It skips any of these other listings whose counter is full.
 func (s *stateMachine) applyAct(act Act) (Outcome, error) {
 	if !act.Action.Valid() {
 		return Outcome{}, refuse(BadField, "action", "must be one of allow … deny")
 	}
-	l, raw, err := s.loadTarget(act.Target)
+	listing, raw, err := s.loadTarget(act.Target)
 	if err != nil {
 		return Outcome{}, err
 	}
-	if l.StateAt(s.now).Terminal() {
+	if listing.StateAt(s.now).Terminal() {
 		return Outcome{}, ended(act.Target)
 	}
-	if err := s.reserveChanges(l); err != nil {
+	if err := s.reserveChanges(listing); err != nil {
 		return Outcome{}, err
 	}
-	out, err := s.recordTaking(l, raw, act.Action)
-	if err != nil || out.Status != Noted {
-		return out, err
+	outcome, err := s.recordMeasure(listing, raw, act.Action)
+	if err != nil || outcome.Status != Noted {
+		return outcome, err
 	}
-	for _, m := range l.others() {
-		other, raw, err := s.loadMember(m.Listing)
+	for _, member := range listing.others() {
+		other, raw, err := s.loadMember(member.Listing)
 		if err != nil {
 			return Outcome{}, err
 		}
-		if _, err = s.recordTaking(other, raw, act.Action); err != nil {
-			if _, full := asRefusal(err); !full {
+		if _, err = s.recordMeasure(other, raw, act.Action); err != nil {
+			if _, isRefusal := asRefusal(err); !isRefusal {
 				return Outcome{}, err
 			}
 		}
 	}
-	return out, nil
+	return outcome, nil
 }
 
-// recordTaking records the measure that the author has taken because of one listing.
-func (s *stateMachine) recordTaking(l *Listing, raw []byte, action Advice) (Outcome, error) {
-	t := &MeasureRecord{Target: l.ID, Reporter: s.cmd.Author}
-	previous, err := s.load(t.key(), t.read)
+// recordMeasure records the measure that the command's author has taken because of one listing. raw
+// is the listing's stored record.
+func (s *stateMachine) recordMeasure(listing *Listing, raw []byte, action Advice) (Outcome, error) {
+	measure := &MeasureRecord{Target: listing.ID, Reporter: s.cmd.Author}
+	previous, err := s.load(measure.key(), measure.read)
 	switch {
 	case err != nil:
 		return Outcome{}, err
-	case previous != nil && t.Action == action:
-		return Outcome{Status: Unchanged, Target: l.ID}, nil
-	case l.Taken[action] == math.MaxUint16:
+	case previous != nil && measure.Action == action:
+		return Outcome{Status: Unchanged, Target: listing.ID}, nil
+	case listing.Taken[action] == math.MaxUint16:
 		return Outcome{}, refuse(TooMany, "action", "%d institutions did the same; no more are counted", math.MaxUint16)
 	}
 	if previous != nil {
-		l.Taken[t.Action]--
+		listing.Taken[measure.Action]--
 	}
-	l.Taken[action]++
-	t.Action, t.At = action, s.now
-	if err := s.save(previous, t); err != nil {
+	listing.Taken[action]++
+	measure.Action, measure.At = action, s.now
+	if err := s.save(previous, measure); err != nil {
 		return Outcome{}, err
 	}
-	return Outcome{Status: Noted, Target: l.ID}, s.saveWithSamePurgeTime(l, raw)
+	return Outcome{Status: Noted, Target: listing.ID}, s.saveWithSamePurgeTime(listing, raw)
 }
 
-// removeMeasureRecords removes the [MeasureRecord] records of a listing that is about to be removed, but no more
-// than removalsLeft. It subtracts their number from removalsLeft, and returns the listing's new
-// record.
-func (s *stateMachine) removeMeasureRecords(l *Listing, raw []byte, removalsLeft *int) ([]byte, error) {
-	n := min(l.Taken.Total(), *removalsLeft)
+// removeMeasureRecords removes the [MeasureRecord] records of a listing that is about to be
+// removed. It removes at most *removalsLeft records, and subtracts their number from *removalsLeft.
+// raw is the listing's stored record, and the result is that record with the updated counts.
+func (s *stateMachine) removeMeasureRecords(listing *Listing, raw []byte, removalsLeft *int) ([]byte, error) {
+	n := min(listing.Taken.Total(), *removalsLeft)
 	if n == 0 {
 		return raw, nil
 	}
-	reporters, err := s.Takers(l.ID, n)
+	reporters, err := s.Takers(listing.ID, n)
 	if err != nil {
 		return nil, err
 	}
 	for _, reporter := range reporters {
-		t := &MeasureRecord{Target: l.ID, Reporter: reporter}
-		previous, err := s.load(t.key(), t.read)
+		measure := &MeasureRecord{Target: listing.ID, Reporter: reporter}
+		previous, err := s.load(measure.key(), measure.read)
 		if err != nil {
 			return nil, err
 		}
-		l.Taken[t.Action]--
-		if err := s.Put(Change{Key: t.key(), Old: previous}); err != nil {
+		listing.Taken[measure.Action]--
+		if err := s.Put(Change{Key: measure.key(), Old: previous}); err != nil {
 			return nil, err
 		}
 	}
 	*removalsLeft -= n
-	return l.appendTo(nil), s.saveWithSamePurgeTime(l, raw)
+	return listing.appendTo(nil), s.saveWithSamePurgeTime(listing, raw)
 }

@@ -83,7 +83,7 @@ func FuzzStep(f *testing.F) {
 	for _, s := range samples() {
 		f.Add(s.entry().Encode())
 	}
-	item, body := reportOn(KindPhone, 1, foundingTime).sealed(f)
+	item, body := reportOn(KindPhone, 1, foundingTime).itemAndBody(f)
 	known := network.sign(network.command(acquirer, 1, &Listings{}, item), []Body{body})
 	f.Add(network.entry(known).Encode())
 	f.Fuzz(func(t *testing.T, data []byte) {

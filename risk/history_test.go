@@ -183,14 +183,14 @@ func drawReport(t *rapid.T, network *testNetwork) (Item, Body) {
 		r.item.Code, r.body.Tier = 9, Tier(rapid.IntRange(1, 2).Draw(t, "tier"))
 	}
 	r.body.Review = rapid.SampledFrom([]int64{0, network.now, network.now + day}).Draw(t, "review")
-	return r.sealed(network.t)
+	return r.itemAndBody(network.t)
 }
 
 // drawExtraIdentifier draws one more identifier for the report before it.
 func drawExtraIdentifier(t *rapid.T, network *testNetwork, kind Kind) (Item, Body) {
 	r := reportOn(kind, rapid.Uint64Range(0, 2).Draw(t, "also subject"), network.now)
 	r.item.Op, r.body.Note = ItemAddIdentifier, rapid.SampledFrom([]string{"", "a"}).Draw(t, "also note")
-	return r.sealed(network.t)
+	return r.itemAndBody(network.t)
 }
 
 func TestRandomHistoryKeepsTheStateConsistent(t *testing.T) {

@@ -32,8 +32,8 @@ func hubWithNewKeys() actor {
 func newReplacement(network *testNetwork) *ReplaceHubKeys {
 	// Absent lists the nodes whose consent is missing. That is allowed for the nodes of one
 	// institution, here the hub.
-	p := &ReplaceHubKeys{Until: network.now + day, Keys: hubWithNewKeys().publics(), Absent: []ID{newNodeRecord(0, 0).Node, newNodeRecord(1, 0).Node}}
-	for _, key := range hub.publics() {
+	p := &ReplaceHubKeys{Until: network.now + day, Keys: hubWithNewKeys().publicKeys(), Absent: []ID{newNodeRecord(0, 0).Node, newNodeRecord(1, 0).Node}}
+	for _, key := range hub.publicKeys() {
 		p.Ended = append(p.Ended, key.ID())
 	}
 	return p
@@ -99,7 +99,7 @@ func TestInvalidHubKeyReplacementIsRefused(t *testing.T) {
 			p.addConsent(networkID, keys, 2, 3, 4)
 		}, BadField},
 		"with a key that the hub already had": {func(_ *testNetwork, p *ReplaceHubKeys, keys []ed25519.PrivateKey, networkID Hash) {
-			p.Keys = append(p.Keys, hub.publics()[0])
+			p.Keys = append(p.Keys, hub.publicKeys()[0])
 			p.addConsent(networkID, keys, 2, 3, 4)
 		}, AlreadyExists},
 	} {

@@ -6,8 +6,8 @@ import (
 	"fmt"
 )
 
-// ID names an institution's reporting identity, a key or a node: 16 bytes,
-// printed as 32 lower-case hex digits.
+// ID identifies an institution (by its pseudonym), a key or a node. It is printed as 32 lower-case
+// hex digits.
 type ID [16]byte
 
 // Hash is a SHA-256 digest.
@@ -23,7 +23,7 @@ func (h Hash) String() string { return hex.EncodeToString(h[:]) }
 // IsZero reports whether the hash was never set.
 func (h Hash) IsZero() bool { return h == Hash{} }
 
-// ParseID reads the form that [ID.String] prints.
+// ParseID parses the 32 hex digits that [ID.String] returns.
 func ParseID(text string) (ID, error) {
 	var id ID
 	if err := parseHex(id[:], text); err != nil {
@@ -32,7 +32,7 @@ func ParseID(text string) (ID, error) {
 	return id, nil
 }
 
-// ParseHash reads the form that [Hash.String] prints.
+// ParseHash parses the 64 hex digits that [Hash.String] returns.
 func ParseHash(text string) (Hash, error) {
 	var h Hash
 	if err := parseHex(h[:], text); err != nil {
@@ -41,17 +41,17 @@ func ParseHash(text string) (Hash, error) {
 	return h, nil
 }
 
-func parseHex(into []byte, text string) error {
+func parseHex(dst []byte, text string) error {
 	raw, err := hex.DecodeString(text)
-	if err != nil || len(raw) != len(into) {
-		return fmt.Errorf("%q is not %d hex digits", text, 2*len(into))
+	if err != nil || len(raw) != len(dst) {
+		return fmt.Errorf("%q is not %d hex digits", text, 2*len(dst))
 	}
-	copy(into, raw)
+	copy(dst, raw)
 	return nil
 }
 
-// Each hash in the formats is taken under its own domain, so that no two kinds
-// of thing can share a digest. The domain ends in a zero byte and is hashed first.
+// These are the prefixes for domain separation. Each type of hashed value has its own prefix, so
+// values of different types never have the same hash. Each prefix ends in a zero byte.
 const (
 	domainKey         = "risknet/v1 key\x00"
 	domainCommand     = "risknet/v1 command\x00"
@@ -66,20 +66,21 @@ const (
 	domainHubKeys     = "risknet/v1 hub keys\x00"
 )
 
-// hashUnder hashes what is short in one piece, on the stack: a listing costs a few of
-// these on each node.
-func hashUnder(domain string, parts ...[]byte) Hash {
+// hashWithDomain returns the SHA-256 hash of the domain prefix followed by the parts. It joins a
+// short input in a buffer on the stack, to avoid an allocation. This matters because every node
+// computes several such hashes for each blacklist entry.
+func hashWithDomain(domain string, parts ...[]byte) Hash {
 	n := len(domain)
 	for _, part := range parts {
 		n += len(part)
 	}
-	var short [512]byte
-	if n <= len(short) {
-		whole := append(short[:0], domain...)
+	var buf [512]byte
+	if n <= len(buf) {
+		input := append(buf[:0], domain...)
 		for _, part := range parts {
-			whole = append(whole, part...)
+			input = append(input, part...)
 		}
-		return sha256.Sum256(whole)
+		return sha256.Sum256(input)
 	}
 	h := sha256.New()
 	h.Write([]byte(domain))

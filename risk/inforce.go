@@ -6,8 +6,8 @@ import "encoding/binary"
 // 16-byte ID. The item follows, without its operation byte. The item ends with two 8-byte times,
 // Expiry and SourceDate, and a hash. Then come Rev, the 2-byte revision count and the state.
 const (
-	listingExpiryOffset = 16 + itemBytes - 1 - len(Hash{}) - 2*8
-	listingStateOffset  = 16 + itemBytes - 1 + ItemIDBytes + 2
+	listingExpiryOffset = 16 + maxItemBytes - 1 - len(Hash{}) - 2*8
+	listingStateOffset  = 16 + maxItemBytes - 1 + ItemIDBytes + 2
 )
 
 // InForceUntil returns the Unix time in milliseconds at which a listing stops affecting payment

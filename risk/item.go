@@ -6,32 +6,33 @@ import (
 	"strings"
 )
 
-// ItemOp is the operation of one item in a command.
+// ItemOp is the operation of an [Item]. Most operations concern a listing, which is one
+// institution's blacklist entry about one subject, such as a merchant or a phone number.
 type ItemOp uint8
 
 // The operations.
 const (
-	ItemPublish  ItemOp = 1 // report a listing: new, unchanged, extended or revised
+	ItemPublish  ItemOp = 1 // create, extend or revise a listing
 	ItemLift     ItemOp = 2 // end a listing
 	ItemDocument ItemOp = 3 // publish a document, such as a rule set, in the body
 
 	// From protocol 2 on:
 	ItemSuspend   ItemOp = 4 // suspend a listing until it is resumed
 	ItemResume    ItemOp = 5
-	ItemProtect   ItemOp = 6 // protect a subject
+	ItemProtect   ItemOp = 6 // limit the effect of reports on a subject
 	ItemUnprotect ItemOp = 7 // end a protection
 
 	// From protocol 3 on:
-	ItemAddIdentifier ItemOp = 8 // add an identifier to the report before it; see [Case]
+	ItemAddIdentifier ItemOp = 8 // add an identifier to the preceding report; see [Case]
 
 	// From protocol 6 on:
-	ItemSealedText ItemOp = 9 // the sealed text of a complaint, or of an act on one
+	ItemSealedText ItemOp = 9 // encrypted text of a complaint or of a step in it
 )
 
-// itemOperations has a row for each operation.
+// itemOperations describes each operation. It is indexed by [ItemOp].
 var itemOperations = [...]struct {
-	protocol  uint32 // the first protocol that has it
-	comesWith ItemOp // must be the items of the command's row in [commands]
+	protocol   uint32 // the first protocol version with the operation
+	mainItemOp ItemOp // allowed only in commands with this mainItemOp
 }{
 	ItemPublish: {1, ItemPublish}, ItemLift: {1, ItemPublish}, ItemSuspend: {2, ItemPublish}, ItemResume: {2, ItemPublish}, ItemAddIdentifier: {3, ItemPublish},
 	ItemProtect: {2, ItemProtect}, ItemUnprotect: {2, ItemProtect},
@@ -41,8 +42,8 @@ var itemOperations = [...]struct {
 
 const itemOpCount = ItemOp(len(itemOperations))
 
-// Protocol returns the first protocol that has the operation, or 0 if this program does not know
-// it.
+// Protocol returns the first protocol version that has the operation, or 0 if the operation is
+// unknown.
 func (op ItemOp) Protocol() uint32 {
 	if op >= itemOpCount {
 		return 0
@@ -50,71 +51,71 @@ func (op ItemOp) Protocol() uint32 {
 	return itemOperations[op].protocol
 }
 
-// Level is the grade of a risk, as the Payment & Clearing Association defines it: 1 is the gravest
-// (一级), 3 the mildest.
+// Level is the severity of a risk, as the Payment & Clearing Association of China defines it. It
+// ranges from 1 (一级, the most severe) to 3.
 type Level uint8
 
-// OriginKind is the sort of source from which a reporter knows about a risk.
+// OriginKind is the type of source from which the reporting institution learned of a risk.
 type OriginKind uint8
 
 // The kinds of origin.
 const (
-	OriginOwn       OriginKind = 1 // the reporter's own case
+	OriginOwn       OriginKind = 1 // the reporter's own investigation
 	OriginAuthority OriginKind = 2 // a court, a regulator, a sanctions list
-	OriginCopy      OriginKind = 3 // somebody else's list
-	OriginLink      OriginKind = 4 // another case of the merchant; see [LinkOrigin]
+	OriginCopy      OriginKind = 3 // a copy of another party's list
+	OriginLink      OriginKind = 4 // a merchant's case under another number; see [LinkOrigin]
 )
 
 var originNames = [...]string{OriginOwn: "own", OriginAuthority: "authority", OriginCopy: "copy", OriginLink: "link"}
 
 func (k OriginKind) String() string { return nameOf(originNames[:], uint8(k), "origin") }
 
-// Valid reports whether this protocol knows the origin.
+// Valid reports whether k is a known kind of origin.
 func (k OriginKind) Valid() bool { return k > 0 && int(k) < len(originNames) }
 
-// ParseOriginKind reads an origin's name.
+// ParseOriginKind parses the name of a kind of origin, such as "own".
 func ParseOriginKind(name string) (OriginKind, error) {
 	n, err := parseName(originNames[:], name, "origin")
 	return OriginKind(n), err
 }
 
-// Origin is the source of a report. Reports from the same authority count once, even if different
-// institutions have sent them. So do copies of lists; see [Policy.Weigh].
+// Origin is the source of a report. Reports that cite the same authority count as one report, even
+// if different institutions have sent them. Copies of lists also count as one; see [Policy.Weigh].
 type Origin struct {
 	Kind OriginKind
 	Ref  ID // first 16 bytes of the hash of the source's name, or zero
 }
 
-// OriginNamed returns the origin for the name of a source.
+// OriginNamed returns the Origin of the source with the given name.
 func OriginNamed(kind OriginKind, name string) Origin {
-	sum := hashUnder(domainOrigin, []byte{uint8(kind)}, []byte(name))
+	sum := hashWithDomain(domainOrigin, []byte{uint8(kind)}, []byte(name))
 	return Origin{Kind: kind, Ref: ID(sum[:16])}
 }
 
-// LiftReason is the reason why a listing is lifted.
+// LiftReason is the reason why a listing is lifted, that is, ended before its expiry.
 type LiftReason uint8
 
 // The reasons for a lift.
 const (
 	LiftWithdrawn   LiftReason = 1 // the report is withdrawn
-	LiftWrongReport LiftReason = 2 // the report was wrong; counts against the reporter
+	LiftWrongReport LiftReason = 2 // the report was wrong; lowers the reporter's reputation
 
 	// From protocol 3 on:
-	LiftKeepingCase LiftReason = 3 // withdrawn, while the rest of its case stays; see [Case]
+	LiftKeepingCase LiftReason = 3 // withdraws only this listing of its [Case]
 )
 
 var liftNames = [...]string{LiftWithdrawn: "withdrawn", LiftWrongReport: "error", LiftKeepingCase: "alone"}
 
 func (l LiftReason) String() string { return nameOf(liftNames[:], uint8(l), "lift reason") }
 
-// ParseLiftReason reads a reason's name.
+// ParseLiftReason parses the name of a reason, such as "withdrawn".
 func ParseLiftReason(name string) (LiftReason, error) {
 	n, err := parseName(liftNames[:], name, "lift reason")
 	return LiftReason(n), err
 }
 
-// ItemID is the id of an item: the index of its leaf in the ledger, and its own index in the
-// command.
+// ItemID identifies an item by its position. Leaf is the index of the item's command in the ledger,
+// which is the log of all commands. Item is the index of the item in that command.
 type ItemID struct {
 	Leaf uint64
 	Item uint16
@@ -124,25 +125,26 @@ type ItemID struct {
 type ListingID = ItemID
 
 func (id ItemID) String() string {
-	var room [26]byte
-	text := append(strconv.AppendUint(room[:0], id.Leaf, 10), '.')
+	var buf [26]byte // 20 digits, a dot and 5 digits
+	text := append(strconv.AppendUint(buf[:0], id.Leaf, 10), '.')
 	return string(strconv.AppendUint(text, uint64(id.Item), 10))
 }
 
-// ParseItemID reads the form that [ItemID.String] prints.
+// ParseItemID parses an id in the form that [ItemID.String] returns, such as 41.7.
 func ParseItemID(text string) (ItemID, error) {
 	leaf, item, _ := strings.Cut(text, ".")
-	of, wrongLeaf := strconv.ParseUint(leaf, 10, 64)
-	at, wrongItem := strconv.ParseUint(item, 10, 16)
-	id := ItemID{Leaf: of, Item: uint16(at)}
-	if wrongLeaf != nil || wrongItem != nil || id.String() != text { // refuses other spellings, such as 07.1
+	leafIndex, leafErr := strconv.ParseUint(leaf, 10, 64)
+	itemIndex, itemErr := strconv.ParseUint(item, 10, 16)
+	id := ItemID{Leaf: leafIndex, Item: uint16(itemIndex)}
+	if leafErr != nil || itemErr != nil || id.String() != text { // refuses other spellings, such as 07.1
 		return ItemID{}, fmt.Errorf("listing id: %q is not of the form LEAF.ITEM", text)
 	}
 	return id, nil
 }
 
-// Item is the clear part of one item. The network must be able to read it even after the body has
-// been destroyed. Encodings, after the u8 operation:
+// Item is one operation in a command, such as the report of a listing. It holds the fields that
+// must stay readable for ever. Data that may have to be erased is in the item's [Body], and
+// Commitment is the salted hash of that body. The encoding is a u8 operation, followed by:
 //
 //	publish:  u8 kind | u8 family | u8 length | u16 code | u8 level | u8 list |
 //	          u8 origin | origin ref 16 | i64 expiry | i64 source_date | commitment 32
@@ -150,11 +152,11 @@ func ParseItemID(text string) (ItemID, error) {
 //	document: commitment 32
 //	suspend, resume, unprotect: u64 leaf | u16 item | commitment 32
 //	protect:  u8 kind | u8 family | u8 length | i64 expiry | commitment 32
-//	also:     u8 kind | u8 family | u8 length | commitment 32
-//	words:    commitment 32
+//	add identifier: u8 kind | u8 family | u8 length | commitment 32
+//	sealed text:    commitment 32
 //
-// The kind of the subject is in clear, because rules about broad prefixes need it. The token is in
-// the body.
+// The subject's token, which is its hashed identifier, is in the body. The subject's kind is in the
+// item, because the restrictions on broad prefixes need it; see [Scope.Broad].
 type Item struct {
 	Op         ItemOp
 	Commitment Hash
@@ -165,7 +167,7 @@ type Item struct {
 	Level      Level
 	List       List
 	Expiry     int64
-	SourceDate int64 // date of the source; a later expiry needs a later one
+	SourceDate int64 // date of the source; must advance to extend Expiry
 	Origin     Origin
 
 	Target ListingID
@@ -173,8 +175,8 @@ type Item struct {
 }
 
 const (
-	itemBytes    = 73
-	minItemBytes = 33
+	maxItemBytes = 73 // encoded length of an ItemPublish
+	minItemBytes = 33 // only the operation and the commitment
 )
 
 func (item *Item) appendTo(dst []byte) []byte {
@@ -197,7 +199,7 @@ func (item *Item) appendTo(dst []byte) []byte {
 	return append(dst, item.Commitment[:]...)
 }
 
-// appendContent appends the clear fields that decide whether two reports are equal.
+// appendContent appends the fields of the item that decide whether two reports are equal.
 func (item *Item) appendContent(dst []byte) []byte {
 	dst = append(dst, uint8(item.Kind), uint8(item.Scope.Family), item.Scope.Length)
 	dst = putU16(dst, item.Code)
@@ -233,22 +235,24 @@ func (item *Item) readPublish(r *reader) {
 	item.Expiry, item.SourceDate = r.i64(), r.i64()
 }
 
-// Body is the part of an item that can be destroyed. It is sent beside the header, which has a
-// commitment to it: SHA-256("risknet/v1 item\0" | salt | data). No hash without the salt may be
-// stored anywhere, because somebody could use it to guess the content of a destroyed body.
+// Body is the part of an item that can be erased. It is sent along with the command's signed
+// header. The header contains only the commitment SHA-256("risknet/v1 item\0" | salt | data). An
+// unsalted hash of the data must never be stored, because it would let somebody verify guesses
+// about an erased body.
 //
-// Bodies are replicated state, and commands compare them. So no node may destroy a body alone. The
-// key of the listing also has the token, and must leave the index first.
+// No node may erase a body on its own, because bodies are replicated state and later commands
+// compare them. A listing's key in the index also contains the token, so that key must be removed
+// before the body is erased.
 type Body struct {
 	Salt [16]byte
 	Data []byte
 }
 
-// Commit returns the commitment to the body, which is in the signed header.
-func (b *Body) Commit() Hash { return hashUnder(domainItem, b.Salt[:], b.Data) }
+// Commit returns the salted hash of the body, for [Item.Commitment].
+func (b *Body) Commit() Hash { return hashWithDomain(domainItem, b.Salt[:], b.Data) }
 
-// Erased reports whether the body has been destroyed. An empty body, such as for a lift without a
-// note, still has its salt and is not erased.
+// Erased reports whether the body has been erased. An empty body, such as the body of a lift
+// without a note, is not erased: it still has its salt, and its Data is not nil.
 func (b *Body) Erased() bool { return b.Data == nil }
 
 // AppendTo appends the body in the form in which it is stored and sent: salt 16 | data.
@@ -256,7 +260,7 @@ func (b *Body) AppendTo(dst []byte) []byte {
 	return append(append(dst, b.Salt[:]...), b.Data...)
 }
 
-// ReadBody is the inverse of [Body.AppendTo].
+// ReadBody decodes a body that [Body.AppendTo] wrote.
 func ReadBody(raw []byte) (Body, error) {
 	if len(raw) < len(Body{}.Salt) {
 		return Body{}, refuse(Malformed, "body", "has %d bytes, fewer than its salt", len(raw))

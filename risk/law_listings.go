@@ -183,7 +183,7 @@ func (s *stateMachine) readKey(item *Item, body Body) (ListingKey, error) {
 	if err := validateVictimRole(item, &content, s.net.Protocol); err != nil {
 		return ListingKey{}, err
 	}
-	if !s.isLive(content.Epoch) {
+	if !s.isEpochLive(content.Epoch) {
 		return ListingKey{}, refuse(EpochClosed, "epoch", "token epoch %d is not in use", content.Epoch)
 	}
 	return ListingKey{Kind: item.Kind, Token: content.Token, Reporter: s.cmd.Author, List: item.List, Code: item.Code}, nil

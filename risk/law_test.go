@@ -183,7 +183,7 @@ func TestReplayChecksTheReadablePartOfAnErasedItem(t *testing.T) {
 		"a publication that is a rule set": {mine, Outcome{Status: Kept}, BadField},
 	} {
 		t.Run(name, func(t *testing.T) {
-			item, body := c.report.sealed(t)
+			item, body := c.report.itemAndBody(t)
 			e := network.entry(network.sign(network.command(acquirer, 1, &Listings{}, item), []Body{body}))
 			e.Signed.Bodies = []Body{{}}
 			res, err := Step(network.state.clone(), e, uint64(len(network.log)), []Outcome{c.lie})

@@ -1,34 +1,35 @@
 package risk
 
-// Status is the result of one item.
+// Status is the result of applying one [Item] of a command. Most items concern a listing, which is
+// an entry in the shared blacklist.
 type Status uint8
 
 // The statuses of items.
 const (
-	Created   Status = 1 // a new listing, whose id is the item's own
+	Created   Status = 1 // a new listing was created; it has the item's id
 	Unchanged Status = 2 // nothing has changed
 	Revised   Status = 3 // the listing has new content
 	Extended  Status = 4 // the listing has a later expiry
 	Lifted    Status = 5
-	Refused   Status = 6 // see the outcome's refusal
+	Refused   Status = 6 // the reason is in [Outcome.Refusal]
 	Kept      Status = 7 // a document was accepted
 
 	// From protocol 2 on:
 	WasSuspended Status = 8
 	WasResumed   Status = 9
-	WasRenewed   Status = 10 // the listing has new evidence after its review
-	Noted        Status = 11 // a measure, a finding or an act on a complaint was saved
+	WasRenewed   Status = 10 // the listing was renewed with new evidence
+	Noted        Status = 11 // a measure, a finding or a complaint step was saved
 
 	// From protocol 3 on:
-	CreatedAdditional Status = 12 // a new listing beside another one of its reporter
-	TooManyListings   Status = 13 // no listing, because the subject has too many already
+	CreatedAdditional Status = 12 // new, although the reporter already lists the subject
+	TooManyListings   Status = 13 // not created; the subject has too many listings
 
 	// From protocol 6 on:
-	Erased Status = 14 // the listing has ended, and its words are destroyed
+	Erased Status = 14 // the listing has ended, and its text was erased
 
 	// From protocol 8 on:
-	StatusUndone   Status = 15 // the listing has ended, because its report was taken back
-	StatusRestored Status = 16 // the listing is again as it was before the undone changes
+	StatusUndone   Status = 15 // the listing has ended, because its report was undone
+	StatusRestored Status = 16 // changes to the listing were undone
 	statusCount    Status = 17
 )
 
@@ -42,8 +43,9 @@ var statusNames = [statusCount]string{
 
 func (s Status) String() string { return nameOf(statusNames[:], uint8(s), "status") }
 
-// concerns reports whether an outcome with this status has the id of a listing or a protection.
-func (s Status) concerns() bool {
+// hasTarget reports whether an outcome with this status has the id of a listing or a [Protection]
+// in [Outcome.Target].
+func (s Status) hasTarget() bool {
 	switch s {
 	case Unchanged, Revised, Extended, Lifted, WasSuspended, WasResumed, WasRenewed, Noted, TooManyListings, Erased, StatusUndone, StatusRestored:
 		return true
@@ -52,16 +54,22 @@ func (s Status) concerns() bool {
 	}
 }
 
-// leaves reports whether an outcome of this status contains the remains of ended listings; see
-// [Outcome].
-func (s Status) leaves() bool { return s == Erased || s == StatusUndone || s == StatusRestored }
+// hasRemains reports whether an outcome with this status has the field [Outcome.Left] in its
+// encoding.
+func (s Status) hasRemains() bool { return s == Erased || s == StatusUndone || s == StatusRestored }
 
-// Outcome is the result of one item, or of one act of a [Feedback]. Its encoding: u8
-// status, then for refused u8 refusal, for created (beside) and kept nothing, and for all
-// others u64 leaf | u16 item of the listing or protection. An erased, undone or restored
-// outcome also has u8 n and the remains of the n listings of the case that have ended, 22
-// bytes each; see cleared.go. If DelayFrom is set, 0x80 is added to the status, and i64
-// DelayFrom follows it.
+// Outcome is the result of one item, or of one act of a [Feedback] command.
+//
+// Left holds the remains of the listings that have ended. The remains of a listing are 22 bytes
+// that are kept after its text is erased, to recognise a repetition of the report; see cleared.go.
+//
+// The encoding starts with a u8 status. If DelayFrom is set, 0x80 is added to the status, and i64
+// DelayFrom follows. The rest depends on the status:
+//
+//	Created, CreatedAdditional, Kept:     nothing
+//	Refused:                              u8 refusal
+//	Erased, StatusUndone, StatusRestored: u64 leaf | u16 item | u8 n { remains 22 }
+//	all others:                           u64 leaf | u16 item
 type Outcome struct {
 	Status  Status
 	Refusal Refusal
@@ -78,9 +86,9 @@ func (o Outcome) appendTo(dst []byte) []byte {
 		dst = putI64(append(dst, uint8(o.Status)+outcomeHasDelayFlag), o.DelayFrom)
 	}
 	switch {
-	case o.Status.leaves():
+	case o.Status.hasRemains():
 		return append(append(o.Target.AppendTo(dst), uint8(len(o.Left)/remainsLength)), o.Left...)
-	case o.Status.concerns():
+	case o.Status.hasTarget():
 		return putU16(putU64(dst, o.Target.Leaf), o.Target.Item)
 	case o.Status == Refused:
 		return append(dst, uint8(o.Refusal))
@@ -95,7 +103,7 @@ func readOutcome(r *reader) Outcome {
 		o.Status, o.DelayFrom = o.Status-outcomeHasDelayFlag, readDelayTime(r)
 	}
 	switch {
-	case o.Status.leaves():
+	case o.Status.hasRemains():
 		o.Target = r.listing()
 		n := int(r.u8())
 		if n > MaxCaseIdentifiers {
@@ -103,7 +111,7 @@ func readOutcome(r *reader) Outcome {
 			n = 0
 		}
 		o.Left = string(r.take(n * remainsLength))
-	case o.Status.concerns():
+	case o.Status.hasTarget():
 		o.Target = r.listing()
 	case o.Status == Refused:
 		o.Refusal = Refusal(r.u8())
@@ -126,7 +134,7 @@ func appendOutcomes(dst []byte, outcomes []Outcome) []byte {
 }
 
 func (r *reader) outcomes() []Outcome {
-	n := r.count(MaxItems, 1)
+	n := r.count(MaxItems, 1) // an outcome has at least 1 byte
 	if n == 0 {
 		return nil
 	}
@@ -137,14 +145,15 @@ func (r *reader) outcomes() []Outcome {
 	return list
 }
 
-// Leaf is one entry of the ledger, which is kept for ever. It has the signed command, the time and
-// the node that proposed it, its result, and the digest of the whole state after it. It has no
-// bodies. Its encoding:
+// Leaf is one entry of the ledger, the permanent log of all commands. The ledger is a Merkle tree.
+// A leaf holds a signed command, the time of its proposal, the proposing node, the command's
+// result, and the digest of the whole state after the command. It does not hold the bodies of the
+// items, because a [Body] can be erased. The byte layout is:
 //
 //	u8 version=1 | u32 header | u8 signatures { 64 } | i64 at | proposer 16 |
 //	u8 refusal | u16 outcomes { outcome } | state digest 32
 //
-// Its hash in the tree is SHA-256(0x00 | leaf), as in RFC 6962.
+// The hash of a leaf in the tree is SHA-256(0x00 | leaf), as in RFC 6962.
 type Leaf struct {
 	Header     []byte
 	Signatures [][]byte
@@ -164,8 +173,8 @@ func (l *Leaf) Encode() []byte {
 	return append(dst, l.State[:]...)
 }
 
-// DecodeLeaf decodes a leaf strictly. Its outcomes are never nil, so that [Step] can use them as
-// recorded.
+// DecodeLeaf decodes a leaf, and accepts only the canonical encoding. The leaf's Outcomes are never
+// nil, so a replay of the ledger can pass them to [Step] as the recorded outcomes.
 func DecodeLeaf(data []byte) (*Leaf, error) {
 	if len(data) > MaxLeafBytes {
 		return nil, refuse(Malformed, "leaf", "has %d bytes; at most %d are allowed", len(data), MaxLeafBytes)
@@ -180,7 +189,7 @@ func DecodeLeaf(data []byte) (*Leaf, error) {
 	}
 	l.Outcomes, l.State = r.outcomes(), r.hash()
 	if l.Outcomes == nil {
-		l.Outcomes = []Outcome{} // Step would take nil for a new leaf
+		l.Outcomes = []Outcome{} // for Step, nil would mean a new leaf and not a replay
 	}
 	if l.Refusal != Accepted && len(l.Outcomes) > 0 {
 		r.fail("is refused and has outcomes of items")

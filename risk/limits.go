@@ -2,158 +2,179 @@ package risk
 
 import "time"
 
-// The limits of the network. A node with other numbers would compute other outcomes, so a change
-// needs a new protocol.
+// These are the limits of the network. A node with different limits would compute different
+// outcomes, so a change needs a new protocol version.
+//
+// A listing is one institution's blacklist entry about one subject, such as a merchant. The
+// reporter is that institution, and the hub is the institution that operates the network. A check
+// is a query about a payment. docs/glossary.md explains the other terms.
 const (
 	// MaxItems is the largest number of items in one command.
 	MaxItems = 512
-	// MaxLeafBytes is the largest leaf that C2SP tlog-tiles can serve.
+	// MaxLeafBytes is the maximum size of a leaf, which is an entry of the ledger. The C2SP
+	// tlog-tiles format cannot serve larger entries.
 	MaxLeafBytes = 65_535
-	// MaxHeaderBytes leaves room in the leaf for signatures and outcomes.
+	// MaxHeaderBytes is the maximum size of an encoded [Command]. The rest of a leaf is needed for
+	// signatures and outcomes.
 	MaxHeaderBytes = 56_000
-	// MaxBodyBytes is the largest body of a listing item.
+	// MaxBodyBytes is the maximum size of an encoded [ListingBody].
 	MaxBodyBytes = 2_048
-	// MaxRuleSetBytes is the largest source text of a rule set.
+	// MaxRuleSetBytes is the maximum size of the source text of a rule set.
 	MaxRuleSetBytes = 256 << 10
-	// MaxEntryBytes is the largest entry in the log: a command with its bodies.
+	// MaxEntryBytes is the maximum size of an entry in the Raft log, which is a command with the
+	// bodies of its items.
 	MaxEntryBytes = 1 << 20
-	// MaxSigners is the largest number of signers, including the author.
+	// MaxSigners is the largest number of keys that sign one command, including the author's key.
 	MaxSigners = 8
-	// MaxKeys is the number of keys that one institution may hold at a time.
+	// MaxKeys is the largest number of keys that one institution may have at a time.
 	MaxKeys = 16
-	// MaxLiveEpochs is the number of token keys in use at a time.
+	// MaxLiveEpochs is the largest number of token keys in use at a time; see [Epoch].
 	MaxLiveEpochs = 2
-	// MaxRemovals is the number of expired records of one table that a command removes.
+	// MaxRemovals is the largest number of expired records that one command removes from one table.
 	MaxRemovals = 64
-	// MaxActRemovals is the number of [MeasureRecord] records that a command removes with expired
-	// listings.
+	// MaxActRemovals is the largest number of [MeasureRecord] records that one command removes
+	// together with expired listings.
 	MaxActRemovals = 256
-	// MaxNameBytes bounds each name and address.
+	// MaxNameBytes is the maximum length of a name or an address.
 	MaxNameBytes = 255
-	// MaxTextBytes bounds each free text in a listing.
+	// MaxTextBytes is the maximum length of a free text in a listing.
 	MaxTextBytes = 512
-	// MaxLifetimeCodes is the largest number of codes that have a maximum lifetime of their own.
+	// MaxLifetimeCodes is the largest number of risk codes in [MaxLifetimes].
 	MaxLifetimeCodes = 256
-	// MaxProtections is the largest number of protections in the state, including ended ones until
-	// they are removed. Every node keeps them in memory, so a check does not read them from disk,
-	// and the state has no index of them.
+	// MaxProtections is the largest number of [Protection] records, including ended protections
+	// that have not been removed yet. Every node keeps all of them in memory. So a check does not
+	// read them from disk, and the state needs no index of them.
 	MaxProtections = 4_096
-	// MaxCode is the largest risk code of merchants, from protocol 2 on. With [MaxPersonCode] and
-	// the three lists, it limits the number of listings that one reporter can make of a subject.
+	// MaxCode is the largest risk code for merchants, from protocol 2 on. A listing is filed under
+	// its code and one of three lists. So MaxCode and [MaxPersonCode] also limit the number of
+	// listings that one reporter can make about one subject.
 	MaxCode = 999
-	// MaxListingsPerReporter is how many listings of one reporter about one subject a check reads, in the order
-	// of list and code. A reporter counts only once, however many listings it has.
+	// MaxListingsPerReporter is the largest number of listings that a check reads for one reporter
+	// and one subject. The check reads them sorted by list and code. A reporter counts only once,
+	// however many listings it has.
 	MaxListingsPerReporter = 32
-	// MaxOpenComplaints is how many complaints an institution may have open under its own
-	// reporting id.
+	// MaxOpenComplaints is the largest number of open complaints that an institution may have filed
+	// under its own reporter id.
 	MaxOpenComplaints = 50
-	// MaxSealedTextBytes is the largest body with a sealed text: 8 KiB of text, and the keys that open
-	// it.
+	// MaxSealedTextBytes is the maximum size of a body with the encrypted text of a complaint. It
+	// allows for 8 KiB of text and for the keys that decrypt the text.
 	MaxSealedTextBytes = 12 << 10
-	// MaxKeyShares is how often the texts of a complaint can be shared. The last [KeySharesReservedForHub] times
-	// are for the hub, so that no other reader can use them up.
+	// MaxKeyShares is the number of times that the keys to a complaint's texts can be shared with
+	// more readers. The last [KeySharesReservedForHub] times are reserved for the hub, so that
+	// other readers cannot use up the limit.
 	MaxKeyShares            = 16
 	KeySharesReservedForHub = 8
-	// MaxSealingKeyBytes is the greatest length of a sealing key.
+	// MaxSealingKeyBytes is the maximum length of a sealing key, which is a public key for
+	// encrypting the texts of complaints.
 	MaxSealingKeyBytes = 2_048
-	// MaxErased is how many listings, and how many complaints, one command can erase.
+	// MaxErased is the largest number of listings that one command can erase. The same limit
+	// applies separately to complaints.
 	MaxErased = 256
-	// MaxHolidays is the largest number of closed periods; see [Holidays].
+	// MaxHolidays is the largest number of holiday periods; see [Holidays].
 	MaxHolidays = 8
-	// MaxProducts is the largest number of products, including the built-in ones. Rules get the ids
-	// of all products of an acquirer in one text, so MaxProductIDBytes limits the length of an id.
+	// MaxProducts is the largest number of payment products, including the built-in products.
+	// MaxProductIDBytes is the maximum length of a product id. It is needed because rules get the
+	// ids of all products of an acquirer in one string.
 	MaxProducts       = 32
 	MaxProductIDBytes = 32
-	// MaxPermits is the largest number of permissions, which every node keeps in memory.
-	// MaxPermitChanges is how many of them one command can change.
+	// MaxPermits is the largest number of permissions for acquirers to use products. Every node
+	// keeps all of them in memory. MaxPermitChanges is the largest number of permissions that one
+	// command can change.
 	MaxPermits       = 16_384
 	MaxPermitChanges = 64
-	// MaxEvidence is the number of pieces of evidence in one listing.
+	// MaxEvidence is the largest number of pieces of evidence in one listing.
 	MaxEvidence = 8
-	// MaxRulesOff is how many rules may have been off within [RuleOffAgainMillis].
+	// MaxRulesOff is the largest number of rules that can be turned off within
+	// [RuleOffAgainMillis].
 	MaxRulesOff = 32
-	// MaxStagedInstitutions is at how many institutions a rule set can be in force before it is everywhere.
+	// MaxStagedInstitutions is the largest number of institutions in a staged rollout. These
+	// institutions use a new rule set before the rest of the network does.
 	MaxStagedInstitutions = 64
-	// MaxCaseIdentifiers is the number of identifiers in one case.
+	// MaxCaseIdentifiers is the largest number of identifiers in one [Case]. A case is the group of
+	// listings from one report.
 	MaxCaseIdentifiers = 16
-	// MaxParallelListings is how many listings with the same reporter, list, code and subject can be beside
-	// another one, for other cases or sources; see [Case]. A check reads all of them.
+	// MaxParallelListings is the largest number of additional listings that have the same reporter,
+	// list, code and subject as an existing listing. They belong to other cases or sources; see
+	// [Case]. A check reads all of them.
 	MaxParallelListings = 7
-	// MaxLinks is the number of merchant numbers that the hub can link to one case.
+	// MaxLinks is the largest number of merchant numbers that the hub can link to one case.
 	MaxLinks = 16
-	// MaxEarlierVersions is how many earlier versions of a listing are kept: a change every night for a week,
-	// and two more. See [EarlierVersion].
+	// MaxEarlierVersions is the largest number of earlier versions that are kept of a listing. It
+	// allows for one change every night for a week, and two more. See [EarlierVersion].
 	MaxEarlierVersions = 9
-	// MaxRemovedVersions is how many earlier versions one command may destroy, because their listings
-	// have ended for good.
+	// MaxRemovedVersions is the largest number of earlier versions that one command may erase when
+	// it ends listings permanently.
 	MaxRemovedVersions = MaxItems * MaxEarlierVersions
-	// MaxIndirectChanges is how many listings a command can change that it does not name. They change
-	// because they belong to the cases of the named ones.
+	// MaxIndirectChanges is the largest number of listings that one command can change without
+	// naming them. Such a listing changes because the command names another listing of its case.
 	MaxIndirectChanges = 384
 )
 
-// The bounds of the prefix rule; see [Scope.Broad].
+// An IP prefix with fewer bits, or a domain with fewer labels, than these limits is broad; see
+// [Scope.Broad].
 const (
 	BroadIPv4Bits = 16
 	BroadIPv6Bits = 32
 	BroadLabels   = 2
-	// BroadSigners is the number of hub keys that must sign a broad listing.
+	// BroadSigners is the number of hub keys that must sign a listing with a broad scope.
 	BroadSigners = 2
 )
 
 // ProtectionSigners is the smallest number of hub keys that must sign a protection.
 const ProtectionSigners = 2
 
-// The bounds of the time rule, in milliseconds.
+// These are the limits on times and durations, in milliseconds.
 const (
-	// MaxAheadMillis is how far an author's clock may be ahead of the network's.
+	// MaxAheadMillis is how far the time of a command may be ahead of the network's time.
 	MaxAheadMillis = int64(5 * time.Minute / time.Millisecond)
 	// MaxCommandValidityMillis is how long a signed command may stay valid.
 	MaxCommandValidityMillis = int64(24 * time.Hour / time.Millisecond)
-	// MaxTimeMillis is the last time that the formats hold: the end of the year
-	// 9999. Below it no sum of a time and a bound here overflows.
+	// MaxTimeMillis is the latest valid time, the end of the year 9999. Adding one of these
+	// durations to a valid time cannot overflow.
 	MaxTimeMillis = int64(253_402_300_799_999)
-	// MaxRetireAheadMillis is how far ahead the end of a key may be set.
+	// MaxRetireAheadMillis is how far in the future the retirement of a key may be scheduled.
 	MaxRetireAheadMillis = int64(366 * 24 * time.Hour / time.Millisecond)
-	// MaxListingMillis is the maximum lifetime of a listing; policy may shorten it.
+	// MaxListingMillis is the maximum lifetime of a listing. [MaxLifetimes] can shorten it.
 	MaxListingMillis = int64(5 * 366 * 24 * time.Hour / time.Millisecond)
-	// MaxRuleOffMillis is the longest time for which a rule can be turned off. With fewer hub keys
-	// than the founding threshold, the rule is on again this time after it was first turned off,
-	// even if it was on in between.
+	// MaxRuleOffMillis is the longest time for which one command can turn a rule off. If fewer than
+	// [Network.Threshold] hub keys sign the command, the time counts from when the rule was first
+	// turned off. Turning the rule on in between does not restart this time.
 	MaxRuleOffMillis = int64(24 * time.Hour / time.Millisecond)
-	// RuleOffAgainMillis is the time after which fewer keys can turn the rule off again. It is also
-	// counted from when the rule was first turned off.
+	// RuleOffAgainMillis is the waiting time until fewer than [Network.Threshold] hub keys can turn
+	// the same rule off for another MaxRuleOffMillis. It also counts from when the rule was first
+	// turned off.
 	RuleOffAgainMillis = int64(7 * 24 * time.Hour / time.Millisecond)
-	// MaxClosedMillis is the longest closed period, and ClosedApartMillis the shortest time between
-	// two.
+	// MaxClosedMillis is the maximum length of a holiday period. ClosedApartMillis is the minimum
+	// gap between two holiday periods.
 	MaxClosedMillis   = int64(14 * 24 * time.Hour / time.Millisecond)
 	ClosedApartMillis = int64(14 * 24 * time.Hour / time.Millisecond)
-	// MaxPermitMillis is the longest time for which a product can be opened to an acquirer.
+	// MaxPermitMillis is the maximum lifetime of an acquirer's permission to use a product.
 	MaxPermitMillis = int64(3 * 366 * 24 * time.Hour / time.Millisecond)
 	// MaxProtectionMillis is the maximum lifetime of a protection.
 	MaxProtectionMillis = int64(366 * 24 * time.Hour / time.Millisecond)
-	// RetentionMillis is how long a listing's record stays after its expiry or
-	// its end, so that a dispute about it can still be answered.
+	// RetentionMillis is how long the record of a listing is kept after the listing has expired or
+	// ended. The record is needed to answer disputes about the listing.
 	RetentionMillis = int64(180 * 24 * time.Hour / time.Millisecond)
 )
 
-// The bounds of a check and of the rules that it runs.
+// These are the limits of a check and of the rules that it runs.
 const (
-	// MaxSubjects is the number of subjects in one check.
+	// MaxSubjects is the largest number of subjects in one check.
 	MaxSubjects = 16
-	// MaxTokenLookups is the number of tokens that the subjects of one check ask for.
+	// MaxTokenLookups is the largest number of tokens (hashed identifiers) that one check looks up.
 	MaxTokenLookups = 512
-	// MaxRules is the number of rules in one rule set.
+	// MaxRules is the largest number of rules in one rule set.
 	MaxRules = 2_000
-	// MaxRuleIDBytes is the longest id of a rule.
+	// MaxRuleIDBytes is the maximum length of a rule's id.
 	MaxRuleIDBytes = 64
-	// MaxRuleCost is the largest estimated cost of one rule, in CEL cost units.
+	// MaxRuleCost is the largest estimated cost of one rule, in the cost units of the Common
+	// Expression Language (CEL).
 	MaxRuleCost = 1_000
-	// MaxRuleBytes is the longest expression of one rule.
+	// MaxRuleBytes is the maximum length of a rule's expression.
 	MaxRuleBytes = 4_096
-	// MaxRuleNodes is the number of nodes in one rule's expression tree.
+	// MaxRuleNodes is the largest number of nodes in a rule's expression tree.
 	MaxRuleNodes = 256
 )
 
-// ProtocolVersion is the newest protocol that this code applies.
+// ProtocolVersion is the newest protocol version that this program supports.
 const ProtocolVersion uint32 = 8

@@ -129,7 +129,7 @@ func listingRecordKey(id ListingID) []byte {
 func (l *Listing) key() []byte { return listingRecordKey(l.ID) }
 
 // listingBytes is the length of the shortest record.
-const listingBytes = 16 + itemBytes - 1 + ItemIDBytes + 2 + 1 + 3*8
+const listingBytes = 16 + maxItemBytes - 1 + ItemIDBytes + 2 + 1 + 3*8
 
 func (l *Listing) appendTo(dst []byte) []byte {
 	dst = append(slices.Grow(dst, listingBytes), l.Reporter[:]...)

@@ -38,7 +38,7 @@ type operation struct {
 func republishWith(change func(*report, *testNetwork)) func(*testNetwork, ListingID, report) (Item, Body) {
 	return func(network *testNetwork, _ ListingID, r report) (Item, Body) {
 		change(&r, network)
-		return r.sealed(network.t)
+		return r.itemAndBody(network.t)
 	}
 }
 
@@ -229,7 +229,7 @@ func TestInvalidListingsAreRefused(t *testing.T) {
 
 func TestBodyOfAWrongFormatIsRefused(t *testing.T) {
 	network := newTestNetwork(t)
-	item, _ := reportOn(KindPhone, 1, network.now).sealed(t)
+	item, _ := reportOn(KindPhone, 1, network.now).itemAndBody(t)
 	for _, data := range [][]byte{nil, {1}, make([]byte, MaxBodyBytes+1)} {
 		body := bodyOf(data)
 		item.Commitment = body.Commit()
@@ -261,7 +261,7 @@ func TestABroadListingNeedsTwoHubKeys(t *testing.T) {
 			network := newTestNetwork(t)
 			r := reportOn(c.kind, 1, network.now)
 			r.item.Scope = c.scope
-			item, body := r.sealed(t)
+			item, body := r.itemAndBody(t)
 			command := network.command(acquirer, 1, &Listings{}, item)
 			command.Signers = append(command.Signers, hub.signers(hubKeys)...)
 			want := Outcome{Status: Created}

@@ -2,20 +2,22 @@ package risk
 
 import "slices"
 
-// MaxLifetime is the maximum lifetime, in days, of a listing with one code.
+// MaxLifetime is the maximum lifetime of the listings (blacklist entries) with one risk code. The
+// code is the number of a type of risk.
 type MaxLifetime struct {
 	Code uint16
 	Days uint16
 }
 
-// MaxLifetimes has the maximum lifetimes of listings, in the order of their codes. A code without an entry has
-// [MaxListingMillis]. A report with a longer lifetime is refused. A change does not affect the expiry
-// of existing listings.
+// MaxLifetimes is the table of maximum lifetimes, sorted by code. For a code that is not in the
+// table, the maximum is [MaxListingMillis]. A report with a longer lifetime is refused. Changing
+// the table does not affect the expiry of existing listings. The byte layout is:
 //
-//	key d | u16 n { u16 code | u16 days }
+//	key:   'd'
+//	value: u16 n { u16 code | u16 days }
 type MaxLifetimes struct{ Longest []MaxLifetime }
 
-// SetMaxLifetimes replaces the table of maximum lifetimes.
+// SetMaxLifetimes is the command that replaces the table of maximum lifetimes. The byte layout is:
 //
 //	u16 n { u16 code | u16 days }
 type SetMaxLifetimes struct{ Lives []MaxLifetime }
@@ -23,39 +25,41 @@ type SetMaxLifetimes struct{ Lives []MaxLifetime }
 // Kind returns [KindSetMaxLifetimes].
 func (*SetMaxLifetimes) Kind() CommandKind { return KindSetMaxLifetimes }
 
-func (p *SetMaxLifetimes) appendTo(dst []byte) []byte { return appendLives(dst, p.Lives) }
-func (p *SetMaxLifetimes) read(r *reader)             { p.Lives = readLives(r) }
+func (p *SetMaxLifetimes) appendTo(dst []byte) []byte { return appendLifetimes(dst, p.Lives) }
+func (p *SetMaxLifetimes) read(r *reader)             { p.Lives = readLifetimes(r) }
 
-func (*MaxLifetimes) key() []byte { return []byte{tableLives} }
+func (*MaxLifetimes) key() []byte { return []byte{tableMaxLifetimes} }
 
-func (l *MaxLifetimes) appendTo(dst []byte) []byte { return appendLives(dst, l.Longest) }
+func (l *MaxLifetimes) appendTo(dst []byte) []byte { return appendLifetimes(dst, l.Longest) }
 
-func (l *MaxLifetimes) read(r *reader) { l.Longest = readLives(r) }
+func (l *MaxLifetimes) read(r *reader) { l.Longest = readLifetimes(r) }
 
-func appendLives(dst []byte, lives []MaxLifetime) []byte {
-	dst = putU16(dst, uint16(len(lives)))
-	for _, l := range lives {
+func appendLifetimes(dst []byte, lifetimes []MaxLifetime) []byte {
+	dst = putU16(dst, uint16(len(lifetimes)))
+	for _, l := range lifetimes {
 		dst = putU16(putU16(dst, l.Code), l.Days)
 	}
 	return dst
 }
 
-func readLives(r *reader) []MaxLifetime {
-	lives := make([]MaxLifetime, r.count(MaxLifetimeCodes, 4))
-	for i := range lives {
-		lives[i] = MaxLifetime{Code: r.u16(), Days: r.u16()}
+func readLifetimes(r *reader) []MaxLifetime {
+	lifetimes := make([]MaxLifetime, r.count(MaxLifetimeCodes, 4)) // 4 bytes for each entry
+	for i := range lifetimes {
+		lifetimes[i] = MaxLifetime{Code: r.u16(), Days: r.u16()}
 	}
-	return lives
+	return lifetimes
 }
 
 // ValidateMaxLifetimes returns an error if a table of lifetimes is not valid under the newest protocol.
-func ValidateMaxLifetimes(lives []MaxLifetime) error { return validateLives(lives, ProtocolVersion) }
+func ValidateMaxLifetimes(lifetimes []MaxLifetime) error {
+	return validateLifetimes(lifetimes, ProtocolVersion)
+}
 
-func validateLives(lives []MaxLifetime, protocol uint32) error {
-	for i, l := range lives {
+func validateLifetimes(lifetimes []MaxLifetime, protocol uint32) error {
+	for i, l := range lifetimes {
 		switch {
-		case i > 0 && l.Code <= lives[i-1].Code:
-			return refuse(BadField, "lives", "the codes must rise; code %d comes after %d", l.Code, lives[i-1].Code)
+		case i > 0 && l.Code <= lifetimes[i-1].Code:
+			return refuse(BadField, "lives", "the codes must rise; code %d comes after %d", l.Code, lifetimes[i-1].Code)
 		case !isValidCode(l.Code, protocol):
 			return refuse(BadField, "lives", "%d is not a code; codes are 0 to %d, and from protocol %d on also %d to %d, for persons",
 				l.Code, MaxCode, ProtocolOfPersonTypes, PersonCodeOffset+1, MaxPersonCode)
@@ -66,7 +70,7 @@ func validateLives(lives []MaxLifetime, protocol uint32) error {
 	return nil
 }
 
-// Of returns the maximum lifetime of a code, in milliseconds.
+// Of returns the maximum lifetime of a listing with the given code, in milliseconds.
 func (l *MaxLifetimes) Of(code uint16) int64 {
 	i, found := slices.BinarySearchFunc(l.Longest, code, func(l MaxLifetime, code uint16) int { return int(l.Code) - int(code) })
 	if !found {
@@ -75,7 +79,8 @@ func (l *MaxLifetimes) Of(code uint16) int64 {
 	return int64(l.Longest[i].Days) * dayMillis
 }
 
-// Check refuses a publication with a longer lifetime than its code allows.
+// Check returns an error if the item's expiry is later than the maximum lifetime for its code
+// allows.
 func (l *MaxLifetimes) Check(item *Item, now int64) error {
 	longest := l.Of(item.Code)
 	if item.Expiry > now+longest {
@@ -84,7 +89,7 @@ func (l *MaxLifetimes) Check(item *Item, now int64) error {
 	return nil
 }
 
-// LoadMaxLifetimes reads the maximum lifetimes.
+// LoadMaxLifetimes reads the table of maximum lifetimes from the state.
 func LoadMaxLifetimes(st State) (MaxLifetimes, error) {
 	l := MaxLifetimes{}
 	_, err := (&stateMachine{State: st}).load(l.key(), l.read)
@@ -92,7 +97,7 @@ func LoadMaxLifetimes(st State) (MaxLifetimes, error) {
 }
 
 func (p *SetMaxLifetimes) apply(s *stateMachine) error {
-	if err := validateLives(p.Lives, s.net.Protocol); err != nil {
+	if err := validateLifetimes(p.Lives, s.net.Protocol); err != nil {
 		return err
 	}
 	previous := MaxLifetimes{}

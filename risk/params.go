@@ -5,13 +5,13 @@ import "crypto/ed25519"
 // Algorithm is a signature scheme.
 type Algorithm uint8
 
-// Ed25519 is the one scheme of this protocol, verified as crypto/ed25519 does:
-// without the cofactor and with S below the group order. A library with another
-// rule would accept signatures that other replicas refuse. 2 is kept for SM2
-// (GB/T 32918).
+// Ed25519 is the only supported signature scheme. Signatures must be verified as crypto/ed25519
+// verifies them: without the cofactor, and with S below the group order. A node whose library
+// follows other rules would accept signatures that the other nodes refuse. The number 2 is reserved
+// for SM2 (GB/T 32918).
 const Ed25519 Algorithm = 1
 
-// PublicKey is a key that signs commands.
+// PublicKey is the public half of a key that signs commands.
 type PublicKey struct {
 	Algorithm Algorithm
 	Bytes     [ed25519.PublicKeySize]byte
@@ -19,7 +19,7 @@ type PublicKey struct {
 
 // ID returns the first 16 bytes of the hash of algorithm and key.
 func (k PublicKey) ID() ID {
-	sum := hashUnder(domainKey, []byte{uint8(k.Algorithm)}, k.Bytes[:])
+	sum := hashWithDomain(domainKey, []byte{uint8(k.Algorithm)}, k.Bytes[:])
 	return ID(sum[:16])
 }
 
@@ -60,7 +60,8 @@ func (r *reader) keys() []PublicKey {
 // InstitutionRole is the role of an institution in the network.
 type InstitutionRole uint8
 
-// The roles of institutions.
+// The roles of institutions. The hub operates the network. A member reports listings, which are
+// blacklist entries. An auditor reads and verifies everything, and reports nothing.
 const (
 	RoleHub InstitutionRole = 1 + iota
 	RoleMember
@@ -74,26 +75,26 @@ func (r InstitutionRole) String() string {
 	return nameOf(institutionRoleNames[:], uint8(r), "institution role")
 }
 
-// Valid reports whether this protocol knows the role.
+// Valid reports whether r is a known role.
 func (r InstitutionRole) Valid() bool { return r > 0 && r < institutionRoles }
 
-// ParseInstitutionRole reads a role's name.
+// ParseInstitutionRole parses the name of a role, such as "member".
 func ParseInstitutionRole(name string) (InstitutionRole, error) {
 	n, err := parseName(institutionRoleNames[:], name, "role")
 	return InstitutionRole(n), err
 }
 
-// Stage says how far the admission of an institution has come. Under protocol 1, an institution is
-// live as soon as it is admitted.
+// Stage is the step that an institution has reached in its admission to the network. In protocol
+// version 1, an institution is live as soon as it is admitted.
 type Stage uint8
 
 // The stages.
 const (
 	StageApplied     Stage = 1
-	StageVetted      Stage = 2 // 机构准入
-	StageSandbox     Stage = 3 // 联调测试
-	StageShadow      Stage = 4 // 生产验证
-	StageSigned      Stage = 5 // 协议签约
+	StageVetted      Stage = 2 // the hub has vetted the application (机构准入)
+	StageSandbox     Stage = 3 // integration testing (联调测试)
+	StageShadow      Stage = 4 // runs a node, but does not act on its answers (生产验证)
+	StageSigned      Stage = 5 // the agreement is signed (协议签约)
 	StageLive        Stage = 6
 	StageQuarantined Stage = 7
 	StageSuspended   Stage = 8
@@ -106,16 +107,16 @@ var stageNames = [...]string{StageApplied: "applied", StageVetted: "vetted", Sta
 
 func (s Stage) String() string { return nameOf(stageNames[:], uint8(s), "stage") }
 
-// ParseStage reads a stage's name.
+// ParseStage parses the name of a stage, such as "live".
 func ParseStage(name string) (Stage, error) {
 	n, err := parseName(stageNames[:], name, "stage")
 	return Stage(n), err
 }
 
-// Suffrage says whether a node counts in raft's quorum.
+// Suffrage is whether a node counts in Raft's quorum.
 type Suffrage uint8
 
-// The suffrages.
+// The values of Suffrage.
 const (
 	Voter    Suffrage = 1
 	NonVoter Suffrage = 2
@@ -125,32 +126,35 @@ var suffrageNames = [...]string{Voter: "voter", NonVoter: "nonvoter"}
 
 func (s Suffrage) String() string { return nameOf(suffrageNames[:], uint8(s), "suffrage") }
 
-// Valid reports whether this protocol knows the suffrage.
+// Valid reports whether s is Voter or NonVoter.
 func (s Suffrage) Valid() bool { return s == Voter || s == NonVoter }
 
-// ParseSuffrage reads a suffrage's name.
+// ParseSuffrage parses "voter" or "nonvoter".
 func ParseSuffrage(name string) (Suffrage, error) {
 	n, err := parseName(suffrageNames[:], name, "suffrage")
 	return Suffrage(n), err
 }
 
-// FoundNetwork founds a network. At least Threshold of its hub keys must sign it. The id of the command is
-// the id of the network. The hub is the first institution.
+// FoundNetwork is the command that creates a network, with the hub as its first institution. At
+// least Threshold of the HubKeys must sign it. The id of this command becomes the id of the
+// network. The byte layout is:
 //
 //	text name | text origin | u32 protocol | u8 threshold | keys |
 //	hub commitment 32 | epoch key commitment 32
 type FoundNetwork struct {
-	Name          string // the network's name
+	Name          string
 	Origin        string // the ledger's origin line (C2SP tlog-checkpoint)
 	Protocol      uint32
 	Threshold     uint8
 	HubKeys       []PublicKey
 	HubCommitment Hash // see [CommitInstitution]
-	EpochKey      Hash // commitment to the token key of epoch 1
+	EpochKey      Hash // hash of the first token key; see [CommitEpochKey]
 }
 
-// Admit admits an institution at once. The other institutions see its reporting id. Its name is
-// hidden in the commitment, which the hub opens only to the auditor.
+// Admit is the command that admits an institution at once, without the stages of an application.
+// Other institutions see only Reporter, the institution's pseudonymous id. Commitment is a salted
+// hash of the institution's name; see [CommitInstitution]. The hub reveals the name and the salt
+// only to the auditor. The byte layout is:
 //
 //	reporter 16 | u8 role | commitment 32 | keys
 type Admit struct {
@@ -160,8 +164,8 @@ type Admit struct {
 	Keys       []PublicKey
 }
 
-// AddKey adds a key to an institution. The old keys stay valid until they are retired, so that both
-// can be used during a change.
+// AddKey is the command that adds a signing key to an institution. The old keys stay valid until
+// they are retired, so old and new keys both work during a key rotation. The byte layout is:
 //
 //	reporter 16 | key
 type AddKey struct {
@@ -169,17 +173,18 @@ type AddKey struct {
 	Key      PublicKey
 }
 
-// RetireKey retires a key, at once or at a later time.
+// RetireKey is the command that makes a signing key invalid, at once or at a later time. The byte
+// layout is:
 //
 //	reporter 16 | key 16 | i64 at
 type RetireKey struct {
 	Reporter ID
 	Key      ID
-	At       int64 // zero means at once
+	At       int64 // Unix milliseconds; zero means at once
 }
 
-// NodeRecord describes a node. As a command of [KindPutNode], it adds the node or replaces its
-// record.
+// NodeRecord describes a node. It is also the command [KindPutNode], which adds the node or
+// replaces its record. The byte layout is:
 //
 //	node 16 | text name | text institution | text raft | text api | text http |
 //	u8 suffrage | log key 33
@@ -191,34 +196,39 @@ type NodeRecord struct {
 	API         string
 	HTTP        string
 	Suffrage    Suffrage
-	LogKey      PublicKey // signs this node's checkpoints
+	LogKey      PublicKey // verifies the node's checkpoints of the ledger
 }
 
-// RemoveNode removes a node from the network.
+// RemoveNode is the command that removes a node from the network. The byte layout is:
 //
 //	node 16
 type RemoveNode struct{ Node ID }
 
-// Listings reports, lifts, suspends and resumes listings, each with an item. It has no fields.
+// Listings is the command that reports, lifts, suspends and resumes listings. Each of these
+// operations is an [Item] of the command, so the type has no fields.
 type Listings struct{}
 
-// PublishRules publishes a rule set. Its source is the body of the only item.
+// PublishRules is the command that publishes a rule set. The command has one item, whose body is
+// the source text of the rules. The byte layout is:
 //
 //	hash 32
 type PublishRules struct{ Hash Hash }
 
-// ActivateRules activates a published rule set.
+// ActivateRules is the command that activates a published rule set. The byte layout is:
 //
 //	u32 version
 type ActivateRules struct{ Version uint32 }
 
-// RollbackRules brings back the rule set that was active before From. From must be the active one.
-// So if two operators send the command at the same time, it undoes only one change.
+// RollbackRules is the command that reactivates the previous rule set. From must be the version of
+// the active rule set. So if two operators send the command at the same time, only one rollback
+// happens. The byte layout is:
 //
 //	u32 from
 type RollbackRules struct{ From uint32 }
 
-// OpenEpoch starts to use a new token key beside the old one.
+// OpenEpoch is the command that puts a new token key into use, in addition to the old key. A token
+// key is the secret with which identifiers are hashed, and an epoch is the number of such a key.
+// The byte layout is:
 //
 //	u32 epoch | commitment 32
 type OpenEpoch struct {
@@ -226,25 +236,26 @@ type OpenEpoch struct {
 	Commitment Hash
 }
 
-// CloseEpoch ends the use of a token key.
+// CloseEpoch is the command that ends the use of a token key. The byte layout is:
 //
 //	u32 epoch
 type CloseEpoch struct{ Epoch Epoch }
 
-// RaiseProtocol raises the protocol of the network. Programs that do not know the new protocol
-// stop.
+// RaiseProtocol is the command that raises the protocol version of the network. A node that does
+// not support the new version stops. The byte layout is:
 //
 //	u32 version
 type RaiseProtocol struct{ Version uint32 }
 
-// ResetTime sets the network's time back after a wrong clock has moved it ahead. From then on,
-// commands that were signed at or before the new time are refused. Their outcomes may have been
-// forgotten while the time was ahead, so they could be applied twice.
+// ResetTime is the command that sets the network's time back after a wrong clock has moved it
+// ahead. Afterwards, the network refuses commands that were signed at or before the new time. The
+// reason is that nodes recognise a repeated command by its stored outcome. These outcomes may have
+// expired while the time was ahead, so an old command could be applied twice. The byte layout is:
 //
 //	i64 time | u32 count
 type ResetTime struct {
 	Time  int64
-	Count uint32 // number of earlier resets, so that none is applied twice
+	Count uint32 // number of earlier resets; prevents a repeated reset
 }
 
 // Kind returns [KindFoundNetwork].
@@ -330,11 +341,11 @@ func (p *CloseEpoch) read(r *reader)    { p.Epoch = Epoch(r.u32()) }
 func (p *RaiseProtocol) read(r *reader) { p.Version = r.u32() }
 func (p *ResetTime) read(r *reader)     { p.Time, p.Count = r.i64(), r.u32() }
 
-// CommitInstitution returns a commitment to the name of an institution, which does not reveal the
-// name. The salt is random. The hub and the auditor know it.
+// CommitInstitution returns a salted hash of an institution's name. The hash binds the name to the
+// reporter id without revealing the name. The salt is random, and the hub and the auditor know it.
 func CommitInstitution(salt [16]byte, reporter ID, name string) Hash {
-	return hashUnder(domainInstitution, salt[:], reporter[:], []byte(name))
+	return hashWithDomain(domainInstitution, salt[:], reporter[:], []byte(name))
 }
 
-// CommitEpochKey returns the commitment to a token key, which is in the ledger.
-func CommitEpochKey(secret [32]byte) Hash { return hashUnder(domainEpoch, secret[:]) }
+// CommitEpochKey returns the hash of a token key. The ledger contains this hash, and not the key.
+func CommitEpochKey(secret [32]byte) Hash { return hashWithDomain(domainEpoch, secret[:]) }

@@ -1,28 +1,29 @@
 package risk
 
-// Payment has the facts about a payment, without its subjects. Each field can be missing. Rules
-// then see zero.
+// Payment holds the facts about a payment, except for its subjects (the payer, the payee and other
+// identifiers). Every field is optional. For a missing field, rules see the zero value.
 type Payment struct {
 	TransactionID string
 	Time          int64  // when the payment was made, milliseconds since the Unix epoch
-	Amount        int64  // minor units of Currency, ISO 20022 style: 1 yuan is 100
-	Currency      string // ISO 4217 alphabetic code; see Currencies
+	Amount        int64  // in minor units of Currency, as in ISO 20022: 1 yuan is 100
+	Currency      string // ISO 4217 alphabetic code; see [Currencies]
 	MCC           string // ISO 18245 merchant category code, four digits
-	Channel       string // one of Channels, or the institution's own word
-	Scene         string // one of Scenes, or the institution's own word
+	Channel       string // one of [Channels], or the institution's own value
+	Scene         string // one of [Scenes], or the institution's own value
 	Country       string // ISO 3166 alpha-2: where the payment is accepted
 	PayerCountry  string // ISO 3166 alpha-2: where the payer's account is held
 	Phase         Phase
 	Purpose       Purpose
 
-	// Products has the ids of the products that the payee's acquirer may use, separated by spaces.
-	// It is not sent with a payment. The node reads it from its own state, if a rule in force needs
-	// it.
+	// Products holds the ids of the payment products that the payee's acquirer may use, separated
+	// by spaces. Callers do not send this field. The node fills it from its own state if an active
+	// rule needs it.
 	Products      string
-	ProductsInUse bool // some product is open to some acquirer
+	ProductsInUse bool // at least one acquirer has permission to use a product
 }
 
-// The codes of a payment, by their shape.
+// IsCurrency, IsCountry and IsMCC report whether s has the form of such a code. They do not test
+// whether the code exists.
 func IsCurrency(s string) bool { return isCode(s, 3, 'A', 'Z') } // ISO 4217
 func IsCountry(s string) bool  { return isCode(s, 2, 'A', 'Z') } // ISO 3166
 func IsMCC(s string) bool      { return isCode(s, 4, '0', '9') } // ISO 18245
@@ -36,78 +37,79 @@ func isCode(s string, length int, from, to byte) bool {
 	return len(s) == length
 }
 
-// Head names one state of the network: the number of leaves in the ledger and
-// the Merkle root over them.
+// Head identifies one state of the network by its ledger, the log of all commands. Size is the
+// number of entries in the ledger, and Root is their Merkle root.
 type Head struct {
 	Size uint64
 	Root Hash
 }
 
-// Reason is one reason for a verdict: a listing, a rule, or the state of the node.
+// Reason is one reason for a [Verdict]. It is a listing (a blacklist entry), a rule, or a condition
+// of the node, such as stale data.
 type Reason struct {
-	Rule    string    // id of the rule, or a word from below; empty for a listing
+	Rule    string    // rule id or a Reason… constant; empty for a listing
 	Listing ListingID // zero unless the reason is a listing
 	Code    uint16
 	Level   Level
 	Advice  Advice
-	Text    string // English, then Chinese where there is one
+	Text    string // explanation in English; TextZH is the Chinese, if any
 	TextZH  string
-	Exit    *AppealInstructions // how the subject gets out; nil where there is none
+	Exit    *AppealInstructions // how the subject can appeal; may be nil
 
-	Subject    int // index of the subject that the listing is about, -1 for none
+	Subject    int // index of the listed subject in the check; -1 for none
 	List       List
 	Part       CaseRole
 	Reporter   ID
 	ReportedAt int64
 	Expires    int64
 	Taken      CountsByMeasure // measures taken because of the listing
-	State      ListingState    // of the listing, with regard to the others
-	Kind       Kind            // of the listing, so of the identifier that has matched
-	Role       Role            // of the subject
-	Case       *Case           // of the listing; nil if it has none
+	State      ListingState    // the listing's state, given the subject's other listings
+	Kind       Kind            // kind of the identifier that matched the listing
+	Role       Role            // the subject's role in the payment
+	Case       *Case           // the listings from the same report; may be nil
 
-	// AppliesToPayer is set if the reason's advice applies to the payer, and not just to the payee or
-	// its money; see [Measures.Advice]. It is only set from protocol 8 on, and for advice that is
-	// stricter than observe.
+	// AppliesToPayer is true if the advice applies to the payer, and not only to the payee or the
+	// payee's money; see [Measures.Advice]. It is set only from protocol 8 on, and only for advice
+	// that is stricter than [Observe].
 	AppliesToPayer bool
 }
 
-// SubjectWeight is the weight of the listings of one subject.
+// SubjectWeight is the combined [Weight] of all listings about one subject.
 type SubjectWeight struct {
-	Subject int // index of the subject
+	Subject int // index of the subject in the check
 	Weight
 	Prepayments Prepayments
 }
 
 // Values of Reason.Rule that are not the id of a rule.
 const (
-	ReasonStale     = "stale"          // the data is older than the declared limit
-	ReasonDamage    = "damage"         // the store lacks data that its index has
+	ReasonStale     = "stale"          // the node's data may be out of date
+	ReasonDamage    = "damage"         // the store's index refers to missing data
 	ReasonError     = "rule_error"     // a rule failed at run time
-	ReasonProtected = "protected"      // the hub protects the subject
-	ReasonOverride  = "local_override" // the institution's own expiring exception
-	ReasonIdentity  = "identity_check" // the institution has identified the payer, which answers step_up
-	ReasonInput     = "input"          // a part of the query could not be read, or was ignored
+	ReasonProtected = "protected"      // the subject has a [Protection]
+	ReasonOverride  = "local_override" // the institution has its own exception for the subject
+	ReasonIdentity  = "identity_check" // the payer is already identified, so step_up is skipped
+	ReasonInput     = "input"          // a part of the query was unreadable or was ignored
 	ReasonListing   = "listing"
 )
 
-// Verdict is the complete answer to one check.
+// Verdict is the complete answer to one check, which asks whether a payment may go on.
 type Verdict struct {
 	Advice    Advice
 	Listed    bool
 	Reasons   []Reason
 	Weights   []SubjectWeight
-	Shadow    []string // ids of matching shadow rules; id@version if staged
-	Reporters int      // independent reporting identities among the listings in force
+	Shadow    []string // ids of matching observe-only rules; id@version if staged
+	Reporters int      // number of independent reporters with listings in force
 
 	Settlement      Advice // for the payee's money: DelaySettlement, HoldFunds or zero
-	WarnsPayer      bool   // the payer is to get [PayerWarning]
+	WarnsPayer      bool   // the payer should be shown [PayerWarning]
 	SettlementUntil int64  // Unix milliseconds; zero if Settlement has no fixed end
 
 	RulesVersion uint32
 	RulesHash    Hash
-	BrakedRules  []string // ids of rules that run as the former set has them; shared, not to be changed
+	BrakedRules  []string // ids of rules reverted to the previous set; read-only
 	Head         Head
-	AgeMillis    int64 // how long ago this node last had all data
+	AgeMillis    int64 // time since the node was last known to be up to date
 	Stale        bool
 }

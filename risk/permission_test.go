@@ -49,7 +49,7 @@ func newPermittedCommand(network *testNetwork, kind CommandKind) (Params, []Item
 	spare := publicOf(keyNamed("spare 1"))
 	switch kind {
 	case KindFoundNetwork:
-		return foundParams(), nil, nil
+		return foundingParams(), nil, nil
 	case KindAdmit:
 		return &Admit{Reporter: idNamed("new"), Role: RoleMember, Keys: []PublicKey{spare}}, nil, nil
 	case KindAddKey:
@@ -61,7 +61,7 @@ func newPermittedCommand(network *testNetwork, kind CommandKind) (Params, []Item
 	case KindRemoveNode:
 		return &RemoveNode{Node: newNodeRecord(1, NonVoter).Node}, nil, nil
 	case KindListings:
-		item, body := reportOn(KindPhone, 1, network.now).sealed(network.t)
+		item, body := reportOn(KindPhone, 1, network.now).itemAndBody(network.t)
 		return &Listings{}, []Item{item}, []Body{body}
 	case KindPublishRules:
 		body := bodyOf([]byte("v3"))
@@ -290,7 +290,7 @@ func TestKeysRotateWithAnOverlap(t *testing.T) {
 	network.mustRefuse(network.command(acquirer, 1, &RetireKey{Reporter: acquirer.id, Key: old.Key, At: end + 1}), nil, NothingToDo)
 	network.publish(acquirer, 1, reportOn(KindPhone, 1, network.now))
 	network.now = end - 1
-	item, body := reportOn(KindPhone, 2, network.now).sealed(t)
+	item, body := reportOn(KindPhone, 2, network.now).itemAndBody(t)
 	network.mustRefuse(network.command(acquirer, 1, &Listings{}, item), []Body{body}, KeyRetired)
 	network.mustAccept(network.command(fresh, 1, &Listings{}, item), []Body{body})
 	network.mustRefuse(network.command(fresh, 1, &AddKey{Reporter: acquirer.id, Key: publicOf(acquirer.keys[0])}), nil, AlreadyExists)
@@ -356,7 +356,7 @@ func TestInvalidFoundingsAreRefused(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			network := &testNetwork{t: t, state: newMemState(), now: foundingTime}
-			p := foundParams()
+			p := foundingParams()
 			command := network.command(hub, 2, p)
 			c.change(command, p)
 			if res := network.mustRefuse(command, nil, c.want); res.Leaf || len(network.state.records) != 0 {

@@ -2,27 +2,29 @@ package risk
 
 import "slices"
 
-// Protect begins and ends protections of subjects. Its items say which. It needs the hub's
-// threshold of keys, and at least two.
+// Protect is the command that begins and ends protections; see [Protection]. Each [Item] of the
+// command begins or ends one protection. The command must be signed by [Network.Threshold] keys of
+// the hub, which operates the network, and by at least two keys.
 type Protect struct{}
 
-// Kind returns the kind of the command.
+// Kind returns [KindProtect].
 func (*Protect) Kind() CommandKind { return KindProtect }
 
 func (*Protect) appendTo(dst []byte) []byte { return dst }
 func (*Protect) read(*reader)               {}
 
-// ProtectionBody is the body of an [ItemProtect].
+// ProtectionBody is the erasable [Body] of an [ItemProtect]. Token is the hashed identifier of the
+// protected subject. The byte layout is:
 //
 //	u8 version=1 | token 16 | u32 epoch | text covers | text comment
 type ProtectionBody struct {
 	Token   Token
 	Epoch   Epoch
-	Covers  string // which payments or which business it is for
-	Comment string // the reason, and who approved it
+	Covers  string // the payments or the business that the protection is for
+	Comment string // the reason for the protection, and its approver
 }
 
-// Encode returns the only encoding of the body, or an error if a field is invalid.
+// Encode returns the canonical encoding of the body, or an error if a field is invalid.
 func (b *ProtectionBody) Encode() ([]byte, error) {
 	dst := append([]byte{codecVersion}, b.Token[:]...)
 	dst = putText(putText(putU32(dst, uint32(b.Epoch)), b.Covers), b.Comment)
@@ -32,7 +34,7 @@ func (b *ProtectionBody) Encode() ([]byte, error) {
 	return dst, nil
 }
 
-// DecodeProtectionBody decodes a body, and refuses any other encoding.
+// DecodeProtectionBody decodes and validates a body. It accepts only the canonical encoding.
 func DecodeProtectionBody(data []byte) (*ProtectionBody, error) {
 	r := readerOf("body", data)
 	r.version()
@@ -51,11 +53,15 @@ func DecodeProtectionBody(data []byte) (*ProtectionBody, error) {
 	return b, nil
 }
 
-// Protection is the record of a protected subject. It ends at its expiry, or earlier by a command
-// of the hub. The record has only a commitment to the body. The body has the token.
+// Protection is the record of a safeguard for an important subject, such as a hospital's salary
+// account. Members' reports about a protected subject cannot lead to advice that is stricter than
+// [StepUp]. A protection ends at its expiry, unless the hub ends it earlier.
 //
-//	key p u64 leaf u16 item | u8 kind | u8 family | u8 length | i64 expiry |
-//	commitment 32 | i64 since | i64 ended
+// The subject's token is in the [ProtectionBody]. The record holds only Commitment, the salted hash
+// of that body. The byte layout is:
+//
+//	key:   'p' | u64 leaf | u16 item
+//	value: u8 kind | u8 family | u8 length | i64 expiry | commitment 32 | i64 since | i64 ended
 type Protection struct {
 	ID         ItemID
 	Kind       Kind
@@ -63,7 +69,7 @@ type Protection struct {
 	Expiry     int64
 	Commitment Hash
 	Since      int64
-	EndedAt    int64 // time of the command that ended it; zero if there is none
+	EndedAt    int64 // when the hub ended it early; otherwise zero
 }
 
 // ProtectionDetail is a protection with its body.
@@ -72,14 +78,15 @@ type ProtectionDetail struct {
 	Body ProtectionBody
 }
 
-// ActiveAt reports whether the protection is in force at a time.
+// ActiveAt reports whether the protection is in force at time t, in Unix milliseconds.
 func (p *Protection) ActiveAt(t int64) bool {
 	return t >= p.Since && t < p.Expiry && (p.EndedAt == 0 || t < p.EndedAt)
 }
 
-// hasEnded reports whether the protection has ended at this time.
+// hasEnded reports whether the hub has ended the protection, or it has expired by time t.
 func (p *Protection) hasEnded(t int64) bool { return p.EndedAt != 0 || t >= p.Expiry }
 
+// purgeAt returns the time from which the record may be removed.
 func (p *Protection) purgeAt() int64 {
 	end := p.Expiry
 	if p.EndedAt != 0 {
@@ -106,7 +113,8 @@ func ReadProtection(key, value []byte) (*Protection, error) {
 	return p, readRecord(value, p.read)
 }
 
-// CheckProtect returns an error if the unencrypted part of a protection is invalid.
+// CheckProtect returns an error if the kind, the scope or the expiry of an [ItemProtect] is
+// invalid. It does not validate the item's body.
 func CheckProtect(item *Item, now int64) error {
 	switch {
 	case !item.Kind.Valid():
@@ -121,7 +129,7 @@ func CheckProtect(item *Item, now int64) error {
 	return nil
 }
 
-// apply applies each item separately, like [Listings].
+// apply applies each item separately, so a refused item does not stop the others.
 func (*Protect) apply(s *stateMachine) error {
 	epochs, err := LoadEpochs(s)
 	if err != nil {
@@ -148,7 +156,8 @@ func (*Protect) apply(s *stateMachine) error {
 	return s.saveCause()
 }
 
-// beginProtection adds a protection. During a replay, its body may be erased.
+// beginProtection adds a protection. If the ledger is being replayed, the body may have been erased
+// already.
 func (s *stateMachine) beginProtection(id ItemID, item *Item, body Body) (Outcome, error) {
 	if err := CheckProtect(item, s.now); err != nil {
 		return Outcome{}, err
@@ -158,16 +167,16 @@ func (s *stateMachine) beginProtection(id ItemID, item *Item, body Body) (Outcom
 		if err != nil {
 			return Outcome{}, err
 		}
-		if !s.isLive(content.Epoch) {
+		if !s.isEpochLive(content.Epoch) {
 			return Outcome{}, refuse(EpochClosed, "epoch", "token epoch %d is not in use", content.Epoch)
 		}
 	}
-	held, err := s.Count(tableProtection)
+	count, err := s.Count(tableProtection)
 	switch {
 	case err != nil:
 		return Outcome{}, err
-	case held >= MaxProtections:
-		return Outcome{}, refuse(TooMany, "items", "there are %d protections, including those that ended in the last half year; wait until some are removed", held)
+	case count >= MaxProtections:
+		return Outcome{}, refuse(TooMany, "items", "there are %d protections, including those that ended in the last half year; wait until some are removed", count)
 	}
 	p := &Protection{ID: id, Kind: item.Kind, Scope: item.Scope, Expiry: item.Expiry, Commitment: item.Commitment, Since: s.now}
 	if err := s.Put(Change{Key: p.key(), New: p.appendTo(nil), NewDue: p.purgeAt()}); err != nil {
@@ -180,7 +189,7 @@ func (s *stateMachine) beginProtection(id ItemID, item *Item, body Body) (Outcom
 	return Outcome{Status: Created}, s.KeepBody(id, body)
 }
 
-func (s *stateMachine) isLive(epoch Epoch) bool {
+func (s *stateMachine) isEpochLive(epoch Epoch) bool {
 	return slices.ContainsFunc(s.epochs.Live, func(e OpenEpoch) bool { return e.Epoch == epoch })
 }
 
@@ -198,13 +207,14 @@ func (s *stateMachine) endProtection(item *Item, body Body) (Outcome, error) {
 	case p.hasEnded(s.now):
 		return Outcome{}, refuse(Ended, "target", "protection %s has ended; begin another", item.Target)
 	}
-	due := p.purgeAt()
+	oldDue := p.purgeAt()
 	p.EndedAt = s.now
 	s.keepCauseUntil(p.purgeAt())
-	return Outcome{Status: Lifted, Target: p.ID}, s.Put(Change{Key: p.key(), Old: raw, New: p.appendTo(nil), OldDue: due, NewDue: p.purgeAt()})
+	return Outcome{Status: Lifted, Target: p.ID}, s.Put(Change{Key: p.key(), Old: raw, New: p.appendTo(nil), OldDue: oldDue, NewDue: p.purgeAt()})
 }
 
-// removeProtection deletes the record of a protection at the end of its retention.
+// removeProtection deletes the record and the body of a protection. It is called [RetentionMillis]
+// after the protection has ended.
 func (s *stateMachine) removeProtection(key []byte) error {
 	p := &Protection{ID: ReadItemID(key[1:])}
 	raw, err := s.load(key, p.read)

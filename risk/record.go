@@ -2,59 +2,60 @@ package risk
 
 import "encoding/binary"
 
-// A record is one unit of the replicated state. It has a key and a value. The state digest covers
-// all records, so their layouts are part of the formats. A key is the byte of the table and the
-// fields that are named beside each type.
+// A record is a key-value pair in the replicated state. Nodes compare a digest over all records, so
+// the byte layouts of records are part of the protocol. The first byte of a key identifies the
+// record's table. The comment of each record type describes its key and its value. All times are in
+// Unix milliseconds.
 type record interface {
 	key() []byte
 	appendTo(dst []byte) []byte
 }
 
-// The tables of records.
+// These constants identify the tables. Each is the first byte of the keys in its table.
 const (
-	tableNetwork     = 'n'
-	tableClock       = 't'
-	tableEpochs      = 'e'
-	tableRulesHead   = 'h'
-	tableScopes      = 's'
-	tableInstitution = 'i'
-	tableKey         = 'k'
-	tableNode        = 'o'
-	tableRuleSet     = 'r'
-	tableListing     = 'l'
-	tableRemembered  = 'c'
-	tableRevocation  = 'v' // from protocol 2 on, as all that follow
-	tableReputation  = 'u'
-	tablePolicy      = 'w'
-	tableLives       = 'd'
-	tableAct         = 'y'
-	tableProtection  = 'p'
+	tableNetwork        = 'n'
+	tableClock          = 't'
+	tableEpochs         = 'e'
+	tableRulesHead      = 'h'
+	tableScopes         = 's'
+	tableInstitution    = 'i'
+	tableKey            = 'k'
+	tableNode           = 'o'
+	tableRuleSet        = 'r'
+	tableListing        = 'l'
+	tableCommandOutcome = 'c'
+	tableRevocation     = 'v' // this group exists from protocol 2 on
+	tableReputation     = 'u'
+	tablePolicy         = 'w'
+	tableMaxLifetimes   = 'd'
+	tableMeasure        = 'y'
+	tableProtection     = 'p'
 
-	tableInstitutionCodes = 'j' // from protocol 3 on, as all that follow
-	tableCause            = 'C'
+	tableInstitutionCodes = 'j' // this group exists from protocol 3 on
+	tableTextRecord       = 'C'
 
 	tableSuspension = 'S' // from protocol 4 on
 
-	tableRulesForce = 'R' // from protocol 5 on
+	tableRulesActivation = 'R' // from protocol 5 on
 
-	tableComplaint  = 'K' // from protocol 6 on, as all that follow
-	tableFiled      = 'Q'
-	tableClosedDays = 'D'
-	tableSealingKey = 'E'
-	tableFinding    = 'F'
+	tableComplaint          = 'K' // this group exists from protocol 6 on
+	tableOpenComplaintCount = 'Q'
+	tableHolidays           = 'D'
+	tableSealingKey         = 'E'
+	tableFinding            = 'F'
 
-	tablePermit   = 'A' // from protocol 7 on, as all that follow
+	tablePermit   = 'A' // this and the next two exist from protocol 7 on
 	tableProducts = 'G'
 
 	tableClosedDay = 'M'
 
-	tableEarlier      = 'B' // from protocol 8 on, as all that follow
-	tableStagedRules  = 'T'
-	tableFormerPolicy = 'W'
-	tableLinks        = 'L'
+	tableEarlierVersion = 'B' // this group exists from protocol 8 on
+	tableStagedRules    = 'T'
+	tableFormerPolicy   = 'W'
+	tableLinks          = 'L'
 )
 
-// Exported names of tables, for stores.
+// The same table bytes, exported for packages that store the records.
 const (
 	TableInstitutions    = tableInstitution
 	TableKeys            = tableKey
@@ -62,27 +63,27 @@ const (
 	TableNodes           = tableNode
 	TableRuleSets        = tableRuleSet
 	TableListings        = tableListing
-	TableCommandOutcomes = tableRemembered
+	TableCommandOutcomes = tableCommandOutcome
 	TableScopes          = tableScopes
 	TableEpochs          = tableEpochs
 	TableRulesHead       = tableRulesHead
 	TableRevocations     = tableRevocation
 	TableReputations     = tableReputation
 	TablePolicy          = tablePolicy
-	TableMaxLifetimes    = tableLives
-	TableActs            = tableAct
+	TableMaxLifetimes    = tableMaxLifetimes
+	TableActs            = tableMeasure
 	TableProtections     = tableProtection
 
 	TableInstitutionCodes = tableInstitutionCodes
-	TableTextRecords      = tableCause
+	TableTextRecords      = tableTextRecord
 
 	TableSuspensions = tableSuspension
 
-	TableRulesActivation = tableRulesForce
+	TableRulesActivation = tableRulesActivation
 
 	TableComplaints          = tableComplaint
-	TableOpenComplaintCounts = tableFiled
-	TableHolidays            = tableClosedDays
+	TableOpenComplaintCounts = tableOpenComplaintCount
+	TableHolidays            = tableHolidays
 	TableFindings            = tableFinding
 	TableSealingKeys         = tableSealingKey
 
@@ -91,16 +92,19 @@ const (
 
 	TableDaysClosed = tableClosedDay
 
-	TableEarlierVersions = tableEarlier
+	TableEarlierVersions = tableEarlierVersion
 	TableStagedRules     = tableStagedRules
 	TableFormerPolicy    = tableFormerPolicy
 	TableLinks           = tableLinks
 )
 
-// Network has the values that the founding command has set. Later commands can change some of them.
+// Network holds the settings of the network. The [FoundNetwork] command sets them, and later
+// commands can change some of them. Hub is the institution that operates the network. Threshold is
+// the number of hub keys that must sign an important command.
 //
-//	key n | id 32 | text name | text origin | u32 protocol | u8 threshold |
-//	hub 16 | u16 voters | u32 resets
+//	key:   'n'
+//	value: id 32 | text name | text origin | u32 protocol | u8 threshold | hub 16 |
+//	       u16 voters | u32 resets
 type Network struct {
 	ID        Hash
 	Name      string
@@ -112,29 +116,37 @@ type Network struct {
 	Resets    uint32
 }
 
-// Clock is the network's time: the latest time of an accepted command. Floor is the time of the
-// latest reset. Commands that were signed up to then are never applied again, because their
-// outcomes may have been forgotten while the time was too far ahead.
+// Clock holds the network's time. Time is the latest time of any accepted command. Floor is the
+// time to which the latest [ResetTime] command set the clock back. Commands that were signed at or
+// before Floor are refused, because they could be applied twice: their [CommandOutcome] may have
+// been removed while the clock was ahead.
 //
-//	key t | i64 time | i64 floor
+//	key:   't'
+//	value: i64 time | i64 floor
 type Clock struct{ Time, Floor int64 }
 
-// Epochs are the token keys in use, oldest first.
+// Epochs lists the token keys in use, oldest first. A token key is the secret with which
+// identifiers are hashed. The record holds only the number and a hash of each key.
 //
-//	key e | u8 count { u32 epoch | commitment 32 }
+//	key:   'e'
+//	value: u8 count { u32 epoch | commitment 32 }
 type Epochs struct{ Live []OpenEpoch }
 
-// RulesHead has the versions of the newest and of the active rule set.
+// RulesHead holds the version of the newest rule set and the version of the active rule set.
 //
-//	key h | u32 last | u32 active
+//	key:   'h'
+//	value: u32 last | u32 active
 type RulesHead struct{ Last, Active uint32 }
 
-// Scopes counts the listings and protections of each scope, so that checks look up only scopes that
-// are in use. Since is the size of the ledger from which on these scopes, token epochs and
-// institution codes have been in use. Tokens that were made with an older state may be too few for
-// a check.
+// Scopes counts the listings (blacklist entries) and protections for each [Scope], such as an IP
+// prefix length. A payment check looks up only the scopes that are in use.
 //
-//	key s | u64 since | u16 count { u8 family | u8 length | u64 listings }
+// Since is the ledger size at the last change of the scopes in use, the token keys or the
+// institution codes. A client that computed its tokens from an older state may lack tokens that a
+// check needs.
+//
+//	key:   's'
+//	value: u64 since | u16 count { u8 family | u8 length | u64 listings }
 type Scopes struct {
 	Since  uint64
 	Counts []ScopeCount
@@ -146,10 +158,11 @@ type ScopeCount struct {
 	Listings uint64
 }
 
-// Institution is a reporting identity.
+// Institution is the record of a participant in the network. Reporter is its pseudonymous id, and
+// Commitment is a salted hash of its name.
 //
-//	key i reporter 16 | u8 role | u8 stage | u8 purposes | commitment 32 |
-//	u8 keys | i64 admitted
+//	key:   'i' | reporter 16
+//	value: u8 role | u8 stage | u8 purposes | commitment 32 | u8 keys | i64 admitted
 type Institution struct {
 	Reporter   ID
 	Role       InstitutionRole
@@ -160,21 +173,23 @@ type Institution struct {
 	AdmittedAt int64
 }
 
-// AuthorKey is a key that signs for an institution.
+// AuthorKey is the record of a key with which an institution signs commands.
 //
-//	key k reporter 16 key 16 | u8 algorithm | public 32 | i64 from | i64 retired
+//	key:   'k' | reporter 16 | key id 16
+//	value: u8 algorithm | public 32 | i64 from | i64 retired
 type AuthorKey struct {
 	Reporter  ID
 	Public    PublicKey
 	From      int64
-	RetiredAt int64 // zero while it is in use
+	RetiredAt int64 // zero if no retirement has been set
 }
 
-// RuleSet is the record of a published rule set. Its source is the body of the item that published
-// it.
+// RuleSet is the record of a published rule set. The source text of the rules is not in the record.
+// It is the [Body] of the item that published the set.
 //
-//	key r u32 version | hash 32 | author 16 | i64 published | u8 state |
-//	u64 leaf | commitment 32 | u32 previous
+//	key:   'r' | u32 version
+//	value: hash 32 | author 16 | i64 published | u8 state | u64 leaf | commitment 32 |
+//	       u32 previous
 type RuleSet struct {
 	Version     uint32
 	Hash        Hash
@@ -183,7 +198,7 @@ type RuleSet struct {
 	State       RuleSetState
 	Leaf        uint64
 	Commitment  Hash
-	Previous    uint32 // the set that this one has replaced
+	Previous    uint32 // version of the rule set that this set replaced
 }
 
 // RuleSetState is the state of a rule set.
@@ -205,10 +220,12 @@ var ruleSetStateNames = [ruleSetStates]string{
 
 func (s RuleSetState) String() string { return nameOf(ruleSetStateNames[:], uint8(s), "state") }
 
-// CommandOutcome is the outcome of a command. It is kept until the command's not-after time. If the
-// same command comes again, the sender gets this outcome, and the command is not applied twice.
+// CommandOutcome is the stored result of a command. It is kept until the command expires at
+// NotAfter. If the same command arrives again, the sender gets this result, and the command is not
+// applied twice.
 //
-//	key c id 32 | u64 leaf | i64 not_after | u8 refusal | outcomes
+//	key:   'c' | id 32
+//	value: u64 leaf | i64 not_after | u8 refusal | outcomes
 type CommandOutcome struct {
 	ID       Hash
 	Leaf     uint64
@@ -238,7 +255,7 @@ func (k *AuthorKey) key() []byte {
 }
 func (p *NodeRecord) key() []byte     { return keyOf(tableNode, p.Node[:]) }
 func (s *RuleSet) key() []byte        { return putU32([]byte{tableRuleSet}, s.Version) }
-func (m *CommandOutcome) key() []byte { return keyOf(tableRemembered, m.ID[:]) }
+func (m *CommandOutcome) key() []byte { return keyOf(tableCommandOutcome, m.ID[:]) }
 
 func (n *Network) appendTo(dst []byte) []byte {
 	dst = putText(putText(append(dst, n.ID[:]...), n.Name), n.Origin)
@@ -283,7 +300,7 @@ func (s *Scopes) appendTo(dst []byte) []byte {
 
 func (s *Scopes) read(r *reader) {
 	s.Since = r.u64()
-	s.Counts = make([]ScopeCount, r.count(512, 10))
+	s.Counts = make([]ScopeCount, r.count(512, 10)) // at most 512 scopes of 10 bytes each
 	for i := range s.Counts {
 		s.Counts[i] = ScopeCount{Scope: r.scope(), Listings: r.u64()}
 	}
@@ -307,7 +324,7 @@ func (k *AuthorKey) read(r *reader) {
 	k.Public, k.From, k.RetiredAt = r.publicKey(), r.i64(), r.i64()
 }
 
-// InUse reports whether signatures of the key are valid at a time.
+// InUse reports whether the key is valid for signing at the given time.
 func (k *AuthorKey) InUse(at int64) bool { return k.RetiredAt == 0 || at < k.RetiredAt }
 
 func (s *RuleSet) appendTo(dst []byte) []byte {

@@ -2,34 +2,34 @@ package risk
 
 import "fmt"
 
-// Refusal is the reason for which the network refuses a command or one of its items. The ledger
-// contains these numbers, so they never change.
+// Refusal is the reason why the network refuses a command or one of its items. The numbers must
+// never change, because they are stored in the ledger, the permanent log of all commands.
 type Refusal uint8
 
 // The refusals. Accepted is the zero value.
 const (
 	Accepted      Refusal = 0
 	Malformed     Refusal = 1  // the bytes are not a command in this protocol
-	UnknownKey    Refusal = 2  // no such author, or no such key of that author
+	UnknownKey    Refusal = 2  // the author or the signing key is unknown
 	BadSignature  Refusal = 3  // a signature is missing or does not verify
 	WrongNetwork  Refusal = 4  // the command was signed for another network
 	KeyRetired    Refusal = 5  // the key was valid, but has been retired
-	TooNew        Refusal = 6  // the author's time is ahead of the network's
+	TooNew        Refusal = 6  // the command's time is ahead of the network's time
 	TooOld        Refusal = 7  // the command or its target is too old
-	BadLifetime   Refusal = 8  // not-after is before the author's time or too far from it
+	BadLifetime   Refusal = 8  // the command's Time or NotAfter is out of range
 	NotPermitted  Refusal = 9  // the author's role may not do this
-	NeedsCosigner Refusal = 10 // more hub keys must sign this
+	NeedsCosigner Refusal = 10 // more keys must sign the command
 	AlreadyExists Refusal = 11
 	NotFound      Refusal = 12
-	Ended         Refusal = 13 // the listing has ended
+	Ended         Refusal = 13 // the target, such as a blacklist entry, has ended
 	BadField      Refusal = 14 // a field has a value that is not allowed
-	BadExpiry     Refusal = 15 // no expiry, one in the past, or one too far away
-	EpochClosed   Refusal = 16 // the token was made under a key that is not in use
+	BadExpiry     Refusal = 15 // the expiry is missing, in the past or too far ahead
+	EpochClosed   Refusal = 16 // the identifier was hashed with a key that is not in use
 	TooMany       Refusal = 17 // a limit is reached
-	BodyMismatch  Refusal = 18 // an item's body does not match its commitment
-	Unsupported   Refusal = 19 // needs a protocol version that is not in force
+	BodyMismatch  Refusal = 18 // an item's body does not match its signed hash
+	Unsupported   Refusal = 19 // the network's protocol version is too low for this
 	NothingToDo   Refusal = 20
-	Cleared       Refusal = 21 // repeats a listing lifted as an error; from protocol 3 on
+	Cleared       Refusal = 21 // repeats a report found to be false; from protocol 3 on
 	refusalCount  Refusal = 22
 )
 
@@ -46,22 +46,23 @@ var refusalNames = [refusalCount]string{
 
 func (r Refusal) String() string { return nameOf(refusalNames[:], uint8(r), "refusal") }
 
-// Valid reports whether this protocol knows the refusal.
+// Valid reports whether r is a known value.
 func (r Refusal) Valid() bool { return r < refusalCount }
 
-// ParseRefusal reads a refusal's name.
+// ParseRefusal parses the name of a refusal, such as "too_old".
 func ParseRefusal(name string) (Refusal, error) {
 	n, err := parseName(refusalNames[:], name, "refusal")
 	return Refusal(n), err
 }
 
-// Error is a refusal with a text for people: the field, the mistake and the remedy.
+// Error is a refusal with an explanation for people. Field names the field that caused the refusal.
+// Text describes the mistake and how to correct it.
 type Error struct {
 	Kind  Refusal
 	Field string
 	Text  string
-	// InChinese is Text in Chinese. It is empty if there is none. Commands and records do not
-	// contain it.
+	// InChinese is the Chinese translation of Text, or empty if there is none. It is never stored
+	// in commands or records.
 	InChinese string
 }
 
@@ -72,7 +73,8 @@ func (e *Error) Error() string {
 	return fmt.Sprintf("%s: %s: %s", e.Kind, e.Field, e.Text)
 }
 
-// Chinese returns the text in Chinese, with the kind of the identifier that it is about.
+// Chinese returns the Chinese text of the error, which may be empty. If Field names a kind of
+// identifier, such as "phone", the text is prefixed with the Chinese name of that kind.
 func (e *Error) Chinese() string {
 	if kind, err := ParseKind(e.Field); err == nil && e.InChinese != "" {
 		return kind.Chinese() + "：" + e.InChinese

@@ -34,7 +34,7 @@ func (network *testNetwork) reportMany(reporter actor, from, to uint64) (firstID
 		for ; from < to && len(items) < MaxItems; from++ {
 			r := reportOn(KindMerchant, from, network.now)
 			r.item.Expiry = network.now + 1000*day
-			item, body := r.sealed(network.t)
+			item, body := r.itemAndBody(network.t)
 			items, bodies = append(items, item), append(bodies, body)
 		}
 		e := network.entry(network.sign(network.command(reporter, 1, &Listings{}, items...), bodies))
@@ -43,7 +43,7 @@ func (network *testNetwork) reportMany(reporter actor, from, to uint64) (firstID
 			network.t.Fatalf("%v, %v", res.Refusal, err)
 		}
 		firstIDs = append(firstIDs, ListingID{Leaf: uint64(len(network.log))}) // Leaf is the command's index in the log
-		network.log = append(network.log, history{})
+		network.log = append(network.log, appliedLeaf{})
 	}
 	return firstIDs
 }

@@ -30,7 +30,7 @@ func newRestNetwork(t *testing.T) *restNetwork {
 	p.Version, p.RestThreshold = 1, 3 // how many institutions must find a place clean
 	network.mustAccept(network.command(hub, 2, &SetPolicy{Policy: p}), nil)
 	for _, a := range restMembers {
-		network.mustAccept(network.command(hub, 2, &Admit{Reporter: a.id, Role: RoleMember, Keys: a.publics()}), nil)
+		network.mustAccept(network.command(hub, 2, &Admit{Reporter: a.id, Role: RoleMember, Keys: a.publicKeys()}), nil)
 	}
 	network.report = reportOn(KindTerminal, 7, network.now)
 	network.report.item.Code, network.report.body.Tier, network.report.body.OccurredFrom = codeCounterfeitUse, 2, network.now-day

@@ -288,7 +288,7 @@ func drawLeaf(t *rapid.T) *Leaf {
 	for range rapid.IntRange(0, 5).Draw(t, "outcomes") {
 		o := Outcome{Status: Status(rapid.IntRange(1, int(statusCount)-1).Draw(t, "status"))}
 		switch {
-		case o.Status.concerns():
+		case o.Status.hasTarget():
 			o.Target = drawTarget(t)
 		case o.Status == Refused:
 			o.Refusal = Refusal(rapid.IntRange(1, int(refusalCount)-1).Draw(t, "refusal"))

@@ -66,7 +66,7 @@ func (p *SwitchRule) read(r *reader) {
 	p.Version, p.Rule, p.Millis = r.u32(), r.text(MaxRuleIDBytes), r.i64()
 }
 
-func (*RulesActivation) key() []byte { return []byte{tableRulesForce} }
+func (*RulesActivation) key() []byte { return []byte{tableRulesActivation} }
 
 func (a *RulesActivation) appendTo(dst []byte) []byte {
 	dst = append(putU32(putI64(dst, a.Since), a.TookBack), uint8(len(a.Off)))

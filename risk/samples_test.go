@@ -83,8 +83,8 @@ func protectItems() ([]Item, []Body) {
 func sampleParams() []Params {
 	spare := publicOf(keyNamed("spare 1"))
 	return []Params{
-		foundParams(),
-		&Admit{Reporter: acquirer.id, Role: RoleMember, Commitment: CommitInstitution([16]byte{2}, acquirer.id, "Acquirer"), Keys: acquirer.publics()},
+		foundingParams(),
+		&Admit{Reporter: acquirer.id, Role: RoleMember, Commitment: CommitInstitution([16]byte{2}, acquirer.id, "Acquirer"), Keys: acquirer.publicKeys()},
 		&AddKey{Reporter: acquirer.id, Key: spare},
 		&RetireKey{Reporter: acquirer.id, Key: spare.ID(), At: foundingTime + hour},
 		&NodeRecord{Node: idNamed("node"), Name: "acq-1", Institution: "Acquirer", Raft: "127.0.0.1:1", API: "127.0.0.1:2", HTTP: "127.0.0.1:3", Suffrage: Voter, LogKey: spare},

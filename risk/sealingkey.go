@@ -24,7 +24,7 @@ const sealingKeyBytes = 32
 
 // ID returns the first 16 bytes of the hash of algorithm and key.
 func (k *SealingKey) ID() ID {
-	sum := hashUnder(domainSealingKey, []byte{uint8(k.Algorithm)}, k.Public)
+	sum := hashWithDomain(domainSealingKey, []byte{uint8(k.Algorithm)}, k.Public)
 	return ID(sum[:16])
 }
 

@@ -21,7 +21,7 @@ type attempt struct {
 
 func reportNews(network *testNetwork, by actor, _ ListingID, r report) Result {
 	r.item.SourceDate, r.item.Expiry, r.body.Note = network.now, network.now+300*day, "new evidence"
-	item, body := r.sealed(network.t)
+	item, body := r.itemAndBody(network.t)
 	return network.signAndApply(network.command(by, 1, &Listings{}, item), []Body{body})
 }
 

@@ -255,7 +255,7 @@ func (s *stateMachine) finishLeaf(res *Result) error {
 
 // sweep removes expired records, up to a limit for each table.
 func (s *stateMachine) sweep(now int64) error {
-	keys, err := s.Due(tableRemembered, now, MaxRemovals)
+	keys, err := s.Due(tableCommandOutcome, now, MaxRemovals)
 	if err != nil {
 		return err
 	}

@@ -11,9 +11,9 @@ func sha(data []byte) Hash { return sha256.Sum256(data) }
 
 func TestRepeatedCommandGetsItsFirstOutcome(t *testing.T) {
 	network := newTestNetwork(t)
-	item, body := reportOn(KindPhone, 1, network.now).sealed(t)
+	item, body := reportOn(KindPhone, 1, network.now).itemAndBody(t)
 	good := network.sign(network.command(acquirer, 1, &Listings{}, item), []Body{body})
-	bad := network.sign(network.command(acquirer, 1, &Admit{Reporter: ID{1}, Role: RoleMember, Keys: acquirer.publics()}), nil)
+	bad := network.sign(network.command(acquirer, 1, &Admit{Reporter: ID{1}, Role: RoleMember, Keys: acquirer.publicKeys()}), nil)
 	firstLeaf := uint64(len(network.log))
 	network.apply(good)
 	network.apply(bad)
@@ -40,9 +40,9 @@ func TestRepeatedFoundingGetsItsFirstOutcome(t *testing.T) {
 	if res := network.apply(founding); res.First == nil || res.First.Leaf != 0 || res.Leaf {
 		t.Fatalf("got %+v", res)
 	}
-	other := foundParams()
+	other := foundingParams()
 	other.Name = "another"
-	network.net = Hash{}
+	network.id = Hash{}
 	if res := network.mustRefuse(network.command(hub, 2, other), nil, WrongNetwork); res.Leaf {
 		t.Fatal("another founding became a leaf")
 	}
@@ -52,8 +52,8 @@ func TestRepeatedFoundingGetsItsFirstOutcome(t *testing.T) {
 // trace, so that the original one is still accepted afterwards.
 func TestChangedCommandLeavesNoTrace(t *testing.T) {
 	network := newTestNetwork(t)
-	item, body := reportOn(KindPhone, 1, network.now).sealed(t)
-	other, otherBody := reportOn(KindPhone, 2, network.now).sealed(t)
+	item, body := reportOn(KindPhone, 1, network.now).itemAndBody(t)
+	other, otherBody := reportOn(KindPhone, 2, network.now).itemAndBody(t)
 	c := network.command(acquirer, 1, &Listings{}, item, other)
 	c.Signers = append(c.Signers, hub.signers(1)...)
 	signed := network.sign(c, []Body{body, otherBody})
@@ -113,7 +113,7 @@ func TestTimeOfAnEntryMustBePlausible(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			network := newTestNetwork(t)
-			item, body := reportOn(KindPhone, 1, network.now).sealed(t)
+			item, body := reportOn(KindPhone, 1, network.now).itemAndBody(t)
 			command := network.command(acquirer, 1, &Listings{}, item)
 			command.Time, command.NotAfter = network.now+c.time, network.now+c.notAfter
 			signed := network.sign(command, []Body{body})
@@ -158,7 +158,7 @@ func TestOnlyAcceptedCommandsMoveTheTime(t *testing.T) {
 		t.Error("a stamp in the past moved the time")
 	}
 	network.now = 1<<63 - 1
-	if res, err := Step(network.state, &Entry{At: network.now, Signed: network.sign(&Command{Network: network.net, Author: acquirer.id, Time: previous, NotAfter: previous + hour,
+	if res, err := Step(network.state, &Entry{At: network.now, Signed: network.sign(&Command{Network: network.id, Author: acquirer.id, Time: previous, NotAfter: previous + hour,
 		Signers: acquirer.signers(1), Params: &RetireKey{Reporter: acquirer.id}}, nil)}, 99, nil); err != nil || refusalKindOf(res) != TooOld {
 		t.Errorf("a stamp at the end of time: %s, %v", refusalKindOf(res), err)
 	}
@@ -168,7 +168,7 @@ func TestOnlyAcceptedCommandsMoveTheTime(t *testing.T) {
 // resets the time. Commands that were signed before must still not be applied twice.
 func TestResetOfTheTimeAllowsNoRepetition(t *testing.T) {
 	network := newTestNetwork(t)
-	item, body := reportOn(KindPhone, 1, network.now).sealed(t)
+	item, body := reportOn(KindPhone, 1, network.now).itemAndBody(t)
 	published := network.sign(network.command(acquirer, 1, &Listings{}, item), []Body{body})
 	network.apply(published)
 	network.lift(acquirer, ListingID{Leaf: uint64(len(network.log) - 1)}, LiftWrongReport)

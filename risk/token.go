@@ -9,11 +9,11 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// Kind is the kind of an identifier. The numbers are part of the formats, so a new kind gets the
-// next one.
+// Kind is the type of an identifier, such as a card number or a phone number. The numbers are
+// stored and signed, so they must not change. Add a new kind at the end.
 type Kind uint8
 
-// The kinds of subject.
+// The kinds of identifier.
 const (
 	KindMerchant Kind = 1 + iota
 	KindPerson
@@ -56,10 +56,10 @@ var kindsInChinese = [Kinds]string{
 // Chinese returns the name of the kind in Chinese.
 func (k Kind) Chinese() string { return kindsInChinese[min(k, Kinds-1)] }
 
-// Valid reports whether this protocol knows the kind.
+// Valid reports whether k is a known kind.
 func (k Kind) Valid() bool { return k > 0 && k < Kinds }
 
-// ParseKind reads a kind's name.
+// ParseKind parses the name of a kind, such as "phone".
 func ParseKind(name string) (Kind, error) {
 	n, err := parseName(kindNames[:], name, "kind")
 	return Kind(n), err
@@ -74,14 +74,14 @@ func AllKinds() []Kind {
 	return all
 }
 
-// Token is the keyed pseudonym of one normalised identifier: the first 16 bytes of HMAC-SHA256
-// under the key of an epoch. Equal identifiers of one kind have equal tokens within an epoch.
-// Without the key, nobody can find the identifier of a token.
+// Token is the keyed hash of a normalised identifier. It is the first 16 bytes of HMAC-SHA256 with
+// the token key of an [Epoch]. Within an epoch, equal identifiers of the same kind have equal
+// tokens. Without the key, nobody can find the identifier from its token.
 type Token [16]byte
 
 func (t Token) String() string { return hex.EncodeToString(t[:]) }
 
-// Epoch numbers a token key. At most two epochs are live at a time.
+// Epoch is the serial number of a token key. At most two token keys are in use at a time.
 type Epoch uint32
 
 // Family is the unit in which the length of a [Scope] is counted.
@@ -95,9 +95,10 @@ const (
 	FamilyDomain Family = 3 // length is the number of labels, 1–127
 )
 
-// Scope says how much a listing covers: an address prefix with this number of bits, or a domain
-// with this number of labels and all domains below it. It is signed in clear, because checks look
-// up only scopes that are in use.
+// Scope is the range of identifiers that a listing (a blacklist entry) covers. For an IP address,
+// the range is a prefix of Length bits. For a domain, it is a domain of Length labels and all its
+// subdomains. The scope is visible in the signed command and is not hashed, because a payment check
+// looks up only the scopes that are in use.
 type Scope struct {
 	Family Family
 	Length uint8
@@ -128,8 +129,9 @@ func (s Scope) FitsKind(k Kind) bool {
 	}
 }
 
-// Broad reports whether the scope covers so much that one key is not enough to list it: an IPv4
-// prefix shorter than /16, an IPv6 prefix shorter than /32, or a whole top-level domain.
+// Broad reports whether the scope is so large that its listing needs more than one signature. This
+// is true for an IPv4 prefix shorter than /16, an IPv6 prefix shorter than /32, and a whole
+// top-level domain.
 func (s Scope) Broad() bool {
 	switch s.Family {
 	case FamilyIPv4:
@@ -143,7 +145,7 @@ func (s Scope) Broad() bool {
 	}
 }
 
-// TokenLookup is one lookup in the store: is this token listed under this kind?
+// TokenLookup is a request to find the listings of one token in the store.
 type TokenLookup struct {
 	Kind  Kind
 	Scope Scope
@@ -151,34 +153,36 @@ type TokenLookup struct {
 	Token Token
 }
 
-// PrimaryToken returns the token under which a node remembers a subject, among the tokens that a check
-// looks up for the subject. It is the one of the subject's own kind and the newest epoch, which
-// must be the first in the list. For an address or a domain, it has the narrowest scope.
-func PrimaryToken(kind Kind, asked []TokenLookup) *TokenLookup {
-	best := &asked[0]
-	for i := range asked {
-		if a := &asked[i]; a.Kind == kind && a.Epoch == best.Epoch && a.Scope.Length > best.Scope.Length {
-			best = a
+// PrimaryToken selects the token under which a node stores its own data about a subject, such as a
+// payer. lookups are all tokens that a check looks up for the subject. The first lookup must have
+// the subject's kind and the newest epoch. PrimaryToken returns the lookup with that kind and
+// epoch. An IP address or a domain has several such lookups, and then the narrowest scope is
+// chosen.
+func PrimaryToken(kind Kind, lookups []TokenLookup) *TokenLookup {
+	best := &lookups[0]
+	for i := range lookups {
+		if lookup := &lookups[i]; lookup.Kind == kind && lookup.Epoch == best.Epoch && lookup.Scope.Length > best.Scope.Length {
+			best = lookup
 		}
 	}
 	return best
 }
 
-// nameOf and parseName convert the number of an enumeration to its name, and back. An empty name
-// means that the number is not in use.
-func nameOf(names []string, n uint8, what string) string {
+// nameOf returns the name of value n of an enumeration, and parseName does the reverse. An empty
+// string in names marks an unused value. typeName names the enumeration in messages.
+func nameOf(names []string, n uint8, typeName string) string {
 	if int(n) < len(names) && names[n] != "" {
 		return names[n]
 	}
-	return fmt.Sprintf("%s(%d)", what, n)
+	return fmt.Sprintf("%s(%d)", typeName, n)
 }
 
-func parseName(names []string, name, what string) (uint8, error) {
-	for n, candidate := range names { // a plain loop, because each check does this often
+func parseName(names []string, name, typeName string) (uint8, error) {
+	for n, candidate := range names { // a plain loop is fast, and every check calls this often
 		if candidate == name && name != "" {
 			return uint8(n), nil
 		}
 	}
 	known := slices.DeleteFunc(slices.Clone(names), func(n string) bool { return n == "" })
-	return 0, bilingual.Errorf("%[2]q 无法识别，请使用：%[3]s", "%s: %q is not known; use one of %s", what, name, strings.Join(known, ", "))
+	return 0, bilingual.Errorf("%[2]q 无法识别，请使用：%[3]s", "%s: %q is not known; use one of %s", typeName, name, strings.Join(known, ", "))
 }

@@ -17,7 +17,8 @@ const (
 	day    = 24 * hour
 )
 
-// actor is an institution in tests. Its keys are known by their names.
+// actor is an institution in tests. Its id and its keys are derived from its name, so they are the
+// same in every run.
 type actor struct {
 	id   ID
 	keys []ed25519.PrivateKey
@@ -47,7 +48,7 @@ func actorNamed(name string, keys ...string) actor {
 	return a
 }
 
-func (a actor) publics() []PublicKey {
+func (a actor) publicKeys() []PublicKey {
 	var all []PublicKey
 	for _, key := range a.keys {
 		all = append(all, publicOf(key))
@@ -55,7 +56,7 @@ func (a actor) publics() []PublicKey {
 	return all
 }
 
-// signers names the first n keys of the actor.
+// signers returns a Signer for each of the actor's first n keys.
 func (a actor) signers(n int) []Signer {
 	var all []Signer
 	for _, key := range a.keys[:n] {
@@ -72,7 +73,7 @@ var (
 	nobody   = actorNamed("nobody", "1")
 )
 
-// privateKeys finds the key of a signer.
+// privateKeys maps the id of each test key to the private key.
 var privateKeys = func() map[ID]ed25519.PrivateKey {
 	known := map[ID]ed25519.PrivateKey{}
 	for _, a := range []actor{hub, acquirer, wallet, auditor, nobody, actorNamed("spare", "1", "2", "3")} {
@@ -83,14 +84,16 @@ var privateKeys = func() map[ID]ed25519.PrivateKey {
 	return known
 }()
 
-// bodyOf salts in a way that a test can repeat.
+// bodyOf returns an item body with the given data. The salt is derived from the data, so tests are
+// repeatable.
 func bodyOf(data []byte) Body {
 	salt := sha256.Sum256(data)
 	return Body{Salt: [16]byte(salt[:16]), Data: append([]byte{}, data...)}
 }
 
-// history is one leaf of the test network's ledger, and the state after it.
-type history struct {
+// appliedLeaf is one entry of the test network's ledger, which is the log of all commands. It
+// includes the bodies of the command's items, and the digest of the state after the command.
+type appliedLeaf struct {
 	leaf   Leaf
 	bodies []Body
 	state  Hash
@@ -101,42 +104,43 @@ type history struct {
 type testNetwork struct {
 	t     rapid.TB
 	state *memState
-	net   Hash
-	now   int64 // what the leader stamps
-	log   []history
+	id    Hash
+	now   int64 // timestamp for the next entry, in Unix milliseconds
+	log   []appliedLeaf
 }
 
-func foundParams() *FoundNetwork {
+func foundingParams() *FoundNetwork {
 	return &FoundNetwork{Name: "test", Origin: "risknet.example/test", Protocol: 1, Threshold: 2,
-		HubKeys: hub.publics(), HubCommitment: CommitInstitution([16]byte{1}, hub.id, "Hub"), EpochKey: CommitEpochKey([32]byte{1})}
+		HubKeys: hub.publicKeys(), HubCommitment: CommitInstitution([16]byte{1}, hub.id, "Hub"), EpochKey: CommitEpochKey([32]byte{1})}
 }
 
-// newTestNetwork founds a network with a hub of three keys, of which two are the
-// threshold, two members and an auditor.
+// newTestNetwork founds a network with a hub (the operator), two members and an auditor. The hub
+// has three keys, and two of them must sign important commands.
 func newTestNetwork(t rapid.TB) *testNetwork {
 	network := &testNetwork{t: t, state: newMemState(), now: foundingTime}
-	founding := network.command(hub, 2, foundParams())
-	network.net = network.mustAccept(founding, nil).ID
+	founding := network.command(hub, 2, foundingParams())
+	network.id = network.mustAccept(founding, nil).ID
 	for _, a := range []actor{acquirer, wallet} {
-		network.mustAccept(network.command(hub, 1, &Admit{Reporter: a.id, Role: RoleMember, Keys: a.publics()}), nil)
+		network.mustAccept(network.command(hub, 1, &Admit{Reporter: a.id, Role: RoleMember, Keys: a.publicKeys()}), nil)
 	}
-	network.mustAccept(network.command(hub, 1, &Admit{Reporter: auditor.id, Role: RoleAuditor, Keys: auditor.publics()}), nil)
+	network.mustAccept(network.command(hub, 1, &Admit{Reporter: auditor.id, Role: RoleAuditor, Keys: auditor.publicKeys()}), nil)
 	return network
 }
 
-// raiseProtocol raises the protocol of the network step by step.
+// raiseProtocol raises the network's protocol from version 1 to the given version, one version at a
+// time.
 func (network *testNetwork) raiseProtocol(to uint32) {
 	for version := uint32(2); version <= to; version++ {
 		network.mustAccept(network.command(hub, 2, &RaiseProtocol{Version: version}), nil)
 	}
 }
 
-// command is signed by the actor's first keys, a millisecond after the one before,
-// so that no two are the same.
-func (network *testNetwork) command(a actor, keys int, params Params, items ...Item) *Command {
+// command returns an unsigned command whose signers are the first keyCount keys of the actor. It
+// advances the clock by a millisecond, so that no two commands are equal.
+func (network *testNetwork) command(a actor, keyCount int, params Params, items ...Item) *Command {
 	network.now++
-	return &Command{Network: network.net, Author: a.id, Time: network.now, NotAfter: network.now + hour,
-		Signers: a.signers(keys), Params: params, Items: items}
+	return &Command{Network: network.id, Author: a.id, Time: network.now, NotAfter: network.now + hour,
+		Signers: a.signers(keyCount), Params: params, Items: items}
 }
 
 func (network *testNetwork) sign(c *Command, bodies []Body) *Signed {
@@ -161,20 +165,21 @@ func (network *testNetwork) entry(signed *Signed) *Entry {
 	return e
 }
 
-// apply puts signed bytes through the law, as the next leaf.
+// apply applies a signed command to the state with [Step]. If Step produces a ledger entry, apply
+// appends it to the log.
 func (network *testNetwork) apply(signed *Signed) Result {
 	network.t.Helper()
 	e := network.entry(signed)
 	res, err := Step(network.state, e, uint64(len(network.log)), nil)
 	if err != nil {
-		network.t.Fatalf("step: %v", err)
+		network.t.Fatalf("apply a command with Step: %v", err)
 	}
 	if res.Leaf {
 		l := Leaf{Header: e.Signed.Header, Signatures: e.Signed.Signatures, At: e.At, Proposer: e.Proposer, Outcomes: res.Outcomes}
 		if res.Refusal != nil {
 			l.Refusal = res.Refusal.Kind
 		}
-		network.log = append(network.log, history{leaf: l, bodies: e.Signed.Bodies, state: network.state.digest()})
+		network.log = append(network.log, appliedLeaf{leaf: l, bodies: e.Signed.Bodies, state: network.state.digest()})
 	}
 	return res
 }
@@ -209,13 +214,14 @@ func refusalKindOf(res Result) Refusal {
 	return res.Refusal.Kind
 }
 
-// report is a publication in tests: an item and the body that it commits to.
+// report holds the item and the body that together publish one listing (a blacklist entry).
 type report struct {
 	item Item
 	body ListingBody
 }
 
-// reportOn gives a plausible report on a subject with a number.
+// reportOn returns a valid report about a subject of the given kind. The subject's token (its
+// hashed identifier) is derived from the kind and the number in subject.
 func reportOn(kind Kind, subject uint64, now int64) report {
 	r := report{item: Item{Op: ItemPublish, Kind: kind, Code: 3, Level: 2, List: ListBlack,
 		Expiry: now + 30*day, SourceDate: now - day, Origin: Origin{Kind: OriginOwn}}}
@@ -231,8 +237,8 @@ func reportOn(kind Kind, subject uint64, now int64) report {
 	return r
 }
 
-// sealed commits the item to its body.
-func (r report) sealed(t rapid.TB) (Item, Body) {
+// itemAndBody encodes the report's body, and returns it with an item that has the body's hash.
+func (r report) itemAndBody(t rapid.TB) (Item, Body) {
 	t.Helper()
 	data, err := r.body.Encode()
 	if err != nil {
@@ -243,15 +249,15 @@ func (r report) sealed(t rapid.TB) (Item, Body) {
 	return r.item, body
 }
 
-func (network *testNetwork) publish(a actor, keys int, reports ...report) Result {
+func (network *testNetwork) publish(a actor, keyCount int, reports ...report) Result {
 	network.t.Helper()
 	var items []Item
 	var bodies []Body
 	for _, r := range reports {
-		item, body := r.sealed(network.t)
+		item, body := r.itemAndBody(network.t)
 		items, bodies = append(items, item), append(bodies, body)
 	}
-	return network.mustAccept(network.command(a, keys, &Listings{}, items...), bodies)
+	return network.mustAccept(network.command(a, keyCount, &Listings{}, items...), bodies)
 }
 
 func newLiftItem(target ListingID, reason LiftReason) (Item, Body) {
@@ -270,12 +276,12 @@ func (network *testNetwork) lift(a actor, target ListingID, reason LiftReason) O
 	return network.mustAccept(network.command(a, 1, &Listings{}, item), []Body{body}).Outcomes[0]
 }
 
-// listing reads a listing that must be there.
+// listing loads a listing from the state. It fails the test if the listing does not exist.
 func (network *testNetwork) listing(id ListingID) *Listing {
 	network.t.Helper()
 	l, err := LoadListing(network.state, id)
 	if err != nil || l == nil {
-		network.t.Fatalf("listing %s: %v, %v", id, l, err)
+		network.t.Fatalf("load listing %s: got %v and error %v, want a listing", id, l, err)
 	}
 	return l
 }
