@@ -11,15 +11,15 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Result is the outcome of one test of a rule set.
+// Result is the outcome of one test in a test file for a rule set.
 type Result struct {
 	Name string
 	Line int
 	Got  Decision
-	Diff string // differences from the expected result; empty if the test has passed
+	Diff string // differences from the wanted result; empty if it passed
 }
 
-// RunTests runs a test file against a program. The file is a YAML list:
+// RunTests runs the tests in a test file against a compiled rule set. The file is a YAML list:
 //
 //   - name: a listed payee at night
 //     phase: in
@@ -29,29 +29,35 @@ type Result struct {
 //     listed: {payee: {level: 2, codes: [46], reporters: 2, black: true}}
 //     want: {advice: deny, rules: [payee-gambling], shadow: []}
 //
-// Subjects are named by role or kind. A subject that is listed is also present, and its listing
-// also counts for any. The rules and shadow rules that fire must be exactly the wanted ones. If the
-// file has faults, the error is [Problems]. A test that fails is not an error.
+// A subject of the payment is named by its role, such as payee, or by its kind, such as device. The
+// field "present" names the subjects that occur in the payment. "seen" sets the counters of their
+// earlier payments, and "listed" describes their blacklist entries. A listed subject is
+// automatically present. Its entry is also merged into [Facts.Any], the summary of all subjects.
+//
+// A test passes if the advice is as wanted, exactly the wanted rules and shadow rules fire, and no
+// rule fails at run time. A shadow rule is evaluated, but does not change the advice.
+//
+// If the file is invalid, the error is of type [Problems]. A failing test is not an error.
 func RunTests(p *Program, source []byte) ([]Result, error) {
-	s, root := newYAMLReader(source)
+	reader, root := newYAMLReader(source)
 	if root == nil {
-		return nil, s.problems.asError()
+		return nil, reader.problems.asError()
 	}
-	list := s.list(root, "a test file")
+	list := reader.list(root, "a test file")
 	if root.Kind == yaml.SequenceNode && len(list) == 0 {
-		s.errorAt(root, "the file has no tests")
+		reader.errorAt(root, "the file has no tests")
 	}
 	var results []Result
-	for _, n := range list {
-		t := s.readTest(p, n)
-		r := Result{Name: t.name, Line: n.Line}
-		if len(s.problems) == 0 {
+	for _, node := range list {
+		t := reader.readTest(p, node)
+		r := Result{Name: t.name, Line: node.Line}
+		if len(reader.problems) == 0 {
 			p.Decide(&t.facts, &r.Got)
 			r.Diff = t.diff(&r.Got)
 		}
 		results = append(results, r)
 	}
-	if err := s.problems.asError(); err != nil {
+	if err := reader.problems.asError(); err != nil {
 		return nil, err
 	}
 	return results, nil
@@ -66,74 +72,75 @@ type test struct {
 	shadow []string
 }
 
-func (s *yamlReader) readTest(p *Program, n *yaml.Node) *test {
+func (reader *yamlReader) readTest(p *Program, node *yaml.Node) *test {
 	t := &test{}
-	defer func() { s.test = "" }()
-	s.test = valueOf(n, "name")
-	fields := s.fields(n, "the test", "name", "phase", "payment", "present", "listed", "seen", "want")
-	t.name = s.text(s.requiredField(fields, n, "name", "say what the test shows"), "name", risk.MaxTextBytes)
-	if v := fields["payment"]; v != nil {
-		s.readPayment(v, &t.facts.Payment)
+	defer func() { reader.testName = "" }()
+	reader.testName = valueOf(node, "name")
+	fields := reader.fields(node, "the test", "name", "phase", "payment", "present", "listed", "seen", "want")
+	t.name = reader.text(reader.requiredField(fields, node, "name", "say what the test shows"), "name", risk.MaxTextBytes)
+	if value := fields["payment"]; value != nil {
+		reader.readPayment(value, &t.facts.Payment)
 	}
-	if v := s.requiredField(fields, n, "phase", "use pre, in or post"); v != nil {
-		phase, err := risk.ParsePhase(v.Value)
+	if value := reader.requiredField(fields, node, "phase", "use pre, in or post"); value != nil {
+		phase, err := risk.ParsePhase(value.Value)
 		if err != nil {
-			s.errorAt(v, "phase: %q is not a phase; use pre, in or post", v.Value)
+			reader.errorAt(value, "phase: %q is not a phase; use pre, in or post", value.Value)
 		}
 		t.facts.Payment.Phase = phase
 	}
-	if v := fields["present"]; v != nil {
-		for _, item := range s.list(v, "present") {
-			if about := s.subject(&t.facts, item); about != nil {
-				about.Present, t.facts.Any.Present = true, true
+	if value := fields["present"]; value != nil {
+		for _, item := range reader.list(value, "present") {
+			if subject := reader.subject(&t.facts, item); subject != nil {
+				subject.Present, t.facts.Any.Present = true, true
 			}
 		}
 	}
-	if v := fields["listed"]; v != nil {
-		s.readListed(v, &t.facts)
+	if value := fields["listed"]; value != nil {
+		reader.readListed(value, &t.facts)
 	}
-	if v := fields["seen"]; v != nil {
-		s.readTestVelocity(v, &t.facts)
+	if value := fields["seen"]; value != nil {
+		reader.readTestVelocity(value, &t.facts)
 	}
-	if v := s.requiredField(fields, n, "want", "give the advice and the rules that fire, as {advice: deny, rules: [id]}"); v != nil {
-		s.readWant(p, v, t)
+	if value := reader.requiredField(fields, node, "want", "give the advice and the rules that fire, as {advice: deny, rules: [id]}"); value != nil {
+		reader.readWant(p, value, t)
 	}
 	return t
 }
 
-func (s *yamlReader) readPayment(n *yaml.Node, p *risk.Payment) {
-	fields := s.fields(n, "payment", "amount", "currency", "mcc", "channel", "scene", "country", "payer_country", "purpose", "time", "products", "products_in_use")
-	p.Amount = s.number(fields["amount"], "payment.amount", 0, 1<<62)
+func (reader *yamlReader) readPayment(node *yaml.Node, p *risk.Payment) {
+	fields := reader.fields(node, "payment", "amount", "currency", "mcc", "channel", "scene", "country", "payer_country", "purpose", "time", "products", "products_in_use")
+	p.Amount = reader.number(fields["amount"], "payment.amount", 0, 1<<62)
 	for name, field := range map[string]*string{"currency": &p.Currency, "mcc": &p.MCC, "channel": &p.Channel,
 		"scene": &p.Scene, "country": &p.Country, "payer_country": &p.PayerCountry, "products": &p.Products} {
-		*field = s.text(fields[name], "payment."+name, risk.MaxNameBytes)
+		*field = reader.text(fields[name], "payment."+name, risk.MaxNameBytes)
 	}
-	p.ProductsInUse = s.flag(fields["products_in_use"], "payment.products_in_use") || p.Products != ""
-	if v := fields["purpose"]; v != nil {
-		purpose, err := risk.ParsePurpose(v.Value)
+	p.ProductsInUse = reader.flag(fields["products_in_use"], "payment.products_in_use") || p.Products != ""
+	if value := fields["purpose"]; value != nil {
+		purpose, err := risk.ParsePurpose(value.Value)
 		if err != nil {
-			s.errorAt(v, "payment.%v", err)
+			reader.errorAt(value, "payment.%v", err)
 		}
 		p.Purpose = purpose
 	}
-	if v := fields["time"]; v != nil {
-		at, err := time.Parse(time.RFC3339, v.Value)
+	if value := fields["time"]; value != nil {
+		at, err := time.Parse(time.RFC3339, value.Value)
 		if err != nil {
-			s.errorAt(v, "payment.time must be RFC 3339, as 2026-03-01T23:30:00+08:00")
+			reader.errorAt(value, "payment.time must be RFC 3339, as 2026-03-01T23:30:00+08:00")
 		}
 		p.Time = at.UnixMilli()
 	}
 }
 
-// subject returns the facts about the subject with the name of a role or a kind.
-func (s *yamlReader) subject(f *Facts, n *yaml.Node) *SubjectFacts {
-	if role, err := risk.ParseRole(n.Value); err == nil {
+// subject returns the part of f that belongs to the role or kind named in node. If the name is
+// unknown, it records a problem and returns nil.
+func (reader *yamlReader) subject(f *Facts, node *yaml.Node) *SubjectFacts {
+	if role, err := risk.ParseRole(node.Value); err == nil {
 		return &f.ByRole[role]
 	}
-	if kind, err := risk.ParseKind(n.Value); err == nil {
+	if kind, err := risk.ParseKind(node.Value); err == nil {
 		return &f.ByKind[kind]
 	}
-	s.errorAt(n, "%q is neither a role nor a kind of subject%s", n.Value, Suggest(n.Value, subjectNames()))
+	reader.errorAt(node, "%q is neither a role nor a kind of subject%s", node.Value, Suggest(node.Value, subjectNames()))
 	return nil
 }
 
@@ -148,57 +155,59 @@ func subjectNames() []string {
 	return names
 }
 
-func (s *yamlReader) readListed(n *yaml.Node, f *Facts) {
-	if n.Kind != yaml.MappingNode {
-		s.errorAt(n, "listed must be a mapping from a role or a kind to what is listed about it")
+func (reader *yamlReader) readListed(node *yaml.Node, f *Facts) {
+	if node.Kind != yaml.MappingNode {
+		reader.errorAt(node, "listed must be a mapping from a role or a kind to what is listed about it")
 		return
 	}
-	for i := 0; i+1 < len(n.Content); i += 2 {
-		about := s.subject(f, n.Content[i])
-		if about == nil {
+	for i := 0; i+1 < len(node.Content); i += 2 {
+		subject := reader.subject(f, node.Content[i])
+		if subject == nil {
 			continue
 		}
-		if about.Listed {
-			s.errorAt(n.Content[i], "%q is given twice in listed", n.Content[i].Value)
+		if subject.Listed {
+			reader.errorAt(node.Content[i], "%q is given twice in listed", node.Content[i].Value)
 		}
-		*about = s.readAbout(n.Content[i+1])
-		f.Any.merge(about)
+		*subject = reader.readSubjectFacts(node.Content[i+1])
+		f.Any.merge(subject)
 	}
 }
 
-func (s *yamlReader) readAbout(n *yaml.Node) SubjectFacts {
-	a := SubjectFacts{Present: true, Listed: true}
-	fields := s.fields(n, "the listing", "level", "codes", "reporters", "black", "hint", "watch", "victim", "advice",
+// readSubjectFacts reads the entry of one subject in the field "listed".
+func (reader *yamlReader) readSubjectFacts(node *yaml.Node) SubjectFacts {
+	facts := SubjectFacts{Present: true, Listed: true}
+	fields := reader.fields(node, "the listing", "level", "codes", "reporters", "black", "hint", "watch", "victim", "advice",
 		"own", "origins", "confidence", "authority", "at_most")
-	a.Own, a.Authority = s.flag(fields["own"], "own"), s.flag(fields["authority"], "authority")
-	a.Origins = int(s.number(fields["origins"], "origins", 0, 1<<31-1))
-	a.Confidence = int(s.number(fields["confidence"], "confidence", 0, 1000))
-	a.Level = uint8(s.number(fields["level"], "level", 1, 3))
-	a.Reporters = int(s.number(fields["reporters"], "reporters", 0, 1<<31-1))
-	a.Black, a.Hint = s.flag(fields["black"], "black"), s.flag(fields["hint"], "hint")
-	a.Watch, a.Victim = s.flag(fields["watch"], "watch"), s.flag(fields["victim"], "victim")
-	a.Suspect = !a.Victim || a.Black || a.Hint || a.Watch
-	if v := fields["codes"]; v != nil {
-		for _, code := range s.list(v, "codes") {
-			a.Codes = append(a.Codes, uint16(s.number(code, "codes", 1, 1<<16-1)))
+	facts.Own, facts.Authority = reader.flag(fields["own"], "own"), reader.flag(fields["authority"], "authority")
+	facts.Origins = int(reader.number(fields["origins"], "origins", 0, 1<<31-1))
+	facts.Confidence = int(reader.number(fields["confidence"], "confidence", 0, 1000))
+	facts.Level = uint8(reader.number(fields["level"], "level", 1, 3))
+	facts.Reporters = int(reader.number(fields["reporters"], "reporters", 0, 1<<31-1))
+	facts.Black, facts.Hint = reader.flag(fields["black"], "black"), reader.flag(fields["hint"], "hint")
+	facts.Watch, facts.Victim = reader.flag(fields["watch"], "watch"), reader.flag(fields["victim"], "victim")
+	facts.Suspect = !facts.Victim || facts.Black || facts.Hint || facts.Watch
+	if value := fields["codes"]; value != nil {
+		for _, code := range reader.list(value, "codes") {
+			facts.Codes = append(facts.Codes, uint16(reader.number(code, "codes", 1, 1<<16-1)))
 		}
-		if len(a.Codes) > MaxCodes {
-			s.errorAt(v, "codes has %d codes; at most %d are allowed", len(a.Codes), MaxCodes)
+		if len(facts.Codes) > MaxCodes {
+			reader.errorAt(value, "codes has %d codes; at most %d are allowed", len(facts.Codes), MaxCodes)
 		}
 	}
-	for name, into := range map[string]*risk.Advice{"advice": &a.Advice, "at_most": &a.AtMost} {
-		if v := fields[name]; v != nil {
-			advice, err := risk.ParseAdvice(v.Value)
+	for name, field := range map[string]*risk.Advice{"advice": &facts.Advice, "at_most": &facts.AtMost} {
+		if value := fields[name]; value != nil {
+			advice, err := risk.ParseAdvice(value.Value)
 			if err != nil {
-				s.errorAt(v, "%v", err)
+				reader.errorAt(value, "%v", err)
 			}
-			*into = advice
+			*field = advice
 		}
 	}
-	return a
+	return facts
 }
 
-// merge adds the listings of a subject to the facts about any.
+// merge merges the facts about subject b into the summary a. It keeps the most severe value of each
+// fact. For Level, that is the lowest value other than zero.
 func (a *SubjectFacts) merge(b *SubjectFacts) {
 	if a.Level == 0 || b.Level != 0 && b.Level < a.Level {
 		a.Level = b.Level
@@ -216,28 +225,28 @@ func (a *SubjectFacts) merge(b *SubjectFacts) {
 	}
 }
 
-func (s *yamlReader) readWant(p *Program, n *yaml.Node, t *test) {
-	fields := s.fields(n, "want", "advice", "rules", "shadow")
-	if v := s.requiredField(fields, n, "advice", "give the advice of the rules, allow when none fires"); v != nil {
-		advice, err := risk.ParseAdvice(v.Value)
+func (reader *yamlReader) readWant(p *Program, node *yaml.Node, t *test) {
+	fields := reader.fields(node, "want", "advice", "rules", "shadow")
+	if value := reader.requiredField(fields, node, "advice", "give the advice of the rules, allow when none fires"); value != nil {
+		advice, err := risk.ParseAdvice(value.Value)
 		if err != nil {
-			s.errorAt(v, "%v", err)
+			reader.errorAt(value, "%v", err)
 		}
 		t.advice = advice
 	}
-	read := func(name string) (ids []string) {
+	readRuleIDs := func(name string) (ids []string) {
 		if fields[name] == nil {
 			return nil
 		}
-		for _, item := range s.list(fields[name], "want."+name) {
+		for _, item := range reader.list(fields[name], "want."+name) {
 			if !slices.ContainsFunc(p.Rules(), func(r *Rule) bool { return r.ID == item.Value }) {
-				s.errorAt(item, "the rule set has no rule %q", item.Value)
+				reader.errorAt(item, "the rule set has no rule %q", item.Value)
 			}
 			ids = append(ids, item.Value)
 		}
 		return ids
 	}
-	t.rules, t.shadow = read("rules"), read("shadow")
+	t.rules, t.shadow = readRuleIDs("rules"), readRuleIDs("shadow")
 }
 
 // diff describes how a decision differs from the expected one.
@@ -246,12 +255,12 @@ func (t *test) diff(d *Decision) string {
 	if d.Advice != t.advice {
 		parts = append(parts, fmt.Sprintf("advice is %s, want %s", d.Advice, t.advice))
 	}
-	compare := func(what string, rules []*Rule, want []string) {
-		got := ids(rules)
+	compare := func(label string, rules []*Rule, want []string) {
+		got := ruleIDs(rules)
 		slices.Sort(got)
 		want = slices.Sorted(slices.Values(want))
 		if !slices.Equal(got, want) {
-			parts = append(parts, fmt.Sprintf("%s are %v, want %v", what, got, want))
+			parts = append(parts, fmt.Sprintf("%s are %v, want %v", label, got, want))
 		}
 	}
 	compare("rules", d.Fired, t.rules)
@@ -260,7 +269,7 @@ func (t *test) diff(d *Decision) string {
 	return strings.Join(parts, "; ")
 }
 
-func ids(rules []*Rule) []string {
+func ruleIDs(rules []*Rule) []string {
 	list := make([]string, len(rules))
 	for i, r := range rules {
 		list[i] = r.ID

@@ -139,8 +139,8 @@ type compiler struct {
 // compile compiles one rule, or reports its faults. If YAML has changed the condition, it reports
 // only that, because the other faults follow from it.
 func (c *compiler) compile(r *Rule) *compiled {
-	c.reader.rule = r.ID
-	defer func() { c.reader.rule = "" }()
+	c.reader.ruleID = r.ID
+	defer func() { c.reader.ruleID = "" }()
 	before := len(c.reader.problems)
 	ready := c.compileCondition(r)
 	if offset, why := c.reader.findYAMLChange(r, ready != nil); why != "" {
@@ -268,7 +268,7 @@ func (c *compiler) prepare(r *Rule, checked *cel.Ast) *compiled {
 // at reports a problem at a character of the expression.
 func (c *compiler) at(r *Rule, offset int, format string, args ...any) {
 	line, column := c.reader.position(r.when, offset)
-	c.reader.problem(line, column, format, args...)
+	c.reader.addProblem(line, column, format, args...)
 }
 
 // issues reports the problems that cel-go has found, with their places in the file.

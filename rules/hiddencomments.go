@@ -22,7 +22,7 @@ func CompileNew(source []byte, known ...[]byte) (*Program, error) {
 	set.reader.isNewSource = true
 	for _, text := range known {
 		if knownSet, err := Parse(text); err == nil {
-			set.reader.known = append(set.reader.known, knownSet.Rules...)
+			set.reader.knownRules = append(set.reader.knownRules, knownSet.Rules...)
 		}
 	}
 	return compileSet(set, source)
@@ -34,31 +34,31 @@ const useBlockScalarHint = `; write "when: |" and put the condition on the next 
 // findYAMLChange returns an error message if YAML has silently removed or hidden part of a rule's
 // condition. compiles says whether the condition still compiles. If it does, the problem is
 // reported only for a new rule; see [CompileNew].
-func (s *yamlReader) findYAMLChange(r *Rule, compiles bool) (offset int, message string) {
+func (reader *yamlReader) findYAMLChange(r *Rule, compiles bool) (offset int, message string) {
 	isKnown := func(knownRule *Rule) bool { return knownRule.ID == r.ID && knownRule.When == r.When }
-	if compiles && (!s.isNewSource || slices.ContainsFunc(s.known, isKnown)) {
+	if compiles && (!reader.isNewSource || slices.ContainsFunc(reader.knownRules, isKnown)) {
 		return 0, ""
 	}
-	if commentOffset, found := s.findHidingComment(r.when); found {
+	if commentOffset, found := reader.findHidingComment(r.when); found {
 		return commentOffset, "the comment that begins with // hides the next line, because YAML joins the lines of a condition" + useBlockScalarHint
 	}
 	if compiles {
 		return 0, ""
 	}
-	return 0, s.explainAlteredCondition(r.when)
+	return 0, reader.explainAlteredCondition(r.when)
 }
 
 // conditionPart matches a line that looks like code rather than prose.
 var conditionPart = regexp.MustCompile(`^(?:[?:+*/%.<>=-]|in\b.*\[)|&&|\|\||[<>=!]=| [<>] |\b[a-z]+\.[a-z_0-9]*[a-z0-9]\b`)
 
 // findHidingComment finds a comment that hides the following lines of the condition.
-func (s *yamlReader) findHidingComment(n *yaml.Node) (offset int, found bool) {
+func (reader *yamlReader) findHidingComment(n *yaml.Node) (offset int, found bool) {
 	value := []rune(n.Value)
 	spans, _ := findComments(value)
 	if len(spans) == 0 {
 		return 0, false
 	}
-	lines := s.lineNumbers(n, value)
+	lines := reader.lineNumbers(n, value)
 	for _, comment := range spans {
 		for from := comment.from; from < comment.to; {
 			to := from + 1
@@ -104,8 +104,8 @@ func findComments(value []rune) (spans []commentSpan, hasOpenString bool) {
 }
 
 // lineNumbers returns the line in the file of each rune in the value of a YAML node.
-func (s *yamlReader) lineNumbers(n *yaml.Node, value []rune) []int {
-	c, lines := s.cursorAt(n), make([]int, len(value))
+func (reader *yamlReader) lineNumbers(n *yaml.Node, value []rune) []int {
+	c, lines := reader.cursorAt(n), make([]int, len(value))
 	for i, want := range value {
 		found := c.find(want)
 		lines[i] = c.line

@@ -87,7 +87,7 @@ func (s *Set) hasSettingsAndRules(other *Set, rules []*Rule) bool {
 // readAddition parses the rules to add to target, and returns them with their YAML nodes.
 func readAddition(source []byte, target *Set) (*Set, []*yaml.Node) {
 	s, root := newYAMLReader(source)
-	s.isNewSource, s.known = true, target.Rules // apply the stricter checks of CompileNew
+	s.isNewSource, s.knownRules = true, target.Rules // apply the stricter checks of CompileNew
 	set := &Set{Name: target.Name, UTCOffset: target.UTCOffset, OnError: target.OnError, reader: s}
 	if root == nil {
 		return set, nil
@@ -112,10 +112,10 @@ func readAddition(source []byte, target *Set) (*Set, []*yaml.Node) {
 // checkUTCOffset records an error if the added rules read the hour or weekday and assume a
 // different utc_offset than the set. Merging would shift the hours that they refer to. n is the
 // utc_offset node of the addition, or nil.
-func (s *yamlReader) checkUTCOffset(root, n *yaml.Node, set *Set) {
+func (reader *yamlReader) checkUTCOffset(root, n *yaml.Node, set *Set) {
 	errorNode, offset := root, defaultOffset
 	if n != nil {
-		errorNode, offset = n, s.offset(n)
+		errorNode, offset = n, reader.offset(n)
 	}
 	readsClock := func(r *Rule) bool {
 		return strings.Contains(r.When, "payment.hour") || strings.Contains(r.When, "payment.weekday")
@@ -124,7 +124,7 @@ func (s *yamlReader) checkUTCOffset(root, n *yaml.Node, set *Set) {
 		formatOffset := func(offset time.Duration) string {
 			return time.Unix(0, 0).In(time.FixedZone("", int(offset.Seconds()))).Format("-07:00")
 		}
-		s.errorAt(errorNode, "utc_offset is %s here and %s in the existing set; use the offset of the existing set, and change the hours in your rules", formatOffset(offset), formatOffset(set.UTCOffset))
+		reader.errorAt(errorNode, "utc_offset is %s here and %s in the existing set; use the offset of the existing set, and change the hours in your rules", formatOffset(offset), formatOffset(set.UTCOffset))
 	}
 }
 

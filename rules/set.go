@@ -91,32 +91,32 @@ func parse(source []byte) *Set {
 	return set
 }
 
-func (s *yamlReader) offset(n *yaml.Node) time.Duration {
+func (reader *yamlReader) offset(n *yaml.Node) time.Duration {
 	at, err := time.Parse("-07:00", n.Value)
 	if n.Kind != yaml.ScalarNode || err != nil {
-		s.errorAt(n, `utc_offset must be an offset from UTC, as "+08:00"`)
+		reader.errorAt(n, `utc_offset must be an offset from UTC, as "+08:00"`)
 		return 0
 	}
 	_, seconds := at.Zone()
 	if seconds < -12*3600 || seconds > 14*3600 {
-		s.errorAt(n, "utc_offset must lie between -12:00 and +14:00")
+		reader.errorAt(n, "utc_offset must lie between -12:00 and +14:00")
 	}
 	return time.Duration(seconds) * time.Second
 }
 
-func (s *yamlReader) onError(n *yaml.Node) (advice [risk.Phases]risk.Advice) {
-	fields := s.fields(n, "on_error", "pre", "in", "post")
+func (reader *yamlReader) onError(n *yaml.Node) (advice [risk.Phases]risk.Advice) {
+	fields := reader.fields(n, "on_error", "pre", "in", "post")
 	for phase := risk.PhasePre; phase < risk.Phases; phase++ {
-		value := s.requiredField(fields, n, phase.String(), "each phase needs the advice of a failing rule")
+		value := reader.requiredField(fields, n, phase.String(), "each phase needs the advice of a failing rule")
 		if value != nil {
-			advice[phase] = s.advice(value, "on_error."+phase.String())
+			advice[phase] = reader.advice(value, "on_error."+phase.String())
 		}
 	}
 	return advice
 }
 
 // advice reads an advice that is stricter than allow.
-func (s *yamlReader) advice(n *yaml.Node, what string) risk.Advice {
+func (reader *yamlReader) advice(n *yaml.Node, what string) risk.Advice {
 	advice, err := risk.ParseAdvice(n.Value)
 	switch {
 	case n.Kind != yaml.ScalarNode || err != nil:
@@ -124,11 +124,11 @@ func (s *yamlReader) advice(n *yaml.Node, what string) risk.Advice {
 		if cure == "" {
 			cure = "; use one of " + strings.Join(adviceNames(), ", ")
 		}
-		s.errorAt(n, "%s: %q is not advice%s", what, n.Value, cure)
+		reader.errorAt(n, "%s: %q is not advice%s", what, n.Value, cure)
 	case advice == risk.Allow && strings.HasPrefix(what, "on_error"):
-		s.errorAt(n, "%s must not be allow: a rule that fails must not let a payment through unnoticed", what)
+		reader.errorAt(n, "%s must not be allow: a rule that fails must not let a payment through unnoticed", what)
 	case advice == risk.Allow:
-		s.errorAt(n, "%s must be stricter than allow: a rule can only raise the advice", what)
+		reader.errorAt(n, "%s must be stricter than allow: a rule can only raise the advice", what)
 	}
 	return advice
 }
@@ -142,75 +142,75 @@ func adviceNames() []string {
 	return names
 }
 
-func (s *yamlReader) rules(n *yaml.Node) []*Rule {
-	list := s.list(n, "rules")
+func (reader *yamlReader) rules(n *yaml.Node) []*Rule {
+	list := reader.list(n, "rules")
 	switch {
 	case n.Kind == yaml.SequenceNode && len(list) == 0:
-		s.errorAt(n, "rules is empty: an empty set would let everything through; give at least one rule")
+		reader.errorAt(n, "rules is empty: an empty set would let everything through; give at least one rule")
 	case len(list) > risk.MaxRules:
-		s.errorAt(n, "rules has %d rules; at most %d are allowed", len(list), risk.MaxRules)
+		reader.errorAt(n, "rules has %d rules; at most %d are allowed", len(list), risk.MaxRules)
 		return nil
 	}
 	rules, lines := make([]*Rule, 0, len(list)), map[string]int{}
 	for _, item := range list {
-		r := s.readRule(item)
-		s.rule = r.ID
+		r := reader.readRule(item)
+		reader.ruleID = r.ID
 		if first := lines[r.ID]; r.ID != "" && first > 0 {
-			s.errorAt(item, "id is given twice; it is first used in line %d", first)
+			reader.errorAt(item, "id is given twice; it is first used in line %d", first)
 		} else {
 			lines[r.ID] = item.Line
 		}
-		s.rule = ""
+		reader.ruleID = ""
 		rules = append(rules, r)
 	}
 	return rules
 }
 
-func (s *yamlReader) readRule(n *yaml.Node) *Rule {
+func (reader *yamlReader) readRule(n *yaml.Node) *Rule {
 	r := &Rule{Mode: On, Line: n.Line}
-	defer func() { s.rule = "" }()
-	s.rule = valueOf(n, "id")
+	defer func() { reader.ruleID = "" }()
+	reader.ruleID = valueOf(n, "id")
 	if n.Kind != yaml.MappingNode {
-		s.errorAt(n, "a rule must be a mapping of id, phase, when, advice, reason")
+		reader.errorAt(n, "a rule must be a mapping of id, phase, when, advice, reason")
 		return r
 	}
-	fields := s.fields(n, "the rule", "id", "phase", "when", "advice", "code", "reason", "mode")
-	if v := s.requiredField(fields, n, "id", "name the rule"); v != nil {
+	fields := reader.fields(n, "the rule", "id", "phase", "when", "advice", "code", "reason", "mode")
+	if v := reader.requiredField(fields, n, "id", "name the rule"); v != nil {
 		r.ID = v.Value
 		if v.Kind != yaml.ScalarNode || len(r.ID) > maxRuleID || !ruleID.MatchString(r.ID) {
-			s.errorAt(v, "id must be lower-case words joined by hyphens, as night-large, at most %d characters", maxRuleID)
+			reader.errorAt(v, "id must be lower-case words joined by hyphens, as night-large, at most %d characters", maxRuleID)
 		}
 	}
-	if v := s.requiredField(fields, n, "phase", "use pre, in, post or a list of them"); v != nil {
-		r.Phases = s.phases(v)
+	if v := reader.requiredField(fields, n, "phase", "use pre, in, post or a list of them"); v != nil {
+		r.Phases = reader.phases(v)
 	}
-	if v := s.requiredField(fields, n, "when", "give the condition as a CEL expression"); v != nil {
-		r.when, r.When = v, s.condition(v)
+	if v := reader.requiredField(fields, n, "when", "give the condition as a CEL expression"); v != nil {
+		r.when, r.When = v, reader.condition(v)
 	}
-	if v := s.requiredField(fields, n, "advice", "use one of "+strings.Join(adviceNames(), ", ")); v != nil {
-		r.Advice = s.advice(v, "advice")
+	if v := reader.requiredField(fields, n, "advice", "use one of "+strings.Join(adviceNames(), ", ")); v != nil {
+		r.Advice = reader.advice(v, "advice")
 	}
-	r.Code = uint16(s.number(fields["code"], "code", 1, 1<<16-1))
-	if v := s.requiredField(fields, n, "reason", "say why in both languages, as {en: …, zh: …}"); v != nil {
-		reason := s.fields(v, "reason", "en", "zh")
-		r.ReasonEN = s.text(s.requiredField(reason, v, "en", "give the reason in English"), "reason.en", risk.MaxTextBytes)
-		r.ReasonZH = s.text(s.requiredField(reason, v, "zh", "give the reason in Chinese"), "reason.zh", risk.MaxTextBytes)
+	r.Code = uint16(reader.number(fields["code"], "code", 1, 1<<16-1))
+	if v := reader.requiredField(fields, n, "reason", "say why in both languages, as {en: …, zh: …}"); v != nil {
+		reason := reader.fields(v, "reason", "en", "zh")
+		r.ReasonEN = reader.text(reader.requiredField(reason, v, "en", "give the reason in English"), "reason.en", risk.MaxTextBytes)
+		r.ReasonZH = reader.text(reader.requiredField(reason, v, "zh", "give the reason in Chinese"), "reason.zh", risk.MaxTextBytes)
 	}
 	if v := fields["mode"]; v != nil {
-		r.Mode = s.mode(v)
+		r.Mode = reader.mode(v)
 	}
 	return r
 }
 
 // condition reads the text of a condition, or reports how YAML has changed it.
-func (s *yamlReader) condition(n *yaml.Node) string {
+func (reader *yamlReader) condition(n *yaml.Node) string {
 	if n.Kind != yaml.ScalarNode || strings.TrimSpace(n.Value) == "" {
-		if why := s.explainAlteredCondition(n); why != "" {
-			s.errorAt(n, "%s", why)
+		if why := reader.explainAlteredCondition(n); why != "" {
+			reader.errorAt(n, "%s", why)
 			return ""
 		}
 	}
-	return s.text(n, "when", risk.MaxRuleBytes)
+	return reader.text(n, "when", risk.MaxRuleBytes)
 }
 
 // valueOf returns the value of a key, such as the name of a rule or a test, before the mapping is
@@ -224,21 +224,21 @@ func valueOf(n *yaml.Node, key string) string {
 	return ""
 }
 
-func (s *yamlReader) phases(n *yaml.Node) (set uint8) {
+func (reader *yamlReader) phases(n *yaml.Node) (set uint8) {
 	list := []*yaml.Node{n}
 	if n.Kind == yaml.SequenceNode {
 		list = n.Content
 	}
 	if len(list) == 0 {
-		s.errorAt(n, "phase is empty; use pre, in, post or a list of them")
+		reader.errorAt(n, "phase is empty; use pre, in, post or a list of them")
 	}
 	for _, item := range list {
 		phase, err := risk.ParsePhase(item.Value)
 		switch {
 		case item.Kind != yaml.ScalarNode || err != nil:
-			s.errorAt(item, "phase: %q is not a phase; use pre, in or post", item.Value)
+			reader.errorAt(item, "phase: %q is not a phase; use pre, in or post", item.Value)
 		case set&(1<<phase) != 0:
-			s.errorAt(item, "phase: %s is given twice", phase)
+			reader.errorAt(item, "phase: %s is given twice", phase)
 		default:
 			set |= 1 << phase
 		}
@@ -246,13 +246,13 @@ func (s *yamlReader) phases(n *yaml.Node) (set uint8) {
 	return set
 }
 
-func (s *yamlReader) mode(n *yaml.Node) Mode {
+func (reader *yamlReader) mode(n *yaml.Node) Mode {
 	switch {
 	case n.Kind == yaml.ScalarNode && n.Value == "on":
 		return On
 	case n.Kind == yaml.ScalarNode && n.Value == "shadow":
 		return Shadow
 	}
-	s.errorAt(n, "mode: %q is not a mode; use on or shadow", n.Value)
+	reader.errorAt(n, "mode: %q is not a mode; use on or shadow", n.Value)
 	return On
 }

@@ -173,41 +173,41 @@ func (m *Velocity) field(name string) *int64 {
 }
 
 // readTestVelocity reads the payment counters from the key "seen" of a test case.
-func (s *yamlReader) readTestVelocity(n *yaml.Node, f *Facts) {
+func (reader *yamlReader) readTestVelocity(n *yaml.Node, f *Facts) {
 	if n.Kind != yaml.MappingNode {
-		s.errorAt(n, "seen must be a mapping from a role or a kind to what this node has seen of it")
+		reader.errorAt(n, "seen must be a mapping from a role or a kind to what this node has seen of it")
 		return
 	}
-	s.once(n, "seen")
+	reader.once(n, "seen")
 	for i := 0; i+1 < len(n.Content); i += 2 {
-		about, facts := s.subject(f, n.Content[i]), n.Content[i+1]
+		about, facts := reader.subject(f, n.Content[i]), n.Content[i+1]
 		if about == nil {
 			continue
 		}
 		about.Present, f.Any.Present = true, true
 		if facts.Kind != yaml.MappingNode {
-			s.errorAt(facts, "what was seen of %s must be a mapping, as {count_1h: 3}", n.Content[i].Value)
+			reader.errorAt(facts, "what was seen of %s must be a mapping, as {count_1h: 3}", n.Content[i].Value)
 			continue
 		}
-		s.once(facts, "what was seen of "+n.Content[i].Value)
+		reader.once(facts, "what was seen of "+n.Content[i].Value)
 		for j := 0; j+1 < len(facts.Content); j += 2 {
 			into := about.Moves.field(facts.Content[j].Value)
 			if into == nil {
-				s.errorAt(facts.Content[j], "%q is not a known counter; use count, amount or parties with a window, such as count_1h, or one of habit_payments, habit_mean, habit_spread, excess and signs_7d", facts.Content[j].Value)
+				reader.errorAt(facts.Content[j], "%q is not a known counter; use count, amount or parties with a window, such as count_1h, or one of habit_payments, habit_mean, habit_spread, excess and signs_7d", facts.Content[j].Value)
 				continue
 			}
-			*into = s.number(facts.Content[j+1], facts.Content[j].Value, 0, 1<<62)
+			*into = reader.number(facts.Content[j+1], facts.Content[j].Value, 0, 1<<62)
 		}
 	}
 }
 
 // once reports keys that occur twice in a mapping.
-func (s *yamlReader) once(n *yaml.Node, what string) {
+func (reader *yamlReader) once(n *yaml.Node, what string) {
 	lines := map[string]int{}
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		key := n.Content[i]
 		if first := lines[key.Value]; first > 0 {
-			s.errorAt(key, "%q is given twice in %s, first in line %d", key.Value, what, first)
+			reader.errorAt(key, "%q is given twice in %s, first in line %d", key.Value, what, first)
 		}
 		lines[key.Value] = key.Line
 	}

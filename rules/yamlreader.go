@@ -14,98 +14,101 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// yamlReader reads one YAML document strictly and collects every problem in it.
+// yamlReader reads one YAML document, which is a rule set or a file of tests for rules. Its methods
+// do not return errors. They add to problems and continue, so the user sees all mistakes at once.
+// The parameter label of a method names the value in the messages.
 type yamlReader struct {
 	lines       [][]rune
-	rule        string // id of the current rule, for problems
-	test        string
+	ruleID      string // rule being read; problems are marked with it
+	testName    string
 	problems    Problems
-	isNewSource bool    // the text is new and not a stored one; see [CompileNew]
-	known       []*Rule // rules of the network, which a new text may repeat
+	isNewSource bool    // apply the stricter validation of [CompileNew]
+	knownRules  []*Rule // existing rules, exempt from the stricter validation
 }
 
-// newYAMLReader parses the text. If the returned node is nil, the problems say why.
+// newYAMLReader parses the source, and returns a reader and the document's root node. If parsing
+// fails, the node is nil, and the reader's problems hold the reason.
 func newYAMLReader(source []byte) (*yamlReader, *yaml.Node) {
-	s := &yamlReader{}
+	reader := &yamlReader{}
 	switch {
 	case len(source) > risk.MaxRuleSetBytes:
-		s.problem(1, 1, "the file has %d bytes; at most %d are allowed: split the set or shorten it", len(source), risk.MaxRuleSetBytes)
-		return s, nil
+		reader.addProblem(1, 1, "the file has %d bytes; at most %d are allowed: split the set or shorten it", len(source), risk.MaxRuleSetBytes)
+		return reader, nil
 	case !utf8.Valid(source):
-		s.problem(1, 1, "the file is not UTF-8 text: save it as UTF-8")
-		return s, nil
+		reader.addProblem(1, 1, "the file is not UTF-8 text: save it as UTF-8")
+		return reader, nil
 	}
 	for line := range strings.SplitSeq(string(source), "\n") {
-		s.lines = append(s.lines, []rune(line))
+		reader.lines = append(reader.lines, []rune(line))
 	}
 	decoder := yaml.NewDecoder(bytes.NewReader(source))
-	var document, more yaml.Node
+	var document, secondDocument yaml.Node
 	if err := decoder.Decode(&document); err == io.EOF {
-		s.problem(1, 1, "the file is empty")
-		return s, nil
+		reader.addProblem(1, 1, "the file is empty")
+		return reader, nil
 	} else if err != nil {
-		s.syntax(err)
-		return s, nil
+		reader.addSyntaxProblem(err)
+		return reader, nil
 	}
-	switch err := decoder.Decode(&more); {
+	switch err := decoder.Decode(&secondDocument); {
 	case err == nil:
-		s.problem(max(1, more.Line), max(1, more.Column), "only one YAML document is allowed in a file")
-		return s, nil
+		reader.addProblem(max(1, secondDocument.Line), max(1, secondDocument.Column), "only one YAML document is allowed in a file")
+		return reader, nil
 	case err != io.EOF:
-		s.syntax(err)
-		return s, nil
+		reader.addSyntaxProblem(err)
+		return reader, nil
 	}
-	return s, document.Content[0]
+	return reader, document.Content[0]
 }
 
-// syntax reports an error of the YAML parser. If a typical mistake is the cause, it reports that
-// mistake.
-func (s *yamlReader) syntax(err error) {
-	if line, why := findDamagedLine(s.lines); why != "" {
-		s.problem(line, 1, "not YAML: %s", why)
+// addSyntaxProblem records an error of the YAML parser. If it finds a common mistake in the source,
+// it describes that mistake instead of using the parser's message.
+func (reader *yamlReader) addSyntaxProblem(err error) {
+	if line, message := findDamagedLine(reader.lines); message != "" {
+		reader.addProblem(line, 1, "not YAML: %s", message)
 		return
 	}
-	if line, column, why := s.findBrokenCondition(); why != "" {
-		s.problem(line, column, "%s", why)
+	if line, column, message := reader.findBrokenCondition(); message != "" {
+		reader.addProblem(line, column, "%s", message)
 		return
 	}
 	text, line := strings.TrimPrefix(err.Error(), "yaml: "), 1
 	if rest, ok := strings.CutPrefix(text, "line "); ok {
-		number, message, _ := strings.Cut(rest, ": ")
+		number, detail, _ := strings.Cut(rest, ": ")
 		if n, err := strconv.Atoi(number); err == nil {
-			line, text = n, message
+			line, text = n, detail
 		}
 	}
-	s.problem(line, 1, "not YAML: %s", text)
+	reader.addProblem(line, 1, "not YAML: %s", text)
 }
 
-func (s *yamlReader) problem(line, column int, format string, args ...any) {
-	s.problems = append(s.problems, &Problem{Line: line, Column: column, Rule: s.rule, Test: s.test, Text: fmt.Sprintf(format, args...)})
+func (reader *yamlReader) addProblem(line, column int, format string, args ...any) {
+	reader.problems = append(reader.problems, &Problem{Line: line, Column: column, Rule: reader.ruleID, Test: reader.testName, Text: fmt.Sprintf(format, args...)})
 }
 
-func (s *yamlReader) errorAt(n *yaml.Node, format string, args ...any) {
-	s.problem(n.Line, n.Column, format, args...)
+func (reader *yamlReader) errorAt(n *yaml.Node, format string, args ...any) {
+	reader.addProblem(n.Line, n.Column, format, args...)
 }
 
-// fields returns the values of a mapping by key, and reports unknown and repeated keys. The
-// argument what names the mapping in messages.
-func (s *yamlReader) fields(n *yaml.Node, what string, known ...string) map[string]*yaml.Node {
+// fields returns the values of a mapping by key. It records a problem for each key that is repeated
+// or is not in known.
+func (reader *yamlReader) fields(n *yaml.Node, label string, known ...string) map[string]*yaml.Node {
 	values := map[string]*yaml.Node{}
 	if n.Kind != yaml.MappingNode {
-		s.errorAt(n, "%s must be a mapping of %s", what, strings.Join(known, ", "))
+		reader.errorAt(n, "%s must be a mapping of %s", label, strings.Join(known, ", "))
 		return values
 	}
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		key, value := n.Content[i], n.Content[i+1]
 		switch {
 		case strings.ContainsAny(key.Value, curlyQuotes):
-			s.errorAt(key, "%s has quotes that YAML does not know: write \" in place of “ and ”", what)
+			reader.errorAt(key, "%s has quotes that YAML does not know: write \" in place of “ and ”", label)
 		case n.Style&yaml.FlowStyle != 0 && value.ShortTag() == "!!null" && value.Value == "" && !contains(known, key.Value):
-			s.errorAt(key, "within {…}, a comma ends an unquoted value; put the value in quotes")
+			reader.errorAt(key, "within {…}, a comma ends an unquoted value; put the value in quotes")
 		case key.Kind != yaml.ScalarNode || !contains(known, key.Value):
-			s.errorAt(key, "unknown field %q in %s%s", key.Value, what, Suggest(key.Value, known))
+			reader.errorAt(key, "unknown field %q in %s%s", key.Value, label, Suggest(key.Value, known))
 		case values[key.Value] != nil:
-			s.errorAt(key, "field %q is given twice in %s", key.Value, what)
+			reader.errorAt(key, "field %q is given twice in %s", key.Value, label)
 		default:
 			values[key.Value] = value
 		}
@@ -123,66 +126,69 @@ func contains(list []string, name string) bool {
 }
 
 // list returns the elements of a sequence.
-func (s *yamlReader) list(n *yaml.Node, what string) []*yaml.Node {
+func (reader *yamlReader) list(n *yaml.Node, label string) []*yaml.Node {
 	if n.Kind != yaml.SequenceNode {
-		s.errorAt(n, "%s must be a list", what)
+		reader.errorAt(n, "%s must be a list", label)
 		return nil
 	}
 	return n.Content
 }
 
-// requiredField returns a field. If the field is missing, it reports an error at the parent.
-func (s *yamlReader) requiredField(values map[string]*yaml.Node, parent *yaml.Node, name, cure string) *yaml.Node {
+// requiredField returns the named field. If the field is missing, it returns nil and records a
+// problem with the hint at the position of parent.
+func (reader *yamlReader) requiredField(values map[string]*yaml.Node, parent *yaml.Node, name, hint string) *yaml.Node {
 	if values[name] == nil {
-		s.errorAt(parent, "%s is missing: %s", name, cure)
+		reader.errorAt(parent, "%s is missing: %s", name, hint)
 	}
 	return values[name]
 }
 
-// text reads a scalar that is not empty and not longer than limit bytes.
-func (s *yamlReader) text(n *yaml.Node, what string, limit int) string {
+// text returns the value of a scalar, without surrounding spaces. It records a problem if the value
+// is empty or longer than limit bytes. For a nil node, it returns "".
+func (reader *yamlReader) text(n *yaml.Node, label string, limit int) string {
 	switch {
 	case n == nil:
 	case n.Kind != yaml.ScalarNode || n.ShortTag() == "!!null" || strings.TrimSpace(n.Value) == "":
-		s.errorAt(n, "%s must be text", what)
+		reader.errorAt(n, "%s must be text", label)
 	case len(n.Value) > limit:
-		s.errorAt(n, "%s has %d bytes; at most %d are allowed", what, len(n.Value), limit)
+		reader.errorAt(n, "%s has %d bytes; at most %d are allowed", label, len(n.Value), limit)
 	default:
 		return strings.TrimSpace(n.Value)
 	}
 	return ""
 }
 
-// number reads a decimal number between low and high. Leading zeros are allowed, as in the code 02.
-func (s *yamlReader) number(n *yaml.Node, what string, low, high int64) int64 {
+// number returns the value of a decimal integer from low to high, or zero for a nil node. Leading
+// zeros are allowed, because risk codes are written like 02.
+func (reader *yamlReader) number(n *yaml.Node, label string, low, high int64) int64 {
 	if n == nil {
 		return 0
 	}
 	v, err := strconv.ParseInt(n.Value, 10, 64)
 	if n.Kind != yaml.ScalarNode || err != nil || v < low || v > high {
-		s.errorAt(n, "%s must be a whole number from %d to %d", what, low, high)
+		reader.errorAt(n, "%s must be a whole number from %d to %d", label, low, high)
 		return 0
 	}
 	return v
 }
 
-// flag reads true or false.
-func (s *yamlReader) flag(n *yaml.Node, what string) bool {
+// flag returns the value of a boolean, or false for a nil node.
+func (reader *yamlReader) flag(n *yaml.Node, label string) bool {
 	if n == nil {
 		return false
 	}
 	if n.Kind != yaml.ScalarNode || n.Value != "true" && n.Value != "false" {
-		s.errorAt(n, "%s must be true or false", what)
+		reader.errorAt(n, "%s must be true or false", label)
 	}
 	return n.Value == "true"
 }
 
-// position returns the line and column in the file for a character of a scalar's value. It compares
-// the value with its source, and skips the characters that only the source has: indentation, folded
-// line ends, quotes and escapes. It is exact, except after a hexadecimal escape: there it returns
-// the place of the escape.
-func (s *yamlReader) position(n *yaml.Node, offset int) (line, column int) {
-	c := s.cursorAt(n)
+// position returns the line and column in the file of the character at offset in a scalar's value.
+// It walks through the value and the source together. It skips characters that occur only in the
+// source: indentation, folded line ends, quotes and escapes. The result is exact unless a
+// hexadecimal escape comes before the character. In that case, it is the position of the escape.
+func (reader *yamlReader) position(n *yaml.Node, offset int) (line, column int) {
+	c := reader.cursorAt(n)
 	value := []rune(n.Value)
 	for i, want := range value[:min(offset, len(value))] {
 		if !c.find(want) {
@@ -200,9 +206,9 @@ func (s *yamlReader) position(n *yaml.Node, offset int) (line, column int) {
 	return c.line + 1, c.column + 1
 }
 
-// cursorAt returns the place where the value of a scalar begins.
-func (s *yamlReader) cursorAt(n *yaml.Node) *cursor {
-	c := &cursor{lines: s.lines, line: n.Line - 1, column: n.Column - 1}
+// cursorAt returns a cursor at the first character of a scalar's value.
+func (reader *yamlReader) cursorAt(n *yaml.Node) *cursor {
+	c := &cursor{lines: reader.lines, line: n.Line - 1, column: n.Column - 1}
 	switch {
 	case n.Style&(yaml.LiteralStyle|yaml.FoldedStyle) != 0:
 		c.line, c.column = c.line+1, 0
@@ -212,13 +218,13 @@ func (s *yamlReader) cursorAt(n *yaml.Node) *cursor {
 	return c
 }
 
-// cursor is a place in the text of a file, counted from zero in characters.
+// cursor is a position in a file. Lines and columns start at zero, and columns count runes.
 type cursor struct {
 	lines        [][]rune
 	line, column int
 }
 
-func (c *cursor) here() (rune, bool) {
+func (c *cursor) current() (rune, bool) {
 	if c.line >= len(c.lines) {
 		return 0, false
 	}
@@ -230,17 +236,19 @@ func (c *cursor) here() (rune, bool) {
 }
 
 func (c *cursor) step() {
-	if r, _ := c.here(); r == '\n' {
+	if r, _ := c.current(); r == '\n' {
 		c.line, c.column = c.line+1, 0
 	} else {
 		c.column++
 	}
 }
 
-// find moves to the next character of the source from which the wanted one can come.
+// find advances to the next character that matches want. Any two white space characters match. It
+// skips only white space, backslashes and single quotes. It returns false if it reaches another
+// character or the end of the file first.
 func (c *cursor) find(want rune) bool {
 	for {
-		r, ok := c.here()
+		r, ok := c.current()
 		switch {
 		case !ok:
 			return false

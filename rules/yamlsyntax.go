@@ -47,8 +47,8 @@ func explainYAMLSyntax(condition string) string {
 
 // findBrokenCondition finds a condition that makes the file invalid YAML. The line is 0 if there is
 // none.
-func (s *yamlReader) findBrokenCondition() (line, column int, message string) {
-	for i, text := range s.lines {
+func (reader *yamlReader) findBrokenCondition() (line, column int, message string) {
+	for i, text := range reader.lines {
 		if inlineMatch := inlineCondition.FindStringSubmatch(string(text)); inlineMatch != nil {
 			return i + 1, 1, fmt.Sprintf("the condition begins with %s, which has another meaning in YAML; put the whole condition in quotes", inlineMatch[1])
 		}
@@ -57,7 +57,7 @@ func (s *yamlReader) findBrokenCondition() (line, column int, message string) {
 			continue
 		}
 		condition := []string{match[2]}
-		for _, next := range s.lines[i+1:] {
+		for _, next := range reader.lines[i+1:] {
 			inner := strings.TrimLeft(string(next), " ")
 			if inner != "" && len(next)-len([]rune(inner)) <= len(match[1]) {
 				break
@@ -78,12 +78,12 @@ func (s *yamlReader) findBrokenCondition() (line, column int, message string) {
 
 // explainAlteredCondition returns an error message if YAML silently altered the condition in n
 // because of a special character, and "" otherwise.
-func (s *yamlReader) explainAlteredCondition(n *yaml.Node) string {
-	c := s.cursorAt(n)
-	if c.line < 0 || c.line >= len(s.lines) || c.column > len(s.lines[c.line]) {
+func (reader *yamlReader) explainAlteredCondition(n *yaml.Node) string {
+	c := reader.cursorAt(n)
+	if c.line < 0 || c.line >= len(reader.lines) || c.column > len(reader.lines[c.line]) {
 		return ""
 	}
-	source := string(s.lines[n.Line-1][n.Column-1:])
+	source := string(reader.lines[n.Line-1][n.Column-1:])
 	switch {
 	case n.Kind != yaml.ScalarNode, n.Style&yaml.TaggedStyle != 0 && source[0] == '!':
 		return explainYAMLSyntax(source)
@@ -91,8 +91,8 @@ func (s *yamlReader) explainAlteredCondition(n *yaml.Node) string {
 		return ""
 	}
 	if _, hasOpenString := findComments([]rune(n.Value)); hasOpenString { // YAML cut the condition inside a string literal
-		line, column := s.position(n, len([]rune(n.Value)))
-		return explainYAMLSyntax("x" + string(s.lines[line-1][column-1:]))
+		line, column := reader.position(n, len([]rune(n.Value)))
+		return explainYAMLSyntax("x" + string(reader.lines[line-1][column-1:]))
 	}
 	return ""
 }
