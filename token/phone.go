@@ -7,20 +7,20 @@ import (
 )
 
 var (
-	errPhoneChar = &fault{"contains something that is not part of a number", "write digits with a leading +, without letters and extension", "含有非号码字符，请仅填写号码，可带 + 号"}
-	errPhoneForm = &fault{"has no country code", "write it like +86 138 0013 8000; only Chinese mobile numbers of 11 digits may go without", "缺少国家代码，请按 +86 138 0013 8000 填写；仅 11 位中国手机号可省略"}
-	errPhone     = &fault{"is not a number that its country could have given out", "check the country code and the number of digits", "不是有效号码，请核对国家代码和位数"}
+	errPhoneChar          = &fault{"contains something that is not part of a number", "write digits with a leading +, without letters and extension", "含有非号码字符，请仅填写号码，可带 + 号"}
+	errPhoneNoCountryCode = &fault{"has no country code", "write it like +86 138 0013 8000; only Chinese mobile numbers of 11 digits may go without", "缺少国家代码，请按 +86 138 0013 8000 填写；仅 11 位中国手机号可省略"}
+	errPhoneImpossible    = &fault{"is not a number that its country could have given out", "check the country code and the number of digits", "不是有效号码，请核对国家代码和位数"}
 )
 
-// maxPhoneDigits is the 15 digits of E.164 and a national prefix that people
-// leave in, as in +44 (0)20.
+// maxPhoneDigits is the largest number of digits in the input. It allows for the 15 digits of
+// E.164, and for a national prefix that people often leave in, such as the 0 in +44 (0)20.
 const maxPhoneDigits = 20
 
-// phone returns a number in the form of E.164, such as +8613800138000. A number must begin with +
-// or 00, except for Chinese mobile numbers, which have 11 digits and begin with 13 to 19. So a
-// North American number needs its +.
+// phone normalises a phone number to the E.164 form, such as +8613800138000. The input must begin
+// with + or 00. The only exception is a Chinese mobile number, which has 11 digits and begins with
+// 13 to 19. A North American number can look the same, so it must be written with its +.
 func phone(raw string) (string, error) {
-	number, err := international(raw)
+	number, err := toInternationalForm(raw)
 	if err != nil {
 		return "", err
 	}
@@ -28,21 +28,23 @@ func phone(raw string) (string, error) {
 		return number, nil
 	}
 	if len(number) > maxPhoneDigits+1 {
-		return "", errPhone
+		return "", errPhoneImpossible
 	}
-	// One pass is not always enough, because a national prefix can follow another one.
+	// Parse until the number stops changing. One pass may not be enough, because it removes only
+	// one national prefix, and a number can have several.
 	for range 3 {
-		again, err := parsePhone(number)
-		if err != nil || again == number {
-			return again, err
+		normalised, err := parsePhone(number)
+		if err != nil || normalised == number {
+			return normalised, err
 		}
-		number = again
+		number = normalised
 	}
-	return "", errPhone
+	return "", errPhoneImpossible
 }
 
-// international returns a + and the digits.
-func international(raw string) (string, error) {
+// toInternationalForm returns the number as a + followed by ASCII digits. It removes separators,
+// replaces a leading 00 with +, and adds +86 to a Chinese mobile number without a country code.
+func toInternationalForm(raw string) (string, error) {
 	number := make([]byte, 0, 24)
 	for i, r := range raw {
 		switch {
@@ -66,19 +68,20 @@ func international(raw string) (string, error) {
 	case isChineseMobile("+86" + text):
 		return "+86" + text, nil
 	}
-	return "", errPhoneForm
+	return "", errPhoneNoCountryCode
 }
 
-// isChineseMobile recognises Chinese mobile numbers. They are accepted without the phone library,
-// which takes many times longer and has the same result. A test compares the two.
+// isChineseMobile reports whether a number is +86 followed by 11 digits that begin with 13 to 19.
+// Such numbers bypass the phonenumbers library, which is many times slower and returns the same
+// result. A test verifies that the results are equal.
 func isChineseMobile(number string) bool {
 	return len(number) == 14 && strings.HasPrefix(number, "+861") && number[4] >= '3'
 }
 
 func parsePhone(number string) (string, error) {
-	parsed, err := phonenumbers.Parse(number, "ZZ")
+	parsed, err := phonenumbers.Parse(number, "ZZ") // ZZ means no default region
 	if err != nil || !phonenumbers.IsPossibleNumber(parsed) {
-		return "", errPhone
+		return "", errPhoneImpossible
 	}
 	return phonenumbers.Format(parsed, phonenumbers.E164), nil
 }
