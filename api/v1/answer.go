@@ -5,9 +5,10 @@ import (
 	"time"
 )
 
-// Answer is a CheckResponse as scripts know it, from the command line and from the
-// Redis door: numbers are numbers, moments are text, and what a script asks for by name
-// is always there. What it has may become more, and never less.
+// Answer is the result of a payment check in the JSON form that scripts get from the command line
+// and from the Redis interface. It is made from a [CheckResponse]. Unlike in protobuf's JSON,
+// 64-bit integers are JSON numbers, times are RFC 3339 strings, and the main fields are present
+// even if they are zero. Scripts depend on the fields, so fields may be added but never removed.
 type Answer struct {
 	Advice       string         `json:"advice"`
 	Listed       bool           `json:"listed"`
@@ -19,21 +20,24 @@ type Answer struct {
 	AgeMS        int64          `json:"age_ms"`
 	Reporters    uint32         `json:"reporters"`
 	Stale        bool           `json:"stale"`
-	Enforced     *bool          `json:"enforced,omitempty"` // false while the institution is not live
+	Enforced     *bool          `json:"enforced,omitempty"` // see [CheckResponse.Enforced]
 	Shadow       []string       `json:"shadow,omitempty"`
 	Trace        []AnswerTrace  `json:"trace,omitempty"`
-	// OtherInstitution is whose node has answered, if it is another's than the asking one.
+	// OtherInstitution names the institution whose node answered. It is empty if the node belongs
+	// to the caller's institution.
 	OtherInstitution string `json:"other_institution,omitempty"`
-	// DecisionID finds the answer later; see risknet decision.
+	// DecisionID is the id of the stored record of this answer. The command "risknet decision"
+	// looks up that record.
 	DecisionID string `json:"decision_id,omitempty"`
-	// ResponseCode is that of ISO 8583 (data element 39).
+	// ResponseCode is the ISO 8583 response code (data element 39).
 	ResponseCode string `json:"response_code,omitempty"`
-	// BrakedRules are the rules that run as in the rule set before; see risknet rules brake.
+	// BrakedRules holds the ids of rules that the node has reverted to the previous rule set,
+	// because they stopped too many payments. See the command "risknet rules brake".
 	BrakedRules []string `json:"braked_rules,omitempty"`
 	AnswerSettlement
 }
 
-// AnswerReason is a rule or a listing that advises something.
+// AnswerReason is one reason for the advice: a rule that fired, or a listing (a blacklist entry).
 type AnswerReason struct {
 	Rule       string      `json:"rule,omitempty"`
 	Listing    string      `json:"listing,omitempty"`
@@ -50,15 +54,15 @@ type AnswerReason struct {
 	ExpiresAt  string      `json:"expires_at,omitempty"`
 	State      string      `json:"state,omitempty"`
 	Exit       *AnswerExit `json:"exit,omitempty"`
-	// Taken counts institutions by what they did on the listing.
+	// Taken maps each action to the number of institutions that took it because of the listing.
 	Taken map[string]uint32 `json:"taken,omitempty"`
-	// CaseID is set if the report names several identifiers. Matched are those of them that
-	// the question has named too.
+	// CaseID is set if the listing belongs to a case, which is a report with several identifiers.
+	// Matched lists the identifiers of the case that also occur in the check.
 	CaseID  string          `json:"case_id,omitempty"`
 	Matched []AnswerMatched `json:"matched,omitempty"`
 }
 
-// AnswerMatched is an identifier of a case that stands in the question.
+// AnswerMatched is an identifier that occurs both in a case and in the check.
 type AnswerMatched struct {
 	Kind    string `json:"kind"`
 	Role    string `json:"role"`
@@ -66,19 +70,20 @@ type AnswerMatched struct {
 	Listing string `json:"listing"`
 }
 
-// AnswerExit says how somebody comes off a list.
+// AnswerExit explains how a listed person or merchant can appeal against the listing.
 type AnswerExit struct {
 	How    string `json:"how"`
 	Papers string `json:"papers"`
 	Whom   string `json:"whom"`
 	Days   uint32 `json:"days"`
-	// The same texts in Chinese. Nodes of older versions leave them out.
+	// These fields hold the same texts in Chinese. Nodes of older versions omit them.
 	HowZH    string `json:"how_zh,omitempty"`
 	PapersZH string `json:"papers_zh,omitempty"`
 	WhomZH   string `json:"whom_zh,omitempty"`
 }
 
-// AnswerWeight says why the listings of a subject may advise what they may.
+// AnswerWeight is the combined weight of the listings about one subject, such as the payee. It
+// explains AtMost, the strictest advice that these listings can lead to.
 type AnswerWeight struct {
 	Subject    int32  `json:"subject"`
 	Confidence uint32 `json:"confidence"`
@@ -89,10 +94,10 @@ type AnswerWeight struct {
 	Policy     uint32 `json:"policy"`
 	Text       string `json:"text"`
 	TextZH     string `json:"text_zh,omitempty"`
-	NameOnly   bool   `json:"name_only,omitempty"` // the subject is known by a name alone
+	NameOnly   bool   `json:"name_only,omitempty"` // the subject is identified only by a name
 }
 
-// AnswerTrace says how a rule was evaluated.
+// AnswerTrace is the result of evaluating one rule.
 type AnswerTrace struct {
 	Rule  string `json:"rule"`
 	Value bool   `json:"value"`
@@ -100,7 +105,7 @@ type AnswerTrace struct {
 	Cost  uint64 `json:"cost"`
 }
 
-// AnswerOf is the answer in a response.
+// AnswerOf converts a response to its JSON form.
 func AnswerOf(r *CheckResponse) Answer {
 	a := Answer{Advice: r.Advice, Listed: r.Listed, Reasons: ReasonsOf(r.Reasons), RulesVersion: r.RulesVersion, Size: r.Size,
 		Root: hex.EncodeToString(r.Root), AgeMS: r.AgeMs, Reporters: r.Reporters, Stale: r.Stale, Enforced: r.Enforced(), Shadow: r.Shadow,
@@ -116,7 +121,9 @@ func AnswerOf(r *CheckResponse) Answer {
 	return a
 }
 
-// Enforced is false while the institution is not live, and else missing.
+// Enforced returns a pointer to false if the answer is for information only, because the
+// institution has not completed its admission to the network or is no longer live. Otherwise it
+// returns nil, so that the JSON field is omitted.
 func (x *CheckResponse) Enforced() *bool {
 	if x.Unenforced {
 		return new(bool)
@@ -124,7 +131,8 @@ func (x *CheckResponse) Enforced() *bool {
 	return nil
 }
 
-// ReasonsOf is never null.
+// ReasonsOf converts reasons to their JSON form. The result is never nil, so an empty list is
+// encoded as [] and not as null.
 func ReasonsOf(list []*Reason) []AnswerReason {
 	out := make([]AnswerReason, 0, len(list))
 	for _, r := range list {
@@ -143,7 +151,8 @@ func ReasonsOf(list []*Reason) []AnswerReason {
 	return out
 }
 
-// ExitOf is missing where nobody has said anything.
+// ExitOf converts appeal instructions to their JSON form. It returns nil if e is nil, or if How,
+// Papers and Whom are all empty.
 func ExitOf(e *Exit) *AnswerExit {
 	if e == nil || e.How == "" && e.Papers == "" && e.Whom == "" {
 		return nil
@@ -151,7 +160,7 @@ func ExitOf(e *Exit) *AnswerExit {
 	return &AnswerExit{How: e.How, Papers: e.Papers, Whom: e.Whom, Days: e.Days, HowZH: e.HowZh, PapersZH: e.PapersZh, WhomZH: e.WhomZh}
 }
 
-// TakenOf counts institutions by action.
+// TakenOf returns a map from each action to the number of institutions that took it.
 func TakenOf(list []*Taken) map[string]uint32 {
 	taken := map[string]uint32{}
 	for _, t := range list {
@@ -160,7 +169,7 @@ func TakenOf(list []*Taken) map[string]uint32 {
 	return taken
 }
 
-// FormatMillis is a time in Unix milliseconds as text, in UTC; none is empty.
+// FormatMillis formats a time in Unix milliseconds as RFC 3339, in UTC. It returns "" for zero.
 func FormatMillis(millis int64) string {
 	if millis == 0 {
 		return ""
