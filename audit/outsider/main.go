@@ -1,12 +1,12 @@
-// Command outsider verifies a network's ledger without trusting this project: it
-// imports nothing of it. What it knows is C2SP's tlog-tiles and signed notes, from
-// golang.org/x/mod, and the key of one node.
+// Command outsider verifies a network's ledger without trusting this project's code. It imports
+// only the standard library and golang.org/x/mod. It relies on the C2SP formats tlog-tiles and
+// signed-note, and on the public key of one node.
 //
 //	go run ./audit/outsider -url https://HOST:PORT -ca ca.pem -cert tls.pem -key tls.key -log-key KEY [-since FILE] [-save FILE]
 //
-// It verifies the checkpoint's signature, that every entry is in the tree of that
-// checkpoint, and, with -since, that the tree has only grown since a checkpoint
-// that was saved before. Copy it, and read it: it is short so that you can.
+// It verifies the signature of the node's checkpoint, and that every entry is in the Merkle tree of
+// that checkpoint. With -since, it also verifies that the tree has only grown since a saved
+// checkpoint. The program is kept short so that you can copy and review it.
 package main
 
 import (
@@ -27,16 +27,16 @@ import (
 )
 
 func main() {
-	var o options
-	flag.StringVar(&o.url, "url", "", "the node, https://HOST:PORT")
-	flag.StringVar(&o.ca, "ca", "", "CA certificate file")
-	flag.StringVar(&o.cert, "cert", "", "own certificate file")
-	flag.StringVar(&o.key, "key", "", "key file of the certificate")
-	flag.StringVar(&o.logKey, "log-key", "", "note verifier key of the node")
-	flag.StringVar(&o.since, "since", "", "checkpoint file that was saved before")
-	flag.StringVar(&o.save, "save", "", "file to save the checkpoint in")
+	var opts options
+	flag.StringVar(&opts.url, "url", "", "the node, https://HOST:PORT")
+	flag.StringVar(&opts.ca, "ca", "", "CA certificate file")
+	flag.StringVar(&opts.cert, "cert", "", "own certificate file")
+	flag.StringVar(&opts.key, "key", "", "key file of the certificate")
+	flag.StringVar(&opts.logKey, "log-key", "", "note verifier key of the node")
+	flag.StringVar(&opts.since, "since", "", "checkpoint file that was saved before")
+	flag.StringVar(&opts.save, "save", "", "file to save the checkpoint in")
 	flag.Parse()
-	if err := run(o, os.Stdout); err != nil {
+	if err := run(opts, os.Stdout); err != nil {
 		fmt.Fprintln(os.Stderr, "outsider:", err)
 		os.Exit(1)
 	}
@@ -44,8 +44,8 @@ func main() {
 
 type options struct{ url, ca, cert, key, logKey, since, save string }
 
-func run(o options, out io.Writer) error {
-	log, err := connect(o)
+func run(opts options, out io.Writer) error {
+	log, err := connect(opts)
 	if err != nil {
 		return err
 	}
@@ -53,7 +53,7 @@ func run(o options, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	tree, err := open(signed, o.logKey)
+	tree, err := openCheckpoint(signed, opts.logKey)
 	if err != nil {
 		return err
 	}
@@ -72,43 +72,45 @@ func run(o options, out io.Writer) error {
 		}
 	}
 	fmt.Fprintf(out, "%d leaves are in the tree of root %x\n", tree.N, tree.Hash[:])
-	if err := o.compare(tree, tiles, out); err != nil || o.save == "" {
+	if err := opts.verifyGrowth(tree, tiles, out); err != nil || opts.save == "" {
 		return err
 	}
-	return os.WriteFile(o.save, signed, 0o600)
+	return os.WriteFile(opts.save, signed, 0o600)
 }
 
-// compare proves that the tree begins with all leaves of an older one.
-func (o *options) compare(tree tlog.Tree, tiles tlog.HashReader, out io.Writer) error {
-	if o.since == "" {
+// verifyGrowth verifies that the tree begins with all leaves of the checkpoint in the file o.since.
+// It does nothing without that option.
+func (opts *options) verifyGrowth(tree tlog.Tree, tiles tlog.HashReader, out io.Writer) error {
+	if opts.since == "" {
 		return nil
 	}
-	saved, err := os.ReadFile(o.since)
+	saved, err := os.ReadFile(opts.since)
 	if err != nil {
 		return err
 	}
-	old, err := open(saved, o.logKey)
+	old, err := openCheckpoint(saved, opts.logKey)
 	if err != nil {
-		return fmt.Errorf("%s: %w", o.since, err)
+		return fmt.Errorf("%s: %w", opts.since, err)
 	}
 	proof, err := tlog.ProveTree(tree.N, old.N, tiles)
 	if err == nil {
 		err = tlog.CheckTree(proof, tree.N, tree.Hash, old.N, old.Hash)
 	}
 	if err != nil {
-		return fmt.Errorf("the tree of %d leaves does not begin with the %d of %s: %w", tree.N, old.N, o.since, err)
+		return fmt.Errorf("the tree of %d leaves does not begin with the %d of %s: %w", tree.N, old.N, opts.since, err)
 	}
-	fmt.Fprintf(out, "they begin with the %d leaves of %s\n", old.N, o.since)
+	fmt.Fprintf(out, "they begin with the %d leaves of %s\n", old.N, opts.since)
 	return nil
 }
 
-// open verifies a checkpoint: a signed note of origin, size and root.
-func open(signed []byte, key string) (tlog.Tree, error) {
+// openCheckpoint verifies the signature of a checkpoint and returns its tree. A checkpoint is a
+// signed note with three lines: the log's name (origin), the tree's size and its root hash.
+func openCheckpoint(signed []byte, key string) (tlog.Tree, error) {
 	verifier, err := note.NewVerifier(key)
 	if err != nil {
 		return tlog.Tree{}, err
 	}
-	n, err := note.Open(ownLines(signed, verifier.Name()), note.VerifierList(verifier))
+	n, err := note.Open(keepSignaturesOf(signed, verifier.Name()), note.VerifierList(verifier))
 	if err != nil {
 		return tlog.Tree{}, err
 	}
@@ -124,9 +126,10 @@ func open(signed []byte, key string) (tlog.Tree, error) {
 	return tree, err
 }
 
-// ownLines leaves out the signatures of others, of which the library reads 100 at
-// most. Each covers the text alone, so this one says the same without them.
-func ownLines(signed []byte, name string) []byte {
+// keepSignaturesOf removes all signature lines from a note except those with the given key name.
+// This is needed because note.Open accepts at most 100 signatures. It is safe because each
+// signature covers only the text.
+func keepSignaturesOf(signed []byte, name string) []byte {
 	text, lines, _ := bytes.Cut(signed, []byte("\n\n"))
 	kept := append(bytes.Clone(text), "\n\n"...)
 	for line := range bytes.Lines(lines) {
@@ -137,36 +140,37 @@ func ownLines(signed []byte, name string) []byte {
 	return kept
 }
 
-// server is a node's HTTP side.
-type server struct {
+// nodeClient reads the ledger from a node over HTTPS.
+type nodeClient struct {
 	http http.Client
 	url  string
 
-	bundle  [][]byte // the entries of the last bundle that was asked for
-	bundleN int64
+	bundle      [][]byte // the entries of the last bundle fetched
+	bundleIndex int64
 }
 
-func connect(o options) (*server, error) {
-	ca, err := os.ReadFile(o.ca)
+func connect(opts options) (*nodeClient, error) {
+	ca, err := os.ReadFile(opts.ca)
 	if err != nil {
 		return nil, err
 	}
 	pool := x509.NewCertPool()
 	pool.AppendCertsFromPEM(ca)
-	cert, err := tls.LoadX509KeyPair(o.cert, o.key)
+	cert, err := tls.LoadX509KeyPair(opts.cert, opts.key)
 	if err != nil {
 		return nil, err
 	}
 	transport := &http.Transport{TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS13, RootCAs: pool, Certificates: []tls.Certificate{cert}}}
-	return &server{url: o.url, bundleN: -1, http: http.Client{Transport: transport, Timeout: 30 * time.Second}}, nil
+	return &nodeClient{url: opts.url, bundleIndex: -1, http: http.Client{Transport: transport, Timeout: 30 * time.Second}}, nil
 }
 
-func (s *server) get(path string) ([]byte, error) {
-	resp, err := s.http.Get(s.url + "/" + path)
+func (c *nodeClient) get(path string) ([]byte, error) {
+	resp, err := c.http.Get(c.url + "/" + path)
 	if err != nil {
 		return nil, err
 	}
 	defer resp.Body.Close()
+	// Limit the response to about the size of a full bundle: 256 entries of up to 64 KiB.
 	data, err := io.ReadAll(io.LimitReader(resp.Body, 256<<16+1))
 	if err == nil && resp.StatusCode != http.StatusOK {
 		err = fmt.Errorf("%s: %s: %s", path, resp.Status, data)
@@ -174,40 +178,42 @@ func (s *server) get(path string) ([]byte, error) {
 	return data, err
 }
 
-// Height, ReadTiles and SaveTiles are what tlog asks of a source of tiles. The
-// library itself verifies them.
-func (s *server) Height() int { return 8 }
+// Height, ReadTiles and SaveTiles implement tlog.TileReader. The tlog package verifies the tiles. A
+// tile of height 8 has 256 hashes.
+func (c *nodeClient) Height() int { return 8 }
 
-func (s *server) ReadTiles(tiles []tlog.Tile) ([][]byte, error) {
+func (c *nodeClient) ReadTiles(tiles []tlog.Tile) ([][]byte, error) {
 	data := make([][]byte, len(tiles))
 	for i, t := range tiles {
 		var err error
-		if data[i], err = s.get(path(fmt.Sprint(t.L), t.N, t.W)); err != nil {
+		if data[i], err = c.get(tilePath(fmt.Sprint(t.L), t.N, t.W)); err != nil {
 			return nil, err
 		}
 	}
 	return data, nil
 }
 
-func (s *server) SaveTiles([]tlog.Tile, [][]byte) {}
+func (c *nodeClient) SaveTiles([]tlog.Tile, [][]byte) {}
 
-// entry gives one leaf out of its bundle of 256.
-func (s *server) entry(index, size int64) ([]byte, error) {
-	if n := index / 256; n != s.bundleN {
+// entry returns one entry of a ledger of the given size. Entries are fetched in bundles of 256.
+func (c *nodeClient) entry(index, size int64) ([]byte, error) {
+	if n := index / 256; n != c.bundleIndex {
 		width := int(min(256, size-n*256))
-		data, err := s.get(path("entries", n, width))
+		data, err := c.get(tilePath("entries", n, width))
 		if err != nil {
 			return nil, err
 		}
-		if s.bundle, err = apart(data, width); err != nil {
+		if c.bundle, err = splitBundle(data, width); err != nil {
 			return nil, fmt.Errorf("bundle %d: %w", n, err)
 		}
-		s.bundleN = n
+		c.bundleIndex = n
 	}
-	return s.bundle[index%256], nil
+	return c.bundle[index%256], nil
 }
 
-func apart(data []byte, width int) ([][]byte, error) {
+// splitBundle splits a bundle into width entries. Each entry is preceded by its length as a
+// big-endian uint16.
+func splitBundle(data []byte, width int) ([][]byte, error) {
 	entries := make([][]byte, width)
 	for i := range entries {
 		if len(data) < 2 || len(data)-2 < int(binary.BigEndian.Uint16(data)) {
@@ -219,8 +225,8 @@ func apart(data []byte, width int) ([][]byte, error) {
 	return entries, nil
 }
 
-// path is that of c2sp.org/tlog-tiles.
-func path(level string, n int64, width int) string {
+// tilePath returns the URL path of tile n at a level, as defined by c2sp.org/tlog-tiles.
+func tilePath(level string, n int64, width int) string {
 	text := fmt.Sprintf("%03d", n%1000)
 	for n /= 1000; n > 0; n /= 1000 {
 		text = fmt.Sprintf("x%03d/%s", n%1000, text)

@@ -24,7 +24,7 @@ import (
 	"github.com/risknet/risknet/testnet"
 )
 
-// The outsider knows the two libraries and the profile of an auditor.
+// The command needs only the address, certificates and log key from an auditor's profile.
 func TestOutsiderVerifiesALiveNetwork(t *testing.T) {
 	ctx := await.Context(t)
 	net, err := testnet.NewLocal(ctx, testnet.Options{Dir: t.TempDir(), Nodes: 3, Voters: 3, Now: time.Now()}, slog.New(slog.DiscardHandler))
@@ -40,26 +40,27 @@ func TestOutsiderVerifiesALiveNetwork(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	o := options{url: "https://" + profile.HTTP, ca: profile.CA, cert: profile.Certificate, key: profile.Key,
+	opts := options{url: "https://" + profile.HTTP, ca: profile.CA, cert: profile.Certificate, key: profile.Key,
 		logKey: profile.LogKey, save: filepath.Join(t.TempDir(), "checkpoint")}
-	awaitSigned(t, o, 1)
-	if err := run(o, io.Discard); err != nil {
-		t.Fatalf("the first time: %v", err)
+	awaitSigned(t, opts, 1)
+	if err := run(opts, io.Discard); err != nil {
+		t.Fatalf("first run: %v", err)
 	}
-	size := addLeaves(t, ctx, net, 300) // more than a tile
-	awaitSigned(t, o, size)
-	o.since = o.save
+	size := addLeaves(t, ctx, net, 300) // more than the 256 leaves of one tile
+	awaitSigned(t, opts, size)
+	opts.since = opts.save
 	var out bytes.Buffer
-	if err := run(o, &out); err != nil {
-		t.Fatalf("after 300 more: %v", err)
+	if err := run(opts, &out); err != nil {
+		t.Fatalf("run after 300 more leaves: %v", err)
 	}
 	if !strings.Contains(out.String(), "begin with") {
-		t.Errorf("said %q", out.String())
+		t.Errorf("the output does not confirm the earlier checkpoint: %q", out.String())
 	}
-	t.Run("one changed byte", func(t *testing.T) { changedBytes(t, o) })
+	t.Run("one changed byte", func(t *testing.T) { testChangedBytes(t, opts) })
 }
 
-// The library alone refuses what nodes with an older program serve in a large network.
+// In a large network, nodes that run an older version serve checkpoints with more than 100
+// signatures. note.Open would reject these, so openCheckpoint has to remove the extra signatures.
 func TestACheckpointWithManySignaturesOpens(t *testing.T) {
 	secret, public, err := note.GenerateKey(rand.Reader, "net.example/log")
 	if err != nil {
@@ -76,12 +77,12 @@ func TestACheckpointWithManySignaturesOpens(t *testing.T) {
 	for i := range 300 {
 		signed = fmt.Appendf(signed, "— net.example/log/n%d AAAAAAAA\n", i)
 	}
-	if tree, err := open(signed, public); err != nil || tree.N != 7 {
-		t.Errorf("opened as %+v, %v", tree, err)
+	if tree, err := openCheckpoint(signed, public); err != nil || tree.N != 7 {
+		t.Errorf("got tree %+v and error %v, want 7 leaves", tree, err)
 	}
 }
 
-// addLeaves sends as many small commands, and gives the size they reach.
+// addLeaves adds n small commands to the ledger and returns its new size.
 func addLeaves(t *testing.T, ctx context.Context, net *testnet.Local, n int) uint64 {
 	t.Helper()
 	c, err := net.Client("hub", "")
@@ -106,10 +107,10 @@ func addLeaves(t *testing.T, ctx context.Context, net *testnet.Local, n int) uin
 	return size
 }
 
-// awaitSigned waits for a checkpoint of at least so many leaves.
-func awaitSigned(t *testing.T, o options, size uint64) {
+// awaitSigned waits for a checkpoint that covers at least size ledger entries.
+func awaitSigned(t *testing.T, opts options, size uint64) {
 	t.Helper()
-	log, err := connect(o)
+	log, err := connect(opts)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -118,26 +119,27 @@ func awaitSigned(t *testing.T, o options, size uint64) {
 		if err != nil {
 			return false
 		}
-		tree, err := open(signed, o.logKey)
+		tree, err := openCheckpoint(signed, opts.logKey)
 		return err == nil && uint64(tree.N) >= size
 	})
 }
 
-// changedBytes puts a server in between that changes one byte of what it passes on.
-func changedBytes(t *testing.T, o options) {
-	behind, err := connect(o)
+// testChangedBytes runs the command through a proxy that changes one byte of a response. The
+// command must fail.
+func testChangedBytes(t *testing.T, opts options) {
+	upstream, err := connect(opts)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for name, match := range map[string]string{"checkpoint": "checkpoint", "hash tile": "tile/0/", "entries": "tile/entries/"} {
 		server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			data, err := behind.get(strings.TrimPrefix(r.URL.Path, "/"))
+			data, err := upstream.get(strings.TrimPrefix(r.URL.Path, "/"))
 			if err != nil {
 				http.Error(w, err.Error(), http.StatusNotFound)
 				return
 			}
 			if strings.Contains(r.URL.Path, match) {
-				data[min(len(data)/2, 40)]++ // of a checkpoint, a byte of the root
+				data[min(len(data)/2, 40)]++ // in a checkpoint, this byte is in the root hash
 			}
 			_, _ = w.Write(data)
 		}))
@@ -145,10 +147,10 @@ func changedBytes(t *testing.T, o options) {
 		if err := os.WriteFile(ca, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		through := o
-		through.url, through.ca = server.URL, ca
-		if err := run(through, io.Discard); err == nil {
-			t.Errorf("%s: one changed byte is not noticed", name)
+		viaProxy := opts
+		viaProxy.url, viaProxy.ca = server.URL, ca
+		if err := run(viaProxy, io.Discard); err == nil {
+			t.Errorf("%s: the changed byte was not detected", name)
 		}
 		server.Close()
 	}
