@@ -9,21 +9,22 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-var quiet = slog.New(slog.DiscardHandler)
+var discardLogger = slog.New(slog.DiscardHandler)
 
-// addBodies fetches what the leaves of a batch have beside them. A body that is not
-// the one that was committed to fails the leaf, by the law itself.
+// addBodies fetches the bodies for a batch of ledger entries (leaves) that starts at index first. A
+// body is the content of one item of a command, and the leaf contains only its hash. addBodies does
+// not verify the hashes, because applying the leaf does that.
 func (r *Replica) addBodies(ctx context.Context, first uint64, batch []store.Replayed) error {
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	var wait sync.WaitGroup
+	var fetches sync.WaitGroup
 	slots := make(chan struct{}, maxParallelFetches)
 	for i := range batch {
 		if !hasItems(batch[i].Leaf) {
 			continue
 		}
 		slots <- struct{}{}
-		wait.Go(func() {
+		fetches.Go(func() {
 			defer func() { <-slots }()
 			bodies, err := r.log.Bodies(ctx, first+uint64(i))
 			if err != nil {
@@ -32,34 +33,35 @@ func (r *Replica) addBodies(ctx context.Context, first uint64, batch []store.Rep
 			batch[i].Bodies = bodies
 		})
 	}
-	wait.Wait()
+	fetches.Wait()
 	for i := range batch {
-		r.Missing += gaps(&batch[i])
+		r.Missing += countMissingBodies(&batch[i])
 	}
 	return context.Cause(ctx)
 }
 
-// gaps counts the bodies that the leaf has kept and that are gone since. An item that
-// changed nothing, or was refused, left none.
-func gaps(one *store.Replayed) (missing uint64) {
-	leaf, err := risk.DecodeLeaf(one.Leaf)
+// countMissingBodies counts the bodies that were stored with a leaf and have since been erased. It
+// skips items that were refused or changed nothing, because their bodies were never stored.
+func countMissingBodies(replayed *store.Replayed) (missing uint64) {
+	leaf, err := risk.DecodeLeaf(replayed.Leaf)
 	if err != nil || leaf.Refusal != risk.Accepted {
 		return 0
 	}
-	for i, body := range one.Bodies {
-		kept := i >= len(leaf.Outcomes)
-		if !kept {
+	for i, body := range replayed.Bodies {
+		wasStored := i >= len(leaf.Outcomes)
+		if !wasStored {
 			status := leaf.Outcomes[i].Status
-			kept = status == risk.Created || status == risk.CreatedAdditional || status == risk.Revised || status == risk.WasRenewed
+			wasStored = status == risk.Created || status == risk.CreatedAdditional || status == risk.Revised || status == risk.WasRenewed
 		}
-		if kept && body.Erased() {
+		if wasStored && body.Erased() {
 			missing++
 		}
 	}
 	return missing
 }
 
-// hasItems says no to what is no leaf, too: the law says what is wrong with it.
+// hasItems reports whether the command in a leaf has items. It returns false for a malformed leaf,
+// because the error is reported later, when the leaf is applied.
 func hasItems(leaf []byte) bool {
 	l, err := risk.DecodeLeaf(leaf)
 	if err != nil {

@@ -8,46 +8,50 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// chain collects the hub's commands that lead to the nodes' keys. Records that are
-// no longer in force stay: what a node signed under one of them it has signed.
+// chain collects the signed commands that prove which key belongs to which node. The network's id
+// is the hash of the founding command. That command names the keys of the hub (the network's
+// operator), and the hub signs each node's record.
+//
+// The chain also keeps outdated records, because a signature with a node's old key is still
+// evidence.
 type chain struct {
 	keys    []SignedHeader
 	hub     risk.ID
 	records []nodeRecord
-	// replaced means that the nodes gave the hub new keys. Commands with these keys do not follow
-	// from the network's id, because an outsider cannot tell which nodes had a vote. So evidence
-	// cannot use them.
-	replaced bool
+	// hubKeysReplaced is true once the voting nodes have approved new keys for the hub. Evidence
+	// cannot use commands that are signed with the new keys. An outsider who has only the network's
+	// id cannot verify them, because the outsider does not know which nodes were voters.
+	hubKeysReplaced bool
 }
 
 type nodeRecord struct {
 	*risk.NodeRecord
-	signed SignedHeader
-	later  bool // later than the replacement of the hub's keys
+	signed           SignedHeader
+	afterReplacement bool // added after the hub's keys were replaced
 }
 
-func (c *chain) take(command *risk.Command, signed SignedHeader) {
+func (c *chain) add(command *risk.Command, signed SignedHeader) {
 	switch p := command.Params.(type) {
 	case *risk.FoundNetwork:
 		*c = chain{keys: []SignedHeader{signed}, hub: command.Author}
 	case *risk.ReplaceHubKeys:
-		c.replaced = true
+		c.hubKeysReplaced = true
 	case *risk.AddKey:
-		if p.Reporter == c.hub && !c.replaced {
+		if p.Reporter == c.hub && !c.hubKeysReplaced {
 			c.keys = append(c.keys, signed)
 		}
 	case *risk.NodeRecord:
-		same := func(r nodeRecord) bool {
+		sameNodeAndKey := func(r nodeRecord) bool {
 			return r.Node == p.Node && r.LogKey == p.LogKey && r.Institution == p.Institution
 		}
-		if c.replaced && slices.ContainsFunc(c.records, func(r nodeRecord) bool { return same(r) && r.Name == p.Name }) {
-			return // outsiders can verify the older record
+		if c.hubKeysReplaced && slices.ContainsFunc(c.records, func(r nodeRecord) bool { return sameNodeAndKey(r) && r.Name == p.Name }) {
+			return // keep the older record, which outsiders can verify
 		}
-		c.records = append(slices.DeleteFunc(c.records, same), nodeRecord{p, signed, c.replaced})
+		c.records = append(slices.DeleteFunc(c.records, sameNodeAndKey), nodeRecord{p, signed, c.hubKeysReplaced})
 	}
 }
 
-// nodes gives all nodes that there ever were, one for each key.
+// nodes returns the records of all past and present nodes, one for each key.
 func (c *chain) nodes() []*risk.NodeRecord {
 	nodes := make([]*risk.NodeRecord, len(c.records))
 	for i, r := range c.records {
@@ -56,26 +60,28 @@ func (c *chain) nodes() []*risk.NodeRecord {
 	return nodes
 }
 
-// institution gives whose a node is, empty if there never was one.
-func (c *chain) institution(node risk.ID) (of string) {
+// institution returns the institution that runs a node, or "" if the node is unknown.
+func (c *chain) institution(node risk.ID) (institution string) {
 	for _, r := range c.records {
 		if r.Node == node {
-			of = r.Institution
+			institution = r.Institution
 		}
 	}
-	return of
+	return institution
 }
 
-// complete adds to evidence what leads from the network's id to the nodes on whose
-// word it stands, and takes out what it does not stand on: it is to be small in a
-// network of any size.
+// complete adds the commands that an outsider needs to verify the evidence from the network's id.
+// It includes only the nodes that the evidence depends on, and removes the signatures of all other
+// nodes. This keeps the evidence small in a network of any size.
+//
+// leaf is the content of a ledger entry that is too large for the evidence file, or nil.
 func (c *chain) complete(e *Evidence, network risk.Hash, leaf []byte) error {
 	e.Network, e.Keys = network.String(), c.keys
 	hub, err := hubOf(c.keys, network)
 	if err != nil {
 		return err
 	}
-	records := slices.DeleteFunc(slices.Clone(c.records), func(r nodeRecord) bool { return r.later })
+	records := slices.DeleteFunc(slices.Clone(c.records), func(r nodeRecord) bool { return r.afterReplacement })
 	all := &court{Evidence: e, origin: hub.founding.Origin, nodes: (&chain{records: records}).nodes(), leaf: leaf}
 	if _, err := all.judge(); err != nil {
 		if len(records) < len(c.records) {
@@ -89,15 +95,15 @@ func (c *chain) complete(e *Evidence, network risk.Hash, leaf []byte) error {
 		}
 	}
 	for i, head := range e.Heads {
-		e.Heads[i] = onlyLinesOf(head, all.origin, all.heard)
+		e.Heads[i] = keepSignaturesOf(head, all.origin, all.heard)
 	}
-	e.Keys = leastKeys(e, network)
+	e.Keys = minimalKeys(e, network)
 	return nil
 }
 
-// onlyLinesOf takes the lines of other nodes out of a checkpoint's note. The plain
-// signature has the origin for its name, and stays.
-func onlyLinesOf(note, origin string, nodes map[*risk.NodeRecord]bool) string {
+// keepSignaturesOf returns a signed checkpoint (note) with only the cosignatures of the given
+// nodes. It also keeps the main signature, whose key name is origin, the name of the ledger.
+func keepSignaturesOf(note, origin string, nodes map[*risk.NodeRecord]bool) string {
 	text, lines, ok := strings.Cut(note, "\n\n")
 	if !ok {
 		return note
@@ -117,15 +123,15 @@ func onlyLinesOf(note, origin string, nodes map[*risk.NodeRecord]bool) string {
 	return kept.String()
 }
 
-// leastKeys leaves out each of the hub's keys without which the rest still leads to
-// the nodes.
-func leastKeys(e *Evidence, network risk.Hash) []SignedHeader {
+// minimalKeys returns e.Keys without the commands that are not needed to verify the node records in
+// e. It always keeps the first command, which founded the network.
+func minimalKeys(e *Evidence, network risk.Hash) []SignedHeader {
 	keys := slices.Clone(e.Keys)
 	for i := len(keys) - 1; i > 0; i-- {
 		without := slices.Delete(slices.Clone(keys), i, i+1)
-		one := *e
-		one.Keys = without
-		if _, err := newCourt(&one, network); err == nil {
+		trial := *e
+		trial.Keys = without
+		if _, err := newCourt(&trial, network); err == nil {
 			keys = without
 		}
 	}

@@ -150,7 +150,7 @@ func (m *Monitor) readChain(ctx context.Context, signed *SignedCheckpoint, e *Ev
 				return err
 			}
 			if leaf.Refusal == risk.Accepted {
-				m.chain.take(command, SignedHeader{leaf.Header, leaf.Signatures})
+				m.chain.add(command, SignedHeader{leaf.Header, leaf.Signatures})
 			}
 		}
 		if count := len(m.chain.keys) + len(m.chain.records); count > chainLength {
@@ -195,5 +195,5 @@ func proveHash(headIndex int, size, index uint64, readHashes ledger.HashReader) 
 		return EvidenceLeaf{}, err
 	}
 	path, err := ledger.ProveInclusion(size, index, readHashes)
-	return EvidenceLeaf{Head: headIndex, Index: index, Hash: hash[0][:], Path: raw(path)}, err
+	return EvidenceLeaf{Head: headIndex, Index: index, Hash: hash[0][:], Path: hashesToBytes(path)}, err
 }

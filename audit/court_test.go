@@ -12,32 +12,34 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-const paperLedgerName = "big.example/ledger"
+const offlineLedgerName = "big.example/ledger"
 
-// paperNetwork is a network on paper: its hub's commands, and the keys of its nodes.
-type paperNetwork struct {
-	t     testing.TB
-	id    risk.Hash
-	hub   risk.ID
-	key   ed25519.PrivateKey
-	nodes []ed25519.PrivateKey
-	chain chain
+// offlineNetwork has the signed commands and the keys of a network, but no running nodes. The hub
+// is the network's operator, and signs the commands that register nodes.
+type offlineNetwork struct {
+	t        testing.TB
+	id       risk.Hash
+	hub      risk.ID
+	hubKey   ed25519.PrivateKey
+	nodeKeys []ed25519.PrivateKey
+	chain    chain
 }
 
-// newPaperNetwork has so many institutions with a node each, and a hub that has changed
-// its keys often.
-func newPaperNetwork(t testing.TB, nodes int) *paperNetwork {
-	c := &paperNetwork{t: t, hub: risk.ID{1}, key: keyOf(0)}
-	c.applyOrder(&risk.FoundNetwork{Name: "big", Origin: paperLedgerName, Protocol: 2, Threshold: 1, HubKeys: []risk.PublicKey{publicOf(c.key)}})
+// newOfflineNetwork returns a network with the given number of nodes, each of a different
+// institution. The hub adds 20 keys and then signs with the last one, so evidence can omit the
+// other 19.
+func newOfflineNetwork(t testing.TB, nodes int) *offlineNetwork {
+	network := &offlineNetwork{t: t, hub: risk.ID{1}, hubKey: keyOf(0)}
+	network.addHubCommand(&risk.FoundNetwork{Name: "big", Origin: offlineLedgerName, Protocol: 2, Threshold: 1, HubKeys: []risk.PublicKey{publicOf(network.hubKey)}})
 	for i := range 20 {
-		c.applyOrder(&risk.AddKey{Reporter: c.hub, Key: publicOf(keyOf(100 + i))})
+		network.addHubCommand(&risk.AddKey{Reporter: network.hub, Key: publicOf(keyOf(100 + i))})
 	}
-	c.key = keyOf(119)
+	network.hubKey = keyOf(119)
 	for i := range nodes {
-		c.nodes = append(c.nodes, keyOf(200+i))
-		c.applyOrder(c.record(i))
+		network.nodeKeys = append(network.nodeKeys, keyOf(200+i))
+		network.addHubCommand(network.record(i))
 	}
-	return c
+	return network
 }
 
 func keyOf(n int) ed25519.PrivateKey {
@@ -50,102 +52,106 @@ func publicOf(key ed25519.PrivateKey) risk.PublicKey {
 	return risk.PublicKey{Algorithm: risk.Ed25519, Bytes: [32]byte(key.Public().(ed25519.PublicKey))}
 }
 
-func (c *paperNetwork) record(i int) *risk.NodeRecord {
+func (network *offlineNetwork) record(i int) *risk.NodeRecord {
 	return &risk.NodeRecord{Node: risk.ID{2, byte(i)}, Name: fmt.Sprintf("node-%d", i), Institution: fmt.Sprintf("bank-%d", i),
-		Raft: "192.0.2.1:7001", API: "192.0.2.1:7002", HTTP: "192.0.2.1:7003", Suffrage: risk.Voter, LogKey: publicOf(c.nodes[i])}
+		Raft: "192.0.2.1:7001", API: "192.0.2.1:7002", HTTP: "192.0.2.1:7003", Suffrage: risk.Voter, LogKey: publicOf(network.nodeKeys[i])}
 }
 
-// applyOrder has the hub sign a command.
-func (c *paperNetwork) applyOrder(params risk.Params) {
-	c.t.Helper()
-	command := &risk.Command{Network: c.id, Author: c.hub, Time: 1, NotAfter: 2, Params: params,
-		Signers: []risk.Signer{{Reporter: c.hub, Key: publicOf(c.key).ID(), Algorithm: risk.Ed25519}}}
-	signed, err := risk.Sign(command, nil, c.key)
+// addHubCommand signs a command as the hub and adds it to the chain. The id of the first command
+// becomes the network's id.
+func (network *offlineNetwork) addHubCommand(params risk.Params) {
+	network.t.Helper()
+	command := &risk.Command{Network: network.id, Author: network.hub, Time: 1, NotAfter: 2, Params: params,
+		Signers: []risk.Signer{{Reporter: network.hub, Key: publicOf(network.hubKey).ID(), Algorithm: risk.Ed25519}}}
+	signed, err := risk.Sign(command, nil, network.hubKey)
 	if err != nil {
-		c.t.Fatal(err)
+		network.t.Fatal(err)
 	}
-	if c.id.IsZero() {
-		c.id = signed.ID()
+	if network.id.IsZero() {
+		network.id = signed.ID()
 	}
-	c.chain.take(command, SignedHeader{signed.Header, signed.Signatures})
+	network.chain.add(command, SignedHeader{signed.Header, signed.Signatures})
 }
 
-func (c *paperNetwork) signer(i int) ledger.Signer {
-	c.t.Helper()
-	s, err := ledger.NewSigner(paperLedgerName, c.nodes[i])
+func (network *offlineNetwork) signer(i int) ledger.Signer {
+	network.t.Helper()
+	s, err := ledger.NewSigner(offlineLedgerName, network.nodeKeys[i])
 	if err != nil {
-		c.t.Fatal(err)
+		network.t.Fatal(err)
 	}
 	return s
 }
 
-// wantFinding completes evidence and holds it to what a third party sees.
-func (c *paperNetwork) wantFinding(e *Evidence, accused ...string) {
-	c.t.Helper()
-	if err := c.chain.complete(e, c.id, nil); err != nil {
-		c.t.Fatal(err)
+// wantFinding completes the evidence and verifies it as a third party would. The result must accuse
+// exactly the given nodes.
+func (network *offlineNetwork) wantFinding(e *Evidence, accused ...string) {
+	network.t.Helper()
+	if err := network.chain.complete(e, network.id, nil); err != nil {
+		network.t.Fatal(err)
 	}
 	data, err := e.Encode()
 	if err != nil {
-		c.t.Fatal(err)
+		network.t.Fatal(err)
 	}
-	finding, err := VerifyEvidence(data, c.id, nil)
+	finding, err := VerifyEvidence(data, network.id, nil)
 	if err != nil {
-		c.t.Fatal(err)
+		network.t.Fatal(err)
 	}
 	if !slices.Equal(finding.Accused, accused) {
-		c.t.Errorf("accused are %v, not %v: %s", finding.Accused, accused, finding.Text)
+		network.t.Errorf("accused nodes: got %v, want %v: %s", finding.Accused, accused, finding.Text)
 	}
 }
 
-// brokenPromise is a promise of the first node that two others deny.
-func (c *paperNetwork) brokenPromise() *Evidence {
-	c.t.Helper()
-	promise := ledger.Promise{Origin: paperLedgerName, Command: ledger.Hash{7}, At: 1_000, By: 31_000, NotAfter: 900_000}
-	note, err := ledger.SignPromise(promise, c.signer(0))
+// brokenPromise returns evidence against node 0. That node has promised to add a command to the
+// ledger, and nodes 1 and 2 state after the deadline that the command is absent.
+func (network *offlineNetwork) brokenPromise() *Evidence {
+	network.t.Helper()
+	promise := ledger.Promise{Origin: offlineLedgerName, Command: ledger.Hash{7}, At: 1_000, By: 31_000, NotAfter: 900_000}
+	note, err := ledger.SignPromise(promise, network.signer(0))
 	if err != nil {
-		c.t.Fatal(err)
+		network.t.Fatal(err)
 	}
 	e := &Evidence{Kind: BrokenPromise, Promise: string(note)}
 	for i := 1; i <= 2; i++ {
-		absence, err := ledger.SignAbsence(ledger.Absence{Origin: paperLedgerName, Command: promise.Command, Promise: promise.Hash(), Time: 60_000, Size: 9}, c.signer(i))
+		absence, err := ledger.SignAbsence(ledger.Absence{Origin: offlineLedgerName, Command: promise.Command, Promise: promise.Hash(), Time: 60_000, Size: 9}, network.signer(i))
 		if err != nil {
-			c.t.Fatal(err)
+			network.t.Fatal(err)
 		}
 		e.Absence = append(e.Absence, string(absence))
 	}
 	return e
 }
 
-// backdatedHead is a leaf of the first node that is stamped at a minute, behind a
-// checkpoint that others cosigned at these times.
-func (c *paperNetwork) backdatedHead(cosigned map[int]time.Time) *Evidence {
-	c.t.Helper()
-	command := &risk.Command{Network: c.id, Author: c.hub, Time: 1, NotAfter: 2, Params: &risk.RemoveNode{}, Signers: []risk.Signer{{Reporter: c.hub, Algorithm: risk.Ed25519}}}
+// backdatedEvidence returns evidence that accuses node 0 of backdating a ledger entry (leaf). The
+// leaf has a timestamp of 60 seconds after the Unix epoch. cosigned maps node numbers to the times
+// at which they cosigned the checkpoints before and after that leaf.
+func (network *offlineNetwork) backdatedEvidence(cosigned map[int]time.Time) *Evidence {
+	network.t.Helper()
+	command := &risk.Command{Network: network.id, Author: network.hub, Time: 1, NotAfter: 2, Params: &risk.RemoveNode{}, Signers: []risk.Signer{{Reporter: network.hub, Algorithm: risk.Ed25519}}}
 	header, err := command.Encode()
 	if err != nil {
-		c.t.Fatal(err)
+		network.t.Fatal(err)
 	}
-	leaf := (&risk.Leaf{Header: header, Signatures: [][]byte{make([]byte, 64)}, At: 60_000, Proposer: c.record(0).Node}).Encode()
+	leaf := (&risk.Leaf{Header: header, Signatures: [][]byte{make([]byte, 64)}, At: 60_000, Proposer: network.record(0).Node}).Encode()
 	var edge ledger.Edge
 	edge.Append(nil, ledger.Hash{1})
-	before := ledger.Checkpoint{Origin: paperLedgerName, Size: 1, Root: edge.Root()}
+	before := ledger.Checkpoint{Origin: offlineLedgerName, Size: 1, Root: edge.Root()}
 	edge.Append(nil, ledger.LeafHash(leaf))
-	after := ledger.Checkpoint{Origin: paperLedgerName, Size: 2, Root: edge.Root()}
+	after := ledger.Checkpoint{Origin: offlineLedgerName, Size: 2, Root: edge.Root()}
 	heads := make([]string, 2)
 	for i, head := range []ledger.Checkpoint{before, after} {
-		note, err := ledger.SignCheckpoint(head, c.signer(1))
+		note, err := ledger.SignCheckpoint(head, network.signer(1))
 		if err != nil {
-			c.t.Fatal(err)
+			network.t.Fatal(err)
 		}
-		for by, at := range cosigned {
-			cosigner, err := ledger.NewCosigner(cosignerName(paperLedgerName, c.record(by)), c.nodes[by])
+		for nodeIndex, at := range cosigned {
+			cosigner, err := ledger.NewCosigner(cosignerName(offlineLedgerName, network.record(nodeIndex)), network.nodeKeys[nodeIndex])
 			if err != nil {
-				c.t.Fatal(err)
+				network.t.Fatal(err)
 			}
 			line, err := cosigner.Line(head, at)
 			if err != nil {
-				c.t.Fatal(err)
+				network.t.Fatal(err)
 			}
 			note = append(note, line...)
 		}
@@ -155,49 +161,50 @@ func (c *paperNetwork) backdatedHead(cosigned map[int]time.Time) *Evidence {
 	return &Evidence{Kind: Backdated, Heads: heads, Leaves: []EvidenceLeaf{{Head: 1, Index: 1, Hash: hash[:], Path: [][]byte{first[:]}, Data: leaf}}}
 }
 
-// Nodes with an older program name every other node in their checkpoints.
+// Nodes that run an older version put a cosignature of every other node into their checkpoints. The
+// evidence must still fit its size limit, which Encode enforces.
 func TestEvidenceIsSmallInALargeNetwork(t *testing.T) {
 	for _, nodes := range []int{60, 250} {
-		c := newPaperNetwork(t, nodes)
-		c.wantFinding(c.brokenPromise(), "node-0")
+		network := newOfflineNetwork(t, nodes)
+		network.wantFinding(network.brokenPromise(), "node-0")
 		all := map[int]time.Time{}
-		for i := range c.nodes {
+		for i := range network.nodeKeys {
 			all[i] = time.UnixMilli(120_000)
 		}
-		c.wantFinding(c.backdatedHead(all), "node-0")
+		network.wantFinding(network.backdatedEvidence(all), "node-0")
 	}
 }
 
-// What a node has signed it has signed, whatever its record says today.
+// A signature with a node's old key is still evidence after the node has registered a new key.
 func TestNewNodeRecordDoesNotHideEvidence(t *testing.T) {
-	c := newPaperNetwork(t, 3)
-	e := c.brokenPromise()
-	c.nodes[0] = keyOf(300)
-	c.applyOrder(c.record(0))
-	c.wantFinding(e, "node-0")
-	c.wantFinding(c.brokenPromise(), "node-0") // and with its new key
+	network := newOfflineNetwork(t, 3)
+	e := network.brokenPromise()
+	network.nodeKeys[0] = keyOf(300)
+	network.addHubCommand(network.record(0))
+	network.wantFinding(e, "node-0")
+	network.wantFinding(network.brokenPromise(), "node-0") // a promise signed with the new key
 }
 
-// One clock that is ahead accuses nobody, nor do two of one institution or the
-// accused's own.
+// Evidence of backdating needs late cosignatures from two institutions other than that of the
+// accused node. Otherwise a single fast clock could make an honest node look guilty.
 func TestBackdatingTakesTwoOtherInstitutions(t *testing.T) {
 	late, soon := time.UnixMilli(600_000), time.UnixMilli(61_000)
 	for name, cosigned := range map[string]map[int]time.Time{
-		"one is ahead":                {1: late, 2: soon},
-		"one alone":                   {1: late},
-		"the accused and one other":   {0: late, 1: late},
-		"two, but clocks explain it":  {1: soon, 2: soon},
-		"two nodes of one other bank": {1: late, 3: late},
+		"only one clock is ahead":                  {1: late, 2: soon},
+		"only one cosigner":                        {1: late},
+		"the accused and one other node":           {0: late, 1: late},
+		"two cosigners within the clock tolerance": {1: soon, 2: soon},
+		"two nodes of one other bank":              {1: late, 3: late},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := newPaperNetwork(t, 3)
-			c.nodes = append(c.nodes, keyOf(400))
-			second := c.record(3)
+			network := newOfflineNetwork(t, 3)
+			network.nodeKeys = append(network.nodeKeys, keyOf(400))
+			second := network.record(3)
 			second.Institution = "bank-1"
-			c.applyOrder(second)
-			err := c.chain.complete(c.backdatedHead(cosigned), c.id, nil)
+			network.addHubCommand(second)
+			err := network.chain.complete(network.backdatedEvidence(cosigned), network.id, nil)
 			if err == nil || !strings.Contains(err.Error(), "two are needed") {
-				t.Errorf("error is %v", err)
+				t.Errorf("got error %v, want one that asks for two institutions", err)
 			}
 		})
 	}

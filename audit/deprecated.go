@@ -91,6 +91,6 @@ func (s *NodeDirectory) ReadBoth(ctx context.Context, address, threadID string, 
 }
 
 // Deprecated: Use [PastState.CheckQuestion].
-func (t *PastState) Ask(ctx context.Context, q *client.Question) (*apiv1.CheckResponse, error) {
-	return t.CheckQuestion(ctx, q)
+func (s *PastState) Ask(ctx context.Context, q *client.Question) (*apiv1.CheckResponse, error) {
+	return s.CheckQuestion(ctx, q)
 }

@@ -291,7 +291,7 @@ func (c *court) holds(l *EvidenceLeaf) (*risk.NodeRecord, error) {
 	if err != nil {
 		return nil, err
 	}
-	path, err := hashes(l.Path)
+	path, err := parseHashes(l.Path)
 	if err != nil {
 		return nil, err
 	}

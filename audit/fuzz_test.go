@@ -14,9 +14,9 @@ import (
 // node broke a signed promise to add a command to the ledger, or that it backdated an entry.
 // Mutated evidence must never accuse another node.
 func FuzzEvidence(f *testing.F) {
-	fixture := newPaperNetwork(f, 3)
+	fixture := newOfflineNetwork(f, 3)
 	lateTime := time.UnixMilli(120_000)
-	for _, e := range []*Evidence{fixture.brokenPromise(), fixture.backdatedHead(map[int]time.Time{1: lateTime, 2: lateTime})} {
+	for _, e := range []*Evidence{fixture.brokenPromise(), fixture.backdatedEvidence(map[int]time.Time{1: lateTime, 2: lateTime})} {
 		if err := fixture.chain.complete(e, fixture.id, nil); err != nil {
 			f.Fatal(err)
 		}
@@ -40,15 +40,15 @@ func FuzzEvidence(f *testing.F) {
 // FuzzProof mutates ledger proofs. A proof that still verifies must not claim a leaf that is not in
 // the ledger, or a ledger that shrank.
 func FuzzProof(f *testing.F) {
-	fixture := newPaperNetwork(f, 3)
-	first := fixture.backdatedHead(nil).Leaves[0].Data
+	fixture := newOfflineNetwork(f, 3)
+	first := fixture.backdatedEvidence(nil).Leaves[0].Data
 	leaves := [][]byte{first, append(bytes.Clone(first[:len(first)-1]), first[len(first)-1]^1)}
 	signer, key := fixture.signer(0), firstNodeVerifier(f, fixture)
 	var edge ledger.Edge
 	var notes [][]byte
 	for _, leaf := range leaves {
 		edge.Append(nil, ledger.LeafHash(leaf))
-		note, err := ledger.SignCheckpoint(ledger.Checkpoint{Origin: paperLedgerName, Size: edge.Size(), Root: edge.Root()}, signer)
+		note, err := ledger.SignCheckpoint(ledger.Checkpoint{Origin: offlineLedgerName, Size: edge.Size(), Root: edge.Root()}, signer)
 		if err != nil {
 			f.Fatal(err)
 		}
@@ -56,9 +56,9 @@ func FuzzProof(f *testing.F) {
 	}
 	hashes := []ledger.Hash{ledger.LeafHash(leaves[0]), ledger.LeafHash(leaves[1])}
 	for _, p := range []Proof{
-		{Checkpoint: string(notes[1]), Leaf: &LeafProof{Index: 1, Data: leaves[1], Path: raw(hashes[:1])}},
-		{Checkpoint: string(notes[1]), Leaf: &LeafProof{Index: 0, Data: leaves[0], Path: raw(hashes[1:])},
-			Since: &Growth{Checkpoint: string(notes[0]), Path: raw(hashes[1:])}},
+		{Checkpoint: string(notes[1]), Leaf: &LeafProof{Index: 1, Data: leaves[1], Path: hashesToBytes(hashes[:1])}},
+		{Checkpoint: string(notes[1]), Leaf: &LeafProof{Index: 0, Data: leaves[0], Path: hashesToBytes(hashes[1:])},
+			Since: &Growth{Checkpoint: string(notes[0]), Path: hashesToBytes(hashes[1:])}},
 	} {
 		data, err := json.Marshal(p)
 		if err != nil {
@@ -83,9 +83,9 @@ func FuzzProof(f *testing.F) {
 	})
 }
 
-func firstNodeVerifier(f *testing.F, fixture *paperNetwork) ledger.Verifier {
+func firstNodeVerifier(f *testing.F, fixture *offlineNetwork) ledger.Verifier {
 	f.Helper()
-	text, err := ledger.VerifierKey(paperLedgerName, fixture.record(0).LogKey.Bytes[:])
+	text, err := ledger.VerifierKey(offlineLedgerName, fixture.record(0).LogKey.Bytes[:])
 	if err != nil {
 		f.Fatal(err)
 	}

@@ -63,7 +63,7 @@ func (history *randomLedger) requireIndexed(id risk.ListingID) {
 // auditor cannot see the erased token any more, and must still accept this honest ledger.
 func TestReplayAcceptsReportAfterHiddenListing(t *testing.T) {
 	open := func() *store.Store {
-		st, err := store.Open(t.TempDir(), store.Options{Logger: quiet, MemTableBytes: 16 << 20})
+		st, err := store.Open(t.TempDir(), store.Options{Logger: discardLogger, MemTableBytes: 16 << 20})
 		if err != nil {
 			t.Fatal(err)
 		}

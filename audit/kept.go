@@ -81,7 +81,7 @@ func (r *Replica) openState() (err error) {
 			return err
 		}
 	}
-	r.store, err = store.Open(stateDir, store.Options{Network: r.options.Network, Logger: quiet, StateOnly: r.isStateOnly()})
+	r.store, err = store.Open(stateDir, store.Options{Network: r.options.Network, Logger: discardLogger, StateOnly: r.isStateOnly()})
 	if errors.Is(err, store.ErrDamaged) {
 		return &SavedStateError{r.dir, "is damaged"}
 	}

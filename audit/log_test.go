@@ -17,21 +17,22 @@ import (
 	"github.com/risknet/risknet/ledger"
 )
 
-// putsOff answers 503 for a while, as a node does that fetches the older ledger.
-type putsOff struct {
-	after string
-	until time.Time
-	asked int
+// busyNode responds with status 503 until a given time, like a node that is still fetching the
+// older part of the ledger. After that it responds with the text "leaves".
+type busyNode struct {
+	retryAfter string
+	until      time.Time
+	requests   int
 }
 
-func (p *putsOff) RoundTrip(*http.Request) (*http.Response, error) {
-	p.asked++
+func (p *busyNode) RoundTrip(*http.Request) (*http.Response, error) {
+	p.requests++
 	r := &http.Response{StatusCode: http.StatusOK, Status: "200 OK", Header: http.Header{}, Body: io.NopCloser(strings.NewReader("leaves"))}
 	if time.Now().Before(p.until) {
 		r.StatusCode, r.Status = http.StatusServiceUnavailable, "503 Service Unavailable"
 		r.Body = io.NopCloser(strings.NewReader("on its way"))
-		if p.after != "" {
-			r.Header.Set("Retry-After", p.after)
+		if p.retryAfter != "" {
+			r.Header.Set("Retry-After", p.retryAfter)
 		}
 	}
 	return r, nil
@@ -39,27 +40,27 @@ func (p *putsOff) RoundTrip(*http.Request) (*http.Response, error) {
 
 func TestBusyNodeIsAskedAgain(t *testing.T) {
 	for name, c := range map[string]struct {
-		after  string
-		until  time.Duration
-		waits  time.Duration
-		asked  int
-		failed bool
+		retryAfter   string // the Retry-After header
+		busyFor      time.Duration
+		wantWait     time.Duration
+		wantRequests int
+		wantErr      bool
 	}{
-		"not":             {"", 0, 0, 1, false},
-		"for a while":     {"1", 3500 * time.Millisecond, 4 * time.Second, 5, false},
-		"for too long":    {"5", time.Hour, askPatience, 7, true},
-		"beyond patience": {"3600", time.Hour, 0, 1, true},
-		"with no word":    {"", time.Hour, 0, 1, true},
-		"with nonsense":   {"soon", time.Hour, 0, 1, true},
+		"not busy":             {"", 0, 0, 1, false},
+		"busy for a while":     {"1", 3500 * time.Millisecond, 4 * time.Second, 5, false},
+		"busy for too long":    {"5", time.Hour, askPatience, 7, true},
+		"Retry-After too long": {"3600", time.Hour, 0, 1, true},
+		"no Retry-After":       {"", time.Hour, 0, 1, true},
+		"invalid Retry-After":  {"soon", time.Hour, 0, 1, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				began := time.Now()
-				node := &putsOff{after: c.after, until: began.Add(c.until)}
+				node := &busyNode{retryAfter: c.retryAfter, until: began.Add(c.busyFor)}
 				log := &Log{address: "n1", http: &http.Client{Transport: node}}
 				data, err := log.get(t.Context(), "tile/0/000", 100)
-				if (err != nil) != c.failed || time.Since(began) != c.waits || node.asked != c.asked {
-					t.Errorf("%q after %s and %d questions: %v", data, time.Since(began), node.asked, err)
+				if (err != nil) != c.wantErr || time.Since(began) != c.wantWait || node.requests != c.wantRequests {
+					t.Errorf("got %q after %s and %d requests, error %v", data, time.Since(began), node.requests, err)
 				}
 			})
 		})
@@ -76,11 +77,11 @@ func TestLogUsesNewCA(t *testing.T) {
 	log.SetTLSConfig(&tls.Config{RootCAs: x509.NewCertPool()})
 	defer log.Close()
 	if data, err := log.get(t.Context(), "tile/0/000", 100); err == nil {
-		t.Errorf("a node of an unknown CA was believed: %q", data)
+		t.Errorf("a certificate of an unknown CA was accepted; got %q", data)
 	}
 	log.SetTLSConfig(server.Client().Transport.(*http.Transport).TLSClientConfig)
 	if data, err := log.get(t.Context(), "tile/0/000", 100); err != nil || string(data) != "tile" {
-		t.Errorf("%q, %v", data, err)
+		t.Errorf("with the new CA: got %q, error %v", data, err)
 	}
 }
 
@@ -89,35 +90,38 @@ func TestWaitingForBusyNodeCanBeCancelled(t *testing.T) {
 		began := time.Now()
 		ctx, cancel := context.WithTimeout(t.Context(), 7*time.Second)
 		defer cancel()
-		log := &Log{address: "n1", http: &http.Client{Transport: &putsOff{after: "5", until: began.Add(time.Hour)}}}
+		log := &Log{address: "n1", http: &http.Client{Transport: &busyNode{retryAfter: "5", until: began.Add(time.Hour)}}}
 		_, err := log.get(ctx, "tile/0/000", 100)
 		if err == nil || !strings.Contains(err.Error(), "on its way") || time.Since(began) != 7*time.Second {
-			t.Errorf("after %s: %v", time.Since(began), err)
+			t.Errorf("returned after %s with %v, want the node's error after 7s", time.Since(began), err)
 		}
 	})
 }
 
-// broken is a network on which nothing arrives.
-type broken struct{}
+// failingTransport fails every request, like a network that is down.
+type failingTransport struct{}
 
-func (broken) RoundTrip(*http.Request) (*http.Response, error) { return nil, errors.New("no route") }
+func (failingTransport) RoundTrip(*http.Request) (*http.Response, error) {
+	return nil, errors.New("no route")
+}
 
-// Neither a network that is down nor somebody who ends the audit makes a node a liar.
+// A tile is a block of hashes of the ledger's Merkle tree. If a tile cannot be fetched, the error
+// must not be a BadTile, because that error accuses the node of serving false data.
 func TestUnreadableTileAccusesNobody(t *testing.T) {
-	log := &Log{address: "n1", http: &http.Client{Transport: broken{}}, tiles: map[ledger.Tile][]byte{}}
+	log := &Log{address: "n1", http: &http.Client{Transport: failingTransport{}}, tiles: map[ledger.Tile][]byte{}}
 	c := ledger.Checkpoint{Size: 300}
 	_, err := log.leafHashes(t.Context(), c, tileOf(0, c.Size))
 	if _, accused := errors.AsType[*BadTile](err); err == nil || accused {
-		t.Errorf("%T: %v", err, err)
+		t.Errorf("got %T: %v", err, err)
 	}
 }
 
-// One that is shorter than it must be does.
+// The node responds with six bytes, which is too short for the tile. So the error is a BadTile.
 func TestTileOfWrongLengthAccusesNode(t *testing.T) {
-	log := &Log{address: "n1", http: &http.Client{Transport: &putsOff{}}, tiles: map[ledger.Tile][]byte{}}
+	log := &Log{address: "n1", http: &http.Client{Transport: &busyNode{}}, tiles: map[ledger.Tile][]byte{}}
 	c := ledger.Checkpoint{Size: 300}
 	_, err := log.leafHashes(t.Context(), c, tileOf(0, c.Size))
 	if _, accused := errors.AsType[*BadTile](err); !accused {
-		t.Errorf("%T: %v", err, err)
+		t.Errorf("got %T: %v", err, err)
 	}
 }

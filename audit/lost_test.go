@@ -180,7 +180,7 @@ func (network *testNetwork) reportFile(file string) (leaf uint64) {
 // signedSize waits until the nodes have signed all leaves, and returns the number of leaves.
 func (network *testNetwork) signedSize() uint64 {
 	network.t.Helper()
-	network.settle()
+	network.awaitCheckpoint()
 	signed, err := network.log().Checkpoint(network.ctx)
 	network.must(err)
 	return signed.Size
@@ -200,7 +200,7 @@ func (network *testNetwork) execute(profile string, params risk.Params, items []
 			network.t.Fatalf("%s: %v", profile, receipt)
 		}
 	}
-	network.settle()
+	network.awaitCheckpoint()
 }
 
 func (network *testNetwork) liftAll(profile string, reason risk.LiftReason, ids ...risk.ListingID) {

@@ -120,7 +120,7 @@ func listingsInForce(st *store.Store, kind risk.Kind, token risk.Token, at int64
 }
 
 func (history *randomLedger) open(dir string) *store.Store {
-	st, err := store.Open(dir, store.Options{Logger: quiet, MemTableBytes: 16 << 20})
+	st, err := store.Open(dir, store.Options{Logger: discardLogger, MemTableBytes: 16 << 20})
 	if err != nil {
 		history.Fatal(err)
 	}

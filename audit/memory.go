@@ -60,9 +60,9 @@ func (m *Monitor) saveState() error {
 	if m.Keep == "" || m.replica == nil {
 		return nil
 	}
-	saved := savedState{Size: m.Size(), Reporter: m.Reporter.String(), Keys: m.chain.keys, Replaced: m.chain.replaced, SightingsSize: m.sightings.size, SightingsNote: m.sightings.note}
+	saved := savedState{Size: m.Size(), Reporter: m.Reporter.String(), Keys: m.chain.keys, Replaced: m.chain.hubKeysReplaced, SightingsSize: m.sightings.size, SightingsNote: m.sightings.note}
 	for _, r := range m.chain.records {
-		saved.Records = append(saved.Records, savedNode{r.signed, r.later})
+		saved.Records = append(saved.Records, savedNode{r.signed, r.afterReplacement})
 	}
 	saved.OwnCommands = make([]byte, 0, len(m.ownCommands)*ownCommandBytes)
 	for id, index := range m.ownCommands {
@@ -122,7 +122,7 @@ func (m *Monitor) decodeState(data []byte) bool {
 	if err != nil {
 		return false
 	}
-	m.chain = chain{keys: saved.Keys, hub: founding.Author, replaced: saved.Replaced}
+	m.chain = chain{keys: saved.Keys, hub: founding.Author, hubKeysReplaced: saved.Replaced}
 	for _, r := range saved.Records {
 		command, err := risk.DecodeCommand(r.Header)
 		if err != nil {

@@ -18,7 +18,8 @@ import (
 	"github.com/risknet/risknet/testnet"
 )
 
-// monitor watches for member-1, through its own node.
+// monitor returns a Monitor for the institution member-1. If nodes is nil, the monitor contacts the
+// real nodes of the test network.
 func (network *testNetwork) monitor(nodes Nodes) *Monitor {
 	network.t.Helper()
 	profile, err := client.LoadProfile(network.net.Plan.Profiles["member-1"])
@@ -48,8 +49,10 @@ func (network *testNetwork) poll(m *Monitor) []Alarm {
 	return alarms
 }
 
-// isShown holds an alarm's evidence to what a third party sees of it.
-func (network *testNetwork) isShown(alarms []Alarm, kind EvidenceKind, accused ...string) {
+// wantEvidence expects an alarm with evidence of the given kind that accuses exactly the given
+// nodes. It verifies the evidence as a third party would. The evidence must be invalid for any
+// other network.
+func (network *testNetwork) wantEvidence(alarms []Alarm, kind EvidenceKind, accused ...string) {
 	network.t.Helper()
 	for _, a := range alarms {
 		if len(a.Evidence) == 0 {
@@ -60,70 +63,72 @@ func (network *testNetwork) isShown(alarms []Alarm, kind EvidenceKind, accused .
 			continue
 		}
 		if !slices.Equal(finding.Accused, accused) {
-			network.t.Errorf("accused are %v, not %v: %s", finding.Accused, accused, finding.Text)
+			network.t.Errorf("accused nodes: got %v, want %v: %s", finding.Accused, accused, finding.Text)
 		}
 		other := network.id
 		other[3]++
 		renamed := bytes.ReplaceAll(a.Evidence, []byte(network.id.String()), []byte(other.String()))
 		for _, evidence := range [][]byte{a.Evidence, renamed} {
 			if _, err := VerifyEvidence(evidence, other, a.Leaf); err == nil {
-				network.t.Error("it holds in another network too")
+				network.t.Error("the evidence is also accepted for another network")
 			}
 		}
-		network.cannotBeBent(a, finding)
+		network.wantTamperProof(a, finding)
 		return
 	}
 	network.t.Errorf("no evidence of %s among %v", kind, alarms)
 }
 
-// cannotBeBent: a changed byte leaves the evidence as it is, or worthless.
-func (network *testNetwork) cannotBeBent(a Alarm, want *Finding) {
+// wantTamperProof flips a bit in every third byte of the evidence, one byte at a time. Each altered
+// copy must either be rejected or prove the same finding.
+func (network *testNetwork) wantTamperProof(a Alarm, want *Finding) {
 	network.t.Helper()
 	for i := 0; i < len(a.Evidence); i += 3 {
-		bent := bytes.Clone(a.Evidence)
-		bent[i] ^= 1
-		got, err := VerifyEvidence(bent, network.id, a.Leaf)
-		sameWords := got != nil && (got.Text == want.Text || want.Kind == Backdated) // another cosigner may be left
-		if err == nil && (!sameWords || !slices.Equal(got.Accused, want.Accused)) {
-			network.t.Fatalf("with byte %d changed it shows something else: %+v", i, got)
+		altered := bytes.Clone(a.Evidence)
+		altered[i] ^= 1
+		got, err := VerifyEvidence(altered, network.id, a.Leaf)
+		sameText := got != nil && (got.Text == want.Text || want.Kind == Backdated) // the text may name other cosigners
+		if err == nil && (!sameText || !slices.Equal(got.Accused, want.Accused)) {
+			network.t.Fatalf("with byte %d changed, the evidence proves a different finding: %+v", i, got)
 		}
 	}
 }
 
 func TestMonitor(t *testing.T) {
 	network := newTestNetwork(t, 3, 1_000)
-	t.Run("an honest network", network.honest)
-	t.Run("a promise that is dropped", network.droppedPromise)
-	t.Run("a node that shows two histories", network.twoHistories)
-	t.Run("two nodes with two histories", network.twoNodes)
-	t.Run("a node that goes back and then another way", network.backAndAnotherWay)
-	t.Run("no growth since a checkpoint", network.noGrowth)
-	t.Run("somebody in our name", network.inOurName)
+	t.Run("an honest network", network.testHonestNetwork)
+	t.Run("the leader breaks a promise", network.testDroppedPromise)
+	t.Run("a node that shows two histories", network.testNodeWithTwoHistories)
+	t.Run("two nodes with two histories", network.testNodesWithDifferentHistories)
+	t.Run("a node rolls back and then forks", network.testRollbackThenFork)
+	t.Run("no growth proof for a changed ledger", network.testGrowthProofFails)
+	t.Run("a command signed with a stolen key", network.testStolenKey)
 }
 
-func (network *testNetwork) honest(t *testing.T) {
+func (network *testNetwork) testHonestNetwork(t *testing.T) {
 	m := network.monitor(nil)
 	if alarms := network.poll(m); len(alarms) > 0 {
-		t.Errorf("the first look: %v", alarms)
+		t.Errorf("unexpected alarms at the first poll: %v", alarms)
 	}
-	network.list("member-1", 600, 1<<20)
-	network.settle()
+	network.reportIPs("member-1", 600, 1<<20)
+	network.awaitCheckpoint()
 	if alarms := network.poll(m); len(alarms) > 0 {
-		t.Errorf("after a report: %v", alarms)
+		t.Errorf("unexpected alarms after a report: %v", alarms)
 	}
 	sent, err := m.Outbox()
 	network.must(err)
 	promised := 0
-	for _, one := range sent {
-		promised += len(one.Promises)
+	for _, command := range sent {
+		promised += len(command.Promises)
 	}
 	if len(sent) < 3 || promised < len(sent) {
-		t.Errorf("of %d commands %d were promised", len(sent), promised)
+		t.Errorf("the outbox has %d commands and %d promises, want at least 3 commands and a promise for each", len(sent), promised)
 	}
 }
 
-// droppedPromise: the leader gave its word and did nothing.
-func (network *testNetwork) droppedPromise(t *testing.T) {
+// testDroppedPromise tests a leader that signs a promise to add a command to the ledger, and never
+// adds it.
+func (network *testNetwork) testDroppedPromise(t *testing.T) {
 	name := network.leader()
 	leader := slices.IndexFunc(network.net.Plan.Nodes, func(n testnet.PlannedNode) bool { return n.Name == name })
 	key, err := nodeKey(network.net.Plan.Nodes[leader].Dir)
@@ -140,43 +145,46 @@ func (network *testNetwork) droppedPromise(t *testing.T) {
 	m := network.monitor(nil)
 	m.Outbox = outboxWith(m.Outbox, id, string(note))
 	alarms := network.poll(m)
-	network.isShown(alarms, BrokenPromise, network.net.Plan.Nodes[leader].Name)
+	network.wantEvidence(alarms, BrokenPromise, network.net.Plan.Nodes[leader].Name)
 	if again := network.poll(m); len(again) > 0 {
-		t.Errorf("it is said again: %v", again)
+		t.Errorf("the second poll repeats the alarm: %v", again)
 	}
 
-	// What was denied was this promise. With another that the leader made of the same
-	// command, and may have kept, it shows nothing.
-	at := slices.IndexFunc(alarms, func(a Alarm) bool { return len(a.Evidence) > 0 })
+	// The nodes' statements that the command is absent refer to one particular promise. They must
+	// not count against another promise for the same command, which the leader may have kept.
+	alarmIndex := slices.IndexFunc(alarms, func(a Alarm) bool { return len(a.Evidence) > 0 })
 	var other Evidence
-	network.must(json.Unmarshal(alarms[at].Evidence, &other))
-	kept := promise
-	kept.NotAfter++
-	swapped, err := ledger.SignPromise(kept, signer)
+	network.must(json.Unmarshal(alarms[alarmIndex].Evidence, &other))
+	otherPromise := promise
+	otherPromise.NotAfter++
+	swapped, err := ledger.SignPromise(otherPromise, signer)
 	network.must(err)
 	other.Promise = string(swapped)
 	data, err := other.Encode()
 	network.must(err)
 	if finding, err := VerifyEvidence(data, network.id, nil); err == nil {
-		t.Errorf("denials of one promise accuse of another: %s", finding.Text)
+		t.Errorf("statements about one promise were accepted as evidence for another: %s", finding.Text)
 	}
 
-	// An accused that talks nonsense spoils nothing: two other institutions say it too.
-	muddled := network.monitor(muddle{Network{TLS: network.tls}, network.net.Plan.Nodes[leader].Name})
-	muddled.Outbox = outboxWith(muddled.Outbox, id, string(note))
-	network.isShown(network.poll(muddled), BrokenPromise, network.net.Plan.Nodes[leader].Name)
+	// If the accused leader responds with garbage, the statements of two other institutions are
+	// still enough.
+	garbageMonitor := network.monitor(garbageResponder{Network{TLS: network.tls}, network.net.Plan.Nodes[leader].Name})
+	garbageMonitor.Outbox = outboxWith(garbageMonitor.Outbox, id, string(note))
+	network.wantEvidence(network.poll(garbageMonitor), BrokenPromise, network.net.Plan.Nodes[leader].Name)
 
-	// Not one moment too soon: before its time a promise is not broken.
+	// A promise is not broken before its deadline.
 	early := network.monitor(nil)
 	promise.By = time.Now().Add(time.Minute).UnixMilli()
 	note, err = ledger.SignPromise(promise, signer)
 	network.must(err)
 	early.Outbox = outboxWith(early.Outbox, id, string(note))
 	if alarms := network.poll(early); len(alarms) > 0 {
-		t.Errorf("before its time: %v", alarms)
+		t.Errorf("unexpected alarms before the deadline: %v", alarms)
 	}
 }
 
+// outboxWith wraps the reader of an outbox (the record of sent commands). It adds one command with
+// the given promise.
 func outboxWith(read func() (map[risk.Hash]*client.Sent, error), id ledger.Hash, promise string) func() (map[risk.Hash]*client.Sent, error) {
 	return func() (map[risk.Hash]*client.Sent, error) {
 		sent, err := read()
@@ -187,20 +195,20 @@ func outboxWith(read func() (map[risk.Hash]*client.Sent, error), id ledger.Hash,
 	}
 }
 
-// muddle has one node answer nonsense about a promise.
-type muddle struct {
+// garbageResponder makes one node respond with garbage when it is asked about a promise.
+type garbageResponder struct {
 	Network
 	node string
 }
 
-func (o muddle) Absent(ctx context.Context, n *risk.NodeRecord, promise string) (string, error) {
+func (o garbageResponder) Absent(ctx context.Context, n *risk.NodeRecord, promise string) (string, error) {
 	if n.Name == o.node {
 		return strings.Repeat("nonsense ", 2000), nil
 	}
 	return o.Network.Absent(ctx, n, promise)
 }
 
-// otherLedger shows the history of one node otherwise than it is.
+// otherLedger replaces the ledger of one node with the given log.
 type otherLedger struct {
 	Network
 	node string
@@ -214,7 +222,7 @@ func (o otherLedger) Ledger(n *risk.NodeRecord, key ledger.Verifier) *Log {
 	return o.Network.Ledger(n, key)
 }
 
-// forked is the ledger with another leaf at some index.
+// forked returns the entries (leaves) of the ledger, with the leaf at index altered.
 func (network *testNetwork) forked(index int) [][]byte {
 	network.t.Helper()
 	leaves := network.leaves()
@@ -225,27 +233,28 @@ func (network *testNetwork) forked(index int) [][]byte {
 	return leaves
 }
 
-func (network *testNetwork) twoHistories(t *testing.T) {
-	for name, cut := range map[string]int{"of one size": 0, "of two sizes": 2} {
+func (network *testNetwork) testNodeWithTwoHistories(t *testing.T) {
+	for name, missingLeaves := range map[string]int{"same size": 0, "different sizes": 2} {
 		t.Run(name, func(t *testing.T) {
 			m := network.monitor(nil)
 			if alarms := network.poll(m); len(alarms) > 0 {
-				t.Fatalf("before: %v", alarms)
+				t.Fatalf("unexpected alarms before the fork: %v", alarms)
 			}
 			leaves := network.forked(5)
-			m.Log = network.forge(0, leaves[:len(leaves)-cut])
+			m.Log = network.forge(0, leaves[:len(leaves)-missingLeaves])
 			m.replica.log = m.Log
 			alarms, _ := m.Poll(network.ctx)
-			network.isShown(alarms, map[int]EvidenceKind{0: TwoRoots, 2: TwoHistories}[cut], "n1")
+			network.wantEvidence(alarms, map[int]EvidenceKind{0: TwoRoots, 2: TwoHistories}[missingLeaves], "n1")
 		})
 	}
 }
 
-// backAndAnotherWay: all nodes were put back to an old copy, and went on from there.
-func (network *testNetwork) backAndAnotherWay(t *testing.T) {
+// testRollbackThenFork simulates a network that was restored from an old backup and then continued
+// with different entries. The shorter ledger must not accuse the node, but the different one must.
+func (network *testNetwork) testRollbackThenFork(t *testing.T) {
 	m := network.monitor(nil)
 	if alarms := network.poll(m); len(alarms) > 0 {
-		t.Fatalf("before: %v", alarms)
+		t.Fatalf("unexpected alarms before the fork: %v", alarms)
 	}
 	leaves := network.leaves()
 	m.Log = network.forge(0, leaves[:len(leaves)-2])
@@ -256,53 +265,57 @@ func (network *testNetwork) backAndAnotherWay(t *testing.T) {
 	m.Log = network.forge(0, network.forked(len(leaves)-1))
 	m.replica.log = m.Log
 	alarms, _ := m.Poll(network.ctx)
-	network.isShown(alarms, TwoRoots, "n1")
+	network.wantEvidence(alarms, TwoRoots, "n1")
 }
 
-func (network *testNetwork) noGrowth(t *testing.T) {
+func (network *testNetwork) testGrowthProofFails(t *testing.T) {
 	signed, err := network.log().Checkpoint(network.ctx)
 	network.must(err)
 	shorter := network.leaves()[:signed.Size-1]
 	if _, err := Prove(network.ctx, network.forge(0, shorter), nil, signed.Note); err == nil || !strings.Contains(err.Error(), "has signed one of") {
-		t.Errorf("a shorter ledger: %v", err)
+		t.Errorf("wrong error for a shorter ledger: %v", err)
 	}
 	data, err := Prove(network.ctx, network.forge(0, network.forked(5)), nil, signed.Note)
 	if err == nil {
 		_, err = VerifyProof(data, network.verifierOf(0))
 	}
 	if err == nil || !strings.Contains(err.Error(), "its history was changed") {
-		t.Errorf("another ledger: %v", err)
+		t.Errorf("wrong error for a forked ledger: %v", err)
 	}
 }
 
-func (network *testNetwork) twoNodes(t *testing.T) {
-	for name, cut := range map[string]int{"of one size": 0, "of two sizes": 2} {
+func (network *testNetwork) testNodesWithDifferentHistories(t *testing.T) {
+	for name, missingLeaves := range map[string]int{"same size": 0, "different sizes": 2} {
 		t.Run(name, func(t *testing.T) {
 			leaves := network.forked(5)
-			m := network.monitor(otherLedger{Network{TLS: network.tls}, "n2", network.forge(1, leaves[:len(leaves)-cut])})
-			network.isShown(network.poll(m), map[int]EvidenceKind{0: TwoRoots, 2: TwoHistories}[cut], "n1", "n2")
+			m := network.monitor(otherLedger{Network{TLS: network.tls}, "n2", network.forge(1, leaves[:len(leaves)-missingLeaves])})
+			network.wantEvidence(network.poll(m), map[int]EvidenceKind{0: TwoRoots, 2: TwoHistories}[missingLeaves], "n1", "n2")
 		})
 	}
 }
 
-func (network *testNetwork) inOurName(t *testing.T) {
+// testStolenKey simulates a thief who signs with the institution's key. The monitor must raise an
+// alarm, because the command is missing from the outbox, the institution's record of sent commands.
+func (network *testNetwork) testStolenKey(t *testing.T) {
 	m := network.monitor(nil)
-	own := m.Outbox
-	before, err := own()
+	readOutbox := m.Outbox
+	before, err := readOutbox()
 	network.must(err)
 	m.Outbox = func() (map[risk.Hash]*client.Sent, error) { return before, nil }
-	network.list("member-1", 1, 3<<20) // with the key, past the outbox that we know
-	network.settle()
+	network.reportIPs("member-1", 1, 3<<20) // a command that the frozen outbox lacks
+	network.awaitCheckpoint()
 	alarms := network.poll(m)
 	if len(alarms) != 1 || !strings.Contains(alarms[0].Text, "in our name") {
-		t.Errorf("alarms are %v", alarms)
+		t.Errorf("got alarms %v, want one about a command in our name", alarms)
 	}
 }
 
-// A leader whose clock is far behind that of two others stamps leaves that came after a
-// checkpoint which these had cosigned at their time. Against a majority it would not lead.
+// The clocks of n4 and n5 are ten minutes ahead. So the leader's timestamps on new entries are much
+// earlier than the times at which these two cosigned the previous checkpoint. This looks like
+// backdating. The test needs five nodes, because a node whose clock disagrees with the majority
+// would not remain the leader.
 func TestMonitorSeesBackdating(t *testing.T) {
-	var ahead atomic.Int64 // see TestOneClockAheadAccusesNobody
+	var ahead atomic.Int64 // set later; see TestOneClockAheadAccusesNobody
 	network := newTestNetworkIn(t, 5, 100, func(name string) node.Environment {
 		if name < "n4" {
 			return node.Environment{}
@@ -310,22 +323,22 @@ func TestMonitorSeesBackdating(t *testing.T) {
 		return node.Environment{Now: func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }}
 	})
 	ahead.Store(int64(10 * time.Minute))
-	network.list("member-1", 1, 4<<20) // for a checkpoint that is cosigned with these clocks
-	network.settle()
+	network.reportIPs("member-1", 1, 4<<20) // causes cosignatures with the fast clocks
+	network.awaitCheckpoint()
 	m := network.monitor(nil)
 	m.Outbox = nil
-	network.await("a cosignature by the others", func() bool {
+	network.await("cosignatures of the other nodes", func() bool {
 		network.poll(m)
 		return m.sightings.note != nil
 	})
-	network.list("member-1", 1, 5<<20)
-	network.settle()
-	network.isShown(network.poll(m), Backdated, network.leader())
+	network.reportIPs("member-1", 1, 5<<20)
+	network.awaitCheckpoint()
+	network.wantEvidence(network.poll(m), Backdated, network.leader())
 }
 
-// One other's clock that is ahead makes nobody look as if it stamped too early.
+// A fast clock at a single other node must not make the leader look guilty of backdating.
 func TestOneClockAheadAccusesNobody(t *testing.T) {
-	var ahead atomic.Int64 // nobody waits for a node whose clock is wrong from the start: it is not ready
+	var ahead atomic.Int64 // zero at first, or n3 would never become ready
 	network := newTestNetworkIn(t, 3, 100, func(name string) node.Environment {
 		if name != "n3" {
 			return node.Environment{}
@@ -333,17 +346,17 @@ func TestOneClockAheadAccusesNobody(t *testing.T) {
 		return node.Environment{Now: func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }}
 	})
 	ahead.Store(int64(10 * time.Minute))
-	network.list("member-1", 1, 4<<20) // for a checkpoint that is cosigned with that clock
-	network.settle()
+	network.reportIPs("member-1", 1, 4<<20) // causes a cosignature with the fast clock
+	network.awaitCheckpoint()
 	m := network.monitor(nil)
 	m.Outbox = nil
-	network.await("cosignatures by two", func() bool {
+	network.await("cosignatures of two nodes", func() bool {
 		network.poll(m)
 		return m.sightings.note != nil
 	})
-	network.list("member-1", 1, 5<<20)
-	network.settle()
+	network.reportIPs("member-1", 1, 5<<20)
+	network.awaitCheckpoint()
 	if alarms := network.poll(m); len(alarms) > 0 {
-		t.Errorf("alarms are %v", alarms)
+		t.Errorf("unexpected alarms: %v", alarms)
 	}
 }

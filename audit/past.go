@@ -15,10 +15,10 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// walkAt walks the state that the leaves up to a size give. Leaves and bodies are
-// our own.
+// walkAt returns an iterator over the records of the state after the first size ledger entries
+// (leaves). It uses only the replica's own data and contacts no node.
 func (r *Replica) walkAt(ctx context.Context, size uint64) (*walk, error) {
-	st, remove, err := r.again(size)
+	st, remove, err := r.storeAt(size)
 	if err != nil {
 		return nil, err
 	}
@@ -38,24 +38,25 @@ func (r *Replica) walkAt(ctx context.Context, size uint64) (*walk, error) {
 	return w, nil
 }
 
-// again applies the replica's own leaves once more, up to a size.
-func (r *Replica) again(size uint64) (st *store.Store, remove func(), err error) {
+// storeAt returns a store with the state after the first size leaves. For a past size it builds a
+// temporary store. The caller must call remove when done.
+func (r *Replica) storeAt(size uint64) (st *store.Store, remove func(), err error) {
 	if size == r.Head().Size {
 		return r.store, func() {}, nil
 	}
 	dir := filepath.Join(r.dir, fmt.Sprintf("at-%d", size))
-	if st, err = store.Open(dir, store.Options{Network: r.options.Network, Logger: quiet}); err != nil {
+	if st, err = store.Open(dir, store.Options{Network: r.options.Network, Logger: discardLogger}); err != nil {
 		return nil, nil, err
 	}
 	remove = func() { _ = errors.Join(st.Close(), os.RemoveAll(dir)) }
-	if err := r.feed(st, size); err != nil {
+	if err := r.replayInto(st, size); err != nil {
 		remove()
 		return nil, nil, err
 	}
 	return st, remove, nil
 }
 
-func (r *Replica) feed(to *store.Store, size uint64) error {
+func (r *Replica) replayInto(to *store.Store, size uint64) error {
 	var batch []store.Replayed
 	for index := uint64(0); index < size; index++ {
 		leaf, err := r.store.Leaf(index)
@@ -72,9 +73,12 @@ func (r *Replica) feed(to *store.Store, size uint64) error {
 	return nil
 }
 
-// Past answers checks as of the replica's own size. Keys are the token keys; the replica must have
-// been made with bodies. If listings have lost their words since, answers may be wrong;
-// [Replica.StateAt] recognises them.
+// Past returns a [node.Past] that answers payment checks from the replica's state. keys are the
+// secret keys with which identifiers are hashed into tokens.
+//
+// The replica must have been created with [Options.Bodies]. A body holds the content of a listing,
+// and may have been erased since. Answers that depend on an erased body may be wrong.
+// [Replica.StateAt] detects such answers.
 func (r *Replica) Past(ctx context.Context, keys []node.TokenKey) (*node.Past, error) {
 	clock, err := r.store.Clock()
 	if err != nil {
@@ -83,8 +87,8 @@ func (r *Replica) Past(ctx context.Context, keys []node.TokenKey) (*node.Past, e
 	return node.NewPast(ctx, r.store, keys, time.UnixMilli(clock.Time))
 }
 
-// PastState is a [node.Past] with the keyring that makes tokens for it, and with the listings that have
-// lost their words since.
+// PastState is a [node.Past] with a keyring that hashes identifiers into tokens. It also knows
+// which listings have had their bodies erased.
 type PastState struct {
 	*node.Past
 	Keyring *client.Keyring
@@ -93,10 +97,11 @@ type PastState struct {
 }
 
 // Close closes the replica.
-func (t *PastState) Close() error { return t.replica.Close() }
+func (s *PastState) Close() error { return s.replica.Close() }
 
-// StateAt is [Replica.Past] for those who have questions with identifiers. The time is that of the
-// checks; zero, or one before the replica's last leaf, is the time of that leaf.
+// StateAt is like [Replica.Past], but the result also accepts questions with plain identifiers.
+// Checks are evaluated at the time at. If at is zero or earlier than the replica's last leaf, the
+// time of that leaf is used.
 func (r *Replica) StateAt(ctx context.Context, keys []node.TokenKey, at time.Time) (*PastState, error) {
 	clock, err := r.store.Clock()
 	if err != nil {
@@ -107,11 +112,11 @@ func (r *Replica) StateAt(ctx context.Context, keys []node.TokenKey, at time.Tim
 	if err != nil {
 		return nil, err
 	}
-	said, err := past.Keyring()
+	keyringResponse, err := past.Keyring()
 	if err != nil {
 		return nil, err
 	}
-	ring, err := client.NewKeyring(said)
+	ring, err := client.NewKeyring(keyringResponse)
 	if err != nil {
 		return nil, err
 	}
@@ -119,26 +124,28 @@ func (r *Replica) StateAt(ctx context.Context, keys []node.TokenKey, at time.Tim
 	return &PastState{past, ring, r, lost}, err
 }
 
-// Check answers one question. If the answer of that time is not known any more, Check returns a
-// [*UnknownAnswerError] and also a response, which is based on the listings whose words are still kept.
-// The receiver is a value because released programs use it so.
-func (t PastState) Check(ctx context.Context, req *apiv1.CheckRequest) (*apiv1.CheckResponse, error) {
-	answer, err := t.Past.Check(ctx, req)
+// Check answers one request. If the original answer may have depended on an erased body, Check
+// returns an [*UnknownAnswerError]. It then also returns a response, which is based on the
+// remaining listings.
+//
+// The receiver is a value for compatibility with released programs.
+func (s PastState) Check(ctx context.Context, req *apiv1.CheckRequest) (*apiv1.CheckResponse, error) {
+	answer, err := s.Past.Check(ctx, req)
 	if err != nil {
 		return nil, err
 	}
-	return answer, t.lost.errorFor(req)
+	return answer, s.lost.errorFor(req)
 }
 
-// CheckQuestion is [PastState.Check] for a question with identifiers.
-func (t *PastState) CheckQuestion(ctx context.Context, q *client.Question) (*apiv1.CheckResponse, error) {
-	var notKnown error
-	answer, err := q.AskOffline(ctx, t.Keyring, func(ctx context.Context, req *apiv1.CheckRequest) (*apiv1.CheckResponse, error) {
-		notKnown = t.lost.errorFor(req)
-		return t.Past.Check(ctx, req)
+// CheckQuestion is like [PastState.Check], but takes plain identifiers instead of tokens.
+func (s *PastState) CheckQuestion(ctx context.Context, q *client.Question) (*apiv1.CheckResponse, error) {
+	var unknownErr error
+	answer, err := q.AskOffline(ctx, s.Keyring, func(ctx context.Context, req *apiv1.CheckRequest) (*apiv1.CheckResponse, error) {
+		unknownErr = s.lost.errorFor(req)
+		return s.Past.Check(ctx, req)
 	})
 	if err != nil {
 		return nil, err
 	}
-	return answer, notKnown
+	return answer, unknownErr
 }

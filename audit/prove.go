@@ -11,18 +11,21 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Proof is a small file that verifies offline: that a leaf is in the ledger at a
-// checkpoint, that the ledger has only grown since an earlier one, or both. Its
-// form is JSON; hashes and leaves are in base64, checkpoints are signed notes. Who
-// verifies it needs the log key of the node that signed, and nothing else of it is
-// believed.
+// Proof is a small file that can be verified offline. It proves one or both of these facts about a
+// checkpoint, which is the ledger's size and root hash signed by a node:
+//   - The ledger contains a certain entry (leaf).
+//   - The ledger has only grown since an earlier checkpoint.
+//
+// The format is JSON. Hashes and leaves are in base64, and checkpoints are signed notes. The
+// verifier has to trust only the public log key of the node that signed.
 type Proof struct {
 	Checkpoint string     `json:"checkpoint"`
 	Leaf       *LeafProof `json:"leaf,omitempty"`
 	Since      *Growth    `json:"since,omitempty"`
 }
 
-// LeafProof is an inclusion proof (RFC 6962, section 2.1.1), leaf side first.
+// LeafProof is an inclusion proof (RFC 6962, section 2.1.1). Path starts at the leaf and goes up to
+// the root.
 type LeafProof struct {
 	Index uint64   `json:"index"`
 	Data  []byte   `json:"data"`
@@ -35,11 +38,12 @@ type Growth struct {
 	Path       [][]byte `json:"path"`
 }
 
-// maxProofBytes is more than a leaf and two proofs can have in base64.
+// maxProofBytes limits the size of a proof file. The largest leaf and two paths fit, in base64.
 const maxProofBytes = 256 << 10
 
-// Prove makes a proof of a leaf at the node's newest checkpoint; since is an earlier
-// checkpoint, or nil. Without a leaf it is of growth alone.
+// Prove returns an encoded [Proof] for the node's newest checkpoint. If leaf is not nil, it proves
+// that the ledger contains the leaf with that index. If since is not nil, it proves that the ledger
+// has only grown since that signed checkpoint.
 func Prove(ctx context.Context, log *Log, leaf *uint64, since []byte) ([]byte, error) {
 	signed, err := log.Checkpoint(ctx)
 	if err != nil {
@@ -60,16 +64,16 @@ func Prove(ctx context.Context, log *Log, leaf *uint64, since []byte) ([]byte, e
 	if err != nil {
 		return nil, err
 	}
-	_, err = VerifyProof(data, log.verifier) // what we hand out holds
+	_, err = VerifyProof(data, log.verifier) // report an invalid proof now
 	return append(data, '\n'), err
 }
 
-func (l *Log) proveLeaf(ctx context.Context, c ledger.Checkpoint, index uint64) (*LeafProof, error) {
-	path, err := ledger.ProveInclusion(c.Size, index, l.Hashes(ctx, c))
+func (l *Log) proveLeaf(ctx context.Context, checkpoint ledger.Checkpoint, index uint64) (*LeafProof, error) {
+	path, err := ledger.ProveInclusion(checkpoint.Size, index, l.Hashes(ctx, checkpoint))
 	if err != nil {
 		return nil, err
 	}
-	p := &LeafProof{Index: index, Path: raw(path)}
+	p := &LeafProof{Index: index, Path: hashesToBytes(path)}
 	err = l.Leaves(ctx, index, index+1, func(_ uint64, leaves [][]byte) error {
 		p.Data = leaves[0]
 		return nil
@@ -77,19 +81,19 @@ func (l *Log) proveLeaf(ctx context.Context, c ledger.Checkpoint, index uint64) 
 	return p, err
 }
 
-func (l *Log) proveGrowth(ctx context.Context, c ledger.Checkpoint, since []byte) (*Growth, error) {
+func (l *Log) proveGrowth(ctx context.Context, checkpoint ledger.Checkpoint, since []byte) (*Growth, error) {
 	old, err := l.open(since)
 	if err != nil {
 		return nil, fmt.Errorf("since: %w", err)
 	}
-	if old.Size > c.Size {
-		return nil, fmt.Errorf("since: the node shows a ledger of %d leaves, and has signed one of %d before; if it does not catch up, its history was changed", c.Size, old.Size)
+	if old.Size > checkpoint.Size {
+		return nil, fmt.Errorf("since: the node shows a ledger of %d leaves, and has signed one of %d before; if it does not catch up, its history was changed", checkpoint.Size, old.Size)
 	}
-	path, err := ledger.ProveConsistency(old.Size, c.Size, l.Hashes(ctx, c))
-	return &Growth{Checkpoint: string(since), Path: raw(path)}, err
+	path, err := ledger.ProveConsistency(old.Size, checkpoint.Size, l.Hashes(ctx, checkpoint))
+	return &Growth{Checkpoint: string(since), Path: hashesToBytes(path)}, err
 }
 
-func raw(hashes []ledger.Hash) [][]byte {
+func hashesToBytes(hashes []ledger.Hash) [][]byte {
 	list := make([][]byte, len(hashes))
 	for i := range hashes {
 		list[i] = hashes[i][:]
@@ -97,7 +101,7 @@ func raw(hashes []ledger.Hash) [][]byte {
 	return list
 }
 
-func hashes(list [][]byte) ([]ledger.Hash, error) {
+func parseHashes(list [][]byte) ([]ledger.Hash, error) {
 	all := make([]ledger.Hash, len(list))
 	for i, h := range list {
 		if len(h) != len(all[i]) {
@@ -108,25 +112,26 @@ func hashes(list [][]byte) ([]ledger.Hash, error) {
 	return all, nil
 }
 
-// Proven is what a proof proves.
+// Proven holds the facts that a verified [Proof] establishes.
 type Proven struct {
 	Checkpoint ledger.Checkpoint
-	Index      uint64     // of the leaf, if there is one
-	Leaf       *risk.Leaf // nil if the proof is of growth alone
+	Index      uint64     // index of Leaf, if Leaf is not nil
+	Leaf       *risk.Leaf // nil if the proof contains no leaf
 	Command    *risk.Command
-	Since      *ledger.Checkpoint // nil if the proof is of a leaf alone
+	Since      *ledger.Checkpoint // nil if the proof has no earlier checkpoint
 }
 
-// VerifyProof checks a proof offline, under the key of the node that signed it.
+// VerifyProof verifies an encoded [Proof] offline. key is the log key of the node that signed the
+// checkpoints.
 func VerifyProof(data []byte, key ledger.Verifier) (*Proven, error) {
 	if len(data) > maxProofBytes {
 		return nil, fmt.Errorf("proof: has %d bytes; at most %d are allowed", len(data), maxProofBytes)
 	}
 	var p Proof
-	in := json.NewDecoder(bytes.NewReader(data))
-	in.DisallowUnknownFields()
-	err := in.Decode(&p)
-	if err == nil && in.More() {
+	decoder := json.NewDecoder(bytes.NewReader(data))
+	decoder.DisallowUnknownFields()
+	err := decoder.Decode(&p)
+	if err == nil && decoder.More() {
 		err = errors.New("there is more behind it")
 	}
 	if err != nil {
@@ -135,29 +140,29 @@ func VerifyProof(data []byte, key ledger.Verifier) (*Proven, error) {
 	if p.Leaf == nil && p.Since == nil {
 		return nil, errors.New("proof: proves nothing; it must have the field leaf or the field since")
 	}
-	c, _, err := ledger.OpenCheckpoint([]byte(p.Checkpoint), key.Name(), key)
+	checkpoint, _, err := ledger.OpenCheckpoint([]byte(p.Checkpoint), key.Name(), key)
 	if errors.Is(err, ledger.ErrOtherKeys) {
 		return nil, errors.New("proof: another node has signed it; verify it with the key of that one (--log-key), or with the profile that made the proof")
 	}
 	if err != nil {
 		return nil, fmt.Errorf("proof: %w", err)
 	}
-	proven := &Proven{Checkpoint: c}
+	proven := &Proven{Checkpoint: checkpoint}
 	if p.Leaf != nil {
-		if err := proven.leaf(p.Leaf); err != nil {
+		if err := proven.verifyLeaf(p.Leaf); err != nil {
 			return nil, fmt.Errorf("proof: %w", err)
 		}
 	}
 	if p.Since != nil {
-		if err := proven.since(p.Since, key); err != nil {
+		if err := proven.verifyGrowth(p.Since, key); err != nil {
 			return nil, fmt.Errorf("proof: since: %w", err)
 		}
 	}
 	return proven, nil
 }
 
-func (p *Proven) leaf(l *LeafProof) error {
-	path, err := hashes(l.Path)
+func (p *Proven) verifyLeaf(l *LeafProof) error {
+	path, err := parseHashes(l.Path)
 	if err != nil {
 		return err
 	}
@@ -172,12 +177,12 @@ func (p *Proven) leaf(l *LeafProof) error {
 	return err
 }
 
-func (p *Proven) since(g *Growth, key ledger.Verifier) error {
+func (p *Proven) verifyGrowth(g *Growth, key ledger.Verifier) error {
 	old, _, err := ledger.OpenCheckpoint([]byte(g.Checkpoint), key.Name(), key)
 	if err != nil {
 		return err
 	}
-	path, err := hashes(g.Path)
+	path, err := parseHashes(g.Path)
 	if err != nil {
 		return err
 	}

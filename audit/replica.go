@@ -88,7 +88,7 @@ func NewReplica(log *Log, o Options) (*Replica, error) {
 		return nil, err
 	}
 	r := &Replica{options: o, log: log, dir: dir}
-	r.store, err = store.Open(filepath.Join(dir, "state"), store.Options{Network: o.Network, Logger: quiet})
+	r.store, err = store.Open(filepath.Join(dir, "state"), store.Options{Network: o.Network, Logger: discardLogger})
 	if err != nil {
 		return nil, errors.Join(err, os.RemoveAll(dir))
 	}

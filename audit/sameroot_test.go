@@ -8,14 +8,15 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// The node of an institution that wants to sign must have the hub's history, all of
-// it, and must not be the hub's own.
+// Before an institution is admitted, SameRoot compares its node with the node of the hub (the
+// network's operator). The institution's node must have the same ledger, must be at most maxBehind
+// entries behind, and must not be the hub's node itself.
 func TestRootsOfTwoNodesAreCompared(t *testing.T) {
 	network := newTestNetwork(t, 2, 100)
-	for i := range maxBehind + 20 { // a leaf each
-		network.list("member-1", 1, 1<<20+i)
+	for i := range maxBehind + 20 { // each report adds one ledger entry
+		network.reportIPs("member-1", 1, 1<<20+i)
 	}
-	network.settle()
+	network.awaitCheckpoint()
 	nodes := Network{TLS: network.tls}
 	records := map[string]*risk.NodeRecord{}
 	for _, planned := range network.net.Plan.Nodes {
@@ -32,22 +33,22 @@ func TestRootsOfTwoNodesAreCompared(t *testing.T) {
 	for _, c := range []struct {
 		name, node string
 		nodes      Nodes
-		wrong      string
+		wantErr    string // part of the error text; empty for success
 	}{
 		{"the same history", "n2", nodes, ""},
 		{"a little behind", "n2", otherLedger{nodes, "n2", network.forge(1, leaves[:len(leaves)-maxBehind])}, ""},
 		{"far behind", "n2", otherLedger{nodes, "n2", network.forge(1, leaves[:len(leaves)-maxBehind-1])}, "wait until it has caught up"},
 		{"another history", "n2", otherLedger{nodes, "n2", network.forge(1, forked)}, "has diverged or is forged"},
-		{"a history that goes on", "n2", otherLedger{nodes, "n2", network.forge(1, append(leaves[:len(leaves):len(leaves)], leaves[0]))}, "ask again"},
+		{"a longer history", "n2", otherLedger{nodes, "n2", network.forge(1, append(leaves[:len(leaves):len(leaves)], leaves[0]))}, "ask again"},
 		{"signed with another key", "another key", nodes, "none of the given keys has signed it"},
-		{"itself", "n1", nodes, "compared with itself"},
+		{"the hub's own node", "n1", nodes, "compared with itself"},
 	} {
 		head, err := SameRoot(network.ctx, network.log(), c.nodes, records[c.node])
-		if c.wrong == "" && (err != nil || head.Size+maxBehind < uint64(len(leaves)) || head.Root.IsZero()) {
+		if c.wantErr == "" && (err != nil || head.Size+maxBehind < uint64(len(leaves)) || head.Root.IsZero()) {
 			t.Errorf("%s: %+v, %v", c.name, head, err)
 		}
-		if c.wrong != "" && (err == nil || !strings.Contains(err.Error(), c.wrong)) {
-			t.Errorf("%s: %v, want %q", c.name, err, c.wrong)
+		if c.wantErr != "" && (err == nil || !strings.Contains(err.Error(), c.wantErr)) {
+			t.Errorf("%s: %v, want %q", c.name, err, c.wantErr)
 		}
 	}
 }

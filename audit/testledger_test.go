@@ -66,7 +66,7 @@ func newTestLedger(t testing.TB) *testLedger {
 func (l *testLedger) reopen() {
 	l.t.Helper()
 	var err error
-	l.store, err = store.Open(l.dir, store.Options{Logger: quiet})
+	l.store, err = store.Open(l.dir, store.Options{Logger: discardLogger})
 	l.must(err)
 }
 

@@ -20,10 +20,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// sign signs a checkpoint with the key of a node.
-func (network *testNetwork) sign(by int, c ledger.Checkpoint) []byte {
+// sign signs a checkpoint with the key of the node with the given index.
+func (network *testNetwork) sign(nodeIndex int, c ledger.Checkpoint) []byte {
 	network.t.Helper()
-	key, err := nodeKey(network.net.Plan.Nodes[by].Dir)
+	key, err := nodeKey(network.net.Plan.Nodes[nodeIndex].Dir)
 	network.must(err)
 	signer, err := ledger.NewSigner(c.Origin, key)
 	network.must(err)
@@ -34,28 +34,29 @@ func (network *testNetwork) sign(by int, c ledger.Checkpoint) []byte {
 
 func TestAuditOfASmallNetwork(t *testing.T) { auditNetwork(t, 3, 3_000) }
 
-// auditNetwork holds an audit to what it promises, on a network of some size.
+// auditNetwork starts a network of the given size. It tests that an audit accepts the honest
+// network and detects each kind of tampering.
 func auditNetwork(t *testing.T, nodes, listings int) {
 	network := newTestNetwork(t, nodes, listings)
-	t.Run("what is right passes", network.passes)
-	t.Run("proofs", network.proofs)
-	t.Run("one changed byte on the way", network.changedOnTheWay)
-	t.Run("one changed byte, signed", network.changedAndSigned)
-	t.Run("a check as of then", network.then)
-	t.Run("one changed record", network.changedRecord)
+	t.Run("an honest ledger passes", network.testHonestLedgerPasses)
+	t.Run("proofs", network.testProofs)
+	t.Run("a byte changed in transit", network.testChangedInTransit)
+	t.Run("a leaf changed and signed by the node", network.testChangedAndSigned)
+	t.Run("a check at an earlier ledger size", network.testPastCheck)
+	t.Run("one changed record", network.testChangedRecord)
 }
 
-func (network *testNetwork) passes(t *testing.T) {
-	for _, bodies := range []bool{false, true} {
-		replica, report, err := Verify(network.ctx, network.log(), network.options(bodies))
+func (network *testNetwork) testHonestLedgerPasses(t *testing.T) {
+	for _, withBodies := range []bool{false, true} {
+		replica, report, err := Verify(network.ctx, network.log(), network.options(withBodies))
 		if err != nil {
-			t.Fatalf("bodies %v: %v", bodies, err)
+			t.Fatalf("audit with Bodies=%v: %v", withBodies, err)
 		}
 		if report.Size != network.net.Node("n1").Head().Size || report.SignedBy != "n1" || report.Missing != 0 {
-			t.Errorf("report is %+v", report)
+			t.Errorf("unexpected report: %+v", report)
 		}
 		if len(report.Cosigners) != len(network.net.Plan.Nodes)-1 {
-			t.Errorf("cosigned by %v", report.Cosigners)
+			t.Errorf("cosigned by %v, want all other nodes", report.Cosigners)
 		}
 		states, err := replica.States(network.ctx, network.tls)
 		if err != nil || len(states) != len(network.net.Plan.Nodes) {
@@ -73,22 +74,22 @@ func (network *testNetwork) passes(t *testing.T) {
 	o := network.options(false)
 	o.Network[0]++
 	if _, _, err := Verify(network.ctx, network.log(), o); err == nil {
-		t.Error("the ledger of another network passes")
+		t.Error("the audit passed with a wrong network id")
 	}
 }
 
-func (network *testNetwork) proofs(t *testing.T) {
+func (network *testNetwork) testProofs(t *testing.T) {
 	log := network.log()
 	leaf := uint64(2)
 	before, err := log.Checkpoint(network.ctx)
 	network.must(err)
-	network.list("member-1", 10, 10_000_000)
-	network.settle()
+	network.reportIPs("member-1", 10, 10_000_000)
+	network.awaitCheckpoint()
 	proof, err := Prove(network.ctx, log, &leaf, before.Note)
 	network.must(err)
 	proven, err := VerifyProof(proof, log.verifier)
 	if err != nil || proven.Index != 2 || proven.Since.Size != before.Size || proven.Checkpoint.Size <= before.Size {
-		t.Fatalf("proven: %+v, %v", proven, err)
+		t.Fatalf("VerifyProof: got %+v, error %v", proven, err)
 	}
 	for i, c := range proof {
 		if c == '\n' || c == ' ' {
@@ -98,22 +99,25 @@ func (network *testNetwork) proofs(t *testing.T) {
 		bad[i] ^= 1
 		got, err := VerifyProof(bad, log.verifier)
 		if err == nil && (got.Index != 2 || got.Checkpoint != proven.Checkpoint || *got.Since != *proven.Since || !bytes.Equal(got.Leaf.Encode(), proven.Leaf.Encode())) {
-			t.Fatalf("with byte %d changed it proves something else: %+v", i, got)
+			t.Fatalf("with byte %d changed, the proof is accepted with different content: %+v", i, got)
 		}
 	}
 }
 
-// changedOnTheWay: the node is honest and somebody changes a byte of what it sends.
-func (network *testNetwork) changedOnTheWay(t *testing.T) {
-	const bad = 15
+// testChangedInTransit puts a proxy in front of an honest node. The proxy changes one byte of a
+// response, and the audit must fail.
+func (network *testNetwork) testChangedInTransit(t *testing.T) {
+	const badLeaf = 15
 	inLeaf := func(change func(leaf []byte)) func(string, []byte) []byte {
 		return func(path string, data []byte) []byte {
 			if strings.HasPrefix(path, "/tile/entries/000") {
-				change(leafAt(t, data, bad))
+				change(leafAt(t, data, badLeaf))
 			}
 			return data
 		}
 	}
+	// A leaf is: version (1 byte), header length (4), header, number of signatures (1), signature
+	// (64), timestamp (8), id of the proposing node, outcomes, state digest (32).
 	for name, c := range map[string]struct {
 		edit func(string, []byte) []byte
 		want string
@@ -124,7 +128,7 @@ func (network *testNetwork) changedOnTheWay(t *testing.T) {
 		"digest":    {inLeaf(func(leaf []byte) { leaf[len(leaf)-1]++ }), "leaf 15: "},
 		"hash tile": {func(path string, data []byte) []byte {
 			if strings.HasPrefix(path, "/tile/0/000") {
-				data[32*bad]++
+				data[32*badLeaf]++
 			}
 			return data
 		}, "tile/0/000"},
@@ -138,7 +142,7 @@ func (network *testNetwork) changedOnTheWay(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			_, _, err := Verify(network.ctx, network.rewritingLog(c.edit), network.options(false))
 			if err == nil || !strings.Contains(err.Error(), c.want) {
-				t.Errorf("the audit says %v, not %q", err, c.want)
+				t.Errorf("got error %v, want %q", err, c.want)
 			}
 		})
 	}
@@ -148,8 +152,9 @@ func headerLength(leaf []byte) int {
 	return int(leaf[1])<<24 | int(leaf[2])<<16 | int(leaf[3])<<8 | int(leaf[4])
 }
 
-// changedAndSigned: the node itself forges its history, tree and checkpoint.
-func (network *testNetwork) changedAndSigned(t *testing.T) {
+// testChangedAndSigned simulates a dishonest node. The node changes ledger entry (leaf) 15,
+// rebuilds its Merkle tree and signs a matching checkpoint. The audit must still reject that leaf.
+func (network *testNetwork) testChangedAndSigned(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(leaf *risk.Leaf)
 		want   string
@@ -169,30 +174,32 @@ func (network *testNetwork) changedAndSigned(t *testing.T) {
 			_, _, err = Verify(network.ctx, network.forge(0, leaves), network.options(false))
 			bad, ok := errors.AsType[*BadLeaf](err)
 			if !ok || bad.Leaf != 15 || !strings.Contains(bad.Reason, c.want) {
-				t.Errorf("the audit says %v, not %q of leaf 15", err, c.want)
+				t.Errorf("got error %v, want %q for leaf 15", err, c.want)
 			}
 		})
 	}
 }
 
-// then: the answer of an earlier size is given again later.
-func (network *testNetwork) then(t *testing.T) {
+// testPastCheck repeats a payment check at an earlier ledger size. A listing that was added later
+// must not change the answer.
+func (network *testNetwork) testPastCheck(t *testing.T) {
 	log := network.log()
 	signed, err := log.Checkpoint(network.ctx)
 	network.must(err)
 	const subject = "11.77.0.1"
 	if advice := network.checkAt(signed.Size, subject); advice != "allow" {
-		t.Errorf("before it is listed: %s", advice)
+		t.Errorf("advice before the listing: got %s, want allow", advice)
 	}
-	network.list("member-1", 2, 77<<16)
-	network.settle()
+	network.reportIPs("member-1", 2, 77<<16) // 11.77.0.0 and 11.77.0.1
+	network.awaitCheckpoint()
 	after, err := log.Checkpoint(network.ctx)
 	network.must(err)
 	if before, now := network.checkAt(signed.Size, subject), network.checkAt(after.Size, subject); before != "allow" || now != "step_up" {
-		t.Errorf("as of %d: %s, as of %d: %s", signed.Size, before, after.Size, now)
+		t.Errorf("advice at size %d is %s and at size %d is %s, want allow and step_up", signed.Size, before, after.Size, now)
 	}
 }
 
+// checkAt returns the advice for an IP address as of the given ledger size.
 func (network *testNetwork) checkAt(size uint64, value string) string {
 	network.t.Helper()
 	log := network.log()
@@ -205,9 +212,9 @@ func (network *testNetwork) checkAt(size uint64, value string) string {
 	network.must(err)
 	past, err := replica.Past(network.ctx, keys)
 	network.must(err)
-	said, err := past.Keyring()
+	keyringResponse, err := past.Keyring()
 	network.must(err)
-	ring, err := client.NewKeyring(said)
+	ring, err := client.NewKeyring(keyringResponse)
 	network.must(err)
 	lines, err := client.NewRowReader(strings.NewReader(value+"\n"), client.PaymentRowOptions(client.RowOptions{Format: client.FormatValues, Identity: "ip"}))
 	network.must(err)
@@ -223,9 +230,9 @@ func (network *testNetwork) checkAt(size uint64, value string) string {
 	return advice
 }
 
-// changedRecord changes one byte of one record in the database of one node, behind
-// its back.
-func (network *testNetwork) changedRecord(t *testing.T) {
+// testChangedRecord stops a node and changes one byte of a record in its database. The audit must
+// name that node and that record.
+func (network *testNetwork) testChangedRecord(t *testing.T) {
 	last := network.net.Plan.Nodes[len(network.net.Plan.Nodes)-1]
 	network.must(network.net.Kill(last.Name))
 	key := tamper(t, filepath.Join(last.Dir, "data", "state"))
@@ -243,14 +250,15 @@ func (network *testNetwork) changedRecord(t *testing.T) {
 		if s.Name == last.Name {
 			bad, ok := errors.AsType[*BadRecord](s.Err)
 			if !ok || !bytes.Equal(bad.Key, key) {
-				t.Errorf("%s: %v; record %x was changed", s.Name, s.Err, key)
+				t.Errorf("%s: got %v, want a BadRecord with key %x", s.Name, s.Err, key)
 			}
 		}
 	}
 }
 
-// A node whose database somebody has changed computes another state as soon as the
-// law touches that record. The others' ledgers contradict it, and it says so.
+// After a record in a node's database was changed, the next command that uses the record produces a
+// different state at that node. The node must notice that its ledger differs from the other nodes'
+// ledgers, report that it has diverged, and stop signing.
 func TestADivergedNodeStopsSigning(t *testing.T) {
 	network := newTestNetwork(t, 3, 1_000)
 	last := network.net.Plan.Nodes[2]
@@ -260,26 +268,26 @@ func TestADivergedNodeStopsSigning(t *testing.T) {
 	network.must(network.net.AwaitReady(network.ctx, last.Name))
 	network.lift("member-1", risk.ParseListingRecordKey(key))
 
-	network.await("a word of the node that has diverged", func() bool {
+	network.await("the node's report that it has diverged", func() bool {
 		err := network.net.Node(last.Name).Ready()
 		return err != nil && strings.Contains(err.Error(), "diverged")
 	})
-	key2 := network.verifierOf(2)
-	_, err := newLog(last.HTTP, key2, network.tls).Checkpoint(network.ctx)
+	divergedKey := network.verifierOf(2)
+	_, err := newLog(last.HTTP, divergedKey, network.tls).Checkpoint(network.ctx)
 	if err == nil || !strings.Contains(err.Error(), "diverged") {
-		t.Errorf("its checkpoint: %v", err)
+		t.Errorf("checkpoint of the diverged node: got %v, want an error about the divergence", err)
 	}
-	network.settle()
+	network.awaitCheckpoint()
 	signed, err := network.log().Checkpoint(network.ctx)
 	if err != nil || bytes.Contains(signed.Note, []byte(last.ID.String())) {
-		t.Errorf("the others' checkpoint carries its word: %v\n%s", err, signed.Note)
+		t.Errorf("want a checkpoint without the diverged node's cosignature, got error %v and:\n%s", err, signed.Note)
 	}
-	// What it has is put aside, and the others rebuild it.
+	// After a restart, the node sets its data aside and is rebuilt from the other nodes.
 	network.must(network.net.Kill(last.Name))
 	network.must(network.net.Start(last.Name))
 	network.must(network.net.AwaitReady(network.ctx, last.Name))
 	network.await("the rebuilt node's signature", func() bool {
-		signed, err := newLog(last.HTTP, key2, network.tls).Checkpoint(network.ctx)
+		signed, err := newLog(last.HTTP, divergedKey, network.tls).Checkpoint(network.ctx)
 		return err == nil && signed.Size == network.net.Node("n1").Head().Size
 	})
 }
@@ -297,7 +305,7 @@ func nodeKey(dir string) (ed25519.PrivateKey, error) {
 	return node.LoadSigningKey(filepath.Join(dir, "log.key"))
 }
 
-// lift ends a listing.
+// lift ends a listing early.
 func (network *testNetwork) lift(profile string, id risk.ListingID) {
 	network.t.Helper()
 	c, err := network.net.Client(profile, "")
@@ -309,11 +317,12 @@ func (network *testNetwork) lift(profile string, id risk.ListingID) {
 	receipt, err := author.Do(network.ctx, &risk.Listings{}, []risk.Item{{Op: risk.ItemLift, Target: id, Reason: risk.LiftWithdrawn, Commitment: body.Commit()}}, []risk.Body{body})
 	network.must(err)
 	if receipt.Outcomes[0].Status != "lifted" {
-		network.t.Fatalf("the lift came to %v", receipt.Outcomes[0])
+		network.t.Fatalf("outcome of the lift: got %v, want lifted", receipt.Outcomes[0])
 	}
 }
 
-// tamper flips a bit of a listing's record, at the version that it has.
+// tamper flips a bit in the 701st listing record of a stopped node, and returns the record's key.
+// It overwrites the existing version in badger instead of adding a newer one.
 func tamper(t *testing.T, state string) (key []byte) {
 	t.Helper()
 	name, err := os.ReadFile(filepath.Join(state, "CURRENT"))
@@ -343,7 +352,7 @@ func tamper(t *testing.T, state string) (key []byte) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	value[2+binary.BigEndian.Uint16(value)/2] ^= 1 // its length stands before the record
+	value[2+binary.BigEndian.Uint16(value)/2] ^= 1 // the middle of the record, after its 2-byte length
 	if err := txn.Set(key, value); err != nil {
 		t.Fatal(err)
 	}

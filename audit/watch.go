@@ -24,7 +24,7 @@ func (m *Monitor) visit(index uint64, data []byte) {
 		return
 	}
 	if leaf.Refusal == risk.Accepted {
-		m.chain.take(command, SignedHeader{leaf.Header, leaf.Signatures})
+		m.chain.add(command, SignedHeader{leaf.Header, leaf.Signatures})
 	}
 	if !m.Reporter.IsZero() && command.Author == m.Reporter {
 		m.ownCommands[risk.CommandID(leaf.Header)] = index

@@ -30,7 +30,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(quicktests.New(m)) }
 
-// testNetwork is a network with listings, and its auditor.
+// testNetwork is a running local network with listings. profile and tls belong to its auditor.
 type testNetwork struct {
 	t       *testing.T
 	ctx     context.Context
@@ -45,12 +45,13 @@ func newTestNetwork(t *testing.T, nodes, listings int) *testNetwork {
 	return newTestNetworkIn(t, nodes, listings, nil)
 }
 
-// newTestNetworkIn starts nodes with the given settings and environment, such as wrong clocks.
+// newTestNetworkIn is like newTestNetwork, but environment returns the environment for each node
+// name, for example a wrong clock. environment may be nil.
 func newTestNetworkIn(t *testing.T, nodes, listings int, environment func(string) node.Environment) *testNetwork {
 	t.Helper()
 	ctx := await.Context(t)
 	if listings > 10_000 {
-		ctx = t.Context() // it takes minutes
+		ctx = t.Context() // no deadline, because the import takes minutes
 	}
 	net, err := testnet.NewLocal(ctx, testnet.Options{Dir: quicktests.Dir(t), Nodes: nodes, Voters: nodes, Now: time.Now(), Rules: industry.Source, Environment: environment}, slog.New(slog.DiscardHandler))
 	t.Cleanup(func() {
@@ -68,8 +69,8 @@ func newTestNetworkIn(t *testing.T, nodes, listings int, environment func(string
 	network.must(err)
 	network.tls, err = network.profile.TLS()
 	network.must(err)
-	network.list("member-1", listings, 0)
-	network.settle()
+	network.reportIPs("member-1", listings, 0)
+	network.awaitCheckpoint()
 	return network
 }
 
@@ -80,8 +81,9 @@ func (network *testNetwork) must(err error) {
 	}
 }
 
-// list reports so many addresses, from some number on.
-func (network *testNetwork) list(profile string, count, from int) {
+// reportIPs adds count consecutive IP addresses to the blacklist. The first address is 11.0.0.0
+// plus from.
+func (network *testNetwork) reportIPs(profile string, count, from int) {
 	network.t.Helper()
 	c, err := network.net.Client(profile, "")
 	network.must(err)
@@ -101,10 +103,11 @@ func (network *testNetwork) list(profile string, count, from int) {
 	result, err := importer.Run(network.ctx, lines)
 	network.must(err)
 	if result.Accepted != count {
-		network.t.Fatalf("of %d addresses %d were accepted", count, result.Accepted)
+		network.t.Fatalf("reported %d addresses, but %d were accepted", count, result.Accepted)
 	}
 }
 
+// log returns a reader for the ledger of the auditor's node.
 func (network *testNetwork) log() *Log {
 	network.t.Helper()
 	log, err := OpenLog(network.profile.HTTP, network.profile.LogKey, network.tls)
@@ -113,8 +116,9 @@ func (network *testNetwork) log() *Log {
 	return log
 }
 
-// settle waits until the node has signed all that any node has.
-func (network *testNetwork) settle() {
+// awaitCheckpoint waits until the auditor's node has signed a checkpoint that covers the longest
+// ledger of any node.
+func (network *testNetwork) awaitCheckpoint() {
 	network.t.Helper()
 	log, size := network.log(), uint64(0)
 	for _, n := range network.net.Plan.Nodes {
@@ -126,28 +130,31 @@ func (network *testNetwork) settle() {
 	})
 }
 
-func (network *testNetwork) await(what string, holds func() bool) {
+func (network *testNetwork) await(what string, condition func() bool) {
 	network.t.Helper()
-	await.Condition(network.t, what, holds)
+	await.Condition(network.t, what, condition)
 }
 
-// leader waits for a node that leads.
+// leader waits until there is a leader and returns its name.
 func (network *testNetwork) leader() (name string) {
 	network.t.Helper()
 	network.await("a leader", func() bool { name = network.net.Leader(); return name != "" })
 	return name
 }
 
-func (network *testNetwork) options(bodies bool) Options {
-	return Options{Network: network.id, Bodies: bodies, Dir: network.t.TempDir()}
+// options returns the options of an audit. If withBodies is true, the audit also fetches the
+// content of the listings, which the ledger holds only as hashes.
+func (network *testNetwork) options(withBodies bool) Options {
+	return Options{Network: network.id, Bodies: withBodies, Dir: network.t.TempDir()}
 }
 
-// rewritingLog returns a log whose responses pass through edit.
+// rewritingLog returns a Log that reads through a proxy. The proxy passes each response through
+// edit.
 func (network *testNetwork) rewritingLog(edit func(path string, data []byte) []byte) *Log {
 	network.t.Helper()
-	behind := network.log()
+	upstream := network.log()
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
-		body, err := behind.ask(r.Context(), strings.TrimPrefix(r.URL.Path, "/"))
+		body, err := upstream.ask(r.Context(), strings.TrimPrefix(r.URL.Path, "/"))
 		if err != nil {
 			http.Error(out, err.Error(), http.StatusNotFound)
 			return
@@ -169,24 +176,26 @@ func (network *testNetwork) rewritingLog(edit func(path string, data []byte) []b
 	profile.CA = ca
 	config, err := profile.TLS()
 	network.must(err)
-	config.VerifyConnection = nil // who is in between is no node
+	config.VerifyConnection = nil // the proxy has no node certificate
 	log, err := OpenLog(strings.TrimPrefix(server.URL, "https://"), network.profile.LogKey, config)
 	network.must(err)
 	network.t.Cleanup(log.Close)
 	return log
 }
 
-// leafAt gives the bytes of a leaf within a bundle that is being passed on.
-func leafAt(t *testing.T, bundle []byte, at int) []byte {
+// leafAt returns the ledger entry (leaf) with the given index in a bundle, without copying it. In a
+// bundle, each leaf is preceded by its length as a big-endian uint16.
+func leafAt(t *testing.T, bundle []byte, index int) []byte {
 	t.Helper()
-	for range at {
+	for range index {
 		bundle = bundle[2+int(bundle[0])<<8+int(bundle[1]):]
 	}
 	return bundle[2 : 2+int(bundle[0])<<8+int(bundle[1])]
 }
 
-// forge serves a history of somebody's own making, signed with a node's own key.
-func (network *testNetwork) forge(by int, leaves [][]byte) *Log {
+// forge returns a Log that serves the given leaves as the ledger, with a matching Merkle tree. Its
+// checkpoint is signed with the real key of the node with the index nodeIndex.
+func (network *testNetwork) forge(nodeIndex int, leaves [][]byte) *Log {
 	network.t.Helper()
 	var edge ledger.Edge
 	var stored []ledger.Hash
@@ -200,7 +209,7 @@ func (network *testNetwork) forge(by int, leaves [][]byte) *Log {
 		return nil
 	}
 	log := network.log()
-	note := network.sign(by, ledger.Checkpoint{Origin: log.origin, Size: edge.Size(), Root: edge.Root()})
+	note := network.sign(nodeIndex, ledger.Checkpoint{Origin: log.origin, Size: edge.Size(), Root: edge.Root()})
 	forged := network.rewritingLog(func(path string, data []byte) []byte {
 		if path == "/checkpoint" {
 			return note
@@ -219,7 +228,7 @@ func (network *testNetwork) forge(by int, leaves [][]byte) *Log {
 		}
 		return data
 	})
-	forged.verifier = network.verifierOf(by)
+	forged.verifier = network.verifierOf(nodeIndex)
 	return forged
 }
 
