@@ -18,8 +18,8 @@ func TestNoFlagOverrideBeatsDefaultReport(t *testing.T) {
 	world.Seed, world.Days, world.Customers, world.Terminals = 11, 65, 300, 600
 	payments := world.Generate()
 	replayReports := func(applyFlags func(*blame.Finding)) (*Tally, error) {
-		o := options()
-		o.customers = 4 * customersOf(payments) / int(o.Institutions)
+		o := defaultOptions()
+		o.customers = 4 * countCustomers(payments) / int(o.Institutions)
 		sim, err := newPolicySimulation(&o, Default)
 		if err != nil {
 			return nil, err

@@ -192,13 +192,13 @@ func (s mistakeScenario) simulate(t *testing.T, payments []Payment) *Tally {
 	t.Helper()
 	s.previousTerminal, s.lastTerminal, s.wrongListings = map[uint32]uint32{}, map[uint32]uint32{}, map[reportedTerminal]bool{}
 	s.listings = map[reportedTerminal]risk.ListingID{}
-	o := options()
-	o.customers = 4 * customersOf(payments) / int(o.Institutions)
+	o := defaultOptions()
+	o.customers = 4 * countCustomers(payments) / int(o.Institutions)
 	simulation, err := newPolicySimulation(&o, Default)
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.reportHonestly, simulation.reports, simulation.watch = simulation.reports, s.report, s.handlePayment
+	s.reportHonestly, simulation.reportFraud, simulation.watch = simulation.reportFraud, s.report, s.handlePayment
 	if err := simulation.run(context.Background(), payments, []uint32{0, 1, 2, 3, 4, 5, 6, 7, 8, 9}); err != nil {
 		t.Fatal(err)
 	}

@@ -138,7 +138,7 @@ var followUpAttacks = map[string]func(r rival, firstLeaf, suspicionLeaf uint64){
 func TestCompetitorCannotDelayMoneyBeyond72Hours(t *testing.T) {
 	for name, reportAgain := range followUpAttacks {
 		t.Run(name, func(t *testing.T) {
-			r := rival{arena(t), t}
+			r := rival{newTenMemberNetwork(t), t}
 			r.mustReport(t, 0, mainTerminal, closureReport, risk.ListingBody{Tier: 1})
 			suspicionLeaf := r.store.Head().Size - 1
 			r.lift(suspicionLeaf, risk.LiftWithdrawn)
@@ -166,7 +166,7 @@ func TestCompetitorCannotDelayMoneyBeyond72Hours(t *testing.T) {
 }
 
 func TestDelayStartsWithTheFirstCredibleReport(t *testing.T) {
-	r := rival{arena(t), t}
+	r := rival{newTenMemberNetwork(t), t}
 	r.mustReport(t, 0, mainTerminal, closureReport, risk.ListingBody{Tier: 1})
 	if v := r.checkPayment(); v.Settlement != 0 || v.WarnsPayer {
 		t.Errorf("report without evidence: got advice %s and settlement %s, want no delay", v.Advice, v.Settlement)

@@ -19,7 +19,7 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// member is one institution: its reporting id, its keys, and the checker of its node.
+// member is one institution, with its signing keys and the checker of its node.
 type member struct {
 	reporter risk.ID
 	keys     []ed25519.PrivateKey
@@ -28,20 +28,20 @@ type member struct {
 	verdict  risk.Verdict
 }
 
-// network is one ledger and a node of each member. All nodes would hold the same
-// state, so they share one store; each has its own checker.
+// network simulates a ledger and one node for each member. All nodes would have the same state, so
+// they share one store. Each node has its own checker.
 type network struct {
-	dir     string
-	store   *store.Store
-	ring    *token.Keyring
-	hub     member
-	members map[uint32]*member // by institution
-	id      risk.Hash
-	now     int64 // of everybody
-	entries uint64
-	tokens  map[identifier]risk.TokenLookup
+	dir       string
+	store     *store.Store
+	keyring   *token.Keyring
+	hub       member
+	members   map[uint32]*member // by institution number
+	id        risk.Hash
+	now       int64 // the simulated clock, in Unix milliseconds
+	lastIndex uint64
+	tokens    map[identifier]risk.TokenLookup
 
-	customers int // room for so many in each institution's dynamics
+	customers int // capacity of each member's payment counters
 }
 
 type identifier struct {
@@ -49,13 +49,15 @@ type identifier struct {
 	number uint32
 }
 
+// day is one day in milliseconds.
 const day = int64(24 * time.Hour / time.Millisecond)
 
 // currency is the currency of all payments.
 const currency = "EUR"
 
-// found begins a network of some institutions, with a rule set in force.
-func found(at int64, institutions []uint32, rules []byte, customers int) (n *network, err error) {
+// newNetwork creates a network with the given institutions and rule set. Its clock starts at the
+// time at, in Unix milliseconds. The hub is the institution that operates the network.
+func newNetwork(at int64, institutions []uint32, rules []byte, customers int) (n *network, err error) {
 	n = &network{now: at, customers: customers, members: map[uint32]*member{}, tokens: map[identifier]risk.TokenLookup{}}
 	if n.dir, err = os.MkdirTemp("", "risknet-replay-"); err != nil {
 		return nil, err
@@ -66,8 +68,8 @@ func found(at int64, institutions []uint32, rules []byte, customers int) (n *net
 		}
 	}()
 	n.store, err = store.Open(n.dir, store.Options{Logger: slog.New(slog.DiscardHandler), MemTableBytes: 16 << 20,
-		OnCut: func(cut store.TransactionChanges) {
-			batch := n.batchOf(cut)
+		OnCut: func(changes store.TransactionChanges) {
+			batch := n.batchOf(changes)
 			for _, m := range n.members {
 				m.checker.ApplyBatch(batch)
 			}
@@ -76,37 +78,37 @@ func found(at int64, institutions []uint32, rules []byte, customers int) (n *net
 		return n, err
 	}
 	secret := sha256.Sum256([]byte("risknet replay"))
-	if n.ring, err = token.NewKeyring(token.NewKey(1, secret)); err != nil {
+	if n.keyring, err = token.NewKeyring(token.NewKey(1, secret)); err != nil {
 		return n, err
 	}
-	n.hub = newMember("hub", 0, 2) // what acts on a whole country takes two
+	n.hub = newMember("hub", 0, 2) // network-wide changes need two keys
 	err = n.send(&n.hub, &risk.FoundNetwork{Name: "replay", Origin: "replay.example/log", Protocol: risk.ProtocolVersion, Threshold: 2,
-		HubKeys: n.hub.publics(), EpochKey: risk.CommitEpochKey(secret)}, nil, nil)
+		HubKeys: n.hub.publicKeys(), EpochKey: risk.CommitEpochKey(secret)}, nil, nil)
 	if err != nil {
 		return n, err
 	}
 	joining := map[uint32]*member{}
 	for _, i := range institutions {
 		m := newMember("member", i, 1)
-		if err := n.send(&n.hub, &risk.Admit{Reporter: m.reporter, Role: risk.RoleMember, Keys: m.publics()}, nil, nil); err != nil {
+		if err := n.send(&n.hub, &risk.Admit{Reporter: m.reporter, Role: risk.RoleMember, Keys: m.publicKeys()}, nil, nil); err != nil {
 			return n, err
 		}
 		joining[i] = &m
 	}
-	return n, n.open(joining, rules)
+	return n, n.startCheckers(joining, rules)
 }
 
-// batchOf is what a node takes over from a cut.
-func (n *network) batchOf(cut store.TransactionChanges) check.Batch {
-	batch := node.BatchOf(cut)
-	if cut.ProtectionsChanged {
+// batchOf converts the changes of one store transaction into an update for the checkers.
+func (n *network) batchOf(changes store.TransactionChanges) check.Batch {
+	batch := node.BatchOf(changes)
+	if changes.ProtectionsChanged {
 		list, _, err := n.store.Protections()
 		if err != nil {
-			panic(err) // a store of our own, a moment old
+			panic(err) // unexpected in a new temporary store
 		}
 		batch.Protected = append([]*risk.ProtectionDetail{}, list...)
 	}
-	if cut.PolicyChanged {
+	if changes.PolicyChanged {
 		policy, err := n.store.Policy()
 		if err != nil {
 			panic(err)
@@ -116,10 +118,10 @@ func (n *network) batchOf(cut store.TransactionChanges) check.Batch {
 	return batch
 }
 
-// open starts a checker for each member.
-func (n *network) open(joining map[uint32]*member, rules []byte) error {
+// startCheckers creates a checker for each joining member, and adds the member to the network.
+func (n *network) startCheckers(joining map[uint32]*member, rules []byte) error {
 	for i, m := range joining {
-		var alarm error // nothing of a replay may go wrong
+		var alarm error // an alarm during Reset fails the replay
 		checker, err := check.New(check.Config{Self: m.reporter, Alarm: func(err error) { alarm = err }, MaxAge: 100 * 366 * 24 * time.Hour,
 			Dynamics: check.NewVelocityCounters(n.customers), Now: func() time.Time { return time.UnixMilli(n.now) }})
 		if err != nil {
@@ -158,22 +160,23 @@ func newMember(name string, number uint32, keys int) member {
 	return m
 }
 
-func (m *member) publics() []risk.PublicKey {
+func (m *member) publicKeys() []risk.PublicKey {
 	var all []risk.PublicKey
 	for _, key := range m.keys {
-		all = append(all, public(key))
+		all = append(all, publicKeyOf(key))
 	}
 	return all
 }
 
-func public(key ed25519.PrivateKey) risk.PublicKey {
+func publicKeyOf(key ed25519.PrivateKey) risk.PublicKey {
 	return risk.PublicKey{Algorithm: risk.Ed25519, Bytes: [32]byte(key.Public().(ed25519.PublicKey))}
 }
 
-// send signs a command and applies it now.
+// send signs a command as m and applies it at the simulated time. It returns an error if the
+// command or one of its items is refused.
 func (n *network) send(m *member, params risk.Params, items []risk.Item, bodies []risk.Body) error {
 	command := &risk.Command{Network: n.id, Author: m.reporter, Time: n.now, NotAfter: n.now + 15*60_000, Params: params, Items: items}
-	for _, key := range m.publics() {
+	for _, key := range m.publicKeys() {
 		command.Signers = append(command.Signers, risk.Signer{Reporter: m.reporter, Key: key.ID(), Algorithm: risk.Ed25519})
 	}
 	signed, err := risk.Sign(command, bodies, m.keys...)
@@ -181,8 +184,8 @@ func (n *network) send(m *member, params risk.Params, items []risk.Item, bodies 
 		return err
 	}
 	entry := risk.Entry{At: n.now, Proposer: n.hub.reporter, Signed: signed}
-	n.entries++
-	applied := n.store.Apply([]store.Entry{{Index: n.entries, Term: 1, Kind: store.Command, Data: entry.Encode()}})[0]
+	n.lastIndex++
+	applied := n.store.Apply([]store.Entry{{Index: n.lastIndex, Term: 1, Kind: store.Command, Data: entry.Encode()}})[0]
 	if applied.Err != nil {
 		return applied.Err
 	}
@@ -200,51 +203,52 @@ func (n *network) send(m *member, params risk.Params, items []risk.Item, bodies 
 	return nil
 }
 
-// publish reports one listing of a terminal.
+// publish reports a terminal to the blacklist as member m.
 func (n *network) publish(m *member, terminal uint32, item risk.Item, body risk.ListingBody) error {
-	asked, err := n.token(risk.KindTerminal, terminal)
+	lookup, err := n.token(risk.KindTerminal, terminal)
 	if err != nil {
 		return err
 	}
-	item.Op, item.Kind, item.Scope, item.Level, item.List = risk.ItemPublish, risk.KindTerminal, asked.Scope, 2, risk.ListBlack
+	item.Op, item.Kind, item.Scope, item.Level, item.List = risk.ItemPublish, risk.KindTerminal, lookup.Scope, 2, risk.ListBlack
 	if item.Origin.Kind == 0 {
 		item.Origin.Kind = risk.OriginOwn
 	}
-	body.Token, body.Epoch, body.Part, body.Action, body.Purposes = asked.Token, asked.Epoch, risk.CaseRoleSuspect, risk.Deny, risk.AllPurposes
+	body.Token, body.Epoch, body.Part, body.Action, body.Purposes = lookup.Token, lookup.Epoch, risk.CaseRoleSuspect, risk.Deny, risk.AllPurposes
 	data, err := body.Encode()
 	if err != nil {
 		return err
 	}
 	sealed := risk.Body{Data: data}
-	binary.BigEndian.PutUint64(sealed.Salt[:], n.entries) // no secret: nobody but us will ever see it
+	binary.BigEndian.PutUint64(sealed.Salt[:], n.lastIndex) // a simulation needs no secret salt
 	item.Commitment = sealed.Commit()
 	return n.send(m, &risk.Listings{}, []risk.Item{item}, []risk.Body{sealed})
 }
 
-// token gives the token of a numbered identifier.
+// token returns the token (keyed hash) of the terminal or account with the given number.
 func (n *network) token(kind risk.Kind, number uint32) (risk.TokenLookup, error) {
 	id := identifier{kind, number}
-	asked, known := n.tokens[id]
+	lookup, known := n.tokens[id]
 	if known {
-		return asked, nil
+		return lookup, nil
 	}
-	asked, err := n.ring.TokenForListing(kind, fmt.Sprintf("replay/%d", number))
-	n.tokens[id] = asked
-	return asked, err
+	lookup, err := n.keyring.TokenForListing(kind, fmt.Sprintf("replay/%d", number))
+	n.tokens[id] = lookup
+	return lookup, err
 }
 
-// recordEnd tells the node of the customer's institution how a payment has ended.
-func (n *network) recordEnd(m *member, l loss) error {
-	end := blame.OutcomeGood
+// recordOutcome updates the payer's counters at m's node, once m knows whether the payment was a
+// fraud.
+func (n *network) recordOutcome(m *member, l loss) error {
+	outcome := blame.OutcomeGood
 	if l.Fraud {
-		end = blame.OutcomeFraud
+		outcome = blame.OutcomeFraud
 	}
 	customer, err := n.token(risk.KindAccount, l.Customer)
 	if err != nil {
 		return err
 	}
 	payer := &check.Subject{Kind: risk.KindAccount, Role: risk.RolePayer, Asked: []risk.TokenLookup{customer}}
-	if isSign := blame.SuggestsStolenCard(l.stop, end); isSign != blame.SuggestsStolenCard(l.stop, blame.OutcomeUnknown) {
+	if isSign := blame.SuggestsStolenCard(l.stop, outcome); isSign != blame.SuggestsStolenCard(l.stop, blame.OutcomeUnknown) {
 		m.checker.VelocityCounters().SetStolenCardSign(payer, l.At, isSign)
 	}
 	if l.Fraud && l.hasPassed {
@@ -253,8 +257,8 @@ func (n *network) recordEnd(m *member, l loss) error {
 	return nil
 }
 
-// ask checks a payment at the node of the customer's institution.
-func (n *network) ask(m *member, p *Payment) (*risk.Verdict, error) {
+// checkPayment checks a payment at m's node. The next check at that node overwrites the verdict.
+func (n *network) checkPayment(m *member, p *Payment) (*risk.Verdict, error) {
 	n.now = max(n.now, p.At)
 	terminal, err := n.token(risk.KindTerminal, p.Terminal)
 	if err != nil {

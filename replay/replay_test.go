@@ -15,11 +15,11 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-func options() Options {
+func defaultOptions() Options {
 	return Options{Institutions: 10, Delay: 168 * time.Hour, Life: 28 * 24 * time.Hour}
 }
 
-func played(t *testing.T, payments []Payment, o Options) *Result {
+func mustRun(t *testing.T, payments []Payment, o Options) *Result {
 	t.Helper()
 	r, err := Run(context.Background(), payments, o)
 	if err != nil {
@@ -28,14 +28,15 @@ func played(t *testing.T, payments []Payment, o Options) *Result {
 	return r
 }
 
-// The policies of old have a meaning that a few lines can compute: it is what the real
-// store, check and rules must come to.
-func TestThePoliciesOfOldAreWhatTheyMean(t *testing.T) {
+// The three baseline policies are simple enough to compute directly: they stop a payment if the own
+// institution, any institution, or two institutions have reported the terminal. The replay uses the
+// real store, checker and rules, and must produce the same counts.
+func TestBaselinePoliciesMatchDirectComputation(t *testing.T) {
 	w := DefaultWorld()
 	w.Days, w.Customers, w.Terminals, w.Radius = 50, 120, 150, 25
 	payments := w.Generate()
-	o := options()
-	got := played(t, payments, o)
+	o := defaultOptions()
+	got := mustRun(t, payments, o)
 	want := map[string]*Tally{Alone: newTally(), SharedOne: newTally(), SharedTwo: newTally()}
 	type report struct {
 		at          int64
@@ -49,61 +50,61 @@ func TestThePoliciesOfOldAreWhatTheyMean(t *testing.T) {
 			losses = losses[1:]
 			reports[l.Terminal] = append(reports[l.Terminal], report{l.At + o.Delay.Milliseconds(), l.Customer % 10})
 		}
-		by := map[uint32]bool{}
+		reporters := map[uint32]bool{}
 		for _, r := range reports[p.Terminal] {
 			if p.At < r.at+o.Life.Milliseconds() {
-				by[r.institution] = true
+				reporters[r.institution] = true
 			}
 		}
-		want[Alone].add(&p, by[p.Customer%10], 0)
-		want[SharedOne].add(&p, len(by) >= 1, 0)
-		want[SharedTwo].add(&p, len(by) >= 2, 0)
+		want[Alone].add(&p, reporters[p.Customer%10], 0)
+		want[SharedOne].add(&p, len(reporters) >= 1, 0)
+		want[SharedTwo].add(&p, len(reporters) >= 2, 0)
 		if p.Fraud {
 			losses = append(losses, p)
 		}
 	}
 	for name, w := range want {
 		if g := got.Policies[name]; g.Caught() != w.Caught() || g.Stopped != w.Stopped || w.Caught() == 0 {
-			t.Errorf("%s catches %d and stops %d; it means %d and %d", name, g.Caught(), g.Stopped, w.Caught(), w.Stopped)
+			t.Errorf("%s catches %d and stops %d; want %d and %d", name, g.Caught(), g.Stopped, w.Caught(), w.Stopped)
 		}
 	}
 }
 
-// What the network is for, in a world that no policy was fitted to: sharing catches
-// more than standing alone and stops far fewer good customers.
-func TestSharingIsWorthIt(t *testing.T) {
+// The default policy must catch more frauds than an institution catches alone, and stop far fewer
+// good payments. The payments are generated from a seed for which no policy was tuned.
+func TestSharingCatchesMoreAndStopsFewerGoodPayments(t *testing.T) {
 	w := DefaultWorld()
 	w.Seed, w.Days, w.Customers, w.Terminals = 7, 75, 400, 800
-	r := played(t, w.Generate(), options())
-	alone, two, best, unshared := r.Policies[Alone], r.Policies[SharedTwo], r.Policies[Default], r.Policies[DefaultUnshared]
+	r := mustRun(t, w.Generate(), defaultOptions())
+	alone, two, shared, unshared := r.Policies[Alone], r.Policies[SharedTwo], r.Policies[Default], r.Policies[DefaultUnshared]
 	switch {
-	case 2*best.Caught() < 3*alone.Caught() || 6*best.Stopped > alone.Stopped:
-		t.Errorf("default catches %d and stops %d, alone %d and %d", best.Caught(), best.Stopped, alone.Caught(), alone.Stopped)
-	case best.Caught() <= two.Caught() || best.Stopped >= two.Stopped:
-		t.Errorf("default catches %d and stops %d, two institutions %d and %d", best.Caught(), best.Stopped, two.Caught(), two.Stopped)
-	case 3*best.Caught() < 4*unshared.Caught():
-		t.Errorf("sharing adds little: %d, and %d without", best.Caught(), unshared.Caught())
+	case 2*shared.Caught() < 3*alone.Caught() || 6*shared.Stopped > alone.Stopped:
+		t.Errorf("default catches %d and stops %d, alone %d and %d", shared.Caught(), shared.Stopped, alone.Caught(), alone.Stopped)
+	case shared.Caught() <= two.Caught() || shared.Stopped >= two.Stopped:
+		t.Errorf("default catches %d and stops %d, two institutions %d and %d", shared.Caught(), shared.Stopped, two.Caught(), two.Stopped)
+	case 3*shared.Caught() < 4*unshared.Caught():
+		t.Errorf("sharing adds too little: %d frauds caught with it and %d without", shared.Caught(), unshared.Caught())
 	}
 }
 
 func TestTheRuleForLargeAmountsCanBeLeftOut(t *testing.T) {
 	w := DefaultWorld()
 	w.Days, w.Customers, w.Terminals, w.Radius = 30, 100, 100, 30
-	with, o := played(t, w.Generate(), options()), options()
+	with, o := mustRun(t, w.Generate(), defaultOptions()), defaultOptions()
 	o.NoAmountRule = true
-	without := played(t, w.Generate(), o)
+	without := mustRun(t, w.Generate(), o)
 	if with.Policies[Default].Frauds[1] != with.Frauds[1] || without.Policies[Default].Frauds[1] >= with.Frauds[1] {
-		t.Errorf("of %d frauds %d are caught with it and %d without", with.Frauds[1], with.Policies[Default].Frauds[1], without.Policies[Default].Frauds[1])
+		t.Errorf("of %d frauds %d are caught with the amount rule and %d without", with.Frauds[1], with.Policies[Default].Frauds[1], without.Policies[Default].Frauds[1])
 	}
 }
 
 func TestTheSamePaymentsGiveTheSameResult(t *testing.T) {
 	w := DefaultWorld()
 	w.Days, w.Customers, w.Terminals = 40, 100, 100
-	a, b := played(t, w.Generate(), options()), played(t, w.Generate(), options())
+	a, b := mustRun(t, w.Generate(), defaultOptions()), mustRun(t, w.Generate(), defaultOptions())
 	for _, name := range Policies() {
 		if x, y := a.Policies[name], b.Policies[name]; x.Caught() != y.Caught() || x.Stopped != y.Stopped || !slices.Equal(x.Protected, y.Protected) {
-			t.Errorf("%s: once %+v, once %+v", name, x, y)
+			t.Errorf("%s: first run %+v, second run %+v", name, x, y)
 		}
 	}
 }
@@ -111,9 +112,9 @@ func TestTheSamePaymentsGiveTheSameResult(t *testing.T) {
 func TestAFileIsReadAsItWasWritten(t *testing.T) {
 	w := DefaultWorld()
 	w.Days, w.Customers = 20, 50
-	made := w.Generate()
+	generated := w.Generate()
 	var text, zipped bytes.Buffer
-	if err := Write(&text, made); err != nil {
+	if err := Write(&text, generated); err != nil {
 		t.Fatal(err)
 	}
 	z := gzip.NewWriter(&zipped)
@@ -123,30 +124,31 @@ func TestAFileIsReadAsItWasWritten(t *testing.T) {
 	}
 	for what, data := range map[string][]byte{"plain": text.Bytes(), "zipped": zipped.Bytes()} {
 		got, err := Read(bytes.NewReader(data), nil)
-		if err != nil || !slices.Equal(got, made) {
-			t.Errorf("%s: %d of %d payments, %v", what, len(got), len(made), err)
+		if err != nil || !slices.Equal(got, generated) {
+			t.Errorf("%s: %d of %d payments, %v", what, len(got), len(generated), err)
 		}
 	}
-	// Several files are one stream, in the order of their times.
+	// Split the payments in two parts. Reading the parts, joined or as separate files in the wrong
+	// order, must return all payments sorted by time.
 	lines := strings.SplitAfter(text.String(), "\n")
 	half, dir := len(lines)/2, t.TempDir()
 	later, earlier := filepath.Join(dir, "a.csv"), filepath.Join(dir, "b.csv")
-	headed := append([]string{lines[0]}, lines[half:]...)
-	both := strings.Join(lines[:half], "") + strings.Join(headed, "")
-	if got, err := Read(strings.NewReader(both), nil); err != nil || !slices.Equal(got, made) {
-		t.Errorf("with a header in the middle %d of %d payments, %v", len(got), len(made), err)
+	secondHalf := append([]string{lines[0]}, lines[half:]...)
+	both := strings.Join(lines[:half], "") + strings.Join(secondHalf, "")
+	if got, err := Read(strings.NewReader(both), nil); err != nil || !slices.Equal(got, generated) {
+		t.Errorf("with a header in the middle %d of %d payments, %v", len(got), len(generated), err)
 	}
-	for path, part := range map[string][]string{later: headed, earlier: lines[:half]} {
+	for path, part := range map[string][]string{later: secondHalf, earlier: lines[:half]} {
 		if err := os.WriteFile(path, []byte(strings.Join(part, "")), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if got, err := ReadFiles([]string{later, earlier}, nil); err != nil || !slices.Equal(got, made) {
-		t.Errorf("from two files %d of %d payments, %v", len(got), len(made), err)
+	if got, err := ReadFiles([]string{later, earlier}, nil); err != nil || !slices.Equal(got, generated) {
+		t.Errorf("from two files %d of %d payments, %v", len(got), len(generated), err)
 	}
 }
 
-func TestWhatIsWrongWithAFileIsSaid(t *testing.T) {
+func TestReadExplainsInvalidFiles(t *testing.T) {
 	const head = "tx_datetime,customer_id,terminal_id,tx_amount,tx_fraud\n"
 	for text, want := range map[string]string{
 		"":                                      "header",
@@ -163,14 +165,14 @@ func TestWhatIsWrongWithAFileIsSaid(t *testing.T) {
 		}
 	}
 	if _, err := Read(strings.NewReader(head), map[string]string{"colour": "c"}); err == nil {
-		t.Error("a field that there is not was taken")
+		t.Error("a column mapping for an unknown field was accepted")
 	}
 }
 
 func TestThePlotIsDrawn(t *testing.T) {
 	w := DefaultWorld()
 	w.Days, w.Customers, w.Terminals = 30, 60, 60
-	r := played(t, w.Generate(), options())
+	r := mustRun(t, w.Generate(), defaultOptions())
 	for _, name := range []string{"worth.svg", "worth.png"} {
 		path := filepath.Join(t.TempDir(), name)
 		if err := r.Plot(path); err != nil {
@@ -181,29 +183,30 @@ func TestThePlotIsDrawn(t *testing.T) {
 		}
 	}
 	if err := r.Plot(filepath.Join(t.TempDir(), "worth.xyz")); err == nil {
-		t.Error("a plot of no known kind was drawn")
+		t.Error("an unknown file extension was accepted")
 	}
 }
 
-// A replay must end soon even if most payments belong to other institutions, because it has to go
-// through these as well. Here the payments of the institution have odd numbers. The replay looks at
-// its context at even ones, so it must do that also at payments of others.
-func TestAReplayEndsSoonAfterItsContext(t *testing.T) {
+// A replay must stop soon after cancellation, even while it skips the payments of other
+// institutions. Here the simulated institution's payments have odd indexes, and the replay tests
+// its context only at even indexes. So the test fails if skipping a payment also skips the test of
+// the context.
+func TestReplayStopsSoonAfterCancellation(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	o := options()
+	o := defaultOptions()
 	o.customers = 100
 	payments := make([]Payment, 20_000)
 	for i := range payments {
 		payments[i] = Payment{At: 1_767_225_600_000 + int64(i), Customer: uint32(i % 2), Terminal: 1, Amount: 100}
 	}
-	judged := 0
-	one, err := newPolicySimulation(&o, DefaultUnshared)
+	checked := 0
+	sim, err := newPolicySimulation(&o, DefaultUnshared)
 	if err != nil {
 		t.Fatal(err)
 	}
-	one.judge = func(*risk.Verdict, map[string]bool) { cancel(); judged++ }
-	if err := one.run(ctx, payments, []uint32{1}); !errors.Is(err, context.Canceled) || judged > 1000 {
-		t.Errorf("it went on for %d payments and ended with %v", judged, err)
+	sim.markStopped = func(*risk.Verdict, map[string]bool) { cancel(); checked++ }
+	if err := sim.run(ctx, payments, []uint32{1}); !errors.Is(err, context.Canceled) || checked > 1000 {
+		t.Errorf("the replay checked %d payments and returned %v, want context.Canceled within 1000 payments", checked, err)
 	}
 }

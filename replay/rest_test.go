@@ -19,8 +19,8 @@ func TestRestingListingsStopFewerGoodPayments(t *testing.T) {
 	world.Seed, world.Days, world.Customers, world.Terminals = 11, 65, 300, 600
 	payments := world.Generate()
 	simulate := func(payments []Payment, restThreshold uint16, liars int) (*Tally, error) {
-		o := options()
-		o.RestThreshold, o.customers = restThreshold, 4*customersOf(payments)/int(o.Institutions)
+		o := defaultOptions()
+		o.RestThreshold, o.customers = restThreshold, 4*countCustomers(payments)/int(o.Institutions)
 		simulation, err := newPolicySimulation(&o, Default)
 		if err != nil {
 			return nil, err

@@ -17,34 +17,36 @@ import (
 	"github.com/risknet/risknet/rules/industry"
 )
 
-// Options say how the world is.
+// Options configure a replay.
 type Options struct {
-	Institutions  uint32        // customers are theirs by number
-	Delay         time.Duration // from a fraud to the report of it
-	Life          time.Duration // of a report under the policies of old
+	Institutions  uint32        // customer c belongs to institution c % Institutions
+	Delay         time.Duration // time from a fraud until it is reported
+	Life          time.Duration // lifetime of a report under the baseline policies
 	NoAmountRule  bool          // leave out the rule for large amounts
-	RestThreshold uint16        // put cases to rest if so many institutions find a place clean; 0 for never
+	RestThreshold uint16        // all-clear reporters needed to pause a listing; 0 for never
 	WatchPayers   bool          // turn on the rule that watches payers after a suspicious payment
 	Progress      func(payments int)
 
-	customers int // room for so many in what an institution remembers
+	customers int // capacity of each institution's payment counters
 }
 
-// The policies that are compared.
+// The policies that a replay compares. A policy decides which payments are stopped. The first three
+// are the baseline policies, which use a plain blacklist of terminals.
 const (
-	Alone           = "alone"            // own reports only, one is enough
-	SharedOne       = "shared_one"       // everybody's reports, one is enough
+	Alone           = "alone"            // one report of the own institution is enough
+	SharedOne       = "shared_one"       // one report of any institution is enough
 	SharedTwo       = "shared_two"       // two institutions must have reported
-	Default         = "default"          // what the network's policy and rules advise
-	DefaultUnshared = "default_unshared" // the same, with own reports only
+	Default         = "default"          // the network's default policy and rules
+	DefaultUnshared = "default_unshared" // like Default, but with own reports only
 )
 
-// Policies gives their names in the order in which they are shown.
+// Policies returns the names of the policies in display order.
 func Policies() []string { return []string{Alone, SharedOne, SharedTwo, Default, DefaultUnshared} }
 
-// What the old policies are as rules. They speak in shadow mode, so that nothing but
-// the reports themselves decides.
-const oldRules = `
+// baselineRules expresses the three baseline policies as rules. The rules are in shadow mode, so a
+// verdict names the ones that match but does not follow their advice. This lets one pass evaluate
+// all three, based on the reports alone.
+const baselineRules = `
 name: policies-of-old
 on_error: {pre: step_up, in: step_up, post: observe}
 rules:
@@ -63,10 +65,12 @@ const amountRule = `
       zh: 单笔金额异常偏大。
 `
 
-// watchingRule begins the rule that Options.WatchPayers turns on. In the starter set, it is in shadow.
+// watchingRule is the first line of the rule that Options.WatchPayers turns on. In the starter rule
+// set, that rule is in shadow mode.
 const watchingRule = "id: unusual-amount-after-sign\n"
 
-// defaultRules are the starter set, and the limit that this market would have.
+// defaultRules returns the starter rule set, adjusted for the options. Unless o.NoAmountRule is
+// set, it adds a rule for amounts that are unusually large in the simulated market.
 func defaultRules(o *Options) []byte {
 	text := strings.TrimRight(string(industry.Source), "\n") + "\n"
 	if before, rule, found := strings.Cut(text, watchingRule); found && o.WatchPayers {
@@ -78,8 +82,8 @@ func defaultRules(o *Options) []byte {
 	return []byte(text)
 }
 
-// Run plays the payments, which are in the order of their times, once for each
-// policy.
+// Run replays the payments under each policy and returns the results. The payments must be sorted
+// by time.
 func Run(ctx context.Context, payments []Payment, o Options) (*Result, error) {
 	if o.Institutions == 0 {
 		return nil, fmt.Errorf("institutions: must be 1 or more")
@@ -90,184 +94,187 @@ func Run(ctx context.Context, payments []Payment, o Options) (*Result, error) {
 	if len(payments) == 0 {
 		return nil, fmt.Errorf("file: holds no payment")
 	}
-	o.customers = 4 * customersOf(payments) / int(o.Institutions)
-	everybody := make([]uint32, o.Institutions)
-	for i := range everybody {
-		everybody[i] = uint32(i)
+	o.customers = 4 * countCustomers(payments) / int(o.Institutions)
+	allInstitutions := make([]uint32, o.Institutions)
+	for i := range allInstitutions {
+		allInstitutions[i] = uint32(i)
 	}
-	old := &play{options: &o, rules: []byte(oldRules), reports: reportPlainly(o.Life.Milliseconds()), judge: byShadow, names: Policies()[:3]}
+	baseline := &simulation{options: &o, rules: []byte(baselineRules), reportFraud: reportPlainly(o.Life.Milliseconds()), markStopped: stopByShadowRules, policies: Policies()[:3]}
 	shared, err := newPolicySimulation(&o, Default)
 	if err != nil {
 		return nil, err
 	}
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(2)
-	group.Go(func() error { return old.run(ctx, payments, everybody) })
-	group.Go(func() error { return shared.run(ctx, payments, everybody) })
-	plays := []*play{old, shared}
-	for _, i := range everybody {
-		one, err := newPolicySimulation(&o, DefaultUnshared)
+	group.Go(func() error { return baseline.run(ctx, payments, allInstitutions) })
+	group.Go(func() error { return shared.run(ctx, payments, allInstitutions) })
+	simulations := []*simulation{baseline, shared}
+	for _, i := range allInstitutions {
+		unshared, err := newPolicySimulation(&o, DefaultUnshared)
 		if err != nil {
 			return nil, err
 		}
-		plays = append(plays, one)
-		group.Go(func() error { return one.run(ctx, payments, []uint32{i}) })
+		simulations = append(simulations, unshared)
+		group.Go(func() error { return unshared.run(ctx, payments, []uint32{i}) })
 	}
 	if err := group.Wait(); err != nil {
 		return nil, err
 	}
-	return gather(payments, plays), nil
+	return mergeResults(payments, simulations), nil
 }
 
-// play is one pass of the payments through one network.
-type play struct {
-	options *Options
-	rules   []byte
-	reports reportFunc
-	desk    *reportingDesk // nil if institutions learn of each fraud late, and report it to a plain list
-	judge   func(v *risk.Verdict, stopped map[string]bool)
-	names   []string                                            // of the policies that it judges
-	watch   func(n *network, p *Payment, v *risk.Verdict) error // if set, called with each verdict
+// simulation is one pass of the payments through one simulated network.
+type simulation struct {
+	options     *Options
+	rules       []byte
+	reportFraud reportFunc
+	desk        *reportingDesk // decides what to report; nil for the baseline policies
+	markStopped func(v *risk.Verdict, stopped map[string]bool)
+	policies    []string                                            // the policies that this pass evaluates
+	watch       func(n *network, p *Payment, v *risk.Verdict) error // if set, called with each verdict
 
 	tallies map[string]*Tally
-	today   int64 // in days since the Unix epoch
+	today   int64 // the simulated day, in days since the Unix epoch
 }
 
-// newPolicySimulation returns a play of the network's own policy and rules.
-func newPolicySimulation(o *Options, name string) (*play, error) {
+// newPolicySimulation returns a simulation of the network's default policy and rules. Its results
+// are counted under the given name.
+func newPolicySimulation(o *Options, name string) (*simulation, error) {
 	text := defaultRules(o)
 	d, err := newDesk(text)
 	if err != nil {
 		return nil, err
 	}
-	return &play{options: o, rules: text, reports: d.reportFraud, desk: d, judge: byAdvice, names: []string{name}}, nil
+	return &simulation{options: o, rules: text, reportFraud: d.reportFraud, desk: d, markStopped: stopByAdvice, policies: []string{name}}, nil
 }
 
-// byShadow: the policies of old are rules in shadow mode.
-func byShadow(v *risk.Verdict, stopped map[string]bool) {
+// stopByShadowRules marks the payment as stopped under each baseline policy whose rule has matched.
+func stopByShadowRules(v *risk.Verdict, stopped map[string]bool) {
 	for _, id := range v.Shadow {
 		stopped[strings.ReplaceAll(id, "-", "_")] = true
 	}
 }
 
-// byAdvice: a payment is stopped by any advice above observe.
-func byAdvice(v *risk.Verdict, stopped map[string]bool) {
+// stopByAdvice marks the payment as stopped if the advice is stricter than Observe.
+func stopByAdvice(v *risk.Verdict, stopped map[string]bool) {
 	for name := range stopped {
 		stopped[name] = v.Advice > risk.Observe
 	}
 }
 
-// lookUp is the number of payments after which a play checks whether its context has ended.
-const lookUp = 256
+// cancelCheckInterval is the number of payments between two tests of the context.
+const cancelCheckInterval = 256
 
-func (pl *play) run(ctx context.Context, payments []Payment, institutions []uint32) error {
+func (sim *simulation) run(ctx context.Context, payments []Payment, institutions []uint32) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	n, err := found(payments[0].At-day, institutions, pl.rules, pl.options.customers)
+	n, err := newNetwork(payments[0].At-day, institutions, sim.rules, sim.options.customers)
 	if err != nil {
 		return err
 	}
-	if pl.desk != nil && pl.options.RestThreshold != 0 {
-		if err := n.setRestThreshold(pl.options.RestThreshold); err != nil {
+	if sim.desk != nil && sim.options.RestThreshold != 0 {
+		if err := n.setRestThreshold(sim.options.RestThreshold); err != nil {
 			return errors.Join(err, n.close())
 		}
 	}
-	pl.tallies = map[string]*Tally{}
+	sim.tallies = map[string]*Tally{}
 	stopped := map[string]bool{}
-	for _, name := range pl.names {
-		pl.tallies[name], stopped[name] = newTally(), false
+	for _, name := range sim.policies {
+		sim.tallies[name], stopped[name] = newTally(), false
 	}
-	err = pl.through(ctx, n, payments, stopped)
-	if closed := n.close(); err == nil {
-		err = closed
+	err = sim.replayPayments(ctx, n, payments, stopped)
+	if closeErr := n.close(); err == nil {
+		err = closeErr
 	}
 	return err
 }
 
-func (pl *play) through(ctx context.Context, n *network, payments []Payment, stopped map[string]bool) error {
-	delay := pl.options.Delay.Milliseconds()
-	var losses []loss // not known yet, in the order of their times
+func (sim *simulation) replayPayments(ctx context.Context, n *network, payments []Payment, stopped map[string]bool) error {
+	delay := sim.options.Delay.Milliseconds()
+	var losses []loss // frauds that are not yet discovered, oldest first
 	for i := range payments {
-		if i%lookUp == 0 && ctx.Err() != nil {
+		if i%cancelCheckInterval == 0 && ctx.Err() != nil {
 			return ctx.Err()
 		}
 		p := &payments[i]
-		m := n.members[p.Customer%pl.options.Institutions]
+		m := n.members[p.Customer%sim.options.Institutions]
 		if m == nil {
 			continue
 		}
 		for len(losses) > 0 && losses[0].At+delay <= p.At {
-			if err := pl.learn(n, losses[0], delay); err != nil {
+			if err := sim.discoverFraud(n, losses[0], delay); err != nil {
 				return err
 			}
 			losses = losses[1:]
 		}
-		if err := pl.endDay(n, p.At); err != nil {
+		if err := sim.endDay(n, p.At); err != nil {
 			return err
 		}
-		v, err := n.ask(m, p)
+		v, err := n.checkPayment(m, p)
 		if err != nil {
 			return err
 		}
 		for name := range stopped {
 			stopped[name] = false
 		}
-		pl.judge(v, stopped)
-		if pl.watch != nil {
-			if err := pl.watch(n, p, v); err != nil {
+		sim.markStopped(v, stopped)
+		if sim.watch != nil {
+			if err := sim.watch(n, p, v); err != nil {
 				return err
 			}
 		}
-		for name, tally := range pl.tallies {
-			tally.add(p, stopped[name], reportedAt(v))
+		for name, tally := range sim.tallies {
+			tally.add(p, stopped[name], earliestReportTime(v))
 		}
-		if l, known, err := pl.recordOutcome(n, m, p, v); err != nil {
+		if l, known, err := sim.recordOutcome(n, m, p, v); err != nil {
 			return err
 		} else if p.Fraud && !known {
 			losses = append(losses, l)
 		}
-		if done := pl.options.Progress; done != nil && i%16384 == 0 {
-			done(i)
+		if progress := sim.options.Progress; progress != nil && i%16384 == 0 {
+			progress(i)
 		}
 	}
 	return nil
 }
 
-// endDay has the institutions report clean places before the first payment of each day.
-func (pl *play) endDay(n *network, at int64) error {
-	if pl.desk == nil || pl.options.RestThreshold == 0 || at/day == pl.today {
+// endDay runs before the first payment of each day. The institutions then report the listed
+// terminals at which they have found no more fraud.
+func (sim *simulation) endDay(n *network, at int64) error {
+	if sim.desk == nil || sim.options.RestThreshold == 0 || at/day == sim.today {
 		return nil
 	}
-	pl.today, n.now = at/day, max(n.now, at)
-	return pl.desk.reportCleanPlaces(n)
+	sim.today, n.now = at/day, max(n.now, at)
+	return sim.desk.reportCleanPlaces(n)
 }
 
-// recordOutcome passes the answer to the desk. Known is set if the institution knows the outcome at once. It has reported the
-// payment then, if it is a fraud.
-func (pl *play) recordOutcome(n *network, m *member, p *Payment, v *risk.Verdict) (l loss, known bool, err error) {
+// recordOutcome passes a verdict to the reporting desk, if there is one. known is true if the
+// institution learns at once whether the payment is a fraud. In that case a fraud is reported here.
+// Otherwise the caller must report it after the delay, using l.
+func (sim *simulation) recordOutcome(n *network, m *member, p *Payment, v *risk.Verdict) (l loss, known bool, err error) {
 	l.Payment, l.hasPassed = p, v.Advice <= risk.Observe
-	if pl.desk == nil {
+	if sim.desk == nil {
 		return l, false, nil
 	}
 	known = v.Advice > risk.Observe && identifiesPayer(p)
 	learned := p.At
 	if !known {
-		learned += pl.options.Delay.Milliseconds()
+		learned += sim.options.Delay.Milliseconds()
 	}
-	pl.desk.recordStopped(m, p, v, learned)
+	sim.desk.recordStopped(m, p, v, learned)
 	if l.stop = stopOf(m.checker, v); known {
-		if err := n.recordEnd(m, l); err != nil {
+		if err := n.recordOutcome(m, l); err != nil {
 			return l, known, err
 		}
 	}
-	if l.unusual, err = pl.desk.recordAnswer(n, m, p, v, known && !p.Fraud); err == nil && known && p.Fraud {
-		err = pl.reports(n, m, l)
+	if l.unusual, err = sim.desk.recordAnswer(n, m, p, v, known && !p.Fraud); err == nil && known && p.Fraud {
+		err = sim.reportFraud(n, m, l)
 	}
 	return l, known, err
 }
 
-// stopOf returns why a verdict has stopped its payment.
+// stopOf returns the reasons for which a verdict has stopped its payment.
 func stopOf(checker *check.Checker, v *risk.Verdict) (stop blame.Stop) {
 	for i := range v.Reasons {
 		if r := &v.Reasons[i]; r.Advice > risk.Observe {
@@ -278,20 +285,22 @@ func stopOf(checker *check.Checker, v *risk.Verdict) (stop blame.Stop) {
 	return stop
 }
 
-// learn is the moment in which an institution hears of a fraud.
-func (pl *play) learn(n *network, l loss, delay int64) error {
+// discoverFraud advances the clock to the time at which the customer's institution learns of a
+// fraud, and then reports the fraud.
+func (sim *simulation) discoverFraud(n *network, l loss, delay int64) error {
 	n.now = max(n.now, l.At+delay)
-	m := n.members[l.Customer%pl.options.Institutions]
-	if pl.desk != nil {
-		if err := n.recordEnd(m, l); err != nil {
+	m := n.members[l.Customer%sim.options.Institutions]
+	if sim.desk != nil {
+		if err := n.recordOutcome(m, l); err != nil {
 			return err
 		}
 	}
-	return pl.reports(n, m, l)
+	return sim.reportFraud(n, m, l)
 }
 
-// reportedAt is when the earliest of the reports was made that stand.
-func reportedAt(v *risk.Verdict) int64 {
+// earliestReportTime returns the time of the oldest report among a verdict's reasons, or 0 if there
+// is none.
+func earliestReportTime(v *risk.Verdict) int64 {
 	at := int64(0)
 	for i := range v.Reasons {
 		if r := &v.Reasons[i]; r.Rule == "" && (at == 0 || r.ReportedAt < at) {
@@ -301,7 +310,7 @@ func reportedAt(v *risk.Verdict) int64 {
 	return at
 }
 
-func customersOf(payments []Payment) int {
+func countCustomers(payments []Payment) int {
 	seen := map[uint32]bool{}
 	for i := range payments {
 		seen[payments[i].Customer] = true
@@ -309,20 +318,20 @@ func customersOf(payments []Payment) int {
 	return len(seen)
 }
 
-// gather adds up what several passes have seen.
-func gather(payments []Payment, plays []*play) *Result {
+// mergeResults adds up the tallies of all simulations by policy.
+func mergeResults(payments []Payment, simulations []*simulation) *Result {
 	r := &Result{Payments: len(payments), Policies: map[string]*Tally{}, Frauds: newTally().Frauds}
 	for i := range payments {
 		if payments[i].Fraud {
 			r.Frauds[payments[i].Scenario]++
 		}
 	}
-	for _, pl := range plays {
-		for _, name := range slices.Sorted(maps.Keys(pl.tallies)) {
+	for _, sim := range simulations {
+		for _, name := range slices.Sorted(maps.Keys(sim.tallies)) {
 			if r.Policies[name] == nil {
 				r.Policies[name] = newTally()
 			}
-			r.Policies[name].join(pl.tallies[name])
+			r.Policies[name].join(sim.tallies[name])
 		}
 	}
 	return r
