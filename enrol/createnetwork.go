@@ -70,7 +70,7 @@ func (o *CreateNetworkOptions) validate() error {
 // A founder writes the first files of a network.
 type founder struct {
 	CreateNetworkOptions
-	dir           *folder
+	dir           *stagedDir
 	ca            *node.Authority
 	reporter      risk.ID // the hub's id
 	salt          [16]byte
@@ -90,7 +90,7 @@ func CreateNetwork(o CreateNetworkOptions) (*CreatedNetwork, error) {
 	}
 	f := &founder{CreateNetworkOptions: o}
 	var err error
-	if f.dir, err = newFolder(o.Dir); err != nil {
+	if f.dir, err = newStagedDir(o.Dir); err != nil {
 		return nil, err
 	}
 	defer f.dir.discard()

@@ -16,7 +16,7 @@ const (
 	caKeyFile  = "ca.key"
 )
 
-// refuseExisting refuses a directory that exists, so that a node's keys are never overwritten.
+// refuseExisting returns an error if dir exists, so that a node's keys are never overwritten.
 func refuseExisting(dir string) error {
 	if dir == "" {
 		return errors.New("dir: is missing; name a directory that does not exist yet")
@@ -39,15 +39,15 @@ func (e *occupiedError) Error() string {
 	return fmt.Sprintf("dir: %s exists; name a new directory, or remove this one if its node no longer exists", e.dir)
 }
 
-// folder is a directory that is being written. It is made beside its final place, and then renamed
-// or removed. So nobody sees an incomplete one.
-type folder struct {
+// stagedDir is a directory that is being written. It is created under a temporary name next to its
+// final path, and is then renamed or removed. So the final path never has an incomplete directory.
+type stagedDir struct {
 	finalPath string
 	tempPath  string
 }
 
-// newFolder needs no mode: MkdirTemp gives 0700.
-func newFolder(path string) (*folder, error) {
+// newStagedDir creates the temporary directory. MkdirTemp makes it private (mode 0700).
+func newStagedDir(path string) (*stagedDir, error) {
 	parent := filepath.Dir(filepath.Clean(path))
 	if err := os.MkdirAll(parent, 0o700); err != nil {
 		return nil, fmt.Errorf("dir: %w", err)
@@ -56,14 +56,14 @@ func newFolder(path string) (*folder, error) {
 	if err != nil {
 		return nil, fmt.Errorf("dir: %w; name a place where this user may write", err)
 	}
-	return &folder{finalPath: path, tempPath: temp}, nil
+	return &stagedDir{finalPath: path, tempPath: temp}, nil
 }
 
-func (f *folder) discard() { _ = os.RemoveAll(f.tempPath) }
+func (d *stagedDir) discard() { _ = os.RemoveAll(d.tempPath) }
 
-// write puts a file on disk, readable by its owner alone.
-func (f *folder) write(name string, data []byte) error {
-	file, err := os.OpenFile(filepath.Join(f.tempPath, name), os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
+// write creates a file that only its owner can read, and syncs it to disk.
+func (d *stagedDir) write(name string, data []byte) error {
+	file, err := os.OpenFile(filepath.Join(d.tempPath, name), os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
 	if err != nil {
 		return fmt.Errorf("dir: %w", err)
 	}
@@ -74,24 +74,25 @@ func (f *folder) write(name string, data []byte) error {
 	return nil
 }
 
-// complete writes the remaining files, and gives the directory its final name. After a crash before the rename, a
-// hidden directory is left, which can be removed.
-func (f *folder) complete(files map[string][]byte) (string, error) {
+// complete writes the remaining files and renames the directory to its final path. It returns the
+// path of the node's configuration file. A crash before the rename leaves a hidden directory, which
+// is safe to remove.
+func (d *stagedDir) complete(files map[string][]byte) (string, error) {
 	for name, data := range files {
-		if err := f.write(name, data); err != nil {
+		if err := d.write(name, data); err != nil {
 			return "", err
 		}
 	}
-	if err := syncDir(f.tempPath); err != nil {
+	if err := syncDir(d.tempPath); err != nil {
 		return "", err
 	}
-	if err := refuseExisting(f.finalPath); err != nil {
+	if err := refuseExisting(d.finalPath); err != nil {
 		return "", err
 	}
-	if err := os.Rename(f.tempPath, f.finalPath); err != nil {
+	if err := os.Rename(d.tempPath, d.finalPath); err != nil {
 		return "", fmt.Errorf("dir: %w", err)
 	}
-	return filepath.Join(f.finalPath, configFile), syncDir(filepath.Dir(filepath.Clean(f.finalPath)))
+	return filepath.Join(d.finalPath, configFile), syncDir(filepath.Dir(filepath.Clean(d.finalPath)))
 }
 
 func syncDir(path string) error {
@@ -101,7 +102,7 @@ func syncDir(path string) error {
 	return nil
 }
 
-func (j *joiner) writeKeys(f *folder) error {
+func (j *joiner) writeKeys(dir *stagedDir) error {
 	tlsKey, err := node.KeyPEM(j.keys.tls)
 	if err != nil {
 		return err
@@ -110,10 +111,12 @@ func (j *joiner) writeKeys(f *folder) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(f.write("tls.key", tlsKey), f.write("log.key", logKey))
+	return errors.Join(dir.write("tls.key", tlsKey), dir.write("log.key", logKey))
 }
 
-// config is the text of the node's configuration; paths are relative to it.
+// config returns the new node's configuration as YAML. Paths in it are relative to the
+// configuration file. config also sets j.reporter, the id under which the node's institution
+// reports.
 func (j *joiner) config(a *admission) ([]byte, error) {
 	cfg := node.DefaultConfig()
 	if j.options.Tune != nil {

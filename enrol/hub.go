@@ -13,21 +13,22 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Hub registers nodes under the hub's profile.
+// Hub registers new nodes in the ledger. It needs the profile of the hub, which is the institution
+// that operates the network.
 type Hub struct {
 	Client *client.Client
 	Author *client.Author
-	// Replace lets the new node have the name of an existing node, which is then removed from the network. Use it if
-	// that node is lost, or if its join broke off after the record was written.
+	// Replace allows the new node to use the name of an existing node, which is then removed from
+	// the network. Use it if that node is lost, or if its join failed after it was registered.
 	//
-	// The new node still gets a new id. Raft remembers by id which entries a voter has acknowledged, and the new node
-	// has an empty disk.
+	// The new node still gets a new id. Raft tracks by id which entries a voter has acknowledged,
+	// and the new node has none of these entries.
 	Replace bool
-	// Reporter is the reporting id of the new node's institution, if the hub knows it. The settings
-	// of the new node then name it.
+	// Reporter is the id under which the new node's institution reports, or zero if the hub does
+	// not know it. The id is written to the new node's configuration.
 	Reporter risk.ID
 
-	tokens *[]node.TokenKey // read by Check; a pointer, so that Hubs can be compared
+	cachedTokenKeys *[]node.TokenKey // cached by Check; a pointer keeps Hub comparable
 }
 
 // NewHub returns a Hub that signs with the keys of the client's profile.
@@ -39,8 +40,9 @@ func NewHub(ctx context.Context, c *client.Client) (*Hub, error) {
 	return &Hub{Client: c, Author: author}, nil
 }
 
-// Check finds out, before anybody is invited, whether a node can join under this name, and whether
-// the hub's node provides the data that a new node needs. It returns the network's name.
+// Check verifies that a node can join under the given name, and that the hub's node provides the
+// token keys. These are the secret keys with which nodes hash identifiers. Call Check before
+// inviting a node. It returns the network's name.
 func (h *Hub) Check(ctx context.Context, name string) (string, error) {
 	network, err := h.Client.Network(ctx)
 	if err != nil {
@@ -53,12 +55,12 @@ func (h *Hub) Check(ctx context.Context, name string) (string, error) {
 		return network.Name, err
 	}
 	keys, err := h.tokenKeys(ctx)
-	h.tokens = &keys
+	h.cachedTokenKeys = &keys
 	return network.Name, err
 }
 
-// nodesNamed returns the records of nodes that have this name. It fails if the name is in use and may
-// not be replaced.
+// nodesNamed returns the records of the nodes with the given name. It returns an error if there are
+// any and h.Replace is false.
 func (h *Hub) nodesNamed(network *apiv1.NetworkResponse, name string) ([]*apiv1.Node, error) {
 	var nodes []*apiv1.Node
 	for _, n := range network.Nodes {
@@ -72,51 +74,54 @@ func (h *Hub) nodesNamed(network *apiv1.NetworkResponse, name string) ([]*apiv1.
 	return nodes, nil
 }
 
-// Register writes the node's record. What can fail without a trace comes first.
+// Register adds the new node's record to the ledger. It validates the request and fetches the token
+// keys first, so that a failure in these steps leaves the ledger unchanged.
 func (h *Hub) Register(ctx context.Context, terms Terms, r Request) (Membership, error) {
 	network, err := h.Client.Network(ctx)
 	if err != nil {
 		return Membership{}, err
 	}
-	before, err := h.nodesNamed(network, terms.Name)
+	replaced, err := h.nodesNamed(network, terms.Name)
 	if err != nil {
 		return Membership{}, err
 	}
 	if err := refuseUsedAddresses(network, terms, r); err != nil {
 		return Membership{}, err
 	}
-	m := Membership{Network: h.Author.Network, Origin: network.Origin, Reporter: h.Reporter}
-	if h.tokens != nil {
-		m.TokenKeys = *h.tokens
+	membership := Membership{Network: h.Author.Network, Origin: network.Origin, Reporter: h.Reporter}
+	if h.cachedTokenKeys != nil {
+		membership.TokenKeys = *h.cachedTokenKeys
 	}
-	if !ofEpochs(m.TokenKeys, network.Epochs) { // an epoch was opened or closed meanwhile
-		if m.TokenKeys, err = h.tokenKeys(ctx); err != nil {
+	if !matchesEpochs(membership.TokenKeys, network.Epochs) { // not cached, or the keys changed since Check
+		if membership.TokenKeys, err = h.tokenKeys(ctx); err != nil {
 			return Membership{}, err
 		}
 	}
-	for _, old := range before {
+	for _, old := range replaced {
 		id, err := risk.ParseID(old.Id)
 		if err != nil {
 			return Membership{}, err
 		}
-		// The old record goes first, because the leader does not follow a record with the raft address of
-		// another node. If we crash between the two, the name is free.
+		// Remove the old record first, because the leader ignores a record that has the Raft
+		// address of another node. After a crash between the removal and the new record, the name
+		// is simply unused.
 		if _, err := h.Author.Do(ctx, &risk.RemoveNode{Node: id}, nil, nil); err != nil {
 			return Membership{}, fmt.Errorf("remove the old node %s: %w", old.Id, err)
 		}
 	}
-	_, _ = rand.Read(m.Node[:]) // never fails since Go 1.24
-	_, err = h.Author.Do(ctx, &risk.NodeRecord{Node: m.Node, Name: terms.Name, Institution: terms.Institution,
+	_, _ = rand.Read(membership.Node[:]) // never fails since Go 1.24
+	_, err = h.Author.Do(ctx, &risk.NodeRecord{Node: membership.Node, Name: terms.Name, Institution: terms.Institution,
 		Raft: r.Raft, API: r.API, HTTP: r.HTTP, Suffrage: terms.Suffrage, LogKey: r.LogKey}, nil, nil)
-	return m, err
+	return membership, err
 }
 
-// ofEpochs reports whether the keys are those of exactly these epochs.
-func ofEpochs(keys []node.TokenKey, epochs []uint32) bool {
+// matchesEpochs reports whether keys has exactly one key for each epoch, in the same order. An
+// epoch is the numbered period in which one token key is used.
+func matchesEpochs(keys []node.TokenKey, epochs []uint32) bool {
 	return slices.EqualFunc(keys, epochs, func(k node.TokenKey, epoch uint32) bool { return uint32(k.Epoch) == epoch })
 }
 
-// tokenKeys reads the keys of the live epochs from the client's node.
+// tokenKeys fetches the token keys of the open epochs from the client's node.
 func (h *Hub) tokenKeys(ctx context.Context) ([]node.TokenKey, error) {
 	endpoint := h.Client.Endpoint()
 	conn, err := h.Client.Conn(endpoint)

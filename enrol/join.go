@@ -171,7 +171,7 @@ func (j *joiner) run() (*JoinedNode, error) {
 	}
 	// A crash here has no effect, and the invitation still waits.
 	_ = j.conn.SetDeadline(time.Now().Add(registerTimeout + 2*messageTimeout))
-	folder, err := newFolder(j.options.Dir)
+	folder, err := newStagedDir(j.options.Dir)
 	if err != nil {
 		return nil, err
 	}
@@ -249,7 +249,7 @@ func (j *joiner) requestAdmission() error {
 }
 
 // completeDirectory verifies the answer, and writes the remaining files of the directory.
-func (j *joiner) completeDirectory(f *folder, a *admission) (*JoinedNode, error) {
+func (j *joiner) completeDirectory(f *stagedDir, a *admission) (*JoinedNode, error) {
 	if err := j.checkAdmission(a); err != nil {
 		return nil, fmt.Errorf("admission: %w", err)
 	}

@@ -12,19 +12,22 @@ import (
 	"io"
 )
 
-// The conversation, each message a big-endian u32 length and JSON:
+// The join protocol runs between the new node (joiner) and the operator who invited it (inviter).
+// Both know the secret in the invitation. Each message is a big-endian uint32 length followed by
+// JSON. The messages are, in order:
 //
-//	joiner:  hello     proof of the secret
-//	inviter: welcome   proof of the secret, and what is offered
-//	joiner:  request   key to certify, log key, addresses
+//	joiner:  hello     proof that the joiner knows the secret
+//	inviter: welcome   proof that the inviter knows the secret; the node's name and role
+//	joiner:  request   certificate request, key for signing the ledger (log key), addresses
 //	inviter: approved  the operator has approved; nothing is written yet
-//	joiner:  ready     still connected; the keys are on disk
+//	joiner:  ready     the joiner is still connected, and its keys are on disk
 //	inviter: admission certificate, ids, token keys; the node's record is in the ledger
-//	joiner:  written   the directory is complete
+//	joiner:  written   the node's directory is complete
 //
-// Each message of the inviter can have an error instead. Then it is the last message.
+// The inviter can send an error in place of any of its messages. An error ends the exchange.
 
-// maxMessage is the largest size of a message. The longest message, an admission, has less than 4 KiB.
+// maxMessage is the size limit of a message in bytes. The largest real message, an admission, is
+// under 4 KiB.
 const maxMessage = 32 << 10
 
 type hello struct {
@@ -34,7 +37,7 @@ type hello struct {
 type welcome struct {
 	Error       string `json:"error,omitempty"`
 	Proof       []byte `json:"proof,omitempty"`
-	Network     string `json:"network,omitempty"` // its name
+	Network     string `json:"network,omitempty"` // the network's name
 	Name        string `json:"name,omitempty"`
 	Institution string `json:"institution,omitempty"`
 	Suffrage    string `json:"suffrage,omitempty"`
@@ -43,7 +46,7 @@ type welcome struct {
 type request struct {
 	CSR          []byte `json:"csr"` // DER; its common name is the node's name
 	LogKey       []byte `json:"log_key"`
-	LogSignature []byte `json:"log_signature"` // by the log key, over the CSR
+	LogSignature []byte `json:"log_signature"` // signature of the CSR with the log key
 	Raft         string `json:"raft"`
 	API          string `json:"api"`
 	HTTP         string `json:"http"`
@@ -59,12 +62,12 @@ type admission struct {
 	CA          []byte     `json:"ca,omitempty"`          // PEM
 	Certificate []byte     `json:"certificate,omitempty"` // PEM
 	Network     string     `json:"network,omitempty"`     // id, 64 hex digits
-	Origin      string     `json:"origin,omitempty"`      // of the ledger
+	Origin      string     `json:"origin,omitempty"`      // the ledger's name
 	Node        string     `json:"node,omitempty"`        // id, 32 hex digits
 	TokenKeys   []tokenKey `json:"token_keys,omitempty"`
-	// Reporter is only sent to joiners that offer reporterProtocol, because others refuse unknown
-	// fields.
-	Reporter string `json:"reporter,omitempty"` // reporting id, 32 hex digits
+	// Reporter is the id under which the node's institution reports. It is sent only to joiners
+	// that offer reporterProtocol, because older joiners reject unknown fields.
+	Reporter string `json:"reporter,omitempty"` // 32 hex digits
 }
 
 type tokenKey struct {
@@ -72,8 +75,8 @@ type tokenKey struct {
 	Secret []byte `json:"secret"`
 }
 
-// reporterProtocol is a protocol name in the TLS handshake (ALPN). Joiners offer it and inviters accept
-// it if they know the field Reporter. Programs of the first release do neither.
+// reporterProtocol is a protocol name in the TLS handshake (ALPN). It signals support for the field
+// admission.Reporter. The first release of risknet neither offers nor accepts it.
 const reporterProtocol = "risknet-join-reporter"
 
 const (
@@ -82,10 +85,10 @@ const (
 	statusWritten  = "written"
 )
 
-// fault returns the error that a message has instead of its content.
-func (m *welcome) fault() string       { return m.Error }
-func (m *statusMessage) fault() string { return m.Error }
-func (m *admission) fault() string     { return m.Error }
+// errorText returns the error that was sent in place of the message's content, or "".
+func (m *welcome) errorText() string       { return m.Error }
+func (m *statusMessage) errorText() string { return m.Error }
+func (m *admission) errorText() string     { return m.Error }
 
 func send(w io.Writer, message any) error {
 	text, err := json.Marshal(message)
@@ -99,10 +102,10 @@ func send(w io.Writer, message any) error {
 	return err
 }
 
-// errProtocol is the error for an invalid message. Errors of the connection are others.
+// errProtocol is the error for an invalid message. It is not used for connection errors.
 var errProtocol = errors.New("message: is not of this protocol; use the same version of risknet on both sides")
 
-// receive reads one message, and refuses unknown fields.
+// receive reads one message and rejects unknown fields.
 func receive(r io.Reader, into any) error {
 	var length [4]byte
 	if _, err := io.ReadFull(r, length[:]); err != nil {
@@ -124,13 +127,13 @@ func receive(r io.Reader, into any) error {
 	return nil
 }
 
-// receiveOrError reads a message, or returns the error that the other side has sent instead. The text of the error is
-// quoted, because a terminal will show it.
-func receiveOrError(r io.Reader, into interface{ fault() string }) error {
+// receiveOrError reads a message. If the other side has sent an error instead, it returns that
+// error. The text is quoted so that it cannot send control characters to the user's terminal.
+func receiveOrError(r io.Reader, into interface{ errorText() string }) error {
 	if err := receive(r, into); err != nil {
 		return err
 	}
-	if text := into.fault(); text != "" {
+	if text := into.errorText(); text != "" {
 		return fmt.Errorf("the other side answered: %q", text)
 	}
 	return nil
@@ -147,8 +150,9 @@ func expectStatus(r io.Reader, want string) error {
 	return nil
 }
 
-// newProof returns a proof that one side of this connection has the secret. It is not valid for another connection, and
-// the other side cannot send it back as its own.
+// newProof returns a MAC that proves that one side of the connection knows the secret. The MAC
+// covers key material of this TLS connection, so it is invalid on any other. It also covers side,
+// so the peer cannot send it back as its own proof.
 func newProof(conn *tls.Conn, secret [32]byte, side string) ([]byte, error) {
 	state := conn.ConnectionState()
 	exported, err := state.ExportKeyingMaterial("EXPORTER-risknet-join", nil, 32)
@@ -161,10 +165,11 @@ func newProof(conn *tls.Conn, secret [32]byte, side string) ([]byte, error) {
 	return mac.Sum(nil), nil
 }
 
-// verifyProof compares a proof with the right one, in constant time.
-func verifyProof(conn *tls.Conn, secret [32]byte, side string, other []byte) (bool, error) {
+// verifyProof reports whether proof is the valid proof for the given side. It compares in constant
+// time.
+func verifyProof(conn *tls.Conn, secret [32]byte, side string, proof []byte) (bool, error) {
 	want, err := newProof(conn, secret, side)
-	return err == nil && hmac.Equal(want, other), err
+	return err == nil && hmac.Equal(want, proof), err
 }
 
 const (
