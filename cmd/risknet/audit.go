@@ -24,11 +24,12 @@ func newAuditCommand() *cobra.Command {
 		newAuditEvidenceCommand(), newAuditTailCommand(), newAuditMessagesCommand())
 }
 
-// auditor is a profile with the ledger that it names.
+// auditor is an audit session with the node that the user's profile (connection settings) names. It
+// reads the ledger, which is the signed history of all commands in the network.
 type auditor struct {
 	*audit.Session
 	log *audit.Log
-	tls *tls.Config // newer than the session's, if the CA was renewed since
+	tls *tls.Config // replaces Session.TLS after the CA is renewed
 }
 
 func openAudit(cmd *cobra.Command) (*auditor, error) {
@@ -46,14 +47,16 @@ func openAudit(cmd *cobra.Command) (*auditor, error) {
 	return &auditor{session, session.Log, session.TLS}, nil
 }
 
-// options returns the audit's options and a function that ends the progress display. The display counts
-// applied leaves.
-func (a *auditor) options(cmd *cobra.Command, bodies bool) (audit.Options, func()) {
+// options returns the options for an audit, and a function that ends the progress display. The
+// display counts the ledger entries (leaves) that were applied. With withBodies, the audit also
+// fetches the contents of listings, which it needs to answer payment checks.
+func (a *auditor) options(cmd *cobra.Command, withBodies bool) (audit.Options, func()) {
 	audit.LimitMemory()
-	m := newMeter(cmd, "leaves", 0)
-	return audit.Options{Network: a.Network, Bodies: bodies, Progress: func(done, total uint64) { m.update(int(done)) }}, m.finish
+	progress := newMeter(cmd, "leaves", 0)
+	return audit.Options{Network: a.Network, Bodies: withBodies, Progress: func(done, total uint64) { progress.update(int(done)) }}, progress.finish
 }
 
+// nodeStateJSON is the result of comparing one node's stored records with the ledger.
 type nodeStateJSON struct {
 	Name    string `json:"name"`
 	Size    uint64 `json:"size"`
@@ -62,11 +65,12 @@ type nodeStateJSON struct {
 	Error   string `json:"error,omitempty"`
 }
 
+// verifiedJSON is the output of "audit verify".
 type verifiedJSON struct {
 	Size      uint64          `json:"size"`
 	Root      string          `json:"root"`
-	Entries   uint64          `json:"entries"`          // that were verified now
-	Before    uint64          `json:"before,omitempty"` // that an earlier run with --keep has verified
+	Entries   uint64          `json:"entries"`          // number of entries verified in this run
+	Before    uint64          `json:"before,omitempty"` // number verified by earlier runs with --keep
 	OK        bool            `json:"ok"`
 	Network   string          `json:"network,omitempty"`
 	SignedBy  string          `json:"signed_by,omitempty"`
@@ -79,7 +83,8 @@ type verifiedJSON struct {
 	Nodes     []nodeStateJSON `json:"nodes,omitempty"`
 }
 
-// recordError records an error in the output, with the leaf, tile or record that is wrong. The first error stays.
+// recordError marks the audit as failed. If err is the first error, recordError stores its text,
+// and the ledger entry, tile (block of hashes) or record that it names.
 func (v *verifiedJSON) recordError(err error) {
 	v.OK = false
 	if v.Error != "" || err == nil {
@@ -97,11 +102,12 @@ func (v *verifiedJSON) recordError(err error) {
 	}
 }
 
+// verifyOptions holds the flags of "audit verify".
 type verifyOptions struct {
-	state     bool
-	save      string
-	keep      string
-	fromStart bool
+	state     bool   // also verify each node's stored records
+	save      string // file for the verified checkpoint
+	keep      string // directory for the saved progress
+	fromStart bool   // discard the saved progress
 }
 
 func newAuditVerifyCommand() *cobra.Command {
@@ -143,44 +149,45 @@ forge the result of an audit, so protect it as well as you protect the profile. 
 	return cmd
 }
 
-func (a *auditor) verify(cmd *cobra.Command, v verifyOptions) error {
+func (a *auditor) verify(cmd *cobra.Command, flags verifyOptions) error {
 	ctx := cmd.Context()
-	if v.save != "" { // check this now, not after an hour of reading
-		if _, err := os.Stat(filepath.Dir(v.save)); err != nil {
+	if flags.save != "" { // fail early, because the audit may take an hour
+		if _, err := os.Stat(filepath.Dir(flags.save)); err != nil {
 			return fmt.Errorf("save: %w", err)
 		}
 	}
-	o, end := a.options(cmd, false)
-	o.Keep, o.Anew = v.keep, v.fromStart
-	account, err := a.Verify(ctx, audit.Verification{Options: o, States: v.state, Passed: end})
-	if account == nil {
-		end()
+	options, endProgress := a.options(cmd, false /* withBodies */)
+	options.Keep, options.Anew = flags.keep, flags.fromStart
+	result, err := a.Verify(ctx, audit.Verification{Options: options, States: flags.state, Passed: endProgress})
+	if result == nil {
+		endProgress()
 		return err
 	}
-	signed, report := account.Signed, account.Report
-	out := verifiedJSON{Size: signed.Size, Root: hex.EncodeToString(signed.Root[:])}
+	checkpoint, report := result.Signed, result.Report
+	out := verifiedJSON{Size: checkpoint.Size, Root: hex.EncodeToString(checkpoint.Root[:])}
 	if report == nil {
-		end()
+		endProgress()
 		out.recordError(err)
-		return errors.Join(printVerified(cmd, out), v.addAdvice(err))
+		return errors.Join(printVerified(cmd, out), flags.addAdvice(err))
 	}
 	out.Entries, out.Before, out.OK, out.Network, out.SignedBy = report.Entries, report.Before, err == nil, report.Network.String(), report.SignedBy
 	for _, cosigner := range report.Cosigners {
 		out.Cosigned = append(out.Cosigned, cosigner.Node)
 	}
-	err = errors.Join(err, out.addNodes(account.Nodes))
-	if v.save != "" && err == nil {
-		err = os.WriteFile(v.save, signed.Note, 0o644)
+	err = errors.Join(err, out.addNodes(result.Nodes))
+	if flags.save != "" && err == nil {
+		err = os.WriteFile(flags.save, checkpoint.Note, 0o644)
 	}
 	return errors.Join(printVerified(cmd, out), err)
 }
 
-// addAdvice adds advice to an error that may come from damage in the directory of --keep.
+// addAdvice wraps an audit error. If damage in the --keep directory could be the cause, it adds the
+// advice to run again with --from-start.
 func (v *verifyOptions) addAdvice(err error) error {
-	_, isKeptError := errors.AsType[*audit.SavedStateError](err)
+	_, isSavedStateError := errors.AsType[*audit.SavedStateError](err)
 	_, isBadLeaf := errors.AsType[*audit.BadLeaf](err)
 	switch {
-	case isKeptError:
+	case isSavedStateError:
 		return fmt.Errorf("keep: %w; verify all again with --from-start", err)
 	case isBadLeaf && v.keep != "" && !v.fromStart:
 		return fmt.Errorf("audit: %w; verify all with --from-start before you accuse anybody, because damage in %s could look like this", err, v.keep)
@@ -188,8 +195,8 @@ func (v *verifyOptions) addAdvice(err error) error {
 	return fmt.Errorf("audit: %w", err)
 }
 
-// addNodes adds the result for each node's records, and returns the errors of the nodes whose records are
-// wrong.
+// addNodes adds each node's result to the output. It returns the joined errors of all nodes that
+// failed verification.
 func (v *verifiedJSON) addNodes(nodes []audit.NodeReport) (err error) {
 	for _, n := range nodes {
 		row := nodeStateJSON{Name: n.Name, Size: n.Size, Records: n.Records, OK: n.Err == nil}
@@ -232,6 +239,7 @@ func printVerified(cmd *cobra.Command, out verifiedJSON) error {
 	})
 }
 
+// leafJSON is one ledger entry in the output of "audit tail".
 type leafJSON struct {
 	Leaf     uint64         `json:"leaf"`
 	At       string         `json:"at"`
@@ -240,11 +248,11 @@ type leafJSON struct {
 	Command  string         `json:"command"`
 	Result   string         `json:"result"`
 	Items    int            `json:"items"`
-	Outcomes map[string]int `json:"outcomes,omitempty"`
-	Proposer string         `json:"proposer"`
-	About    string         `json:"about,omitempty"` // an institution with its stage, a node, or names
-	Why      string         `json:"why,omitempty"`
-	Sealed   bool           `json:"sealed,omitempty"` // the profile has no key for the text of the complaint
+	Outcomes map[string]int `json:"outcomes,omitempty"` // number of items with each result
+	Proposer string         `json:"proposer"`           // the Raft leader at the time
+	About    string         `json:"about,omitempty"`    // the institution or node concerned
+	Why      string         `json:"why,omitempty"`      // the author's comment
+	Sealed   bool           `json:"sealed,omitempty"`   // the profile cannot decrypt the complaint's text
 }
 
 func newAuditTailCommand() *cobra.Command {
@@ -290,16 +298,16 @@ func newAuditTailCommand() *cobra.Command {
 func tailLedger(cmd *cobra.Command, a *auditor, from uint64, follow bool, filter audit.Filter) error {
 	format, _ := formatOf(cmd)
 	out := newRowWriter(cmd)
-	err := audit.Tail(cmd.Context(), a.log, from, follow, filter, func(l *audit.Line) error {
+	err := audit.Tail(cmd.Context(), a.log, from, follow, filter, func(entry *audit.Line) error {
 		result := "accepted"
-		if l.Refusal != "" {
-			result = l.Refusal
+		if entry.Refusal != "" {
+			result = entry.Refusal
 		}
-		row := leafJSON{l.Leaf, l.At.UTC().Format(time.RFC3339Nano), l.Kind, l.Author.String(), l.Command.String(), result, l.Items, l.Outcomes, l.Proposer.String(), l.About, l.Why, l.Sealed}
+		row := leafJSON{entry.Leaf, entry.At.UTC().Format(time.RFC3339Nano), entry.Kind, entry.Author.String(), entry.Command.String(), result, entry.Items, entry.Outcomes, entry.Proposer.String(), entry.About, entry.Why, entry.Sealed}
 		if format != "human" {
 			return errors.Join(out.write(row), out.flush(follow))
 		}
-		_, err := fmt.Fprintf(cmd.OutOrStdout(), "%8d  %s  %-14s %s  %s%s\n", l.Leaf, l.At.UTC().Format("2006-01-02 15:04:05.000"), l.Kind, l.Author, result, leafDetails(l))
+		_, err := fmt.Fprintf(cmd.OutOrStdout(), "%8d  %s  %-14s %s  %s%s\n", entry.Leaf, entry.At.UTC().Format("2006-01-02 15:04:05.000"), entry.Kind, entry.Author, result, leafDetails(entry))
 		return err
 	})
 	if format == "human" {
@@ -308,21 +316,22 @@ func tailLedger(cmd *cobra.Command, a *auditor, from uint64, follow bool, filter
 	return errors.Join(err, out.finish(err))
 }
 
-// leafDetails returns the subject of a command, the number of items by outcome, and the reason.
-func leafDetails(l *audit.Line) string {
+// leafDetails returns the end of an entry's line in the text output. It has the institution or node
+// concerned, the number of items with each result, and the author's comment.
+func leafDetails(entry *audit.Line) string {
 	var parts []string
-	if l.About != "" {
-		parts = append(parts, oneLine(l.About))
+	if entry.About != "" {
+		parts = append(parts, oneLine(entry.About))
 	}
-	for _, c := range l.Counts() {
+	for _, c := range entry.Counts() {
 		parts = append(parts, fmt.Sprintf("%d %s", c.Items, strings.ReplaceAll(c.Status, "_", " ")))
 	}
 	text := ""
 	if len(parts) > 0 {
 		text = ": " + strings.Join(parts, ", ")
 	}
-	reason := oneLine(l.Why)
-	if l.Sealed {
+	reason := oneLine(entry.Why)
+	if entry.Sealed {
 		reason = strings.TrimPrefix(reason+"; "+inLocale("sealed", "已加密"), "; ")
 	}
 	if reason != "" {

@@ -18,6 +18,7 @@ import (
 	"github.com/risknet/risknet/node"
 )
 
+// replayedJSON is the output of "audit replay" without --check.
 type replayedJSON struct {
 	Size    uint64 `json:"size"`
 	Root    string `json:"root"`
@@ -27,11 +28,12 @@ type replayedJSON struct {
 	OK      bool   `json:"ok"`
 }
 
+// replayOptions holds the flags of "audit replay".
 type replayOptions struct {
-	until       uint64
-	at          time.Time // time of the checks, and of the newest leaf; zero if --until or nothing is given
-	keys        string
-	braked      []string
+	until       uint64    // number of ledger entries to replay; 0 means all
+	at          time.Time // time to stop and to check at; zero without --at
+	keys        string    // file with the keys that hash identifiers
+	braked      []string  // rules to run in an earlier version
 	institution string
 	check       checkOptions
 }
@@ -93,7 +95,7 @@ shows the answer without that listing.`,
 	return cmd
 }
 
-// setTime reads the flag --at.
+// setTime parses the value of --at and stores it in o.at. It does nothing if text is empty.
 func (o *replayOptions) setTime(text string, now time.Time) error {
 	if text == "" {
 		return nil
@@ -116,24 +118,24 @@ func (o *replayOptions) setTime(text string, now time.Time) error {
 
 func (a *auditor) replay(cmd *cobra.Command, o replayOptions) error {
 	ctx := cmd.Context()
-	signed, err := a.log.Checkpoint(ctx)
+	checkpoint, err := a.log.Checkpoint(ctx)
 	if err != nil {
 		return err
 	}
 	switch {
 	case !o.at.IsZero():
-		if o.until, err = a.log.SizeAt(ctx, signed, o.at); err != nil {
+		if o.until, err = a.log.SizeAt(ctx, checkpoint, o.at); err != nil {
 			return err
 		}
 		if o.until == 0 {
 			return bilingualUsage("--at 早于网络创立时间，请填写更晚的时间", "at: the network was founded after this time; give a later one")
 		}
 	case o.until == 0:
-		o.until = signed.Size
+		o.until = checkpoint.Size
 	}
-	options, end := a.options(cmd, true)
-	replica, report, err := audit.VerifyAt(ctx, a.log, signed, o.until, options)
-	end()
+	options, endProgress := a.options(cmd, true /* withBodies */)
+	replica, report, err := audit.VerifyAt(ctx, a.log, checkpoint, o.until, options)
+	endProgress()
 	if err != nil {
 		return fmt.Errorf("audit: %w", err)
 	}
@@ -147,7 +149,8 @@ func (a *auditor) replay(cmd *cobra.Command, o replayOptions) error {
 	})
 }
 
-// checkPast answers a file of checks from the replica.
+// checkPast answers the payment checks in the --check file as a node would have answered them in
+// the past. replica is the local copy of the network's data that the replay has built.
 func (a *auditor) checkPast(cmd *cobra.Command, replica *audit.Replica, o replayOptions) error {
 	keys, err := a.tokenKeys(cmd, o.keys)
 	if err != nil {
@@ -183,26 +186,29 @@ func (a *auditor) checkPast(cmd *cobra.Command, replica *audit.Replica, o replay
 	return errors.Join(out.rows.finish(err), out.faultsError(answered))
 }
 
-// pastWriter prints the answers of an earlier time, and marks the answers that are no longer known.
+// pastWriter prints the answers to replayed checks. An answer is unknown if it may depend on a
+// listing (blacklist entry) whose contents were erased or replaced later. pastWriter prints a
+// notKnownJSON in place of such an answer.
 type pastWriter struct {
 	answerWriter
 	past *audit.PastState
 
-	notKnown *audit.UnknownAnswerError // why the next answer is not known; nil if it is known
-	count    int                       // number of answers that are not known
+	notKnown      *audit.UnknownAnswerError // why the latest answer is unknown, or nil
+	notKnownCount int                       // number of unknown answers so far
 }
 
-// notKnownJSON replaces an answer that is no longer known. It has an advice that no answer has, so that a
-// program that reads only the advice does not mistake it for one.
+// notKnownJSON is printed in place of an unknown answer. Its advice is "not_known", which no real
+// answer has. So even a program that reads only the advice cannot mistake it for an answer.
 type notKnownJSON struct {
 	Line      int           `json:"line"`
 	Advice    string        `json:"advice"`
 	Error     string        `json:"error"`
 	Lost      []lostJSON    `json:"lost_listings"`
-	Others    int           `json:"lost_others"` // listings and protections whose subject is no longer known
-	Remaining remainingJSON `json:"remaining"`   // the answer from the listings whose contents still exist
+	Others    int           `json:"lost_others"` // lost entries whose identifier is unknown
+	Remaining remainingJSON `json:"remaining"`   // the answer without the lost listings
 }
 
+// lostJSON describes how and when the contents of a listing were lost.
 type lostJSON struct {
 	Listing string `json:"listing"`
 	How     string `json:"how"`
@@ -217,6 +223,8 @@ type remainingJSON struct {
 	apiv1.AnswerSettlement
 }
 
+// check answers one payment check. If the answer is unknown, check records the cause for the next
+// call of writeAnswer.
 func (w *pastWriter) check(ctx context.Context, req *apiv1.CheckRequest) (*apiv1.CheckResponse, error) {
 	answer, err := w.past.Check(ctx, req)
 	w.notKnown, _ = errors.AsType[*audit.UnknownAnswerError](err)
@@ -228,29 +236,31 @@ func (w *pastWriter) writeAnswer(a client.Answer) error {
 	if w.notKnown = nil; cause == nil {
 		return w.answerWriter.writeAnswer(a)
 	}
-	w.count++
+	w.notKnownCount++
 	row := notKnownJSON{Line: a.Line, Advice: "not_known", Error: a.Error + "; the institution that asked has the full answer: risknet decision show", Lost: []lostJSON{}, Others: cause.Unidentified,
 		Remaining: remainingJSON{a.Response.Advice, a.Response.Listed, apiv1.ReasonsOf(a.Response.Reasons), apiv1.SettlementOf(a.Response)}}
 	for _, l := range cause.Listings {
-		one := lostJSON{Listing: l.Listing.String(), How: string(l.Cause), Leaf: l.Leaf}
+		lost := lostJSON{Listing: l.Listing.String(), How: string(l.Cause), Leaf: l.Leaf}
 		if !l.At.IsZero() {
-			one.At = timeText(l.At.UnixMilli())
+			lost.At = timeText(l.At.UnixMilli())
 		}
-		row.Lost = append(row.Lost, one)
+		row.Lost = append(row.Lost, lost)
 	}
 	return w.rows.write(row)
 }
 
+// faultsError returns an error if any check failed or has an unknown answer.
 func (w *pastWriter) faultsError(answered int) error {
 	err := w.answerWriter.faultsError(answered)
-	if w.count == 0 {
+	if w.notKnownCount == 0 {
 		return err
 	}
 	return errors.Join(err, bilingual.Errorf("%[2]s 条查询中有 %[1]s 条的当时应答已无法确定：相关名单记录的内容已不再保留，原因见各条的 error",
-		"file: %s of %s answers are not known any more; their error says why", formatCount(w.count), formatCount(answered)))
+		"file: %s of %s answers are not known any more; their error says why", formatCount(w.notKnownCount), formatCount(answered)))
 }
 
-// tokenKeys reads the keys from a file, or from the auditor's node.
+// tokenKeys returns the secret keys that hash identifiers into tokens. It reads them from file, or
+// fetches them from the auditor's node if file is empty.
 func (a *auditor) tokenKeys(cmd *cobra.Command, file string) ([]node.TokenKey, error) {
 	if file != "" {
 		return node.LoadTokenKeys(file)

@@ -13,17 +13,19 @@ import (
 	"github.com/risknet/risknet/node"
 )
 
+// backupJSON is the output of "node backup", "node restore" and "node clean".
 type backupJSON struct {
 	File       string `json:"file"`
 	Network    string `json:"network"`
-	Size       uint64 `json:"size"`
-	Root       string `json:"root"`
-	Index      uint64 `json:"index"`
-	LedgerFrom uint64 `json:"ledger_from"`
+	Size       uint64 `json:"size"`        // number of ledger entries (leaves)
+	Root       string `json:"root"`        // hash of the ledger
+	Index      uint64 `json:"index"`       // position in the Raft log
+	LedgerFrom uint64 `json:"ledger_from"` // first ledger entry in the backup
 	Listings   uint64 `json:"listings"`
 	Bytes      int64  `json:"bytes"`
 }
 
+// emitBackup prints the summary of a backup. verb is the start of the line, such as "saved".
 func emitBackup(cmd *cobra.Command, verb, file string, info *node.BackupInfo) error {
 	out := backupJSON{File: file, Network: info.Network.String(), Size: info.Size, Root: info.Root.String(), Index: info.Index,
 		LedgerFrom: info.LedgerFrom, Listings: info.Listings, Bytes: info.Bytes}
@@ -61,8 +63,8 @@ well as you protect the node's disk.`,
 	}
 }
 
-// backUp writes the backup to a temporary file, verifies it, and then gives it its final name. It never
-// replaces another file.
+// backUp downloads a backup into a temporary file, verifies it, and then renames it to file. It
+// does not replace an existing file.
 func backUp(cmd *cobra.Command, file string) (info node.BackupInfo, err error) {
 	f, err := os.CreateTemp(filepath.Dir(file), filepath.Base(file)+".part-*")
 	if err != nil {
@@ -96,9 +98,12 @@ func backUp(cmd *cobra.Command, file string) (info node.BackupInfo, err error) {
 	return info, nil
 }
 
-// renameBackup gives the backup its final name, durably. With hard links, it never replaces a file that was
-// created there meanwhile. Many backups are on file systems without hard links. There, renameBackup can only
-// check that the name is free just before it renames the backup.
+// renameBackup renames temp to file, and syncs the directory. It uses a hard link, because linking
+// fails if another process has created file in the meantime. The parameter link is os.Link, except
+// in tests.
+//
+// Backups are often stored on file systems without hard links. In that case, renameBackup can only
+// test that the name is free just before it renames the file.
 func renameBackup(link func(from, to string) error, temp, file string) error {
 	err := link(temp, file)
 	if err == nil {
@@ -109,18 +114,19 @@ func renameBackup(link func(from, to string) error, temp, file string) error {
 	if err != nil {
 		return fmt.Errorf("FILE: %w; name another", err)
 	}
-	// If the power fails here, FILE may be missing. The command has not reported success yet.
+	// If the power fails here, the file may be missing. That is acceptable, because the command has
+	// not reported success yet.
 	return durable.SyncDir(filepath.Dir(file))
 }
 
-// verifyBackup unpacks into a directory below scratch.
-func verifyBackup(cmd *cobra.Command, file, scratch string) (node.BackupInfo, error) {
+// verifyBackup verifies a backup file by unpacking it into a temporary directory inside scratchDir.
+func verifyBackup(cmd *cobra.Command, file, scratchDir string) (node.BackupInfo, error) {
 	f, err := os.Open(file)
 	if err != nil {
 		return node.BackupInfo{}, fmt.Errorf("BACKUP: %w; name a file that `risknet node backup` has made", err)
 	}
 	defer f.Close()
-	return node.VerifyBackup(cmd.Context(), f, scratch)
+	return node.VerifyBackup(cmd.Context(), f, scratchDir)
 }
 
 func newNodeCleanCommand() *cobra.Command {
@@ -150,8 +156,8 @@ run it again.`,
 }
 
 func newNodeRestoreCommand() *cobra.Command {
-	var config, scratch string
-	var verify bool
+	var configFile, scratchDir string
+	var verifyOnly bool
 	cmd := &cobra.Command{
 		Use:   "restore --config FILE BACKUP",
 		Short: "Restore a backup into the empty data directory of a stopped node",
@@ -167,17 +173,17 @@ space as the size of the backup.`,
 		Example: "  risknet node restore --config /etc/risknet/node.yaml /backup/n1-2026-11-23.risknet",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if verify {
-				info, err := verifyBackup(cmd, args[0], scratch)
+			if verifyOnly {
+				info, err := verifyBackup(cmd, args[0], scratchDir)
 				if err != nil {
 					return err
 				}
 				return emitBackup(cmd, "verified", args[0], &info)
 			}
-			if config == "" {
+			if configFile == "" {
 				return usagef("config: is missing; name the configuration file of the node to restore")
 			}
-			cfg, err := node.LoadConfig(config)
+			cfg, err := node.LoadConfig(configFile)
 			if err != nil {
 				return err
 			}
@@ -193,8 +199,8 @@ space as the size of the backup.`,
 			return emitBackup(cmd, "restored", args[0], &info)
 		},
 	}
-	cmd.Flags().StringVar(&config, "config", "", "the node's configuration file (required without --verify)")
-	cmd.Flags().BoolVar(&verify, "verify", false, "verify the backup without restoring it")
-	cmd.Flags().StringVar(&scratch, "scratch", os.TempDir(), "with --verify: directory in which to unpack the backup temporarily")
+	cmd.Flags().StringVar(&configFile, "config", "", "the node's configuration file (required without --verify)")
+	cmd.Flags().BoolVar(&verifyOnly, "verify", false, "verify the backup without restoring it")
+	cmd.Flags().StringVar(&scratchDir, "scratch", os.TempDir(), "with --verify: directory in which to unpack the backup temporarily")
 	return cmd
 }

@@ -13,7 +13,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// checkFlags are the fields of a payment, which are flags of the same name.
+// checkFlags lists the flags that describe a payment. Each flag sets the payment's field of the
+// same name, with underscores in place of hyphens.
 var checkFlags = []struct{ name, usage string }{
 	{"amount", "amount of the payment in minor units, such as 1250 for 12.50 yuan"}, {"amount-decimal", "amount of the payment as a decimal number, such as 12.50"},
 	{"currency", "currency of the payment, as an ISO 4217 code such as CNY"},
@@ -24,11 +25,12 @@ var checkFlags = []struct{ name, usage string }{
 	{"time", "when the payment was made (default: now; there is no default with --phase post)"}, {"transaction-id", "id of the payment in your own system"},
 }
 
+// checkOptions holds the flags of "risknet check".
 type checkOptions struct {
-	subjects   []string
+	subjects   []string // identifiers to look up, each as KIND=VALUE
 	file, kind string
 	table      *tableFlags
-	question   client.Question
+	question   client.Question // the request; with --file, a template for all rows
 	exitCode   bool
 }
 
@@ -59,14 +61,14 @@ subject or without a payee.`,
 		flags.String(f.name, "", f.usage)
 	}
 	flags.Uint64Var(&o.question.MinSize, "min-size", 0, "answer only when the node's ledger has at least this many entries; to include an import in the answer, pass the ledger size that the import printed")
-	age := daysFlag(cmd, "max-age", 0, "treat the node's data as out of date if it is older than this, such as 10s; 0 uses the node's own limit")
+	maxAge := daysFlag(cmd, "max-age", 0, "treat the node's data as out of date if it is older than this, such as 10s; 0 uses the node's own limit")
 	flags.BoolVar(&o.question.Explain, "explain", false, "show how each rule was evaluated")
 	flags.BoolVar(&o.exitCode, "exit-code", false, exitCodeHelp)
 	noSubjectsFlag(cmd, &o.question)
 	amountsFlag(cmd, &o.question)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		o.setKind(*kind)
-		o.question.MaxAge = time.Duration(*age)
+		o.question.MaxAge = time.Duration(*maxAge)
 		if err := cmp.Or(o.readFlags(cmd), o.table.refuseUnusedZone(o.file)); err != nil {
 			return usageError{err}
 		}
@@ -90,8 +92,8 @@ subject or without a payee.`,
 	return cmd
 }
 
-// setKind sets the kind of identifier that each line of a file has. Without a kind, the file has to be a
-// table.
+// setKind applies --kind. With a kind, each line of the file is by default one identifier of that
+// kind. If kind is empty, the file must be a table.
 func (o *checkOptions) setKind(kind string) {
 	if o.kind = kind; kind != "" {
 		o.table.defaultFormat = client.FormatValues
@@ -109,7 +111,7 @@ func amountsFlag(cmd *cobra.Command, q *client.Question) {
 	})
 }
 
-// readFlags reads the payment and its subjects from the flags.
+// readFlags fills o.question with the payment's fields and identifiers from the flags.
 func (o *checkOptions) readFlags(cmd *cobra.Command) error {
 	for _, f := range checkFlags {
 		value, _ := cmd.Flags().GetString(f.name)
@@ -117,8 +119,10 @@ func (o *checkOptions) readFlags(cmd *cobra.Command) error {
 			return err
 		}
 	}
+	// A single check accepts an invalid identifier, and the answer names the problem. With --file,
+	// the identifier would be added to every row, so it is rejected here.
 	setField := o.question.SetLenient
-	if o.file != "" { // every row would have the fault
+	if o.file != "" {
 		setField = o.question.Set
 	}
 	for _, text := range o.subjects {

@@ -19,6 +19,8 @@ func newClusterCommand() *cobra.Command {
 	return newNoun("cluster", "See the state of the network's nodes, and remove or recover nodes", newClusterStatusCommand(), newClusterWaitCommand(), newClusterRemoveCommand(), newClusterRecoverCommand(), withDraft(newClusterProtocolCommand()))
 }
 
+// statusJSON is one node in the output of "cluster status". The help text of that command explains
+// the main fields.
 type statusJSON struct {
 	Name  string `json:"name"`
 	Role  string `json:"role"`
@@ -26,9 +28,10 @@ type statusJSON struct {
 	Root  string `json:"root"`
 	Lag   uint64 `json:"lag"`
 	AgeMS int64  `json:"age_ms"`
-	// Listings in the state, ended ones too.
+	// Listings is the number of listings (blacklist entries) on the node, including ended ones.
 	Listings uint64 `json:"listings"`
-	// InForce is null while they are being counted.
+	// InForce is the number of listings that affect payment checks now. It is null while the node
+	// is still counting them.
 	InForce      *uint64 `json:"in_force"`
 	RulesVersion uint32  `json:"rules_version"`
 	Institution  string  `json:"institution"`
@@ -36,9 +39,10 @@ type statusJSON struct {
 	LedgerFrom   uint64  `json:"ledger_from"`
 	// CertificateExpiresAt is empty for a node that is down.
 	CertificateExpiresAt string `json:"certificate_expires_at"`
-	// Alarms are the problems of the node that a person has to solve.
+	// Alarms describes the node's problems that need an operator's attention.
 	Alarms []string `json:"alarms"`
-	// API, HTTP and LogKey are the values of endpoint, http and log_key in a profile of this node.
+	// API, HTTP and LogKey are the values that a client needs to connect to this node. In the
+	// client's profile, they are the settings endpoint, http and log_key.
 	API    string `json:"api"`
 	HTTP   string `json:"http"`
 	LogKey string `json:"log_key"`
@@ -76,17 +80,17 @@ write a profile for a node, copy "api" to the profile's setting endpoint, and co
 		}}
 }
 
-func emitStatus(cmd *cobra.Command, c *client.Client, list []*apiv1.StatusRow) error {
+func emitStatus(cmd *cobra.Command, c *client.Client, rows []*apiv1.StatusRow) error {
 	network, err := c.Network(cmd.Context())
 	if err != nil {
-		network = &apiv1.NetworkResponse{} // an error would hide the rows
+		network = &apiv1.NetworkResponse{} // print the status even without the addresses
 	}
 	out, lines := []statusJSON{}, []table.Row{}
-	for _, r := range list {
+	for _, r := range rows {
 		s := statusJSON{r.Name, r.Role, r.Size, fmt.Sprintf("%x", r.Root), r.Lag, r.AgeMs, r.Listings, r.InForce, r.RulesVersion,
 			r.Institution, fmt.Sprintf("%x", r.Digest), r.LedgerFrom, timeText(r.CertificateExpiresAtMs), append([]string{}, r.Alarms...), "", "", ""}
-		if at := slices.IndexFunc(network.Nodes, func(n *apiv1.Node) bool { return n.Name == r.Name }); at >= 0 {
-			n := network.Nodes[at]
+		if i := slices.IndexFunc(network.Nodes, func(n *apiv1.Node) bool { return n.Name == r.Name }); i >= 0 {
+			n := network.Nodes[i]
 			s.API, s.HTTP, s.LogKey = n.Api, n.Http, logVerifier(network.Origin, n.LogKey)
 		}
 		out = append(out, s)
@@ -97,11 +101,11 @@ func emitStatus(cmd *cobra.Command, c *client.Client, list []*apiv1.StatusRow) e
 		lines = append(lines, table.Row{s.Name, paint(s.Role), s.Institution, s.Size, s.Root[:min(16, len(s.Root))], s.Lag,
 			ageText(s.AgeMS), inForceText(&s), s.RulesVersion, s.LedgerFrom})
 	}
-	for _, warning := range append(endingCertificates(list, time.Now()), missingReporterWarnings(list)...) {
+	for _, warning := range append(certificateWarnings(rows, time.Now()), missingReporterWarnings(rows)...) {
 		note(cmd, "%s", warning)
 	}
-	printAlarms(cmd, list)
-	for _, r := range list {
+	printAlarms(cmd, rows)
+	for _, r := range rows {
 		if r.ExceptionsAlone {
 			note(cmd, "warning: %s has reached no other node of %s since it started, so its exceptions (risknet override) may be out of date; start another node of that institution", r.Name, r.Institution)
 		}
@@ -119,7 +123,9 @@ func inForceText(s *statusJSON) string {
 	return formatCount(*s.InForce)
 }
 
-// logVerifier returns a node's log key in the form that profiles use. It is empty if the key is invalid.
+// logVerifier formats the public key that verifies a node's signatures on the ledger, for the
+// setting log_key of a profile. origin is the ledger's name. The result is empty if the key is
+// invalid.
 func logVerifier(origin string, key []byte) string {
 	if len(key) != ed25519.PublicKeySize {
 		return ""
@@ -128,12 +134,13 @@ func logVerifier(origin string, key []byte) string {
 	return text
 }
 
-// renewWithin is how long before its end a certificate should be replaced.
+// renewWithin is how long before a certificate expires the status starts to warn about it.
 const renewWithin = 30 * 24 * time.Hour
 
-// endingCertificates returns a warning for each node whose certificate ends soon or has ended.
-func endingCertificates(list []*apiv1.StatusRow, now time.Time) (warnings []string) {
-	for _, r := range list {
+// certificateWarnings returns a warning for each node whose certificate expires soon or has
+// expired.
+func certificateWarnings(rows []*apiv1.StatusRow, now time.Time) (warnings []string) {
+	for _, r := range rows {
 		remaining := time.UnixMilli(r.CertificateExpiresAtMs).Sub(now)
 		if r.CertificateExpiresAtMs == 0 || remaining >= renewWithin {
 			continue
@@ -147,11 +154,11 @@ func endingCertificates(list []*apiv1.StatusRow, now time.Time) (warnings []stri
 	return warnings
 }
 
-// neverFresh is larger than any real age, in milliseconds. A node reports a larger age if its view was
-// never known to be complete.
+// neverFresh is 100 years in milliseconds. A node reports an age above this value if it has never
+// confirmed that its data is up to date.
 const neverFresh = 100 * 365 * 24 * 3600 * 1000
 
-// ageText is an age for people.
+// ageText formats the time since a node last confirmed that its data was up to date.
 func ageText(ms int64) string {
 	if ms > neverFresh {
 		return "unknown"

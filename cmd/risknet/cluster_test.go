@@ -15,7 +15,7 @@ func TestStatusWarnsOfCertificatesThatEndSoon(t *testing.T) {
 	row := func(name string, timeLeft time.Duration) *apiv1.StatusRow {
 		return &apiv1.StatusRow{Name: name, Institution: "acme", CertificateExpiresAtMs: now.Add(timeLeft).UnixMilli()}
 	}
-	got := endingCertificates([]*apiv1.StatusRow{row("far", 30*24*time.Hour), row("near", 30*24*time.Hour-time.Second),
+	got := certificateWarnings([]*apiv1.StatusRow{row("far", 30*24*time.Hour), row("near", 30*24*time.Hour-time.Second),
 		row("tomorrow", 25*time.Hour), row("over", -time.Hour), {Name: "down", Role: "down"}}, now)
 	if len(got) != 3 {
 		t.Fatalf("%d warnings:\n%s", len(got), strings.Join(got, "\n"))

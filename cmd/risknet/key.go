@@ -71,10 +71,12 @@ func newKeyShowCommand() *cobra.Command {
 type keyChangeJSON struct {
 	Reporter string `json:"reporter"`
 	ID       string `json:"id"`
-	Size     uint64 `json:"size"`
+	Size     uint64 `json:"size"` // number of ledger entries after the change
 }
 
-// reporterFlag adds --reporter. Without the flag, the command is about the profile's own institution.
+// reporterFlag adds the flag --reporter, which selects an institution by its reporter id (its
+// pseudonym in the network). The returned function parses the flag. If the flag is not set, the
+// function returns its argument, which is the id of the user's own institution.
 func reporterFlag(cmd *cobra.Command) func(risk.ID) (risk.ID, error) {
 	text := cmd.Flags().String("reporter", "", "reporting `id` of the institution (default: your own institution)")
 	return func(ownID risk.ID) (risk.ID, error) {
@@ -105,7 +107,7 @@ profile, or use --draft to collect the signatures from their holders.`,
 		Args:    cobra.NoArgs}
 	file := cmd.Flags().String("key", "", "PEM `file` of the new key; only the public key is sent")
 	hex := cmd.Flags().String("public", "", "the new public key, 64 `hex` digits")
-	reporter := reporterFlag(cmd)
+	resolveReporter := reporterFlag(cmd)
 	cmd.MarkFlagsMutuallyExclusive("key", "public")
 	cmd.MarkFlagsOneRequired("key", "public")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -113,7 +115,7 @@ profile, or use --draft to collect the signatures from their holders.`,
 		if err != nil {
 			return err
 		}
-		return changeKeys(cmd, reporter, func(reporterID risk.ID) (risk.Params, keyChangeJSON, string) {
+		return changeKeys(cmd, resolveReporter, func(reporterID risk.ID) (risk.Params, keyChangeJSON, string) {
 			return &risk.AddKey{Reporter: reporterID, Key: key}, keyChangeJSON{ID: key.ID().String()}, "signs from now on"
 		})
 	}
@@ -148,39 +150,40 @@ to sign that command. To retire one of the hub's own keys, the required number o
 two) must sign.`,
 		Example: "  risknet key retire --id 8f0c2a6be1f94c5d8f0c2a6be1f94c5d\n  risknet key retire --id 8f0c2a6be1f94c5d8f0c2a6be1f94c5d --after 7d",
 		Args:    cobra.NoArgs}
-	text := cmd.Flags().String("id", "", "the key's `id`, as shown by \"risknet key list\" (required)")
+	idText := cmd.Flags().String("id", "", "the key's `id`, as shown by \"risknet key list\" (required)")
 	after := periodFlag(cmd, "after", 0, "retire the key after this delay, such as 7d, instead of at once")
-	reporter := reporterFlag(cmd)
+	resolveReporter := reporterFlag(cmd)
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation before retiring the institution's last key")
 	_ = cmd.MarkFlagRequired("id")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		id, err := risk.ParseID(*text)
+		id, err := risk.ParseID(*idText)
 		if err != nil {
 			return usagef("id: %v; see key list", err)
 		}
 		if *after < 0 {
 			return usagef("after: must not be negative; leave it out to retire the key at once")
 		}
-		at, result := int64(0), "is retired"
+		retireAt, result := int64(0), "is retired"
 		if *after > 0 {
-			at = wallclock.Now().Add(time.Duration(*after)).UnixMilli()
-			result = "is retired from " + timeText(at)
+			retireAt = wallclock.Now().Add(time.Duration(*after)).UnixMilli()
+			result = "is retired from " + timeText(retireAt)
 		}
-		if err := askAboutLastKey(cmd, *yes, reporter, id); err != nil {
+		if err := confirmIfLastKey(cmd, *yes, resolveReporter, id); err != nil {
 			return err
 		}
-		return changeKeys(cmd, reporter, func(reporterID risk.ID) (risk.Params, keyChangeJSON, string) {
-			return &risk.RetireKey{Reporter: reporterID, Key: id, At: at}, keyChangeJSON{ID: id.String()}, result
+		return changeKeys(cmd, resolveReporter, func(reporterID risk.ID) (risk.Params, keyChangeJSON, string) {
+			return &risk.RetireKey{Reporter: reporterID, Key: id, At: retireAt}, keyChangeJSON{ID: id.String()}, result
 		})
 	}
 	return cmd
 }
 
-// askAboutLastKey asks for a confirmation before an institution retires its last key and locks itself out.
-func askAboutLastKey(cmd *cobra.Command, yes bool, reporter func(risk.ID) (risk.ID, error), id risk.ID) error {
+// confirmIfLastKey asks for confirmation if the institution has no active key other than id. After
+// retiring that key, the institution could no longer sign any command.
+func confirmIfLastKey(cmd *cobra.Command, yes bool, resolveReporter func(risk.ID) (risk.ID, error), id risk.ID) error {
 	return withNode(cmd, func(c *client.Client) error {
 		ownID, _ := risk.ParseID(c.Profile().Reporter)
-		reporterID, err := reporter(ownID)
+		reporterID, err := resolveReporter(ownID)
 		if err != nil {
 			return err
 		}
@@ -197,18 +200,20 @@ func askAboutLastKey(cmd *cobra.Command, yes bool, reporter func(risk.ID) (risk.
 	})
 }
 
-// changeKeys signs a change of an institution's keys.
-func changeKeys(cmd *cobra.Command, reporter func(risk.ID) (risk.ID, error),
-	change func(risk.ID) (risk.Params, keyChangeJSON, string)) error {
-	if _, err := reporter(risk.ID{}); err != nil {
+// changeKeys signs and sends a command that changes an institution's keys, and prints the result.
+// buildChange gets the institution's id. It returns the command's parameters, the JSON output, and
+// the end of the sentence for the text output.
+func changeKeys(cmd *cobra.Command, resolveReporter func(risk.ID) (risk.ID, error),
+	buildChange func(risk.ID) (risk.Params, keyChangeJSON, string)) error {
+	if _, err := resolveReporter(risk.ID{}); err != nil { // validate the flag before connecting
 		return err
 	}
 	return withAuthor(cmd, func(_ *client.Client, signer *client.Author) error {
-		reporterID, err := reporter(signer.Reporter)
+		reporterID, err := resolveReporter(signer.Reporter)
 		if err != nil {
 			return err
 		}
-		params, out, result := change(reporterID)
+		params, out, result := buildChange(reporterID)
 		receipt, err := signer.Do(cmd.Context(), params, nil, nil)
 		if err != nil {
 			return err
@@ -229,14 +234,14 @@ type keyJSON struct {
 func newKeyListCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "list", Short: "List an institution's keys, including retired ones",
 		Example: "  risknet key list\n  risknet key list --reporter 5a386e6b68a2007898b5d3ce4845ae65 -o json", Args: cobra.NoArgs}
-	reporter := reporterFlag(cmd)
+	resolveReporter := reporterFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		if _, err := reporter(risk.ID{}); err != nil {
+		if _, err := resolveReporter(risk.ID{}); err != nil { // validate the flag before connecting
 			return err
 		}
 		return withNode(cmd, func(c *client.Client) error {
 			ownID, _ := risk.ParseID(c.Profile().Reporter)
-			reporterID, err := reporter(ownID)
+			reporterID, err := resolveReporter(ownID)
 			if err != nil {
 				return err
 			}
@@ -259,7 +264,7 @@ func newKeyListCommand() *cobra.Command {
 	return cmd
 }
 
-// keyState is active until the moment at which a key is retired.
+// keyState returns "retired" if the time of the key's retirement has come, and otherwise "active".
 func keyState(k *apiv1.AuthorKey) string {
 	if k.RetiredAtMs != 0 && k.RetiredAtMs <= wallclock.Now().UnixMilli() {
 		return "retired"

@@ -22,10 +22,11 @@ import (
 func newListCommand() *cobra.Command {
 	return newNoun("list", "Add identifiers to the shared lists, and find, end or export their listings",
 		withDraft(newListImportCommand()), newListRepublishCommand(), newListGetCommand(), newListFindCommand(), newListLiftCommand(), withDraft(newListUndoCommand()), newListExportCommand(),
-		newListHaltCommand(risk.ItemSuspend), newListHaltCommand(risk.ItemResume), withDraft(newListLivesCommand()))
+		newListSuspendOrResumeCommand(risk.ItemSuspend), newListSuspendOrResumeCommand(risk.ItemResume), withDraft(newListLifetimesCommand()))
 }
 
-// kindFlag adds --kind with its completions.
+// kindFlag adds the flag --kind, with shell completion. A kind is a type of identifier, such as
+// card or phone.
 func kindFlag(cmd *cobra.Command, usage string) *string {
 	var names []string
 	for _, kind := range risk.AllKinds() {
@@ -47,6 +48,8 @@ func parseKind(text string) (risk.Kind, error) {
 	return kind, nil
 }
 
+// listingJSON is the output for one listing. A listing is one institution's entry about one
+// identifier in the shared lists. docs/glossary.md explains the terms in the field names.
 type listingJSON struct {
 	ID         string            `json:"id"`
 	Kind       string            `json:"kind"`
@@ -75,25 +78,27 @@ type listingJSON struct {
 	Note       string            `json:"note,omitempty"`
 	NoteZH     string            `json:"note_zh,omitempty"`
 	Exit       *apiv1.AnswerExit `json:"exit,omitempty"`
-	Why        string            `json:"why,omitempty"` // it was last lifted, suspended or resumed
+	Why        string            `json:"why,omitempty"` // reason for the last lift, suspension or resumption
 	Revisions  uint32            `json:"revisions"`
 	Epoch      uint32            `json:"epoch"`
 	Token      string            `json:"token,omitempty"`
 
-	Taken map[string]uint32 `json:"taken,omitempty"` // institutions by what they did
-	Found map[string]uint32 `json:"found,omitempty"` // and by what they found out
-	// Complaint is the newest complaint about the listing. VerifiesFrom is set while it is open: from then
-	// on, the listing advises step_up at most.
+	Taken map[string]uint32 `json:"taken,omitempty"` // number of institutions that took each action
+	Found map[string]uint32 `json:"found,omitempty"` // number of institutions with each finding
+	// Complaint is the id of the newest complaint against the listing. VerifiesFrom is set while
+	// that complaint is open. From that time on, the listing's advice is at most step_up (verify
+	// the person again).
 	Complaint    string `json:"complaint,omitempty"`
 	VerifiesFrom string `json:"verifies_from,omitempty"`
 
-	// Only for a report with several identifiers: the id of the case, all of its listings, and the kinds of
-	// the identifiers that list get was asked about.
+	// These fields are set only for a case, which is a report with several identifiers. Identifiers
+	// has all listings of the case. Matched has the kinds of the identifiers that "list get"
+	// searched for.
 	CaseID      string           `json:"case_id,omitempty"`
 	Identifiers []identifierJSON `json:"identifiers,omitempty"`
 	Matched     []string         `json:"matched,omitempty"`
 
-	label string // names the reporter in tables; see knownNames.labels
+	label string // the reporter's name in tables; see knownNames
 }
 
 func listingOf(l *apiv1.Listing) listingJSON {
@@ -115,17 +120,18 @@ func listingOf(l *apiv1.Listing) listingJSON {
 		CaseID: l.CaseId, Identifiers: identifiersOf(l.Identifiers)}
 }
 
+// getJSON is the output of "list get".
 type getJSON struct {
 	Listed   bool          `json:"listed"`
 	Listings []listingJSON `json:"listings"`
-	Around   []listingJSON `json:"around,omitempty"` // of prefixes and parent domains
+	Around   []listingJSON `json:"around,omitempty"` // listings of enclosing IP ranges and domains
 }
 
 func newListGetCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "get --kind KIND VALUE | get LISTING", Short: "Show all listings of one identifier, including ended ones, or one listing by its id",
 		Example: "  risknet list get --kind ip 203.0.113.9 -o json\n  risknet list get 51.0", Args: cobra.ExactArgs(1)}
 	kindName := kindFlag(cmd, "kind of the identifier")
-	size := cmd.Flags().Uint64("min-size", 0, "answer only when the node's ledger has at least this many entries; to see the result of an import, pass the \"ledger size\" from its output")
+	minSize := cmd.Flags().Uint64("min-size", 0, "answer only when the node's ledger has at least this many entries; to see the result of an import, pass the \"ledger size\" from its output")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if id, err := risk.ParseItemID(args[0]); err == nil && *kindName == "" {
 			return showListing(cmd, id)
@@ -135,7 +141,7 @@ func newListGetCommand() *cobra.Command {
 			return err
 		}
 		return withNode(cmd, func(c *client.Client) error {
-			listings, err := c.Listings(cmd.Context(), kind, args[0], *size)
+			listings, err := c.Listings(cmd.Context(), kind, args[0], *minSize)
 			if err != nil {
 				return err
 			}
@@ -148,11 +154,11 @@ func newListGetCommand() *cobra.Command {
 				out.Listed = out.Listed || client.InForce(l, wallclock.Now())
 				out.Listings = append(out.Listings, names.toListingJSON(l))
 			}
-			related, err := c.EnclosingListings(cmd.Context(), kind, args[0])
+			enclosing, err := c.EnclosingListings(cmd.Context(), kind, args[0])
 			if err != nil {
 				return err
 			}
-			for _, l := range related {
+			for _, l := range enclosing {
 				out.Around = append(out.Around, names.toListingJSON(l))
 			}
 			out.mergeCases()
@@ -163,7 +169,8 @@ func newListGetCommand() *cobra.Command {
 	return cmd
 }
 
-// showListing shows one listing, which complaints, the inbox and alerts name by its id.
+// showListing prints the listing with the given id. Users get such ids from complaints, the inbox
+// and alerts.
 func showListing(cmd *cobra.Command, id risk.ListingID) error {
 	return withNode(cmd, func(c *client.Client) error {
 		profile := c.Profile()
@@ -189,7 +196,7 @@ func showListing(cmd *cobra.Command, id risk.ListingID) error {
 		}
 		out := getJSON{Listed: client.InForce(l, wallclock.Now()), Listings: []listingJSON{names.toListingJSON(l)}}
 		names.addLabels(cmd, c, out.Listings)
-		return emit(cmd, out, func(w io.Writer) { printListings(w, 0, "", out) })
+		return emit(cmd, out, func(w io.Writer) { printListings(w, 0 /* kind */, "" /* value */, out) })
 	})
 }
 
@@ -225,7 +232,7 @@ func listingRows(list []listingJSON, matchedBy string) (lines []table.Row) {
 	return lines
 }
 
-// reactionsText returns a text with the number of institutions by reaction.
+// reactionsText formats the number of institutions for each action or finding, separated by commas.
 func reactionsText(counts map[string]uint32) string {
 	var parts []string
 	for _, action := range slices.Sorted(maps.Keys(counts)) {
@@ -247,7 +254,7 @@ to get the rest.
 	o.addFlags(cmd)
 	cmd.Flags().Uint32Var(&o.limit, "limit", 0, "maximum number of listings to export (default: all)")
 	format := cmd.Flags().String("format", "ndjson", "format of the export; only ndjson is supported")
-	ended := cmd.Flags().Bool("ended", false, "include listings that have ended, are suspended or are not in force yet")
+	includeEnded := cmd.Flags().Bool("ended", false, "include listings that have ended, are suspended or are not in force yet")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *format != "ndjson" {
 			return usagef("format: %q is not known; use ndjson", *format)
@@ -261,7 +268,7 @@ to get the rest.
 				return err
 			}
 			out := newRowWriter(cmd)
-			err = c.Export(cmd.Context(), *ended, func(l *apiv1.Listing) error { return out.write(names.toListingJSON(l)) })
+			err = c.Export(cmd.Context(), *includeEnded, func(l *apiv1.Listing) error { return out.write(names.toListingJSON(l)) })
 			return out.finish(err)
 		})
 	}

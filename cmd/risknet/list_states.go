@@ -17,7 +17,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// parseIDs reads ids as list get and protect list show them.
+// parseIDs parses ids such as 41.7, as printed by "list get" and "protect list".
 func parseIDs(arguments []string) (ids []risk.ItemID, err error) {
 	for _, argument := range arguments {
 		id, err := risk.ParseItemID(argument)
@@ -29,15 +29,17 @@ func parseIDs(arguments []string) (ids []risk.ItemID, err error) {
 	return ids, nil
 }
 
-type haltJSON struct {
-	Listings []string `json:"listings"`
+// suspensionJSON is the output of "list suspend" and "list resume".
+type suspensionJSON struct {
+	Listings []string `json:"listings"` // ids of the changed listings
 	State    string   `json:"state"`
-	Size     uint64   `json:"size"`
-	Ended    []string `json:"ended,omitempty"`
+	Size     uint64   `json:"size"`            // number of ledger entries afterwards
+	Ended    []string `json:"ended,omitempty"` // ids of listings that had already ended
 }
 
-// newListHaltCommand returns the command that suspends or resumes listings.
-func newListHaltCommand(op risk.ItemOp) *cobra.Command {
+// newListSuspendOrResumeCommand returns "list suspend" or "list resume", depending on op. Payment
+// checks ignore a listing (blacklist entry) while it is suspended.
+func newListSuspendOrResumeCommand(op risk.ItemOp) *cobra.Command {
 	verb, short, state := "suspend", "Suspend listings, so that checks ignore them during a review", risk.Suspended
 	if op == risk.ItemResume {
 		verb, short, state = "resume", "Bring suspended listings back into force", risk.Active
@@ -49,7 +51,7 @@ A suspended listing has no effect on checks. Only the hub can resume or lift it,
 the identifier again does not end the suspension. The listing keeps its expiry date.
 ` + fmt.Sprintf(listingsHelp, "risknet list "+verb),
 		Example: "  risknet --profile hub.yaml list " + verb + " 41.7 --note 'case 2026-17'"}
-	text := cmd.Flags().String("note", "", "reason for the change, as free text")
+	reason := cmd.Flags().String("note", "", "reason for the change, as free text")
 	listings := addListingFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		ids, err := listings.read(cmd, args)
@@ -57,19 +59,19 @@ the identifier again does not end the suspension. The listing keeps its expiry d
 			return err
 		}
 		return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
-			haltCommand := &listingCommand{cmd, c, verb, func(part ...risk.ListingID) (*apiv1.Receipt, error) {
-				receipt, err := client.Suspend(cmd.Context(), signer, op, *text, part...)
+			change := &listingCommand{cmd, c, verb, func(batch ...risk.ListingID) (*apiv1.Receipt, error) {
+				receipt, err := client.Suspend(cmd.Context(), signer, op, *reason, batch...)
 				if i := slices.IndexFunc(receipt.GetOutcomes(), notPermitted); i >= 0 {
-					err = fmt.Errorf("listing %s: %s: only the hub %ss listings; ask it to, or use its profile", part[min(i, len(part)-1)], risk.NotPermitted, verb)
+					err = fmt.Errorf("listing %s: %s: only the hub %ss listings; ask it to, or use its profile", batch[min(i, len(batch)-1)], risk.NotPermitted, verb)
 					return nil, bilingual.Errorf("只有清算机构可以暂停和恢复名单记录：请联系清算机构；本机构报送的记录可用 list lift 撤销", "%w", err)
 				}
 				return receipt, err
 			}}
-			all, err := haltCommand.run(ids, false)
+			result, err := change.run(ids, false /* ownOnly */)
 			if err != nil {
 				return err
 			}
-			out := haltJSON{all.changed, state.String(), all.LedgerSize, all.ended}
+			out := suspensionJSON{result.changed, state.String(), result.LedgerSize, result.ended}
 			return emit(cmd, out, func(w io.Writer) {
 				if len(out.Listings) > 0 {
 					fmt.Fprintf(w, "%s: %s\n", shortList(out.Listings), out.State)
@@ -82,17 +84,19 @@ the identifier again does not end the suspension. The listing keeps its expiry d
 
 func notPermitted(o *apiv1.Outcome) bool { return o.Refusal == risk.NotPermitted.String() }
 
-type livesJSON struct {
-	Lives  []lifeJSON `json:"lives"`
-	Others uint32     `json:"other_days"`
+// lifetimesJSON is the output of "list lives": the maximum lifetime of a listing for each risk
+// type.
+type lifetimesJSON struct {
+	Lives  []lifetimeJSON `json:"lives"`
+	Others uint32         `json:"other_days"` // limit in days for all other risk types
 }
 
-type lifeJSON struct {
-	Code uint16 `json:"code"`
+type lifetimeJSON struct {
+	Code uint16 `json:"code"` // the risk type
 	Days uint16 `json:"days"`
 }
 
-func newListLivesCommand() *cobra.Command {
+func newListLifetimesCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "lives", Short: "Show or set the maximum lifetime of listings for each risk type",
 		Long: `Shows the maximum lifetime of a listing for each risk type. "risknet codes" lists the risk types
 and their codes.
@@ -101,36 +105,37 @@ The hub can change the limit of a risk type with --set. The required number of t
 (usually two) must sign. From then on, the network refuses reports that would last longer than the
 new limit. Existing listings keep their expiry dates, and other risk types keep their limits.`,
 		Example: "  risknet list lives\n  risknet --profile hub.yaml list lives --set 04=180d --set 06=28d --yes", Args: cobra.NoArgs}
-	set := cmd.Flags().StringSlice("set", nil, "set the limit of a risk type, as CODE=DURATION in whole days, such as 04=180d; CODE=0 restores the general limit of five years")
+	changes := cmd.Flags().StringSlice("set", nil, "set the limit of a risk type, as CODE=DURATION in whole days, such as 04=180d; CODE=0 restores the general limit of five years")
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return withNode(cmd, func(c *client.Client) error {
-			lives, otherDays, err := c.Lives(cmd.Context())
+			lifetimes, otherDays, err := c.Lives(cmd.Context())
 			if err != nil {
 				return err
 			}
-			if len(*set) == 0 {
-				return emitLives(cmd, lives, otherDays)
+			if len(*changes) == 0 {
+				return emitLifetimes(cmd, lifetimes, otherDays)
 			}
-			if lives, err = changeLives(lives, *set); err != nil {
+			if lifetimes, err = changeLifetimes(lifetimes, *changes); err != nil {
 				return err
 			}
 			if err := confirm(cmd, *yes, "Every node then refuses reports that would last longer. Set the limit?"); err != nil {
 				return err
 			}
 			return withAuthor(cmd, func(_ *client.Client, signer *client.Author) error {
-				if _, err := signer.Do(cmd.Context(), &risk.SetMaxLifetimes{Lives: lives}, nil, nil); err != nil {
+				if _, err := signer.Do(cmd.Context(), &risk.SetMaxLifetimes{Lives: lifetimes}, nil, nil); err != nil {
 					return err
 				}
-				return emitLives(cmd, lives, otherDays)
+				return emitLifetimes(cmd, lifetimes, otherDays)
 			})
 		})
 	}
 	return cmd
 }
 
-// changeLives returns the table after the changes.
-func changeLives(lives []risk.MaxLifetime, changes []string) ([]risk.MaxLifetime, error) {
+// changeLifetimes applies changes of the form CODE=DURATION to the maximum lifetimes, and returns
+// them sorted by code. A duration of zero removes the entry for that code.
+func changeLifetimes(lifetimes []risk.MaxLifetime, changes []string) ([]risk.MaxLifetime, error) {
 	for _, change := range changes {
 		name, text, _ := strings.Cut(change, "=")
 		code, err := strconv.ParseUint(name, 10, 16)
@@ -139,23 +144,23 @@ func changeLives(lives []risk.MaxLifetime, changes []string) ([]risk.MaxLifetime
 		}
 		duration, err := client.ParseDuration(text)
 		days := int64(duration / (24 * time.Hour))
-		if err != nil || duration < 0 || duration%(24*time.Hour) != 0 || days > 0xffff {
+		if err != nil || duration < 0 || duration%(24*time.Hour) != 0 || days > 0xffff { // Days is a uint16
 			return nil, usagef("set: %q must be whole days, such as %s=180d, or %s=0", change, name, name)
 		}
-		lives = slices.DeleteFunc(lives, func(l risk.MaxLifetime) bool { return l.Code == uint16(code) })
+		lifetimes = slices.DeleteFunc(lifetimes, func(l risk.MaxLifetime) bool { return l.Code == uint16(code) })
 		if days > 0 {
-			lives = append(lives, risk.MaxLifetime{Code: uint16(code), Days: uint16(days)})
+			lifetimes = append(lifetimes, risk.MaxLifetime{Code: uint16(code), Days: uint16(days)})
 		}
 	}
-	slices.SortFunc(lives, func(a, b risk.MaxLifetime) int { return int(a.Code) - int(b.Code) })
-	return lives, nil
+	slices.SortFunc(lifetimes, func(a, b risk.MaxLifetime) int { return int(a.Code) - int(b.Code) })
+	return lifetimes, nil
 }
 
-func emitLives(cmd *cobra.Command, lives []risk.MaxLifetime, otherDays uint32) error {
-	out := livesJSON{Lives: []lifeJSON{}, Others: otherDays}
+func emitLifetimes(cmd *cobra.Command, lifetimes []risk.MaxLifetime, otherDays uint32) error {
+	out := lifetimesJSON{Lives: []lifetimeJSON{}, Others: otherDays}
 	var lines []table.Row
-	for _, l := range lives {
-		out.Lives = append(out.Lives, lifeJSON(l))
+	for _, l := range lifetimes {
+		out.Lives = append(out.Lives, lifetimeJSON(l))
 		lines = append(lines, table.Row{fmt.Sprintf("%02d", l.Code), l.Days})
 	}
 	lines = append(lines, table.Row{"all others", otherDays})

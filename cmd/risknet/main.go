@@ -1,7 +1,8 @@
-// Command risknet is the one program of the network. It runs nodes, and sends queries and commands to them.
-// This package has only the flags, the output and the exit codes. The packages that it calls do the work.
+// Command risknet runs the nodes of a network that shares a payment blacklist. It also sends
+// queries and commands to the nodes. This package handles only flags, output and exit codes. Other
+// packages do the work.
 //
-// Each verb runs on the main goroutine. SIGINT and SIGTERM end its context.
+// Each subcommand runs on the main goroutine. SIGINT and SIGTERM cancel its context.
 package main
 
 import (
@@ -12,12 +13,13 @@ import (
 	"os/signal"
 	"strings"
 	"syscall"
-	_ "time/tzdata" // a container without zone files would take any TZ for UTC
+	_ "time/tzdata" // without zone files, Go would ignore TZ and use UTC
 )
 
 func main() { os.Exit(run(os.Args[1:])) }
 
-// Exit codes: 0 done, 1 refused or failed, 2 wrong usage; see also adviceStatus.
+// run executes a command line and returns the exit code: 0 for success, 1 for a refusal or failure,
+// and 2 for incorrect usage. With --exit-code, a payment check has further codes; see adviceStatus.
 func run(args []string) int {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
@@ -37,20 +39,21 @@ func run(args []string) int {
 		return int(status)
 	}
 	err = unknownCommandError(root, err)
-	_, usage := errors.AsType[usageError](err)
+	_, isUsageError := errors.AsType[usageError](err)
 	text := err.Error()
 	if ctx.Err() != nil && errors.Is(err, context.Canceled) {
 		text = "interrupted"
 	}
-	text = strings.ReplaceAll(text, "send the same bytes again", "run the same command again") // nodes say it to programs
-	if !usage && !*started {                                                                   // cobra says what is wrong and not the cure
+	// Nodes word this advice for programs, so reword it for a person.
+	text = strings.ReplaceAll(text, "send the same bytes again", "run the same command again")
+	if !isUsageError && !*started { // cobra's own errors do not say what to do
 		text += "; see --help"
 	}
 	fmt.Fprintln(stderr, "risknet: "+text)
-	if explanation := errorInChinese(cmd, err, usage || !*started); explanation != "" && chinese() {
+	if explanation := errorInChinese(cmd, err, isUsageError || !*started); explanation != "" && chinese() {
 		fmt.Fprintln(stderr, explanation)
 	}
-	if usage || !*started {
+	if isUsageError || !*started {
 		return 2
 	}
 	return 1

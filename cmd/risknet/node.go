@@ -22,17 +22,17 @@ func newNodeCommand() *cobra.Command {
 }
 
 func newNodeRunCommand() *cobra.Command {
-	var config string
+	var configFile string
 	cmd := &cobra.Command{
 		Use:     "run --config FILE",
 		Short:   "Run a node in the foreground until you stop it with Ctrl-C or SIGTERM",
 		Example: "  risknet node run --config /etc/risknet/node.yaml",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			// The files of a node and its fault socket are accessible to its own user alone, whatever the
-			// umask was at the start.
+			// Only the node's own user may access its files and its fault injection socket,
+			// whatever umask the process has inherited.
 			setPrivateUmask()
-			cfg, err := node.LoadConfig(config)
+			cfg, err := node.LoadConfig(configFile)
 			if err != nil {
 				return err
 			}
@@ -41,7 +41,7 @@ func newNodeRunCommand() *cobra.Command {
 			return runNode(ctx, cfg)
 		},
 	}
-	cmd.Flags().StringVar(&config, "config", "", "the node's configuration file (required)")
+	cmd.Flags().StringVar(&configFile, "config", "", "the node's configuration file (required)")
 	_ = cmd.MarkFlagRequired("config")
 	return cmd
 }
@@ -51,16 +51,16 @@ func runNode(ctx context.Context, cfg node.Config) error {
 	if err != nil {
 		return err
 	}
-	garbageCtx, stop := context.WithCancel(ctx)
+	gcCtx, stop := context.WithCancel(ctx)
 	var background sync.WaitGroup
-	background.Go(func() { boundGarbage(garbageCtx) })
+	background.Go(func() { boundGarbage(gcCtx) })
 	defer background.Wait()
 	defer stop()
 	return node.Serve(ctx, cfg, node.Environment{Version: sourceVersion()}, log, nil)
 }
 
-// newLogger writes to standard error: for people in colour on a terminal, or as
-// JSON for machines.
+// newLogger returns a logger that writes JSON or plain text to standard error. On a terminal, the
+// text is in colour.
 func newLogger(cfg node.LogConfig) (*slog.Logger, error) {
 	var level slog.Level
 	if err := level.UnmarshalText([]byte(cfg.Level)); err != nil {

@@ -23,14 +23,15 @@ func newRulesCommand() *cobra.Command {
 		newRulesDiffCommand(), newRulesFactsCommand(), newRulesTryCommand(), newRulesHitsCommand(), newRulesAskedCommand())
 }
 
-// starterName is the name for the rule set that comes with the program.
+// starterName is the file argument that selects the built-in rule set.
 const starterName = "starter"
 
-// maxSourceBytes is the largest file that is read. The limit for a rule set is far lower. A file between
-// the two gets an error with its length.
+// maxSourceBytes limits the size of a rule or test file that is read. It is far above the size
+// limit of a rule set, so that the error for an oversized rule set can usually state its length.
 const maxSourceBytes = 16 << 20
 
-// ruleSource reads a rule set: a file, or the starter set.
+// ruleSource returns the text of the rule set in a file, or the built-in set if path is
+// starterName.
 func ruleSource(path string) ([]byte, error) {
 	if path == starterName {
 		return industry.Source, nil
@@ -42,8 +43,8 @@ func ruleSource(path string) ([]byte, error) {
 	return source, nil
 }
 
-// compileFile reads and compiles a rule set. It prints each problem on a line of its own, and returns an
-// error of one sentence.
+// compileFile reads and compiles a rule set, and returns the program and its text. It prints
+// compile errors with noteProblems.
 func compileFile(cmd *cobra.Command, path string) (*rules.Program, []byte, error) {
 	source, err := ruleSource(path)
 	if err != nil {
@@ -53,8 +54,8 @@ func compileFile(cmd *cobra.Command, path string) (*rules.Program, []byte, error
 	return program, source, noteProblems(cmd, err, path)
 }
 
-// noteProblems prints each problem of a file on a line of its own, and returns an error of one sentence. It
-// returns any other error unchanged.
+// noteProblems prints each compile error in err on its own line, and returns a one-line summary as
+// an error. If err is not a list of compile errors, noteProblems returns it unchanged.
 func noteProblems(cmd *cobra.Command, err error, path string) error {
 	problems, ok := errors.AsType[rules.Problems](rules.InFile(err, path))
 	if !ok {
@@ -145,7 +146,8 @@ func lint(path string) (lintJSON, error) {
 	return out, err
 }
 
-// noteAddition says that a file has rules to add to a set, if it is not a rule set itself.
+// noteAddition is called for a file that does not compile as a complete rule set. It prints a hint
+// if the file contains valid rules that could be added to another set.
 func noteAddition(cmd *cobra.Command, path string) {
 	source, err := ruleSource(path)
 	if err != nil {
@@ -166,7 +168,7 @@ func printLint(w io.Writer, out []lintJSON) {
 			fmt.Fprintf(w, "%s:%d:%d: %s%s\n", file.File, p.Line, p.Column, rule, p.Text)
 		}
 		if file.OK {
-			warningText := "" // scripts search for the text before it
+			warningText := "" // goes last, because scripts match "no problem"
 			if n := len(file.Warnings); n > 0 {
 				warningText = ", but " + countText(n, "warning")
 			}
@@ -222,6 +224,8 @@ Pass "starter" as FILE to test the rule set that comes with risknet.`,
 		}}
 }
 
+// testFiles returns the test files for the arguments of "rules test". args[0] is the rule set. If
+// no test file follows, testFiles looks for one in the directory of the rule set.
 func testFiles(args []string) ([]string, error) {
 	if len(args) > 1 {
 		return args[1:], nil
