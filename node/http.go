@@ -15,7 +15,8 @@ import (
 	"github.com/risknet/risknet/node/partners"
 )
 
-// serveHTTP answers health, metrics and the ledger, over mutual TLS.
+// serveHTTP serves health checks, metrics, the ledger and the JSON API over mutual TLS, until ctx
+// ends.
 func (n *Node) serveHTTP(ctx context.Context) error {
 	server := &http.Server{
 		Handler:           n.access.authorizeHTTP(n.routes().mux),
@@ -24,7 +25,7 @@ func (n *Node) serveHTTP(ctx context.Context) error {
 		WriteTimeout:      partners.MaxWait + 10*time.Second,
 		IdleTimeout:       2 * time.Minute,
 		MaxHeaderBytes:    16 << 10,
-		ErrorLog:          slog.NewLogLogger(n.log.Handler(), slog.LevelDebug), // strangers' handshakes
+		ErrorLog:          slog.NewLogLogger(n.log.Handler(), slog.LevelDebug), // such as failed TLS handshakes
 	}
 	defer context.AfterFunc(ctx, func() {
 		shutdownCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Second)
@@ -38,7 +39,7 @@ func (n *Node) serveHTTP(ctx context.Context) error {
 	return err
 }
 
-// routes are the HTTP patterns that the node answers.
+// routes is a ServeMux that also records its patterns, so that they can be listed.
 type routes struct {
 	mux      *http.ServeMux
 	patterns []string
@@ -60,7 +61,7 @@ func (n *Node) routes() *routes {
 	return r
 }
 
-// callerOfHTTP returns the identity of a request's sender.
+// callerOfHTTP returns the identity in the client certificate of a request.
 func (a *access) callerOfHTTP(r *http.Request) Identity {
 	if r.TLS == nil {
 		return Identity{}
@@ -68,8 +69,7 @@ func (a *access) callerOfHTTP(r *http.Request) Identity {
 	return a.creds.Caller(*r.TLS)
 }
 
-// readyz answers whether this node can be used: its view has everything that a leader with a majority had
-// committed, and is not older than its limit.
+// readyz answers 200 if the node is ready, and otherwise 503 with the reason.
 func (n *Node) readyz(w http.ResponseWriter, _ *http.Request) {
 	if err := n.ready(); err != nil {
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
@@ -78,9 +78,13 @@ func (n *Node) readyz(w http.ResponseWriter, _ *http.Request) {
 	fmt.Fprintln(w, "ok")
 }
 
-// neverFresh is longer than any real age. A view that was never known to be complete has a higher age.
+// neverFresh is a threshold for the age of a node's data. An age above it means that the node has
+// never confirmed that its data is up to date.
 const neverFresh = 100 * 365 * 24 * time.Hour
 
+// ready returns nil if the node can answer payment checks, and otherwise the reason why it cannot.
+// A ready node has recently confirmed that its view (its copy of the data) has everything that the
+// leader had committed. The setting Stale.MaxAge limits the time since that confirmation.
 func (n *Node) ready() error {
 	if problem := loadError(&n.recovery.cloneAlarm); problem != nil {
 		return fmt.Errorf("not ready: %w", problem)
@@ -109,6 +113,7 @@ func (n *Node) ready() error {
 	if problem := n.disk.missingData.Load(); problem != nil {
 		return fmt.Errorf("not ready: %w", *problem)
 	}
+	// The next three problems only prevent updates, so they count only when the data is too old.
 	if err := n.disk.readOnlyReason(); err != nil && n.checker.Age() > n.cfg.Stale.MaxAge {
 		return fmt.Errorf("not ready: %w", err)
 	}

@@ -10,10 +10,11 @@ import (
 	"github.com/risknet/risknet/ledger"
 )
 
-// Package internal/identity has the certificates and TLS connections of nodes. Programs outside of this
-// module can use it through the names in this file.
+// This file re-exports the certificate and TLS code of internal/identity, so that programs outside
+// this module can use it.
 
-// Roles in certificates.
+// The roles that a certificate can give to its holder. The hub is the institution that operates the
+// network.
 const (
 	RoleNode     = identity.RoleNode
 	RoleHub      = identity.RoleHub
@@ -23,30 +24,28 @@ const (
 )
 
 type (
-	// Identity is the identity in a certificate.
+	// Identity describes the holder of a certificate: institution, role and name.
 	Identity = identity.Identity
-	// Fingerprint names a certificate by its key.
+	// Fingerprint identifies a certificate by the hash of its public key.
 	Fingerprint = identity.Fingerprint
 	// Authority is a network's certificate authority.
 	Authority = identity.Authority
-	// CertificateRequest is a request for a certificate. The key stays with the person who makes the
-	// request.
+	// CertificateRequest is a certificate signing request. It does not contain the private key.
 	CertificateRequest = identity.Request
-	// Credentials are a node's certificate with its key, and the CAs that vouch for peers.
+	// Credentials holds a node's certificate and key, and the CAs that verify its peers.
 	Credentials = identity.Credentials
 )
 
-// IsName reports whether a text can be the name of an institution, a node, a program or a
-// person.
+// IsName reports whether text is a valid name for an institution, node, program or person.
 func IsName(text string) bool { return identity.IsName(text) }
 
-// IdentityOf reads the identity out of a certificate.
+// IdentityOf returns the identity in a certificate.
 func IdentityOf(cert *x509.Certificate) (Identity, error) { return identity.FromCertificate(cert) }
 
 // FingerprintOf returns a certificate's fingerprint.
 func FingerprintOf(cert *x509.Certificate) Fingerprint { return identity.FingerprintOf(cert) }
 
-// NewAuthority makes a CA for a network.
+// NewAuthority creates a certificate authority for a network.
 func NewAuthority(network string, now time.Time) (*Authority, error) {
 	return identity.NewAuthority(network, now)
 }
@@ -56,12 +55,12 @@ func LoadAuthority(certPEM, keyPEM []byte) (*Authority, error) {
 	return identity.LoadAuthority(certPEM, keyPEM)
 }
 
-// NewCertificateRequest writes a request for a certificate as PEM PKCS#10.
+// NewCertificateRequest returns a certificate signing request in PKCS#10 PEM format.
 func NewCertificateRequest(id Identity, key crypto.Signer) ([]byte, error) {
 	return identity.NewRequest(id, key)
 }
 
-// ParseCertificateRequest reads a request, and verifies that it was made with its key.
+// ParseCertificateRequest parses a certificate signing request, and verifies its signature.
 func ParseCertificateRequest(text []byte) (*CertificateRequest, error) {
 	return identity.ParseRequest(text)
 }
@@ -69,27 +68,29 @@ func ParseCertificateRequest(text []byte) (*CertificateRequest, error) {
 // LoadTLSKey reads the private key of a certificate.
 func LoadTLSKey(file string) (crypto.Signer, error) { return identity.LoadKey(file) }
 
-// LoadCredentials reads PEM files.
+// LoadCredentials loads the CAs, a certificate and its private key from PEM files.
 func LoadCredentials(caFile, certFile, keyFile string) (*Credentials, error) {
 	return identity.Load(identity.Files{CA: caFile, Certificate: certFile, Key: keyFile}, rolesAt)
 }
 
-// loadCredentials reads the files that a node's settings name.
+// loadCredentials loads the credentials from the files in a node's TLS settings.
 func loadCredentials(files TLSConfig) (*Credentials, error) {
 	return identity.Load(identity.Files{CA: files.CA, Certificate: files.Certificate, Key: files.Key, ProgramCAs: files.Programs}, rolesAt)
 }
 
-// KeyPEM writes a private key as PEM PKCS#8.
+// KeyPEM encodes a private key in PKCS#8 PEM format.
 func KeyPEM(key crypto.Signer) ([]byte, error) { return identity.KeyPEM(key) }
 
-// SigningKeyPEM writes an Ed25519 key as PEM PKCS#8.
+// SigningKeyPEM encodes an Ed25519 private key in PKCS#8 PEM format.
 func SigningKeyPEM(key ed25519.PrivateKey) ([]byte, error) { return identity.KeyPEM(key) }
 
-// LoadSigningKey reads an Ed25519 private key from a file, PEM PKCS#8.
+// LoadSigningKey reads an Ed25519 private key from a PKCS#8 PEM file.
 func LoadSigningKey(file string) (ed25519.PrivateKey, error) { return identity.LoadSigningKey(file) }
 
-// LogVerifier returns the note verifier key for a node's checkpoints, in the form that profiles use. All
-// nodes of a network sign under the name of its one ledger.
+// LogVerifier returns the public key that verifies a node's checkpoints (the signed size and hash
+// of the ledger). The key has the format of golang.org/x/mod/sumdb/note, which client profiles use.
+// origin is the ledger's name, and is the same for all nodes of a network. The result is empty if
+// origin is invalid.
 func LogVerifier(origin string, key ed25519.PrivateKey) string {
 	text, err := ledger.VerifierKey(origin, key.Public().(ed25519.PublicKey))
 	if err != nil {

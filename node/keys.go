@@ -12,10 +12,12 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// TokenKey is the secret key of one epoch. A member's node gets it on admission.
+// TokenKey is a secret key that hashes identifiers, such as card numbers, into tokens. Each key has
+// a sequence number, called its epoch. An institution gets the keys when it joins the network.
 type TokenKey = serving.TokenKey
 
-// LoadTokenKeys reads a file of "EPOCH HEX" lines.
+// LoadTokenKeys reads a file with one key per line: the epoch, a space and 64 hex digits. It skips
+// empty lines and lines that start with "#".
 func LoadTokenKeys(path string) ([]TokenKey, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -24,7 +26,7 @@ func LoadTokenKeys(path string) ([]TokenKey, error) {
 	defer f.Close()
 	var keys []TokenKey
 	lines := bufio.NewScanner(f)
-	for n := 1; lines.Scan(); n++ {
+	for lineNumber := 1; lines.Scan(); lineNumber++ {
 		text := strings.TrimSpace(lines.Text())
 		if text == "" || strings.HasPrefix(text, "#") {
 			continue
@@ -33,7 +35,7 @@ func LoadTokenKeys(path string) ([]TokenKey, error) {
 		number, err := strconv.ParseUint(epoch, 10, 32)
 		raw, hexErr := hex.DecodeString(secret)
 		if err != nil || hexErr != nil || len(raw) != 32 {
-			return nil, fmt.Errorf("token_keys: %s:%d: is not an epoch number, a space and 64 hex digits", path, n)
+			return nil, fmt.Errorf("token_keys: %s:%d: is not an epoch number, a space and 64 hex digits", path, lineNumber)
 		}
 		keys = append(keys, TokenKey{Epoch: risk.Epoch(number), Secret: [32]byte(raw)})
 	}
@@ -55,7 +57,8 @@ func FormatTokenKeys(keys []TokenKey) []byte {
 	return []byte(b.String())
 }
 
-// tokenKeysHeld returns the epochs and commitments of this node's token keys, but not the keys.
+// tokenKeysHeld returns the epoch and the commitment (hash) of each token key of this node. The
+// commitments identify the keys without revealing them.
 func (n *Node) tokenKeysHeld() (epochs []uint32, commitments [][]byte) {
 	for _, k := range n.keys.Secrets() {
 		commitment := risk.CommitEpochKey(k.Secret)
@@ -64,8 +67,10 @@ func (n *Node) tokenKeysHeld() (epochs []uint32, commitments [][]byte) {
 	return epochs, commitments
 }
 
-// newKeys makes checks look up the scopes of the node's own exceptions too, and not only those of the
-// network's listings.
+// newKeys returns the key set that turns the identifiers in payment checks into tokens. A check
+// also looks up wider scopes of an identifier, such as the /24 range of an IP address. The key set
+// covers the scopes in the network's blacklist, and the scopes in the institution's own exceptions
+// to it.
 func (n *Node) newKeys(secrets []TokenKey) *serving.Keys {
 	return serving.NewKeys(secrets, func() []risk.Scope { return n.features.exceptions.ScopesInUse() })
 }

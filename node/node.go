@@ -26,7 +26,8 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// Node is one running node.
+// Node is one running member of the Raft cluster. It holds a copy of the ledger (the history of all
+// commands) and of the blacklist, and answers payment checks.
 type Node struct {
 	base
 	recovery    *recovery
@@ -37,10 +38,10 @@ type Node struct {
 	institution *ownInstitution
 	features    features
 	rules       struct {
-		off      *rulesOff
-		velocity *velocity.Log // nil if this node keeps none on disk
+		off      *rulesOff     // rules that are switched off
+		velocity *velocity.Log // payment counters; nil if they are not saved
 		memory   *paymentMemory
-		brake    *brake.Keeper // nil until the state is open
+		brake    *brake.Keeper // reverts too strict rules; nil until openState
 	}
 
 	store   *store.Store
@@ -53,11 +54,12 @@ type Node struct {
 	listeners struct{ raft, api, http, redis net.Listener }
 }
 
-// New opens a node: configuration, certificates, state, log and listeners. If it fails, nothing stays
-// open.
+// New opens a node: it loads the certificates, opens the store and the Raft log, and starts to
+// listen. If it fails, nothing stays open.
 //
-// If the node's data cannot be trusted, New waits until the others can rebuild the node or the context
-// ends. Then the node must be opened again: see Serve.
+// The node's data may be untrusted, because it is too old, damaged or another node's. In that case,
+// New waits until the other nodes can rebuild the data, or until ctx ends. It then returns an
+// error, and the caller must call New again; see Serve.
 func New(ctx context.Context, cfg Config, env Environment, log *slog.Logger) (*Node, error) {
 	env = env.withDefaults()
 	if err := env.applyClockOffset(cfg.FaultControl); err != nil {
@@ -108,33 +110,33 @@ func (n *Node) open(ctx context.Context) (err error) {
 	if err != nil {
 		return fmt.Errorf("log_key: %w", err)
 	}
-	var founding []*risk.Signed
+	var foundingCommands []*risk.Signed
 	if n.cfg.Founding != "" {
-		if founding, err = loadFounding(n.cfg.Founding, n.network); err != nil {
+		if foundingCommands, err = loadFounding(n.cfg.Founding, n.network); err != nil {
 			return err
 		}
 	}
 	if n.data, err = openDataDir(n.cfg.Data); err != nil {
 		return err
 	}
-	if err := removeIncomplete(&n.cfg); err != nil { // before the disk is looked at
+	if err := removeIncomplete(&n.cfg); err != nil { // frees space before openDisk measures it
 		return err
 	}
 	if n.disk, err = openDisk(&n.cfg, n.env.Free); err != nil {
 		return err
 	}
-	n.recovery = newRecovery(&n.base, n.disk, founding)
+	n.recovery = newRecovery(&n.base, n.disk, foundingCommands)
 	if err := n.recovery.openIdentity(); err != nil {
 		return err
 	}
 	if err := n.openState(); err != nil {
 		return n.recovery.convertDamage(err)
 	}
-	held, err := n.recovery.logPosition()
+	logEnd, err := n.recovery.logPosition()
 	if err != nil {
 		return n.recovery.convertDamage(err)
 	}
-	if err := n.recovery.verifyFreshness(ctx, held); err != nil {
+	if err := n.recovery.verifyFreshness(ctx, logEnd); err != nil {
 		return err
 	}
 	if err := n.listen(); err != nil {
@@ -148,15 +150,15 @@ func (n *Node) open(ctx context.Context) (err error) {
 
 func (n *Node) openState() error {
 	n.institution = newOwnInstitution(&n.base)
-	advice, err := risk.ParseAdvice(n.cfg.Stale.Advice)
+	staleAdvice, err := risk.ParseAdvice(n.cfg.Stale.Advice)
 	if err != nil {
 		return err
 	}
-	dynamics := n.openVelocity()
-	n.checker, err = check.New(check.Config{Self: n.institution.reporter, Now: n.now, MaxAge: n.cfg.Stale.MaxAge, StaleAdvice: advice,
-		Dynamics: dynamics, Members: n.cachedMembers(), Alarm: n.recovery.alarm, Nobody: n.keys.NonIdentifyingNote, Products: n.keys.Products, Known: n.cfg.Words.Contains,
+	paymentCounters := n.openVelocity()
+	n.checker, err = check.New(check.Config{Self: n.institution.reporter, Now: n.now, MaxAge: n.cfg.Stale.MaxAge, StaleAdvice: staleAdvice,
+		Dynamics: paymentCounters, Members: n.cachedMembers(), Alarm: n.recovery.alarm, Nobody: n.keys.NonIdentifyingNote, Products: n.keys.Products, Known: n.cfg.Words.Contains,
 		Room:              system.NewMemoryCheck(n.env.Memory()),
-		OnFirstDayPayment: func(j *check.FirstDayPayment) { n.rules.brake.CountPayment(j) },
+		OnFirstDayPayment: func(payment *check.FirstDayPayment) { n.rules.brake.CountPayment(payment) },
 		Noted:             func(field string) { n.metrics.checks.CountBadField(field) }})
 	if err != nil {
 		return err
@@ -201,8 +203,8 @@ func (n *Node) listen() error {
 	return nil
 }
 
-// Run serves until the context ends or a part fails. Then it hands over leadership, lets running calls
-// finish, writes the state to disk, and closes the node.
+// Run serves until ctx ends or a background task fails. Then it hands over leadership, waits for
+// running calls, saves the state to disk, and closes the node.
 func (n *Node) Run(ctx context.Context) (err error) {
 	defer func() {
 		err = errors.Join(err, n.features.flush(n.abandon.Load()), n.rules.brake.Finish(n.abandon.Load()), n.close())
@@ -245,11 +247,11 @@ func (n *Node) close() error {
 	if n.abandon.Load() {
 		n.gate.Cut()
 	}
-	ran := n.replication != nil && n.replication.raft != nil
-	if ran {
+	raftStarted := n.replication != nil && n.replication.raft != nil
+	if raftStarted {
 		err := n.replication.raft.Stop()
 		if errs = append(errs, err); errors.Is(err, consensus.ErrDisk) {
-			return errors.Join(errs...) // it still writes, so the process must end
+			return errors.Join(errs...) // raft may still write, so the process must exit
 		}
 	}
 	for _, l := range []net.Listener{n.listeners.raft, n.listeners.api, n.listeners.http, n.listeners.redis} {
@@ -262,11 +264,12 @@ func (n *Node) close() error {
 	if n.peers != nil {
 		n.peers.closeAll()
 	}
+	// If the data directory is gone, closing the store would hang, because badger retries forever.
 	if n.store != nil && n.data.missingError() != nil {
-		return errors.Join(errs...) // badger would retry forever, so the process must end
+		return errors.Join(errs...) // the process must exit
 	}
 	if n.store != nil {
-		if ran && !n.abandon.Load() {
+		if raftStarted && !n.abandon.Load() {
 			errs = append(errs, n.recovery.saveAnchor())
 		}
 		err := closeStore(n.store)
@@ -278,20 +281,21 @@ func (n *Node) close() error {
 	return errors.Join(errs...)
 }
 
-// Abandon makes Run end as in a crash: the other nodes get no more messages.
+// Abandon simulates a crash. The node sends no more messages to other nodes, and Run skips the
+// orderly shutdown when it ends.
 func (n *Node) Abandon() {
 	n.abandon.Store(true)
 	n.gate.Cut()
 }
 
-// Ready returns why this node cannot be used, or nil if it can.
+// Ready returns nil if the node can answer payment checks, and otherwise the reason why it cannot.
 func (n *Node) Ready() error { return n.ready() }
 
-// Head returns the head of the newest state that checks use.
+// Head returns the size and root hash of the ledger, as payment checks currently see it.
 func (n *Node) Head() risk.Head { return n.checker.Load().Head }
 
-// AwaitLedger waits until this node has the whole ledger. A node that got a snapshot fetches the earlier
-// leaves afterwards.
+// AwaitLedger waits until this node has the whole ledger. A snapshot does not include the older
+// ledger entries, so a node that installed a snapshot fetches them afterwards.
 func (n *Node) AwaitLedger(ctx context.Context) error {
 	for n.store.LedgerFrom() > 0 {
 		if !env.Pause(ctx, 20*time.Millisecond) {
@@ -301,26 +305,26 @@ func (n *Node) AwaitLedger(ctx context.Context) error {
 	return nil
 }
 
-// Leaf returns a leaf of the ledger in its encoded form.
+// Leaf returns the encoded ledger entry at index.
 func (n *Node) Leaf(index uint64) ([]byte, error) { return n.store.Leaf(index) }
 
 // ImagesReceived returns how many snapshots this node has installed since it started.
 func (n *Node) ImagesReceived() uint64 { return n.replication.raft.Stats().ImagesReceived }
 
-// Log returns the first and the last entry that raft's log has here.
+// Log returns the indexes of the first and last entries in this node's Raft log.
 func (n *Node) Log() (first, last uint64) {
 	stats := n.replication.raft.Stats()
 	return stats.First, stats.Last
 }
 
-// Leads reports whether this node leads.
+// Leads reports whether this node is the leader and has applied all entries of earlier terms.
 func (n *Node) Leads() bool { return n.replication.raft.Ready() }
 
-// AwaitSize waits until this node's view has so many leaves.
+// AwaitSize waits until payment checks see a ledger with at least size entries.
 func (n *Node) AwaitSize(ctx context.Context, size uint64) error {
 	_, err := n.checker.Wait(ctx, size)
 	return err
 }
 
-// Server returns the id under which this node takes part in raft.
+// Server returns this node's Raft server id.
 func (n *Node) Server() string { return n.recovery.self.server() }

@@ -19,22 +19,26 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// Only this file decides what a connection may do. A door is a gRPC method, an HTTP pattern, or raft.
-// Everybody is refused at a door that is not in the table. What an author may write into the ledger is
-// decided by keys and not by certificates: see package risk.
-
-// access decides what a caller may do on this node:
+// This file has the table that decides which callers may use which endpoints. The code calls an
+// endpoint a "door". A door is a gRPC method, an HTTP pattern, or one of the special doors below.
+// If a door is not in the table, all callers are refused.
 //
-//   - permissions.go: the table, and the decision before each method and pattern
-//   - noderecords.go: what the node records say of other nodes' certificates
-//   - revoked.go: certificates that the ledger has revoked are let in at no port
+// Callers are identified by their TLS certificates. The right to write a command to the ledger is
+// separate: it depends on the command's signing keys; see package risk.
+
+// access decides which calls this node accepts. Its methods are in three files:
+//
+//   - permissions.go has the table, and applies it to each gRPC call and HTTP request.
+//   - noderecords.go compares the certificates of other nodes with the node records, which are the
+//     ledger's list of nodes.
+//   - revoked.go rejects revoked certificates on all ports.
 type access struct {
 	*base
 	store   *store.Store
-	records atomic.Pointer[nodeRecords] // nil until load
+	records atomic.Pointer[nodeRecords] // nil until load is called
 }
 
-// newAccess is called when the state is open. It knows no other nodes until load.
+// newAccess returns the access control for an open store. Call load to read the node records.
 func newAccess(b *base, s *store.Store) *access { return &access{base: b, store: s} }
 
 // load reads the revocations and the node records from the state.
@@ -50,33 +54,37 @@ const (
 	redisListener listener = "the Redis door"
 )
 
-// Doors that are no method and no pattern.
+// Special doors, and the pattern of the JSON API.
 const (
 	doorRaft = "raft"
-	// doorRaw is needed for a check that contains identifiers and not tokens.
+	// doorRaw is the permission to send raw identifiers, such as card numbers, in place of their
+	// tokens (keyed hashes).
 	doorRaw = env.RawIdentifiers
-	// jsonMethods is the pattern of the methods that are answered as JSON.
+	// jsonMethods is the HTTP pattern that offers the gRPC methods as a JSON API.
 	jsonMethods = "POST /{service}/{method}"
-	// doorRedis accepts only raw identifiers; see newRedis.
+	// doorRedis is the port for the Redis protocol. It accepts only raw identifiers; see newRedis.
 	doorRedis = "the Redis door"
 )
 
-// AccessScope says from which institutions the programs of a role may use a door.
+// AccessScope specifies which callers with a given role may use a door, depending on their
+// institution.
 type AccessScope uint8
 
 const (
-	no       AccessScope = iota
-	own                  // of the institution that runs the node
-	served               // these, and of institutions in the node's setting serves
-	all                  // of every institution
-	recorded             // of every institution, and the ledger has a record of the node
+	no       AccessScope = iota // nobody
+	own                         // of the institution that runs the node // callers from the institution that runs this node
+	served                      // these, and of institutions in the node's setting serves // like own, plus institutions in the setting "serves"
+	all                         // of every institution // callers from any institution
+	recorded                    // of every institution, and the ledger has a record of the node // any node that is in the ledger's list of nodes
 )
 
 func (e AccessScope) String() string {
 	return [...]string{"–", "own", "served", "all", "recorded"}[e]
 }
 
-// Permission is one row of the table.
+// Permission is one row of the table: a door, and the scope of each role. The hub is the
+// institution that operates the network. Members are the institutions that use it, auditors verify
+// it, and operators run the machines.
 type Permission struct {
 	Door                                 string
 	hub, member, auditor, operator, node AccessScope
@@ -87,17 +95,17 @@ func Permissions() []Permission { return slices.Clone(permissions) }
 
 var permissions = []Permission{
 	//                                                                hub  member   auditor  operator node
-	// Consensus verifies that each raft message is from the server that it names: see raftPeer.SpeaksFor,
-	// which also accepts some nodes without a record here.
+	// The scope is all, because package consensus verifies the sender of each Raft message itself.
+	// See raftPeer.SpeaksFor, which also accepts some nodes that have no node record yet.
 	{doorRaft, no, no, no, no, all},
 	{"/risknet.v1.Peers/Chunk", no, no, no, no, recorded},
 	{"/risknet.v1.Peers/Cosign", no, no, no, no, recorded},
-	// An institution's own exceptions go to no other's machine.
+	// An institution's exceptions to the blacklist are never sent to another institution's node.
 	{"/risknet.v1.Peers/Exceptions", no, no, no, no, own},
 	{"/risknet.v1.Peers/IdentityChecks", no, no, no, no, own},
 	{"/risknet.v1.SharedRecords/CopyRecords", no, no, no, no, own},
-	// The hub's nodes accept hints about doubtful listings, and return to each institution the hints about its own
-	// listings. Hints have no data about payments.
+	// A hint reports that a listing (blacklist entry) may be wrong, and contains no payment data.
+	// The hub's nodes collect hints, and pass them on to the institution that made the listing.
 	{"/risknet.v1.Hints/ExchangeHints", no, no, no, no, recorded},
 	{"/risknet.v1.Peers/Forward", no, no, no, no, recorded},
 	{"/risknet.v1.Peers/ReadIndex", no, no, no, no, recorded},
@@ -128,7 +136,8 @@ var permissions = []Permission{
 	{"/risknet.v1.Registry/Revocations", all, all, all, all, no},
 	{"/risknet.v1.Registry/Protections", all, all, all, own, no},
 
-	// Texts are sealed. Anybody who has the receipt of a complaint can ask at any node.
+	// The texts of complaints are encrypted. So anybody with the receipt of a complaint may ask any
+	// node about it.
 	{"/risknet.v1.Complaints/GetComplaint", all, all, all, own, no},
 	{"/risknet.v1.Complaints/ListComplaints", all, all, all, own, no},
 	{"/risknet.v1.Complaints/SealingKeys", all, all, all, own, no},
@@ -136,30 +145,33 @@ var permissions = []Permission{
 	{"/risknet.v1.Complaints/KeepForHub", no, no, no, no, recorded},
 	{"/risknet.v1.Complaints/PassedToHub", own, no, no, no, no},
 
-	// Everybody may read which acquirer has which product. A merchant is asked about as in a check.
+	// All institutions may see which acquirer may use which payment product. CheckPermit is about a
+	// single merchant, so it has the same scopes as Check.
 	{"/risknet.v1.Permits/ListPermits", all, all, all, all, no},
 	{"/risknet.v1.Permits/CheckPermit", all, all, all, own, no},
 
-	// Only the institution itself sees its tasks and its merchants.
+	// Only the institution itself may see its inbox and the merchants that it watches.
 	{"/risknet.v1.Inbox/ListInbox", own, own, no, own, no},
 	{"/risknet.v1.Inbox/WatchInbox", own, own, no, own, no},
 	{"/risknet.v1.Inbox/HandleEntry", own, own, no, own, no},
 	{"/risknet.v1.Inbox/WatchSubjects", own, own, no, own, no},
 
-	// Only the institution itself says whether a merchant belongs to a case. Only the hub's nodes accept its answers.
+	// A link connects a merchant to an earlier report about the same company. Only the merchant's
+	// institution may confirm a link. Its node passes the answer to the hub's nodes.
 	{"/risknet.v1.Links/WatchMerchants", own, own, no, own, no},
 	{"/risknet.v1.Links/ListLinks", own, own, no, own, no},
 	{"/risknet.v1.Links/AnswerLink", own, own, no, no, no},
 	{"/risknet.v1.Links/RefuseLink", own, no, no, no, no},
 	{"/risknet.v1.LinkNodes/PassLinks", no, no, no, no, recorded},
 
-	// Closed days are sealed for the institution, the hub and the auditors.
+	// An institution's daily payment totals are encrypted. Only that institution, the hub and the
+	// auditors can read them.
 	{"/risknet.v1.Figures/KeepDays", own, own, no, no, recorded},
 	{"/risknet.v1.Figures/ListDays", own, own, all, no, recorded},
 	{"/risknet.v1.Figures/ListCommitments", all, all, all, own, no},
 
-	// Holds and warnings are between two institutions. Operators may not hold money, because they only
-	// run the machines.
+	// One institution can ask another to hold the money of an order, or warn it about an order.
+	// Operators may not hold money, because they only run the machines.
 	{"/risknet.v1.Holds/AskHold", own, own, no, no, no},
 	{"/risknet.v1.Holds/AskHolds", own, own, no, no, no},
 	{"/risknet.v1.Holds/ChangeHold", own, own, no, no, no},
@@ -179,7 +191,8 @@ var permissions = []Permission{
 	{"/risknet.v1.PartnerNodes/DeliverMessages", no, no, no, no, recorded},
 	{"/risknet.v1.PartnerNodes/CopyMessages", no, no, no, no, recorded},
 
-	// An escrow is the acquirer's own affair. The node of another institution gets only the orders of its own customers.
+	// In an escrow, an acquirer pays a merchant only after delivery. Escrows are private to the
+	// acquirer. Another institution's node gets only the orders of that institution's customers.
 	{"/risknet.v1.Escrows/StartEscrow", own, own, no, no, no},
 	{"/risknet.v1.Escrows/ChangeEscrow", own, own, no, no, no},
 	{"/risknet.v1.Escrows/ListEscrows", own, own, no, own, no},
@@ -202,15 +215,16 @@ var permissions = []Permission{
 	{"/risknet.v1.Overrides/ExportOverrides", own, own, own, own, no},
 	{"/risknet.v1.Overrides/CopyOverrides", own, own, own, own, no},
 
-	// A program that may send checks for the institution may also report whom it has identified.
+	// A program that may send checks for the institution may also report that it has verified a
+	// person's identity.
 	{"/risknet.v1.Attestations/AddIdentityCheck", own, served, no, own, no},
 
-	// Of payments of the institution itself: not even the hub asks for them.
+	// These methods concern the institution's own payments, so even the hub may not call them.
 	{"/risknet.v1.Alerts/WatchAlerts", no, own, no, own, no},
 	{"/risknet.v1.Imports/FindPaid", no, own, no, own, own},
 	{"/risknet.v1.Imports/JudgeImport", no, own, no, own, no},
 	{"/risknet.v1.Imports/NoteImport", no, own, no, own, no},
-	// Each institution sees only its own answers; see package answers.
+	// Each institution sees only the answers to its own checks; see package answers.
 	{"/risknet.v1.Decisions/GetDecision", own, served, no, own, own},
 	{"/risknet.v1.Decisions/ListDecisions", own, served, no, own, own},
 	{"/risknet.v1.Decisions/ReportOutcomes", own, served, no, own, own},
@@ -220,30 +234,33 @@ var permissions = []Permission{
 	{"/risknet.v1.Trials/TryRules", own, served, no, own, own},
 	{"/risknet.v1.Trials/CountHits", own, served, no, own, own},
 	{"/risknet.v1.Trials/CountRefusals", own, served, no, own, own},
-	// Also signed with a key of the hub. What leaves the institution are counts: see package trials.
+	// These requests must also be signed with a key of the hub. The replies contain only counts;
+	// see package trials.
 	{"/risknet.v1.Trials/AskMembers", own, no, no, no, no},
 	{"/risknet.v1.Trials/AnswerHub", no, no, no, no, recorded},
 	{"/risknet.v1.Trials/AnswerHubDaily", no, no, no, no, recorded},
 	{"/risknet.v1.Trials/ListQuestions", own, own, no, own, own},
 
-	// How many payments a rule set stops is the institution's own affair. The hub's nodes learn which rules run as before.
+	// The brake reverts a rule that stops too many payments. The number of stopped payments is
+	// private to the institution. The hub's nodes learn only which rules were reverted.
 	{"/risknet.v1.Brakes/GetBrake", own, own, no, own, no},
 	{"/risknet.v1.Brakes/SwitchBrake", own, own, no, own, no},
 	{"/risknet.v1.Brakes/NoteBraked", no, no, no, no, recorded},
 
-	// Also signed with a key of the hub: see package drafts.
+	// This request must also be signed with a key of the hub; see package drafts.
 	{"/risknet.v1.Drafts/KeepDrafts", own, no, no, no, no},
 
 	{"/risknet.v1.Cluster/Status", all, all, all, all, no},
 	{"/risknet.v1.Cluster/NodeStatus", all, all, all, all, all},
-	// Every node has the replicated data anyway, and may need this method after all voters are lost.
+	// Other nodes may fetch a backup, because they may need one after all voters are lost. They
+	// already have the same replicated data.
 	{"/risknet.v1.Cluster/Backup", own, own, own, own, recorded},
 	{"/risknet.v1.Cluster/ConfirmBackup", own, own, own, own, no},
 
 	{"/grpc.health.v1.Health/Check", all, all, all, all, all},
 	{"/grpc.health.v1.Health/List", all, all, all, all, all},
 	{"/grpc.health.v1.Health/Watch", all, all, all, all, all},
-	// Only with the setting development.
+	// Reflection is available only with the setting "development".
 	{"/grpc.reflection.v1.ServerReflection/ServerReflectionInfo", own, own, own, own, no},
 	{"/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo", own, own, own, own, no},
 
@@ -260,10 +277,10 @@ var permissions = []Permission{
 	{"GET /state/verify", all, no, all, own, no},
 }
 
-// Roles are the columns, in their order.
+// Roles lists the roles in the order of the table's columns.
 var Roles = []string{RoleHub, RoleMember, RoleAuditor, RoleOperator, RoleNode}
 
-// Extent returns the field of a role. It returns no for a text that is not a role.
+// Extent returns the scope of a role for this door. An unknown role has no access.
 func (p *Permission) Extent(role string) AccessScope {
 	columns := [...]AccessScope{p.hub, p.member, p.auditor, p.operator, p.node}
 	if i := slices.Index(Roles, role); i >= 0 {
@@ -272,7 +289,7 @@ func (p *Permission) Extent(role string) AccessScope {
 	return no
 }
 
-// listener returns the port at which the door is.
+// listener returns the port that serves the door.
 func (p *Permission) listener() listener {
 	switch {
 	case p.Door == doorRaft:
@@ -287,13 +304,13 @@ func (p *Permission) listener() listener {
 }
 
 // rolesAt returns the roles that may use at least one door of a listener.
-func rolesAt(at listener) []string {
+func rolesAt(port listener) []string {
 	return slices.DeleteFunc(slices.Clone(Roles), func(role string) bool {
-		return !slices.ContainsFunc(permissions, func(p Permission) bool { return p.listener() == at && p.Extent(role) != no })
+		return !slices.ContainsFunc(permissions, func(p Permission) bool { return p.listener() == port && p.Extent(role) != no })
 	})
 }
 
-// byDoor finds the row of a door.
+// byDoor indexes the table by door.
 var byDoor = func() map[string]*Permission {
 	rows := map[string]*Permission{}
 	for i := range permissions {
@@ -302,7 +319,7 @@ var byDoor = func() map[string]*Permission {
 	return rows
 }()
 
-// mayUse decides whether a caller may use a door. There is no other place that decides this.
+// mayUse returns an error unless the caller may use the door. All such decisions are made here.
 func (a *access) mayUse(caller Identity, door string) error {
 	row := byDoor[door]
 	if row == nil {
@@ -333,12 +350,13 @@ func (a *access) isOwnInstitution(caller Identity) bool {
 	return caller.Institution == a.creds.Identity.Institution
 }
 
-// isServed reports whether this node answers a caller as the caller's own institution would.
+// isServed reports whether the caller's institution runs this node, or is listed in the node's
+// setting "serves".
 func (a *access) isServed(caller Identity) bool {
 	return a.isOwnInstitution(caller) || slices.Contains(a.cfg.Serves, caller.Institution)
 }
 
-// describe describes who may use a door.
+// describe lists the callers that may use the door, for an error message.
 func (p *Permission) describe() string {
 	var list []string
 	for _, role := range Roles {
@@ -356,7 +374,7 @@ func (p *Permission) describe() string {
 	return "it is for " + strings.Join(list, ", ")
 }
 
-// authorizeUnary and authorizeStream run before every gRPC method.
+// authorizeUnary and authorizeStream are the interceptors that authorize every gRPC call.
 func (a *access) authorizeUnary(ctx context.Context, req any, info *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
 	if err := a.authorize(ctx, info.FullMethod); err != nil {
 		return nil, err
@@ -383,7 +401,8 @@ func (a *access) authorize(ctx context.Context, method string) error {
 	return nil
 }
 
-// authorizeHTTP decides before every HTTP pattern. Other paths are answered with "not found".
+// authorizeHTTP returns a handler that authorizes each request before it calls mux. If a request
+// matches no pattern, mux answers it with an error.
 func (a *access) authorizeHTTP(mux *http.ServeMux) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, pattern := mux.Handler(r)
