@@ -216,12 +216,12 @@ func (c *stateTxn) grow(entry *risk.Entry, res *risk.Result) error {
 		c.meta.from = c.meta.head.Size
 		return nil
 	}
-	if err := c.set(numbered(prefixLeaf, size), encoded); err != nil {
+	if err := c.set(numberedKey(prefixLeaf, size), encoded); err != nil {
 		return err
 	}
 	at := ledger.StoredCount(size)
 	for i, h := range c.meta.edge.Append(nil, ledger.LeafHash(encoded)) {
-		if err := c.set(numbered(prefixHash, uint64(at)+uint64(i)), append([]byte(nil), h[:]...)); err != nil {
+		if err := c.set(numberedKey(prefixHash, uint64(at)+uint64(i)), append([]byte(nil), h[:]...)); err != nil {
 			return err
 		}
 	}
@@ -284,10 +284,10 @@ func (c *stateTxn) mark(encoded []byte) error {
 	if err := c.set([]byte(keyMeta), encoded); err != nil {
 		return err
 	}
-	if err := c.delete(numbered(prefixCut, c.store.committed.Load().version())); err != nil {
+	if err := c.delete(numberedKey(prefixLastTxn, c.store.committed.Load().version())); err != nil {
 		return err
 	}
-	return c.set(numbered(prefixCut, c.meta.version()), nil)
+	return c.set(numberedKey(prefixLastTxn, c.meta.version()), nil)
 }
 
 // Verify verifies a command before a node proposes it, so that a wrong one is refused early; see

@@ -114,7 +114,7 @@ func (w *imageWriter) chunks(ctx context.Context, s *Store, of *meta) (from uint
 			return from, err
 		}
 		w.write([]byte{1})
-		w.long(c.Encode())
+		w.writeWithLength(c.Encode())
 		from = c.From
 	}
 	w.write([]byte{0}, binary.BigEndian.AppendUint32(nil, n))

@@ -18,22 +18,29 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// An image has the whole state at one size of the ledger, without the ledger:
+// An image is a Raft snapshot. It contains the whole state, but only the last entry (leaf) of the
+// ledger. In the layout below, "bytes" means a u32 length followed by that many bytes.
 //
-//	"risknet image 1\n" | network 32 | u32 meta | last leaf as u32 + bytes (none
-//	in an empty ledger) | u32 edge before the last leaf | parts | u8 0 | SHA-256
-//	of all this
+//	imageMagic
+//	32 bytes   id of the network
+//	bytes      encoded meta; see meta.go
+//	bytes      last leaf; empty if the ledger is empty
+//	bytes      right edge of the ledger's Merkle tree, before the last leaf
+//	parts      each is: u8 first byte of the key | bytes key | bytes value
+//	u8 0       end of the parts
+//	32 bytes   SHA-256 of everything above
 //
-// A part is u8 kind | u32 key | u32 value. The kind is the first byte of the
-// key. The parts are records, links, and the bodies that the records need. They are
-// sorted by their keys. Up to format 5 of the state, each body is a part of its own. From format 6
-// on, the part of a listing is its stored value, which usually includes the body; see beside.go. So
-// the sender reads each listing only once, and the receiver writes a third fewer keys.
+// The parts are sorted by key. They hold the records, the links (the index from a hashed identifier
+// to its listings), and the bodies (the contents of listings) that the records need.
+//
+// Up to state format 5, each body is a separate part. From format 6 on, a listing is sent as it is
+// stored, which usually includes its body; see beside.go. So the sender reads each listing only
+// once, and the receiver writes a third fewer keys.
 const imageMagic = "risknet image 1\n"
 
 const imagesDir = "images"
 
-// Image is an image on disk that can be sent.
+// Image is a snapshot of the state in a temporary file, ready to be sent.
 type Image struct {
 	*os.File
 	size     int64
@@ -43,22 +50,22 @@ type Image struct {
 // Size returns the number of bytes.
 func (i *Image) Size() int64 { return i.size }
 
-// Position returns the position of the state.
+// Position returns the position in the Raft log at which the image was taken.
 func (i *Image) Position() Position { return i.position }
 
 // Close closes and removes the image.
 func (i *Image) Close() error { return errors.Join(i.File.Close(), os.Remove(i.File.Name())) }
 
-// OpenImage writes an image of the newest state. Commands can be applied meanwhile. After each
-// megabyte it calls wanted, and gives up if that returns an error. From protocol 8 on, the image is
-// compressed; see imagecompress.go.
-func (s *Store) OpenImage(wanted func() error) (*Image, error) {
-	image, _, err := s.openImage(wanted, true)
+// OpenImage writes an image of the newest state to a temporary file. Commands can be applied
+// meanwhile. OpenImage calls abortErr after each megabyte, and stops if that returns an error. From
+// version 8 of the network protocol on, the image is compressed; see imagecompress.go.
+func (s *Store) OpenImage(abortErr func() error) (*Image, error) {
+	image, _, err := s.openImage(abortErr, true /* mayCompress */)
 	return image, err
 }
 
-func (s *Store) openImage(wanted func() error, mayCompress bool) (image *Image, of *meta, err error) {
-	if err := errors.Join(s.WaitForChecksums(context.Background()), s.roomForImage()); err != nil {
+func (s *Store) openImage(abortErr func() error, mayCompress bool) (image *Image, imageMeta *meta, err error) {
+	if err := errors.Join(s.WaitForChecksums(context.Background()), s.reserveImageSpace()); err != nil {
 		return nil, nil, fmt.Errorf("write an image: %w", err)
 	}
 	dir := filepath.Join(s.dir, imagesDir)
@@ -71,10 +78,10 @@ func (s *Store) openImage(wanted func() error, mayCompress bool) (image *Image, 
 	}
 	image = &Image{File: f}
 	err = s.scanNewest(func(m *meta, txn *badger.Txn) error {
-		image.position, of = m.position, m
-		room := func(bytes uint64) error { return cmp.Or(wanted(), s.opts.Room(bytes)) }
-		write := func(w io.Writer) error { return writeImage(&roomy{to: w, room: room}, m, txn) }
-		if mayCompress && m.format >= metaFormat8 {
+		image.position, imageMeta = m.position, m
+		reserveSpace := func(bytes uint64) error { return cmp.Or(abortErr(), s.opts.Room(bytes)) }
+		write := func(w io.Writer) error { return writeImage(&roomy{to: w, room: reserveSpace}, m, txn) }
+		if mayCompress && m.format >= metaFormatProtocol8 {
 			return writeCompressed(f, write)
 		}
 		return write(f)
@@ -90,42 +97,44 @@ func (s *Store) openImage(wanted func() error, mayCompress bool) (image *Image, 
 	if err != nil {
 		return nil, nil, fmt.Errorf("write an image at %d: %w", image.position.Index, errors.Join(err, image.Close()))
 	}
-	return image, of, nil
+	return image, imageMeta, nil
 }
 
-// roomForImage asks for disk space before an image is written. It estimates the size by that of the
-// tables on disk. For data in memory and compressed data, the writer asks for more space as it
-// needs it.
-func (s *Store) roomForImage() error {
+// reserveImageSpace asks for disk space before an image is written. Its estimate is the size of
+// badger's table files. The image can be larger, because those files are compressed and some data
+// is only in memory. So the writer asks for more space as it goes.
+func (s *Store) reserveImageSpace() error {
 	tables, err := filepath.Glob(filepath.Join(s.committed.Load().gen.dir, "*.sst"))
 	if err != nil {
 		return err
 	}
 	var bytes int64
 	for _, table := range tables {
-		if info, err := os.Stat(table); err == nil { // otherwise it was just merged into others
+		if info, err := os.Stat(table); err == nil { // a compaction may have removed the file
 			bytes += info.Size()
 		}
 	}
 	return s.opts.Room(uint64(bytes))
 }
 
-func (w *imageWriter) long(part []byte) {
-	w.write(binary.BigEndian.AppendUint32(nil, uint32(len(part))), part)
+// writeWithLength writes data after its u32 length.
+func (w *imageWriter) writeWithLength(data []byte) {
+	w.write(binary.BigEndian.AppendUint32(nil, uint32(len(data))), data)
 }
 
-func (w *imageWriter) part(key, value []byte) {
+func (w *imageWriter) writePart(key, value []byte) {
 	w.write(key[:1])
-	w.long(key)
-	w.long(value)
+	w.writeWithLength(key)
+	w.writeWithLength(value)
 }
 
-// imageOrder has all tables, with bodies and links. An image without one of them could not be
-// installed.
+// imageOrder lists the key prefixes in the order in which an image has them. It must include
+// bodies, links and all record tables, or the receiver could not install the image.
 var imageOrder = slices.Sorted(slices.Values(append([]byte{prefixBody, prefixLink}, tables...)))
 
-// imageHasStoredListings reports whether an image of this state has listings as they are stored.
-func (m *meta) imageHasStoredListings() bool { return m.format >= metaFormat8 }
+// imageHasStoredListings reports whether an image of this state contains each listing as it is
+// stored, rather than with its body in a separate part.
+func (m *meta) imageHasStoredListings() bool { return m.format >= metaFormatProtocol8 }
 
 func writeImage(f io.Writer, m *meta, txn *badger.Txn) error {
 	w := newImageWriter(f)
@@ -133,47 +142,48 @@ func writeImage(f io.Writer, m *meta, txn *badger.Txn) error {
 	if err := writeImageHead(w, m, txn); err != nil {
 		return err
 	}
-	put := func(key, value []byte) error { w.part(key, value); return w.err }
-	part := func(item *badger.Item) error { return eachRecord(item, put) }
-	storedPart := func(item *badger.Item) error {
-		return item.Value(func(value []byte) error { return put(item.Key(), value) })
+	writePair := func(key, value []byte) error { w.writePart(key, value); return w.err }
+	writeRecords := func(item *badger.Item) error { return eachRecord(item, writePair) }
+	writeAsStored := func(item *badger.Item) error {
+		return item.Value(func(value []byte) error { return writePair(item.Key(), value) })
 	}
+	// The records are not counted here, because the receiver notices if any are missing.
 	for _, prefix := range imageOrder {
 		var err error
 		switch {
 		case prefix == prefixLink:
-			err = walkLinks(txn, part)
+			err = walkLinks(txn, writeRecords)
 		case m.imageHasStoredListings():
-			err = walk(txn, []byte{prefix}, storedPart) // the receiver counts these
+			err = walk(txn, []byte{prefix}, writeAsStored)
 		case prefix == prefixBody:
-			err = walkBodies(txn, put)
+			err = walkBodies(txn, writePair)
 		default:
-			err = walk(txn, []byte{prefix}, part) // the receiver counts these
+			err = walk(txn, []byte{prefix}, writeRecords)
 		}
 		if err != nil {
 			return err
 		}
 	}
-	w.write([]byte{0})
+	w.write([]byte{0}) // end of the parts
 	w.write(w.sum())
 	return w.close()
 }
 
 func writeImageHead(w *imageWriter, m *meta, txn *badger.Txn) error {
-	net, err := risk.LoadNetwork(&reader{meta: m})
+	network, err := risk.LoadNetwork(&reader{meta: m})
 	if err != nil {
 		return err
 	}
-	var id risk.Hash
-	if net != nil {
-		id = net.ID
+	var networkID risk.Hash
+	if network != nil {
+		networkID = network.ID
 	}
-	encoded, err := m.encode()
+	encodedMeta, err := m.encode()
 	if err != nil {
 		return err
 	}
 	var leaf []byte
-	var before ledger.Edge
+	var edgeBeforeLeaf ledger.Edge
 	if size := m.head.Size; size > 0 {
 		if leaf, err = m.gen.leaf(txn, size-1); err == nil && leaf == nil {
 			err = fmt.Errorf("%w: the last leaf is missing", ErrDamaged)
@@ -181,17 +191,17 @@ func writeImageHead(w *imageWriter, m *meta, txn *badger.Txn) error {
 		if err != nil {
 			return err
 		}
-		if before, err = ledger.EdgeAt(size-1, m.gen.hashes(txn)); err != nil {
+		if edgeBeforeLeaf, err = ledger.EdgeAt(size-1, m.gen.hashes(txn)); err != nil {
 			return err
 		}
 	}
-	edge, err := before.MarshalBinary()
+	edge, err := edgeBeforeLeaf.MarshalBinary()
 	if err != nil {
 		return err
 	}
-	w.write([]byte(imageMagic), id[:])
-	w.long(encoded)
-	w.long(leaf)
-	w.long(edge)
+	w.write([]byte(imageMagic), networkID[:])
+	w.writeWithLength(encodedMeta)
+	w.writeWithLength(leaf)
+	w.writeWithLength(edge)
 	return w.err
 }

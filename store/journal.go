@@ -273,7 +273,7 @@ func (t *journalTxn) put(n *PaymentNote) error {
 	if err := t.setPaymentNote(payment, paymentNote{n.ID, first}); err != nil {
 		return err
 	}
-	return t.set(numbered(prefixNote, n.ID), n.encode())
+	return t.set(numberedKey(prefixNote, n.ID), n.encode())
 }
 
 // expire removes the oldest notes and alerts.
@@ -315,12 +315,12 @@ func (t *journalTxn) forget(id uint64, n *PaymentNote) error {
 			}
 		}
 	}
-	return t.remove(numbered(prefixNote, id))
+	return t.remove(numberedKey(prefixNote, id))
 }
 
 // note reads a note. It returns nil if there is none, or if it cannot be read.
 func (t *journalTxn) note(id uint64) (*PaymentNote, error) {
-	raw, err := get(t.txn, numbered(prefixNote, id))
+	raw, err := get(t.txn, numberedKey(prefixNote, id))
 	if err != nil || raw == nil {
 		return nil, err
 	}
@@ -335,5 +335,5 @@ func (t *journalTxn) note(id uint64) (*PaymentNote, error) {
 
 func tokenKey(k Key, note uint64) []byte {
 	key := append(append(make([]byte, 0, 26), prefixToken, byte(k.Kind)), k.Token[:]...)
-	return append(key, numbered(0, note)[1:]...)
+	return append(key, numberedKey(0, note)[1:]...)
 }

@@ -274,7 +274,7 @@ func TestAlertsOfOlderProgramsAreRead(t *testing.T) {
 	old := `{"Cursor":7,"At":5,"What":"lifted","Kind":1,"Listing":{"Leaf":4,"Item":1},"Code":12,"Level":1,"List":1,"Transaction":"T-1","CheckedAt":3,"Amount":9900,"Currency":"CNY","Then":6,"Now":0,"Size":9}`
 	err := j.update(func(x *journalTxn) error {
 		x.counts.NextAlert++
-		return x.set(numbered(prefixAlert, 7), []byte(old))
+		return x.set(numberedKey(prefixAlert, 7), []byte(old))
 	})
 	if err == nil {
 		err = j.show()
@@ -292,7 +292,7 @@ func TestUnreadableAlertDoesNotHideOthers(t *testing.T) {
 	if err := j.SearchAll(ctx, findOneAlert); err != nil {
 		t.Fatal(err)
 	}
-	if err := j.update(func(x *journalTxn) error { return x.set(numbered(prefixAlert, 100), []byte("{")) }); err != nil {
+	if err := j.update(func(x *journalTxn) error { return x.set(numberedKey(prefixAlert, 100), []byte("{")) }); err != nil {
 		t.Fatal(err)
 	}
 	if list, lost, err := j.Alerts(99, 10); err != nil || lost != 1 || len(list) != 1 || list[0].Cursor != 101 {
@@ -335,6 +335,6 @@ func BenchmarkJournal(b *testing.B) {
 
 // tokenLike returns a token that is as random as a real one.
 func tokenLike(n int) risk.Token {
-	hash := sha(numbered(0, uint64(n)))
+	hash := sha(numberedKey(0, uint64(n)))
 	return risk.Token(hash[:16])
 }

@@ -6,37 +6,44 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// The keys in badger. Records have the keys from package risk. The first
-// byte of such a key is the table: n t e h s i k o r l c v u w d y p j C S R K Q D E F A G M B T W L.
-// There are also these keys:
+// The first byte of a key in badger says what the key holds. Records, which are the replicated
+// state, have keys from package risk. The first byte of such a key is its table; see the variable
+// tables.
 //
-//	f | listing key 36            -> item id of the newest listing with this key
-//	f | listing key 36 | id 10    -> the same id, for a further listing with this key; see risk.Case
-//	b | u64 leaf | u16 item       -> salt | body, unless it is stored with its listing's
-//	                                 record; see beside.go
-//	x | table | u64 due | key     -> nothing: the record may be deleted from this time on;
-//	                                 listings have groups of up to 64; see due.go
-//	a | u64 index                 -> leaf
-//	m | u64 stored index          -> hash in the tree, in tlog's order
-//	P | u64 tile                  -> older leaves, which have no keys a and m; see pack.go
-//	g | u64 before                -> u64 from: a chunk of leaves was added; see past.go
-//	q | u64 version               -> nothing: marks the newest transaction
-//	z                             -> meta: data of this replica only; see meta.go
+// The other keys are listed below, with sizes in bytes. A listing is a blacklist entry, and its
+// body holds its contents. A link is an index entry that leads from a hashed identifier (token) to
+// a listing. A leaf is an entry of the ledger, which is a Merkle tree.
 //
-// The digest of the state covers only the records.
+//	f | listing key (36)            -> link: id of the newest listing with this key
+//	f | listing key (36) | id (10)  -> link: that id, for an additional listing with this key;
+//	                                   see risk.Case
+//	b | u64 leaf | u16 item         -> salt | body, unless the body is stored in the listing's
+//	                                   record; see beside.go
+//	x | table | u64 time | key      -> empty: the record may be deleted from this time on;
+//	                                   listings are in groups of up to 64; see due.go
+//	a | u64 index                   -> leaf
+//	m | u64 stored index            -> hash in the tree, numbered as in package tlog
+//	P | u64 tile                    -> pack of old leaves, which replaces their keys a and m;
+//	                                   see pack.go
+//	g | u64 end                     -> u64 start: the earlier leaves from start to before end
+//	                                   were added later; see past.go
+//	q | u64 version                 -> empty: marks the newest transaction
+//	z                               -> meta: data about this replica; see meta.go
+//
+// The digest of the state, which replicas compare, covers only the records.
 const (
-	prefixLink  = 'f'
-	prefixBody  = 'b'
-	prefixDue   = 'x'
-	prefixLeaf  = 'a'
-	prefixHash  = 'm'
-	prefixPack  = 'P'
-	prefixChunk = 'g'
-	prefixCut   = 'q'
-	keyMeta     = "z"
+	prefixLink    = 'f'
+	prefixBody    = 'b'
+	prefixDue     = 'x'
+	prefixLeaf    = 'a'
+	prefixHash    = 'm'
+	prefixPack    = 'P'
+	prefixChunk   = 'g'
+	prefixLastTxn = 'q'
+	keyMeta       = "z"
 )
 
-// tables has the tables of records, sorted.
+// tables lists the first key byte of each record table, in sorted order.
 var tables = []byte("ABCDEFGKLMQRSTWcdehijklnoprstuvwy")
 
 // isSmall reports whether a table is also kept in memory. Every command reads these tables, and
@@ -56,7 +63,7 @@ const linkKeyBytes = 1 + risk.ListingKeyBytes
 
 func appendLinkKey(dst []byte, k *risk.ListingKey) []byte { return k.AppendTo(append(dst, prefixLink)) }
 
-// subjectPrefix returns the prefix of all links of a token.
+// subjectPrefix returns the key prefix that all links of a token share.
 func subjectPrefix(kind risk.Kind, token risk.Token) []byte {
 	return append(append(make([]byte, 0, 18), prefixLink, byte(kind)), token[:]...)
 }
@@ -65,6 +72,7 @@ func bodyKey(id risk.ItemID) []byte {
 	return id.AppendTo(append(make([]byte, 0, 11), prefixBody))
 }
 
-func numbered(prefix byte, n uint64) []byte {
+// numberedKey returns a key that consists of prefix and n in big-endian order.
+func numberedKey(prefix byte, n uint64) []byte {
 	return binary.BigEndian.AppendUint64(append(make([]byte, 0, 9), prefix), n)
 }

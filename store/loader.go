@@ -378,21 +378,21 @@ func following(head *imageHead) ([]pair, error) {
 	m, list := *head.meta, []pair(nil)
 	if size := m.edge.Size(); size > 0 {
 		m.from = size - 1
-		list = append(list, pair{numbered(prefixLeaf, size-1), head.leaf})
+		list = append(list, pair{numberedKey(prefixLeaf, size-1), head.leaf})
 		before := head.before
 		for _, t := range before.Subtrees() {
-			list = append(list, pair{numbered(prefixHash, ledger.StoredIndex(t.Level, t.N)), append([]byte(nil), t.Hash[:]...)})
+			list = append(list, pair{numberedKey(prefixHash, ledger.StoredIndex(t.Level, t.N)), append([]byte(nil), t.Hash[:]...)})
 		}
 		at := ledger.StoredCount(size - 1)
 		for i, h := range before.Append(nil, ledger.LeafHash(head.leaf)) {
-			list = append(list, pair{numbered(prefixHash, uint64(at)+uint64(i)), append([]byte(nil), h[:]...)})
+			list = append(list, pair{numberedKey(prefixHash, uint64(at)+uint64(i)), append([]byte(nil), h[:]...)})
 		}
 	}
 	encoded, err := m.encode()
 	if err != nil {
 		return nil, err
 	}
-	list = append(list, pair{[]byte(keyMeta), encoded}, pair{numbered(prefixCut, m.version()), nil})
+	list = append(list, pair{[]byte(keyMeta), encoded}, pair{numberedKey(prefixLastTxn, m.version()), nil})
 	slices.SortFunc(list, func(a, b pair) int { return bytes.Compare(a.key, b.key) })
 	return list, nil
 }

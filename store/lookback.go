@@ -104,7 +104,7 @@ func (j *Journal) NoteIDs() (first, next uint64) {
 
 // SearchAll examines every note.
 func (j *Journal) SearchAll(ctx context.Context, examine Examine) error {
-	return j.inParts(ctx, []byte{prefixNote}, numbered(prefixNote, 0), examine)
+	return j.inParts(ctx, []byte{prefixNote}, numberedKey(prefixNote, 0), examine)
 }
 
 // inParts examines notes in several transactions. It finds them by keys that have the prefix, begin
@@ -124,7 +124,7 @@ func (j *Journal) inParts(ctx context.Context, prefix, from []byte, examine Exam
 		if err := j.SearchNotes(ids, examine); err != nil {
 			return err
 		}
-		from = append(from[:len(from)-8:len(from)-8], numbered(0, ids[len(ids)-1]+1)[1:]...)
+		from = append(from[:len(from)-8:len(from)-8], numberedKey(0, ids[len(ids)-1]+1)[1:]...)
 	}
 	return ctx.Err()
 }
@@ -181,7 +181,7 @@ func (t *journalTxn) examine(id uint64, examine Examine) error {
 			return err
 		}
 	}
-	return t.set(numbered(prefixNote, id), n.encode())
+	return t.set(numberedKey(prefixNote, id), n.encode())
 }
 
 func (t *journalTxn) alert(a *Alert) error {
@@ -191,7 +191,7 @@ func (t *journalTxn) alert(a *Alert) error {
 	if err != nil {
 		return err
 	}
-	if err := t.set(numbered(prefixAlert, a.Cursor), encoded); err != nil {
+	if err := t.set(numberedKey(prefixAlert, a.Cursor), encoded); err != nil {
 		return err
 	}
 	if t.counts.NextAlert-t.counts.FirstAlert > uint64(t.journal.opts.Alerts) {
@@ -202,7 +202,7 @@ func (t *journalTxn) alert(a *Alert) error {
 
 func (t *journalTxn) dropAlert() error {
 	t.counts.FirstAlert++
-	return t.remove(numbered(prefixAlert, t.counts.FirstAlert-1))
+	return t.remove(numberedKey(prefixAlert, t.counts.FirstAlert-1))
 }
 
 // expireAlerts removes the alerts that were made before a time.
@@ -221,7 +221,7 @@ func (t *journalTxn) expireAlerts(before int64) error {
 
 // readAlert reads an alert. It returns nil if there is none, or if it cannot be read.
 func (j *Journal) readAlert(txn *badger.Txn, cursor uint64) (*Alert, error) {
-	raw, err := get(txn, numbered(prefixAlert, cursor))
+	raw, err := get(txn, numberedKey(prefixAlert, cursor))
 	if err != nil || raw == nil {
 		return nil, err
 	}

@@ -12,71 +12,80 @@ import (
 	"github.com/risknet/risknet/store/lthash"
 )
 
-// Position is the position of the state in the log.
+// Position identifies the last Raft log entry that was applied to the state.
 type Position struct {
 	Index, Term        uint64
-	Configuration      []byte // for package consensus; not read here
+	Configuration      []byte // the Raft membership; opaque to this package
 	ConfigurationIndex uint64
 }
 
-// meta has the data that changes with each transaction, apart from the records on disk. A published
-// meta never changes, because the next transaction works on a copy.
+// meta holds the position, counters and hashes that change with each transaction. A meta never
+// changes once readers can see it, because the next transaction works on a copy.
 type meta struct {
 	position          Position
-	lastAt            int64  // the latest time stamp
-	from              uint64 // first leaf at the beginning; chunks add earlier ones
-	listings          uint64
-	links             uint64
-	smallTableRecords uint64 // number of records in the small tables
-	lanes             Lanes
-	edge              ledger.Edge
-	format            uint8 // zero before the network is founded
+	lastAt            int64       // latest time stamp of an entry, in Unix milliseconds
+	from              uint64      // first ledger entry held at first; see past.go
+	listings          uint64      // number of listings (blacklist entries)
+	links             uint64      // number of entries in the index of listings
+	smallTableRecords uint64      // number of records in the tables cached in memory
+	lanes             Lanes       // multiset hash of all records
+	edge              ledger.Edge // right edge of the ledger's Merkle tree
+	format            uint8       // storage format; zero until the network is founded
 
 	// The following fields are not encoded.
-	gen         *generation
-	head        risk.Head
-	smallTables map[byte]map[string][]byte // the records of the small tables, by table
+	gen         *generation                // the badger database that holds this state
+	head        risk.Head                  // the ledger's size and root hash
+	smallTables map[byte]map[string][]byte // cached records, by table and key
 }
 
-// version returns the version of the state, for badger and for readers.
+// version returns the version of the state, which is the index of the last applied Raft entry. It
+// is also the timestamp of badger's transactions.
 func (m *meta) version() uint64 { return m.position.Index }
 
 func (m *meta) setHead() { m.head = risk.Head{Size: m.edge.Size(), Root: m.edge.Root()} }
 
-// copyFor returns a copy for a new transaction. A small table is copied when the transaction first
-// changes it.
-func (m *meta) copyFor() *meta {
+// cloneForTxn returns a copy for a new transaction. The copy shares each cached table with the
+// original, until the transaction first changes that table.
+func (m *meta) cloneForTxn() *meta {
 	next := *m
 	next.smallTables = maps.Clone(m.smallTables)
 	return &next
 }
 
-// Format 2 also has the numbers of links and small records, so that a scan notices if some are
-// missing. Format 3 adds a mark of the newest transaction. In format 4, a link has the same version
-// as its record. Format 5 has groups of listings in the index of due times, and stores short bodies
-// with their records. Format 6 is the same with another number, so that programs of protocol 7 and
-// older refuse it. It is used from the transaction that raises the protocol to 8. Until then, an
-// operator can go back to an older program.
+// The storage format has changed as follows:
+//
+//   - Format 2 adds the numbers of links and cached records, so that a scan notices missing ones.
+//   - Format 3 adds a key that marks the newest transaction.
+//   - Format 4 gives a link the same version as its record.
+//   - Format 5 groups listings in the index of deletion times. It also stores the contents of a
+//     listing in its record, if they are short.
+//   - Format 6 is format 5 with a new number, so that programs for network protocol 7 or older
+//     refuse it. A store switches to it in the transaction that raises the protocol to 8. Until
+//     then, an operator can go back to an older program.
 const (
-	metaFormat  = 5
-	metaFormat8 = 6
-	metaNumbers = 8
-	metaFixed   = 1 + metaNumbers*8 + lthash.Size
+	metaFormat          = 5                               // up to protocol 7
+	metaFormatProtocol8 = 6                               // from protocol 8 on
+	metaNumbers         = 8                               // number of u64 fields in an encoded meta
+	metaFixed           = 1 + metaNumbers*8 + lthash.Size // bytes before the variable-length fields
 )
 
-// formatOf returns the format of a state under a protocol.
+// formatOf returns the storage format for a version of the network protocol.
 func formatOf(protocol uint32) uint8 {
-	if protocol >= firstWithFormat8 {
-		return metaFormat8
+	if protocol >= firstProtocolWithFormat6 {
+		return metaFormatProtocol8
 	}
 	return metaFormat
 }
 
-const firstWithFormat8 = 8
+const firstProtocolWithFormat6 = 8
 
-// encode: u8 format | u64 index | u64 term | u64 configuration index | u64 last
-// at | u64 from | u64 listings | u64 links | u64 small records | lanes 2048 |
-// u32 edge | u32 configuration.
+// encode returns the stored form of m. All integers are big-endian.
+//
+//	u8 format
+//	u64 each: index, term, configuration index, lastAt, from, listings, links, smallTableRecords
+//	lanes (2048 bytes)
+//	u32 length | edge
+//	u32 length | configuration
 func (m *meta) encode() ([]byte, error) {
 	edge, err := m.edge.MarshalBinary()
 	if err != nil {
@@ -98,19 +107,19 @@ func decodeMeta(b []byte) (*meta, error) {
 	if len(b) < metaFixed {
 		return nil, errMeta
 	}
-	if b[0] != metaFormat && b[0] != metaFormat8 {
-		return nil, fmt.Errorf("the state is kept in format %d and this program reads %d and %d: start the program that wrote it, or remove state and raft from the node's data directory so that it joins again", b[0], metaFormat, metaFormat8)
+	if b[0] != metaFormat && b[0] != metaFormatProtocol8 {
+		return nil, fmt.Errorf("the state is kept in format %d and this program reads %d and %d: start the program that wrote it, or remove state and raft from the node's data directory so that it joins again", b[0], metaFormat, metaFormatProtocol8)
 	}
-	var n [metaNumbers]uint64
-	for i := range n {
-		n[i] = binary.BigEndian.Uint64(b[1+8*i:])
+	var numbers [metaNumbers]uint64
+	for i := range numbers {
+		numbers[i] = binary.BigEndian.Uint64(b[1+8*i:])
 	}
-	m := &meta{format: b[0], position: Position{Index: n[0], Term: n[1], ConfigurationIndex: n[2]},
-		lastAt: int64(n[3]), from: n[4], listings: n[5], links: n[6], smallTableRecords: n[7]}
+	m := &meta{format: b[0], position: Position{Index: numbers[0], Term: numbers[1], ConfigurationIndex: numbers[2]},
+		lastAt: int64(numbers[3]), from: numbers[4], listings: numbers[5], links: numbers[6], smallTableRecords: numbers[7]}
 	m.lanes = lthash.Parse(b[metaFixed-lthash.Size : metaFixed])
-	edge, rest, ok := long(b[metaFixed:])
-	configuration, rest, ok2 := long(rest)
-	if !ok || !ok2 || len(rest) > 0 {
+	edge, rest, hasEdge := splitLengthPrefixed(b[metaFixed:])
+	configuration, rest, hasConfiguration := splitLengthPrefixed(rest)
+	if !hasEdge || !hasConfiguration || len(rest) > 0 {
 		return nil, errMeta
 	}
 	var err error
@@ -122,8 +131,9 @@ func decodeMeta(b []byte) (*meta, error) {
 	return m, nil
 }
 
-// long splits off a part that begins with its u32 length.
-func long(b []byte) (part, rest []byte, ok bool) {
+// splitLengthPrefixed reads a u32 length from b, and returns that many bytes and the rest. ok is
+// false if b is too short.
+func splitLengthPrefixed(b []byte) (part, rest []byte, ok bool) {
 	if len(b) < 4 || uint64(len(b)-4) < uint64(binary.BigEndian.Uint32(b)) {
 		return nil, nil, false
 	}

@@ -112,7 +112,7 @@ func (p *packing) isDue(size uint64) bool { return (p.nextTile+3)*ledger.TileWid
 // leaves are missing or too large.
 func tileToPack(it *badger.Iterator, tile uint64) ([][]byte, error) {
 	leaves, size := make([][]byte, 0, ledger.TileWidth), 0
-	for it.Seek(numbered(prefixLeaf, tile*ledger.TileWidth)); it.Valid() && len(leaves) < ledger.TileWidth; it.Next() {
+	for it.Seek(numberedKey(prefixLeaf, tile*ledger.TileWidth)); it.Valid() && len(leaves) < ledger.TileWidth; it.Next() {
 		index, ok := readNumber(it.Item().Key()[1:])
 		if !ok || index != tile*ledger.TileWidth+uint64(len(leaves)) {
 			return nil, nil
@@ -145,17 +145,17 @@ func (c *stateTxn) packTile(tile uint64, leaves [][]byte) (done bool, err error)
 	if c.bytes+int64(len(pack))+writes*(9+entryOverhead) > db.MaxBatchSize()*9/10 || c.writes+writes > db.MaxBatchCount()*9/10 {
 		return false, nil
 	}
-	if err := c.set(numbered(prefixPack, tile), pack); err != nil {
+	if err := c.set(numberedKey(prefixPack, tile), pack); err != nil {
 		return false, err
 	}
 	first := tile * ledger.TileWidth
 	for i := range uint64(len(leaves)) {
-		if err := c.delete(numbered(prefixLeaf, first+i)); err != nil {
+		if err := c.delete(numberedKey(prefixLeaf, first+i)); err != nil {
 			return false, err
 		}
 	}
 	for i := range uint64(packedHashes) {
-		if err := c.delete(numbered(prefixHash, ledger.StoredCount(first)+i)); err != nil {
+		if err := c.delete(numberedKey(prefixHash, ledger.StoredCount(first)+i)); err != nil {
 			return false, err
 		}
 	}
@@ -171,7 +171,7 @@ type unpacked struct {
 
 // unpack reads and decodes the pack of a tile. It returns nil if the tile is not packed.
 func unpack(txn *badger.Txn, tile uint64) (*unpacked, error) {
-	pack, err := get(txn, numbered(prefixPack, tile))
+	pack, err := get(txn, numberedKey(prefixPack, tile))
 	if err != nil || pack == nil {
 		return nil, err
 	}
@@ -206,7 +206,7 @@ func (g *generation) unpack(txn *badger.Txn, tile uint64) (*unpacked, error) {
 // leaf reads a leaf, whether it is packed or not. It returns nil if this replica does not have the
 // leaf.
 func (g *generation) leaf(txn *badger.Txn, index uint64) ([]byte, error) {
-	leaf, err := get(txn, numbered(prefixLeaf, index))
+	leaf, err := get(txn, numberedKey(prefixLeaf, index))
 	if err != nil || leaf != nil {
 		return leaf, err
 	}
@@ -219,7 +219,7 @@ func (g *generation) leaf(txn *badger.Txn, index uint64) ([]byte, error) {
 
 // hash reads a hash of the tree. It returns nil if this replica does not have the hash.
 func (g *generation) hash(txn *badger.Txn, index uint64) ([]byte, error) {
-	hash, err := get(txn, numbered(prefixHash, index))
+	hash, err := get(txn, numberedKey(prefixHash, index))
 	if err != nil || hash != nil {
 		return hash, err
 	}

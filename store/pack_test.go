@@ -178,7 +178,7 @@ func TestDamagedPackIsFound(t *testing.T) {
 			defer mustClose(t, s)
 			txn := s.committed.Load().gen.db.NewTransactionAt(s.Version(), true)
 			defer txn.Discard()
-			if err := txn.Set(numbered(prefixPack, 1), value); err != nil {
+			if err := txn.Set(numberedKey(prefixPack, 1), value); err != nil {
 				t.Fatal(err)
 			}
 			if err := txn.CommitAt(s.Version(), nil); err != nil {

@@ -111,22 +111,22 @@ func (g *generation) addChunk(before uint64, c *Chunk) (err error) {
 
 func putChunk(txn *badger.Txn, before uint64, c *Chunk, first *ledger.Edge, hashes []ledger.Hash) error {
 	for i, leaf := range c.Leaves {
-		if err := txn.Set(numbered(prefixLeaf, c.From+uint64(i)), leaf); err != nil {
+		if err := txn.Set(numberedKey(prefixLeaf, c.From+uint64(i)), leaf); err != nil {
 			return err
 		}
 	}
 	at := ledger.StoredCount(c.From)
 	for i := range hashes {
-		if err := txn.Set(numbered(prefixHash, at+uint64(i)), hashes[i][:]); err != nil {
+		if err := txn.Set(numberedKey(prefixHash, at+uint64(i)), hashes[i][:]); err != nil {
 			return err
 		}
 	}
 	for _, t := range first.Subtrees() {
-		if err := txn.Set(numbered(prefixHash, ledger.StoredIndex(t.Level, t.N)), append([]byte(nil), t.Hash[:]...)); err != nil {
+		if err := txn.Set(numberedKey(prefixHash, ledger.StoredIndex(t.Level, t.N)), append([]byte(nil), t.Hash[:]...)); err != nil {
 			return err
 		}
 	}
-	return txn.Set(numbered(prefixChunk, before), numbered(prefixChunk, c.From)[1:])
+	return txn.Set(numberedKey(prefixChunk, before), numberedKey(prefixChunk, c.From)[1:])
 }
 
 // ledgerFrom returns the first leaf. It starts where the image has begun, and follows the chunks,
@@ -134,7 +134,7 @@ func putChunk(txn *badger.Txn, before uint64, c *Chunk, first *ledger.Edge, hash
 // are fetched again.
 func ledgerFrom(m *meta, txn *badger.Txn) (uint64, error) {
 	for from := m.from; ; {
-		raw, err := get(txn, numbered(prefixChunk, from))
+		raw, err := get(txn, numberedKey(prefixChunk, from))
 		if err != nil || raw == nil {
 			return from, err
 		}

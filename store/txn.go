@@ -99,7 +99,7 @@ func (s *Store) begin() *stateTxn {
 	}
 	net, err := risk.LoadNetwork(&reader{meta: m})
 	return &stateTxn{canGuess: s.opts.Sum != nil && err == nil && net != nil && net.Resets == 0, ahead: readAheadState{changed: map[risk.ListingID]bool{}},
-		store: s, meta: m.copyFor(), txn: m.gen.db.NewTransactionAt(m.version(), true),
+		store: s, meta: m.cloneForTxn(), txn: m.gen.db.NewTransactionAt(m.version(), true),
 		changed: map[byte]bool{}, forceChanges: s.turns[:0], soonest: s.soonest, removed: map[string]bool{}, links: s.links, beside: map[risk.ListingKey][]*link{}, acts: map[risk.ListingID]map[risk.ID]bool{}, led: map[string]uint64{}, dueGroups: map[dueGroupAt]*dueGroup{}}
 }
 

@@ -39,7 +39,7 @@ func TestStateWithNewerProtocolIsRefused(t *testing.T) {
 	}
 	defer s.Close()
 	s.Apply(log.entries)
-	m := s.committed.Load().copyFor()
+	m := s.committed.Load().cloneForTxn()
 	if err := s.checkNetwork(m); err != nil {
 		t.Fatal(err)
 	}

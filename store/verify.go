@@ -281,14 +281,14 @@ func (v *verifier) leaves() error {
 	if err != nil {
 		return err
 	}
-	leaves := cursorAt(v.txn, numbered(prefixLeaf, edge.Size()))
+	leaves := cursorAt(v.txn, numberedKey(prefixLeaf, edge.Size()))
 	defer leaves.close()
-	hashes := cursorAt(v.txn, numbered(prefixHash, ledger.StoredCount(edge.Size())))
+	hashes := cursorAt(v.txn, numberedKey(prefixHash, ledger.StoredCount(edge.Size())))
 	defer hashes.close()
 	var grown []ledger.Hash
 	var pack *unpacked
 	for i := edge.Size(); i < v.meta.head.Size; i++ {
-		leaf, err := leaves.get(numbered(prefixLeaf, i))
+		leaf, err := leaves.get(numberedKey(prefixLeaf, i))
 		packed := err == nil && leaf == nil
 		if packed {
 			if pack == nil || pack.tile != i/ledger.TileWidth {
@@ -309,7 +309,7 @@ func (v *verifier) leaves() error {
 				continue // the hash was deleted when the tile was packed
 			}
 			index := ledger.StoredCount(i) + uint64(j)
-			switch stored, err := hashes.get(numbered(prefixHash, index)); {
+			switch stored, err := hashes.get(numberedKey(prefixHash, index)); {
 			case err != nil:
 				return damage("hash %d of the tree: %w", index, err)
 			case !bytes.Equal(stored, hash[:]):

@@ -7,25 +7,26 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// BenchmarkVerifyAll scans 100,000 listings in tables, as in a real network. Tokens and expiries
-// have a random order. Every twentieth listing was revised, and every fiftieth was lifted and its
-// subject listed again.
+// BenchmarkVerifyAll verifies a store with 100,000 listings (blacklist entries) in badger's table
+// files. As in a real network, the hashed identifiers and the expiry times are in random order. One
+// listing in twenty was revised. One in fifty was lifted (ended early), and its identifier was then
+// listed again.
 //
-// On one machine it took 26.3 µs for each listing when each was looked up in four places. It takes
-// 8.7 µs now, and 3 µs of them are the digest.
+// On one machine, verification takes 8.7 µs per listing, of which 3 µs are spent on the state's
+// digest. An earlier version, which made four lookups per listing, took 26.3 µs.
 func BenchmarkVerifyAll(b *testing.B) {
-	const each, commands = 500, 200
+	const perCommand, commands = 500, 200
 	log := newTestLog()
-	first := log.index
+	firstIndex := log.index
 	for i := range commands {
-		log.publishScattered("", i*each, each)
+		log.publishScattered("", i*perCommand, perCommand)
 	}
 	for i := 0; i < commands; i += 20 {
-		log.publishScattered("worse", i*each, each)
+		log.publishScattered("worse", i*perCommand, perCommand)
 	}
 	for i := 1; i < commands; i += 50 {
-		log.liftAll(first+uint64(i), each)
-		log.publishScattered("again", i*each, each)
+		log.liftAll(firstIndex+uint64(i), perCommand)
+		log.publishScattered("again", i*perCommand, perCommand)
 	}
 	dir := b.TempDir()
 	s := openStore(b, dir, Options{})
@@ -35,27 +36,27 @@ func BenchmarkVerifyAll(b *testing.B) {
 	defer s.Close()
 	listings := s.Count()
 	for b.Loop() {
-		if seen, err := s.VerifyAll(ctx); err != nil || seen.Listings != listings || listings <= each*commands {
-			b.Fatal(seen, err)
+		if counts, err := s.VerifyAll(ctx); err != nil || counts.Listings != listings || listings <= perCommand*commands {
+			b.Fatal(counts, err)
 		}
 	}
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/float64(listings), "ns/listing")
 }
 
-// publishScattered lists n subjects with tokens in random order, with different expiries and with
-// notes of usual length.
+// publishScattered appends a command that lists n identifiers, starting at number from. Their
+// hashes are in random order, their expiry times differ, and their notes have a realistic length.
 func (log *testLog) publishScattered(note string, from, n int) {
 	var items []risk.Item
 	var bodies []risk.Body
 	for i := from; i < from+n; i++ {
-		subject := i * 10_368_889 & 0xff_ffff // odd, so no two are the same
+		subject := i * 10_368_889 & 0xff_ffff // an odd factor keeps the subjects distinct
 		item, body := log.newListing(subject, note+strings.Repeat("x", 200), day*int64(1+subject%365), 0)
 		items, bodies = append(items, item), append(bodies, body)
 	}
 	log.propose(log.acquirer, &risk.Listings{}, items, bodies)
 }
 
-// liftAll lifts the first n listings of a leaf.
+// liftAll appends a command that lifts the first n listings of the given ledger entry.
 func (log *testLog) liftAll(leaf uint64, n int) {
 	var items []risk.Item
 	var bodies []risk.Body

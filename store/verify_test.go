@@ -36,12 +36,12 @@ func TestVerifyAllNamesAWrongRecord(t *testing.T) {
 		"a listing is cut short":  {risk.ListingRecordKey(id), joinListing(alone, nil)[:20], "cut short"},
 		"a body too many":         {bodyKey(risk.ItemID{Leaf: 1}), make([]byte, 40), "3 bodies for 2"},
 		"what is due is unknown":  {dueIndexKey(startTime, id), []byte{0, 0, 0, 0, 0, 0, 0, 1}, "of the index of due times"},
-		"a leaf is lost":          {numbered(prefixLeaf, 2), nil, "leaf 2"},
-		"a leaf is changed":       {numbered(prefixLeaf, 2), []byte{1}, "leaf 2"},
-		"a hash is lost":          {numbered(prefixHash, ledger.StoredIndex(1, 0)), nil, "hash 2"},
-		"a hash is changed":       {numbered(prefixHash, ledger.StoredIndex(1, 0)), make([]byte, 32), "hash 2"},
+		"a leaf is lost":          {numberedKey(prefixLeaf, 2), nil, "leaf 2"},
+		"a leaf is changed":       {numberedKey(prefixLeaf, 2), []byte{1}, "leaf 2"},
+		"a hash is lost":          {numberedKey(prefixHash, ledger.StoredIndex(1, 0)), nil, "hash 2"},
+		"a hash is changed":       {numberedKey(prefixHash, ledger.StoredIndex(1, 0)), make([]byte, 32), "hash 2"},
 		"the position is another": {[]byte(keyMeta), []byte{1}, "position"},
-		"a cut is lost":           {numbered(prefixCut, 2), []byte{}, "after entry 2"},
+		"a cut is lost":           {numberedKey(prefixLastTxn, 2), []byte{}, "after entry 2"},
 	} {
 		t.Run(what, func(t *testing.T) {
 			s := openStore(t, t.TempDir(), Options{})
@@ -97,7 +97,7 @@ func TestVerifyAllNamesAMisplacedRecord(t *testing.T) {
 		"what is due is cut short":             {put: due, value: []byte{0, 0, 5}, names: "names no record"},
 		"what is due names no record":          {put: []byte{prefixDue, risk.TableListings}, value: []byte{}, names: "names no record"},
 		"what is due names what is never due":  {put: dueKey(1, append([]byte{risk.TableInstitutions}, log.acquirer.id[:]...)), value: []byte{}, names: "index of due times"},
-		"a hash of the tree has a longer tail": {put: numbered(prefixHash, 3), value: make([]byte, 33), names: "hash 3"},
+		"a hash of the tree has a longer tail": {put: numberedKey(prefixHash, 3), value: make([]byte, 33), names: "hash 3"},
 	} {
 		t.Run(what, func(t *testing.T) {
 			s := openStore(t, t.TempDir(), Options{})
