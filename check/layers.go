@@ -6,12 +6,14 @@ import (
 	"slices"
 )
 
-// layer has the changes to the set of listed keys by some batches. It has removed keys in full,
-// because two keys can have the same fingerprint: to remove the fingerprint would remove the other
-// key as well.
+// layer holds changes to the set of listed keys. A key is a hashed identifier with its kind, and it
+// is listed if it has a blacklist entry.
+//
+// For an added key, the layer stores only a fingerprint (a short hash). A removed key is stored in
+// full, because two keys can share a fingerprint, and removing the fingerprint would remove both.
 type layer struct {
 	added   *index
-	removed []Key // sorted; they were listed before
+	removed []Key // sorted
 }
 
 func emptyLayer() *layer { return &layer{added: newIndex(nil, bloomBlocks(0))} }
@@ -23,45 +25,45 @@ func (l *layer) isRemoved(k Key) bool {
 	return found
 }
 
-// with returns the layer with more changes: listed keys with their sums, and removed keys. No key
-// may be in both lists.
-func (l *layer) with(h hasher, listed []KeySum, gone []Key) *layer {
-	if len(listed) == 0 && len(gone) == 0 {
+// with returns a layer that has the changes of l and the given ones. It does not modify l. Each key
+// in listed comes with the checksum of its blacklist entries. No key may be in both lists.
+func (l *layer) with(h hasher, listed []KeySum, unlisted []Key) *layer {
+	if len(listed) == 0 && len(unlisted) == 0 {
 		return l
 	}
 	removed := l.removed
-	if len(gone) > 0 || len(removed) > 0 {
-		again := make(map[Key]bool, len(listed))
-		for _, t := range listed {
-			again[t.Key] = true
+	if len(unlisted) > 0 || len(removed) > 0 {
+		isListed := make(map[Key]bool, len(listed))
+		for _, keySum := range listed {
+			isListed[keySum.Key] = true
 		}
-		removed = slices.Concat(removed, gone)
-		removed = slices.DeleteFunc(removed, func(k Key) bool { return again[k] })
+		removed = slices.Concat(removed, unlisted)
+		removed = slices.DeleteFunc(removed, func(k Key) bool { return isListed[k] })
 		slices.SortFunc(removed, compareKeys)
 		removed = slices.Compact(removed)
 	}
 	return &layer{added: l.added.with(entriesOf(h, listed)), removed: removed}
 }
 
-// mergeOver returns one layer with the changes of old and then those of l.
+// mergeOver returns one layer that has the effect of applying old first and then l.
 func (l *layer) mergeOver(h hasher, old *layer) *layer {
-	// A key that l adds again may stay among the removed of old: l cannot name
-	// its added keys, only their prints. So a removed key counts only where l
-	// does not hold its print. A print shared by two keys then keeps a key too
-	// many, which the next build puts right, and never one too few.
-	kept := slices.DeleteFunc(slices.Clone(old.removed), func(k Key) bool {
+	// If old removed a key and l adds it again, the key must no longer count as removed. But l has
+	// only the fingerprints of its added keys, so this code compares fingerprints. If two keys
+	// share a fingerprint, a removed key may count as listed until the filter is rebuilt. That is
+	// safe, because a listed key is never lost.
+	stillRemoved := slices.DeleteFunc(slices.Clone(old.removed), func(k Key) bool {
 		_, added := l.added.find(h.fingerprint(k))
 		return added
 	})
-	removed := slices.Concat(kept, l.removed)
+	removed := slices.Concat(stillRemoved, l.removed)
 	slices.SortFunc(removed, compareKeys)
 	return &layer{added: old.added.with(l.added.entries()), removed: slices.Compact(removed)}
 }
 
 func entriesOf(h hasher, listed []KeySum) []entry {
 	list := make([]entry, len(listed))
-	for i, t := range listed {
-		list[i] = entry{h.fingerprint(t.Key), t.Sum}
+	for i, keySum := range listed {
+		list[i] = entry{h.fingerprint(keySum.Key), keySum.Sum}
 	}
 	return sortEntries(list)
 }
@@ -73,60 +75,63 @@ func compareKeys(a, b Key) int {
 	return bytes.Compare(a.Token[:], b.Token[:])
 }
 
-// filter is the set of listed keys at one version. The newest layer comes first. During a build,
-// frozen has the changes between the base and the start of the build.
+// filter is the in-memory set of listed keys at one version of the state. It consists of a large
+// base and up to two layers of later changes. From time to time, the base is rebuilt from the
+// store.
 type filter struct {
-	recent *layer
-	frozen *layer // nil when no build runs
+	recent *layer // the newest changes
+	frozen *layer // changes from before the running rebuild, or nil
 	base   *index
 }
 
-// answer is the result of a look-up in the filter.
+// answer is the result of a lookup in the filter. The base and each layer have a Bloom filter,
+// which is tested before their fingerprints.
 type answer uint8
 
 const (
-	miss     answer = iota // the bloom filters do not have the key
-	falseHit               // only the bloom filters have the key, or it was removed
-	hit
+	miss     answer = iota // no Bloom filter matches
+	falseHit               // only the bloom filters have the key, or it was removed // a Bloom filter matches, but the key is not listed
+	hit                    // the fingerprint was found, and the key not removed
 )
 
-// mayContain asks the bloom filters. It returns false if no layer has the fingerprint.
-func (f *filter) mayContain(p uint64) bool {
-	return f.base.mayContain(p) || f.recent.added.mayContain(p) || f.frozen != nil && f.frozen.added.mayContain(p)
+// mayContain reports whether any of the Bloom filters matches the fingerprint.
+func (f *filter) mayContain(fingerprint uint64) bool {
+	return f.base.mayContain(fingerprint) || f.recent.added.mayContain(fingerprint) || f.frozen != nil && f.frozen.added.mayContain(fingerprint)
 }
 
-// prefetch reads the memory that the bloom filters need for some fingerprints. No result depends on
-// these reads, so the processor fetches all cache lines at once. During the look-ups, it would wait
-// for each of them. The returned sum has no meaning.
+// prefetch loads the parts of the Bloom filters that the fingerprints need into the CPU cache. The
+// reads do not depend on each other, so the processor runs them in parallel. Without prefetch, each
+// lookup would wait for its own cache miss. The returned sum has no meaning.
 func (f *filter) prefetch(fingerprints []uint64) (sum uint64) {
-	for _, x := range [...]*index{f.base, f.recent.added} {
-		if len(x.fingerprints) > 0 {
-			sum ^= x.prefetch(fingerprints)
+	for _, idx := range [...]*index{f.base, f.recent.added} {
+		if len(idx.fingerprints) > 0 {
+			sum ^= idx.prefetch(fingerprints)
 		}
 	}
 	return sum
 }
 
-// lookup finds the newest layer with the fingerprint of a key. The key is not listed if this layer
-// or a newer one has removed it. For a hit, lookup returns the key's sum.
-func (f *filter) lookup(p uint64, k Key) (answer, ListingChecksum) {
-	known := miss
-	if f.recent.added.mayContain(p) {
-		known = falseHit
-		if sum, found := f.recent.added.find(p); found && !f.recent.isRemoved(k) {
+// lookup searches for the fingerprint of k, from the newest layer to the base. A match does not
+// count if the same layer or a newer one has removed k. For a hit, lookup also returns the checksum
+// of the key's blacklist entries.
+func (f *filter) lookup(fingerprint uint64, k Key) (answer, ListingChecksum) {
+	result := miss
+	if f.recent.added.mayContain(fingerprint) {
+		result = falseHit
+		if sum, found := f.recent.added.find(fingerprint); found && !f.recent.isRemoved(k) {
 			return hit, sum
 		}
 	}
-	if f.frozen != nil && f.frozen.added.mayContain(p) {
-		known = falseHit
-		if sum, found := f.frozen.added.find(p); found && !f.recent.isRemoved(k) && !f.frozen.isRemoved(k) {
+	if f.frozen != nil && f.frozen.added.mayContain(fingerprint) {
+		result = falseHit
+		if sum, found := f.frozen.added.find(fingerprint); found && !f.recent.isRemoved(k) && !f.frozen.isRemoved(k) {
 			return hit, sum
 		}
 	}
-	if !f.base.mayContain(p) {
-		return known, 0
+	if !f.base.mayContain(fingerprint) {
+		return result, 0
 	}
-	if sum, found := f.base.find(p); found && !f.recent.isRemoved(k) && (f.frozen == nil || !f.frozen.isRemoved(k)) {
+	if sum, found := f.base.find(fingerprint); found && !f.recent.isRemoved(k) && (f.frozen == nil || !f.frozen.isRemoved(k)) {
 		return hit, sum
 	}
 	return falseHit, 0

@@ -12,8 +12,8 @@ import (
 	"github.com/risknet/risknet/rules/industry"
 )
 
-// newUnlistedCheck returns a checker with many listed keys and the starter rules, and a query with
-// six unlisted subjects.
+// newUnlistedCheck returns a checker with the blacklist of source and the built-in rules. It also
+// returns a function that creates a query with six identifiers, none of which is on the blacklist.
 func newUnlistedCheck(t testing.TB, source Source) (*Checker, func() *Query) {
 	c := newChecker(t, source, 0, Config{MaxAge: time.Hour})
 	c.ApplyBatch(Batch{Rules: []RuleSet{{1, industry.Source}}})
@@ -28,7 +28,8 @@ func newUnlistedCheck(t testing.TB, source Source) (*Checker, func() *Query) {
 	}
 }
 
-// numberedSource is a Source of n numbered keys, without their listings.
+// numberedSource is a Source with the keys keyNumber(0) to keyNumber(n-1). It has no blacklist
+// entries for them.
 type numberedSource int
 
 func (n numberedSource) Standing(uint64, risk.Kind, risk.Token) ([]risk.ListingDetail, ListingChecksum, error) {
@@ -45,74 +46,76 @@ func (n numberedSource) Tokens(_ uint64, yield func(kind risk.Kind, token risk.T
 }
 
 func TestCheckOfUnlistedSubjectsAllocatesNothing(t *testing.T) {
-	c, query := newUnlistedCheck(t, numberedSource(10_000))
+	c, newQuery := newUnlistedCheck(t, numberedSource(10_000))
 	if err := c.SetOverrides([]Override{{Kind: risk.KindIP, Advice: risk.Deny, Expires: farFuture}}); err != nil {
 		t.Fatal(err)
 	}
-	q, v := query(), &risk.Verdict{}
+	q, verdict := newQuery(), &risk.Verdict{}
 	if n := testing.AllocsPerRun(1000, func() {
-		if err := c.Check(q, v); err != nil {
+		if err := c.Check(q, verdict); err != nil {
 			t.Fatal(err)
 		}
 	}); n != 0 {
-		t.Errorf("a clean check allocates %v times", n)
+		t.Errorf("a check of unlisted identifiers allocates %v times, want 0", n)
 	}
-	if v.Advice != risk.Allow || v.Listed || len(v.Reasons) != 0 {
-		t.Errorf("the check is not clean: %+v", v)
+	if verdict.Advice != risk.Allow || verdict.Listed || len(verdict.Reasons) != 0 {
+		t.Errorf("got verdict %+v, want allow without listings or reasons", verdict)
 	}
 }
 
 func TestParallelChecksWaitForNoLock(t *testing.T) {
-	c, query := newUnlistedCheck(t, numberedSource(10_000))
-	before := runtime.SetMutexProfileFraction(1)
-	defer runtime.SetMutexProfileFraction(before)
-	const each = 250_000
-	var all sync.WaitGroup
+	c, newQuery := newUnlistedCheck(t, numberedSource(10_000))
+	oldFraction := runtime.SetMutexProfileFraction(1)
+	defer runtime.SetMutexProfileFraction(oldFraction)
+	const checksPerWorker = 250_000
+	var workers sync.WaitGroup
 	for range 4 {
-		all.Go(func() {
-			q, v := query(), &risk.Verdict{}
-			for range each {
-				if err := c.Check(q, v); err != nil || v.Advice != risk.Allow {
-					t.Errorf("%v: %+v", err, v)
+		workers.Go(func() {
+			q, verdict := newQuery(), &risk.Verdict{}
+			for range checksPerWorker {
+				if err := c.Check(q, verdict); err != nil || verdict.Advice != risk.Allow {
+					t.Errorf("%v: %+v", err, verdict)
 					return
 				}
 			}
 		})
 	}
-	all.Wait()
+	workers.Wait()
 	records := make([]runtime.BlockProfileRecord, 1000)
 	n, _ := runtime.MutexProfile(records)
 	for _, r := range records[:min(n, len(records))] {
-		frames, ours, grows, trace := runtime.CallersFrames(r.Stack()), false, false, ""
+		frames, inCheck, growsStack, trace := runtime.CallersFrames(r.Stack()), false, false, ""
 		for {
 			frame, more := frames.Next()
 			trace += "\n" + frame.Function
-			ours = ours || strings.Contains(frame.Function, "/check.(*Checker).Check")
-			grows = grows || frame.Function == "runtime.newstack" // the runtime's own lock
+			inCheck = inCheck || strings.Contains(frame.Function, "/check.(*Checker).Check")
+			growsStack = growsStack || frame.Function == "runtime.newstack" // takes a lock inside the runtime
 			if !more {
 				break
 			}
 		}
-		if ours && !grows {
-			t.Errorf("%d waits for a lock:%s", r.Count, trace)
+		if inCheck && !growsStack {
+			t.Errorf("Check waited %d times for a lock at:%s", r.Count, trace)
 		}
 	}
-	if s := c.Stats(); s.Lookups < 4*each*6-4*2*lookupBatch {
-		t.Errorf("%d lookups were counted", s.Lookups)
+	// Each of the 4 workers looks up 6 identifiers per check. Lookups are added to the statistics
+	// in batches, so allow for up to 2 missing batches per worker.
+	if s := c.Stats(); s.Lookups < 4*checksPerWorker*6-4*2*lookupBatch {
+		t.Errorf("only %d lookups were counted", s.Lookups)
 	}
 }
 
-// One goroutine adds and removes listings, another one rebuilds the filter without a pause, and a
-// third one changes exceptions, while the Source drops old versions. Each verdict must be right for
-// the version that it names.
-func TestVerdictsMatchTheirHeadDuringChangesAndBuilds(t *testing.T) {
+// The test adds and removes blacklist entries, and drops old versions from the Source. Meanwhile,
+// one goroutine keeps rebuilding the in-memory filter, and another keeps setting overrides. Each
+// verdict names the version of the blacklist that it used, and must be correct for that version.
+func TestVerdictsMatchTheirVersionDuringChangesAndRebuilds(t *testing.T) {
 	const versions, readers = 400, 3
 	source := newTestSource()
 	c := newChecker(t, source, 0, Config{RecentKeys: 16, RetryAfter: time.Millisecond, MaxAge: time.Hour})
 	ctx, stop := context.WithCancel(context.Background())
-	var side, reading sync.WaitGroup
-	side.Go(func() { c.Run(ctx) })
-	side.Go(func() {
+	var background, readerGroup sync.WaitGroup
+	background.Go(func() { c.Run(ctx) })
+	background.Go(func() {
 		for ctx.Err() == nil {
 			if err := c.SetOverrides([]Override{{Kind: risk.KindIP, Advice: risk.Allow, Expires: farFuture}}); err != nil {
 				t.Error(err)
@@ -122,16 +125,16 @@ func TestVerdictsMatchTheirHeadDuringChangesAndBuilds(t *testing.T) {
 		}
 	})
 	for range readers {
-		reading.Go(func() { checkUntil(t, c, versions) })
+		readerGroup.Go(func() { checkUntil(t, c, versions) })
 	}
-	// Version n lists key n and purges key n-100.
+	// Version n adds key n to the blacklist, and removes key n-100.
 	for n := 1; n <= versions; n++ {
 		if n <= 100 {
 			c.ApplyBatch(source.list(keyNumber(n)))
 		} else {
-			c.ApplyBatch(source.write(func(page map[Key][]risk.ListingDetail) {
-				page[keyNumber(n)] = []risk.ListingDetail{authorityListing(keyNumber(n), uint64(n))}
-				delete(page, keyNumber(n-100))
+			c.ApplyBatch(source.write(func(listings map[Key][]risk.ListingDetail) {
+				listings[keyNumber(n)] = []risk.ListingDetail{authorityListing(keyNumber(n), uint64(n))}
+				delete(listings, keyNumber(n-100))
 			}, []Key{keyNumber(n)}, []Key{keyNumber(n - 100)}))
 		}
 		if n%50 == 0 {
@@ -139,32 +142,33 @@ func TestVerdictsMatchTheirHeadDuringChangesAndBuilds(t *testing.T) {
 		}
 		runtime.Gosched()
 	}
-	reading.Wait()
+	readerGroup.Wait()
 	stop()
-	side.Wait()
+	background.Wait()
 	if s := c.Stats(); s.Damage != 0 || s.Builds < 3 {
-		t.Errorf("the counts are %+v", s)
+		t.Errorf("got statistics %+v, want no damage and at least 3 builds", s)
 	}
 }
 
-// checkUntil checks keys around the head until it has seen the last version.
-func checkUntil(t *testing.T, c *Checker, last uint64) {
-	v, now := &risk.Verdict{}, uint64(0)
+// checkUntil runs checks until a verdict names lastVersion. It cycles through 130 keys, so that it
+// covers the 100 listed keys, some removed keys and some keys that are not yet listed.
+func checkUntil(t *testing.T, c *Checker, lastVersion uint64) {
+	verdict, version := &risk.Verdict{}, uint64(0)
 	q := queryFor(keyNumber(0))
-	for i := 0; now < last; i++ {
-		n := max(1, int(now)+10-i%130)
+	for i := 0; version < lastVersion; i++ {
+		n := max(1, int(version)+10-i%130)
 		k := keyNumber(n)
 		q.Subjects[0].Kind, q.Subjects[0].Asked[0] = k.Kind, risk.TokenLookup{Kind: k.Kind, Token: k.Token}
-		if err := c.Check(q, v); err != nil {
+		if err := c.Check(q, verdict); err != nil {
 			t.Error(err)
 			return
 		}
 		if i%64 == 0 {
-			runtime.Gosched() // the writer has its turn on a small machine too
+			runtime.Gosched() // let the writer run, even with few cores
 		}
-		now = v.Head.Size
-		if want := uint64(n) <= now && now < uint64(n)+100; v.Listed != want {
-			t.Errorf("key %d at size %d: listed is %v", n, now, v.Listed)
+		version = verdict.Head.Size
+		if want := uint64(n) <= version && version < uint64(n)+100; verdict.Listed != want {
+			t.Errorf("key %d at version %d: got listed=%v, want the opposite", n, version, verdict.Listed)
 			return
 		}
 	}

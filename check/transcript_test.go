@@ -15,7 +15,7 @@ import (
 
 var rewrite = flag.Bool("rewrite", false, "write what the checker says into the transcripts")
 
-// The rule sets of the transcripts by name.
+// ruleTexts has the rule sets that a transcript can load by name.
 var ruleTexts = map[string]string{
 	"none": "",
 	"bad":  "name: bad\nrules: nonsense\n",
@@ -29,8 +29,9 @@ rules:
 `,
 }
 
-// Each block of a transcript is commands, a line of dashes and what comes of
-// them. Run with -rewrite to accept a change, and read the difference.
+// TestTranscripts runs the transcripts in testdata against a Checker. A transcript consists of
+// blocks that are separated by empty lines. Each block has commands, a line of dashes, and the
+// expected output. To accept changed output, run the test with -rewrite and review the diff.
 func TestTranscripts(t *testing.T) {
 	for _, name := range []string{"matching", "advice", "rules", "trouble", "overrides", "weigh", "rulesoff"} {
 		t.Run(name, func(t *testing.T) {
@@ -39,31 +40,32 @@ func TestTranscripts(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			got := newScene(t).play(string(text))
+			got := newTranscriptRunner(t).run(string(text))
 			if *rewrite {
 				if err := os.WriteFile(path, []byte(got), 0o644); err != nil {
 					t.Fatal(err)
 				}
 			} else if got != string(text) {
-				t.Errorf("got:\n%s", got)
+				t.Errorf("the output differs from the transcript; got:\n%s", got)
 			}
 		})
 	}
 }
 
-// scene is a checker and its surroundings, driven by words.
-type scene struct {
+// transcriptRunner runs the commands of a transcript against a Checker with a fake clock and an
+// in-memory source of listings (blacklist entries).
+type transcriptRunner struct {
 	t         *testing.T
 	now       time.Time
-	book      *testSource
+	source    *testSource
 	checker   *Checker
 	overrides []Override
 	out       strings.Builder
 }
 
-func newScene(t *testing.T) *scene {
-	s := &scene{t: t, now: time.UnixMilli(1000), book: newTestSource()}
-	s.checker = newChecker(t, s.book, 0, Config{
+func newTranscriptRunner(t *testing.T) *transcriptRunner {
+	s := &transcriptRunner{t: t, now: time.UnixMilli(1000), source: newTestSource()}
+	s.checker = newChecker(t, s.source, 0, Config{
 		MaxAge: 500 * time.Millisecond,
 		Now:    func() time.Time { return s.now },
 		Alarm:  func(err error) { fmt.Fprintf(&s.out, "alarm: %s\n", strings.ReplaceAll(err.Error(), "\n", "; ")) },
@@ -71,22 +73,24 @@ func newScene(t *testing.T) *scene {
 	return s
 }
 
-func (s *scene) play(text string) string {
-	var played []string
+// run executes a transcript, and returns it with the actual output in place of the expected output.
+func (s *transcriptRunner) run(text string) string {
+	var blocks []string
 	for block := range strings.SplitSeq(strings.TrimRight(text, "\n"), "\n\n") {
 		commands, _, _ := strings.Cut(block, "\n----")
 		s.out.Reset()
 		for line := range strings.SplitSeq(commands, "\n") {
 			if !strings.HasPrefix(line, "#") {
-				s.do(strings.Fields(line))
+				s.runCommand(strings.Fields(line))
 			}
 		}
-		played = append(played, strings.TrimRight(commands+"\n----\n"+s.out.String(), "\n"))
+		blocks = append(blocks, strings.TrimRight(commands+"\n----\n"+s.out.String(), "\n"))
 	}
-	return strings.Join(played, "\n\n") + "\n"
+	return strings.Join(blocks, "\n\n") + "\n"
 }
 
-func (s *scene) do(words []string) {
+// runCommand executes one line of a transcript. Words of the form name=value are options.
+func (s *transcriptRunner) runCommand(words []string) {
 	options := map[string]string{}
 	for _, word := range words[1:] {
 		if name, value, ok := strings.Cut(word, "="); ok {
@@ -95,33 +99,33 @@ func (s *scene) do(words []string) {
 	}
 	switch words[0] {
 	case "clock":
-		s.now = time.UnixMilli(s.number(words[1]))
+		s.now = time.UnixMilli(s.parseNumber(words[1]))
 	case "fresh":
 		s.checker.MarkViewComplete(s.now)
 	case "list":
-		s.list(words[1], s.key(words[2]), options)
+		s.addListing(words[1], s.parseKey(words[2]), options)
 	case "state":
-		s.state(words[1], words[2])
+		s.setListingState(words[1], words[2])
 	case "purge":
-		s.absorb(s.book.unlist(s.key(words[1])))
+		s.applyBatch(s.source.unlist(s.parseKey(words[1])))
 	case "network-time":
-		b := s.book.list()
-		b.Time = s.number(words[1])
-		s.checker.ApplyBatch(b)
+		batch := s.source.list()
+		batch.Time = s.parseNumber(words[1])
+		s.checker.ApplyBatch(batch)
 	case "rules":
-		s.rules(words[1:])
-	case "lose":
-		lost := s.key(words[1])
-		page := (*s.book.pages.Load())[s.book.last]
-		delete(page, lost)
+		s.setRules(words[1:])
+	case "lose": // simulate damage: the checker is not notified
+		lost := s.parseKey(words[1])
+		listings := (*s.source.pages.Load())[s.source.last]
+		delete(listings, lost)
 	case "protect":
-		b := s.book.list()
-		k := s.key(words[1])
-		b.Protected = []*risk.ProtectionDetail{{Protection: risk.Protection{Kind: k.Kind, Since: 0, Expiry: s.number(options["expires"])},
+		batch := s.source.list()
+		k := s.parseKey(words[1])
+		batch.Protected = []*risk.ProtectionDetail{{Protection: risk.Protection{Kind: k.Kind, Since: 0, Expiry: s.parseNumber(options["expires"])},
 			Body: risk.ProtectionBody{Token: k.Token, Covers: "clinics", Comment: "approved"}}}
-		s.absorb(b)
+		s.applyBatch(batch)
 	case "override":
-		s.override(s.key(words[1]), options)
+		s.addOverride(s.parseKey(words[1]), options)
 	case "check":
 		s.check(words[1:], options)
 	default:
@@ -129,45 +133,46 @@ func (s *scene) do(words []string) {
 	}
 }
 
-func (s *scene) absorb(b Batch) {
+// applyBatch passes changes to the checker, and leaves the network's time unchanged.
+func (s *transcriptRunner) applyBatch(b Batch) {
 	b.Time = s.checker.Load().Time
 	s.checker.ApplyBatch(b)
 }
 
-func (s *scene) list(id string, k Key, options map[string]string) {
-	st := authorityListing(k, 0)
-	st.Listing.ID, _ = risk.ParseItemID(id)
-	st.Body.Note, st.Body.NoteZH = strings.ReplaceAll(options["note"], "_", " "), "中文"
+func (s *transcriptRunner) addListing(id string, k Key, options map[string]string) {
+	detail := authorityListing(k, 0)
+	detail.Listing.ID, _ = risk.ParseItemID(id)
+	detail.Body.Note, detail.Body.NoteZH = strings.ReplaceAll(options["note"], "_", " "), "中文"
 	for name, value := range options {
-		it, body := &st.Listing.Item, &st.Body
+		item, body := &detail.Listing.Item, &detail.Body
 		switch name {
 		case "note":
 		case "scope":
-			it.Scope = s.scope(value)
+			item.Scope = s.parseScope(value)
 		case "reporter":
-			st.Listing.Reporter = risk.ID{byte(s.number(value))}
+			detail.Listing.Reporter = risk.ID{byte(s.parseNumber(value))}
 		case "level":
-			it.Level = risk.Level(s.number(value))
+			item.Level = risk.Level(s.parseNumber(value))
 		case "code":
-			it.Code = uint16(s.number(value))
-		case "tier": // of the reporter's own case
-			st.ByHub, it.Origin = false, risk.Origin{Kind: risk.OriginOwn}
-			body.Tier = risk.Tier(s.number(value))
+			item.Code = uint16(s.parseNumber(value))
+		case "tier": // strength of the reporter's own evidence
+			detail.ByHub, item.Origin = false, risk.Origin{Kind: risk.OriginOwn}
+			body.Tier = risk.Tier(s.parseNumber(value))
 		case "copied":
-			st.ByHub, it.Origin = false, risk.OriginNamed(risk.OriginCopy, value)
+			detail.ByHub, item.Origin = false, risk.OriginNamed(risk.OriginCopy, value)
 			body.Tier = 2
 		case "purpose":
 			body.Purposes, _ = risk.ParsePurpose(value)
 		case "category":
 			body.Category = value
 		case "occurred":
-			body.OccurredFrom = s.number(value)
+			body.OccurredFrom = s.parseNumber(value)
 		case "expiry":
-			it.Expiry = s.number(value)
+			item.Expiry = s.parseNumber(value)
 		case "effective":
-			body.Effective = s.number(value)
+			body.Effective = s.parseNumber(value)
 		case "list":
-			it.List, _ = risk.ParseList(value)
+			item.List, _ = risk.ParseList(value)
 		case "part":
 			body.Part, _ = risk.ParseCaseRole(value)
 		case "action":
@@ -181,81 +186,85 @@ func (s *scene) list(id string, k Key, options map[string]string) {
 			s.t.Fatalf("list: no such option: %s", name)
 		}
 	}
-	s.absorb(s.book.write(func(page map[Key][]risk.ListingDetail) {
-		page[k] = append(slices.Clone(page[k]), st)
+	s.applyBatch(s.source.write(func(listings map[Key][]risk.ListingDetail) {
+		listings[k] = append(slices.Clone(listings[k]), detail)
 	}, []Key{k}, nil))
 }
 
-func (s *scene) state(id, name string) {
-	want := map[string]risk.ListingState{"pending": risk.PendingSecond, "suspended": risk.Suspended, "withdrawn": risk.Withdrawn, "disputed": risk.Disputed}[name]
-	s.absorb(s.book.write(func(page map[Key][]risk.ListingDetail) {
-		for k, list := range page {
+func (s *transcriptRunner) setListingState(id, name string) {
+	newState := map[string]risk.ListingState{"pending": risk.PendingSecond, "suspended": risk.Suspended, "withdrawn": risk.Withdrawn, "disputed": risk.Disputed}[name]
+	s.applyBatch(s.source.write(func(listings map[Key][]risk.ListingDetail) {
+		for k, list := range listings {
 			list = slices.Clone(list)
 			for i := range list {
 				if list[i].Listing.ID.String() == id {
-					list[i].Listing.State = want
+					list[i].Listing.State = newState
 				}
 			}
-			page[k] = list
+			listings[k] = list
 		}
 	}, nil, nil))
 }
 
-func (s *scene) rules(versions []string) {
-	b := s.book.list()
-	for _, word := range versions {
+// setRules loads rule sets from words of the form VERSION=NAME. A word of the form RULE-until=TIME
+// switches a rule off until that time.
+func (s *transcriptRunner) setRules(words []string) {
+	b := s.source.list()
+	for _, word := range words {
 		number, name, _ := strings.Cut(word, "=")
 		if id, until, off := strings.Cut(word, "-until="); off {
-			b.Off = append(b.Off, RuleOff{Rule: id, Until: s.number(until)})
+			b.Off = append(b.Off, RuleOff{Rule: id, Until: s.parseNumber(until)})
 			continue
 		}
-		b.Rules = append(b.Rules, RuleSet{Version: uint32(s.number(number)), Text: []byte(ruleTexts[name])})
+		b.Rules = append(b.Rules, RuleSet{Version: uint32(s.parseNumber(number)), Text: []byte(ruleTexts[name])})
 	}
-	s.absorb(b)
+	s.applyBatch(b)
 }
 
-func (s *scene) override(k Key, options map[string]string) {
+func (s *transcriptRunner) addOverride(k Key, options map[string]string) {
 	advice, _ := risk.ParseAdvice(options["advice"])
 	s.overrides = append(s.overrides, Override{Kind: k.Kind, Token: k.Token, Advice: advice,
-		Expires: s.number(options["expires"]), Comment: options["comment"]})
+		Expires: s.parseNumber(options["expires"]), Comment: options["comment"]})
 	if err := s.checker.SetOverrides(s.overrides); err != nil {
 		s.t.Fatal(err)
 	}
 }
 
-// check reads subjects as role:kind:token+kind:token@scope, the first part
-// being the subject's own kind.
-func (s *scene) check(words []string, options map[string]string) {
-	q := &Query{MaxAge: time.Duration(s.number(options["max_age"])) * time.Millisecond}
+// check runs a payment check and prints the verdict. Each subject (a party or thing in the payment)
+// is one word of the form ROLE:KIND:TOKEN, where TOKEN stands for a hashed identifier. Further
+// lookups for the same subject follow as +KIND:TOKEN. Any lookup may end in a scope, such as
+// @ipv4/24. The first KIND is the kind of the subject.
+func (s *transcriptRunner) check(words []string, options map[string]string) {
+	q := &Query{MaxAge: time.Duration(s.parseNumber(options["max_age"])) * time.Millisecond}
 	q.Payment.Phase, _ = risk.ParsePhase(options["phase"])
 	q.Payment.Purpose, _ = risk.ParsePurpose(options["purpose"])
-	q.Payment.Amount, q.Payment.Time = s.number(options["amount"]), s.number(options["time"])
+	q.Payment.Amount, q.Payment.Time = s.parseNumber(options["amount"]), s.parseNumber(options["time"])
 	for _, word := range words {
 		name, rest, ok := strings.Cut(word, ":")
 		role, err := risk.ParseRole(name)
 		if !ok || err != nil {
 			continue
 		}
-		one := Subject{Role: role}
+		subject := Subject{Role: role}
 		for part := range strings.SplitSeq(rest, "+") {
 			key, scope, _ := strings.Cut(part, "@")
-			k := s.key(key)
-			if one.Kind == 0 {
-				one.Kind = k.Kind
+			k := s.parseKey(key)
+			if subject.Kind == 0 {
+				subject.Kind = k.Kind
 			}
-			one.Asked = append(one.Asked, risk.TokenLookup{Kind: k.Kind, Token: k.Token, Scope: s.scope(scope)})
+			subject.Asked = append(subject.Asked, risk.TokenLookup{Kind: k.Kind, Token: k.Token, Scope: s.parseScope(scope)})
 		}
-		q.Subjects = append(q.Subjects, one)
+		q.Subjects = append(q.Subjects, subject)
 	}
 	v := &risk.Verdict{}
 	if err := s.checker.Check(q, v); err != nil {
 		fmt.Fprintf(&s.out, "error: %v\n", err)
 		return
 	}
-	s.print(v)
+	s.printVerdict(v)
 }
 
-func (s *scene) print(v *risk.Verdict) {
+func (s *transcriptRunner) printVerdict(v *risk.Verdict) {
 	fmt.Fprintf(&s.out, "%s listed=%v reporters=%d rules=%d size=%d age=%d stale=%v", v.Advice, v.Listed, v.Reporters, v.RulesVersion, v.Head.Size, v.AgeMillis, v.Stale)
 	if len(v.Shadow) > 0 {
 		fmt.Fprintf(&s.out, " shadow=%s", strings.Join(v.Shadow, ","))
@@ -280,7 +289,7 @@ func (s *scene) print(v *risk.Verdict) {
 	}
 }
 
-func (s *scene) key(word string) Key {
+func (s *transcriptRunner) parseKey(word string) Key {
 	name, token, _ := strings.Cut(word, ":")
 	kind, err := risk.ParseKind(name)
 	if err != nil {
@@ -291,16 +300,16 @@ func (s *scene) key(word string) Key {
 	return k
 }
 
-func (s *scene) scope(word string) risk.Scope {
+func (s *transcriptRunner) parseScope(word string) risk.Scope {
 	name, length, ok := strings.Cut(word, "/")
 	if !ok {
 		return risk.Scope{}
 	}
 	family := map[string]risk.Family{"ipv4": risk.FamilyIPv4, "ipv6": risk.FamilyIPv6, "domain": risk.FamilyDomain}[name]
-	return risk.Scope{Family: family, Length: uint8(s.number(length))}
+	return risk.Scope{Family: family, Length: uint8(s.parseNumber(length))}
 }
 
-func (s *scene) number(word string) int64 {
+func (s *transcriptRunner) parseNumber(word string) int64 {
 	if word == "" {
 		return 0
 	}
@@ -312,20 +321,20 @@ func (s *scene) number(word string) int64 {
 }
 
 func TestReasonHasATextIfTheListingHasNone(t *testing.T) {
-	st := authorityListing(keyNumber(0), 1)
-	st.Body.Note, st.Body.NoteZH = "", ""
+	detail := authorityListing(keyNumber(0), 1)
+	detail.Body.Note, detail.Body.NoteZH = "", ""
 	source := newTestSource()
 	c := newChecker(t, source, 0, Config{})
 	k := keyNumber(0)
-	c.ApplyBatch(source.write(func(page map[Key][]risk.ListingDetail) { page[k] = []risk.ListingDetail{st} }, []Key{k}, nil))
-	r := mustCheck(t, c, queryFor(k)).Reasons[0]
-	if want := "merchant is on the black list, level 1, code 02"; r.Text != want {
-		t.Errorf("the text is %q, want %q", r.Text, want)
+	c.ApplyBatch(source.write(func(listings map[Key][]risk.ListingDetail) { listings[k] = []risk.ListingDetail{detail} }, []Key{k}, nil))
+	reason := mustCheck(t, c, queryFor(k)).Reasons[0]
+	if want := "merchant is on the black list, level 1, code 02"; reason.Text != want {
+		t.Errorf("the text is %q, want %q", reason.Text, want)
 	}
-	if want := "黑名单，风险等级1，类型02"; r.TextZH != want {
-		t.Errorf("the Chinese text is %q, want %q", r.TextZH, want)
+	if want := "黑名单，风险等级1，类型02"; reason.TextZH != want {
+		t.Errorf("the Chinese text is %q, want %q", reason.TextZH, want)
 	}
-	if r.List != risk.ListBlack || r.Part != risk.CaseRoleSuspect || r.Reporter != (risk.ID{1}) || r.Expires != farFuture {
-		t.Errorf("the reason is %+v", r)
+	if reason.List != risk.ListBlack || reason.Part != risk.CaseRoleSuspect || reason.Reporter != (risk.ID{1}) || reason.Expires != farFuture {
+		t.Errorf("the reason has the wrong list, role, reporter or expiry: %+v", reason)
 	}
 }
