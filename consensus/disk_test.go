@@ -130,7 +130,7 @@ func TestFailingDiskEndsTheServer(t *testing.T) {
 
 func TestFailedSyncEndsTheServer(t *testing.T) {
 	inBubble(t, func(t *testing.T, n *network) {
-		n.tune = cutOften
+		n.tune = truncateOften
 		n.startVoters(1)
 		s := n.leader()
 		s.machine.withLock(func(m *testMachine) { m.unsync = syscall.EIO })

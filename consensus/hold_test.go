@@ -55,7 +55,7 @@ func TestHeldServerRefusesImages(t *testing.T) {
 	inBubble(t, func(t *testing.T, n *network) {
 		held := n.addHoldSwitches("late")
 		tune := n.tune
-		n.tune = func(c *Config) { tune(c); cutOften(c) }
+		n.tune = func(c *Config) { tune(c); truncateOften(c) }
 		n.startVoters(1)
 		leader := n.leader()
 		publishMany(n, leader, 50)

@@ -9,7 +9,7 @@ import (
 // once, and so on.
 func TestLogKeepsEntriesBehindAnImageInTransfer(t *testing.T) {
 	inBubble(t, func(t *testing.T, n *network) {
-		n.tune = cutOften
+		n.tune = truncateOften
 		n.startVoters(3)
 		leader := n.leader()
 		publishMany(n, leader, 50)

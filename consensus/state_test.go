@@ -12,11 +12,12 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// cutOften makes a server truncate its log after a few entries, and keep few of them.
-func cutOften(c *Config) {
+// truncateOften makes a server truncate its Raft log after every few entries, and keep only four.
+func truncateOften(c *Config) {
 	c.SnapshotThreshold, c.SnapshotInterval, c.TrailingLogs = 8, 100*time.Millisecond, 4
 }
 
+// publishMany commits count numbered entries through server s, and returns their texts.
 func publishMany(n *network, s *testServer, count int) (texts []string) {
 	n.t.Helper()
 	for i := range count {
@@ -28,17 +29,17 @@ func publishMany(n *network, s *testServer, count int) (texts []string) {
 
 func TestRestartAppliesEachEntryOnce(t *testing.T) {
 	for _, test := range []struct {
-		name string
-		disk func(*testMachine) *testMachine // what is left of the machine
+		name      string
+		afterStop func(*testMachine) *testMachine // returns the state machine after the stop
 	}{
 		{"the process ended", func(m *testMachine) *testMachine { return m }},
 		{"the power failed", (*testMachine).crash},
 	} {
-		for _, cut := range []bool{false, true} {
-			t.Run(fmt.Sprintf("%s, log cut %v", test.name, cut), func(t *testing.T) {
+		for _, truncate := range []bool{false, true} {
+			t.Run(fmt.Sprintf("%s, log truncated %v", test.name, truncate), func(t *testing.T) {
 				inBubble(t, func(t *testing.T, n *network) {
-					if cut {
-						n.tune = cutOften
+					if truncate {
+						n.tune = truncateOften
 					}
 					n.startVoters(1)
 					s := n.leader()
@@ -46,9 +47,9 @@ func TestRestartAppliesEachEntryOnce(t *testing.T) {
 					n.sleep(time.Second)
 					want = append(want, publishMany(n, s, 5)...)
 					s.stop()
-					s.machine = test.disk(s.machine)
-					if !cut && test.name == "the power failed" && s.machine.Position().Index != 0 {
-						t.Fatal("the machine was synced; this case wants one that was not")
+					s.machine = test.afterStop(s.machine)
+					if !truncate && test.name == "the power failed" && s.machine.Position().Index != 0 {
+						t.Fatal("the state machine was synced to disk, but this case needs an unsynced one")
 					}
 					s.start()
 					n.leader()
@@ -57,7 +58,7 @@ func TestRestartAppliesEachEntryOnce(t *testing.T) {
 					}
 					want = append(want, publishMany(n, s, 1)...)
 					if got := s.machine.texts(); !slices.Equal(got, want) {
-						t.Fatalf("after one more: %v, want %v", got, want)
+						t.Fatalf("after one more entry: %v, want %v", got, want)
 					}
 				})
 			})
@@ -67,22 +68,22 @@ func TestRestartAppliesEachEntryOnce(t *testing.T) {
 
 func TestLogIsTruncatedOnlyUpToTheSyncedState(t *testing.T) {
 	inBubble(t, func(t *testing.T, n *network) {
-		n.tune = cutOften
+		n.tune = truncateOften
 		n.startVoters(3)
 		leader := n.leader()
 		publishMany(n, leader, 40)
-		n.waitUntil("the log is cut", func() bool { return leader.Stats().First > 20 })
+		n.waitUntil("the log is truncated", func() bool { return leader.Stats().First > 20 })
 		first, synced := leader.Stats().First, uint64(0)
 		leader.machine.withLock(func(m *testMachine) { synced = m.disk.At.Index })
 		if first > synced+1 {
-			t.Fatalf("the log begins at %d but only %d is on disk", first, synced)
+			t.Fatalf("the log begins at %d but the state on disk ends at entry %d", first, synced)
 		}
 	})
 }
 
-// A barrier is the last entry that raft delivered, and the machine has not seen
-// it. A log that is cut there must not lie beyond the machine's position.
-func TestTruncationBehindABarrierLeavesNoGap(t *testing.T) {
+// Raft counts a barrier entry as applied, but never passes it to the state machine. If the log is
+// truncated after a barrier, it must still contain all entries after the state machine's position.
+func TestTruncationAfterABarrierLeavesNoGap(t *testing.T) {
 	inBubble(t, func(t *testing.T, n *network) {
 		n.tune = func(c *Config) {
 			c.SnapshotThreshold, c.SnapshotInterval, c.TrailingLogs = 1, 100*time.Millisecond, 1
@@ -96,7 +97,7 @@ func TestTruncationBehindABarrierLeavesNoGap(t *testing.T) {
 			n.leader()
 			n.sleep(time.Second)
 			if first, at := s.Stats().First, s.machine.Position().Index; first > at+1 {
-				t.Fatalf("the log begins at %d, the machine is at %d", first, at)
+				t.Fatalf("the log begins at %d, which leaves a gap after the state machine at %d", first, at)
 			}
 		}
 		late := n.add("late")
@@ -106,13 +107,15 @@ func TestTruncationBehindABarrierLeavesNoGap(t *testing.T) {
 	})
 }
 
+// An image is a Raft snapshot. A server needs one if the leader has already truncated the entries
+// that the server lacks.
 func TestLateServerGetsAnImage(t *testing.T) {
 	inBubble(t, func(t *testing.T, n *network) {
-		n.tune = cutOften
+		n.tune = truncateOften
 		n.startVoters(3)
 		leader := n.leader()
 		publishMany(n, leader, 50)
-		n.waitUntil("the log is cut", func() bool { return leader.Stats().First > 20 })
+		n.waitUntil("the log is truncated", func() bool { return leader.Stats().First > 20 })
 
 		late := n.add("late")
 		n.reconcile(leader, n.listServers()...)
@@ -122,7 +125,7 @@ func TestLateServerGetsAnImage(t *testing.T) {
 			t.Fatal("no image was sent")
 		}
 		if first := late.Stats().First; first <= 1 {
-			t.Fatalf("the late server's log begins at %d; it was not brought by an image", first)
+			t.Fatalf("the late server's log begins at %d, so it did not start from an image", first)
 		}
 		// After a restart, the server must still have all entries, and be able to send them to
 		// others.
@@ -136,60 +139,60 @@ func TestLateServerGetsAnImage(t *testing.T) {
 
 func TestDamagedImageLeavesTheOldState(t *testing.T) {
 	inBubble(t, func(t *testing.T, n *network) {
-		n.tune = cutOften
+		n.tune = truncateOften
 		n.startVoters(3)
 		leader := n.leader()
-		behind := withoutServer(n.servers, leader)[0]
+		follower := withoutServer(n.servers, leader)[0]
 		old := publishMany(n, leader, 5)
 		n.allEqual(n.servers...)
 		for _, s := range n.servers {
 			s.machine.withLock(func(m *testMachine) { m.corrupt = true })
 		}
-		behind.gate.Cut()
+		follower.gate.Cut() // disconnect it from the network
 		publishMany(n, leader, 50)
 		n.sleep(time.Second)
-		behind.gate.Heal()
-		if err := <-behind.Failed(); !errors.Is(err, ErrRestart) {
-			t.Fatalf("images in vain end with %v, want ErrRestart", err)
+		follower.gate.Heal()
+		if err := <-follower.Failed(); !errors.Is(err, ErrRestart) {
+			t.Fatalf("after repeated damaged images, got error %v, want ErrRestart", err)
 		}
-		if st := behind.Stats(); st.ImagesRefused != 3 || st.ImagesReceived != 0 {
+		if st := follower.Stats(); st.ImagesRefused != 3 || st.ImagesReceived != 0 {
 			t.Fatalf("%d images are refused and %d installed, want 3 and 0", st.ImagesRefused, st.ImagesReceived)
 		}
 		// The leader may still send entries that it had read before it truncated its log.
-		got, all := behind.machine.texts(), leader.machine.texts()
+		got, all := follower.machine.texts(), leader.machine.texts()
 		if len(got) < len(old) || len(got) >= len(all) || !slices.Equal(got, all[:len(got)]) {
 			t.Fatalf("the state is %v after a damaged image, want the old %v and at most entries that continue it", got, old)
 		}
 		for _, s := range n.servers {
 			s.machine.withLock(func(m *testMachine) { m.corrupt = false })
 		}
-		behind.stop()
-		behind.start()
+		follower.stop()
+		follower.start()
 		n.allEqual(n.servers...)
 	})
 }
 
 func TestRepeatedImagesWithoutProgressNeedARestart(t *testing.T) {
-	var c imageCounts
+	var counts imageCounts
 	for round := range 2 {
 		for range fruitlessLimit - 1 {
-			if err := c.attempted(nil); err != nil {
+			if err := counts.attempted(nil); err != nil {
 				t.Fatal(err)
 			}
 		}
 		if round == 0 {
-			c.continued()
+			counts.continued() // applying entries resets the count of images in a row
 		}
 	}
-	if err := c.attempted(errors.New("refused")); !errors.Is(err, ErrRestart) {
-		t.Fatalf("the third image in a row answers %v", err)
+	if err := counts.attempted(errors.New("refused")); !errors.Is(err, ErrRestart) {
+		t.Fatalf("the third image in a row returned %v, want ErrRestart", err)
 	}
-	if c.installed.Load() != 4 || c.refused.Load() != 1 {
-		t.Fatalf("%d are installed and %d refused, want 4 and 1", c.installed.Load(), c.refused.Load())
+	if counts.installed.Load() != 4 || counts.refused.Load() != 1 {
+		t.Fatalf("%d are installed and %d refused, want 4 and 1", counts.installed.Load(), counts.refused.Load())
 	}
 }
 
-func TestTwoImagesAtATime(t *testing.T) {
+func TestAtMostTwoImagesAreOpenAtATime(t *testing.T) {
 	machine := &testMachine{}
 	machine.state.At = newPosition(7)
 	stopping := make(chan struct{})
@@ -204,25 +207,25 @@ func TestTwoImagesAtATime(t *testing.T) {
 	if _, _, err := store.Open(stateID); err != nil {
 		t.Fatal(err)
 	}
-	close(stopping)
+	close(stopping) // otherwise the next Open would wait for a free slot
 	if _, _, err := store.Open(stateID); !errors.Is(err, ErrStopped) {
-		t.Fatalf("a third image at a time answers %v", err)
+		t.Fatalf("opening a third image returned %v, want ErrStopped", err)
 	}
 	second.Close()
 }
 
-// A server that has lost the lead continues to send its image. The receiver reads it to the end
-// before it listens to the next leader.
+// A server must stop sending its image when it loses leadership. Otherwise the receiver would read
+// the image to the end before it accepted messages from the new leader.
 func TestImageOfAnEarlierLeaderIsRefused(t *testing.T) {
-	machine, term := &testMachine{}, uint64(0)
+	machine, leaderTerm := &testMachine{}, uint64(0) // 0 means that the server is not the leader
 	machine.state.At = newPosition(7)
-	store := newImages(machine, new(imageCounts), new(kept), func() uint64 { return term }, nil)
+	store := newImages(machine, new(imageCounts), new(kept), func() uint64 { return leaderTerm }, nil)
 	if _, _, err := store.Open(stateID); !errors.Is(err, errReignOver) || machine.countOpenedImages() > 0 {
-		t.Errorf("who does not lead opens one: %v", err)
+		t.Errorf("a server that is not the leader must not open an image; got error %v", err)
 	}
-	for _, next := range []uint64{0, 9} {
-		for range 2 * maxImages { // no slot is lost
-			term = 7
+	for _, nextTerm := range []uint64{0, 9} {
+		for range 2 * maxImages { // would block if a failed image kept its slot
+			leaderTerm = 7
 			_, image, err := store.Open(stateID)
 			if err != nil {
 				t.Fatal(err)
@@ -230,16 +233,17 @@ func TestImageOfAnEarlierLeaderIsRefused(t *testing.T) {
 			if _, err := image.Read(make([]byte, 4)); err != nil {
 				t.Error(err)
 			}
-			term = next
+			leaderTerm = nextTerm
 			if _, err := image.Read(make([]byte, 4)); !errors.Is(err, errReignOver) {
-				t.Errorf("in term %d the rest of it is read: %v", next, err)
+				t.Errorf("after the term changed to %d, Read returned %v, want errReignOver", nextTerm, err)
 			}
 			image.Close()
 		}
 	}
-	term, machine.making = 7, func() { term = 8 }
+	// Change the term while the state machine is writing the image.
+	leaderTerm, machine.making = 7, func() { leaderTerm = 8 }
 	if _, _, err := store.Open(stateID); !errors.Is(err, errReignOver) || machine.countOpenedImages() != 4*maxImages {
-		t.Errorf("it is made to its end: %v", err)
+		t.Errorf("writing an image must stop when the term changes; got error %v", err)
 	}
 }
 
@@ -248,48 +252,48 @@ func newPosition(index uint64) Position {
 	return Position{Index: index, Term: 3, Configuration: raft.EncodeConfiguration(conf), ConfigurationIndex: 1}
 }
 
-func TestSnapshotStoreReportsTheMachine(t *testing.T) {
+func TestSnapshotStoreReportsTheStateMachinePosition(t *testing.T) {
 	machine := &testMachine{}
 	store := newImages(machine, new(imageCounts), new(kept), func() uint64 { return 1 }, nil)
 	if list, err := store.List(); err != nil || len(list) != 0 {
-		t.Fatalf("an empty machine lists %v, %v", list, err)
+		t.Fatalf("List of an empty state machine returned %v, %v, want no snapshots", list, err)
 	}
 	machine.state.At = newPosition(7)
 	list, err := store.List()
 	if err != nil || len(list) != 1 || list[0].Index != 7 || list[0].Term != 3 || list[0].ConfigurationIndex != 1 {
-		t.Fatalf("it lists %+v, %v", list, err)
+		t.Fatalf("List returned %+v, %v, want one snapshot at index 7, term 3", list, err)
 	}
-	machine.state.At = newPosition(9) // moves on between List and Open
-	m, image, err := store.Open(list[0].ID)
+	machine.state.At = newPosition(9) // the state advances between List and Open
+	meta, image, err := store.Open(list[0].ID)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer image.Close()
-	if m.Index != 9 || m.Size == 0 || m.Size != image.(*outgoing).Size() {
-		t.Fatalf("Open says %+v, want index 9 and the image's size", m)
+	if meta.Index != 9 || meta.Size == 0 || meta.Size != image.(*outgoing).Size() {
+		t.Fatalf("Open returned %+v, want index 9 and the image's size", meta)
 	}
 	machine.state.At.Configuration = []byte("nonsense")
 	if _, err := store.List(); err == nil {
-		t.Fatal("a configuration that does not decode is listed")
+		t.Fatal("List returned no error for an invalid configuration")
 	}
 }
 
 func TestReconcileLog(t *testing.T) {
 	for _, test := range []struct {
 		name        string
-		first, last uint64 // of the log, all in term 3
-		at, term    uint64 // of the state
-		left        uint64 // last entry afterwards
-		refused     string
+		first, last uint64 // range of the log; all entries have term 3
+		at, term    uint64 // index and term of the state machine
+		wantLast    uint64 // last index of the log afterwards
+		wantErr     string // part of the expected error; empty for none
 	}{
 		{"both are empty", 0, 0, 0, 0, 0, ""},
 		{"the state is empty", 1, 9, 0, 0, 9, ""},
 		{"the state lies within the log", 1, 9, 5, 3, 9, ""},
 		{"the state ends where the log does", 1, 9, 9, 3, 9, ""},
-		{"the log begins right behind the state", 6, 9, 5, 3, 9, ""},
+		{"the log begins right after the state", 6, 9, 5, 3, 9, ""},
 		{"an image covers the log", 1, 9, 12, 3, 0, ""},
 		{"an image contradicts the log", 1, 9, 5, 4, 0, ""},
-		{"a hole between state and log", 7, 9, 5, 3, 9, "the log begins at 7"},
+		{"a gap between state and log", 7, 9, 5, 3, 9, "the log begins at 7"},
 		{"the state is lost", 2, 9, 0, 0, 9, "the state ends at entry 0"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -300,19 +304,20 @@ func TestReconcileLog(t *testing.T) {
 			at := newPosition(test.at)
 			at.Term = test.term
 			err := reconcileLog(store, at)
-			if (err != nil) != (test.refused != "") || err != nil && !strings.Contains(err.Error(), test.refused) {
-				t.Fatalf("the answer is %v, want %q in it", err, test.refused)
+			if (err != nil) != (test.wantErr != "") || err != nil && !strings.Contains(err.Error(), test.wantErr) {
+				t.Fatalf("got error %v, want %q in it", err, test.wantErr)
 			}
-			if last, _ := store.LastIndex(); last != test.left {
-				t.Fatalf("the log ends at %d, want %d", last, test.left)
+			if last, _ := store.LastIndex(); last != test.wantLast {
+				t.Fatalf("the log ends at %d, want %d", last, test.wantLast)
 			}
 		})
 	}
 }
 
-// The process ended after the machine had accepted an image, and before raft had deleted its log.
-// The old log must not be continued, because the state already has the next entries.
-func TestStartBehindAnImageDropsTheOldLog(t *testing.T) {
+// The test simulates a crash after the state machine installed an image, but before raft deleted
+// its old log. The server must not append to the old log, because the state already contains the
+// entries that would come next.
+func TestRestartAfterAnImageDropsTheOldLog(t *testing.T) {
 	inBubble(t, func(t *testing.T, n *network) {
 		n.startVoters(3)
 		leader := n.leader()
@@ -329,41 +334,43 @@ func TestStartBehindAnImageDropsTheOldLog(t *testing.T) {
 		publishMany(n, leader, 3)
 		n.allEqual(n.servers...)
 		if first := s.Stats().First; first != at+1 {
-			t.Fatalf("the log begins at %d, want %d, right behind the state", first, at+1)
+			t.Fatalf("the log begins at %d, want %d, right after the state", first, at+1)
 		}
 	})
 }
 
+// guardedLog must refuse to delete entries that the state machine still needs. The log has entries
+// 1 to 9. The state machine has applied them up to 6, and has synced them to disk up to 4.
 func TestGuardedLog(t *testing.T) {
 	for _, test := range []struct {
 		name       string
 		from, to   uint64
-		superseded bool
+		superseded bool // an image has replaced the state
 		allowed    bool
 	}{
-		{"cut what is on disk", 1, 4, false, true},
-		{"cut what is only applied", 1, 5, false, false},
-		{"truncate what was not delivered", 7, 9, false, true},
-		{"truncate what is applied", 6, 9, false, false},
-		{"truncate everything", 1, 9, false, false},
-		{"drop the log behind an image", 1, 9, true, true},
+		{"delete old entries that are synced", 1, 4, false, true},
+		{"delete an old entry that is not synced", 1, 5, false, false},
+		{"delete new entries that are not applied", 7, 9, false, true},
+		{"delete a new entry that is applied", 6, 9, false, false},
+		{"delete all entries", 1, 9, false, false},
+		{"delete all entries after an image", 1, 9, true, true},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			store := newMemStore()
 			d := newDelivery(&testMachine{}, newPosition(6))
 			d.raiseSynced(4)
-			g := guardedLog{store, d, newTrail(&Config{}, func() (uint64, bool) { return math.MaxUint64, true }), nil}
+			guarded := guardedLog{store, d, newTrail(&Config{}, func() (uint64, bool) { return math.MaxUint64, true }), nil}
 			for i := range uint64(9) {
-				if err := g.StoreLog(&raft.Log{Index: i + 1}); err != nil {
+				if err := guarded.StoreLog(&raft.Log{Index: i + 1}); err != nil {
 					t.Fatal(err)
 				}
 			}
 			d.superseded.Store(test.superseded)
-			if err := g.DeleteRange(test.from, test.to); (err == nil) != test.allowed {
-				t.Fatalf("the answer is %v", err)
+			if err := guarded.DeleteRange(test.from, test.to); (err == nil) != test.allowed {
+				t.Fatalf("DeleteRange returned the wrong result: %v", err)
 			}
-			if err := g.StoreLog(&raft.Log{Index: 10}); test.superseded && (err != nil || d.superseded.Load()) {
-				t.Fatalf("the next entry leaves the log open to deletion (%v)", err)
+			if err := guarded.StoreLog(&raft.Log{Index: 10}); test.superseded && (err != nil || d.superseded.Load()) {
+				t.Fatalf("storing the next entry must succeed and clear superseded; got error %v", err)
 			}
 		})
 	}
@@ -375,6 +382,6 @@ func TestOlderImageIsRefused(t *testing.T) {
 	d := newDelivery(machine, machine.state.At)
 	err := d.Restore(&stagedImage{staging: &testStaging{m: machine}, at: newPosition(8)})
 	if err == nil || machine.Position().Index != 9 {
-		t.Fatalf("an older image answers %v and leaves the state at %d", err, machine.Position().Index)
+		t.Fatalf("restoring an older image returned %v with the state at %d, want an error and 9", err, machine.Position().Index)
 	}
 }
