@@ -1,4 +1,6 @@
-// Package risknet is the root of a payment-risk sharing node. It holds no code:
-// the packages are in the folders beside it, README.md is for who runs a node,
-// DESIGN.md for who changes one. arch_test.go keeps the packages apart.
+// Package risknet is the root of risknet, a node that shares a payment blacklist between
+// institutions. This package has no code, because the code is in the subdirectories.
+//
+// README.md is for operators, and DESIGN.md is for developers. arch_test.go enforces which packages
+// may import each other.
 package risknet
