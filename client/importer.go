@@ -118,6 +118,9 @@ type ImportResult struct {
 	Ended     int // not listed, because the source has taken them back
 	// Lifted counts the listings that were lifted, because the source has taken them back or no longer names them.
 	Lifted int
+	// PredictedShrinkage is set in a dry run if the real import would return this error. Lifted then includes
+	// listings that the real import would keep.
+	PredictedShrinkage *ShrunkError
 	// Moved counts the listings that were made under an older token key or an older normal form, and have been replaced
 	// by listings under the newer one.
 	Moved int

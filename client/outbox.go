@@ -43,7 +43,9 @@ type OutboxLine struct {
 func OpenOutbox(path string) (*Outbox, error) {
 	file, err := os.OpenFile(path, os.O_CREATE|os.O_APPEND|os.O_RDWR, 0o600)
 	if err == nil {
-		err = endLine(file)
+		if err = endLine(file); err != nil {
+			_ = file.Close() // nothing was written
+		}
 	}
 	if err != nil {
 		return nil, fmt.Errorf("outbox: %w; name a file that can be written", err)

@@ -81,14 +81,10 @@ func (run *importRun) liftTakenBack(ctx context.Context) error {
 		return err
 	}
 	var left error
-	stood := found.current - run.result.Accepted
-	own, held := run.Template.Item.Origin.Kind == risk.OriginOwn, run.subjects.count
-	if own && held > 0 { // a public list may turn over from one day to the next
-		held = stood - len(found.dropped)
-	}
-	other := own && run.subjects.count > 0 && len(found.dropped) >= manyOthers && (len(found.dropped) == stood || found.isAnother())
-	if run.To != nil && len(found.dropped) > 0 && (other || held*2 < stood && !run.Anyway) {
-		left = &ShrunkError{Held: run.subjects.count, Stood: stood, Dropped: len(found.dropped), Other: other}
+	if shrunk := run.findShrinkage(&found); run.To == nil {
+		run.result.PredictedShrinkage = shrunk
+	} else if shrunk != nil {
+		left = shrunk
 		found.dropped, found.parts = nil, nil
 	}
 	if lost := len(found.dropped) + len(found.parts); lost > 0 && run.unread.count > 0 {
@@ -108,6 +104,25 @@ func (run *importRun) liftTakenBack(ctx context.Context) error {
 		return err
 	}
 	return left
+}
+
+// findShrinkage returns a [ShrunkError] if the listings that are missing from the file must not be lifted, and
+// nil otherwise.
+func (run *importRun) findShrinkage(found *comparison) *ShrunkError {
+	earlier, dropped := found.current, len(found.dropped)
+	if run.To != nil { // a dry run has added no listings
+		earlier -= run.result.Accepted
+	}
+	// A public list may replace all its entries from one day to the next, so its new entries count, too.
+	isOwn, remaining := run.Template.Item.Origin.Kind == risk.OriginOwn, run.subjects.count
+	if isOwn && remaining > 0 {
+		remaining = earlier - dropped
+	}
+	isOtherList := isOwn && run.subjects.count > 0 && dropped >= manyOthers && (dropped == earlier || found.isAnother())
+	if dropped > 0 && (isOtherList || remaining*2 < earlier && !run.Anyway) {
+		return &ShrunkError{Held: run.subjects.count, Stood: earlier, Dropped: dropped, Other: isOtherList}
+	}
+	return nil
 }
 
 // compare goes through the current listings of the reporter. It passes over listings under a token key that is not

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -193,6 +194,34 @@ func TestADryRunSaysWhatSyncWouldLift(t *testing.T) {
 	got := s.syncList(numberedLines(3))
 	if got.err != nil || got.Lifted != 7 || len(n.sent) != sent || len(n.currentListings(t)) != 10 {
 		t.Errorf("would lift %d (%v); %d commands sent", got.Lifted, got.err, len(n.sent)-sent)
+	}
+}
+
+func TestDryRunPredictsShrunkError(t *testing.T) {
+	for name, c := range map[string]struct {
+		origin, file           string
+		isConfirmed, isRefused bool
+	}{
+		"half of the list":                    {origin: "own", file: numberedLines(5)},
+		"less than half":                      {origin: "own", file: numberedLines(4), isRefused: true},
+		"less than half, confirmed":           {origin: "own", file: numberedLines(4), isConfirmed: true},
+		"less than half, and new entries":     {origin: "own", file: numberedLines(4) + "p\nq\nr\n", isRefused: true},
+		"an empty file":                       {origin: "own", isRefused: true},
+		"another list, confirmed":             {origin: "own", file: "p\nq\nr\ns\nt\n", isConfirmed: true, isRefused: true},
+		"a public list with only new entries": {origin: "copy:feed", file: "p\nq\nr\ns\nt\n"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := newNetwork(t)
+			s := newSource(t, n, risk.KindDevice, "origin", c.origin)
+			s.importList(numberedLines(10))
+			s.importer.To, s.importer.Anyway = nil, c.isConfirmed
+			dryRun := s.syncList(c.file)
+			s.importer.To = n.author()
+			refusal, isRefused := errors.AsType[*client.ShrunkError](s.syncList(c.file).err)
+			if dryRun.err != nil || isRefused != c.isRefused || !reflect.DeepEqual(dryRun.PredictedShrinkage, refusal) {
+				t.Errorf("the dry run predicted %v (error %v), but the import returned %v", dryRun.PredictedShrinkage, dryRun.err, refusal)
+			}
+		})
 	}
 }
 

@@ -164,6 +164,7 @@ func runImport(cmd *cobra.Command, o importOptions, paths []string) error {
 	noteReading(cmd, path, im, result)
 	noteLeftOut(cmd, lines, result)
 	noteSuspended(cmd, result)
+	notePredictedShrinkage(cmd, result.PredictedShrinkage)
 	var unlifted error // listings that the file does not name
 	if onlyLiftsMissing(err) {
 		unlifted, err = err, nil

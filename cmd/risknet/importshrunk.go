@@ -1,0 +1,21 @@
+package main
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/risknet/risknet/client"
+)
+
+// notePredictedShrinkage warns after a dry run that the real import would refuse to lift (end) the
+// listings that are missing from the file. It does nothing if shrunk is nil.
+func notePredictedShrinkage(cmd *cobra.Command, shrunk *client.ShrunkError) {
+	switch {
+	case shrunk == nil:
+	case shrunk.Other:
+		note(cmd, inLocale("sync: the real import would keep the %s listings that the file lacks, and fail, because the file seems to be another list with the same name; give each list its own name with --source",
+			"正式导入将保留文件中没有的 %s 条名单记录并报错：该文件似乎是同名的另一份名单；请用 --source 为每份名单单独命名"), formatCount(shrunk.Dropped))
+	default:
+		note(cmd, inLocale("sync: the real import would lift nothing that the file lacks, and fail, because %s of %s current listings are missing and the file may be cut off; if the file is complete, add --yes",
+			"正式导入将不撤销文件中没有的名单记录并报错：文件缺少 %s 条（现有 %s 条），可能不完整；如文件完整请加 --yes"), formatCount(shrunk.Dropped), formatCount(shrunk.Stood))
+	}
+}
