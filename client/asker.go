@@ -73,8 +73,8 @@ type askedNode struct {
 type AskerConfig struct {
 	// Nodes are the gRPC addresses of further nodes. They are asked in this order, after the
 	// client's own node. If Nodes is empty, the Asker uses the nodes that the network has on record
-	// for the client's institution. A client that was dialled with an explicit endpoint asks only
-	// that node.
+	// for the client's institution. A client that was dialled with another endpoint than its
+	// profile's asks only the node at that endpoint.
 	Nodes []string
 	// OtherInstitutions also allows nodes of other institutions. They are asked after the nodes of
 	// the client's institution. Such a node receives no identifiers and no exceptions, but it

@@ -107,8 +107,8 @@ func (a *Author) Sign(params risk.Params, items []risk.Item, bodies []risk.Body)
 	return risk.Sign(c, bodies, a.Keys...)
 }
 
-// Send sends a signed command, and resends it until a node returns the outcome or Patience has
-// passed. Resending is safe, because the network applies a command only once.
+// Send sends a signed command, and resends the same bytes until a node returns the outcome or
+// Patience has passed. Resending is safe, because the network applies a command only once.
 func (a *Author) Send(ctx context.Context, signed *risk.Signed) (*apiv1.Receipt, error) {
 	in := &apiv1.SubmitRequest{Signed: signed.Encode()}
 	if len(in.Signed) > risk.MaxEntryBytes {

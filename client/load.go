@@ -171,7 +171,7 @@ type loadStats struct {
 }
 
 // recordAnswer records the response to one message. Each missing or surplus answer in the response
-// counts as an error.
+// counts as an error, unless the response is empty or has only refusals.
 func (stats *loadStats) recordAnswer(started time.Time, asked *loadQuestion, out *loadAnswer) {
 	if out.refused > 0 {
 		stats.mu.Lock()

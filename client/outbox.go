@@ -19,8 +19,8 @@ import (
 // Outbox is a file in which an [Author] records every command before sending it. The author later
 // adds the result and the leader's promise, which is a signed statement that the command will be
 // added to the ledger. With this file, the institution's auditor can verify that the promises were
-// kept, and that nobody else signs commands in the institution's name. The file contains only the
-// ids of commands, so it has no raw identifiers and no command contents.
+// kept, and that nobody else signs commands in the institution's name. The file names each command
+// only by its id, so it has no raw identifiers and no command contents.
 //
 // The file has one JSON object per line. Several processes may append to it.
 type Outbox struct {

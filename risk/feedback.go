@@ -6,7 +6,7 @@ import (
 )
 
 // Act is a measure that an institution has taken because of a listing, such as denying a payment. A
-// listing is an entry in the shared blacklist.
+// listing is an entry on one of the shared lists; see [List].
 type Act struct {
 	Target ListingID
 	Action Advice

@@ -7,7 +7,7 @@ import (
 )
 
 // ItemOp is the operation of an [Item]. Most operations concern a listing, which is one
-// institution's blacklist entry about one subject, such as a merchant or a phone number.
+// institution's entry on a [List] about one subject, such as a merchant or a phone number.
 type ItemOp uint8
 
 // The operations.

@@ -1,7 +1,7 @@
 package risk
 
 // Status is the result of applying one [Item] of a command. Most items concern a listing, which is
-// an entry in the shared blacklist.
+// an entry on one of the shared lists; see [List].
 type Status uint8
 
 // The statuses of items.
@@ -17,7 +17,7 @@ const (
 	// From protocol 2 on:
 	WasSuspended Status = 8
 	WasResumed   Status = 9
-	WasRenewed   Status = 10 // the listing was renewed with new evidence
+	WasRenewed   Status = 10 // renewed with new evidence after the listing's review
 	Noted        Status = 11 // a measure, a finding or a complaint step was saved
 
 	// From protocol 3 on:
@@ -60,8 +60,9 @@ func (s Status) hasRemains() bool { return s == Erased || s == StatusUndone || s
 
 // Outcome is the result of one item, or of one act of a [Feedback] command.
 //
-// Left holds the remains of the listings that have ended. The remains of a listing are 22 bytes
-// that are kept after its text is erased, to recognise a repetition of the report; see cleared.go.
+// Left holds the remains of each ended listing of the target's [Case]. The remains of a listing are
+// 22 bytes that are kept after its text is erased, to recognise a repetition of the report; see
+// cleared.go.
 //
 // The encoding starts with a u8 status. If DelayFrom is set, 0x80 is added to the status, and i64
 // DelayFrom follows. The rest depends on the status:

@@ -5,7 +5,7 @@ import "time"
 // These are the limits of the network. A node with different limits would compute different
 // outcomes, so a change needs a new protocol version.
 //
-// A listing is one institution's blacklist entry about one subject, such as a merchant. The
+// A listing is one institution's entry on a [List] about one subject, such as a merchant. The
 // reporter is that institution, and the hub is the institution that operates the network. A check
 // is a query about a payment. docs/glossary.md explains the other terms.
 const (
@@ -31,6 +31,7 @@ const (
 	// MaxLiveEpochs is the largest number of token keys in use at a time; see [Epoch].
 	MaxLiveEpochs = 2
 	// MaxRemovals is the largest number of expired records that one command removes from one table.
+	// For [EarlierVersion] records, the limit grows by the number of versions that the command saves.
 	MaxRemovals = 64
 	// MaxActRemovals is the largest number of [MeasureRecord] records that one command removes
 	// together with expired listings.

@@ -2,8 +2,8 @@ package risk
 
 import "slices"
 
-// MaxLifetime is the maximum lifetime of the listings (blacklist entries) with one risk code. The
-// code is the number of a type of risk.
+// MaxLifetime is the maximum lifetime of the listings with one risk code, on any [List]. The code
+// is the number of a type of risk.
 type MaxLifetime struct {
 	Code uint16
 	Days uint16

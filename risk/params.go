@@ -61,7 +61,7 @@ func (r *reader) keys() []PublicKey {
 type InstitutionRole uint8
 
 // The roles of institutions. The hub operates the network. A member reports listings, which are
-// blacklist entries. An auditor reads and verifies everything, and reports nothing.
+// entries on a [List]. An auditor reads and verifies everything, and reports nothing.
 const (
 	RoleHub InstitutionRole = 1 + iota
 	RoleMember

@@ -44,8 +44,8 @@ type Head struct {
 	Root Hash
 }
 
-// Reason is one reason for a [Verdict]. It is a listing (a blacklist entry), a rule, or a condition
-// of the node, such as stale data.
+// Reason is one reason for a [Verdict]. It is a listing (an entry on a [List]), a rule, or a
+// condition of the node, such as stale data.
 type Reason struct {
 	Rule    string    // rule id or a Reason… constant; empty for a listing
 	Listing ListingID // zero unless the reason is a listing
@@ -83,7 +83,7 @@ type SubjectWeight struct {
 
 // Values of Reason.Rule that are not the id of a rule.
 const (
-	ReasonStale     = "stale"          // the node's data may be out of date
+	ReasonStale     = "stale"          // the node's data is older than the allowed age
 	ReasonDamage    = "damage"         // the store's index refers to missing data
 	ReasonError     = "rule_error"     // a rule failed at run time
 	ReasonProtected = "protected"      // the subject has a [Protection]
@@ -99,7 +99,7 @@ type Verdict struct {
 	Listed    bool
 	Reasons   []Reason
 	Weights   []SubjectWeight
-	Shadow    []string // ids of matching observe-only rules; id@version if staged
+	Shadow    []string // ids of matching shadow rules; id@version if staged
 	Reporters int      // number of independent reporters with listings in force
 
 	Settlement      Advice // for the payee's money: DelaySettlement, HoldFunds or zero

@@ -213,8 +213,8 @@ func (s *stateMachine) endProtection(item *Item, body Body) (Outcome, error) {
 	return Outcome{Status: Lifted, Target: p.ID}, s.Put(Change{Key: p.key(), Old: raw, New: p.appendTo(nil), OldDue: oldDue, NewDue: p.purgeAt()})
 }
 
-// removeProtection deletes the record and the body of a protection. It is called [RetentionMillis]
-// after the protection has ended.
+// removeProtection deletes the record and the body of a protection. It is called no earlier than
+// [RetentionMillis] after the protection has ended.
 func (s *stateMachine) removeProtection(key []byte) error {
 	p := &Protection{ID: ReadItemID(key[1:])}
 	raw, err := s.load(key, p.read)

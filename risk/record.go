@@ -24,7 +24,7 @@ const (
 	tableRuleSet        = 'r'
 	tableListing        = 'l'
 	tableCommandOutcome = 'c'
-	tableRevocation     = 'v' // this group exists from protocol 2 on
+	tableRevocation     = 'v' // this and the next five exist from protocol 2 on
 	tableReputation     = 'u'
 	tablePolicy         = 'w'
 	tableMaxLifetimes   = 'd'
@@ -117,8 +117,8 @@ type Network struct {
 }
 
 // Clock holds the network's time. Time is the latest time of any accepted command. Floor is the
-// time to which the latest [ResetTime] command set the clock back. Commands that were signed at or
-// before Floor are refused, because they could be applied twice: their [CommandOutcome] may have
+// latest time to which any [ResetTime] command has set the clock back. Commands that were signed at
+// or before Floor are refused, because they could be applied twice: their [CommandOutcome] may have
 // been removed while the clock was ahead.
 //
 //	key:   't'
@@ -138,8 +138,8 @@ type Epochs struct{ Live []OpenEpoch }
 //	value: u32 last | u32 active
 type RulesHead struct{ Last, Active uint32 }
 
-// Scopes counts the listings (blacklist entries) and protections for each [Scope], such as an IP
-// prefix length. A payment check looks up only the scopes that are in use.
+// Scopes counts the listings and protections for each [Scope], such as an IP prefix length. A
+// payment check looks up only the scopes that are in use.
 //
 // Since is the ledger size at the last change of the scopes in use, the token keys or the
 // institution codes. A client that computed its tokens from an older state may lack tokens that a

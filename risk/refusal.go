@@ -21,15 +21,15 @@ const (
 	NeedsCosigner Refusal = 10 // more keys must sign the command
 	AlreadyExists Refusal = 11
 	NotFound      Refusal = 12
-	Ended         Refusal = 13 // the target, such as a blacklist entry, has ended
+	Ended         Refusal = 13 // the target, such as a listing, has ended
 	BadField      Refusal = 14 // a field has a value that is not allowed
 	BadExpiry     Refusal = 15 // the expiry is missing, in the past or too far ahead
 	EpochClosed   Refusal = 16 // the identifier was hashed with a key that is not in use
 	TooMany       Refusal = 17 // a limit is reached
 	BodyMismatch  Refusal = 18 // an item's body does not match its signed hash
-	Unsupported   Refusal = 19 // the network's protocol version is too low for this
+	Unsupported   Refusal = 19 // a founding command names an unknown protocol version
 	NothingToDo   Refusal = 20
-	Cleared       Refusal = 21 // repeats a report found to be false; from protocol 3 on
+	Cleared       Refusal = 21 // repeats a listing lifted as an error; from protocol 3 on
 	refusalCount  Refusal = 22
 )
 

@@ -95,7 +95,7 @@ const (
 	FamilyDomain Family = 3 // length is the number of labels, 1–127
 )
 
-// Scope is the range of identifiers that a listing (a blacklist entry) covers. For an IP address,
+// Scope is the range of identifiers that a listing or a protection covers. For an IP address,
 // the range is a prefix of Length bits. For a domain, it is a domain of Length labels and all its
 // subdomains. The scope is visible in the signed command and is not hashed, because a payment check
 // looks up only the scopes that are in use.
@@ -129,8 +129,8 @@ func (s Scope) FitsKind(k Kind) bool {
 	}
 }
 
-// Broad reports whether the scope is so large that its listing needs more than one signature. This
-// is true for an IPv4 prefix shorter than /16, an IPv6 prefix shorter than /32, and a whole
+// Broad reports whether the scope is so large that [BroadSigners] hub keys must sign its listing.
+// This is true for an IPv4 prefix shorter than /16, an IPv6 prefix shorter than /32, and a whole
 // top-level domain.
 func (s Scope) Broad() bool {
 	switch s.Family {

@@ -214,7 +214,7 @@ func refusalKindOf(res Result) Refusal {
 	return res.Refusal.Kind
 }
 
-// report holds the item and the body that together publish one listing (a blacklist entry).
+// report holds the item and the body that together publish one listing.
 type report struct {
 	item Item
 	body ListingBody

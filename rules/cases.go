@@ -31,8 +31,8 @@ type Result struct {
 //
 // A subject of the payment is named by its role, such as payee, or by its kind, such as device. The
 // field "present" names the subjects that occur in the payment. "seen" sets the counters of their
-// earlier payments, and "listed" describes their blacklist entries. A listed subject is
-// automatically present. Its entry is also merged into [Facts.Any], the summary of all subjects.
+// earlier payments, and "listed" describes their listings. A listed subject is automatically
+// present. Its listing is also merged into [Facts.Any], the summary of all subjects.
 //
 // A test passes if the advice is as wanted, exactly the wanted rules and shadow rules fire, and no
 // rule fails at run time. A shadow rule is evaluated, but does not change the advice.

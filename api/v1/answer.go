@@ -32,12 +32,13 @@ type Answer struct {
 	// ResponseCode is the ISO 8583 response code (data element 39).
 	ResponseCode string `json:"response_code,omitempty"`
 	// BrakedRules holds the ids of rules that the node has reverted to the previous rule set,
-	// because they stopped too many payments. See the command "risknet rules brake".
+	// because they stopped too many good payments. See the command "risknet rules brake".
 	BrakedRules []string `json:"braked_rules,omitempty"`
 	AnswerSettlement
 }
 
-// AnswerReason is one reason for the advice: a rule that fired, or a listing (a blacklist entry).
+// AnswerReason is one reason for the advice: a rule that fired, or a listing. A listing is an
+// institution's entry about a subject on the black, hint or watch list.
 type AnswerReason struct {
 	Rule       string      `json:"rule,omitempty"`
 	Listing    string      `json:"listing,omitempty"`
