@@ -40,8 +40,8 @@ func (r *Replica) addBodies(ctx context.Context, first uint64, batch []store.Rep
 	return context.Cause(ctx)
 }
 
-// countMissingBodies counts the bodies that were stored with a leaf and have since been erased. It
-// skips items that were refused or changed nothing, because their bodies were never stored.
+// countMissingBodies counts the bodies that were stored with a leaf and are now gone. It skips
+// items that were refused or changed nothing, because their bodies were never stored.
 func countMissingBodies(replayed *store.Replayed) (missing uint64) {
 	leaf, err := risk.DecodeLeaf(replayed.Leaf)
 	if err != nil || leaf.Refusal != risk.Accepted {

@@ -77,8 +77,8 @@ func (r *Replica) replayInto(to *store.Store, size uint64) error {
 // secret keys with which identifiers are hashed into tokens.
 //
 // The replica must have been created with [Options.Bodies]. A body holds the content of a listing,
-// and may have been erased since. Answers that depend on an erased body may be wrong.
-// [Replica.StateAt] detects such answers.
+// and may have been lost since, for example by an erasure or a revision; see [LossCause]. Answers
+// that depend on a lost body may be wrong. [Replica.StateAt] detects such answers.
 func (r *Replica) Past(ctx context.Context, keys []node.TokenKey) (*node.Past, error) {
 	clock, err := r.store.Clock()
 	if err != nil {
@@ -88,7 +88,7 @@ func (r *Replica) Past(ctx context.Context, keys []node.TokenKey) (*node.Past, e
 }
 
 // PastState is a [node.Past] with a keyring that hashes identifiers into tokens. It also knows
-// which listings have had their bodies erased.
+// which listings have since lost their bodies.
 type PastState struct {
 	*node.Past
 	Keyring *client.Keyring
@@ -124,7 +124,7 @@ func (r *Replica) StateAt(ctx context.Context, keys []node.TokenKey, at time.Tim
 	return &PastState{past, ring, r, lost}, err
 }
 
-// Check answers one request. If the original answer may have depended on an erased body, Check
+// Check answers one request. If the original answer may have depended on a lost body, Check
 // returns an [*UnknownAnswerError]. It then also returns a response, which is based on the
 // remaining listings.
 //

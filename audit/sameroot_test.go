@@ -8,9 +8,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Before an institution is admitted, SameRoot compares its node with the node of the hub (the
-// network's operator). The institution's node must have the same ledger, must be at most maxBehind
-// entries behind, and must not be the hub's node itself.
+// At one stage of an institution's admission, SameRoot compares its node with the node of the hub
+// (the network's operator). The institution's node must have the same ledger, must be at most
+// maxBehind entries behind, and must not be the hub's node itself.
 func TestRootsOfTwoNodesAreCompared(t *testing.T) {
 	network := newTestNetwork(t, 2, 100)
 	for i := range maxBehind + 20 { // each report adds one ledger entry

@@ -117,7 +117,7 @@ func (network *testNetwork) testChangedInTransit(t *testing.T) {
 		}
 	}
 	// A leaf is: version (1 byte), header length (4), header, number of signatures (1), signature
-	// (64), timestamp (8), id of the proposing node, outcomes, state digest (32).
+	// (64), timestamp (8), id of the proposing node, refusal (1), outcomes, state digest (32).
 	for name, c := range map[string]struct {
 		edit func(string, []byte) []byte
 		want string

@@ -7,13 +7,14 @@ import (
 )
 
 // layer holds changes to the set of listed keys. A key is a hashed identifier with its kind, and it
-// is listed if it has a blacklist entry.
+// counts as listed here if it has any listing, on any list and in any state.
 //
-// For an added key, the layer stores only a fingerprint (a short hash). A removed key is stored in
-// full, because two keys can share a fingerprint, and removing the fingerprint would remove both.
+// For an added key, the layer stores only a fingerprint (a short hash) and a checksum. A removed
+// key is stored in full, because two keys can share a fingerprint, and removing the fingerprint
+// would remove both.
 type layer struct {
 	added   *index
-	removed []Key // sorted
+	removed []Key // sorted; these keys were listed before
 }
 
 func emptyLayer() *layer { return &layer{added: newIndex(nil, bloomBlocks(0))} }
@@ -26,7 +27,7 @@ func (l *layer) isRemoved(k Key) bool {
 }
 
 // with returns a layer that has the changes of l and the given ones. It does not modify l. Each key
-// in listed comes with the checksum of its blacklist entries. No key may be in both lists.
+// in listed comes with the checksum of its listings. No key may be in both lists.
 func (l *layer) with(h hasher, listed []KeySum, unlisted []Key) *layer {
 	if len(listed) == 0 && len(unlisted) == 0 {
 		return l
@@ -90,7 +91,7 @@ type answer uint8
 
 const (
 	miss     answer = iota // no Bloom filter matches
-	falseHit               // only the bloom filters have the key, or it was removed // a Bloom filter matches, but the key is not listed
+	falseHit               // a Bloom filter matches, but the key is absent or removed
 	hit                    // the fingerprint was found, and the key not removed
 )
 
@@ -113,7 +114,7 @@ func (f *filter) prefetch(fingerprints []uint64) (sum uint64) {
 
 // lookup searches for the fingerprint of k, from the newest layer to the base. A match does not
 // count if the same layer or a newer one has removed k. For a hit, lookup also returns the checksum
-// of the key's blacklist entries.
+// of the key's listings.
 func (f *filter) lookup(fingerprint uint64, k Key) (answer, ListingChecksum) {
 	result := miss
 	if f.recent.added.mayContain(fingerprint) {

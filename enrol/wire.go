@@ -17,7 +17,8 @@ import (
 // JSON. The messages are, in order:
 //
 //	joiner:  hello     proof that the joiner knows the secret
-//	inviter: welcome   proof that the inviter knows the secret; the node's name and role
+//	inviter: welcome   proof that the inviter knows the secret; the network's name, and the
+//	                   node's name, institution and suffrage
 //	joiner:  request   certificate request, key for signing the ledger (log key), addresses
 //	inviter: approved  the operator has approved; nothing is written yet
 //	joiner:  ready     the joiner is still connected, and its keys are on disk

@@ -82,9 +82,12 @@ func (n *Node) readyz(w http.ResponseWriter, _ *http.Request) {
 // never confirmed that its data is up to date.
 const neverFresh = 100 * 365 * 24 * time.Hour
 
-// ready returns nil if the node can answer payment checks, and otherwise the reason why it cannot.
-// A ready node has recently confirmed that its view (its copy of the data) has everything that the
-// leader had committed. The setting Stale.MaxAge limits the time since that confirmation.
+// ready returns nil if clients should use this node, and otherwise the reason why they should not.
+// A node that is not ready may still answer payment checks, for example from stale data.
+//
+// A ready node has recently confirmed that its view (its copy of the data) has everything that a
+// leader with a majority had committed. The setting Stale.MaxAge limits the time since that
+// confirmation.
 func (n *Node) ready() error {
 	if problem := loadError(&n.recovery.cloneAlarm); problem != nil {
 		return fmt.Errorf("not ready: %w", problem)

@@ -281,14 +281,14 @@ func (n *Node) close() error {
 	return errors.Join(errs...)
 }
 
-// Abandon simulates a crash. The node sends no more messages to other nodes, and Run skips the
-// orderly shutdown when it ends.
+// Abandon simulates a crash. The node sends no more messages to other nodes. When Run ends, it
+// still closes the node, but does not flush pending data or save the anchor.
 func (n *Node) Abandon() {
 	n.abandon.Store(true)
 	n.gate.Cut()
 }
 
-// Ready returns nil if the node can answer payment checks, and otherwise the reason why it cannot.
+// Ready returns nil if clients should use this node, and otherwise the reason why they should not.
 func (n *Node) Ready() error { return n.ready() }
 
 // Head returns the size and root hash of the ledger, as payment checks currently see it.

@@ -72,10 +72,10 @@ type AccessScope uint8
 
 const (
 	no       AccessScope = iota // nobody
-	own                         // of the institution that runs the node // callers from the institution that runs this node
-	served                      // these, and of institutions in the node's setting serves // like own, plus institutions in the setting "serves"
-	all                         // of every institution // callers from any institution
-	recorded                    // of every institution, and the ledger has a record of the node // any node that is in the ledger's list of nodes
+	own                         // callers from the institution that runs this node
+	served                      // like own, plus institutions in the setting "serves"
+	all                         // callers from any institution
+	recorded                    // any node that is in the ledger's list of nodes
 )
 
 func (e AccessScope) String() string {
@@ -157,7 +157,8 @@ var permissions = []Permission{
 	{"/risknet.v1.Inbox/WatchSubjects", own, own, no, own, no},
 
 	// A link connects a merchant to an earlier report about the same company. Only the merchant's
-	// institution may confirm a link. Its node passes the answer to the hub's nodes.
+	// institution may confirm a link. Its node passes the answer on, and only the hub's nodes
+	// accept it.
 	{"/risknet.v1.Links/WatchMerchants", own, own, no, own, no},
 	{"/risknet.v1.Links/ListLinks", own, own, no, own, no},
 	{"/risknet.v1.Links/AnswerLink", own, own, no, no, no},

@@ -239,8 +239,8 @@ func (sim *simulation) replayPayments(ctx context.Context, n *network, payments 
 	return nil
 }
 
-// endDay runs before the first payment of each day. The institutions then report the listed
-// terminals at which they have found no more fraud.
+// endDay makes the institutions report the listed terminals at which they have found no more fraud.
+// It acts only before the first payment of each day, and only with a desk and a RestThreshold.
 func (sim *simulation) endDay(n *network, at int64) error {
 	if sim.desk == nil || sim.options.RestThreshold == 0 || at/day == sim.today {
 		return nil

@@ -65,7 +65,7 @@ func (s *Store) OpenImage(abortErr func() error) (*Image, error) {
 }
 
 func (s *Store) openImage(abortErr func() error, mayCompress bool) (image *Image, imageMeta *meta, err error) {
-	if err := errors.Join(s.WaitForChecksums(context.Background()), s.reserveImageSpace()); err != nil {
+	if err := errors.Join(s.WaitForChecksums(context.Background()), s.requireImageSpace()); err != nil {
 		return nil, nil, fmt.Errorf("write an image: %w", err)
 	}
 	dir := filepath.Join(s.dir, imagesDir)
@@ -79,8 +79,8 @@ func (s *Store) openImage(abortErr func() error, mayCompress bool) (image *Image
 	image = &Image{File: f}
 	err = s.scanNewest(func(m *meta, txn *badger.Txn) error {
 		image.position, imageMeta = m.position, m
-		reserveSpace := func(bytes uint64) error { return cmp.Or(abortErr(), s.opts.Room(bytes)) }
-		write := func(w io.Writer) error { return writeImage(&roomy{to: w, room: reserveSpace}, m, txn) }
+		requireSpace := func(bytes uint64) error { return cmp.Or(abortErr(), s.opts.Room(bytes)) }
+		write := func(w io.Writer) error { return writeImage(&roomy{to: w, room: requireSpace}, m, txn) }
 		if mayCompress && m.format >= metaFormatProtocol8 {
 			return writeCompressed(f, write)
 		}
@@ -100,10 +100,10 @@ func (s *Store) openImage(abortErr func() error, mayCompress bool) (image *Image
 	return image, imageMeta, nil
 }
 
-// reserveImageSpace asks for disk space before an image is written. Its estimate is the size of
-// badger's table files. The image can be larger, because those files are compressed and some data
-// is only in memory. So the writer asks for more space as it goes.
-func (s *Store) reserveImageSpace() error {
+// requireImageSpace returns an error if the disk has no space for an image. It reserves nothing.
+// Its estimate is the size of badger's table files. The image can be larger, because those files
+// are compressed and some data is only in memory. So the writer asks for more space as it goes.
+func (s *Store) requireImageSpace() error {
 	tables, err := filepath.Glob(filepath.Join(s.committed.Load().gen.dir, "*.sst"))
 	if err != nil {
 		return err

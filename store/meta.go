@@ -24,7 +24,7 @@ type Position struct {
 type meta struct {
 	position          Position
 	lastAt            int64       // latest time stamp of an entry, in Unix milliseconds
-	from              uint64      // first ledger entry held at first; see past.go
+	from              uint64      // oldest leaf before chunks added earlier ones; see past.go
 	listings          uint64      // number of listings (blacklist entries)
 	links             uint64      // number of entries in the index of listings
 	smallTableRecords uint64      // number of records in the tables cached in memory

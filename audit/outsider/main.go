@@ -78,8 +78,8 @@ func run(opts options, out io.Writer) error {
 	return os.WriteFile(opts.save, signed, 0o600)
 }
 
-// verifyGrowth verifies that the tree begins with all leaves of the checkpoint in the file o.since.
-// It does nothing without that option.
+// verifyGrowth verifies that the tree begins with all leaves of the checkpoint in the file
+// opts.since. It does nothing without that option.
 func (opts *options) verifyGrowth(tree tlog.Tree, tiles tlog.HashReader, out io.Writer) error {
 	if opts.since == "" {
 		return nil

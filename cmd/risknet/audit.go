@@ -250,7 +250,7 @@ type leafJSON struct {
 	Items    int            `json:"items"`
 	Outcomes map[string]int `json:"outcomes,omitempty"` // number of items with each result
 	Proposer string         `json:"proposer"`           // the Raft leader at the time
-	About    string         `json:"about,omitempty"`    // the institution or node concerned
+	About    string         `json:"about,omitempty"`    // an institution with its stage, a node, or names
 	Why      string         `json:"why,omitempty"`      // the author's comment
 	Sealed   bool           `json:"sealed,omitempty"`   // the profile cannot decrypt the complaint's text
 }
@@ -316,8 +316,8 @@ func tailLedger(cmd *cobra.Command, a *auditor, from uint64, follow bool, filter
 	return errors.Join(err, out.finish(err))
 }
 
-// leafDetails returns the end of an entry's line in the text output. It has the institution or node
-// concerned, the number of items with each result, and the author's comment.
+// leafDetails returns the end of an entry's line in the text output. It has the subject of the
+// command ([audit.Line.About]), the number of items with each result, and the author's comment.
 func leafDetails(entry *audit.Line) string {
 	var parts []string
 	if entry.About != "" {

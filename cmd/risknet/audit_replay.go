@@ -204,7 +204,7 @@ type notKnownJSON struct {
 	Advice    string        `json:"advice"`
 	Error     string        `json:"error"`
 	Lost      []lostJSON    `json:"lost_listings"`
-	Others    int           `json:"lost_others"` // lost entries whose identifier is unknown
+	Others    int           `json:"lost_others"` // lost listings and protections with unknown identifiers
 	Remaining remainingJSON `json:"remaining"`   // the answer without the lost listings
 }
 

@@ -225,7 +225,8 @@ Pass "starter" as FILE to test the rule set that comes with risknet.`,
 }
 
 // testFiles returns the test files for the arguments of "rules test". args[0] is the rule set. If
-// no test file follows, testFiles looks for one in the directory of the rule set.
+// no test file follows, testFiles looks for one in the directory of the rule set. For the built-in
+// set it returns starterName, which selects the built-in tests.
 func testFiles(args []string) ([]string, error) {
 	if len(args) > 1 {
 		return args[1:], nil
