@@ -96,7 +96,8 @@ func TestTooLargeCommandIsRefused(t *testing.T) {
 	n.wantRefused("over the message limit", err, codes.ResourceExhausted, "larger than max", before)
 	_, err = n.submit("member-1", "n1", make([]byte, risk.MaxEntryBytes+1))
 	n.wantRefused("over the entry limit", err, codes.InvalidArgument, "malformed", before)
-	// Bodies are validated only when a command is applied. So the ledger records this refusal.
+	// A listing's body is validated only when the command is applied. So the ledger records this
+	// refusal.
 	receipt, err := n.submit("member-1", "n1", oversized.Encode())
 	if err != nil || !receipt.Recorded || receipt.Result == "accepted" && receipt.Outcomes[0].Status != "refused" {
 		t.Errorf("a body over its limit: %v, %v", receipt, err)

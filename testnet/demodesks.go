@@ -100,7 +100,7 @@ func (sim *simulation) admitInstitution(ctx context.Context) error {
 	if applicant.reporter, err = risk.ParseID(application.Reporter); err != nil {
 		return err
 	}
-	// The opening is the salt that proves which institution is behind a reporter's pseudonym.
+	// The salt is needed to prove which institution is behind a reporter's pseudonym.
 	applicant.salt = application.Salt
 	for _, to := range []risk.Stage{risk.StageVetted, risk.StageSandbox} {
 		if _, err := author.Do(ctx, &risk.ChangeStage{Reporter: applicant.reporter, To: to, Comment: "the licence and the papers are in order"}, nil, nil); err != nil {

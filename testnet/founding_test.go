@@ -55,8 +55,9 @@ func (n *network) wantNoAnswer(name, profile string) {
 // the network.
 const foundedMarker = "founding.bin.done"
 
-// The founder is the node that creates the network from its founding file. After losing all its
-// data, it must not found the network a second time. This holds with and without the marker file.
+// The founder is the node that creates the network from its founding file. After losing its data
+// and even its anchor, it must not found the network a second time. This holds with and without the
+// marker file.
 func TestFounderFoundsNetworkOnlyOnce(t *testing.T) {
 	for name, hasMarker := range map[string]bool{"with marker file": true, "without marker file": false} {
 		t.Run(name, func(t *testing.T) {

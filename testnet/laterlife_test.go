@@ -11,8 +11,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A node gets a new incarnation number whenever it starts without data. The number comes from the
-// clock, and is part of the node's Raft server id.
+// A node gets a new incarnation number when it has lost its data. The number comes from the clock,
+// and is part of the node's Raft server id.
 //
 // Here n4 joins by invitation while its clock is ahead. It then loses its data, and restarts with a
 // correct clock. So its new incarnation number is lower than the old one. n4 knows no other node

@@ -71,7 +71,7 @@ func (n *network) startPrometheus() *prometheus {
 	n.must(os.Mkdir(filepath.Join(dir, "risknet"), 0o700))
 	for from, to := range map[string]string{"../monitoring/alerts.yml": "alerts.yml", n.Plan.Dir + "/ca.pem": "risknet/ca.pem",
 		n.client("hub", "n1").Profile().Certificate: "risknet/tls.pem", n.client("hub", "n1").Profile().Key: "risknet/tls.key"} {
-		n.copyDir(from, filepath.Join(dir, to))
+		n.copyPath(from, filepath.Join(dir, to))
 	}
 	example, err := os.ReadFile("../monitoring/prometheus.yml")
 	n.must(err)

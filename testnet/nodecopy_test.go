@@ -57,7 +57,7 @@ func TestCopyWithSameAddressIsReportedAndNeverLeads(t *testing.T) {
 	leader, original, thirdNode := n.leaderAndFollowers()
 	n.must(n.Kill(original))
 	dir := n.dir(original) + "-copy"
-	n.copyDir(n.dir(original), dir)
+	n.copyPath(n.dir(original), dir)
 	n.restart(original)
 	n.awaitVoters(3)
 	n.startCopy(dir)
@@ -84,7 +84,7 @@ func TestOldCopyIsReported(t *testing.T) {
 	_, original, thirdNode := n.leaderAndFollowers()
 	n.must(n.Kill(original))
 	dir := n.dir(original) + "-copy"
-	n.copyDir(n.dir(original), dir)
+	n.copyPath(n.dir(original), dir)
 	n.restart(original)
 	n.report("member-1", original, risk.KindIP, "192.0.2.1")
 	n.awaitEqualRoots()

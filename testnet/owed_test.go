@@ -20,7 +20,8 @@ import (
 // Meanwhile the other nodes elect a new leader, and the key that signed the command is retired. The
 // ledger must still record the command, even if only as refused.
 //
-// The old leader saves promised commands in the directory "owed" until they are in the ledger.
+// When Raft drops the command from the old leader's log, that node saves the command in the
+// directory "owed" and submits it again. It deletes the file once the command is in the ledger.
 func TestPromisedCommandIsRecordedAfterCrash(t *testing.T) {
 	t.Parallel()
 	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Tune: func(cfg *node.Config) {

@@ -36,7 +36,7 @@ func (n *network) restart(name string) {
 	n.must(n.AwaitReady(n.ctx, name))
 }
 
-func (n *network) copyDir(from, to string) {
+func (n *network) copyPath(from, to string) {
 	n.t.Helper()
 	if out, err := exec.Command("cp", "-a", "--sparse=always", from, to).CombinedOutput(); err != nil {
 		n.t.Fatalf("%v: %s", err, out)
@@ -62,7 +62,7 @@ func TestVoterWithOldBackupIsRebuilt(t *testing.T) {
 	before := n.serverID("n2")
 	n.must(n.Kill("n2"))
 	data, backup := filepath.Join(n.dir("n2"), "data"), filepath.Join(t.TempDir(), "data")
-	n.copyDir(data, backup)
+	n.copyPath(data, backup)
 	n.restart("n2")
 	last := n.report("member-1", "n2", risk.KindIP, testIPs(200, 1000)...)
 	if last.Accepted != 1000 {
@@ -71,7 +71,7 @@ func TestVoterWithOldBackupIsRebuilt(t *testing.T) {
 	n.awaitEqualRoots()
 	n.must(n.Kill("n2"))
 	n.must(os.RemoveAll(data))
-	n.copyDir(backup, data)
+	n.copyPath(backup, data)
 	n.restart("n2")
 	if n.serverID("n2") == before {
 		t.Errorf("n2 kept the server id %s, although its data directory was outdated", n.serverID("n2"))
@@ -206,12 +206,12 @@ func TestSwappedDirectoriesAreRefused(t *testing.T) {
 	n := start(t, 3, 3)
 	n.report("member-1", "n2", risk.KindIP, testIPs(0, 50)...)
 	n.awaitEqualRoots()
-	answer, b := filepath.Join(n.dir("n2"), "data"), filepath.Join(n.dir("n3"), "data")
+	data2, data3 := filepath.Join(n.dir("n2"), "data"), filepath.Join(n.dir("n3"), "data")
 	swap := func() {
 		t.Helper()
-		n.must(os.Rename(answer, answer+".x"))
-		n.must(os.Rename(b, answer))
-		n.must(os.Rename(answer+".x", b))
+		n.must(os.Rename(data2, data2+".x"))
+		n.must(os.Rename(data3, data2))
+		n.must(os.Rename(data2+".x", data3))
 	}
 	n.must(n.Kill("n2"))
 	n.must(n.Kill("n3"))

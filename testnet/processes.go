@@ -426,8 +426,8 @@ func (p *Processes) Cut(name string) error { return p.fault(name, "cut") }
 // Heal reconnects a node after Cut.
 func (p *Processes) Heal(name string) error { return p.fault(name, "heal") }
 
-// CrashAt makes a node exit when it reaches the named crash point for the n-th time from now. Only
-// test builds have crash points.
+// CrashAt makes a node kill itself when it reaches the named crash point for the n-th time from
+// now. Only builds with the tag faults have crash points.
 func (p *Processes) CrashAt(name, point string, n int) error {
 	return p.fault(name, fmt.Sprintf("crash %s %d", point, n))
 }

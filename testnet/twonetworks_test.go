@@ -99,7 +99,7 @@ func TestVoterWithOldBackupRejoinsRecoveredNetwork(t *testing.T) {
 	n := start(t, 3, 3)
 	n.must(n.Kill("n2"))
 	data, oldData := filepath.Join(n.dir("n2"), "data"), filepath.Join(t.TempDir(), "data")
-	n.copyDir(data, oldData)
+	n.copyPath(data, oldData)
 	n.restart("n2")
 	n.report("member-1", "n2", risk.KindIP, testIPs(0, 5)...)
 	n.awaitEqualRoots()
@@ -107,7 +107,7 @@ func TestVoterWithOldBackupRejoinsRecoveredNetwork(t *testing.T) {
 		n.must(n.Kill(name))
 	}
 	n.must(os.RemoveAll(data))
-	n.copyDir(oldData, data)
+	n.copyPath(oldData, data)
 	_, err := node.Recover(n.ctx, n.loadConfig("n1"), slog.New(slog.DiscardHandler))
 	n.must(err)
 	n.restart("n1")

@@ -14,9 +14,9 @@ import (
 	"gonum.org/v1/plot/vg"
 )
 
-// writeReport writes a Markdown table with the latest saved figures of all rows, and a plot of the
-// ratios. It keeps the existing report's text from the first "## " heading on, because that part is
-// written by hand.
+// writeReport writes a Markdown table with the latest saved figures of all rows, in the order of
+// the suites, and a plot of the ratios. It keeps the existing report's text from the first "## "
+// heading on, because that part is not generated.
 func writeReport(opts options) error {
 	latest, err := loadResults(opts)
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// TestMain runs the test binary as the leader process if it is started with that argument. It also
+// TestMain runs the test binary as the leader process if its first argument is leaderRole. It also
 // sets long Raft timeouts, so that the leader does not step down on a busy machine.
 func TestMain(m *testing.M) {
 	raftSettings.Heartbeat, raftSettings.Election, raftSettings.Lease = 10*time.Second, 10*time.Second, 5*time.Second

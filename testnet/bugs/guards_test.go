@@ -227,7 +227,7 @@ var guards = map[string]bug{
 		"close(l.work)\n\t\tl.work = nil\n\t\treturn l.group.Wait()", "return l.group.Wait()", "store", "TestBadRecordBefore"},
 	"the queued bytes of all streams are limited": {"node/serving/stream.go",
 		"allBytes > maxTotalQueueBytes", "allBytes < 0", "node/serving", "TestMemoryOfWaitingMessages"},
-	"a request's buffer is no larger than the request needs": {"node/wire/raw.go",
+	"a large request does not get an oversized buffer from the pool": {"node/wire/raw.go",
 		"if data.Len() > pooledBytes {", "if data.Len() > 1<<30 {", "node/wire", "TestBufferFitsTheRequest"},
 	"an idle peer's slot is freed for a new peer": {"consensus/door.go",
 		"if len(d.open) >= maxDoors && !d.shutIdle() {", "if len(d.open) >= maxDoors {", "consensus", "TestUnusedNames"},

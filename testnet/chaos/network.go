@@ -251,7 +251,8 @@ func (n *network) kill(names ...string) error {
 	return errors.Join(errs...)
 }
 
-// startNodes starts stopped nodes and waits until they are ready.
+// startNodes starts stopped nodes and waits until they are ready. From then on, they must answer
+// again.
 func (n *network) startNodes(ctx context.Context, names ...string) error {
 	for _, name := range names {
 		if err := n.startProcess(name); err != nil {

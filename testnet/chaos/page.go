@@ -154,7 +154,7 @@ func writeNotes(page *strings.Builder, rows []Result) {
 }
 
 // firstPerInvariant returns the first violation of each invariant. The page shows only these. The
-// results file has the others too.
+// results file has more, up to violationCap for each invariant and network.
 func firstPerInvariant(list []Violation) []Violation {
 	var first []Violation
 	for _, v := range list {

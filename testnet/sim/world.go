@@ -209,7 +209,8 @@ func (w *World) checkVoters() error {
 }
 
 // dial returns a client that runs on the simulated host and has the institution's identity. If
-// target is not nil, the client connects only to that machine.
+// target is not nil, the client sends its requests there. Commands may still fail over to other
+// nodes. Checks fail over only if target is nil or the node of the institution's profile.
 func (w *World) dial(host, institution string, target *machine) (*client.Client, error) {
 	profile, err := client.LoadProfile(w.Plan.Profiles[institution])
 	if err != nil {
