@@ -85,7 +85,7 @@ func (c *chain) complete(e *Evidence, network risk.Hash, leaf []byte) error {
 	all := &court{Evidence: e, origin: hub.founding.Origin, nodes: (&chain{records: records}).nodes(), leaf: leaf}
 	if _, err := all.judge(); err != nil {
 		if len(records) < len(c.records) {
-			return fmt.Errorf("outsiders cannot verify nodes that were added after the hub's keys were replaced, and the evidence fails without these nodes: %w", err)
+			return fmt.Errorf("outsiders cannot verify node records that were added after the hub's keys were replaced, and the evidence fails without these records: %w", err)
 		}
 		return err
 	}

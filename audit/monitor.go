@@ -237,7 +237,7 @@ func (m *Monitor) contradicts(ctx context.Context, log *Log, signed *SignedCheck
 	if err != nil || same {
 		return false, err
 	}
-	text := fmt.Sprintf("%s and %s show different histories within the first %d leaves", log.address, m.Log.address, size)
+	text := fmt.Sprintf("the first %d leaves at %s differ from those read earlier from %s", size, log.address, m.Log.address)
 	if m.last == nil {
 		m.alarm(Alarm{Text: text + " (no evidence: there is no signed checkpoint of the earlier one)"})
 		return true, nil

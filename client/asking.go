@@ -31,7 +31,7 @@ const (
 const neverCompared = 100 * 365 * 24 * time.Hour
 
 // ErrStale is the error of a check under [StaleRefuse] if no node has data that is new enough.
-var ErrStale = errors.New("asker: max_age: the data of every node that answered is older than this limit; raise the limit, or check the status of the nodes")
+var ErrStale = errors.New("asker: max_age: the data of every node that answered is older than MaxAge or the node's stale.max_age; check the status of the nodes, or raise the lower limit")
 
 // call receives the outcomes of a check from the lanes. It is reused when no lane has the check any more.
 type call struct {

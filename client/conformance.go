@@ -127,7 +127,7 @@ func ProveConformance(text, network []byte, node string, now time.Time) (risk.Ha
 	case len(report.Failures) > 0:
 		return risk.Hash{}, fmt.Errorf("%d of %d probes failed, such as %s; have the applicant mend its node and run them again", len(report.Failures), report.Probes, report.Failures[0])
 	case report.Probes != set.probeCount():
-		return risk.Hash{}, fmt.Errorf("has only %d of %d probes; run them again, and let the run finish", report.Probes, set.probeCount())
+		return risk.Hash{}, fmt.Errorf("has %d probes, but a full run has %d; run them again, and let the run finish", report.Probes, set.probeCount())
 	}
 	return sha256.Sum256(text), nil
 }

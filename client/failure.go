@@ -116,7 +116,7 @@ var refusalHints = map[risk.Refusal]string{
 	risk.Ended:         "the listing has ended; report it again, or undo its withdrawal with list undo",
 	risk.BadField:      "a field has a value that the network does not allow",
 	risk.BadExpiry:     "the expiry is missing, in the past, or later than its code allows; see risknet list lives",
-	risk.EpochClosed:   "the token key changed while the command was being sent; run the import again",
+	risk.EpochClosed:   "the command's token key is no longer in use; run the import again",
 	risk.TooMany:       "a limit of the network is reached",
 	risk.AlreadyExists: "it exists already",
 	risk.NothingToDo:   "there is nothing to do",

@@ -40,7 +40,7 @@ type ShrunkError struct {
 
 func (e *ShrunkError) Error() string {
 	if e.Other {
-		return fmt.Sprintf("sync: the file lacks %d of your listings and has only newer ones, so it seems to be another list with the same name, and the old listings were not lifted; give each list its own name with --source, or lift the old listings with an empty file and --yes",
+		return fmt.Sprintf("sync: the file lacks %d of your listings and has only newer ones, so it seems to be another list with the same name, and the old listings were not lifted; give each list its own name with --source, or lift all its listings with an empty file and --yes, and then import this file again",
 			e.Dropped)
 	}
 	return fmt.Sprintf("sync: the file has %d entries and lacks more than half of the %d current listings, so it may be cut off, and the %d missing listings were not lifted; if the file is complete, add --yes",

@@ -16,7 +16,7 @@ func (t *transport) checkSender(peer Peer, command any) error {
 	}
 	server := string(from.ID)
 	if server == "" || server == t.id {
-		return errors.New("the message does not name its sender")
+		return errors.New("the message has no sender, or has this server as its sender")
 	}
 	if err := peer.SpeaksFor(server); err != nil {
 		return err

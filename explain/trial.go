@@ -80,8 +80,8 @@ func PaymentOutcomes(t *apiv1.Tally) Text {
 // ExplanationOfFew explains the word "few". A member says "few" for fewer than 20 payments, including none,
 // or for fewer than 5 payees. Even a large count is reported as "few" if it would expose a single
 // merchant.
-var ExplanationOfFew = Textf("few: under 20 payments or 5 payees at a member, or one payee has half of the payments; it can also mean none",
-	"少量：某成员机构的交易不足 20 笔或收款方不足 5 个，或半数属于同一收款方；也可能没有")
+var ExplanationOfFew = Textf("few: under 20 payments or 5 payees at a member, or one payee has more than half of the payments; it can also mean none",
+	"少量：某成员机构的交易不足 20 笔或收款方不足 5 个，或超过半数属于同一收款方；也可能没有")
 
 // currentlyAllowed returns the number of payments that the current rules allow, capped at the total
 // number of payments. It could otherwise exceed the total, because members add noise to their

@@ -141,8 +141,8 @@ func (r *replication) readPromise(note []byte) (ledger.Promise, error) {
 }
 
 func (r *replication) requireFreshView() error {
-	if age := r.checker.Age(); age > maxAbsenceAge {
-		return fmt.Errorf("this node last confirmed %s ago that its data was up to date; ask again in a moment", age.Round(time.Millisecond))
+	if r.checker.Age() > maxAbsenceAge {
+		return fmt.Errorf("this node's data may be more than %s old; ask again in a moment", maxAbsenceAge)
 	}
 	return nil
 }

@@ -80,8 +80,11 @@ func (s *Store) receive(dir string, image io.Reader) (*imageHead, error) {
 // after 0 is right.
 func (h *imageHead) isAt(want *Position) error {
 	at := h.meta.position
-	if at.Index == 0 || want != nil && (at.Index != want.Index || at.Term != want.Term || !bytes.Equal(at.Configuration, want.Configuration)) {
-		return badImage("it is at index %d of term %d, which is not the announced position or configuration", at.Index, at.Term)
+	if at.Index == 0 {
+		return badImage("it contains no log entries")
+	}
+	if want != nil && (at.Index != want.Index || at.Term != want.Term || !bytes.Equal(at.Configuration, want.Configuration)) {
+		return badImage("its position (index %d, term %d) or its configuration differs from the announced one", at.Index, at.Term)
 	}
 	return nil
 }
