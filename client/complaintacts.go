@@ -84,15 +84,15 @@ func ExplainActRefusal(name string) error {
 	switch name {
 	case risk.NotPermitted.String():
 		return bilingual.Errorf("仅名单报送机构可答复，仅申诉提交机构可补充材料或撤回申诉，仅清算机构可作出裁定",
-			"only the reporter of the listing can answer, only the institution that filed the complaint can send papers or cancel it, and only the hub can decide")
+			"only the reporter of the listing can answer, only the filer can send papers or cancel the complaint, and only the hub can decide")
 	case risk.TooMany.String():
 		return bilingual.Errorf("补充材料仅可要求一次，且须在答复期限之前；申诉内容的共享次数有限",
-			"papers can be requested only once, and only before the answer is due; a complaint's texts can be shared only a few times")
+			"papers can be requested only once, and only before the answer is due; a complaint can be shared only a limited number of times")
 	}
 	return nil
 }
 
-// AcceptableComplaints returns the complaints that have no known refusal.
+// AcceptableComplaints returns the complaints in list whose Refusal is empty.
 func AcceptableComplaints(list []Objection) (complaints []PreparedComplaint) {
 	for _, objection := range list {
 		if objection.Refusal == "" {
@@ -128,8 +128,8 @@ func FileComplaints(ctx context.Context, hub HubNode, author *Author, list []Obj
 	return node, size, err
 }
 
-// openComplaints writes complaints to the ledger. For each refused complaint, it sets Refusal. It
-// also clears the field Receipt, which holds the complainant's secret for looking up the complaint.
+// openComplaints writes complaints to the ledger. For each refused complaint, it sets Refusal
+// and clears Receipt, the complainant's lookup code.
 func openComplaints(ctx context.Context, author Sender, list []Objection) (size uint64, err error) {
 	receipt, err := Complain(ctx, author, AcceptableComplaints(list))
 	if err != nil {
@@ -155,7 +155,7 @@ type HandledRequest struct {
 	LedgerSize uint64 // zero if nothing was sent
 }
 
-// HandleRequest is run by the hub. It opens the complaints in a request and then sends its actions.
+// HandleRequest opens a request's complaints and then sends its actions. Only the hub calls it.
 // If the actions fail, the result still includes the opened complaints.
 func HandleRequest(ctx context.Context, author *Author, text []byte) (result HandledRequest, err error) {
 	request, list, err := ParseComplaintRequest(text, author.Network)

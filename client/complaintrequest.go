@@ -20,7 +20,7 @@ import (
 type ComplaintRequest struct {
 	Version    int               `json:"risknet_complaint_request"`
 	Network    string            `json:"network"`
-	From       string            `json:"from"` // reporting id of the institution
+	From       string            `json:"from"` // the sender's reporter ID
 	Complaints []ComplaintToOpen `json:"complaints,omitempty"`
 	Answers    []ForwardedAct    `json:"answers,omitempty"`
 }
@@ -63,10 +63,10 @@ func ValidateForwardedAct(c *apiv1.Complaint, act risk.ComplaintAct) error {
 	case err != nil: // a newer state; let the hub decide
 		return nil
 	case state.Closed():
-		return bilingual.Errorf("该异议申诉已结束，无法再补充材料或撤回", "receipt: the complaint has ended, so no papers can be sent and it cannot be cancelled")
+		return bilingual.Errorf("该异议申诉已结束，无法再补充材料或撤回", "receipt: the complaint has ended, so you can no longer send papers or cancel it")
 	case act == risk.SendPapers && state != risk.AwaitingDocuments:
 		return bilingual.Errorf("报送机构目前没有要求补充材料，无法提交；请用 risknet complaint show --receipt 查看由谁处理、何时到期",
-			"receipt: the reporter has not asked for papers, so none can be sent; risknet complaint show --receipt shows who has to act next, and by when")
+			"receipt: the reporter has not asked for papers, so none can be sent; to see who must act next and by when, run risknet complaint show --receipt")
 	}
 	return nil
 }
@@ -75,7 +75,7 @@ func ValidateForwardedAct(c *apiv1.Complaint, act risk.ComplaintAct) error {
 func VerifyReceipt(c *apiv1.Complaint, receipt string) error {
 	id, err := ParseReceipt(receipt)
 	if err == nil && id.String() != c.Id {
-		err = bilingual.Errorf("受理编号：属于另一件异议申诉，请核对", "receipt: belongs to another complaint; check its digits")
+		err = bilingual.Errorf("受理编号：属于另一件异议申诉，请核对", "receipt: this number belongs to another complaint; check the digits")
 	}
 	return err
 }
@@ -121,7 +121,7 @@ func (c *Client) PassToHub(ctx context.Context, r *ComplaintRequest) (node strin
 	}
 	node, err = c.sendSealedToHub(ctx, network.Hub, text, request)
 	if errors.Is(err, ErrNoHubKey) {
-		err = bilingual.Errorf("%v；请用 --request 写入文件，交给清算机构", "%w; write a file with --request", err)
+		err = bilingual.Errorf("%v；请用 --request 写入文件，交给清算机构", "%w; use --request to write a file for the hub instead", err)
 	}
 	return node, err
 }
@@ -156,8 +156,8 @@ type ForwardedRequest struct {
 	sentAt      int64
 }
 
-// PassedToHub reads the hub's queue of requests from [Client.PassToHub]. It removes the requests
-// whose IDs are in handledIDs, and returns those still waiting.
+// PassedToHub returns the requests that are waiting at the hub; see [Client.PassToHub]. It first
+// removes the requests whose IDs are in handledIDs.
 func (c *Client) PassedToHub(ctx context.Context, handledIDs ...string) (list []ForwardedRequest, err error) {
 	return c.passedToHub(ctx, "", handledIDs)
 }
@@ -199,13 +199,13 @@ func NewComplaintRequest(network risk.Hash, from string, list []PreparedComplain
 func ParseComplaintRequest(text []byte, network risk.Hash) (*ComplaintRequest, []PreparedComplaint, error) {
 	r := &ComplaintRequest{}
 	if err := json.Unmarshal(text, r); err != nil || r.Version != 1 {
-		return nil, nil, errors.New("request: is not a complaint request that this program can read; make one with risknet complaint open --request FILE")
+		return nil, nil, errors.New("request: the data is not a complaint request in a supported format; create one with risknet complaint open --request FILE")
 	}
 	if r.Network != network.String() {
-		return nil, nil, fmt.Errorf("request: is for network %.16s, and this is %.16s", r.Network, network)
+		return nil, nil, fmt.Errorf("request: the request is for network %.16s, but this network is %.16s", r.Network, network)
 	}
 	if n := len(r.Complaints) + len(r.Answers); n == 0 || n > risk.MaxItems {
-		return nil, nil, fmt.Errorf("request: has %d complaints and answers; 1 to %d are allowed", n, risk.MaxItems)
+		return nil, nil, fmt.Errorf("request: found %d complaints and answers in total; 1 to %d are allowed", n, risk.MaxItems)
 	}
 	var list []PreparedComplaint
 	for i := range r.Complaints {

@@ -20,7 +20,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// ComplaintContent is the content of a complaint or a reply: a text and a list of documents. It is always sent
+// ComplaintContent holds the text and document list of a complaint or reply. It is always sent
 // encrypted.
 type ComplaintContent struct {
 	Text   string         `json:"text,omitempty"`
@@ -49,7 +49,7 @@ func (c *Client) ComplaintByReceipt(ctx context.Context, receipt string) (*apiv1
 	}
 	complaint, err := c.complaint(ctx, &apiv1.GetComplaintRequest{Id: id.String()})
 	if callErr, ok := errors.AsType[*CallError](err); ok && callErr.IsNotFound() {
-		return nil, errors.New("receipt: no complaint has this number; the hub may not have opened the complaint yet, or a digit is wrong, or the complaint ended more than half a year ago")
+		return nil, errors.New("receipt: no complaint has this number; either a digit is wrong, the hub has not opened the complaint yet, or it ended more than six months ago")
 	}
 	if complaint != nil {
 		for _, step := range complaint.Steps {
@@ -120,7 +120,7 @@ func (c *Client) sealingKeysOf(ctx context.Context, listings []risk.ListingID) (
 	})
 }
 
-// Seal masks personal numbers in content, such as phone numbers, and encrypts content for the
+// Seal masks phone numbers and other personal numbers in content, then encrypts it for the
 // readers. keyless lists the readers that were left out because they have no key.
 func Seal(content ComplaintContent, keys map[string][]byte, readers ...string) (body risk.Body, keyless []string, err error) {
 	content.Text = mask.Text(content.Text)
@@ -141,7 +141,7 @@ func Seal(content ComplaintContent, keys map[string][]byte, readers ...string) (
 		}
 	}
 	if len(publicKeys) == 0 {
-		return body, keyless, errors.New("note: none of its readers has a sealing key yet, so it cannot be sent; leave the note out, or ask the hub to run risknet key seal")
+		return body, keyless, errors.New("note: no recipient has a sealing key yet, so the note cannot be sent; omit the note, or ask the hub to run risknet key seal")
 	}
 	text, err := json.Marshal(content)
 	if err != nil {
@@ -181,7 +181,7 @@ type PreparedComplaint struct {
 	Words risk.Body
 }
 
-// Complain opens complaints in one command. The returned outcomes are in the order of list.
+// Complain opens complaints in one command. The outcomes are in the same order as list.
 func Complain(ctx context.Context, sender Sender, list []PreparedComplaint) (*apiv1.Receipt, error) {
 	params, items, bodies := &risk.Complain{}, []risk.Item{}, []risk.Body{}
 	for i := range list {
@@ -197,7 +197,7 @@ type PreparedAct struct {
 	Words risk.Body
 }
 
-// AnswerComplaints sends actions on complaints. The returned outcomes are in the order of list.
+// AnswerComplaints sends actions on complaints. The outcomes are in the same order as list.
 func AnswerComplaints(ctx context.Context, sender Sender, list []PreparedAct) (*apiv1.Receipt, error) {
 	params, items, bodies := &risk.AnswerComplaints{}, []risk.Item{}, []risk.Body{}
 	for i := range list {
@@ -225,7 +225,7 @@ func NewSealingKey(file string) (public []byte, err error) {
 
 // errNoSealingKeys means that the profile has no private encryption key. Without a key we cannot
 // tell whether the text was encrypted for us, so the message lists all possible readers.
-var errNoSealingKeys = errors.New("words: are encrypted, and this profile has no sealing_keys; the reporter, the hub, the auditor and the institution that filed the complaint can read them. If you are one of them, add your institution's key file to sealing_keys; risknet key seal creates a key, but only for later texts")
+var errNoSealingKeys = errors.New("words: the text is encrypted, and this profile has no sealing_keys. The reporter, the hub, the auditor and the institution that filed the complaint can read it. If you are one of them, add your institution's key file to sealing_keys. You can create a key with risknet key seal, but a new key cannot decrypt earlier texts")
 
 // sealingKeys loads the profile's private encryption keys. It skips unreadable files, and fails
 // only if no key can be loaded.
@@ -238,7 +238,7 @@ func (p *Profile) sealingKeys() (keys [][]byte, err error) {
 		}
 		block, _ := pem.Decode(text)
 		if block == nil || block.Type != sealingBlock {
-			err = errors.Join(err, fmt.Errorf("profile: sealing_keys[%d]: %s contains no sealing key; give a file created by risknet key seal", i, path))
+			err = errors.Join(err, fmt.Errorf("profile: sealing_keys[%d]: %s contains no sealing key; use a file created by risknet key seal", i, path))
 			continue
 		}
 		keys = append(keys, block.Bytes)

@@ -32,7 +32,7 @@ func (p *Profile) DecryptSteps(c *apiv1.Complaint) []DecryptedStep {
 
 func decryptSteps(c *apiv1.Complaint, privateKeys [][]byte, keysErr error) []DecryptedStep {
 	steps, contentKeys := make([]DecryptedStep, len(c.Steps)), []([]byte){}
-	for i, step := range slices.Backward(c.Steps) { // backwards: a share follows the steps it unlocks
+	for i, step := range slices.Backward(c.Steps) { // newest first, since a share unlocks earlier steps
 		if len(step.Words) == 0 { // Words is the encrypted content here
 			continue
 		}
@@ -63,13 +63,13 @@ func decryptSteps(c *apiv1.Complaint, privateKeys [][]byte, keysErr error) []Dec
 func parseComplaintContent(text []byte) (*ComplaintContent, error) {
 	content := &ComplaintContent{}
 	if err := json.Unmarshal(text, content); err != nil {
-		return nil, errors.New("words: the text has a format that this program does not know; use a newer version")
+		return nil, errors.New("words: the text is in an unknown format; use a newer version of risknet")
 	}
 	return content, nil
 }
 
 // ErrNothingToShare means that the profile cannot decrypt any step of the complaint.
-var ErrNothingToShare = bilingual.Errorf("该申诉没有本机构密钥（sealing_keys）可查看的内容", "complaint: has no text that the sealing_keys in your profile can decrypt")
+var ErrNothingToShare = bilingual.Errorf("该申诉没有本机构密钥（sealing_keys）可查看的内容", "complaint: none of your profile's sealing_keys can decrypt any text of this complaint")
 
 // ShareContent returns the body of a "share" step that lets readers decrypt the complaint. It
 // re-encrypts only the content keys, so the new readers see the original, unaltered texts.
@@ -104,9 +104,9 @@ func (p *Profile) ShareContent(c *apiv1.Complaint, readers ...[]byte) (risk.Body
 	return risk.NewBody(body), err
 }
 
-// KeyCoverage reports how much of a complaint the profile's key with the given public key can
-// decrypt. needsOtherKey is true if some step requires a different key of the profile.
-// hasUnreadable is true if some step cannot be decrypted with any key of the profile.
+// KeyCoverage reports how much of a complaint can be decrypted with one of the profile's keys.
+// public identifies that key. needsOtherKey is true if a step requires another of the profile's
+// keys. hasUnreadable is true if a step cannot be decrypted with any of them.
 func (p *Profile) KeyCoverage(c *apiv1.Complaint, public []byte) (needsOtherKey, hasUnreadable bool, err error) {
 	privateKeys, err := p.sealingKeys()
 	if err != nil {

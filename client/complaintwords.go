@@ -22,7 +22,7 @@ const MaxReaders = sealed.MaxReaders
 // Sealer encrypts complaint texts for the hub, our own institution, the reporter of the listing,
 // and the auditors.
 type Sealer struct {
-	Hub, Own string // reporting ids
+	Hub, Own string // reporter IDs
 	// Reporters and Refusals are parallel to the listings passed to [NewSealer]. Refusals[i] is why
 	// a complaint about listing i would be refused, or "".
 	Reporters, Refusals []string
@@ -49,7 +49,7 @@ type refusalPredictor interface {
 func NewSealer(ctx context.Context, node SealingNode, listings ...risk.ListingID) (*Sealer, error) {
 	keys, reporters, err := node.SealingKeys(ctx, listings...)
 	if err == nil && len(reporters) != len(listings) {
-		err = errors.New("endpoint: the node does not support complaints; update it")
+		err = errors.New("endpoint: the node does not support complaints; update the node")
 	}
 	if err != nil {
 		return nil, err
@@ -91,13 +91,13 @@ func (s *Sealer) Seal(content ComplaintContent, readers ...string) (body risk.Bo
 // Objection is a prepared complaint and the receipt to give to the complainant. If the complaint
 // would be refused, Receipt is empty and Refusal holds the reason.
 type Objection struct {
-	Complaining      // the complaint itself, a PreparedComplaint
+	Complaining      // embedded alias for PreparedComplaint
 	Receipt, Refusal string
 }
 
-// PrepareComplaints prepares a complaint for each of ids, which must be the listings passed to [NewSealer]. It
-// calls addMissing for each reader without a key.
-func (s *Sealer) PrepareComplaints(ids []risk.ListingID, ground risk.Ground, content ComplaintContent, addMissing func(reporter string)) (list []Objection, err error) {
+// PrepareComplaints prepares one complaint per listing. ids must be the same listings that were
+// passed to [NewSealer]. onMissingKey is called for each reader that has no sealing key.
+func (s *Sealer) PrepareComplaints(ids []risk.ListingID, ground risk.Ground, content ComplaintContent, onMissingKey func(reporter string)) (list []Objection, err error) {
 	for i, id := range ids {
 		if s.Refusals[i] != "" {
 			list = append(list, Objection{Complaining: PreparedComplaint{Filing: risk.Filing{Listing: id}}, Refusal: s.Refusals[i]})
@@ -106,7 +106,7 @@ func (s *Sealer) PrepareComplaints(ids []risk.ListingID, ground risk.Ground, con
 		receipt, complaint := NewComplaintReceipt()
 		body, keyless, err := s.Seal(content, s.Reporters[i])
 		for _, reader := range keyless {
-			addMissing(reader)
+			onMissingKey(reader)
 		}
 		if err != nil {
 			return nil, err
@@ -118,7 +118,7 @@ func (s *Sealer) PrepareComplaints(ids []risk.ListingID, ground risk.Ground, con
 
 // ErrNoListing means that no listing contributed to the decision, so there is nothing to complain
 // about.
-var ErrNoListing = errors.New("decision: no listing is among its reasons; your own rules or exceptions have stopped the payment, see risknet decision show")
+var ErrNoListing = errors.New("decision: no listing contributed to this decision; your own rules or exceptions stopped the payment (see risknet decision show)")
 
 // ContributingListings returns the listings that contributed to a decision.
 func ContributingListings(d *apiv1.Decision) (ids []risk.ListingID, err error) {
@@ -166,7 +166,7 @@ func ParseReceipt(text string) (risk.ID, error) {
 	digits := strings.ToLower(strings.NewReplacer("-", "", " ", "", "－", "", "—", "", "–", "", "\u00a0", "", "　", "").Replace(strings.TrimSpace(norm.NFKC.String(text))))
 	receipt, err := risk.ParseID(digits)
 	if err != nil {
-		return risk.ID{}, errors.New("receipt: must have 32 digits from 0 to 9 and a to f, in four groups; copy all of them")
+		return risk.ID{}, errors.New("receipt: the number must have 32 digits (0-9, a-f) in four groups; copy the whole number")
 	}
 	return risk.ComplaintID(receipt), nil
 }
@@ -224,7 +224,7 @@ func HandleForwardedRequests(ctx context.Context, node ForwardedRequestSource, h
 			err = handle(request)
 		}
 		if err != nil {
-			failures = errors.Join(failures, fmt.Errorf("request %.12s of %s: %w", request.ID, strings.Join(strings.Fields(request.Institution), " "), err))
+			failures = errors.Join(failures, fmt.Errorf("request %.12s from %s: %w", request.ID, strings.Join(strings.Fields(request.Institution), " "), err))
 		}
 		if _, isCallError := errors.AsType[*CallError](err); isCallError {
 			break // the request stays for the next call

@@ -16,11 +16,13 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// The network's conformance vectors (联调测试) have three parts. Checks have identifiers that belong to nobody. The hub
-// lists some of them for a while, and the vectors have these in the spellings that systems use. Others are similar and
-// not listed, or are not valid identifiers. Tokens have normal forms and their tokens under a test key, 32 bytes of 1.
-// Commands has one command of each kind, for another network. An applicant passes if its node and its program give the
-// results in the vectors.
+// conformanceVectors holds the test vectors for the conformance test (联调测试). An institution that applies to join
+// passes the test if its node and its program produce the expected results. The vectors have three parts:
+//
+//   - Checks: fictitious identifiers. The hub temporarily lists some of them, and these appear in several common
+//     spellings. The rest are either similar but unlisted, or invalid.
+//   - Tokens: identifiers with their normal forms and tokens. The test key is 32 bytes, each with the value 1.
+//   - Commands: one command of each kind, signed for a different network.
 //
 //go:embed conformance.json
 var conformanceVectors []byte
@@ -33,7 +35,7 @@ type conformanceSet struct {
 
 type checkVector struct {
 	Kind string `json:"kind"`
-	// Listed is the value that the hub lists; Spelled are ways to write it.
+	// Listed is the value that the hub lists. Spelled holds alternative spellings of it.
 	Listed  string   `json:"listed"`
 	Spelled []string `json:"spelled"`
 	Clear   []string `json:"clear"`   // similar, but not listed
@@ -48,18 +50,18 @@ func vectors() (*conformanceSet, error) {
 // VectorsHash returns the hash of this program's vectors.
 func VectorsHash() string { return fmt.Sprintf("%x", sha256.Sum256(conformanceVectors)) }
 
-// conformanceLife is how long the vectors stay listed.
+// conformanceLifetime is how long the test identifiers stay listed, and how long a report is valid.
 const conformanceLife = 30 * 24 * time.Hour
 
 const conformanceNote = "conformance vectors; nobody has this identifier"
 
-// IsConformance reports whether a listing is one that [PublishConformance] makes.
+// IsConformance reports whether a listing was created by [PublishConformance].
 func IsConformance(l *apiv1.Listing) bool {
 	return l.List == risk.ListWatch.String() && l.Note == conformanceNote
 }
 
-// PublishConformance puts the vectors' identifiers on the watch list. If the author's commands go to an [Exporter],
-// such as a [Client], it also replaces the listings under an older token key.
+// PublishConformance puts the vectors' identifiers on the watch list. If author.To is an [Exporter],
+// such as a [Client], it also replaces listings that were hashed with an older token key.
 func PublishConformance(ctx context.Context, author *Author, keys *Keyring) (listed int, err error) {
 	set, err := vectors()
 	if err != nil {
@@ -74,14 +76,14 @@ func PublishConformance(ctx context.Context, author *Author, keys *Keyring) (lis
 	}
 	importer := &Importer{Template: template, Keys: keys, To: author, Reporter: author.Reporter, anyCode: true,
 		Reject: func(r Reject) error { return fmt.Errorf("%s: %s", r.Input, r.Reason) }}
-	if len(keys.ring.Epochs()) > 1 { // else no listing is under an older key
+	if len(keys.ring.Epochs()) > 1 { // older listings need replacing only after a key change
 		importer.Past, _ = author.To.(Exporter)
 	}
 	done, err := importer.Run(ctx, lines)
 	return done.Read, err
 }
 
-// listed returns a file with the identifiers that the hub lists, one in each record.
+// listedAsNDJSON returns the identifiers that the hub lists, one per line.
 func (s *conformanceSet) listed() io.Reader {
 	var list bytes.Buffer
 	for _, v := range s.Checks {
@@ -90,13 +92,13 @@ func (s *conformanceSet) listed() io.Reader {
 	return &list
 }
 
-// Conformance is the report of a run. The command that moves an institution to the stage shadow has the hash of the
-// report's file.
+// Conformance is the report of a conformance test. The command that moves an institution to the "shadow" stage
+// includes the hash of the report file.
 type Conformance struct {
 	Network  string   `json:"network"`
-	Node     string   `json:"node"` // its API address
+	Node     string   `json:"node"` // the node's API address
 	Protocol uint32   `json:"protocol"`
-	Vectors  string   `json:"vectors"` // SHA-256 of the set
+	Vectors  string   `json:"vectors"` // SHA-256 of the test vectors
 	Time     string   `json:"time"`
 	Size     uint64   `json:"size"`
 	Root     string   `json:"root"`
@@ -104,12 +106,12 @@ type Conformance struct {
 	Failures []string `json:"failures"`
 }
 
-// ProveConformance verifies the report of a run and returns the hash of its file. The run must have passed in the last
-// 30 days, on this network, at the node with this address, and with the vectors of this program.
+// ProveConformance verifies a conformance report and returns the hash of its text. The test must have passed within
+// the last 30 days, on the given network and node, using this program's vectors.
 func ProveConformance(text, network []byte, node string, now time.Time) (risk.Hash, error) {
 	var report Conformance
 	if err := json.Unmarshal(text, &report); err != nil || report.Network == "" {
-		return risk.Hash{}, errors.New("is not a report of `institution conformance`")
+		return risk.Hash{}, errors.New("the file is not a report from `institution conformance`")
 	}
 	set, err := vectors()
 	if err != nil {
@@ -117,17 +119,17 @@ func ProveConformance(text, network []byte, node string, now time.Time) (risk.Ha
 	}
 	switch at, err := time.Parse(time.RFC3339, report.Time); {
 	case err != nil || at.After(now.Add(time.Hour)) || at.Before(now.Add(-conformanceLife)):
-		return risk.Hash{}, fmt.Errorf("is dated %q, which is not within the last 30 days; run the vectors again", report.Time)
+		return risk.Hash{}, fmt.Errorf("the report is dated %q, which is not within the last 30 days; run the conformance test again", report.Time)
 	case report.Node != node:
-		return risk.Hash{}, fmt.Errorf("was made at the node %s, but the applicant's node is %s; run the vectors there", report.Node, node)
+		return risk.Hash{}, fmt.Errorf("the report is for node %s, but the applicant's node is %s; run the conformance test on the applicant's node", report.Node, node)
 	case report.Network != fmt.Sprintf("%x", network):
-		return risk.Hash{}, fmt.Errorf("was made in network %.16s…, not in this one", report.Network)
+		return risk.Hash{}, fmt.Errorf("the report is for another network (%.16s…)", report.Network)
 	case report.Vectors != VectorsHash():
-		return risk.Hash{}, errors.New("was made with different vectors from this program's; run them again with a risknet of the hub's version")
+		return risk.Hash{}, errors.New("the report used different vectors than this program; run the conformance test again with the hub's version of risknet")
 	case len(report.Failures) > 0:
-		return risk.Hash{}, fmt.Errorf("%d of %d probes failed, such as %s; have the applicant mend its node and run them again", len(report.Failures), report.Probes, report.Failures[0])
+		return risk.Hash{}, fmt.Errorf("%d of %d probes failed, such as %s; ask the applicant to fix its node and run the conformance test again", len(report.Failures), report.Probes, report.Failures[0])
 	case report.Probes != set.probeCount():
-		return risk.Hash{}, fmt.Errorf("has %d probes, but a full run has %d; run them again, and let the run finish", report.Probes, set.probeCount())
+		return risk.Hash{}, fmt.Errorf("the report has %d probes, but a full run has %d; run the conformance test again and let it finish", report.Probes, set.probeCount())
 	}
 	return sha256.Sum256(text), nil
 }
@@ -138,9 +140,9 @@ func RunConformance(ctx context.Context, c *Client) (*Conformance, error) {
 	return RunConformanceOf(ctx, c, "")
 }
 
-// RunConformanceOf is like [RunConformance] for a node of the institution with this reporting id. While the institution
-// is not live, the node's answers must say that they are not to be enforced. An empty id means the profile's own
-// institution.
+// RunConformanceOf is like [RunConformance], but reporter identifies the institution that owns the node. An empty
+// reporter means the profile's own institution. Until the institution is live, the node must mark its answers as
+// unenforced.
 func RunConformanceOf(ctx context.Context, c *Client, reporter string) (*Conformance, error) {
 	c.pinned = true
 	set, err := vectors()

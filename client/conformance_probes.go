@@ -24,7 +24,7 @@ type conformanceRun struct {
 	client *Client
 	report *Conformance
 
-	enforced bool // true once an answer lacks the flag Unenforced
+	enforced bool // true if any answer was not marked Unenforced
 }
 
 func (r *conformanceRun) recordProbe(probe, value string, err error) {
@@ -57,8 +57,8 @@ func (r *conformanceRun) probeChecks(v *checkVector) {
 	}
 }
 
-// verifyListed makes two checks: one with the raw value, and one with its tokens (keyed hashes). It
-// verifies that Listed equals wantListed in both answers.
+// verifyListed looks up a value twice: once raw and once by its tokens (keyed hashes). In both
+// answers, Listed must equal wantListed.
 func (r *conformanceRun) verifyListed(kind, value string, wantListed bool) error {
 	raw, err := r.checkRawValue(kind, value)
 	if err != nil {
@@ -77,29 +77,29 @@ func (r *conformanceRun) verifyListed(kind, value string, wantListed bool) error
 	case tokens.Listed != wantListed:
 		return fmt.Errorf("listed is %v for tokens, want %v", tokens.Listed, wantListed)
 	case len(raw.Root) != len(risk.Hash{}) || raw.Size == 0:
-		return errors.New("the answer names no size and root")
+		return errors.New("the answer is missing the ledger size or root hash")
 	}
 	return nil
 }
 
 // verifyRefused verifies that both this program and the node refuse an invalid identifier. The
-// node's error must name the subject.
+// node's error must identify the invalid subject.
 func (r *conformanceRun) verifyRefused(kind, value string) error {
 	parsedKind, err := risk.ParseKind(kind)
 	if err != nil {
 		return err
 	}
 	if _, err := token.Normalise(parsedKind, value); err == nil {
-		return errors.New("this program wrongly accepts it as an identifier")
+		return errors.New("this program wrongly accepts the value as an identifier")
 	}
 	_, err = r.checkRawValue(kind, value)
 	switch {
 	case err == nil:
-		return errors.New("the node wrongly accepts it as an identifier")
+		return errors.New("the node wrongly accepts the value as an identifier")
 	case status.Code(err) != codes.InvalidArgument:
 		return err
 	case !strings.HasPrefix(status.Convert(err).Message(), "subjects[0]."):
-		return fmt.Errorf("the refusal does not name the subject: %s", status.Convert(err).Message())
+		return fmt.Errorf("the node's error does not identify the subject: %s", status.Convert(err).Message())
 	}
 	return nil
 }
@@ -121,8 +121,8 @@ type tokenVector struct {
 	Token string `json:"token"`
 }
 
-// verify verifies the vector with the normalisation of the first release, because the first vectors
-// were written for that release.
+// verify tests the vector against the first release's normalisation rules, for which the original
+// vectors were written.
 func (v *tokenVector) verify() error { return v.verifyWith(token.NormaliseLegacy) }
 
 func (v *tokenVector) verifyWith(normalise func(risk.Kind, string) (token.Subject, error)) error {
@@ -194,9 +194,9 @@ func (v *commandVector) decodeAndVerify() ([]byte, error) {
 	case err != nil:
 		return nil, err
 	case command.Params.Kind().String() != v.Kind || signed.ID().String() != v.ID:
-		return nil, fmt.Errorf("this program reads a %s command %s", command.Params.Kind(), signed.ID())
+		return nil, fmt.Errorf("this program wrongly decodes the vector as a %s command with ID %s", command.Params.Kind(), signed.ID())
 	case !bytes.Equal(encoded, signed.Header) || !bytes.Equal(signed.Encode(), raw):
-		return nil, errors.New("this program encodes it differently")
+		return nil, errors.New("re-encoding the command produces different bytes")
 	}
 	return raw, nil
 }
@@ -209,7 +209,7 @@ func (r *conformanceRun) verifySubmitRefused(signed []byte, answer string) error
 	}
 	_, err = apiv1.NewCommandsClient(conn).Submit(r.ctx, &apiv1.SubmitRequest{Signed: signed})
 	if err == nil || !strings.HasPrefix(status.Convert(err).Message(), answer+": ") {
-		return fmt.Errorf("the node answers %v, want a refusal %s", err, answer)
+		return fmt.Errorf("the node returned %v, want the refusal %s", err, answer)
 	}
 	return nil
 }

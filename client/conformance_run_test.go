@@ -21,10 +21,10 @@ func TestANodeThatIsOtherwiseDoesNotPass(t *testing.T) {
 	all := strings.Join(report.Failures, "\n")
 	for _, want := range []string{
 		"ip \"192.0.2.254\": listed is false for the raw value, want true",
-		"ip \"192.0.2.253\": the answer names no size and root",
-		"card \"4111111111111112\": the node wrongly accepts it as an identifier",
-		"enforced: the node lets its systems act on its answers",
-		"command as it is \"listings\": the node answers",
+		"ip \"192.0.2.253\": the answer is missing the ledger size or root hash",
+		"card \"4111111111111112\": the node wrongly accepts the value as an identifier",
+		"enforced: the node marks its answers as enforceable",
+		"command as it is \"listings\": the node returned",
 	} {
 		if !strings.Contains(all, want) {
 			t.Errorf("the report has not %q", want)

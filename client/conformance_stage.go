@@ -19,9 +19,9 @@ func (c *Client) ownReporter(network *apiv1.NetworkResponse) string {
 	return ""
 }
 
-// errEnforced is an error rather than one more probe in the conformance report, because existing
-// callers expect a fixed number of probes.
-var errEnforced = errors.New("enforced: the node lets its systems act on its answers, but its institution is not live; write its reporting id as `reporter` in node.yaml and restart the node")
+// errEnforced means that a node marks its answers as enforceable too early. This failure is not
+// counted as a probe in the conformance report, because callers expect a fixed number of probes.
+var errEnforced = errors.New("enforced: the node marks its answers as enforceable, but its institution is not live; set `reporter` in node.yaml to the institution's reporting id and restart the node")
 
 // verifyStage returns an error if the node marks its answers as enforceable before its institution
 // has gone live.
@@ -29,7 +29,7 @@ func (r *conformanceRun) verifyStage(ctx context.Context, reporter string) error
 	if !r.enforced {
 		return nil
 	}
-	institutions, _ := r.client.Institutions(ctx) // on error, assume that it is not live
+	institutions, _ := r.client.Institutions(ctx) // on error, treat the institution as not live
 	for _, institution := range institutions {
 		if isLive := institution.Stage == risk.StageLive.String() || institution.Stage == risk.StageQuarantined.String(); institution.Reporter == reporter && isLive {
 			return nil

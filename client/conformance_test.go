@@ -138,10 +138,10 @@ func TestOnlyAReportThatPassedProves(t *testing.T) {
 		wrong string
 	}{
 		"as it is":          {func(*Conformance) {}, ""},
-		"another network's": {func(r *Conformance) { r.Network = "01" + r.Network[2:] }, "not in this one"},
+		"another network's": {func(r *Conformance) { r.Network = "01" + r.Network[2:] }, "is for another network"},
 		"of other vectors":  {func(r *Conformance) { r.Vectors = "" }, "different vectors"},
 		"one that failed":   {func(r *Conformance) { r.Failures = []string{"ip"} }, "probes failed"},
-		"one that was cut":  {func(r *Conformance) { r.Probes-- }, "let the run finish"},
+		"one that was cut":  {func(r *Conformance) { r.Probes-- }, "let it finish"},
 		"another node's":    {func(r *Conformance) { r.Node = "192.0.2.1:9002" }, "the applicant's node is"},
 		"an old one":        {func(r *Conformance) { r.Time = "2026-10-01T10:00:00Z" }, "not within the last 30 days"},
 		"one of tomorrow":   {func(r *Conformance) { r.Time = "2026-11-24T10:00:00Z" }, "not within the last 30 days"},

@@ -16,11 +16,11 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// CreditCodes lists the merchants of a table together with their credit codes (company registration
-// numbers). Nodes receive only their tokens (keyed hashes).
+// CreditCodes holds merchants and their credit codes (company registration numbers), as read from
+// a table. Nodes receive only tokens (keyed hashes) of these values.
 type CreditCodes struct {
-	// Unreadable is the number of credit codes that cannot be read, and FirstError is the error of the
-	// first one. The merchants on those lines are still monitored for new blacklist entries.
+	// Unreadable is the number of invalid credit codes, and FirstError describes the first one.
+	// The merchants on those lines are still watched for new listings.
 	Unreadable int
 	FirstError error
 
@@ -30,7 +30,7 @@ type CreditCodes struct {
 type merchantWithCode struct {
 	epoch           risk.Epoch
 	number, company risk.Token
-	value           string // the number in normal form
+	value           string // the normalised merchant number
 }
 
 // add adds the merchant of a row, with one pair of tokens (merchant number and credit code) for
@@ -42,7 +42,7 @@ func (list *CreditCodes) add(keys *Keyring, row Row, merchantColumn, companyColu
 	number, err := token.Normalise(risk.KindMerchant, row.Cells[merchantColumn])
 	company, companyErr := token.Normalise(risk.KindCompany, row.Cells[companyColumn])
 	if err = errors.Join(err, companyErr); err != nil {
-		if list.Unreadable++; list.Unreadable == 1 { // counts unreadable codes
+		if list.Unreadable++; list.Unreadable == 1 { // keep only the first error
 			list.FirstError = fmt.Errorf("line %d: %w", row.Line, asFieldError(err))
 		}
 		return
@@ -76,8 +76,8 @@ const maxWatchedMerchants = 20_000
 
 // WatchCreditCodes replaces the list of watched merchants that have credit codes. The network may
 // ask whether such a merchant is the same business as one that was already reported.
-// WatchCreditCodes returns the questions of this kind that are still open, and the merchant numbers
-// that they refer to. list may be nil.
+// WatchCreditCodes returns any such questions that are still open, and the merchant numbers that
+// they refer to. list may be nil.
 func (c *Client) WatchCreditCodes(ctx context.Context, list *CreditCodes) (questions []*apiv1.MerchantLink, numbers IdentifiersByToken, err error) {
 	var merchants []merchantWithCode
 	if list != nil {
@@ -101,7 +101,7 @@ func (c *Client) WatchCreditCodes(ctx context.Context, list *CreditCodes) (quest
 			return nil, numbers, nil
 		}
 		if err != nil {
-			return questions, numbers, fmt.Errorf("the merchants are watched, but not all of their credit codes could be compared with the codes of reported merchants: %w", err)
+			return questions, numbers, fmt.Errorf("the merchants are now watched, but some credit codes could not be compared with those of reported merchants: %w", err)
 		}
 		for _, question := range out.Links {
 			numbers[hex.EncodeToString(question.Merchant.GetToken())] = numbersByToken[string(question.Merchant.GetToken())]
@@ -111,8 +111,8 @@ func (c *Client) WatchCreditCodes(ctx context.Context, list *CreditCodes) (quest
 	return questions, numbers, nil
 }
 
-// IsLinksServiceUnavailable reports whether a call failed because the node is too old, or belongs to another
-// institution. It applies to the Links service, which asks whether two merchants are the same.
+// IsLinksServiceUnavailable reports whether a call to the Links service failed because the node is
+// too old or belongs to another institution. That service links merchants that are the same business.
 func IsLinksServiceUnavailable(err error) bool {
 	callErr, ok := errors.AsType[*CallError](err)
 	return ok && (callErr.Status.Code() == codes.Unimplemented || callErr.Status.Code() == codes.PermissionDenied)

@@ -14,7 +14,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// IdentifiersByToken maps tokens (keyed hashes) back to their identifiers. It never leaves this
+// IdentifiersByToken maps tokens (keyed hashes) back to their identifiers. The map never leaves this
 // process. Nodes get only the tokens, as [apiv1.AskedToken].
 type IdentifiersByToken map[string]string
 
@@ -28,7 +28,7 @@ func (n IdentifiersByToken) Lookup(e *apiv1.InboxEntry) string {
 func SubjectRows(in io.Reader, kind risk.Kind, o RowOptions) (*RowReader, error) {
 	if source := o.Format.Source(); source != "" {
 		return nil, bilingual.Errorf("%s 是公开名单的格式，不用于本机构客户，请使用 values、csv 或 ndjson",
-			"format: %s is for published lists, and not for a list of your customers; use values, csv or ndjson", o.Format)
+			"format: %s is for published lists, not for customer lists; use values, csv or ndjson", o.Format)
 	}
 	o.Fields, o.Identity, o.Kind = customerFields(), "value", kind
 	rows, err := NewRowReader(in, o)
@@ -58,8 +58,8 @@ func subjectColumn(rows *RowReader, kind risk.Kind) int {
 	return -1
 }
 
-// NameSubjects reads identifiers of one kind from a list or a table, and returns them with their tokens. It calls
-// reject for each line that cannot be read.
+// NameSubjects builds a map from tokens to identifiers by reading a list or table of one kind of
+// identifier. It also returns the tokens, and calls reject for each invalid line.
 func (c *Client) NameSubjects(ctx context.Context, kind risk.Kind, in io.Reader, reject func(line int, err error)) (IdentifiersByToken, []*apiv1.AskedToken, error) {
 	rows, err := SubjectRows(in, kind, RowOptions{Format: FormatValues, Guess: true})
 	if err != nil {
@@ -167,12 +167,12 @@ func (k *Keyring) eachSubjectRow(kind risk.Kind, rows *RowReader, exact bool, re
 		}
 		if count++; count > maxSubjects {
 			return bilingual.Errorf("文件：超过 %d 个主体，即节点可关注的上限，请减少",
-				"file: has more than %d subjects, and a node cannot watch more; give fewer", maxSubjects)
+				"file: the file has more than %d subjects, the most that a node can watch; use a shorter list", maxSubjects)
 		}
 		visit(lookup, row)
 	}
 	if count == 0 && rejectedCount == 0 {
-		return bilingual.Errorf("文件：没有%s，请每行填写一个标识，或提供含有该列的表格", "file: names no %s; give one identifier per line, or a table with a column of identifiers", kind)
+		return bilingual.Errorf("文件：没有%s，请每行填写一个标识，或提供含有该列的表格", "file: no %s identifiers were found; provide one identifier per line, or a table with a column of identifiers", kind)
 	}
 	return nil
 }

@@ -53,8 +53,8 @@ func TestCustomersAreReadLikeImports(t *testing.T) {
 		}
 	}
 	for text, want := range map[string]string{
-		"":                               "file: names no merchant",
-		"merchant,name\n,Shop\n":         "file: names no merchant",
+		"":                               "file: no merchant identifiers were found",
+		"merchant,name\n,Shop\n":         "file: no merchant identifiers were found",
 		"phone,name\n13800138000,Li\n":   "kind: the file has no column of kind merchant",
 		"10429000/E1,Shop\n":             "line 1: has several columns",
 		"10429000/E1\nE2\n10429000/E1\n": "10429000/E1 line 2: merchant: is not of two parts",

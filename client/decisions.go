@@ -57,7 +57,7 @@ func (c *Client) Decisions(ctx context.Context, filter *apiv1.ListDecisionsReque
 func (c *Client) DecisionSubject(ctx context.Context, field, value string) (*apiv1.Subject, error) {
 	subjectType, ok := subjectFields[field]
 	if !ok {
-		return nil, fmt.Errorf("%s: is not a kind of identifier; use a kind such as ip, or ROLE.KIND such as payee.account", field)
+		return nil, fmt.Errorf("%s: unknown kind of identifier; use a kind such as ip, or ROLE.KIND such as payee.account", field)
 	}
 	s, err := token.Normalise(subjectType.kind, value)
 	if err != nil {
@@ -74,13 +74,13 @@ func (c *Client) DecisionSubject(ctx context.Context, field, value string) (*api
 	return out, nil
 }
 
-// rewordOldNodeError rewords errors from older nodes, which either keep no decisions or do not know
-// every request field.
+// rewordOldNodeError rewords errors from older nodes, which either do not store decisions or do
+// not support every request field.
 func rewordOldNodeError(err error) error {
 	callErr, ok := errors.AsType[*CallError](err)
 	switch {
 	case ok && callErr.Status.Code() == codes.Unimplemented:
-		return fmt.Errorf("endpoint: the node at %s runs an older release and keeps no decisions; update it, or ask another with --endpoint", callErr.Address)
+		return fmt.Errorf("endpoint: the node at %s runs an older release and does not store decisions; update it, or ask another with --endpoint", callErr.Address)
 	case ok && callErr.IsInvalidRequest() && strings.Contains(callErr.Status.Message(), "fields that this node does not know"):
 		return fmt.Errorf("endpoint: the node at %s runs an older release and does not support all fields of this request; update it, or ask another with --endpoint", callErr.Address)
 	}

@@ -20,12 +20,12 @@ import (
 	"github.com/risknet/risknet/internal/identity"
 )
 
-// maxReceiveBytes bounds one answer of a node.
+// maxReceiveBytes is the maximum size of a response from a node.
 const maxReceiveBytes = 16 << 20
 
 // TLS reads the profile's certificate, key and CA. If the certificate is replaced, later connections use the new one.
-// The CA stays the same, so a program that runs for long should call TLS again from time to time. A [Client] does that
-// by itself.
+// The CA is not reloaded, so a long-running program should call TLS again periodically. A [Client] reloads the CA
+// automatically.
 func (p *Profile) TLS() (*tls.Config, error) {
 	files, err := identity.OpenOwnFiles(p.files())
 	if err != nil {
@@ -39,18 +39,18 @@ func configOf(f *identity.ClientTLSFiles) *tls.Config {
 	return &tls.Config{MinVersion: tls.VersionTLS13, RootCAs: b.CAs, Certificates: []tls.Certificate{b.Certificate}, GetClientCertificate: f.GetCertificate}
 }
 
-// acceptNodes returns settings that accept only nodes of the client's network. The network's CA certifies people and
-// programs, too. These settings are used for gRPC. The ledger over HTTP does not need them, because its content can be
-// verified whoever serves it.
+// acceptNodes returns a TLS config for gRPC that accepts only nodes of the client's network. Trusting the CA is not
+// enough, because it also issues certificates to people and programs. HTTP downloads of the ledger do not need this
+// restriction, because the ledger can be verified no matter who serves it.
 func acceptNodes(config *tls.Config) *tls.Config {
 	if len(config.Certificates) == 0 || config.Certificates[0].Leaf == nil {
-		return config // without a certificate, every node refuses it
+		return config // nodes refuse a client without a certificate anyway
 	}
 	config = config.Clone()
-	also := config.VerifyConnection
+	previousVerify := config.VerifyConnection
 	config.VerifyConnection = func(state tls.ConnectionState) error {
-		if also != nil {
-			if err := also(state); err != nil {
+		if previousVerify != nil {
+			if err := previousVerify(state); err != nil {
 				return err
 			}
 		}
@@ -59,7 +59,7 @@ func acceptNodes(config *tls.Config) *tls.Config {
 	return config
 }
 
-// acceptInstitutions returns settings that only accept nodes of these institutions.
+// acceptInstitutions returns a TLS config that accepts only nodes of the named institutions.
 func acceptInstitutions(config *tls.Config, names []string) *tls.Config {
 	config = config.Clone()
 	config.VerifyConnection = func(state tls.ConnectionState) error {
@@ -68,23 +68,23 @@ func acceptInstitutions(config *tls.Config, names []string) *tls.Config {
 	return config
 }
 
-// acceptAndRecordOthers returns settings that accept nodes of all institutions. If a node is of none of these institutions, the
-// name of its institution is stored in into.
-func acceptAndRecordOthers(config *tls.Config, names []string, into *atomic.Pointer[string]) *tls.Config {
+// acceptAndRecordOthers returns a TLS config that accepts nodes of any institution. Each handshake stores the node's
+// institution in foreign, or nil if that institution is in names.
+func acceptAndRecordOthers(config *tls.Config, names []string, foreign *atomic.Pointer[string]) *tls.Config {
 	config = config.Clone()
 	config.VerifyConnection = func(state tls.ConnectionState) error {
 		name := institutionOf(state.PeerCertificates[0])
 		if slices.Contains(names, name) {
-			into.Store(nil)
+			foreign.Store(nil)
 		} else {
-			into.Store(&name)
+			foreign.Store(&name)
 		}
 		return nil
 	}
 	return config
 }
 
-// institutionOf returns the institution in a certificate. It is empty if the certificate has no identity.
+// institutionOf returns the institution in a certificate, or "" if the certificate has no identity.
 func institutionOf(cert *x509.Certificate) string {
 	id, _ := identity.FromCertificate(cert)
 	return id.Institution
@@ -95,7 +95,7 @@ func DialNode(address string, config *tls.Config) (*grpc.ClientConn, error) {
 	return dialNode(address, config, nil, nil)
 }
 
-// dialNode prepares a connection for a client; see its fields.
+// dialNode is like [DialNode], but uses the client's TLS files and dialer.
 func (c *Client) dialNode(address string, config *tls.Config) (*grpc.ClientConn, error) {
 	return dialNode(address, config, c.files, c.reach)
 }
@@ -108,20 +108,20 @@ func dialNode(address string, config *tls.Config, files *identity.ClientTLSFiles
 		grpc.WithConnectParams(grpc.ConnectParams{MinConnectTimeout: 3 * time.Second,
 			Backoff: backoff.Config{BaseDelay: 50 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: time.Second}}),
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 30 * time.Second, Timeout: 10 * time.Second}),
-		grpc.WithNoProxy(), // HTTPS_PROXY is for the web
+		grpc.WithNoProxy(), // ignore HTTPS_PROXY, which is meant for web traffic
 	}
 	if reach != nil {
 		options = append(options, grpc.WithContextDialer(reach))
 	}
 	conn, err := grpc.NewClient("passthrough:///"+address, options...)
 	if err != nil {
-		return nil, bilingual.Errorf("节点地址 %q 有误（%v），请按 主机:端口 填写", "endpoint: %q: %w; give host:port", address, err)
+		return nil, bilingual.Errorf("节点地址 %q 有误（%v），请按 主机:端口 填写", "endpoint: %q: %w; use the form host:port", address, err)
 	}
 	return conn, nil
 }
 
-// codec encodes api/v1 messages with their generated code, which takes about a third of the time of reflection and has
-// the same result.
+// codec encodes api/v1 messages with generated code, which produces the same bytes as reflection in about a third of
+// the time.
 type codec struct{ other encoding.CodecV2 }
 
 type fastMessage interface {

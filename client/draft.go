@@ -19,14 +19,14 @@ import (
 // CommandDraft holds commands that several people must sign, each with their own key. The first
 // signer writes it to a file, which is then passed around.
 //
-// The file contains the exact bytes that the network will receive. These bytes name all signers, so
+// The file contains the exact bytes that the network will receive. These bytes list all signers, so
 // no signer can be added or removed later. The file deliberately has no description of the
 // commands: each signer's program decodes and explains the bytes itself.
 type CommandDraft struct {
 	// Comment is an unsigned note to the other signers.
 	Comment string
 	// Trial is an unsigned summary of how the draft's rule set would have treated past payments. It
-	// is nil if the draft activates no rule set.
+	// is nil unless the draft activates a rule set.
 	Trial *DraftTrial
 
 	signed   []*risk.Signed // pending signatures are all zeros
@@ -36,9 +36,9 @@ type CommandDraft struct {
 // DraftTrial is the result of running a rule set against past payments.
 type DraftTrial struct {
 	Set  string `json:"set"`  // SHA-256 of the rule set, 64 hex digits
-	Text string `json:"text"` // the results, or why there are none
-	// Stopped is the share of payments, in millionths, that the active rule set allows and this one
-	// would stop. It is nil if unknown, as in a draft loaded from a file.
+	Text string `json:"text"` // the results, or the reason they are missing
+	// Stopped is the share of payments, in millionths, that this rule set would stop but the active
+	// rule set allows. It is nil if unknown, as in a draft loaded from a file.
 	Stopped *uint32 `json:"-"`
 }
 
@@ -60,7 +60,8 @@ type draftFile struct {
 	Commands [][]byte    `json:"commands"` // encoded by [risk.Signed.Encode]
 }
 
-// ParseCommandDraft parses a draft file, in any encoding that an editor may have saved it in.
+// ParseCommandDraft parses a draft file, even if an editor has changed its text encoding. The error
+// messages read as the rest of a sentence that starts with the file name.
 func ParseCommandDraft(text []byte) (*CommandDraft, error) {
 	if len(text) > maxDraftBytes {
 		return nil, fmt.Errorf("has %d bytes; a draft has at most %d", len(text), maxDraftBytes)
@@ -72,10 +73,10 @@ func ParseCommandDraft(text []byte) (*CommandDraft, error) {
 	if err := json.Unmarshal(text, &header); err != nil && bytes.Contains(text, []byte("risknet_draft")) {
 		return nil, errChangedDraft
 	} else if err != nil || header.Version == 0 {
-		return nil, errors.New("is not a draft of a command; give a file that was written with --draft")
+		return nil, errors.New("is not a draft of a command; use a file that was written with --draft")
 	}
 	if header.Version != draftVersion {
-		return nil, fmt.Errorf("has version %d of the draft format, and this program reads version %d; use the program that wrote it", header.Version, draftVersion)
+		return nil, fmt.Errorf("has version %d of the draft format, but this program reads version %d; use the program that wrote it", header.Version, draftVersion)
 	}
 	var file draftFile
 	decoder := json.NewDecoder(bytes.NewReader(text))
@@ -93,7 +94,7 @@ func ParseCommandDraft(text []byte) (*CommandDraft, error) {
 		return nil, errChangedDraft
 	}
 	if len(file.Commands) > maxDraftCommands {
-		return nil, fmt.Errorf("holds %d commands; a draft has at most %d", len(file.Commands), maxDraftCommands)
+		return nil, fmt.Errorf("contains %d commands; a draft has at most %d", len(file.Commands), maxDraftCommands)
 	}
 	d := &CommandDraft{Comment: file.Comment, Trial: file.Trial}
 	for _, data := range file.Commands {
@@ -111,6 +112,7 @@ func ParseCommandDraft(text []byte) (*CommandDraft, error) {
 	return d, nil
 }
 
+// errChangedDraft has no subject because callers prepend the file name.
 var errChangedDraft = errors.New("was changed after it was written; ask the person who wrote it for a new copy")
 
 // add validates a command and appends it to the draft.
@@ -118,7 +120,7 @@ func (d *CommandDraft) add(signed *risk.Signed) error {
 	command, err := risk.DecodeCommand(signed.Header)
 	switch {
 	case err != nil:
-		return fmt.Errorf("holds a command that this program cannot read (%w); use the version that wrote it", asFieldError(err))
+		return fmt.Errorf("contains a command that this program cannot read (%w); use the version that wrote it", asFieldError(err))
 	case len(signed.Signatures) != len(command.Signers) || len(signed.Bodies) != len(command.Items):
 		return errChangedDraft
 	}
@@ -163,9 +165,9 @@ func (d *CommandDraft) Encode() ([]byte, error) {
 	case err != nil:
 		return nil, err
 	case len(d.Comment) > maxDraftComment:
-		return nil, fmt.Errorf("comment: has %d bytes; at most %d are allowed", len(d.Comment), maxDraftComment)
+		return nil, fmt.Errorf("comment: the text has %d bytes; at most %d are allowed", len(d.Comment), maxDraftComment)
 	case len(text) >= maxDraftBytes:
-		return nil, fmt.Errorf("draft: would have %d bytes; at most %d are allowed, so make the change in parts", len(text), maxDraftBytes)
+		return nil, fmt.Errorf("draft: the file would have %d bytes; at most %d are allowed, so split the change into several drafts", len(text), maxDraftBytes)
 	}
 	return append(text, '\n'), nil
 }
@@ -176,7 +178,7 @@ func (d *CommandDraft) Commands() ([]*risk.Command, []*risk.Signed) { return d.c
 // ID returns the id of the draft, which is the id of its first command.
 func (d *CommandDraft) ID() risk.Hash { return d.signed[0].ID() }
 
-// Author returns the institution in whose name the draft is signed.
+// Author returns the institution that issues the draft's commands.
 func (d *CommandDraft) Author() risk.ID { return d.commands[0].Author }
 
 // EndsAt returns when the draft expires.
@@ -226,13 +228,13 @@ func (d *CommandDraft) verify(network risk.Hash, now time.Time, lookupKeys func(
 	case first.Network != network:
 		return fmt.Errorf("is for network %.16s, but this profile is for %.16s; use a profile of that network", first.Network, network)
 	case now.After(d.EndsAt()):
-		return fmt.Errorf("expired at %s, because a draft is valid for 24 hours; have it written again", d.EndsAt().UTC().Format(time.RFC3339))
+		return fmt.Errorf("expired at %s, because a draft is valid for 24 hours; ask for a new draft", d.EndsAt().UTC().Format(time.RFC3339))
 	}
 	for i, command := range d.commands {
 		for k, signer := range command.Signers {
 			key, inUse := signerKey(command, signer, lookupKeys(signer.Reporter), now)
 			if !inUse {
-				return fmt.Errorf("names key %s, which is not in use; see risknet key list, and have the draft written again with another key", signer.Key)
+				return fmt.Errorf("requires key %s, which is not in use; see risknet key list, and ask for a new draft with another key", signer.Key)
 			}
 			if d.hasSigned(i, k) && !ed25519.Verify(key, risk.SigningBytes(d.signed[i].Header), d.signed[i].Signatures[k]) {
 				return errChangedDraft
@@ -281,13 +283,13 @@ func KeysInUse(keys []*apiv1.AuthorKey, now time.Time) (ids []risk.ID, err error
 	return ids, nil
 }
 
-// MaySign reports whether any of keys has yet to sign. It returns an error if none of them is a
-// signer.
+// MaySign reports whether any of the given keys still needs to sign. It returns an error if none of
+// them is a signer.
 func (d *CommandDraft) MaySign(keys ...risk.ID) (bool, error) {
 	signed, missing := d.Signers()
 	isGiven := func(id risk.ID) bool { return slices.Contains(keys, id) }
 	if !slices.ContainsFunc(signed, isGiven) && !slices.ContainsFunc(missing, isGiven) {
-		return false, fmt.Errorf("must be signed by key %s, not by %s; use the profile of that key, or have it written again with --cosigner", joinIDs(missing), joinIDs(keys))
+		return false, fmt.Errorf("must be signed by key %s, not by %s; use a profile with the required key, or ask for a new draft with a different --cosigner", joinIDs(missing), joinIDs(keys))
 	}
 	return slices.ContainsFunc(missing, isGiven), nil
 }

@@ -172,8 +172,8 @@ func TestInvalidDraftIsRefusedBeforeSigning(t *testing.T) {
 	}{
 		"another network":  {risk.Hash{9}, network.hubKeys, time.Now(), "is for network " + network.id.String()[:16]},
 		"an expired draft": {network.id, network.hubKeys, time.Now().Add(24*time.Hour + time.Second), "expired at 20"},
-		"a retired key":    {network.id, keysWithRetired, time.Now(), "names key " + network.hubKeys[1].Id + ", which is not in use"},
-		"an unknown key":   {network.id, network.hubKeys[1:], time.Now(), "names key " + network.hubKeys[0].Id + ", which is not in use"},
+		"a retired key":    {network.id, keysWithRetired, time.Now(), "requires key " + network.hubKeys[1].Id + ", which is not in use"},
+		"an unknown key":   {network.id, network.hubKeys[1:], time.Now(), "requires key " + network.hubKeys[0].Id + ", which is not in use"},
 		"a valid draft":    {network.id, network.hubKeys, time.Now().Add(23 * time.Hour), ""},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -226,7 +226,7 @@ func TestParseCommandDraftRejectsInvalidFiles(t *testing.T) {
 	for name, c := range map[string]struct{ text, want string }{
 		"no JSON":                            {"hello", "is not a draft of a command"},
 		"an application to join the network": {`{"header":"AA==","reporter":"x"}`, "is not a draft of a command"},
-		"a later version of the file format": {strings.Replace(text, `"risknet_draft": 1`, `"risknet_draft": 2, "new": 1`, 1), "has version 2 of the draft format, and this program reads version 1"},
+		"a later version of the file format": {strings.Replace(text, `"risknet_draft": 1`, `"risknet_draft": 2, "new": 1`, 1), "has version 2 of the draft format, but this program reads version 1"},
 		"an unknown field":                   {strings.Replace(text, `{`, `{"says": "harmless",`, 1), "was changed after it was written"},
 		"a second comment":                   {strings.Replace(text, `"commands"`, `"comment": "a", "comment": "b", "commands"`, 1), "was changed after it was written"},
 		"text after the draft":               {text + "{}", "was changed after it was written"},

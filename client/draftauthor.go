@@ -82,14 +82,15 @@ func (a *Author) WithoutDraft() *Author {
 	return &clone
 }
 
-// addToDraft adds a command to the draft and returns an [AddedToDraftError] on success. A cosigner may
-// send the command later, so addToDraft records it now in the outbox, the local log of sent
-// commands.
+// addToDraft adds a command to the draft. Success is reported as an [AddedToDraftError].
+//
+// The command is recorded in the outbox (the local log of sent commands) right away, because a
+// cosigner may be the one who sends it.
 func (a *Author) addToDraft(signed *risk.Signed) error {
 	a.draftWriter.mu.Lock()
 	defer a.draftWriter.mu.Unlock()
 	if len(a.draftWriter.draft.signed) == maxDraftCommands {
-		return fmt.Errorf("draft: the change takes more than %d commands; make it in parts", maxDraftCommands)
+		return fmt.Errorf("draft: the change needs more than %d commands; split it into several drafts", maxDraftCommands)
 	}
 	if err := a.draftWriter.draft.add(signed); err != nil {
 		return err
@@ -166,12 +167,12 @@ func (d *CommandDraft) VerifyAllowingAuditors(network risk.Hash, institutions []
 	})
 }
 
-// isDecision reports whether the draft has only decisions about complaints.
+// hasOnlyComplaintActs reports whether every command in the draft acts on complaints.
 func (d *CommandDraft) isDecision() bool {
 	return !slices.ContainsFunc(d.commands, func(c *risk.Command) bool { return c.Params.Kind() != risk.KindAnswerComplaints })
 }
 
-// Cosign signs a draft with the keys of a, the cosigner.
+// Cosign adds this author's signatures to a draft.
 func (a *Author) Cosign(d *CommandDraft) error {
 	if _, err := d.MaySign(a.KeyIDs()...); err != nil {
 		return err
@@ -189,14 +190,14 @@ func (a *Author) Cosign(d *CommandDraft) error {
 type SentBeforeError struct{ Receipt *apiv1.Receipt }
 
 func (e *SentBeforeError) Error() string {
-	return fmt.Sprintf("was sent before, and is leaf %d of the ledger; there is nothing left to do", e.Receipt.Leaf)
+	return fmt.Sprintf("was sent before and is recorded as leaf %d of the ledger; there is nothing left to do", e.Receipt.Leaf)
 }
 
 // Send sends a draft that all keys have signed, and returns a receipt for each command. It returns
 // a [SentBeforeError] if all commands were already sent.
 func (d *CommandDraft) Send(ctx context.Context, author *Author) (receipts []*apiv1.Receipt, err error) {
 	if _, missing := d.Signers(); len(missing) > 0 {
-		return nil, fmt.Errorf("is not signed by key %s yet; its holder must run risknet sign", joinIDs(missing))
+		return nil, fmt.Errorf("is not signed by key %s yet; the key's holder must run risknet sign", joinIDs(missing))
 	}
 	sender, duplicates := author.WithoutDraft(), 0
 	for _, signed := range d.signed {

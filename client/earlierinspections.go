@@ -19,18 +19,18 @@ import (
 )
 
 // Importing an old file of merchant inspections must not undo a later inspection, so each result is
-// compared with the ledger. A failed inspection lists the merchant and stores its date in the
-// listing's Found field. A passed inspection lifts the listing and stores its date in the note. A
-// result without a date uses the time of sending.
+// compared with the ledger. When a merchant fails an inspection, it is listed, and the inspection
+// date goes in the listing's Found field. When it passes, the listing is lifted, and the date goes
+// in the note. An undated result uses the time at which it was sent.
 
 // earlierResults holds a merchant's latest inspection results from the ledger. Times are Unix
 // milliseconds, or zero if there is no such result.
 type earlierResults struct {
-	failedAt        int64 // failed inspection whose listing is current
-	isUndated       bool  // failedAt is the time of sending
+	failedAt        int64 // time of the failed inspection whose listing is in force
+	isUndated       bool  // that inspection had no date, so failedAt is when it was sent
 	nextInspection  int64 // follow-up date set by the failed inspection
 	liftedFailureAt int64 // latest failed inspection whose listing was lifted
-	passedAt        int64 // passed inspection, or else when the listing was lifted
+	passedAt        int64 // time of the passed inspection; if undated, time of the lift
 }
 
 // passedDatePattern matches the date that liftNote appends.
@@ -45,7 +45,7 @@ func (i *inspections) liftNote(date string) string {
 	return i.note
 }
 
-// add updates the results from a listing of a failed inspection.
+// add updates e from a listing that a failed inspection created.
 func (e *earlierResults) add(l *apiv1.Listing, zone *time.Location) {
 	inspectedAt := cmp.Or(l.FoundMs, l.SourceDateMs)
 	switch {
@@ -73,10 +73,10 @@ func (e *earlierResults) validate(r *Report) error {
 	switch {
 	case e.failedAt > inspectedAt.last && !isRepeated:
 		return bilingual.Errorf("时间：该商户此后（%s）另有不合格的巡检结果，以该结果为准；如本条更新，请更正日期",
-			"time: the merchant has failed a later inspection, on %s, and that result takes precedence; if this one is newer, correct its day", date(e.failedAt))
+			"time: the merchant has failed a later inspection, on %s, which takes precedence; if this record is newer, correct its date", date(e.failedAt))
 	case r.result == "failed" && (e.passedAt > inspectedAt.last || e.liftedFailureAt >= inspectedAt.first):
 		return bilingual.Errorf("时间：该商户此后（%s）巡检已合格，以该结果为准；如本条更新，请更正日期",
-			"time: the merchant has passed a later inspection, on %s, and that result takes precedence; if this one is newer, correct its day", date(e.passedAt))
+			"time: the merchant has passed a later inspection, on %s, which takes precedence; if this record is newer, correct its date", date(e.passedAt))
 	}
 	return nil
 }

@@ -42,9 +42,9 @@ type EarlierTotalsChange struct {
 	isCommitted   bool // the ledger has the hash of Totals
 }
 
-// PlanEarlierTotals compares totals with the stored version. Different totals get the state
-// "differs". With allowCorrection, they get the state "corrected", and equal totals are encrypted
-// again.
+// PlanEarlierTotals compares totals with the stored version. If they differ, the state is "differs",
+// or "corrected" if allowCorrection is set. allowCorrection also causes unchanged totals to be
+// re-encrypted.
 func PlanEarlierTotals(ctx context.Context, node EarlierTotalsNode, totals figures.EarlierTotals, allowCorrection bool, now time.Time) (*EarlierTotalsChange, error) {
 	if err := validateEarlierTotals(ctx, node, &totals, now); err != nil {
 		return nil, err
@@ -100,18 +100,18 @@ func validateEarlierTotals(ctx context.Context, node EarlierTotalsNode, totals *
 	case err != nil:
 		return err
 	case node.Profile().Reporter != network.Hub:
-		return bilingual.Errorf("只有清算机构可以录入期初累计数，请使用清算机构的配置文件", "profile: only the hub enters earlier totals; use the hub's profile")
+		return bilingual.Errorf("只有清算机构可以录入期初累计数，请使用清算机构的配置文件", "profile: only the hub can enter earlier totals; use the hub's profile")
 	case network.Protocol < risk.FirstProtocolWithEarlierTotals:
 		return bilingual.Errorf("期初累计数需要协议版本 %d，当前为 %d，请先用 risknet cluster protocol --raise %[1]d 升级",
-			"network: earlier totals need protocol %d, and the network has %d; raise it with risknet cluster protocol --raise %[1]d", risk.FirstProtocolWithEarlierTotals, network.Protocol)
+			"network: earlier totals need protocol %d, but the network uses %d; raise the protocol with risknet cluster protocol --raise %[1]d", risk.FirstProtocolWithEarlierTotals, network.Protocol)
 	case len(totals.Figures) == 0:
-		return bilingual.Errorf("文件中没有交易笔数，请按清算渠道和支付方式逐行填写", "file: has no payments; write a row for each rail and channel")
+		return bilingual.Errorf("文件中没有交易笔数，请按清算渠道和支付方式逐行填写", "file: no payments were found; add a row for each rail and channel")
 	}
 	if err := totals.Validate(); err != nil {
 		return err
 	}
 	if totals.Until >= now.Format(time.DateOnly) {
-		return bilingual.Errorf("截止日 %s 尚未结束，请填写累计数包含的最后一天", "until: %s is not over; give the last day that the totals include", totals.Until)
+		return bilingual.Errorf("截止日 %s 尚未结束，请填写累计数包含的最后一天", "until: %s is not over yet; specify the last day that the totals include", totals.Until)
 	}
 	return nil
 }
@@ -184,7 +184,7 @@ func readEarlierTotals(ctx context.Context, node ClosedDaySource) (totals *figur
 // maxDaysPerRequest is the longest period that a node lists in one request.
 const maxDaysPerRequest = 800
 
-// closedDaysUntil returns all closed days up to a date, the oldest first.
+// closedDaysUntil returns all closed days up to and including a date, oldest first.
 func closedDaysUntil(ctx context.Context, node ClosedDaySource, until string) (days []*apiv1.ClosedDay, err error) {
 	from, fromErr := time.Parse(time.DateOnly, risk.EarlierTotalsDate)
 	lastDay, err := time.Parse(time.DateOnly, until)

@@ -16,8 +16,8 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// earlierTotalsTable lists the columns of a file of payment totals from before daily reporting
-// began; see [figures.EarlierTotals].
+// earlierTotalsTable lists the columns of an earlier-totals file. Such a file covers the payments
+// made before daily reporting began; see [figures.EarlierTotals].
 var earlierTotalsTable = []listfile.Field{
 	{Name: "count", Titles: "笔数 累计笔数 交易笔数 累计交易笔数 payments", Required: true},
 	{Name: "amount", Titles: "累计金额 累计交易金额", Required: true, Alternative: "amount_decimal"}, {Name: "amount_decimal"}, {Name: "currency"},
@@ -36,7 +36,7 @@ func (s *SettlementReader) ReadTotals(rows *RowReader) ([]figures.Figure, error)
 	for _, c := range rows.Columns {
 		if c.Field == "count" && countMultiplierPattern.MatchString(c.Name) {
 			return nil, bilingual.Errorf("列 %q 的笔数带有倍数单位，请写出完整笔数，并去掉表头中的单位",
-				"column: %q gives counts in a unit such as thousands; write out each count, and take the unit out of the title", c.Name)
+				"column: %q uses a unit such as thousands; write each count in full, and remove the unit from the column title", c.Name)
 		}
 	}
 	unit, err := s.amountUnit(rows.Columns)
@@ -61,7 +61,7 @@ func (s *SettlementReader) ReadTotals(rows *RowReader) ([]figures.Figure, error)
 			s.Reject(row.Line, err)
 		} else if isUnlabelledSum(rows.Columns, &row, figure, totals) {
 			s.Reject(row.Line, bilingual.Errorf("笔数：该行未填清算渠道和支付方式，且笔数等于以上各行之和，疑为合计行；请在行首写“合计”，或删除该行",
-				"count: is the sum of the rows above, and the row names no rail or channel; write total at its beginning, or remove the row"))
+				"count: this row looks like a total, because it has no rail or channel and equals the sum of the rows above; start the row with the word total, or remove it"))
 		} else if figure.Count > 0 {
 			totals = append(totals, figure)
 		}
@@ -109,7 +109,7 @@ func (s *SettlementReader) readTotal(columns []Column, row *Row, unit AmountUnit
 		}
 	}
 	if amountText == "" {
-		return figure, bilingual.Errorf("金额：未填写，请填写累计金额", "amount: is missing; write the total amount of these payments")
+		return figure, bilingual.Errorf("金额：未填写，请填写累计金额", "amount: is missing; enter the total amount of the payments in this row")
 	}
 	if err := s.setAmount(&q); err != nil {
 		return figure, err
@@ -118,7 +118,7 @@ func (s *SettlementReader) readTotal(columns []Column, row *Row, unit AmountUnit
 		return figure, err
 	}
 	if figure.Amount, figure.Currency = q.Payment.Amount, q.Payment.Currency; figure.Count == 0 && figure.Amount > 0 {
-		return figure, bilingual.Errorf("笔数：为 0，但金额不为 0，请更正", "count: is 0, but the amount is not; correct one of them")
+		return figure, bilingual.Errorf("笔数：为 0，但金额不为 0，请更正", "count: the count is 0, but the amount is not; correct one of them")
 	}
 	return figure, figure.Fill(q.Payment.PayerCountry, q.Payment.Country)
 }
@@ -128,7 +128,7 @@ func parseCount(text string) (int64, error) {
 	whole, decimals, isNumber := splitAmount(strings.TrimSpace(norm.NFKC.String(text)))
 	count, err := strconv.ParseInt(whole, 10, 64)
 	if !isNumber || strings.Trim(decimals, "0") != "" || err != nil {
-		return 0, bilingual.Errorf("笔数：%q 不是整数，请填写如 1250000，不要以万、亿为单位", "count: %q is not a number of payments; write all its digits, as in 1250000", text)
+		return 0, bilingual.Errorf("笔数：%q 不是整数，请填写如 1250000，不要以万、亿为单位", "count: %q is not a valid number of payments; write a whole number in full, such as 1250000", text)
 	}
 	return count, nil
 }

@@ -20,14 +20,14 @@ import (
 // In an escrow, an acquirer withholds a merchant's money for each purchase order until the goods
 // are delivered. All calls in this file are safe to retry.
 
-// callEscrows calls a method of the Escrows service. If the node is too old to have it, the error
-// asks for an update.
+// callEscrows calls a method of the Escrows service. If the node is too old to support escrows,
+// the error tells the user to update it.
 func callEscrows[In, Out any](ctx context.Context, c *Client, method func(apiv1.EscrowsClient, context.Context, In, ...grpc.CallOption) (Out, error), in In) (Out, error) {
 	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (Out, error) {
 		return method(apiv1.NewEscrowsClient(conn), ctx, in)
 	})
 	if callErr, ok := errors.AsType[*CallError](err); ok && callErr.Status.Code() == codes.Unimplemented {
-		err = bilingual.Errorf("该节点不支持资金监管，请升级节点，或用 --endpoint 指定本机构的其他节点", "endpoint: the node does not support escrows; update it, or name another of your nodes")
+		err = bilingual.Errorf("该节点不支持资金监管，请升级节点，或用 --endpoint 指定本机构的其他节点", "endpoint: the node does not support escrows; update it, or use another of your nodes")
 	}
 	return out, err
 }
@@ -53,7 +53,7 @@ func withMerchantTokens[Out any](ctx context.Context, c *Client, merchant string
 	return out, err
 }
 
-// StartEscrow starts the escrow of one of the institution's merchants, based on a clause of the merchant's contract.
+// StartEscrow puts one of the institution's merchants under escrow. clause is the contract clause that permits this.
 // If the merchant already has an escrow that has not ended, StartEscrow returns it.
 func (c *Client) StartEscrow(ctx context.Context, merchant, clause string) (*apiv1.Escrow, error) {
 	return withMerchantTokens(ctx, c, merchant, func(tokens *apiv1.Subject, version uint64) (*apiv1.Escrow, error) {
@@ -73,13 +73,13 @@ func (c *Client) ChangeEscrow(ctx context.Context, in *apiv1.ChangeEscrowRequest
 	return callEscrows(ctx, c, apiv1.EscrowsClient.ChangeEscrow, in)
 }
 
-// Escrows returns the escrow with the given id, or all escrows if id is empty. The newest comes first.
+// Escrows returns the escrow with the given id, or all escrows, newest first, if id is empty.
 func (c *Client) Escrows(ctx context.Context, id string) ([]*apiv1.Escrow, error) {
 	out, err := callEscrows(ctx, c, apiv1.EscrowsClient.ListEscrows, &apiv1.ListEscrowsRequest{Id: id})
 	return out.GetEscrows(), err
 }
 
-// EscrowsOf returns the escrows of a merchant, the newest first.
+// EscrowsOf returns a merchant's escrows, newest first.
 func (c *Client) EscrowsOf(ctx context.Context, merchant string) ([]*apiv1.Escrow, error) {
 	out, err := withMerchantTokens(ctx, c, merchant, func(tokens *apiv1.Subject, version uint64) (*apiv1.ListEscrowsResponse, error) {
 		return callEscrows(ctx, c, apiv1.EscrowsClient.ListEscrows, &apiv1.ListEscrowsRequest{Merchant: tokens, ScopesVersion: version})
@@ -93,7 +93,7 @@ func (c *Client) EscrowNotice(ctx context.Context, in *apiv1.GetEscrowNoticeRequ
 	return out.GetText(), err
 }
 
-// AddEscrowOrders adds orders to an escrow. Their numbers must be normalised with [OrderNumber].
+// AddEscrowOrders adds orders to an escrow. The order numbers must be normalised with [OrderNumber].
 func (c *Client) AddEscrowOrders(ctx context.Context, in *apiv1.AddEscrowOrdersRequest) (*apiv1.AddEscrowOrdersResponse, error) {
 	return callEscrows(ctx, c, apiv1.EscrowsClient.AddEscrowOrders, in)
 }
@@ -126,8 +126,8 @@ func (c *Client) EscrowOrders(ctx context.Context, filter *apiv1.ListEscrowOrder
 	return list, nil
 }
 
-// FollowEscrowOrders calls visit for every order that matches filter. Then it waits for changes
-// until the context ends, even while the node cannot be reached.
+// FollowEscrowOrders calls visit for every order that matches filter. It then waits for changes
+// until ctx is done, and reconnects if the node becomes unreachable.
 func (c *Client) FollowEscrowOrders(ctx context.Context, filter *apiv1.ListEscrowOrdersRequest, visit func(*apiv1.EscrowOrder) error) error {
 	orders := cursorReader[apiv1.EscrowOrder]{cursor: (*apiv1.EscrowOrder).GetCursor, open: func(ctx context.Context, conn grpc.ClientConnInterface, after uint64) (grpc.ServerStreamingClient[apiv1.EscrowOrder], error) {
 		in := proto.CloneOf(filter)
@@ -137,7 +137,7 @@ func (c *Client) FollowEscrowOrders(ctx context.Context, filter *apiv1.ListEscro
 	return orders.read(ctx, c, filter.After, true, visit)
 }
 
-// CustomerOrders returns the open orders that the institution's customers have in an acquirer's escrows.
+// CustomerOrders returns our customers' open orders that an acquirer holds in escrow.
 func (c *Client) CustomerOrders(ctx context.Context, acquirer string) (list []*apiv1.EscrowOrder, err error) {
 	for in := (&apiv1.ListCustomerOrdersRequest{Partner: acquirer}); ; in.After = list[len(list)-1].Order {
 		out, err := callEscrows(ctx, c, apiv1.EscrowsClient.ListCustomerOrders, in)
@@ -157,8 +157,8 @@ func (c *Client) ConfirmDeliveries(ctx context.Context, acquirer string, orders 
 	return out.GetConfirmations(), err
 }
 
-// Confirmations returns the institution's confirmations of deliveries, sorted by acquirer and
-// order.
+// Confirmations returns the institution's delivery confirmations, sorted by acquirer and order
+// number.
 func (c *Client) Confirmations(ctx context.Context) (list []*apiv1.DeliveryConfirmation, err error) {
 	for in := (&apiv1.ListConfirmationsRequest{}); ; in.AfterPartner, in.AfterOrder = list[len(list)-1].Partner, list[len(list)-1].Order {
 		out, err := callEscrows(ctx, c, apiv1.EscrowsClient.ListConfirmations, in)

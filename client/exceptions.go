@@ -92,7 +92,7 @@ func (c *Client) RemoveOverride(ctx context.Context, kind risk.Kind, raw string)
 }
 
 // EndOverride is like [Client.RemoveOverride], but also reports whether an exception was in force.
-// Nodes of the first release do not return that information, so for them ended is always true.
+// First-release nodes cannot report this, so with such a node ended is always true.
 func (c *Client) EndOverride(ctx context.Context, kind risk.Kind, raw string) (remaining []*apiv1.Override, ended bool, err error) {
 	keys, err := c.Keyring(ctx)
 	if err != nil {
@@ -117,7 +117,7 @@ func (c *Client) EndOverride(ctx context.Context, kind risk.Kind, raw string) (r
 	return remaining, isOldNode || out.GetChanged() > 0, err
 }
 
-// isOldNodeError reports whether err is how a first-release node rejects an unknown method.
+// isOldNodeError reports whether err has a code that first-release nodes return for unknown methods.
 func isOldNodeError(err error) bool {
 	code := status.Code(err)
 	return code == codes.Unimplemented || code == codes.PermissionDenied
@@ -241,7 +241,7 @@ func (c *Client) PutOverrides(ctx context.Context, list []*apiv1.Override) (chan
 	}
 }
 
-// OwnExceptions configures the exceptions that an import creates for the subjects it lists.
+// OwnExceptions configures an import to also create an exception for each subject that it lists.
 type OwnExceptions struct {
 	// Advice is the minimum advice for those subjects. It must be stricter than allow.
 	Advice risk.Advice
@@ -262,7 +262,7 @@ func (run *importRun) setOwnExceptions(command *pendingCommand, receipt *apiv1.R
 			continue // an uncertain alias from a sanctions list may match the wrong person
 		}
 		if risk.IsVictimType(item.Code) {
-			continue // a victim's listing already warns the payer
+			continue // the listing is about a victim, and already warns the payer
 		}
 		override := &apiv1.Override{Kind: item.Kind.String(), Advice: run.Own.Advice.String(), ExpiresAtMs: item.Expiry, Reporter: run.Reporter.String(), ListedAtLeaf: receipt.Leaf,
 			Comment: fmt.Sprintf("listed by this institution itself, code %02d", item.Code),
@@ -285,8 +285,8 @@ func (run *importRun) setOwnExceptions(command *pendingCommand, receipt *apiv1.R
 	return nil
 }
 
-// LastWithdrawalTime returns when the last of the listings was withdrawn, in Unix milliseconds. It
-// returns zero if none was withdrawn, or if any is still in force or suspended.
+// LastWithdrawalTime returns the time of the most recent withdrawal in list, in Unix milliseconds.
+// It returns zero if no listing was withdrawn, or if any listing is still in force or suspended.
 func LastWithdrawalTime(list []*apiv1.Listing) (latest int64) {
 	for _, l := range list {
 		switch l.State {

@@ -19,11 +19,11 @@ import (
 func Extend(ctx context.Context, sender Sender, listing *apiv1.Listing, until time.Time) (*apiv1.Receipt, error) {
 	if len(listing.Identifiers) > 0 {
 		return nil, bilingual.Errorf("名单记录 %s 属于包含 %d 个标识的案件，请将全部标识重新报送以延期",
-			"listing %s: was reported in a group of %d identifiers, which expire together; report all of them again", listing.Id, len(listing.Identifiers))
+			"listing %s: it belongs to a group of %d identifiers, which expire together; to extend it, report all of them again", listing.Id, len(listing.Identifiers))
 	}
 	now := wallclock.Now().UnixMilli()
 	if until.UnixMilli() <= listing.ExpiresAtMs {
-		return nil, bilingual.Errorf("截止日：名单记录已有更晚的到期日，请选择更晚的日期", "expires: the listing already lasts that long; give a later day")
+		return nil, bilingual.Errorf("截止日：名单记录已有更晚的到期日，请选择更晚的日期", "expires: the listing already lasts that long; choose a later date")
 	}
 	item, content, err := itemAndBody(listing)
 	if err != nil {
@@ -80,7 +80,7 @@ func itemAndBody(listing *apiv1.Listing) (risk.Item, risk.ListingBody, error) {
 }
 
 // ListingsOf returns all listings for the given tokens (keyed hashes of identifiers), including
-// ended ones. Each listing includes the note from when it was last lifted, suspended or resumed.
+// ended ones. Each listing includes the note on its latest lift, suspension or resumption.
 func (c *Client) ListingsOf(ctx context.Context, kind string, tokens []*apiv1.AskedToken) ([]*apiv1.Listing, error) {
 	var all []*apiv1.Listing
 	for batch := range slices.Chunk(tokens, risk.MaxLiveEpochs) {
@@ -97,7 +97,8 @@ func (c *Client) ListingsOf(ctx context.Context, kind string, tokens []*apiv1.As
 	return all, nil
 }
 
-// ListedSubject returns the tokens for exactly this identifier, for use with [Client.ListingsOf].
+// ListedSubject returns a subject with the tokens that match an identifier exactly, for use with
+// [Client.ListingsOf].
 func (c *Client) ListedSubject(ctx context.Context, kind risk.Kind, raw string) (*apiv1.Subject, error) {
 	keys, err := c.Keyring(ctx)
 	if err != nil {

@@ -11,14 +11,14 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// An extension is a group of listings (blacklist entries) that get the same new dates. Nothing else
-// about them changes. Within a group, either every expiry changes or none does, because the ledger
-// stores a command most compactly if all its outcomes are equal.
+// An extension is a group of listings that get the same new dates and no other changes. Listings
+// whose expiry changes are grouped apart from those whose expiry stays the same. This gives all
+// listings in a command the same outcome, which the ledger stores most compactly.
 type extension struct {
 	expiry, sourceDate int64
 
 	listings []matchedListing // not sent yet
-	searched int              // how many of them sendCompactExtensionsEarly has examined
+	searched int              // how many of them sendDenseExtensions has examined
 }
 
 // matchedListing is an existing listing that matches an imported record. It is packed into 16
@@ -74,17 +74,17 @@ func (run *importRun) waitForCommands() {
 }
 
 const (
-	// denseCheckInterval is the number of new listings that makes sendCompactExtensionsEarly examine a group
-	// again.
+	// denseCheckInterval is how many listings must be added to a group before sendDenseExtensions
+	// examines it again.
 	denseCheckInterval = 4 * risk.MaxItems
 	// maxDenseLeaves is the most ledger entries (leaves) that a dense command may refer to. Each
 	// adds up to 74 bytes to the command.
 	maxDenseLeaves = 4
 )
 
-// sendCompactExtensionsEarly sends some Extend commands early, so that the nodes can work while the file
-// is still being read. It sends only "dense" commands: full commands that refer to few ledger
-// entries. They occur when the records are in the same order as in the previous import.
+// sendDenseExtensions sends dense Extend commands early, so that the nodes can work while the file
+// is still being read. A command is dense if it is full and refers to few ledger entries. Such
+// commands occur when the records are in the same order as in the previous import.
 func (run *importRun) sendCompactExtensionsEarly(waiting *importBuffer) {
 	for i := range waiting.extensions {
 		e := &waiting.extensions[i]
@@ -169,7 +169,7 @@ func (run *importRun) startExtension(waiting *importBuffer, e *extension, ids []
 
 // nextExtendBatch takes the IDs for one command from sorted listings. n is the number of elements of
 // listings that it consumed, including duplicates. A command may affect at most [risk.MaxItems]
-// listings, counting every listing of each case.
+// listings. Extending one listing affects all listings made from the same record.
 func nextExtendBatch(listings []matchedListing) (ids []risk.ListingID, n int, isFull bool) {
 	affected := 0
 	for ; n < len(listings); n++ {
@@ -198,7 +198,7 @@ func (run *importRun) sendExtension(waiting *importBuffer, command *risk.Extend,
 	}
 	if len(receipt.Outcomes) != len(command.Listings) {
 		return bilingual.Errorf("节点返回了 %d 个结果，而提交了 %d 条名单记录，请重新导入",
-			"import: the node has sent %d outcomes for %d listings; run the import again", len(receipt.Outcomes), len(command.Listings))
+			"import: the node returned %d outcomes for %d listings; run the import again", len(receipt.Outcomes), len(command.Listings))
 	}
 	run.mu.Lock()
 	defer run.mu.Unlock()
@@ -233,7 +233,7 @@ func (run *importRun) recordNotExtended(waiting *importBuffer, listings []matche
 	}
 }
 
-// setExceptionsOfExtended creates our institution's exceptions (advice overrides) for the records
+// setExceptionsForExtended creates our institution's exceptions (advice overrides) for the records
 // that were extended rather than reported.
 func (run *importRun) setExceptionsOfExtended(waiting *importBuffer) error {
 	if run.Own == nil { // the import creates no exceptions
@@ -246,8 +246,8 @@ func (run *importRun) setExceptionsOfExtended(waiting *importBuffer) error {
 	})
 }
 
-// visitCommands groups buffered records into commands and calls visit for each command. needsReport
-// selects either the records that must be reported or the records that were extended.
+// visitCommands groups buffered records into commands and calls visit for each command. If
+// needsReport is true, it selects the records that must be reported; otherwise, the extended ones.
 func (waiting *importBuffer) visitCommands(needsReport bool, visit func(*pendingCommand) error) error {
 	command := newPendingCommand()
 	err := waiting.records.visit(func(number int) bool { return waiting.needsReport[number] == needsReport }, func(row Row, parts []casePart) error {

@@ -13,8 +13,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// CallError is the error of a call to a node, or of the connection to the node. It carries the gRPC
-// code. Its text is a sentence for the user.
+// CallError reports a failed call or connection to a node. It carries the gRPC status code, and its
+// message is written for the user.
 type CallError struct {
 	Address string
 	Status  *status.Status
@@ -34,9 +34,9 @@ func (e *CallError) Error() string {
 		if e.Alone {
 			other = ""
 		}
-		return fmt.Sprintf("endpoint: no answer from %s (%s); see that the node runs%s", e.Address, connectionCause(e.Status.Message()), other)
+		return fmt.Sprintf("endpoint: no answer from %s (%s); check that the node is running%s", e.Address, connectionCause(e.Status.Message()), other)
 	case codes.DeadlineExceeded:
-		return fmt.Sprintf("endpoint: %s did not answer in time; ask again or ask another node", e.Address)
+		return fmt.Sprintf("endpoint: %s did not answer in time; try again, or use another node", e.Address)
 	default:
 		return e.Status.Message()
 	}
@@ -85,7 +85,7 @@ func explain(address string, err error) error {
 	case !ok:
 		return err
 	case s.Code() == codes.Canceled:
-		return fmt.Errorf("the call to %s was given up: %w", address, context.Canceled)
+		return fmt.Errorf("the call to %s was canceled: %w", address, context.Canceled)
 	}
 	return &CallError{Address: address, Status: s}
 }
@@ -102,25 +102,25 @@ func (e *RefusedError) Error() string {
 	return fmt.Sprintf("%s: %s: %s", r.Result, r.Field, r.Text)
 }
 
-// refusalHints has an explanation for each kind of refusal. It is used if the node has sent only
-// the kind, without a text.
+// refusalHints has an explanation for each kind of refusal. It is used when the node sends no
+// explanation of its own.
 var refusalHints = map[risk.Refusal]string{
-	risk.Malformed:     "the item is not in this protocol's form; use a risknet of the network's version",
+	risk.Malformed:     "the item is not valid in the network's protocol; use the same risknet version as the network",
 	risk.UnknownKey:    "the network does not know the signing key; add it by signing with a known key, or ask the hub to add it",
-	risk.KeyRetired:    "the signing key was retired; sign with one that is in use, or have the hub add one",
-	risk.TooNew:        "this machine's clock is ahead of the network's; set it",
-	risk.TooOld:        "the command came too late; send it again",
+	risk.KeyRetired:    "the signing key was retired; sign with a key that is in use, or ask the hub to add a new key",
+	risk.TooNew:        "this machine's clock is ahead of the network's; correct the clock",
+	risk.TooOld:        "the command arrived too late; send it again",
 	risk.NotPermitted:  "this institution may not do this: its role or stage does not allow it (risknet institution list), or the listing belongs to another institution",
-	risk.NeedsCosigner: "a prefix or domain this broad needs two hub keys; name more cosigning_keys in the profile, or import them with --draft for another person to sign",
+	risk.NeedsCosigner: "a prefix or domain this broad needs two hub keys; add more cosigning_keys to the profile, or import with --draft so that another person can sign",
 	risk.NotFound:      "there is no such listing",
 	risk.Ended:         "the listing has ended; report it again, or undo its withdrawal with list undo",
 	risk.BadField:      "a field has a value that the network does not allow",
-	risk.BadExpiry:     "the expiry is missing, in the past, or later than its code allows; see risknet list lives",
+	risk.BadExpiry:     "the expiry is missing, in the past, or later than the risk code allows; see risknet list lives",
 	risk.EpochClosed:   "the command's token key is no longer in use; run the import again",
-	risk.TooMany:       "a limit of the network is reached",
-	risk.AlreadyExists: "it exists already",
+	risk.TooMany:       "a network limit has been reached",
+	risk.AlreadyExists: "the item already exists",
 	risk.NothingToDo:   "there is nothing to do",
-	risk.Cleared:       "it was lifted as an error; to list it again, import this record alone, with the reference or the date of new evidence (--reference, --occurred-to)",
+	risk.Cleared:       "the listing was lifted as an error; to list the subject again, import this record alone with the reference or date of the new evidence (--reference, --occurred-to)",
 }
 
 func refusalHint(name string) string {
@@ -131,7 +131,7 @@ func refusalHint(name string) string {
 	return "the network refused it"
 }
 
-// refusal returns the error for a record that the network refused. Its text has the reason and the next step.
+// refusal returns the error for a record that the network refused. Its message explains why and what to do.
 func refusal(name string) error { return &refusedRecord{name} }
 
 type refusedRecord struct{ name string }

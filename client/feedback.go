@@ -13,7 +13,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// SendFeedback reports to the network which action the sender's institution took because of the
+// SendFeedback tells the network what action the sender's institution took in response to the
 // given listings. The receipt has one outcome for each listing, in the same order.
 func SendFeedback(ctx context.Context, to Sender, action risk.Advice, listings ...risk.ListingID) (*apiv1.Receipt, error) {
 	p := &risk.Feedback{}
@@ -24,7 +24,7 @@ func SendFeedback(ctx context.Context, to Sender, action risk.Advice, listings .
 	return receipt, errors.Join(err, firstRefusal(receipt, listings))
 }
 
-// SendFinding reports to the network the result of the sender's investigation of the given
+// SendFinding tells the network what the sender found when it investigated the given
 // listings. The receipt has one outcome for each listing, in the same order.
 func SendFinding(ctx context.Context, to Sender, result risk.FindingResult, listings ...risk.ListingID) (*apiv1.Receipt, error) {
 	p := &risk.Findings{}
@@ -64,8 +64,8 @@ type ProtectionSubject struct {
 	Comment string // the reason, and the name of the approver
 }
 
-// Protect sets a protection for a subject, and returns the id of the protection. Members' reports
-// about a protected subject lead at most to the advice step_up (verify the person again).
+// Protect protects a subject and returns the protection's ID. For a protected subject, members'
+// reports cannot raise the advice above step_up (verify the person again).
 func Protect(ctx context.Context, to Sender, keys *Keyring, p ProtectionSubject) (id string, receipt *apiv1.Receipt, err error) {
 	subject, err := keys.listedToken(p.Kind, p.Value)
 	if err != nil {

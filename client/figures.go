@@ -45,7 +45,7 @@ func (c *Client) KeptDays(ctx context.Context, from, to string, ownOnly bool) (d
 			return apiv1.NewFiguresClient(conn).ListDays(ctx, request)
 		})
 		if callErr, ok := errors.AsType[*CallError](err); ok && callErr.Status.Code() == codes.Unimplemented {
-			return nil, errors.New("endpoint: the node does not keep closed days; update it")
+			return nil, errors.New("endpoint: the node does not support closed days; update the node")
 		}
 		if err != nil {
 			return nil, err
@@ -66,7 +66,7 @@ func (c *Client) KeepDays(ctx context.Context, days []*apiv1.ClosedDay) error {
 }
 
 // DecryptDays decrypts closed days. Days that are invalid or were not encrypted for us are returned
-// separately. That happens, for example, if we became an auditor after a day was closed.
+// separately. A day can be unreadable if, say, we became an auditor after a day was closed.
 func DecryptDays(profile *Profile, closedDays []*apiv1.ClosedDay) (days []figures.Day, unreadable []figures.Remark, err error) {
 	if len(closedDays) == 0 {
 		return nil, nil, nil
@@ -231,13 +231,12 @@ func previousDays(ctx context.Context, node ClosedDaySource, days []figures.Day)
 	}
 	previousVersions, unreadable, err := DecryptDays(node.Profile(), closedDays)
 	if err == nil && len(unreadable) > 0 {
-		err = fmt.Errorf("profile: sealing_keys lacks the key for your closed day %s; add that key, and keep older keys there", unreadable[0].From)
+		err = fmt.Errorf("profile: none of your sealing_keys can decrypt the closed day %s; add the missing key, and always keep older keys in sealing_keys", unreadable[0].From)
 	}
 	return previousVersions, err
 }
 
-// dryRunStates maps the states that [CloseDays] reports to the wording of its dry run,
-// [CompareDays].
+// dryRunStates maps states of [CloseDays] to their equivalents in [CompareDays].
 var dryRunStates = map[string]string{"closed": "not closed", "corrected": "would be corrected", "sealed again": "would be sealed again"}
 
 // CompareDays is a dry run of [CloseDays].
@@ -258,19 +257,19 @@ func CompareDays(ctx context.Context, node ClosedDaySource, days []figures.Day, 
 	return results, nil
 }
 
-// maxDayAge is how many days back a day can still be closed.
+// maxDayAge is the age limit, in days, for closing a day.
 const maxDayAge = 750
 
 func validateDays(days []figures.Day, now time.Time) error {
 	if len(days) == 0 {
-		return errors.New("file: has no payments")
+		return errors.New("file: no payments were found")
 	}
 	first, last := days[0].Date, days[len(days)-1].Date
 	switch {
 	case last >= now.Format(time.DateOnly):
 		return fmt.Errorf("time: %s cannot be closed, because that day is not over yet", last)
 	case first < now.AddDate(0, 0, -maxDayAge).Format(time.DateOnly):
-		return fmt.Errorf("time: there are payments from %s, more than %d days ago; correct the column, or leave them out", first, maxDayAge)
+		return fmt.Errorf("time: there are payments from %s, more than %d days ago; correct the time column, or remove those payments", first, maxDayAge)
 	}
 	return nil
 }
@@ -284,7 +283,7 @@ func validateWalletNames(ctx context.Context, node FigureNode, days []figures.Da
 	}
 	network, err := node.Network(ctx)
 	if err == nil && network.Protocol < risk.FirstProtocolWithWalletNames {
-		err = fmt.Errorf("%s: names of wallets need protocol %d, and the network has %d; leave them out, or ask the hub to raise the protocol",
+		err = fmt.Errorf("%s: wallet names need protocol %d, but the network uses %d; omit the names, or ask the hub to raise the protocol",
 			days[index].Date, risk.FirstProtocolWithWalletNames, network.Protocol)
 	}
 	return err
@@ -355,9 +354,9 @@ func readersOfFigures(ctx context.Context, node FigureNode) ([][]byte, error) {
 	reporter := node.Profile().Reporter
 	switch {
 	case keys[reporter] == nil:
-		return nil, errors.New("profile: your institution has no sealing key, which is needed to encrypt its figures; make one with risknet key seal")
+		return nil, errors.New("profile: your institution has no sealing key, which is needed to encrypt its figures; create one with risknet key seal")
 	case keys[network.Hub] == nil:
-		return nil, errors.New("network: the hub has no sealing key yet, so it could not read your figures; ask it to run risknet key seal")
+		return nil, errors.New("network: the hub has no sealing key yet, so it would be unable to read your figures; ask the hub to run risknet key seal")
 	}
 	readers := [][]byte{keys[reporter]}
 	if reporter != network.Hub {
@@ -382,7 +381,7 @@ func BuildMonthReport(ctx context.Context, node ClosedDaySource, month string, n
 		return nil, err
 	}
 	if thisMonth := now.Format("2006-01"); month > thisMonth {
-		return nil, fmt.Errorf("month: %s has not begun; give %s or an earlier month", month, thisMonth)
+		return nil, fmt.Errorf("month: %s has not begun; specify %s or an earlier month", month, thisMonth)
 	}
 	closedDays, err := closedDaysUntil(ctx, node, to)
 	if err != nil {
@@ -413,7 +412,7 @@ func ExplainEmptyMonth(report *figures.Month) error {
 	case report.Closed > 0:
 		return nil
 	case report.IsUnreadable():
-		return fmt.Errorf("month: days of %s are closed, but your keys cannot decrypt any of them; add older keys to the profile (sealing_keys), or ask the institutions to seal the days again with risknet report close --correct", report.Name)
+		return fmt.Errorf("month: %s has closed days, but your keys cannot decrypt any of them; add older keys to the profile (sealing_keys), or ask the institutions to seal the days again with risknet report close --correct", report.Name)
 	}
 	return fmt.Errorf("month: no day of %s is closed; see risknet report close", report.Name)
 }

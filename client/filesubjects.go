@@ -2,7 +2,7 @@ package client
 
 import "github.com/risknet/risknet/risk"
 
-// claim is what a listing (blacklist entry) asserts about its subject: the identifier kind, list,
+// claim is what a listing asserts about its subject: the identifier kind, list,
 // risk code and origin. An import may remove only listings whose claim occurs in its file.
 type claim struct {
 	kind   risk.Kind
@@ -66,8 +66,10 @@ func (f *fileSubjects) find(c claim, token risk.Token) (isListed, isInFile bool)
 }
 
 // add records a subject under each of its tokens. The subject counts as listed if any record
-// lists it. add reports whether an earlier record has listed the subject. The import
-// skips such duplicates, which would otherwise overwrite each other on every run.
+// lists it.
+//
+// isRepeated is true if an earlier record already listed the subject. The import skips such
+// duplicates, which would otherwise overwrite each other on every run.
 func (f *fileSubjects) add(c claim, tokens []risk.Token, isListed bool) (isRepeated bool) {
 	n := f.registerClaim(c)
 	for i, token := range tokens {

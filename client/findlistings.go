@@ -27,8 +27,8 @@ func (c *Client) Find(ctx context.Context, filter *apiv1.FindListingsRequest, vi
 			return apiv1.NewRegistryClient(conn).FindListings(ctx, request)
 		})
 		if err == nil {
-			// Epoch selects the listings that were hashed with one key.
-			if request.Epoch != 0 { // older nodes ignore this filter
+			// Older nodes ignore the filter by epoch (token key version), so apply it here too.
+			if request.Epoch != 0 {
 				page.Listings = slices.DeleteFunc(page.Listings, func(l *apiv1.Listing) bool { return l.Epoch != request.Epoch })
 			}
 			err = visit(page)
@@ -47,7 +47,7 @@ func (c *Client) Find(ctx context.Context, filter *apiv1.FindListingsRequest, vi
 }
 
 // explainFind rewords the error from an older node that cannot filter listings. Filtering on the
-// client is not an option, since there may be millions.
+// client is not an option, since there may be millions of listings.
 func explainFind(err error) error {
 	if callErr, ok := errors.AsType[*CallError](err); ok && callErr.Status.Code() == codes.Unimplemented {
 		return bilingual.Errorf("节点 %s 版本过旧，无法筛选名单记录；请升级，或用 --endpoint 指定其他节点",
@@ -63,7 +63,7 @@ func (e *CallError) IsInvalidRequest() bool { return e.Status.Code() == codes.In
 func (e *CallError) IsNotFound() bool { return e.Status.Code() == codes.NotFound }
 
 // ParseLocalTime parses a time such as "2026-01-31 12:00" into Unix milliseconds. A bare date means
-// the start of that day in local time. The name of the time zone is returned only in that case.
+// the start of that day in local time. zone, the time zone's name, is set only for a bare date.
 func ParseLocalTime(text string) (millis int64, zone string, err error) {
 	span, err := parseSpan(text, time.Local)
 	if span.day {

@@ -43,9 +43,9 @@ func NewRowReader(in io.Reader, o RowOptions) (*RowReader, error) {
 	return listfile.NewRowReader(in, o)
 }
 
-// setRemovableSanctions determines which listings the import of a published sanctions list may
-// remove. It includes the watch list, where uncertain aliases are stored. It exempts names that may
-// come from a separate alias file that was not read.
+// setRemovableSanctions determines which listings may be removed when a published sanctions list is
+// imported. Uncertain aliases, which are on the watch list, may be removed too. A name is kept if
+// it could have come from a separate alias file that this import did not read.
 func (run *importRun) setRemovableSanctions(rows *RowReader) {
 	if run.subjects == nil {
 		return

@@ -48,10 +48,10 @@ func (f *FraudFinder) newBlamer(ctx context.Context) (*blamer, error) {
 }
 
 // skippedRepeated is the skip reason for a subject that was already reported from this file.
-const skippedRepeated = "also appears in another fraud in the file"
+const skippedRepeated = "the subject also appears in another fraud in the file"
 
 // skippedVictim is the skip reason for the payer in a card-present fraud.
-const skippedVictim = "is the payer, and so the victim: the card was misused; to report the payer anyway, add --role"
+const skippedVictim = "the payer is the victim, because the card was misused; to report the payer anyway, add --role"
 
 // handleCardPresent skips the payer of a card-present payment, and reports the place with a risk
 // code that depends on who is to blame. It returns handled == false for any other subject, which
@@ -92,14 +92,14 @@ func (f *FraudFinder) handleCardPresent(ctx context.Context, field subjectField,
 }
 
 // reportedSince returns a skip reason if we already reported the subject after the fraud was
-// confirmed, and "" otherwise. If the subject is a place, finding is not nil, and the place is
-// reported again if its evidence tier has changed.
+// confirmed, and "" otherwise. finding is non-nil only for a place. A place is not skipped if its
+// evidence tier has changed.
 func (f *FraudFinder) reportedSince(listings []*apiv1.Listing, confirmedAt int64, finding *blame.Finding) string {
 	for _, l := range listings {
 		needsNoReport := l.Epoch == uint32(f.keys.ring.Newest()) || !InForce(l, wallclock.Now())
 		needsCorrection := finding != nil && InForce(l, wallclock.Now()) && !f.UserFields["tier"] && l.Code == uint32(finding.Code) && l.Tier != uint32(finding.EvidenceTier)
 		if l.Reporter == f.Reporter.String() && l.ChangedAtMs >= confirmedAt && needsNoReport && !needsCorrection {
-			return fmt.Sprintf("has been reported since then: listing %s, %s", l.Id, l.State)
+			return fmt.Sprintf("already reported after the fraud was confirmed: listing %s, %s", l.Id, l.State)
 		}
 	}
 	return ""
@@ -210,7 +210,7 @@ func (b *blamer) describeFraud(ctx context.Context, d *apiv1.Decision) (*blame.F
 	return fraud, nil
 }
 
-// loadHistory finds the payer's payments with unusual amounts around paidAtMs. Such payments get at
+// loadHistory finds payments near paidAtMs whose amount was unusual for the payer. These get at
 // least the advice "observe", so the many "allow" decisions need not be searched.
 func (b *blamer) loadHistory(ctx context.Context, payer *apiv1.Subject, paidAtMs int64) (*payerHistory, error) {
 	key := fmt.Sprintf("%x/%d", payer.Tokens[0].Token, paidAtMs)
@@ -256,7 +256,7 @@ func (b *blamer) isUnusual(ctx context.Context, d *apiv1.Decision) (bool, error)
 	return false, nil
 }
 
-// amountRulesOf returns the IDs of a rule set's rules that test the amount.
+// amountRulesOf returns the IDs of the rules that test the amount in the given rule set version.
 func (b *blamer) amountRulesOf(ctx context.Context, version uint32) ([]string, error) {
 	if ids, ok := b.amountRules[version]; ok || version == 0 {
 		return ids, nil
@@ -314,7 +314,7 @@ func shareToken(a, b *apiv1.Subject) bool {
 	})
 }
 
-// hasSubject reports whether the check of a payment had a subject with one of the tokens.
+// hasSubject reports whether d has a subject that matches field and one of the tokens.
 func hasSubject(d *apiv1.Decision, field subjectField, tokens []risk.TokenLookup) bool {
 	return slices.ContainsFunc(d.Subjects, func(s *apiv1.Subject) bool {
 		return s.Kind == field.kind.String() && (field.role == "" || s.Role == field.role) && slices.ContainsFunc(s.Tokens, func(t *apiv1.AskedToken) bool {

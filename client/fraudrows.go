@@ -37,13 +37,13 @@ func (f *FraudFinder) hashSubjects(columns []Column, row *Row) *apiv1.Decision {
 
 // Reasons to skip a row even though its transaction number matches a fraud.
 const (
-	skippedNoMatch         = "is not among the subjects that the node has checked for this payment; check that the columns are right"
-	skippedOtherPayment    = "belongs to another payment with the same number as a fraud"
-	skippedSeveralPayments = "has a number that several payments share; name the subject of the fraud with risknet decision outcome --subject"
-	skippedUnclear         = "has the same number as another payment in the file, and the reported fraud has no subject; leave the other payment out"
+	skippedNoMatch         = "the node did not check this subject for this payment; make sure that the columns are correct"
+	skippedOtherPayment    = "this is a different payment that has the same transaction number as a fraud"
+	skippedSeveralPayments = "several payments share this transaction number; specify the subject of the fraud with risknet decision outcome --subject"
+	skippedUnclear         = "another payment in the file has the same transaction number, and the reported fraud has no subject; remove the other payment from the file"
 )
 
-// fraudMatcher matches the confirmed frauds and the file rows that share one transaction number.
+// fraudMatcher matches file rows to confirmed frauds for a single transaction number.
 type fraudMatcher struct {
 	all         []*apiv1.Decision // empty if it is unclear which payment is the fraud
 	unambiguous []*apiv1.Decision // frauds whose matching rows all belong to one payment

@@ -47,9 +47,9 @@ type Fraud struct {
 	Transaction string
 	Confirmed   int64  // in Unix milliseconds
 	Field       string // such as payee.account
-	// Left (for "left out") is the reason why the subject was skipped, or "" if it is reported.
+	// Left explains why the subject was left out of the report. It is "" if the subject is included.
 	Left string
-	// Blame says whether the card or the terminal or shop is at fault. It is set only for
+	// Blame explains which is at fault: the card, or the place (terminal or shop). It is set only for
 	// card-present fraud.
 	Blame, BlameInChinese string
 }
@@ -78,11 +78,11 @@ func (f *FraudFinder) Find(ctx context.Context, from, to time.Time) (count int, 
 func (f *FraudFinder) Choose(ctx context.Context, rows *RowReader, visit func(Fraud)) error {
 	idColumn := slices.IndexFunc(rows.Columns, func(c Column) bool { return c.Field == "transaction_id" })
 	if idColumn < 0 {
-		return bilingual.Errorf("没有交易号列，请用 --column 列名=transaction_id 指定", "column: no column has the transaction id; name it with --column NAME=transaction_id")
+		return bilingual.Errorf("没有交易号列，请用 --column 列名=transaction_id 指定", "column: no column has the transaction id; specify one with --column NAME=transaction_id")
 	}
 	for _, field := range f.Subjects {
 		if !slices.ContainsFunc(rows.Columns, func(c Column) bool { return c.Field == field }) {
-			return bilingual.Errorf("没有 %s 列，请用 --column 列名=%s 指定", "column: no column has %s; name it with --column NAME=%s", field, field)
+			return bilingual.Errorf("没有 %s 列，请用 --column 列名=%s 指定", "column: no column has %s; specify one with --column NAME=%s", field, field)
 		}
 	}
 	var matches []*fraudRow
@@ -192,8 +192,8 @@ func (f *FraudFinder) localSkipReason(field subjectField, s token.Subject, decis
 	return ""
 }
 
-// differsFromCheck reports whether the payment was checked with a different subject in this role. Tokens
-// under retired keys are ignored.
+// differsFromCheck reports whether the payment's original check had a subject other than s in this
+// field. It ignores tokens made with retired keys.
 func (f *FraudFinder) differsFromCheck(field subjectField, s token.Subject, decisions []*apiv1.Decision) bool {
 	subjectTokens, hasOther := f.keys.ring.ExactTokens(s), false
 	if s.Kind == risk.KindIP || s.Kind == risk.KindDomain {

@@ -13,7 +13,7 @@ import (
 // for years. Personal numbers, such as phone and ID numbers, are therefore masked before signing;
 // see package mask. Appeal instructions are exempt, because they contain hotline numbers.
 
-// mayHavePersonalNumbers is a fast test of whether a listing needs masking.
+// mayHavePersonalNumbers is a quick pre-check. If it returns false, the listing needs no masking.
 func mayHavePersonalNumbers(body *risk.ListingBody) bool {
 	return mask.MayContainNumber(body.Note) || mask.MayContainNumber(body.NoteZH) || mask.MayContainNumber(body.Reference) ||
 		mask.MayContainNumber(body.Category) || mask.MayContainNumber(body.Channel) || mask.MayContainNumber(body.LegalBasis)
@@ -40,10 +40,11 @@ func maskListing(body *risk.ListingBody) (firstField string) {
 	return firstField
 }
 
-// personalNumberError returns the error for a record with a personal number in a strict import.
+// personalNumberError returns the error that a strict import reports when field contains a personal
+// number.
 func personalNumberError(field string) error {
 	return bilingual.Errorf("%s：含有个人号码（如手机号、证件号码），所有成员机构都会看到；请去掉，或不使用 --strict 以自动掩码",
-		"%s: contains a personal number, such as a phone or an ID number, which every member could read; remove it, or import without --strict to have it masked", field)
+		"%s: the text contains a personal number, such as a phone or ID number, which every member could read; remove the number, or import without --strict to mask it", field)
 }
 
 // countMasked counts a record whose text was masked, or returns an error in a strict import. A

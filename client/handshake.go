@@ -78,8 +78,8 @@ func ExplainHandshake(config *tls.Config, address string, err error) error {
 	return identity.ExplainHandshake(config, "", address, err)
 }
 
-// handshakeErrors maps each address to its last handshake error. gRPC passes on only an error's
-// English text, so the original error is kept here for its Chinese text.
+// handshakeErrors maps each address to its last handshake error. gRPC preserves only the English
+// message, so we keep the original error in order to look up its Chinese translation.
 var handshakeErrors sync.Map
 
 // handshakeInChinese returns the Chinese text of the handshake error that has the given English

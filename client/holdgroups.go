@@ -21,8 +21,8 @@ func ValidMerchant(text string) error {
 	return err
 }
 
-// prepareHoldRequest returns a copy of a request with the order number normalised, and with the
-// tokens of the merchant instead of the merchant's identifier.
+// prepareHoldRequest returns a copy of a request that is ready to send. It normalises the order
+// number and replaces the merchant's identifier with its tokens.
 func (c *Client) prepareHoldRequest(ctx context.Context, in *apiv1.AskHoldRequest) (out *apiv1.AskHoldRequest, err error) {
 	out = proto.CloneOf(in)
 	if out.Order, err = OrderNumber(in.Order); err != nil || in.Merchant == "" {
@@ -44,9 +44,9 @@ func isUnimplemented(err error) bool {
 	return ok && callErr.Status.Code() == codes.Unimplemented
 }
 
-// AskHolds sends up to 2,000 requests that ask a partner institution to withhold the money for a
-// purchase order. It returns one hold for each request. Orders of one merchant form a group, which
-// the partner answers as a whole. If any request is invalid, none is sent.
+// AskHolds asks partner institutions to withhold the money for up to 2,000 purchase orders. It
+// returns one hold for each request. Orders from the same merchant form a group, which the partner
+// answers as a whole. If any request is invalid, none is sent.
 //
 // An older node does not support groups, so it gets the requests one by one. If a request then
 // fails, AskHolds returns the earlier holds with the error.
@@ -74,13 +74,13 @@ func (c *Client) AskHolds(ctx context.Context, requests []*apiv1.AskHoldRequest)
 	return holds, nil
 }
 
-// AnswerHoldGroup allows or refuses the waiting holds of a group, and returns these holds.
+// AnswerHoldGroup allows or refuses a group's pending holds, and returns them.
 func (c *Client) AnswerHoldGroup(ctx context.Context, in *apiv1.AnswerHoldGroupRequest) ([]*apiv1.Hold, error) {
 	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.AnswerHoldGroupResponse, error) {
 		return apiv1.NewHoldsClient(conn).AnswerHoldGroup(ctx, in)
 	})
 	if isUnimplemented(err) {
-		err = bilingual.Errorf("该节点不支持批量止付请求，请升级节点或逐笔答复", "endpoint: the node does not support groups of holds; update it, or answer each order")
+		err = bilingual.Errorf("该节点不支持批量止付请求，请升级节点或逐笔答复", "endpoint: the node does not support groups of holds; update it, or answer each order separately")
 	}
 	return out.GetHolds(), err
 }

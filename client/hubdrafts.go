@@ -25,14 +25,14 @@ type DraftStore struct {
 }
 
 // DraftStore returns a handle that signs its requests with key. It uses the profile's node, unless
-// the client is pinned to another.
+// the client is pinned to a different node.
 func (c *Client) DraftStore(ctx context.Context, key ed25519.PrivateKey) (*DraftStore, error) {
 	network, err := c.Network(ctx)
 	if err != nil {
 		return nil, err
 	}
 	if len(network.NetworkId) != len(risk.Hash{}) {
-		return nil, fmt.Errorf("network: the node has not joined a network yet; wait until it has")
+		return nil, fmt.Errorf("network: the node has not joined a network yet; try again after it joins")
 	}
 	return &DraftStore{client: c, network: risk.Hash(network.NetworkId), key: key}, nil
 }

@@ -80,7 +80,7 @@ func TestWalletNamer(t *testing.T) {
 func TestCloseDaysRejectsWalletsBeforeProtocol8(t *testing.T) {
 	day := figures.Day{Date: "2026-12-03", Figures: []figures.Figure{{Words: figures.Dimensions{Scene: "inbound", Currency: "CNY", Wallet: "kplus"}, Count: 1}}} // Words holds the categories
 	_, err := CloseDays(t.Context(), fakeWalletNode{protocol: 7}, []figures.Day{day}, false, time.Date(2026, 12, 5, 0, 0, 0, 0, time.UTC))
-	if err == nil || !strings.Contains(err.Error(), "names of wallets need protocol 8") {
+	if err == nil || !strings.Contains(err.Error(), "wallet names need protocol 8") {
 		t.Errorf("got error %v", err)
 	}
 }
@@ -91,10 +91,10 @@ func TestReadTotals(t *testing.T) {
 	for _, c := range []struct{ name, file, want string }{
 		{"rows of one category, subtotals and an empty row", titles + "银联,主扫,\"1,200\",10.50\n银联,被扫,300,1\n银联,小计,1500,11.50\n网联,app,0,0\n合计,,1500,11.50", "unionpay qr_dynamic 1500 1150"},
 		{"a very large amount", titles + "网联,app,1,900000000000000.01", "netsunion app 1 90000000000000001"},
-		{"a count in 万", titles + "银联,app,1.2万,1", `line 2: count: "1.2万" is not a number of payments`},
+		{"a count in 万", titles + "银联,app,1.2万,1", `line 2: count: "1.2万" is not a valid number of payments`},
 		{"a count with decimals", titles + "银联,app,1.5,1", "line 2: count: "},
 		{"no count", titles + "银联,app,,1", "line 2: count: "},
-		{"an amount without payments", titles + "银联,app,0,1", "line 2: count: is 0"},
+		{"an amount without payments", titles + "银联,app,0,1", "line 2: count: the count is 0"},
 		{"no amount", titles + "银联,app,1,", "line 2: amount: is missing"},
 		{"a negative amount", titles + "银联,app,1,-1", "line 2: amount: "},
 		{"amounts in 万元", "清算渠道,累计笔数,累计金额(万元)\n银联,1,1", "万元"},
