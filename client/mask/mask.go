@@ -1,5 +1,5 @@
 // Package mask finds and masks personal numbers in free text: identity, card, account and phone
-// numbers, and e-mail addresses. It uses package token to validate them.
+// numbers, and e-mail addresses. It uses package token to validate the numbers.
 package mask
 
 import (
@@ -75,7 +75,7 @@ func maskNumber(kind risk.Kind, text string) string {
 // minDigits is the length of the shortest number that is masked.
 const minDigits = 7
 
-// MayContainNumber is a fast test of whether text might contain a personal number.
+// MayContainNumber reports whether text might contain a personal number. It is a fast prefilter.
 func MayContainNumber[T string | []byte](text T) bool {
 	digits := 0
 	for i := range len(text) {

@@ -125,7 +125,7 @@ func (s *scanner) findIBANs() {
 // +50000000.
 const minForeignDigits = 10
 
-// maxForeignLength fits the longest E.164 number with a separator after each digit.
+// maxForeignLength is long enough for any E.164 number, even with a separator after each digit.
 const maxForeignLength = 30
 
 // findForeignPhones finds phone numbers that begin with +.
@@ -184,6 +184,7 @@ func (s *scanner) findLabelled() {
 		if match == nil || amountSuffix.MatchString(string(s.runes[g.to:min(len(s.runes), g.to+contextLength)])) {
 			continue
 		}
+		// Group 1 of labelPattern is an identity label, and group 2 is a phone label.
 		kind, to := risk.KindAccount, g.to
 		if match[2] >= 0 {
 			if kind = risk.KindPerson; to < len(s.runes) && s.runes[to]|0x20 == 'x' {

@@ -40,7 +40,7 @@ const (
 // hpkeInfo separates these wraps from other uses of the same keys.
 var hpkeInfo = []byte("risknet/v1 sealed words")
 
-// suite returns the algorithms that risk.HPKE1 stands for.
+// suite returns the algorithms of the cipher suite risk.HPKE1.
 func suite() (hpke.KEM, hpke.KDF, hpke.AEAD) {
 	return hpke.DHKEM(ecdh.X25519()), hpke.HKDFSHA256(), hpke.AES128GCM()
 }
@@ -66,9 +66,9 @@ func Public(private []byte) ([]byte, error) {
 	return key.PublicKey().Bytes(), nil
 }
 
-var errInvalidKey = errors.New("sealing key: is not an X25519 key of 32 bytes; make one with risknet key seal")
+var errInvalidKey = errors.New("sealing key: expected a 32-byte X25519 key; create one with risknet key seal")
 
-// Seal encrypts a text for the holders of these public keys.
+// Seal encrypts a text for the given readers. Each reader is a public key.
 func Seal(text []byte, readers ...[]byte) ([]byte, error) {
 	return seal(text, MaxText, readers)
 }
@@ -152,11 +152,11 @@ func newAEAD(key []byte) (cipher.AEAD, error) {
 }
 
 // ErrNoMatchingKey means that none of the given keys can decrypt the body.
-var ErrNoMatchingKey = errors.New("words: are sealed for others, or for a key that you do not have any more; see sealing_keys in your profile")
+var ErrNoMatchingKey = errors.New("words: the text is encrypted for other readers, or for a key that you no longer have; see sealing_keys in your profile")
 
-var errDamaged = errors.New("words: are damaged; ask another node")
+var errDamaged = errors.New("words: the encrypted text is corrupt; try another node")
 
-// Open decrypts a body for the holder of one of these private keys.
+// Open decrypts a body with one of the given private keys.
 func Open(body []byte, private ...[]byte) ([]byte, error) {
 	key, err := ContentKey(body, private...)
 	if err != nil {

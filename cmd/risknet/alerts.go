@@ -36,8 +36,8 @@ type alertJSON struct {
 
 	// Only for can_go_on:
 	Decision     string   `json:"decision_id,omitempty"`
-	Rules        []string `json:"rules,omitempty"`         // that had stopped the payment
-	RulesVersion uint32   `json:"rules_version,omitempty"` // of the rule set that is active now
+	Rules        []string `json:"rules,omitempty"`         // rules that had stopped the payment
+	RulesVersion uint32   `json:"rules_version,omitempty"` // version of the active rule set
 	RulesChange  string   `json:"rules_change,omitempty"`
 }
 
@@ -56,7 +56,7 @@ func newAlertsTailCommand() *cobra.Command {
 		Long: `Print alerts about payments that your node checked earlier. The node remembers your institution's
 checks, by default for up to 30 days. It creates an alert when a listing that affects one of these
 payments is added, becomes stricter or ends. The alert shows the payment, the advice at the time of
-the check, and the advice that now follows from the listing.
+the check, and the current advice based on that listing.
 
 Each node has alerts only for the payments that it checked, so read the alerts of all your nodes.
 Every alert has a number, called its cursor. To get each alert only once, pass the cursor of the
@@ -112,7 +112,7 @@ func tailAlerts(cmd *cobra.Command, c *client.Client, after uint64, follow bool,
 	return err
 }
 
-// printAlert prints an alert for people: the event, the payment, and the earlier and the present advice.
+// printAlert prints an alert as text: the event, the payment, and the old and new advice.
 func printAlert(cmd *cobra.Command, a *apiv1.Alert) {
 	if a.Lost > 0 {
 		note(cmd, "%s", inLocale("the node deleted "+countText(int(a.Lost), "unread alert")+" before this one", "此前有 "+formatCount(a.Lost)+" 条提醒未读即已删除"))
@@ -129,18 +129,18 @@ func printAlert(cmd *cobra.Command, a *apiv1.Alert) {
 	if chinese() {
 		what, kind = cmp.Or(alertsInChinese[what], what), kindText(kind)
 	}
-	fmt.Fprintf(cmd.OutOrStdout(), inLocale("%d  %s  %-6s  %s (checked %s, %s then)  %s listing %s, code %02d, level %d: %s now%s\n",
+	fmt.Fprintf(cmd.OutOrStdout(), inLocale("%d  %s  %-6s  %s (checked %s, advice then: %s)  %s listing %s, code %02d, level %d; advice now: %s%s\n",
 		"%d  %s  %s  %s（查询时间 %s，当时建议 %s）  %s名单记录 %s，类型 %02d，等级 %d：现在建议 %s%s\n"), a.Cursor, timeText(a.AtMs), what,
 		payment, timeText(a.CheckedAtMs), adviceText(a.AdviceThen), kind, a.Listing, a.Code, a.Level, adviceText(a.AdviceNow), inLocale(causes[a.Cause][0], causes[a.Cause][1]))
 }
 
-// causes has texts, in English and Chinese, that explain why a listing no longer affects a payment. A
-// suspended listing must not look like a cleared one.
+// causes explains, in English and Chinese, why a listing no longer affects a payment. Users must not
+// mistake a suspension for the end of a listing.
 var causes = map[string][2]string{
-	"suspended":    {"; the listing is suspended while the hub examines the case, and may come back into force: release no money yet", "；清算机构正在核查，名单记录暂停，可能恢复：请勿放款"},
+	"suspended":    {"; the listing is suspended while the hub examines the case, and may be restored; do not release any money yet", "；清算机构正在核查，名单记录暂停，可能恢复：请勿放款"},
 	"withdrawn":    {"; the listing was withdrawn", "；报送机构已撤销该记录"},
-	"lifted_error": {"; the listing was an error", "；该记录属误报"},
-	"undone":       {"; the report was taken back", "；该报送已撤回"},
+	"lifted_error": {"; the listing was made in error", "；该记录属误报"},
+	"undone":       {"; the report was undone", "；该报送已撤回"},
 	"expired":      {"; the listing has expired", "；该记录已到期"},
 	"outweighed":   {"; the listing is still in force, but a protection, the policy or your own exception takes precedence", "；该记录仍在名单中，但保护名单、共享策略或本机构自定义例外优先"},
 }

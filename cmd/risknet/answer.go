@@ -20,16 +20,16 @@ func printCheck(w io.Writer, answer apiv1.Answer) {
 		inLocale("rules", "规则集"), answer.RulesVersion, inLocale("size", "账本大小"), answer.Size, inLocale("root", "根哈希"), answer.Root,
 		inLocale("age", "数据时效"), ageText(answer.AgeMS))
 	printSettlement(w, answer.AnswerSettlement)
-	if answer.Enforced != nil { // nil if the answer is enforced, else false
+	if answer.Enforced != nil { // set only when the answer is not enforced
 		fmt.Fprintln(w, inLocale("for information only: your institution is not live", "仅供参考：本机构当前未正式上线"))
 	}
 	if answer.Stale {
-		fmt.Fprintln(w, inLocale("this node has lost touch with the others: its data may be old", "本节点与其他节点失去联系：数据可能已过期"))
+		fmt.Fprintln(w, inLocale("this node has lost contact with the other nodes; its data may be out of date", "本节点与其他节点失去联系：数据可能已过期"))
 	}
 	if answer.OtherInstitution != "" {
-		fmt.Fprintf(w, inLocale("a node of %s has answered: your institution's own exceptions are not in this answer\n", "由 %s 的节点应答：未计入本机构自定义例外\n"), answer.OtherInstitution)
+		fmt.Fprintf(w, inLocale("this answer comes from a node of %s, so your institution's exceptions were not applied\n", "由 %s 的节点应答：未计入本机构自定义例外\n"), answer.OtherInstitution)
 	}
-	if len(answer.BrakedRules) > 0 { // reverted for stopping too many payments
+	if len(answer.BrakedRules) > 0 { // rules reverted for stopping too many payments
 		brakedText := explain.BrakedRules(answer.BrakedRules)
 		fmt.Fprintln(w, inLocale(brakedText.String(), brakedText.Chinese()))
 	}
@@ -83,8 +83,8 @@ func printReasons(w io.Writer, reasons []apiv1.AnswerReason) {
 	explainCodes(w, codes...)
 }
 
-// weightInChinese describes in Chinese how credible the reports about a subject are. If the node is
-// too old to send this text, it is built from the numbers.
+// weightInChinese describes in Chinese how credible the reports about a subject are. Older nodes do
+// not send this text, so it is then built from the other fields of weight.
 func weightInChinese(weight *apiv1.AnswerWeight) string {
 	strictestAdvice, err := risk.ParseAdvice(weight.AtMost)
 	if weight.TextZH != "" || err != nil {
@@ -101,7 +101,7 @@ func printAppealInstructions(w io.Writer, reasons []apiv1.AnswerReason) {
 	listingsByAppeal := map[apiv1.AnswerExit][]string{}
 	var appeals []apiv1.AnswerExit
 	for _, r := range reasons {
-		if r.Exit == nil {
+		if r.Exit == nil { // Exit holds the appeal instructions
 			continue
 		}
 		if listingsByAppeal[*r.Exit] == nil {

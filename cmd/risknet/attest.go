@@ -40,15 +40,15 @@ func newAttestAddCommand() *cobra.Command {
 		Long: `Record the result of a payer's identity check (远程核身), or of a merchant inspection (数字化巡检).
 
 After a payer has passed an identity check on a device, your nodes stop advising step_up (verify the
-payer) for this payer on this device. This lasts up to 24 hours. Use --subject to name the device and
-every identifier of the payer that your payments contain. Nodes of other institutions do not learn
-the result.
+payer) for this payer on this device. This lasts up to 24 hours. Use --subject to specify the device
+and every identifier of the payer that your payments contain. Nodes of other institutions do not
+learn the result.
 
 A passed identity check does not change advice that is stricter than step_up. A node can also advise
 step_up again if a new listing appears, or if the node's data is out of date. If you record a failed
 identity check, it cancels all earlier identity checks on that device.
 
-For a card payment at a terminal or in a store, name the terminal or store instead of a device.
+For a card payment at a terminal or in a store, specify the terminal or store instead of a device.
 Identify the payment with --transaction-id, --amount and --currency. The identity check is then
 valid only for this payment.
 
@@ -100,14 +100,14 @@ func (o *attestOptions) validate(cmd *cobra.Command) error {
 		}
 	}
 	if modeCount != 1 {
-		return usagef("identity: give exactly one of --identity passed|failed, --inspection passed|failed and a --file of inspections")
+		return usagef("identity: specify exactly one of --identity passed|failed, --inspection passed|failed or --file")
 	}
 	for _, mode := range []struct{ kind, value, flags string }{
 		{"identity", o.identity, "subject hours size transaction-id amount currency"}, {"inspection", o.inspection, "subject next note zone strict"}, {"file", o.file, "column format sheet zone rejects strict"},
 	} {
 		for _, flag := range strings.Fields("subject hours size transaction-id amount currency next note column format sheet zone rejects strict") {
 			if mode.value != "" && cmd.Flags().Changed(flag) && !slices.Contains(strings.Fields(mode.flags), flag) {
-				return usagef("%s: cannot be used with --%s; leave it out", flag, mode.kind)
+				return usagef("%s: cannot be used with --%s; remove this flag", flag, mode.kind)
 			}
 		}
 	}
@@ -120,7 +120,7 @@ func parseResult(flag, result string) (passed bool, err error) {
 	case "passed", "failed":
 		return result == "passed", nil
 	}
-	return false, bilingualUsage("--%s 不能是 %q，请填写 passed（通过）或 failed（未通过）", "%s: %q is not a result; write passed or failed", flag, result)
+	return false, bilingualUsage("--%s 不能是 %q，请填写 passed（通过）或 failed（未通过）", "%s: %q is not a valid result; use passed or failed", flag, result)
 }
 
 type identityJSON struct {
@@ -149,13 +149,13 @@ func addIdentityCheck(cmd *cobra.Command, o *attestOptions) error {
 		return emit(cmd, out, func(w io.Writer) {
 			switch {
 			case passed && o.transaction != "":
-				fmt.Fprintf(w, inLocale("this payer needs no other identity check for this payment until %s\n", "该付款人就本笔交易无需再次核身，有效期至 %s\n"), localTime(answer.ExpiresAtMs))
+				fmt.Fprintf(w, inLocale("this payer needs no further identity check for this payment until %s\n", "该付款人就本笔交易无需再次核身，有效期至 %s\n"), localTime(answer.ExpiresAtMs))
 			case passed:
-				fmt.Fprintf(w, inLocale("this payer needs no other identity check on this device until %s\n", "该付款人在该设备上无需再次核身，有效期至 %s\n"), localTime(answer.ExpiresAtMs))
+				fmt.Fprintf(w, inLocale("this payer needs no further identity check on this device until %s\n", "该付款人在该设备上无需再次核身，有效期至 %s\n"), localTime(answer.ExpiresAtMs))
 			case answer.Changed:
 				fmt.Fprintln(w, inLocale("the earlier identity check is no longer valid: this payer needs a new one", "先前的核身结果已失效：该付款人需重新核身"))
 			default:
-				fmt.Fprintln(w, inLocale("nothing has changed: there was no valid identity check of this payer on this device or for this payment", "无变化：该付款人在该设备上或就本笔交易没有有效的核身结果"))
+				fmt.Fprintln(w, inLocale("nothing has changed: this payer had no valid identity check for this device or payment", "无变化：该付款人在该设备上或就本笔交易没有有效的核身结果"))
 			}
 		})
 	})
@@ -164,17 +164,17 @@ func addIdentityCheck(cmd *cobra.Command, o *attestOptions) error {
 // buildQuery returns the subjects and the payment that an identity check applies to.
 func (o *attestOptions) buildQuery() (*client.Question, error) {
 	if len(o.subjects) == 0 {
-		return nil, bilingualUsage("请用 --subject 指定付款人和设备", "subject: is missing; name the payer and the device, such as --subject payer.phone=13800138000 --subject device=…")
+		return nil, bilingualUsage("请用 --subject 指定付款人和设备", "subject: no subject was given; specify the payer and the device, such as --subject payer.phone=13800138000 --subject device=…")
 	}
 	query := &client.Question{}
 	for _, text := range o.subjects {
 		field, value, ok := strings.Cut(text, "=")
 		if !ok || value == "" || !isSubjectField(field) {
-			return nil, bilingualUsage("主体 %q 写法有误，请按 类型=标识 填写，如 payer.phone=13800138000", "subject: %q is not KIND=VALUE; write for example payer.phone=13800138000", field)
+			return nil, bilingualUsage("主体 %q 写法有误，请按 类型=标识 填写，如 payer.phone=13800138000", "subject: %q is not KIND=VALUE; use a form such as payer.phone=13800138000", field)
 		}
 		if (field == "device" || field == "payer.device") && (o.transaction+o.currency != "" || o.amount != 0) {
 			return nil, bilingualUsage("设备上的核身结果对该设备的所有交易有效，请去掉 --transaction-id、--amount 和 --currency",
-				"transaction-id: an identity check on a device is valid for all payments there; leave out --transaction-id, --amount and --currency")
+				"transaction-id: an identity check on a device is valid for all payments on that device; remove --transaction-id, --amount and --currency")
 		}
 		if err := query.Set(field, value); err != nil {
 			return nil, usageError{err}

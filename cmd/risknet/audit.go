@@ -24,8 +24,8 @@ func newAuditCommand() *cobra.Command {
 		newAuditEvidenceCommand(), newAuditTailCommand(), newAuditMessagesCommand())
 }
 
-// auditor is an audit session with the node that the user's profile (connection settings) names. It
-// reads the ledger, which is the signed history of all commands in the network.
+// auditor audits the ledger, which is the signed history of all commands in the network. It reads
+// the ledger from the node in the user's profile.
 type auditor struct {
 	*audit.Session
 	log *audit.Log
@@ -39,7 +39,7 @@ func openAudit(cmd *cobra.Command) (*auditor, error) {
 	}
 	session, err := audit.Open(profile)
 	if profile.Network == "" {
-		note(cmd, "profile: has no network, so the audit cannot tell whether this ledger belongs to your network")
+		note(cmd, "profile: \"network\" is not set, so the audit cannot verify that this ledger belongs to your network")
 	}
 	if err != nil {
 		return nil, err
@@ -48,8 +48,8 @@ func openAudit(cmd *cobra.Command) (*auditor, error) {
 }
 
 // options returns the options for an audit, and a function that ends the progress display. The
-// display counts the ledger entries (leaves) that were applied. With withBodies, the audit also
-// fetches the contents of listings, which it needs to answer payment checks.
+// display counts the ledger entries (leaves) that were applied. If withBodies is true, the audit
+// also fetches the contents of listings, which it needs to answer payment checks.
 func (a *auditor) options(cmd *cobra.Command, withBodies bool) (audit.Options, func()) {
 	audit.LimitMemory()
 	progress := newMeter(cmd, "leaves", 0)
@@ -83,8 +83,8 @@ type verifiedJSON struct {
 	Nodes     []nodeStateJSON `json:"nodes,omitempty"`
 }
 
-// recordError marks the audit as failed. If err is the first error, recordError stores its text,
-// and the ledger entry, tile (block of hashes) or record that it names.
+// recordError marks the audit as failed. If err is the first error, recordError also stores its
+// text and identifies the faulty ledger entry, tile (block of hashes) or record.
 func (v *verifiedJSON) recordError(err error) {
 	v.OK = false
 	if v.Error != "" || err == nil {
@@ -127,9 +127,9 @@ that the old entries are unchanged, and then verifies only the new entries. This
 the same errors as a full run. The directory takes less than 100 bytes per listing, and contains
 neither identifiers nor their hashes.
 
-The audit detects accidental damage to the directory. But anybody who can write to the directory can
-forge the result of an audit, so protect it as well as you protect the profile. Run a full audit with
---from-start after you upgrade risknet, and before you accuse anybody.`,
+The audit detects accidental damage to the directory. But anyone with write access can forge the
+result of an audit, so protect the directory as carefully as the profile. Run a full audit with
+--from-start after you upgrade risknet, and before you report any tampering.`,
 		Example: "  risknet --profile auditor.yaml audit verify --state\n  risknet --profile auditor.yaml audit verify --keep /var/lib/audit\n" +
 			"  risknet --profile auditor.yaml audit verify --save march.checkpoint -o json",
 		Args: cobra.NoArgs}
@@ -158,6 +158,7 @@ func (a *auditor) verify(cmd *cobra.Command, flags verifyOptions) error {
 	}
 	options, endProgress := a.options(cmd, false /* withBodies */)
 	options.Keep, options.Anew = flags.keep, flags.fromStart
+	// Passed is called once the ledger has been verified.
 	result, err := a.Verify(ctx, audit.Verification{Options: options, States: flags.state, Passed: endProgress})
 	if result == nil {
 		endProgress()
@@ -188,9 +189,9 @@ func (v *verifyOptions) addAdvice(err error) error {
 	_, isBadLeaf := errors.AsType[*audit.BadLeaf](err)
 	switch {
 	case isSavedStateError:
-		return fmt.Errorf("keep: %w; verify all again with --from-start", err)
+		return fmt.Errorf("keep: %w; verify the whole ledger again with --from-start", err)
 	case isBadLeaf && v.keep != "" && !v.fromStart:
-		return fmt.Errorf("audit: %w; verify all with --from-start before you accuse anybody, because damage in %s could look like this", err, v.keep)
+		return fmt.Errorf("audit: %w; damaged files in %s could also cause this error, so run again with --from-start before you report tampering", err, v.keep)
 	}
 	return fmt.Errorf("audit: %w", err)
 }
@@ -217,7 +218,7 @@ func printVerified(cmd *cobra.Command, out verifiedJSON) error {
 	return emit(cmd, out, func(w io.Writer) {
 		if out.Entries+out.Before > 0 {
 			if out.Before > 0 {
-				fmt.Fprintf(w, "the ledger begins with the %s entries that were verified before\n", formatCount(int(out.Before)))
+				fmt.Fprintf(w, "the %s previously verified entries are unchanged\n", formatCount(int(out.Before)))
 			}
 			fmt.Fprintf(w, "verified %s ledger entries: signatures, results and state digests match\nroot %s, signed by %s", formatCount(int(out.Entries)), out.Root, out.SignedBy)
 			if len(out.Cosigned) > 0 {
@@ -250,7 +251,7 @@ type leafJSON struct {
 	Items    int            `json:"items"`
 	Outcomes map[string]int `json:"outcomes,omitempty"` // number of items with each result
 	Proposer string         `json:"proposer"`           // the Raft leader at the time
-	About    string         `json:"about,omitempty"`    // an institution with its stage, a node, or names
+	About    string         `json:"about,omitempty"`    // what the command affects, such as an institution or a node
 	Why      string         `json:"why,omitempty"`      // the author's comment
 	Sealed   bool           `json:"sealed,omitempty"`   // the profile cannot decrypt the complaint's text
 }
@@ -316,7 +317,7 @@ func tailLedger(cmd *cobra.Command, a *auditor, from uint64, follow bool, filter
 	return errors.Join(err, out.finish(err))
 }
 
-// leafDetails returns the end of an entry's line in the text output. It has the subject of the
+// leafDetails returns the end of an entry's line in the text output. It shows the subject of the
 // command ([audit.Line.About]), the number of items with each result, and the author's comment.
 func leafDetails(entry *audit.Line) string {
 	var parts []string

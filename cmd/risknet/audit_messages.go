@@ -30,10 +30,10 @@ func newAuditMessagesCommand() *cobra.Command {
 		Long: `Verify the messages that two institutions exchanged about holds (requests to delay a payout) and
 order warnings. These messages are not in the ledger. Only the two institutions store them.
 
-Name a node of either institution with --endpoint. The command reads the messages on that node, and
+Use --endpoint to select a node of either institution. The command reads that node's messages, and
 compares them with the copies on all nodes of both institutions. It verifies the signature of every
-message and receipt. The public keys for this come from the ledger, so the command verifies the
-ledger first. To select one hold or warning, give its ID or the order number.
+message and receipt. The public keys come from the ledger, so the command verifies the
+ledger first. To select one hold or warning, pass its ID or the order number.
 
 The exit code is 1 if a signature is wrong, or if an institution no longer has a message that it
 signed or acknowledged. If none of an institution's nodes can be reached, the command warns you, and
@@ -45,7 +45,7 @@ later. To verify offline, pass the same --keep directory both times.`,
 			"  risknet --profile auditor.yaml audit messages " + exampleID + " --endpoint n2.member-1.example:7002 --out hold.json\n" +
 			"  risknet audit messages --verify hold.json --keep /var/lib/audit", Args: cobra.MaximumNArgs(1)}
 	flags := cmd.Flags()
-	flags.StringVar(&o.stateDir, "keep", "", "save the progress of verifying the ledger in this `directory`, and continue from it next time, like \"risknet audit verify --keep\"")
+	flags.StringVar(&o.stateDir, "keep", "", "save ledger verification progress in this `directory`, and resume from there next time, as in \"risknet audit verify --keep\"")
 	flags.StringVar(&o.outFile, "out", "", "save the messages and receipts in this `file`, which must not exist yet")
 	flags.StringVar(&o.fileToVerify, "verify", "", "verify a `file` that was saved with --out, instead of reading the messages from nodes")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -68,7 +68,7 @@ later. To verify offline, pass the same --keep directory both times.`,
 func (o *messagesOptions) readFromNodes(cmd *cobra.Command) error {
 	if o.outFile != "" { // fail now rather than after an hour of reading
 		if _, err := os.Stat(o.outFile); !errors.Is(err, fs.ErrNotExist) {
-			return fmt.Errorf("out: %s exists already; name a new file", o.outFile)
+			return fmt.Errorf("out: %s already exists; choose another file name", o.outFile)
 		}
 		if _, err := os.Stat(filepath.Dir(o.outFile)); err != nil {
 			return fmt.Errorf("out: %w", err)
@@ -97,7 +97,7 @@ func (o *messagesOptions) readFromNodes(cmd *cobra.Command) error {
 		}
 		exchange.Size = signers.Size
 	}
-	correspondences, err := o.filterMessages(signers.GroupMessages(exchange), "name a node of one of the two institutions with --endpoint")
+	correspondences, err := o.filterMessages(signers.GroupMessages(exchange), "use --endpoint to select a node of either institution involved")
 	if err != nil {
 		return err
 	}
@@ -116,13 +116,13 @@ func (o *messagesOptions) readSigners(cmd *cobra.Command, a *auditor) (*audit.No
 	options.Keep = o.stateDir
 	signers, err := audit.ReadNodeDirectory(cmd.Context(), a.log, options)
 	if _, isStateError := errors.AsType[*audit.SavedStateError](err); isStateError {
-		err = fmt.Errorf("keep: %w; verify all again with `risknet audit verify --from-start --keep %s`", err, o.stateDir)
+		err = fmt.Errorf("keep: %w; verify the whole ledger again with `risknet audit verify --from-start --keep %s`", err, o.stateDir)
 	}
 	return signers, err
 }
 
-// filterMessages returns the holds and warnings that match o.id or o.order. If none match although
-// a filter or an output file was given, it returns an error that ends with hint.
+// filterMessages returns the holds and warnings that match o.id or o.order. An empty result is an
+// error if a filter or an output file was given. The error message ends with hint.
 func (o *messagesOptions) filterMessages(correspondences []*audit.Correspondence, hint string) ([]*audit.Correspondence, error) {
 	correspondences = slices.DeleteFunc(correspondences, func(c *audit.Correspondence) bool {
 		return o.id != "" && c.About != o.id || o.order != "" && !c.MayBeAbout(o.order)
@@ -149,16 +149,16 @@ func writeMessages(file string, exchange *audit.Exchange) error {
 	return nil
 }
 
-// verifyFile verifies a file saved with --out. It takes the nodes' public keys from the --keep
-// directory if that covers the ledger size recorded in the file. Otherwise it reads them from a
-// node's ledger.
+// verifyFile verifies a file saved with --out. It loads the nodes' public keys from the --keep
+// directory if the state saved there is at least as recent as the file. Otherwise it reads the keys
+// from a node's ledger.
 func (o *messagesOptions) verifyFile(cmd *cobra.Command) error {
 	if o.outFile != "" {
-		return usagef("out: nothing is written with --verify; leave it out")
+		return usagef("out: --verify does not write a file; remove --out")
 	}
 	data, err := os.ReadFile(o.fileToVerify)
 	if err != nil {
-		return fmt.Errorf("verify: %w; name a file that `risknet audit messages --out` has written", err)
+		return fmt.Errorf("verify: %w; specify a file written by `risknet audit messages --out`", err)
 	}
 	exchange, err := audit.ReadExchange(data)
 	if err != nil {
@@ -205,7 +205,7 @@ func printMessages(cmd *cobra.Command, correspondences []*audit.Correspondence, 
 			c.print(w)
 		}
 		if len(items) == 0 {
-			fmt.Fprintln(w, "this node has no holds and no warnings; name a node of one of the two institutions with --endpoint")
+			fmt.Fprintln(w, "this node has no holds or warnings; use --endpoint to select a node of either institution involved")
 		} else if invalidCount == 0 && len(unreachable) == 0 {
 			fmt.Fprintf(w, "all verified, and both institutions have the same messages: %s\n", correspondenceSummary(items))
 		}
@@ -217,11 +217,11 @@ func printMessages(cmd *cobra.Command, correspondences []*audit.Correspondence, 
 	for _, r := range exchange.Readings {
 		if r.Error != "" && parties[r.Institution] && !unreachable[r.Institution] && !reportedNodes[r.Node] {
 			reportedNodes[r.Node] = true
-			note(cmd, "%s of %s did not answer, but another of its nodes did: %s", r.Node, r.Institution, r.Error)
+			note(cmd, "node %s did not respond, so another node of %s was used: %s", r.Node, r.Institution, r.Error)
 		}
 	}
 	if invalidCount > 0 {
-		err = errors.Join(err, fmt.Errorf("messages: %d of %d holds and warnings are incomplete or not proven; see the lines with WRONG", invalidCount, len(items)))
+		err = errors.Join(err, fmt.Errorf("messages: %d of %d holds and warnings are incomplete or failed verification; see the lines marked WRONG", invalidCount, len(items)))
 	}
 	return err
 }

@@ -93,12 +93,12 @@ func (c correspondenceJSON) print(w io.Writer) {
 	case c.About == "":
 		fmt.Fprintln(w, "WRONG: messages that cannot be read")
 	case c.RequestMissing:
-		fmt.Fprintf(w, "%s  %s from %s to %s: WRONG: the %s itself is missing; there are only: %s\n", c.About, c.What, c.From, c.To, c.firstMessageName(), c.messageNames())
+		fmt.Fprintf(w, "%s  %s from %s to %s: WRONG: the %s itself is missing; messages found: %s\n", c.About, c.What, c.From, c.To, c.firstMessageName(), c.messageNames())
 	default:
-		fmt.Fprintf(w, "%s  %s from %s to %s about %s: %s\n", c.About, c.What, c.From, c.To, oneLine(strings.Join(c.Orders, ", ")), strings.ReplaceAll(cmp.Or(c.State, "nothing is proven"), "_", " "))
+		fmt.Fprintf(w, "%s  %s from %s to %s about %s: %s\n", c.About, c.What, c.From, c.To, oneLine(strings.Join(c.Orders, ", ")), strings.ReplaceAll(cmp.Or(c.State, "state not verified"), "_", " "))
 	}
 	for _, institution := range c.NotAsked {
-		fmt.Fprintf(w, "  ONLY ONE SIDE: no node of %s was asked\n", institution)
+		fmt.Fprintf(w, "  ONLY ONE SIDE: no node of %s could be reached\n", institution)
 	}
 	for _, m := range c.Messages {
 		fmt.Fprintf(w, "  %s  %s: %s; %s\n", m.At, m.From, m.description(c.currency), m.proofText())
@@ -162,8 +162,8 @@ func resultName(code uint32) string {
 	return ""
 }
 
-// proofText describes a message's signature and receipt. If one side lacks the message, it says
-// which.
+// proofText describes a message's signature and receipt. It also reports any institution that is
+// missing the message.
 func (m *partnerMessageJSON) proofText() string {
 	text := "signed by " + m.SignedBy
 	switch {
@@ -175,9 +175,9 @@ func (m *partnerMessageJSON) proofText() string {
 		text += ", not delivered yet"
 	}
 	if m.MissingAt == m.From && m.MissingAt != "" {
-		text += "; WRONG: " + m.From + " lacks this message, although it signed it"
+		text += "; WRONG: " + m.From + " signed this message but no longer has it"
 	} else if m.MissingAt != "" {
-		text += "; WRONG: " + m.MissingAt + " lacks this message, although it confirmed it"
+		text += "; WRONG: " + m.MissingAt + " acknowledged this message but no longer has it"
 	}
 	return text
 }

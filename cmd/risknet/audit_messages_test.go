@@ -110,7 +110,7 @@ func TestAuditMessagesReportsMissingMessage(t *testing.T) {
 	fakeNode.messages.Store(&apiv1.ListMessagesResponse{Messages: messages[:1]})
 	fakeNode.serve(t, &acquirer)
 	for _, endpoint := range []string{wallet.API, acquirer.API} {
-		if text, err := runAudit(endpoint); err == nil || !strings.Contains(text, "WRONG: member-2 lacks this message, although it signed it") {
+		if text, err := runAudit(endpoint); err == nil || !strings.Contains(text, "WRONG: member-2 signed this message but no longer has it") {
 			t.Errorf("got %v, want a report that the acquirer lacks the last message\n%s", err, text)
 		}
 	}
@@ -120,7 +120,7 @@ func TestAuditMessagesReportsMissingMessage(t *testing.T) {
 	}
 	fakeNode.messages.Store(&apiv1.ListMessagesResponse{Messages: messages[1:]})
 	text, err := runAudit(acquirer.API)
-	for _, want := range []string{"warning from member-1 to member-2: WRONG: the warning itself is missing; there are only: done\n", "ONLY ONE SIDE: no node of member-1 was asked"} {
+	for _, want := range []string{"warning from member-1 to member-2: WRONG: the warning itself is missing; messages found: done\n", "ONLY ONE SIDE: no node of member-1 could be reached"} {
 		if err == nil || !strings.Contains(text, want) {
 			t.Errorf("the acquirer lacks the warning, and the wallet is down: %v\n%s\nwant %s", err, text, want)
 		}

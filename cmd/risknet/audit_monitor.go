@@ -43,8 +43,8 @@ func newAuditMonitorCommand() *cobra.Command {
   - every command that a node has accepted from you is in the ledger
   - nobody else signs commands in your institution's name
 
-The last two checks need an outbox, which is a file that records the commands you send. Name the
-file under "outbox" in your profile.
+The last two checks need an outbox, which is a file that records the commands you send. Set
+"outbox" in your profile to the path of that file.
 
 With --keep, the monitor saves its copy of the ledger in a directory. After a restart, it reads only
 the new entries, and detects whether old entries were changed while it was stopped. You can use the
@@ -78,7 +78,7 @@ The exit code is 1 if there was an alarm.`,
 		}
 		audit.LimitMemory()
 		if m.Keep = o.keep; m.Outbox == nil {
-			note(cmd, "profile: has no outbox or no reporter, so the monitor cannot detect lost commands, or commands that others sign in your name")
+			note(cmd, "profile: \"outbox\" or \"reporter\" is not set, so the monitor cannot detect lost commands or commands that others sign in your name")
 		}
 		return errors.Join(a.watch(cmd, m, o), m.Close())
 	}
@@ -122,8 +122,8 @@ func (a *auditor) renewCA(m *audit.Monitor) {
 	a.log.SetTLSConfig(config)
 }
 
-// watch looks for alarms until its time is over. If the network cannot be reached, watch prints the error
-// and tries again, because a missing answer is no alarm.
+// watch polls the monitor and reports alarms until o.duration has elapsed or the user interrupts it.
+// An unreachable network is not an alarm: watch prints the error and retries.
 func (a *auditor) watch(cmd *cobra.Command, m *audit.Monitor, o monitorOptions) error {
 	ctx := cmd.Context()
 	var end <-chan time.Time
@@ -169,11 +169,11 @@ func (a *auditor) watch(cmd *cobra.Command, m *audit.Monitor, o monitorOptions) 
 		return fmt.Errorf("audit: %s", countText(total, "alarm"))
 	case o.once && failed != nil:
 		if kept, ok := errors.AsType[*audit.SavedStateError](failed); ok {
-			return fmt.Errorf("keep: %w; remove that directory, so that the monitor reads the ledger from the start", kept)
+			return fmt.Errorf("keep: %w; remove the --keep directory, so that the monitor reads the ledger from the start", kept)
 		}
 		return failed
 	}
-	note(cmd, "read %s leaves; nothing is wrong", formatCount(int(m.Size())))
+	note(cmd, "read %s ledger entries; no problems found", formatCount(int(m.Size())))
 	return nil
 }
 
@@ -221,9 +221,9 @@ func newAuditEvidenceCommand() *cobra.Command {
 		Long: `Verify an evidence file that "risknet audit monitor" has written. The command does not contact any
 node. It prints what the evidence proves, and who is accused.
 
-You need to trust only the id of the network. The id proves which keys are the hub's, because it is
-the hash of the network's first command, which lists them. The hub's signatures then prove which keys
-belong to the accused nodes.`,
+You need to trust only the id of the network. The id is the hash of the network's first command,
+and that command lists the hub's keys. The hub's signatures then prove which keys belong to the
+accused nodes.`,
 		Example: "  risknet audit evidence evidence/20260301T101500Z.json --network a9bf536a…\n  risknet --profile auditor.yaml audit evidence broken.json -o json",
 		Args:    cobra.ExactArgs(1)}
 	cmd.Flags().StringVar(&network, "network", "", "`id` of the network (default: \"network\" in the profile)")
@@ -259,14 +259,14 @@ func networkID(cmd *cobra.Command, text string) (risk.Hash, error) {
 	if text == "" {
 		path, _ := cmd.Flags().GetString("profile")
 		if path == "" {
-			return risk.Hash{}, usagef("network: is missing; give it, or a profile that names it")
+			return risk.Hash{}, usagef("network: is missing; use --network, or a profile that sets network")
 		}
 		profile, err := client.LoadProfile(path)
 		if err != nil {
 			return risk.Hash{}, err
 		}
 		if text = profile.Network; text == "" {
-			return risk.Hash{}, usagef("network: is missing; the profile does not name it, so give --network")
+			return risk.Hash{}, usagef("network: is missing; use --network, or set network in the profile")
 		}
 	}
 	id, err := risk.ParseHash(text)

@@ -39,8 +39,8 @@ func newAuditProveCommand() *cobra.Command {
   --since FILE  Prove that no entry was changed or removed since you saved the checkpoint FILE with
                 "risknet audit verify --save".
 
-Anybody can verify the proof offline with --verify. They need only the public key with which the node
-signs the ledger (--log-key). Combine --verify with --leaf or --since to make sure that the proof is
+Anybody can verify the proof offline with --verify. They need only the public part of the node's
+ledger signing key (--log-key). Combine --verify with --leaf or --since to make sure that the proof is
 about the entry or checkpoint that you expect.`,
 		Example: "  risknet --profile auditor.yaml audit prove --leaf 17 --out leaf17.json\n" +
 			"  risknet --profile auditor.yaml audit prove --since march.checkpoint --out since-march.json\n" +
@@ -61,10 +61,10 @@ about the entry or checkpoint that you expect.`,
 			return o.verify(cmd, leaf)
 		}
 		if leaf == nil && o.since == "" {
-			return usagef("leaf: is missing; say what to prove with --leaf or --since")
+			return usagef("leaf: is missing; use --leaf or --since to specify what to prove")
 		}
 		if o.out == "" {
-			return usagef("out: is missing; name the file to write the proof in")
+			return usagef("out: is missing; specify an output file for the proof")
 		}
 		return o.prove(cmd, leaf)
 	}
@@ -80,7 +80,7 @@ func (o *proveOptions) prove(cmd *cobra.Command, leaf *uint64) error {
 	var since []byte
 	if o.since != "" {
 		if since, err = os.ReadFile(o.since); err != nil {
-			return fmt.Errorf("since: %w; name a file that `risknet audit verify --save` has written", err)
+			return fmt.Errorf("since: %w; specify a file written by `risknet audit verify --save`", err)
 		}
 	}
 	data, err := audit.Prove(cmd.Context(), a.log, leaf, since)
@@ -99,16 +99,16 @@ func (o *proveOptions) prove(cmd *cobra.Command, leaf *uint64) error {
 
 func (o *proveOptions) verify(cmd *cobra.Command, leaf *uint64) error {
 	if o.out != "" {
-		return usagef("out: nothing is written with --verify; leave it out")
+		return usagef("out: --verify does not write a file; remove --out")
 	}
 	data, err := os.ReadFile(o.fileToVerify)
 	if err != nil {
-		return fmt.Errorf("verify: %w; name a file that `risknet audit prove` has written", err)
+		return fmt.Errorf("verify: %w; specify a file written by `risknet audit prove`", err)
 	}
 	if o.key == "" {
 		path, _ := cmd.Flags().GetString("profile")
 		if path == "" {
-			return usagef("log-key: is missing; give it, or a profile that names it")
+			return usagef("log-key: is missing; use --log-key, or a profile that sets log_key")
 		}
 		profile, err := client.LoadProfile(path)
 		if err != nil {
@@ -134,9 +134,9 @@ func (o *proveOptions) verifyProof(data []byte, key ledger.Verifier, leaf *uint6
 	case err != nil:
 		return err
 	case leaf != nil && p.Leaf == nil:
-		return fmt.Errorf("proof: does not prove leaf %d, or any other leaf", *leaf)
+		return fmt.Errorf("proof: you asked for leaf %d, but the proof contains no leaf", *leaf)
 	case leaf != nil && p.Index != *leaf:
-		return fmt.Errorf("proof: is about leaf %d, but you asked for leaf %d", p.Index, *leaf)
+		return fmt.Errorf("proof: the proof is for leaf %d, but you asked for leaf %d", p.Index, *leaf)
 	case o.since == "":
 		return nil
 	}
@@ -149,7 +149,7 @@ func (o *proveOptions) verifyProof(data []byte, key ledger.Verifier, leaf *uint6
 	case err != nil:
 		return fmt.Errorf("since: %w", err)
 	case p.Since == nil || *p.Since != since:
-		return fmt.Errorf("proof: does not prove that the ledger has only grown since the checkpoint of %d leaves in %s", since.Size, o.since)
+		return fmt.Errorf("proof: the proof does not show that the ledger extends the checkpoint (%d leaves) saved in %s", since.Size, o.since)
 	}
 	return nil
 }
@@ -172,7 +172,7 @@ func printProven(cmd *cobra.Command, data []byte, key ledger.Verifier, file stri
 			fmt.Fprintf(w, "leaf %d, a %s command, is in the ledger of %d leaves with root %s\n", *out.Leaf, out.Kind, out.Size, out.Root)
 		}
 		if out.Since != nil {
-			fmt.Fprintf(w, "the ledger of %d leaves begins with all %d of the earlier checkpoint\n", out.Size, *out.Since)
+			fmt.Fprintf(w, "the ledger has %d leaves, and the first %d are unchanged since the earlier checkpoint\n", out.Size, *out.Since)
 		}
 	})
 }

@@ -31,7 +31,7 @@ type replayedJSON struct {
 // replayOptions holds the flags of "audit replay".
 type replayOptions struct {
 	until       uint64    // number of ledger entries to replay; 0 means all
-	at          time.Time // time to stop and to check at; zero without --at
+	at          time.Time // point in time to replay to; zero without --at
 	keys        string    // file with the keys that hash identifiers
 	braked      []string  // rules to run in an earlier version
 	institution string
@@ -48,8 +48,8 @@ With --check, the command then answers the checks in a file as a node would have
 that point. To reproduce a past answer, pass the "size" field of that answer to --until. This is
 more exact than --at, because a node can be a few seconds behind the ledger.
 
-If a rule set was active at only some institutions, use --institution to name the institution whose
-node answered. By default, you get the answers of the other institutions.
+If a rule set was active at only some institutions, use --institution to specify whose node answered.
+By default, checks are answered as at an institution where that rule set was not active.
 
 A node falls back to the previous version of a rule if the new version stops too many payments. The
 ledger does not record this, but the node's answer lists such rules in "braked_rules". Pass their
@@ -76,10 +76,10 @@ shows the answer without that listing.`,
 	kind := kindFlag(cmd, "read the --check file as one identifier per line, all of this kind")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if len(o.braked) > 0 && o.check.file == "" {
-			return bilingualUsage("--braked 须与 --check 一起使用", "braked: works only with checks; name a file of checks with --check")
+			return bilingualUsage("--braked 须与 --check 一起使用", "braked: this flag requires --check FILE")
 		}
 		if o.institution != "" && o.check.file == "" {
-			return bilingualUsage("--institution 须与 --check 一起使用", "institution: works only with checks; name a file of checks with --check")
+			return bilingualUsage("--institution 须与 --check 一起使用", "institution: this flag requires --check FILE")
 		}
 		o.check.setKind(*kind)
 		if err := o.setTime(*at, wallclock.Now()); err != nil {
@@ -101,16 +101,16 @@ func (o *replayOptions) setTime(text string, now time.Time) error {
 		return nil
 	}
 	if o.until != 0 {
-		return bilingualUsage("--at 与 --until 只能填写一个", "at: cannot be combined with --until; give the time or the size")
+		return bilingualUsage("--at 与 --until 只能填写一个", "at: cannot be combined with --until; use only one of the two flags")
 	}
 	millis, isDay, err := parsePastTime(text, now)
 	switch {
 	case err != nil:
 		return timeError("at", err)
 	case isDay:
-		return bilingualUsage("--at 须包含时刻，例如 %[1]s 10:00", "at: %s is a whole day; add a time, as in %[1]s 10:00", text)
+		return bilingualUsage("--at 须包含时刻，例如 %[1]s 10:00", "at: %s has no time of day; add one, as in %[1]s 10:00", text)
 	case millis > now.UnixMilli():
-		return bilingualUsage("--at %s 晚于当前时间，请填写过去的时间", "at: %s is in the future; give a time in the past", text)
+		return bilingualUsage("--at %s 晚于当前时间，请填写过去的时间", "at: %s is in the future; specify a time in the past", text)
 	}
 	o.at = time.UnixMilli(millis)
 	return nil
@@ -128,7 +128,7 @@ func (a *auditor) replay(cmd *cobra.Command, o replayOptions) error {
 			return err
 		}
 		if o.until == 0 {
-			return bilingualUsage("--at 早于网络创立时间，请填写更晚的时间", "at: the network was founded after this time; give a later one")
+			return bilingualUsage("--at 早于网络创立时间，请填写更晚的时间", "at: the network did not exist yet; specify a later time")
 		}
 	case o.until == 0:
 		o.until = checkpoint.Size
@@ -145,7 +145,7 @@ func (a *auditor) replay(cmd *cobra.Command, o replayOptions) error {
 	}
 	out := replayedJSON{report.Size, hex.EncodeToString(report.Root[:]), report.Entries, timeText(report.Time.UnixMilli()), report.Missing, true}
 	return emit(cmd, out, func(w io.Writer) {
-		fmt.Fprintf(w, "%s leaves applied again, each with the same outcome and digest; root %s at %s\n", formatCount(int(out.Entries)), out.Root, out.Time)
+		fmt.Fprintf(w, "replayed %s ledger entries; all results and state digests match; root %s at %s\n", formatCount(int(out.Entries)), out.Root, out.Time)
 	})
 }
 
@@ -187,7 +187,7 @@ func (a *auditor) checkPast(cmd *cobra.Command, replica *audit.Replica, o replay
 }
 
 // pastWriter prints the answers to replayed checks. An answer is unknown if it may depend on a
-// listing (blacklist entry) whose contents were erased or replaced later. pastWriter prints a
+// listing whose contents were erased or replaced later. pastWriter prints a
 // notKnownJSON in place of such an answer.
 type pastWriter struct {
 	answerWriter
@@ -237,7 +237,7 @@ func (w *pastWriter) writeAnswer(a client.Answer) error {
 		return w.answerWriter.writeAnswer(a)
 	}
 	w.notKnownCount++
-	row := notKnownJSON{Line: a.Line, Advice: "not_known", Error: a.Error + "; the institution that asked has the full answer: risknet decision show", Lost: []lostJSON{}, Others: cause.Unidentified,
+	row := notKnownJSON{Line: a.Line, Advice: "not_known", Error: a.Error + "; the institution that made the check can see the full answer with risknet decision show", Lost: []lostJSON{}, Others: cause.Unidentified,
 		Remaining: remainingJSON{a.Response.Advice, a.Response.Listed, apiv1.ReasonsOf(a.Response.Reasons), apiv1.SettlementOf(a.Response)}}
 	for _, l := range cause.Listings {
 		lost := lostJSON{Listing: l.Listing.String(), How: string(l.Cause), Leaf: l.Leaf}
@@ -256,7 +256,7 @@ func (w *pastWriter) faultsError(answered int) error {
 		return err
 	}
 	return errors.Join(err, bilingual.Errorf("%[2]s 条查询中有 %[1]s 条的当时应答已无法确定：相关名单记录的内容已不再保留，原因见各条的 error",
-		"file: %s of %s answers are not known any more; their error says why", formatCount(w.notKnownCount), formatCount(answered)))
+		"file: %s of %s answers can no longer be determined; see the \"error\" field of each answer", formatCount(w.notKnownCount), formatCount(answered)))
 }
 
 // tokenKeys returns the secret keys that hash identifiers into tokens. It reads them from file, or

@@ -30,7 +30,7 @@ func emitBackup(cmd *cobra.Command, verb, file string, info *node.BackupInfo) er
 	out := backupJSON{File: file, Network: info.Network.String(), Size: info.Size, Root: info.Root.String(), Index: info.Index,
 		LedgerFrom: info.LedgerFrom, Listings: info.Listings, Bytes: info.Bytes}
 	return emit(cmd, out, func(w io.Writer) {
-		fmt.Fprintf(w, "%s %s: %s listings at %d leaves, root %s…, ledger from leaf %d, %s bytes\n",
+		fmt.Fprintf(w, "%s %s: %s listings, ledger size %d, root %s…, first stored leaf %d, %s bytes\n",
 			verb, file, formatCount(out.Listings), out.Size, out.Root[:16], out.LedgerFrom, formatCount(uint64(out.Bytes)))
 	})
 }
@@ -39,20 +39,20 @@ func newNodeBackupCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "backup FILE",
 		Short: "Back up a running node, and verify the backup",
-		Long: `Back up the node that your profile names, while the node keeps running. The command saves the node's
+		Long: `Back up the node specified in your profile, without stopping it. The command saves the node's
 ledger and its copy of the network's data to FILE. It then reads FILE back, and verifies every record
 and every ledger entry. An existing file is never overwritten.
 
 Like the node, the backup contains identifiers only in hashed form. Even so, protect the backup as
-well as you protect the node's disk.`,
+carefully as the node's disk.`,
 		Example: "  risknet node backup --profile hub.yaml /backup/n1-2026-11-23.risknet",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if args[0] == "-" {
-				return usagef("FILE: a backup is read back from its file to verify it, so it cannot go to standard output; name a file")
+				return usagef("FILE: a backup cannot go to standard output, because it must be read back for verification; specify a file")
 			}
 			if _, err := os.Stat(args[0]); err == nil {
-				return fmt.Errorf("FILE: %s exists already; name another file", args[0])
+				return fmt.Errorf("FILE: %s already exists; choose another file name", args[0])
 			}
 			info, err := backUp(cmd, args[0])
 			if err != nil {
@@ -68,7 +68,7 @@ well as you protect the node's disk.`,
 func backUp(cmd *cobra.Command, file string) (info node.BackupInfo, err error) {
 	f, err := os.CreateTemp(filepath.Dir(file), filepath.Base(file)+".part-*")
 	if err != nil {
-		return info, fmt.Errorf("FILE: %w; name one in a directory where you may write", err)
+		return info, fmt.Errorf("FILE: %w; choose a writable directory", err)
 	}
 	defer func() {
 		if err = errors.Join(err, f.Close()); err != nil {
@@ -93,7 +93,7 @@ func backUp(cmd *cobra.Command, file string) (info node.BackupInfo, err error) {
 		return info, err
 	}
 	if err := c.ConfirmBackup(cmd.Context(), info.Size, info.Root[:]); err != nil {
-		note(cmd, "the backup is good, but the node could not record its time for monitoring: %v", err)
+		note(cmd, "the backup is valid, but the node failed to record the backup time for monitoring: %v", err)
 	}
 	return info, nil
 }
@@ -112,7 +112,7 @@ func renameBackup(link func(from, to string) error, temp, file string) error {
 		err = os.Rename(temp, file)
 	}
 	if err != nil {
-		return fmt.Errorf("FILE: %w; name another", err)
+		return fmt.Errorf("FILE: %w; choose another file name", err)
 	}
 	// If the power fails here, the file may be missing. That is acceptable, because the command has
 	// not reported success yet.
@@ -123,7 +123,7 @@ func renameBackup(link func(from, to string) error, temp, file string) error {
 func verifyBackup(cmd *cobra.Command, file, scratchDir string) (node.BackupInfo, error) {
 	f, err := os.Open(file)
 	if err != nil {
-		return node.BackupInfo{}, fmt.Errorf("BACKUP: %w; name a file that `risknet node backup` has made", err)
+		return node.BackupInfo{}, fmt.Errorf("BACKUP: %w; specify a file created by `risknet node backup`", err)
 	}
 	defer f.Close()
 	return node.VerifyBackup(cmd.Context(), f, scratchDir)
@@ -150,7 +150,7 @@ run it again.`,
 		if err != nil {
 			return err
 		}
-		return emitBackup(cmd, "written anew", cfg.Data, &info)
+		return emitBackup(cmd, "rewrote", cfg.Data, &info)
 	}
 	return cmd
 }
@@ -189,7 +189,7 @@ space as the size of the backup.`,
 			}
 			f, err := os.Open(args[0])
 			if err != nil {
-				return fmt.Errorf("BACKUP: %w; name a file that `risknet node backup` has made", err)
+				return fmt.Errorf("BACKUP: %w; specify a file created by `risknet node backup`", err)
 			}
 			defer f.Close()
 			info, err := node.Restore(cmd.Context(), cfg, f)

@@ -20,11 +20,11 @@ func newBenchCommand() *cobra.Command {
 		newBenchCheckCommand(), newBenchPublishCommand(), newBenchImportCommand())
 }
 
-// undoTime is the longest time that restoreRules may take to activate the earlier rule set.
+// restoreRulesTimeout limits how long restoreRules may take.
 const undoTime = 30 * time.Second
 
-// prepareNetwork adds the listings that checks will find, and activates the benchmark's rules. Undo activates
-// the earlier rule set again.
+// prepareNetwork adds the listings that checks will find, and activates the benchmark's rules. The
+// returned function restores the previous rule set.
 func prepareNetwork(cmd *cobra.Command, c *client.Client, l client.Load, ruleCount int) (undo func(), err error) {
 	undo = func() {}
 	if l.Hits == 0 && ruleCount == 0 {
@@ -73,7 +73,8 @@ func restoreRules(cmd *cobra.Command, c *client.Client, signer *client.Author, v
 	}
 }
 
-// listDevices lists devices for an hour from now, even if they are listed already.
+// reportDevices reports the devices read from in, even if they are already listed. The listings
+// expire in one hour.
 func listDevices(cmd *cobra.Command, c *client.Client, sender client.Sender, in io.Reader, progress func(int)) (client.ImportResult, error) {
 	template := client.NewReport(risk.KindDevice, wallclock.Now())
 	if err := template.Set("expires", "1h"); err != nil {
@@ -108,7 +109,7 @@ type benchPublishJSON struct {
 func newBenchPublishCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "publish", Short: "Measure how long it takes until a new or lifted listing reaches every node",
 		Long: `Measure how long it takes until a change to the list reaches every node. The benchmark reports
-made-up devices one at a time, and then lifts (removes) each listing. If a listing is left behind, it
+made-up devices one at a time, and then lifts (removes) each listing. Any listing that is not lifted
 expires after an hour.
 
 Each measurement starts when the report or lift is sent. It ends when every node has answered a check
@@ -139,7 +140,7 @@ is not included.`,
 				millisAt(latencies.AllLift, 50), millisAt(latencies.AllLift, 99), *count, latencies.Nodes, latencies.Failures,
 				float64(pace.Every.Microseconds()) / 1000}
 			return emit(cmd, out, func(w io.Writer) {
-				fmt.Fprintf(w, "on all %d nodes after p50 %.1f ms, p99 %.1f ms (own node p50 %.1f ms), lifts p50 %.1f ms, p99 %.1f ms; %d of %d failed\n",
+				fmt.Fprintf(w, "time to reach all %d nodes: reports p50 %.1f ms, p99 %.1f ms (your node: p50 %.1f ms); lifts p50 %.1f ms, p99 %.1f ms; %d of %d failed\n",
 					out.Nodes, out.P50, out.P99, out.OwnP50, out.LiftP50, out.LiftP99, out.Failures, 2*out.Count)
 			})
 		})
@@ -160,7 +161,7 @@ type benchImportJSON struct {
 }
 
 func newBenchImportCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "import", Short: "Measure how many new listings the network accepts in a second",
+	cmd := &cobra.Command{Use: "import", Short: "Measure how many new listings the network accepts per second",
 		Long:    "Report made-up devices, and measure how many listings the network accepts per second.\nThe listings expire after an hour.",
 		Example: "  risknet bench import --count 100000 -o json", Args: cobra.NoArgs}
 	count := cmd.Flags().Int("count", 100_000, "number of devices to report")
@@ -180,7 +181,7 @@ func newBenchImportCommand() *cobra.Command {
 			seconds := time.Since(start).Seconds()
 			out := benchImportJSON{float64(result.Accepted) / seconds, seconds, result.Accepted, result.Rejected, result.Size}
 			return emit(cmd, out, func(w io.Writer) {
-				fmt.Fprintf(w, "%s listings a second (%s in %.1f s)\n", formatCount(int64(out.PerSecond)), formatCount(out.Accepted), out.Seconds)
+				fmt.Fprintf(w, "%s listings per second (%s in %.1f s)\n", formatCount(int64(out.PerSecond)), formatCount(out.Accepted), out.Seconds)
 			})
 		})
 	}

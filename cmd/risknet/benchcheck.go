@@ -26,16 +26,15 @@ type benchCheckJSON struct {
 	// Goodput is the number of checks per second that were answered without an error.
 	Goodput float64 `json:"goodput_per_s"`
 	Refused int64   `json:"refused"`
-	// ServerCPU is the processor time for each check at the node that answers. Zero means unknown.
+	// ServerCPU is the node's CPU time per check, in microseconds. Zero means unknown.
 	ServerCPU float64 `json:"server_cpu_us"`
-	// Rate and Unsent are set for a load with a fixed rate, Uncorrected for any other load.
+	// With --rate, Rate and Unsent are set. Otherwise Uncorrected is set.
 	Rate        float64          `json:"rate,omitempty"`
 	Unsent      int64            `json:"unsent,omitempty"`
 	Uncorrected *uncorrectedJSON `json:"uncorrected,omitempty"`
 }
 
-// uncorrectedJSON has the latencies as measured. It lacks the checks that callers could not send while they
-// waited.
+// uncorrectedJSON contains the raw latencies, without the correction for coordinated omission.
 type uncorrectedJSON struct {
 	P50  int64 `json:"p50_us"`
 	P99  int64 `json:"p99_us"`
@@ -79,7 +78,7 @@ If another rule set was active before, the benchmark activates that set again at
 	duration := daysFlag(cmd, "duration", 10*time.Second, "how long to send checks")
 	flags.IntVar(&o.Subjects, "subjects", 6, "number of identifiers in each check")
 	flags.Float64Var(&o.Hits, "hits", 0.01, "fraction of the checked identifiers that are listed, from 0 to 1")
-	flags.IntVar(&o.Callers, "callers", 0, "number of parallel callers (default: 50 in unary mode, 256 in client mode, 512 with --rate), or of unanswered messages per stream (default: 32 in stream mode, 4 in batch mode)")
+	flags.IntVar(&o.Callers, "callers", 0, "number of parallel callers (default: 50 in unary mode, 256 in client mode, 512 with --rate), or number of in-flight messages per stream (default: 32 in stream mode, 4 in batch mode)")
 	flags.Float64Var(&o.Rate, "rate", 0, "number of checks to send per second (default: as many as the node can answer)")
 	flags.StringVar(&o.plot, "plot", "", "write a plot of the latencies to this `FILE`, whose name must end in .svg or .png")
 	flags.IntVar(&o.rules, "rules", 0, "activate a rule set with this number of generated rules before sending checks")
@@ -98,14 +97,14 @@ func (o *benchCheckOptions) validate() error {
 	case !slices.Contains(client.LoadModes, o.Mode):
 		return usagef("mode: %q is not known; use %s", o.Mode, strings.Join(client.LoadModes, ", "))
 	case o.Duration <= 0 || o.Subjects < 1 || o.Subjects > risk.MaxSubjects || o.Hits < 0 || o.Hits > 1 || o.rules < 0 || o.rules > risk.MaxRules || o.Callers < 0:
-		return usagef("bench: give a duration above 0, 1 to %d subjects, hits from 0 to 1 and 0 to %d rules", risk.MaxSubjects, risk.MaxRules)
+		return usagef("bench: a flag is out of range; --duration must be positive, --subjects 1 to %d, --hits 0 to 1, --rules 0 to %d, and --callers 0 or more", risk.MaxSubjects, risk.MaxRules)
 	case !(o.Rate >= 0 && o.Rate <= maxRate):
-		return usagef("rate: %g; give the number of checks per second, up to %s", o.Rate, formatCount(maxRate))
+		return usagef("rate: %g is out of range; specify 0 to %s checks per second", o.Rate, formatCount(maxRate))
 	}
 	return validatePlotFile(o.plot)
 }
 
-// maxRate is more than one machine can send.
+// maxRate is the upper limit for --rate. No single machine can send checks this fast.
 const maxRate = 10_000_000
 
 func (o *benchCheckOptions) run(cmd *cobra.Command) error {
@@ -132,7 +131,7 @@ func (o *benchCheckOptions) run(cmd *cobra.Command) error {
 			if err := plotLatency(o.plot, o.title(&result), latency); err != nil {
 				return fmt.Errorf("plot: %w", err)
 			}
-			note(cmd, "the plot is in %s", o.plot)
+			note(cmd, "saved the plot to %s", o.plot)
 		}
 		out := o.figures(&result, latency[0].latency)
 		out.ServerChecks = after.Checks - before.Checks
@@ -143,19 +142,19 @@ func (o *benchCheckOptions) run(cmd *cobra.Command) error {
 	})
 }
 
-// latencies returns the latencies to show. For a load without a fixed rate, these are the corrected ones
-// first, and then the ones as measured.
+// latencies returns the latencies to show. Without --rate, it returns the corrected latencies followed
+// by the raw ones.
 func (o *benchCheckOptions) latencies(r *client.LoadResult) []namedLatency {
 	if o.Rate > 0 {
-		return []namedLatency{{"from the moment of arrival", r.Latency}}
+		return []namedLatency{{"from the scheduled send time", r.Latency}}
 	}
 	return []namedLatency{{"corrected", r.Corrected()}, {"as measured", r.Latency}}
 }
 
 func (o *benchCheckOptions) title(r *client.LoadResult) string {
-	title := fmt.Sprintf("%s: %s checks a second", o.Mode, formatCount(int64(float64(r.Checks)/r.Seconds)))
+	title := fmt.Sprintf("%s: %s checks per second", o.Mode, formatCount(int64(float64(r.Checks)/r.Seconds)))
 	if o.Rate > 0 {
-		title += fmt.Sprintf(" of %s", formatCount(int64(o.Rate)))
+		title += fmt.Sprintf(" (target %s)", formatCount(int64(o.Rate)))
 	}
 	return title
 }
@@ -172,9 +171,9 @@ func (o *benchCheckOptions) figures(r *client.LoadResult, latency *hdrhistogram.
 }
 
 func (out *benchCheckJSON) print(w io.Writer) {
-	fmt.Fprintf(w, "%s checks a second (%s in %.1f s, %s by the node's count, %s errors, %s refused); p50 %d us, p99 %d us, p99.9 %d us; %.1f us of the node's CPU a check\n",
+	fmt.Fprintf(w, "%s checks per second (%s in %.1f s, %s counted by the node, %s errors, %s refused); p50 %d us, p99 %d us, p99.9 %d us; node CPU time %.1f us per check\n",
 		formatCount(int64(out.ChecksPerSecond)), formatCount(out.Checks), out.Seconds, formatCount(out.ServerChecks), formatCount(out.Errors), formatCount(out.Refused), out.P50, out.P99, out.P999, out.ServerCPU)
 	if out.Rate > 0 {
-		fmt.Fprintf(w, "%s checks arrived per second; %s were not sent before the end\n", formatCount(int64(out.Rate)), formatCount(out.Unsent))
+		fmt.Fprintf(w, "scheduled %s checks per second; %s checks were still unsent at the end\n", formatCount(int64(out.Rate)), formatCount(out.Unsent))
 	}
 }

@@ -71,7 +71,7 @@ certificates.`,
 				if out.Key != "" {
 					files += inLocale(" and ", " 和 ") + out.Key
 				}
-				fmt.Fprintf(w, inLocale("issued %s to %s until %s\n", "已签发 %s，身份 %s，有效期至 %s\n"), files, out.Identity, out.Until)
+				fmt.Fprintf(w, inLocale("issued %s to %s, valid until %s\n", "已签发 %s，身份 %s，有效期至 %s\n"), files, out.Identity, out.Until)
 			})
 		},
 	}
@@ -97,15 +97,15 @@ func (o *issueOptions) validate() error {
 	case !slices.Contains(certificateRoles, o.identity.Role):
 		return usagef("role: %q is not known; use %s", o.identity.Role, strings.Join(certificateRoles, ", "))
 	case !node.IsName(o.identity.Institution):
-		return usagef("institution: %q is not a name; use letters of any script, digits, dots, brackets, - and _", o.identity.Institution)
+		return usagef("institution: %q is not a valid name; use only letters in any language, digits, dots, brackets, - and _", o.identity.Institution)
 	case !node.IsName(o.identity.Name):
-		return usagef("name: %q is not a name; use letters of any script, digits, dots, brackets, - and _", o.identity.Name)
+		return usagef("name: %q is not a valid name; use only letters in any language, digits, dots, brackets, - and _", o.identity.Name)
 	case o.identity.Role == node.RoleNode && len(o.hosts) == 0:
-		return usagef("host: is missing; name the host at which others reach the node; the certificate must contain this name")
+		return usagef("host: is missing; a node's certificate must contain the node's host name or IP address, so use --host")
 	}
 	for _, host := range o.hosts {
 		if _, _, err := net.SplitHostPort(host); err == nil || host == "" {
-			return usagef("host: %q is not a name or an address; leave the port out", host)
+			return usagef("host: %q is invalid; use a host name or IP address without a port", host)
 		}
 	}
 	return nil
@@ -115,15 +115,15 @@ func (o *issueOptions) validate() error {
 func readAuthority(ca, caKey string) (*node.Authority, error) {
 	cert, err := os.ReadFile(ca)
 	if err != nil {
-		return nil, fmt.Errorf("ca: %w; name the network's CA certificate", err)
+		return nil, fmt.Errorf("ca: %w; specify the network's CA certificate", err)
 	}
 	key, err := os.ReadFile(caKey)
 	if err != nil {
-		return nil, fmt.Errorf("ca-key: %w; name the key of the CA certificate; the founder of the network has it", err)
+		return nil, fmt.Errorf("ca-key: %w; specify the CA's private key, which the network's founder holds", err)
 	}
 	authority, err := node.LoadAuthority(cert, key)
 	if err != nil {
-		return nil, fmt.Errorf("%w (--ca %s, --ca-key %s); name the network's CA certificate and the key that was made with it", err, ca, caKey)
+		return nil, fmt.Errorf("%w (--ca %s, --ca-key %s); specify the network's CA certificate and its matching private key", err, ca, caKey)
 	}
 	return authority, nil
 }
@@ -145,7 +145,7 @@ func (o *issueOptions) run(cmd *cobra.Command, now time.Time) (issuedJSON, error
 	return o.issue(cmd, now)
 }
 
-// issue makes a key and its certificate.
+// issue generates a key and issues a certificate for it.
 func (o *issueOptions) issue(cmd *cobra.Command, now time.Time) (issuedJSON, error) {
 	authority, err := readAuthority(o.ca, o.caKey)
 	if err != nil {
@@ -159,15 +159,15 @@ func (o *issueOptions) issue(cmd *cobra.Command, now time.Time) (issuedJSON, err
 	return o.write(cmd, cert, key, now)
 }
 
-// write saves the certificate, and the key if it was made here.
+// write saves the certificate, and the key unless it is nil.
 func (o *issueOptions) write(cmd *cobra.Command, cert, key []byte, now time.Time) (issuedJSON, error) {
 	out := issuedJSON{Certificate: filepath.Join(o.out, "tls.pem"), Identity: o.identity.String(), Until: now.AddDate(1, 0, 0).UTC().Format(time.DateOnly)}
 	if err := os.MkdirAll(o.out, 0o700); err != nil {
 		return out, fmt.Errorf("out: %w", err)
 	}
 	saveIssued(cmd, o.ca, cert)
-	// If the program crashes between the two files, the key and the certificate do not match. The node
-	// reports that when it starts, and the command can be repeated.
+	// If the program crashes between the two writes, the key and the certificate do not match. The node
+	// reports the mismatch at startup, and the user can rerun the command.
 	if key != nil {
 		out.Key = filepath.Join(o.out, "tls.key")
 		if err := durable.ReplaceFile(out.Key, key); err != nil {

@@ -29,7 +29,7 @@ func issuedDir(caFile string) string { return filepath.Join(filepath.Dir(caFile)
 func saveIssued(cmd *cobra.Command, caFile string, pemData []byte) {
 	err := writeIssued(issuedDir(caFile), pemData)
 	if err != nil {
-		note(cmd, "warning: no copy of this certificate was kept: %v; keep one yourself, because you need it to revoke the certificate when its holder leaves", err)
+		note(cmd, "warning: failed to save a copy of this certificate: %v; keep a copy yourself, because you need it to revoke the certificate when its holder leaves", err)
 	}
 }
 

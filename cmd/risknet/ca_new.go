@@ -46,7 +46,7 @@ For the exact commands, see "Renew the CA" in docs/operations.md.`,
 			return err
 		}
 		return emit(cmd, out, func(w io.Writer) {
-			fmt.Fprintf(w, inLocale("made %s and %s (secret), a new CA for %s until %s; no node trusts it yet\n",
+			fmt.Fprintf(w, inLocale("created %s and %s (keep the key secret); the new CA for %s is valid until %s; no node trusts it yet\n",
 				"已生成 %s 和 %s（须保密），即 %s 的新 CA，有效期至 %s；目前尚无节点信任它\n"), out.Certificate, out.Key, out.Network, out.Until)
 		})
 	}
@@ -67,7 +67,7 @@ func createCA(oldFile, dir string, now time.Time) (createdCAJSON, error) {
 		Key: filepath.Join(dir, "ca.key"), Until: now.AddDate(10, 0, 0).UTC().Format(time.DateOnly)}
 	for _, file := range []string{out.Certificate, out.Key} {
 		if _, err := os.Lstat(file); err == nil {
-			return out, fmt.Errorf("out: %s exists, and a CA's files are never overwritten; name another directory", file)
+			return out, fmt.Errorf("out: %s exists, and a CA's files are never overwritten; choose another directory", file)
 		}
 	}
 	authority, err := node.NewAuthority(out.Network, now)

@@ -63,7 +63,7 @@ This command is not for nodes. A node gets its key and certificate with "risknet
 				return err
 			}
 			return emit(cmd, out, func(w io.Writer) {
-				fmt.Fprintf(w, inLocale("made %s for the hub; %s is secret and stays here\nfingerprint of the key: %s\n",
+				fmt.Fprintf(w, inLocale("created %s; send it to the hub, and keep %s secret on this machine\nfingerprint of the key: %s\n",
 					"已生成 %s，请交给清算机构；%s 须保密，留在本机\n密钥指纹：%s\n"), out.Request, out.Key, out.Fingerprint)
 			})
 		},
@@ -122,7 +122,7 @@ func (o *requestOptions) loadOrCreateKey(out *certificateRequestJSON) (crypto.Si
 	}
 	out.Key = filepath.Join(o.out, "tls.key")
 	if _, err := os.Lstat(out.Key); err == nil {
-		return nil, fmt.Errorf("out: %s exists, and a key is never overwritten; to renew its certificate add --key %s, for a new key name another directory", out.Key, out.Key)
+		return nil, fmt.Errorf("out: %s exists, and a key is never overwritten; add --key %s to renew its certificate, or choose another directory to create a new key", out.Key, out.Key)
 	}
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -143,9 +143,9 @@ func validateIdentity(id node.Identity) error {
 	case !slices.Contains(requestableRoles, id.Role):
 		return fmt.Errorf("role: %q is not known; use %s", id.Role, strings.Join(requestableRoles, ", "))
 	case !node.IsName(id.Institution):
-		return fmt.Errorf("institution: %q is not a name; use letters of any script, digits, dots, brackets, - and _", id.Institution)
+		return fmt.Errorf("institution: %q is not a valid name; use only letters in any language, digits, dots, brackets, - and _", id.Institution)
 	case !node.IsName(id.Name):
-		return fmt.Errorf("name: %q is not a name; use letters of any script, digits, dots, brackets, - and _", id.Name)
+		return fmt.Errorf("name: %q is not a valid name; use only letters in any language, digits, dots, brackets, - and _", id.Name)
 	}
 	return nil
 }
@@ -172,7 +172,7 @@ func (o *issueOptions) certifyRequest(cmd *cobra.Command, now time.Time) (issued
 		return issuedJSON{}, err
 	}
 	o.identity.Network = authority.Network()
-	if err := confirm(cmd, o.yes, "The holder of the key %s will act as %s. Compare this fingerprint with the one that %s has told you. Issue the certificate?",
+	if err := confirm(cmd, o.yes, "The holder of the key with fingerprint %s will act as %s. Check that %s gave you the same fingerprint. Issue the certificate?",
 		risk.Hash(request.Fingerprint), o.identity, o.identity.Institution); err != nil {
 		return issuedJSON{}, err
 	}
@@ -199,10 +199,10 @@ func (o *issueOptions) completeIdentity(request *node.CertificateRequest) error 
 		case *field.value == "":
 			*field.value = field.requested
 		case field.requested != "" && field.requested != *field.value:
-			return fmt.Errorf("request: %s asks for the %s %q, and --%s is %q; correct the flag, or ask for a new request", o.request, field.flag, field.requested, field.flag, *field.value)
+			return fmt.Errorf("request: %s asks for the %s %q, but --%s is %q; correct the flag, or ask for a new request", o.request, field.flag, field.requested, field.flag, *field.value)
 		}
 		if *field.value == "" {
-			return usagef("%s: is missing in the request; name it with --%s", field.flag, field.flag)
+			return usagef("%s: is missing in the request; specify it with --%s", field.flag, field.flag)
 		}
 	}
 	if err := validateIdentity(o.identity); err != nil {
@@ -226,12 +226,12 @@ func (o *issueOptions) verifyNotRevoked(cmd *cobra.Command, key node.Fingerprint
 		defer cancel()
 		revoked, err := c.Revocations(ctx)
 		if err != nil {
-			note(cmd, "it is not known whether this key was revoked: %v", err)
+			note(cmd, "could not check whether this key was revoked: %v", err)
 			return nil
 		}
 		for _, r := range revoked {
 			if bytes.Equal(r.Fingerprint, key[:]) {
-				return fmt.Errorf("request: the key of %s was revoked, so every node would refuse its certificate; ask for a request with a new key", o.request)
+				return fmt.Errorf("request: the key in %s was revoked, so every node would refuse its certificate; ask for a request with a new key", o.request)
 			}
 		}
 		return nil

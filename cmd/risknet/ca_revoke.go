@@ -36,9 +36,8 @@ Before you revoke a node's certificate, issue a new certificate with "risknet ca
 in the node's directory. Otherwise the node is cut off from the network until you do so.
 
 With --institution, the command revokes all valid certificates of that institution, and the JSON
-output is a list. It looks for the certificates in the directory "issued" next to the CA file that
-your profile names. "risknet ca issue" and "risknet node invite" save a copy of each certificate
-there.`,
+output is a list. It looks for the certificates in the directory "issued" next to your profile's
+CA file. "risknet ca issue" and "risknet node invite" save a copy of each certificate there.`,
 		Example: "  risknet ca revoke --certificate teller/tls.pem --reason stolen\n  risknet ca revoke --fingerprint 5e0c…73 --yes\n  risknet ca revoke --institution acme --reason left",
 		Args:    cobra.NoArgs}
 	file := cmd.Flags().String("certificate", "", "revoke the certificate in this PEM `file`")
@@ -74,11 +73,11 @@ there.`,
 	return cmd
 }
 
-// revokeAllOf revokes the valid certificates of an institution that have a copy beside the CA.
+// revokeAllOf revokes the valid certificates of an institution that are saved in issuedDir.
 func revokeAllOf(cmd *cobra.Command, institution, reason string, yes bool) error {
 	return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 		if institution == c.Profile().Institution {
-			return errors.New("institution: is your own institution, so your nodes would be cut off; name one certificate with --certificate")
+			return errors.New("institution: revoking all of your own institution's certificates would cut off your nodes; use --certificate to revoke a single certificate")
 		}
 		issued, err := readIssued(c.Profile().CA)
 		if err != nil {
@@ -86,7 +85,7 @@ func revokeAllOf(cmd *cobra.Command, institution, reason string, yes bool) error
 		}
 		issued = slices.DeleteFunc(issued, func(i issuedCertificate) bool { return i.Institution != institution })
 		if len(issued) == 0 {
-			return fmt.Errorf("institution: %s has no certificate of %s; check the name, copy the certificates there from the machine that issues them, or name one with --certificate", issuedDir(c.Profile().CA), institution)
+			return fmt.Errorf("institution: the directory %s has no certificate of %s; check the institution's name, copy the certificates from the machine that issued them, or use --certificate", issuedDir(c.Profile().CA), institution)
 		}
 		valid, err := filterValidCertificates(cmd, c, issued)
 		if err != nil {
@@ -110,7 +109,7 @@ func revokeAllOf(cmd *cobra.Command, institution, reason string, yes bool) error
 				fmt.Fprintf(w, "%s is revoked\n", certificateText(one))
 			}
 			if len(out) == 0 {
-				fmt.Fprintf(w, "no certificate of %s is valid any more\n", institution)
+				fmt.Fprintf(w, "%s has no valid certificates left\n", institution)
 			}
 		})
 	})
@@ -128,7 +127,7 @@ func namesOf(list []issuedCertificate) string {
 
 func certificateText(r revokedJSON) string {
 	if r.Identity == "" {
-		return "the certificate of key " + r.Fingerprint
+		return "the certificate with key fingerprint " + r.Fingerprint
 	}
 	return r.Identity
 }
@@ -137,7 +136,7 @@ func parseRevocation(file, digits string) (revokedJSON, node.Fingerprint, error)
 	if file == "" {
 		hash, err := risk.ParseHash(digits)
 		if err != nil {
-			return revokedJSON{}, node.Fingerprint{}, usagef("fingerprint: %v; it is the SHA-256 of the certificate's public key", err)
+			return revokedJSON{}, node.Fingerprint{}, usagef("fingerprint: %v; use the SHA-256 hash of the certificate's public key", err)
 		}
 		return revokedJSON{Fingerprint: hash.String()}, node.Fingerprint(hash), nil
 	}
@@ -153,14 +152,15 @@ func parseRevocation(file, digits string) (revokedJSON, node.Fingerprint, error)
 	return revokedJSON{Fingerprint: risk.Hash(fingerprint).String(), Identity: id.String()}, fingerprint, nil
 }
 
-// refuseOwnCertificate keeps a profile from cutting itself off in the middle of its command.
+// refuseOwnCertificate returns an error if fingerprint identifies the profile's own certificate.
+// Revoking that certificate would close the connection before the command completes.
 func refuseOwnCertificate(p *client.Profile, fingerprint node.Fingerprint) error {
 	pair, err := tls.LoadX509KeyPair(p.Certificate, p.Key)
 	if err != nil {
 		return fmt.Errorf("profile: certificate: %w", err)
 	}
 	if node.FingerprintOf(pair.Leaf) == fingerprint {
-		return errors.New("certificate: this profile connects with it; put a new certificate into the profile before you revoke this one")
+		return errors.New("certificate: your profile uses this certificate to connect; switch the profile to a new certificate first")
 	}
 	return nil
 }

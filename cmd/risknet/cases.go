@@ -11,9 +11,9 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// A fraud report with several identifiers creates a "case", with one listing (blacklist entry) per
-// identifier. The output shows each case once. It shows only the kinds of the identifiers, because
-// the network does not know their values.
+// A fraud report with several identifiers creates a "case", with one listing per identifier. The
+// output shows each case once. It shows only the kinds of the identifiers, because the network does
+// not know their values.
 
 // identifierJSON is the listing for one identifier in a case.
 type identifierJSON struct {

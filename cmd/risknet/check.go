@@ -41,14 +41,14 @@ func newCheckCommand() *cobra.Command {
 (identifiers such as a card, an account or an IP address), applies the rules, and answers with
 advice, such as allow or deny. With --file, every payment in the file is checked.
 
-If an identifier is invalid, the others are still looked up. The answer then names the problem in a
-reason called "input", and gives at least the rule set's advice for errors. If all identifiers are
-invalid, the check fails.
+If an identifier is invalid, the others are still looked up. The answer then describes the problem
+in a reason called "input". The advice is at least as strict as the rule set's advice for errors.
+If all identifiers are invalid, the check fails.
 
 Each row of a file must contain at least one subject. If the file has payee columns, such as
-payee.account, each row must fill at least one of them. If the payee is missing, the other subjects
-may still stop the payment. Otherwise the row is an error. Use --no-subjects to accept rows without a
-subject or without a payee.`,
+payee.account, each row must fill at least one of them. A row without a payee is an error, unless
+its other subjects already stop the payment. Use --no-subjects to accept rows without a subject or
+without a payee.`,
 		Example: "  risknet check --subject ip=203.0.113.9 --subject payee.account=0102/6222 --amount 500000 --currency CNY\n" +
 			"  risknet check --file payments.csv --column ip_address=ip --column payee=payee.account > answers.ndjson",
 		Args: cobra.NoArgs}
@@ -119,7 +119,7 @@ func (o *checkOptions) readFlags(cmd *cobra.Command) error {
 			return err
 		}
 	}
-	// A single check accepts an invalid identifier, and the answer names the problem. With --file,
+	// A single check accepts an invalid identifier, and the answer reports the problem. With --file,
 	// the identifier would be added to every row, so it is rejected here.
 	setField := o.question.SetLenient
 	if o.file != "" {
@@ -128,7 +128,7 @@ func (o *checkOptions) readFlags(cmd *cobra.Command) error {
 	for _, text := range o.subjects {
 		field, value, ok := strings.Cut(text, "=")
 		if !ok || value == "" && o.file != "" {
-			return bilingualUsage("主体写法有误，请按 类型=标识 填写，如 ip=203.0.113.9", "subject: is not KIND=VALUE; write for example ip=203.0.113.9")
+			return bilingualUsage("主体写法有误，请按 类型=标识 填写，如 ip=203.0.113.9", "subject: expected KIND=VALUE, such as ip=203.0.113.9")
 		}
 		if role, kind, hasRole := strings.Cut(field, "."); hasRole && isKind(kind) && !isRole(role) {
 			return bilingualUsage("%[2]s 不是交易中的角色：请用 payer（付款方）、payee（收款方）或 other（其他方）",
@@ -142,10 +142,10 @@ func (o *checkOptions) readFlags(cmd *cobra.Command) error {
 	case o.file != "":
 		return nil
 	case len(o.subjects) == 0 && !o.question.NoSubjects:
-		return bilingualUsage("请用 --subject 类型=标识 指定要查询的主体，或用 --file 指定文件；确无主体时请加 --no-subjects", "subject: is missing; give --subject KIND=VALUE or a --file, or --no-subjects if the payment has none")
+		return bilingualUsage("请用 --subject 类型=标识 指定要查询的主体，或用 --file 指定文件；确无主体时请加 --no-subjects", "subject: is missing; use --subject KIND=VALUE or --file, or add --no-subjects if the payment has no identifiers")
 	}
 	if payment := o.question.Payment; (payment.GetAmount() != 0 || payment.GetAmountDecimal() != "") && payment.GetCurrency() == "" {
-		return bilingualUsage("金额缺少币种：请加 --currency，例如 --currency CNY", "currency: is missing; an amount needs one, such as --currency CNY")
+		return bilingualUsage("金额缺少币种：请加 --currency，例如 --currency CNY", "currency: an amount requires a currency, such as --currency CNY")
 	}
 	return o.question.Validate()
 }

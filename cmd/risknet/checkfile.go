@@ -24,7 +24,7 @@ type answerJSON struct {
 	OtherInstitution string `json:"other_institution,omitempty"`
 	DecisionID       string `json:"decision_id,omitempty"`
 	ResponseCode     string `json:"response_code,omitempty"`
-	// BrakedRules are the rules that ran as in the previous rule set.
+	// BrakedRules lists the rules that the node reverted to an earlier version.
 	BrakedRules []string `json:"braked_rules,omitempty"`
 	apiv1.AnswerSettlement
 }
@@ -34,11 +34,11 @@ type faultJSON struct {
 	Error string `json:"error"`
 }
 
-// checkFile answers all records of a file, in their order. The answers are JSON in every output format: one
-// array with -o json, otherwise one object a line.
+// checkFile checks every row of a file, in order. It always prints the answers as JSON: a single array
+// with -o json, and otherwise one object per line.
 func checkFile(cmd *cobra.Command, c *client.Client, o checkOptions) error {
 	if o.question.Explain {
-		return bilingualUsage("--explain 仅用于单次查询，请用 --subject 查询该行", "explain: works only for a single check; check the row with --subject")
+		return bilingualUsage("--explain 仅用于单次查询，请用 --subject 查询该行", "explain: this flag cannot be used with --file; use --subject to check a single payment")
 	}
 	file, size, _, err := openInput(cmd, o.file)
 	if err != nil {
@@ -76,7 +76,7 @@ func checkFile(cmd *cobra.Command, c *client.Client, o checkOptions) error {
 	return out.status
 }
 
-// openRows begins to read a file of checks.
+// openRows returns a reader for a file of checks.
 func (o *checkOptions) openRows(in io.Reader, options client.RowOptions) (*client.RowReader, error) {
 	if options.Identity = o.kind; isOnePerLine(options.Format) {
 		if _, err := parseKind(o.kind); err != nil {
@@ -86,8 +86,8 @@ func (o *checkOptions) openRows(in io.Reader, options client.RowOptions) (*clien
 	return client.NewRowReader(in, client.PaymentRowOptions(options))
 }
 
-// refuseUnclearAmounts returns an error if the amounts in a file are unclear, before any check is sent. It does
-// nothing for a pipe, which cannot be read twice.
+// refuseUnclearAmounts scans a file before any check is sent, and returns an error if the unit of its
+// amounts is ambiguous. It does nothing for a pipe, which cannot be read twice.
 func (o *checkOptions) refuseUnclearAmounts(file io.Reader) error {
 	seeker, ok := file.(io.Seeker)
 	if !ok {
@@ -111,7 +111,7 @@ func (o *checkOptions) refuseUnclearAmounts(file io.Reader) error {
 type answerWriter struct {
 	rows   *rowWriter
 	faults int
-	status error // of the strictest advice
+	status error // exit status for the strictest advice so far
 }
 
 func (w *answerWriter) writeAnswer(a client.Answer) error {
@@ -126,12 +126,12 @@ func (w *answerWriter) writeAnswer(a client.Answer) error {
 
 func (w *answerWriter) faultsError(answered int) error {
 	if w.faults > 0 {
-		return fmt.Errorf("file: %s of %s rows could not be checked; their error says why", formatCount(w.faults), formatCount(answered))
+		return fmt.Errorf("file: %s of %s rows could not be checked; see the \"error\" field of each answer", formatCount(w.faults), formatCount(answered))
 	}
 	return nil
 }
 
-// rowWriter prints a list of objects: as one array with -o json, otherwise one object a line.
+// rowWriter prints a list of objects: as one array with -o json, otherwise one object per line.
 type rowWriter struct {
 	out     *bufio.Writer
 	encoder *json.Encoder
@@ -162,7 +162,7 @@ func (w *rowWriter) write(value any) error {
 	return w.encoder.Encode(value)
 }
 
-// finish closes the array, so that even a broken-off run leaves a whole document.
+// finish closes the array and flushes the output, so that even an interrupted run produces valid JSON.
 func (w *rowWriter) finish(err error) error {
 	if w.array {
 		if w.count == 0 {
@@ -170,13 +170,13 @@ func (w *rowWriter) finish(err error) error {
 		}
 		_, _ = io.WriteString(w.out, "]\n")
 	}
-	if flushed := w.out.Flush(); flushed != nil && err == nil {
-		err = errors.New("output: cannot be written: " + flushed.Error())
+	if flushErr := w.out.Flush(); flushErr != nil && err == nil {
+		err = errors.New("output: write failed: " + flushErr.Error())
 	}
 	return err
 }
 
-// flush writes the rows so far to the output if now is set, because somebody waits for them.
+// flush writes the buffered rows if now is true. Callers that stream their output set now.
 func (w *rowWriter) flush(now bool) error {
 	if !now {
 		return nil

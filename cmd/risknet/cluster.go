@@ -28,7 +28,7 @@ type statusJSON struct {
 	Root  string `json:"root"`
 	Lag   uint64 `json:"lag"`
 	AgeMS int64  `json:"age_ms"`
-	// Listings is the number of listings (blacklist entries) on the node, including ended ones.
+	// Listings is the number of listings on the node, including ended ones.
 	Listings uint64 `json:"listings"`
 	// InForce is the number of listings that affect payment checks now. It is null while the node
 	// is still counting them.
@@ -56,7 +56,7 @@ about problems that need an operator's attention. The main columns are:
   size         the number of entries in the node's ledger
   root         the hash of the ledger; nodes with the same size and root have the same data
   lag          how many entries the node is behind the longest ledger
-  age          how long ago the node last knew that it was up to date
+  age          the time since the node last confirmed that it was up to date
   in force     the number of listings that are not lifted, suspended or expired
   rules        the version of the active rule set
   ledger from  the first ledger entry on the node's disk; 0 means that it has the whole ledger
@@ -107,7 +107,7 @@ func emitStatus(cmd *cobra.Command, c *client.Client, rows []*apiv1.StatusRow) e
 	printAlarms(cmd, rows)
 	for _, r := range rows {
 		if r.ExceptionsAlone {
-			note(cmd, "warning: %s has reached no other node of %s since it started, so its exceptions (risknet override) may be out of date; start another node of that institution", r.Name, r.Institution)
+			note(cmd, "warning: %s has not reached any other node of %s since startup, so its exceptions (risknet override) may be out of date; start another node of that institution", r.Name, r.Institution)
 		}
 	}
 	return emit(cmd, out, func(w io.Writer) {
@@ -134,7 +134,7 @@ func logVerifier(origin string, key []byte) string {
 	return text
 }
 
-// renewWithin is how long before a certificate expires the status starts to warn about it.
+// certificateWarningPeriod is how far in advance "cluster status" warns of a certificate's expiry.
 const renewWithin = 30 * 24 * time.Hour
 
 // certificateWarnings returns a warning for each node whose certificate expires soon or has
@@ -145,11 +145,11 @@ func certificateWarnings(rows []*apiv1.StatusRow, now time.Time) (warnings []str
 		if r.CertificateExpiresAtMs == 0 || remaining >= renewWithin {
 			continue
 		}
-		text := fmt.Sprintf("ends at %s, in %s", timeText(r.CertificateExpiresAtMs), countText(int(remaining/(24*time.Hour)), "day"))
+		text := fmt.Sprintf("expires at %s, in %s", timeText(r.CertificateExpiresAtMs), countText(int(remaining/(24*time.Hour)), "day"))
 		if remaining <= 0 {
-			text = "ended at " + timeText(r.CertificateExpiresAtMs)
+			text = "expired at " + timeText(r.CertificateExpiresAtMs)
 		}
-		warnings = append(warnings, fmt.Sprintf("warning: the certificate of %s (%s) %s; issue a new one with risknet ca issue and replace the old one; the node needs no restart", r.Name, r.Institution, text))
+		warnings = append(warnings, fmt.Sprintf("warning: the certificate of %s (%s) %s; issue a new one with risknet ca issue and replace the old one; you do not need to restart the node", r.Name, r.Institution, text))
 	}
 	return warnings
 }

@@ -26,10 +26,10 @@ Before you raise the version, upgrade risknet on every node. A node whose progra
 the new version stops, and continues only after you upgrade it. The command therefore asks every
 node first, and refuses if a node does not support the new version or is down.
 
-Raising the version also adds a mark to the network's data. Releases of risknet that support only
-versions 1 and 2 refuse marked data. From version 8 on, all older releases refuse the data. If you
-raised the version with a release that did not add the mark yet, pass the current version to --raise
-to add it. See docs/upgrading.md.`,
+Raising the version also marks the network's data, so that old releases of risknet refuse to open
+it. The mark stops releases that support only versions 1 and 2. From version 8 on, it stops all
+older releases. Early releases raised the version without adding the mark. To add a missing mark,
+pass the current version to --raise. See docs/upgrading.md.`,
 		Example: "  risknet cluster protocol\n  risknet --profile hub.yaml cluster protocol --raise 2 --yes", Args: cobra.NoArgs}
 	raise := cmd.Flags().Uint32("raise", 0, "raise the protocol to this version, which is the current version plus 1")
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
@@ -38,7 +38,7 @@ to add it. See docs/upgrading.md.`,
 		if *raise == 0 {
 			return showProtocol(cmd)
 		}
-		if err := confirm(cmd, *yes, "Raise the network to protocol %d? Nodes with an older program stop, and there is no way back.", *raise); err != nil {
+		if err := confirm(cmd, *yes, "Raise the network to protocol %d? Nodes that do not support this version will stop. This cannot be undone.", *raise); err != nil {
 			return err
 		}
 		return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
@@ -68,7 +68,7 @@ func showProtocol(cmd *cobra.Command) error {
 		}
 		out := protocolJSON{network.Protocol, network.Head.GetSize()}
 		return emit(cmd, out, func(w io.Writer) {
-			fmt.Fprintf(w, "protocol %d is in force; this program applies up to %d\n", out.Protocol, risk.ProtocolVersion)
+			fmt.Fprintf(w, "protocol %d is in force; this program supports versions up to %d\n", out.Protocol, risk.ProtocolVersion)
 		})
 	})
 }

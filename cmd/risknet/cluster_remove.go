@@ -35,7 +35,7 @@ JSON: {"name","size"}.`,
 			if err != nil {
 				return err
 			}
-			if err := confirm(cmd, *yes, "Node %s will get no more data, and its vote will no longer count. Remove it?", *name); err != nil {
+			if err := confirm(cmd, *yes, "Node %s will no longer receive data, and its vote will no longer count. Remove it?", *name); err != nil {
 				return err
 			}
 			receipt, err := signer.Do(cmd.Context(), &risk.RemoveNode{Node: id}, nil, nil)
@@ -43,7 +43,7 @@ JSON: {"name","size"}.`,
 				return err
 			}
 			out := removedJSON{*name, receipt.Leaf + 1}
-			return emit(cmd, out, func(w io.Writer) { fmt.Fprintf(w, "%s is removed\n", out.Name) })
+			return emit(cmd, out, func(w io.Writer) { fmt.Fprintf(w, "%s was removed\n", out.Name) })
 		})
 	}
 	return cmd

@@ -20,7 +20,7 @@ func TestStatusWarnsOfCertificatesThatEndSoon(t *testing.T) {
 	if len(got) != 3 {
 		t.Fatalf("%d warnings:\n%s", len(got), strings.Join(got, "\n"))
 	}
-	for i, want := range []string{"near (acme) ends at 2027-02-01T03:04:04Z, in 29 days", "tomorrow (acme) ends at 2027-01-03T04:04:05Z, in 1 day;", "over (acme) ended at 2027-01-02T02:04:05Z"} {
+	for i, want := range []string{"near (acme) expires at 2027-02-01T03:04:04Z, in 29 days", "tomorrow (acme) expires at 2027-01-03T04:04:05Z, in 1 day;", "over (acme) expired at 2027-01-02T02:04:05Z"} {
 		if !strings.Contains(got[i], want) {
 			t.Errorf("%s; want %q", got[i], want)
 		}
@@ -31,7 +31,7 @@ func TestWaitReportsTwoLeaders(t *testing.T) {
 	row := func(name, role string) *apiv1.StatusRow { return &apiv1.StatusRow{Name: name, Role: role, Size: 9} }
 	leaders := []*apiv1.StatusRow{row("n1", "leader"), row("n2", "leader"), row("n3", "voter")}
 	for _, names := range [][]string{nil, {"n1"}} {
-		if missing := describeUnmetConditions(leaders, names, 3); !strings.Contains(missing, "n1 and n2 lead at the same time") || !strings.Contains(missing, "node rejoin --config node.yaml --yes") {
+		if missing := describeUnmetConditions(leaders, names, 3); !strings.Contains(missing, "n1 and n2 each claim to be the leader") || !strings.Contains(missing, "node rejoin --config node.yaml --yes") {
 			t.Errorf("two leaders, waiting for %q: missing is %q", names, missing)
 		}
 	}

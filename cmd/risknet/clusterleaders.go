@@ -8,8 +8,7 @@ import (
 )
 
 // severalLeadersWarning returns a warning if several nodes claim to be the leader, and ""
-// otherwise. Several leaders for a moment are normal during an election. If they last, the network
-// has split.
+// otherwise. This can happen briefly during an election. If it persists, the network has split.
 func severalLeadersWarning(nodes []*apiv1.StatusRow) string {
 	var leaders []string
 	for _, r := range nodes {
@@ -20,7 +19,7 @@ func severalLeadersWarning(nodes []*apiv1.StatusRow) string {
 	if len(leaders) < 2 {
 		return ""
 	}
-	return strings.Join(leaders, " and ") + " lead at the same time. If that lasts longer than a few seconds, there are two networks under one name, and each lacks the commands of the other. Choose which network to keep. Stop all nodes of the other one, run `risknet node rejoin --config node.yaml --yes` on each, and start them"
+	return strings.Join(leaders, " and ") + " each claim to be the leader. If this lasts more than a few seconds, the network has split in two, and each part is missing the other's commands. Choose which part to keep. Stop all nodes of the other part, run `risknet node rejoin --config node.yaml --yes` on each, and restart them"
 }
 
 // hasTwoNetworksAlarm reports whether some node has already raised the alarm about a split network.

@@ -75,7 +75,7 @@ func printCodes(w io.Writer, out codesJSON) {
 	for _, section := range []struct {
 		title string
 		codes []codeJSON
-	}{{"Risk types (--code)", out.RiskTypes}, {"Risk types of persons (--code)", personTypes}, {"Handling results (--handling)", out.HandlingResults}} {
+	}{{"Risk types (--code)", out.RiskTypes}, {"Risk types for persons (--code)", personTypes}, {"Handling results (--handling)", out.HandlingResults}} {
 		var rows []table.Row
 		for _, c := range section.codes {
 			rows = append(rows, table.Row{fmt.Sprintf("%02d", c.Code), c.EN, c.ZH})

@@ -19,7 +19,7 @@ import (
 // A risk type is given by name or by number. The same number can mean different types for merchants
 // and for persons; --code-table selects which.
 
-const codeTableHelp = "merchants and persons have separate tables of risk types; use this table: merchant or person (default merchant); see \"risknet codes\""
+const codeTableHelp = "which table of risk types to use: merchant or person (default merchant); see \"risknet codes\""
 
 // codeTableFlag returns the value of --code-table, or zero if the flag is not given.
 func codeTableFlag(cmd *cobra.Command) (risk.CodeTable, error) {
@@ -41,7 +41,7 @@ func newCodeTablePrompt(cmd *cobra.Command) func(*client.AmbiguousTypeError) (ri
 		return nil
 	}
 	return func(ambiguousErr *client.AmbiguousTypeError) (risk.CodeTable, error) {
-		answer, err := askLine(cmd, "%s\nAre these risk types of merchants or of persons? [merchant/person] ", ambiguousErr)
+		answer, err := askLine(cmd, "%s\nAre these risk types for merchants or for persons? [merchant/person] ", ambiguousErr)
 		if err != nil {
 			return 0, err
 		}
@@ -167,13 +167,13 @@ func chooseCodeTable(cmd *cobra.Command, template *client.Report) error {
 func noteMerchantType(cmd *cobra.Command, code uint16, hint string) {
 	merchant, _ := risk.RiskTypeOf(code)
 	person, _ := risk.RiskTypeOf(risk.PersonCodeOffset + code)
-	note(cmd, "code %02d was read as a risk type of merchants: %s; for the risk type of persons (%s), %s", code, merchant.English, person.English, hint)
+	note(cmd, "code %02d was read as a merchant risk type: %s; if you meant the person risk type (%s), %s", code, merchant.English, person.English, hint)
 }
 
 // noteAmbiguousTypes warns about each imported number that may have been meant as a person risk
 // type.
 func noteAmbiguousTypes(cmd *cobra.Command, path string, result client.ImportResult) {
-	if result.AmbiguousCodes == nil { // counts the records of each ambiguous code
+	if result.AmbiguousCodes == nil { // no ambiguous code was imported
 		return
 	}
 	hint := "lift these listings and import again with --code-table person"

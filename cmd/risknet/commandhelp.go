@@ -13,8 +13,8 @@ import (
 
 func init() { cobra.EnableCommandSorting = false } // keep the order of commandMap in the help
 
-// Commands consist of a noun and a verb, as in `risknet hold list`. A verb's annotation under the
-// key rolesAnnotation holds the roles that use the verb, separated by spaces.
+// Commands consist of a noun and a verb, as in `risknet hold list`. rolesAnnotation is the key of
+// the annotation that lists a verb's user roles, separated by spaces.
 const rolesAnnotation = "roles"
 
 // addCommands adds the commands of commandMap to root. In the help, the commands for the user's

@@ -24,7 +24,7 @@ type complaintJSON struct {
 	ID       string              `json:"id"`
 	Listing  string              `json:"listing"`
 	Reporter string              `json:"reporter"`
-	Name     string              `json:"name,omitempty"` // name of the reporter; only the hub and the auditor know it
+	Name     string              `json:"name,omitempty"` // reporter's name, known only to the hub and the auditor
 	Ground   string              `json:"ground"`         // why the complainant objects
 	State    string              `json:"state"`
 	Basis    string              `json:"basis,omitempty"` // why the reporter confirmed the listing
@@ -82,7 +82,7 @@ The hub and the auditor see all complaints.`,
 		Example: "  risknet complaint list\n  risknet --profile hub.yaml complaint list --state confirmed,referred", Args: cobra.NoArgs}
 	states := cmd.Flags().StringSlice("state", nil, "show only complaints in these states, separated by commas: open, more_papers, confirmed, referred, conceded, upheld, amended, overturned, cancelled, lapsed, void")
 	listing := cmd.Flags().String("listing", "", "show only complaints about the listing with this `id`, such as 41.7")
-	reporter := cmd.Flags().String("reporter", "", "show only complaints about the listings of one institution; give its name or reporting `id`, or \"all\" for every institution")
+	reporter := cmd.Flags().String("reporter", "", "show only complaints about the listings of one institution; specify its name or reporting `id`, or \"all\" for every institution")
 	limit := cmd.Flags().Uint32("limit", 100, "maximum number of complaints to show")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return withNode(cmd, func(c *client.Client) error {
@@ -91,7 +91,7 @@ The hub and the auditor see all complaints.`,
 			switch {
 			case *reporter == "all" || *reporter == "" && (*listing != "" || c.Profile().Role() != "member"):
 			case *reporter == "":
-				req.Reporter, req.Passed = c.Profile().Reporter, true // Passed: also those it forwarded to the hub
+				req.Reporter, req.Passed = c.Profile().Reporter, true // Passed includes complaints sent to the hub
 			default:
 				if req.Reporter, err = findReporter(cmd, c, *reporter); err != nil {
 					return err
@@ -119,7 +119,7 @@ The hub and the auditor see all complaints.`,
 
 func printComplaints(w io.Writer, complaints []complaintJSON, total uint32) {
 	if len(complaints) == 0 {
-		fmt.Fprintln(w, "no complaint matches")
+		fmt.Fprintln(w, "no matching complaints")
 		return
 	}
 	var rows []table.Row
@@ -132,7 +132,7 @@ func printComplaints(w io.Writer, complaints []complaintJSON, total uint32) {
 	}
 	printTable(w, table.Row{"complaint", "listing", "ground", "state", "waits for", "due", "reporter"}, rows)
 	if int(total) > len(complaints) {
-		fmt.Fprintf(w, "%d of %d; see --limit\n", len(complaints), total)
+		fmt.Fprintf(w, "showing %d of %d; raise --limit to see more\n", len(complaints), total)
 	}
 }
 
@@ -150,7 +150,7 @@ The person or merchant who complained has a receipt number. Any institution can 
 	receipt := cmd.Flags().String("receipt", "", "look up the complaint by its receipt number (32 hex `digits`) instead of its ID")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if (len(args) == 0) == (*receipt == "") {
-			return bilingualUsage("请填写异议编号，或用 --receipt 填写受理编号", "ID: give the id of a complaint, or its receipt with --receipt")
+			return bilingualUsage("请填写异议编号，或用 --receipt 填写受理编号", "ID: specify either a complaint ID or --receipt")
 		}
 		return withNode(cmd, func(c *client.Client) error {
 			names, err := reporterNames(cmd, c)

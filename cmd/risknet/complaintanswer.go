@@ -63,7 +63,7 @@ func (o *complaintAnswerOptions) run(cmd *cobra.Command, args []string) error {
 				return fmt.Errorf("complaint %s: %w", id, err)
 			}
 			if file, _ := cmd.Flags().GetString("draft"); isNodeDraft(file) && client.NeedsAuditor(complaint, o.answer.Act, sealer.Hub) {
-				return usagef("draft: an auditor has to sign a decision about the hub's own listing, and cannot read drafts on the hub's node; write the draft to a file, and give that to the auditor")
+				return usagef("draft: a decision about the hub's own listing needs an auditor's signature, but auditors cannot read drafts on the hub's node; save the draft to a file and send it to the auditor")
 			}
 			answer, reportersWithoutKey, err := sealer.PrepareAct(signer, complaint, o.answer, statement)
 			for _, reporter := range reportersWithoutKey {
@@ -106,9 +106,9 @@ identity). After 14 more days without an answer, the listing ends. Importing the
 an answer.
 
   --concede         Admit that the listing is wrong, which ends it. This counts against you as one
-                    false report, or two if you are late; with the ground "cured", as one fewer.
-                    If the listing is about a merchant, your node also withdraws your holds that
-                    are on this merchant's orders and have the same risk type.
+                    false report, or two if you are late. If the complaint's ground is "cured",
+                    the count is reduced by one. If the listing is about a merchant, your node also
+                    withdraws your holds of the same risk type on that merchant's orders.
   --confirm BASIS   State that the listing is right. The hub then decides the complaint. BASIS is
                     identity_checked, facts_checked, with_police (the police or a court has an open
                     case) or not_cured (the reason for the listing still exists).
@@ -117,7 +117,7 @@ an answer.
 
 If your institution filed the complaint, use one of these flags:
 
-  --send-papers     Reply to a request for documents. Name each document with --paper.
+  --send-papers     Reply to a request for documents. Specify each document with --paper.
   --cancel          Withdraw the complaint.
 
 If the hub opened the complaint for you, use --receipt instead of an ID. The hub then forwards your
@@ -138,7 +138,7 @@ answer, so that no other institution learns that the answer came from you.`,
 	cmd.MarkFlagsOneRequired(append(flagNames, "confirm")...)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if (len(args) == 0) == (o.receipt == "") {
-			return bilingualUsage("请填写异议编号，或用 --receipt 填写一个受理编号", "ID: give the ids of complaints, or one receipt with --receipt")
+			return bilingualUsage("请填写异议编号，或用 --receipt 填写一个受理编号", "ID: specify either complaint IDs or a single --receipt")
 		}
 		if *basis != "" {
 			parsed, err := risk.ParseBasis(*basis)

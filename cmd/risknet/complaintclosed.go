@@ -54,7 +54,7 @@ long. There must be at least %d days between two periods.`, risk.MaxClosedMillis
 			}
 			out := closedPeriodsJSON{Periods: append([]string{}, args...), Size: receipt.Leaf + 1}
 			return emit(cmd, out, func(w io.Writer) {
-				fmt.Fprintf(w, "set %s that will not count for deadlines (ledger size %d)\n", countText(len(args), "period"), out.Size)
+				fmt.Fprintf(w, "saved %s to exclude from deadlines (ledger size %d)\n", countText(len(args), "period"), out.Size)
 			})
 		})
 	}
@@ -70,7 +70,7 @@ func showClosedPeriods(cmd *cobra.Command) error {
 		out := closedPeriodsJSON{Periods: periods}
 		return emit(cmd, out, func(w io.Writer) {
 			if len(periods) == 0 {
-				fmt.Fprintln(w, "all days count for deadlines")
+				fmt.Fprintln(w, "no holidays are set; all days count toward deadlines")
 			}
 			for _, period := range periods {
 				fmt.Fprintln(w, period)
@@ -93,13 +93,13 @@ func fetchClosedPeriods(cmd *cobra.Command, c *client.Client) ([]string, error) 
 func parsePeriod(text string) (risk.Holiday, error) {
 	from, to, ok := strings.Cut(text, "..")
 	if !ok {
-		return risk.Holiday{}, bilingualUsage("%q 不是有效期间，请按 2027-02-05..2027-02-12 填写", "period: %q is not FROM..TO; write for example 2027-02-05..2027-02-12", text)
+		return risk.Holiday{}, bilingualUsage("%q 不是有效期间，请按 2027-02-05..2027-02-12 填写", "period: %q is not FROM..TO; use a form such as 2027-02-05..2027-02-12", text)
 	}
 	var days [2]time.Time
 	for i, day := range []string{from, to} {
 		var err error
 		if days[i], err = time.ParseInLocation(time.DateOnly, day, time.Local); err != nil {
-			return risk.Holiday{}, bilingualUsage("%q 不是有效日期，请按 2027-02-05 填写", "period: %q is not a day; write one like 2027-02-05", day)
+			return risk.Holiday{}, bilingualUsage("%q 不是有效日期，请按 2027-02-05 填写", "period: %q is not a valid date; use a form such as 2027-02-05", day)
 		}
 	}
 	if days[1].Before(days[0]) {

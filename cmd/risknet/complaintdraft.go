@@ -13,8 +13,10 @@ import (
 
 // cosigningAuditorKeys returns the auditor keys that must cosign a draft of `complaint decide`. It
 // returns nil for other commands. It also returns nil if a second key of the hub (the network's
-// administrator) cosigns instead. That happens if --cosigner selects a hub key, if the draft is
-// stored on the hub's node and --cosigner is not given, or if there is no active auditor.
+// administrator) cosigns instead. That happens in three cases:
+//   - --cosigner selects a hub key.
+//   - --cosigner is not given, and the draft is stored on the hub's node.
+//   - There is no active auditor.
 func cosigningAuditorKeys(cmd *cobra.Command, c *client.Client) ([]risk.Signer, error) {
 	if cmd.Name() != "decide" {
 		return nil, nil
@@ -42,13 +44,13 @@ func cosigningAuditorKeys(cmd *cobra.Command, c *client.Client) ([]risk.Signer, 
 	case len(chosenKeys) == 0 || len(requestedKeys) > len(chosenKeys) || len(requestedKeys) == 0 && isNodeDraft(file):
 		return nil, nil // the cosigners are keys of the hub
 	case isNodeDraft(file):
-		return nil, usagef("draft: the hub's node shows drafts only to holders of its keys, and not to an auditor; write the draft to a file, and give that to the auditor")
+		return nil, usagef("draft: auditors cannot read drafts on the hub's node, because that requires a hub key; save the draft to a file and send it to the auditor")
 	case len(requestedKeys) == 0 && len(chosenKeys) > 1:
 		var ids []risk.ID
 		for _, s := range chosenKeys {
 			ids = append(ids, s.Key)
 		}
-		return nil, usagef("cosigner: choose the auditor's key that signs, from %s", strings.Join(idTexts(ids), ", "))
+		return nil, usagef("cosigner: use --cosigner to choose one of these auditor keys: %s", strings.Join(idTexts(ids), ", "))
 	}
 	return chosenKeys, nil
 }

@@ -51,7 +51,7 @@ func (o *complaintEraseOptions) run(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	if err := confirm(cmd, o.yes, "This destroys the texts of %s, on every node, even if a complaint still waits for an answer. Nobody can restore them. Go on?", countText(len(records.Listings), "listing")+" and "+countText(len(records.Complaints), "complaint")); err != nil {
+	if err := confirm(cmd, o.yes, "This permanently erases the contents of %s on every node, even if a complaint is still unanswered. Continue?", countText(len(records.Listings), "listing")+" and "+countText(len(records.Complaints), "complaint")); err != nil {
 		return err
 	}
 	return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
@@ -75,7 +75,7 @@ func (o *complaintEraseOptions) run(cmd *cobra.Command) error {
 			return err
 		}
 		if len(out.Refused) > 0 {
-			return fmt.Errorf("%s not erased: a listing must have ended first", countText(len(out.Refused), "record"))
+			return fmt.Errorf("%s not erased: only listings that have ended can be erased", countText(len(out.Refused), "record"))
 		}
 		return nil
 	})
@@ -127,7 +127,7 @@ func sendErasures(cmd *cobra.Command, signer *client.Author, records risk.Erase)
 		receipt, err := signer.Do(cmd.Context(), batch, nil, nil)
 		// With --draft, Do saves the command for a second signer, and returns an AddedToDraftError.
 		if _, ok := errors.AsType[*client.AddedToDraftError](err); ok {
-			draftedErr = err // the last one holds all saved commands
+			draftedErr = err // the last error contains all saved commands
 			continue
 		}
 		if err != nil {
@@ -143,7 +143,7 @@ func sendErasures(cmd *cobra.Command, signer *client.Author, records risk.Erase)
 		out.Size = receipt.Leaf + 1
 		if len(receipt.Outcomes) != len(batchIDs) {
 			return nil, bilingual.Errorf("命令已写入账本（第 %d 条），但节点为 %[3]d 条记录返回了 %[2]d 个结果：请升级节点后重新执行",
-				"receipt: the command is in the ledger at leaf %d, but the node gave %d outcomes for %d records; update the node, and run the command again", receipt.Leaf, len(receipt.Outcomes), len(batchIDs))
+				"receipt: the command is in the ledger at leaf %d, but the node returned %d outcomes for %d records; upgrade the node, and run the command again", receipt.Leaf, len(receipt.Outcomes), len(batchIDs))
 		}
 		for i, outcome := range receipt.Outcomes {
 			switch {
