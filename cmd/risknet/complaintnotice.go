@@ -25,7 +25,7 @@ command does not print one.`,
 		Example: "  risknet complaint notice 0b6d5c1e8f2a4d7c9e3b1a5f60718293 --lang zh\n  risknet complaint notice 0b6d5c1e8f2a4d7c9e3b1a5f60718293 --receipt 6f1d2c3b-0a9e8d7c-5b4f3e2d-1c0b9a88", Args: cobra.ExactArgs(1)}
 	language := cmd.Flags().String("lang", "", "language of the notice, zh or en (default: from the LANG environment variable)")
 	receipts := cmd.Flags().StringSlice("receipt", nil, "receipt number to include in the notice, as printed by \"risknet complaint open\"; may be repeated")
-	contact := cmd.Flags().String("contact", "", "address or phone number at which the person can object")
+	contact := cmd.Flags().String("contact", "", "address or phone number that the person can use to object")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if !slices.Contains([]string{"", "zh", "en"}, *language) {
 			return bilingualUsage("--lang 只能是 zh 或 en", "lang: must be zh or en")

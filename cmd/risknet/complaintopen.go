@@ -19,8 +19,8 @@ import (
 
 type openedComplaintsJSON struct {
 	Complaints []openedComplaint `json:"complaints"`
-	Request    string            `json:"request,omitempty"` // name of the file with the request for the hub
-	Passed     string            `json:"passed,omitempty"`  // name of the hub's node that received them
+	Request    string            `json:"request,omitempty"` // file written by --request
+	Passed     string            `json:"passed,omitempty"`  // name of the hub node that received the complaints
 	Size       uint64            `json:"size,omitempty"`    // ledger size; zero if nothing entered the ledger
 }
 
@@ -36,7 +36,7 @@ type complaintOpenOptions struct {
 	listings, papers                []string
 	isOwn                           bool
 	ids                             *listingIDFlags
-	readersWithoutKey               []string // institutions already warned about as lacking a key
+	readersWithoutKey               []string // institutions for which a missing-key warning was printed
 	printedAuditorNote              bool
 }
 
@@ -50,10 +50,11 @@ that answer.
 By default, your node encrypts the complaints and sends them to the hub. The hub opens them in its
 own name, so that no other institution learns who objected. With --request, the command writes the
 complaints to a file instead, and you give that file to the hub. With --own, you open them without
-the hub, under your institution's reporting id. You can have up to` + fmt.Sprint(risk.MaxOpenComplaints) + ` such complaints open at once.
+the hub, under your institution's reporting id. You can have up to ` + fmt.Sprint(risk.MaxOpenComplaints) + ` such complaints open at once.
 
-The command prints a receipt number for each complaint. Give it to the listed person or merchant. Any
-institution can use the number to look up the complaint's state and deadline, but not its notes.
+The command prints a receipt number for each complaint. Give the number to the listed person or
+merchant. Any institution can use it to look up the complaint's state and deadline, but not
+its notes.
 ` + fmt.Sprintf(listingsHelp, "risknet complaint open --ground wrong_facts") + `
 
 Values for --ground:
@@ -69,7 +70,7 @@ Values for --ground:
 	flags.StringVar(&o.decision, "decision", "", "`id` of the answer that stopped the payment, as printed by \"risknet check\" or \"risknet decision list\"")
 	flags.StringSliceVar(&o.listings, "listing", nil, "`id` of a listing to object to, instead of --decision; may be repeated")
 	flags.StringVar(&o.ground, "ground", "", "reason for the complaint, one of the values listed above (required)")
-	flags.StringVar(&o.note, "note", "", "statement of the listed person or merchant; it can be read by you, the hub, the auditor and the institution that reported the listing")
+	flags.StringVar(&o.note, "note", "", "statement of the listed person or merchant; readable by you, the hub, the auditor and the listing's reporter")
 	flags.StringArrayVar(&o.papers, "paper", nil, "a `file` with evidence; only the file's name and hash are sent, not its contents")
 	flags.BoolVar(&o.isOwn, "own", false, "open the complaints under your own reporting id, instead of through the hub")
 	flags.StringVar(&o.request, "request", "", "write the complaints to this `file` for the hub, instead of sending them")
@@ -78,7 +79,7 @@ Values for --ground:
 	cmd.MarkFlagsMutuallyExclusive("own", "request")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if o.decision != "" && len(args) > 0 {
-			return bilingualUsage("--decision 与名单记录编号只能二选一，请去掉其中一项", "decision: already determines the listings; give either --decision or listing ids")
+			return bilingualUsage("--decision 与名单记录编号只能二选一，请去掉其中一项", "decision: cannot be combined with listing ids; use either --decision or listing ids")
 		}
 		o.listings = append(o.listings, args...)
 		return o.run(cmd)
@@ -98,7 +99,7 @@ func (o *complaintOpenOptions) run(cmd *cobra.Command) error {
 		}
 		if o.request != "" {
 			if len(ids) > maxComplaintsPerBatch {
-				return bilingualUsage("一个文件最多包含 %d 件异议，请减少名单记录，或去掉 --request", "request: a file holds at most %d complaints; name fewer listings, or leave out --request", maxComplaintsPerBatch)
+				return bilingualUsage("一个文件最多包含 %d 件异议，请减少名单记录，或去掉 --request", "request: a file can contain at most %d complaints; specify fewer listings, or omit --request", maxComplaintsPerBatch)
 			}
 			complaints, err := o.newComplaints(cmd, c, ground, ids)
 			out := openedComplaintsJSON{Complaints: complaintRows(complaints)}
@@ -145,7 +146,7 @@ func (o *complaintOpenOptions) openComplaints(cmd *cobra.Command, c *client.Clie
 	printErr := emit(cmd, result, func(w io.Writer) {
 		result.print(w)
 		if result.Passed != "" {
-			fmt.Fprintf(w, "node %s of the hub has the complaints; the hub will open them\n", result.Passed)
+			fmt.Fprintf(w, "hub node %s received the complaints; the hub will open them\n", result.Passed)
 		}
 	})
 	if err := errors.Join(sendErr, printErr); err != nil {
@@ -210,7 +211,7 @@ func hashPapers(cmd *cobra.Command, c *client.Client, files []string) (papers []
 			return nil, fmt.Errorf("paper: %w", err)
 		}
 		if info, err := f.Stat(); err == nil && info.Size() == 0 {
-			note(cmd, "paper %s is empty; check that it is the right file", filepath.Base(file))
+			note(cmd, "document %s is empty; check that it is the right file", filepath.Base(file))
 		}
 		paper, err := client.NewDocumentInfo(filepath.Base(file), f, c.Profile().Institution)
 		if err = errors.Join(err, f.Close()); err != nil {
@@ -224,7 +225,7 @@ func hashPapers(cmd *cobra.Command, c *client.Client, files []string) (papers []
 // warnAuditorsCanRead warns the user that auditors can read the text.
 func warnAuditorsCanRead(cmd *cobra.Command, sealer *client.Sealer, content client.ComplaintContent) {
 	if len(sealer.Auditors) > 0 && (content.Text != "" || len(content.Papers) > 0) {
-		note(cmd, inLocale("the auditor can read the text, too (%s)", "审计机构也可以查看该内容（%s）"), strings.Join(sealer.Auditors, ", "))
+		note(cmd, inLocale("the auditor (%s) can also read the text", "审计机构也可以查看该内容（%s）"), strings.Join(sealer.Auditors, ", "))
 	}
 }
 
@@ -236,9 +237,9 @@ func missingKeyWarner(cmd *cobra.Command, sealer *client.Sealer) func(reporter s
 		case sealer.Hub:
 			note(cmd, "the hub has no sealing key, so it cannot read the text")
 		case sealer.Own:
-			note(cmd, "you have no sealing key, so you cannot read this text again; see risknet key seal")
+			note(cmd, "you have no sealing key, so you will not be able to read this text later; see risknet key seal")
 		default:
-			note(cmd, "reporter %s has no sealing key; the hub forwards the text", reporter)
+			note(cmd, "reporter %s has no sealing key, so the hub will forward the text", reporter)
 		}
 	}
 }
@@ -252,7 +253,7 @@ func (o *complaintOpenOptions) writeRequest(cmd *cobra.Command, c *client.Client
 	}
 	f, err := os.OpenFile(o.request, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
 	if err != nil {
-		return fmt.Errorf("request: %w; name another file", err)
+		return fmt.Errorf("request: %w; choose another file name", err)
 	}
 	_, err = f.Write(append(text, '\n'))
 	if err = errors.Join(err, f.Close()); err != nil {
@@ -282,7 +283,7 @@ func (j *openedComplaintsJSON) refusalError() error {
 	case len(j.Complaints):
 		return fmt.Errorf("no complaint was opened: listing %s: %s", firstRefused.Listing, explainComplaintRefusal(firstRefused.Refusal))
 	}
-	return fmt.Errorf("not opened: %s of %s; the first is about listing %s: %s", formatCount(refusedCount), countText(len(j.Complaints), "complaint"), firstRefused.Listing, explainComplaintRefusal(firstRefused.Refusal))
+	return fmt.Errorf("failed to open %s of %s; first failure: listing %s: %s", formatCount(refusedCount), countText(len(j.Complaints), "complaint"), firstRefused.Listing, explainComplaintRefusal(firstRefused.Refusal))
 }
 
 func (j openedComplaintsJSON) print(w io.Writer) {
@@ -302,19 +303,19 @@ func (j openedComplaintsJSON) print(w io.Writer) {
 func explainComplaintRefusal(name string) string {
 	switch name {
 	case risk.AlreadyExists.String():
-		return "a complaint about this listing is open; see risknet complaint list --listing"
+		return "a complaint about this listing is already open; see risknet complaint list --listing"
 	case risk.TooMany.String():
 		return "either too many of your complaints are open, or the last complaint about this listing ended less than 90 days ago and nothing new was reported"
 	case risk.Ended.String():
-		return "it has ended already"
+		return "it has already ended"
 	case risk.NotPermitted.String():
-		return "it is your own listing (lift it instead), or it comes from an authority (only the authority can change it)"
+		return "the listing is either your own (lift it instead) or an authority's (only the authority can change it)"
 	case risk.NotFound.String():
-		return "the network does not know it"
+		return "not found in the network"
 	case risk.BadField.String():
-		return "its state does not allow this; see risknet complaint show"
+		return "the complaint's state does not allow this action; see risknet complaint show"
 	case risk.NeedsCosigner.String():
-		return "it is about one of the hub's own listings, so an auditor's key must sign too"
+		return "the complaint is about one of the hub's own listings, so an auditor must also sign"
 	default:
 		return name
 	}

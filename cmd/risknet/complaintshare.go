@@ -28,9 +28,9 @@ A sealing key is the key with which an institution reads these notes. The hub ke
 
 Run this command after you have created a new key with "risknet key seal". Your profile must list
 both the old and the new key under "sealing_keys". Without an ID, the command re-encrypts all your
-open complaints that the new key cannot decrypt yet. Afterwards you can remove the old key. But if
-the hub opened a complaint for you, keep the old key until the hub has run this command for you with
---with.
+open complaints that the new key cannot decrypt yet. Afterwards you can remove the old key.
+However, if the hub opened a complaint for you, keep the old key until the hub has shared that
+complaint with you.
 
 The hub can use --with to let another institution read the notes. This helps an institution that has
 lost or replaced its key, or an auditor that had no sealing key when the notes were written.`,
@@ -38,7 +38,7 @@ lost or replaced its key, or an auditor that had no sealing key when the notes w
 	institutions := cmd.Flags().StringSlice("with", nil, "name or reporting id of an `institution` that may read the notes (hub only)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(*institutions) > 0 && len(args) == 0 {
-			return bilingualUsage("请填写异议编号，以指定共享哪些说明", "ID: give the ids of the complaints whose texts others may read")
+			return bilingualUsage("请填写异议编号，以指定共享哪些说明", "ID: --with requires the ids of the complaints to share")
 		}
 		return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 			sharer, err := newTextSharer(cmd, c, *institutions)
@@ -68,7 +68,7 @@ func newTextSharer(cmd *cobra.Command, c *client.Client, institutions []string) 
 	}
 	sharer := &textSharer{Sealer: sealer, client: c}
 	if len(institutions) > 0 && sharer.Own != sharer.Hub {
-		return nil, usagef("with: only the hub can let others read the texts")
+		return nil, usagef("with: only the hub can share complaint texts with other institutions")
 	}
 	if len(institutions) > client.MaxReaders-2 {
 		return nil, usagef("with: got %d institutions; at most %d are allowed at a time", len(institutions), client.MaxReaders-2)
@@ -79,19 +79,19 @@ func newTextSharer(cmd *cobra.Command, c *client.Client, institutions []string) 
 			return nil, err
 		}
 		if !sharer.HasKey(reporter) {
-			return nil, fmt.Errorf("with: %s has no sealing key; ask it to make one with risknet key seal", name)
+			return nil, fmt.Errorf("with: %s has no sealing key; ask that institution to create one with risknet key seal", name)
 		}
 		sharer.readers = append(sharer.readers, reporter)
 	}
 	if !sharer.HasKey(sharer.Own) {
-		return nil, errors.New("profile: your institution has no sealing key; make one with risknet key seal")
+		return nil, errors.New("profile: your institution has no sealing key; create one with risknet key seal")
 	}
 	return sharer, nil
 }
 
-// prepareShares re-encrypts the texts of the complaints in args. It returns one act for each. An
-// act is any step in a complaint, such as an answer or the sharing of its texts. If args is empty,
-// it selects every open complaint that the institution's newest key cannot decrypt yet.
+// prepareShares re-encrypts the texts of the complaints in args. It returns one act (a step in a
+// complaint) per complaint. If args is empty, prepareShares selects every open complaint that the
+// institution's newest key cannot decrypt yet.
 func (s *textSharer) prepareShares(cmd *cobra.Command, args []string) (shares []client.PreparedAct, err error) {
 	selectAll := len(args) == 0
 	if selectAll {
@@ -142,9 +142,9 @@ func (s *textSharer) findOpenComplaints(cmd *cobra.Command) (ids []string, err e
 	return ids, err
 }
 
-// sendAnswers sends acts on complaints, and prints the result for each complaint. A hold is a
-// request to delay a payout. If the institution concedes a complaint, sendAnswers also withdraws
-// its holds against that merchant.
+// sendAnswers submits the answers and prints the result for each complaint. If the institution
+// concedes a merchant's complaint, sendAnswers also withdraws the institution's holds on that
+// merchant's payouts.
 func sendAnswers(cmd *cobra.Command, c *client.Client, sender client.Sender, answers []client.PreparedAct) error {
 	acts, size, err := client.SendActs(cmd.Context(), sender, answers...)
 	if err != nil {
@@ -166,7 +166,7 @@ func sendAnswers(cmd *cobra.Command, c *client.Client, sender client.Sender, ans
 	}
 	if err := emit(cmd, out, func(w io.Writer) {
 		if out.print(w); len(answers) == 0 {
-			fmt.Fprintln(w, "your newest key already decrypts the texts of all open complaints")
+			fmt.Fprintln(w, "your newest key can already decrypt the texts of all open complaints")
 		}
 	}); err != nil {
 		return err

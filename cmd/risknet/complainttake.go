@@ -22,7 +22,7 @@ The ledger records the complaints in the hub's name, so it does not reveal which
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 			if c.Profile().Role() != "hub" {
-				return usagef("profile: only the hub opens complaints of other institutions; use --own with risknet complaint open")
+				return usagef("profile: only the hub can open other institutions' complaints; to open your own, use risknet complaint open --own")
 			}
 			if len(args) == 0 {
 				return fileForwardedComplaints(cmd, c, signer)
@@ -40,7 +40,7 @@ The ledger records the complaints in the hub's name, so it does not reveal which
 func readComplaintRequest(path string) ([]byte, error) {
 	info, err := os.Stat(path)
 	if err == nil && info.Size() > client.MaxComplaintRequestBytes {
-		err = errors.New("is too long for a request")
+		err = errors.New("the file is too large to be a complaint request")
 	}
 	var text []byte
 	if err == nil {
@@ -65,7 +65,7 @@ func fileForwardedComplaints(cmd *cobra.Command, c *client.Client, signer *clien
 		return nil
 	})
 	if err == nil && waitingCount == 0 {
-		note(cmd, "no complaint waits")
+		note(cmd, "no complaints are waiting")
 	}
 	if printErr := emit(cmd, out, out.print); err == nil {
 		err = printErr

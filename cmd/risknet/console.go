@@ -35,7 +35,7 @@ once and in one browser. Press Ctrl-C to stop the console.
 To open a particular page, pass its PATH. Every page shows its PATH at the bottom, so a
 colleague can open the same page in their own console.
 
-JSON: {"link","pages"}, printed at the start. "pages" has the PATH of each page in the menu.`,
+JSON: {"link","pages"}, printed at the start. "pages" lists the PATH of each page in the menu.`,
 		Example: "  risknet --profile member.yaml console\n  risknet --profile member.yaml console \"decisions?advice=deny\"", Args: cobra.MaximumNArgs(1)}
 	cmd.Flags().BoolVar(&noBrowser, "no-browser", false, "print the link, but do not open a browser")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -61,7 +61,7 @@ JSON: {"link","pages"}, printed at the start. "pages" has the PATH of each page 
 			}
 			if !noBrowser {
 				if err := openBrowser(link); err != nil {
-					note(cmd, "no browser could be started (%v); open the link yourself", err)
+					note(cmd, "failed to start a browser (%v); open the link yourself", err)
 				}
 			}
 			return server.Serve(cmd.Context(), listener)
@@ -74,7 +74,7 @@ JSON: {"link","pages"}, printed at the start. "pages" has the PATH of each page 
 func newConsole(ctx context.Context, c *client.Client, profile string) (*console.Console, net.Listener, error) {
 	listener, err := (&net.ListenConfig{}).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
-		return nil, nil, fmt.Errorf("console: no port is free on 127.0.0.1: %w", err)
+		return nil, nil, fmt.Errorf("console: failed to listen on 127.0.0.1: %w", err)
 	}
 	server := console.New(c, listener.Addr().String(), filepath.Dir(profile))
 	server.SetProfilePath(profile)

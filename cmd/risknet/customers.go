@@ -24,7 +24,7 @@ func addCustomerFileFlags(cmd *cobra.Command, kindUsage string) *customerFileFla
 	f := &customerFileFlags{
 		kind:  kindFlag(cmd, kindUsage+" (default merchant)"),
 		table: addTableFlags(cmd, listFormats),
-		exact: flags.Bool("exact", false, "accept numbers with only zeros after their 15th digit, which a spreadsheet may have rounded"),
+		exact: flags.Bool("exact", false, "accept numbers that look rounded by a spreadsheet (only zeros after the 15th digit)"),
 	}
 	f.table.defaultFormat = client.FormatValues
 	return f
@@ -39,7 +39,7 @@ func (f *customerFileFlags) kindOrDefault() (risk.Kind, error) {
 type customerList struct {
 	identifiers client.IdentifiersByToken // identifiers by token; set only if keepIdentifiers is true
 	tokens      []risk.TokenLookup        // set only if keepIdentifiers is false
-	lineErrors  []string                  // errors of the first unreadable lines
+	lineErrors  []string                  // errors for the first few unreadable lines
 	errorCount  int                       // number of unreadable lines
 
 	creditCodes *client.CreditCodes // merchants' credit codes; set only if keepIdentifiers is false
@@ -76,7 +76,7 @@ func (f *customerFileFlags) read(cmd *cobra.Command, c *client.Client, path stri
 	}
 	noteSkippedRows(cmd, rows)
 	if err == nil && len(customers.tokens)+len(customers.identifiers) == 0 {
-		err = fmt.Errorf("file: no line of %s can be read: %s", path, customers.errorSummary())
+		err = fmt.Errorf("file: %s has no readable lines: %s", path, customers.errorSummary())
 	}
 	return customers, err
 }
@@ -95,7 +95,7 @@ func (customers *customerList) errorSummary() string {
 // noteSkippedLines prints how many lines were skipped, with the first few errors.
 func (customers *customerList) noteSkippedLines(cmd *cobra.Command, path string) {
 	if customers.errorCount > 0 {
-		note(cmd, "%s of %s left out: %s", countText(customers.errorCount, "line"), path, customers.errorSummary())
+		note(cmd, "skipped %s in %s: %s", countText(customers.errorCount, "line"), path, customers.errorSummary())
 	}
 }
 
@@ -104,7 +104,7 @@ func (customers *customerList) noteSkippedLines(cmd *cobra.Command, path string)
 // institution still has to confirm or reject each match.
 func (customers *customerList) watchCreditCodes(cmd *cobra.Command, c *client.Client) ([]*linkJSON, error) {
 	if codes := customers.creditCodes; codes != nil && codes.Unreadable > 0 {
-		note(cmd, "warning: %s cannot be read, so these merchants are not compared with cases: %v", countText(codes.Unreadable, "credit code"), codes.FirstError)
+		note(cmd, "warning: failed to read %s, so the affected merchants are not compared with reported cases: %v", countText(codes.Unreadable, "credit code"), codes.FirstError)
 	}
 	matches, numbers, err := c.WatchCreditCodes(cmd.Context(), customers.creditCodes)
 	if client.IsLinksServiceUnavailable(err) { // the node is too old to find such matches

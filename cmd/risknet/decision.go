@@ -86,7 +86,7 @@ func newDecisionJSON(d *apiv1.Decision) decisionJSON {
 }
 
 // factsByName returns the facts as a map. It omits zero values, which rules cannot distinguish from
-// unknown values. The fact signs_7d counts recent signs that somebody else uses the payer's card.
+// unknown values. signs_7d counts recent indications that the payer's card is being misused.
 func factsByName(f *apiv1.Facts) map[string]any {
 	facts := map[string]any{"listed": f.Listed, "suspect": f.Suspect, "victim": f.Victim, "black": f.Black, "hint": f.Hint, "watch": f.Watch,
 		"level": f.Level, "advice": f.Advice, "reporters": f.Reporters, "own": f.Own, "confidence": f.Confidence, "origins": f.Origins,
@@ -116,13 +116,13 @@ func localTime(millis int64) string {
 // printDecision prints the query, the answer and its reasons.
 func printDecision(w io.Writer, d *apiv1.Decision, conditions map[string]string) {
 	out := newDecisionJSON(d)
-	fmt.Fprintf(w, "%s  %s  %s\n", adviceText(out.Answer.Advice), localTime(d.AtMs), cmp.Or(oneLine(out.Payment.TransactionID), inLocale("without a transaction id", "无交易号")))
-	fmt.Fprintf(w, inLocale("decision %s of %s, asked by %s\n", "决策 %s，应答节点 %s，查询程序 %s\n"), out.ID, out.Node, out.Program)
+	fmt.Fprintf(w, "%s  %s  %s\n", adviceText(out.Answer.Advice), localTime(d.AtMs), cmp.Or(oneLine(out.Payment.TransactionID), inLocale("(no transaction id)", "无交易号")))
+	fmt.Fprintf(w, inLocale("decision %s from node %s, requested by %s\n", "决策 %s，应答节点 %s，查询程序 %s\n"), out.ID, out.Node, out.Program)
 	fmt.Fprintf(w, "%s: %s\n", inLocale("asked", "查询内容"), strings.Join(queryText(d), ", "))
 	printCheck(w, out.Answer)
 	printRules(w, out.Answer, conditions)
 	if len(out.Facts) > 0 {
-		fmt.Fprintln(w, inLocale("facts that the rules have read, besides the payment:", "规则读取的事实（交易信息除外）："))
+		fmt.Fprintln(w, inLocale("facts used by the rules, in addition to the payment's fields:", "规则读取的事实（交易信息除外）："))
 	}
 	for i, f := range out.Facts {
 		text, subjects := factsText(f.Facts), f.About // one line for all subjects with the same facts
@@ -161,7 +161,7 @@ func queryText(d *apiv1.Decision) (parts []string) {
 // printRules prints the condition of each rule that contributed to the answer.
 func printRules(w io.Writer, answer apiv1.Answer, conditions map[string]string) {
 	for _, r := range answer.Reasons {
-		if text := conditions[r.Rule]; text != "" && !slices.Contains(answer.BrakedRules, r.Rule) { // the node ran an older version of a braked rule
+		if text := conditions[r.Rule]; text != "" && !slices.Contains(answer.BrakedRules, r.Rule) { // for a rule in BrakedRules, the node ran an older version, so text does not apply
 			fmt.Fprintf(w, inLocale("rule %s of rule set %d: %s\n", "规则 %s（规则集 %d）：%s\n"), r.Rule, answer.RulesVersion, oneLine(text))
 		}
 	}
@@ -204,7 +204,7 @@ func newDecisionShowCommand() *cobra.Command {
 		Long: `Shows why a payment got its advice: the request, the reasons for the advice, the rules that matched,
 and the values that these rules used.
 
-Pass the decision_id from the answer to the check as ID, or name the payment with --transaction. If
+ID is the decision_id that the check returned. You can also select the payment with --transaction. If
 the payment was checked several times, --transaction shows the newest check in full and lists the
 others.
 
@@ -213,10 +213,10 @@ Nodes do not store identifiers such as card or phone numbers, so the output does
 	transaction := cmd.Flags().String("transaction", "", "transaction id that you sent when you checked the payment")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if (len(args) == 0) == (*transaction == "") {
-			return bilingualUsage("请填写查询编号，或用 --transaction 填写交易号", "id: name the decision, or its payment with --transaction")
+			return bilingualUsage("请填写查询编号，或用 --transaction 填写交易号", "id: specify either a decision_id or --transaction")
 		}
 		if len(args) == 1 && len(args[0]) != decisionIDDigits {
-			return bilingualUsage("%q 不是查询编号（应为 %d 位十六进制数）；如为交易号，请写成 --transaction %s", "id: %q is not a decision_id, which has %d hex digits; if it is the payment's own number, write --transaction %s", args[0], decisionIDDigits, args[0])
+			return bilingualUsage("%q 不是查询编号（应为 %d 位十六进制数）；如为交易号，请写成 --transaction %s", "id: %q is not a decision_id (%d hex digits); if it is a transaction id, use --transaction %s", args[0], decisionIDDigits, args[0])
 		}
 		return withNode(cmd, func(c *client.Client) error {
 			var d *apiv1.Decision
@@ -259,7 +259,7 @@ func findPaymentDecisions(cmd *cobra.Command, c *client.Client, transaction stri
 	}
 	noteGaps(cmd, lastPage, len(decisions) == 0)
 	if len(decisions) == 0 {
-		return nil, nil, fmt.Errorf("transaction: no answer about %q is kept; search by time with risknet decision list", transaction)
+		return nil, nil, fmt.Errorf("transaction: no stored answer was found for %q; search by time with risknet decision list", transaction)
 	}
 	return decisions[0], decisions[1:], nil
 }
@@ -267,10 +267,10 @@ func findPaymentDecisions(cmd *cobra.Command, c *client.Client, transaction stri
 // noteGaps explains why a list of decisions may be incomplete.
 func noteGaps(cmd *cobra.Command, page *apiv1.ListDecisionsResponse, showRetention bool) {
 	if len(page.Unreachable) > 0 {
-		note(cmd, inLocale("%s cannot be reached, so its answers are missing here", "无法连接 %s，其应答未列入"), strings.Join(page.Unreachable, ", "))
+		note(cmd, inLocale("%s cannot be reached, so its answers are not included", "无法连接 %s，其应答未列入"), strings.Join(page.Unreachable, ", "))
 	}
 	if page.LeftOut > 0 {
-		note(cmd, "%s", inLocale(countText(int(page.LeftOut), "answer")+" in the whole period that was searched could not be kept, because a node was too busy or its disk was full; the result may be incomplete",
+		note(cmd, "%s", inLocale(countText(int(page.LeftOut), "answer")+" in the searched period could not be stored, because a node was too busy or its disk was full; the result may be incomplete",
 			"所查询的整个时段内有 "+formatCount(page.LeftOut)+" 条应答未保存：节点当时来不及写入，或磁盘空间不足；结果可能不完整"))
 	}
 	if retentionText := inLocale(page.KeptSince(localTime), keptSinceInChinese(page)); showRetention && retentionText != "" {
@@ -278,8 +278,8 @@ func noteGaps(cmd *cobra.Command, page *apiv1.ListDecisionsResponse, showRetenti
 	}
 }
 
-// keptSinceInChinese is the Chinese version of page.KeptSince. Answers that allow a payment are
-// kept since AllowedFromMs, and stricter answers since AdvisedFromMs.
+// keptSinceInChinese is the Chinese version of page.KeptSince. Stored "allow" answers go back to
+// AllowedFromMs, and stricter answers to AdvisedFromMs.
 func keptSinceInChinese(page *apiv1.ListDecisionsResponse) string {
 	allowedFrom, advisedFrom := localTime(page.AllowedFromMs), localTime(page.AdvisedFromMs)
 	switch {

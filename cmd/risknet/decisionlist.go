@@ -28,8 +28,8 @@ func (o *decisionFilter) addFlags(cmd *cobra.Command) {
 	f.StringVar(&o.to, "to", "", "only answers before this `time`; if you pass a date, that day is included")
 	f.StringVar(&o.request.TransactionId, "transaction", "", "only answers for the payment with this transaction id")
 	f.StringVar(&o.request.Advice, "advice", "", "only answers with at least this advice; from mildest to strictest: observe, step_up, limit, delay_settlement, hold_funds, deny")
-	f.StringVar(&o.request.Rule, "rule", "", "only answers that give the rule with this id as a reason")
-	f.StringVar(&o.request.Listing, "listing", "", "only answers that give the listing with this id as a reason, such as 41.7")
+	f.StringVar(&o.request.Rule, "rule", "", "only answers that cite this rule id as a reason")
+	f.StringVar(&o.request.Listing, "listing", "", "only answers that cite this listing id, such as 41.7, as a reason")
 	f.StringVar(&o.subject, "subject", "", "only answers about this subject, written as `kind=value` or role.kind=value, such as payee.merchant=0102/M-100")
 	f.StringVar(&o.request.Phase, "phase", "", "only checks made in this phase: pre (before the payment), in (during it) or post (after it)")
 	f.StringVar(&o.request.Outcome, "outcome", "", "only payments with this outcome: "+strings.Join(client.PaymentResults, ", ")+"; \"none\" finds payments without an outcome")
@@ -41,7 +41,7 @@ func (o *decisionFilter) addFlags(cmd *cobra.Command) {
 
 func (o *decisionFilter) buildRequest(cmd *cobra.Command, c *client.Client) (*apiv1.ListDecisionsRequest, error) {
 	if o.since != "" && o.from != "" {
-		return nil, bilingualUsage("--since 与 --from 含义相同，请只保留一个", "since: means the same as --from; give only one of them")
+		return nil, bilingualUsage("--since 与 --from 含义相同，请只保留一个", "since: --since and --from mean the same; use only one of them")
 	}
 	var err error
 	if o.request.FromMs, o.request.ToMs, err = parsePastPeriod(o.from+o.since, o.to, wallclock.Now()); err != nil {
@@ -50,7 +50,7 @@ func (o *decisionFilter) buildRequest(cmd *cobra.Command, c *client.Client) (*ap
 	if o.subject != "" {
 		field, value, ok := strings.Cut(o.subject, "=")
 		if !ok || value == "" {
-			return nil, bilingualUsage("主体写法有误，请按 类型=标识 填写，如 payee.merchant=0102/M-100", "subject: is not KIND=VALUE; write for example payee.merchant=0102/M-100")
+			return nil, bilingualUsage("主体写法有误，请按 类型=标识 填写，如 payee.merchant=0102/M-100", "subject: expected KIND=VALUE, such as payee.merchant=0102/M-100")
 		}
 		if o.request.Subject, err = c.DecisionSubject(cmd.Context(), field, value); err != nil {
 			return nil, err
@@ -76,22 +76,21 @@ func newDecisionListCommand() *cobra.Command {
 answer must match all of them. If the results do not fit on one page, the output ends with an
 --after value. Repeat the command with that value to get the next page.
 
-For IP addresses and domains, --subject depends on the listings at the time of the check. To find a
-/24 range, some /24 range must have been listed then; the same goes for other prefix lengths and
-single addresses. To find a domain, some listed domain must have had as many parts (example.com has
-two).
+For IP addresses and domains, --subject depends on what was listed at the time of the check. A search
+for an address or range works only if some listing had the same prefix length, such as /24. A search
+for a domain works only if some listed domain had the same number of parts (example.com has two).
 
 Nodes delete old answers, often starting with the answers that said "allow". If your search reaches
 back to deleted answers, the output says how far back the stored answers go.
 
 JSON: {"decisions":[…],"next","left_out","unreachable","kept_from","allowed_from",
-"advised_from"}. "next" is the value for --after. With -o ndjson, it is printed to standard error.`,
+"advised_from"}. "next" is the value for --after. With -o ndjson, it goes to standard error.`,
 		Example: "  risknet decision list --since 10:00 --advice deny\n  risknet decision list --since 7d --subject payee.merchant=0102/M-100 --outcome charged_back -o json", Args: cobra.NoArgs}
 	o.addFlags(cmd)
 	limit := cmd.Flags().Uint32("limit", 50, "maximum number of answers per page")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *limit < 1 || *limit > maxPageSize {
-			return bilingualUsage("--limit 须为 1 至 %s；如需更多，请用 --after 继续", "limit: must be 1 to %s; use --after for more", formatCount(maxPageSize))
+			return bilingualUsage("--limit 须为 1 至 %s；如需更多，请用 --after 继续", "limit: must be between 1 and %s; use --after to get more results", formatCount(maxPageSize))
 		}
 		return withNode(cmd, func(c *client.Client) error {
 			req, err := o.buildRequest(cmd, c)
@@ -134,7 +133,7 @@ func emitDecisions(cmd *cobra.Command, decisions []*apiv1.Decision, next string,
 		}
 		fmt.Fprintln(w, inLocale(countText(len(decisions), "answer"), formatCount(len(decisions))+" 条决策"))
 		if next != "" {
-			fmt.Fprintln(w, inLocale("for the next page add: ", "查看下一页请加：")+"--after "+next)
+			fmt.Fprintln(w, inLocale("for the next page, add: ", "查看下一页请加：")+"--after "+next)
 		}
 	})
 }

@@ -49,7 +49,7 @@ The file can be CSV, XLSX or NDJSON, with these columns:
   result                          required, unless you pass one RESULT for all payments
   time, note                      optional
   transaction_date                optional; distinguishes payments that share a transaction id
-  payee.merchant, payer.phone, …  optional; also distinguish such payments`,
+  payee.merchant, payer.phone, …  optional; same purpose as transaction_date`,
 		Example: "  risknet decision outcome charged_back --transaction T-1\n" +
 			"  risknet decision outcome confirmed_fraud --transaction 635710 --subject payee.merchant=0102/M-100\n" +
 			"  risknet decision outcome --file outcomes.csv\n" +
@@ -90,7 +90,7 @@ The file can be CSV, XLSX or NDJSON, with these columns:
 			out := outcomesJSON{Read: 1, Noted: 1, Faults: []faultJSON{}}
 			return emit(cmd, out, func(w io.Writer) {
 				answers := results[0].Decisions
-				fmt.Fprintln(w, o.outcome.Result+inLocale(" noted for "+countText(int(answers), "answer"), "：已登记，涉及 "+formatCount(uint64(answers))+" 条应答"))
+				fmt.Fprintln(w, o.outcome.Result+inLocale(" recorded for "+countText(int(answers), "answer"), "：已登记，涉及 "+formatCount(uint64(answers))+" 条应答"))
 			})
 		})
 	}
@@ -106,7 +106,7 @@ func (o *outcomeOptions) readPaymentDetails(subjects []string, paidAt string) er
 	for _, text := range subjects {
 		field, value, hasValue := strings.Cut(text, "=")
 		if _, kind, hasRole := strings.Cut(field, "."); !hasValue || value == "" || !isKind(field) && (!hasRole || !isKind(kind)) {
-			return bilingualUsage("主体 %q 写法有误，请按 类型=标识 填写，如 payee.merchant=0102/M-100", "subject: %q is not FIELD=VALUE; write for example payee.merchant=0102/M-100", text)
+			return bilingualUsage("主体 %q 写法有误，请按 类型=标识 填写，如 payee.merchant=0102/M-100", "subject: %q is not in the form FIELD=VALUE, such as payee.merchant=0102/M-100", text)
 		}
 		if err := client.SetOutcome(&o.outcome, field, value); err != nil {
 			return usageError{err}
@@ -128,9 +128,9 @@ func (o *outcomeOptions) validate() error {
 	}
 	switch {
 	case selectorCount != 1:
-		return bilingualUsage("请用 --transaction 指定交易号，或用 --decision 指定一次查询，或用 --file 指定文件", "transaction: name the payment with --transaction, one answer with --decision, or a --file")
+		return bilingualUsage("请用 --transaction 指定交易号，或用 --decision 指定一次查询，或用 --file 指定文件", "transaction: specify exactly one of --transaction, --decision or --file")
 	case o.file == "" && o.outcome.Result == "":
-		return bilingualUsage("请填写交易结果：%s", "result: is missing; say how the payment ended: %s", strings.Join(client.PaymentResults, ", "))
+		return bilingualUsage("请填写交易结果：%s", "result: no outcome was specified; use one of: %s", strings.Join(client.PaymentResults, ", "))
 	}
 	return nil
 }
@@ -183,7 +183,7 @@ func reportOutcomeFile(cmd *cobra.Command, c *client.Client, o *outcomeOptions) 
 		err = send()
 	}
 	if err != nil {
-		return fmt.Errorf("%w (%s of %s read are noted; run it again to continue)", err, formatCount(out.Noted), formatCount(out.Read))
+		return fmt.Errorf("%w (recorded %s of the %s outcomes read so far; run the command again to continue)", err, formatCount(out.Noted), formatCount(out.Read))
 	}
 	noteSkippedRows(cmd, rows)
 	noteZone(cmd, c, rows.AssumedZone())
@@ -192,7 +192,7 @@ func reportOutcomeFile(cmd *cobra.Command, c *client.Client, o *outcomeOptions) 
 	if err := emit(cmd, out, func(w io.Writer) { printOutcomes(w, &out) }); err != nil || len(out.Faults) == 0 {
 		return err
 	}
-	return fmt.Errorf("file: %s of %s could not be noted; their error says why", formatCount(len(out.Faults)), countText(out.Read, "outcome"))
+	return fmt.Errorf("file: failed to record %s of %s; see the errors in the output", formatCount(len(out.Faults)), countText(out.Read, "outcome"))
 }
 
 func openOutcomes(cmd *cobra.Command, o *outcomeOptions) (*client.RowReader, fileOutcomes, func(), error) {
@@ -230,10 +230,10 @@ func (o *outcomeOptions) requireColumns(rows *client.RowReader) error {
 		hasColumn[c.Field] = true
 	}
 	if !hasColumn["transaction_id"] && !hasColumn["decision_id"] {
-		return bilingualUsage("文件缺少交易号列，请用 --column 列名=transaction_id 指定", "column: no column contains the transaction id; name it with --column NAME=transaction_id")
+		return bilingualUsage("文件缺少交易号列，请用 --column 列名=transaction_id 指定", "column: no column contains the transaction id; select the column with --column NAME=transaction_id")
 	}
 	if !hasColumn["result"] && o.outcome.Result == "" {
-		return bilingualUsage("文件缺少交易结果列，请用 --column 列名=result 指定", "column: no column contains the result; name it with --column NAME=result, or give one result for all before --file")
+		return bilingualUsage("文件缺少交易结果列，请用 --column 列名=result 指定", "column: no column contains the result; select the column with --column NAME=result, or pass one RESULT argument for all payments")
 	}
 	return nil
 }
@@ -255,7 +255,7 @@ func (o *outcomeOptions) readRow(columns []client.Column, row *client.Row) (*api
 	case outcome.DecisionId != "":
 		outcome.TransactionId = "" // the decision id is more precise
 	case outcome.TransactionId == "":
-		return nil, errors.New("transaction_id: is missing; write the payment's own number, or the decision_id of the answer")
+		return nil, errors.New("transaction_id: the line has neither a transaction id nor a decision_id; fill in one of them")
 	}
 	return outcome, nil
 }
@@ -264,11 +264,11 @@ func (o *outcomeOptions) readRow(columns []client.Column, row *client.Row) (*api
 const maxShownErrors = 10
 
 func printOutcomes(w io.Writer, out *outcomesJSON) {
-	fmt.Fprintf(w, inLocale("%s read: %s noted, %s not\n", "共 %s 条：已登记 %s，未登记 %s\n"), formatCount(out.Read), formatCount(out.Noted), formatCount(len(out.Faults)))
+	fmt.Fprintf(w, inLocale("%s read: %s recorded, %s failed\n", "共 %s 条：已登记 %s，未登记 %s\n"), formatCount(out.Read), formatCount(out.Noted), formatCount(len(out.Faults)))
 	for _, f := range out.Faults[:min(maxShownErrors, len(out.Faults))] {
 		fmt.Fprintf(w, inLocale("  line %d: %s\n", "  第 %d 行：%s\n"), f.Line, f.Error)
 	}
 	if omitted := len(out.Faults) - maxShownErrors; omitted > 0 {
-		fmt.Fprintf(w, inLocale("  and %s more; -o json has all\n", "  另有 %s 条；全部内容见 -o json\n"), formatCount(omitted))
+		fmt.Fprintf(w, inLocale("  and %s more; use -o json to see all errors\n", "  另有 %s 条；全部内容见 -o json\n"), formatCount(omitted))
 	}
 }

@@ -31,7 +31,7 @@ type fraudJSON struct {
 	Subject        string `json:"subject"`
 	Report         bool   `json:"report"`         // the subject will be reported
 	WhyNotReported string `json:"left,omitempty"` // why the subject is not reported; empty if it is
-	Cause          string `json:"why,omitempty"`  // cause of a fraud at a terminal or shop
+	Cause          string `json:"why,omitempty"`  // for a terminal or shop: the likely cause of the fraud
 	causeInChinese string
 }
 
@@ -68,7 +68,7 @@ the listing, such as --level and --expires, work as in "risknet list import".`,
 			"  risknet decision report --file payments.csv --column Beneficiary=payee.account --subject payee.account --yes", Args: cobra.NoArgs}
 	f := cmd.Flags()
 	f.StringVar(&o.file, "file", "", "csv, xlsx or ndjson `file` with your payments; - is standard input")
-	f.StringArrayVar(&o.subjects, "subject", nil, "`field` of the file that holds the subject to report, such as payee.merchant; may be repeated")
+	f.StringArrayVar(&o.subjects, "subject", nil, "`field` that contains the subject to report, such as payee.merchant; may be repeated")
 	o.table = addTableFlags(cmd, tableFormats)
 	f.StringVar(&o.since, "since", "180d", "include only payments checked since this `time`, such as 30d (30 days ago) or 2026-12-31")
 	f.BoolVar(&o.dryRun, "dry-run", false, "show what would be reported, and send nothing")
@@ -96,13 +96,13 @@ func reportConfirmedFrauds(cmd *cobra.Command, o *fraudReportOptions) error {
 	}
 	for _, field := range o.subjects {
 		if role, kind, hasRole := strings.Cut(field, "."); !isKind(field) && (!hasRole || !isRole(role) || !isKind(kind)) {
-			return bilingualUsage("%q 不是交易中的主体字段，请使用 payee.merchant 等", "subject: %q is not a subject of a payment; use for example payee.merchant", field)
+			return bilingualUsage("%q 不是交易中的主体字段，请使用 payee.merchant 等", "subject: %q is not a subject field; use a field such as payee.merchant", field)
 		}
 	}
 	return withNode(cmd, func(c *client.Client) error {
 		reporter, err := risk.ParseID(c.Profile().Reporter)
 		if err != nil {
-			return bilingualUsage("配置文件中没有本机构的报送编号，编号见 institution list", "reporter: is missing in the profile; add your reporting id from institution list")
+			return bilingualUsage("配置文件中没有本机构的报送编号，编号见 institution list", "reporter: the profile has no reporting id; add yours, as shown by risknet institution list")
 		}
 		finder := &client.FraudFinder{Client: c, Subjects: o.subjects, Reporter: reporter, UserFields: map[string]bool{}}
 		for _, f := range reportFlags {
@@ -160,7 +160,7 @@ func findFraudSubjects(cmd *cobra.Command, o *fraudReportOptions, finder *client
 		out.Subjects = append(out.Subjects, fraudJSON{f.Line, f.Transaction, timeText(f.Confirmed), f.Field, f.Left == "", f.Left, f.Blame, f.BlameInChinese})
 	})
 	if finder.Unread > 0 {
-		note(cmd, inLocale("%s of the file cannot be read; risknet check --file says why", "文件中有 %s 行无法读取；原因见 risknet check --file"), inLocale(countText(finder.Unread, "line"), formatCount(finder.Unread)))
+		note(cmd, inLocale("failed to read %s of the file; run risknet check --file for details", "文件中有 %s 行无法读取；原因见 risknet check --file"), inLocale(countText(finder.Unread, "line"), formatCount(finder.Unread)))
 	}
 	out.NotInFile = append([]string{}, finder.Missing()...)
 	return out, err
@@ -184,8 +184,8 @@ func printFrauds(w io.Writer, out *fraudReportJSON, chosenCount int) {
 	}
 }
 
-// fraudSource is the name of the list to which these subjects are added. It is a separate list, so
-// that `list import --sync` of another list does not remove them.
+// fraudSource is the name of the list that receives the subjects of confirmed frauds. The list is
+// separate so that running `list import --sync` on another list does not remove them.
 const fraudSource = "confirmed-frauds"
 
 func sendFrauds(cmd *cobra.Command, template client.Report, finder *client.FraudFinder, out *fraudReportJSON) error {

@@ -14,10 +14,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// restJSON is the output of `decision rest`: the blacklist entries (listings) that this institution
-// reports as clean.
+// restJSON is the output of `decision rest`: the listings whose terminals or shops this
+// institution reports as free of fraud.
 //
-// A terminal or shop is blacklisted if stolen cards were used there. Once enough institutions
+// A terminal or shop is listed if stolen cards were used there. Once enough institutions
 // report that later payments there were legitimate, its listings "rest": they stop no payments
 // until the next fraud is reported.
 type restJSON struct {
@@ -29,7 +29,7 @@ func newReportCleanPlacesCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "rest", Short: "Tell the network which listed terminals and shops appear free of fraud again",
 		Long: `Looks at terminals and shops that other institutions have listed because stolen cards were used there
 (risk type 44). If your customers now make legitimate payments at such a place, the command tells the
-network that the place appears clean. It sends nothing about the payments, not even their number.
+network that the place appears clean. It sends nothing about the payments, not even how many.
 
 Once enough institutions have found a place clean, its listings "rest": they no longer stop
 payments, until a new fraud is reported there. The setting "rest" in the network's policy is the
@@ -44,7 +44,7 @@ at payments that were stopped at such a place. A payment counts as legitimate in
     This applies once you know of ten frauds.
 
 In each case, the payer must have made at least ten earlier payments, and this payment must be at
-least half of their average amount.
+least half the average amount of those payments.
 
 Run the command every night. Reporting the same place again changes nothing.`,
 		Example: "  risknet decision rest\n  risknet decision rest --dry-run", Args: cobra.NoArgs}
@@ -67,11 +67,11 @@ func reportCleanPlaces(cmd *cobra.Command, c *client.Client, signer *client.Auth
 	}
 	if policy.RestThreshold == 0 {
 		return bilingual.Errorf("当前共享策略未设置 rest，案件不会转入静止；清算机构可用 risknet policy set 设置",
-			"rest: is 0 in the network's policy, so reports of clean places have no effect; the hub can set it with risknet policy set")
+			"rest: this setting is 0 in the network's policy, so reports of clean places have no effect; the hub can set it with risknet policy set")
 	}
 	reporter, err := risk.ParseID(c.Profile().Reporter)
 	if err != nil {
-		return bilingualUsage("配置文件中没有本机构的报送编号，编号见 institution list", "reporter: is missing in the profile; add your reporting id from institution list")
+		return bilingualUsage("配置文件中没有本机构的报送编号，编号见 institution list", "reporter: the profile has no reporting id; add yours, as shown by risknet institution list")
 	}
 	ids, err := c.CleanPlaces(cmd.Context(), reporter, wallclock.Now())
 	if err != nil {
@@ -103,5 +103,5 @@ func (j *restJSON) print(w io.Writer) {
 		}
 		fmt.Fprintf(w, "%s: %s\n", id, status)
 	}
-	fmt.Fprintln(w, inLocale("payments are legitimate again at the terminals and shops of "+countText(len(j.Listings), "listing"), "交易已恢复正常的场所涉及名单记录 "+formatCount(len(j.Listings))+" 条"))
+	fmt.Fprintln(w, inLocale("terminals and shops that appear free of fraud again: "+countText(len(j.Listings), "listing"), "交易已恢复正常的场所涉及名单记录 "+formatCount(len(j.Listings))+" 条"))
 }

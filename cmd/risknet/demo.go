@@ -32,8 +32,8 @@ time, and lets a node fail and recover.
 The demo prints links to the web consoles of an acquirer, the hub and the auditor. Open them in
 your browser.
 
-The demo's files are temporary, and are removed when it exits. With 3 nodes, they take less than
-500 MB.`,
+The demo's files are temporary, and are removed when it exits. With 3 nodes, they use less than
+500 MB of disk space.`,
 		Example: "  risknet demo\n  risknet demo --exit",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -61,8 +61,8 @@ The demo's files are temporary, and are removed when it exits. With 3 nodes, the
 	return cmd
 }
 
-// openConsoles prints a link to the console of an acquirer, the hub and the auditor, and serves them until the
-// context ends.
+// openConsoles starts one console each for an acquirer, the hub and the auditor. It prints their
+// links, and serves the consoles until ctx is done.
 func openConsoles(ctx context.Context, out io.Writer, profiles map[string]string) error {
 	group, groupCtx := errgroup.WithContext(ctx)
 	var links strings.Builder
@@ -89,10 +89,10 @@ func openConsoles(ctx context.Context, out io.Writer, profiles map[string]string
 		fmt.Fprintf(&links, "   %s: %s\n", inLocale(console.name, console.chinese), pages.Link(""))
 		serve = append(serve, func() error { return pages.Serve(groupCtx, listener) })
 	}
-	fmt.Fprintf(out, "   %s\n%s", inLocale("payments go on: open a console in your browser and see its open tasks; each link works once",
+	fmt.Fprintf(out, "   %s\n%s", inLocale("payments keep arriving: open a console in your browser to see its pending tasks; each link works once",
 		"交易持续进行：请在浏览器中打开控制台，查看待办事项；每个链接只能使用一次"), links.String())
-	for _, one := range serve {
-		group.Go(one)
+	for _, serveConsole := range serve {
+		group.Go(serveConsole)
 	}
 	return group.Wait()
 }

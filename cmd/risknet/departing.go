@@ -19,8 +19,7 @@ import (
 )
 
 // member is an institution together with its name. The ledger holds only a pseudonym, the reporting
-// id. The name comes from openings.txt, a file next to the profile of the network's administrator
-// (the hub).
+// id. The name comes from openings.txt, a file next to the hub's profile.
 type member struct {
 	*apiv1.Institution
 	name         string              // empty if not in openings.txt
@@ -58,7 +57,7 @@ func loadMembers(cmd *cobra.Command, c *client.Client) ([]member, error) {
 }
 
 // addValidCertificates fills in the still-valid certificates of institutions that have left the
-// network. It searches the copies stored next to the CA certificate.
+// network. It reads the copies of issued certificates that are stored next to the CA certificate.
 func addValidCertificates(cmd *cobra.Command, c *client.Client, members []member) error {
 	hasLeft := func(m member) bool { return m.name != "" && m.Stage == risk.StageExited.String() }
 	if !slices.ContainsFunc(members, hasLeft) {
@@ -108,10 +107,10 @@ func addDepartureWarnings(warnings []string, members []member) (added []string) 
 			continue
 		}
 		if len(m.certificates) > 0 {
-			added = append(added, fmt.Sprintf("%s has left, and %s still valid (%s): risknet ca revoke --institution %s", &m, countWithVerb(len(m.certificates), "certificate"), namesOf(m.certificates), m.name))
+			added = append(added, fmt.Sprintf("%s has left, but %s still valid (%s); run: risknet ca revoke --institution %s", &m, countWithVerb(len(m.certificates), "certificate"), namesOf(m.certificates), m.name))
 		}
 		for _, node := range m.nodes {
-			added = append(added, fmt.Sprintf("%s has left, and its node %s is still in the network: risknet cluster remove --node %s", &m, node, node))
+			added = append(added, fmt.Sprintf("%s has left, but its node %s is still in the network; run: risknet cluster remove --node %s", &m, node, node))
 		}
 	}
 	return append(warnings, added...)
@@ -154,8 +153,8 @@ mark their answers as "unenforced", which tells its systems not to act on them. 
 suspend an institution, and the required number of its keys (usually two) must sign. In a terminal,
 the command shows the institution and asks for confirmation.
 
-To undo a suspension within a day, run "risknet institution advance" with the previous stage as
---to. After that day, the institution can only leave the network (--to exited).
+To undo a suspension within a day, run "risknet institution advance" and set --to to the previous
+stage. After that day, the institution can only leave the network (--to exited).
 
 If the network's protocol version is below 4, a suspension cannot be undone. So in a terminal, the
 command quarantines a live institution instead, which stops its reports and can be undone. Pass
@@ -198,13 +197,13 @@ JSON: {"reporter","stage","size"}.`,
 			}
 			if o.to != risk.StageQuarantined.String() {
 				if canBeUndone {
-					note(cmd, "to undo it within a day: risknet institution advance --reporter %s --to %s", o.reporter, institution.Stage)
+					note(cmd, "to undo the suspension within a day: risknet institution advance --reporter %s --to %s", o.reporter, institution.Stage)
 				}
 				return nil
 			}
-			note(cmd, "%s can report nothing from now on", institution)
-			note(cmd, "to undo it: risknet institution advance --reporter %s --to live", o.reporter)
-			note(cmd, "after a day, to suspend it for good: risknet institution suspend --reporter %s --for-good", o.reporter)
+			note(cmd, "%s can no longer send reports", institution)
+			note(cmd, "to undo the quarantine: risknet institution advance --reporter %s --to live", o.reporter)
+			note(cmd, "to suspend the institution permanently, wait a day and run: risknet institution suspend --reporter %s --for-good", o.reporter)
 			return nil
 		})
 	}
@@ -217,8 +216,8 @@ const firstProtocolWithUndo = 4
 // confirmSuspensionStage asks for confirmation and returns the institution's new stage.
 //
 // If the network's protocol is too old to undo a suspension, a live institution is quarantined
-// instead, because a quarantine can be undone. forGood (permanently) forces the suspension. If
-// there is no terminal and forGood is false, the function returns "suspended" without asking.
+// instead, because a quarantine can be undone. If forGood is true, the institution is suspended
+// anyway. If forGood is false and there is no terminal, the result is "suspended", without a prompt.
 func confirmSuspensionStage(cmd *cobra.Command, institution *member, forGood, yes, isInteractive, canBeUndone bool) (stage string, err error) {
 	suspended, isLive := risk.StageSuspended.String(), institution.Stage == risk.StageLive.String()
 	if !forGood && !isInteractive { // scripts always get the suspension they ask for
@@ -227,13 +226,13 @@ func confirmSuspensionStage(cmd *cobra.Command, institution *member, forGood, ye
 	nodes := cmp.Or(strings.Join(institution.nodes, ", "), "none known")
 	switch {
 	case canBeUndone:
-		return suspended, confirm(cmd, yes, "%s is %s, its nodes: %s. Once suspended, it can send nothing. You can undo that for a day. Suspend it?", institution, institution.Stage, nodes)
+		return suspended, confirm(cmd, yes, "%s is %s (nodes: %s). Once suspended, it cannot send reports or other commands. You can undo the suspension within a day. Suspend it?", institution, institution.Stage, nodes)
 	case forGood:
-		return suspended, confirm(cmd, yes, "%s is %s, its nodes: %s. Once suspended, it can send nothing, and can only leave. This cannot be undone. Suspend it?", institution, institution.Stage, nodes)
+		return suspended, confirm(cmd, yes, "%s is %s (nodes: %s). Once suspended, it cannot send reports or other commands, and can only leave the network. This cannot be undone. Suspend it?", institution, institution.Stage, nodes)
 	case isLive:
-		return risk.StageQuarantined.String(), confirm(cmd, yes, "%s is live, its nodes: %s. Once quarantined, it can report nothing. You can undo that. Quarantine it?", institution, nodes)
+		return risk.StageQuarantined.String(), confirm(cmd, yes, "%s is live (nodes: %s). Once quarantined, it cannot send reports. You can undo the quarantine. Quarantine it?", institution, nodes)
 	case institution.Stage == risk.StageQuarantined.String():
-		return "", fmt.Errorf("reporter: %s is quarantined already and reports nothing; to suspend it, which cannot be undone, add --for-good", institution)
+		return "", fmt.Errorf("reporter: %s is already quarantined and cannot send reports; to suspend it permanently, add --for-good", institution)
 	}
 	return suspended, confirm(cmd, yes, "%s is %s. Once suspended, it must apply again. Suspend it?", institution, institution.Stage)
 }

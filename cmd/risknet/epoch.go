@@ -29,7 +29,7 @@ func epochFlag(cmd *cobra.Command, usage string) func() (risk.Epoch, error) {
 	_ = cmd.MarkFlagRequired("number")
 	return func() (risk.Epoch, error) {
 		if *number == 0 {
-			return 0, usagef("number: epochs count from 1; see epoch list")
+			return 0, usagef("number: epoch numbers start at 1; see epoch list")
 		}
 		return risk.Epoch(*number), nil
 	}
@@ -48,15 +48,15 @@ func newEpochNewCommand() *cobra.Command {
 		Long: `Make a random token key for the next epoch. A token key is the secret with which identifiers are
 hashed into tokens, and an epoch is the numbered period in which one such key is used.
 
-The command appends a line with the epoch's number and the key to FILE. FILE is normally the file
-that the setting token_keys names in a node's configuration.
+The command appends a line with the epoch's number and the key to FILE. FILE is normally the
+token_keys file from a node's configuration.
 
 Only one operator in the network runs this command. All other operators copy the new line to the
 same file on their nodes. Send the line over a secure channel, because anyone who has the key can
 guess the identifiers behind tokens.
 
 The network starts to use the key when the hub runs "risknet epoch open". The ledger then stores
-only a hash of the key, which the output calls its commitment.`,
+only a hash of the key. The output shows this hash as "commitment".`,
 		Example: "  risknet epoch new --number 2 --append /etc/risknet/token.keys", Args: cobra.NoArgs}
 	number := epochFlag(cmd, "`number` of the new epoch: the number of the newest open epoch plus 1 (required)")
 	file := cmd.Flags().String("append", "", "append the key to this `file`, which is created if it does not exist (required)")
@@ -79,8 +79,8 @@ only a hash of the key, which the output calls its commitment.`,
 	return cmd
 }
 
-// appendTokenKey adds a key by replacing the whole file. So a node that starts at the same time reads
-// either the old or the new file.
+// appendTokenKey adds a key by replacing the whole file atomically, so a node that is starting
+// never reads a partly written file.
 func appendTokenKey(file string, key node.TokenKey) error {
 	text, err := os.ReadFile(file)
 	switch {
@@ -93,7 +93,7 @@ func appendTokenKey(file string, key node.TokenKey) error {
 			return err
 		}
 		if slices.ContainsFunc(keys, func(k node.TokenKey) bool { return k.Epoch == key.Epoch }) {
-			return fmt.Errorf("%s holds a key of epoch %d already; open that epoch, or use the next number", file, key.Epoch)
+			return fmt.Errorf("%s already contains a key for epoch %d; open that epoch, or use the next number", file, key.Epoch)
 		}
 	}
 	if len(text) > 0 && !strings.HasSuffix(string(text), "\n") {
@@ -139,7 +139,7 @@ start the node again after you have given it the right key.`,
 		}
 		key, found := findTokenKey(keys, epoch)
 		if !found {
-			return fmt.Errorf("token-keys: %s holds no key of epoch %d; make it with epoch new", *file, epoch)
+			return fmt.Errorf("token-keys: %s contains no key for epoch %d; create the key with risknet epoch new", *file, epoch)
 		}
 		commitment := risk.CommitEpochKey(key.Secret)
 		if err := verifyNodeKeys(cmd, epoch, commitment); err != nil {
@@ -167,7 +167,7 @@ institution that has left the network cannot be moved, so the error message says
 them expires.
 
 Closing the epoch also ends exceptions (see "risknet override") that were made with the older key. To
-keep them, each institution enters them again first. The command therefore asks every node, and
+keep its exceptions, each institution must first enter them again. The command asks every node, and
 refuses if a node still has old exceptions or does not answer. To go ahead without a node's answer,
 pass the node's name with --without.
 

@@ -20,11 +20,11 @@ import (
 func verifyNoExceptionIsLost(cmd *cobra.Command, c *client.Client, ignoredNodes []string) error {
 	answeringNodes, err := explain.VerifyNoExceptionIsLost(cmd.Context(), c, ignoredNodes)
 	for _, name := range answeringNodes {
-		note(cmd, "%s answers, so --without %s changes nothing", name, name)
+		note(cmd, "%s is reachable, so --without %s has no effect", name, name)
 	}
 	for _, name := range ignoredNodes {
 		if err == nil && !slices.Contains(answeringNodes, name) {
-			note(cmd, "%s does not say whether its institution has exceptions that were hashed only with the old key. Any such exceptions end now. When the node is back, enter them again (risknet override list marks them)", name)
+			note(cmd, "could not ask %s about its institution's exceptions. Any exceptions that were hashed only with the old key end now. When the node is back, find them with risknet override list and enter them again", name)
 		}
 	}
 	return err
@@ -37,7 +37,7 @@ func lostExceptionsText(acceptsLoss bool, ignoredNodes []string) string {
 	case acceptsLoss:
 		return " This also ends exceptions that were hashed only with this epoch's key."
 	case len(ignoredNodes) > 0:
-		return fmt.Sprintf(" At the institution of %s, this also ends exceptions that were hashed only with this epoch's key.", strings.Join(ignoredNodes, ", "))
+		return fmt.Sprintf(" At the institution that runs %s, this also ends exceptions that were hashed only with this epoch's key.", strings.Join(ignoredNodes, ", "))
 	}
 	return ""
 }

@@ -41,9 +41,9 @@ func verifyNodeKeys(cmd *cobra.Command, epoch risk.Epoch, commitment risk.Hash) 
 		for _, n := range nodes {
 			switch _, hasCommitment := explain.EpochCommitment(n, epoch); {
 			case n.Role == "down":
-				note(cmd, "%s is down and could not be asked; without the key of epoch %d it will not start", n.Name, epoch)
+				note(cmd, "%s is down and could not be checked; it will not start without the key for epoch %d", n.Name, epoch)
 			case !hasCommitment && slices.Contains(n.TokenEpochs, uint32(epoch)):
-				note(cmd, "%s runs an older program, so its key of epoch %d cannot be verified; check that its file of token keys has the same line for that epoch as yours", n.Name, epoch)
+				note(cmd, "%s runs an older release, so its key for epoch %d cannot be verified; check that the line for that epoch in its token_keys file matches yours", n.Name, epoch)
 			}
 		}
 		return explain.VerifyNodesHaveKey(nodes, epoch, commitment)

@@ -45,7 +45,7 @@ func findEscrow(ctx context.Context, c *client.Client, idOrMerchant string) (fou
 		return nil, err
 	}
 	if len(escrows) == 0 {
-		return nil, bilingual.Errorf("没有该编号或该商户的资金监管；全部记录见 risknet escrow list", "escrow: there is no escrow with this id or for this merchant; see risknet escrow list")
+		return nil, bilingual.Errorf("没有该编号或该商户的资金监管；全部记录见 risknet escrow list", "escrow: no escrow matches this id or merchant; see risknet escrow list")
 	}
 	return escrows[0], nil
 }
@@ -73,9 +73,9 @@ func escrowStateText(v *apiv1.Escrow) string {
 	case escrow.Ended:
 		return fmt.Sprintf("ended at %s: %s", localTime(v.EndedAtMs), explain.EscrowEnd(v.EndReason))
 	case escrow.Suspended:
-		return "suspended: it takes no new orders, and ends at " + localTime(v.SuspendedUntilMs) + " unless the listing is in force again"
+		return "suspended: the escrow accepts no new orders, and ends at " + localTime(v.SuspendedUntilMs) + " unless the listing comes back into force"
 	}
-	return fmt.Sprintf("%s; a person decides by %s", oneLine(v.State), localTime(v.DecideByMs))
+	return fmt.Sprintf("%s; manual decision due by %s", oneLine(v.State), localTime(v.DecideByMs))
 }
 
 func printEscrow(w io.Writer, v *apiv1.Escrow) {
@@ -85,7 +85,7 @@ func printEscrow(w io.Writer, v *apiv1.Escrow) {
 	}
 	fmt.Fprintf(w, "  why: %s; clause: %s\n", reasonText(v.Code, ""), oneLine(v.Clause))
 	if v.ExpiresAtMs != 0 && v.ExpiresAtMs <= v.DecideByMs {
-		fmt.Fprintf(w, "  its listings expire earlier, at %s; unless they are renewed, the merchant then gets the kept money\n", localTime(v.ExpiresAtMs))
+		fmt.Fprintf(w, "  the merchant's listings expire earlier, at %s; unless they are renewed, the withheld money then goes to the merchant\n", localTime(v.ExpiresAtMs))
 	}
 	if v.NeedsMerchant {
 		fmt.Fprintf(w, "  the merchant's hashed identifier has changed; enter the merchant again: risknet escrow rekey %s MERCHANT\n", v.Id)
@@ -106,7 +106,7 @@ func printEscrow(w io.Writer, v *apiv1.Escrow) {
 
 func newEscrowStartCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "start MERCHANT --clause CLAUSE", Short: "Start an escrow for one of your own merchants",
-		Long: `Start an escrow (资金监管) for one of your own merchants. During an escrow, you withhold the money of
+		Long: `Start an escrow (资金监管) for one of your own merchants. During an escrow, you withhold the money for
 each order until the order is delivered. Starting an escrow is your own decision, and your contract
 with the merchant must permit it. risknet keeps the records but moves no money.
 
@@ -184,7 +184,7 @@ does not name the institutions that reported the merchant.
 		Example: "  risknet escrow notice 0102/4711 --lang zh --contact 95516", Args: cobra.ExactArgs(1)}
 	in := &apiv1.GetEscrowNoticeRequest{}
 	cmd.Flags().StringVar(&in.Language, "lang", "", "language of the notice: zh or en (default: from the environment, such as LANG)")
-	cmd.Flags().StringVar(&in.Contact, "contact", "", "address or phone number at which the merchant can object; printed in the notice")
+	cmd.Flags().StringVar(&in.Contact, "contact", "", "address or phone number that the merchant can use to object; printed in the notice")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if in.Language == "" {
 			in.Language = inLocale("en", "zh")
@@ -211,9 +211,9 @@ you can decide as early as seven days before they expire.
   return   return the money to the buyers
   keep     leave the money in the escrow, and decide again by the date in --until
 
-"pay" and "return" apply to the orders that you name. If you name none, they apply to all orders
-that are still withheld. You cannot undo these two decisions, because your settlement system is told
-at once to move the money.
+"pay" and "return" apply to the orders that you specify, or by default to all orders that are still
+withheld. You cannot undo these two decisions, because your settlement system is immediately told to
+move the money.
 
 ` + escrowArgumentHelp,
 		Example: "  risknet escrow decide 0102/4711 return --reason 'the studio has closed for good'\n  risknet escrow decide 0102/4711 pay T-7 T-8 --reason 'the courses were held'\n" +
@@ -238,7 +238,7 @@ at once to move the money.
 		return withEscrow(cmd, args[0], func(c *client.Client, v *apiv1.Escrow) error {
 			if in.Id = v.Id; in.Change != escrow.Postpone && len(in.Orders) == 0 && v.KeptOrders > 0 {
 				receiver := map[string]string{escrow.Pay: "the merchant", escrow.Return: "the buyers"}[in.Change]
-				if err := confirm(cmd, *yes, "The money of %s goes to %s. Continue?", countText(int(v.KeptOrders), "kept order"), receiver); err != nil {
+				if err := confirm(cmd, *yes, "The money for %s will go to %s. Continue?", countText(int(v.KeptOrders), "withheld order"), receiver); err != nil {
 					return err
 				}
 			}
@@ -263,7 +263,7 @@ An escrow also ends automatically when the listings that permitted it expire or 
 	_ = cmd.MarkFlagRequired("reason")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return withEscrow(cmd, args[0], func(c *client.Client, v *apiv1.Escrow) error {
-			if err := confirm(cmd, *yes || v.State == escrow.Ended, "The money of %s goes to the merchant. End the escrow?", countText(int(v.KeptOrders), "kept order")); err != nil {
+			if err := confirm(cmd, *yes || v.State == escrow.Ended, "The money for %s will go to the merchant. End the escrow?", countText(int(v.KeptOrders), "withheld order")); err != nil {
 				return err
 			}
 			in.Id = v.Id
@@ -275,8 +275,8 @@ An escrow also ends automatically when the listings that permitted it expire or 
 }
 
 func newEscrowRekeyCommand() *cobra.Command {
-	return &cobra.Command{Use: "rekey [ID] MERCHANT", Short: "Enter the merchant of an escrow again after the network's hashing key has changed",
-		Long: `Enter the merchant's identifier for an escrow again. Your inbox tells you when this is needed.
+	return &cobra.Command{Use: "rekey [ID] MERCHANT", Short: "Re-enter an escrow's merchant after the network's hashing key has changed",
+		Long: `Re-enter the merchant's identifier for an escrow. Your inbox tells you when this is needed.
 
 Your nodes store only a hash of the identifier. The hash changes when the network changes its
 hashing key (the token key), or when your institution gets a new institution code. Your nodes need

@@ -46,8 +46,8 @@ paid. Use the same order number as the buyer's institution.
 With --file, you can add many orders at once. The file is CSV, XLSX or NDJSON, and has these
 columns: ` + fillableColumns(fields.EscrowOrderForm) + `.
 Write amounts as decimal numbers, such as 500.00. If a line has no paid_by or currency, the value of
---paid-by or --currency is used. If the file also has a "merchant" column, that column may name only
-the escrow's merchant.
+--paid-by or --currency is used. If the file also has a "merchant" column, that column must contain
+only the escrow's merchant.
 
 If any line is invalid, nothing is added. Orders that the file marks as failed, closed or fully
 refunded are skipped. You can safely add the same file again, because orders that are already in the
@@ -88,7 +88,7 @@ func addEscrowOrders(cmd *cobra.Command, c *client.Client, id string, orders []*
 	for batch := range slices.Chunk(orders, escrow.MaxOrdersPerCall) {
 		response, err := c.AddEscrowOrders(cmd.Context(), &apiv1.AddEscrowOrdersRequest{Id: id, Orders: batch, DryRun: isDryRun})
 		if err != nil && !isDryRun && out.Added > 0 {
-			note(cmd, "%s had been added before this error; run the command again to add the rest", countText(int(out.Added), "order"))
+			note(cmd, "added %s before this error; run the command again to add the rest", countText(int(out.Added), "order"))
 		}
 		if err != nil {
 			return out, err
@@ -113,7 +113,7 @@ func (out escrowAddedJSON) print(w io.Writer, orders []*apiv1.NewEscrowOrder) {
 	if out.DryRun {
 		verb = "would be added"
 	}
-	fmt.Fprintf(w, "%s with %s: %s %s, %s in the escrow already\n", countText(len(orders), "order"), strings.Join(amounts, " and "), formatCount(int(out.Added)), verb, formatCount(int(out.Known)))
+	fmt.Fprintf(w, "%s totaling %s: %s %s, %s already in the escrow\n", countText(len(orders), "order"), strings.Join(amounts, " and "), formatCount(int(out.Added)), verb, formatCount(int(out.Known)))
 }
 
 func (a *escrowAddOptions) defaults() fields.Texts {
@@ -123,9 +123,9 @@ func (a *escrowAddOptions) defaults() fields.Texts {
 func (a *escrowAddOptions) readOrders(cmd *cobra.Command, args []string) ([]*apiv1.NewEscrowOrder, error) {
 	switch {
 	case (a.path == "") == (len(args) == 0):
-		return nil, bilingualUsage("请填写一个订单号，或用 --file 指定文件", "order: give the number of one order, or a --file")
+		return nil, bilingualUsage("请填写一个订单号，或用 --file 指定文件", "order: specify either one order number or --file")
 	case a.path != "" && *a.money != (amountFlags{}):
-		return nil, bilingualUsage("使用 --file 时，金额须写在文件中", "amount: is only for one order; with --file, put the amounts in the file")
+		return nil, bilingualUsage("使用 --file 时，金额须写在文件中", "amount: this flag applies only to a single order; with --file, put the amounts in the file")
 	case a.path != "":
 		return a.readTable(cmd)
 	}
@@ -184,12 +184,12 @@ func (a *escrowAddOptions) readLines(cmd *cobra.Command, columns []client.Column
 	for i := range table {
 		row := &table[i]
 		if i == len(table)-1 && len(lineErrs) == 0 && isTotalLine(columns, row, lines) {
-			note(cmd, "line %d is left out: it has no order, and its amount is the sum of the others", row.Line)
+			note(cmd, "line %d is left out as a totals row: it has no order number, and its amount is the sum of the other lines", row.Line)
 			break
 		}
 		o, err := a.readLine(columns, row)
 		if earlierLine := lineByOrder[o.Order]; err == nil && earlierLine != 0 {
-			err = bilingual.Errorf("订单号与第 %d 行重复，请更正或删除其中一行", "order: line %d has the same number; correct it, or remove one of the two lines", earlierLine)
+			err = bilingual.Errorf("订单号与第 %d 行重复，请更正或删除其中一行", "order: line %d has the same number; correct the order number, or remove one of the two lines", earlierLine)
 		}
 		if err == nil {
 			err = cmp.Or(a.merchant.compare(columns, row), states.read(columns, row, o.Amount, o.Currency))
@@ -204,7 +204,7 @@ func (a *escrowAddOptions) readLines(cmd *cobra.Command, columns []client.Column
 		return nil, bilingual.Errorf("文件 %s 的表头下没有订单", "file: %s has no orders below its header", file.name())
 	case len(lineErrs) == 0 && orderNumbersLookRounded(lines):
 		return nil, bilingual.Errorf("%s 中的长订单号第 15 位之后均为 0，已被表格软件舍入；请将该列设为文本后重新复制",
-			"order: all long numbers of %s end in zeros after their 15th digit, because a spreadsheet has rounded them; copy them again into a text column", file.name())
+			"order: all long order numbers in %s end in zeros after their 15th digit, because a spreadsheet has rounded them; copy them again into a text column", file.name())
 	}
 	if len(lineErrs) > 0 {
 		return nil, file.joinLineErrors(lineErrs)
@@ -232,7 +232,7 @@ func (first *firstMerchant) compare(columns []client.Column, row *client.Row) er
 	case first.name == "":
 		*first = firstMerchant{row.Cells[i], row.Line}
 	case !strings.EqualFold(first.name, row.Cells[i]):
-		return bilingual.Errorf("商户与第 %d 行不同；一项资金监管只针对一个商户，请删除其他商户的订单", "merchant: differs from the one in line %d; an escrow is for one merchant, so remove the orders of all others", first.line)
+		return bilingual.Errorf("商户与第 %d 行不同；一项资金监管只针对一个商户，请删除其他商户的订单", "merchant: line %d has a different merchant; an escrow covers only one merchant, so remove the other merchants' orders", first.line)
 	}
 	return nil
 }
@@ -250,14 +250,14 @@ func (first *firstMerchant) verify(ctx context.Context, c *client.Client, escrow
 	}
 	if !strings.Contains(merchant, "/") {
 		return bilingual.Errorf("第 %d 行的商户号不含收单机构代码；请用商户（如 0102/4711）而不是编号指定资金监管",
-			"merchant: line %d lacks the acquirer's code; name the escrow by its merchant, such as 0102/4711, and not by its id", first.line)
+			"merchant: line %d has no acquirer code; specify the escrow by its merchant, such as 0102/4711, instead of by its id", first.line)
 	}
 	escrows, err := c.EscrowsOf(ctx, merchant)
 	if err != nil || slices.ContainsFunc(escrows, func(e *apiv1.Escrow) bool { return e.Id == escrowID }) {
 		return err
 	}
 	return bilingual.Errorf("第 %d 行的商户不是本项资金监管的商户；请提供该商户的订单",
-		"merchant: line %d names a merchant that this escrow is not for; give the orders of the escrow's merchant", first.line)
+		"merchant: the merchant in line %d does not match the escrow; include only orders of the escrow's merchant", first.line)
 }
 
 func (a *escrowAddOptions) readLine(columns []client.Column, row *client.Row) (*apiv1.NewEscrowOrder, error) {
@@ -266,7 +266,7 @@ func (a *escrowAddOptions) readLine(columns []client.Column, row *client.Row) (*
 		return o, errors.New(row.Fault)
 	}
 	if _, hasOrder := orderCell(columns, row); !hasOrder {
-		return o, bilingual.Errorf("请填写含数字的订单号；如为合计行，请从表中删除", "order: is missing, or has no digit; give the number of the order, and remove rows with totals from the table")
+		return o, bilingual.Errorf("请填写含数字的订单号；如为合计行，请从表中删除", "order: the order number is missing or has no digits; fill it in, or remove the line if it is a totals row")
 	}
 	for i, c := range columns {
 		texts[c.Field] = cmp.Or(row.Cells[i], texts[c.Field])

@@ -50,7 +50,7 @@ func newEscrowConfirmCommand() *cobra.Command {
 merchant. You cannot undo a confirmation, so ask your customer first.
 
 Your node signs the confirmation. If the acquirer's node is down, your node sends the confirmation
-later. If the acquirer refuses the confirmation of an order, the exit code is 1, but the other
+later. If the acquirer rejects the confirmation for one order, the exit code is 1, but the other
 orders are not affected.`,
 		Example: "  risknet escrow confirm T-1 --partner member-2", Args: cobra.MinimumNArgs(1)}
 	acquirer := addAcquirerFlag(cmd)
@@ -70,7 +70,7 @@ orders are not affected.`,
 			if err != nil || len(refused) == 0 {
 				return err
 			}
-			return bilingual.Errorf("%s 未接受其中 %d 笔订单；其监管的订单见 risknet escrow customers", "order: %s has refused %d of them; see the orders that it keeps with risknet escrow customers", refused[0].Partner, len(refused))
+			return bilingual.Errorf("%s 未接受其中 %d 笔订单；其监管的订单见 risknet escrow customers", "order: %s has refused %d of the confirmations; to list the orders in its escrows, run risknet escrow customers", refused[0].Partner, len(refused))
 		})
 	}
 	return cmd

@@ -15,7 +15,7 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// parseOrderNumbers validates and normalises the numbers of purchase orders.
+// parseOrderNumbers validates and normalizes purchase order numbers.
 func parseOrderNumbers(texts []string) (numbers []string, err error) {
 	for _, text := range texts {
 		number, err := client.OrderNumber(text)
@@ -40,7 +40,7 @@ func escrowOrderText(o *apiv1.EscrowOrder) string {
 		}
 	}
 	if o.Hold != "" {
-		text += "; waiting for the end of hold " + o.Hold
+		text += "; blocked by hold " + o.Hold
 	}
 	if o.Excess > 0 {
 		text += "; WARNING: " + partner.Amount(o.Excess, o.Currency) + " may have been moved twice"
@@ -101,7 +101,7 @@ change.`,
 				return err
 			}
 			return emit(cmd, fields.EscrowOrder.Objects(list), func(w io.Writer) {
-				printEscrowOrders(w, list, map[bool]string{true: "your settlement system has nothing to do", false: "there is no such order"}[in.ToDo])
+				printEscrowOrders(w, list, map[bool]string{true: "your settlement system has nothing to do", false: "no orders found"}[in.ToDo])
 			})
 		})
 	}
@@ -166,14 +166,14 @@ func asEscrowOrdersChange(cmd *cobra.Command, req *apiv1.ChangeEscrowOrdersReque
 }
 
 // readEscrowAmount returns the amount given by the flags, in minor units of the order's currency.
-// It refuses zero, because the node would take zero to mean all of the order's remaining money.
+// It rejects zero, because the node would interpret zero as all of the order's remaining money.
 func readEscrowAmount(cmd *cobra.Command, c *client.Client, order string, flags *amountFlags) (int64, error) {
 	orders, err := c.EscrowOrders(cmd.Context(), &apiv1.ListEscrowOrdersRequest{Order: order})
 	if err != nil {
 		return 0, err
 	}
 	if len(orders) == 0 {
-		return 0, bilingualUsage("订单 %s 不在资金监管中；全部订单见 risknet escrow orders", "orders: %s is not in any escrow here; see risknet escrow orders", order)
+		return 0, bilingualUsage("订单 %s 不在资金监管中；全部订单见 risknet escrow orders", "orders: %s is not in any of your escrows; see risknet escrow orders", order)
 	}
 	amount, err := flags.minorUnits(orders[0].Currency, "amount")
 	if err == nil && amount <= 0 {
@@ -207,11 +207,11 @@ For a partial refund, give one order, the refunded amount, and the number of the
 	return asEscrowOrdersChange(cmd, in, addAmountFlags(cmd, "amount", "amount of a partial refund"))
 }
 
-const expectedAmountHelp = "for one order: succeed only if exactly this amount is left in the escrow"
+const expectedAmountHelp = "for a single order: fail unless exactly this amount is left in the escrow"
 
 func newEscrowPaidCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "paid ORDER...", Short: "Record a payout to the merchant, before you move the money",
-		Long: `Record that you are paying the money of orders to the merchant. Run this command first, and move the
+		Long: `Record that you are paying the merchant for the given orders. Run this command first, and move the
 money only if it succeeds.
 
 The command fails if an order is not payable yet, or if another institution has a hold on it. To see
@@ -222,8 +222,8 @@ which orders are payable, run "risknet escrow orders --to-do".`,
 
 func newEscrowReturnedCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "returned ORDER...", Short: "Record a return to the buyers, before you move the money",
-		Long: `Record that you are returning the money of orders to their buyers. You must already have decided to
-return it, with "risknet escrow decide". Run this command first, and move the money only if it
+		Long: `Record that you are returning the buyers' money for the given orders. You must first decide on the
+return with "risknet escrow decide". Run this command first, and move the money only if it
 succeeds.
 
 If you return money because another institution has a hold on the order, use "risknet hold return"

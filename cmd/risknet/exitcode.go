@@ -10,13 +10,13 @@ import (
 // returns it as an error to exit with that status. No message is printed.
 type adviceStatus int
 
-func (s adviceStatus) Error() string { return fmt.Sprintf("the advice has the exit code %d", int(s)) }
+func (s adviceStatus) Error() string { return fmt.Sprintf("exit status %d for the advice", int(s)) }
 
 // stepUpStatus is the exit status for step_up (verify the payer's identity), the mildest advice
 // that stops a payment. The statuses 1 and 2 are for failure and incorrect usage.
 const stepUpStatus = 10
 
-const exitCodeHelp = "set the exit status by the advice: 0 allow or observe, 10 step_up, 11 limit, 12 delay_settlement, 13 hold_funds, 14 deny; with a file, the strictest advice of all rows is used"
+const exitCodeHelp = "set the exit status according to the advice: 0 allow or observe, 10 step_up, 11 limit, 12 delay_settlement, 13 hold_funds, 14 deny; with a file, the strictest advice of all rows is used"
 
 // exitStatusForAdvice returns the exit status for an advice, or nil if the payment may proceed. It
 // also returns nil if *enforced is false, because the answer is then only informational. Unknown

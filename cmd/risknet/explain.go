@@ -24,9 +24,9 @@ func newCommandEffectJSON(effect *explain.Effect) commandEffectJSON {
 	out := commandEffectJSON{ID: effect.ID, Kind: effect.Kind, Does: explain.Strings(effect.Does), Warnings: explain.Strings(effect.Warnings)}
 	switch {
 	case effect.Set != 0: // version of the rule set that was tried
-		out.Trial = fmt.Sprintf("%s. This result comes from the author of the draft; to check it yourself: risknet rules try %d", effect.Trial, effect.Set)
+		out.Trial = fmt.Sprintf("%s. This result comes from the draft's author; to check it yourself, run: risknet rules try %d", effect.Trial, effect.Set)
 	case effect.Trial != "":
-		out.Trial = effect.Trial + ". This result comes from the author of the draft; to check it yourself, ask for the file: risknet policy try FILE"
+		out.Trial = effect.Trial + ". This result comes from the draft's author; to check it yourself, ask for the policy file and run: risknet policy try FILE"
 	}
 	return out
 }
@@ -68,7 +68,7 @@ func parseSubjects(cmd *cobra.Command, c *client.Client, texts []string) (subjec
 	for _, text := range texts {
 		name, value, ok := strings.Cut(text, "=")
 		if !ok {
-			return nil, bilingualUsage("主体 %q 写法有误，请按 类型=标识 填写，如 merchant=0102/4711", "subject: %q is not kind=value, such as merchant=0102/4711", text)
+			return nil, bilingualUsage("主体 %q 写法有误，请按 类型=标识 填写，如 merchant=0102/4711", "subject: %q is not in the form kind=value, such as merchant=0102/4711", text)
 		}
 		kind, err := parseKind(name)
 		if err != nil {

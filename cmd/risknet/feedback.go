@@ -23,7 +23,7 @@ type feedbackJSON struct {
 	Size     uint64   `json:"size"`
 }
 
-// feedbackCommand is the command risknet feedback.
+// feedbackCommand holds the flags of `risknet feedback`.
 type feedbackCommand struct {
 	listings       *listingIDFlags
 	listingIDs     []string

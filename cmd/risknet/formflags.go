@@ -9,8 +9,8 @@ import (
 	"github.com/risknet/risknet/fields"
 )
 
-// addFormFlags adds a flag for each field of a form that has a usage text in its FlagUsage field. If
-// names are given, it adds only those flags.
+// addFormFlags adds a flag for each form field whose FlagUsage is set. If names is not empty, it
+// adds only the flags with those names.
 func addFormFlags[M any](cmd *cobra.Command, form fields.Form[M], names ...string) {
 	for _, f := range form {
 		switch {

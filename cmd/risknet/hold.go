@@ -20,7 +20,7 @@ import (
 )
 
 func newHoldCommand() *cobra.Command {
-	return newNoun("hold", "Ask another institution to hold the money of an order, or answer such a request",
+	return newNoun("hold", "Ask another institution to hold the money for an order, or answer such a request",
 		newHoldAskCommand(), newHoldListCommand(), newHoldWatchCommand(),
 		withGroupAnswer(newHoldAllowCommand(), partner.Allow), newHoldPlaceCommand(), withGroupAnswer(newHoldRefuseCommand(), partner.Refused),
 		newHoldReleaseCommand(), newHoldReturnCommand(), newHoldNoticeCommand(),
@@ -74,12 +74,12 @@ func localTimeIfSet(millis int64) string {
 	return localTime(millis)
 }
 
-// holdText describes a hold's state and next step. If the last message is still undelivered, it
-// also says why.
+// holdText describes a hold's state and next step. If the last message is still undelivered, the
+// text includes the reason.
 func holdText(h *apiv1.Hold) string {
 	// Said counts the messages about the hold. Waits is the reason why the last one is undelivered.
 	if !h.Received && h.State == partner.Asked && !h.Delivered && h.Said <= 1 && h.Waits != "" {
-		return "not asked yet: " + oneLine(h.Waits)
+		return "request not delivered yet: " + oneLine(h.Waits)
 	}
 	text := holdStateText(h)
 	if next := nextStepText(h); next != "" {
@@ -101,9 +101,9 @@ func holdStateText(h *apiv1.Hold) string {
 	case h.State == partner.Held, h.State == partner.PartlyHeld:
 		return fmt.Sprintf("%s: %s until %s", state, partner.Amount(h.Held, h.Currency), localTimeIfSet(h.HeldUntilMs))
 	case h.ReturnedAtMs != 0 && h.EndedAs == partner.Expired:
-		return fmt.Sprintf("returned at %s, after it had expired at %s", localTimeIfSet(h.ReturnedAtMs), localTimeIfSet(h.EndedAtMs))
+		return fmt.Sprintf("money returned at %s, after the hold had expired at %s", localTimeIfSet(h.ReturnedAtMs), localTimeIfSet(h.EndedAtMs))
 	case h.ReturnedAtMs != 0:
-		return fmt.Sprintf("returned at %s, after it was %s at %s", localTimeIfSet(h.ReturnedAtMs), h.EndedAs, localTimeIfSet(h.EndedAtMs))
+		return fmt.Sprintf("money returned at %s, after the hold was %s at %s", localTimeIfSet(h.ReturnedAtMs), h.EndedAs, localTimeIfSet(h.EndedAtMs))
 	case h.State == partner.Lapsed && h.Withdrawn:
 		return "withdrawn at " + localTimeIfSet(h.EndedAtMs)
 	}
@@ -117,19 +117,19 @@ func nextStepText(h *apiv1.Hold) string {
 	case h.ToDo == partner.ToLookUpOrder:
 		return "allow or refuse it"
 	case h.ToDo == partner.ToHold:
-		return fmt.Sprintf("allowed by %s: hold the money, then confirm it (hold place)", oneLine(h.AllowedBy))
+		return fmt.Sprintf("allowed by %s: hold the money, then confirm with risknet hold place", oneLine(h.AllowedBy))
 	case h.ToDo == partner.ToExtend:
-		return fmt.Sprintf("allowed by %s until %s: hold it for longer, then confirm it (hold place)", oneLine(h.AllowedBy), localTimeIfSet(h.WantedUntilMs))
+		return fmt.Sprintf("allowed by %s until %s: keep holding the money, then confirm with risknet hold place", oneLine(h.AllowedBy), localTimeIfSet(h.WantedUntilMs))
 	case h.ToDo == partner.ToRelease:
-		return h.Partner + " no longer needs the hold: release the money (hold release)"
+		return h.Partner + " no longer needs the hold: release the money, then confirm with risknet hold release"
 	case h.EndedAtMs != 0:
 		return ""
 	case h.Withdrawn:
 		return "withdrawn: " + h.Partner + " must release the money"
 	case h.Longer == partner.Asked && h.Received: // Longer: state of a request to extend it
-		return fmt.Sprintf("%s asks to extend the hold until %s: allow or refuse that", h.Partner, localTimeIfSet(h.WantedUntilMs))
+		return fmt.Sprintf("%s asks to extend the hold until %s: allow or refuse the extension", h.Partner, localTimeIfSet(h.WantedUntilMs))
 	case h.Longer == partner.Asked:
-		return fmt.Sprintf("you asked to extend the hold until %s: %s decides", localTimeIfSet(h.WantedUntilMs), h.Partner)
+		return fmt.Sprintf("you asked to extend the hold until %s: waiting for %s to decide", localTimeIfSet(h.WantedUntilMs), h.Partner)
 	case h.Longer == partner.Refused:
 		return "the extension was refused"
 	}
@@ -234,7 +234,7 @@ To see all details, give the id of a hold or an order number.`,
 				case len(holds) == 0 && req.ToDo:
 					fmt.Fprintf(w, "your settlement system has nothing to do about %s; see risknet hold list %s\n", args[0], args[0])
 				case len(holds) == 0:
-					fmt.Fprintf(w, "no hold of %s matches the other flags; see risknet hold list %s\n", args[0], args[0])
+					fmt.Fprintf(w, "no hold for %s matches the other flags; see risknet hold list %s\n", args[0], args[0])
 				default:
 					for _, h := range holds {
 						printHold(w, h)
@@ -261,7 +261,7 @@ func findHoldFilter(ctx context.Context, c *client.Client, text string) (*apiv1.
 			return req, err
 		}
 	}
-	return nil, bilingual.Errorf("没有编号或订单号为 %q 的止付请求；全部请求见 risknet hold list", "id: %q is neither the id nor the order of a hold here; see risknet hold list", text)
+	return nil, bilingual.Errorf("没有编号或订单号为 %q 的止付请求；全部请求见 risknet hold list", "id: %q does not match any hold id or order number; see risknet hold list", text)
 }
 
 func printHolds(w io.Writer, holds []*apiv1.Hold, onlyOpenTasks bool) {
@@ -270,7 +270,7 @@ func printHolds(w io.Writer, holds []*apiv1.Hold, onlyOpenTasks bool) {
 		return
 	}
 	if len(holds) == 0 {
-		fmt.Fprintln(w, "there is no such hold")
+		fmt.Fprintln(w, "no holds found")
 		return
 	}
 	var rows []table.Row
@@ -283,7 +283,7 @@ func printHolds(w io.Writer, holds []*apiv1.Hold, onlyOpenTasks bool) {
 func newHoldWatchCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "watch", Short: "Print holds as they change, for a settlement system",
 		Long: `Print the existing holds, then keep running and print each hold that changes. To resume after an
-interruption, pass the "cursor" field of the last hold that you handled to --after.
+interruption, set --after to the "cursor" field of the last hold that you handled.
 
 To feed a settlement system, use --to-do with -o ndjson. The "to_do" field of each hold tells the
 system what to do:

@@ -51,8 +51,8 @@ func newHoldAnswerCommand(use, short, long, example string, addFlags func(*cobra
 	return cmd
 }
 
-// warnOfPayout warns if an escrow has already paid out money of the hold's order, to the merchant
-// or the buyer. It is not an error, because the money can be recovered from the merchant's balance.
+// warnOfPayout warns if an escrow has already paid the merchant or the buyer for the hold's
+// order. This is not an error, because the money can be recovered from the merchant's balance.
 // Nothing is printed if the escrow cannot be read.
 func warnOfPayout(cmd *cobra.Command, c *client.Client, h *apiv1.Hold) {
 	list, err := c.EscrowOrders(cmd.Context(), &apiv1.ListEscrowOrdersRequest{Order: h.Order})
@@ -61,7 +61,7 @@ func warnOfPayout(cmd *cobra.Command, c *client.Client, h *apiv1.Hold) {
 	}
 	// Excess is the amount that may have been moved twice.
 	if o := list[0]; o.PaidOut > 0 && (h.State != partner.Returned || o.Excess > 0) {
-		note(cmd, "WARNING: the escrow has paid %s of order %s out to the merchant; the money that you return to the payer is paid twice, unless you recover it from the merchant",
+		note(cmd, "WARNING: the escrow has already paid the merchant %s for order %s; if you return that money to the payer, it is paid twice unless you recover it from the merchant",
 			partner.Amount(o.PaidOut, o.Currency), oneLine(o.Order))
 	} else if o.Excess > 0 {
 		note(cmd, "WARNING: the escrow has also recorded a refund or return for order %s, so the payer may have received %s twice", oneLine(o.Order), partner.Amount(o.Excess, o.Currency))
@@ -87,21 +87,21 @@ func answerWithReason(answer string, reasons []string, usage string) func(*cobra
 const exampleID = "8c1f0a3b5d7e9f1a2b3c4d5e6f708192"
 
 func newHoldAllowCommand() *cobra.Command {
-	return newHoldAnswerCommand("allow ID|ORDER...", "Approve a request to hold money", `Approve another institution's request to hold the money of an order, or to extend a hold. Give the
+	return newHoldAnswerCommand("allow ID|ORDER...", "Approve a request to hold money", `Approve another institution's request to hold the money for an order, or to extend a hold. Give the
 id of the hold or the order number.
 
 This command does not hold the money. Your settlement system learns of the approval from "risknet
 hold watch", holds the money and confirms the hold. If no such system is connected, hold the money
 yourself and then run "risknet hold place".
 
-If you give several holds and one fails, the others are still approved. If the institution has asked
-for several orders of one merchant together, use --group to approve all that are waiting. To approve
-requests automatically, use "risknet partner accept".`, "  risknet hold allow "+exampleID+"\n  risknet hold allow --group "+exampleID, answerWithoutFlags(partner.Allow))
+If you give several holds and one fails, the others are still approved. If one request covers several
+orders of a merchant, use --group to approve all of its pending holds. To approve requests
+automatically, use "risknet partner accept".`, "  risknet hold allow "+exampleID+"\n  risknet hold allow --group "+exampleID, answerWithoutFlags(partner.Allow))
 }
 
 func newHoldPlaceCommand() *cobra.Command {
 	return newHoldAnswerCommand("place ID|ORDER --amount-decimal AMOUNT --paid-by INSTITUTION --order-amount-decimal AMOUNT", "Confirm that the money is held",
-		`Confirm to the requesting institution that you are holding the money of an order. Hold the money in
+		`Confirm to the requesting institution that you are holding the money for an order. Hold the money in
 your settlement system first, because risknet moves no money.
 
 Give the amount that you are holding, the total amount of the order, and the institution whose
@@ -130,12 +130,12 @@ more than was requested or paid.`,
 }
 
 func newHoldRefuseCommand() *cobra.Command {
-	return newHoldAnswerCommand("refuse ID|ORDER --reason REASON", "Refuse to hold the money", `Refuse another institution's request to hold the money of an order, or to extend a hold. --reason is
+	return newHoldAnswerCommand("refuse ID|ORDER --reason REASON", "Refuse to hold the money", `Refuse another institution's request to hold the money for an order, or to extend a hold. --reason is
 required for a hold, and optional for an extension.
 
 If you refused a hold by mistake, you can still hold the money within two hours of the request: run
 "risknet hold allow", then "risknet hold place".`,
-		"  risknet hold refuse "+exampleID+" --reason already_settled", answerWithReason(partner.Refused, partner.Refusals, "why you refuse"))
+		"  risknet hold refuse "+exampleID+" --reason already_settled", answerWithReason(partner.Refused, partner.Refusals, "reason for the refusal"))
 }
 
 func newHoldReleaseCommand() *cobra.Command {
@@ -151,7 +151,7 @@ reasons with --reason:
 
 func newHoldReturnCommand() *cobra.Command {
 	return newHoldAnswerCommand("return ID|ORDER", "Confirm that the money went back to the payer", `Confirm that the held money went back to the payer. This ends the hold. "risknet partner list" then
-counts the request as justified ("right").
+counts the request under "right", meaning that it was justified.
 
 You can also record a return after the hold has expired or was released. The only exception is a hold
 released with the reason "refunded".`,
@@ -170,7 +170,7 @@ requested the hold.`,
 		Example: "  risknet hold notice " + exampleID + " --lang zh --contact 95516", Args: cobra.ExactArgs(1)}
 	req := &apiv1.GetHoldNoticeRequest{}
 	cmd.Flags().StringVar(&req.Language, "lang", "", "language of the notice: zh or en (default: from the environment, such as LANG)")
-	cmd.Flags().StringVar(&req.Contact, "contact", "", "address or phone number at which the merchant can object; printed in the notice")
+	cmd.Flags().StringVar(&req.Contact, "contact", "", "address or phone number that the merchant can use to object; printed in the notice")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if req.Language == "" {
 			req.Language = inLocale("en", "zh")

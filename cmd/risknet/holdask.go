@@ -31,7 +31,7 @@ func addAmountFlags(cmd *cobra.Command, name, usage string) *amountFlags {
 
 func (m *amountFlags) minorUnits(currency, name string) (int64, error) {
 	if (m.decimal == "") == (m.minor == 0) {
-		return 0, bilingualUsage("请填写金额：--%s-decimal 500.00（元），或 --%s 50000（分）", "%s: give --%s-decimal 500.00, or --%s 50000 in minor units", name, name, name)
+		return 0, bilingualUsage("请填写金额：--%s-decimal 500.00（元），或 --%s 50000（分）", "%s: specify either --%s-decimal, such as 500.00, or --%s in minor units, such as 50000", name, name, name)
 	}
 	if m.decimal == "" {
 		return m.minor, nil
@@ -76,7 +76,7 @@ func (defaults *holdDefaults) buildRequest(texts fields.Texts) (req *apiv1.AskHo
 		return nil, err
 	}
 	if req.Reference != "" && req.Hours != 0 {
-		return nil, bilingualUsage("--hours 不能与 --reference 同时使用：凭文书止付至 --until 指定的日期，请去掉 --hours", "hours: cannot be used with --reference, because the money is then held until the date of --until; leave --hours out")
+		return nil, bilingualUsage("--hours 不能与 --reference 同时使用：凭文书止付至 --until 指定的日期，请去掉 --hours", "hours: cannot be used with --reference, because the money is then held until the --until date; omit --hours")
 	}
 	if usesAmountFlags {
 		req.Amount, err = defaults.amount.minorUnits(req.Currency, "amount")
@@ -88,7 +88,7 @@ func (defaults *holdDefaults) buildRequest(texts fields.Texts) (req *apiv1.AskHo
 // It also resolves a relative end date in texts.
 func validateReference(texts fields.Texts) error {
 	if (texts["reference"] == "") != (texts["until"] == "") {
-		return bilingualUsage("--reference 与 --until 须同时填写，即文书编号及其载明的截止日期", "reference: --reference and --until belong together; give the number of the document and the date in it")
+		return bilingualUsage("--reference 与 --until 须同时填写，即文书编号及其载明的截止日期", "reference: --reference and --until must be used together; specify the document's number and its end date")
 	}
 	texts["until"] = resolveFutureTime(texts["until"], wallclock.Now())
 	return nil
@@ -103,8 +103,8 @@ func validateNote(note string) error {
 }
 
 func newHoldAskCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "ask ORDER --partner INSTITUTION|--file FILE|--merchant MERCHANT --since TIME", Short: "Ask the institution that has the money of an order to hold it",
-		Long: `Ask another institution (the partner) to hold the money of an order instead of paying it out to the
+	cmd := &cobra.Command{Use: "ask ORDER --partner INSTITUTION|--file FILE|--merchant MERCHANT --since TIME", Short: "Ask another institution to hold the money for an order",
+		Long: `Ask another institution (the partner) to hold the money for an order instead of paying it out to the
 merchant. One of your customers must have paid the order. The partner has two hours to answer; after
 that, the request lapses. If the order already has an open hold that you asked for, the command
 shows that hold.
@@ -113,9 +113,9 @@ A hold lasts at most 72 hours, which gives the payer time to go to the police. A
 document from the police or a court. Give the document's number with --reference and its end date
 with --until, either now or later with "risknet hold extend".
 
-Name the merchant with --merchant. Otherwise, your node looks up the merchant in its stored check of
-the payment. If the merchant wins a complaint against your listing, your node withdraws your holds
-that have the same risk type. Holds with a police or court document stay.
+Specify the merchant with --merchant. By default, your node uses the merchant from its stored
+check of the payment. If the merchant wins a complaint against your listing, your node withdraws your
+holds that have the same risk type. Holds backed by a police or court document are not withdrawn.
 
 ` + holdFileHelp + "\n\n" + storedOrdersHelp,
 		Example: "  risknet hold ask 4200002817202612 --partner member-2 --amount-decimal 500.00 --currency CNY --code 12 --note 'the payer was deceived'\n" +
@@ -139,7 +139,7 @@ that have the same risk type. Holds with a police or court document stay.
 			return storedOrders.requestHolds(cmd, defaults)
 		}
 		if (len(args) == 1) == (file.path != "") {
-			return bilingualUsage("请填写一个订单号，或用 --file 指定订单文件", "order: give the number of one order, or a --file of several")
+			return bilingualUsage("请填写一个订单号，或用 --file 指定订单文件", "order: specify either one order number or --file")
 		}
 		if err := file.table.refuseUnusedZone(file.path); err != nil {
 			return err
@@ -187,7 +187,7 @@ func requestOneHold(cmd *cobra.Command, c *client.Client, req *apiv1.AskHoldRequ
 // specified.
 func noteUnrecordedMerchants(cmd *cobra.Command, count int) {
 	if count > 0 {
-		note(cmd, "the merchant is not recorded for %s, because the original request named no merchant, or your node runs an older release", countText(count, "hold"))
+		note(cmd, "the merchant is not recorded for %s, because the original request specified no merchant, or your node runs an older release", countText(count, "hold"))
 	}
 }
 
@@ -259,7 +259,7 @@ institution agrees.`,
 			return err
 		}
 		if texts["reference"] == "" {
-			return bilingualUsage("请用 --reference 填写文书编号，并用 --until 填写其载明的截止日期", "reference: is missing; give the number of the document, and the date in it")
+			return bilingualUsage("请用 --reference 填写文书编号，并用 --until 填写其载明的截止日期", "reference: a police or court document is required; specify its number with --reference and its end date with --until")
 		}
 		until, err := client.ParseUntil(texts["until"])
 		if err != nil {

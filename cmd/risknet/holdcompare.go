@@ -92,12 +92,12 @@ func (line *holdLine) compareWithRequests(earlierHolds []*apiv1.Hold) error {
 		line.coveredBy = previous
 	case previous.State == partner.Asked:
 		return bilingual.Errorf("%[2]s 已收到订单 %[4]s 的止付请求（%[3]s），尚未答复；请删除该行，或先撤回该请求（risknet hold withdraw %[6]s）再重新运行",
-			"%s: %s was asked to hold %s of order %s%s, and has not answered; remove the line, or withdraw that request first and run the table again: risknet hold withdraw %s",
+			"%s: %s was asked to hold %s of order %s%s, and has not answered; remove the line, or withdraw that request first and then run this command again: risknet hold withdraw %s",
 			field, previous.Partner, partner.Amount(previous.Amount, previous.Currency), previous.Order, detail, previous.Id)
 	case fields.IsHeld(previous) && line.request.UntilMs > previous.HeldUntilMs:
-		return bilingual.Errorf("%s 已就订单 %s 止付至 %s；请删除该行，并用 risknet hold extend 申请延长", "reference: %s holds money of order %s until %s; remove the line, and extend that hold: risknet hold extend %s", previous.Partner, previous.Order, localTime(previous.HeldUntilMs), previous.Id)
+		return bilingual.Errorf("%s 已就订单 %s 止付至 %s；请删除该行，并用 risknet hold extend 申请延长", "reference: %s is already holding money for order %s until %s; remove the line, and extend that hold: risknet hold extend %s", previous.Partner, previous.Order, localTime(previous.HeldUntilMs), previous.Id)
 	case fields.IsHeld(previous) && field == "amount" && line.request.Reference != "":
-		return bilingual.Errorf("%s 已就订单 %s 止付；如需增加金额，请将文书编号和截止日期留空", "reference: %s holds money of order %s; to ask for more, leave reference and until empty", previous.Partner, previous.Order)
+		return bilingual.Errorf("%s 已就订单 %s 止付；如需增加金额，请将文书编号和截止日期留空", "reference: %s is already holding money for order %s; to request a larger amount, leave reference and until empty", previous.Partner, previous.Order)
 	case (fields.IsHeld(previous) || previous.State == partner.Returned) && (field != "amount" || line.request.Amount < previous.Amount): // the line requests no additional money
 		line.coveredBy, line.unsentField = previous, field
 	}
@@ -120,7 +120,7 @@ func (line *holdLine) firstDifference(h *apiv1.Hold) (field, detail string) {
 		return "code", fmt.Sprintf(" because of risk type %d", h.Code)
 	case isExtended:
 	case reference != h.Reference && h.Reference == "":
-		return "reference", " without it"
+		return "reference", " without a reference"
 	case reference != h.Reference:
 		return "reference", " with " + oneLine(h.Reference)
 	case line.request.UntilMs != h.WantedUntilMs:
@@ -134,7 +134,7 @@ func (line *holdLine) firstDifference(h *apiv1.Hold) (field, detail string) {
 	case h.Words == "":
 		return "note", " without a note"
 	}
-	return "note", " with another note"
+	return "note", " with a different note"
 }
 
 // sendHoldRequests sends the new requests and prints the state of all requests.
@@ -188,7 +188,7 @@ func (s *sentHolds) send(cmd *cobra.Command, c *client.Client, lines []holdLine)
 			s.add(&lines[batch[i]], h)
 		}
 		if askErr != nil {
-			err = fmt.Errorf("%w; run the command again for the other lines; it does not repeat the %s that were sent", askErr, countText(len(s.requests), "request"))
+			err = fmt.Errorf("%w; run the command again to send the remaining lines; the %s already sent will not be repeated", askErr, countText(len(s.requests), "request"))
 			break
 		}
 		done += len(batch)
@@ -219,18 +219,18 @@ func (s *sentHolds) add(line *holdLine, h *apiv1.Hold) {
 // summary returns a sentence with the number of requests in each state.
 func (s *sentHolds) summary(holds []*apiv1.Hold) string {
 	undelivered, newlyUndelivered := undeliveredHolds(holds), undeliveredHolds(s.requests)
-	text := countText(len(s.requests)-len(newlyUndelivered), "hold") + " asked for"
+	text := countText(len(s.requests)-len(newlyUndelivered), "hold") + " requested"
 	switch {
 	case s.withdrawn == 1:
-		text += ", 1 of them again after it was withdrawn"
+		text += ", 1 of them replacing a withdrawn request"
 	case s.withdrawn > 1:
-		text += fmt.Sprintf(", %s of them again after they were withdrawn", formatCount(s.withdrawn))
+		text += fmt.Sprintf(", %s of them replacing withdrawn requests", formatCount(s.withdrawn))
 	}
 	if s.lapsed > 0 {
-		text += fmt.Sprintf(", %s of them again after nobody had answered", formatCount(s.lapsed))
+		text += fmt.Sprintf(", %s of them repeated because the earlier request went unanswered", formatCount(s.lapsed))
 	}
 	if previousCount := len(holds) - len(s.requests) - (len(undelivered) - len(newlyUndelivered)); previousCount > 0 {
-		text += fmt.Sprintf(", %s had been asked for before", formatCount(previousCount))
+		text += fmt.Sprintf(", %s already requested earlier", formatCount(previousCount))
 	}
 	return text + waitingText(undelivered)
 }
@@ -240,7 +240,7 @@ func (s *sentHolds) summary(holds []*apiv1.Hold) string {
 func noteUnsentFields(cmd *cobra.Command, lines []holdLine) {
 	for _, line := range lines {
 		if line.unsentField != "" {
-			note(cmd, "line %d: the %s differs from the request that %s has already answered, so it is not sent; the hold of order %s is %s", line.number, line.unsentField, line.coveredBy.Partner, line.coveredBy.Order, line.coveredBy.State)
+			note(cmd, "line %d: the %s differs from the request that %s has already answered, so the change was not sent; the hold on order %s is %s", line.number, line.unsentField, line.coveredBy.Partner, line.coveredBy.Order, line.coveredBy.State)
 		}
 	}
 }
@@ -259,7 +259,7 @@ func noteOtherMerchants(cmd *cobra.Command, c *client.Client, lines []holdLine) 
 		if tokens[merchant] == nil {
 			subject, err := c.DecisionSubject(cmd.Context(), risk.KindMerchant.String(), merchant)
 			if err != nil {
-				note(cmd, "cannot tell whether your earlier requests named the same merchant: %v", err)
+				note(cmd, "cannot tell whether your earlier requests specified the same merchant: %v", err)
 				return
 			}
 			tokens[merchant] = subject.Tokens
@@ -270,7 +270,7 @@ func noteOtherMerchants(cmd *cobra.Command, c *client.Client, lines []holdLine) 
 		}
 	}
 	if len(orders) > 0 {
-		note(cmd, "the merchant is not changed for %s (for example order %s), because your earlier request named another merchant; to correct it, withdraw the request (risknet hold withdraw) and ask again",
+		note(cmd, "the merchant was not updated for %s (for example, order %s); your earlier request specified a different merchant; to correct the merchant, withdraw the request (risknet hold withdraw) and ask again",
 			countText(len(orders), "hold"), oneLine(orders[0]))
 	}
 }

@@ -50,9 +50,9 @@ func TestCompareWithRequests(t *testing.T) {
 		"another risk type":                                 {earlier: []*apiv1.Hold{newHold(partner.Asked, nil)}, change: func(req *apiv1.AskHoldRequest) { req.Code = 2 }, wantErr: "code: member-2 was asked"},
 		"another note":                                      {earlier: []*apiv1.Hold{newHold(partner.Asked, nil)}, change: func(req *apiv1.AskHoldRequest) { req.Words = "a false shop" }, wantErr: "note: member-2 was asked"},
 		"fewer hours":                                       {earlier: []*apiv1.Hold{newHold(partner.Asked, nil)}, change: func(req *apiv1.AskHoldRequest) { req.Hours = 24 }, wantErr: "hours: member-2 was asked"},
-		"a court order for an unanswered request":           {earlier: []*apiv1.Hold{newHold(partner.Asked, nil)}, change: addCourtOrder, wantErr: "reference: member-2 was asked to hold 5.00 CNY of order T-1 without it, and has not answered"},
+		"a court order for an unanswered request":           {earlier: []*apiv1.Hold{newHold(partner.Asked, nil)}, change: addCourtOrder, wantErr: "reference: member-2 was asked to hold 5.00 CNY of order T-1 without a reference, and has not answered"},
 		"another date":                                      {earlier: []*apiv1.Hold{newHold(partner.Asked, func(h *apiv1.Hold) { h.Reference, h.WantedUntilMs, h.Hours = "court 7", 3000, 0 })}, change: addCourtOrder, wantErr: "until: member-2 was asked"},
-		"a court order for held money":                      {earlier: []*apiv1.Hold{newHold(partner.Held, nil)}, change: addCourtOrder, wantErr: "reference: member-2 holds money of order T-1 until"},
+		"a court order for held money":                      {earlier: []*apiv1.Hold{newHold(partner.Held, nil)}, change: addCourtOrder, wantErr: "reference: member-2 is already holding money for order T-1 until"},
 		"the same reference":                                {earlier: []*apiv1.Hold{newHold(partner.Held, func(h *apiv1.Hold) { h.Reference, h.WantedUntilMs = "court 7", 2000 })}, change: addCourtOrder},
 		"extended by a court order":                         {earlier: []*apiv1.Hold{newHold(partner.Held, func(h *apiv1.Hold) { h.Reference, h.WantedUntilMs = "court 7", 2000 })}},
 	} {
@@ -66,7 +66,7 @@ func TestCompareWithRequests(t *testing.T) {
 			if err == nil || !strings.HasPrefix(err.Error(), test.wantErr) {
 				t.Errorf("%s: got error %v", name, err)
 			}
-			if strings.Contains(test.wantErr, "was asked") && (err == nil || !strings.HasSuffix(err.Error(), "withdraw that request first and run the table again: risknet hold withdraw 8c1f")) {
+			if strings.Contains(test.wantErr, "was asked") && (err == nil || !strings.HasSuffix(err.Error(), "withdraw that request first and then run this command again: risknet hold withdraw 8c1f")) {
 				t.Errorf("%s: the next step is missing: %v", name, err)
 			}
 			continue

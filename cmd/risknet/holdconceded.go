@@ -18,7 +18,7 @@ import (
 type concededHoldsJSON struct {
 	Withdrawn []string `json:"withdrawn,omitempty"`
 	Kept      []string `json:"kept,omitempty"`      // backed by a police or court order
-	Unmatched []string `json:"unmatched,omitempty"` // their merchant is not known
+	Unmatched []string `json:"unmatched,omitempty"` // holds whose merchant is unknown
 }
 
 // withdrawConcededHolds asks the node to withdraw the holds on the orders of a merchant whose

@@ -86,7 +86,7 @@ func waitingText(undelivered []*apiv1.Hold) string {
 	}
 	reason := undelivered[len(undelivered)-1].Waits
 	if reason == "" {
-		reason = undelivered[0].Partner + " does not have it yet"
+		reason = undelivered[0].Partner + " has not received the request"
 	}
 	return fmt.Sprintf(", %s not delivered yet, and your node keeps trying: %s", formatCount(len(undelivered)), oneLine(reason))
 }
