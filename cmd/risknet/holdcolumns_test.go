@@ -159,7 +159,7 @@ func TestTotalsRowIsSkipped(t *testing.T) {
 			if err == nil || !strings.Contains(err.Error(), wantErr) {
 				t.Errorf("%s: got %v, want %s", lastLine, err, wantErr)
 			}
-		case err != nil || len(lines) != 2 || !strings.Contains(notes, "line 4 is left out") && !strings.Contains(notes, "left out (1): sums"):
+		case err != nil || len(lines) != 2 || !strings.Contains(notes, "skipping line 4") && !strings.Contains(notes, "left out (1): sums"):
 			t.Errorf("%s: %d lines, %v, notes %q", lastLine, len(lines), err, notes)
 		}
 	}

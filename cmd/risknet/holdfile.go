@@ -33,17 +33,17 @@ type holdFile struct {
 	path   string
 	table  *tableFlags
 	header []client.Column
-	zone   *time.Location // zone assumed for times without one; nil if unused
+	zone   *time.Location // default time zone; nil if no time needed it
 }
 
-// holdLine is a line of the table with the request that it describes.
+// holdLine pairs a line of the table with its hold request.
 type holdLine struct {
 	number          int
 	request         *apiv1.AskHoldRequest
 	earlierRequests []*apiv1.Hold // for the same order
 	coveredBy       *apiv1.Hold   // earlier request that makes this line redundant, if any
 	replaced        *apiv1.Hold   // withdrawn or lapsed request that this line repeats, if any
-	unsentField     string        // field that differs from coveredBy, and is ignored
+	unsentField     string        // field whose new value is ignored because of coveredBy
 }
 
 // requestHolds sends the requests of the table, but only if all lines are valid.
@@ -58,7 +58,7 @@ func (f *holdFile) requestHolds(cmd *cobra.Command, defaults *holdDefaults) erro
 		return err
 	}
 	if defaults.invalidMerchantCount > 0 && defaults.texts["merchant"] == "" {
-		note(cmd, "the merchant in %s is ignored, because it is not an identifier such as 0102/4711; your node looks up the merchant in its stored checks instead", countText(defaults.invalidMerchantCount, "line"))
+		note(cmd, "ignoring the merchant in %s, because it is not an identifier such as 0102/4711; your node will look up the merchant in its stored checks instead", countText(defaults.invalidMerchantCount, "line"))
 	}
 	return withNode(cmd, func(c *client.Client) error {
 		noteZone(cmd, c, f.zone)
@@ -122,21 +122,21 @@ func (f *holdFile) readLines(cmd *cobra.Command, defaults *holdDefaults) (lines 
 	return f.readRequests(cmd, defaults, allRows)
 }
 
-// readRequests returns the requests of a table's rows, or the errors of all invalid ones.
+// readRequests converts rows to hold requests. The error describes the invalid rows.
 func (f *holdFile) readRequests(cmd *cobra.Command, defaults *holdDefaults, allRows []client.Row) (lines []holdLine, err error) {
 	var lineErrs []error
 	lineByOrder, states := map[[2]string]int{}, orderStates{refundHint: holdRefundHint}
 	for i := range allRows {
 		row := &allRows[i]
 		if i == len(allRows)-1 && len(lineErrs) == 0 && isTotalLine(f.header, row, lines) {
-			note(cmd, "line %d is left out: it has no order, and its amount is the sum of the others", row.Line)
+			note(cmd, "skipping line %d: it has no order number, and its amount is the total of the other lines", row.Line)
 			break
 		}
 		request, err := defaults.readRequest(f.header, row)
 		if err == nil {
 			key := [2]string{strings.ToLower(request.Partner), request.Order}
 			if previousLine := lineByOrder[key]; previousLine != 0 {
-				err = bilingual.Errorf("订单号与第 %d 行重复，请更正或删除其中一行", "order: line %d has the same number; correct it, or remove one of the two lines", previousLine)
+				err = bilingual.Errorf("订单号与第 %d 行重复，请更正或删除其中一行", "order: line %d has the same order number; correct the number, or remove one of the two lines", previousLine)
 			}
 			lineByOrder[key] = row.Line
 		}
@@ -152,7 +152,7 @@ func (f *holdFile) readRequests(cmd *cobra.Command, defaults *holdDefaults, allR
 		return nil, bilingual.Errorf("文件 %s 的表头下没有订单", "file: %s has no orders below its header", f.name())
 	}
 	if len(lineErrs) == 0 && orderNumbersLookRounded(lines) {
-		return nil, bilingual.Errorf("%s 中的长订单号第 15 位之后均为 0，已被表格软件舍入；请将该列设为文本后重新复制", "order: all long numbers of %s end in zeros after their 15th digit, because a spreadsheet has rounded them; copy them again into a text column", f.name())
+		return nil, bilingual.Errorf("%s 中的长订单号第 15 位之后均为 0，已被表格软件舍入；请将该列设为文本后重新复制", "order: a spreadsheet has rounded the long order numbers in %s (all digits after the 15th are zero); copy the original numbers into a column formatted as text", f.name())
 	}
 	if len(lineErrs) > 0 {
 		return lines, f.joinLineErrors(lineErrs)
@@ -185,7 +185,7 @@ func orderNumbersLookRounded(lines []holdLine) bool {
 // flags.
 func (defaults *holdDefaults) readRequest(columns []client.Column, row *client.Row) (*apiv1.AskHoldRequest, error) {
 	if _, hasOrder := orderCell(columns, row); !hasOrder && hasTotalWord(row) {
-		return nil, bilingual.Errorf("该行为合计行，没有订单号，请从表中删除", "order: is missing, because this line is a sum; remove sums from the table")
+		return nil, bilingual.Errorf("该行为合计行，没有订单号，请从表中删除", "order: this line is a total and has no order number; remove totals from the table")
 	}
 	if row.Fault != "" {
 		return nil, errors.New(row.Fault)
@@ -200,14 +200,14 @@ func (defaults *holdDefaults) readRequest(columns []client.Column, row *client.R
 		}
 	}
 	if texts["amount"] == "" && defaults.amount == (amountFlags{}) {
-		return nil, bilingual.Errorf("请填写金额", "amount: is missing; fill it in")
+		return nil, bilingual.Errorf("请填写金额", "amount: no amount was given; enter an amount")
 	}
 	request, err := defaults.buildRequest(texts)
 	if err != nil {
 		return nil, err
 	}
 	if !strings.ContainsAny(request.Order, "0123456789") {
-		return nil, bilingual.Errorf("%q 中没有数字，请填写订单号；如为合计行，请从表中删除", "order: %q has no digit; give the number of the order, and remove sums from the table", request.Order)
+		return nil, bilingual.Errorf("%q 中没有数字，请填写订单号；如为合计行，请从表中删除", "order: %q contains no digits; enter the order number, or remove the line if it is a total", request.Order)
 	}
 	return request, fields.ValidHoldRequest(request)
 }
@@ -226,9 +226,9 @@ func hasTotalWord(row *client.Row) bool {
 	return slices.ContainsFunc(strings.FieldsFunc(row.Text, func(r rune) bool { return strings.ContainsRune(",;\t|\"", r) }), client.IsTotal)
 }
 
-// isTotalLine reports whether row, the last of a table, is the sum of the preceding lines. After
-// only one line, a row with the same amount could also be an order that lacks its number. In that
-// case the row must contain a word such as "total".
+// isTotalLine reports whether row, the last of a table, is the sum of the preceding lines. If
+// only one line precedes it, the row could be a second order with a missing order number, so it
+// must also contain a word such as "total".
 func isTotalLine(columns []client.Column, row *client.Row, lines []holdLine) bool {
 	index := slices.IndexFunc(columns, func(c client.Column) bool { return c.Field == "amount" })
 	if _, hasOrder := orderCell(columns, row); hasOrder || index < 0 || index >= len(row.Cells) || len(lines) == 0 || len(lines) == 1 && !hasTotalWord(row) {

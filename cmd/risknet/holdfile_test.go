@@ -77,12 +77,12 @@ func TestHoldTableErrorsIncludeLineNumber(t *testing.T) {
 	defaults := &testHoldDefaults
 	for row, want := range map[string]string{
 		"T-2,0,":                "line 3: amount: 0 must be more than 0",
-		"T-2,,":                 "line 3: amount: is missing",
+		"T-2,,":                 "line 3: amount: no amount was given",
 		"T-2,-5,":               `line 3: amount: "-5" is not an amount`,
 		"13800138000,5,":        "line 3: order: looks like a phone",
 		"unknown,5,":            "line 3: order: is missing",
 		"########,5,":           "line 3: order: \"########\" is how a spreadsheet shows a number in a narrow column",
-		"T-1,6,":                "line 3: order: line 2 has the same number",
+		"T-1,6,":                "line 3: order: line 2 has the same order number",
 		"T-2,5,100":             "line 3: hours: 100 must be from 1 to 72",
 		"T-2,5,a day":           `line 3: hours: "a day" is not a whole number`,
 		"T-2,5":                 "line 3: the record has 2 fields, but the header has 3",
@@ -95,7 +95,7 @@ func TestHoldTableErrorsIncludeLineNumber(t *testing.T) {
 			t.Errorf("%s: got %v; want %s", row, err, want)
 		}
 	}
-	for table, want := range map[string]string{"order,amount\n4200002817202610,5\n420000281720261000,5\n": "because a spreadsheet has rounded them", "order,amount\n": "has no orders", "amount\n5\n": "--column NAME=order", "order\nT-1\n": "give --amount-decimal for all lines", "order,金额(分)\nT-1,500\n": "is in minor units"} {
+	for table, want := range map[string]string{"order,amount\n4200002817202610,5\n420000281720261000,5\n": "a spreadsheet has rounded the long order numbers", "order,amount\n": "has no orders", "amount\n5\n": "--column NAME=order", "order\nT-1\n": "give --amount-decimal for all lines", "order,金额(分)\nT-1,500\n": "is in minor units"} {
 		if _, err := readHoldFile(t, table, defaults); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v; want %s", table, err, want)
 		}

@@ -14,11 +14,11 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// addGroupFlag adds --group to a command that acts on single holds (requests to delay a payout). A
-// group is a set of holds that were requested together for one merchant. If the flag is given, the
-// command calls run with the group's holds and skips its usual action.
+// addGroupFlag adds --group to a command that acts on holds. A group is a set of holds that were
+// requested together for one merchant. If the flag is set, the command calls run with the group's
+// holds and skips its usual action.
 func addGroupFlag(cmd *cobra.Command, run func(c *client.Client, group []*apiv1.Hold, yes bool) error) *cobra.Command {
-	id := cmd.Flags().String("group", "", "act on the group of holds with this `id` instead of on single holds; \"risknet inbox tail\" shows the id")
+	id := cmd.Flags().String("group", "", "act on the group of holds with this `id` instead of on individual holds; \"risknet inbox tail\" shows the id")
 	yes := cmd.Flags().Bool("yes", false, "with --group, do not ask for confirmation")
 	validateArgs, runSingle := cmd.Args, cmd.RunE
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
@@ -26,7 +26,7 @@ func addGroupFlag(cmd *cobra.Command, run func(c *client.Client, group []*apiv1.
 			return validateArgs(cmd, args)
 		}
 		if len(args) > 0 {
-			return bilingualUsage("--group 不能与订单号或请求编号同时使用", "group: give either --group or single holds, not both")
+			return bilingualUsage("--group 不能与订单号或请求编号同时使用", "group: specify either --group or individual holds, not both")
 		}
 		return nil
 	}
@@ -43,7 +43,7 @@ func addGroupFlag(cmd *cobra.Command, run func(c *client.Client, group []*apiv1.
 				return err
 			}
 			if len(group) == 0 {
-				return bilingual.Errorf("没有编号为 %q 的批量止付请求", "group: there is no group %q here; see risknet inbox tail", *id)
+				return bilingual.Errorf("没有编号为 %q 的批量止付请求", "group: group %q was not found; see risknet inbox tail", *id)
 			}
 			return run(c, group, *yes)
 		})
@@ -53,14 +53,14 @@ func addGroupFlag(cmd *cobra.Command, run func(c *client.Client, group []*apiv1.
 
 // ordersText returns the count and total amount of holds, which must all be in the same currency.
 func ordersText(holds []*apiv1.Hold) string {
-	return countText(len(holds), "order") + " with " + partner.Amount(partner.Sum(holds))
+	return countText(len(holds), "order") + " totaling " + partner.Amount(partner.Sum(holds))
 }
 
 // withGroupAnswer adds --group to the command that allows or refuses a hold.
 func withGroupAnswer(cmd *cobra.Command, answer string) *cobra.Command {
 	return addGroupFlag(cmd, func(c *client.Client, group []*apiv1.Hold, yes bool) error {
 		in := &apiv1.AnswerHoldGroupRequest{Group: group[0].Group, Answer: answer, Words: cmd.Flag("note").Value.String()}
-		verb, result := "allow", "allowed: %s; your settlement system holds the money and confirms each order\n"
+		verb, result := "allow", "allowed: %s; your settlement system must now hold the money and confirm each order\n"
 		if answer == partner.Refused {
 			verb, result, in.Reason = "refuse", "refused: %s\n", cmd.Flag("reason").Value.String()
 		}
@@ -70,7 +70,7 @@ func withGroupAnswer(cmd *cobra.Command, answer string) *cobra.Command {
 		if answerable := partner.Answerable(group, answer); len(answerable) > 0 {
 			in.Count = uint32(len(answerable))
 			in.Amount, _ = partner.Sum(answerable)
-			if err := confirm(cmd, yes, "%s the request of %s to hold %s for %s?", verb, answerable[0].Partner, ordersText(answerable), countText(int(answerable[0].Hours), "hour")); err != nil {
+			if err := confirm(cmd, yes, "%s the request from %s to hold %s for %s?", verb, answerable[0].Partner, ordersText(answerable), countText(int(answerable[0].Hours), "hour")); err != nil {
 				return err
 			}
 		}
@@ -91,13 +91,13 @@ func withGroupWithdrawal(cmd *cobra.Command) *cobra.Command {
 			if !h.Received && h.EndedAtMs == 0 && !h.Withdrawn && h.Longer == "" {
 				withdrawable = append(withdrawable, h)
 			} else if h.EndedAtMs == 0 && !h.Received && !h.Withdrawn {
-				note(cmd, "order %s stays held, because the police or a court requested it; to withdraw it too: risknet hold withdraw %s", oneLine(h.Order), h.Id)
+				note(cmd, "order %s stays held, because the police or a court requested the hold; to withdraw that request too, run: risknet hold withdraw %s", oneLine(h.Order), h.Id)
 			}
 		}
 		if len(withdrawable) == 0 {
-			return bilingual.Errorf("该批请求中没有本机构可以撤回的订单", "group: has no request that you can withdraw; see risknet hold list --group %s", group[0].Group)
+			return bilingual.Errorf("该批请求中没有本机构可以撤回的订单", "group: this group has no request that you can withdraw; see risknet hold list --group %s", group[0].Group)
 		}
-		if err := confirm(cmd, yes, "withdraw your request to %s about %s?", withdrawable[0].Partner, ordersText(withdrawable)); err != nil {
+		if err := confirm(cmd, yes, "withdraw your request that %s hold %s?", withdrawable[0].Partner, ordersText(withdrawable)); err != nil {
 			return err
 		}
 		for i, h := range withdrawable {
@@ -110,7 +110,7 @@ func withGroupWithdrawal(cmd *cobra.Command) *cobra.Command {
 	})
 }
 
-// groupsText returns one line for each group among the holds that have not ended.
+// groupsText returns one line for each group. It ignores holds that have ended.
 func groupsText(holds []*apiv1.Hold) string {
 	var ids []string
 	groups := map[string][]*apiv1.Hold{}

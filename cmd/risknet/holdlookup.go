@@ -13,15 +13,15 @@ import (
 
 func awaitsAnswer(h *apiv1.Hold) bool { return h.State == partner.Asked || fields.WantsLaterEnd(h) }
 
-// holdPredicates selects, for each command, the holds (requests to delay a payout) that it can
-// change. A user may specify a hold by its purchase order, which can have several open holds. The
-// predicates narrow these candidates in turn. A predicate that matches no candidate is skipped.
+// holdPredicates maps each command to filters that select the holds it can change. A user may
+// specify a hold by its order number, but an order can have several open holds. The filters are
+// applied to those holds in order. A filter that matches none of them is skipped.
 var holdPredicates = map[string][]func(*apiv1.Hold) bool{
 	partner.Withdraw: {func(h *apiv1.Hold) bool { return !h.Withdrawn }},
 	partner.Extend:   {fields.IsHeld, func(h *apiv1.Hold) bool { return !h.Withdrawn }},
 	"allow":          {awaitsAnswer, func(h *apiv1.Hold) bool { return h.AllowedBy == "" }},
 	"refuse":         {awaitsAnswer},
-	"place":          {func(h *apiv1.Hold) bool { return h.ToDo != "" || h.Longer == partner.Asked }}, // Longer: state of an extension
+	"place":          {func(h *apiv1.Hold) bool { return h.ToDo != "" || h.Longer == partner.Asked }}, // Longer is the state of an extension request
 	"release":        {fields.IsHeld, func(h *apiv1.Hold) bool { return h.ToDo == partner.ToRelease }},
 	"return":         {fields.IsHeld},
 	"notice":         {fields.IsHeld},
@@ -71,7 +71,7 @@ func findHoldID(ctx context.Context, c *client.Client, text, command string) (st
 	case len(holds) == 0:
 		return "", bilingual.Errorf("没有编号或订单号为 %q 的止付请求；全部请求见 risknet hold list", "id: %q is not the id or order number of any hold that you have %s; see risknet hold list", text, directionName)
 	case len(holds) > 1:
-		return "", bilingual.Errorf("订单 %[2]q 有 %[1]d 个未办结的止付请求，请填写其中一个的编号（见 risknet hold list）", "id: there are %d open holds of order %q; name one by its id (risknet hold list %s), such as %s of %s", len(holds), text, text, holds[0].Id, holds[0].Partner)
+		return "", bilingual.Errorf("订单 %[2]q 有 %[1]d 个未办结的止付请求，请填写其中一个的编号（见 risknet hold list）", "id: there are %d open holds for order %q; run \"risknet hold list %s\" and specify one hold by its id, such as %s (partner %s)", len(holds), text, text, holds[0].Id, holds[0].Partner)
 	}
 	return holds[0].Id, nil
 }

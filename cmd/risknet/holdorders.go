@@ -33,8 +33,8 @@ Your node does not know which orders were delivered. To leave some orders out, r
 Requests for several orders of one merchant form a group. The partner gets one inbox entry for the
 group, and can answer all of its requests at once.`
 
-// storedOrdersFlags holds the flags with which `hold ask` finds a merchant's purchase orders by
-// itself. It finds them in the stored answers to this institution's payment checks.
+// storedOrdersFlags holds the flags that make `hold ask` look up a merchant's purchase orders in
+// the stored answers to this institution's payment checks.
 type storedOrdersFlags struct {
 	since       string
 	yes, dryRun bool
@@ -55,8 +55,8 @@ type paidOrderJSON struct {
 	Amount   string `json:"amount"` // in major units, as in a table
 	Currency string `json:"currency"`
 
-	minor, paidAt int64
-	isApproved    bool // the institution has reported that the payment went through
+	minor, paidAt int64 // amount in minor units; Unix time in milliseconds
+	isApproved    bool  // the institution has reported that the payment went through
 }
 
 // paidOrderOf builds an order from stored answers that share a transaction id. If no hold can be
@@ -66,7 +66,7 @@ func paidOrderOf(answers []*apiv1.Decision) (order paidOrderJSON, reason string)
 	for _, d := range answers {
 		outcomes = append(outcomes, d.Outcomes...)
 		if p := d.Payment; p.Amount > 0 && order.minor != 0 && (p.Amount != order.minor || p.Currency != order.Currency) {
-			return order, "its answers have different amounts"
+			return order, "its checks have different amounts"
 		} else if p.Amount > 0 {
 			order = paidOrderJSON{Order: p.TransactionId, Amount: strings.ReplaceAll(figures.Money(p.Amount, p.Currency), ",", ""), Currency: p.Currency, minor: p.Amount, paidAt: cmp.Or(p.TimeMs, d.AtMs)}
 		}
@@ -118,14 +118,14 @@ func (o *storedOrdersFlags) readAnswers(cmd *cobra.Command, c *client.Client, me
 	}); err != nil {
 		return nil, err
 	}
-	// The three times say since when the nodes keep any answers, "allow" answers and stricter
-	// answers.
+	// The nodes have three retention cutoffs: for all answers, for "allow" answers and for stricter
+	// answers. If the search starts before any of them, answers may be missing.
 	noteGaps(cmd, gaps, from < max(gaps.KeptFromMs, gaps.AllowedFromMs, gaps.AdvisedFromMs))
 	return answers, nil
 }
 
-// findOrders returns the merchant's orders, the oldest first. It prints how many payments it
-// leaves out, and why.
+// findOrders returns the merchant's orders, oldest first. It prints how many payments it skips,
+// and why.
 func (o *storedOrdersFlags) findOrders(cmd *cobra.Command, c *client.Client, template *apiv1.AskHoldRequest) (orders []paidOrderJSON, err error) {
 	answers, err := o.readAnswers(cmd, c, template.Merchant)
 	if err != nil {
@@ -156,7 +156,7 @@ func (o *storedOrdersFlags) findOrders(cmd *cobra.Command, c *client.Client, tem
 	})
 	if len(orders) == 0 {
 		return nil, bilingual.Errorf("已保存的应答中没有该商户在此期间可止付的订单；请核对商户号和时间，或用 --file 提供订单",
-			"merchant: your stored answers contain no eligible order from this merchant since %s; check the identifier and the time, or give the orders with --file", o.since)
+			"merchant: your stored answers contain no eligible order from this merchant since %s; check --merchant and --since, or pass the orders with --file", o.since)
 	}
 	return orders, nil
 }
@@ -166,7 +166,7 @@ func (order paidOrderJSON) request(template *apiv1.AskHoldRequest, number string
 		Code: template.Code, Words: template.Words, Hours: template.Hours}
 }
 
-// readTemplate builds a request from the flags, with the values that all requests share.
+// readTemplate reads from the flags the values that all requests share.
 func (o *storedOrdersFlags) readTemplate(cmd *cobra.Command, defaults *holdDefaults) (*apiv1.AskHoldRequest, error) {
 	requireFlags(cmd, "merchant", "partner", "code")
 	if err := missingFlagsError(cmd); err != nil {
@@ -174,7 +174,7 @@ func (o *storedOrdersFlags) readTemplate(cmd *cobra.Command, defaults *holdDefau
 	}
 	if defaults.amount != (amountFlags{}) || defaults.texts["reference"] != "" || defaults.texts["until"] != "" {
 		return nil, bilingualUsage("--since 按支付金额止付最多 72 小时，不能与金额或文书同时使用；如有需要，请用 --file",
-			"since: always asks to hold the paid amount, for 72 hours at most; to set an amount or a reference, give the orders with --file")
+			"since: this flag always requests a hold on the amount paid, for at most 72 hours; to set an amount or a reference, pass the orders with --file")
 	}
 	texts := maps.Clone(defaults.texts)
 	texts["order"], texts["amount"], texts["currency"] = "1", "1", cmp.Or(texts["currency"], "CNY") // dummy values, so that the template is valid
@@ -226,14 +226,14 @@ func (o *storedOrdersFlags) requestHolds(cmd *cobra.Command, defaults *holdDefau
 			}
 		}
 		if covered := len(orders) - len(newOrders); covered > 0 && (o.dryRun || len(newOrders) > 0) {
-			note(cmd, "%s left out, because you have asked about them before", countText(covered, "order"))
+			note(cmd, "%s left out, because of your earlier hold requests", countText(covered, "order"))
 		}
 		if o.dryRun {
 			return emit(cmd, append([]paidOrderJSON{}, newOrders...), func(w io.Writer) { printPaidOrders(w, newOrders) })
 		}
 		if len(newOrders) > 0 {
 			printPaidOrders(cmd.ErrOrStderr(), newOrders)
-			if err := confirm(cmd, o.yes, "ask %s to hold the money of %s for %s?", template.Partner, countText(len(newOrders), "order"), countText(int(cmp.Or(template.Hours, partner.MaxHoldHours)), "hour")); err != nil {
+			if err := confirm(cmd, o.yes, "ask %s to hold the money from %s for %s?", template.Partner, countText(len(newOrders), "order"), countText(int(cmp.Or(template.Hours, partner.MaxHoldHours)), "hour")); err != nil {
 				return err
 			}
 		}
@@ -267,9 +267,9 @@ func printPaidOrders(w io.Writer, orders []paidOrderJSON) {
 func (o *storedOrdersFlags) refuseUnusedFlags(hasOtherOrders bool) error {
 	switch {
 	case o.since == "" && o.dryRun:
-		return bilingualUsage("--dry-run 只能与 --since 同时使用", "dry-run: works only with --since; leave it out to send the request")
+		return bilingualUsage("--dry-run 只能与 --since 同时使用", "dry-run: this flag works only with --since; omit --dry-run to send the request")
 	case o.since != "" && hasOtherOrders:
-		return bilingualUsage("--since 不能与订单号或 --file 同时使用", "since: takes the orders from your stored answers; leave out the order and --file")
+		return bilingualUsage("--since 不能与订单号或 --file 同时使用", "since: this flag finds the orders in your stored answers, so it cannot be used with an order number or --file")
 	}
 	return nil
 }

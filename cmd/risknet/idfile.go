@@ -25,7 +25,7 @@ type idFile struct {
 	ids          []inputID
 	skippedCount int  // number of records without an id
 	isFirstPage  bool // the input is one page of a longer result
-	isTable      bool // a spreadsheet may have altered the ids
+	isTable      bool // the input is a table, so a spreadsheet may have altered the ids
 }
 
 func readIDFile(cmd *cobra.Command, path string, fields []string) ([]inputID, error) {
@@ -42,13 +42,13 @@ func readIDFile(cmd *cobra.Command, path string, fields []string) ([]inputID, er
 		return nil, err
 	}
 	if f.isFirstPage {
-		note(cmd, "%s has only the first page of risknet list find, and there are more listings; risknet list export writes all listings", f.name)
+		note(cmd, "%s has only the first page of results from \"risknet list find\"; to get all listings, use \"risknet list export\"", f.name)
 	}
 	if len(f.ids) == 0 {
-		return nil, fmt.Errorf("file: %s has no id; nothing was sent", f.name)
+		return nil, fmt.Errorf("file: %s has no ids; nothing was sent", f.name)
 	}
 	if f.skippedCount > 0 {
-		note(cmd, "records left out (%s): in %s, they have no %s", formatCount(f.skippedCount), f.name, fields[0])
+		note(cmd, "records left out (%s): their %[3]s field is missing or empty in %[2]s", formatCount(f.skippedCount), f.name, fields[0])
 	}
 	f.isTable = f.isTable || strings.HasSuffix(strings.ToLower(path), ".csv")
 	return f.ids, f.verifyTrailingZeros(cmd)
@@ -60,7 +60,7 @@ func (f *idFile) read(in io.Reader) error {
 		return err
 	}
 	if text.Sheet != "" {
-		return fmt.Errorf("file: %s is a workbook, and a spreadsheet changes an id such as 41.10 to 41.1; use the CSV file of the console, or the ids as text", f.name)
+		return fmt.Errorf("file: %s is a workbook, and spreadsheets change ids such as 41.10 to 41.1; use the CSV file exported by the console, or a plain text file of ids", f.name)
 	}
 	for lineNumber := 1; ; lineNumber++ {
 		line, err := text.ReadString('\n')

@@ -22,24 +22,24 @@ import (
 // reportFlags are the fields of a listing that can be set for a whole import.
 var reportFlags = []struct{ name, value, usage string }{
 	{"code-table", "", codeTableHelp},
-	{"code", "99", "risk type, as a number or a name from \"risknet codes\", for any kind of identifier"},
+	{"code", "99", "risk type, as a number or a name from \"risknet codes\"; applies to any kind of identifier"},
 	{"level", "2", "severity of the risk: 1 (most severe), 2 or 3"},
 	{"list", "black", "list to put the identifiers on: black, hint or watch"},
 	{"expires", "720h", "when the listings expire: after a duration such as 30d, at a given time, or at the end of a day such as 2026-12-31"},
-	{"advice", "", "action that you recommend: allow, observe, step_up, limit, delay_settlement, hold_funds or deny (default: observe on the watch list, step_up on the hint list, deny on the black list; but step_up on the black list at level 3)"},
+	{"advice", "", "action that you recommend: allow, observe, step_up, limit, delay_settlement, hold_funds or deny (default: observe for the watch list, step_up for the hint list and for level 3 of the black list, otherwise deny)"},
 	{"origin", "own", "where the information comes from: own or own:NAME (your own cases), authority:NAME, or copy:NAME (somebody else's list); for un-xml and ofac-sdn, the default is the authority that publishes the list"},
 	{"tier", "2", "strength of the evidence: 0 suspicion, 1 probable, 2 established by an inquiry, 3 judged or confessed"},
 	{"role", "suspect", "role of the listed party in the case: suspect, victim or linked"},
-	{"category", "", "category of the risk, as a short free text"},
+	{"category", "", "category of the risk, as short free text"},
 	{"purposes", "all", "purposes for which others may use the listings: all, or any of onboarding, transaction_screening, aml and investigation, joined with +"},
 	{"phases", "", "use the listings only in checks before (pre), during (in) or after (post) a payment; join several with +, such as pre+in (default: all phases)"},
 	{"legal-basis", "", "legal basis for the report, as free text"},
 	{"channel", "", "how you learned of the risk, as a source channel from \"risknet codes\""},
-	{"reference", "", "case or reference number, such as the number that an authority has given to the case"},
+	{"reference", "", "case or reference number, such as a case number assigned by an authority"},
 	{"handling", "0", "action that your institution took, as the number of a handling result from \"risknet codes\""},
 	{"occurred-from", "", "when the reported incident began"}, {"occurred-to", "", "when the reported incident ended"},
 	{"found", "", "when the reported incident was discovered"}, {"effective", "", "when the listing comes into force"}, {"review", "", "when the listing is due for review (default: halfway to its expiry)"},
-	{"source-date", "", "date of the source of the information (default: the day of the import)"},
+	{"source-date", "", "date of the source data (default: the day of the import)"},
 	{"note", "", "note in English, which every member can read"}, {"note-zh", "", "note in Chinese, which every member can read"},
 	{"exit-how", "", "how the listed party can appeal"}, {"exit-papers", "", "documents that the listed party needs for an appeal"},
 	{"exit-whom", "", "whom the listed party should contact to appeal"}, {"exit-days", "7", "number of days within which an appeal is answered"},
@@ -50,10 +50,10 @@ type importOptions struct {
 	source                 string
 	ownAdvice              string
 	table                  *tableFlags
-	format                 client.Format // as the file was read
+	format                 client.Format // format used to read the file
 	dryRun, yes, sync      bool
 	anybody, exact, strict bool
-	isListConfirmed        bool
+	isListConfirmed        bool // set by --paid-too
 }
 
 func newListImportCommand() *cobra.Command {
@@ -62,7 +62,7 @@ func newListImportCommand() *cobra.Command {
 		Long: `Reports every identifier in FILE to the network, which creates a listing for it. Use - to read
 standard input. Invalid lines are rejected with their line number and the reason, and the other
 lines are imported. One line can have several identifiers, such as a merchant and its phone
-number. These form a case: they count as one report, and their listings end together.
+number. Such identifiers form a case: they count as one report, and their listings end together.
 
 You can safely run an interrupted import again, because listings with the same data stay
 unchanged. A later import renews the listings that are still in the file.
@@ -80,7 +80,7 @@ ends if its identifier is no longer in the file.
 
 If only one institution has listed an identifier, the strictest advice for its payments is step_up
 (verify the person again). To make your own nodes deny these payments anyway, add "--here deny".
-This lasts until the listing expires or is lifted.`,
+Your nodes then deny them until the listing expires or is lifted.`,
 		Example: "  risknet list import --kind ip --format ipsum ipsum.txt\n" +
 			"  risknet list import --format csv --column number=phone --column why=note --level 1 phones.csv\n" +
 			"  risknet list import --format csv --column id=merchant --column tel=phone --column why=note merchants.csv\n" +
@@ -100,7 +100,7 @@ This lasts until the listing expires or is lifted.`,
 	flags.BoolVar(&o.anybody, "anybody", false, "accept very broad values, such as com.cn or 11.0.0.0/8; useful only for the hub, because checks ignore such listings from members")
 	flags.StringVar(&o.source, "source", "", "`name` of this list; --sync compares the file with earlier imports of the same name (default: taken from the file name, such as \"fraud\" for fraud-2026-12-22.csv)")
 	flags.BoolVar(&o.exact, "exact", false, "accept numbers that look rounded by a spreadsheet, such as 6222021234567890000 (only zeros after the 15th digit)")
-	flags.BoolVar(&o.isListConfirmed, "paid-too", false, "confirm that the file is correct; otherwise the import warns you or stops if it lists an unusual number of recent payees")
+	flags.BoolVar(&o.isListConfirmed, "paid-too", false, "confirm that the file is correct; without this flag, the import warns or stops if the file contains unusually many recent payees")
 	flags.BoolVar(&o.sync, "sync", false, "also end your earlier listings from this source (see --source) if their identifiers are no longer in the file")
 	flags.BoolVar(&o.strict, "strict", false, "reject a record if its notes contain a personal number, such as a phone or card number (default: mask the number)")
 	for _, f := range reportFlags {
@@ -124,7 +124,7 @@ func runImport(cmd *cobra.Command, o importOptions, paths []string) error {
 		return err
 	}
 	template.Anybody = o.anybody
-	file, size, changed, err := openInputs(cmd, paths)
+	file, size, modTime, err := openInputs(cmd, paths)
 	if err != nil {
 		return err
 	}
@@ -141,7 +141,7 @@ func runImport(cmd *cobra.Command, o importOptions, paths []string) error {
 	}
 	m := newMeter(cmd, "import", size)
 	defer m.finish()
-	lines, err := o.openRows(cmd, &template, m.countBytes(in), changed)
+	lines, err := o.openRows(cmd, &template, m.countBytes(in), modTime)
 	if err == nil {
 		err = client.RefuseInspectionFile(lines.Unused)
 	}
@@ -156,7 +156,7 @@ func runImport(cmd *cobra.Command, o importOptions, paths []string) error {
 		return err
 	}
 	defer c.Close()
-	im.HasRead = func() { _ = file.Close() } // see exitIfStuck
+	im.HasRead = func() { _ = file.Close() } // called when reading stops; closing the file disarms exitIfStuck
 	start := time.Now()
 	result, err := im.Run(cmd.Context(), lines)
 	m.finish()
@@ -165,9 +165,9 @@ func runImport(cmd *cobra.Command, o importOptions, paths []string) error {
 	noteLeftOut(cmd, lines, result)
 	noteSuspended(cmd, result)
 	notePredictedShrinkage(cmd, result.PredictedShrinkage)
-	var unlifted error // listings that the file does not name
+	var liftErr error // error from lifting the listings that are absent from the file
 	if onlyLiftsMissing(err) {
-		unlifted, err = err, nil
+		liftErr, err = err, nil
 	}
 	if err := errors.Join(err, rejects.close()); err != nil {
 		noteUnfinished(cmd, result, rejects)
@@ -176,17 +176,17 @@ func runImport(cmd *cobra.Command, o importOptions, paths []string) error {
 	out := importOf(result, rejects, time.Since(start))
 	out.LeftOut, out.Paid = lines.SkippedByReason(), paidResult
 	err = emit(cmd, out, func(w io.Writer) { printImport(w, result, rejects, o.dryRun) })
-	if unlifted != nil {
-		return errors.Join(unlifted, err)
+	if liftErr != nil {
+		return errors.Join(liftErr, err)
 	}
 	return cmp.Or(err, allRejectedError(result, rejects))
 }
 
-// connect readies an import, and compares its list with payments. A dry run needs no network, except with --sync.
-// Without a node, its list is not compared.
+// connect prepares an import and compares the list with payments. A dry run without --sync also works offline,
+// in which case the comparison is skipped.
 func (o *importOptions) connect(cmd *cobra.Command, path string, im *client.Importer, lines *client.RowReader, in io.Reader) (*client.Client, *paymentComparison, error) {
 	if o.dryRun && !o.sync {
-		im.Cases = true // assumed, because a dry run does not ask for the protocol
+		im.Cases = true // assume that the protocol supports cases; a dry run does not query it
 		im.HubKeys = countHubKeys(cmd)
 		comparison, err := o.comparePaidDryRun(cmd, path, im, lines, in)
 		return &client.Client{}, comparison, err
@@ -196,7 +196,7 @@ func (o *importOptions) connect(cmd *cobra.Command, path string, im *client.Impo
 		return nil, nil, err
 	}
 	if o.sync || lines.HasDelistingDates() {
-		im.Standing = c
+		im.Standing = c // provides the current listings, some of which may need lifting
 	}
 	comparison, err := o.comparePaid(cmd, c, im, lines, in)
 	if err != nil {
@@ -205,7 +205,8 @@ func (o *importOptions) connect(cmd *cobra.Command, path string, im *client.Impo
 	return c, comparison, err
 }
 
-// onlyLiftsMissing reports whether the import did everything except lifting the listings that the file does not name.
+// isLiftOnlyError reports whether err means that the import succeeded, except that it did not lift the listings
+// that are absent from the file.
 func onlyLiftsMissing(err error) bool {
 	_, isShrunk := errors.AsType[*client.ShrunkError](err)
 	_, isUnread := errors.AsType[*client.UnreadableLinesError](err)
@@ -215,11 +216,11 @@ func onlyLiftsMissing(err error) bool {
 // noteUnfinished prints the result of an import that was interrupted, or that was written as a draft.
 func noteUnfinished(cmd *cobra.Command, r client.ImportResult, rejects *rejectsFile) {
 	if r.Accepted > 0 {
-		note(cmd, "%s", inLocale("import: "+countText(r.Accepted, "listing")+" accepted before the interruption; run it again to go on", "导入中断前已报送 "+formatCount(r.Accepted)+" 条；请再次运行以继续"))
+		note(cmd, "%s", inLocale("import: "+countText(r.Accepted, "listing")+" accepted before the interruption; run the command again to continue", "导入中断前已报送 "+formatCount(r.Accepted)+" 条；请再次运行以继续"))
 	}
 	noteUndo(cmd, r)
 	if writesDraft(cmd) && r.Rejected > 0 {
-		note(cmd, inLocale("import: %s of %s read are not in the draft; %s says why, line by line", "有 %s 条（共 %s 条）未写入草稿；逐行原因见 %s"), formatCount(r.Rejected), formatCount(r.Read), rejects.name())
+		note(cmd, inLocale("import: the draft omits %s of %s records; see %s for the reasons", "有 %s 条（共 %s 条）未写入草稿；逐行原因见 %s"), formatCount(r.Rejected), formatCount(r.Read), rejects.name())
 	}
 }
 
@@ -229,16 +230,16 @@ func allRejectedError(r client.ImportResult, rejects *rejectsFile) error {
 	if r.Rejected == 0 || r.Rejected < r.Read {
 		return nil
 	}
-	return fmt.Errorf("import: nothing was accepted: %s read, all rejected; %s says why, line by line", formatCount(r.Read), rejects.name())
+	return fmt.Errorf("import: nothing was accepted: %s read, all rejected; see %s for the reasons", formatCount(r.Read), rejects.name())
 }
 
 // openRows begins to read the file. It returns an error if the kind of its identifiers is unknown.
-func (o *importOptions) openRows(cmd *cobra.Command, template *client.Report, in io.Reader, changed time.Time) (*client.RowReader, error) {
+func (o *importOptions) openRows(cmd *cobra.Command, template *client.Report, in io.Reader, modTime time.Time) (*client.RowReader, error) {
 	return o.table.open(cmd, in, func(in io.Reader, options client.RowOptions) (*client.RowReader, error) {
 		if options.Zone != nil {
 			template.SetZone(options.Zone)
 		}
-		lines, err := template.OpenRows(in, changed, options)
+		lines, err := template.OpenRows(in, modTime, options)
 		if err != nil {
 			return nil, err
 		}
@@ -249,27 +250,27 @@ func (o *importOptions) openRows(cmd *cobra.Command, template *client.Report, in
 	})
 }
 
-// unknownKindError is the error for a file that does not say which kind of subjects it names. If its first lines have
-// equally many separators, it is probably a table without a known title.
+// unknownKindError returns the error for a file whose kind of identifier is unknown. If the first two lines have
+// the same number of separators, the file is probably a table with unrecognized column titles.
 func unknownKindError(lines *client.RowReader) error {
 	rows := lines.Peek()
 	for _, separator := range []string{",", ";", "\t"} {
 		if len(rows) > 1 && strings.Contains(rows[0].Text, separator) && strings.Count(rows[0].Text, separator) == strings.Count(rows[1].Text, separator) {
 			return bilingualUsage("未识别出标识所在的列：请用 --column 指明，如 --column '联系号码=phone'；如每行为一个标识，请用 --kind 指明类型",
-				"kind: no column title was recognised; name the column with the identifiers, such as --column 'contact number=phone', or use --kind if each line is one identifier")
+				"kind: no column title was recognised; specify which column contains the identifiers, such as --column 'contact number=phone', or use --kind if each line is one identifier")
 		}
 	}
 	_, err := parseKind("")
 	return err
 }
 
-// prepareImport connects to the node. At a terminal it first asks for a confirmation.
+// prepareImport connects to the node. At a terminal it first asks for confirmation.
 func prepareImport(cmd *cobra.Command, o importOptions, path string, im *client.Importer) (*client.Client, error) {
 	if writesDraft(cmd) && (o.sync || o.ownAdvice != "") {
-		return nil, usagef("draft: cannot be used with --sync or --here, because they depend on the results of the reports; leave them out")
+		return nil, usagef("draft: --draft cannot be used with --sync or --here, which depend on the results of the reports; omit --sync and --here")
 	}
 	if path != "-" && !o.dryRun && isTerminal(os.Stdin) && isTerminal(os.Stderr) {
-		if err := confirm(cmd, o.yes, "Report %s to the whole network on the %s list?", path, im.Template.Item.List); err != nil {
+		if err := confirm(cmd, o.yes, "Add the identifiers in %s to the network's shared %s list?", path, im.Template.Item.List); err != nil {
 			return nil, err
 		}
 	}
@@ -277,7 +278,7 @@ func prepareImport(cmd *cobra.Command, o importOptions, path string, im *client.
 	if err != nil {
 		return nil, err
 	}
-	if o.format != client.FormatCSV && o.format != client.FormatNDJSON { // there each row may have its own code and end
+	if o.format != client.FormatCSV && o.format != client.FormatNDJSON { // in CSV and NDJSON, each row may have its own code and expiry
 		if err := fitExpiry(cmd, c, &im.Template); err != nil {
 			c.Close()
 			return nil, err
@@ -298,7 +299,7 @@ func prepareImport(cmd *cobra.Command, o importOptions, path string, im *client.
 	return c, nil
 }
 
-// sourceOf returns the name of the list; empty if it has none.
+// sourceOf returns the name of the list, or "" if it has none.
 func (o *importOptions) sourceOf(path string) string {
 	if o.source == "" && path != "-" {
 		return client.SourceOf(path)
@@ -327,16 +328,16 @@ func parseOwnAdvice(name string) (*client.OwnExceptions, error) {
 		return nil, bilingualUsage("--here 有误：%v", "here: %v", err)
 	}
 	if advice == risk.Allow {
-		return nil, usagef("here: allow has no effect on an identifier that you list; choose a stricter advice, or allow an identifier with \"risknet override put\"")
+		return nil, usagef("here: \"allow\" has no effect on an identifier that you list; choose stricter advice, or allow an identifier with \"risknet override put\"")
 	}
 	return &client.OwnExceptions{Advice: advice}, nil
 }
 
-// fitExpiry calls [client.Client.FitLife], and names --expires in its error.
+// fitExpiry enforces the network's maximum listing lifetime. If --expires exceeds it, the error explains the limit.
 func fitExpiry(cmd *cobra.Command, c *client.Client, template *client.Report) error {
 	err := c.FitLife(cmd.Context(), template, cmd.Flags().Changed("expires"))
 	if lifeErr, ok := errors.AsType[*client.LifetimeError](err); ok {
-		return bilingualUsage("风险类型 %d 的名单记录在本网络最长 %d 天，请将 --expires 设为 %dd 或更短", "expires: a listing of code %d can last %d days at most in this network; give --expires %dd or less", lifeErr.Code, lifeErr.Days, lifeErr.Days)
+		return bilingualUsage("风险类型 %d 的名单记录在本网络最长 %d 天，请将 --expires 设为 %dd 或更短", "expires: a listing with code %d can last at most %d days in this network; use --expires %dd or less", lifeErr.Code, lifeErr.Days, lifeErr.Days)
 	}
 	return err
 }
@@ -358,7 +359,7 @@ func reportTemplate(cmd *cobra.Command, kindName string) (client.Report, error) 
 	for _, f := range reportFlags {
 		value, _ := cmd.Flags().GetString(f.name)
 		if f.name == "code-table" || !cmd.Flags().Changed(f.name) && (f.name == "code" || f.name == "role") {
-			continue // the type says the role, if it is that of a victim
+			continue // code-table was set above; skip the defaults, since a risk type can imply the victim role
 		}
 		if f.name == "origin" && !cmd.Flags().Changed(f.name) {
 			value = client.OriginOf(format)
@@ -370,37 +371,37 @@ func reportTemplate(cmd *cobra.Command, kindName string) (client.Report, error) 
 	return template, chooseCodeTable(cmd, &template)
 }
 
-// isOnePerLine reports whether each line of a format is an identifier. The user has to name its kind.
+// isOnePerLine reports whether the format has one identifier per line. Such formats require --kind.
 func isOnePerLine(format client.Format) bool {
 	return format == client.FormatValues || format == client.FormatIPsum
 }
 
-// noteReading prints how the dates and risk types in the file were understood, and the records for which
-// that has consequences.
+// noteInterpretation prints how the dates and codes in the file were interpreted, and how many records
+// or listings were affected.
 func noteReading(cmd *cobra.Command, path string, im *client.Importer, result client.ImportResult) {
 	sourceDay := time.UnixMilli(im.Template.Item.SourceDate).Format(time.DateOnly)
 	if result.Zone != "" {
 		note(cmd, inLocale("dates are read in the time zone %s", "日期按 %s 时区计算"), result.Zone)
 	}
-	if result.Unnamed != nil {
+	if result.Unnamed != nil { // unknown risk codes
 		records := result.Unnamed.Records
 		for _, code := range slices.Sorted(maps.Keys(records)) {
-			note(cmd, inLocale("code %d, of %s, is not a risk type of the PCAC; the nearest is %d; see risknet codes", "代码 %d（%s 条记录）不是支付清算协会的风险类型，最接近的是 %d；见 risknet codes"),
+			note(cmd, inLocale("code %d (used in %s) is not a PCAC risk type; the nearest is %d; see risknet codes", "代码 %d（%s 条记录）不是支付清算协会的风险类型，最接近的是 %d；见 risknet codes"),
 				code, inLocale(countText(records[code], "record"), formatCount(records[code])), rules.NearestRiskCode(int64(code)))
 		}
 	}
 	noteAmbiguousTypes(cmd, path, result)
-	if result.Unlisted != nil {
+	if result.Unlisted != nil { // institution codes that are not in the directory
 		for _, line := range result.Unlisted.Lines(im.Keys) {
 			note(cmd, "%s", line)
 		}
 	}
 	if result.Stale > 0 {
-		note(cmd, inLocale("%s has not changed since %s, so it is too old to renew its listings; fetch it again, or give --source-date if it is up to date",
+		note(cmd, inLocale("%s has not changed since %s, so it is too old to renew its listings; download the file again, or set --source-date if the file is up to date",
 			"%s 自 %s 起没有更新，已超过名单记录的有效期，因此不会续期；请重新获取，如确为最新请加 --source-date"), path, sourceDay)
 	}
 	if result.Kept > 0 {
-		note(cmd, inLocale("%s missing from the file were kept, because they were reported after the date of the file, %s; if the file is newer, give a later --source-date",
+		note(cmd, inLocale("kept %s missing from the file, because the file's date (%s) is earlier than the report date; if the file is newer than that, set a later --source-date",
 			"文件中没有的 %s 条名单记录已保留：其报送时间晚于文件生成日期 %s；如文件为最新请用 --source-date 指定更晚的日期"), inLocale(countText(result.Kept, "listing"), formatCount(result.Kept)), sourceDay)
 	}
 }
@@ -411,20 +412,20 @@ type importJSON struct {
 	Unchanged   int     `json:"unchanged"`
 	Revised     int     `json:"revised"`
 	Extended    int     `json:"extended"`
-	Suspended   int     `json:"suspended,omitempty"` // the hub has suspended them, and they stay suspended
+	Suspended   int     `json:"suspended,omitempty"` // listings that remain suspended by the hub
 	Rejected    int     `json:"rejected"`
 	RejectsFile string  `json:"rejects_file"`
 	Seconds     float64 `json:"seconds"`
 	Size        uint64  `json:"size"`
 	Ended       int     `json:"ended"`
 	Lifted      int     `json:"lifted"`
-	Here        int     `json:"here,omitempty"`
-	Moved       int     `json:"moved,omitempty"`
-	Masked      int     `json:"masked,omitempty"` // records with a number of a person in free text
+	Here        int     `json:"here,omitempty"`   // own exceptions set by --here
+	Moved       int     `json:"moved,omitempty"`  // listings replaced because their token changed
+	Masked      int     `json:"masked,omitempty"` // records in which a personal number was masked
 
-	LeftOut map[string]int `json:"left_out,omitempty"` // of a published list, by reason
-	Paid    *paidJSON      `json:"paid,omitempty"`     // subjects of the list in payments before the import
-	Undo    string         `json:"undo,omitempty"`     // the range for list undo that takes the import back
+	LeftOut map[string]int `json:"left_out,omitempty"` // skipped records of a published list, by reason
+	Paid    *paidJSON      `json:"paid,omitempty"`     // comparison of the list with earlier payments
+	Undo    string         `json:"undo,omitempty"`     // argument for `risknet list undo`
 }
 
 func importOf(r client.ImportResult, rejects *rejectsFile, duration time.Duration) importJSON {
@@ -449,8 +450,8 @@ func printImport(w io.Writer, r client.ImportResult, rejects *rejectsFile, dry b
 		fmt.Fprintln(w, inLocale(countText(r.Lifted, "standing listing")+" "+lifted, lifted+" "+formatCount(r.Lifted)+" 条名单记录"))
 	}
 	printCount(r.Own, "own exception", "%s kept while the listings are in force", "保留 %s 条自定义例外，直至名单记录终止")
-	printCount(r.Masked, "record", "personal numbers masked in the notes of %s, because every member can read them", "%s 条记录的备注含个人号码，已遮盖：备注对所有成员机构可见")
-	printCount(r.Moved, "listing", "%s hashed with the old token key ended, because they were reported again with the new key", "旧令牌密钥下的 %s 条名单记录已终止，已改用新密钥")
+	printCount(r.Masked, "record", "personal numbers masked in the notes of %s, because every member can read the notes", "%s 条记录的备注含个人号码，已遮盖：备注对所有成员机构可见")
+	printCount(r.Moved, "listing", "ended %s under the old token key; the identifiers were reported again with the new key", "旧令牌密钥下的 %s 条名单记录已终止，已改用新密钥")
 	rejects.print(w)
 	if r.Size > 0 {
 		fmt.Fprintf(w, inLocale("done (ledger size %d)\n", "已完成（账本大小 %d）\n"), r.Size)

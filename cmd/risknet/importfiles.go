@@ -21,7 +21,7 @@ func validateImportArgs(cmd *cobra.Command, args []string) error {
 	}
 	format, _ := cmd.Flags().GetString("format")
 	if len(args) > 1 && client.Format(format) != client.FormatOFAC {
-		return bilingualUsage("一次只能导入一个文件；文件名含空格时请加引号（仅 ofac-sdn 由 sdn.csv 和 alt.csv 两个文件组成）", "file: %s were named; import one after the other, or quote a name that has spaces (only ofac-sdn has two files, sdn.csv and alt.csv)", countText(len(args), "file"))
+		return bilingualUsage("一次只能导入一个文件；文件名含空格时请加引号（仅 ofac-sdn 由 sdn.csv 和 alt.csv 两个文件组成）", "file: %s were given; import one file at a time, and quote file names that contain spaces (only ofac-sdn uses two files, sdn.csv and alt.csv)", countText(len(args), "file"))
 	}
 	if len(args) == 2 {
 		return nil
@@ -48,9 +48,9 @@ func openInputs(cmd *cobra.Command, paths []string) (io.ReadCloser, int64, time.
 	return &twoFiles{io.MultiReader(first, strings.NewReader("\n\x1a\n"), second), first, second}, size + secondSize, modTime, nil
 }
 
-// validateWholeFile scans the whole input before anything is sent. A late line, such as the heading
-// "white list", may reveal that the rows below it must not be blacklisted. The file is then
-// rejected. The returned reader is positioned at the start of the input.
+// validateWholeFile scans the whole input before anything is sent. It rejects the file if a heading
+// such as "white list" shows that the rows below it must not be listed.
+// The returned reader is positioned at the start of the input.
 func (o *importOptions) validateWholeFile(cmd *cobra.Command, template client.Report, file io.Reader) (io.Reader, error) {
 	if o.dryRun {
 		return file, nil
@@ -66,7 +66,7 @@ func (o *importOptions) validateWholeFile(cmd *cobra.Command, template client.Re
 			return nil, err
 		}
 		if len(text) > maxPipedBytes {
-			note(cmd, "more than %d MiB came from a pipe, so the list was not checked in advance for sections that must not be imported, such as 白名单; give the name of a file", maxPipedBytes>>20)
+			note(cmd, "more than %d MiB came from a pipe, so the list was not checked in advance for sections that must not be imported, such as 白名单 (white list); to enable this check, pass a file name", maxPipedBytes>>20)
 			return io.MultiReader(bytes.NewReader(text), file), nil
 		}
 		seeker = bytes.NewReader(text)
@@ -99,10 +99,10 @@ func (f *twoFiles) Close() error { return cmp.Or(f.first.Close(), f.second.Close
 func noteLeftOut(cmd *cobra.Command, rows *client.RowReader, result client.ImportResult) {
 	noteSkippedRows(cmd, rows)
 	if missingFile := rows.MissingFile(); missingFile != "" {
-		note(cmd, "%s is missing; it has most of the aliases, so pass it as the second file", missingFile)
+		note(cmd, "%s is missing; it contains most of the aliases, so pass it as the second file", missingFile)
 	}
 	if result.Elsewhere > 0 { // listings kept because the missing file may have them
-		note(cmd, "%s that are not in the file were kept, because %s may contain them", countText(result.Elsewhere, "listing"), rows.MissingFile())
+		note(cmd, "kept %s not found in the file, because %s may contain the missing identifiers", countText(result.Elsewhere, "listing"), rows.MissingFile())
 	}
 }
 
@@ -111,13 +111,13 @@ func noteLeftOut(cmd *cobra.Command, rows *client.RowReader, result client.Impor
 const firstProtocolWithSources = 3
 
 // verifySources checks that the network's protocol can keep this list apart from the institution's
-// other lists. If it cannot, the result is an error for a list that the user has named, because the
-// network would refuse every line. For a public list, it is only a warning: a later import may
-// replace its listings.
+// other lists. If the protocol is too old and the user has named the list, it returns an error,
+// because the network would refuse every line. For a public list, it only warns that a later import
+// may replace the listings.
 func verifySources(cmd *cobra.Command, c *client.Client, o importOptions, origin risk.Origin) error {
 	hasName := origin.Kind == risk.OriginOwn && !origin.Ref.IsZero()
 	if o.source != "" && (hasName || origin.Kind != risk.OriginOwn) {
-		return bilingualUsage("--source 与 --origin 只能二选一，请去掉其中一项", "source: --source is for lists of your own cases, and --origin for other lists; give only one of them")
+		return bilingualUsage("--source 与 --origin 只能二选一，请去掉其中一项", "source: --source is for lists of your own cases, and --origin is for other lists; use only one of these flags")
 	}
 	hasName = hasName || o.source != ""
 	if !hasName && (o.format.Source() == "" || cmd.Flags().Changed("code")) {
@@ -128,8 +128,8 @@ func verifySources(cmd *cobra.Command, c *client.Client, o importOptions, origin
 		return err
 	}
 	if hasName {
-		return usagef("origin: the network has protocol %d in force, and naming your own lists needs %d; use only --origin own, or ask the hub to raise the protocol with risknet cluster protocol", network.Protocol, firstProtocolWithSources)
+		return usagef("origin: the network uses protocol %d, but naming your own lists requires protocol %d; use --origin own without a name, or ask the hub to raise the protocol with risknet cluster protocol", network.Protocol, firstProtocolWithSources)
 	}
-	note(cmd, "the network has protocol %d in force: if another list names the same subject with the same code, the later import replaces the earlier one; give each list its own code (--code) until the hub raises the protocol to %d", network.Protocol, firstProtocolWithSources)
+	note(cmd, "the network uses protocol %d: if two lists contain the same subject with the same code, the later import replaces the earlier listing; give each list its own code (--code) until the hub raises the protocol to %d", network.Protocol, firstProtocolWithSources)
 	return nil
 }

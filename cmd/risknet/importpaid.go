@@ -20,8 +20,8 @@ import (
 // ten times as many as any earlier import of the list.
 const largeImportMinSubjects = 1_000
 
-// minRecordsToCompare is the minimum length of a list that is compared with payments. A warning
-// needs at least 20 subjects that received payments, so a shorter list could never cause one.
+// minRecordsToCompare is the length below which a list is not compared with payments. A warning
+// requires at least 20 subjects that received payments, so a shorter list can never trigger it.
 const minRecordsToCompare = 20
 
 // paymentComparison is the result of comparing a blacklist with the institution's payments before
@@ -67,7 +67,7 @@ func (o *importOptions) comparePaid(cmd *cobra.Command, c *client.Client, import
 	}
 	file, ok := in.(io.ReadSeeker)
 	if !ok {
-		note(cmd, "the list was not compared with payments, because it came from a pipe and is too long to be read twice")
+		note(cmd, "the list was not compared with payments, because it came from a pipe and is too long to buffer in memory")
 		return nil, nil
 	}
 	position, err := file.Seek(0, io.SeekCurrent)
@@ -104,10 +104,10 @@ func (p *paymentComparison) sentence() explain.Text {
 // block unusual imports.
 func (p *paymentComparison) confirmUnusual(cmd *cobra.Command) error {
 	if len(p.UnreachableNodes) > 0 {
-		note(cmd, "the list was not compared with the payments of %s, which did not answer", strings.Join(p.UnreachableNodes, ", "))
+		note(cmd, "the list was not compared with the payments stored on %s, which did not answer", strings.Join(p.UnreachableNodes, ", "))
 	}
 	if len(p.NodesWithoutJournal) > 0 {
-		note(cmd, "the list was not compared with the payments of %s, where no journal is kept", strings.Join(p.NodesWithoutJournal, ", "))
+		note(cmd, "the list was not compared with the payments checked on %s, where no journal is kept", strings.Join(p.NodesWithoutJournal, ", "))
 	}
 	switch {
 	case !p.IsUnusual || p.confirmed:
@@ -115,7 +115,7 @@ func (p *paymentComparison) confirmUnusual(cmd *cobra.Command) error {
 			note(cmd, "%s", p.sentence())
 		}
 		if p.LargestImport > 0 && p.Subjects >= largeImportMinSubjects && p.Subjects >= 10*p.LargestImport {
-			note(cmd, "the list contains %s; its earlier imports contained %s at most", countText(int(p.Subjects), "subject"), formatCount(p.LargestImport))
+			note(cmd, "the list contains %s; the largest earlier import of this list contained %s", countText(int(p.Subjects), "subject"), formatCount(p.LargestImport))
 		}
 		return nil
 	case p.dryRun: // nothing is sent, so nobody has to confirm it
@@ -146,7 +146,7 @@ func (p *paymentComparison) record(cmd *cobra.Command, result client.ImportResul
 	defer cancel()
 	var err error
 	if out.Entry, err = p.client.RecordImport(ctx, p.ImportForecast, result.From, result.Size, p.confirmed); err != nil {
-		note(cmd, "your nodes did not record this import, so later imports of the list are not compared with it: %v", err)
+		note(cmd, "your nodes did not record this import, so later imports of the list will not be compared with this one: %v", err)
 	}
 	return out
 }
@@ -156,6 +156,6 @@ type paidJSON struct {
 	Subjects uint64 `json:"subjects"` // size of the list
 	Paid     uint64 `json:"paid"`
 	Since    string `json:"since"`
-	Unusual  bool   `json:"unusual"`         // more subjects were paid than is usual for this list
+	Unusual  bool   `json:"unusual"`         // unusually many subjects received payments
 	Entry    string `json:"entry,omitempty"` // id of the inbox entry
 }

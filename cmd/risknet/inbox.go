@@ -28,7 +28,7 @@ type inboxJSON struct {
 	By              string   `json:"by,omitempty"`
 	At              string   `json:"at"`
 	Kind            string   `json:"kind,omitempty"`
-	Value           string   `json:"value,omitempty"` // the identifier, if --names has it
+	Value           string   `json:"value,omitempty"` // the identifier, if found in the --names file
 	Listing         string   `json:"listing,omitempty"`
 	Code            uint32   `json:"code,omitempty"`
 	Advice          string   `json:"advice,omitempty"`
@@ -57,7 +57,7 @@ type inboxJSON struct {
 	Since           string   `json:"since,omitempty"`
 	Share           uint32   `json:"share,omitempty"` // hundredths of a percent
 	UsualShare      uint32   `json:"usual_share,omitempty"`
-	Tenths          uint32   `json:"tenths,omitempty"` // how many of ten stopped payments are due to Reason
+	Tenths          uint32   `json:"tenths,omitempty"` // fraction of stopped payments due to Reason, in tenths
 	Undo            string   `json:"undo,omitempty"`   // command line that undoes the listings
 	UndoneBy        string   `json:"undone_by,omitempty"`
 	Action          string   `json:"action,omitempty"` // this institution's action on the listing
@@ -65,7 +65,7 @@ type inboxJSON struct {
 
 	Listings      []string `json:"listings,omitempty"`       // all listings of a payee
 	Purposes      []string `json:"purposes,omitempty"`       // purposes that are permitted now
-	EndedPurposes []string `json:"ended_purposes,omitempty"` // purposes that were taken away
+	EndedPurposes []string `json:"ended_purposes,omitempty"` // purposes that were revoked
 
 	Escrow string `json:"escrow,omitempty"`
 
@@ -140,7 +140,7 @@ func (j inboxJSON) print(w io.Writer) {
 		parts = []string{j.Link.text()}
 	}
 	if j.Undo != "" {
-		parts = append(parts, "to take it back: "+j.Undo)
+		parts = append(parts, "to undo: "+j.Undo)
 	}
 	state := strings.TrimSpace(j.State + " " + oneLine(j.By) + " " + j.Result)
 	fmt.Fprintf(w, "%s  %-18s %s  [%s]  %s\n", j.At, strings.ReplaceAll(j.What, "_", " "), strings.Join(parts, ", "), state, j.ID)
@@ -150,9 +150,9 @@ func (j inboxJSON) print(w io.Writer) {
 func (j inboxJSON) partnerText() string {
 	switch {
 	case j.What == "partner_resumed":
-		return oneLine(j.Partner) + " is not suspended any more"
+		return oneLine(j.Partner) + " is no longer suspended"
 	case j.What == "holds_not_theirs":
-		return fmt.Sprintf("%s has requested holds on %s that its customers had not paid", j.Partner, countText(int(j.Count), "order"))
+		return fmt.Sprintf("%s has requested holds on %s not paid by its own customers", j.Partner, countText(int(j.Count), "order"))
 	case j.Warning != "":
 		suffix := ""
 		if j.Count > 1 {
@@ -168,7 +168,7 @@ func (j inboxJSON) partnerText() string {
 		text += ", " + strings.ReplaceAll(strings.TrimSpace(j.Outcome+" "+j.Reason), "_", " ")
 	}
 	if j.Longer != "" {
-		text += ", longer: " + j.Longer
+		text += ", extension: " + j.Longer
 	}
 	return text
 }
@@ -350,7 +350,7 @@ func newInboxWatchCommand() *cobra.Command {
 and when its listing is suspended or ends. FILE has one identifier per line or is a table, as for
 "risknet list import".
 
-The file replaces all identifiers of the same kind that you registered before, so give the complete
+The file replaces all identifiers of the same kind that you registered before, so pass the complete
 list each time. An empty file changes nothing. A file with an invalid line is refused; to skip such
 lines, use --partial.
 
@@ -364,10 +364,10 @@ it is the same merchant. See "risknet link list --help".`,
 		Args:    cobra.MaximumNArgs(1)}
 	fileFlags := addCustomerFileFlags(cmd, "kind of the identifiers")
 	partial := cmd.Flags().Bool("partial", false, "skip invalid lines, and register the identifiers in the other lines")
-	none := cmd.Flags().Bool("none", false, "stop watching all identifiers of the kind in --kind; use this flag instead of FILE")
+	none := cmd.Flags().Bool("none", false, "stop watching all identifiers of the selected --kind; use this flag instead of FILE")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *none == (len(args) == 1) {
-			return usagef("file: is missing; name a file of identifiers, or use --none without a file to stop watching this kind")
+			return usagef("file: is missing; specify a file of identifiers, or use --none without a file to stop watching this kind")
 		}
 		return withNode(cmd, func(c *client.Client) error {
 			kind, err := fileFlags.kindOrDefault()
@@ -380,7 +380,7 @@ it is the same merchant. See "risknet link list --help".`,
 					return err
 				}
 				if customers.errorCount > 0 && !*partial {
-					return fmt.Errorf("file: %s of %s cannot be read, so nothing was changed: %s; correct them, or add --partial to watch the rest",
+					return fmt.Errorf("file: %s of %s cannot be read, so nothing was changed: %s; correct the file, or add --partial to watch the rest",
 						countText(customers.errorCount, "line"), args[0], customers.errorSummary())
 				}
 				customers.noteSkippedLines(cmd, args[0])

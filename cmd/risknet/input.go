@@ -52,7 +52,7 @@ func openInputUpTo(cmd *cobra.Command, path string, limit int64) (in io.ReadClos
 	if err == nil && !info.IsDir() && info.Size() > limit {
 		err = tooLargeError(path, limit)
 	} else if err != nil || info.IsDir() {
-		err = fmt.Errorf("file: %s is not a file that can be read", path)
+		err = fmt.Errorf("file: %s is not a readable file", path)
 	}
 	if err != nil {
 		_ = file.Close()
@@ -62,7 +62,7 @@ func openInputUpTo(cmd *cobra.Command, path string, limit int64) (in io.ReadClos
 }
 
 func tooLargeError(name string, limit int64) error {
-	return fmt.Errorf("file: %s has more than %s MiB, the limit for this command; split it", name, formatCount(limit>>20))
+	return fmt.Errorf("file: %s has more than %s MiB, the limit for this command; split it into smaller files", name, formatCount(limit>>20))
 }
 
 // input is a size-limited reader that fails once its context is canceled.
@@ -144,7 +144,7 @@ func openSeekable(cmd *cobra.Command, path string) (io.ReadSeekCloser, error) {
 		return nil, err
 	}
 	if len(text) > maxPipedBytes {
-		return nil, fmt.Errorf("file: more than %d MiB came from a pipe, and this command reads its input twice; give the name of a file", maxPipedBytes>>20)
+		return nil, fmt.Errorf("file: more than %d MiB came from a pipe, which is too much to buffer, and this command must read its input twice; pass a file name instead", maxPipedBytes>>20)
 	}
 	return memoryInput{bytes.NewReader(text)}, nil
 }

@@ -40,7 +40,7 @@ func addInspections(cmd *cobra.Command, o *attestOptions) error {
 	if err != nil {
 		return err
 	}
-	var flagErr error // set if the inspection given by flags, not by a file, is rejected
+	var flagErr error // set if an inspection specified with flags is rejected
 	importer := &client.Importer{Template: template, Strict: o.strict, Reject: func(result client.Reject) error {
 		if o.file != "" {
 			return rejects.add(result)
@@ -63,7 +63,7 @@ func addInspections(cmd *cobra.Command, o *attestOptions) error {
 			noteUndo(cmd, result)
 			return err
 		}
-		if result.Unlisted != nil {
+		if result.Unlisted != nil { // institution codes that are not in the directory
 			for _, line := range result.Unlisted.Lines(importer.Keys) {
 				note(cmd, "%s", line)
 			}
@@ -130,15 +130,15 @@ func (o *attestOptions) inspectionFromFlags() (*client.RowReader, error) {
 	case err != nil:
 		return nil, err
 	case len(o.subjects) != 1:
-		return nil, bilingualUsage("请用 --subject merchant=0102/4711 指定一个商户，或用 --file 指定文件", "subject: name one merchant, such as --subject merchant=0102/4711, or give a --file")
+		return nil, bilingualUsage("请用 --subject merchant=0102/4711 指定一个商户，或用 --file 指定文件", "subject: specify exactly one merchant, such as --subject merchant=0102/4711, or use --file")
 	case !passed && o.next == "":
-		return nil, bilingualUsage("请用 --next 填写下次巡检日期，如 2027-01-15", "next: is missing; give the day of the next inspection, such as --next 2027-01-15")
+		return nil, bilingualUsage("请用 --next 填写下次巡检日期，如 2027-01-15", "next: a failed inspection requires the date of the next inspection, such as --next 2027-01-15")
 	case passed && o.next != "":
-		return nil, bilingualUsage("--next 仅用于巡检未通过；巡检通过后名单记录即终止，请去掉 --next", "next: works only with a failed inspection, because a passed one ends the listing; leave it out")
+		return nil, bilingualUsage("--next 仅用于巡检未通过；巡检通过后名单记录即终止，请去掉 --next", "next: this flag works only with a failed inspection, because passing an inspection ends the listing; omit --next")
 	}
 	field, value, ok := strings.Cut(o.subjects[0], "=")
 	if field = strings.TrimPrefix(field, "payee."); !ok || value == "" || field != "merchant" {
-		return nil, bilingualUsage("巡检对象须为商户，请按 --subject merchant=0102/4711 填写", "subject: only merchants are inspected; write --subject merchant=0102/4711")
+		return nil, bilingualUsage("巡检对象须为商户，请按 --subject merchant=0102/4711 填写", "subject: only merchants are inspected; use the form --subject merchant=0102/4711")
 	}
 	record, err := json.Marshal(client.Inspection{Merchant: value, Result: o.inspection, Next: o.next, Note: o.note})
 	if err != nil {

@@ -52,7 +52,7 @@ func newInstitutionCodeJSON(institution *risk.InstitutionCodeEntry) institutionC
 	return out
 }
 
-const noCodesMessage = "there are no codes yet; the hub adds them with institution code add"
+const noCodesMessage = "there are no codes yet; the hub can add them with \"risknet institution code add\""
 
 func emitInstitutionCodes(cmd *cobra.Command, out institutionCodesJSON) error {
 	var rows []table.Row
@@ -71,9 +71,9 @@ func emitInstitutionCodes(cmd *cobra.Command, out institutionCodesJSON) error {
 		case out.Version == 0:
 			fmt.Fprintln(w, noCodesMessage)
 		case out.Closed:
-			fmt.Fprintln(w, "the directory is closed: imports refuse other codes")
+			fmt.Fprintln(w, "the directory is closed: imports refuse unknown codes")
 		default:
-			fmt.Fprintln(w, "the directory is open: imports warn of other codes")
+			fmt.Fprintln(w, "the directory is open: imports warn about unknown codes")
 		}
 	})
 }
@@ -144,7 +144,8 @@ existing entry. CODE is the institution's main code. Each NAME is another code o
 institution, and may be in any language. A check then treats all of them alike: for example, a
 check of the merchant jialian/880000 also finds a listing of 48021000/880000.
 
-Only the hub can change the directory, and the required number of its keys (usually two) must sign.
+Only the hub can change the directory. A change must be signed with the required number of hub keys
+(usually two).
 
 You do not need to add a bank's branches. A three-digit bank code such as 102 covers all CNAPS
 branch numbers that begin with it. An eight-character BIC covers all its branch BICs, including the
@@ -184,7 +185,7 @@ func newCodeAddCommand() *cobra.Command {
 			}
 		}
 		if len(records) == 0 || len(records[0]) == 0 || *file != "" && (len(args) > 0 || *replaces != "") {
-			return usagef("code: is missing, or given together with --file; give either an institution's code and its other names, or --file")
+			return usagef("code: is missing, or was combined with --file; either pass an institution's code and names as arguments, or use --file")
 		}
 		return changeInstitutionCodes(cmd, func(change *client.CodesChange) (changedEntries []institutionCodeJSON, err error) {
 			for _, names := range records {
@@ -245,7 +246,7 @@ are not corrected: they keep that institution's main code until their reporters 
 	yes := cmd.Flags().Bool("yes", false, "with --wrong: do not ask for confirmation")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *isWrong {
-			if err := confirm(cmd, *yes, "Checks will no longer treat %s and the other names as the same institution. Remove it?", strings.Join(args, ", ")); err != nil {
+			if err := confirm(cmd, *yes, "Checks will no longer treat %s as referring to this institution. Remove from the directory?", strings.Join(args, ", ")); err != nil {
 				return err
 			}
 		}
@@ -281,13 +282,13 @@ Checks with unknown codes are still answered. To reopen the directory, pass --un
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if !*undo {
-			if err := confirm(cmd, *yes, "Imports of all institutions then refuse records with other codes. Close the directory?"); err != nil {
+			if err := confirm(cmd, *yes, "Every institution's imports will refuse records with unknown codes. Close the directory?"); err != nil {
 				return err
 			}
 		}
 		return changeInstitutionCodes(cmd, func(change *client.CodesChange) ([]institutionCodeJSON, error) {
 			if len(change.After.List) == 0 && !*undo {
-				return nil, errors.New("code: the directory is empty; add the codes in use first")
+				return nil, errors.New("code: the directory is empty; add the institution codes before closing it")
 			}
 			change.After.Closed = !*undo
 			return []institutionCodeJSON{}, nil

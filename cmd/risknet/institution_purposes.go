@@ -31,12 +31,11 @@ are onboarding, transaction_screening, aml and investigation. To see the current
 "risknet institution list". The institution gets a message about the change in its inbox.
 
 If you remove a purpose, the institution's nodes immediately refuse checks with that purpose, even
-on connections that are already open. A check that states no purpose counts as
-transaction_screening. So does a look-up by a Redis client (SISMEMBER). Every institution must keep
-at least one purpose.
+on connections that are already open. Checks that state no purpose and Redis lookups (SISMEMBER)
+count as transaction_screening. Every institution must keep at least one purpose.
 
-Only the hub can change purposes, and the required number of its keys (usually two) must sign. The
-network must use protocol version 8 or later.
+Only the hub can change purposes. A change must be signed with the required number of hub keys
+(usually two). The network must use protocol version 8 or later.
 
 JSON: {"reporter","purposes","before","size"}. "size" is the number of ledger entries after the
 change.`,
@@ -70,9 +69,9 @@ func (o *purposesOptions) parsePurposes() (added, removed risk.Purpose, err erro
 	}
 	switch {
 	case added|removed == 0:
-		err = usagef("add: is missing; name a purpose with --add or --remove, or see the present ones with institution list")
+		err = usagef("add: is missing; specify a purpose with --add or --remove, or run \"risknet institution list\" to see the current purposes")
 	case added&removed != 0:
-		err = usagef("remove: %s is also in --add; give it only once", added&removed)
+		err = usagef("remove: %s is also in --add; a purpose cannot be both added and removed", added&removed)
 	}
 	return added, removed, err
 }
@@ -101,7 +100,7 @@ func (o *purposesOptions) change(cmd *cobra.Command, c *client.Client, signer *c
 		return err
 	}
 	if revoked := params.From &^ params.To; revoked != 0 {
-		if err := confirm(cmd, o.yes || writesDraft(cmd), "The nodes of %s then refuse checks for %s at once. Continue?", institution, revoked); err != nil {
+		if err := confirm(cmd, o.yes || writesDraft(cmd), "The nodes of %s will immediately refuse checks for %s. Continue?", institution, revoked); err != nil {
 			return err
 		}
 		noteNodesWithoutReporter(cmd, c, institution.name)
@@ -112,12 +111,12 @@ func (o *purposesOptions) change(cmd *cobra.Command, c *client.Client, signer *c
 	}
 	out := purposesJSON{reporter, params.To.String(), params.From.String(), receipt.Leaf + 1}
 	return emit(cmd, out, func(w io.Writer) {
-		fmt.Fprintf(w, "%s may use the shared data for %s now; before: %s\n", institution, out.Purposes, out.Before)
+		fmt.Fprintf(w, "%s may now use the shared data for %s (previously: %s)\n", institution, out.Purposes, out.Before)
 	})
 }
 
 // noteNodesWithoutReporter warns about nodes that are not configured with their institution's id
-// (the reporter id). Such nodes cannot enforce the purposes for which it may use the data. If
+// (the reporter id). Such nodes cannot enforce the institution's permitted purposes. If
 // institution is not empty, only its nodes are considered.
 func noteNodesWithoutReporter(cmd *cobra.Command, c *client.Client, institution string) {
 	rows, err := c.Status(cmd.Context())

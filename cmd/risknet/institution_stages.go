@@ -45,8 +45,8 @@ To stop a live institution from reporting new listings, move it to "quarantined"
 back to "live" later. To remove an institution from the network, move it to "suspended" and then to
 "exited". An institution that has exited can never return.
 
-For a move to "signed", "live", "suspended" or "exited", the required number of the hub's keys
-(usually two) must sign. For the other stages, one key is enough.
+A move to "signed", "live", "suspended" or "exited" must be signed with the required number of hub
+keys (usually two). For the other stages, one key is enough.
 
 JSON: {"reporter","stage","size"}. "size" is the number of ledger entries after the change.`,
 		Example: "  risknet --profile hub.yaml institution advance --reporter 1cf7… --to vetted --comment 'file 2026/17'\n" +
@@ -105,14 +105,15 @@ func (o *advanceOptions) advance(cmd *cobra.Command) error {
 	})
 }
 
-// inspectNode inspects the institution's own node. The salt proves that the node belongs to the institution.
+// inspectNode uses the salt to verify that the node belongs to the institution. It then adds evidence to params:
+// the hash of the conformance report if --proof is set, or else the ledger head that the node shares with the hub.
 func (o *advanceOptions) inspectNode(cmd *cobra.Command, c *client.Client, params *risk.ChangeStage) error {
 	if o.node == "" {
-		return usagef("node: is missing; name the institution's own node")
+		return usagef("node: is missing; specify the institution's own node with --node")
 	}
 	salt, err := hex.DecodeString(o.salt)
 	if err != nil || len(salt) != 16 {
-		return usagef("salt: %q is not a salt of 32 hex digits; give the salt that `institution apply --send` printed, which proves that %s is the institution's node", o.salt, o.node)
+		return usagef("salt: %q is not a salt of 32 hex digits; use the salt printed by `institution apply --send`; it proves that %s is the institution's node", o.salt, o.node)
 	}
 	node, err := c.ItsNode(cmd.Context(), client.CommitmentOpening{Reporter: params.Reporter, Salt: [16]byte(salt)}, o.node)
 	if err != nil {
@@ -124,7 +125,7 @@ func (o *advanceOptions) inspectNode(cmd *cobra.Command, c *client.Client, param
 		}
 		text, err := os.ReadFile(o.proof)
 		if err != nil {
-			return fmt.Errorf("proof: %w; name the report of `institution conformance`", err)
+			return fmt.Errorf("proof: %w; specify the report file written by `institution conformance`", err)
 		}
 		if params.Proof, err = c.ProveNode(cmd.Context(), node, text); err != nil {
 			return fmt.Errorf("proof: %s: %w", o.proof, err)
@@ -136,7 +137,7 @@ func (o *advanceOptions) inspectNode(cmd *cobra.Command, c *client.Client, param
 	return err
 }
 
-// compareRoots compares the institution's node with the hub's own.
+// compareRoots verifies that the institution's node has the same ledger as the hub's node.
 func (o *advanceOptions) compareRoots(cmd *cobra.Command, n *apiv1.Node) (risk.Head, error) {
 	record, err := client.NodeRecord(n)
 	if err != nil {
@@ -168,9 +169,9 @@ application, so that nobody can be registered with someone else's key. There are
    no profile.
 3. The hub submits the signed file with --send, within a day of step 1.
 
-In step 2, the applicant passes its own --name, --role and --signing-key. If it has more keys, it
-passes each of them with --reporter-key. The command signs only if the file has the same name and
-role, and contains only keys that the applicant has passed. It also prints the id of the network
+In step 2, the applicant passes its own --name, --role and --signing-key, and any additional keys
+with --reporter-key. The command signs the file only if the name and role match, and the file
+contains no other keys. The command also prints the id of the network
 that the applicant will join.
 
 If the hub's key and the applicant's key are on the same machine, pass --signing-key instead of
@@ -197,7 +198,7 @@ Step 3 prints {"name","role","reporter","salt","size"}.`,
 		case o.send != "":
 			return o.sendApplication(cmd)
 		case o.name == "":
-			return usagef("name: is missing; give the institution's name, or --cosign or --send a file")
+			return usagef("name: is missing; specify the institution's name with --name, or pass an existing application to --cosign or --send")
 		}
 		return o.draftApplication(cmd)
 	}
@@ -210,7 +211,7 @@ func (o *applyOptions) draftApplication(cmd *cobra.Command) error {
 		return usageError{err}
 	}
 	if o.draft == "" && o.signingKey == "" {
-		return usagef("draft: is missing; name a file for the applicant to sign, or its --signing-key")
+		return usagef("draft: is missing; use --draft to write a file for the applicant to sign, or pass the applicant's key with --signing-key")
 	}
 	admission := client.Admission{Name: o.name, Role: role}
 	if len(o.keys) == 0 && o.signingKey != "" {
@@ -220,7 +221,7 @@ func (o *applyOptions) draftApplication(cmd *cobra.Command) error {
 		return err
 	}
 	if len(admission.Keys) == 0 {
-		return usagef("reporter-key: is missing; give the public key that will sign the institution's reports")
+		return usagef("reporter-key: is missing; specify the public key that will sign the institution's reports")
 	}
 	return withAuthor(cmd, func(_ *client.Client, signer *client.Author) error {
 		app, err := client.Draft(signer, admission)
@@ -261,9 +262,9 @@ func (o *applyOptions) cosignApplication(cmd *cobra.Command) error {
 	case err != nil:
 		return usageError{err}
 	case o.signingKey == "":
-		return usagef("signing-key: is missing; name the applicant's own key")
+		return usagef("signing-key: is missing; specify the applicant's private key file")
 	case o.name == "":
-		return usagef("name: is missing; give your institution's name, exactly as the hub entered it in the application")
+		return usagef("name: is missing; specify your institution's name, exactly as the hub entered it in the application")
 	}
 	app, _, err := readApplication(o.cosign)
 	if err != nil {
@@ -305,7 +306,7 @@ func (o *applyOptions) sendApplication(cmd *cobra.Command) error {
 		return err
 	}
 	if o.name != "" && !app.CommitsToName(o.name) {
-		return usagef("name: the application was not drafted for %q; leave out --name, or give the name that it was drafted for", o.name)
+		return usagef("name: the application was not drafted for %q; omit --name, or use the name from step 1", o.name)
 	}
 	o.role = params.Role.String()
 	return withAuthor(cmd, func(_ *client.Client, signer *client.Author) error {
@@ -317,7 +318,7 @@ func (o *applyOptions) sendApplication(cmd *cobra.Command) error {
 func readApplication(file string) (*client.Application, *risk.RecordApplication, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
-		return nil, nil, fmt.Errorf("application: %w; name the file that `institution apply --draft` has written", err)
+		return nil, nil, fmt.Errorf("application: %w; specify the file written by `institution apply --draft`", err)
 	}
 	return client.ParseApplication(text)
 }
@@ -342,8 +343,8 @@ Before the test, the hub runs this command with --publish, to create listings fo
 made-up identifiers. These listings expire after 30 days.
 
 The institution then runs the command with --report. The command sends checks to the node in the
-profile, as the institution's own systems would. It checks the test identifiers in many spellings,
-identifiers that are not listed, and invalid identifiers. Identifiers are sent both as plain text
+profile, as the institution's own systems would. The checks cover unlisted identifiers, invalid
+identifiers, and many spellings of the test identifiers. Identifiers are sent both as plain text
 and as tokens (keyed hashes) computed on this machine. The report also says whether this program
 normalises identifiers, computes tokens and encodes commands correctly.
 
@@ -363,7 +364,7 @@ as in the report. With --publish: {"listed"}.`,
 			return publishConformance(cmd)
 		}
 		if file == "" {
-			return usagef("report: is missing; name a file for the report to the hub")
+			return usagef("report: is missing; use --report to specify where to write the report for the hub")
 		}
 		return runConformance(cmd, file)
 	}

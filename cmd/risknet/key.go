@@ -29,7 +29,7 @@ type newKeyJSON struct {
 func newKeyNewCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "new --out FILE",
-		Short: "Make a signing key on this machine, without registering it in the network",
+		Short: "Make a signing key on this machine, without registering it with the network",
 		Long: `Make an Ed25519 signing key, and write it to two files.
 
 FILE contains the private key (PEM, mode 0600). Keep this file on this machine.
@@ -100,9 +100,9 @@ func newKeyAddCommand() *cobra.Command {
 An institution normally adds a key itself, and signs this command with one of its existing keys.
 If it has no key left, the hub can add a key for it with --reporter.
 
-When the hub adds a key, for itself or for another institution, the required number of the hub's
-keys (usually two) must sign. Either list the additional signing keys under cosigning_keys in the
-profile, or use --draft to collect the signatures from their holders.`,
+When the hub adds a key, for itself or for another institution, the command must be signed with the
+required number of hub keys (usually two). Either list the other hub keys under cosigning_keys in
+the profile, or use --draft to collect signatures from the key holders.`,
 		Example: "  risknet key add --key acme-2027.key\n  risknet key add --reporter 5a386e6b68a2007898b5d3ce4845ae65 --key acme-2027.key.pub",
 		Args:    cobra.NoArgs}
 	file := cmd.Flags().String("key", "", "PEM `file` of the new key; only the public key is sent")
@@ -116,7 +116,7 @@ profile, or use --draft to collect the signatures from their holders.`,
 			return err
 		}
 		return changeKeys(cmd, resolveReporter, func(reporterID risk.ID) (risk.Params, keyChangeJSON, string) {
-			return &risk.AddKey{Reporter: reporterID, Key: key}, keyChangeJSON{ID: key.ID().String()}, "signs from now on"
+			return &risk.AddKey{Reporter: reporterID, Key: key}, keyChangeJSON{ID: key.ID().String()}, "can now sign commands"
 		})
 	}
 	return cmd
@@ -146,8 +146,8 @@ once, unless you pass --after. Commands that the key signed earlier stay valid. 
 never be used again.
 
 The hub can retire a key of another institution, for example after a theft. One hub key is enough
-to sign that command. To retire one of the hub's own keys, the required number of its keys (usually
-two) must sign.`,
+to sign that command. Retiring one of the hub's own keys requires the full number of hub signatures
+(usually two).`,
 		Example: "  risknet key retire --id 8f0c2a6be1f94c5d8f0c2a6be1f94c5d\n  risknet key retire --id 8f0c2a6be1f94c5d8f0c2a6be1f94c5d --after 7d",
 		Args:    cobra.NoArgs}
 	idText := cmd.Flags().String("id", "", "the key's `id`, as shown by \"risknet key list\" (required)")
@@ -161,12 +161,12 @@ two) must sign.`,
 			return usagef("id: %v; see key list", err)
 		}
 		if *after < 0 {
-			return usagef("after: must not be negative; leave it out to retire the key at once")
+			return usagef("after: the delay must not be negative; omit --after to retire the key at once")
 		}
 		retireAt, result := int64(0), "is retired"
 		if *after > 0 {
 			retireAt = wallclock.Now().Add(time.Duration(*after)).UnixMilli()
-			result = "is retired from " + timeText(retireAt)
+			result = "is retired as of " + timeText(retireAt)
 		}
 		if err := confirmIfLastKey(cmd, *yes, resolveReporter, id); err != nil {
 			return err
@@ -196,13 +196,13 @@ func confirmIfLastKey(cmd *cobra.Command, yes bool, resolveReporter func(risk.ID
 				return nil
 			}
 		}
-		return confirm(cmd, yes, "This is the last key of %s. Without a key it can send nothing, until the hub adds one (key add --reporter). Retire it?", reporterID)
+		return confirm(cmd, yes, "This is the last key of %s. The institution will be unable to sign commands until the hub adds a new key (key add --reporter). Retire the key?", reporterID)
 	})
 }
 
 // changeKeys signs and sends a command that changes an institution's keys, and prints the result.
-// buildChange gets the institution's id. It returns the command's parameters, the JSON output, and
-// the end of the sentence for the text output.
+// buildChange receives the institution's id. It returns the command's parameters, the JSON output,
+// and a phrase for the text output, such as "is retired".
 func changeKeys(cmd *cobra.Command, resolveReporter func(risk.ID) (risk.ID, error),
 	buildChange func(risk.ID) (risk.Params, keyChangeJSON, string)) error {
 	if _, err := resolveReporter(risk.ID{}); err != nil { // validate the flag before connecting
@@ -246,7 +246,7 @@ func newKeyListCommand() *cobra.Command {
 				return err
 			}
 			if reporterID.IsZero() {
-				return usagef("reporter: is missing, and the profile has none; name an institution")
+				return usagef("reporter: is missing, and the profile has no reporting id; specify an institution with --reporter")
 			}
 			keys, err := c.AuthorKeys(cmd.Context(), reporterID)
 			if err != nil {
@@ -264,7 +264,7 @@ func newKeyListCommand() *cobra.Command {
 	return cmd
 }
 
-// keyState returns "retired" if the time of the key's retirement has come, and otherwise "active".
+// keyState returns "retired" once the key's retirement time has passed, and "active" otherwise.
 func keyState(k *apiv1.AuthorKey) string {
 	if k.RetiredAtMs != 0 && k.RetiredAtMs <= wallclock.Now().UnixMilli() {
 		return "retired"

@@ -27,7 +27,7 @@ Afterwards, add FILE as the first entry of sealing_keys in your profile. Complai
 now can be decrypted only with your older keys, so keep those keys in the list until the complaints
 have ended.
 
-If an auditor makes an encryption key, it can read all later complaints, with their answers and
+An auditor that makes an encryption key can read all later complaints, with their answers and
 decisions. Every institution gets a message in its inbox about the auditor's new key.`,
 		Example: "  risknet --profile member.yaml key seal --out acme.seal", Args: cobra.NoArgs}
 	file := cmd.Flags().String("out", "", "write the private key to this `file` (required)")
@@ -44,10 +44,10 @@ decisions. Every institution gets a message in its inbox about the auditor's new
 			}
 			return emit(cmd, sealingKeyJSON{*file, fmt.Sprintf("%x", public), receipt.Leaf + 1}, func(w io.Writer) {
 				keyPath := *file
-				if path, err := filepath.Abs(*file); err == nil { // a relative path would be resolved against the profile
+				if path, err := filepath.Abs(*file); err == nil { // a profile resolves relative paths against its own directory
 					keyPath = path
 				}
-				fmt.Fprintf(w, "others now encrypt texts for you with the key in %s\nadd it to your profile, before older ones: sealing_keys: [%s]\n", *file, keyPath)
+				fmt.Fprintf(w, "other institutions now encrypt texts for you with the key in %s\nadd this key to your profile, ahead of any older keys: sealing_keys: [%s]\n", *file, keyPath)
 			})
 		})
 	}

@@ -39,7 +39,7 @@ type linkJSON struct {
 	Reason      string `json:"reason,omitempty"`
 	IsDelivered bool   `json:"delivered,omitempty"` // the hub has received the answer "yes"
 	From        string `json:"from,omitempty"`      // hub only: the institution that answered
-	IsOwnCode   bool   `json:"own_code,omitempty"`  // hub only: From is that acquirer
+	IsOwnCode   bool   `json:"own_code,omitempty"`  // hub only: the answer came from the merchant's own acquirer
 
 	link *apiv1.MerchantLink
 }
@@ -112,7 +112,7 @@ func noteLinkQuestions(cmd *cobra.Command, c *client.Client, o *checkOptions) {
 	}
 	questions, err := c.LinkQuestions(cmd.Context(), &o.question)
 	if err != nil && !client.IsLinksServiceUnavailable(err) {
-		note(cmd, inLocale("warning: questions about merchants that have moved are not shown; see risknet link list: %v", "警告：未能显示商户关联的询问，请用 risknet link list 查看：%v"), err)
+		note(cmd, inLocale("warning: failed to fetch the questions about merchants that may have changed acquirers; see risknet link list: %v", "警告：未能显示商户关联的询问，请用 risknet link list 查看：%v"), err)
 	}
 	for _, line := range questionLines(newLinksJSON(questions, nil)) {
 		note(cmd, "%s", line)
@@ -124,9 +124,9 @@ func newLinkListCommand() *cobra.Command {
 		Long: `List your merchants that may have been reported under another merchant number.
 
 A merchant that moves to another acquirer gets a new merchant number, but keeps its credit code
-(company registration number). Suppose that a fraud report (a case) names the credit code of one of
-your merchants, but not your number for that merchant. Your node then asks you whether it is the
-same merchant. Answer with "risknet link yes" or "risknet link no".
+(company registration number). Suppose that a fraud report (a case) contains the credit code of one
+of your merchants, but a different merchant number. Your node then asks you whether it is the same
+merchant. Answer with "risknet link yes" or "risknet link no".
 
 Your nodes learn the numbers and credit codes of your merchants from "risknet inbox watch" and from
 "risknet check --purpose onboarding".
@@ -209,7 +209,7 @@ question from "risknet link list". You will not be asked again about this mercha
 case.
 
 If you answered yes earlier and the hub has not listed the number yet, this command withdraws your
-request, and the hub is told. Otherwise, no other institution learns of your answer.`,
+request and notifies the hub. Otherwise, no other institution learns of your answer.`,
 		Example: "  risknet link no 3f9c01d27ab4"},
 		func(c *client.Client, ctx context.Context, id string) (*apiv1.MerchantLink, error) {
 			return c.AnswerLink(ctx, id, "no")
@@ -222,8 +222,8 @@ func newLinkEnterCommand() *cobra.Command {
 the id of a request from "risknet link list". Only the hub can run this command, and one of its
 signing keys is enough.
 
-The new listing is called a link, and ends when the original case ends. If the link is the
-number's only listing, the strictest advice is "step_up" (extra verification). To end a wrong link,
+The new listing is called a link, and ends when the original case ends. If the merchant
+number has no other listing, the strictest advice is "step_up" (extra verification). To end a wrong link,
 use "risknet list lift".`,
 		Example: "  risknet --profile hub.yaml link enter 8be2506c91f7"}, (*client.Client).EnterLink)
 }
@@ -234,7 +234,7 @@ func newLinkRefuseCommand() *cobra.Command {
 "risknet link list". Only the hub can run this command. The acquirer sees your reason in its inbox,
 and can repeat the request with "risknet link yes".
 
-Give one of these reasons with --reason:
+Specify one of these reasons with --reason:
 
   other_merchant      the merchant is not the one that was reported
   evidence_missing    nothing shows that it is the same merchant

@@ -77,8 +77,8 @@ type listingJSON struct {
 	SourceDate string            `json:"source_date,omitempty"`
 	Note       string            `json:"note,omitempty"`
 	NoteZH     string            `json:"note_zh,omitempty"`
-	Exit       *apiv1.AnswerExit `json:"exit,omitempty"`
-	Why        string            `json:"why,omitempty"` // reason for the last lift, suspension or resumption
+	Exit       *apiv1.AnswerExit `json:"exit,omitempty"` // appeal instructions
+	Why        string            `json:"why,omitempty"`  // reason for the last lift, suspension or resumption
 	Revisions  uint32            `json:"revisions"`
 	Epoch      uint32            `json:"epoch"`
 	Token      string            `json:"token,omitempty"`
@@ -91,9 +91,9 @@ type listingJSON struct {
 	Complaint    string `json:"complaint,omitempty"`
 	VerifiesFrom string `json:"verifies_from,omitempty"`
 
-	// These fields are set only for a case, which is a report with several identifiers. Identifiers
-	// has all listings of the case. Matched has the kinds of the identifiers that "list get"
-	// searched for.
+	// These fields are set only for a case, which is a report with several identifiers. The
+	// Identifiers field contains all listings of the case. Matched contains the kinds of identifier
+	// that "list get" searched for.
 	CaseID      string           `json:"case_id,omitempty"`
 	Identifiers []identifierJSON `json:"identifiers,omitempty"`
 	Matched     []string         `json:"matched,omitempty"`
@@ -188,7 +188,7 @@ func showListing(cmd *cobra.Command, id risk.ListingID) error {
 			return err
 		}
 		if l == nil {
-			return bilingual.Errorf("找不到名单记录 %s：该记录已被撤回或销毁、已终止满半年，或已被同一报送方对该主体的新记录取代；可用 list get 加主体标识查询", "listing: there is no listing %s; it may have been taken back or erased, have ended half a year ago, or have been replaced by a newer listing of the same reporter; search by its identifier with list get --kind", id)
+			return bilingual.Errorf("找不到名单记录 %s：该记录已被撤回或销毁、已终止满半年，或已被同一报送方对该主体的新记录取代；可用 list get 加主体标识查询", "listing: there is no listing %s; it may have been undone, erased or replaced by a newer listing from the same reporter, or it may have ended over six months ago; to search by identifier, use list get --kind", id)
 		}
 		names, err := reporterNames(cmd, c)
 		if err != nil {
@@ -257,7 +257,7 @@ to get the rest.
 	includeEnded := cmd.Flags().Bool("ended", false, "include listings that have ended, are suspended or are not in force yet")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *format != "ndjson" {
-			return usagef("format: %q is not known; use ndjson", *format)
+			return usagef("format: %q is not supported; use ndjson", *format)
 		}
 		return withNode(cmd, func(c *client.Client) error {
 			if slices.ContainsFunc(filterFlags, cmd.Flags().Changed) {

@@ -38,7 +38,7 @@ type suspensionJSON struct {
 }
 
 // newListSuspendOrResumeCommand returns "list suspend" or "list resume", depending on op. Payment
-// checks ignore a listing (blacklist entry) while it is suspended.
+// checks ignore a listing while it is suspended.
 func newListSuspendOrResumeCommand(op risk.ItemOp) *cobra.Command {
 	verb, short, state := "suspend", "Suspend listings, so that checks ignore them during a review", risk.Suspended
 	if op == risk.ItemResume {
@@ -62,7 +62,7 @@ the identifier again does not end the suspension. The listing keeps its expiry d
 			change := &listingCommand{cmd, c, verb, func(batch ...risk.ListingID) (*apiv1.Receipt, error) {
 				receipt, err := client.Suspend(cmd.Context(), signer, op, *reason, batch...)
 				if i := slices.IndexFunc(receipt.GetOutcomes(), notPermitted); i >= 0 {
-					err = fmt.Errorf("listing %s: %s: only the hub %ss listings; ask it to, or use its profile", batch[min(i, len(batch)-1)], risk.NotPermitted, verb)
+					err = fmt.Errorf("listing %s: %s: only the hub %ss listings; contact the hub, or use the hub's profile", batch[min(i, len(batch)-1)], risk.NotPermitted, verb)
 					return nil, bilingual.Errorf("只有清算机构可以暂停和恢复名单记录：请联系清算机构；本机构报送的记录可用 list lift 撤销", "%w", err)
 				}
 				return receipt, err
@@ -101,8 +101,8 @@ func newListLifetimesCommand() *cobra.Command {
 		Long: `Shows the maximum lifetime of a listing for each risk type. "risknet codes" lists the risk types
 and their codes.
 
-The hub can change the limit of a risk type with --set. The required number of the hub's keys
-(usually two) must sign. From then on, the network refuses reports that would last longer than the
+The hub can change the limit of a risk type with --set. The change must be signed with the required
+number of hub keys (usually two). The network then refuses reports that would last longer than the
 new limit. Existing listings keep their expiry dates, and other risk types keep their limits.`,
 		Example: "  risknet list lives\n  risknet --profile hub.yaml list lives --set 04=180d --set 06=28d --yes", Args: cobra.NoArgs}
 	changes := cmd.Flags().StringSlice("set", nil, "set the limit of a risk type, as CODE=DURATION in whole days, such as 04=180d; CODE=0 restores the general limit of five years")
@@ -119,7 +119,7 @@ new limit. Existing listings keep their expiry dates, and other risk types keep 
 			if lifetimes, err = changeLifetimes(lifetimes, *changes); err != nil {
 				return err
 			}
-			if err := confirm(cmd, *yes, "Every node then refuses reports that would last longer. Set the limit?"); err != nil {
+			if err := confirm(cmd, *yes, "Every node will refuse reports that would last longer than the new limit. Set the limit?"); err != nil {
 				return err
 			}
 			return withAuthor(cmd, func(_ *client.Client, signer *client.Author) error {
@@ -140,12 +140,12 @@ func changeLifetimes(lifetimes []risk.MaxLifetime, changes []string) ([]risk.Max
 		name, text, _ := strings.Cut(change, "=")
 		code, err := strconv.ParseUint(name, 10, 16)
 		if err != nil {
-			return nil, usagef("set: %q is not CODE=DURATION, such as 04=180d", change)
+			return nil, usagef("set: %q is not in the form CODE=DURATION, such as 04=180d", change)
 		}
 		duration, err := client.ParseDuration(text)
 		days := int64(duration / (24 * time.Hour))
 		if err != nil || duration < 0 || duration%(24*time.Hour) != 0 || days > 0xffff { // Days is a uint16
-			return nil, usagef("set: %q must be whole days, such as %s=180d, or %s=0", change, name, name)
+			return nil, usagef("set: %q must specify the duration in whole days, such as %s=180d; use %s=0 to restore the general limit", change, name, name)
 		}
 		lifetimes = slices.DeleteFunc(lifetimes, func(l risk.MaxLifetime) bool { return l.Code == uint16(code) })
 		if days > 0 {

@@ -49,7 +49,7 @@ func (o *findOptions) addFlags(cmd *cobra.Command) {
 	f.StringSliceVar(&o.states, "state", nil, "only listings in this state: "+strings.Join(states, ", ")+"; may be repeated")
 	f.StringVar(&o.endsBefore, "ends-before", "", "only listings that end (expire or were lifted) before this `time`, such as 2026-12-31 10:00, 2026-12-31 (the start of that day) or 7d (seven days from now)")
 	f.StringVar(&o.changedSince, "changed-since", "", "only listings that were reported, revised, suspended, resumed or lifted since this `time`, such as 10:00, 2h (two hours ago), 2026-12-31 or 2026-12-31 10:00")
-	f.Uint32Var(&o.epoch, "epoch", 0, "only listings from this epoch, the period in which one key is used to hash identifiers; \"risknet epoch list\" shows the numbers")
+	f.Uint32Var(&o.epoch, "epoch", 0, "only listings from this epoch (a period with one key for hashing identifiers); see \"risknet epoch list\"")
 	f.StringVar(&o.after, "after", "", "get the next listings: pass the cursor that the previous run printed, and keep the other flags the same")
 	for name, values := range map[string][]string{"kind": kinds, "state": states, "list": {"black", "hint", "watch"}} {
 		_ = cmd.RegisterFlagCompletionFunc(name, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp))
@@ -74,7 +74,7 @@ func (o *findOptions) buildRequest(cmd *cobra.Command, c *client.Client) (*apiv1
 		req.Code = new(uint32(riskType.Code))
 	}
 	zone, now := "", wallclock.Now()
-	if _, _, err := parsePastTime(o.changedSince, now); err != nil { // its error lists the accepted formats
+	if _, _, err := parsePastTime(o.changedSince, now); err != nil { // parsed early, because this error lists the accepted formats
 		return nil, timeError("changed-since", err)
 	}
 	for _, t := range []struct {
@@ -114,9 +114,9 @@ func findReporter(cmd *cobra.Command, c *client.Client, name string) (string, er
 	case !isKnown && letters != nil:
 		return findReporterByLetters(cmd, c, letters[1])
 	case !isKnown:
-		return "", bilingualUsage("找不到名为 %q 的报送机构，请填写 institution list 中的机构编号", "reporter: the reporting id of %q is not known here; give the id from institution list, or see --help", name)
+		return "", bilingualUsage("找不到名为 %q 的报送机构，请填写 institution list 中的机构编号", "reporter: no reporting id was found for %q; use an id from \"risknet institution list\", or see --help", name)
 	case len(ids) != 1:
-		return "", fmt.Errorf("reporter: %d institutions have applied with the name %q in openings.txt; choose one by its reporting id", len(ids), name)
+		return "", fmt.Errorf("reporter: %d institutions have the name %q in openings.txt; use a reporting id instead", len(ids), name)
 	}
 	return ids[0], nil
 }
@@ -219,14 +219,14 @@ func emitFound(cmd *cobra.Command, out findJSON) error {
 		}
 		fmt.Fprintln(w, inLocale(countText(len(rows), "listing"), formatCount(len(rows))+" 条名单记录"))
 		if out.Next != "" {
-			fmt.Fprintln(w, inLocale("for the next page add: ", "查看下一页请加：")+"--after "+out.Next)
+			fmt.Fprintln(w, inLocale("for the next page, add: ", "查看下一页请加：")+"--after "+out.Next)
 		}
 	})
 }
 
 func noteNextCursor(cmd *cobra.Command, next string) {
 	if next != "" {
-		note(cmd, inLocale("to continue add: --after %s", "继续查看请加：--after %s"), next)
+		note(cmd, inLocale("to continue, add: --after %s", "继续查看请加：--after %s"), next)
 	}
 }
 

@@ -56,7 +56,7 @@ type changedListings struct {
 	changed, ended []string
 }
 
-// listingCommand applies a change, such as removal from the blacklist, to any number of listings.
+// listingCommand applies a change, such as a lift or a suspension, to any number of listings.
 // It calls send once per batch.
 type listingCommand struct {
 	cmd  *cobra.Command
@@ -79,7 +79,7 @@ func (l *listingCommand) run(ids []risk.ListingID, ownOnly bool) (result changed
 	result.ListingOutcomes, err = client.SendInCommands(ids, risk.MaxItems, func(batch []risk.ListingID) (*apiv1.Receipt, error) { return l.send(batch...) }, showProgress)
 	if err != nil {
 		if n := len(result.Outcomes); len(ids) > risk.MaxItems && n > 0 {
-			note(l.cmd, "%s of %s were sent before the interruption; run it again to continue", formatCount(n), countText(len(ids), "listing"))
+			note(l.cmd, "%s of %s were sent before the interruption; run the command again to continue", formatCount(n), countText(len(ids), "listing"))
 		}
 		return result, err
 	}
@@ -108,7 +108,7 @@ func (l *listingCommand) verifyListings(ids []risk.ListingID, ownOnly bool) erro
 	ownReporter := l.c.Profile().Reporter
 	for i, reporter := range reporters {
 		if ownOnly && reporter != ownReporter && l.c.Profile().Role() != "hub" {
-			return fmt.Errorf("listing %s: %s: belongs to another institution, so only the hub may do this; nothing was sent", ids[i], risk.NotPermitted)
+			return fmt.Errorf("listing %s: %s: the listing belongs to another institution, so only the hub may do this; nothing was sent", ids[i], risk.NotPermitted)
 		}
 	}
 	return nil
@@ -166,13 +166,13 @@ func readIDs(cmd *cobra.Command, arguments []string, file string, fields ...stri
 		ids = append(ids, inputID{text: normalizeID(argument)})
 	}
 	if len(paths) > 1 {
-		return nil, usagef("file: more than one input was given; give ids in only one place")
+		return nil, usagef("file: more than one input was given; use either one file or standard input")
 	}
 	if len(paths)+len(ids) == 0 {
 		if len(fields) == 1 {
-			return nil, bilingualUsage("请填写待办编号（见 inbox tail），或用 --file 指定编号文件", "id: is missing; give the id of an entry, as inbox tail shows it, or a --file of ids")
+			return nil, bilingualUsage("请填写待办编号（见 inbox tail），或用 --file 指定编号文件", "id: no entry was specified; pass an id from \"risknet inbox tail\", or use --file")
 		}
-		return nil, bilingualUsage("请填写名单记录编号（见 list get 和 list find），或用 --file 指定编号文件", "listing: is missing; give its id, as list get and list find show it, or a --file of ids")
+		return nil, bilingualUsage("请填写名单记录编号（见 list get 和 list find），或用 --file 指定编号文件", "listing: no listing was specified; pass an id from \"risknet list get\" or \"risknet list find\", or use --file")
 	}
 	for _, path := range paths {
 		fromFile, err := readIDFile(cmd, path, fields)

@@ -70,11 +70,11 @@ func TestReadIDsReportsErrorLocation(t *testing.T) {
 		"cell":                      {"id,note\n41.7,\"a\nb\"\nx.1,\n", []string{"-"}, `file: line 4 of standard input: listing id: "x.1"`},
 		"record":                    {`{"id":"41.7"}` + "\n" + `{"id":"M-7"}`, []string{"-"}, `file: record 2 of standard input: listing id: "M-7"`},
 		"half a record":             {`{"id":"41.7"}` + "\n" + `{"id":`, []string{"-"}, "file: record 2 of standard input is not JSON"},
-		"nothing":                   {"# nothing\n", []string{"-"}, "file: standard input has no id; nothing was sent"},
-		"no argument":               {"", nil, "listing: is missing; "},
+		"nothing":                   {"# nothing\n", []string{"-"}, "file: standard input has no ids; nothing was sent"},
+		"no argument":               {"", nil, "listing: no listing was specified; "},
 		"standard input twice":      {"41.7", []string{"-", "-"}, "file: more than one input was given"},
 		"human-readable output":     {" id    kind  code\n 41.7  ip    12\n", []string{"-"}, `file: line 1 of standard input: listing id: "id"`},
-		"a workbook":                {tables.AllFormats(t, []string{"id,note", "41.10,x", "41.11,y"})["a workbook"], []string{"-"}, "is a workbook, and a spreadsheet changes an id such as 41.10 to 41.1"},
+		"a workbook":                {tables.AllFormats(t, []string{"id,note", "41.10,x", "41.11,y"})["a workbook"], []string{"-"}, "is a workbook, and spreadsheets change ids such as 41.10 to 41.1"},
 		"entries without a listing": {`{"id":"rules","what":"rules_changed"}`, []string{"-"}, "has no id"},
 	} {
 		if ids, _, err := readListings(test.text, test.arguments...); err == nil || !strings.Contains(err.Error(), test.want) {
@@ -91,7 +91,7 @@ func TestReadIDsRefusesStrippedZeros(t *testing.T) {
 			quotedIDs += fmt.Sprintf("'41.%d,phone\n", item)
 		}
 	}
-	if ids, _, err := readListings(plainIDs, "-"); err == nil || !strings.Contains(err.Error(), "ends in 0, so a spreadsheet has written 41.10 as 41.1") {
+	if ids, _, err := readListings(plainIDs, "-"); err == nil || !strings.Contains(err.Error(), "ends in 0, which suggests that a spreadsheet has changed ids such as 41.10 to 41.1") {
 		t.Errorf("without zeros: got %d ids, %v; want an error about the spreadsheet", len(ids), err)
 	}
 	if ids, _, err := readListings(plainIDs+"41.10\n", "-"); err != nil || len(ids) <= minIDsToDetectLostZeros {
@@ -103,7 +103,7 @@ func TestReadIDsRefusesStrippedZeros(t *testing.T) {
 }
 
 func TestFirstPageOfResultsCausesAWarning(t *testing.T) {
-	if _, notes, err := readListings(`{"listings":[{"id":"41.0"}],"next":"c1"}`, "-"); err != nil || !strings.Contains(notes, "there are more") {
+	if _, notes, err := readListings(`{"listings":[{"id":"41.0"}],"next":"c1"}`, "-"); err != nil || !strings.Contains(notes, "has only the first page of results") {
 		t.Errorf("got notes %q, %v; want a warning about more pages", notes, err)
 	}
 }

@@ -14,12 +14,12 @@ import (
 
 type liftedListingsJSON struct {
 	Lifted []string `json:"lifted"`
-	Size   uint64   `json:"size"`            // ledger size afterwards; ends the undo range
+	Size   uint64   `json:"size"`            // ledger size afterwards, also the end of the undo range
 	Ended  []string `json:"ended,omitempty"` // already ended, or ended along with their case
 	Undo   string   `json:"undo,omitempty"`  // argument for `risknet list undo`
 }
 
-// liftOptions holds the flags of `risknet list lift`, which ends (lifts) blacklist entries.
+// liftOptions holds the flags of `risknet list lift`, which ends listings before they expire.
 type liftOptions struct {
 	listings            *listingIDFlags
 	kind, reason, note  string
@@ -71,7 +71,7 @@ func (o *liftOptions) run(cmd *cobra.Command, args []string) error {
 			return err
 		}
 	} else if len(args) != 1 || o.listings.file != "" {
-		return bilingualUsage("--kind 须与一个标识同时使用；撤销多条名单记录时请填写其编号", "kind: needs exactly one identifier; name several listings by their ids")
+		return bilingualUsage("--kind 须与一个标识同时使用；撤销多条名单记录时请填写其编号", "kind: --kind requires exactly one identifier; to lift several listings, pass their ids instead")
 	}
 	return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 		var listings []*apiv1.Listing
@@ -94,7 +94,7 @@ func (o *liftOptions) run(cmd *cobra.Command, args []string) error {
 		if reason != risk.LiftWrongReport && len(out.Lifted) > 0 {
 			out.Undo = o.undoArgument(cmd, c, result.ListingOutcomes)
 			if reason == risk.LiftWithdrawn {
-				note(cmd, "%s", inLocale("if a list still names the subject, the next import of that list reports it again; remove it there, too", "如果导入的名单中仍有该主体，下次导入会重新报送；请同时从该名单中删除"))
+				note(cmd, "%s", inLocale("if the subject is still in a list that you import, the next import will report it again; remove the subject from that list too", "如果导入的名单中仍有该主体，下次导入会重新报送；请同时从该名单中删除"))
 			}
 		}
 		return emit(cmd, out, func(w io.Writer) {
@@ -140,12 +140,12 @@ func findOwnListings(cmd *cobra.Command, c *client.Client, kindName, identifier,
 			return nil, nil, err
 		}
 		if alone, _ := cmd.Flags().GetBool("alone"); l.CaseId != "" && !alone {
-			note(cmd, inLocale("%s is a case with these identifiers: %s; all its listings end, unless you add --alone", "%s 是同一案件的记录（%s），将全部撤销；只撤销其中一条请加 --alone"), l.Id, kindList(identifierKinds(identifiersOf(l.Identifiers))))
+			note(cmd, inLocale("%s is a case with these identifiers: %s; all its listings will end, unless you add --alone", "%s 是同一案件的记录（%s），将全部撤销；只撤销其中一条请加 --alone"), l.Id, kindList(identifierKinds(identifiersOf(l.Identifiers))))
 		}
 		ownListings, ids = append(ownListings, l), append(ids, id)
 	}
 	if len(ids) == 0 {
-		return nil, nil, fmt.Errorf("%s: this institution has no listing in force about it; see list get", kind)
+		return nil, nil, fmt.Errorf("%s: your institution has no listing in force for this identifier; see list get", kind)
 	}
 	return ownListings, ids, nil
 }

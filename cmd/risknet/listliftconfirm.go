@@ -18,8 +18,8 @@ import (
 const maxUnconfirmedLifts = 20
 
 // confirmLift asks for confirmation if the command might end more listings than the user expects.
-// It asks only at a terminal. The listings argument is empty unless the user specified an
-// identifier rather than ids.
+// It asks only at a terminal. The listings argument is set only if the user specified an
+// identifier, such as a phone number, instead of listing ids.
 func (o *liftOptions) confirmLift(cmd *cobra.Command, listings []*apiv1.Listing, ids []risk.ListingID, reason risk.LiftReason) error {
 	if o.yes || !isTerminal(os.Stdin) || !isTerminal(os.Stderr) || len(ids) <= maxUnconfirmedLifts && !areFromSeveralImports(listings) {
 		return nil

@@ -28,16 +28,16 @@ func newListUndoCommand() *cobra.Command {
 		Long: `Undoes changes that your institution has made to listings. FROM-TO is a range of ledger entries,
 such as 51-57. You can copy it from the last line of the output of "risknet list import".
 
-The command ends the listings that you added, restores those that you changed, and brings back
-those that you lifted. The last two are possible for 7 days only. An extended expiry date stays
-extended. A listing that was ended by a complaint, by the hub or by an erasure stays ended.
+The command ends the listings that you added. It also restores listings that you changed or lifted
+in the last 7 days. If you extended an expiry date, the extension is not undone. A listing that
+was ended by a complaint, by the hub or by an erasure stays ended.
 
 The command first shows what it will do, and asks for confirmation. If it is interrupted, run it
 again.
 
-The hub can undo another institution's changes with --reporter. The required number of the hub's
-keys (usually two) must sign. In an emergency, the hub can add --suspend, which needs only one key
-and suspends the listings at once. --resume ends that suspension.`,
+The hub can undo another institution's changes with --reporter. The command must be signed with the
+required number of hub keys (usually two). In an emergency, the hub can add --suspend, which needs
+only one key and suspends the listings at once. To end that suspension, use --resume.`,
 		Example: "  risknet list undo 51-57\n" +
 			"  risknet list undo --since 2026-12-18T18:00 --dry-run\n" +
 			"  risknet --profile hub.yaml list undo 51-57 --reporter member-2 --suspend",
@@ -67,13 +67,13 @@ func (o *undoOptions) parseRange(cmd *cobra.Command, args []string) (r client.Un
 	}
 	switch {
 	case modeCount > 1:
-		return r, usagef("suspend: give one of --suspend, --resume, --abuse and --as-errors")
+		return r, usagef("suspend: use only one of --suspend, --resume, --abuse and --as-errors")
 	case o.note != "" && !o.suspend && !o.resume:
-		return r, usagef("note: works only with --suspend or --resume; leave it out")
+		return r, usagef("note: this flag works only with --suspend or --resume; omit --note")
 	case len(args) == 0 == (o.since == ""):
-		return r, bilingualUsage("请填写变更范围（见 list import 输出的末尾，如 51-57），或使用 --since", "range: name the changes by FROM-TO, as list import has printed it, or by --since")
+		return r, bilingualUsage("请填写变更范围（见 list import 输出的末尾，如 51-57），或使用 --since", "range: specify either --since or the FROM-TO range printed by list import")
 	case o.since != "" && o.allSources:
-		return r, usagef("all-sources: is not needed with --since, which undoes the changes of all lists; leave it out")
+		return r, usagef("all-sources: --since already undoes the changes from all lists; omit --all-sources")
 	}
 	r.AllSources = o.allSources
 	if o.since != "" {
@@ -83,7 +83,7 @@ func (o *undoOptions) parseRange(cmd *cobra.Command, args []string) (r client.Un
 		case err != nil:
 			return r, timeError("since", err)
 		case r.Since.After(now):
-			return r, bilingualUsage("%s 尚未到来，请填写过去的时间", "since: %s is in the future; give a time in the past", timeWithZone(r.Since))
+			return r, bilingualUsage("%s 尚未到来，请填写过去的时间", "since: %s is in the future; specify a time in the past", timeWithZone(r.Since))
 		}
 		note(cmd, inLocale("since %s, %s ago", "自 %s 起（%s前）"), timeWithZone(r.Since), shortDuration(now.Sub(r.Since)))
 		return r, nil
@@ -95,7 +95,7 @@ func (o *undoOptions) parseRange(cmd *cobra.Command, args []string) (r client.Un
 		r.To, parseErrs[1] = strconv.ParseUint(to, 10, 64)
 	}
 	if errors.Join(parseErrs[:]...) != nil || !hasDash {
-		return r, bilingualUsage("%q 不是有效的变更范围，请从 list import 输出的末尾复制（如 51-57），或使用 --since", "range: %q is not FROM-TO, such as 51-57; copy it from the end of list import, or use --since", args[0])
+		return r, bilingualUsage("%q 不是有效的变更范围，请从 list import 输出的末尾复制（如 51-57），或使用 --since", "range: %q is not FROM-TO, such as 51-57; copy the range from the last line printed by list import, or use --since", args[0])
 	}
 	if to != "" && r.To <= r.From {
 		return r, bilingualUsage("变更范围 %s 的两端颠倒，请对调", "range: %s ends before it begins; list import prints the smaller number first", args[0])
@@ -138,7 +138,7 @@ func runUndo(cmd *cobra.Command, o *undoOptions, args []string) error {
 		}
 		if writesDraft(cmd) {
 			if omitted := plan.FitDraft(); omitted > 0 {
-				note(cmd, "the --draft file has no room for %s; after it is signed and sent, run the same command again for the rest", countText(omitted, "listing"))
+				note(cmd, "the --draft file has no room for %s; once the draft is signed and sent, run the same command again for the rest", countText(omitted, "listing"))
 			}
 		}
 		if err := confirm(cmd, o.yes, "%s", inLocale("Do this on all nodes of the network?", "确认在全网节点执行？")); err != nil {
@@ -170,9 +170,9 @@ func (o *undoOptions) setReporter(cmd *cobra.Command, c *client.Client, signer *
 	case isOtherReporter && !isHub:
 		return 0, bilingual.Errorf("只有清算机构可以撤回其他机构的变更：请联系清算机构", "reporter: only the hub can undo changes of another institution; ask the hub")
 	case (o.suspend || o.resume) && !isHub:
-		return 0, bilingual.Errorf("只有清算机构可以暂停和恢复名单记录", "suspend: only the hub suspends and resumes listings; leave it out to take your own changes back")
+		return 0, bilingual.Errorf("只有清算机构可以暂停和恢复名单记录", "suspend: only the hub suspends and resumes listings; to undo your own changes, omit --suspend and --resume")
 	case o.isAbuse && !isOtherReporter:
-		return 0, usagef("abuse: only the hub can use this, for another institution; select one with --reporter")
+		return 0, usagef("abuse: only the hub can use --abuse, and only for another institution; select that institution with --reporter")
 	}
 	return network.Protocol, nil
 }
@@ -184,11 +184,11 @@ func (o *undoOptions) validateProtocol(protocol uint32, plan *client.UndoPlan) e
 	case o.suspend || o.resume || isOld == o.liftsAsFalseReports:
 		return nil
 	case !isOld:
-		return usagef("as-errors: the network has protocol %d and can undo an import without counting false reports; leave it out", protocol)
+		return usagef("as-errors: the network uses protocol %d, which can undo an import without counting its listings as false reports; omit --as-errors", protocol)
 	}
-	text := fmt.Sprintf("protocol: the network has protocol %d, and an undo needs %d; the hub can raise it with risknet cluster protocol.", protocol, client.UndoProtocol)
+	text := fmt.Sprintf("protocol: the network uses protocol %d, but undo requires protocol %d; the hub can raise the version with risknet cluster protocol.", protocol, client.UndoProtocol)
 	if n := plan.NewListings.Total(); n > 0 {
-		text += fmt.Sprintf(" Until then --as-errors ends the %s; each counts as an error of its reporter, and all other changes stay", countText(n, "new listing"))
+		text += fmt.Sprintf(" Until then, you can use --as-errors to end the %s. Each counts as a false report against its reporter, and no other changes are undone", countText(n, "new listing"))
 	}
 	return errors.New(text)
 }

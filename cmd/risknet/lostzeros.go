@@ -15,8 +15,8 @@ import (
 const minIDsToDetectLostZeros = 50
 
 // verifyTrailingZeros returns an error if a spreadsheet may have altered the ids. A spreadsheet
-// treats the id 41.10 as a number and writes 41.1, which is a different listing. For a table with
-// too few ids to tell, it asks the node whether an id with more zeros exists.
+// treats the id 41.10 as a number and writes 41.1, which is a different listing. If a table has too
+// few ids to judge, the node is asked whether any id also exists with zeros appended.
 func (f *idFile) verifyTrailingZeros(cmd *cobra.Command) error {
 	locations := map[risk.ListingID]string{}
 	var ids []risk.ListingID
@@ -30,7 +30,7 @@ func (f *idFile) verifyTrailingZeros(cmd *cobra.Command) error {
 		}
 	}
 	if len(ids) >= minIDsToDetectLostZeros {
-		return fmt.Errorf("file: none of the %s ids of %s ends in 0, so a spreadsheet has written 41.10 as 41.1; %s", formatCount(len(ids)), f.name, lostZerosHint)
+		return fmt.Errorf("file: none of the %s ids in %s ends in 0, which suggests that a spreadsheet has changed ids such as 41.10 to 41.1; %s", formatCount(len(ids)), f.name, lostZerosHint)
 	}
 	if !f.isTable {
 		return nil
@@ -47,8 +47,8 @@ func (f *idFile) verifyTrailingZeros(cmd *cobra.Command) error {
 		return nil
 	}
 	return withNode(cmd, func(c *client.Client) error {
-		// SealingKeys is called only to learn which listings exist. It returns an empty reporter
-		// for the others.
+		// SealingKeys is called only to learn which listings exist. The reporter is empty for a
+		// listing that does not exist.
 		_, reporters, err := c.SealingKeys(cmd.Context(), fullIDs...)
 		if err != nil {
 			return err

@@ -44,7 +44,7 @@ func run(args []string) int {
 	if ctx.Err() != nil && errors.Is(err, context.Canceled) {
 		text = "interrupted"
 	}
-	// Nodes word this advice for programs, so reword it for a person.
+	// The node's retry hint is meant for programs. Rephrase it for a person.
 	text = strings.ReplaceAll(text, "send the same bytes again", "run the same command again")
 	if !isUsageError && !*started { // cobra's own errors do not say what to do
 		text += "; see --help"
