@@ -10,7 +10,7 @@ import (
 )
 
 // matchedRange returns the IP range or parent domain that contains the identifier raw. The scope
-// gives its size: "ipv4/28" is a 28-bit prefix, and "domain/2" is a domain with two labels. If raw
+// specifies the size: "ipv4/28" is a 28-bit prefix, and "domain/2" is a domain with two labels. If raw
 // cannot be interpreted in that scope, matchedRange returns the scope itself.
 func matchedRange(kind risk.Kind, raw, scope string) string {
 	subject, err := token.Normalise(kind, raw)

@@ -17,8 +17,8 @@ import (
 )
 
 // knownNames maps reporting ids, the pseudonyms of institutions, to their real names. Only the hub
-// (the network's administrator) and the auditor know the names; see [client.NamedCommitmentOpening]. Members
-// see labels such as "institution C" instead.
+// and the auditor know the names; see [client.NamedCommitmentOpening]. Members see
+// labels such as "institution C" instead.
 type knownNames map[string]string
 
 func reporterNames(cmd *cobra.Command, c *client.Client) (knownNames, error) {
@@ -57,7 +57,7 @@ func (n knownNames) addLabels(cmd *cobra.Command, c *client.Client, lists ...[]l
 	}
 	institutions, err := c.Institutions(cmd.Context())
 	if err != nil {
-		note(cmd, "the names of reporters are not shown: %v", err)
+		note(cmd, "failed to load reporter names: %v", err)
 	}
 	labels := n.labels(institutions, c.Profile())
 	for _, list := range lists {
@@ -81,7 +81,7 @@ func findReporterByLetters(cmd *cobra.Command, c *client.Client, wantLetters str
 			return reporter, nil
 		}
 	}
-	return "", bilingualUsage("没有机构 %s，请查看 institution list", "reporter: there is no institution %s; see institution list", wantLetters)
+	return "", bilingualUsage("没有机构 %s，请查看 institution list", "reporter: institution %s was not found; see risknet institution list", wantLetters)
 }
 
 // toListingJSON converts l to its output form, with the reporter's name if that is known.
@@ -95,7 +95,7 @@ func (n knownNames) toListingJSON(l *apiv1.Listing) listingJSON {
 func addReporterNames(cmd *cobra.Command, c *client.Client, reasons []*apiv1.Reason) {
 	names, err := reporterNames(cmd, c)
 	if err != nil {
-		note(cmd, "the names of reporters are not shown: %v", err)
+		note(cmd, "failed to load reporter names: %v", err)
 	}
 	for _, r := range reasons {
 		if name := names[r.Reporter]; name != "" {
@@ -114,7 +114,7 @@ type nameJSON struct {
 
 func newInstitutionNamesCommand() *cobra.Command {
 	var file string
-	cmd := &cobra.Command{Use: "names", Short: "Show the real name behind each reporting id, for the hub and the auditor",
+	cmd := &cobra.Command{Use: "names", Short: "Show the real name behind each reporting id (hub and auditor only)",
 		Long: `Shows the real name behind each reporting id. The ledger stores only a salted hash of each name.
 The hub keeps the names in a file, and shares that file only with the auditor. The file has one
 line for each institution, in the form "REPORTER SALT NAME".
@@ -131,7 +131,7 @@ JSON: [{"reporter","name","role","stage"}]. "name" is empty if the name is not k
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		file := cmp.Or(file, institutionNamesFile(cmd))
 		if _, err := os.Stat(file); err != nil {
-			return fmt.Errorf("openings: %w; the hub has this file, and gives it to the auditor", err)
+			return fmt.Errorf("openings: %w; the hub maintains this file and shares it with the auditor", err)
 		}
 		institutionNames, err := client.LoadOpenings(file)
 		if err != nil {
@@ -153,7 +153,7 @@ JSON: [{"reporter","name","role","stage"}]. "name" is empty if the name is not k
 			for _, opening := range institutionNames {
 				isKnown := slices.ContainsFunc(institutions, func(institution *apiv1.Institution) bool { return institution.Reporter == opening.Reporter.String() })
 				if !isKnown { // the institution's admission may still await signatures
-					note(cmd, "the ledger has no institution %s yet; this file says that it is %s", opening.Reporter, oneLine(opening.Name))
+					note(cmd, "institution %s (%s, according to the file) is not in the ledger yet", opening.Reporter, oneLine(opening.Name))
 					continue
 				}
 				if !slices.ContainsFunc(institutions, opening.Matches) {

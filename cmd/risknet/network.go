@@ -31,7 +31,7 @@ func newNetworkNewCommand() *cobra.Command {
 keys of the hub (the institution that runs the network), and a subdirectory for the hub's first
 node. Copy only that subdirectory to the node's machine.
 
-Add all other nodes later with "risknet node invite" and "risknet node join". Those nodes make
+Add all other nodes later with "risknet node invite" and "risknet node join". Those nodes generate
 their own private keys.
 
 By default the hub gets three signing keys, and two of them must sign important commands. The third
@@ -48,7 +48,7 @@ keys offline.`,
 				return usageError{err}
 			}
 			return emit(cmd, foundedNetworkJSON{founded.Network, founded.Config, founded.Profile}, func(w io.Writer) {
-				fmt.Fprintf(w, "%s is founded; start its first node with: risknet node run --config %s\nthe hub's commands need: --profile %s\n", o.Name, founded.Config, founded.Profile)
+				fmt.Fprintf(w, "created network %s; start its first node with: risknet node run --config %s\nto run commands as the hub, use: --profile %s\n", o.Name, founded.Config, founded.Profile)
 			})
 		},
 	}
@@ -57,11 +57,11 @@ keys offline.`,
 	flags.StringVar(&o.Dir, "dir", "", "directory to create (required)")
 	flags.StringVar(&o.Institution, "institution", "hub", "`name` of the institution that acts as the hub")
 	flags.StringVar(&o.Node, "node", "n1", "`name` of the first node")
-	flags.StringVar(&o.Raft, "raft", "", "`host:port` of the first node for replication between nodes (required)")
+	flags.StringVar(&o.Raft, "raft", "", "`host:port` that the first node uses for replication (required)")
 	flags.StringVar(&o.API, "api", "", "`host:port` of the first node's API, which clients and other nodes call (required)")
-	flags.StringVar(&o.HTTP, "http", "", "`host:port` of the first node for health checks and metrics (required)")
+	flags.StringVar(&o.HTTP, "http", "", "`host:port` that the first node uses for health checks and metrics (required)")
 	flags.IntVar(&o.Threshold, "threshold", 2, "how many of the hub's keys must sign important commands, such as admitting an institution")
-	flags.IntVar(&o.Keys, "keys", 3, "how many signing keys to make for the hub")
+	flags.IntVar(&o.Keys, "keys", 3, "number of signing keys to generate for the hub")
 	flags.BoolVar(&noRules, "no-rules", false, "create the network without the built-in set of risk rules")
 	for _, name := range []string{"name", "dir", "raft", "api", "http"} {
 		_ = cmd.MarkFlagRequired(name)

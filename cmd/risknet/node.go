@@ -30,7 +30,7 @@ func newNodeRunCommand() *cobra.Command {
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			// Only the node's own user may access its files and its fault injection socket,
-			// whatever umask the process has inherited.
+			// regardless of the inherited umask.
 			setPrivateUmask()
 			cfg, err := node.LoadConfig(configFile)
 			if err != nil {

@@ -21,11 +21,11 @@ import (
 type inviteOptions struct {
 	ca, caKey         string
 	terms             enrol.Terms
-	voter, keepVote   bool // keepVote: as the node that it replaces
+	voter, keepVote   bool // keepVote: inherit the replaced node's voter status
 	listen, advertise string
 	ttl               time.Duration
 	yes, replace      bool
-	replaced          *apiv1.Node // the record whose place the new node takes; nil if there is none
+	replaced          *apiv1.Node // the node being replaced, or nil
 }
 
 func newNodeInviteCommand() *cobra.Command {
@@ -43,8 +43,8 @@ whether to accept the node. The token works only once, and only while this comma
 the token secret, like a password.
 
 With --replace, the new node takes the place of the existing node with the same name. If the old node
-was a voter (a node that elects the leader and confirms new ledger entries), the new node is one
-too, provided that it belongs to the same institution. To prevent this, add --voter=false.`,
+was a voter and both nodes belong to the same institution, the new node also becomes a voter. To
+prevent this, add --voter=false. Voters elect the leader and confirm new ledger entries.`,
 		Example: "  risknet --profile hub.yaml node invite --ca ca.pem --ca-key ca.key --name n6 --institution member-5 --listen 0.0.0.0:7000 --advertise hub.example:7000",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -82,7 +82,7 @@ type joinedJSON struct {
 
 func invite(cmd *cobra.Command, o inviteOptions) error {
 	if !o.yes && !isTerminal(os.Stdin) {
-		return usagef("yes: is missing; add --yes if there is no terminal")
+		return usagef("yes: is missing; --yes is required when standard input is not a terminal")
 	}
 	return withNode(cmd, func(c *client.Client) error {
 		invitation, err := openInvitation(cmd, c, &o)
@@ -97,17 +97,17 @@ func invite(cmd *cobra.Command, o inviteOptions) error {
 		for _, change := range o.changes(nil) {
 			note(cmd, "%s", change)
 		}
-		note(cmd, "waiting at %s for %s of %s, until %s; on its machine:\n  risknet node join --token TOKEN --dir DIR --raft HOST:PORT --api HOST:PORT --http HOST:PORT",
+		note(cmd, "listening on %s for node %s of %s until %s; on the new node's machine, run:\n  risknet node join --token TOKEN --dir DIR --raft HOST:PORT --api HOST:PORT --http HOST:PORT",
 			t.Address, o.terms.Name, o.terms.Institution, timeText(t.Expires.UnixMilli()))
 		joined, err := invitation.Wait(cmd.Context())
 		if err != nil && cmd.Context().Err() != nil {
-			return errors.New("given up: no node was accepted; if a node was joining, invite it again with --replace")
+			return errors.New("canceled: no node was accepted; if a node was joining, invite it again with --replace")
 		}
 		if err != nil {
 			return err
 		}
 		if !joined.Confirmed {
-			note(cmd, "%s is in the network's records, but did not confirm that it wrote its files; if its join failed, invite it again with --replace", o.terms.Name)
+			note(cmd, "node %s is registered but did not confirm that it saved its files; if \"node join\" failed, invite the node again with --replace", o.terms.Name)
 		}
 		return emit(cmd, joinedJSON{o.terms.Name, joined.Node.String(), joined.Confirmed}, func(w io.Writer) {
 			fmt.Fprintf(w, "%s has joined as node %s\n", o.terms.Name, joined.Node)
@@ -115,7 +115,7 @@ func invite(cmd *cobra.Command, o inviteOptions) error {
 	})
 }
 
-// openInvitation does everything that can fail before it opens the invitation.
+// openInvitation validates the options against the network and starts listening for the new node.
 func openInvitation(cmd *cobra.Command, c *client.Client, o *inviteOptions) (*enrol.Invitation, error) {
 	o.ca = cmp.Or(o.ca, c.Profile().CA)
 	authority, err := readAuthority(o.ca, o.caKey)
@@ -150,7 +150,7 @@ func openInvitation(cmd *cobra.Command, c *client.Client, o *inviteOptions) (*en
 	}
 	listener, err := net.Listen("tcp", o.listen)
 	if err != nil {
-		return nil, fmt.Errorf("listen: %w; name a free address and port on this machine", err)
+		return nil, fmt.Errorf("listen: %w; specify an unused address and port on this machine", err)
 	}
 	if o.advertise == "" {
 		o.advertise = listener.Addr().String()
@@ -167,8 +167,8 @@ func openInvitation(cmd *cobra.Command, c *client.Client, o *inviteOptions) (*en
 	return invitation, nil
 }
 
-// findReplaced finds the node to replace. With keepVote, the new node keeps its vote if both are of the same
-// institution.
+// findReplaced finds the node to replace. If keepVote is set and both nodes belong to the same
+// institution, the new node inherits the old node's voter status.
 func (o *inviteOptions) findReplaced(nodes []*apiv1.Node) {
 	for _, n := range nodes {
 		if o.replace && n.Name == o.terms.Name {
@@ -178,41 +178,41 @@ func (o *inviteOptions) findReplaced(nodes []*apiv1.Node) {
 	}
 }
 
-// changes describes how the new node differs from the one that it replaces: institution and vote, and also
-// the addresses if r is known.
+// changes describes how the new node's voter status and institution differ from the old node's.
+// If r is not nil, it also lists the addresses that change.
 func (o *inviteOptions) changes(r *enrol.Request) []string {
 	old := o.replaced
 	if old == nil {
 		return nil
 	}
-	hadVote, voteText := old.Suffrage == risk.Voter.String(), "neither has a vote"
+	hadVote, voteText := old.Suffrage == risk.Voter.String(), "neither node is a voter"
 	switch {
 	case hadVote && o.voter:
-		voteText = "the new one has a vote, as the old one had"
+		voteText = "the new node will also be a voter"
 	case hadVote:
-		voteText = "the old one had a vote, and the new one will have NONE"
+		voteText = "the old node was a voter, but the new node will NOT be"
 	case o.voter:
-		voteText = "the old one had no vote, and the new one will have one"
+		voteText = "the old node was not a voter, but the new node will be"
 	}
-	list := []string{fmt.Sprintf("it replaces the existing %s, which leaves for good; %s", old.Name, voteText)}
+	list := []string{fmt.Sprintf("the existing node %s will be permanently replaced; %s", old.Name, voteText)}
 	if old.Institution != o.terms.Institution {
-		list = append(list, fmt.Sprintf("the old one is a node of %s, and the new one will be of %s", old.Institution, o.terms.Institution))
+		list = append(list, fmt.Sprintf("the node's institution changes from %s to %s", old.Institution, o.terms.Institution))
 	}
 	if r == nil {
 		return list
 	}
 	for _, address := range []struct{ name, before, now string }{{"raft", old.Raft, r.Raft}, {"api", old.Api, r.API}, {"http", old.Http, r.HTTP}} {
 		if address.before != address.now {
-			list = append(list, fmt.Sprintf("its %s address was %q", address.name, address.before))
+			list = append(list, fmt.Sprintf("the old %s address was %q", address.name, address.before))
 		}
 	}
 	return list
 }
 
-// approve shows the request of a joining node, and asks whether to accept it. Texts from the joiner are
-// quoted, so that they cannot imitate or overwrite other lines. If the invitation ends first, approve
-// returns without an answer. The goroutine that waits for the answer then stays until the program ends,
-// which is soon.
+// approve shows a join request and asks the user whether to accept it. Strings from the request are
+// quoted so that they cannot imitate or overwrite other lines. If ctx is canceled before the user
+// answers, the goroutine that reads the answer leaks. That is harmless, because the program is about
+// to exit.
 func approve(ctx context.Context, cmd *cobra.Command, o inviteOptions, r enrol.Request) error {
 	note(cmd, "%s asks to join as %s of %s:\n  raft %q\n  api  %q\n  http %q\n  log key %x",
 		r.From, o.terms.Name, o.terms.Institution, r.Raft, r.API, r.HTTP, r.LogKey.Bytes)
@@ -221,7 +221,7 @@ func approve(ctx context.Context, cmd *cobra.Command, o inviteOptions, r enrol.R
 	}
 	question := "Does the new node's operator see the same log key, and are these addresses correct?"
 	if o.replaced != nil {
-		question = "Does the new node's operator see the same log key, are these addresses correct, and should it replace the old node?"
+		question = "Does the new node's operator see the same log key, are these addresses correct, and should the old node be replaced?"
 	}
 	answer := make(chan error, 1)
 	go func() {

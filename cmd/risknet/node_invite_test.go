@@ -38,12 +38,12 @@ func TestReplacementKeepsTheVoteWithoutAFlag(t *testing.T) {
 		want                    bool
 		notes                   string // expected pattern; empty for none
 	}{
-		{"without --voter", "n2", "beta", false, true, true, "the new one has a vote, as the old one had"},
-		{"--voter=false", "n2", "beta", false, false, false, "the new one will have NONE"},
-		{"no vote", "n3", "beta", false, true, false, "neither has a vote"},
-		{"--voter", "n3", "beta", true, false, true, "the new one will have one"},
+		{"without --voter", "n2", "beta", false, true, true, "the new node will also be a voter"},
+		{"--voter=false", "n2", "beta", false, false, false, "the new node will NOT be"},
+		{"no vote", "n3", "beta", false, true, false, "neither node is a voter"},
+		{"--voter", "n3", "beta", true, false, true, "was not a voter, but the new node will be"},
 		{"a new name", "n4", "acme", false, true, false, ""},
-		{"another institution", "n2", "acme", false, true, false, "will have NONE\nthe old one is a node of beta, and the new one will be of acme"},
+		{"another institution", "n2", "acme", false, true, false, "will NOT be\nthe node's institution changes from beta to acme"},
 	} {
 		o := inviteOptions{terms: enrol.Terms{Name: c.node, Institution: c.institution}, replace: true, voter: c.voter, keepVote: c.keepVote}
 		o.findReplaced(nodes)
@@ -51,7 +51,7 @@ func TestReplacementKeepsTheVoteWithoutAFlag(t *testing.T) {
 		if o.voter != c.want || !regexp.MustCompile(c.notes).MatchString(text) || c.notes == "" && text != "" {
 			t.Errorf("%s: the vote is %v, the text %q", c.name, o.voter, text)
 		}
-		if c.node == "n2" && c.institution == "beta" && (!strings.Contains(text, `its api address was "a:2"`) || strings.Contains(text, "raft")) {
+		if c.node == "n2" && c.institution == "beta" && (!strings.Contains(text, `the old api address was "a:2"`) || strings.Contains(text, "raft")) {
 			t.Errorf("%s: the text about addresses is %q", c.name, text)
 		}
 	}

@@ -32,15 +32,15 @@ func newNodeJoinCommand() *cobra.Command {
 which never leave this machine, and gets certificates for them. It writes the keys, the certificates
 and a configuration file to DIR. Afterwards, start the node with "risknet node run".
 
-The node will listen on the addresses that you give with --raft, --api and --http. The other nodes
+The node will listen on the addresses that you pass to --raft, --api and --http. The other nodes
 must be able to reach these addresses.`,
 		Example: "  risknet node join --token risknet-join-1.AbC… --dir n6 --raft n6.example:7001 --api n6.example:7002 --http n6.example:7003",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
 			if _, err := risk.ParseID(reporter); reporter != "" && err != nil {
-				return usagef("reporter: %v; give the id under which your institution reports, as institution list shows it", err)
+				return usagef("reporter: %v; use your institution's reporting id from \"risknet institution list\"", err)
 			}
-			if token == "-" { // other users of this machine see arguments, not this
+			if token == "-" { // unlike arguments, stdin is hidden from other local users
 				token, _ = bufio.NewReader(cmd.InOrStdin()).ReadString('\n')
 			}
 			if o.Token, err = enrol.ParseToken(token); err != nil {
@@ -48,14 +48,14 @@ must be able to reach these addresses.`,
 			}
 			o.Tune = func(cfg *node.Config) { cfg.Reporter = reporter }
 			o.Waiting = func(t enrol.Terms, key risk.PublicKey) {
-				note(cmd, "asking to join as %s of %s; the hub's operator is shown this log key:\n  %x", t.Name, t.Institution, key.Bytes)
+				note(cmd, "asking to join as %s of %s; the hub's operator should see the same log key:\n  %x", t.Name, t.Institution, key.Bytes)
 			}
 			e, err := enrol.Join(cmd.Context(), o)
 			if err != nil {
 				return err
 			}
 			if e.Reporter.IsZero() {
-				note(cmd, "the reporting id of %s is not known: write it as `reporter: ID` into %s as soon as the hub has admitted your institution; without it, the node answers as if your institution were already live", e.Institution, e.Config)
+				note(cmd, "the reporting id of %s is not known: add `reporter: ID` to %s as soon as the hub has admitted your institution; without this setting, the node answers checks as if your institution were already live", e.Institution, e.Config)
 			}
 			out := enteredJSON{e.Name, e.Institution, e.Suffrage.String(), e.Network, e.Node.String(), e.Config, e.LogKey}
 			return emit(cmd, out, func(w io.Writer) {

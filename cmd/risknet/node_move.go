@@ -48,7 +48,7 @@ The JSON output has the fields "name", "raft", "api", "http" and "size" (number 
 			}
 			index := slices.IndexFunc(network.Nodes, func(n *apiv1.Node) bool { return n.Name == *name })
 			if index < 0 {
-				return fmt.Errorf("node: the network has no node %q; see cluster status", *name)
+				return fmt.Errorf("node: the network has no node %q; see risknet cluster status", *name)
 			}
 			record, err := newNodeRecord(network.Nodes[index])
 			if err != nil {
@@ -64,7 +64,7 @@ The JSON output has the fields "name", "raft", "api", "http" and "size" (number 
 			}
 			out := movedNodeJSON{Name: record.Name, Raft: record.Raft, API: record.API, HTTP: record.HTTP, Size: receipt.Leaf + 1}
 			return emit(cmd, out, func(w io.Writer) {
-				fmt.Fprintf(w, "the other nodes now look for %s at %s (raft), %s (api) and %s (http)\n", out.Name, out.Raft, out.API, out.HTTP)
+				fmt.Fprintf(w, "the other nodes now connect to %s at %s (raft), %s (api) and %s (http)\n", out.Name, out.Raft, out.API, out.HTTP)
 			})
 		})
 	}

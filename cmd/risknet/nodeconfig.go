@@ -18,9 +18,9 @@ writes a configuration file with the real values.`,
 	example := cmd.Flags().Bool("example", false, "print the example configuration file (required)")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if !*example {
-			return usagef("example: is missing; write risknet node config --example")
+			return usagef("example: is missing; run risknet node config --example")
 		}
-		note(cmd, "name, id, network, addresses and files are placeholders: replace them with your own")
+		note(cmd, "the values for name, id, network, addresses and files are placeholders: replace them with your own")
 		out := struct {
 			YAML string `json:"yaml"`
 		}{node.ExampleConfig}

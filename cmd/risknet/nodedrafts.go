@@ -15,8 +15,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A draft is a command that still needs signatures. It is stored in a file, or on a node of the hub
-// (the network's administrator). The name of a draft on a node begins with nodeDraftPrefix.
+// A draft is a command that still needs signatures. It is stored in a file or on one of the hub's
+// nodes. The name of a draft on a node begins with nodeDraftPrefix.
 const nodeDraftPrefix = "node:"
 
 func isNodeDraft(file string) bool { return strings.HasPrefix(file, nodeDraftPrefix) }
@@ -151,7 +151,7 @@ func newNodeDraftJSON(stored client.StoredDraft) nodeDraftJSON {
 	}
 	signed, missing := stored.Draft.Signers()
 	row.SignedBy, row.ToSign = idTexts(signed), idTexts(missing)
-	_, row.Comment = client.ParseCommitmentOpenings(stored.Draft.Comment) // strips the institution names attached to it
+	_, row.Comment = client.ParseCommitmentOpenings(stored.Draft.Comment) // strips institution names from the comment
 	row.EndsAt = timeText(stored.Draft.EndsAt().UnixMilli())
 	commands, _ := stored.Draft.Commands()
 	var kinds []risk.CommandKind
@@ -171,7 +171,7 @@ copy, that copy can still be signed and sent.`,
 		Example: "  risknet --profile ann.yaml draft remove node:5f0c12ab34cd", Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !isNodeDraft(args[0]) {
-				return usagef("draft: %q is not a name of the form node:ID; to remove a draft that is a file, delete the file", args[0])
+				return usagef("draft: %q is not a name of the form node:ID; if the draft is in a file, delete that file instead", args[0])
 			}
 			return withNode(cmd, func(c *client.Client) error {
 				nodeDrafts, err := openNodeDrafts(cmd, c, nil)

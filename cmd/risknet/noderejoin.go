@@ -77,7 +77,7 @@ func newMissingCommandJSON(c *node.MissingCommand) (missingCommandJSON, error) {
 }
 
 func (out *rejoinJSON) print(w io.Writer) {
-	fmt.Fprintf(w, "%s holds %s that the network lacks. Of these, %s from its own institution.\n", out.Node, countText(out.Commands, "command"), countWithIsOrAre(len(out.OwnCommands)))
+	fmt.Fprintf(w, "%s has %s that the network has lost. Of these, %s from your institution.\n", out.Node, countText(out.Commands, "command"), countWithIsOrAre(len(out.OwnCommands)))
 	if len(out.OwnCommands) > 0 {
 		var rows []table.Row
 		for _, g := range out.groupByDay() {
@@ -86,7 +86,7 @@ func (out *rejoinJSON) print(w io.Writer) {
 		printColumns(w, 5, table.Row{"day (UTC)", "command", "kinds", "codes", "sources", "items", "lifts"}, rows)
 	}
 	for _, o := range out.Others {
-		fmt.Fprintf(w, "%s from institution %s, the first at %s. That institution must repeat its reports from then on; the hub knows its name.\n",
+		fmt.Fprintf(w, "%s from institution %s, starting at %s. That institution must resend the reports it has made since then. The hub knows its real name.\n",
 			countWithIsOrAre(o.Commands), o.Reporter, o.Since.Format(time.RFC3339))
 	}
 	if !out.Done {
@@ -95,10 +95,10 @@ func (out *rejoinJSON) print(w io.Writer) {
 	}
 	fmt.Fprintf(w, "The old data is in %s. Start the node now.\n", out.SavedDir)
 	if out.MissingCommandsFile != "" {
-		fmt.Fprintf(w, "When it is ready, report again with your institution's profile: risknet list republish %s\n", out.MissingCommandsFile)
+		fmt.Fprintf(w, "When the node is ready, resend the lost reports using your institution's profile: risknet list republish %s\n", out.MissingCommandsFile)
 	}
 	for _, file := range out.EarlierFiles {
-		fmt.Fprintf(w, "An earlier rejoin has left %s. If you have not sent that file yet: risknet list republish %s\n", filepath.Base(file), file)
+		fmt.Fprintf(w, "An earlier rejoin created %s. If you have not sent that file yet, run: risknet list republish %s\n", filepath.Base(file), file)
 	}
 }
 
@@ -178,7 +178,7 @@ such as exceptions and recorded decisions, stays in place. If the command is int
 func newListRepublishCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "republish FILE",
-		Short: "Send your reports again after the network has lost them in a restore from a backup",
+		Short: "Resend reports that were lost when the network was restored from a backup",
 		Long: `A network that is restored from a backup loses all later changes to listings. "risknet node rejoin"
 saves your lost changes in FILE, with hashed identifiers. This command signs and sends them again.
 It skips reports that you lifted afterwards. Sending a file twice changes nothing.`,
@@ -195,7 +195,7 @@ It skips reports that you lifted afterwards. Sending a file twice changes nothin
 					return err
 				}
 				return emit(cmd, result, func(w io.Writer) {
-					fmt.Fprintf(w, "%s reported again, %s refused, %s lifted since, %s left out\n", formatCount(result.Accepted), formatCount(result.Refused), formatCount(result.Ended), formatCount(result.NotSendable))
+					fmt.Fprintf(w, "%s reported again, %s refused, %s already lifted, %s skipped\n", formatCount(result.Accepted), formatCount(result.Refused), formatCount(result.Ended), formatCount(result.NotSendable))
 				})
 			})
 		},

@@ -11,9 +11,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// listOrRevokePermits prints the products, such as in-app payment, for which a suspended institution
-// still has permits. If revoke is true, it revokes the permits. Suspension alone does not revoke
-// them, because a permit belongs to the institution's public code, while a suspension applies to
+// listOrRevokePermits prints a suspended institution's remaining product permits, or revokes them
+// if revoke is true. Suspension alone does not revoke permits,
+// because a permit belongs to the institution's public code, while a suspension applies to
 // its pseudonym in the ledger.
 func (o *advanceOptions) listOrRevokePermits(cmd *cobra.Command, revoke bool) error {
 	return withNode(cmd, func(c *client.Client) error {
@@ -29,9 +29,9 @@ func (o *advanceOptions) listOrRevokePermits(cmd *cobra.Command, revoke bool) er
 		case len(products) == 0:
 			return nil
 		case isCodeUnknown && revoke:
-			return fmt.Errorf("revoke-products: the institution is suspended, and nothing was revoked: the directory of institution codes has no code for %s; see risknet permit list, and revoke its permits with risknet permit revoke", cmp.Or(institution.name, institution.Reporter))
+			return fmt.Errorf("revoke-products: the institution is suspended, but no permits were revoked because %s is not in the directory of institution codes; find the permits with risknet permit list, then use risknet permit revoke", cmp.Or(institution.name, institution.Reporter))
 		case isCodeUnknown:
-			note(cmd, "if the institution has permits for products, revoke them yourself: the directory of institution codes has no code for %s; see risknet permit list", cmp.Or(institution.name, institution.Reporter))
+			note(cmd, "cannot look up permits because %s is not in the directory of institution codes; check risknet permit list and revoke any permits manually", cmp.Or(institution.name, institution.Reporter))
 			return nil
 		case !revoke:
 			note(cmd, "the institution with code %s still has permits for %s; to revoke them: risknet permit revoke --acquirer %s --product %s --reason %s", code, strings.Join(products, ", "), code, strings.Join(products, ","), risk.NotInStanding)
@@ -50,9 +50,9 @@ func (o *advanceOptions) listOrRevokePermits(cmd *cobra.Command, revoke bool) er
 		case err != nil && receipt != nil && receipt.Result == risk.Accepted.String():
 			note(cmd, "warning: %v", err)
 		case err != nil:
-			return fmt.Errorf("revoke-products: the institution is suspended, and its products are not revoked: %w", err)
+			return fmt.Errorf("revoke-products: the institution is suspended, but revoking its permits failed: %w", err)
 		}
-		note(cmd, "%s: revoked for the institution with code %s", strings.Join(products, ", "), code)
+		note(cmd, "permits for %s were revoked for the institution with code %s", strings.Join(products, ", "), code)
 		return nil
 	})
 }

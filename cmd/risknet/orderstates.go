@@ -22,13 +22,12 @@ var orderStateColumns = []listfile.Field{
 
 // These errors tell the user how to fix a line with a partly refunded order.
 var (
-	holdRefundHint   = bilingual.Errorf("请将金额改为仍需止付的部分，并清空该行的状态和退款金额", "enter the amount that is still to be held, and clear the status and the refund in this line")
+	holdRefundHint   = bilingual.Errorf("请将金额改为仍需止付的部分，并清空该行的状态和退款金额", "enter the amount that is still to be held, and clear the status and refund cells on this line")
 	escrowRefundHint = bilingual.Errorf("请清空该行的状态和退款金额，纳入订单后用 risknet escrow refunded 登记退款",
-		"clear the status and the refund in this line, add the order, and then record the refund with risknet escrow refunded")
+		"clear the status and refund cells on this line, add the order, and then record the refund with risknet escrow refunded")
 )
 
-// orderStates finds the lines of a table to leave out, because their orders were never paid or were
-// fully refunded.
+// orderStates tracks the table rows to skip because the order was never paid or was fully refunded.
 type orderStates struct {
 	refundHint error        // holdRefundHint or escrowRefundHint
 	leftOut    map[int]bool // by line number
@@ -51,14 +50,14 @@ func (s *orderStates) read(columns []client.Column, row *client.Row, amount int6
 	}
 	switch result := listfile.ParsePaymentResult(state); {
 	case refunded != 0 && refunded != amount:
-		return bilingual.Errorf("该订单已有退款，且与金额不等；%v", "refunded_amount: the order has a refund that differs from its amount; %w", s.refundHint)
+		return bilingual.Errorf("该订单已有退款，且与金额不等；%v", "refunded_amount: the refund differs from the order amount; %w", s.refundHint)
 	case refunded != 0, result == "refunded", result == "unpaid", result == "declined", result == "charged_back":
 		if s.leftOut == nil {
 			s.leftOut = map[int]bool{}
 		}
 		s.leftOut[row.Line] = true
 	case mentionsRefund(state):
-		return bilingual.Errorf("状态 %.40q 未说明退款金额；如已全额退款，请删除该行，否则%v", "result: %.40q does not say how much was refunded; if it was everything, remove the line; otherwise %w", state, s.refundHint)
+		return bilingual.Errorf("状态 %.40q 未说明退款金额；如已全额退款，请删除该行，否则%v", "result: %.40q does not say how much was refunded; if the order was fully refunded, remove the line; otherwise %w", state, s.refundHint)
 	case result == "" && state != "" && len(s.unknown) < maxShownErrors && !slices.Contains(s.unknown, strconv.Quote(state)):
 		s.unknown = append(s.unknown, strconv.Quote(state))
 	}
@@ -92,7 +91,7 @@ func (s *orderStates) report(cmd *cobra.Command, file string, remaining int) err
 	}
 	note(cmd, "%s left out as failed, closed or refunded: line %s", countText(len(s.leftOut), "order"), strings.Join(numbers, ", "))
 	if remaining == 0 {
-		return bilingual.Errorf("文件 %s 中的订单均已失败、关闭或退款；请提供已付款的订单", "file: all orders in %s have failed, or were closed or refunded; give orders that are paid", file)
+		return bilingual.Errorf("文件 %s 中的订单均已失败、关闭或退款；请提供已付款的订单", "file: all orders in %s have failed, or were closed or refunded; provide a file with paid orders", file)
 	}
 	return nil
 }

@@ -15,8 +15,8 @@ func TestTableOfOrdersWithStatesAndRefunds(t *testing.T) {
 	const header = "订单号,金额(元),交易状态,退款金额(元)\nT-1,100,支付成功,0.00\n"
 	for _, c := range []struct{ table, orders, message string }{
 		{header + "T-2,100,已退款,\nT-3,100,已关闭,\nT-4,100,失败,-\nT-5,100,成功,100.00\n合计,500,,\n", "T-1", "4 orders left out as failed, closed or refunded: line 3, 4, 5, 6"},
-		{header + "T-2,100,成功,30\n", "", `line 3, column "退款金额(元)": refunded_amount: the order has a refund`},
-		{header + "T-2,100,已退款,-30\n", "", "clear the status and the refund"},
+		{header + "T-2,100,成功,30\n", "", `line 3, column "退款金额(元)": refunded_amount: the refund differs from the order amount`},
+		{header + "T-2,100,已退款,-30\n", "", "clear the status and refund cells"},
 		{header + "T-2,100,部分退款,\n", "", "does not say how much was refunded"},
 		{header + "T-2,100,成功,some\n", "", "refunded_amount: "},
 		{header + "T-1,100,已退款,100\n", "", "line 2 has the same order number"},

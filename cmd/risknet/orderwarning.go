@@ -43,7 +43,7 @@ func warningEndText(w *apiv1.OrderWarning) string {
 	case w.State == partner.Confirmed || w.State == partner.NotConfirmed:
 		return ", settled at " + localTimeIfSet(w.EndedAtMs)
 	}
-	return ", could be answered until " + localTimeIfSet(w.EndedAtMs)
+	return ", the deadline to answer was " + localTimeIfSet(w.EndedAtMs)
 }
 
 func printWarning(out io.Writer, w *apiv1.OrderWarning) {
@@ -100,8 +100,8 @@ money, use "risknet hold ask".`,
 
 func newWarningListCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "list [ID|ORDER]", Short: "List the warnings that you have sent or received",
-		Long: `List the warnings about suspicious orders that you have sent or received. To see all details, give
-the id of a warning or an order number.`,
+		Long: `List the warnings about suspicious orders that you have sent or received. To see all details, pass
+a warning id or an order number.`,
 		Example: "  risknet warning list --received --state delivered\n  risknet warning list 4200002817202612", Args: cobra.MaximumNArgs(1)}
 	req := &apiv1.ListWarningsRequest{}
 	received := cmd.Flags().Bool("received", false, "show only warnings that you have received")
@@ -164,7 +164,7 @@ func findWarnings(ctx context.Context, c *client.Client, req *apiv1.ListWarnings
 
 func printWarnings(w io.Writer, warnings []*apiv1.OrderWarning) {
 	if len(warnings) == 0 {
-		fmt.Fprintln(w, "there is no such warning")
+		fmt.Fprintln(w, "no warnings found")
 		return
 	}
 	var rows []table.Row
@@ -176,7 +176,7 @@ func printWarnings(w io.Writer, warnings []*apiv1.OrderWarning) {
 
 // findWarningID resolves text, a warning id or an order number, to the id of a received warning. If
 // the order has no open warning, it returns the most recently ended warning, so that the node's
-// error can explain how it ended.
+// error can explain why the warning is closed.
 func findWarningID(ctx context.Context, c *client.Client, text string) (string, error) {
 	matches, err := findWarnings(ctx, c, &apiv1.ListWarningsRequest{Direction: "received"}, text)
 	if err != nil {
@@ -195,7 +195,7 @@ func findWarningID(ctx context.Context, c *client.Client, text string) (string, 
 	case 1:
 		return openWarnings[0].Id, nil
 	}
-	return "", fmt.Errorf("id: %d open warnings mention order %q; choose one by its id, such as %s of %s", len(openWarnings), text, openWarnings[0].Id, openWarnings[0].Partner)
+	return "", fmt.Errorf("id: %d open warnings mention order %q; specify a warning id instead, such as %s (from %s)", len(openWarnings), text, openWarnings[0].Id, openWarnings[0].Partner)
 }
 
 func newWarningSeenCommand() *cobra.Command {
@@ -213,8 +213,8 @@ func newWarningSeenCommand() *cobra.Command {
 
 func newWarningDoneCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "done ID|ORDER --result NUMBER", Short: "Tell the sender of a warning what action you took",
-		Long: `Close a warning that you have received, and tell its sender what action you took. Give the action
-with --result, as a number from the handling results in "risknet codes". If you found nothing wrong,
+		Long: `Close a warning that you have received, and tell its sender what action you took. Specify the action
+with --result; "risknet codes" lists the numbers under handling results. If you found nothing wrong,
 use --not-confirmed instead.`,
 		Example: "  risknet warning done " + exampleID + " --result 3\n  risknet warning done " + exampleID + " --not-confirmed", Args: cobra.ExactArgs(1)}
 	req := &apiv1.AnswerWarningRequest{}
@@ -223,7 +223,7 @@ use --not-confirmed instead.`,
 	cmd.Flags().StringVar(&req.Words, "note", "", "a note for the other institution; phone numbers and similar personal data are masked")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *notConfirmed == (req.Result != 0) {
-			return bilingualUsage("请填写处理结果编号（见 risknet codes）；经核实无异常时请使用 --not-confirmed", "result: give the number of a handling result (risknet codes), or --not-confirmed")
+			return bilingualUsage("请填写处理结果编号（见 risknet codes）；经核实无异常时请使用 --not-confirmed", "result: specify either --result with a number from \"risknet codes\", or --not-confirmed")
 		}
 		if err := validateNote(req.Words); err != nil {
 			return err

@@ -8,10 +8,10 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// An outcome says how a payment ended, such as approved or charged_back. It concerns either
-// authorization or fraud, and replaces only earlier outcomes of the same kind. A file may be sorted
-// in either direction. So if two lines about one payment have the same time, or both lack one, we
-// cannot tell which is later. If such lines conflict, neither is recorded.
+// An outcome says how a payment ended, such as approved or charged_back. There are two kinds:
+// authorization outcomes and fraud outcomes. A later outcome replaces an earlier one of the same
+// kind. A file may be sorted in either direction, so only timestamps determine the order. If two
+// lines about a payment conflict and their timestamps are equal or both missing, neither is recorded.
 
 // fileOutcomes indexes the outcomes in a file. The key covers the payment, the time, and whether
 // the outcome concerns authorization or fraud. It is hashed to save memory, because a file may have
@@ -69,7 +69,7 @@ func (outcomes fileOutcomes) add(o *apiv1.PaymentOutcome, line int) (entry lineO
 // findConflict returns an error if the outcome conflicts with another line.
 func (outcomes fileOutcomes) findConflict(o *apiv1.PaymentOutcome, line int) error {
 	if entry := outcomes.add(o, line); entry.contradictingLine != 0 {
-		return fmt.Errorf("result: lines %d and %d contradict each other about one payment; give each its own time, or leave one out", entry.line, entry.contradictingLine)
+		return fmt.Errorf("result: lines %d and %d have conflicting results for the same payment; use different times, or remove one of the lines", entry.line, entry.contradictingLine)
 	}
 	return nil
 }

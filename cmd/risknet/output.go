@@ -28,8 +28,8 @@ func formatOf(cmd *cobra.Command) (string, error) {
 	return "", bilingualUsage("没有 %q 这种输出格式，请使用 human、json 或 ndjson", "output: %q is not known; use human, json or ndjson", format)
 }
 
-// emit prints a result. The function human writes it for people. Programs get one JSON document, or with -o
-// ndjson one line for each element of a list.
+// emit prints a result in the format selected by --output. For human-readable output, it calls human.
+// Otherwise it encodes value as JSON. In the ndjson format, each element of a slice gets its own line.
 func emit(cmd *cobra.Command, value any, human func(io.Writer)) error {
 	format, err := formatOf(cmd)
 	if err != nil {
@@ -52,22 +52,22 @@ func emit(cmd *cobra.Command, value any, human func(io.Writer)) error {
 	return errors.Join(err, out.Flush())
 }
 
-// note prints a message for people that is not part of the result.
+// note prints an informational message to standard error.
 func note(cmd *cobra.Command, format string, args ...any) {
 	defer hideBar()()
 	fmt.Fprintf(cmd.ErrOrStderr(), format+"\n", args...)
 }
 
-// printTable prints a table for people.
+// printTable prints a human-readable table.
 func printTable(w io.Writer, header table.Row, lines []table.Row) {
 	printColumns(w, len(header), header, lines)
 }
 
-// printColumns prints a table. The first columns are texts, as many as texts says. The others are numbers.
-func printColumns(w io.Writer, texts int, header table.Row, lines []table.Row) {
+// printColumns prints a table. Columns after the first textColumns are numeric and right-aligned.
+func printColumns(w io.Writer, textColumns int, header table.Row, lines []table.Row) {
 	t := table.NewWriter()
 	var numbers []table.ColumnConfig
-	for i := texts; i < len(header); i++ {
+	for i := textColumns; i < len(header); i++ {
 		numbers = append(numbers, table.ColumnConfig{Number: i + 1, Align: text.AlignRight, AlignHeader: text.AlignRight})
 	}
 	t.SetColumnConfigs(numbers)
@@ -77,7 +77,7 @@ func printColumns(w io.Writer, texts int, header table.Row, lines []table.Row) {
 	t.AppendHeader(header)
 	for _, line := range lines {
 		for i, cell := range line {
-			if word, ok := cell.(string); ok { // the table package would overwrite the text before it
+			if word, ok := cell.(string); ok { // a raw \r would overwrite the preceding text
 				line[i] = strings.ReplaceAll(word, "\r", `\u000d`)
 			}
 		}
@@ -103,14 +103,14 @@ func paint(word string) string {
 
 func isTerminal(f *os.File) bool { return isatty.IsTerminal(f.Fd()) }
 
-// confirm asks a person before a command that affects others. With yes, it does not ask.
+// confirm prompts the user and returns an error unless the user agrees. If yes is true, it skips the prompt.
 func confirm(cmd *cobra.Command, yes bool, format string, args ...any) error {
 	if yes {
 		return nil
 	}
 	question := fmt.Sprintf(format, args...)
 	if !isTerminal(os.Stdin) {
-		return bilingualUsage("该操作需要确认，同意请加 --yes", "yes: a confirmation is needed; add --yes if you agree: %s", question)
+		return bilingualUsage("该操作需要确认，同意请加 --yes", "yes: confirmation is required; add --yes if you agree: %s", question)
 	}
 	answer, err := askLine(cmd, "%s [y/N] ", question)
 	if err != nil {
@@ -122,14 +122,14 @@ func confirm(cmd *cobra.Command, yes bool, format string, args ...any) error {
 	return nil
 }
 
-// oneLine joins the lines of a text from others, so that none of them looks like a line of our own.
+// oneLine collapses untrusted text into one line, so that it cannot imitate this program's output.
 func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }
 
-// timeText formats a time in Unix milliseconds. Zero becomes an empty text.
+// timeText formats a time in Unix milliseconds. It returns "" for zero.
 func timeText(millis int64) string { return apiv1.FormatMillis(millis) }
 
-// formatCount writes a number with separators: 120,430.
+// formatCount formats a number with thousands separators: 120,430.
 func formatCount[N ~int | ~int64 | ~uint64](n N) string { return explain.FormatNumber(n) }
 
-// countText writes a number with its noun: 1 rule, 23 rules.
+// countText formats a count with its noun: 1 rule, 23 rules.
 func countText(n int, noun string) string { return explain.FormatCount(n, noun) }

@@ -26,18 +26,17 @@ type overrideJSON struct {
 	ExpiresAt string   `json:"expires_at"`
 	Comment   string   `json:"comment"`
 	Scope     string   `json:"scope,omitempty"`
-	Reporter  string   `json:"reporter,omitempty"` // of the listing that it came with
+	Reporter  string   `json:"reporter,omitempty"` // reporter of the associated listing
 	// EpochClosed reports that the exception has no effect any more, because its token key is closed.
 	EpochClosed bool `json:"epoch_closed,omitempty"`
-	// ListingTakenBackAt is set if the exception lets a subject pass whose listing was taken back.
+	// ListingTakenBackAt is set if the exception allows a subject whose listing has been withdrawn.
 	ListingTakenBackAt string `json:"listing_taken_back_at,omitempty"`
 }
 
-// comparedOverrides is the largest number of exceptions that are compared with the listings of their
-// subjects.
+// maxComparedOverrides limits how many exceptions markUnneeded checks for withdrawn listings.
 const comparedOverrides = 200
 
-// markUnneeded marks the exceptions that let a subject pass whose listing was taken back.
+// markUnneeded marks each "allow" exception whose subject's listing has been withdrawn.
 func markUnneeded(cmd *cobra.Command, c *client.Client, list []*apiv1.Override, out []overrideJSON) error {
 	comparedCount, unneeded := 0, 0
 	for i, o := range list {
@@ -45,7 +44,7 @@ func markUnneeded(cmd *cobra.Command, c *client.Client, list []*apiv1.Override, 
 			continue
 		}
 		if comparedCount == comparedOverrides {
-			note(cmd, "only the first %d exceptions with the advice allow were compared with listings", comparedCount)
+			note(cmd, "only the first %d \"allow\" exceptions were checked for withdrawn listings", comparedCount)
 			break
 		}
 		comparedCount++
@@ -62,7 +61,7 @@ func markUnneeded(cmd *cobra.Command, c *client.Client, list []*apiv1.Override, 
 		}
 	}
 	if unneeded > 0 {
-		note(cmd, "%s with the advice allow may not be needed any more, because the listing was taken back; to end them: risknet override remove", countText(unneeded, "exception"))
+		note(cmd, "%s with the advice \"allow\" may no longer be needed because the listing was taken back; to end an exception, use risknet override remove", countText(unneeded, "exception"))
 	}
 	return nil
 }
@@ -87,10 +86,10 @@ func emitOverrides(cmd *cobra.Command, c *client.Client, list []*apiv1.Override)
 		out = append(out, row)
 	}
 	if ended > 0 {
-		note(cmd, "%s without effect, because the hub has closed the token key that they were hashed with. Add them again with override put, then run risknet override remove --closed", countText(ended, "exception"))
+		note(cmd, "%s stopped working because the hub closed a token key. Add each one again with risknet override put, then run risknet override remove --closed", countText(ended, "exception"))
 	}
-	if err := markUnneeded(cmd, c, list, out); err != nil { // the exceptions themselves are as they should be
-		note(cmd, "not all exceptions were compared with listings: %v", err)
+	if err := markUnneeded(cmd, c, list, out); err != nil { // not fatal: the exceptions can still be printed
+		note(cmd, "failed to check some exceptions for withdrawn listings: %v", err)
 	}
 	return emit(cmd, out, func(w io.Writer) { printOverrides(w, out) })
 }
@@ -138,7 +137,7 @@ it when it comes back. Other institutions never receive it.`,
 			return usageError{err}
 		}
 		if *expires <= 0 {
-			return bilingualUsage("例外必须有到期时间，请用 --expires 填写，如 30d", "expires: must be longer than 0, because every exception ends; write for example 30d")
+			return bilingualUsage("例外必须有到期时间，请用 --expires 填写，如 30d", "expires: the duration must be positive, such as 30d; exceptions cannot be permanent")
 		}
 		return withNode(cmd, func(c *client.Client) error {
 			list, err := c.PutOverride(cmd.Context(), client.Exception{Kind: kind, Value: args[0], Advice: advice,
@@ -186,7 +185,7 @@ If you still need one of these exceptions, add it again with "risknet override p
 				return err
 			}
 			if !ended {
-				return fmt.Errorf("%s: this institution has no exception in force for it; see override list, and write the identifier or range as you did in override put", kind)
+				return fmt.Errorf("%s: your institution has no exception in force for this value; see risknet override list, and enter the identifier or range exactly as it was added", kind)
 			}
 			return emitOverrides(cmd, c, list)
 		})
@@ -194,7 +193,7 @@ If you still need one of these exceptions, add it again with "risknet override p
 	return cmd
 }
 
-// removeClosed removes the exceptions that have ended with their token key.
+// removeClosed removes the exceptions whose token key has been closed.
 func removeClosed(cmd *cobra.Command, yes bool) error {
 	return withNode(cmd, func(c *client.Client) error {
 		ended, err := c.EndedOverrides(cmd.Context())
@@ -202,7 +201,7 @@ func removeClosed(cmd *cobra.Command, yes bool) error {
 			return err
 		}
 		for _, o := range ended {
-			note(cmd, "without effect: %s %x, was %s until %s: %s", o.Kind, o.Tokens[0].Token, o.Advice, timeText(o.ExpiresAtMs), oneLine(o.Comment))
+			note(cmd, "no longer in effect: %s %x (advice %s, expiry %s): %s", o.Kind, o.Tokens[0].Token, o.Advice, timeText(o.ExpiresAtMs), oneLine(o.Comment))
 		}
 		if len(ended) > 0 {
 			if err := confirm(cmd, yes, "Remove %s? Exceptions that you have not added again will be lost.", countText(len(ended), "exception")); err != nil {

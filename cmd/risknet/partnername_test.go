@@ -23,7 +23,7 @@ func TestPartnerIsFoundByItsNamesAndCodes(t *testing.T) {
 			t.Errorf("%q: got %q (%v), want %q", text, got, err, want)
 		}
 	}
-	if _, err := names.find("member"); err == nil || !strings.Contains(err.Error(), `"member" is in the names of 2 institutions`) {
+	if _, err := names.find("member"); err == nil || !strings.Contains(err.Error(), `"member" matches 2 institutions`) {
 		t.Errorf("got %v, want an error for an ambiguous name", err)
 	}
 }

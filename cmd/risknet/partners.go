@@ -14,7 +14,7 @@ import (
 )
 
 func newPartnerCommand() *cobra.Command {
-	return newNoun("partner", "Show hold and warning statistics for other institutions, or approve their holds automatically", newPartnerListCommand(), newPartnerAcceptCommand())
+	return newNoun("partner", "Show statistics on other institutions' holds and warnings, or approve their holds automatically", newPartnerListCommand(), newPartnerAcceptCommand())
 }
 
 type partnerJSON struct {
@@ -72,8 +72,8 @@ func (p partnerJSON) acceptanceText() string {
 
 func newPartnerListCommand() *cobra.Command {
 	return &cobra.Command{Use: "list", Short: "List other institutions, with the results of holds and warnings", Example: "  risknet partner list", Args: cobra.NoArgs,
-		Long: `List the other institutions that run a node. For each institution, the command counts the holds and
-warnings that you have exchanged with it and that your node still stores. Holds are counted by
+		Long: `List the other institutions that run a node, with counts of the holds and warnings that you have
+exchanged with each. Only records still stored on your node are counted. Holds are counted by
 result:
 
   open          the request is waiting for an answer, or the money is being held
@@ -105,11 +105,11 @@ func printPartners(w io.Writer, list []partnerJSON) {
 		if p.Departure != "" {
 			title += " (" + p.Departure + ")"
 		}
-		fmt.Fprintf(w, "%s\n  asks you: %s\n", title, p.Received)
+		fmt.Fprintf(w, "%s\n  received: %s\n", title, p.Received)
 		if text := p.acceptanceText(); text != "" {
 			fmt.Fprintf(w, "  holds allowed automatically: %s\n", text)
 		}
-		fmt.Fprintf(w, "  you ask:  %s\n", p.Sent)
+		fmt.Fprintf(w, "  sent:     %s\n", p.Sent)
 	}
 }
 
@@ -165,7 +165,7 @@ to future requests. To turn automatic approval off for a currency, use --none.`,
 				return err
 			}
 		} else if *amount != (amountFlags{}) {
-			return bilingualUsage("--none 不能与金额同时使用，请去掉其中一项", "none: cannot be used with an amount; leave one of them out")
+			return bilingualUsage("--none 不能与金额同时使用，请去掉其中一项", "none: --none cannot be combined with an amount; remove one of the flags")
 		}
 		return withNode(cmd, func(c *client.Client) error {
 			if in.Partner, err = findPartner(cmd, c, in.Partner); err != nil {

@@ -91,7 +91,7 @@ JSON: {"products":[{"id","name","name_zh"}],"permits":[{"product","acquirer","na
 			}
 			requests, err := loadPendingRequests(cmd, c)
 			if err != nil {
-				note(cmd, "warning: open requests are not shown: %v", err)
+				note(cmd, "warning: failed to load pending requests: %v", err)
 			}
 			for _, request := range requests {
 				if (*product == "" || request.Product == *product) && (code == "" || request.Acquirer == code) {
@@ -104,8 +104,8 @@ JSON: {"products":[{"id","name","name_zh"}],"permits":[{"product","acquirer","na
 	return cmd
 }
 
-// loadPendingRequests returns the requests for permits that the hub (the network's administrator)
-// has not answered. The hub sees all of them. A member sees only its own.
+// loadPendingRequests returns the permit requests that the hub has not answered.
+// The hub sees all of them. A member sees only its own.
 func loadPendingRequests(cmd *cobra.Command, c *client.Client) ([]client.WaitingPermit, error) {
 	switch c.Profile().Role() {
 	case node.RoleHub:
@@ -140,11 +140,11 @@ func (out *permitsJSON) print(w io.Writer) {
 	if len(rows) > 0 {
 		printTable(w, table.Row{"product", "acquirer", "state", "until", "reason"}, rows)
 	} else {
-		fmt.Fprintln(w, "nothing is open to an acquirer yet")
+		fmt.Fprintln(w, "no permits found")
 	}
 	for _, item := range out.Waiting {
 		if item.Error != "" {
-			fmt.Fprintf(w, "waiting: a request of %s, which cannot be read: %s\n", oneLine(item.From), item.Error)
+			fmt.Fprintf(w, "waiting: unreadable request from %s: %s\n", oneLine(item.From), item.Error)
 			continue
 		}
 		fmt.Fprintf(w, "waiting: %s asks for %s for acquirer %s (%s)\n", oneLine(item.From), item.Product, item.Acquirer, item.At)
@@ -192,7 +192,7 @@ JSON: {"product","acquirer","node"}. "node" is the hub's node that stores the re
 				return err
 			}
 			return emit(cmd, permitAskedJSON{(*products)[0], code, nodeName}, func(w io.Writer) {
-				fmt.Fprintf(w, "the hub has the request at %s; for its decision, see permit list --acquirer %s\n", nodeName, code)
+				fmt.Fprintf(w, "the request is stored on the hub's node %s; to see the decision, run risknet permit list --acquirer %s\n", nodeName, code)
 			})
 		})
 	}
@@ -214,7 +214,7 @@ func addPermitFlags(cmd *cobra.Command, allowSeveral bool) (products, acquirers 
 	cmd.PreRunE = func(cmd *cobra.Command, args []string) error {
 		for name, list := range map[string][]string{"product": *products, "acquirer": *acquirers} {
 			if len(list) == 0 || !allowSeveral && len(list) > 1 {
-				return bilingualUsage("请用 --%s 指定一项", "%s: name one", name)
+				return bilingualUsage("请用 --%s 指定一项", "%s: specify one value", name)
 			}
 		}
 		if previousPreRun != nil {
@@ -256,7 +256,7 @@ func decidePermits(cmd *cobra.Command, products, acquirers []string, template ri
 			}
 		}
 		if len(changes) > risk.MaxPermitChanges {
-			return usagef("acquirer: that would be %d changes; at most %d are possible at a time", len(changes), risk.MaxPermitChanges)
+			return usagef("acquirer: these products and acquirers add up to %d changes; the limit is %d per command", len(changes), risk.MaxPermitChanges)
 		}
 		return sendPermits(cmd, c, signer, changes)
 	})
@@ -272,7 +272,7 @@ func sendPermits(cmd *cobra.Command, c *client.Client, signer *client.Author, ch
 		note(cmd, "warning: %v", err)
 	}
 	for _, change := range shortened {
-		note(cmd, "warning: %s was open to %s until %s, and now ends earlier; if that was a mistake, grant it again", change.Product, change.Acquirer, client.LastDay(change.UntilMs))
+		note(cmd, "warning: the %s permit for acquirer %s was valid until %s and now ends earlier; if that was a mistake, grant the permit again", change.Product, change.Acquirer, client.LastDay(change.UntilMs))
 	}
 	out := permitChangesJSON{Size: receipt.Leaf + 1}
 	for _, item := range changes {
@@ -288,11 +288,11 @@ func sendPermits(cmd *cobra.Command, c *client.Client, signer *client.Author, ch
 			item := &out.Changes[i]
 			switch changes[i].Act {
 			case risk.GrantPermit:
-				fmt.Fprintf(w, "%s is open to %s until %s\n", item.Product, item.Acquirer, client.LastDay(changes[i].Until))
+				fmt.Fprintf(w, "granted %s to acquirer %s until %s\n", item.Product, item.Acquirer, client.LastDay(changes[i].Until))
 			case risk.RefusePermit:
-				fmt.Fprintf(w, "%s is refused to %s; it is told: %s\n", item.Product, item.Acquirer, item.NextStep)
+				fmt.Fprintf(w, "refused the %s permit for acquirer %s; message to the acquirer: %s\n", item.Product, item.Acquirer, item.NextStep)
 			default:
-				fmt.Fprintf(w, "%s is taken from %s; it is told: %s\n", item.Product, item.Acquirer, item.NextStep)
+				fmt.Fprintf(w, "revoked the %s permit for acquirer %s; message to the acquirer: %s\n", item.Product, item.Acquirer, item.NextStep)
 			}
 		}
 	})
@@ -376,8 +376,8 @@ acquirer what to do next.`,
 }
 
 func newPermitRevokeCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "revoke --product ID --acquirer CODE --reason REASON", Short: "End an acquirer's permission to offer a product immediately (hub only)",
-		Long: `Ends an acquirer's permission to offer a product immediately. If the rules in force require this
+	cmd := &cobra.Command{Use: "revoke --product ID --acquirer CODE --reason REASON", Short: "Immediately end an acquirer's permission to offer a product (hub only)",
+		Long: `Immediately ends an acquirer's permission to offer a product. If the rules in force require this
 permission, nodes may then stop payments to any of the acquirer's merchants. This command needs a
 signature from one of the hub's keys.
 
@@ -464,7 +464,7 @@ revoked, expired or listed (the merchant has been reported).`,
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		kind, value, _ := strings.Cut(*subject, "=")
 		if strings.TrimPrefix(kind, "payee.") != risk.KindMerchant.String() || value == "" {
-			return bilingualUsage("%q 不是商户，请按 merchant=0102/4711 填写，斜杠前为收单机构代码", "subject: %q is not a merchant; write merchant=0102/4711, with the code of its acquirer before the slash", *subject)
+			return bilingualUsage("%q 不是商户，请按 merchant=0102/4711 填写，斜杠前为收单机构代码", "subject: %q is not a merchant; write merchant=0102/4711, where 0102 is the acquirer's code", *subject)
 		}
 		return withNode(cmd, func(c *client.Client) error {
 			answer, err := c.CheckPermit(cmd.Context(), *product, value, *minSize)
@@ -479,7 +479,7 @@ revoked, expired or listed (the merchant has been reported).`,
 				}
 				fmt.Fprintf(w, "%s: %s\n", map[bool]string{true: "yes", false: "no"}[out.Allowed], text)
 				if out.NextStep != "" {
-					fmt.Fprintf(w, "the way out: %s\n", out.NextStep)
+					fmt.Fprintf(w, "next step: %s\n", out.NextStep)
 				}
 			})
 		})

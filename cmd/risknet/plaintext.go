@@ -20,8 +20,8 @@ type escapingWriter struct {
 }
 
 // colourMark is a random suffix that this program appends to its colour codes. escapingWriter
-// strips the mark and passes the code through. The authors of other text cannot guess the mark, so
-// any colour codes in their text are escaped.
+// strips the mark and passes the code through. An attacker cannot guess the mark, so
+// colour codes in untrusted text are escaped.
 var colourMark = fmt.Sprintf(";%09dm", rand.IntN(1e9))
 
 // maxColourLength is the maximum length of a colour code with its mark, such as

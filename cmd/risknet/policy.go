@@ -72,7 +72,7 @@ network protocol 8 or later.`,
 			}
 			notePolicy(cmd, active, policy)
 			signer.AttachTrial(previewPolicy(cmd, policy))
-			if err := confirm(cmd, *yes, "Every answer in the network follows policy %d from then on. Put it in force?", policy.Version); err != nil {
+			if err := confirm(cmd, *yes, "Policy %d will apply to every check in the network. Put it in force?", policy.Version); err != nil {
 				return err
 			}
 			receipt, err := signer.Do(cmd.Context(), &risk.SetPolicy{Policy: *policy}, nil, nil)
@@ -86,24 +86,24 @@ network protocol 8 or later.`,
 	return cmd
 }
 
-// validatePolicy refuses a policy that changes nothing: policy rollback brings back the policy before the active one,
-// and that must have other numbers. It also refuses a file that was written for another version than the active one.
+// validatePolicy rejects a file that is not based on the active policy version. It also rejects a policy
+// with unchanged settings, because "policy rollback" would then have no different settings to restore.
 func validatePolicy(active, next *risk.Policy, file string) error {
 	switch {
 	case len(explain.PolicyChanges(active, next)) == 0:
-		return bilingual.Errorf("无需处理：第 %d 版共享策略已生效，且数值相同", "policy: there is nothing to do, because policy %d is in force and has the same numbers", active.Version)
+		return bilingual.Errorf("无需处理：第 %d 版共享策略已生效，且数值相同", "policy: there is nothing to do, because policy %d is in force and has the same settings", active.Version)
 	case next.Version != active.Version+1:
 		if file == "-" {
 			file = "FILE"
 		}
 		return bilingual.Errorf("该文件基于第 %d 版共享策略，而当前生效的是第 %d 版；请执行 risknet policy show > %s，并重新修改",
-			"version: the file changes policy %d, but policy %d is in force. Write the file again with risknet policy show > %s, and make your changes again",
+			"version: the file is based on policy %d, but policy %d is in force. Recreate the file with risknet policy show > %s, then reapply your changes",
 			next.Version-1, active.Version, file)
 	}
 	return nil
 }
 
-// readPolicy reads a policy from a file. The policy gets the version after the one in the file.
+// readPolicy reads a policy from a file and increments its version.
 func readPolicy(cmd *cobra.Command, name string) (policy *risk.Policy, err error) {
 	file, _, _, err := openInput(cmd, name)
 	if err != nil {
@@ -117,7 +117,7 @@ func readPolicy(cmd *cobra.Command, name string) (policy *risk.Policy, err error
 	return policy, nil
 }
 
-// notePolicy prints the changes that a policy makes to the one in force.
+// notePolicy prints the differences between the active policy and next.
 func notePolicy(cmd *cobra.Command, active, next *risk.Policy) {
 	changes := explain.PolicyChanges(active, next)
 	if len(changes) == 0 {

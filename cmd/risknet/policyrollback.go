@@ -12,7 +12,7 @@ import (
 )
 
 // firstProtocolWithPolicyRollback is the first protocol version in which the network retains its
-// previous policy for weighing fraud reports.
+// previous policy.
 const firstProtocolWithPolicyRollback = 8
 
 type policyRollbackJSON struct {
@@ -49,7 +49,7 @@ and "size" is the number of ledger entries after the change.`,
 				return err
 			}
 			notePolicy(cmd, active, &previous.Policy)
-			if err := confirm(cmd, *yes, "Take back policy %d, and bring back policy %d, on every node?", active.Version, previous.Policy.Version); err != nil {
+			if err := confirm(cmd, *yes, "Roll back from policy %d to policy %d on every node?", active.Version, previous.Policy.Version); err != nil {
 				return err
 			}
 			receipt, err := signer.Do(cmd.Context(), &risk.RollbackPolicy{From: active.Version}, nil, nil)
@@ -58,7 +58,7 @@ and "size" is the number of ledger entries after the change.`,
 			}
 			out := policyRollbackJSON{active.Version + 1, active.Version, previous.Policy.Version, receipt.Leaf + 1}
 			return emit(cmd, out, func(w io.Writer) {
-				fmt.Fprintf(w, "policy %d is in force, with the numbers of policy %d; %d was taken back\n", out.Version, out.Like, out.TakenBack)
+				fmt.Fprintf(w, "policy %d is in force, with the settings of policy %d; policy %d was rolled back\n", out.Version, out.Like, out.TakenBack)
 			})
 		})
 	}
@@ -74,9 +74,9 @@ func validateRollback(active *risk.Policy, previous *risk.FormerPolicy, from uin
 	case active.Version == 0:
 		return errors.New("policy: the built-in policy 0 is in force, so there is no earlier policy to go back to")
 	case previous == nil:
-		return fmt.Errorf("policy: the policy before %d was not kept, because %d came into force under a protocol older than 8, or this node runs an older program; restore the earlier settings with risknet policy set", active.Version, active.Version)
+		return fmt.Errorf("policy: the predecessor of policy %d is not available: either policy %d was set before protocol 8, or this node runs an older version of risknet; restore the earlier settings with risknet policy set", active.Version, active.Version)
 	case previous.RolledBack && !hasFromFlag:
-		return fmt.Errorf("policy: policy %d was taken back, and %d is in force in its place; nothing was done. To bring %d back, run: risknet policy rollback --from %d",
+		return fmt.Errorf("policy: policy %d was already rolled back, and policy %d is now in force; nothing was done. To restore policy %d, run: risknet policy rollback --from %d",
 			previous.Policy.Version, active.Version, previous.Policy.Version, active.Version)
 	}
 	return nil

@@ -22,7 +22,7 @@ it also shows how many were fraud.
 
 The trial uses each listing as it was when the payment was checked. The result for a payment is
 unknown if a listing has changed too much since then. The same applies if the reporter's precision
-(its accuracy score) has changed too much.
+score has changed too much.
 
 If you run this command as the hub, it asks one node of each member. Members send only approximate
 counts.

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// meter shows the progress of long work: as a bar if stderr is a terminal, otherwise as a line every few
+// meter shows the progress of a long operation: as a bar if stderr is a terminal, otherwise as a line every few
 // seconds. Progress is measured in bytes of the input, or in items if there is no input.
 type meter struct {
 	cmd       *cobra.Command
@@ -23,9 +23,9 @@ type meter struct {
 	bar       *pb.ProgressBar
 	input     bool
 
-	// The input is read ahead in pieces of several megabytes, so bytes alone would overstate the progress.
+	// The input is read ahead in chunks of several megabytes, so bytes alone would overstate the progress.
 	bytes, lines atomic.Int64 // read so far
-	earlierBytes atomic.Int64 // read before the latest piece
+	earlierBytes atomic.Int64 // read before the latest chunk
 }
 
 const (
@@ -51,7 +51,7 @@ func showBar(out io.Writer, label string, total int64) *pb.ProgressBar {
 	return bar
 }
 
-// hideBar clears the line of the bar for other text, and returns a function that shows the bar again.
+// hideBar erases the progress bar so that other text can be printed. Call showAgain to restore it.
 func hideBar() (showAgain func()) {
 	bar := shownBar.Load()
 	if bar == nil || !bar.IsStarted() {
@@ -83,14 +83,14 @@ func (r countingReader) Read(p []byte) (int, error) {
 }
 
 // estimateBytesDone returns roughly how many bytes of the input belong to the finished items. It
-// assumes one item in each line, which is too few bytes for a format such as XML. But in any format,
-// the reader has finished with all pieces except the latest.
+// assumes one item per line, which underestimates progress for formats such as XML. The result is
+// therefore at least earlierBytes: in any format, all chunks but the latest have been processed.
 func (m *meter) estimateBytesDone(items int) int64 {
 	share := min(1, float64(items)/float64(max(1, m.lines.Load())))
 	return max(m.earlierBytes.Load(), int64(share*float64(m.bytes.Load())))
 }
 
-// update updates the display. N is the number of finished items.
+// update refreshes the display to show that n items are finished.
 func (m *meter) update(n int) {
 	at := int64(n)
 	if m.input {
@@ -111,7 +111,7 @@ func (m *meter) update(n int) {
 		timeLeft := time.Duration(float64(elapsed) * float64(m.total-at) / float64(at))
 		leftText = fmt.Sprintf(", %d%%, %s left", 100*at/m.total, timeLeft.Round(time.Second))
 	}
-	note(m.cmd, "%s: %s, %s a second%s", m.label, formatCount(n), formatCount(int(float64(n)/elapsed.Seconds())), leftText)
+	note(m.cmd, "%s: %s, %s per second%s", m.label, formatCount(n), formatCount(int(float64(n)/elapsed.Seconds())), leftText)
 }
 
 // startStage starts a new display for the next part of the work, which is measured in items.
@@ -122,7 +122,7 @@ func (m *meter) startStage(label string, total int) (done func(int)) {
 	return m.update
 }
 
-// finish removes the bar.
+// finish stops the progress bar.
 func (m *meter) finish() {
 	if m.bar != nil {
 		m.bar.Finish()

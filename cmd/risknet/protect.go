@@ -28,12 +28,12 @@ type protectJSON struct {
 
 func newProtectAddCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "add --kind KIND VALUE", Short: "Protect an identifier on every node",
-		Long: `Protects an identifier, such as a hospital's salary account, on every node. Reports about a
-protected identifier lead to step_up (verify the person again) at most. Only a report from an
+		Long: `Protects an identifier, such as a hospital's salary account, on every node. The strictest advice
+that reports about it can cause is step_up (verify the person again). Only a report from an
 authority can override the protection.
 
-Only the hub can do this. The command must be signed by the required number of the hub's keys,
-and by at least two. A protection expires after a year at most.`,
+Only the hub can do this. The command needs the network's required number of hub signatures,
+with a minimum of two. A protection expires after a year at most.`,
 		Example: "  risknet --profile hub.yaml protect add --kind merchant --expires 90d --covers 'salaries of a hospital' --comment 'approved by A and B, 2026-17' acq/4711",
 		Args:    cobra.ExactArgs(1)}
 	kindName := kindFlag(cmd, "kind of the identifier")

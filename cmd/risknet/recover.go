@@ -16,26 +16,26 @@ type recoverJSON struct {
 	Server    string `json:"server"`
 	Size      uint64 `json:"size"`
 	Root      string `json:"root"`
-	Index     uint64 `json:"index"` // of the state
+	Index     uint64 `json:"index"` // last log index applied to the state
 	Listings  uint64 `json:"listings"`
-	LastTerm  uint64 `json:"last_term"` // of the last entry that it goes on with
+	LastTerm  uint64 `json:"last_term"` // term of the entry from which the node resumes
 	LastIndex uint64 `json:"last_index"`
 	LogTerm   uint64 `json:"log_term"`
 	LogIndex  uint64 `json:"log_index"`
 	StateTerm uint64 `json:"state_term"`
 	Asked     int    `json:"asked"`
 	Answered  int    `json:"answered"`
-	Refused   int    `json:"refused"` // how many of these have no record of this node
+	Refused   int    `json:"refused"` // answering nodes that have no record of this node
 	Live      bool   `json:"live"`
 
-	More    *recoverMoreJSON `json:"more,omitempty"`    // data that another node proves to have and this node lacks
-	Claimed *recoverMoreJSON `json:"claimed,omitempty"` // data that another node says it has, but no other institution confirms
-	// Moved is the command with which the hub corrects the node's record after the start.
+	More    *recoverMoreJSON `json:"more,omitempty"`    // extra data on another node, with proof
+	Claimed *recoverMoreJSON `json:"claimed,omitempty"` // extra data claimed by another node, but confirmed by no other institution
+	// Moved is the command that the hub must run to update the node's addresses once the node is up.
 	Moved string `json:"moved,omitempty"`
 }
 
-// moveCommand returns the command that corrects a node's record. It is needed if the node does not listen
-// at the addresses in the record.
+// moveCommand returns the command line that updates the ledger with the addresses on which a node
+// actually listens. It returns "" if the addresses already match.
 func moveCommand(name string, info *node.RecoverInfo) string {
 	var flags string
 	for _, at := range []struct{ flag, record, listen string }{
@@ -55,9 +55,9 @@ type recoverMoreJSON struct {
 	Node        string `json:"node"`
 	Institution string `json:"institution"`
 	Size        uint64 `json:"size"`
-	Leaves      uint64 `json:"leaves"` // that this node lacks
+	Leaves      uint64 `json:"leaves"` // number of leaves missing from this node
 	Since       string `json:"since,omitempty"`
-	Confirmed   string `json:"confirmed,omitempty"` // by the nodes of these institutions
+	Confirmed   string `json:"confirmed,omitempty"` // institutions whose nodes confirm the data
 	Forked      bool   `json:"forked"`
 }
 
@@ -81,24 +81,24 @@ func emitRecover(cmd *cobra.Command, name string, done bool, info *node.RecoverI
 }
 
 const startOthersAnew = `Start this node now. Do not start the other former voters yet: with their old data, they could form a
-second network. While this node is up, first run on each of them:
+second network. While this node is up, run this command on each of them before starting it:
   risknet node rejoin --config node.yaml --yes
-That moves the directories state and raft aside. Other files stay, such as your exceptions.`
+The command moves the "state" and "raft" directories aside. Other files, such as your exceptions, stay in place.`
 
 func (out *recoverJSON) print(w io.Writer, name string, done bool) {
-	verb, next := "would go on alone", "Nothing was changed. Choose the node with the highest term; in a tie, choose the highest entry. Run the command there with --yes."
+	verb, next := "would continue as the only voter", "Nothing was changed. Choose the node with the highest term; in a tie, choose the highest entry. Run the command there with --yes."
 	if done {
-		verb, next = "goes on alone, as server "+out.Server+",", startOthersAnew
+		verb, next = "continues as the only voter (server "+out.Server+")", startOthersAnew
 	}
 	fmt.Fprintf(w, "%s %s from entry %d of term %d (log: to entry %d of term %d; state: to entry %d of term %d)\n",
 		name, verb, out.LastIndex, out.LastTerm, out.LogIndex, out.LogTerm, out.Index, out.StateTerm)
-	fmt.Fprintf(w, "Its state has %s listings at %d leaves, root %s…\n", formatCount(out.Listings), out.Size, out.Root[:16])
+	fmt.Fprintf(w, "Its state has %s listings and %d ledger leaves, with root hash %s…\n", formatCount(out.Listings), out.Size, out.Root[:16])
 	fmt.Fprintln(w, out.otherNodesText())
 	if out.Moved != "" {
-		fmt.Fprintf(w, "The ledger has different addresses for this node than its settings. Other nodes use the addresses in the ledger, and cannot join if these no longer work. After the start, the hub has to enter the working addresses:\n  %s\n", out.Moved)
+		fmt.Fprintf(w, "This node's configured addresses differ from those in the ledger. Other nodes use the addresses in the ledger and cannot join if those no longer work. Once this node has started, the hub must update them with:\n  %s\n", out.Moved)
 	}
 	if m := out.Claimed; m != nil {
-		fmt.Fprintf(w, "%s of %s says that it holds %d leaves; no node of another institution confirms that\n", m.Node, m.Institution, m.Size)
+		fmt.Fprintf(w, "%s of %s claims to have %d leaves, but no other institution's node confirms this\n", m.Node, m.Institution, m.Size)
 	}
 	if m := out.More; m != nil && done {
 		fmt.Fprintf(w, "The network has lost %s ledger entries, starting at %s. Node %s of %s still has them, and other nodes may too. On each such node, `risknet node rejoin` lists what its institution has to report again\n",
@@ -111,19 +111,19 @@ func (out *recoverJSON) print(w io.Writer, name string, done bool) {
 
 func (out *recoverJSON) otherNodesText() string {
 	if out.Asked == 0 {
-		return "This node knows no other node to ask. Make sure yourself that the network is no longer running."
+		return "There are no other known nodes to ask. Check manually that the network is no longer running."
 	}
-	result := "none has a majority."
+	result := "none of them leads a majority."
 	if out.Refused > 0 {
-		result = fmt.Sprintf("%d of them have no record of this node. It has left the network, so it cannot be used for recovery. Ask the hub to invite a new node.", out.Refused)
+		result = fmt.Sprintf("%d of them have no record of this node. This node has left the network, so it cannot be used for recovery. Ask the hub to invite a new node.", out.Refused)
 	}
 	if out.Live {
-		result = "a majority follows one of them: the network still runs, so start this node instead. If it does not get ready, stop it, run `risknet node rejoin --config node.yaml --yes`, and start it."
+		result = "a majority follows one of them. The network is still running, so start this node instead of recovering. If the node does not become ready, stop it, run `risknet node rejoin --config node.yaml --yes`, and start it again."
 	}
-	return fmt.Sprintf("Of %d other nodes that it knows %d answered; %s", out.Asked, out.Answered, result)
+	return fmt.Sprintf("Of %d other known nodes, %d answered; %s", out.Asked, out.Answered, result)
 }
 
-// missingDecisionError names the missing flag or decision, after a call without --yes.
+// missingDecisionError explains which flag is still needed after a run without --yes.
 func missingDecisionError(info *node.RecoverInfo, o node.RecoverOptions) error {
 	if o == (node.RecoverOptions{}) {
 		return info.MissingDataError()
@@ -131,15 +131,15 @@ func missingDecisionError(info *node.RecoverInfo, o node.RecoverOptions) error {
 	if info.Asked.Live || info.Asked.Refused > 0 {
 		return nil // already reported, and --yes does not help
 	}
-	holding := "no running node has proved that it has more data than this node"
+	finding := "no running node has proved that it has more data than this node"
 	if m := &info.MissingData; m.Node != "" {
-		holding = fmt.Sprintf("%s of %s holds %s leaves, and this node lacks %s of them", m.Node, m.Institution, formatCount(m.Size), formatCount(m.Leaves))
+		finding = fmt.Sprintf("%s of %s holds %s leaves, and this node lacks %s of them", m.Node, m.Institution, formatCount(m.Size), formatCount(m.Leaves))
 	}
 	effect := "give up any data that only other nodes have"
 	if o.FetchFrom != "" {
-		effect = "take the state of " + o.FetchFrom + " first"
+		effect = "copy the data from " + o.FetchFrom + " and then recover"
 	}
-	return usagef("yes: is missing, so nothing was changed: %s. Add --yes to %s", holding, effect)
+	return usagef("yes: is missing, so nothing was changed: %s. Add --yes to %s", finding, effect)
 }
 
 func newClusterRecoverCommand() *cobra.Command {
@@ -154,7 +154,7 @@ of the remaining nodes the only voter. Data that only the lost nodes had stored 
 
 1. Stop every remaining voting node.
 2. Run this command without --yes on each of these nodes. It changes nothing, and prints the number
-   and the term (the Raft election period) of the node's last log entry.
+   and the Raft term of the node's last log entry.
 3. Choose the node with the highest term. If several nodes have that term, choose the node with the
    highest entry number. That node has all the confirmed data that is left.
 4. Run this command with --yes on the chosen node, and start that node.
@@ -163,7 +163,7 @@ of the remaining nodes the only voter. Data that only the lost nodes had stored 
 
 Never do this if the lost majority might come back, because you would then have two separate
 networks. As a safeguard, the command asks all other known nodes whether the network is still
-running, and shows the result. It cannot detect running nodes that this machine cannot reach.
+running, and shows the result. This check misses nodes that are unreachable from this machine.
 
 If a running node proves that it has more data than this node, the command refuses to continue.
 Either copy that node's data first with --fetch-from, or give up the extra data with --without-it.`,

@@ -21,7 +21,7 @@ import (
 
 // rejectsTitles holds the first three column titles of a rejects file. That file collects the lines
 // that an import rejected, so that the user can correct and import them. If the input was a table,
-// the title of a fourth column stores that table's header. The cells of this column are empty.
+// its header line is saved as the title of an empty fourth column.
 var rejectsTitles = []string{"line", "reason", "input"}
 
 // rejectsFile writes rejected lines. The file is created on the first rejection. It contains raw
@@ -47,7 +47,7 @@ func defaultRejectsPath(path string) string {
 func (r *rejectsFile) add(reject client.Reject) (err error) {
 	if r.file == nil {
 		if r.file, err = os.OpenFile(r.path, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600); err != nil {
-			return fmt.Errorf("rejects: %w; name a file with --rejects", err)
+			return fmt.Errorf("rejects: %w; use --rejects to specify a writable file", err)
 		}
 		r.out = csv.NewWriter(r.file)
 		if err := r.write(rejectsTitles, r.header); err != nil {
@@ -104,7 +104,7 @@ func (o *importOptions) openRejects(cmd *cobra.Command, paths []string, file io.
 		return file, err
 	}
 	buffered := bufio.NewReader(file)
-	start, _ := buffered.Peek(40) // after an error, the next read returns the same error
+	start, _ := buffered.Peek(40) // any error will recur on the next read
 	match := rejectsHeaderPattern.FindSubmatch(start)
 	if match == nil {
 		if seeker, ok := file.(io.Seeker); ok {
@@ -115,7 +115,7 @@ func (o *importOptions) openRejects(cmd *cobra.Command, paths []string, file io.
 		return &readCloser{buffered, file}, nil
 	}
 	if format, _ := cmd.Flags().GetString("format"); client.Format(format).Source() != "" {
-		return file, usagef("file: has only the rejected lines of a list, but this format needs the whole list; import the original file again")
+		return file, usagef("file: the input has only the rejected lines of a list, but this format needs the whole list; import the original file again")
 	}
 	if o.sync {
 		note(cmd, inLocale("%s has only the rejected lines of a list, so --sync lifts nothing", "%s 只有名单中被拒收的行，因此 --sync 不撤销任何记录"), paths[0])
@@ -141,7 +141,7 @@ func verifyRejectsPath(cmd *cobra.Command, paths []string, rejectsPath string) e
 			input, err = in.Stat()
 		}
 		if err == nil && os.SameFile(input, target) {
-			return bilingualUsage("%s 就是要读取的文件，请用 --rejects 指定其他文件", "rejects: %s is the list itself; name another file with --rejects", rejectsPath)
+			return bilingualUsage("%s 就是要读取的文件，请用 --rejects 指定其他文件", "rejects: %s is also an input file; use --rejects to specify a different file", rejectsPath)
 		}
 	}
 	return nil

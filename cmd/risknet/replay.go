@@ -31,9 +31,9 @@ type policyTally struct {
 	Caught    int            `json:"caught"`
 	Stopped   int            `json:"stopped"`
 	Scenarios map[string]int `json:"scenarios"`
-	// ProtectedAfterHours is the median time, over all terminals where reports helped to stop a fraud,
-	// from the earliest report to the first such fraud. Only reports that were in force at that payment
-	// count. Zero means that there is no such terminal.
+	// ProtectedAfterHours is the median delay between a terminal's earliest report and the first fraud
+	// that reports helped to stop there. Only reports in force at the time of that fraud count. It is
+	// zero if reports never helped to stop a fraud.
 	ProtectedAfterHours float64 `json:"protected_after_hours"`
 }
 
@@ -68,7 +68,7 @@ func newReplayCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "replay FILE…", Short: "Simulate a network on past payments, to measure the benefit of sharing reports",
 		Long: `Runs past payments, each marked as fraud or genuine, through a simulated network that uses the
 real checks and rules. Customers are divided among the institutions by customer number. After a
-fraud, the customer's institution reports the terminal once --delay has passed.
+fraud, the customer's institution reports the terminal after the time set by --delay.
 
 The output shows how many frauds and how many genuine payments each of these policies stops:
 
@@ -90,7 +90,7 @@ give the same results on every machine.`,
 	o.delay = periodFlag(cmd, "delay", 168*time.Hour, "time between a fraud and its report")
 	o.life = periodFlag(cmd, "life", 28*24*time.Hour, "how long a report stays in force under the policies \"alone\", \"shared_one\" and \"shared_two\"")
 	flags.BoolVar(&o.NoAmountRule, "without-amount-rule", false, "leave out the rule that stops payments of large amounts")
-	flags.Uint16Var(&o.RestThreshold, "rest", 0, "allow payments at a listed terminal again once this many institutions have found no more fraud there, like the policy setting \"rest\"; 0 means never")
+	flags.Uint16Var(&o.RestThreshold, "rest", 0, "number of institutions that must find no more fraud at a listed terminal before payments there resume (0 means never); same as the policy setting \"rest\"")
 	flags.BoolVar(&o.WatchPayers, "watch-payers", false, "enforce the starter rule unusual-amount-after-sign, which stops an unusual amount from a payer who recently made a suspicious payment")
 	flags.StringArrayVar(&o.columns, "column", nil, "read a column as a field, written as `name=field`, such as at=time; the fields are time, customer, terminal, amount, fraud and scenario; may be repeated")
 	flags.StringVar(&o.plot, "plot", "", "write a chart of the results to `FILE`, which must end in .svg or .png")
@@ -145,21 +145,21 @@ func (o *simulationOptions) run(cmd *cobra.Command, paths []string) error {
 		if err := result.Plot(o.plot); err != nil {
 			return fmt.Errorf("plot: %w", err)
 		}
-		note(cmd, "the plot is in %s", o.plot)
+		note(cmd, "wrote the chart to %s", o.plot)
 	}
 	out := simulationOf(result, o.Options, time.Since(start))
 	return emit(cmd, out, func(w io.Writer) { printSimulation(w, out) })
 }
 
-// replayColumns reads NAME=FIELD, as for all tables, and FIELD=NAME, as this command had it first. If both are fields,
-// the first one is the field.
+// replayColumns parses the --column flags. It accepts the usual NAME=FIELD and, for backward compatibility,
+// FIELD=NAME. If both sides are valid field names, the left side is treated as the field.
 func replayColumns(flags []string) (map[string]string, error) {
 	fields := slices.Collect(maps.Keys(replay.Columns()))
 	columns := map[string]string{}
 	for _, column := range flags {
 		field, name, ok := strings.Cut(column, "=")
 		if !ok {
-			return nil, usagef("column: %q is not NAME=FIELD; write for example at=time", column)
+			return nil, usagef("column: %q is not in the form NAME=FIELD, such as at=time", column)
 		}
 		if !slices.Contains(fields, field) {
 			if c, err := client.ParseColumn(column); err == nil && slices.Contains(fields, c.Field) {
@@ -172,7 +172,7 @@ func replayColumns(flags []string) (map[string]string, error) {
 }
 
 func printSimulation(w io.Writer, out simulationJSON) {
-	fmt.Fprintf(w, "%d payments, %d of them fraud; %d institutions; a fraud is known after %.0f h\n", out.Payments, out.Frauds, out.Institutions, out.DelayHours)
+	fmt.Fprintf(w, "%d payments, %d of them fraud; %d institutions; frauds are reported after %.0f h\n", out.Payments, out.Frauds, out.Institutions, out.DelayHours)
 	scenarios := slices.Sorted(maps.Keys(out.Scenarios))
 	header := table.Row{"policy", "frauds caught", "good payments stopped"}
 	for _, s := range scenarios {

@@ -81,14 +81,14 @@ reversal. Days begin at midnight in this machine's time zone (TZ).`,
 	f.StringArrayVar(&o.files, "file", nil, "a `file` of payments; may be repeated")
 	o.table = addTableFlags(cmd, tableFormats)
 	f.StringVar(&o.amounts, "amounts", "", "the `unit` of the amounts in the files: fen or yuan")
-	f.StringVar(&o.currency, "currency", "CNY", "currency to use for rows that do not name one")
-	f.StringVar(&o.rail, "rail", "", "clearing network to use for rows that do not name one, such as unionpay")
+	f.StringVar(&o.currency, "currency", "CNY", "currency to use for rows that do not specify one")
+	f.StringVar(&o.rail, "rail", "", "clearing network to use for rows that do not specify one, such as unionpay")
 	f.BoolVar(&o.correct, "correct", false, "replace the totals of days that are already closed, if they differ")
 	f.BoolVar(&o.dryRun, "dry-run", false, "show which days would be closed or corrected, and submit nothing")
 	f.StringSliceVar(&o.emptyDays, "none", nil, "close this `date` as a day without payments, such as 2026-10-01; may be repeated")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if len(o.files)+len(o.emptyDays) == 0 {
-			return bilingualUsage("请指定交易文件；某日没有交易时，请用 --none 填写日期", "file: is missing; name a file of payments, or use --none DATE for a day without payments")
+			return bilingualUsage("请指定交易文件；某日没有交易时，请用 --none 填写日期", "file: no file was specified; use --file for a file of payments, or --none DATE for a day without payments")
 		}
 		return o.run(cmd)
 	}
@@ -135,14 +135,14 @@ func (o *reportCloseOptions) run(cmd *cobra.Command) error {
 			_, err = client.CommitDays(cmd.Context(), c, signer, days[0].Date, days[len(days)-1].Date)
 		}
 		if err != nil {
-			return fmt.Errorf("the days are closed, but their hashes are not in the ledger: %w; run it again", err)
+			return fmt.Errorf("the days are closed, but their hashes are not in the ledger: %w; run the command again", err)
 		}
 		if err := emit(cmd, out, out.print); err != nil {
 			return err
 		}
 		for _, day := range out.Days {
 			if day.State == "differs" {
-				return errors.New("the files would change days that were closed earlier, so nothing was submitted; if the files have all payments of these days, add --correct")
+				return errors.New("the files would change days that were closed earlier, so nothing was submitted; if the files contain all payments for those days, add --correct")
 			}
 		}
 		return nil
@@ -186,7 +186,7 @@ func (o *reportCloseOptions) compareWithClosed(cmd *cobra.Command, days []figure
 			return closings
 		}
 	}
-	note(cmd, "not compared with the days that are closed already: %v", err)
+	note(cmd, "failed to compare the totals with previously closed days: %v", err)
 	out := []client.CloseDayResult{}
 	for i := range days {
 		out = append(out, client.CloseDayResult{Date: days[i].Date, Payments: days[i].Payments(), Amounts: days[i].Amounts(), AmountsBefore: []figures.Sum{}, State: "not compared"})
@@ -202,7 +202,7 @@ func (o *reportCloseOptions) newSigner(cmd *cobra.Command, c *client.Client) (*c
 		return nil, err
 	}
 	if minProtocol := risk.KindCloseDays.Protocol(); network.Protocol < minProtocol {
-		note(cmd, "the ledger records the hashes of closed days only from protocol %d on; the network uses protocol %d", minProtocol, network.Protocol)
+		note(cmd, "the hashes of closed days will not be recorded in the ledger: that requires protocol %d, but the network uses protocol %d", minProtocol, network.Protocol)
 		return nil, nil
 	}
 	signer, err := client.NewAuthor(cmd.Context(), c)
@@ -224,7 +224,7 @@ func (o *reportCloseOptions) addEmptyDays(days []figures.Day) ([]figures.Day, er
 		}
 		index, exists := slices.BinarySearchFunc(days, date, func(d figures.Day, date string) int { return strings.Compare(d.Date, date) })
 		if exists {
-			return nil, bilingualUsage("文件中有 %s 的交易，请去掉该日期的 --none", "none: there are payments of %s in the files; leave it out", date)
+			return nil, bilingualUsage("文件中有 %s 的交易，请去掉该日期的 --none", "none: the files contain payments for %s; remove that date from --none", date)
 		}
 		days = slices.Insert(days, index, figures.Day{Date: date})
 	}
@@ -235,7 +235,7 @@ func (o *reportCloseOptions) newSettlement() (*client.SettlementReader, error) {
 	settlement := &client.SettlementReader{Several: len(o.files) > 1}
 	var ok bool
 	if settlement.Currency, ok = risk.Currencies.Canonical(strings.ToUpper(strings.TrimSpace(o.currency))); !ok {
-		return nil, bilingualUsage("币种 %q 无法识别，请填写 ISO 4217 代码，如 CNY", "currency: %q is not known; use a code of ISO 4217, such as CNY", o.currency)
+		return nil, bilingualUsage("币种 %q 无法识别，请填写 ISO 4217 代码，如 CNY", "currency: %q is not known; use an ISO 4217 code, such as CNY", o.currency)
 	}
 	var err error
 	if settlement.Amounts, err = client.ParseAmountUnit(o.amounts); err != nil {
@@ -289,7 +289,7 @@ func (j *closedDaysJSON) print(w io.Writer) {
 			state += fmt.Sprintf(" (before: count %s, amount %s)", formatCount(int(day.Before)), sumsText(day.AmountsBefore))
 		}
 		if day.StoredWithoutWalletNames {
-			state += " (closed without names of wallets; --correct adds them)"
+			state += " (closed without wallet names; --correct adds them)"
 		}
 		rows = append(rows, table.Row{day.Date, formatCount(int(day.Payments)), sumsText(day.Amounts), state})
 	}
@@ -330,7 +330,7 @@ complaints.
 
 Use --out to save the report as a printable page (.html), an Excel workbook (.xlsx) or a plain table
 (.csv). Pages and workbooks include charts. Choose their language with --lang or the environment
-variable LANG. If neither names a language, they are in Chinese.`,
+variable LANG. If neither selects a language, the default is Chinese.`,
 		Example: "  risknet report month 2026-12 --out december.html --lang zh\n  risknet --profile hub.yaml report month 2026-12", Args: cobra.ExactArgs(1)}
 	language := cmd.Flags().String("lang", "", "language of the report: zh or en (default: from the environment variable LANG)")
 	file := cmd.Flags().String("out", "", "write the report to this `file`: .html, .xlsx or .csv")
@@ -362,7 +362,7 @@ variable LANG. If neither names a language, they are in Chinese.`,
 			}
 			// month.Known holds the risk statistics.
 			if month.Known, err = client.RiskStatistics(cmd.Context(), c, args[0]); err != nil {
-				note(cmd, "the checks, listings and complaints of the month are missing: %v", err)
+				note(cmd, "failed to load the month's statistics on checks, listings and complaints: %v", err)
 				month.Known = []figures.RiskStatistic{}
 			}
 			if *file != "" {

@@ -12,7 +12,7 @@ import (
 	"github.com/risknet/risknet/internal/wallclock"
 )
 
-// reportEarlierOptions holds the flags of `risknet report earlier`. The network's administrator
+// reportEarlierOptions holds the flags of `risknet report earlier`. The hub
 // uses that command to enter payment totals for the time before daily reporting began.
 type reportEarlierOptions struct {
 	reportCloseOptions
@@ -38,8 +38,8 @@ func newReportEarlierCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "earlier --file FILE --launched DATE --until DATE", Short: "Enter the payment totals for the time before daily reporting began",
 		Long: `Enters the number and the amount of all payments from the launch of the payment service until daily
 reporting began. The hub runs this command once. The monthly reports of the hub and the auditors
-then include these payments in their totals since launch. To avoid counting payments twice, the
-totals since launch ignore daily totals for dates up to and including --until.
+then include these payments in their totals since launch. To avoid counting payments twice,
+daily figures through the --until date are excluded from those totals.
 
 The totals are encrypted so that only the hub and the auditors can read them. The ledger stores only
 their hash. To change the totals, run the command again with --correct. The monthly report shows
@@ -55,7 +55,7 @@ wallet_name and currency. They have the same meaning as in "risknet report close
 	f.StringVar(&o.totals.Launched, "launched", "", "the first `date` that the totals include (required)")
 	f.StringVar(&o.totals.Until, "until", "", "the last `date` that the totals include (required)")
 	f.StringVar(&o.amounts, "amounts", "", "the `unit` of the amounts in the file: fen or yuan")
-	f.StringVar(&o.currency, "currency", "CNY", "currency to use for rows that do not name one")
+	f.StringVar(&o.currency, "currency", "CNY", "currency to use for rows that do not specify one")
 	f.BoolVar(&o.correct, "correct", false, "replace the totals that were entered before")
 	f.BoolVar(&o.dryRun, "dry-run", false, "show the totals without submitting them")
 	requireFlags(cmd, "file", "launched", "until")

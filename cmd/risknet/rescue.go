@@ -16,8 +16,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// rescueOptions holds the flags of `risknet key rescue`. If the hub (the network's administrator)
-// loses too many of its keys, a rescue lets the node operators approve new ones.
+// rescueOptions holds the flags of `risknet key rescue`. If the hub loses too many of its keys,
+// a rescue lets the node operators approve new ones.
 type rescueOptions struct {
 	keys           []string
 	request, agree string
@@ -165,13 +165,13 @@ func (o *rescueOptions) signRequest(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	if err := confirm(cmd, o.yes, "The hub asks for %d new keys in place of all %d that it has. Whoever holds the new keys can act as the hub.\nCall the hub at a number that you already know, and ask for the code. Is it %s?", len(rescue.Keys), len(rescue.Ended), code); err != nil {
+	if err := confirm(cmd, o.yes, "The hub requests %d new keys to replace all %d of its current keys. Whoever holds the new keys can act as the hub.\nCall the hub at a number that you already know, and ask for the code. Is it %s?", len(rescue.Keys), len(rescue.Ended), code); err != nil {
 		return err
 	}
 	if err := writeRescue(o.agree, rescue, 0); err != nil {
 		return fmt.Errorf("agree: %w", err)
 	}
-	return showRescue(cmd, o.agree, rescue, "Signed. Send %s back to the hub; still to sign")
+	return showRescue(cmd, o.agree, rescue, "Signed. Send %s back to the hub. Nodes that have not signed yet")
 }
 
 func (o *rescueOptions) sendRequest(cmd *cobra.Command) error {
@@ -206,7 +206,7 @@ func (o *rescueOptions) sendRequest(cmd *cobra.Command) error {
 				return err
 			}
 			return emit(cmd, rescueJSON{Code: code, Missing: []string{}}, func(w io.Writer) {
-				fmt.Fprintln(w, "The hub has these keys already: nothing is left to do")
+				fmt.Fprintln(w, "The hub already has these keys, so there is nothing to do")
 			})
 		}
 		if writesDraft(cmd) {
@@ -217,7 +217,7 @@ func (o *rescueOptions) sendRequest(cmd *cobra.Command) error {
 			return fmt.Errorf("send: %w", err)
 		}
 		return emit(cmd, rescueJSON{Code: code, Missing: []string{}, Size: receipt.Leaf + 1}, func(w io.Writer) {
-			fmt.Fprintf(w, "The hub has %d new keys, and all old ones have ended.\nAdd the new keys to the hub's profile: one as signing_key, and any others as cosigning_keys\n", len(rescue.Keys))
+			fmt.Fprintf(w, "The hub has %d new keys, and all its old keys are retired.\nAdd the new keys to the hub's profile: one as signing_key, and any others as cosigning_keys\n", len(rescue.Keys))
 		})
 	})
 }

@@ -23,7 +23,7 @@ func newRootCommand() *cobra.Command {
 server) with a copy of the shared data. This program runs a node, and sends queries and commands
 to nodes. One institution, the hub, admits the others and sets the rules.
 
-Most commands need a profile: a file that names the node to connect to, your certificate and
+Most commands need a profile: a file that specifies the node to connect to, your certificate and
 your keys. Pass it with --profile, or set RISKNET_PROFILE.
 
 Identifiers, such as card and phone numbers, never leave this machine. Only their keyed hashes,
@@ -60,8 +60,8 @@ To correct a mistake, such as a wrong import, see docs/mistakes.md.`,
 	return root
 }
 
-// explainArguments makes each verb show its usage if its arguments are wrong. It also replaces cobra's
-// message for a verb without arguments, which calls an argument an unknown command.
+// explainArguments adds the usage line to each subcommand's argument errors. It also rewords cobra's
+// misleading "unknown command" error for commands that accept no arguments.
 func explainArguments(cmd *cobra.Command) {
 	if validate := cmd.Args; validate != nil && !cmd.HasSubCommands() {
 		cmd.Args = func(cmd *cobra.Command, args []string) error {
@@ -73,11 +73,11 @@ func explainArguments(cmd *cobra.Command) {
 				return err
 			}
 			problem := err.Error()
-			if strings.HasPrefix(problem, "unknown command") { // it takes flags alone
+			if strings.HasPrefix(problem, "unknown command") { // the command accepts only flags
 				problem = fmt.Sprintf("%q is not expected here", args[0])
 			}
 			usage, _, _ := strings.Cut(cmd.UseLine(), " [flags]")
-			return bilingualUsage("命令参数有误，正确写法：%[2]s", "%s; write it as: %s", problem, usage)
+			return bilingualUsage("命令参数有误，正确写法：%[2]s", "%s; usage: %s", problem, usage)
 		}
 	}
 	for _, child := range cmd.Commands() {
@@ -101,17 +101,17 @@ func newNoun(name, short string, verbs ...*cobra.Command) *cobra.Command {
 		ValidArgsFunction: keepOrder,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 {
-				return bilingualUsage("没有 %[2]q 这个子命令：请使用 %[4]s", "%[1]s: %[2]q is not a verb; use %[3]s", name, args[0], strings.Join(names, ", "), strings.Join(names, "、"))
+				return bilingualUsage("没有 %[2]q 这个子命令：请使用 %[4]s", "%[1]s: %[2]q is not a subcommand; use %[3]s", name, args[0], strings.Join(names, ", "), strings.Join(names, "、"))
 			}
-			return bilingualUsage("缺少子命令：请使用 %[3]s", "%[1]s: needs a verb; use %[2]s", name, strings.Join(names, ", "), strings.Join(names, "、"))
+			return bilingualUsage("缺少子命令：请使用 %[3]s", "%[1]s: a subcommand is required; use %[2]s", name, strings.Join(names, ", "), strings.Join(names, "、"))
 		},
 	}
 	noun.AddCommand(verbs...)
 	return noun
 }
 
-// watchStart returns a flag that is set when a command begins to run. Any earlier error is cobra's, about
-// flags and arguments.
+// watchStart returns a flag that is set when a command begins to run. Errors before that point
+// concern flags or arguments.
 func watchStart(root *cobra.Command) *bool {
 	started := new(bool)
 	var wrap func(*cobra.Command)
@@ -130,7 +130,7 @@ func watchStart(root *cobra.Command) *bool {
 	return started
 }
 
-// dial prepares connections under the profile that the flags name.
+// dial creates a client from the --profile and --endpoint flags.
 func dial(cmd *cobra.Command) (*client.Client, error) {
 	profile, err := loadProfile(cmd)
 	if err != nil {
@@ -140,7 +140,7 @@ func dial(cmd *cobra.Command) (*client.Client, error) {
 	return client.Dial(profile, endpoint)
 }
 
-// connectAuthor connects and signs under the profile.
+// connectAuthor returns a client and an Author that signs with the profile's keys.
 func connectAuthor(cmd *cobra.Command) (*client.Client, *client.Author, error) {
 	c, err := dial(cmd)
 	if err != nil {
@@ -155,7 +155,7 @@ func connectAuthor(cmd *cobra.Command) (*client.Client, *client.Author, error) {
 		return nil, nil, err
 	}
 	for _, keyErr := range c.Profile().SigningKeyErrors() {
-		note(cmd, "warning: %v. The other keys still sign. That is enough for commands that need one key", keyErr)
+		note(cmd, "warning: %v. The other keys still work, which is enough for commands that need only one key", keyErr)
 	}
 	enableRetries(cmd, a)
 	if a, err = draftingAuthor(cmd, c, a); err != nil {
@@ -175,7 +175,7 @@ func withNode(cmd *cobra.Command, call func(*client.Client) error) error {
 	return call(c)
 }
 
-// withAuthor is withNode for a command that also signs.
+// withAuthor is like withNode, but also passes an Author for signing.
 func withAuthor(cmd *cobra.Command, call func(*client.Client, *client.Author) error) error {
 	c, signer, err := connectAuthor(cmd)
 	if err != nil {
@@ -185,32 +185,32 @@ func withAuthor(cmd *cobra.Command, call func(*client.Client, *client.Author) er
 	return call(c, signer)
 }
 
-// enableRetries makes an author retry for a while, and print a note about it.
+// enableRetries makes the Author retry failed commands for up to retryTime and print periodic notices.
 func enableRetries(cmd *cobra.Command, a *client.Author) {
 	a.Patience = retryTime
 	var lastNote atomic.Int64
 	a.Retrying = func(err error) { // several commands may fail at the same time
 		now, previous := time.Now().UnixNano(), lastNote.Load()
 		if now-previous > int64(retryNote) && lastNote.CompareAndSwap(previous, now) {
-			note(cmd, "%s; trying again for up to %s, Ctrl-C is safe", withoutProgramAdvice(err), a.Patience)
+			note(cmd, "%s; trying again for up to %s (it is safe to press Ctrl-C)", withoutProgramAdvice(err), a.Patience)
 		}
 	}
 }
 
-// withoutProgramAdvice removes the advice that a node adds for programs.
+// withoutProgramAdvice returns err's message without the retry instructions meant for API clients.
 func withoutProgramAdvice(err error) string {
 	text, _, _ := strings.Cut(err.Error(), "; send the same bytes again")
 	return text
 }
 
 const (
-	// retryTime is how long a command tries to find a majority before it gives up.
+	// retryTime is how long a command is retried while no majority of voters is available.
 	retryTime = 2 * time.Minute
-	// retryNote is the shortest time between two notes about retries.
+	// retryNoteInterval is the minimum time between retry notices.
 	retryNote = 20 * time.Second
 )
 
-// durationValue is a flag that takes Go's durations and days.
+// durationValue is a flag value that accepts Go durations and day counts such as 30d.
 type durationValue time.Duration
 
 func (d *durationValue) String() string { return time.Duration(*d).String() }
@@ -224,8 +224,8 @@ func (d *durationValue) Set(text string) error {
 	return err
 }
 
-// periodValue is a flag for the time that something lasts. It also takes 3 months and 3个月, and refuses 1m, which
-// may be a month or a minute.
+// periodValue is a durationValue that also accepts periods such as "3 months" and "3个月". It rejects "1m",
+// which could mean a month or a minute.
 type periodValue struct{ durationValue }
 
 func (p *periodValue) Set(text string) error {
@@ -248,7 +248,7 @@ func periodFlag(cmd *cobra.Command, name string, value time.Duration, usage stri
 	return &p.durationValue
 }
 
-// daysFlag adds a flag for a duration.
+// durationFlag adds a duration flag that also accepts days.
 func daysFlag(cmd *cobra.Command, name string, value time.Duration, usage string) *durationValue {
 	d := durationValue(value)
 	cmd.Flags().Var(&d, name, usage)

@@ -42,17 +42,17 @@ func noteRuleChanges(cmd *cobra.Command, c *client.Client, activeVersion uint32,
 	}
 	activeSource, err := c.RuleSource(cmd.Context(), activeVersion)
 	if err != nil {
-		note(cmd, "rule set %d, which is in force, cannot be read, so the removed rules are not shown: %v", activeVersion, err)
+		note(cmd, "cannot show which rules would be removed: failed to read the active rule set %d: %v", activeVersion, err)
 		return []string{}
 	}
 	activeSet, err := rules.Parse(activeSource)
 	if err != nil {
-		note(cmd, "rule set %d, which is in force, is written for a newer program, so the removed rules are not shown", activeVersion)
+		note(cmd, "cannot show which rules would be removed: the active rule set %d requires a newer version of risknet", activeVersion)
 		return []string{}
 	}
 	changes := explain.Strings(explain.Summary(activeSet, newSet))
 	if len(changes) == 0 {
-		note(cmd, "the rules are those of rule set %d, which is in force", activeVersion)
+		note(cmd, "the rules are the same as in rule set %d, which is in force", activeVersion)
 		return changes
 	}
 	note(cmd, "compared with rule set %d, which is in force:", activeVersion)
@@ -60,7 +60,7 @@ func noteRuleChanges(cmd *cobra.Command, c *client.Client, activeVersion uint32,
 		note(cmd, "  %s", change)
 	}
 	if diff := explain.Compare(activeSet, newSet); len(diff.Removed) > 0 && len(diff.Added) > 0 {
-		note(cmd, "to add rules and keep the others, use risknet rules add")
+		note(cmd, "to add rules without removing the existing ones, use risknet rules add")
 	}
 	return changes
 }

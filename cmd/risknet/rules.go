@@ -38,7 +38,7 @@ func ruleSource(path string) ([]byte, error) {
 	}
 	source, err := settings.ReadFile(path, maxSourceBytes)
 	if err != nil {
-		return nil, fmt.Errorf("file: %w; name a rule set, or %q for the one that comes with the program", err, starterName)
+		return nil, fmt.Errorf("file: %w; specify a rule set file, or %q for the built-in set", err, starterName)
 	}
 	return source, nil
 }
@@ -64,7 +64,7 @@ func noteProblems(cmd *cobra.Command, err error, path string) error {
 	for _, p := range problems {
 		note(cmd, "%v", p)
 	}
-	return fmt.Errorf("rules: %s has %s; correct what is shown and try again", path, countText(len(problems), "problem"))
+	return fmt.Errorf("rules: %s has %s; fix the errors above and try again", path, countText(len(problems), "problem"))
 }
 
 type problemJSON struct {
@@ -116,10 +116,10 @@ Warnings do not prevent nodes from running the rules. They make this command fai
 			return err
 		}
 		if failed > 0 {
-			return fmt.Errorf("rules: problems in %d of %s; correct what is shown and try again", failed, countText(len(out), "file"))
+			return fmt.Errorf("rules: problems in %d of %s; fix the errors above and try again", failed, countText(len(out), "file"))
 		}
 		if *strict && warnings > 0 {
-			return fmt.Errorf("rules: %s; correct the rules, or leave --strict out", countText(warnings, "warning"))
+			return fmt.Errorf("rules: %s; correct the rules, or omit --strict", countText(warnings, "warning"))
 		}
 		return nil
 	}
@@ -146,15 +146,15 @@ func lint(path string) (lintJSON, error) {
 	return out, err
 }
 
-// noteAddition is called for a file that does not compile as a complete rule set. It prints a hint
-// if the file contains valid rules that could be added to another set.
+// hintIfPartialRuleSet prints a hint if the file contains valid rules that could be added to another
+// set. It is called for files that do not compile as a complete rule set.
 func noteAddition(cmd *cobra.Command, path string) {
 	source, err := ruleSource(path)
 	if err != nil {
 		return
 	}
 	if _, err := rules.Merge(industry.Source, source); err == nil {
-		note(cmd, "%s has rules to add to a set, and is not a set itself: risknet rules try %s tries them with the set in force, on past payments", path, path)
+		note(cmd, "%s contains additional rules, not a complete rule set; to try them on past payments together with the active set, run: risknet rules try %s", path, path)
 	}
 }
 
@@ -186,7 +186,7 @@ type testJSON struct {
 
 func newRulesTestCommand() *cobra.Command {
 	return &cobra.Command{Use: "test FILE [TESTS…]", Short: "Run a rule set's tests",
-		Long: `Runs the tests in the files TESTS against the rule set in FILE. If you name no test file, the
+		Long: `Runs the tests in the files TESTS against the rule set in FILE. Without TESTS, the
 command looks in the directory of the rule set. For rules.yaml, it uses rules_test.yaml, or
 tests.yaml if that file does not exist.
 
@@ -243,7 +243,7 @@ func testFiles(args []string) ([]string, error) {
 		}
 	}
 	return nil, bilingual.Errorf("没有找到测试文件：请编写 %s，或在命令中写明测试文件",
-		"tests: there is neither %s nor %s; write one, or name the test file", ownTests, commonTests)
+		"tests: neither %s nor %s exists; create one of them, or specify a test file", ownTests, commonTests)
 }
 
 func runTestFile(program *rules.Program, path string) ([]rules.Result, error) {
@@ -251,7 +251,7 @@ func runTestFile(program *rules.Program, path string) ([]rules.Result, error) {
 	if path != starterName {
 		var err error
 		if source, err = settings.ReadFile(path, maxSourceBytes); err != nil {
-			return nil, fmt.Errorf("tests: %w; name the test file", err)
+			return nil, fmt.Errorf("tests: %w; specify a readable test file", err)
 		}
 	}
 	results, err := rules.RunTests(program, source)

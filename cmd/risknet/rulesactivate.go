@@ -27,13 +27,13 @@ type activationJSON struct {
 
 func newRulesActivateCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "activate [VERSION|FILE]", Short: "Put a published rule set in force on every node",
-		Long: `Puts a published rule set in force on every node at once. Name the set by its version number or by
+		Long: `Puts a published rule set in force on every node at once. Select the set by its version number or by
 the file that you published. The default is the newest set. To roll a set out gradually, use
 "risknet rules stage".
 
 As a safeguard, each node compares the new set with the previous set for one day. If the new set
 stops too many extra payments (by default, more than 1% of all payments), the node reverts the
-rules that stop them to their previous version (see "risknet rules brake").
+offending rules to their previous version (see "risknet rules brake").
 
 If you expect the new set to stop more payments than that, raise the limit with --may-stop. To
 change the limit later, activate the same version again with --may-stop. This flag needs network
@@ -107,13 +107,13 @@ func chooseVersion(sets *apiv1.RuleSetsResponse, args []string) (version uint32,
 	if len(args) > 0 {
 		if n, err := strconv.ParseUint(args[0], 10, 32); err == nil {
 			if !slices.ContainsFunc(sets.RuleSets, func(set *apiv1.RuleSet) bool { return set.Version == uint32(n) }) {
-				return 0, fmt.Errorf("version: there is no rule set %d; risknet rules history shows all", n)
+				return 0, fmt.Errorf("version: there is no rule set %d; to list the rule sets, run risknet rules history", n)
 			}
 			return uint32(n), nil
 		}
 		source, err := ruleSource(args[0])
 		if errors.Is(err, fs.ErrNotExist) {
-			return 0, fmt.Errorf("version: %q is neither the number of a rule set nor a file; risknet rules history shows the numbers", args[0])
+			return 0, fmt.Errorf("version: %q is neither the number of a rule set nor a file; to list the rule sets, run risknet rules history", args[0])
 		}
 		if err != nil {
 			return 0, err
@@ -127,7 +127,7 @@ func chooseVersion(sets *apiv1.RuleSetsResponse, args []string) (version uint32,
 		}
 	}
 	if version == 0 {
-		return 0, errors.New("version: no such rule set was published; publish it first")
+		return 0, errors.New("version: no matching rule set has been published; run risknet rules publish first")
 	}
 	return version, nil
 }
