@@ -11,18 +11,18 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Raft's messages go only to the server for which they are meant, and not to another one
-// at the same address. This matters because raft also accepts a higher term from an answer.
+// The methods below address each call to a server id, so that it cannot reach a different server at
+// the same address. Otherwise, raft could adopt a higher term from the wrong server's response.
 
-// AppendEntries sends entries or a heartbeat, and records the answer.
+// AppendEntries sends entries or a heartbeat, and records the response.
 func (t *transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	if !isHeartbeat(args) {
 		if err := t.waitUntilReachable(id, args.Term); err != nil {
 			return err
 		}
 	}
-	asked := contact{asked: time.Now(), number: t.peers.next(), term: args.Term}
-	*resp = raft.AppendEntriesResponse{} // raft reuses this value, so an old answer must be removed
+	sent := contact{asked: time.Now(), number: t.peers.next(), term: args.Term}
+	*resp = raft.AppendEntriesResponse{} // raft reuses this value, so clear the previous response
 	kind := entriesCall
 	if len(args.Entries) == 0 {
 		kind = heartbeatCall
@@ -30,11 +30,11 @@ func (t *transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, a
 	err := t.peers.faults.record(t.log, kind, id, target, t.NetworkTransport.AppendEntries(id, meantFor(id, target), args, resp))
 	err = cmp.Or(err, t.terms.within(resp.Term), t.mayUnseat(string(id), args.Term, resp.Term))
 	if err == nil && resp.Term == args.Term {
-		asked.last, asked.agreed = resp.LastLog, resp.Success
-		if asked.matched = matched(args, resp); asked.matched > 0 {
-			t.hints.recordConfirmed(id, args, asked.matched)
+		sent.last, sent.agreed = resp.LastLog, resp.Success
+		if sent.matched = matched(args, resp); sent.matched > 0 {
+			t.hints.recordConfirmed(id, args, sent.matched)
 		}
-		t.peers.note(string(id), asked)
+		t.peers.note(string(id), sent)
 	}
 	if isHeartbeat(args) {
 		t.outages.record(id, args.Term, err)
@@ -45,13 +45,13 @@ func (t *transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, a
 	return err
 }
 
-// matched returns the last entry up to which the answer confirms our log. It is 0 if the answer
-// confirms nothing. A heartbeat has no entry.
-func matched(asked *raft.AppendEntriesRequest, answer *raft.AppendEntriesResponse) uint64 {
-	if !answer.Success || answer.Term != asked.Term {
+// matchedIndex returns the index up to which the response confirms that the follower's log matches
+// ours. It returns 0 if the response confirms no entries, as with a heartbeat.
+func matched(req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) uint64 {
+	if !resp.Success || resp.Term != req.Term {
 		return 0
 	}
-	return asked.PrevLogEntry + uint64(len(asked.Entries))
+	return req.PrevLogEntry + uint64(len(req.Entries))
 }
 
 func (t *transport) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAddress) (raft.AppendPipeline, error) {
@@ -62,7 +62,7 @@ func (t *transport) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAd
 	p := t.newPipeline(inner, func(answer raft.AppendFuture) {
 		args, resp := answer.Request(), answer.Response()
 		if t.mayUnseat(string(id), args.Term, resp.Term) != nil {
-			resp.Term = args.Term // the answer is no success, so raft asks again and then gets the error
+			resp.Term = args.Term // hide the higher term; raft retries, and AppendEntries returns the error
 		}
 		if n := matched(args, resp); n > 0 {
 			t.peers.note(string(id), contact{term: args.Term, matched: n})
@@ -91,22 +91,22 @@ func (t *transport) TimeoutNow(id raft.ServerID, target raft.ServerAddress, args
 	return t.NetworkTransport.TimeoutNow(id, meantFor(id, target), args, resp)
 }
 
-// unseatEvery is how often a server without a vote can end the term of a leader.
+// stepDownInterval limits how often each nonvoter can force the leader to step down.
 const unseatEvery = 10 * time.Minute
 
-// mayUnseat returns an error if an answer has a higher term and must be ignored. Raft's leader
-// steps down after such an answer. A server without a vote takes no part in elections, so it hardly
-// knows a higher term than the voters. If each of its answers had this effect, no leader would last
-// longer than a round trip. But it must be possible now and then: a server that has a higher term
-// from an earlier accident follows no leader until the others have reached that term.
-func (t *transport) mayUnseat(server string, asked, answered uint64) error {
-	if answered <= asked || t.checkCandidate(server) == nil {
+// limitStepDowns returns an error if a response has a higher term but must be ignored. A raft
+// leader steps down when it sees a higher term, so a faulty nonvoter could depose every leader
+// within one round trip. Each nonvoter may therefore do so only once per stepDownInterval. Ignoring
+// such responses altogether would not work: a nonvoter with a higher term rejects every leader
+// until the other servers reach that term.
+func (t *transport) mayUnseat(server string, requestTerm, responseTerm uint64) error {
+	if responseTerm <= requestTerm || t.checkCandidate(server) == nil {
 		return nil
 	}
 	t.unseated.mu.Lock()
 	defer t.unseated.mu.Unlock()
 	if last, known := t.unseated.at[server]; known && time.Since(last) < unseatEvery {
-		return fmt.Errorf("%s has no vote and answers with term %d in term %d", server, answered, asked)
+		return fmt.Errorf("ignoring a response from nonvoter %s: its term %d is higher than the leader's term %d", server, responseTerm, requestTerm)
 	}
 	if t.unseated.at == nil {
 		t.unseated.at = map[string]time.Time{}
@@ -115,8 +115,8 @@ func (t *transport) mayUnseat(server string, asked, answered uint64) error {
 	return nil
 }
 
-// unseated records when each server without a vote has last ended a term. It only has servers to
-// which this one sends messages.
+// stepDowns records when each nonvoter last forced the leader to step down. It contains only
+// servers that this server sends messages to.
 type unseated struct {
 	mu sync.Mutex
 	at map[string]time.Time

@@ -213,7 +213,7 @@ func TestOnlyTheMarkShowsAMissingLastBatch(t *testing.T) {
 	if err := os.WriteFile(names[0], raw, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := openLog(dir, newSilentRaftLogger()); !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), "ends at entry 4, but entry 5 was on disk") {
+	if _, err := openLog(dir, newSilentRaftLogger()); !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), "ends at entry 4, but entry 5 was previously written to disk") {
 		t.Fatalf("a lost batch answers %v", err)
 	}
 	// If the process crashes during the append, the old mark is still there. Then the write is

@@ -6,19 +6,19 @@ import (
 	"sync/atomic"
 )
 
-// fruitlessLimit is the number of consecutive images after which a server has to restart, if no
-// entry was applied between them.
+// maxImagesWithoutProgress is the number of images (snapshots of the state) that a server may
+// receive without applying an entry. When it is reached, the server must restart.
 const fruitlessLimit = 3
 
-// imageCounts counts images. Raft can get into a state in which a server receives one image after
-// the other and never an entry, because its log contradicts the state and is not deleted. A restart
-// compares the two and corrects that.
+// imageCounts counts images, and detects a server that is stuck. If a server's log conflicts with
+// its state, raft may keep sending images and never get to new entries. A restart fixes this by
+// deleting the conflicting log.
 type imageCounts struct {
 	sent, installed, refused atomic.Uint64
-	fruitless                atomic.Uint64
+	fruitless                atomic.Uint64 // images received since an entry was last applied
 }
 
-// attempted counts an image that was received completely, and its result. It returns an error after
+// recordInstall records the result of installing a fully received image. It returns an error after
 // too many consecutive images.
 func (c *imageCounts) attempted(err error) error {
 	if err == nil {
@@ -30,10 +30,10 @@ func (c *imageCounts) attempted(err error) error {
 		return nil
 	}
 	if n := c.fruitless.Add(1); n >= fruitlessLimit {
-		return fmt.Errorf("%w: %d images arrived in a row, without an entry after them", ErrRestart, n)
+		return fmt.Errorf("%w: received %d images in a row without applying an entry", ErrRestart, n)
 	}
 	return nil
 }
 
-// continued is called when entries were applied after the last image.
+// recordProgress resets the count of consecutive images. It is called when entries are applied.
 func (c *imageCounts) continued() { c.fruitless.Store(0) }

@@ -12,25 +12,25 @@ import (
 	"github.com/risknet/risknet/fault"
 )
 
-// delivery passes committed entries and images to the machine. Its methods run on raft's state
-// machine goroutine, unless their comments say otherwise.
+// delivery passes committed entries and images (snapshots from other servers) to the state machine.
+// Its methods run on raft's state machine goroutine, unless noted otherwise.
 type delivery struct {
 	machine Machine
 	mu      sync.Mutex // ApplyBatch and Install never overlap
 
-	applied atomic.Uint64 // index of the last entry in the machine
-	synced  atomic.Uint64 // everything up to here is known to be on disk
-	// superseded is set when an image has replaced the state. Raft may then delete the whole
-	// log, because the image contains or contradicts its entries.
+	applied atomic.Uint64 // index of the last applied entry
+	synced  atomic.Uint64 // the state is known to be durable up to this index
+	// superseded is set when an image has replaced the state. Raft may then delete the whole log,
+	// because each entry is either covered by the image or conflicts with it.
 	superseded atomic.Bool
 
 	counts imageCounts
 
-	committed func(index, term uint64) // is called before the entries of a commit are applied; may be nil
+	committed func(index, term uint64) // called before committed entries are applied; may be nil
 
 	broken  atomic.Pointer[error]
-	down    chan struct{} // closed with the first failure
-	failure chan error    // holds at most one
+	down    chan struct{} // closed on the first failure
+	failure chan error    // receives only the first failure
 }
 
 var _ raft.BatchingFSM = (*delivery)(nil)
@@ -66,7 +66,7 @@ func (d *delivery) ApplyBatch(logs []*raft.Log) []any {
 	return results
 }
 
-// entryOf converts an entry of one of the two kinds that machines get.
+// entryOf converts a raft command or configuration entry to an Entry.
 func entryOf(l *raft.Log) Entry {
 	e := Entry{Index: l.Index, Term: l.Term, Kind: Command, Data: l.Data}
 	if l.Type == raft.LogConfiguration {
@@ -75,11 +75,11 @@ func entryOf(l *raft.Log) Entry {
 	return e
 }
 
-// Apply is ApplyBatch for one entry. Raft uses ApplyBatch.
+// Apply implements raft.FSM. In practice, raft calls ApplyBatch instead.
 func (d *delivery) Apply(l *raft.Log) any { return d.ApplyBatch([]*raft.Log{l})[0] }
 
-// apply applies entries. After the first error, it applies nothing more, because the later entries
-// need the missing one.
+// apply passes entries to the machine. After a failure, it rejects all later entries, because they
+// depend on the entry that failed.
 func (d *delivery) apply(entries []Entry) ([]any, error) {
 	if err := d.broken.Load(); err != nil {
 		return nil, *err
@@ -87,7 +87,7 @@ func (d *delivery) apply(entries []Entry) ([]any, error) {
 	last := entries[len(entries)-1].Index
 	results, err := d.machine.ApplyBatch(entries)
 	if err == nil && len(results) != len(entries) {
-		err = fmt.Errorf("the machine gave %d results for %d entries", len(results), len(entries))
+		err = fmt.Errorf("the state machine returned %d results for %d entries", len(results), len(entries))
 	}
 	if err != nil {
 		return nil, d.fail(fmt.Errorf("apply entries %d to %d: %w", entries[0].Index, last, err))
@@ -106,7 +106,7 @@ func (d *delivery) fail(err error) error {
 	return err
 }
 
-// Snapshot is called when raft wants to cut its log. Nothing is copied; see syncUpTo.
+// Snapshot is called when raft wants to compact its log. Nothing is copied; see syncUpTo.
 func (d *delivery) Snapshot() (raft.FSMSnapshot, error) {
 	if err := d.broken.Load(); err != nil {
 		return nil, *err
@@ -114,28 +114,28 @@ func (d *delivery) Snapshot() (raft.FSMSnapshot, error) {
 	return localSnapshot{d}, nil
 }
 
-// syncUpTo makes the state durable at least up to an index that raft has delivered. If the last
-// entry is a barrier of raft, the machine has not got it. It then gets the index, because its
-// position must not be before the beginning of the remaining log. This runs on raft's snapshot
-// goroutine.
+// syncUpTo makes the state durable at least up to index. Raft does not deliver its barrier entries,
+// so the machine may be behind index. In that case, syncUpTo first advances the machine, so that
+// compaction leaves no gap between the state and the log. It runs on raft's snapshot goroutine.
 func (d *delivery) syncUpTo(index, term uint64) error {
 	if err := d.moveTo(index, term); err != nil {
 		return err
 	}
-	// If we crash here, the state may go back to its last Sync. The log still has the
-	// missing entries.
+	// If we crash here, the state may revert to its last Sync. The later entries are still in the
+	// log.
 	fault.Point("consensus: before sync")
 	if err := d.machine.Sync(); err != nil {
-		// The next sync may succeed, although data of this one is lost.
+		// Do not retry: a later sync could succeed even though this data was lost.
 		return d.fail(fmt.Errorf("%w: sync the state at %d: %w; check the disk, then restart the node", ErrDisk, index, err))
 	}
-	// If we crash here, raft has not cut its log yet.
+	// If we crash here, raft has not compacted its log yet.
 	fault.Point("consensus: after sync")
 	d.raiseSynced(index)
 	return nil
 }
 
-// raiseSynced never lowers the index, because an image may have arrived meanwhile.
+// raiseSynced advances d.synced to index. It never lowers d.synced, because a newer image may have
+// been installed in the meantime.
 func (d *delivery) raiseSynced(index uint64) {
 	for {
 		old := d.synced.Load()
@@ -155,11 +155,11 @@ func (d *delivery) moveTo(index, term uint64) error {
 	return err
 }
 
-// errOlderImage means that an image is older than the state. A restart would not help: either the
-// next image is newer, or its sender has another history.
-var errOlderImage = errors.New("the state never goes back")
+// errOlderImage is returned for an image that would move the state backward. A restart would not
+// help: either a newer image will follow, or the sender's history has diverged from ours.
+var errOlderImage = errors.New("the image is older than the state")
 
-// Restore replaces the state by a staged image.
+// Restore replaces the state with a staged image.
 func (d *delivery) Restore(rc io.ReadCloser) error {
 	for {
 		wrapper, ok := rc.(raft.ReadCloserWrapper)
@@ -170,11 +170,11 @@ func (d *delivery) Restore(rc io.ReadCloser) error {
 	}
 	staged, ok := rc.(*stagedImage)
 	if !ok {
-		return errors.New("restore: only an image that another server sent can be installed")
+		return errors.New("restore: only images received from another server can be installed")
 	}
 	err := d.install(staged)
-	if vain := d.counts.attempted(err); vain != nil {
-		return errors.Join(err, d.fail(vain))
+	if stuckErr := d.counts.attempted(err); stuckErr != nil {
+		return errors.Join(err, d.fail(stuckErr))
 	}
 	return err
 }
@@ -187,16 +187,16 @@ func (d *delivery) install(staged *stagedImage) error {
 	}
 	want := staged.at
 	if at := d.applied.Load(); want.Index < at {
-		return fmt.Errorf("restore image at %d: %w: it is at %d already", want.Index, errOlderImage, at)
+		return fmt.Errorf("restore image at %d: %w, which is already at entry %d", want.Index, errOlderImage, at)
 	}
 	if err := staged.staging.Install(want); err != nil {
 		return fmt.Errorf("restore image at %d: %w", want.Index, err)
 	}
-	// If we crash here, the log ends before the image or contradicts it. The next start
-	// deletes it.
+	// If we crash here, the log may end before the image or conflict with it. Such a log is deleted
+	// at the next startup.
 	fault.Point("consensus: image installed")
 	if at := d.machine.Position(); at.Index != want.Index || at.Term != want.Term {
-		return d.fail(fmt.Errorf("restore image at %d: the machine is at %d afterwards", want.Index, at.Index))
+		return d.fail(fmt.Errorf("restore image at %d: after installation, the state machine is at entry %d", want.Index, at.Index))
 	}
 	d.applied.Store(want.Index)
 	d.raiseSynced(want.Index)
@@ -211,7 +211,7 @@ type localSnapshot struct{ d *delivery }
 func (s localSnapshot) Persist(sink raft.SnapshotSink) error {
 	in, ok := sink.(*incoming)
 	if !ok {
-		return fmt.Errorf("snapshot: the sink is a %T", sink)
+		return fmt.Errorf("snapshot: unexpected sink type %T", sink)
 	}
 	in.local = true
 	return s.d.syncUpTo(in.at.Index, in.at.Term)

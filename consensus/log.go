@@ -19,18 +19,18 @@ import (
 	"github.com/risknet/risknet/internal/durable"
 )
 
-// logStore has all data of raft on disk: the log, the term and the vote.
+// logStore is raft's persistent storage: the log, the term and the vote.
 type logStore interface {
 	raft.LogStore
 	raft.StableStore
 	raft.MonotonicLogStore
 	Close() error
-	// Newest returns the first of the newest entries that together have at least so many
-	// bytes. It is approximate, and zero if all entries have less.
+	// Newest returns the approximate index from which the rest of the log occupies at least the
+	// given number of bytes. It returns zero if the whole log is smaller.
 	Newest(bytes uint64) (first uint64)
 }
 
-// fileLog is the log on disk. It knows the sizes of its full files.
+// fileLog is the log on disk. It uses meta to look up the sizes of full segment files.
 type fileLog struct {
 	*wal.WAL
 	meta *metaStore
@@ -41,17 +41,16 @@ func (l fileLog) Newest(bytes uint64) uint64 { return l.meta.newest(bytes) }
 // segmentSize is the size of one file of the log, in bytes. Tests change it.
 var segmentSize = wal.DefaultSegmentSize
 
-// logFS has the files of the log. Tests replace it to simulate torn writes.
+// logFS is the file system that stores the log. Tests replace it to simulate torn writes.
 var logFS types.VFS = walfs.New()
 
-// openLog opens the log in a directory, or makes an empty one. It reads all entries, so the
-// returned log is complete.
+// openLog opens the log in dir, or creates an empty log. It verifies every entry.
 func openLog(dir string, logger *raftLogger) (logStore, error) {
 	return openLogUpTo(dir, logger, verifyLog)
 }
 
-// openLogUpTo opens a log and verifies it with the given function. It never panics, even if the
-// files are damaged.
+// openLogWith opens a log and checks it with verify. It never panics, even if the files are
+// damaged.
 func openLogUpTo(dir string, logger *raftLogger, verify func(raft.LogStore) error) (store logStore, err error) {
 	defer func() {
 		if r := recover(); r != nil {
@@ -66,7 +65,7 @@ func openLogUpTo(dir string, logger *raftLogger, verify func(raft.LogStore) erro
 	}()
 	lock, err := durable.Lock(dir, 0)
 	if errors.Is(err, durable.ErrLocked) {
-		err = fmt.Errorf("another process has it open; stop that one first: %w", err)
+		err = fmt.Errorf("another process has it open; stop that process first: %w", err)
 	}
 	if err != nil {
 		return nil, err
@@ -108,21 +107,21 @@ func openLocked(dir string, logger *raftLogger, verify func(raft.LogStore) error
 	return mark, nil
 }
 
-// syncSegments makes the data durable that an earlier process has written but not synced before it
-// ended. From now on, this server relies on it.
+// syncSegments flushes the segment files to disk. A previous process may have exited without
+// syncing its last writes, and this server is about to rely on them.
 func syncSegments(dir string) error {
 	names, err := filepath.Glob(filepath.Join(dir, "*.wal"))
 	for _, name := range names {
 		if err != nil {
 			break
 		}
-		err = durable.SyncDir(name) // an fsync of a file, in this case
+		err = durable.SyncDir(name) // SyncDir also works on regular files
 	}
 	return err
 }
 
-// isFresh reports whether there is no log yet. If the first opening was interrupted by a crash,
-// there is only an empty mark.
+// isFresh reports whether dir contains no log yet. A directory with only an empty mark file (see
+// markedLog) also counts as fresh; it results from a crash while the log was being created.
 func isFresh(dir string) (bool, error) {
 	names, err := filepath.Glob(filepath.Join(dir, "*.wal"))
 	if err != nil || len(names) > 0 {
@@ -143,13 +142,14 @@ func isFresh(dir string) (bool, error) {
 	return err == nil && last == 0, nil
 }
 
-// asDamage treats every error of opening as damage, except for errors of the operating system.
+// asDamage classifies an error from opening the log. Operating system errors become ErrDisk, except
+// that a missing file counts as damage. All other errors become ErrDamaged.
 func asDamage(err error) error {
-	var number syscall.Errno
+	var errno syscall.Errno
 	switch {
 	case errors.Is(err, ErrDamaged):
 		return err
-	case errors.Is(err, fs.ErrNotExist), !errors.As(err, &number):
+	case errors.Is(err, fs.ErrNotExist), !errors.As(err, &errno):
 		return fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
 	return fmt.Errorf("%w: %w", ErrDisk, err)
@@ -163,10 +163,10 @@ type lockedLog struct {
 
 func (l lockedLog) Close() error { return errors.Join(l.logStore.Close(), l.lock.Close()) }
 
-// reconcileLog corrects the log before raft sees it, if it does not match the state. The state is
-// always right, because only committed entries reach it. If an image was installed just before a
-// crash, the log may end before the image or contradict it. Nothing can be appended to such a log:
-// raft would fetch old entries, or the image once more.
+// reconcileLog deletes the log if the state supersedes it. It must run before raft reads the log.
+// The state is authoritative, because it contains only committed entries. After a crash during the
+// installation of an image (a snapshot), the log may end before the image or conflict with it. Raft
+// could not append to such a log, and would fetch old entries or the image again.
 func reconcileLog(log raft.LogStore, at Position) error {
 	superseded, err := isSuperseded(log, at)
 	if err != nil || !superseded {
@@ -177,19 +177,19 @@ func reconcileLog(log raft.LogStore, at Position) error {
 		return err
 	}
 	if err := log.DeleteRange(first, last); err != nil {
-		return fmt.Errorf("drop the log up to %d that the image at %d replaced: %w", last, at.Index, err)
+		return fmt.Errorf("delete the log up to entry %d, superseded by the image at entry %d: %w", last, at.Index, err)
 	}
 	return nil
 }
 
-// isSuperseded reports whether the state contains all entries of the log, or contradicts it.
+// isSuperseded reports whether the state is ahead of the log or conflicts with it.
 func isSuperseded(log raft.LogStore, at Position) (bool, error) {
 	first, last, err := bounds(log)
 	if err != nil || last == 0 {
 		return false, err
 	}
 	if first > at.Index+1 {
-		return false, fmt.Errorf("the state ends at entry %d but the log begins at %d: the entries in between are lost on this disk; remove state and raft from the data directory so that the node joins again", at.Index, first)
+		return false, fmt.Errorf("the state ends at entry %d but the log begins at %d: the entries in between are missing from this disk; remove the state and raft subdirectories from the data directory so that the node rejoins", at.Index, first)
 	}
 	if at.Index == 0 {
 		return false, nil
@@ -217,8 +217,8 @@ func bounds(log raft.LogStore) (first, last uint64, err error) {
 	return first, last, nil
 }
 
-// guardedLog refuses to delete entries that the state still needs, and to replace entries that it
-// already has. Raft would delete whatever a leader tells it to.
+// guardedLog prevents raft from deleting entries that the state still needs, and from replacing
+// applied entries. On its own, raft deletes whatever a leader tells it to.
 type guardedLog struct {
 	logStore
 	d     *delivery
@@ -226,8 +226,8 @@ type guardedLog struct {
 	fate  *fate
 }
 
-// GetLog does not return entries that were cut. The log on disk can still return them from its open
-// file. Without this, a late server would get them one by one instead of an image.
+// GetLog returns ErrLogNotFound for compacted entries, even if they are still readable from an open
+// file. Otherwise, a lagging server would receive them one by one instead of an image.
 func (g guardedLog) GetLog(index uint64, l *raft.Log) error {
 	first, err := g.FirstIndex()
 	if err != nil {
@@ -251,17 +251,16 @@ func (g guardedLog) StoreLogs(logs []*raft.Log) error {
 
 func (g guardedLog) StoreLog(l *raft.Log) error { return g.StoreLogs([]*raft.Log{l}) }
 
-// DeleteRange allows three deletions: entries that the machine has on disk, except for those that
-// are kept (see trail), entries that were never delivered, and all entries after an image has
-// replaced the state.
+// DeleteRange deletes entries only if they are synced in the state, have not been applied yet, or
+// were superseded by an image. Some synced entries are retained for lagging servers; see trail.
 func (g guardedLog) DeleteRange(from, to uint64) error {
-	durable := to <= g.d.synced.Load()
-	undelivered := from > g.d.applied.Load()
-	if !durable && !undelivered && !g.d.superseded.Load() {
-		return fmt.Errorf("delete entries %d to %d of the log: the state is at %d and on disk up to %d",
+	isSynced := to <= g.d.synced.Load()
+	isUnapplied := from > g.d.applied.Load()
+	if !isSynced && !isUnapplied && !g.d.superseded.Load() {
+		return fmt.Errorf("cannot delete log entries %d to %d: the state has applied entry %d and is synced up to entry %d",
 			from, to, g.d.applied.Load(), g.d.synced.Load())
 	}
-	if durable && !undelivered && !g.d.superseded.Load() {
+	if isSynced && !isUnapplied && !g.d.superseded.Load() {
 		if to = g.trail.limit(g.logStore, to); to < from {
 			return nil
 		}
@@ -270,7 +269,8 @@ func (g guardedLog) DeleteRange(from, to uint64) error {
 		return g.logStore.DeleteRange(from, to)
 	}
 	g.fate.truncated(g.fate.commands(g.logStore, max(from, g.d.applied.Load()+1), to))
-	// If we crash here, the caller gets the entries again, and must ignore the repetition.
+	// If we crash here, Config.OnDropped receives these entries again and must ignore the
+	// duplicates.
 	fault.Point("consensus: entries handed over, not deleted")
 	return g.logStore.DeleteRange(from, to)
 }

@@ -18,28 +18,28 @@ const (
 	markSize = 20
 )
 
-// markedLog records the last entry of the log in a small file. If raft-wal finds that its last
-// batch is damaged, it silently deletes it, because it assumes that a crash has interrupted the
-// write, and that nobody relies on these entries. But a single flipped bit looks the same, and then
-// this server would lose entries that it has acknowledged. The mark distinguishes the two cases.
+// markedLog records the log's last index in a small file, the mark. If raft-wal finds its last
+// batch damaged, it assumes that a crash interrupted the write, and silently deletes the batch. But
+// a single flipped bit looks the same, and the server would then lose entries that it has
+// acknowledged. The mark distinguishes the two cases.
 //
-// It is written after every append, but not synced. So it is right after a crash of the process,
-// and may be too old after a power failure, but never too new. It detects the damage, unless the
-// power failed just then, and costs one write to memory. Before entries at the end are deleted, the
-// mark is lowered and synced.
+// The mark is written after every append. It is not synced, so the write is cheap. The mark
+// survives a process crash, but may lag behind the log after a power failure; damage to the newest
+// entries can then go undetected. The mark is never ahead of an intact log, because it is lowered
+// and synced before entries are deleted from the end.
 //
-// The file has the number of writes (8 bytes), the last index (8 bytes) and the CRC-32C of both, in
-// little endian. It lies within one sector of the disk.
+// The file contains a write counter (8 bytes), the last index (8 bytes) and the CRC-32C of both,
+// all little-endian. It fits in one disk sector.
 type markedLog struct {
 	logStore
 	file *os.File
 
-	mu     sync.Mutex // appends and cuts can run at the same time
+	mu     sync.Mutex // appends and deletions can run concurrently
 	writes uint64
 	last   uint64
 }
 
-// openMark opens the file. For a new log, it first makes an empty one and syncs it.
+// openMark opens the mark file. If the log is new, it first creates and syncs an empty mark.
 func openMark(dir string, fresh bool) (*markedLog, error) {
 	name := filepath.Join(dir, markName)
 	if fresh {
@@ -78,14 +78,15 @@ func decodeMark(raw []byte) (writes, last uint64, err error) {
 	return binary.LittleEndian.Uint64(raw), binary.LittleEndian.Uint64(raw[8:]), nil
 }
 
-// check compares the mark with the opened log. All entries of the log are on disk by then.
+// check returns ErrDamaged if the log ends before the mark, and advances the mark if the log is
+// longer. The log must already be synced to disk.
 func (m *markedLog) check() error {
 	last, err := m.LastIndex()
 	if err != nil {
 		return err
 	}
 	if last < m.last {
-		return fmt.Errorf("%w: it ends at entry %d, but entry %d was on disk", ErrDamaged, last, m.last)
+		return fmt.Errorf("%w: it ends at entry %d, but entry %d was previously written to disk", ErrDamaged, last, m.last)
 	}
 	if last > m.last {
 		return m.set(last)
@@ -120,16 +121,16 @@ func (m *markedLog) DeleteRange(from, to uint64) error {
 	if err := errors.Join(err1, err2); err != nil {
 		return err
 	}
-	// Raft may delete entries that are deleted already, because it cuts its log in two places.
-	if within := first <= to && from <= last; within && to >= m.last {
-		left := uint64(0)
+	// The range may already be deleted, because raft compacts its log from two code paths.
+	if overlaps := first <= to && from <= last; overlaps && to >= m.last {
+		newLast := uint64(0)
 		if from > first {
-			left = min(from-1, m.last)
+			newLast = min(from-1, m.last)
 		}
-		if err := errors.Join(m.set(left), m.file.Sync()); err != nil {
+		if err := errors.Join(m.set(newLast), m.file.Sync()); err != nil {
 			return err
 		}
-		// If we crash here, the log is longer than its mark. This also happens in other cases.
+		// If we crash here, the mark lags behind the log, which is harmless.
 	}
 	return m.logStore.DeleteRange(from, to)
 }

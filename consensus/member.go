@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// change is one step from the present configuration to the wanted one.
+// change is one step from the current configuration toward the desired one.
 type change struct {
 	verb verb
 	to   Server
@@ -20,10 +20,10 @@ type change struct {
 type verb string
 
 const (
-	addNonvoter verb = "add without a vote"
+	addNonvoter verb = "add as nonvoter"
 	moveServer  verb = "move"
-	promote     verb = "give a vote"
-	demote      verb = "take the vote"
+	promote     verb = "promote to voter"
+	demote      verb = "demote to nonvoter"
 	remove      verb = "remove"
 )
 
@@ -32,10 +32,10 @@ func (c change) String() string { return fmt.Sprintf("%s: %s at %s", c.verb, c.t
 // Reconcile changes raft's configuration until it equals want, one committed step at a time. Only
 // the leader can do this, and only one call runs at a time.
 //
-// New servers are added without a vote. They get a vote when they have caught up. Then unwanted
-// votes and servers are removed, this server last. A step is not taken if no majority of the voters
-// would be in touch after it. If something cannot be done yet, Reconcile does everything else and
-// then returns an error that names it. The caller can try again later.
+// New servers are added as nonvoters, and promoted once they have caught up. Servers are then
+// demoted or removed as needed, ending with this server. A step is postponed if it would leave no
+// reachable majority of voters. Reconcile performs all steps that it can, and returns an error that
+// lists the postponed ones. The caller can try again later.
 func (r *Replica) Reconcile(ctx context.Context, want []Server) error {
 	if err := checkWanted(want); err != nil {
 		return err
@@ -76,11 +76,11 @@ func checkWanted(want []Server) error {
 	for _, s := range want {
 		switch {
 		case s.ID == "" || s.Address == "":
-			return errors.New("reconcile: a server lacks its id or its address; give both")
+			return errors.New("reconcile: every server needs both an id and an address")
 		case ids[s.ID]:
-			return fmt.Errorf("reconcile: server %s is there twice; name it once", s.ID)
+			return fmt.Errorf("reconcile: server %s is listed twice; remove the duplicate", s.ID)
 		case addresses[s.Address]:
-			return fmt.Errorf("reconcile: address %s is there twice; give each server its own", s.Address)
+			return fmt.Errorf("reconcile: address %s is listed twice; each server needs its own address", s.Address)
 		}
 		ids[s.ID], addresses[s.Address] = true, true
 		if s.Voter {
@@ -88,12 +88,12 @@ func checkWanted(want []Server) error {
 		}
 	}
 	if voters == 0 {
-		return errors.New("reconcile: no server has a vote; give at least one a vote")
+		return errors.New("reconcile: at least one server must be a voter")
 	}
 	return nil
 }
 
-// change asks raft for one step, and waits until it is committed and applied.
+// change submits one step to raft, and waits until it is committed and applied.
 func (r *Replica) change(ctx context.Context, c change) error {
 	return r.runAlone(ctx, func() error {
 		if r.cfg.Permit != nil {
@@ -105,7 +105,7 @@ func (r *Replica) change(ctx context.Context, c change) error {
 	})
 }
 
-// of returns the configuration after the step.
+// applyTo returns the configuration after the step.
 func (c change) of(before []Server) []Server {
 	after := slices.DeleteFunc(slices.Clone(before), func(s Server) bool { return s.ID == c.to.ID })
 	to := c.to
@@ -120,41 +120,41 @@ func (c change) of(before []Server) []Server {
 
 func (r *Replica) ask(ctx context.Context, c change) error {
 	id, address := raft.ServerID(c.to.ID), raft.ServerAddress(c.to.Address)
-	patience := r.cfg.Election
+	timeout := r.cfg.Election
 	return proposalError(r.await(ctx, func() error {
 		switch {
 		case c.verb == demote:
-			return r.raft.DemoteVoter(id, 0, patience).Error()
+			return r.raft.DemoteVoter(id, 0, timeout).Error()
 		case c.verb == remove:
-			return r.raft.RemoveServer(id, 0, patience).Error()
+			return r.raft.RemoveServer(id, 0, timeout).Error()
 		case c.to.Voter:
-			return r.raft.AddVoter(id, address, 0, patience).Error()
+			return r.raft.AddVoter(id, address, 0, timeout).Error()
 		}
-		return r.raft.AddNonvoter(id, address, 0, patience).Error()
+		return r.raft.AddNonvoter(id, address, 0, timeout).Error()
 	}))
 }
 
-// awaitVoters waits a moment until all voters in touch have the change in their logs. A majority
-// already has it. But raft gives no vote to a server that it does not know as a voter. So if the
-// leader failed now, the others could not elect a new one.
+// awaitVoters briefly waits until all reachable voters have the latest configuration in their logs.
+// A majority is not enough: a server votes only for candidates that it knows to be voters. If the
+// leader failed too early, the remaining servers might be unable to elect a new one.
 func (r *Replica) awaitVoters(ctx context.Context, term uint64) {
 	index := r.raft.LastIndex()
-	patience := time.NewTimer(r.cfg.Heartbeat)
-	defer patience.Stop()
+	timer := time.NewTimer(r.cfg.Heartbeat)
+	defer timer.Stop()
 	for {
 		changed := r.peers.watch()
-		inTouch, lacking := r.condition(term).inTouch, 0
+		inTouch, lagging := r.condition(term).inTouch, 0
 		for _, id := range r.otherVoters() {
 			if seen, _ := r.peers.lastSeen(id, term); inTouch(id) && seen.last < index {
-				lacking++
+				lagging++
 			}
 		}
-		if lacking == 0 {
+		if lagging == 0 {
 			return
 		}
 		select {
 		case <-changed:
-		case <-patience.C:
+		case <-timer.C:
 			return
 		case <-ctx.Done():
 			return
@@ -164,11 +164,11 @@ func (r *Replica) awaitVoters(ctx context.Context, term uint64) {
 	}
 }
 
-// condition has what the leader knows about the state of the servers.
+// serverHealth is the leader's view of which servers are reachable and up to date.
 type condition struct {
 	self     string
-	inTouch  func(id string) bool // has answered recently
-	caughtUp func(id string) bool // has confirmed nearly all committed entries
+	inTouch  func(id string) bool // whether the server responded recently
+	caughtUp func(id string) bool // whether the server has confirmed nearly all committed entries
 }
 
 func (r *Replica) condition(term uint64) condition {
@@ -187,7 +187,8 @@ func (r *Replica) condition(term uint64) condition {
 	}
 }
 
-// nextChange returns the next step, or nil and the reasons why the rest has to wait.
+// nextChange returns the next step. If no step is possible, it returns nil and the reasons why any
+// remaining steps must wait.
 func nextChange(have, want []Server, c condition) (*change, []string) {
 	plan := &planner{have: have, want: want, condition: c}
 	for _, decide := range []func() *change{plan.move, plan.add, plan.raise, plan.lower, plan.drop} {
@@ -213,7 +214,7 @@ func find(list []Server, id string) (Server, bool) {
 	return Server{}, false
 }
 
-// move changes the address of a server.
+// move returns the next step toward changing a server's address, or nil.
 func (p *planner) move() *change {
 	for _, w := range p.want {
 		h, ok := find(p.have, w.ID)
@@ -232,7 +233,7 @@ func (p *planner) move() *change {
 	return nil
 }
 
-// add adds a new server without a vote.
+// add returns the next step toward adding a new server as a nonvoter, or nil.
 func (p *planner) add() *change {
 	for _, w := range p.want {
 		if _, ok := find(p.have, w.ID); ok {
@@ -250,9 +251,9 @@ func (p *planner) add() *change {
 	return nil
 }
 
-// vacate reports whether an address is free. If an unwanted server has it, vacate returns the step
-// that removes this server. This happens if a server has lost its data and comes back under a new
-// id.
+// vacate reports whether to.Address is free. If the address belongs to a server that is no longer
+// wanted, vacate also returns a step to remove that server. This happens when a server loses its
+// data and rejoins under a new id.
 func (p *planner) vacate(to Server) (*change, bool) {
 	for _, h := range p.have {
 		if h.Address != to.Address || h.ID == to.ID {
@@ -261,13 +262,13 @@ func (p *planner) vacate(to Server) (*change, bool) {
 		if _, wanted := find(p.want, h.ID); !wanted {
 			return p.safely(change{remove, h}), false
 		}
-		p.wait(fmt.Sprintf("%s needs the address %s, which %s still has", to.ID, to.Address, h.ID))
+		p.wait(fmt.Sprintf("%s needs the address %s, which %s still uses", to.ID, to.Address, h.ID))
 		return nil, false
 	}
 	return nil, true
 }
 
-// raise gives a vote to a server that has caught up.
+// promoteNext returns a step that promotes a caught-up server to voter, or nil.
 func (p *planner) raise() *change {
 	for _, w := range p.want {
 		h, ok := find(p.have, w.ID)
@@ -285,7 +286,7 @@ func (p *planner) raise() *change {
 	return nil
 }
 
-// lower removes votes, except for that of this server.
+// demoteNext returns a step that demotes a voter other than this server, or nil.
 func (p *planner) lower() *change {
 	for _, h := range p.have {
 		w, ok := find(p.want, h.ID)
@@ -299,7 +300,8 @@ func (p *planner) lower() *change {
 	return nil
 }
 
-// drop removes unwanted servers. This server is removed last, or loses its vote last.
+// drop returns a step that removes an unwanted server, or nil. This server is removed or demoted
+// only after all other steps are done.
 func (p *planner) drop() *change {
 	for _, h := range p.have {
 		if _, ok := find(p.want, h.ID); ok || h.ID == p.self {
@@ -315,7 +317,7 @@ func (p *planner) drop() *change {
 	case !own.Voter || (wanted && w.Voter):
 		return nil
 	case len(p.waiting) > 0:
-		p.wait(p.self + " leads and goes last")
+		p.wait(p.self + " is the leader and is changed last")
 		return nil
 	case wanted:
 		return p.safely(change{demote, own})
@@ -325,8 +327,8 @@ func (p *planner) drop() *change {
 
 func (p *planner) wait(reason string) { p.waiting = append(p.waiting, reason) }
 
-// safely returns the step, or nil if no majority of the voters would be in touch after it. Such a
-// step could be neither committed nor undone.
+// ifSafe returns the step, or nil if it would leave no reachable majority of voters. Such a step
+// could be neither committed nor undone.
 func (p *planner) safely(c change) *change {
 	voters, reached := 0, 0
 	count := func(id string) {

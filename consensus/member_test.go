@@ -34,24 +34,24 @@ func TestNextChange(t *testing.T) {
 		waiting          string
 	}{
 		{"nothing to do", "a b", "a b", "", "", ""},
-		{"a new voter comes without a vote", "a", "a b", "", "add without a vote: b at b:1", ""},
-		{"a new one without a vote", "a", "a b?", "", "add without a vote: b at b:1", ""},
-		{"a caught-up server gets its vote", "a b?", "a b", "", "give a vote: b at b:1", ""},
+		{"a new voter comes without a vote", "a", "a b", "", "add as nonvoter: b at b:1", ""},
+		{"a new one without a vote", "a", "a b?", "", "add as nonvoter: b at b:1", ""},
+		{"a caught-up server gets its vote", "a b?", "a b", "", "promote to voter: b at b:1", ""},
 		{"a silent server gets none", "a b?", "a b", "b", "", "b has not caught up"},
-		{"additions come before removals", "a b", "a c", "", "add without a vote: c at c:1", ""},
-		{"votes are given before they are taken", "a b c?", "a b? c", "", "give a vote: c at c:1", ""},
-		{"a vote is taken", "a b c", "a b c?", "", "take the vote: c at c:1", ""},
+		{"additions come before removals", "a b", "a c", "", "add as nonvoter: c at c:1", ""},
+		{"votes are given before they are taken", "a b c?", "a b? c", "", "promote to voter: c at c:1", ""},
+		{"a vote is taken", "a b c", "a b c?", "", "demote to nonvoter: c at c:1", ""},
 		{"a server is removed", "a b c", "a b", "", "remove: c at c:1", ""},
 		{"a silent server is removed", "a b c", "a b", "c", "remove: c at c:1", ""},
 		{"a silent newcomer does not hold up a removal", "a b c d?", "a b d", "d", "remove: c at c:1", ""},
 		{"a removal that ends the majority", "a b c", "a c", "c", "", "remove: b at b:1: only 1 of the remaining 2"},
 		{"this server goes last", "a b c", "b", "", "remove: c at c:1", ""},
 		{"this server goes", "a b", "b", "", "remove: a at a:1", ""},
-		{"this server loses its vote last", "a b", "a? b", "", "take the vote: a at a:1", ""},
-		{"this server stays until the rest is done", "a b c?", "b c", "c", "", "c has not caught up and has no vote yet; a leads and goes last"},
+		{"this server loses its vote last", "a b", "a? b", "", "demote to nonvoter: a at a:1", ""},
+		{"this server stays until the rest is done", "a b c?", "b c", "c", "", "c has not caught up and has no vote yet; a is the leader and is changed last"},
 		{"an address moves first", "a b", "a b@9 c", "", "move: b at 9", ""},
 		{"a wiped server comes back under a new id", "a b c", "a b d@c:1", "", "remove: c at c:1", ""},
-		{"an address that is still taken", "a b", "a@b:1 b@a:1", "", "", "a needs the address b:1, which b still has"},
+		{"an address that is still taken", "a b", "a@b:1 b@a:1", "", "", "a needs the address b:1, which b still uses"},
 		{"a move that frees an address", "a b", "a b@9 c@b:1", "", "move: b at 9", ""},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -126,11 +126,11 @@ func TestReconcileRefusesNonsense(t *testing.T) {
 		want []Server
 		says string
 	}{
-		{"nobody", nil, "no server has a vote"},
-		{"no voter", parseServers("a? b?"), "no server has a vote"},
-		{"the same id", parseServers("a a@2"), "server a is there twice"},
-		{"the same address", parseServers("a b@a:1"), "address a:1 is there twice"},
-		{"no id", []Server{{Address: "a:1", Voter: true}}, "lacks its id"},
+		{"nobody", nil, "at least one server must be a voter"},
+		{"no voter", parseServers("a? b?"), "at least one server must be a voter"},
+		{"the same id", parseServers("a a@2"), "server a is listed twice"},
+		{"the same address", parseServers("a b@a:1"), "address a:1 is listed twice"},
+		{"no id", []Server{{Address: "a:1", Voter: true}}, "needs both an id"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			if err := checkWanted(test.want); err == nil || !strings.Contains(err.Error(), test.says) {

@@ -25,15 +25,14 @@ const (
 	metaMagic = "risknet log meta 1\n"
 )
 
-// metaStore stores the data that must survive beside the entries: the list of the log's files, the
-// term and the vote. It is one small file, which is always replaced as a whole. Its checksum covers
-// every byte, because with a wrong bit in the term this server could vote twice, and nobody would
-// notice.
+// metaStore persists the log's metadata: the list of segment files, the term and the vote. They are
+// stored in one small file, which is always replaced as a whole. A checksum protects the contents,
+// because a corrupted term could make this server vote twice without anyone noticing.
 //
-// The file has the magic line, the CRC-32C of the rest in four bytes, and JSON.
+// The file consists of metaMagic, a four-byte CRC-32C of the JSON, and the JSON itself.
 type metaStore struct {
-	files        types.VFS // to read and repair the last files
-	acknowledged uint64    // the last entry that must be there; see markedLog
+	files        types.VFS // used to read and repair the last segments
+	acknowledged uint64    // the log must extend at least to this index; see markedLog
 	dir          string
 
 	mu   sync.Mutex
@@ -47,8 +46,8 @@ type metaContent struct {
 
 var _ types.MetaStore = (*metaStore)(nil)
 
-// Load reads the file, and repairs the last files of the log. Without a file, the log must be
-// empty.
+// Load reads the meta file and repairs the last segments. If the meta file does not exist, the log
+// must be empty.
 func (m *metaStore) Load(dir string) (types.PersistentState, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -69,7 +68,7 @@ func (m *metaStore) Load(dir string) (types.PersistentState, error) {
 	return m.held.Log, nil
 }
 
-// noFiles returns an error if there are log files, although the meta file that lists them is
+// requireNoSegments returns an error if segment files exist. It is called when the meta file is
 // missing.
 func (m *metaStore) noFiles() error {
 	files, err := filepath.Glob(filepath.Join(m.dir, "*.wal"))
@@ -79,21 +78,22 @@ func (m *metaStore) noFiles() error {
 	return err
 }
 
-func decodeMeta(raw []byte) (held metaContent, err error) {
+func decodeMeta(raw []byte) (content metaContent, err error) {
 	head := len(metaMagic) + 4
 	if len(raw) < head || string(raw[:len(metaMagic)]) != metaMagic {
-		return held, fmt.Errorf("%w: %s does not begin like a meta file", ErrDamaged, metaName)
+		return content, fmt.Errorf("%w: %s has an invalid header", ErrDamaged, metaName)
 	}
 	if binary.LittleEndian.Uint32(raw[head-4:]) != crc32.Checksum(raw[head:], castagnoli) {
-		return held, fmt.Errorf("%w: the checksum of %s does not match", ErrDamaged, metaName)
+		return content, fmt.Errorf("%w: the checksum of %s does not match", ErrDamaged, metaName)
 	}
-	if err := json.Unmarshal(raw[head:], &held); err != nil {
-		return held, fmt.Errorf("%w: %s: %w", ErrDamaged, metaName, err)
+	if err := json.Unmarshal(raw[head:], &content); err != nil {
+		return content, fmt.Errorf("%w: %s: %w", ErrDamaged, metaName, err)
 	}
-	return held, nil
+	return content, nil
 }
 
-// repair completes changes of the last files that a crash interrupted, before the log opens them.
+// repair finishes any writes to the last two segments that a crash interrupted. It runs before
+// raft-wal opens them.
 func (m *metaStore) repair() error {
 	last := len(m.held.Log.Segments) - 1
 	if last > 0 {
@@ -107,7 +107,7 @@ func (m *metaStore) repair() error {
 	tail := m.held.Log.Segments[last]
 	file, err := m.files.OpenWriter(m.dir, segment.FileName(tail))
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil // listed, but not yet created; the log creates it
+		return nil // listed, but not yet created; raft-wal creates it
 	}
 	if err != nil {
 		return err
@@ -119,8 +119,8 @@ func (m *metaStore) repair() error {
 	return m.rotate(*full)
 }
 
-// repairTail clears the rest of a torn write in the last file. If the file is full, it returns the
-// file's new entry for the list.
+// repairTail erases the remains of a torn write from the last segment. If the segment is full, it
+// returns the segment's updated metadata.
 func (m *metaStore) repairTail(tail types.SegmentInfo, file types.WritableFile) (full *types.SegmentInfo, err error) {
 	scan, err := scanSegment(file)
 	if err != nil {
@@ -128,11 +128,11 @@ func (m *metaStore) repairTail(tail types.SegmentInfo, file types.WritableFile) 
 	}
 	end := scan.lastIndex(tail.BaseIndex)
 	if end < m.acknowledged {
-		return nil, nil // entries are lost: markedLog reports it, nothing is changed
+		return nil, nil // entries are lost; leave the file unchanged, and let markedLog report the loss
 	}
 	if !scan.isValid && scan.end > 0 {
-		// Something was written behind the last append, so that append was acknowledged.
-		return nil, fmt.Errorf("%w: the checksum of the append that ends with entry %d does not match", ErrDamaged, end)
+		// More data follows the last batch, so that batch was complete and acknowledged.
+		return nil, fmt.Errorf("%w: the checksum of the batch ending at entry %d does not match", ErrDamaged, end)
 	}
 	// If we crash here, the next start repeats the repair.
 	if err := clearAfter(file, scan.end); err != nil || scan.index == 0 {
@@ -142,13 +142,13 @@ func (m *metaStore) repairTail(tail types.SegmentInfo, file types.WritableFile) 
 	return &tail, repairIndex(file, scan.index, scan.offsets)
 }
 
-// repairFull restores the index of a full file if it is missing. Versions up to the first release
-// listed a file as full when a torn write had left the beginning of an index, and could then not
-// read their own log.
+// repairFull rebuilds a full segment's index if it is missing. The first release and earlier
+// versions marked a segment as full even if a torn write had left only part of its index. They
+// could then not read their own log.
 func (m *metaStore) repairFull(full types.SegmentInfo) error {
 	file, err := m.files.OpenWriter(m.dir, segment.FileName(full))
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil // the log reports the missing file
+		return nil // raft-wal reports the missing file
 	}
 	if err != nil {
 		return err
@@ -165,9 +165,9 @@ func (m *metaStore) repairFull(full types.SegmentInfo) error {
 	return errors.Join(err, file.Close())
 }
 
-// rotate lists the last file as full and adds the next one. The log does both after the append that
-// fills a file. If a crash came in between, the log would open the full file as its last one, and
-// then refuse every entry.
+// rotate marks the last segment as full and adds a new one. Normally, raft-wal does this after the
+// append that fills a segment. If a crash prevents that, raft-wal would reopen the full segment for
+// writing and reject every entry.
 func (m *metaStore) rotate(full types.SegmentInfo) error {
 	state := m.held.Log
 	state.Segments = slices.Clone(state.Segments)
@@ -180,7 +180,8 @@ func (m *metaStore) rotate(full types.SegmentInfo) error {
 	return m.write(metaContent{Log: state, Stable: m.held.Stable})
 }
 
-// CommitState stores the list of files, each with the id of our codec; see segments.
+// CommitState stores the list of segments, and sets each segment's codec to codecID. See the
+// segments type for the reason.
 func (m *metaStore) CommitState(state types.PersistentState) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -191,14 +192,14 @@ func (m *metaStore) CommitState(state types.PersistentState) error {
 	return m.write(metaContent{Log: state, Stable: m.held.Stable})
 }
 
-// newest implements the method of logStore. The index of a full file begins behind the entries, so
-// its place is the size of the entries.
+// newest implements logStore.Newest. In a full segment, the index follows the entries, so
+// IndexStart approximates their total size.
 func (m *metaStore) newest(bytes uint64) (first uint64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	files, held := m.held.Log.Segments, uint64(0)
+	files, total := m.held.Log.Segments, uint64(0)
 	for i := len(files) - 1; i >= 0; i-- {
-		if held += files[i].IndexStart; held >= bytes {
+		if total += files[i].IndexStart; total >= bytes {
 			return files[i].MinIndex
 		}
 	}
@@ -211,9 +212,10 @@ func (m *metaStore) GetStable(key []byte) ([]byte, error) {
 	return slices.Clone(m.held.Stable[string(key)]), nil
 }
 
-// SetStable stores a value. With a new term, it also deletes the candidate of the last vote. Raft
-// writes the term and the candidate one after the other. After a crash between the two, the old
-// candidate would get the vote in the new term, and its log would not be compared.
+// SetStable stores a value. Raft records a vote in two writes: first the term, then the candidate.
+// SetStable clears the old candidate during the first write. Otherwise, after a crash between the
+// writes, raft would vote for the old candidate in the new term without checking that candidate's
+// log.
 func (m *metaStore) SetStable(key, value []byte) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -245,6 +247,6 @@ func (m *metaStore) write(next metaContent) error {
 
 func (m *metaStore) Close() error { return nil }
 
-// replacement replaces the files beside the log. All versions use this suffix, so a temporary file
-// that a crash has left is overwritten.
+// replacement atomically replaces the meta and mark files. All releases use the same suffix, so a
+// temporary file left by a crash is overwritten.
 var replacement = durable.Replacement{TempSuffix: ".next"}

@@ -6,26 +6,26 @@ import (
 	"time"
 )
 
-// contact is the last answer of another server while this one was the leader.
+// contact describes the last response that this server, as leader, received from a peer.
 type contact struct {
-	asked  time.Time // when the question was sent; the answer is newer
-	number uint64    // number of the question; later ones are higher
+	asked  time.Time // when the request was sent
+	number uint64    // sequence number of the request
 	term   uint64
 	last   uint64 // last index of the other server's log
-	agreed bool
+	agreed bool   // whether the response reported success
 
-	// matched is the last entry that the other server has confirmed in this term. Later
-	// entries of its log may be from another leader, and be deleted.
+	// matched is the last index that the peer has confirmed in this term. Any later entries in the
+	// peer's log may come from another leader and may be deleted.
 	matched uint64
 }
 
-// peers records the last contact with each server. Raft has this data too, but does not return it.
-// And when raft counts how many servers confirm a leader, it includes servers without a vote.
+// peers records the last contact with each server. Raft tracks this too, but does not expose it.
+// Raft's own leadership check is also unsuitable, because it counts nonvoters.
 type peers struct {
 	asked   atomic.Uint64
 	mu      sync.Mutex
 	seen    map[string]contact
-	refused map[string]time.Time // when a server has last refused our entries; deleted when it accepts them again
+	refused map[string]time.Time // time of each server's last refusal; cleared when it accepts entries again
 	changed chan struct{}        // closed at the next change
 	faults  faultLog
 }
@@ -34,7 +34,8 @@ func newPeers() *peers {
 	return &peers{seen: make(map[string]contact), refused: make(map[string]time.Time), changed: make(chan struct{})}
 }
 
-// next returns a number for a moment between questions. The clock is not precise enough for that.
+// next returns a new sequence number. Requests are ordered by these numbers, because the clock is
+// not precise enough.
 func (p *peers) next() uint64 { return p.asked.Add(1) }
 
 func (p *peers) note(id string, c contact) {
@@ -59,19 +60,19 @@ func (p *peers) note(id string, c contact) {
 	p.changed = make(chan struct{})
 }
 
-// refuse records that a server has refused an entry of ours.
+// recordRefusal records that a server refused one of our entries.
 func (p *peers) refuse(id string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.refused[id] = time.Now()
 }
 
-// refusing returns how many of the given servers have refused entries within this time.
-func (p *peers) refusing(ids []string, while time.Duration) (count int) {
+// countRefusing returns how many of the given servers recently refused entries, within window.
+func (p *peers) refusing(ids []string, window time.Duration) (count int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, id := range ids {
-		if at, ok := p.refused[id]; ok && time.Since(at) < while {
+		if at, ok := p.refused[id]; ok && time.Since(at) < window {
 			count++
 		}
 	}
@@ -86,7 +87,7 @@ func (p *peers) lastSeen(id string, term uint64) (contact, bool) {
 	return c, ok && c.term == term
 }
 
-// ever returns the last contact with a server in any term.
+// lastSeenInAnyTerm returns the last contact with a server, regardless of the term.
 func (p *peers) ever(id string) (contact, bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -101,8 +102,9 @@ func (p *peers) watch() <-chan struct{} {
 	return p.changed
 }
 
-// agreed returns how many of the given servers have confirmed the leader of a term, in answer to a
-// question after since. The returned channel is closed when the number may have increased.
+// countAgreed returns how many of the given servers have confirmed this leader in term. It counts
+// only responses to requests with a sequence number above since. The returned channel is closed
+// when the count may have increased.
 func (p *peers) agreed(ids []string, term uint64, since uint64) (int, <-chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

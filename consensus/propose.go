@@ -10,23 +10,23 @@ import (
 )
 
 const (
-	// maxInFlight is the number of proposals that can wait for raft at the same time. It is much
-	// smaller than TrailingLogs. So a leader that was disconnected never has more
-	// uncommitted entries than the others keep.
+	// maxInFlight limits the number of pending proposals. It is much smaller than
+	// Config.TrailingLogs, so a disconnected leader never has more uncommitted entries than the
+	// other servers retain in their logs.
 	maxInFlight = 256
 	// MaxPayload is the maximum size of the payload of one entry, in bytes.
 	MaxPayload = 1 << 20
-	// maxAppendEntries is the maximum number of entries in one message. Together with
-	// MaxPayload, it limits the memory that a peer can occupy.
+	// maxAppendEntries is the maximum number of entries in one message. Together with MaxPayload,
+	// it limits how much memory a peer's message can consume.
 	maxAppendEntries = 16
 )
 
 func errTooLarge(n int) error {
-	return fmt.Errorf("payload: is %d bytes; the limit is %d", n, MaxPayload)
+	return fmt.Errorf("payload: the size is %d bytes; the limit is %d", n, MaxPayload)
 }
 
-// stamps gives each proposal its time. The goroutine that holds the turn makes the stamp and passes
-// the payload to raft, so the stamps are in the order of the log.
+// stamps assigns a timestamp to each proposal. The turn channel acts as a lock. A proposer holds it
+// until the payload is passed to raft, so the timestamps are in log order.
 type stamps struct {
 	turn    chan struct{}
 	now     func() time.Time
@@ -39,7 +39,7 @@ func newStamps(now func() time.Time, applied func() int64) *stamps {
 	return &stamps{turn: make(chan struct{}, 1), now: now, applied: applied}
 }
 
-// next returns the next stamp. The caller must hold the turn.
+// next returns the next timestamp. The caller must hold s.turn.
 func (s *stamps) next() int64 {
 	if s.forget.Swap(false) {
 		s.last = 0
@@ -48,16 +48,17 @@ func (s *stamps) next() int64 {
 	return s.last
 }
 
-// ForgetStamps allows the next stamp to be lower than the last one of this server, but not lower
-// than Machine.LastAt. It is called when the state has set its clock back.
+// ForgetStamps allows the next timestamp to be earlier than the last one that this server issued,
+// though never earlier than Machine.LastAt. Call it after the state machine's clock has been set
+// back.
 func (r *Replica) ForgetStamps() { r.stamps.forget.Store(true) }
 
-// Propose proposes an entry, and returns when this server has applied it. It returns the result of
-// the machine and the index of the entry. Only the leader can propose.
+// Propose appends an entry to the log, and waits until this server has applied it. It returns the
+// state machine's result and the entry's index. Only the leader can propose.
 //
-// The function build gets the stamp in Unix milliseconds, which is never lower than that of an
-// earlier entry, and returns the payload. It is called at most once. It must be quick, because only
-// one payload is built at a time.
+// The build function receives the entry's timestamp in Unix milliseconds and returns the payload.
+// The timestamp is never earlier than that of a previous entry. Propose calls build at most once.
+// It must be fast, because only one payload is built at a time.
 //
 // After ErrNotLeader, ErrBusy, ErrHeld and ErrStopped, nothing was proposed. After
 // ErrUnknownOutcome, the entry may still be applied. All other errors are about the payload.
@@ -65,9 +66,9 @@ func (r *Replica) Propose(ctx context.Context, build func(at int64) []byte) (res
 	return r.ProposeStored(ctx, build, nil)
 }
 
-// ProposeStored is like Propose, but also calls stored when the entry is on this server's disk,
-// usually before it is committed. From then on, either every server gets the entry, or this one
-// passes it to Config.OnDropped, even after a crash. The function stored must not wait.
+// ProposeStored is like Propose, but also calls stored once the entry is on this server's disk,
+// usually before it is committed. From then on, the entry either reaches every server or is passed
+// to Config.OnDropped on this server, even after a crash. The stored function must not block.
 func (r *Replica) ProposeStored(ctx context.Context, build func(at int64) []byte, stored func()) (result any, index uint64, err error) {
 	if _, err := r.awaitReady(ctx); err != nil {
 		return nil, 0, err
@@ -95,7 +96,7 @@ func (r *Replica) ProposeStored(ctx context.Context, build func(at int64) []byte
 	return r.outcome(ctx, future, payload)
 }
 
-// submit stamps a payload and passes it to raft.
+// submit builds a timestamped payload and passes it to raft.
 func (r *Replica) submit(ctx context.Context, build func(at int64) []byte, stored func()) (raft.ApplyFuture, []byte, error) {
 	select {
 	case r.stamps.turn <- struct{}{}:
@@ -110,15 +111,15 @@ func (r *Replica) submit(ctx context.Context, build func(at int64) []byte, store
 		return nil, nil, errTooLarge(len(payload))
 	}
 	r.fate.await(payload, stored)
-	patience := r.cfg.Election
+	timeout := r.cfg.Election
 	if deadline, ok := ctx.Deadline(); ok {
-		patience = max(1, min(patience, time.Until(deadline)))
+		timeout = max(1, min(timeout, time.Until(deadline)))
 	}
-	return r.raft.Apply(payload, patience), payload, nil
+	return r.raft.Apply(payload, timeout), payload, nil
 }
 
-// outcome waits for raft's answer, or until the caller's context ends. The slot is only freed when
-// raft has answered.
+// outcome waits until raft responds or ctx is done. In either case, the proposal occupies its place
+// in r.slots until raft responds.
 func (r *Replica) outcome(ctx context.Context, future raft.ApplyFuture, payload []byte) (any, uint64, error) {
 	done := make(chan error, 1)
 	go func() {

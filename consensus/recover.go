@@ -10,33 +10,33 @@ import (
 	"github.com/risknet/risknet/fault"
 )
 
-// RecoverConfig names the server that continues alone.
+// RecoverConfig configures Recover.
 type RecoverConfig struct {
-	Dir string // the log of a server that is not running
-	// Server is the only voter of the network from now on. It has a new id, and the address where
-	// others will reach it.
+	Dir string // log directory; its server must not be running
+	// Server becomes the network's only voter. It must have a new id, and an address that other
+	// servers can reach.
 	Server Server
-	Term   uint64       // optional: the highest term known from elsewhere
+	Term   uint64       // optional: the highest term known from other sources
 	Logger *slog.Logger // default: slog.Default
 }
 
 // recoverBatch is how many entries a recovery applies at a time.
 const recoverBatch = 256
 
-// Recover makes this server the only voter of its network, for an operator who has lost the
-// majority for good. The server must not be running.
+// Recover makes this server the only voter of its network. Use it when a majority of the voters is
+// permanently lost. The server must not be running.
 //
-// The machine gets all entries that the log still has. The last of them may not have been committed
-// before, and are committed now. Entries that only the lost servers had are lost. Then comes a
-// configuration with Server alone, in a term higher than any that this server knew. When the server
-// is started under its new id, it finds this configuration and leads at once. The others join again
-// with empty data and new ids.
+// Recover applies all remaining log entries to the machine, including any that were never
+// committed. Entries stored only on the lost servers are gone. Recover then applies a configuration
+// that contains only cfg.Server, with a term higher than any this server has seen. When the server
+// starts under its new id, it becomes leader immediately. The other servers must rejoin with empty
+// data directories and new ids.
 //
-// None of the other old servers may ever run again under its old id, because enough of them
-// together would be a second network. A recovery may be repeated, also after an interruption.
+// Never restart the other servers under their old ids: enough of them could form a second network.
+// It is safe to run Recover again, even after an interruption.
 func Recover(cfg RecoverConfig, machine Machine) error {
 	if cfg.Dir == "" || cfg.Server.ID == "" || len(cfg.Server.ID) > maxID || cfg.Server.Address == "" {
-		return errors.New("recover: the directory of the log, or the server's id or address, is missing or too long; give all three")
+		return errors.New("recover: the log directory, server id and address are all required, and the id must not be too long")
 	}
 	log, err := openLog(cfg.Dir, newRaftLogger(or(cfg.Logger, slog.Default()).With("room", "consensus")))
 	if err != nil {
@@ -62,7 +62,7 @@ func recoverLog(log logStore, cfg *RecoverConfig, machine Machine) error {
 	if err != nil {
 		return err
 	}
-	// The term comes first: a server must never have entries of a term that it does not know.
+	// Store the term first: a server must never have entries from a term later than its own.
 	if err := log.SetUint64([]byte(keyTerm), entry.Term); err != nil {
 		return fmt.Errorf("store term %d: %w", entry.Term, err)
 	}
@@ -83,11 +83,11 @@ func recoverLog(log logStore, cfg *RecoverConfig, machine Machine) error {
 	return nil
 }
 
-// VisitUnapplied visits, in order, the entries that Recover would apply to a machine at the given
-// position. Like PreviewRecovery, it changes nothing.
+// VisitUnapplied calls visit, in order, for each entry that Recover would apply to a machine at the
+// given position. Like PreviewRecovery, it changes nothing.
 func VisitUnapplied(dir string, at Position, visit func(Entry) error) error {
-	unread := func(raft.LogStore) error { return nil } // Foresee has verified the entries
-	return inspect(dir, unread, func(log logStore) error {
+	skipVerify := func(raft.LogStore) error { return nil } // PreviewRecovery has verified the entries
+	return inspect(dir, skipVerify, func(log logStore) error {
 		superseded, err := isSuperseded(log, at)
 		if err != nil || superseded {
 			return err
@@ -96,7 +96,7 @@ func VisitUnapplied(dir string, at Position, visit func(Entry) error) error {
 	})
 }
 
-// visitBehind visits the commands and configurations that come after an entry.
+// visitAfter calls visit for each command and configuration entry with an index greater than after.
 func visitBehind(log logStore, after uint64, visit func(Entry) error) error {
 	last, err := log.LastIndex()
 	if err != nil {
@@ -144,26 +144,26 @@ func applyRest(log logStore, machine Machine) error {
 	return machine.Sync()
 }
 
-// termsApart is the distance between the terms of a recovered network and the old terms. A server
-// that still runs may have later entries than this log, and raft treats two entries with the same
-// index and term as one. The distance is enough for 18 hours with an election each second, and 16
-// recoveries stay within maxTermsAhead.
+// recoveryTermJump is how far a recovery advances the term. A surviving old server may have newer
+// entries than this log, and raft considers entries identical if their index and term match. The
+// new terms must therefore not overlap the old ones. This jump covers 18 hours of one election per
+// second, yet is small enough that 16 recoveries stay within maxTermsAhead.
 const termsApart = 1 << 16
 
-// soleVoter returns the configuration that makes one server the whole network. Its index and its
-// term are higher than all others.
+// soleVoter returns a configuration entry with cfg.Server as the only member. The entry's index and
+// term are higher than any in the log or the state.
 func soleVoter(log logStore, cfg *RecoverConfig, at Position) (Entry, error) {
-	held, err := holdings(log)
+	stored, err := holdings(log)
 	if err != nil {
 		return Entry{}, err
 	}
-	if held.Last == 0 && at.Index == 0 {
-		return Entry{}, errors.New("there is no log and no state; recover a server that has them")
+	if stored.Last == 0 && at.Index == 0 {
+		return Entry{}, errors.New("there is no log and no state; run the recovery on a server that still has its data")
 	}
 	voter := raft.Server{Suffrage: raft.Voter, ID: raft.ServerID(cfg.Server.ID), Address: raft.ServerAddress(cfg.Server.Address)}
 	return Entry{
-		Index: max(held.Last, at.Index) + 1,
-		Term:  max(cfg.Term, held.Term, held.LastTerm, at.Term) + termsApart,
+		Index: max(stored.Last, at.Index) + 1,
+		Term:  max(cfg.Term, stored.Term, stored.LastTerm, at.Term) + termsApart,
 		Kind:  Configuration,
 		Data:  raft.EncodeConfiguration(raft.Configuration{Servers: []raft.Server{voter}}),
 	}, nil

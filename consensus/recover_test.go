@@ -188,7 +188,7 @@ func TestRecoverOnDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 	next := RecoverConfig{Dir: s.dir, Server: Server{ID: "s1+2", Address: s.Address}, Term: 40}
-	if err := Recover(next, s.machine); err == nil || !strings.Contains(err.Error(), "stop that one first") {
+	if err := Recover(next, s.machine); err == nil || !strings.Contains(err.Error(), "stop that process first") {
 		t.Fatalf("a running server answers %v", err)
 	}
 	if err := s.Stop(); err != nil {
@@ -224,7 +224,7 @@ func TestRecoverRefuses(t *testing.T) {
 	} {
 		cfg := whole
 		spoil(&cfg)
-		if err := Recover(cfg, &testMachine{}); err == nil || !strings.Contains(err.Error(), "give all three") {
+		if err := Recover(cfg, &testMachine{}); err == nil || !strings.Contains(err.Error(), "are all required") {
 			t.Errorf("%+v answers %v", cfg, err)
 		}
 	}
@@ -251,7 +251,7 @@ func TestForeseeUsesTheLogAndTheState(t *testing.T) {
 			t.Errorf("%s: %+v (%v), want %+v", name, got, err, test.want)
 		}
 	}
-	if _, err := PreviewRecovery(dir, Position{Index: 5, Term: 1}); err == nil || !strings.Contains(err.Error(), "are lost on this disk") {
+	if _, err := PreviewRecovery(dir, Position{Index: 5, Term: 1}); err == nil || !strings.Contains(err.Error(), "are missing from this disk") {
 		t.Errorf("a gap between state and log answers %v", err)
 	}
 	if held, err := Inspect(dir); err != nil || held.Last != 64 {

@@ -13,10 +13,10 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Config has the settings of a replica. Zero durations and counts mean the defaults that the
-// comments name.
+// Config holds the settings of a replica. A zero duration or count selects the default shown in the
+// field's comment.
 type Config struct {
-	ID        string // id of this server; it never changes, and is never used again after the server was removed
+	ID        string // id of this server; it never changes, and must not be reused after the server is removed
 	Advertise string // host:port at which other servers reach Listener
 	Dir       string // directory of the log; only this replica may write there
 
@@ -24,88 +24,88 @@ type Config struct {
 	Dial     Dialer       // must authenticate the other server
 	Gate     *Gate        // optional; can disconnect this server
 
-	// Peer, if set, identifies the other end of each connection. If it returns an error,
-	// the connection is closed. A peer can only act as one of its own
-	// servers.
+	// Peer, if set, identifies the other end of each connection. If it returns an error, the
+	// connection is closed. A peer can send messages only on behalf of servers that it owns.
 	Peer func(ctx context.Context, conn net.Conn) (Peer, error)
 
-	// Vouch, if set, asks the other servers whether a server leads in a term. It is called
-	// for a leader for which this server has not voted. Until Vouch returns true, the
-	// entries and images of this leader are refused. Each term has only one leader.
-	// Vouch may take some time, and must return when its context ends.
+	// Vouch, if set, asks the other servers whether server is the leader in term. It is called for
+	// any leader that this server did not vote for. That leader's entries and images (snapshots)
+	// are refused until Vouch returns true. Each term has only one leader. Vouch may block, but
+	// must return when ctx is done.
 	Vouch func(ctx context.Context, server string, term uint64) bool
 
-	Now    func() time.Time // clock for the stamps; default time.Now
+	Now    func() time.Time // clock for entry timestamps; default time.Now
 	Logger *slog.Logger     // default slog.Default
 
-	// Admit, if set, checks a payload from another server before it is written to
-	// the log. If a voter refuses an entry, it does not count for the leader's
-	// majority, and gets the entry again and again. So Admit may only refuse something
-	// that becomes valid with time, such as a stamp in the future, or that needs an alarm.
+	// Admit, if set, checks a payload from another server before it is written to the log. A voter
+	// that refuses an entry does not count toward the majority, and the leader keeps resending the
+	// entry. Admit should therefore refuse a payload only if it will become valid later (such as
+	// one with a future timestamp), or if it warrants an alarm.
 	//
-	// The proposer is the server that leads in the term of the entry, and has proposed
-	// it. It is empty for an entry of an earlier term.
+	// The proposer argument is the leader that proposed the entry. It is empty for an entry from an
+	// earlier term.
 	Admit func(proposer string, payload []byte) error
 
-	// Permit, if set, checks a change of the configuration before it is written to the log,
-	// here or on the leader. It must only use its arguments and the state
-	// of the machine after the pending entries. The state may have some of them already.
+	// Permit, if set, checks a configuration change before it is written to the log, on both
+	// leaders and followers. The result must depend only on the arguments and on the state that
+	// results from applying the pending entries. Some of those entries may already be applied.
 	Permit func(before, after []Server, pending []Entry) error
 
-	// OnTerm, if set, is called before a higher term, or a vote in it, is stored.
-	// It must store the term durably in another place before it returns nil. After an
-	// error nothing is stored, and this server does not vote, or stops (see Failed).
+	// OnTerm, if set, is called before a higher term, or a vote in that term, is stored. It must
+	// save a separate, durable copy of the term before returning nil. If it returns an error,
+	// nothing is stored, and this server either withholds its vote or stops (see Failed).
 	OnTerm func(term uint64) error
 
-	// Hold, if set, returns an error while this server accepts nothing new: no proposals,
-	// no entries and no images. Heartbeats and votes continue, and a leader hands
-	// over. Hold is called often, from many goroutines, and must be quick.
+	// Hold, if set, pauses this server for as long as it returns an error. A paused server accepts
+	// no proposals, entries or images, and transfers leadership if it is the leader. Heartbeats and
+	// votes continue. Hold is called often, from many goroutines, and must be fast.
 	Hold func() error
 
-	// Placed, if set, checks the place of a peer that sends as a server of the configuration: do
-	// the others reach this same peer at the configured address? It returns an error if the peer is
-	// not to be followed. The last argument is the address that the peer itself names. Placed is
-	// called for each message, and must not wait.
+	// Placed, if set, verifies that a peer claiming to be server is the one reachable at that
+	// server's configured address. It returns an error if the peer must not be accepted as leader.
+	// The address argument is the address that the peer reports for itself. Placed is called for
+	// every message, and must not block.
 	Placed func(peer Peer, server Server, address string) error
 
-	// Unfit, if set, returns an error if this server should not lead, though it may follow. Such a
-	// server proposes nothing and hands leadership over. Unfit is called as often as Hold.
+	// Unfit, if set, returns an error if this server may be a follower but should not be the
+	// leader. Such a server proposes nothing and transfers leadership. Unfit is called as often as
+	// Hold.
 	Unfit func() error
 
-	// Room, if set, returns an error if there is no space for an image of this size. It is called
-	// before the first byte of the image is accepted, because an interrupted image counts as
-	// a failed one.
+	// Room, if set, returns an error if there is not enough disk space for an image of the given
+	// size. It is called before the transfer begins, because an interrupted transfer counts as a
+	// failed image.
 	Room func(bytes uint64) error
 
-	// OnMisdirected, if set, is called for each connection that is meant for another server,
-	// with the id of that server. It must not wait.
+	// OnMisdirected, if set, is called for each connection intended for another server, with that
+	// server's id. It must not block.
 	OnMisdirected func(id string)
 
-	// OnDropped, if set, gets the payload of each command that is deleted from this server's
-	// log because the leader of a later term did not have it.
-	// The command can be proposed again. OnDropped must not wait.
+	// OnDropped, if set, receives the payload of each command that is deleted from this server's
+	// log because a later leader did not have it. The command can be proposed again. OnDropped must
+	// not block.
 	OnDropped func(payload []byte)
 
-	// StallAfter is how long one write to the log may take before this server closes
-	// its connections until the write returns. Otherwise the heartbeats of a leader with a
-	// hanging disk would prevent an election. After StallLimit, this server fails (see Failed).
-	StallAfter time.Duration // 2 s
-	StallLimit time.Duration // 30 s
+	// If a log write takes longer than StallAfter, this server closes its connections until the
+	// write returns. Otherwise, a leader with a hung disk would keep sending heartbeats and prevent
+	// an election. If the write takes longer than StallLimit, this server fails (see Failed).
+	StallAfter time.Duration // default 2 s
+	StallLimit time.Duration // default 30 s
 
-	Heartbeat     time.Duration // 1 s: how long a follower waits for its leader
-	Election      time.Duration // 1 s: how long a candidate waits for votes
-	Lease         time.Duration // 500 ms: how long a leader continues without a majority
-	CommitTimeout time.Duration // 2 ms: time until followers learn of a commit
-	IOTimeout     time.Duration // 5 s: time for one message
+	Heartbeat     time.Duration // default 1 s: how long a follower waits for its leader
+	Election      time.Duration // default 1 s: how long a candidate waits for votes
+	Lease         time.Duration // default 500 ms: how long a leader continues without a majority
+	CommitTimeout time.Duration // default 2 ms: time until followers learn of a commit
+	IOTimeout     time.Duration // default 5 s: timeout for one message
 
-	// TrailingLogs and TrailingBytes limit the applied entries that the log keeps for slow
-	// followers: 8,192 entries, and about 128 MiB unless
-	// a follower is known to be late, or four times as much if this server does not lead.
-	// At least 512 entries stay.
+	// TrailingLogs and TrailingBytes limit how many applied entries the log retains for slow
+	// followers. The defaults are 8,192 entries and about 128 MiB. The byte limit may be exceeded
+	// if a lagging follower needs the entries, and is four times as high on a server that is not
+	// the leader. At least 512 entries are always retained.
 	TrailingLogs      uint64
 	TrailingBytes     uint64
-	SnapshotThreshold uint64        // 8192: number of entries between two cuts of the log
-	SnapshotInterval  time.Duration // 30 s: how often this number is checked
+	SnapshotThreshold uint64        // default 8192: number of entries between log compactions
+	SnapshotInterval  time.Duration // default 30 s: how often SnapshotThreshold is checked
 
 	store logStore // replaces the log on disk in tests
 }
@@ -113,15 +113,15 @@ type Config struct {
 func (c Config) withDefaults() (Config, error) {
 	switch {
 	case c.ID == "":
-		return c, errors.New("consensus: ID: is empty; give the server's id")
+		return c, errors.New("consensus: ID: a server id is required")
 	case len(c.ID) > maxID:
-		return c, fmt.Errorf("consensus: ID: is %d bytes long; the limit is %d", len(c.ID), maxID)
+		return c, fmt.Errorf("consensus: ID: the id is %d bytes long; the limit is %d", len(c.ID), maxID)
 	case c.Advertise == "":
-		return c, errors.New("consensus: Advertise: is empty; give the host:port at which other servers reach this one")
+		return c, errors.New("consensus: Advertise: an address is required; specify the host:port at which other servers can reach this server")
 	case c.Listener == nil || c.Dial == nil:
-		return c, errors.New("consensus: Listener and Dial: one is missing; give both")
+		return c, errors.New("consensus: Listener and Dial: both are required")
 	case c.Dir == "" && c.store == nil:
-		return c, errors.New("consensus: Dir: is empty; give a directory for the log")
+		return c, errors.New("consensus: Dir: a log directory is required")
 	}
 	c.Heartbeat = or(c.Heartbeat, time.Second)
 	c.Election = or(c.Election, time.Second)
@@ -152,16 +152,16 @@ func (c Config) withDefaults() (Config, error) {
 	return c, nil
 }
 
-func or[T comparable](value, otherwise T) T {
+func or[T comparable](value, fallback T) T {
 	var zero T
 	if value == zero {
-		return otherwise
+		return fallback
 	}
 	return value
 }
 
-// raftConfig returns the settings for raft. A removed leader continues as a follower without a
-// vote, because after raft's own shutdown some callers would never get an answer.
+// raftConfig returns the settings for raft. ShutdownOnRemove is off, because some callers would
+// wait forever if raft shut itself down. A removed leader continues as a nonvoting follower.
 func (c *Config) raftConfig(logger *raftLogger, notify chan<- bool) *raft.Config {
 	rc := raft.DefaultConfig()
 	rc.LocalID = raft.ServerID(c.ID)
@@ -172,7 +172,7 @@ func (c *Config) raftConfig(logger *raftLogger, notify chan<- bool) *raft.Config
 	rc.MaxAppendEntries = maxAppendEntries
 	rc.BatchApplyCh = true
 	rc.ShutdownOnRemove = false
-	rc.TrailingLogs = min(c.TrailingLogs, minTrailing) // trail keeps more entries
+	rc.TrailingLogs = min(c.TrailingLogs, minTrailing) // the trail type retains additional entries
 	rc.SnapshotThreshold = c.SnapshotThreshold
 	rc.SnapshotInterval = c.SnapshotInterval
 	rc.NoSnapshotRestoreOnStart = true
@@ -196,31 +196,31 @@ type Replica struct {
 	fate     *fate
 	trail    *trail
 
-	slots chan struct{} // has a value for each pending proposal
+	slots chan struct{} // semaphore with one slot per pending proposal
 	reads chan chan error
 	turn  chan struct{} // held by the running call of Reconcile
 
-	// Start and Bootstrap may both call campaign while this server is still a follower. A second
-	// election would end the term of the first, and refuse the proposals of that moment.
+	// firstElection ensures that only one election starts if both Start and Bootstrap call
+	// campaign. A second election would end the first term, causing pending proposals to fail.
 	firstElection sync.Once
 
-	// When raft shuts down, it does not answer the callers in its queues. So Stop first closes
-	// stopping, and waits for the pending calls.
+	// When raft shuts down, it leaves queued calls unanswered. Stop therefore first closes the
+	// stopping channel and waits for the pending calls.
 	stopping chan struct{}
 	landing  sync.Mutex
 	stopped  bool
 	flights  sync.WaitGroup
 
-	quit chan struct{} // closed when raft has ended
+	quit chan struct{} // closed when raft has shut down
 	work sync.WaitGroup
 	once sync.Once
 	err  error
 }
 
-// Start opens the log, compares it with the machine's position and runs the server. It first
-// verifies the entries after this position. It reads the older ones while the server is running,
-// and damage there is a failure (see Failed). If the log and the machine are empty, the server
-// waits until it is added to a network, or until Bootstrap founds one.
+// Start opens the log, reconciles it with the machine's position and starts the server. Entries
+// after that position are verified first. Older entries are verified in the background, and any
+// damage is reported through Failed. If both the log and the machine are empty, the server waits
+// until it is added to a network or Bootstrap is called.
 func Start(cfg Config, machine Machine) (*Replica, error) {
 	cfg, err := cfg.withDefaults()
 	if err != nil {
@@ -261,9 +261,10 @@ func Start(cfg Config, machine Machine) (*Replica, error) {
 	r.trail = newTrail(&r.cfg, r.late)
 	r.delivery.committed = r.trans.hints.committed
 	if last, err := store.LastIndex(); at.Index > 0 || last > 0 || err != nil {
-		// Until raft is running, this only shows that the server knows a network.
-		unknown := func() []Server { return make([]Server, 1) }
-		r.trans.servers.Store(&unknown)
+		// The server list is unavailable until raft starts. Use a nonempty placeholder to show that
+		// this server already belongs to a network.
+		placeholder := func() []Server { return make([]Server, 1) }
+		r.trans.servers.Store(&placeholder)
 	}
 	notify := make(chan bool, 16)
 	if err := r.startRaft(machine, logger, notify); err != nil {
@@ -278,9 +279,9 @@ func Start(cfg Config, machine Machine) (*Replica, error) {
 	return r, nil
 }
 
-// startRaft starts raft, and turns the panics that raft raises on disk errors into errors. There is
-// no raft.LogCache, because a leader with a cache would not notice damage in its log, and such a
-// leader has to stop.
+// startRaft starts raft. Raft panics on disk errors, so startRaft converts panics to errors. It
+// deliberately omits raft.LogCache: a leader with a damaged log must stop, and a cache would hide
+// the damage.
 func (r *Replica) startRaft(machine Machine, logger *raftLogger, notify chan<- bool) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -303,15 +304,16 @@ func (r *Replica) startRaft(machine Machine, logger *raftLogger, notify chan<- b
 	return err
 }
 
-// Bootstrap founds a network with this server as the only voter. Only one server may do this, and
-// only once. If there is a log or a state already, the error is ErrNotEmpty.
+// Bootstrap creates a network with this server as the only voter. Only one server may do this, and
+// only once. It returns ErrNotEmpty if a log or state already exists.
 func (r *Replica) Bootstrap() error {
 	founder := raft.Server{
 		Suffrage: raft.Voter,
 		ID:       raft.ServerID(r.cfg.ID),
 		Address:  raft.ServerAddress(r.cfg.Advertise),
 	}
-	// After an error during the founding, raft would lack one of its goroutines.
+	// Report the first term in advance. If that failed inside BootstrapCluster, raft would lose one
+	// of its goroutines.
 	if last, _ := r.disk.LastIndex(); last == 0 && r.raft.CurrentTerm() == 0 {
 		if err := r.terms.tell(1); err != nil {
 			return fmt.Errorf("bootstrap: %w", err)
@@ -330,20 +332,21 @@ func (r *Replica) Bootstrap() error {
 	return nil
 }
 
-// campaign starts an election at once if this server is the only voter. It need not wait for the
-// heartbeats of a leader. Nothing happens if the server is not fit to lead.
+// campaign starts an election immediately if this server is the only voter, since there is no other
+// leader to wait for. It does nothing if the server is unfit to lead.
 func (r *Replica) campaign() {
-	isOther := func(s Server) bool { return s.Voter != (s.ID == r.cfg.ID) }
-	if servers := r.Servers(); len(servers) == 0 || slices.ContainsFunc(servers, isOther) || r.raft.State() != raft.Follower {
+	contradictsSoleVoter := func(s Server) bool { return s.Voter != (s.ID == r.cfg.ID) }
+	if servers := r.Servers(); len(servers) == 0 || slices.ContainsFunc(servers, contradictsSoleVoter) || r.raft.State() != raft.Follower {
 		return
 	}
-	order := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(r.cfg.ID)}}
-	if r.trans.check(order) == nil {
-		r.firstElection.Do(func() { r.trans.deliver(raft.RPC{Command: order, RespChan: make(chan raft.RPCResponse, 1)}) })
+	request := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(r.cfg.ID)}}
+	if r.trans.check(request) == nil {
+		r.firstElection.Do(func() { r.trans.deliver(raft.RPC{Command: request, RespChan: make(chan raft.RPCResponse, 1)}) })
 	}
 }
 
-// Failed returns a channel that delivers at most one error: the machine or the disk has failed, a
-// term could not be reported, the log is damaged (ErrDamaged), or images arrive without effect
-// (ErrRestart). The replica then applies nothing more, and has to be stopped.
+// Failed returns a channel that delivers at most one fatal error. Possible causes are a failure of
+// the machine, the disk or Config.OnTerm, a damaged log (ErrDamaged), and repeated images without
+// progress (ErrRestart). After such an error, the replica applies no more entries and must be
+// stopped.
 func (r *Replica) Failed() <-chan error { return r.delivery.failure }

@@ -27,5 +27,5 @@ func verifyKeysToActivate(cmd *cobra.Command, c *client.Client, signer *client.A
 	if err != nil || explain.WasInForce(sets, ruleSetText) {
 		return err
 	}
-	return fmt.Errorf("activate: a new rule set needs %d keys of the hub, and you sign with %d; nothing was published. Add --draft FILE, so that the holder of another key can sign", network.Threshold, keyCount)
+	return fmt.Errorf("activate: a new rule set must be signed with %d hub keys, but you are using only %d; nothing was published. Add --draft FILE so that another key holder can sign", network.Threshold, keyCount)
 }

@@ -59,7 +59,7 @@ JSON: [{"at","key","node","answered_by","from","to","hash","source","policy","tr
 				return err
 			}
 			if len(result.Unreachable) > 0 {
-				note(cmd, "%s cannot be reached, so its questions are missing here", strings.Join(result.Unreachable, ", "))
+				note(cmd, "%s cannot be reached, so the questions recorded there are not shown", strings.Join(result.Unreachable, ", "))
 			}
 			out, rows, cache := []hubQuestionJSON{}, []table.Row{}, ruleSetCache{cmd: cmd, c: c}
 			for _, q := range result.Questions {
@@ -72,7 +72,7 @@ JSON: [{"at","key","node","answered_by","from","to","hash","source","policy","tr
 					fmt.Fprintln(w, noQuestionsText(cmd, c))
 					return
 				}
-				printTable(w, table.Row{"time", "key of the hub", "question", "answer"}, rows)
+				printTable(w, table.Row{"time", "hub key", "question", "answer"}, rows)
 			})
 		})
 	}
@@ -103,7 +103,7 @@ func newHubQuestionJSON(q *apiv1.AskedQuestion) hubQuestionJSON {
 // the hub, the text explains that only members receive queries.
 func noQuestionsText(cmd *cobra.Command, c *client.Client) string {
 	if network, err := c.Network(cmd.Context()); err == nil && network.Hub != "" && c.Profile().Reporter == network.Hub {
-		return "the hub's nodes get no questions; each member reads its questions with a profile of its own"
+		return "only members receive the hub's questions; to see them, a member must run this command with its own profile"
 	}
 	return "the hub has asked no questions"
 }
@@ -113,18 +113,18 @@ func noQuestionsText(cmd *cobra.Command, c *client.Client) string {
 func (q *hubQuestionJSON) questionText(cache *ruleSetCache) string {
 	if q.Trial == nil {
 		if q.Refusals != nil {
-			return "the daily question: how refused payments ended"
+			return "daily question about the outcomes of refused payments"
 		}
 		return "how often rules matched, since " + q.From
 	}
 	if q.Policy != nil {
-		return fmt.Sprintf("to try a policy, as version %d, since %s", q.Policy.Version, q.From)
+		return fmt.Sprintf("trial of policy version %d on payments since %s", q.Policy.Version, q.From)
 	}
 	set, err := rules.Parse([]byte(q.Source))
 	if err != nil {
-		return "to try " + q.Hash[:12] + ", since " + q.From
+		return "trial of " + q.Hash[:12] + " on payments since " + q.From
 	}
-	text := fmt.Sprintf("to try %s with %s, since %s", oneLine(strconv.Quote(set.Name)), countText(len(set.Rules), "rule"), q.From)
+	text := fmt.Sprintf("trial of %s (%s) on payments since %s", oneLine(strconv.Quote(set.Name)), countText(len(set.Rules), "rule"), q.From)
 	if oldSet := cache.get(q.Trial.InForce); oldSet != nil {
 		text += newRulesText(oldSet, set)
 	}

@@ -14,9 +14,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// firstProtocolWithStages is the first protocol version that supports a staged rollout of rule
-// sets, and a configurable stop limit. The stop limit caps how many more payments a new set may
-// stop than its predecessor, as a share of all payments.
+// firstProtocolWithStages is the first protocol version that supports staged rollouts and a
+// configurable stop limit. The stop limit is the share of all payments that a new rule set may stop
+// in addition to those that the previous set stops.
 const firstProtocolWithStages = 8
 
 // percentage is a share of all payments, stored in millionths. As a flag value, it is written like
@@ -50,7 +50,7 @@ func stopLimitText(stopLimit percentage, previousVersion uint32, trial *client.D
 	if previousVersion == 0 {
 		return ""
 	}
-	trialText := "it was not tried"
+	trialText := "no trial result is available"
 	if trial != nil && trial.Stopped != nil {
 		trialText = "in the trial it stopped " + formatRoundedPercent(*trial.Stopped)
 	}
@@ -69,6 +69,6 @@ func warnAboveStopLimit(cmd *cobra.Command, stopLimit percentage, previousVersio
 	if previousVersion == 0 || trial.Stopped == nil || *trial.Stopped <= uint32(stopLimit) {
 		return
 	}
-	note(cmd, "warning: the trial stopped %s more of all payments than rule set %d, and the limit is %s. Once the set is in force, each node would revert the responsible rules. If the set is meant to stop that many, raise the limit with --may-stop",
+	note(cmd, "warning: in the trial, the new set stopped an extra %s of all payments compared with rule set %d, but the limit is %s. Once the set is in force, each node would revert the rules that stop too many. If this increase is intended, raise the limit with --may-stop",
 		formatRoundedPercent(*trial.Stopped), previousVersion, &stopLimit)
 }

@@ -65,7 +65,7 @@ JSON: {"rules_version","state","since","until","former_version","may_stop","paym
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 1 && args[0] != "off" && args[0] != "on" {
-			return usagef("brake: %q is not known; use off or on, or nothing to see the state", args[0])
+			return usagef("brake: unknown argument %q; use off or on, or omit the argument to see the state", args[0])
 		}
 		return withNode(cmd, func(c *client.Client) error {
 			status, err := c.Brake(cmd.Context())
@@ -85,7 +85,7 @@ JSON: {"rules_version","state","since","until","former_version","may_stop","paym
 }
 
 func switchBrake(cmd *cobra.Command, c *client.Client, status *apiv1.BrakeStatus, off, yes bool) (*apiv1.BrakeStatus, error) {
-	question := fmt.Sprintf("Watch rule set %d again, at all nodes of your institution?", status.RulesVersion)
+	question := fmt.Sprintf("Turn the brake back on for rule set %d on all your institution's nodes?", status.RulesVersion)
 	if off {
 		question = fmt.Sprintf("Apply all rules of rule set %d at all your nodes, however many payments they stop?", status.RulesVersion)
 	}
@@ -120,13 +120,13 @@ func (brake *brakeJSON) print(w io.Writer) {
 	case "over":
 		fmt.Fprintf(w, "rule set %d is not watched any more, because its first day is over\n", brake.RulesVersion)
 	default:
-		fmt.Fprintf(w, "rule set %d is not watched. Either it is the first set, or the hub has rolled back to it, or the network's protocol is older than 5\n", brake.RulesVersion)
+		fmt.Fprintf(w, "rule set %d is not watched. The brake does not apply to the first set, after a rollback, or before network protocol 5\n", brake.RulesVersion)
 		return
 	}
 	if brake.NoPayers {
-		fmt.Fprintln(w, "this node knows no payers yet, so it cannot count; it learns them from payments that it allows")
+		fmt.Fprintln(w, "this node knows no payers yet, so the brake has nothing to count; a payer becomes known after an allowed payment")
 	}
-	fmt.Fprintf(w, "counted at this node: %s by payers seen before; payers that only rule set %d stops: %s\n", countText(int(brake.Payments), "payment"), brake.RulesVersion, formatCount(brake.Stopped))
+	fmt.Fprintf(w, "counted at this node: %s by known payers; payers stopped only by rule set %d: %s\n", countText(int(brake.Payments), "payment"), brake.RulesVersion, formatCount(brake.Stopped))
 	var rows []table.Row
 	for _, r := range brake.Rules {
 		status := "as published"

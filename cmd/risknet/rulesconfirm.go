@@ -24,7 +24,7 @@ func confirmRules(cmd *cobra.Command, c *client.Client, shown *apiv1.RuleSetsRes
 	if err != nil {
 		return err
 	}
-	// MayStop is the limit on the share of payments that a new set may additionally stop.
+	// MayStop caps the extra share of payments that a new set may stop.
 	if current.Active != shown.Active || current.ActiveSinceMs != shown.ActiveSinceMs || current.MayStop != shown.MayStop || !proto.Equal(current.Staged, shown.Staged) {
 		return errors.New("rules: the active or staged rule set changed while the prompt was open, so nothing was sent; see risknet rules history, then run the command again")
 	}

@@ -24,13 +24,13 @@ type diffJSON struct {
 	Added   []string          `json:"added"`
 	Removed []string          `json:"removed"`
 	Changed []fieldChangeJSON `json:"changed"`
-	Summary []string          `json:"summary"` // the same in words, and what else changes in the set
+	Summary []string          `json:"summary"` // all changes in prose, including changes to the set's settings
 }
 
 func newRulesDiffCommand() *cobra.Command {
 	return &cobra.Command{Use: "diff A [B]", Short: "Show the differences between two rule sets",
-		Long: `Shows the differences between the rule sets A and B. Name each set by a file or by a published
-version number. If you pass only A, the command compares the set in force with A.`,
+		Long: `Shows the differences between the rule sets A and B. Each argument is either a file or the
+version number of a published set. If you pass only A, the command compares the set in force with A.`,
 		Example: "  risknet rules diff rules.yaml\n  risknet rules diff 1 2\n  risknet rules diff old.yaml new.yaml", Args: cobra.RangeArgs(1, 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 1 {
@@ -43,7 +43,7 @@ version number. If you pass only A, the command compares the set in force with A
 					return err
 				}
 				if sets[i], err = rules.Parse(source); err != nil {
-					return fmt.Errorf("rules: %q is not a rule set; see rules lint", name)
+					return fmt.Errorf("rules: %q is not a rule set; run risknet rules lint for details", name)
 				}
 			}
 			out := diffSets(sets[0], sets[1])
@@ -51,7 +51,8 @@ version number. If you pass only A, the command compares the set in force with A
 		}}
 }
 
-// readAnySource reads a file, a published version, or with no name the set in force.
+// readAnySource returns the source of a rule set. The name is a file path or a version number. An
+// empty name selects the active set.
 func readAnySource(cmd *cobra.Command, name string) ([]byte, error) {
 	version, err := strconv.ParseUint(name, 10, 32)
 	if name != "" && err != nil {
@@ -73,7 +74,7 @@ func readAnySource(cmd *cobra.Command, name string) ([]byte, error) {
 func activeVersion(cmd *cobra.Command, c *client.Client) (uint64, error) {
 	sets, err := c.RuleSets(cmd.Context())
 	if err == nil && sets.Active == 0 {
-		err = errors.New("rules: no set is in force; give two files to compare")
+		err = errors.New("rules: no set is in force; specify two files to compare")
 	}
 	return uint64(sets.GetActive()), err
 }

@@ -47,7 +47,7 @@ payment.channel to see that fact, and its possible values if it has a fixed set 
 			}
 		}
 		if len(out) == 0 {
-			return usagef("name: there is no fact %q; risknet rules facts lists them", prefix)
+			return usagef("name: unknown fact %q; run risknet rules facts to list all facts", prefix)
 		}
 		return emit(cmd, out, func(w io.Writer) {
 			if prefix == "" {
@@ -95,7 +95,7 @@ func printFactGroups(w io.Writer, factCount int) {
 		fmt.Fprintln(w)
 		groups = groups[n:]
 	}
-	fmt.Fprintf(w, "WINDOW is %s. There are %s in all; \"risknet rules facts NAME\" shows the facts of one subject,\nor the values of one fact.\n",
+	fmt.Fprintf(w, "WINDOW is %s. There are %s in all.\nRun \"risknet rules facts NAME\" to see a subject's facts or a fact's possible values.\n",
 		strings.Join(rules.WindowNames[:], ", "), countText(factCount, "fact"))
 }
 
@@ -111,5 +111,5 @@ func factHeading(g rules.FactGroup) string {
 	if firstKind < 0 {
 		return "SUBJECT is " + strings.Join(g.Subjects, ", ")
 	}
-	return fmt.Sprintf("SUBJECT is %s, or a kind: %s", strings.Join(g.Subjects[:firstKind], ", "), strings.Join(g.Subjects[firstKind:], ", "))
+	return fmt.Sprintf("SUBJECT is %s, or an identifier kind: %s", strings.Join(g.Subjects[:firstKind], ", "), strings.Join(g.Subjects[firstKind:], ", "))
 }

@@ -38,8 +38,8 @@ type ruleHitJSON struct {
 func newRulesHitsCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "hits", Short: "Count the payments that each rule matched, and show how many were fraud",
 		Long: `Shows how many payments each rule in force has matched, and which advice it gave. Matches in shadow
-mode, where a rule does not affect the advice, are counted separately. If an earlier rule set had
-the same rule with the same condition, those matches count too. If you have recorded outcomes with
+mode, where a rule does not affect the advice, are counted separately. Matches under an earlier
+rule set count too, if the rule had the same condition. If you have recorded outcomes with
 "risknet decision outcome", the output also shows how many payments were fraud.
 
 While a new rule set is being rolled out with "risknet rules stage", a second table shows the rules
@@ -48,11 +48,11 @@ that the new set adds or changes. A changed rule is shown next to its current ve
 The last section counts refused payments by cause: either a rule or the risk type of a listing. It
 shows how many of these payments have a known outcome, and what share of those were fraud. Each
 payment counts once, under the reason with the strictest advice. In a tie, the first reason counts.
-At the hub, this section shows the totals of all members, which its nodes collect once a day.
+At the hub, this section shows totals for all members. The hub collects these totals once a day.
 
 If you run this command as the hub, it asks one node of each member. For privacy, members send only
-counts, with random noise added. They send "few" instead of a count below 20, or if the payments went
-to fewer than 5 payees or mostly to one. Members can see the hub's request with
+counts, with random noise added. A count is replaced by "few" if it is below 20, or if the payments
+went to fewer than 5 payees or mostly to one payee. Members can see the hub's request with
 "risknet rules asked".
 
 JSON: {"from","to","payments","left_out","institutions","quiet","missing","cut","outcomes_cut",

@@ -30,8 +30,8 @@ func newRulesOffCommand() *cobra.Command {
 after 24 hours, or after the time that you set with --hours. Listings and all other rules still
 apply. If a different rule set is put in force, all rules of that set are on.
 
-One of the hub's keys is enough for one period of 24 hours per rule and week. For any further time in
-that week, you need as many signatures as for activating a new rule set. This command needs network
+With a single hub key, you can turn off each rule for one 24-hour period per week. Any further time
+in that week requires as many signatures as activating a new rule set. This command needs network
 protocol 5 or later.
 
 Every member can see that the rule is off: in "risknet cluster status", "risknet rules history" and
@@ -45,9 +45,9 @@ JSON: {"rule","version","until"}. "until" is omitted if the rule is on.`,
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		switch {
 		case *turnOn && cmd.Flags().Changed("hours"):
-			return usagef("hours: cannot be used with --end; leave one of them out")
+			return usagef("hours: cannot be used with --end; omit one of the two flags")
 		case *hours < 1 || *hours > maxOffHours:
-			return usagef("hours: must be 1 to %d; for a longer time, publish a new rule set (risknet rules publish)", maxOffHours)
+			return usagef("hours: must be 1 to %d; to turn off a rule for longer, publish a new rule set (risknet rules publish)", maxOffHours)
 		}
 		duration := time.Duration(*hours) * time.Hour
 		if *turnOn {
@@ -61,7 +61,7 @@ JSON: {"rule","version","until"}. "until" is omitted if the rule is on.`,
 // switchRule turns a rule off for the given duration, or back on if the duration is zero.
 func switchRule(cmd *cobra.Command, id string, duration time.Duration, yes bool) error {
 	return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
-		// Turning rules off came in the same protocol as the approval of rule sets by two people.
+		// The protocol version that introduced two-person approval also allows turning off rules.
 		if err := requireProtocol(cmd, c, firstProtocolWithApproval, "publish a rule set without the rule"); err != nil {
 			return err
 		}
@@ -104,8 +104,8 @@ func switchRule(cmd *cobra.Command, id string, duration time.Duration, yes bool)
 	})
 }
 
-// noteRulesOff lists the disabled rules of a newly activated set. A set can have such rules if it
-// was active before.
+// noteRulesOff prints the rules that are turned off in a newly activated set. Rules can still be
+// off from an earlier period in which the set was active.
 func noteRulesOff(cmd *cobra.Command, sets *apiv1.RuleSetsResponse) {
 	for _, rule := range sets.Off {
 		note(cmd, "rule %s of this set is off until %s; to turn it on: risknet rules off %s --end", rule.Rule, timeText(rule.UntilMs), rule.Rule)

@@ -82,11 +82,11 @@ Pass "starter" as FILE to publish the rule set that comes with risknet.`,
 	return cmd
 }
 
-// validateDraftFlag rejects --draft without --activate. A draft serves to collect a second
-// signature, which only activation needs.
+// validateDraftFlag rejects --draft without --activate. A draft collects a second signature, and
+// only activation needs one.
 func validateDraftFlag(cmd *cobra.Command, activate bool) error {
 	if writesDraft(cmd) && !activate {
-		return usagef("draft: publishing needs one key and puts nothing in force; leave out --draft, or add --activate to draft the activation")
+		return usagef("draft: publishing needs only one signature, so no draft is needed; omit --draft, or add --activate to draft the activation")
 	}
 	return nil
 }
@@ -109,7 +109,7 @@ func publishRuleSet(cmd *cobra.Command, c *client.Client, signer *client.Author,
 	// WithoutDraft returns a signer that sends the command instead of drafting it.
 	version, err := c.PublishRules(cmd.Context(), signer.WithoutDraft(), source)
 	if err == nil && writesDraft(cmd) {
-		note(cmd, "rule set %d is published, and not in force yet", version)
+		note(cmd, "rule set %d is published, but not in force yet", version)
 	}
 	return version, err
 }
@@ -134,7 +134,7 @@ func noteChangesFromActive(cmd *cobra.Command, source []byte) (activeVersion uin
 	defer cancel()
 	sets, err := c.RuleSets(ctx)
 	if err != nil {
-		note(cmd, "the rule set in force cannot be read, so the removed rules are not shown: %v", err)
+		note(cmd, "failed to read the active rule set, so rules that would be removed are not shown: %v", err)
 		return 0, []string{}
 	}
 	return sets.Active, noteRuleChanges(cmd, c, sets.Active, source)
@@ -189,7 +189,7 @@ of the last 24 hours.`,
 		if *activate {
 			warnAboveStopLimit(cmd, percentage(risk.DefaultStopLimit), out.Before, trial)
 		}
-		if err := confirm(cmd, *yes, "Publish the whole set, now with %s, to the whole network%s?", countText(out.Rules, "rule"), activationText(cmd, *activate)); err != nil {
+		if err := confirm(cmd, *yes, "Publish the combined set with %s to the whole network%s?", countText(out.Rules, "rule"), activationText(cmd, *activate)); err != nil {
 			return err
 		}
 		if err := publishMerged(cmd, &out, source, *activate, trial); err != nil {
@@ -220,7 +220,7 @@ func mergeWithActive(cmd *cobra.Command, path string, addition []byte) (mergedRu
 		return out, err
 	}
 	if out.Before = sets.Active; out.Before == 0 {
-		return out, errors.New("rules: no set is in force to add to; publish a whole one with risknet rules publish --activate")
+		return out, errors.New("rules: cannot add rules because no set is in force; publish a complete set with risknet rules publish --activate")
 	}
 	current, err := c.RuleSource(cmd.Context(), out.Before)
 	if err != nil {
@@ -248,7 +248,7 @@ func mergeWithActive(cmd *cobra.Command, path string, addition []byte) (mergedRu
 		}
 	}
 	if len(out.Replaced) > 0 {
-		note(cmd, "%s of the set in force would be replaced: %s", countText(len(out.Replaced), "rule"), explain.RuleList(out.Replaced))
+		note(cmd, "%s in the active set would be replaced: %s", countText(len(out.Replaced), "rule"), explain.RuleList(out.Replaced))
 	}
 	out.Summary = noteRuleChanges(cmd, c, out.Before, merged.Source)
 	return out, nil
@@ -264,7 +264,7 @@ func publishMerged(cmd *cobra.Command, out *mergedRulesJSON, source []byte, acti
 			return err
 		}
 		if sets.Active != out.Before {
-			return fmt.Errorf("rules: rule set %d came into force in place of %d meanwhile, so nothing was sent; run the command again to add your rules to the new set", sets.Active, out.Before)
+			return fmt.Errorf("rules: rule set %d replaced rule set %d while this command was running, so nothing was sent; run the command again to add your rules to the new set", sets.Active, out.Before)
 		}
 		if activate {
 			if err := verifyKeysToActivate(cmd, c, signer, source); err != nil {

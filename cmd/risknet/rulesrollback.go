@@ -31,7 +31,7 @@ force, pass its VERSION; this needs network protocol 5 or later. A rollback need
 only one of the hub's keys.
 
 For 10 minutes after a rollback, the command refuses another rollback unless you pass VERSION or
---from. This keeps two operators who react to the same problem from going back two sets. Networks
+--from. Otherwise, two operators reacting to the same problem could go back two sets. Networks
 with protocol 4 or older do not have this safeguard.`,
 		Example: "  risknet rules rollback --yes\n  risknet rules rollback 4 --yes\n  risknet rules rollback --from 7 --yes", Args: cobra.MaximumNArgs(1)}
 	fromVersion := cmd.Flags().Uint32("from", 0, "roll back only if this `version` is currently in force")
@@ -41,7 +41,7 @@ with protocol 4 or older do not have this safeguard.`,
 		if len(args) > 0 {
 			n, err := strconv.ParseUint(args[0], 10, 32)
 			if err != nil || n == 0 {
-				return usagef("version: %q is not the number of a rule set; risknet rules history shows all", args[0])
+				return usagef("version: %q is not the number of a rule set; run risknet rules history to list the versions", args[0])
 			}
 			toVersion = uint32(n)
 		}
@@ -65,7 +65,7 @@ with protocol 4 or older do not have this safeguard.`,
 			noteRulesOff(cmd, sets)
 			out := activationJSON{Version: sets.Active, Before: replaced}
 			return emit(cmd, out, func(w io.Writer) {
-				fmt.Fprintf(w, "rule set %d is in force, %d was taken back\n", sets.Active, replaced)
+				fmt.Fprintf(w, "rule set %d is in force, %d was rolled back\n", sets.Active, replaced)
 			})
 		})
 	}
@@ -92,14 +92,14 @@ func versionToRollBack(cmd *cobra.Command, c *client.Client, fromVersion, toVers
 // prints what the rollback would change.
 func rollbackQuestion(cmd *cobra.Command, c *client.Client, fromVersion, toVersion uint32) string {
 	if toVersion == 0 {
-		return fmt.Sprintf("Take back rule set %d, and bring back the one that was in force before it, on every node?", fromVersion)
+		return fmt.Sprintf("Roll back rule set %d and restore the previous set on every node?", fromVersion)
 	}
 	if sets, err := c.RuleSets(cmd.Context()); err == nil && sets.Active == fromVersion {
 		if source, err := c.RuleSource(cmd.Context(), toVersion); err == nil {
 			noteRuleChanges(cmd, c, fromVersion, source)
 		}
 	}
-	return fmt.Sprintf("Bring back rule set %d in place of %d, on every node?", toVersion, fromVersion)
+	return fmt.Sprintf("Restore rule set %d in place of %d on every node?", toVersion, fromVersion)
 }
 
 // rollBack replaces the rule set fromVersion with toVersion. If toVersion is zero, it restores the
@@ -124,7 +124,7 @@ func enforceRollbackCooldown(sets *apiv1.RuleSetsResponse, toVersion uint32, now
 	if toVersion != 0 || sets.TookBack == 0 || elapsed >= rollbackCooldown {
 		return nil
 	}
-	return fmt.Errorf("rules: rule set %d was taken back %s ago, and %d is in force; nothing was done. To take back %d too, run: risknet rules rollback --from %d",
+	return fmt.Errorf("rules: rule set %d was rolled back %s ago, and %d is in force; nothing was done. To roll back %d too, run: risknet rules rollback --from %d",
 		sets.TookBack, max(0, elapsed).Round(time.Second), sets.Active, sets.Active, sets.Active)
 }
 
@@ -135,5 +135,5 @@ func requireProtocol(cmd *cobra.Command, c *client.Client, minProtocol uint32, a
 	if err != nil || network.Protocol >= minProtocol {
 		return err
 	}
-	return fmt.Errorf("protocol: this needs protocol %d, and the network has %d in force; %s, or raise it (risknet cluster protocol)", minProtocol, network.Protocol, alternative)
+	return fmt.Errorf("protocol: this needs protocol %d, but the network uses protocol %d; %s, or upgrade the protocol (risknet cluster protocol)", minProtocol, network.Protocol, alternative)
 }

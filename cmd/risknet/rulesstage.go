@@ -28,7 +28,7 @@ type ruleStageJSON struct {
 }
 
 func newRulesStageCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "stage VERSION shadow|INSTITUTION…|everywhere|off", Short: "Roll out a rule set in stages: without effect, at some institutions, then everywhere",
+	cmd := &cobra.Command{Use: "stage VERSION shadow|INSTITUTION…|everywhere|off", Short: "Roll out a rule set in stages: first in shadow mode, then at some institutions, then everywhere",
 		Long: `Rolls out a published rule set in stages. Run the command once for each stage. You can also go back
 to an earlier stage. The stages are:
 
@@ -63,7 +63,7 @@ JSON: {"version","stage","institutions","may_stop","in_force","ended","size"}.
 		case params.Stage == risk.RulesAtSomeInstitutions || params.Stage == risk.RulesEverywhere:
 			params.StopLimitPPM = uint32(*stopLimit)
 		case cmd.Flags().Changed("may-stop"):
-			return usagef("may-stop: works only with a rule set that comes into force; leave it out for %s", args[1])
+			return usagef("may-stop: this flag applies only to stages that put the set in force; omit it for the stage %s", args[1])
 		}
 		return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 			sets, err := c.RuleSets(cmd.Context())
@@ -86,7 +86,7 @@ func parseStage(words []string) (*risk.SetRulesStage, error) {
 	for _, word := range words {
 		if stage, ok := stages[strings.ToLower(word)]; ok {
 			if len(words) > 1 {
-				return nil, usagef("stage: %s cannot be used with other words; leave them out", word)
+				return nil, usagef("stage: %s cannot be combined with another stage or an institution name", word)
 			}
 			return &risk.SetRulesStage{Stage: stage}, nil
 		}
@@ -140,7 +140,7 @@ func verifyInstitutions(cmd *cobra.Command, c *client.Client, institutions []str
 	for _, node := range nodes {
 		validNames = append(validNames, node.Institution)
 	}
-	return fmt.Errorf("institution: no node belongs to %s; the stages are shadow, everywhere and off, and risknet cluster status has the names of institutions%s",
+	return fmt.Errorf("institution: no node belongs to %s; use shadow, everywhere, off, or an institution listed by risknet cluster status%s",
 		strings.Join(missing, ", "), rules.Suggest(strings.ToLower(missing[0]), validNames))
 }
 
@@ -154,9 +154,9 @@ func stageQuestion(cmd *cobra.Command, c *client.Client, signer *client.Author, 
 	case params.Stage == risk.RulesInShadow:
 		return fmt.Sprintf("Run rule set %d in shadow beside %d, on every node?%s", params.Version, sets.Active, warning), nil
 	case params.Version == sets.Active && params.Stage == risk.RulesAtSomeInstitutions:
-		return "", errors.New("version: is in force everywhere; to go back from it, use risknet rules rollback")
+		return "", errors.New("version: this rule set is already in force everywhere; to return to an earlier set, use risknet rules rollback")
 	case params.Version == sets.Active:
-		return fmt.Sprintf("Rule set %d is in force. Let it stop an extra %s of all payments, compared with the previous set? The present limit is %s.", params.Version, &stopLimit, explain.FormatMillionths(sets.MayStop)), nil
+		return fmt.Sprintf("Rule set %d is in force. Let it stop an extra %s of all payments, compared with the previous set? The current limit is %s.", params.Version, &stopLimit, explain.FormatMillionths(sets.MayStop)), nil
 	}
 	trial, scope := previewRules(cmd, c, signer, sets, params.Version, stopLimit), "on every node"
 	if params.Stage == risk.RulesAtSomeInstitutions {
@@ -168,7 +168,7 @@ func stageQuestion(cmd *cobra.Command, c *client.Client, signer *client.Author, 
 func (s ruleStageJSON) print(w io.Writer) {
 	switch s.Stage {
 	case risk.RulesNotStaged.String():
-		fmt.Fprintf(w, "rule set %d runs nowhere, %d is in force\n", s.Version, s.InForce)
+		fmt.Fprintf(w, "rule set %d is not running on any node; %d is in force\n", s.Version, s.InForce)
 	case risk.RulesInShadow.String():
 		fmt.Fprintf(w, "rule set %d runs in shadow beside %d; to compare them: risknet rules hits\n", s.Version, s.InForce)
 	case risk.RulesAtSomeInstitutions.String():
@@ -192,13 +192,13 @@ func displacedVersion(sets *apiv1.RuleSetsResponse, nextVersion uint32) uint32 {
 // otherwise.
 func displacementWarning(sets *apiv1.RuleSetsResponse, nextVersion uint32) string {
 	if displaced := displacedVersion(sets, nextVersion); displaced != 0 {
-		return fmt.Sprintf(" This ends the stage of rule set %d.", displaced)
+		return fmt.Sprintf(" This ends the rollout of rule set %d.", displaced)
 	}
 	return ""
 }
 
 func printDisplaced(w io.Writer, displaced uint32) {
 	if displaced != 0 {
-		fmt.Fprintf(w, "this ended the stage of rule set %d\n", displaced)
+		fmt.Fprintf(w, "this ended the rollout of rule set %d\n", displaced)
 	}
 }

@@ -59,7 +59,7 @@ func runTrialOnLastDay(cmd *cobra.Command, hash risk.Hash, req *apiv1.TryRulesRe
 	case len(trial.Missing) > 0:
 		out.Text += fmt.Sprintf(": %s %s", oneLine(trial.Missing[0].Name), oneLine(trial.Missing[0].Why))
 	default:
-		out.Text += ": there are too few payments of the last day to try it on"
+		out.Text += ": there were too few payments in the last 24 hours"
 	}
 	note(cmd, "trial: %s", out.Text)
 	return out

@@ -27,8 +27,8 @@ If FILE contains only a rule or a list of rules, the trial adds them to the set 
 "risknet rules add" would. Pass - to read standard input.
 
 If you run this command as the hub, it asks one node of each member. For privacy, members send only
-counts, with random noise added. They send "few" instead of a count below 20, or if the payments went
-to fewer than 5 payees or mostly to one. Members can see the hub's request with
+counts, with random noise added. A count is replaced by "few" if it is below 20, or if the payments
+went to fewer than 5 payees or mostly to one payee. Members can see the hub's request with
 "risknet rules asked".
 
 JSON: {"from","to","payments","left_out","institutions","quiet","missing","cut","outcomes_cut",
@@ -104,10 +104,10 @@ func readTrialSource(cmd *cobra.Command, arg string) ([]byte, error) {
 // comes from an unset shell variable.
 func parseTrialPeriod(since, until string, now time.Time) (start, end int64, err error) {
 	if since == "" {
-		return 0, 0, usagef("since: is empty; leave it out for the last day, or give a time, such as 7d")
+		return 0, 0, usagef("since: the value is empty; specify a time such as 7d, or omit the flag to use the last 24 hours")
 	}
 	if start, end, err = parsePeriodFlags("until", since, until, now); err == nil && start > now.UnixMilli() {
-		err = usagef("since: %s is in the future; give a time in the past", since)
+		err = usagef("since: %s is in the future; specify a time in the past", since)
 	}
 	return start, end, err
 }

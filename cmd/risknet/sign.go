@@ -26,7 +26,7 @@ func newSignCommand() *cobra.Command {
 first person runs such a command with "--draft FILE", and gives you the file. "risknet sign"
 explains what the draft would change in the network, and then adds your signature.
 
-When all signatures are there, send the draft with --send, or later with "risknet draft send". A
+Once everyone has signed, send the draft with --send, or later with "risknet draft send". A
 draft is valid for 24 hours.
 
 A draft contains only hashes of identifiers, so you cannot read which account or merchant it is
@@ -77,7 +77,7 @@ func newDraftSendCommand() *cobra.Command {
 		}
 		defer opened.client.Close()
 		if _, missing := opened.draft.Signers(); len(missing) > 0 {
-			return fmt.Errorf("draft: %s is not signed by key %s yet; if its holder has signed another copy, send that one", opened.file, strings.Join(idTexts(missing), ", "))
+			return fmt.Errorf("draft: %s is not signed by key %s yet; if the key holder signed a different copy of the draft, send that copy", opened.file, strings.Join(idTexts(missing), ", "))
 		}
 		if err := opened.confirm(cmd, o.yes, "Send it?"); err != nil {
 			return err
@@ -174,7 +174,7 @@ func (d *openedDraft) describe(cmd *cobra.Command, subjects []string) error {
 		return fmt.Errorf("draft: %s %w", d.file, err)
 	}
 	signed, missing := d.draft.Signers()
-	_, comment := client.ParseCommitmentOpenings(d.draft.Comment) // strips the institution names attached to it
+	_, comment := client.ParseCommitmentOpenings(d.draft.Comment) // removes the institution names appended to the comment
 	d.out = draftJSON{File: d.file, Author: explainer.NameInstitution(d.draft.Author()).String(), Comment: comment, Commands: []commandEffectJSON{},
 		SignedBy: idTexts(signed), ToSign: idTexts(missing), EndsAt: timeText(d.draft.EndsAt().UnixMilli())}
 	for i := range effects {
@@ -184,12 +184,12 @@ func (d *openedDraft) describe(cmd *cobra.Command, subjects []string) error {
 }
 
 func (d *draftJSON) print(w io.Writer) {
-	fmt.Fprintf(w, "%s, in the name of %s:\n", d.File, d.Author)
+	fmt.Fprintf(w, "%s, on behalf of %s:\n", d.File, d.Author)
 	for _, effect := range d.Commands {
 		effect.print(w)
 	}
 	if d.Comment != "" {
-		fmt.Fprintf(w, "comment of the author, which is not signed: %q\n", oneLine(d.Comment))
+		fmt.Fprintf(w, "author's comment (not signed): %q\n", oneLine(d.Comment))
 	}
 	fmt.Fprintf(w, "signed by key %s\n", strings.Join(d.SignedBy, ", "))
 	if len(d.ToSign) > 0 {
@@ -254,7 +254,7 @@ func (d *openedDraft) nextStep() string {
 	if len(d.out.ToSign) > 0 {
 		return fmt.Sprintf("key %s has to sign it too: risknet sign %s", strings.Join(d.out.ToSign, ", "), d.file)
 	}
-	return "all have signed, and either person sends it: risknet draft send " + d.file
+	return "all have signed; any signer can now send it: risknet draft send " + d.file
 }
 
 // signingKeys reads the keys from the files. If no files are given, it reads the keys of the

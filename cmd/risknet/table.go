@@ -27,7 +27,7 @@ type tableFlags struct {
 }
 
 const (
-	columnHelp    = "read a column of the file as a field, written as `name=field`, where name is the column's title; may be repeated"
+	columnHelp    = "map a column to a field, written as `name=field`, where name is the column's title; may be repeated"
 	tableFormats  = "format of the file: csv or ndjson (default: detected from the content)"
 	listFormats   = "format of the file: csv, ndjson, values (one identifier per line) or ipsum (the IPsum list of IP addresses) (default: detected from the content)"
 	importFormats = "format of the file: values (one identifier per line), csv, ndjson, ipsum (the IPsum list of IP addresses), un-xml or ofac-sdn (default: detected from the content)"
@@ -47,7 +47,7 @@ func addTableFlags(cmd *cobra.Command, formats string) *tableFlags {
 // not to times given in other flags.
 func (f *tableFlags) refuseUnusedZone(path string) error {
 	if path == "" && f.zone != "" {
-		return bilingualUsage("--zone 仅用于文件中的时间；请将时区写在时间后面，如 2026-12-31T10:00:00+08:00", "zone: works only with a --file; write the zone after the time, such as 2026-12-31T10:00:00+08:00")
+		return bilingualUsage("--zone 仅用于文件中的时间；请将时区写在时间后面，如 2026-12-31T10:00:00+08:00", "zone: this flag applies only to times in a --file; elsewhere, append the zone to the time, as in 2026-12-31T10:00:00+08:00")
 	}
 	return nil
 }
@@ -72,7 +72,7 @@ func (f *tableFlags) open(cmd *cobra.Command, in io.Reader, openRows tableOpener
 	return rows, nil
 }
 
-// openQuietly is like open but prints nothing. It serves the first pass over a file that is read
+// openQuietly is like open but prints nothing. Use it for the first pass over a file that is read
 // twice.
 func (f *tableFlags) openQuietly(in io.Reader, openRows tableOpener) (*client.RowReader, error) {
 	o, err := f.options()
@@ -94,7 +94,7 @@ func (f *tableFlags) options() (options client.RowOptions, err error) {
 		return options, usageError{err}
 	}
 	if !f.acceptsLists && options.Format != client.FormatCSV && options.Format != client.FormatNDJSON {
-		return options, usagef("format: %s has no columns, and this command needs several; use csv or ndjson", options.Format)
+		return options, usagef("format: %s has no columns, but this command needs several; use csv or ndjson", options.Format)
 	}
 	if options.Sheet = f.sheet; f.zone != "" {
 		if options.Zone, err = client.ParseZone(f.zone); err != nil {
@@ -119,21 +119,21 @@ func noteTable(cmd *cobra.Command, rows *client.RowReader) {
 		parts = append(parts, "read as "+form)
 	}
 	if len(rows.OtherSheets) > 0 {
-		hint := "--sheet NAME reads one of them"
+		hint := "use --sheet NAME to read one of them"
 		if sheet, _ := cmd.Flags().GetString("sheet"); sheet != listfile.AllSheets {
-			hint += ", and --sheet all reads every sheet with a table"
+			hint += ", or --sheet all to read every sheet with a table"
 		}
-		parts = append(parts, fmt.Sprintf("sheets that are not read: %s; %s", strings.Join(rows.OtherSheets, ", "), hint))
+		parts = append(parts, fmt.Sprintf("skipped sheets: %s; %s", strings.Join(rows.OtherSheets, ", "), hint))
 	}
 	if n := rows.HiddenRows(); n > 0 {
-		parts = append(parts, fmt.Sprintf("hidden rows are read, too: %s", formatCount(n)))
+		parts = append(parts, fmt.Sprintf("hidden rows included: %s", formatCount(n)))
 	}
-	for _, c := range rows.Outranked { // columns that lost to a better one for their field
+	for _, c := range rows.Outranked { // ignored because another column matches the same field better
 		index := slices.IndexFunc(rows.Columns, func(other client.Column) bool { return other.Field == c.Field })
 		parts = append(parts, fmt.Sprintf("the %s is read from the column %q, and %q is not used; if that is wrong, add --column '%s=%s'", c.Field, rows.Columns[index].Name, c.Name, c.Name, c.Field))
 	}
 	if len(rows.Unused) > 0 {
-		parts = append(parts, "columns that are not used: "+strings.Join(rows.Unused, ", ")+"; add --column NAME=FIELD for each that you need"+identifierColumnsHint(rows))
+		parts = append(parts, "columns that are not used: "+strings.Join(rows.Unused, ", ")+"; to use one, add --column NAME=FIELD"+identifierColumnsHint(rows))
 	}
 	if len(parts) > 0 {
 		note(cmd, "%s", strings.Join(parts, "; "))
@@ -161,7 +161,7 @@ func noteSkippedRows(cmd *cobra.Command, rows *client.RowReader) {
 // results.
 func noteUndated(cmd *cobra.Command, count int, column string) {
 	if count > 0 {
-		note(cmd, "results without a date (%s) get the present time; send files in the order in which they were written, or add a column %s", formatCount(count), column)
+		note(cmd, "results without a date (%s) are recorded with the current time; send the oldest file first, or add a column named %s", formatCount(count), column)
 	}
 }
 
@@ -179,5 +179,5 @@ func identifierColumnsHint(rows *client.RowReader) string {
 	if len(flags) == 0 {
 		return ""
 	}
-	return ", and if that is an identifier, also " + strings.Join(flags, " ")
+	return "; if that column holds identifiers, also add " + strings.Join(flags, " ")
 }

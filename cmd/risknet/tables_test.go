@@ -142,7 +142,7 @@ func TestHiddenRowsAreReported(t *testing.T) {
 		switch {
 		case slices.Contains(refusingCommands, path) && (err == nil || !strings.Contains(err.Error(), "has hidden rows (1)")):
 			t.Errorf("%s: got %v, %v; want an error about hidden rows", path, rows, err)
-		case !slices.Contains(refusingCommands, path) && (err != nil || len(rows) != 2 || !strings.Contains(notes, "hidden rows are read, too: 1")):
+		case !slices.Contains(refusingCommands, path) && (err != nil || len(rows) != 2 || !strings.Contains(notes, "hidden rows included: 1")):
 			t.Errorf("%s: %v, %q, %v", path, rows, notes, err)
 		}
 	}

@@ -21,11 +21,11 @@ func noteZone(cmd *cobra.Command, c *client.Client, zone *time.Location) {
 	}
 	offset, ok := activeUTCOffset(cmd, c)
 	if _, seconds := time.Now().In(zone).Zone(); !ok || time.Duration(seconds)*time.Second == offset {
-		note(cmd, "times without a zone are read as those of %s", client.ZoneName(zone))
+		note(cmd, "times without a zone are assumed to be in %s", client.ZoneName(zone))
 		return
 	}
 	offsetText := time.Now().In(time.FixedZone("", int(offset.Seconds()))).Format("-07:00")
-	note(cmd, "warning: times without a zone are read as those of %s, and the rules in force count hours at UTC%s; if your times are in that zone, add --zone %s", client.ZoneName(zone), offsetText, offsetText)
+	note(cmd, "warning: times without a zone are assumed to be in %s, but the active rules use UTC%s; if your times use the same offset as the rules, add --zone %s", client.ZoneName(zone), offsetText, offsetText)
 }
 
 // activeUTCOffset returns the utc_offset of the active rule set. It returns false if the set cannot

@@ -46,7 +46,7 @@ func newTestnetUpCommand() *cobra.Command {
 			ctx, cancel := context.WithTimeout(cmd.Context(), timeout)
 			defer cancel()
 			if o.Protocol < 1 || o.Protocol > risk.ProtocolVersion {
-				return bilingualUsage("没有协议版本 %d，请填写 1 至 %d", "protocol: there is no protocol %d; name one from 1 to %d", o.Protocol, risk.ProtocolVersion)
+				return bilingualUsage("没有协议版本 %d，请填写 1 至 %d", "protocol: there is no protocol %d; specify a version from 1 to %d", o.Protocol, risk.ProtocolVersion)
 			}
 			if o.Now = time.Now(); o.Protocol == risk.ProtocolVersion { // the starter rules need the newest protocol
 				o.Rules = industry.Source
@@ -93,7 +93,7 @@ func newTestnetAddCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "add --dir DIR",
 		Short: "Add a new node to the test network, and wait until it is ready",
-		Long: `Add a node of a new institution to the test network, and start the node. This does the work of both
+		Long: `Add a new institution to the test network, and start a node for it. This does the work of both
 "risknet node invite" and "risknet node join". If the command is interrupted, run it again.`,
 		Example: "  risknet testnet add --dir /tmp/net",
 		Args:    cobra.NoArgs,

@@ -80,7 +80,7 @@ type trialJSON struct {
 	InForce  uint32             `json:"in_force"` // version of the active rule set
 	Hash     string             `json:"hash"`
 	Passing  countJSON          `json:"passing"`           // payments that the active set lets through
-	Stopped  changeJSON         `json:"stopped"`           // passing payments that the new set would stop
+	Stopped  changeJSON         `json:"stopped"`           // payments that only the new set stops
 	Released changeJSON         `json:"released"`          // payments that only the active set stops
 	Blind    []tallyJSON        `json:"blind"`             // per rule: payments for which counters were missing
 	Unknown  *countJSON         `json:"unknown,omitempty"` // for `policy try`: payments without a result
@@ -155,7 +155,7 @@ func (t *trialJSON) print(w io.Writer) {
 		if tally.Payments == 0 {
 			continue
 		}
-		fmt.Fprintf(w, "rule %s may match more often: for %s of the payments, the counters that it reads did not exist yet\n", tally.Name, tally.countJSON)
+		fmt.Fprintf(w, "rule %s may match more often: for %s of the payments, the rule's counters had no data yet\n", tally.Name, tally.countJSON)
 	}
 	t.Stopped.printBreakdown(w, "would stop")
 	t.Released.printBreakdown(w, "would let through")
@@ -165,7 +165,7 @@ func (t *trialJSON) print(w io.Writer) {
 	if len(t.Examples) == 0 {
 		return
 	}
-	fmt.Fprintln(w, "\npayments that would be stopped, such as:")
+	fmt.Fprintln(w, "\nexamples of payments that would be stopped:")
 	var rows []table.Row
 	for _, e := range t.Examples {
 		rows = append(rows, table.Row{localTime(e.atMs), paint(e.Advice), oneLine(e.Transaction), client.AmountText(e.Amount, e.Currency), strings.Join(e.Rules, " "), e.Outcome, e.Decision})

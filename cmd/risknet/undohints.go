@@ -14,7 +14,7 @@ import (
 type undoHintsJSON struct {
 	Imports            []undoneImportJSON `json:"imports"`
 	ImportsToUndoFirst []string           `json:"first"`       // ledger ranges to undo first, newest first
-	RepeatedReports    int                `json:"named_again"` // listings that another import also reported, unchanged
+	RepeatedReports    int                `json:"named_again"` // listings that another import reported again without changes
 }
 
 type undoneImportJSON struct {
@@ -44,7 +44,7 @@ func printImports(w io.Writer, plan *client.UndoPlan) {
 			fmt.Fprintf(w, inLocale("and %s more imports and reports, the last one at %s\n", "另有 %s 次导入或报送，最后一次在 %s\n"), formatCount(remaining), timeWithZone(plan.Imports[len(plan.Imports)-1].At))
 			return
 		}
-		fmt.Fprintf(w, inLocale("%s, %s ago: changes of %s\n", "%s（%s前）：变更 %s 条名单记录\n"), timeWithZone(item.At), shortDuration(now.Sub(item.At)), inLocale(countText(item.ChangedReports, "listing"), formatCount(item.ChangedReports)))
+		fmt.Fprintf(w, inLocale("%s, %s ago: changed %s\n", "%s（%s前）：变更 %s 条名单记录\n"), timeWithZone(item.At), shortDuration(now.Sub(item.At)), inLocale(countText(item.ChangedReports, "listing"), formatCount(item.ChangedReports)))
 	}
 }
 
@@ -63,10 +63,10 @@ func (o *undoOptions) printHints(w io.Writer, plan *client.UndoPlan) {
 		if plan.RepeatedReports == 1 {
 			verb = "was"
 		}
-		fmt.Fprintf(w, inLocale("%s of these listings "+verb+" reported again by another import, at %s; if that list is right, import it again afterwards\n", "其中 %s 条在 %s 又被另一次导入报送；如果那份名单无误，请在撤回后重新导入\n"), formatCount(plan.RepeatedReports), timeWithZone(plan.LastRepeatedAt))
+		fmt.Fprintf(w, inLocale("%s of these listings "+verb+" reported again by another import, at %s; if that import was correct, repeat it after the undo\n", "其中 %s 条在 %s 又被另一次导入报送；如果那份名单无误，请在撤回后重新导入\n"), formatCount(plan.RepeatedReports), timeWithZone(plan.LastRepeatedAt))
 	}
 	if plan.PrecisionAfter < plan.Precision && !o.isAbuse && !o.liftsAsFalseReports {
-		fmt.Fprintf(w, inLocale("lowers the reporter's precision from %d to %d per mille, so its reports weigh less\n", "报送机构的准确率将从千分之 %d 降至千分之 %d，其报送的权重随之降低\n"), plan.Precision, plan.PrecisionAfter)
+		fmt.Fprintf(w, inLocale("lowers the reporter's precision from %d to %d per mille, so its reports carry less weight\n", "报送机构的准确率将从千分之 %d 降至千分之 %d，其报送的权重随之降低\n"), plan.Precision, plan.PrecisionAfter)
 	}
 }
 
@@ -92,5 +92,5 @@ func unansweredText(n int) string {
 	if n == 0 {
 		return ""
 	}
-	return fmt.Sprintf(", and no answer came for %s more", formatCount(n))
+	return fmt.Sprintf(", and %s more sent but not confirmed", formatCount(n))
 }

@@ -18,7 +18,7 @@ import (
 type undoJSON struct {
 	Reporter  string         `json:"reporter"`
 	Range     string         `json:"range"`
-	Ended     int            `json:"ended"`     // new listings ended; with --suspend or --resume, all changed
+	Ended     int            `json:"ended"`     // new listings ended, or listings suspended or resumed
 	Restored  int            `json:"restored"`  // listings reverted to their earlier contents
 	Returned  int            `json:"returned"`  // lifted listings that the undo puts back in force
 	Unchanged int            `json:"unchanged"` // already handled by an earlier undo
@@ -61,8 +61,8 @@ var unchangedReasons = []struct{ reason, english, chinese string }{
 	{"hub", "the hub has ended", "清算机构已终止"},
 	{"complaint", "a complaint has ended", "因异议申诉已终止"},
 	{"reporter", "the reporter has lifted as an error", "报送机构已作误报撤销"},
-	{"time", "expired meanwhile", "其间已到期"},
-	{"changed", "the reporter has changed again since", "报送机构此后又作了变更"},
+	{"time", "expired in the meantime", "其间已到期"},
+	{"changed", "the reporter has since changed again", "报送机构此后又作了变更"},
 	{"source", "came from another list (add --all-sources to undo that list too)", "来自其他名单（--all-sources 可一并撤回）"},
 }
 
@@ -90,9 +90,9 @@ func (o *undoOptions) print(w io.Writer, plan *client.UndoPlan) {
 			printLine(plan.EndedByEarlierUndo(), "listing", "marks %s from an earlier undo as abuse", "将 %s 条已撤回的记录认定为滥用", nil)
 		}
 	}
-	printLine(plan.AlreadyUndone, "listing", "leaves %s that an earlier undo has taken back", "此前已撤回 %s 条", nil)
+	printLine(plan.AlreadyUndone, "listing", "skips %s that an earlier undo already reverted", "此前已撤回 %s 条", nil)
 	for _, row := range unchangedReasons {
-		printLine(plan.UnchangedByReason[row.reason], "listing", "leaves %s that "+row.english, "保留 %s 条："+row.chinese, nil)
+		printLine(plan.UnchangedByReason[row.reason], "listing", "skips %s that "+row.english, "保留 %s 条："+row.chinese, nil)
 	}
 	if !o.suspend && !o.resume {
 		o.printHints(w, plan)
@@ -138,17 +138,17 @@ func (o *undoOptions) printResult(w io.Writer, result *client.UndoResult) {
 		if !ok {
 			texts = [2]string{refusal.String(), refusal.String()}
 		}
-		fmt.Fprintf(w, inLocale("%s left: %s\n", "%s 条未处理：%s\n"), formatCount(result.Refused[refusal]), inLocale(texts[0], texts[1]))
+		fmt.Fprintf(w, inLocale("%s skipped: %s\n", "%s 条未处理：%s\n"), formatCount(result.Refused[refusal]), inLocale(texts[0], texts[1]))
 	}
 }
 
 // undoRefusals explains, in English and Chinese, why the network refused to undo the change to a
 // listing.
 var undoRefusals = map[risk.Refusal][2]string{
-	risk.Ended:         {"a complaint, the hub or an erasure has ended them", "因异议申诉、清算机构终止或内容销毁而不能恢复"},
-	risk.NotFound:      {"their records have expired and are gone", "记录已过期删除"},
-	risk.TooOld:        {"their earlier contents are kept for 7 days only; report them again", "原内容只保留 7 天；请重新报送"},
-	risk.AlreadyExists: {"their reporter has reported or changed them again since; undo that first", "报送机构此后又报送或变更过；请先撤回后来的变更"},
+	risk.Ended:         {"they were ended by a complaint, the hub or an erasure", "因异议申诉、清算机构终止或内容销毁而不能恢复"},
+	risk.NotFound:      {"their records expired and were deleted", "记录已过期删除"},
+	risk.TooOld:        {"earlier contents are kept for only 7 days; report these listings again", "原内容只保留 7 天；请重新报送"},
+	risk.AlreadyExists: {"the reporter later reported or changed these listings again; undo the later change first", "报送机构此后又报送或变更过；请先撤回后来的变更"},
 	risk.NotPermitted:  {"a complaint about them is open, or their reporter is quarantined", "有未办结的异议申诉，或报送机构处于隔离状态"},
 	risk.TooMany:       {"their cases have too many identifiers for one command; run the same command again", "案件涉及的标识过多；请再次运行同一命令"},
 }

@@ -25,7 +25,7 @@ func bilingualUsage(chinese, english string, args ...any) error {
 	return usageError{bilingual.Errorf(chinese, english, args...)}
 }
 
-// flagError rewrites cobra's flag errors in this program's standard form.
+// flagError rewrites cobra's flag errors as usage errors that tell the user how to proceed.
 func flagError(cmd *cobra.Command, err error) error {
 	if invalidErr, ok := errors.AsType[*pflag.InvalidValueError](err); ok && invalidErr.GetFlag() != nil {
 		switch invalidErr.GetFlag().Value.(type) {

@@ -70,8 +70,8 @@ type archivedCommit struct {
 	tag  string // output of `git describe`; may be empty
 }
 
-// parseGitArchiveVersion parses version.txt: the commit time in Unix seconds, the hash and an optional tag
-// description. It returns false if the file still holds placeholders.
+// parseGitArchiveVersion parses version.txt: the commit time in Unix seconds, the hash and an
+// optional tag description. It returns false if the file still holds placeholders.
 func parseGitArchiveVersion(text string) (archivedCommit, bool) {
 	var seconds int64
 	var commit archivedCommit

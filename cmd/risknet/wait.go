@@ -44,70 +44,71 @@ status 1.`,
 }
 
 func waitForNodes(ctx context.Context, c *client.Client, names []string, voters int) ([]*apiv1.StatusRow, error) {
-	missing := "no node has answered"
+	unmet := "no node has answered"
 	for {
 		list, err := c.Status(ctx)
 		if err == nil {
-			if missing = describeUnmetConditions(list, names, voters); missing == "" {
+			if unmet = describeUnmetConditions(list, names, voters); unmet == "" {
 				return list, nil
 			}
 		} else if ctx.Err() == nil {
-			missing = err.Error()
+			unmet = err.Error()
 		}
 		select {
 		case <-ctx.Done():
-			return nil, fmt.Errorf("timeout: %s; see cluster status, and the logs of those nodes", missing)
+			return nil, fmt.Errorf("timeout: %s; check risknet cluster status and the logs of the affected nodes", unmet)
 		case <-time.After(waitEvery):
 		}
 	}
 }
 
-// describeUnmetConditions returns the reasons to go on waiting: a name is unknown, the named nodes, or all nodes,
-// do not have the same state yet, there is not exactly one leader, or too few nodes have a vote. It is
-// empty if there are none.
+// describeUnmetConditions describes why the wait is not over, or returns "" if it is. The wait ends
+// when the named nodes exist and have the same state, there is exactly one leader, and there are
+// enough voters. If names is empty, all nodes must have the same state.
 func describeUnmetConditions(list []*apiv1.StatusRow, names []string, voters int) string {
-	var missing []string
+	var unmet []string
 	for _, name := range names {
 		if !slices.ContainsFunc(list, func(r *apiv1.StatusRow) bool { return r.Name == name }) {
-			missing = append(missing, "no node is called "+name)
+			unmet = append(unmet, "no node is called "+name)
 		}
 	}
 	size := sizeToReach(list, names)
-	hasLeader, votes := false, 0
+	hasLeader, voterCount := false, 0
 	var first *apiv1.StatusRow
 	for _, r := range list {
 		hasLeader = hasLeader || r.Role == "leader"
 		if r.Role == "leader" || r.Role == "voter" {
-			votes++
+			voterCount++
 		}
 		switch {
 		case len(names) > 0 && !slices.Contains(names, r.Name):
 		case r.Role == "down":
-			missing = append(missing, r.Name+" is down")
+			unmet = append(unmet, r.Name+" is down")
 		case r.AgeMs > neverFresh:
-			missing = append(missing, r.Name+" has not yet confirmed with a leader that it is up to date")
+			unmet = append(unmet, r.Name+" has not yet confirmed with a leader that it is up to date")
 		case r.Size < size:
-			missing = append(missing, fmt.Sprintf("%s is %d leaves behind", r.Name, size-r.Size))
+			unmet = append(unmet, fmt.Sprintf("%s is %d leaves behind", r.Name, size-r.Size))
 		case first != nil && string(first.Root) != string(r.Root):
-			missing = append(missing, fmt.Sprintf("%s and %s have different roots at %d leaves", first.Name, r.Name, r.Size))
+			unmet = append(unmet, fmt.Sprintf("%s and %s have different ledger roots at %d leaves", first.Name, r.Name, r.Size))
 		default:
 			first = r
 		}
 	}
 	if !hasLeader {
-		missing = append(missing, "no node is the leader")
+		unmet = append(unmet, "no node is the leader")
 	}
 	if warning := severalLeadersWarning(list); warning != "" {
-		missing = append(missing, warning)
+		unmet = append(unmet, warning)
 	}
-	if votes < voters {
-		missing = append(missing, fmt.Sprintf("%d of %d have a vote", votes, voters))
+	if voterCount < voters {
+		unmet = append(unmet, fmt.Sprintf("only %d of the required %d voters are present", voterCount, voters))
 	}
-	return strings.Join(missing, ", ")
+	return strings.Join(unmet, ", ")
 }
 
-// sizeToReach returns the largest number of leaves at a leader or a named node. Another node may have more
-// leaves than the network, and keeps them.
+// sizeToReach returns the ledger size that the nodes must reach: the largest size among the leaders
+// and the named nodes, or among all nodes if names is empty. Other nodes are ignored, because a
+// node with extra leaves would otherwise block the wait forever.
 func sizeToReach(list []*apiv1.StatusRow, names []string) (size uint64) {
 	for _, r := range list {
 		if len(names) == 0 || r.Role == "leader" || slices.Contains(names, r.Name) {

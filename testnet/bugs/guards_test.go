@@ -121,7 +121,7 @@ var guards = map[string]bug{
 	"nil entries are refused": {"consensus/transport.go",
 		"if entry == nil || entry.Index != c.PrevLogEntry+uint64(i)+1 {", "if entry.Index != c.PrevLogEntry+uint64(i)+1 {", "consensus", "TestMessagesThatWouldStop"},
 	"applied entries stay in the log until the state is on disk": {"consensus/log.go",
-		"if !durable && !undelivered && !g.d.superseded.Load() {", "if false {", "consensus", "TestGuardedLog"},
+		"if !isSynced && !isUnapplied && !g.d.superseded.Load() {", "if false {", "consensus", "TestGuardedLog"},
 	"pre-vote is on": {"consensus/replica.go",
 		"rc.MaxAppendEntries = maxAppendEntries", "rc.MaxAppendEntries = maxAppendEntries\n\trc.PreVoteDisabled = true", "consensus", "TestPreVoteIsRecognised"},
 
@@ -159,7 +159,7 @@ var guards = map[string]bug{
 	"a leader must keep a majority of the recorded voters": {"node/serverchanges.go",
 		"if votersAfter < votersBefore && 2*votersAfter <= recordedVoters {", "if votersAfter < votersBefore && 2*votersAfter < -recordedVoters {", "node", "TestLeaderCannotRemove"},
 	"a non-voter cannot make the leader step down repeatedly": {"consensus/calls.go",
-		"known && time.Since(last) < unseatEvery {", "known && time.Since(last) < 0 {", "consensus", "TestServerWithoutAVoteCannotKeep"},
+		"known && time.Since(last) < stepDownInterval {", "known && time.Since(last) < 0 {", "consensus", "TestServerWithoutAVoteCannotKeep"},
 	"a configuration change after many reports can still be validated": {"store/foresee.go",
 		"if !touchesNodes(&entries[i]) {", "if false {", "store", "TestForeseeNodesWorks"},
 

@@ -33,7 +33,7 @@ func TestProgramsCanBeMixedUntilProtocolIsRaised(t *testing.T) {
 	n.wantResult(oldProgram, profile, "", "rules", "publish", n.writeRuleSetNumber(2), "--activate", "--yes")
 	n.wantResult(newProgram, profile, "", "rules", "publish", n.writeRuleSetNumber(3), "--activate", "--yes")
 	if protocol < 5 {
-		n.wantResult(newProgram, "one", fmt.Sprintf("this needs protocol 5, and the network has %d in force; publish a rule set without the rule", protocol), "rules", "off", "stop-large", "--yes")
+		n.wantResult(newProgram, "one", fmt.Sprintf("this needs protocol 5, but the network uses protocol %d; publish a rule set without the rule", protocol), "rules", "off", "stop-large", "--yes")
 		n.wantResult(newProgram, "one", "use risknet rules activate 2", "rules", "rollback", "2", "--yes")
 	}
 	n.wantEqualRoots(newProgram)
@@ -51,7 +51,7 @@ func TestProgramsCanBeMixedUntilProtocolIsRaised(t *testing.T) {
 	for protocol++; protocol <= latestProtocol; protocol++ {
 		n.wantResult(newProgram, "hub", "", "cluster", "protocol", "--raise", fmt.Sprint(protocol), "--yes")
 	}
-	n.wantResult(newProgram, "one", "a new rule set needs 2 keys of the hub, and you sign with 1", "rules", "publish", n.writeRuleSetNumber(4), "--activate", "--yes")
+	n.wantResult(newProgram, "one", "a new rule set must be signed with 2 hub keys, but you are using only 1", "rules", "publish", n.writeRuleSetNumber(4), "--activate", "--yes")
 	n.wantResult(newProgram, "one", "", "rules", "rollback", "2", "--yes")
 	n.wantResult(newProgram, "one", "", "rules", "off", "stop-large", "--yes")
 	n.wantResult(newProgram, "hub", "", "rules", "publish", n.writeRuleSetNumber(4), "--activate", "--yes")
