@@ -41,7 +41,7 @@ func TestMessagesThatWouldStopRaftAreRefused(t *testing.T) {
 		{"an unknown type", entries(&raft.Log{Index: 5, Type: 99}), "type 99 is unknown"},
 		{"a type of old", entries(&raft.Log{Index: 5, Type: raft.LogAddPeerDeprecated}), "type 2 is unknown"},
 		{"a configuration that does not decode", entries(&raft.Log{Index: 5, Type: raft.LogConfiguration, Data: []byte{0xc1}}), "configuration"},
-		{"a configuration of nobody", entries(&raft.Log{Index: 5, Type: raft.LogConfiguration, Data: nobody}), "has no servers"},
+		{"a configuration of nobody", entries(&raft.Log{Index: 5, Type: raft.LogConfiguration, Data: nobody}), "no servers are listed"},
 		{"a payload that is not admitted", entries(command(5, "future")), "too far ahead"},
 		{"a payload that is too long", entries(&raft.Log{Index: 5, Data: make([]byte, MaxPayload+1)}), "the limit is"},
 		{"an image for which there is no room", image(1, 1001, conf), "image of 1001 bytes: the disk"},

@@ -7,16 +7,16 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// checkSender refuses a message if its peer may not act as the server that it names, or if this
-// server may not send such a message.
+// checkSender verifies that peer may act as the sender listed in the message header, and that the
+// sender may send this type of message.
 func (t *transport) checkSender(peer Peer, command any) error {
-	from, ok := headerOf(command)
+	header, ok := headerOf(command)
 	if !ok {
-		return fmt.Errorf("a message of type %T is unknown", command)
+		return fmt.Errorf("unknown message type %T", command)
 	}
-	server := string(from.ID)
+	server := string(header.ID)
 	if server == "" || server == t.id {
-		return errors.New("the message has no sender, or has this server as its sender")
+		return errors.New("the message's sender id is empty or is this server's own id")
 	}
 	if err := peer.SpeaksFor(server); err != nil {
 		return err
@@ -24,7 +24,7 @@ func (t *transport) checkSender(peer Peer, command any) error {
 	if err := t.checkRole(server, command); err != nil {
 		return err
 	}
-	return t.checkPlace(peer, server, string(from.Addr))
+	return t.checkPlace(peer, server, string(header.Addr))
 }
 
 func (t *transport) checkRole(server string, command any) error {
@@ -39,9 +39,9 @@ func (t *transport) checkRole(server string, command any) error {
 	return nil
 }
 
-// checkCandidate refuses requests for votes by servers that have no vote. Raft would not vote for
-// them, but would accept their higher term, and the leader would step down. A server that knows no
-// network accepts all requests.
+// checkCandidate rejects vote requests from non-voters. Raft would not vote for a non-voter, but it
+// would adopt the higher term, which makes the leader step down. If this server has no
+// configuration yet, it accepts all requests.
 func (t *transport) checkCandidate(server string) error {
 	servers := t.known()
 	if len(servers) == 0 {
@@ -52,11 +52,12 @@ func (t *transport) checkCandidate(server string) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("%s has no vote, so it cannot ask for one", server)
+	return fmt.Errorf("%s has no vote, so it cannot be a candidate", server)
 }
 
-// checkPlace refuses a server that sends from an address other than the configured one. The others
-// can reach it only there, so the sender may be a copy, and cannot lead them.
+// checkAddress verifies that the sender is at its configured address. Other servers can reach it
+// only at that address. A sender elsewhere may be a duplicate of the real server and must not
+// become the leader.
 func (t *transport) checkPlace(peer Peer, server, address string) error {
 	if t.placed == nil || address == "" {
 		return nil
@@ -69,7 +70,7 @@ func (t *transport) checkPlace(peer Peer, server, address string) error {
 	return nil
 }
 
-// known returns the newest configuration that this server knows.
+// knownServers returns the servers in the latest configuration.
 func (t *transport) known() []Server {
 	if servers := t.servers.Load(); servers != nil {
 		return (*servers)()
@@ -77,9 +78,9 @@ func (t *transport) known() []Server {
 	return nil
 }
 
-// checkLeader refuses entries and images from servers that do not lead. A server that knows no
-// network accepts any leader: it cannot ask anybody and has nothing to lose, and the caller
-// verifies the data.
+// checkLeader rejects entries and images (snapshots) unless they come from the leader. If this
+// server has no configuration yet, it accepts any leader, because it has no peers to ask and no
+// data to lose. The application still verifies the data.
 func (t *transport) checkLeader(server string, term uint64) error {
 	if len(t.known()) == 0 {
 		t.claims.found(server, term)
@@ -88,7 +89,7 @@ func (t *transport) checkLeader(server string, term uint64) error {
 	return t.claims.lead(server, term)
 }
 
-// checkHandOver refuses an order to take over leadership, unless the leader has sent it.
+// checkHandOver rejects a leadership transfer unless it comes from the current leader.
 func (t *transport) checkHandOver(server string) error {
 	if t.claims.vouch == nil {
 		return nil
@@ -96,7 +97,7 @@ func (t *transport) checkHandOver(server string) error {
 	t.claims.mu.Lock()
 	defer t.claims.mu.Unlock()
 	if t.claims.leader != server {
-		return fmt.Errorf("%s does not lead, so it has nothing to hand over", server)
+		return fmt.Errorf("%s is not the leader, so it cannot transfer leadership", server)
 	}
 	return nil
 }

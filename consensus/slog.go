@@ -13,8 +13,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// levelTrace is below slog's lowest named level. So raft's traces are logged only if the level is
-// set by number.
+// levelTrace is below slog's lowest named level, so raft's trace messages appear only if the log
+// level is set numerically.
 const levelTrace = slog.LevelDebug - 4
 
 var slogLevels = map[hclog.Level]slog.Level{
@@ -36,20 +36,22 @@ type raftLogger struct {
 
 var _ hclog.Logger = (*raftLogger)(nil)
 
-func newRaftLogger(to *slog.Logger) *raftLogger { return &raftLogger{to: to, repeats: &repeatFilter{}} }
+func newRaftLogger(out *slog.Logger) *raftLogger {
+	return &raftLogger{to: out, repeats: &repeatFilter{}}
+}
 
-func (b *raftLogger) Log(level hclog.Level, msg string, args ...any) {
+func (l *raftLogger) Log(level hclog.Level, msg string, args ...any) {
 	ctx := context.Background()
-	l := slogLevels[level]
+	slogLevel := slogLevels[level]
 	if connectionErrors[msg] && isClosed(args) || isLogged(msg, args) {
-		l = min(l, slog.LevelDebug)
+		slogLevel = min(slogLevel, slog.LevelDebug)
 	}
-	if !b.to.Enabled(ctx, l) {
+	if !l.to.Enabled(ctx, slogLevel) {
 		return
 	}
 	args = readable(args)
-	if l > slog.LevelDebug {
-		allowed, skipped := b.repeats.allow(msg, args)
+	if slogLevel > slog.LevelDebug {
+		allowed, skipped := l.repeats.allow(msg, args)
 		if !allowed {
 			return
 		}
@@ -57,18 +59,20 @@ func (b *raftLogger) Log(level hclog.Level, msg string, args ...any) {
 			args = append(args, "repeated", skipped)
 		}
 	}
-	b.to.Log(ctx, l, msg, args...)
+	l.to.Log(ctx, slogLevel, msg, args...)
 }
 
-// connectionErrors are raft's errors about a connection that it serves. A peer that stops normally
-// closes several connections, and that is no error here.
+// connectionErrors holds raft's log messages about failed incoming connections. A peer closes
+// several connections during a normal shutdown, so Log demotes these messages to debug level if the
+// connection was simply closed.
 var connectionErrors = map[string]bool{
 	"failed to decode incoming command": true,
 	"failed to flush response":          true,
 }
 
-// isLogged recognises raft's lines about faults that faultLog has logged. "failed to contact"
-// follows from them: a leader counts the servers that have not answered lately.
+// isAlreadyLogged reports whether a raft log line repeats a failure that faultLog has already
+// logged. The message "failed to contact" always counts as a repeat, because it is only a
+// consequence of such failures.
 func isLogged(msg string, args []any) bool {
 	for _, arg := range args {
 		err, ok := arg.(error)
@@ -79,8 +83,7 @@ func isLogged(msg string, args []any) bool {
 	return msg == "failed to contact"
 }
 
-// isClosed reports whether the arguments have an error that means that one side has closed a
-// connection.
+// isClosed reports whether args contains an error caused by a closed connection.
 func isClosed(args []any) bool {
 	for _, arg := range args {
 		err, ok := arg.(error)
@@ -92,7 +95,7 @@ func isClosed(args []any) bool {
 	return false
 }
 
-// readable formats the values that raft leaves for the logger to format.
+// expandFormats returns a copy of args with each hclog.Format value rendered as a string.
 func readable(args []any) []any {
 	out := make([]any, len(args))
 	for i, arg := range args {
@@ -104,57 +107,57 @@ func readable(args []any) []any {
 	return out
 }
 
-func (b *raftLogger) Trace(msg string, args ...any) { b.Log(hclog.Trace, msg, args...) }
-func (b *raftLogger) Debug(msg string, args ...any) { b.Log(hclog.Debug, msg, args...) }
-func (b *raftLogger) Info(msg string, args ...any)  { b.Log(hclog.Info, msg, args...) }
-func (b *raftLogger) Warn(msg string, args ...any)  { b.Log(hclog.Warn, msg, args...) }
-func (b *raftLogger) Error(msg string, args ...any) { b.Log(hclog.Error, msg, args...) }
+func (l *raftLogger) Trace(msg string, args ...any) { l.Log(hclog.Trace, msg, args...) }
+func (l *raftLogger) Debug(msg string, args ...any) { l.Log(hclog.Debug, msg, args...) }
+func (l *raftLogger) Info(msg string, args ...any)  { l.Log(hclog.Info, msg, args...) }
+func (l *raftLogger) Warn(msg string, args ...any)  { l.Log(hclog.Warn, msg, args...) }
+func (l *raftLogger) Error(msg string, args ...any) { l.Log(hclog.Error, msg, args...) }
 
-func (b *raftLogger) enabled(level hclog.Level) bool {
-	return b.to.Enabled(context.Background(), slogLevels[level])
+func (l *raftLogger) enabled(level hclog.Level) bool {
+	return l.to.Enabled(context.Background(), slogLevels[level])
 }
 
-func (b *raftLogger) IsTrace() bool { return b.enabled(hclog.Trace) }
-func (b *raftLogger) IsDebug() bool { return b.enabled(hclog.Debug) }
-func (b *raftLogger) IsInfo() bool  { return b.enabled(hclog.Info) }
-func (b *raftLogger) IsWarn() bool  { return b.enabled(hclog.Warn) }
-func (b *raftLogger) IsError() bool { return b.enabled(hclog.Error) }
+func (l *raftLogger) IsTrace() bool { return l.enabled(hclog.Trace) }
+func (l *raftLogger) IsDebug() bool { return l.enabled(hclog.Debug) }
+func (l *raftLogger) IsInfo() bool  { return l.enabled(hclog.Info) }
+func (l *raftLogger) IsWarn() bool  { return l.enabled(hclog.Warn) }
+func (l *raftLogger) IsError() bool { return l.enabled(hclog.Error) }
 
-func (b *raftLogger) ImpliedArgs() []any { return b.with }
-func (b *raftLogger) Name() string       { return b.name }
+func (l *raftLogger) ImpliedArgs() []any { return l.with }
+func (l *raftLogger) Name() string       { return l.name }
 
-func (b *raftLogger) With(args ...any) hclog.Logger {
-	with := append(append([]any{}, b.with...), args...)
-	return &raftLogger{to: b.to.With(readable(args)...), name: b.name, with: with, repeats: b.repeats}
+func (l *raftLogger) With(args ...any) hclog.Logger {
+	with := append(append([]any{}, l.with...), args...)
+	return &raftLogger{to: l.to.With(readable(args)...), name: l.name, with: with, repeats: l.repeats}
 }
 
-func (b *raftLogger) Named(name string) hclog.Logger {
-	if b.name != "" {
-		name = b.name + "." + name
+func (l *raftLogger) Named(name string) hclog.Logger {
+	if l.name != "" {
+		name = l.name + "." + name
 	}
-	return b.ResetNamed(name)
+	return l.ResetNamed(name)
 }
 
-func (b *raftLogger) ResetNamed(name string) hclog.Logger {
-	return &raftLogger{to: b.to, name: name, with: b.with, repeats: b.repeats}
+func (l *raftLogger) ResetNamed(name string) hclog.Logger {
+	return &raftLogger{to: l.to, name: name, with: l.with, repeats: l.repeats}
 }
 
-// SetLevel does nothing, because the slog handler has the level.
-func (b *raftLogger) SetLevel(hclog.Level) {}
+// SetLevel does nothing, because the slog handler controls the level.
+func (l *raftLogger) SetLevel(hclog.Level) {}
 
-func (b *raftLogger) GetLevel() hclog.Level {
+func (l *raftLogger) GetLevel() hclog.Level {
 	for level := hclog.Trace; level < hclog.Off; level++ {
-		if b.enabled(level) {
+		if l.enabled(level) {
 			return level
 		}
 	}
 	return hclog.Off
 }
 
-func (b *raftLogger) StandardLogger(*hclog.StandardLoggerOptions) *log.Logger {
-	return slog.NewLogLogger(b.to.Handler(), slog.LevelInfo)
+func (l *raftLogger) StandardLogger(*hclog.StandardLoggerOptions) *log.Logger {
+	return slog.NewLogLogger(l.to.Handler(), slog.LevelInfo)
 }
 
-func (b *raftLogger) StandardWriter(opts *hclog.StandardLoggerOptions) io.Writer {
-	return b.StandardLogger(opts).Writer()
+func (l *raftLogger) StandardWriter(opts *hclog.StandardLoggerOptions) io.Writer {
+	return l.StandardLogger(opts).Writer()
 }

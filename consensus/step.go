@@ -9,35 +9,35 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// With a forged configuration, somebody could take over the network for ever. So a
-// server accepts a configuration only if it differs from the previous one in one server,
-// and if a new server has no vote. Config.Permit can refuse more. It decides by the
-// machine's state just before the change, which is the same on every server.
+// A forged configuration could let an attacker take over the network permanently. A server
+// therefore accepts a new configuration only if at most one server changes. This is called a step.
+// A server that is added must start as a non-voter. Config.Permit can impose further restrictions.
+// Its decision is based on the state just before the change, which is the same on every server.
 
-// checkStep refuses a configuration that changes more than one server.
+// checkStep verifies that the change from before to after is a valid step.
 func checkStep(before, after []Server) error {
 	if len(before) == 0 {
 		if len(after) != 1 || !after[0].Voter {
-			return fmt.Errorf("configuration: a network begins with one voter, not with %d servers", len(after))
+			return fmt.Errorf("configuration: a new network must consist of exactly one server, a voter (servers found: %d)", len(after))
 		}
 		return nil
 	}
 	ids, addresses, changed, voters := map[string]bool{}, map[string]bool{}, 0, 0
 	for _, s := range after {
 		if ids[s.ID] || addresses[s.Address] {
-			return fmt.Errorf("configuration: server %s or its address %s is there twice", s.ID, s.Address)
+			return fmt.Errorf("configuration: server %s or its address %s is listed twice", s.ID, s.Address)
 		}
 		ids[s.ID], addresses[s.Address] = true, true
 		if s.Voter {
 			voters++
 		}
-		was, known := find(before, s.ID)
+		old, known := find(before, s.ID)
 		switch {
 		case !known && s.Voter:
-			return fmt.Errorf("configuration: server %s is new and has a vote", s.ID)
-		case was.Voter != s.Voter && was.Address != s.Address && known:
-			return fmt.Errorf("configuration: server %s moves, and its vote changes", s.ID)
-		case s != was:
+			return fmt.Errorf("configuration: new server %s must join as a non-voter", s.ID)
+		case old.Voter != s.Voter && old.Address != s.Address && known:
+			return fmt.Errorf("configuration: server %s cannot change both its address and its voting status in one step", s.ID)
+		case s != old:
 			changed++
 		}
 	}
@@ -47,13 +47,13 @@ func checkStep(before, after []Server) error {
 		}
 	}
 	if changed > 1 || voters == 0 {
-		return fmt.Errorf("configuration: %d servers change at a time, and %d voters are left", changed, voters)
+		return fmt.Errorf("configuration: only one server may change at a time, and at least one voter must remain (servers changed: %d, voters left: %d)", changed, voters)
 	}
 	return nil
 }
 
-// checkSteps checks each configuration in a leader's message. It sets gap if the message does not
-// continue this server's log. Raft would not accept such a message.
+// checkSteps checks each configuration in a leader's message. It returns gap = true if the entries
+// do not follow on from this server's log, in which case raft would reject the message anyway.
 func (r *Replica) checkSteps(c *raft.AppendEntriesRequest) (gap bool, err error) {
 	if gap, err = r.isGap(c); gap || err != nil {
 		return gap, err
@@ -69,16 +69,17 @@ func (r *Replica) checkSteps(c *raft.AppendEntriesRequest) (gap bool, err error)
 	return false, nil
 }
 
-// isGap reports whether this server lacks the entry before those of a message, or has another entry
-// there. If both have the same index and term, all earlier entries are the same too. An applied
-// entry can differ only if the network was recovered from an older state. Raft then goes back until
-// its leader sends an image, so it must not get an error instead.
+// isGap reports whether the entry at c.PrevLogEntry is missing from this server's log or has a
+// different term. If the index and term match, all earlier entries match too. An applied entry can
+// differ only if the network was recovered from an older state. That case must be reported as a
+// gap, not as an error, so that the leader retries with earlier entries and eventually sends an
+// image (a snapshot).
 func (r *Replica) isGap(c *raft.AppendEntriesRequest) (bool, error) {
-	at := r.delivery.machine.Position()
-	if c.PrevLogEntry == at.Index {
-		return c.PrevLogTerm != at.Term, nil
+	applied := r.delivery.machine.Position()
+	if c.PrevLogEntry == applied.Index {
+		return c.PrevLogTerm != applied.Term, nil
 	}
-	if c.PrevLogEntry < at.Index {
+	if c.PrevLogEntry < applied.Index {
 		var entry raft.Log
 		err := r.disk.GetLog(c.PrevLogEntry, &entry)
 		if errors.Is(err, raft.ErrLogNotFound) {
@@ -96,11 +97,11 @@ func (r *Replica) isGap(c *raft.AppendEntriesRequest) (bool, error) {
 }
 
 func (r *Replica) checkOneStep(c *raft.AppendEntriesRequest, i int) error {
-	at, entry := r.delivery.machine.Position(), c.Entries[i]
-	if at.Index >= entry.Index {
-		return nil // it is applied already, and the log refuses a different one
+	applied, entry := r.delivery.machine.Position(), c.Entries[i]
+	if applied.Index >= entry.Index {
+		return nil // already applied; the log rejects any conflicting entry
 	}
-	before, pending, err := r.leadingTo(at, c, i)
+	before, pending, err := r.leadingTo(applied, c, i)
 	if err != nil {
 		return err
 	}
@@ -118,14 +119,15 @@ func (r *Replica) checkOneStep(c *raft.AppendEntriesRequest, i int) error {
 	return nil
 }
 
-// leadingTo returns the configuration before the i-th entry of a message, and the entries between a
-// position and this one, from our log and from the message.
-func (r *Replica) leadingTo(at Position, c *raft.AppendEntriesRequest, i int) (before []Server, pending []Entry, err error) {
-	if before, err = at.Servers(); err != nil {
+// configBefore returns the configuration in effect just before c.Entries[i]. It also returns the
+// pending entries, which come after the applied position and before c.Entries[i]. They are read
+// from the local log and from the message.
+func (r *Replica) leadingTo(applied Position, c *raft.AppendEntriesRequest, i int) (before []Server, pending []Entry, err error) {
+	if before, err = applied.Servers(); err != nil {
 		return nil, nil, err
 	}
 	index := c.Entries[i].Index
-	for n := at.Index + 1; n < index; n++ {
+	for n := applied.Index + 1; n < index; n++ {
 		entry := new(raft.Log)
 		if n > c.PrevLogEntry {
 			entry = c.Entries[n-c.PrevLogEntry-1]
@@ -145,44 +147,47 @@ func (r *Replica) leadingTo(at Position, c *raft.AppendEntriesRequest, i int) (b
 	return before, pending, nil
 }
 
-// takeSteps passes a message with configurations to raft, and waits for the answer before the next
-// message. The reason is that the next configuration is compared with this one.
+// forwardSteps checks a message that contains configurations and passes it to raft. It waits for
+// the response, because the configuration in the next message must be compared with the result of
+// this one. It returns false if the transport is closed.
 func (t *transport) takeSteps(rpc raft.RPC, c *raft.AppendEntriesRequest) bool {
 	r := t.replica.Load()
 	if r == nil {
-		rpc.Respond(nil, errors.New("this server is only just starting"))
+		rpc.Respond(nil, errors.New("this server is still starting"))
 		return true
 	}
 	gap, err := r.checkSteps(c)
 	switch {
 	case err != nil:
-		t.log.Warn("a configuration is refused", "from", string(c.ID), "error", err)
+		t.log.Warn("rejected a configuration change", "from", string(c.ID), "error", err)
 		rpc.Respond(nil, err)
 		return true
-	case gap: // the same answer as that of raft
+	case gap: // respond as raft itself would
 		rpc.Respond(&raft.AppendEntriesResponse{Term: r.raft.CurrentTerm(), LastLog: r.raft.LastIndex(), NoRetryBackoff: true}, nil)
 		return true
 	}
-	answer := make(chan raft.RPCResponse, 1)
-	if !t.deliver(raft.RPC{Command: c, RespChan: answer}) {
+	replies := make(chan raft.RPCResponse, 1)
+	if !t.deliver(raft.RPC{Command: c, RespChan: replies}) {
 		rpc.Respond(nil, raft.ErrTransportShutdown)
 		return false
 	}
 	select {
-	case said := <-answer:
-		rpc.Respond(said.Response, said.Error)
+	case reply := <-replies:
+		rpc.Respond(reply.Response, reply.Error)
 		return true
 	case <-t.done:
 		return false
 	}
 }
 
+// hasStep reports whether the message contains a configuration entry.
 func hasStep(c *raft.AppendEntriesRequest) bool {
 	return slices.ContainsFunc(c.Entries, func(e *raft.Log) bool { return e.Type == raft.LogConfiguration })
 }
 
-// runAlone waits until all proposals are applied, and then changes the configuration. Nothing is
-// proposed meanwhile, because the other servers check the change with the state just before it.
+// runExclusive waits until all proposals are applied, then calls step to change the configuration.
+// It blocks new proposals meanwhile, because the other servers check the change against the state
+// just before it.
 func (r *Replica) runAlone(ctx context.Context, step func() error) error {
 	taken := 0
 	defer func() {

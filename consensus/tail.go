@@ -34,16 +34,16 @@ type segmentScan struct {
 	end     int64    // end of the last complete append
 	// index is the file offset of the index frame's payload, or zero if the file has no index.
 	index   int64
-	isValid bool // the checksum of the last complete append matches
+	isValid bool // whether the checksum of the last complete append matches
 }
 
-// lastIndex returns the raft index of the file's last entry. base is the raft index of its first
-// entry.
+// lastIndex returns the raft index of the file's last entry, given that its first entry has index
+// base.
 func (s *segmentScan) lastIndex(base uint64) uint64 { return base + uint64(len(s.offsets)) - 1 }
 
 // scanSegment reads a log file up to the end of its last complete append. An append is complete if
-// its checksum matches or if another append follows it. The second condition holds because a write
-// starts only after the previous write is on disk.
+// its checksum matches or if another append follows it. A later append is sufficient proof because
+// a write starts only after the previous write is on disk.
 func scanSegment(file io.ReaderAt) (complete segmentScan, err error) {
 	in := &frameReader{in: bufio.NewReaderSize(io.NewSectionReader(file, 0, math.MaxInt64), 1<<20)}
 	var offsets []uint32
@@ -161,9 +161,9 @@ func repairIndex(file types.WritableFile, indexOffset int64, offsets []uint32) e
 	return file.Sync()
 }
 
-// isIndex reports whether the file contains a plausible index at indexOffset. The index must have
-// one offset per entry. The offsets must start right after the file header, increase, and stay
-// below indexOffset.
+// hasPlausibleIndex reports whether the data at indexOffset looks like an index. The index must
+// have one offset per entry. The first offset must point just past the file header, and the offsets
+// must increase and stay below indexOffset.
 func isIndex(file io.ReaderAt, indexOffset int64, entryCount uint64) (bool, error) {
 	in := bufio.NewReaderSize(io.NewSectionReader(file, indexOffset, 4*int64(entryCount)), 1<<16)
 	previous := uint32(0)

@@ -13,7 +13,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// streamLayer opens connections for raft's own messages. Incoming connections come through doors.
+// streamLayer opens outgoing connections for raft. Incoming connections are handled separately, by
+// the doors type.
 type streamLayer struct {
 	dial      Dialer
 	advertise string
@@ -22,10 +23,10 @@ type streamLayer struct {
 	peer      func(ctx context.Context, conn net.Conn) (Peer, error)
 }
 
-// Addr returns the address that peers use, and not the one on which we listen.
+// Addr returns the advertised address, which may differ from the listen address.
 func (s streamLayer) Addr() net.Addr { return address(s.advertise) }
 
-// Accept never returns a connection.
+// Accept blocks until the layer is closed. It never returns a connection.
 func (s streamLayer) Accept() (net.Conn, error) {
 	<-s.closed
 	return nil, net.ErrClosed
@@ -36,13 +37,13 @@ func (s streamLayer) Close() error {
 	return nil
 }
 
-// Dial connects to a target from meantFor. The server at this address must be the one for which the
-// connection is meant.
-func (s streamLayer) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
+// Dial connects to target, which combines a server id and an address (see meantFor). It fails
+// unless the peer at that address is authorized to use that id.
+func (s streamLayer) Dial(target raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
-	id, at := splitTarget(to)
-	conn, err := s.dial(ctx, at)
+	id, addr := splitTarget(target)
+	conn, err := s.dial(ctx, addr)
 	if err != nil {
 		return nil, err
 	}
@@ -64,9 +65,9 @@ type address string
 func (address) Network() string  { return "tcp" }
 func (a address) String() string { return string(a) }
 
-// transport is raft's network transport. It also checks incoming messages, and records which
-// servers answer. NetworkTransport is embedded, because raft uses pre-votes only if the type has
-// these methods.
+// transport wraps raft's network transport. It validates incoming messages and records which
+// servers respond. NetworkTransport is embedded so that transport implements raft.WithPreVote;
+// otherwise raft would not use pre-votes.
 type transport struct {
 	*raft.NetworkTransport
 	id       string
@@ -84,28 +85,28 @@ type transport struct {
 	checked  chan raft.RPC
 	done     chan struct{}
 	once     sync.Once
-	closing  sync.Mutex // held while done is closed, and while raft starts a goroutine
-	conns    *Gate      // has all connections, so that Close can end them
-	aside    Gate       // is cut while this server lets others lead
+	closing  sync.Mutex // serializes closing done with goUnlessClosed
+	conns    *Gate      // tracks all connections, so that Close can close them
+	aside    Gate       // disconnects this server during standAside
 	work     sync.WaitGroup
 	refused  atomic.Uint64 // number of connections that were meant for another server
 
 	misdirected func(id string)
 
 	doors     *doors
-	beat      atomic.Pointer[func(raft.RPC)] // raft's handler for heartbeats, which do not go through its queue
+	beat      atomic.Pointer[func(raft.RPC)] // raft's heartbeat handler; bypasses its queue
 	claims    *claims
 	servers   atomic.Pointer[func() []Server] // the newest configuration that raft knows
-	replica   atomic.Pointer[Replica]         // once raft runs
+	replica   atomic.Pointer[Replica]         // nil until raft has started
 	ioTimeout time.Duration
 }
 
 var _ raft.WithPreVote = (*transport)(nil)
 
-// newTransport returns the transport of a replica. Besides the caller's gate, it uses one of the
-// replica.
+// newTransport returns the transport for r. Every connection passes through four gates, each of
+// which can cut it: cfg.Gate, the disk's gate, t.aside and t.conns.
 func newTransport(r *Replica, logger *raftLogger) *transport {
-	cfg, own, conns := &r.cfg, &r.disk.gate, new(Gate)
+	cfg, diskGate, conns := &r.cfg, &r.disk.gate, new(Gate)
 	t := &transport{
 		id:          cfg.ID,
 		log:         logger,
@@ -124,7 +125,7 @@ func newTransport(r *Replica, logger *raftLogger) *transport {
 	}
 	t.claims = &claims{vouch: cfg.Vouch, mine: t.terms.known.Load, quit: t.done, work: &t.work, asking: map[string]bool{}, asked: map[string]time.Time{}}
 	stream := streamLayer{
-		dial:      conns.Dialer(t.aside.Dialer(own.Dialer(cfg.Gate.Dialer(cfg.Dial)))),
+		dial:      conns.Dialer(t.aside.Dialer(diskGate.Dialer(cfg.Gate.Dialer(cfg.Dial)))),
 		advertise: cfg.Advertise,
 		closed:    make(chan struct{}),
 		once:      new(sync.Once),
@@ -139,13 +140,13 @@ func newTransport(r *Replica, logger *raftLogger) *transport {
 		MsgpackUseNewTimeFormat: true,
 	})
 	t.doors = &doors{t: t, peer: cfg.Peer, patience: cfg.IOTimeout, open: map[string]*door{},
-		listener: conns.Listener(t.aside.Listener(own.Listener(cfg.Gate.Listener(cfg.Listener))))}
+		listener: conns.Listener(t.aside.Listener(diskGate.Listener(cfg.Gate.Listener(cfg.Listener))))}
 	t.work.Go(t.doors.accept)
 	return t
 }
 
-// checkAddressee refuses connections that are meant for another server. Most of them are meant for
-// the former id of this server, from before it lost its disk.
+// checkAddressee rejects connections that are meant for another server. Usually the peer is dialing
+// the id that this server had before it lost its disk.
 func (t *transport) checkAddressee(id string) error {
 	if id == t.id {
 		return nil
@@ -154,18 +155,19 @@ func (t *transport) checkAddressee(id string) error {
 	if t.misdirected != nil {
 		t.misdirected(id)
 	}
-	t.log.Warn("a connection is meant for another server and is refused", "meant", id)
+	t.log.Warn("refused a connection meant for another server", "meant", id)
 	return errMisdirected
 }
 
 // Consumer returns the channel with the messages that have passed all checks.
 func (t *transport) Consumer() <-chan raft.RPC { return t.checked }
 
-// SetHeartbeatHandler stores raft's handler for heartbeats. The doors call it after the checks.
+// SetHeartbeatHandler stores raft's heartbeat handler, which is called only for heartbeats that
+// pass validation.
 func (t *transport) SetHeartbeatHandler(handle func(raft.RPC)) { t.beat.Store(&handle) }
 
-// heartbeat passes a heartbeat to raft without its queue. So a leader is heard even while this
-// server is busy writing.
+// heartbeat validates a heartbeat and passes it directly to raft, bypassing raft's queue.
+// Heartbeats are therefore handled even while this server is busy writing.
 func (t *transport) heartbeat(from *door, rpc raft.RPC) {
 	if err := t.checkMessage(from, rpc.Command); err != nil {
 		rpc.Respond(nil, err)
@@ -178,6 +180,7 @@ func (t *transport) heartbeat(from *door, rpc raft.RPC) {
 	t.deliver(rpc)
 }
 
+// receiveLoop validates and forwards the messages from one peer.
 func (t *transport) guard(from *door) {
 	incoming := from.raft.Consumer()
 	for {
@@ -198,7 +201,7 @@ func (t *transport) guard(from *door) {
 	}
 }
 
-// forward passes on a message that was checked.
+// forward passes a validated message to raft. It returns false if the transport is closed.
 func (t *transport) forward(rpc raft.RPC) bool {
 	switch c := rpc.Command.(type) {
 	case *raft.RequestVoteRequest:
@@ -222,25 +225,26 @@ func (t *transport) deliver(rpc raft.RPC) bool {
 	}
 }
 
-// noteVote records the vote in raft's answer.
+// watchVote returns a copy of rpc that intercepts raft's response and records the vote if it was
+// granted.
 func (t *transport) noteVote(c *raft.RequestVoteRequest, rpc raft.RPC) raft.RPC {
-	answer := make(chan raft.RPCResponse, 1)
-	onward := rpc
-	onward.RespChan = answer
+	replies := make(chan raft.RPCResponse, 1)
+	intercepted := rpc
+	intercepted.RespChan = replies
 	t.work.Go(func() {
 		select {
-		case said := <-answer:
-			if vote, ok := said.Response.(*raft.RequestVoteResponse); ok && said.Error == nil && vote.Granted {
+		case reply := <-replies:
+			if vote, ok := reply.Response.(*raft.RequestVoteResponse); ok && reply.Error == nil && vote.Granted {
 				t.claims.vote(string(c.ID), c.Term)
 			}
-			rpc.RespChan <- said
+			rpc.RespChan <- reply
 		case <-t.done:
 		}
 	})
-	return onward
+	return intercepted
 }
 
-// checkMessage runs all checks before raft gets a message.
+// checkMessage validates the sender and content of a message before it reaches raft.
 func (t *transport) checkMessage(from *door, command any) error {
 	if err := t.checkSender(from.peer, command); err != nil {
 		return err
@@ -248,8 +252,8 @@ func (t *transport) checkMessage(from *door, command any) error {
 	return t.check(command)
 }
 
-// refuse answers with an error. If an image is still arriving, refuse reads it to its end first,
-// because its bytes must not be taken for the next message.
+// refuse responds with an error. If the request carries an image (a snapshot), refuse first drains
+// the remaining bytes, so that they are not mistaken for the next message.
 func (t *transport) refuse(rpc raft.RPC, err error) {
 	if rpc.Reader == nil {
 		rpc.Respond(nil, err)
@@ -257,12 +261,12 @@ func (t *transport) refuse(rpc raft.RPC, err error) {
 	}
 	t.log.Warn("an image is refused", "error", err)
 	t.work.Go(func() {
-		_, _ = io.Copy(io.Discard, rpc.Reader) // ends with the connection
+		_, _ = io.Copy(io.Discard, rpc.Reader) // also returns if the connection closes
 		rpc.Respond(nil, err)
 	})
 }
 
-// check refuses messages that would make raft panic, and entries that the caller does not admit.
+// checkContent rejects messages that would make raft panic, and entries that Config.Admit rejects.
 // Raft itself accepts any message that it can decode.
 func (t *transport) check(command any) error {
 	if err := t.terms.within(termOf(command)); err != nil {
@@ -280,14 +284,14 @@ func (t *transport) check(command any) error {
 				return errors.New("append: entries are not consecutive")
 			}
 			if entry.Term > c.Term {
-				return fmt.Errorf("append: entry %d: term %d is above its leader's, %d", entry.Index, entry.Term, c.Term)
+				return fmt.Errorf("append: entry %d: term %d is higher than the leader's term %d", entry.Index, entry.Term, c.Term)
 			}
 			if err := t.checkEntry(c, entry); err != nil {
 				return fmt.Errorf("append: entry %d: %w", entry.Index, err)
 			}
 		}
 	case *raft.TimeoutNowRequest:
-		return t.unfit() // otherwise this server would lead, and hand over again at once
+		return t.unfit() // an unfit server would only have to transfer leadership again
 	case *raft.InstallSnapshotRequest:
 		if err := t.held(); err != nil {
 			return err
@@ -305,7 +309,8 @@ func (t *transport) check(command any) error {
 	return nil
 }
 
-// notAdmitted is part of the error text by which a leader recognises that its entry was refused.
+// notAdmitted appears in the error for a rejected entry. The leader looks for this text to detect
+// the rejection.
 const notAdmitted = "the entry is not admitted"
 
 func (t *transport) checkEntry(c *raft.AppendEntriesRequest, entry *raft.Log) error {
@@ -333,7 +338,7 @@ func (t *transport) checkEntry(c *raft.AppendEntriesRequest, entry *raft.Log) er
 	return fmt.Errorf("type %d is unknown", entry.Type)
 }
 
-// decodeConfiguration is raft's DecodeConfiguration with an error instead of a panic.
+// decodeConfiguration is like raft.DecodeConfiguration, but returns an error instead of panicking.
 func decodeConfiguration(data []byte) (c raft.Configuration, err error) {
 	defer func() {
 		if r := recover(); r != nil {
@@ -345,14 +350,14 @@ func decodeConfiguration(data []byte) (c raft.Configuration, err error) {
 	}
 	c = raft.DecodeConfiguration(data)
 	if len(c.Servers) == 0 {
-		return c, errors.New("configuration: has no servers")
+		return c, errors.New("configuration: no servers are listed")
 	}
 	return c, nil
 }
 
-// goUnlessClosed starts a goroutine that Close waits for. Raft may still open pipelines while the
-// transport is being closed. No goroutine is started then, because a WaitGroup must not grow from
-// zero while Close waits for it.
+// goUnlessClosed runs f in a goroutine that Close waits for. If the transport is already closing,
+// it does nothing. Raft may still open pipelines at that point, and adding to an empty WaitGroup
+// concurrently with Wait is not allowed.
 func (t *transport) goUnlessClosed(f func()) {
 	t.closing.Lock()
 	defer t.closing.Unlock()
@@ -363,7 +368,8 @@ func (t *transport) goUnlessClosed(f func()) {
 	}
 }
 
-// Close closes the listener and all connections, so that nothing waits for a peer.
+// Close closes the listener and all connections, which unblocks any call that is waiting for a
+// peer.
 func (t *transport) Close() error {
 	t.once.Do(func() {
 		t.closing.Lock()

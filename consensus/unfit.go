@@ -11,12 +11,12 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// handOverEvery is how often a leader that should not lead tries to hand over.
+// handOverInterval is how often an unfit leader tries to transfer leadership.
 const handOverEvery = time.Second
 
 var errSlowDisk = errors.New("the disk is slow")
 
-// held returns the reason why this server accepts nothing new, or nil.
+// held returns an error if Config.Hold currently stops this server from accepting new data.
 func (c *Config) held() error {
 	if c.Hold == nil {
 		return nil
@@ -27,8 +27,8 @@ func (c *Config) held() error {
 	return nil
 }
 
-// unfit returns the reason why this server should not lead, or nil. It may still accept entries
-// from another leader.
+// unfit returns an error if this server should not be the leader. An unfit server may still accept
+// entries from another leader.
 func (c *Config) unfit() error {
 	if err := c.held(); err != nil || c.Unfit == nil {
 		return err
@@ -39,15 +39,15 @@ func (c *Config) unfit() error {
 	return nil
 }
 
-// yield hands over leadership if this leader is unfit or its disk is slow. It tries one voter after
-// the other, because the best one may be unable to lead too.
+// handOverLoop transfers leadership whenever this server is the leader and is unfit or has a slow
+// disk. It tries each voter in turn, because the most up-to-date voter may be unfit too.
 func (r *Replica) yield() {
-	every := time.NewTicker(handOverEvery)
-	defer every.Stop()
+	ticker := time.NewTicker(handOverEvery)
+	defer ticker.Stop()
 	for turn := 0; ; turn++ {
 		reason := error(nil)
 		select {
-		case <-every.C:
+		case <-ticker.C:
 			if r.isRefused() {
 				r.standAside()
 			}
@@ -62,17 +62,17 @@ func (r *Replica) yield() {
 			continue
 		}
 		if turn == 0 || reason == errSlowDisk {
-			r.cfg.Logger.Warn("this server should not lead, so it hands leadership over", "reason", reason)
+			r.cfg.Logger.Warn("transferring leadership because this server is unfit to lead", "reason", reason)
 		}
 		if err := r.handOver(turn); err != nil {
-			r.cfg.Logger.Debug("leadership was not handed over", "error", err)
+			r.cfg.Logger.Debug("failed to transfer leadership", "error", err)
 		}
 	}
 }
 
-// isRefused reports whether so many voters refuse this leader's entries that none can be committed.
-// This can happen if its clock was ahead for a moment. The voters still answer its heartbeats, so
-// no other server would ever lead.
+// isRejectedByVoters reports whether this server is the leader and so many voters reject its
+// entries that nothing can be committed. This can happen if the leader's clock was briefly ahead.
+// The voters still receive heartbeats, so they would never elect a new leader on their own.
 func (r *Replica) isRefused() bool {
 	if r.raft.State() != raft.Leader {
 		return false
@@ -90,15 +90,16 @@ func (r *Replica) isRefused() bool {
 	return voters-r.peers.refusing(others, refusalsCount) < voters/2+1
 }
 
-// refusalsCount is how long a refusal counts. Raft sends the entries again several times a second
-// at first, and later every few seconds.
+// rejectionWindow is how long a voter is considered to be rejecting entries after its last
+// rejection. Raft resends rejected entries several times a second at first, and later every few
+// seconds.
 const refusalsCount = 5 * time.Second
 
-// standAside disconnects this server until the voters that refuse its entries can elect another
-// leader. It cannot hand leadership over to them, because they do not have its last entry. The new
-// leader deletes that entry.
+// standAside disconnects this server long enough for the other voters to elect a new leader. A
+// normal leadership transfer is impossible, because those voters have rejected this server's last
+// entry. The new leader overwrites that entry.
 func (r *Replica) standAside() {
-	r.cfg.Logger.Warn("the others refuse this server's entries: it disconnects for a while, so that one of them can lead")
+	r.cfg.Logger.Warn("other voters are rejecting this server's entries; disconnecting temporarily so that they can elect a new leader")
 	r.trans.aside.Cut()
 	defer r.trans.aside.Heal()
 	select {
@@ -108,29 +109,29 @@ func (r *Replica) standAside() {
 }
 
 func (r *Replica) handOver(turn int) error {
-	heirs := r.heirs()
-	if len(heirs) == 0 {
-		return errors.New("no other voter answers")
+	candidates := r.heirs()
+	if len(candidates) == 0 {
+		return errors.New("no other voter is reachable")
 	}
-	to := heirs[turn%len(heirs)]
+	target := candidates[turn%len(candidates)]
 	ctx, cancel := context.WithTimeout(context.Background(), 2*r.cfg.Election)
 	defer cancel()
 	return r.await(ctx, func() error {
-		return r.raft.LeadershipTransferToServer(raft.ServerID(to.ID), raft.ServerAddress(to.Address)).Error()
+		return r.raft.LeadershipTransferToServer(raft.ServerID(target.ID), raft.ServerAddress(target.Address)).Error()
 	})
 }
 
-// heirs returns the other voters that answer, the one with the longest log first.
+// successors returns the other reachable voters, sorted by log length, longest first.
 func (r *Replica) heirs() []Server {
 	term := r.raft.CurrentTerm()
 	inTouch := r.condition(term).inTouch
-	heirs := slices.DeleteFunc(r.Servers(), func(s Server) bool {
+	candidates := slices.DeleteFunc(r.Servers(), func(s Server) bool {
 		return !s.Voter || s.ID == r.cfg.ID || !inTouch(s.ID)
 	})
-	slices.SortStableFunc(heirs, func(a, b Server) int {
+	slices.SortStableFunc(candidates, func(a, b Server) int {
 		seenA, _ := r.peers.lastSeen(a.ID, term)
 		seenB, _ := r.peers.lastSeen(b.ID, term)
 		return cmp.Compare(seenB.last, seenA.last)
 	})
-	return heirs
+	return candidates
 }

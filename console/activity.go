@@ -16,14 +16,14 @@ import (
 )
 
 const (
-	// activityDays is the number of days for which the page of a subject shows stopped payments.
+	// activityDays is how many days of stopped payments a subject's page shows.
 	activityDays = 30
 	// maxCountedPayments limits how many stopped payments the page counts. The newest are counted
 	// first.
 	maxCountedPayments = 5000
 	// maxShownPayments limits the rows in the page's table of stopped payments.
 	maxShownPayments = 10
-	// activityMaxAge is how long a cached activity stays fresh.
+	// activityMaxAge is how long a cached activity summary stays fresh.
 	activityMaxAge = 20 * time.Second
 )
 
@@ -34,7 +34,7 @@ type activity struct {
 	stoppedCount    int
 	hasMore         bool // there are older stopped payments, which were not counted
 	amounts         map[string]int64
-	fraudCount      int // stopped payments that were fraud or were charged back
+	fraudCount      int // stopped payments later confirmed as fraud or charged back
 	fraudSums       map[string]int64
 	newestDecisions []*apiv1.Decision
 	holds           []*apiv1.Hold // requests to withhold the money for these payments
@@ -42,7 +42,7 @@ type activity struct {
 	errs            []error
 }
 
-// stoppedCounts counts the stopped payments of a day by advice.
+// stoppedCounts counts one day's stopped payments, grouped by the advice they received.
 type stoppedCounts struct{ stepUp, limited, refused uint64 }
 
 func (s *stoppedCounts) add(advice string) {
@@ -58,7 +58,7 @@ func (s *stoppedCounts) add(advice string) {
 
 // activityCache caches the activity of one subject.
 type activityCache struct {
-	subject string // in the form used in URLs
+	subject string // as returned by encodeSubject
 	backgroundValue[*activity]
 }
 
@@ -81,19 +81,19 @@ func (h *searchHandlers) startReadingActivity(s *apiv1.Subject) func(time.Durati
 func (h *searchHandlers) readActivity(ctx context.Context, subject *apiv1.Subject) *activity {
 	result := &activity{amounts: map[string]int64{}, fraudSums: map[string]int64{}}
 	orderIDs, today := map[string]bool{}, startOfDay(wallclock.Now())
-	next, err := h.node.Decisions(ctx, stoppedPaymentsRequest(subject, maxCountedPayments), func(page *apiv1.ListDecisionsResponse) error {
+	nextPage, err := h.node.Decisions(ctx, stoppedPaymentsRequest(subject, maxCountedPayments), func(page *apiv1.ListDecisionsResponse) error {
 		for _, decision := range page.Decisions {
 			result.add(decision, today)
 			orderIDs[decision.Payment.GetTransactionId()] = true
 		}
 		return nil
 	})
-	result.hasMore, result.errs = next != "", append(result.errs, err)
+	result.hasMore, result.errs = nextPage != "", append(result.errs, err)
 	if delete(orderIDs, ""); len(orderIDs) > 0 {
 		result.errs = append(result.errs, h.addHolds(ctx, orderIDs, result))
 	}
-	list, _, err := h.node.OverridesWithoutListing(ctx, maxExceptionsToRead)
-	for _, exception := range list {
+	exceptions, _, err := h.node.OverridesWithoutListing(ctx, maxExceptionsToRead)
+	for _, exception := range exceptions {
 		if exception.Kind == subject.Kind && slices.ContainsFunc(exception.Tokens, func(t *apiv1.AskedListing) bool { return hasToken(subject, t.Token) }) {
 			result.exceptions = append(result.exceptions, exception)
 		}
@@ -144,7 +144,7 @@ func (a *activity) add(decision *apiv1.Decision, today time.Time) {
 	}
 }
 
-// startOfDay returns the start of the day in the local time zone.
+// startOfDay returns local midnight at the start of the day that contains t.
 func startOfDay(t time.Time) time.Time {
 	year, month, day := t.Local().Date()
 	return time.Date(year, month, day, 0, 0, 0, 0, time.Local)
@@ -168,21 +168,21 @@ func (l locale) formatSums(amounts map[string]int64) (texts []string) {
 
 // alertGroupsForListings returns the alerts caused by the given listings. An alert means that an
 // earlier payment would get different advice now.
-func (h *searchHandlers) alertGroupsForListings(pc *pageContext, list []*apiv1.Listing) (groups []*alertGroup, err error) {
+func (h *searchHandlers) alertGroupsForListings(pc *pageContext, listings []*apiv1.Listing) (groups []*alertGroup, err error) {
 	if h.node.Profile().Role() != roleMember && h.node.Profile().Role() != "" {
-		return nil, nil // nodes keep alerts only for members
+		return nil, nil // nodes store alerts only for member institutions
 	}
 	alerts, _, _, err := h.alerts.read(pc.Context(), h.node)
 	for _, g := range groupAlerts(alerts) {
-		if slices.ContainsFunc(list, func(l *apiv1.Listing) bool { return l.Id == g.newest.Listing }) {
+		if slices.ContainsFunc(listings, func(l *apiv1.Listing) bool { return l.Id == g.newest.Listing }) {
 			groups = append(groups, g)
 		}
 	}
 	return groups, err
 }
 
-// isActiveAccusation reports whether a listing is in force and treats its subject as a suspect rather
-// than a victim.
+// isActiveAccusation reports whether a listing is in force and its subject is not marked as a
+// victim.
 func isActiveAccusation(l *apiv1.Listing) bool {
 	return !listingHasEnded(l) && l.State != risk.Suspended.String() && l.Role != risk.CaseRoleVictim.String()
 }

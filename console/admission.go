@@ -14,7 +14,7 @@ import (
 type admissionView struct {
 	Name              string
 	Role              field
-	MissingSignatures int // further signatures needed to admit an institution directly
+	MissingSignatures int // additional signatures needed for immediate admission
 	Cosigners         []cosignerChoice
 	Error             *errorView
 }
@@ -26,7 +26,7 @@ func (c *Console) showAdmission(pc *pageContext, formErr error) error {
 	if err != nil {
 		return err
 	}
-	cosignerKeys, _ := c.findCosignerSet(pc, author) // submitHubCommand reports this error if it matters
+	cosignerKeys, _ := c.findCosignerSet(pc, author) // the error is reported later, by submitHubCommand
 	page := &admissionView{Name: pc.PostForm.Get("name"), MissingSignatures: max(0, cosignerKeys.missingCount), Cosigners: cosignerKeys.choices(), Error: pc.explainError(formErr),
 		Role: field{Name: "role", Label: "Institution's role", Value: risk.RoleMember.String(), Terms: []string{risk.RoleMember.String(), risk.RoleAuditor.String()}}}
 	status := http.StatusOK
@@ -59,9 +59,9 @@ func (c *Console) admitInstitution(pc *pageContext) error {
 }
 
 // writeApplicationOrAdmit serves an application file for the applicant to sign. If the user chose
-// "admit", it instead admits the institution at once, skipping the admission stages. Admitting
-// creates an opening. An opening is the secret record that links the institution's name to its
-// pseudonymous reporter id.
+// "admit", it admits the institution immediately instead, skipping the admission stages. In that
+// case it also saves the commitment opening, a secret record that links the institution's name to
+// its pseudonymous reporter id.
 func (c *Console) writeApplicationOrAdmit(pc *pageContext, name, fileName string, text []byte) error {
 	key, err := client.ReadPublicKey(fileName, text)
 	if err != nil {
@@ -79,7 +79,7 @@ func (c *Console) writeApplicationOrAdmit(pc *pageContext, name, fileName string
 				return err
 			}
 			if openingErr := client.AddOpening(c.openingsPath, client.NamedCommitmentOpening{Opening: opening, Name: name}); openingErr != nil {
-				return openingErr // nothing else links the name to the reporter id
+				return openingErr // the opening is the only link between name and reporter id
 			}
 			return err
 		})

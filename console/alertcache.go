@@ -24,8 +24,8 @@ type alertCache struct {
 	lostAlerts uint64 // number of alerts the node dropped before they were read
 }
 
-// read fetches new alerts from the node and returns all cached alerts. A page is waiting for the
-// result, so read stops fetching after pageWait, and then returns false for isComplete.
+// read fetches new alerts from the node and returns all cached alerts. To keep the page responsive,
+// it stops fetching after pageWait. In that case isComplete is false.
 func (c *alertCache) read(ctx context.Context, node riskNode) (alerts []*apiv1.Alert, lostAlerts uint64, isComplete bool, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -59,7 +59,7 @@ func (g *alertGroup) id() string { return groupID(g.newest) }
 func groupID(a *apiv1.Alert) string { return cmp.Or(a.Listing, a.RulesChange) }
 
 // groupAlerts groups alerts by cause, newest group first. It drops a paymentReleased alert if a
-// later alert reports a listing against the same payment.
+// later alert shows that a listing now applies to the same payment.
 func groupAlerts(alerts []*apiv1.Alert) (groups []*alertGroup) {
 	type payment struct {
 		id, transaction string
@@ -68,7 +68,7 @@ func groupAlerts(alerts []*apiv1.Alert) (groups []*alertGroup) {
 	groupsByID, isSeen, hasListingAlert := map[string]*alertGroup{}, map[payment]bool{}, map[string]bool{}
 	for _, a := range slices.Backward(alerts) {
 		switch a.What {
-		case "listed", "risen": // risen: a listing now has stricter advice or a graver level
+		case "listed", "risen": // "risen" means stricter advice or a more severe risk level
 			hasListingAlert[a.TransactionId] = true
 		case paymentReleased:
 			if hasListingAlert[a.TransactionId] {
@@ -94,7 +94,7 @@ func groupAlerts(alerts []*apiv1.Alert) (groups []*alertGroup) {
 	return groups
 }
 
-// paymentReleased is the alert kind for a payment that rules stopped earlier but would let through
+// paymentReleased is the alert kind for a payment that was stopped by a rule but would be allowed
 // now.
 const paymentReleased = "can_go_on"
 
@@ -104,8 +104,8 @@ func wasNotBlocked(a *apiv1.Alert) bool {
 	return a.AdviceThen != "deny" && a.AdviceThen != "hold_funds"
 }
 
-// state returns "listed" while the group's listing is in force. After the listing has ended, it
-// returns the cause, such as "withdrawn". The default cause is "lifted".
+// state returns "listed" while the group's listing is in force. Otherwise it returns the reason the
+// listing ended, such as "withdrawn", or "lifted" if the alert has no reason.
 func (g *alertGroup) state() string {
 	switch {
 	case g.newest.What != "lifted":

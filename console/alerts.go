@@ -22,7 +22,8 @@ import (
 )
 
 const (
-	// groupsPerPage applies to the overview page, paymentsPerGroup to the page of a single group.
+	// groupsPerPage limits the groups on the overview page. paymentsPerGroup limits the payments on
+	// a group's own page.
 	groupsPerPage, paymentsPerGroup = 20, 200
 	// previewPaymentCount is how many payments the overview page shows for each group.
 	previewPaymentCount = 10
@@ -44,10 +45,10 @@ type alertView struct {
 	AtMS                      int64  // time of the newest alert
 	Payments                  []alertPayment
 	PaymentCount              int
-	// Amounts has one sum per currency. It covers the payments that were never blocked. After a
-	// rule change, it covers the payments that can now proceed.
+	// Amounts holds the total per currency of the payments that were not blocked. If the cause is a
+	// rule change, it holds the totals of the payments that can now proceed.
 	Amounts     []string
-	ReleaseText string // how a rule change lets the stopped payments proceed
+	ReleaseText string // explains why the stopped payments can now proceed
 	ListingURL  string
 	SubjectURL  string
 	Identifier  string // the subject's raw identifier, if still in memory
@@ -59,7 +60,7 @@ type alertView struct {
 
 type alertPayment struct {
 	Transaction, Amount, OriginalAdvice, CurrentAdvice, URL string
-	Rules                                                   string // rules that had stopped the payment
+	Rules                                                   string // rules that originally stopped the payment
 	CheckedAtMS                                             int64
 }
 
@@ -68,7 +69,7 @@ func (pc *pageContext) newAlertView(g *alertGroup, maxPayments int) alertView {
 	view := alertView{ID: g.id(), Title: pc.subjectLabel("", newestAlert.Kind) + ", " + cmp.Or(pc.riskTypeName(newestAlert.Code), strconv.Itoa(int(newestAlert.Code))), Level: strconv.Itoa(int(newestAlert.Level)),
 		Advice: newestAlert.AdviceNow, AlertState: g.state(), AtMS: newestAlert.AtMs, PaymentCount: len(g.payments)}
 	if newestAlert.What == paymentReleased {
-		view.Title, view.ReleaseText = pc.localize("Payments that can go on", "可继续的交易"), pc.format(explain.ReleasedPayments(newestAlert.Cause))
+		view.Title, view.ReleaseText = pc.localize("Payments that can now proceed", "可继续的交易"), pc.format(explain.ReleasedPayments(newestAlert.Cause))
 	}
 	if newestAlert.Token != nil {
 		subject := &apiv1.Subject{Kind: newestAlert.Kind, Tokens: []*apiv1.AskedToken{newestAlert.Token}}
@@ -130,8 +131,8 @@ func (c *Console) alertsPage(pc *pageContext) error {
 	return pc.render(http.StatusOK, "alerts.html", "Look-back alerts", pageURL("alerts", pc.URL.Query()), page)
 }
 
-// addCurrentStates looks up each group's listing and copies its state and note into views. Lookups
-// that take longer than pageWait are skipped.
+// addCurrentStates looks up each group's listing and copies its state and note into views. Any
+// lookup still unfinished after pageWait is abandoned.
 func (c *Console) addCurrentStates(pc *pageContext, groups []*alertGroup, views []alertView) {
 	ctx, cancel := context.WithTimeout(pc.Context(), pageWait)
 	defer cancel()
@@ -167,7 +168,7 @@ func (c *Console) findAlertGroup(pc *pageContext) (*alertGroup, error) {
 	groups := groupAlerts(alerts)
 	index := slices.IndexFunc(groups, func(g *alertGroup) bool { return g.id() == pc.PathValue("listing") })
 	if index < 0 {
-		return nil, newPageError("节点已不再保留该名单记录的提醒，请在“决策记录”中查找相关交易", "listing: the node has no alert about it any more; look for the payments under Decisions")
+		return nil, newPageError("节点已不再保留该名单记录的提醒，请在“决策记录”中查找相关交易", "listing: the node no longer has alerts for this listing; search for the payments on the Decisions page")
 	}
 	return groups[index], nil
 }
@@ -214,7 +215,7 @@ func (c *Console) handleAlert(pc *pageContext) error {
 
 func (c *Console) reportAction(pc *pageContext, listing string) (confirmation string, err error) {
 	if pc.PostForm.Get("action") == "" {
-		return "", newPageError("请选择本机构采取的处置", "action: is missing; choose what your institution did")
+		return "", newPageError("请选择本机构采取的处置", "action: is missing; select the action that your institution took")
 	}
 	action, err := risk.ParseAdvice(pc.PostForm.Get("action"))
 	if err != nil {
@@ -245,7 +246,7 @@ func (c *Console) recordResults(pc *pageContext, group *alertGroup) (string, err
 		outcomes = append(outcomes, outcome)
 	}
 	if result == "" || len(outcomes) == 0 {
-		return "", newPageError("请勾选交易，并选择交易结果", "result: choose payments, and how they ended")
+		return "", newPageError("请勾选交易，并选择交易结果", "result: select at least one payment and an outcome")
 	}
 	results, err := c.node.ReportOutcomes(pc.Context(), outcomes)
 	if err != nil {
@@ -269,8 +270,8 @@ func (c *Console) recordResults(pc *pageContext, group *alertGroup) (string, err
 	return pc.translate("Noted. Payments: %d.", len(results)), nil
 }
 
-// findAlertedDecision returns the decision that the group's alerts refer to, when several payments
-// share transactionID. It returns nil if the id is unambiguous.
+// findAlertedDecision handles a transactionID that several payments share. It returns the decision
+// that the group's alerts refer to, or nil if only one payment has that id.
 func (c *Console) findAlertedDecision(ctx context.Context, group *alertGroup, transactionID string) (*apiv1.Decision, error) {
 	decisions, err := c.decisionsWithTransactionID(ctx, transactionID)
 	if err != nil || apiv1.AreOnePayment(decisions) {
@@ -295,7 +296,7 @@ func (c *Console) alertsCSV(pc *pageContext) error {
 	if err != nil {
 		return err
 	}
-	table := [][]string{{pc.translate("Time"), pc.translate("Listing"), pc.translate("Kind"), pc.translate("Risk type"), pc.translate("What happened"), pc.translate("Transaction id"), pc.translate("Checked"), pc.translate("Amount"), pc.translate("Currency"), pc.translate("Advice then"), pc.translate("Advice now"), pc.localize("Rules that had stopped it", "当时拦截的规则")}}
+	table := [][]string{{pc.translate("Time"), pc.translate("Listing"), pc.translate("Kind"), pc.translate("Risk type"), pc.translate("What happened"), pc.translate("Transaction id"), pc.translate("Checked"), pc.translate("Amount"), pc.translate("Currency"), pc.translate("Advice then"), pc.translate("Advice now"), pc.localize("Rules that stopped the payment", "当时拦截的规则")}}
 	for _, a := range slices.Backward(alerts) {
 		amount, currency := "", a.Currency
 		if a.Amount != 0 {

@@ -28,9 +28,9 @@ type answerView struct {
 	WarningText    string // the warning to show to the payer, if any
 }
 
-// CanRecordIdentityCheck reports whether the page should offer to record that the payer passed an
-// identity check. That requires the advice step_up, and a device or on-site payment to attach the
-// record to.
+// CanRecordIdentityCheck reports whether the page should let the user record that the payer passed
+// an identity check. The advice must be step_up, and the payment must either have a device id or be
+// made on site.
 func (a *answerView) CanRecordIdentityCheck() bool {
 	return a.Advice == risk.StepUp.String() && (a.HasDevice || a.IsOnSite)
 }
@@ -39,7 +39,7 @@ type reasonView struct {
 	apiv1.AnswerReason
 	SourceID    string // id of the rule or listing
 	SubjectName string
-	RiskType    string // the risk code in words
+	RiskType    string // the name of the risk code
 	Text        string
 	Condition   string
 }
@@ -50,8 +50,8 @@ type weightView struct {
 	SubjectName string
 }
 
-// ruleView is one rule with its result in an answer. A shadow rule is evaluated, but does not
-// affect the advice.
+// ruleView shows one rule and its result. A shadow rule is evaluated but does not affect the
+// advice.
 type ruleView struct {
 	ID, Text, Condition, Advice, Error string
 	Matched, IsShadow                  bool
@@ -89,8 +89,8 @@ func (c *Console) newAnswerView(pc *pageContext, response *apiv1.CheckResponse, 
 		if r.Subject != nil {
 			reason.SubjectName = subjectName(*r.Subject)
 		}
-		// The node has rolled back the rules in BrakedRules to their previous version, so the
-		// conditions in this rule set do not apply to them.
+		// Omit the condition of a rule in BrakedRules. The node has rolled that rule back to an
+		// earlier version, whose condition may differ.
 		if rule := rulesByID[r.Rule]; rule != nil && !slices.Contains(view.BrakedRules, r.Rule) {
 			reason.Condition = rule.When
 		}
@@ -111,10 +111,10 @@ func (c *Console) newAnswerView(pc *pageContext, response *apiv1.CheckResponse, 
 	return view
 }
 
-// settlementText describes the answer's advice on settling with the payee.
+// settlementText describes whether and when the payee should be paid, according to the response.
 func (l locale) settlementText(response *apiv1.CheckResponse) string {
 	until := ""
-	if response.SettlementUntilMs != 0 { // with the full date, because the answer may be old
+	if response.SettlementUntilMs != 0 { // show the full date, because the answer may be old
 		until = time.UnixMilli(response.SettlementUntilMs).Format("2006-01-02 15:04 -07:00")
 	}
 	return l.format(explain.Textf("Settlement: %[1]s.", "资金结算：%[1]s。", explain.Settlement(response.Settlement, until)))
@@ -133,7 +133,7 @@ func ruleRank(r ruleView) int {
 }
 
 func (a *answerView) addAppeal(r *apiv1.AnswerReason) {
-	if r.Exit == nil {
+	if r.Exit == nil { // Exit holds the appeal instructions
 		return
 	}
 	index := slices.IndexFunc(a.Appeals, func(e appealView) bool { return e.EN == *r.Exit })
@@ -147,8 +147,8 @@ func (a *answerView) addAppeal(r *apiv1.AnswerReason) {
 // ruleSet holds the rules of one published version, by id.
 type ruleSet map[string]*rules.Rule
 
-// cachedRuleSet returns a published rule set, or nil if it cannot be read. The answer is then shown
-// without rule details.
+// cachedRuleSet returns a published rule set. It returns nil if the set cannot be read, in which
+// case the page omits the rule details.
 func (c *Console) cachedRuleSet(pc *pageContext, version uint32) ruleSet {
 	if cached, ok := c.ruleSets.Load(version); ok {
 		return cached.(ruleSet)

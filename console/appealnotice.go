@@ -12,16 +12,16 @@ import (
 	"github.com/risknet/risknet/internal/wallclock"
 )
 
-// noticeView is a printable notice that tells a person, such as a merchant, how to appeal a stopped
-// payment. It is in the person's language and does not reveal who reported the person. Its template
-// is wayout.html.
+// noticeView is a printable notice that explains how to appeal a stopped payment. It is written in
+// the language of the affected person, such as a merchant, and does not reveal the reporter. Its
+// template is wayout.html.
 type noticeView struct {
 	Language         string // language of the notice, as a BCP 47 tag
 	Title            string
 	Sections         []noticeSection
 	OtherLanguageURL string
 	ObjectionURL     string // empty if no objection is possible
-	IsForbidden      bool   // the law forbids a notice
+	IsForbidden      bool   // the law forbids notifying the person
 }
 
 type noticeSection struct {
@@ -31,8 +31,8 @@ type noticeSection struct {
 }
 
 // showNotice renders the appeal notice for a decision. If an objection was filed, the notice
-// includes the receipts with which the person can track it. noticeURL is the URL of this page in
-// the current session. sharedURL, if not empty, is a permanent URL for colleagues.
+// includes the receipt numbers for tracking it. noticeURL is the URL of this page in the current
+// session. sharedURL, if not empty, is a permanent URL that can be shared with colleagues.
 func (h *complaintHandlers) showNotice(pc *pageContext, decision *apiv1.Decision, noticeURL, sharedURL string) error {
 	query := pc.URL.Query()
 	noticeLocale := parseLocale(query.Get("in"))

@@ -25,8 +25,8 @@ type auditLedger interface {
 	SizeAt(ctx context.Context, checkpoint *audit.SignedCheckpoint, at time.Time) (uint64, error)
 	Entry(ctx context.Context, checkpoint *audit.SignedCheckpoint, index uint64) (*audit.Line, error)
 	Prove(ctx context.Context, index uint64) ([]byte, error)
-	// Then rebuilds the past state of the network at the given ledger size and time. keyFile is
-	// needed only if identifiers were then hashed with a key that has since been retired.
+	// Then rebuilds the state that the network had at the given ledger size and time. keyFile is
+	// needed only if the token key in use at that time has since been retired.
 	Then(ctx context.Context, checkpoint *audit.SignedCheckpoint, size uint64, at time.Time, keyFile string, progress func(done, total uint64)) (restoredNetwork, error)
 	Close()
 }
@@ -71,7 +71,7 @@ func (l *profileLedger) Then(ctx context.Context, checkpoint *audit.SignedCheckp
 	return restored, nil
 }
 
-// parseListingID parses a listing id. An empty text yields the zero id.
+// parseListingID parses a listing id. An empty string yields the zero id.
 func parseListingID(text string) (risk.ListingID, error) {
 	if text == "" {
 		return risk.ListingID{}, nil

@@ -21,8 +21,8 @@ type auditNode interface {
 
 func (c *Console) auditPages() routeTable {
 	h := &auditHandlers{Console: c, verifyTask: -1}
-	// Only the hub and auditors have openingsPath, the file of institution names next to the
-	// profile.
+	// openingsPath is the file of institution names, stored next to the profile. It is set only for
+	// the hub and auditors.
 	if c.openingsPath != "" {
 		h.resultsDir = filepath.Join(filepath.Dir(c.openingsPath), "audit")
 		if fullPath, err := filepath.Abs(h.resultsDir); err == nil { // pages show the full path
@@ -74,11 +74,11 @@ func (l locale) explainAuditError(err error) *errorView {
 		return view
 	}
 	_, isForbidden := errors.AsType[*audit.ForbiddenError](err)
-	_, isFinding := problemFromError(err)
+	_, failedVerification := problemFromError(err)
 	switch {
 	case isForbidden:
 		view.Hint = "节点不向该证书提供这些内容：请使用审计机构或清算机构的配置文件"
-	case isFinding:
+	case failedVerification:
 		view.Hint = "账本未通过核验，详情如下。请先在“核验”页面完整核验后再下结论"
 	case strings.HasPrefix(err.Error(), tokenKeyErrorPrefix):
 		view.Hint = "当时使用的令牌密钥现已停用：请向清算机构索取密钥文件，并按以下路径保存"
@@ -91,9 +91,9 @@ func (l locale) explainAuditError(err error) *errorView {
 // auditHandlers holds the state shared by the auditor's pages.
 type auditHandlers struct {
 	*Console
-	// resultsDir holds the verification results, like `risknet audit verify --keep`. It is empty
-	// for member institutions. The directory is next to the profile, so anyone who could forge the
-	// results could also change the profile.
+	// resultsDir is the directory for verification results, as with `risknet audit verify --keep`.
+	// It is unset for member institutions. Storing the results next to the profile adds no risk:
+	// anyone who could forge them there could also change the profile.
 	resultsDir string
 
 	mu         sync.Mutex

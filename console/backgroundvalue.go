@@ -10,7 +10,7 @@ import (
 type backgroundValue[T any] struct {
 	mu         sync.Mutex
 	cached     T             // the latest result
-	readAtMs   int64         // when cached was set, in Unix ms, or zero
+	readAtMs   int64         // time of the latest result, in Unix ms; zero if none
 	refreshing chan struct{} // closed when the refresh ends; nil if none is running
 }
 
@@ -27,18 +27,18 @@ func (b *backgroundValue[T]) isRefreshing() bool {
 	return b.refreshing != nil
 }
 
-// refresh calls get in the background, unless get is already running or the cached result is
-// younger than maxAge. If get fails, the cached result is kept. spawn must run its argument in a
-// goroutine. The returned function waits for get up to the given timeout, then returns the cached
-// result and the time it was read.
-func (b *backgroundValue[T]) refresh(maxAge time.Duration, spawn func(func()), get func() (T, error)) func(time.Duration) (T, int64) {
+// refresh calls compute in the background, unless a call is already running or the cached result is
+// younger than maxAge. If compute fails, the cached result is kept. spawn must run its argument in
+// a goroutine. The returned function waits until compute finishes or the timeout expires, then
+// returns the cached result and its timestamp.
+func (b *backgroundValue[T]) refresh(maxAge time.Duration, spawn func(func()), compute func() (T, error)) func(time.Duration) (T, int64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.refreshing == nil && time.Now().UnixMilli()-b.readAtMs >= maxAge.Milliseconds() {
 		done := make(chan struct{})
 		b.refreshing = done
 		spawn(func() {
-			result, err := get()
+			result, err := compute()
 			b.mu.Lock()
 			defer b.mu.Unlock()
 			if err == nil {

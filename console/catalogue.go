@@ -10,7 +10,8 @@ import (
 var chineseTexts = mergeMaps(frameInChinese, riskInChinese, complaintsInChinese, hubInChinese, auditInChinese, inboxInChinese, permitsInChinese, partnersInChinese, riskTypeFormInChinese,
 	mergeMaps(tableLabels...))
 
-// tableLabels are the labels that package fields has for its messages.
+// tableLabels holds the Chinese field labels that package fields defines for holds, warnings and
+// their forms.
 var tableLabels = []map[string]string{fields.Hold.Labels(), fields.Warning.Labels(), fields.HoldRequestForm.Labels(), fields.WarningRequestForm.Labels(), fields.AcceptanceForm.Labels()}
 
 func mergeMaps(parts ...map[string]string) map[string]string {
@@ -21,6 +22,7 @@ func mergeMaps(parts ...map[string]string) map[string]string {
 	return all
 }
 
+// frameInChinese translates the text that all pages share.
 var frameInChinese = map[string]string{
 	"Skip the menu":         "跳过菜单",
 	"Menu":                  "菜单",
@@ -33,7 +35,7 @@ var frameInChinese = map[string]string{
 	"dark":                  "深色",
 	"Error":                 "出错",
 
-	// Tasks that are running
+	// Running tasks
 	"Done: %d":       "已完成：%d",
 	"Done: %d of %d": "已完成：%d / %d",
 	"You can leave this page. The work goes on as long as the console is open.": "可以离开本页面；控制台关闭之前，该操作会继续进行。",
@@ -60,7 +62,7 @@ var frameInChinese = map[string]string{
 	"institution %s":   "机构 %s",
 }
 
-// chineseWords maps the words of the protocol to Chinese.
+// chineseWords maps protocol terms, such as "step_up", to Chinese.
 var chineseWords = mergeMaps(checkWordsInChinese, complaintWordsInChinese, ledgerWordsInChinese, inboxWordsInChinese)
 
 var checkWordsInChinese = map[string]string{

@@ -1,6 +1,6 @@
 package console
 
-// auditInChinese has the texts of the auditor's pages, and of the page about the network.
+// auditInChinese translates the auditor's pages and the Network page.
 var auditInChinese = map[string]string{
 	// Network
 	"Network":            "网络",
@@ -100,7 +100,7 @@ var auditInChinese = map[string]string{
 	"This machine uses the ledger to restore the listings and rules that were in force at the time you choose, and answers with them. The nodes' payment counters are not in the ledger, so the answer leaves them out.": "本机将账本重新执行到该时点，并按当时的名单记录、规则和时间给出节点应有的应答。节点自身统计的交易动态不在账本中，因此不计入。",
 }
 
-// chinesePhrases translates the phrases with which package audit describes commands.
+// chinesePhrases translates the phrases that package audit uses to describe commands and lost data.
 var chinesePhrases = map[string]string{
 	"%s as %s":                                 "%s，角色：%s",
 	"%s to %s":                                 "%s 转入阶段：%s",
@@ -126,7 +126,7 @@ var chinesePhrases = map[string]string{
 	"listings and protections that were removed since, and may have been about this payment: %d": "此后已移除、且可能与该笔交易有关的名单记录和保护名单：%d 条",
 }
 
-// ledgerWordsInChinese translates the outcomes and refusals of commands.
+// ledgerWordsInChinese translates command outcomes and rejection reasons.
 var ledgerWordsInChinese = map[string]string{
 	"accepted": "接受", "refused": "拒绝", "created": "新增", "unchanged": "未变", "revised": "修订", "extended": "延期", "lifted": "解除", "kept": "存档", "resumed": "恢复", "renewed": "续期", "noted": "已登记", "erased": "已销毁", "restored": "还原", "sealed": "已加密", "created_beside": "另案新增", "shared": "并入已有案件",
 	"malformed": "格式错误", "unknown_key": "密钥未知", "bad_signature": "签名无效", "wrong_network": "属于其他网络", "key_retired": "密钥已停用", "too_new": "时间超前", "too_old": "已过期限", "bad_lifetime": "有效期不当", "not_permitted": "无权执行", "needs_cosigner": "签名不足", "already_exists": "已存在", "not_found": "未找到", "ended": "已终止", "bad_field": "字段有误", "bad_expiry": "到期时间有误", "epoch_closed": "令牌密钥已停用", "too_many": "超过数量上限", "body_mismatch": "内容与签名不符", "unsupported": "当前协议不支持", "nothing_to_do": "无需处理", "cleared": "已作为误报解除",

@@ -1,6 +1,6 @@
 package console
 
-// complaintsInChinese has the texts of the pages about complaints.
+// complaintsInChinese translates the complaint pages.
 var complaintsInChinese = map[string]string{
 	"Complaints": "异议申诉",
 	"Open":       "处理中",
@@ -29,7 +29,7 @@ var complaintsInChinese = map[string]string{
 	"To record a person's objection, search for the order, the merchant or the listing, and press “The person objects” on its page.":                                                                         "当事人提出异议时，请查找订单、商户或名单记录，并在其页面点击“当事人提出异议”。",
 	"receipt: no complaint has this receipt. Check the digits. If they are right, either the hub has not opened the complaint yet (that takes a few days), or the complaint ended more than half a year ago": "受理编号：未查到对应的申诉。可能清算机构尚未受理（需数日）、编号有误，或办结已超过半年",
 
-	// Grounds and states of complaints, and the basis of an answer
+	// Complaint grounds, complaint states and the reporter's reasons
 	"The identifier is somebody else's":                                         "非本人：该标识属于他人",
 	"Somebody acted under the person's name":                                    "身份被冒用",
 	"It did not happen as reported":                                             "事实有误",
@@ -73,7 +73,7 @@ var complaintsInChinese = map[string]string{
 	"Search for the listing":           "正在查找名单记录",
 	"The listings are being searched.": "正在查找名单记录。",
 
-	// If nobody answers
+	// Deadlines
 	"The reporter's answer is late. The listing now advises at most verifying the person, and adds no weight to other listings. Without an answer, the listing ends on %s.": "答复已逾期：该名单记录目前仅建议核实身份，且不再作为其他记录的佐证；如仍不答复，将于 %s 解除。",
 	"If the reporter does not answer by %s, the listing then advises at most verifying the person. If there is still no answer, the listing ends on %s.":                    "如 %s 前无人答复，该名单记录此后仅建议核实身份，并于 %s 解除。",
 	"The reporter's deadline is paused for 7 days at most. If no papers come, the reporter answers without them.":                                                           "报送机构的答复期限最多中止 7 天；逾期未补充材料的，报送机构据现有材料答复。",
@@ -107,7 +107,7 @@ var complaintsInChinese = map[string]string{
 	"If the listing belongs to a case with several identifiers, the other identifiers stay listed.":                                                                                             "如该案件涉及多个标识，其余标识的记录保留。",
 	"If the listing belongs to a case with several identifiers, the listings of all of them end.":                                                                                               "如该案件涉及多个标识，相关记录一并解除。",
 
-	// Decisions that an auditor also has to sign
+	// Decisions that need an auditor's signature
 	"The auditor's key": "审计机构密钥",
 	"The hub reported this listing itself, so the decision has no effect until an auditor signs it too. On the next page you can save the decision as a file for the auditor.": "该名单记录由清算机构报送，须由审计机构共同签署；签署前不会生效。下一页提供裁定文件。",
 	"Sign, and hand it to the auditor":                                                           "签署并转交审计机构",
@@ -153,14 +153,14 @@ var complaintsInChinese = map[string]string{
 	"profile: an auditor cannot take objections; the institution that has stopped the payment can":                                                                                                  "配置文件：审计机构不受理申诉，请由作出决策的机构办理",
 	"note: cannot be encrypted, because none of its readers has a sealing key yet; make your key on the Complaints page, or leave out the text and the papers":                                      "说明：有权查看的各方均无加密密钥；请在“异议申诉”页面生成本机构密钥，或不填写说明和材料",
 
-	// Refusals of the network
+	// Rejections by the network
 	"complaint: there is an open one about this listing already": "该名单记录已有处理中的申诉",
 	"complaint: cannot be opened now. Either the last complaint about this listing ended less than 90 days ago and nothing new was reported since, or your institution has too many open complaints": "该名单记录的上次申诉办结不足 90 天且无新报送内容，或本机构处理中的申诉过多",
 	"complaint: it has ended, or its listing has ended": "该申诉已办结，或名单记录已终止",
 	"listing: cannot be disputed here. Either it is your own, and you can take it back yourself, or it comes from an authority, and only that authority can change it": "该名单记录由本机构报送，可自行撤销；或源自有权机构，只能由该机构变更",
 	"listing: the network has none with this id": "名单记录不存在",
 
-	// Objections that wait for the hub
+	// Objections waiting for the hub
 	"New objections from institutions: %d": "各机构提交的待受理异议：%d 件",
 	"Once you open these complaints, the reporters of the listings have 7 days to answer. The ledger names only the hub, and not the institutions that have sent the objections.": "受理后，报送机构应在 7 天内答复。账本仅记录由清算机构受理，不记录提交机构。",
 	"Open them all":                "全部受理",
@@ -183,7 +183,7 @@ var complaintsInChinese = map[string]string{
 	"The law forbids telling the person: the only reasons are reports about money laundering. Give no notice and no reason, and ask your compliance officer.": "法律禁止告知当事人：该决策的理由仅涉及反洗钱报告。请勿出具告知书或说明理由，并咨询合规部门。",
 }
 
-// complaintWordsInChinese translates the words of the protocol about complaints.
+// complaintWordsInChinese translates the protocol terms for complaints.
 var complaintWordsInChinese = map[string]string{
 	"disputed": "有异议", "amended": "已减轻措施", "concede": "认可异议", "confirm": "维持原报送", "ask_papers": "要求补充材料", "send_papers": "材料已补充", "cancel": "撤回申诉",
 	"uphold": "维持名单记录", "amend": "减轻措施", "overturn": "解除名单记录", "share": "开放内容查看",

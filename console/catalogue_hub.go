@@ -1,6 +1,6 @@
 package console
 
-// hubInChinese has the texts of the hub's pages.
+// hubInChinese translates the hub's pages.
 var hubInChinese = map[string]string{
 	// Rules
 	"Rules":                               "规则集",
@@ -19,7 +19,7 @@ var hubInChinese = map[string]string{
 	"This node still runs rule set %d, because its program cannot read the newer set. Ask its operator to update risknet.": "本节点仍在运行规则集 %d：其程序无法读取新版本，请升级。",
 	"Hits were counted in your institution's payments since %s. Payments examined: %d.":                                    "命中情况为本机构自 %s 起的交易，共统计 %d 笔。",
 
-	// The other pages of the hub
+	// Other hub pages
 	"Next page":                     "下一页",
 	"Previous page":                 "上一页",
 	"Page %d of %d":                 "第 %d 页，共 %d 页",

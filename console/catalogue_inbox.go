@@ -1,6 +1,6 @@
 package console
 
-// inboxInChinese has the texts of the inbox.
+// inboxInChinese translates the inbox pages.
 var inboxInChinese = map[string]string{
 	"Inbox":               "待办",
 	"Escrow":              "资金监管",
@@ -36,7 +36,7 @@ var inboxInChinese = map[string]string{
 	"Enter one identifier per line, or a table with a header. This machine turns the identifiers into tokens (keyed hashes), and only your own nodes keep the tokens. The new list replaces your earlier list for this kind of identifier.": "每行一个标识，或带表头的表格。标识在本机转换为令牌；令牌仅保存在本机构节点，并取代此前登记的同类客户。",
 }
 
-// inboxWordsInChinese translates the words of the protocol in the inbox.
+// inboxWordsInChinese translates the protocol terms shown in the inbox.
 var inboxWordsInChinese = map[string]string{
 	"subject_listed": "本机构客户被列入名单", "subject_suspended": "本机构客户的名单记录已暂停", "subject_cleared": "本机构客户已解除名单",
 	"report_lifted": "本机构报送的记录已被解除", "report_suspended": "本机构报送的记录已被暂停", "report_resumed": "本机构报送的记录已恢复",

@@ -10,9 +10,10 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// partnerFaults translates the errors about holds and warnings that nodes of the previous release
-// send in English only. Newer nodes also send the Chinese sentence. The values have the same order
-// in both languages, unless the Chinese text numbers them.
+// partnerFaults translates errors about holds and warnings. Nodes running the previous release send
+// these errors in English only, so the English texts must match that release exactly. Newer nodes
+// send their own Chinese translation. Arguments appear in the same order in both languages, unless
+// the Chinese text uses explicit indexes such as %[2]s.
 var partnerFaults = []struct{ english, chinese string }{
 	{"id: nobody has allowed this hold, or somebody has refused it since: hold nothing until a person allows it (risknet hold allow). risknet partner accept says what needs no person", "该止付请求尚未批准，或已被拒绝：批准之前请勿止付"},
 	{"change: only %s can do that, which has asked for the hold", "只有发起请求的 %s 可以执行此操作"},
@@ -66,7 +67,7 @@ var partnerFaults = []struct{ english, chinese string }{
 	{"result: %d must be the number of a handling result (risknet codes)", "请选择处理结果"},
 	{"id: the warning was seen already", "该通知已标记为处理中"},
 
-	// Other errors of programs and nodes
+	// Other errors from clients and nodes
 	{"order: %q was rounded by a spreadsheet; copy the whole number from the payment", "订单号 %s 已被电子表格四舍五入，请从原始交易记录复制完整订单号"},
 	{"order: looks like a %s, which goes to no other institution; give the number of the order", "订单号看起来是个人信息，不能发送给其他机构，请填写订单号"},
 	{"your institution is not live yet; until the hub has made it so, it can ask nobody for a hold and warn nobody", "本机构尚未正式上线，暂不能发出止付请求和风险交易通知"},
@@ -95,7 +96,7 @@ var partnerFaults = []struct{ english, chinese string }{
 
 	{"id: a colleague has settled the warning as %s at the same moment", "同事刚刚已将该通知办结（%s）"},
 
-	// Reasons why a partner does not have a message yet
+	// Reasons why a message has not been delivered to a partner
 	{"%s has no node in the network now", "%s 目前在网络中没有节点"},
 	{"node %s of %s takes no holds and warnings; have %s update it", "%[2]s 的节点 %[1]s 不支持止付请求和风险交易通知，请联系该机构升级"},
 	{"%s does not have it yet", "%s 尚未收到"},
@@ -106,10 +107,11 @@ var partnerFaults = []struct{ english, chinese string }{
 	{"node %s of %s has signed for another message", "%[2]s 的节点 %[1]s 签收的消息不符"},
 }
 
-// formatVerbs matches the verbs of a format, such as %s.
+// formatVerbs matches format verbs such as %s.
 var formatVerbs = regexp.MustCompile(`%[a-z]`)
 
-// partnerPatterns match the English errors, and capture their values.
+// partnerPatterns returns one regular expression per entry in partnerFaults. Each matches the
+// English error and captures its arguments.
 var partnerPatterns = sync.OnceValue(func() (list []*regexp.Regexp) {
 	for _, f := range partnerFaults {
 		parts := formatVerbs.Split(f.english, -1)
@@ -124,7 +126,7 @@ var partnerPatterns = sync.OnceValue(func() (list []*regexp.Regexp) {
 var chineseVerbs = regexp.MustCompile(`%(\[(\d)\])?s`)
 
 // translatePartnerFault translates a node's error about a hold or a warning into Chinese. It
-// returns an empty string for other texts.
+// returns an empty string if the error is not recognized.
 func translatePartnerFault(text string) string {
 	for i, pattern := range partnerPatterns() {
 		values := pattern.FindStringSubmatch(text)
@@ -144,10 +146,10 @@ func translatePartnerFault(text string) string {
 	return ""
 }
 
-// undeliveredReason returns the reason why a partner does not have the last message about a hold or
-// a warning yet.
+// undeliveredReason explains why the latest message about a hold or warning has not reached the
+// partner yet.
 func (l locale) undeliveredReason(message interface {
-	GetWaits() string
+	GetWaits() string // why delivery is still pending
 	GetWaitsInChinese() string
 }) string {
 	if !l.chinese {

@@ -1,6 +1,6 @@
 package console
 
-// partnersInChinese has the texts about holds, warnings and partners.
+// partnersInChinese translates the pages about holds, warnings and partners.
 var partnersInChinese = map[string]string{
 	"Hold request":   "止付请求",
 	"Hold requests":  "止付请求",

@@ -1,6 +1,6 @@
 package console
 
-// permitsInChinese has the texts about products that are opened to acquirers.
+// permitsInChinese translates the pages on which the hub grants acquirers access to products.
 var permitsInChinese = map[string]string{
 	"Products":                    "产品开通",
 	"Product":                     "产品",

@@ -1,8 +1,8 @@
 package console
 
-// riskInChinese has the texts of the risk officer's pages.
+// riskInChinese translates the risk officer's pages.
 var riskInChinese = map[string]string{
-	// Ask
+	// Payment check form
 	"Ask":                                "查询",
 	"Ask about a payment":                "交易查询",
 	"Subjects of the payment":            "交易涉及的主体",
@@ -277,13 +277,13 @@ var riskInChinese = map[string]string{
 	"Noted. Payments: %d.": "已登记 %d 笔交易的结果。",
 	"What happened":        "变化",
 
-	// The notice on how to appeal
+	// Appeal notice
 	"Print this page with Ctrl+P. Only the notice is printed.": "按 Ctrl+P 打印，仅打印通知内容。",
 	"The notice in Chinese": "中文通知",
 	"The notice in English": "英文通知",
 	"What to do":            "办理方式",
 
-	// A search of all listings
+	// Searching all listings
 	"The records are being searched. Listings found so far: %d.":   "正在查看各条索引；已找到名单记录 %d 条。",
 	"Listings found: %d. The ones that end soonest come first.":    "共找到名单记录 %d 条，按到期时间由近及远排列。",
 	"There are more than 10,000. Use a filter to find the others.": "超过 10,000 条；请使用筛选查看其余记录。",

@@ -1,6 +1,6 @@
 package console
 
-// riskTypeFormInChinese are the texts about the risk types of merchants and persons.
+// riskTypeFormInChinese translates the form field that selects merchant or personal risk types.
 var riskTypeFormInChinese = map[string]string{
 	"Numbers of risk types in the file": "文件中的风险类型编号",
 	"ask me if the file lists persons":  "如为个人名单，系统将询问",

@@ -9,8 +9,8 @@ import (
 )
 
 // chart is a stacked column chart. Its SVG has no viewBox: widths are in percent and heights in
-// pixels. This lets the chart fit any page while its text keeps its size. Colours come from classes
-// in console.css.
+// pixels. The chart therefore fits any page width without scaling the text. Colors come from
+// classes in console.css.
 type chart struct {
 	Label           string // a sentence for screen readers
 	Height          int    // height of the tallest column, in pixels
@@ -23,7 +23,7 @@ type chart struct {
 type column struct {
 	Tooltip    string
 	AxisLabel  string // text under the column; most columns have none
-	Annotation string // why the column is unusual; empty for most
+	Annotation string // explains an unusual column; usually empty
 	Parts      []columnPart
 }
 
@@ -33,7 +33,7 @@ type columnPart struct {
 }
 
 // stoppedColumnParts returns the parts of a column of stopped payments. All charts use it, so their
-// colours are consistent.
+// colors are consistent.
 func stoppedColumnParts(stepUp, limited, refused uint64) []columnPart {
 	return []columnPart{{"verify", stepUp}, {"limit", limited}, {"stop", refused}}
 }
@@ -46,7 +46,7 @@ func (c *column) sum() (n uint64) {
 }
 
 const (
-	textHeight       = 20  // height of the texts below the columns, in pixels
+	textHeight       = 20  // height of the labels below the columns, in pixels
 	annotationHeight = 14  // height of a column's annotation, in pixels
 	columnWidth      = 0.8 // fraction of its slot that a column fills
 	minHeight        = 0.8 // minimum height of a non-zero part, in pixels
@@ -78,7 +78,7 @@ func (c *chart) SVG() template.HTML {
 		c.Columns[i].write(&svg, float64(i)*slotWidth, slotWidth, bottom, pixelsPerUnit)
 	}
 	fmt.Fprintf(&svg, `<line x1="0" x2="100%%" y1="%.0f" y2="%.0f"/></svg>`, bottom, bottom)
-	return template.HTML(svg.String()) //nolint:gosec // texts are escaped
+	return template.HTML(svg.String()) //nolint:gosec // all text is escaped
 }
 
 // write draws a column in the slot that starts at x. A column with an Annotation gets a marker line

@@ -28,16 +28,15 @@ func (s *subjectRow) fieldName() string {
 	return s.Role + "." + s.Kind
 }
 
-// field is a form input. If Terms is set, it is a drop-down list of protocol terms with an empty
-// default.
+// field is a form input. If Terms is set, the input is a drop-down list of those values, with
+// nothing selected by default.
 type field struct {
 	Name, Label, Value, Example string
 	Type                        string // HTML input type; empty means text
 	Terms                       []string
 	Options                     []option // like Terms, but with labels and no empty default
 	Institutions                []institutionChoice
-	// isAboutPerson applies to the drop-down list of risk types. If it is set, the types for
-	// individuals come first.
+	// isAboutPerson puts the risk types for individuals first in a drop-down list of risk types.
 	isAboutPerson bool
 }
 
@@ -103,10 +102,10 @@ func (f *checkForm) parseQuestion() (*client.Question, error) {
 		}
 	}
 	if values["amount_decimal"] != "" && values["currency"] == "" {
-		return nil, newPageError("币种：填写金额时必须填写币种，如 CNY", "currency: is missing; an amount needs one, such as CNY")
+		return nil, newPageError("币种：填写金额时必须填写币种，如 CNY", "currency: is missing; an amount requires a currency, such as CNY")
 	}
 	if len(f.filledRows()) == 0 && !f.NoSubjects {
-		return nil, newPageError("请至少填写一个主体标识；如该交易确实不涉及任何主体，请勾选相应选项。按交易号查找以往的查询，请打开“决策记录”", "subject: is missing; name at least one identifier, or say that the payment has none. To find an earlier answer by its transaction id, open Decisions")
+		return nil, newPageError("请至少填写一个主体标识；如该交易确实不涉及任何主体，请勾选相应选项。按交易号查找以往的查询，请打开“决策记录”", "subject: is missing; enter at least one identifier, or check the box if the payment has no subjects. To find an earlier answer by transaction id, open the Decisions page")
 	}
 	for _, s := range f.filledRows() {
 		if err := question.SetLenient(s.fieldName(), s.Value); err != nil {
@@ -125,11 +124,11 @@ func (f *checkForm) filledRows() []subjectRow {
 type subjectOptions struct{ Roles, Kinds []string }
 
 var allSubjectOptions = func() subjectOptions {
-	c := subjectOptions{Roles: []string{"payer", "payee", "other"}}
+	options := subjectOptions{Roles: []string{"payer", "payee", "other"}}
 	for _, k := range risk.AllKinds() {
-		c.Kinds = append(c.Kinds, k.String())
+		options.Kinds = append(options.Kinds, k.String())
 	}
-	return c
+	return options
 }()
 
 type subjectView struct {
@@ -208,4 +207,4 @@ func (c *Console) answerPage(pc *pageContext) error {
 	return pc.showCheckForm(http.StatusOK, check.form, permalink, answer, nil)
 }
 
-var errCheckExpired = newPageError("控制台已不再保留该次查询，请在“决策记录”中查找", "path: this console no longer has this answer; find it under Decisions")
+var errCheckExpired = newPageError("控制台已不再保留该次查询，请在“决策记录”中查找", "path: this answer is no longer stored in the console; search for it on the Decisions page")

@@ -76,8 +76,8 @@ func (l locale) diffRuleSets(before, after *rules.Set) *diffView {
 	return view
 }
 
-// modeName translates the name of a rule's mode. The mode "shadow" has its own text, because
-// termLabel translates that word in a different sense.
+// modeName translates the name of a rule's mode. "shadow" is a special case, because termLabel
+// would translate it as the admission stage of the same name.
 func (l locale) modeName(name string) string {
 	if name == "shadow" {
 		return l.translate("in shadow mode")
@@ -109,12 +109,12 @@ func (c *Console) readRuleSet(pc *pageContext, version uint32) ([]byte, *rules.S
 	return source, set, nil
 }
 
-// parseVersion parses a rule set version and verifies that it was published. name is the form
-// field, for the error message.
-func (pc *pageContext) parseVersion(name, text string, sets *apiv1.RuleSetsResponse) (uint32, error) {
+// parseVersion parses a rule set version and verifies that it was published. fieldName identifies
+// the form field in the error message.
+func (pc *pageContext) parseVersion(fieldName, text string, sets *apiv1.RuleSetsResponse) (uint32, error) {
 	number, err := strconv.ParseUint(text, 10, 32)
 	if err != nil || !slices.ContainsFunc(sets.RuleSets, func(set *apiv1.RuleSet) bool { return set.Version == uint32(number) }) {
-		return 0, errors.New(pc.translate("%s: there is no rule set %q; choose one from the history", name, text))
+		return 0, errors.New(pc.translate("%s: there is no rule set %q; choose one from the history", fieldName, text))
 	}
 	return uint32(number), nil
 }

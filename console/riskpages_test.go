@@ -34,7 +34,7 @@ func TestAlertsAreGroupedByListing(t *testing.T) {
 	}
 	node.alerts = append(node.alerts, newAlert(4, "T-4", "listed", ""))
 	wantTexts(t, web.get(200, "alerts"), "Payments: 3")
-	wantTexts(t, web.get(400, "alerts/77.7"), "no alert about it any more")
+	wantTexts(t, web.get(400, "alerts/77.7"), "no longer has alerts for this listing")
 }
 
 // A suspended listing can be reinstated, so the page must not suggest that the money can be paid
@@ -61,7 +61,7 @@ func TestReleasedPaymentsAreGrouped(t *testing.T) {
 	node.inbox = []*apiv1.InboxEntry{{Id: "payments-rules-7-ab", What: "payments_can_go_on", State: "new", Reason: "rule_off", Payments: 3}}
 	web := openConsole(t, node, "")
 	wantTexts(t, web.get(200, "inbox"), "3 payments that rules had stopped can go on", "alerts/rules-7-ab")
-	wantTexts(t, web.get(200, "alerts"), "Payments that can go on", "the hub has turned a rule off", "Payments: 2, <strong>199.00 CNY</strong>")
+	wantTexts(t, web.get(200, "alerts"), "Payments that can now proceed", "the hub has turned a rule off", "Payments: 2, <strong>199.00 CNY</strong>")
 	page := web.get(200, "alerts/rules-7-ab")
 	wantTexts(t, page, "refuse-all", "T-1", "T-2", `<span class="advice observe">`)
 	if strings.Contains(page, "T-3") || strings.Contains(page, "Tell the network") {
@@ -84,7 +84,7 @@ func TestResultsAndActionsAreRecordedOnAlertPage(t *testing.T) {
 	if len(node.sentCommands) != 1 {
 		t.Errorf("got %d commands, want 1", len(node.sentCommands))
 	}
-	wantTexts(t, web.post(400, "alerts/41.7", "result", "", "transaction", "T-1"), "choose payments, and how they ended")
+	wantTexts(t, web.post(400, "alerts/41.7", "result", "", "transaction", "T-1"), "select at least one payment and an outcome")
 	wantTexts(t, web.post(400, "alerts/41.7", "action", ""), "“What your institution did on this listing” is missing")
 }
 
