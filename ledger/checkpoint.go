@@ -13,8 +13,8 @@ import (
 	"golang.org/x/mod/sumdb/note"
 )
 
-// Checkpoint is the size and the root of a log at some time. Origin is the name of the log: a host
-// and a path, without spaces and plus signs.
+// Checkpoint records the size and root hash of a log at one point in time. Origin is the name of the
+// log: a host and a path, with no spaces or plus signs.
 type Checkpoint struct {
 	Origin string
 	Size   uint64
@@ -27,9 +27,9 @@ func (c Checkpoint) Text() string {
 	return c.Origin + "\n" + strconv.FormatUint(c.Size, 10) + "\n" + base64.StdEncoding.EncodeToString(c.Root[:]) + "\n"
 }
 
-// ParseCheckpoint parses the text of a checkpoint. It refuses extension lines, because nobody
-// should sign what is not verified. The text alone proves nothing. Use [OpenCheckpoint] for data
-// from other machines.
+// ParseCheckpoint parses the text of a checkpoint. It rejects extra lines after the root, so that a
+// signer never signs content that it has not checked. ParseCheckpoint does not verify signatures; use
+// [OpenCheckpoint] for data from other machines.
 func ParseCheckpoint(text string) (Checkpoint, error) {
 	lines := strings.Split(text, "\n")
 	if len(lines) != 4 || lines[3] != "" {
@@ -43,14 +43,14 @@ func ParseCheckpoint(text string) (Checkpoint, error) {
 	c.Size = size
 	root, err := base64.StdEncoding.DecodeString(lines[2])
 	if err != nil || len(root) != len(c.Root) {
-		return Checkpoint{}, fmt.Errorf("checkpoint root %q is not the base64 of 32 bytes", lines[2])
+		return Checkpoint{}, fmt.Errorf("checkpoint root %q is not a 32-byte hash in base64", lines[2])
 	}
 	c.Root = Hash(root)
 	if err := c.check(); err != nil {
 		return Checkpoint{}, err
 	}
 	if c.Text() != text {
-		return Checkpoint{}, errors.New("checkpoint is not in canonical form, which has no leading zeros, no sign, and padded base64")
+		return Checkpoint{}, errors.New("checkpoint is not in canonical form: the size must have no sign or leading zeros, and the root must be padded base64")
 	}
 	return c, nil
 }
@@ -63,19 +63,19 @@ func (c Checkpoint) check() error {
 		return fmt.Errorf("checkpoint size %d %w", c.Size, errTooLarge)
 	}
 	if c.Size == 0 && c.Root != EmptyRoot() {
-		return errors.New("checkpoint of an empty tree does not have the root of an empty tree")
+		return errors.New("checkpoint has size 0, but its root is not the hash of an empty tree")
 	}
 	return nil
 }
 
-// SignCheckpoint returns a signed note of the checkpoint. The signer must never sign another
-// history, so it must save the [Anchor] first.
+// SignCheckpoint returns the checkpoint as a signed note. The caller must save the [Anchor] first, so
+// that it never signs a conflicting history after a restart.
 func SignCheckpoint(c Checkpoint, signers ...Signer) ([]byte, error) {
 	if err := c.check(); err != nil {
 		return nil, err
 	}
 	if len(signers) == 0 {
-		return nil, errors.New("checkpoint has no signer; give the log's key")
+		return nil, errors.New("checkpoint has no signer; provide the log's key")
 	}
 	signed, err := note.Sign(&note.Note{Text: c.Text()}, signers...)
 	if err != nil {
@@ -84,34 +84,35 @@ func SignCheckpoint(c Checkpoint, signers ...Signer) ([]byte, error) {
 	return signed, nil
 }
 
-// Signature names a key that has signed: its name and the first 4 bytes of its hash.
+// Signature identifies a signing key by its name and the first 4 bytes of its hash.
 type Signature struct {
 	Name    string
 	KeyHash uint32
 	Time    time.Time // time of a cosignature, in whole seconds; zero for other signatures
 }
 
-// MaxCheckpointBytes is the largest checkpoint that a reader should accept from a node: it has room
-// for a thousand cosignatures. Nodes with an older version add one for every other node.
+// MaxCheckpointBytes is the size of the largest checkpoint that a reader should accept from a node.
+// It leaves room for a thousand cosignatures, because older releases include a cosignature from every
+// peer.
 const MaxCheckpointBytes = 256 << 10
 
-// maxSignatures is the number of signatures up to which the library opens a note.
+// maxSignatures is the maximum number of signatures that note.Open accepts.
 const maxSignatures = 100
 
-// keepSignaturesOf removes signatures of other names from a checkpoint that has more signatures
-// than the library accepts. This hides nothing, because each signature covers only the text and no
-// other signature. Lines that are no signatures stay, so that the library refuses the note. It also
-// refuses a note with too many signatures of the given names.
+// keepSignaturesOf shortens a checkpoint that has too many signatures for note.Open. It keeps only
+// the signatures whose names match a verifier. These remain valid, because each signature covers only
+// the text. Malformed lines are also kept, so that note.Open rejects the note. note.Open also rejects
+// it if too many signatures remain.
 func keepSignaturesOf(signed []byte, verifiers []Verifier) []byte {
-	lines := bytes.LastIndex(signed, []byte("\n\n")) + 2
-	if lines < 2 || len(signed) > MaxCheckpointBytes || bytes.Count(signed[lines:], []byte("\n")) <= maxSignatures {
+	sigStart := bytes.LastIndex(signed, []byte("\n\n")) + 2
+	if sigStart < 2 || len(signed) > MaxCheckpointBytes || bytes.Count(signed[sigStart:], []byte("\n")) <= maxSignatures {
 		return signed
 	}
-	kept := slices.Clone(signed[:lines])
-	for line := range bytes.Lines(signed[lines:]) {
-		rest, marked := bytes.CutPrefix(line, []byte("— "))
-		name, _, named := bytes.Cut(rest, []byte(" "))
-		if !marked || !named || slices.ContainsFunc(verifiers, func(v Verifier) bool { return v.Name() == string(name) }) {
+	kept := slices.Clone(signed[:sigStart])
+	for line := range bytes.Lines(signed[sigStart:]) {
+		rest, hasDash := bytes.CutPrefix(line, []byte("— "))
+		name, _, hasName := bytes.Cut(rest, []byte(" "))
+		if !hasDash || !hasName || slices.ContainsFunc(verifiers, func(v Verifier) bool { return v.Name() == string(name) }) {
 			kept = append(kept, line...)
 		}
 	}
@@ -121,14 +122,13 @@ func keepSignaturesOf(signed []byte, verifiers []Verifier) []byte {
 // ErrOtherKeys means that a checkpoint is signed, but by none of the given keys.
 var ErrOtherKeys = errors.New("none of the given keys has signed it")
 
-// OpenCheckpoint verifies a signed note, and returns the checkpoint of the log with this origin. At
-// least one of the verifiers must have signed, and none of their signatures may be wrong.
-// OpenCheckpoint returns those that have signed, each once, in the order of the note, so a caller
-// can count them for a quorum. It ignores the signatures of other keys. Each verifier may be given
-// only once.
+// OpenCheckpoint verifies a signed note and returns its checkpoint, which must have the given origin.
+// The note must be signed by at least one of the verifiers' keys, and all signatures by those keys
+// must be valid. Signatures by other keys are ignored. The returned signatures are in note order, one
+// per key, so a caller can count them toward a quorum. verifiers must not contain duplicates.
 func OpenCheckpoint(signed []byte, origin string, verifiers ...Verifier) (Checkpoint, []Signature, error) {
 	opened, err := note.Open(keepSignaturesOf(signed, verifiers), note.VerifierList(verifiers...))
-	if _, other := errors.AsType[*note.UnverifiedNoteError](err); other {
+	if _, unverified := errors.AsType[*note.UnverifiedNoteError](err); unverified {
 		err = ErrOtherKeys
 	}
 	if err != nil {
@@ -139,11 +139,11 @@ func OpenCheckpoint(signed []byte, origin string, verifiers ...Verifier) (Checkp
 		return Checkpoint{}, nil, err
 	}
 	if c.Origin != origin {
-		return Checkpoint{}, nil, fmt.Errorf("checkpoint is of log %q, not of %q; check the log's address and key", c.Origin, origin)
+		return Checkpoint{}, nil, fmt.Errorf("checkpoint belongs to log %q, not %q; check the log's address and key", c.Origin, origin)
 	}
-	by := make([]Signature, len(opened.Sigs))
+	signatures := make([]Signature, len(opened.Sigs))
 	for i, sig := range opened.Sigs {
-		by[i] = Signature{Name: sig.Name, KeyHash: sig.Hash, Time: timeOf(sig)}
+		signatures[i] = Signature{Name: sig.Name, KeyHash: sig.Hash, Time: timeOf(sig)}
 	}
-	return c, by, nil
+	return c, signatures, nil
 }

@@ -18,7 +18,7 @@ func ReceiptText(origin string, message Hash, storedAt int64) string {
 	return fmt.Sprintf("%s/receipt\n%x\n%d\n", origin, message, storedAt)
 }
 
-// SignMessage signs a message. The signer's name is the origin.
+// SignMessage signs a message. It uses the signer's name as the origin.
 func SignMessage(message Hash, signer Signer) ([]byte, error) {
 	return signStatement(signer.Name(), MessageText(signer.Name(), message), signer)
 }
@@ -40,7 +40,7 @@ func VerifyMessage(signed []byte, message Hash, verifier Verifier) error {
 	return nil
 }
 
-// VerifyReceipt verifies a node's receipt for a message and a time.
+// VerifyReceipt verifies a node's receipt for a message stored at storedAt.
 func VerifyReceipt(signed []byte, message Hash, storedAt int64, verifier Verifier) error {
 	lines, err := openStatement(signed, "receipt", 3, verifier)
 	if err != nil {

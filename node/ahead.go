@@ -24,10 +24,10 @@ import (
 // newer data than the backup, and on rejoining would overwrite that data with the older state. Raft
 // cannot detect this, because it assumes that the leader has every committed command.
 //
-// So a node first compares its ledger, the Merkle tree of all commands, with the network's ledger.
-// If the network is missing any of the node's commands, the node is "ahead". It then keeps its
-// data, stops applying commands, and marks its answers to payment checks as stale. A stale answer
-// gives at least the advice that is set in stale.advice.
+// To prevent this, a node first compares its ledger (the Merkle tree of all commands) with the
+// network's ledger. If the network is missing any of the node's commands, the node is "ahead". It
+// then keeps its data, stops applying commands, and marks its answers to payment checks as stale. The
+// advice in a stale answer is at least as strict as the stale.advice setting.
 
 // aheadError reports that the network is missing commands that this node has.
 type aheadError struct {
@@ -40,7 +40,7 @@ var errAheadOfNetwork = errors.New("this node holds more than the network")
 // Error returns the text of the alarm. The text includes the number of missing commands, and the
 // time of the first missing command.
 func (e *aheadError) Error() string {
-	return fmt.Sprintf("%s, which lacks %d of this node's commands. The first of them dates from %s. The network continues from an older state. This node keeps its data, and its checks carry the stale advice. Stop this node, run `risknet node rejoin --config node.yaml --yes`, and start it again. The command puts the data aside and lists the commands that your institution has to report again",
+	return fmt.Sprintf("%s, which lacks %d of this node's commands. The first missing command dates from %s. The network is running on an older state. This node keeps its data and answers checks as stale (see stale.advice). Stop this node, run `risknet node rejoin --config node.yaml --yes`, and start it again. Rejoining moves the data aside and lists the commands that your institution must resubmit",
 		errAheadOfNetwork, e.commands, e.since.UTC().Format(time.RFC3339))
 }
 
@@ -154,7 +154,7 @@ func (r *recovery) verifyReplacement(snapshotHead risk.Head, nodes []*risk.NodeR
 			return nil
 		}
 		if !env.Pause(ctx, 200*time.Millisecond) {
-			return fmt.Errorf("the ledger of the snapshot could not be compared with this node's: %w", err)
+			return fmt.Errorf("failed to compare the snapshot's ledger with the local ledger: %w", err)
 		}
 	}
 }
@@ -178,7 +178,7 @@ func (r *recovery) compareWithAny(ctx context.Context, head risk.Head, nodes []*
 			results <- result{alarm, err}
 		}()
 	}
-	errs := []error{errors.New("no other node has answered with its ledger")}
+	errs := []error{errors.New("failed to read the ledger from any other node")}
 	for range others {
 		res := <-results
 		if res.err == nil {
@@ -191,7 +191,7 @@ func (r *recovery) compareWithAny(ctx context.Context, head risk.Head, nodes []*
 
 const (
 	aheadInterval      = 2 * time.Second
-	aheadConfirmations = 3 // comparisons in a row before the alarm; a peer may just be lagging
+	aheadConfirmations = 3 // consecutive detections needed for the alarm, since a peer may just be lagging
 )
 
 // watchAhead periodically compares the local ledger with the network's while this node's data is
@@ -208,7 +208,7 @@ func (r *recovery) watchAhead(ctx context.Context, checker *check.Checker) error
 		alarm, err := r.findMissingFromNetwork(ctx, r.store)
 		switch {
 		case err != nil:
-			r.log.Debug("this node's ledger could not be compared with the network's", "error", err)
+			r.log.Debug("failed to compare the local ledger with the network's ledger", "error", err)
 		case alarm == nil:
 			confirmations = 0
 			r.clearAheadAlarm()
@@ -295,7 +295,7 @@ func (r *recovery) findMissingWhileStopped(ctx context.Context) (*aheadError, er
 		}
 		err = errors.Join(err, readErr)
 	}
-	return nil, errors.Join(err, fmt.Errorf("the other nodes have a different ledger than this node had at %d leaves, and this node's ledger cannot be read", lastPosition.Size))
+	return nil, errors.Join(err, fmt.Errorf("this node's ledger cannot be read, and no other node's ledger matches its last recorded root at size %d", lastPosition.Size))
 }
 
 // verifyNothingIsLost returns nil if it is safe to rebuild this node from its peers. It returns an
@@ -305,7 +305,7 @@ func (r *recovery) findMissingWhileStopped(ctx context.Context) (*aheadError, er
 func (r *recovery) verifyNothingIsLost(ctx context.Context, untrusted *untrustedError) error {
 	alarm, err := r.findMissingWhileStopped(ctx)
 	if err != nil {
-		return fmt.Errorf("%w; it could not be verified that the other nodes have all data of this node: %w", untrusted, err)
+		return fmt.Errorf("%w; failed to verify that the other nodes have all of this node's data: %w", untrusted, err)
 	}
 	if alarm == nil {
 		return nil
@@ -341,7 +341,7 @@ func (r *recovery) clearAheadAlarm() {
 	if r.aheadOfNetworkAlarm.Swap(nil) == nil {
 		return
 	}
-	r.log.Info("the network has all data of this node")
+	r.log.Info("the network has all of this node's data")
 	if err := removeIfExists(r.aheadOfNetworkFile()); err != nil {
 		r.log.Error("alarm", "error", err)
 	}

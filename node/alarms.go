@@ -12,9 +12,9 @@ import (
 
 // alarms returns this node's problems that require an operator. Each message says what to do.
 func (n *Node) alarms() (messages []string) {
-	// KeyRotationAlarm is raised if a change of the hash key has disabled some of the institution's
-	// custom advice. brake.Alarm is raised if the node has reverted a new rule that stopped too
-	// many good payments.
+	// KeyRotationAlarm is raised if rotating the token key has disabled some of the institution's
+	// exceptions. brake.Alarm is raised if the node has reverted a new rule that stopped too many
+	// legitimate payments.
 	for _, problem := range []error{n.disk.readOnlyReason(), renewal.ExpiryWarning(n.creds, n.now()), loadError(&n.creds.ReloadError), loadError(&n.creds.RefusalError), n.features.exceptions.KeyRotationAlarm(), n.rules.brake.Alarm(), loadError(&n.rules.memory.tooSmall), loadError(&n.replication.clocks.wrong), n.institution.hasLeft(), loadError(&n.recovery.cloneAlarm), loadError(&n.recovery.aheadOfNetworkAlarm), loadError(&n.recovery.otherLeader)} {
 		if problem != nil {
 			messages = append(messages, problem.Error())
@@ -34,10 +34,9 @@ func loadError(stored *atomic.Pointer[error]) error {
 	return nil
 }
 
-// allAlarms returns the alarms for monitoring. These are n.alarms, plus problems that are also
-// shown elsewhere, such as the reason why the node is not ready. Network-wide alarms are included
-// only on nodes of the hub, the institution that operates the network, because only the hub can
-// resolve them.
+// allAlarms returns the alarms for monitoring: those from n.alarms, plus problems that are also shown
+// elsewhere, such as why the node is not ready. Only the hub (the network's operator) can resolve
+// network-wide alarms, so only its nodes include them.
 func (n *Node) allAlarms() []string {
 	messages := n.alarms()
 	if problem := loadError(&n.recovery.founding.waitReason); problem != nil && n.Head().Size == 0 {

@@ -15,12 +15,12 @@ import (
 	"github.com/risknet/risknet/node/env"
 )
 
-// anchor remembers, outside of the data directory, how far this node has come. If the data directory has
-// less than that, it is not the one that the node left: it is a backup or a copy, or a broken disk has
-// lost writes.
+// anchor records this node's latest position outside the data directory. If the data is behind the
+// anchor, either it was replaced with an older copy or the disk has lost writes.
 //
-// The anchor cannot notice that a whole machine went back in time, with anchor and data. The other nodes
-// can (see verifyFreshness), as long as one of them that has led since is in reach.
+// The anchor cannot detect a rollback of the whole machine, which also rolls back the anchor. Peers
+// can detect that (see verifyFreshness), provided that a node that was leader after the rollback
+// point is reachable.
 type anchor struct {
 	dir string
 
@@ -61,7 +61,7 @@ func (a *anchor) load() ledger.Anchor {
 	return a.last
 }
 
-// raise saves the values that are higher than before. It never lowers a value.
+// raise advances the anchor and saves it. It never lowers a value.
 func (a *anchor) raise(size uint64, root ledger.Hash, index, term uint64) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -86,14 +86,15 @@ func (a *anchor) raise(size uint64, root ledger.Hash, index, term uint64) error 
 	return nil
 }
 
-// reset begins the anchor of a new incarnation. newIncarnation removes the file.
+// reset clears the in-memory anchor for a new incarnation. The file is removed separately, by
+// newIncarnation.
 func (a *anchor) reset(self incarnation) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.last = ledger.Anchor{Network: self.Network, Node: self.Node, Root: ledger.EmptyRoot()}
 }
 
-// removeSavedPosition removes the saved head.
+// removeSavedPosition removes the anchor's head file.
 func removeSavedPosition(dir string) error {
 	if err := os.Remove(filepath.Join(dir, headFile)); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
@@ -101,26 +102,26 @@ func removeSavedPosition(dir string) error {
 	return durable.SyncDir(dir)
 }
 
-// persistTerm is called by raft before it stores a higher term or a vote. Otherwise, a node that gets back
-// old data could vote a second time in the same term.
+// persistTerm saves a term in the anchor. Raft calls it before storing a higher term or a vote.
+// Without it, a node restored from old data could vote twice in the same term.
 func (r *recovery) persistTerm(term uint64) error { return r.anchor.raise(0, ledger.Hash{}, 0, term) }
 
-// anchorInterval is how often the head is saved while it moves. So the anchor may lack the newest
-// entries. The node could lose these unnoticed, if it gets back a copy of its directory that is as new as
-// the anchor, and the leader cannot be asked.
+// anchorInterval is how often a changed ledger head is saved. Entries added since the last save are
+// not protected: if the data is rolled back to that save while the leader is unreachable, the loss
+// goes undetected.
 const anchorInterval = 250 * time.Millisecond
 
-// runAnchor saves how far the state has come. It counts only applied entries, because these were
-// committed, and no leader replaces them.
+// runAnchor periodically saves the store's position in the anchor. It records only applied entries,
+// because they are committed and no leader can replace them.
 func (r *recovery) runAnchor(ctx context.Context) error {
-	began := r.anchor.load()
-	compared := began.Size == 0
+	initial := r.anchor.load()
+	verified := initial.Size == 0
 	for {
-		if !compared && r.store.Head().Size >= began.Size {
-			if err := r.compareHistory(began); err != nil {
+		if !verified && r.store.Head().Size >= initial.Size {
+			if err := r.compareHistory(initial); err != nil {
 				return err
 			}
-			compared = true
+			verified = true
 		}
 		err := r.saveAnchor()
 		if r.disk.anchor.hasFailed.Store(isDiskFull(err)); err != nil && !isDiskFull(err) {
@@ -137,18 +138,18 @@ func (r *recovery) saveAnchor() error {
 	return r.anchor.raise(head.Size, ledger.Hash(head.Root), index, 0)
 }
 
-// compareHistory verifies that the ledger still has the anchored root at the anchored size. A longer
-// ledger may have another history.
-func (r *recovery) compareHistory(began ledger.Anchor) error {
+// compareHistory verifies that the ledger still has the anchored root at the anchored size. Comparing
+// sizes is not enough, because a longer ledger could have a different history.
+func (r *recovery) compareHistory(initial ledger.Anchor) error {
 	if r.store.LedgerFrom() > 0 {
-		return nil // the state came as a snapshot, without earlier hashes
+		return nil // the state was installed from a snapshot, which lacks the earlier hashes
 	}
-	root, err := ledger.RootAt(began.Size, r.store.Hashes)
+	root, err := ledger.RootAt(initial.Size, r.store.Hashes)
 	if err != nil {
-		return fmt.Errorf("root at %d: %w", began.Size, err)
+		return fmt.Errorf("root at %d: %w", initial.Size, err)
 	}
-	if root != began.Root {
-		return fmt.Errorf("this node stops: at %d leaves its ledger has root %x, but earlier it had root %x, so one of the two histories is forged; keep both directories, %s and %s, and ask the hub", began.Size, root, began.Root, r.cfg.Data, r.cfg.Anchor)
+	if root != initial.Root {
+		return fmt.Errorf("this node stops: its ledger's root at size %d is now %x, but was previously %x, so one of the two histories is forged; preserve the directories %s and %s, and contact the hub", initial.Size, root, initial.Root, r.cfg.Data, r.cfg.Anchor)
 	}
 	return nil
 }

@@ -19,18 +19,18 @@ import (
 // BackupInfo describes the content of a backup.
 type BackupInfo = store.ArchiveInfo
 
-// verifyPrefix begins the name of a directory in which a backup is verified.
+// verifyPrefix is the name prefix of the temporary directories that VerifyBackup creates.
 const verifyPrefix = "risknet-verify-"
 
-// VerifyBackup reads a whole backup like a restore. It uses a temporary directory below scratch.
+// VerifyBackup checks a backup by unpacking it into a temporary directory under scratch.
 func VerifyBackup(ctx context.Context, backup *os.File, scratch string) (BackupInfo, error) {
 	removeOldVerifications(scratch)
 	if err := requireSpaceToUnpack(backup, scratch); err != nil {
-		return BackupInfo{}, fmt.Errorf("scratch: %w, or name another directory", err)
+		return BackupInfo{}, fmt.Errorf("scratch: %w, or use another directory", err)
 	}
 	dir, err := os.MkdirTemp(scratch, verifyPrefix+"*")
 	if err != nil {
-		return BackupInfo{}, fmt.Errorf("scratch: %w; name a directory where you may write", err)
+		return BackupInfo{}, fmt.Errorf("scratch: %w; specify a writable directory", err)
 	}
 	defer os.RemoveAll(dir)
 	lock, err := lockData(dir)
@@ -42,7 +42,7 @@ func VerifyBackup(ctx context.Context, backup *os.File, scratch string) (BackupI
 	return info, explainArchiveError(backup, err)
 }
 
-// explainArchiveError adds the name of the file to an error if the file is damaged or not a backup.
+// explainArchiveError adds the file name to err if the file is damaged or is not a backup.
 func explainArchiveError(backup *os.File, err error) error {
 	if errors.Is(err, store.ErrArchive) || errors.Is(err, store.ErrDamagedImage) || errors.Is(err, store.ErrChunk) {
 		return fmt.Errorf("BACKUP: %s is not a complete backup of this network (%w); use another copy, or an older backup", backup.Name(), err)
@@ -50,8 +50,8 @@ func explainArchiveError(backup *os.File, err error) error {
 	return err
 }
 
-// removeOldVerifications removes the directories of verifications that were killed. A running one holds
-// the lock of its directory.
+// removeOldVerifications removes the directories left by killed verifications. It skips locked
+// directories, which are still in use.
 func removeOldVerifications(scratch string) {
 	oldDirs, _ := filepath.Glob(filepath.Join(scratch, verifyPrefix+"*")) // the pattern is well-formed
 	for _, dir := range oldDirs {
@@ -64,9 +64,9 @@ func removeOldVerifications(scratch string) {
 	}
 }
 
-// requireSpaceToUnpack returns an error if a backup could fill the disk. Badger writes through mapped
-// files, so a full disk would end the process. A state takes about as much space as its backup, and the
-// same again while it is built.
+// requireSpaceToUnpack returns an error if unpacking a backup could fill the disk. Badger, the
+// storage engine, writes to memory-mapped files, so a full disk would crash the process. Unpacking
+// temporarily needs about twice the size of the backup.
 func requireSpaceToUnpack(backup *os.File, dir string) error {
 	info, err := backup.Stat()
 	if err != nil {
@@ -77,12 +77,12 @@ func requireSpaceToUnpack(backup *os.File, dir string) error {
 		return err
 	}
 	if need := 2*uint64(info.Size()) + 128<<20; free < need {
-		return fmt.Errorf("%s: %d bytes are free there, and %d may be needed to unpack the backup; free some first", dir, free, need)
+		return fmt.Errorf("%s: %d bytes are free, but %d may be needed to unpack the backup; free some space", dir, free, need)
 	}
 	return nil
 }
 
-// contextReader reads until the context ends.
+// contextReader is a reader that fails once its context is done.
 type contextReader struct {
 	ctx    context.Context
 	source io.Reader
@@ -98,15 +98,15 @@ func (s contextReader) Read(p []byte) (int, error) {
 // restoreDir is the directory in which a backup is unpacked.
 const restoreDir = "restoring"
 
-// removeIncomplete removes incomplete files that an earlier process has left. The caller holds the lock
-// of the data directory.
+// removeIncomplete removes incomplete files left by an earlier process. The caller must hold the data
+// directory's lock.
 func removeIncomplete(cfg *Config) error {
 	return errors.Join(store.Sweep(filepath.Join(cfg.Data, "state")), os.RemoveAll(filepath.Join(cfg.Data, restoreDir)))
 }
 
-// Restore puts a backup into the empty data directory of a node that does not run. The backup is older
-// than the network, so the node begins a new incarnation with it. It has no vote until the network has
-// brought it up to date and given it one.
+// Restore unpacks a backup into the empty data directory of a stopped node. The backup may be
+// outdated, so the node begins a new incarnation (a new identity in raft). It cannot vote until it
+// has caught up and the network has made it a voter again.
 func Restore(ctx context.Context, cfg Config, backup *os.File) (BackupInfo, error) {
 	lock, err := lockData(cfg.Data)
 	if err != nil {
@@ -122,13 +122,13 @@ func Restore(ctx context.Context, cfg Config, backup *os.File) (BackupInfo, erro
 		return BackupInfo{}, err
 	}
 	if hasData {
-		return BackupInfo{}, fmt.Errorf("data: %s already has a state; stop the node, move the directories state and raft away, and try again", cfg.Data)
+		return BackupInfo{}, fmt.Errorf("data: %s already has a state; stop the node, move the subdirectories state and raft elsewhere, and try again", cfg.Data)
 	}
 	if err := errors.Join(removeIncomplete(&cfg), requireSpaceToUnpack(backup, cfg.Data)); err != nil {
 		return BackupInfo{}, fmt.Errorf("data: %w", err)
 	}
 	state := filepath.Join(cfg.Data, "state")
-	if err := os.Remove(state); err != nil && !errors.Is(err, os.ErrNotExist) { // it is empty
+	if err := os.Remove(state); err != nil && !errors.Is(err, os.ErrNotExist) { // the directory is empty
 		return BackupInfo{}, fmt.Errorf("data: %w; the restored state replaces this directory, so it cannot be a mount point", err)
 	}
 	temp := filepath.Join(cfg.Data, restoreDir)
@@ -139,15 +139,16 @@ func Restore(ctx context.Context, cfg Config, backup *os.File) (BackupInfo, erro
 	if err := newIncarnation(&cfg, self); err != nil {
 		return info, err
 	}
-	// If we crash here, the node begins with nothing; the restore can be repeated.
+	// If we crash here, the node has no data, and the restore can be repeated.
 	if err := os.Rename(temp, state); err != nil {
 		return info, err
 	}
 	return info, durable.SyncDir(cfg.Data)
 }
 
-// nextIncarnation returns an incarnation after all those in the directories. It is never the first one,
-// because a state without an incarnation file has had one before.
+// nextIncarnation returns an incarnation numbered higher than those in the anchor and data
+// directories. The number is never 1, because the node may have run before even if its incarnation
+// files are missing.
 func nextIncarnation(cfg *Config) (incarnation, error) {
 	self, err := incarnationFromConfig(cfg)
 	if err != nil {
@@ -162,7 +163,7 @@ func nextIncarnation(cfg *Config) (incarnation, error) {
 	return self, nil
 }
 
-// incarnationFromConfig returns the first incarnation of the node in a configuration.
+// incarnationFromConfig returns the first incarnation of the node that cfg describes.
 func incarnationFromConfig(cfg *Config) (self incarnation, err error) {
 	if self.Node, err = risk.ParseID(cfg.ID); err != nil {
 		return self, err

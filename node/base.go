@@ -30,7 +30,7 @@ type base struct {
 	fatal   chan error    // receives the error that stops the node
 }
 
-// stopIfTooOld stops the node if err says that this binary is too old for the data that its peers
+// stopIfTooOld stops the node if err indicates that this binary is too old for the data that its peers
 // send. Otherwise the peers would resend that data forever.
 func (b *base) stopIfTooOld(err error) {
 	if _, tooOld := errors.AsType[*risk.TooOldError](err); tooOld {

@@ -24,52 +24,53 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// A node signs the head that its anchor has saved, and asks some other nodes to cosign it (see
-// cosigners.go). They do so if their own ledgers had the same root at that size. So several nodes confirm
-// each checkpoint, and a node whose ledger is different learns this within a round.
+// A node signs the ledger head (size and root hash) saved in its anchor, and asks some peers to
+// cosign it (see cosigners.go). A peer cosigns if its own ledger has the same root at that size. Each
+// checkpoint is thus confirmed by several nodes, and a node whose ledger has diverged finds out
+// within one round.
 const (
 	checkpointEvery = time.Second
-	// checkpointGap is the shortest time between two rounds, however often checkpoints are requested.
+	// checkpointGap is the minimum time between two rounds.
 	checkpointGap = 100 * time.Millisecond
-	// recosignAfter is the maximum age of a cosignature on a quiet network. Its time shows an auditor
-	// that no later leaf was stamped before it.
+	// recosignAfter is how often an unchanged checkpoint is cosigned again. A cosignature's timestamp
+	// lets an auditor detect later leaves that were backdated.
 	recosignAfter    = 10 * time.Second
 	cosignerPatience = 500 * time.Millisecond
 )
 
 // checkpoints signs this node's ledger and has other nodes cosign it:
 //
-//   - checkpoint.go: signs, asks for cosignatures, and cosigns for others
-//   - cosigners.go: which nodes a round asks, and which a served checkpoint names
-//   - cosignedfile.go: keeps cosignatures over a restart
+//   - checkpoint.go: signs checkpoints, collects cosignatures, and cosigns for peers
+//   - cosigners.go: selects the peers to ask and the cosignatures to serve
+//   - cosignedfile.go: saves cosignatures across restarts
 type checkpoints struct {
 	*base
-	recovery *recovery // its anchor remembers what was signed
+	recovery *recovery // its anchor records what was signed
 	store    *store.Store
 	checker  *check.Checker
 	key      ed25519.PrivateKey
 
 	signers  atomic.Pointer[signers]
 	newest   atomic.Pointer[signedHead]
-	wanted   chan struct{}         // holds one signal: a newer one is wanted
-	diverged atomic.Pointer[error] // why nothing is signed any more
+	wanted   chan struct{}         // signals a request for a new checkpoint
+	diverged atomic.Pointer[error] // why this node has stopped signing
 
-	// ask sends the note of a checkpoint to another node.
-	ask       func(ctx context.Context, of *risk.NodeRecord, note []byte) (*apiv1.CosignResponse, error)
-	lastAsked risk.ID // the last node that was asked in turn; only run uses it
+	// ask sends a signed checkpoint (a note) to a peer for cosigning.
+	ask       func(ctx context.Context, peer *risk.NodeRecord, note []byte) (*apiv1.CosignResponse, error)
+	lastAsked risk.ID // last peer asked in round-robin order; used only by run
 
 	cosigned cosignedFile
 }
 
-// newCheckpoints is called when the state is open. The key is the node's log key.
+// newCheckpoints must be called after the store is opened. key is the node's log signing key.
 func newCheckpoints(b *base, rec *recovery, s *store.Store, view *check.Checker, key ed25519.PrivateKey) *checkpoints {
 	c := &checkpoints{base: b, recovery: rec, store: s, checker: view, key: key, wanted: make(chan struct{}, 1)}
 	c.ask = c.askCosigner
 	return c
 }
 
-// signers sign and cosign for one origin. They are kept, because making them costs as much as a
-// signature: the key is checked against its public half first.
+// signers caches the signer and cosigner for one origin (ledger name). Creating them is as expensive
+// as signing, because it validates the key pair.
 type signers struct {
 	origin   string
 	signer   ledger.Signer
@@ -78,8 +79,8 @@ type signers struct {
 
 // signersFor returns this node's signers for an origin. The origin of a ledger never changes.
 func (c *checkpoints) signersFor(origin string) (*signers, error) {
-	if made := c.signers.Load(); made != nil && made.origin == origin {
-		return made, nil
+	if cached := c.signers.Load(); cached != nil && cached.origin == origin {
+		return cached, nil
 	}
 	signer, err := ledger.NewSigner(origin, c.key)
 	if err != nil {
@@ -89,23 +90,22 @@ func (c *checkpoints) signersFor(origin string) (*signers, error) {
 	if err != nil {
 		return nil, err
 	}
-	made := &signers{origin: origin, signer: signer, cosigner: cosigner}
-	c.signers.Store(made)
-	return made, nil
+	created := &signers{origin: origin, signer: signer, cosigner: cosigner}
+	c.signers.Store(created)
+	return created, nil
 }
 
-// signedHead is a checkpoint with its cosignatures. It does not change once it is the newest.
+// signedHead is a checkpoint with its cosignatures. It is immutable once stored in checkpoints.newest.
 type signedHead struct {
 	checkpoint ledger.Checkpoint
 	note       []byte
 	lines      map[risk.ID]cosignerLine
 	complete   bool // all nodes that were asked have answered
-	rounds     int  // how often others were asked about this checkpoint
+	rounds     int  // number of cosigning rounds run for this checkpoint
 }
 
-// cosignerRounds is how many rounds a request for a checkpoint waits for cosignatures. So a node that is
-// busy for a moment can answer in the next round, and a node that is down does not delay the request for
-// long.
+// cosignerRounds is the maximum number of rounds that a checkpoint request waits for cosignatures. It
+// gives a busy peer another chance to respond, but limits the delay if a peer is down.
 const cosignerRounds = 3
 
 func (h *signedHead) isCollected() bool { return h.complete || h.rounds >= cosignerRounds }
@@ -116,7 +116,7 @@ type cosignerLine struct {
 	at          time.Time
 }
 
-// text returns the note as it is served.
+// text returns the signed note followed by its cosignatures.
 func (h *signedHead) text() []byte {
 	text := slices.Clone(h.note)
 	for _, id := range slices.SortedFunc(maps.Keys(h.lines), func(a, b risk.ID) int { return slices.Compare(a[:], b[:]) }) {
@@ -125,7 +125,7 @@ func (h *signedHead) text() []byte {
 	return text
 }
 
-// run signs the head that the anchor has saved, and has it cosigned, in rounds.
+// run signs the anchored head and collects cosignatures, round after round, until ctx is done.
 func (c *checkpoints) run(ctx context.Context) error {
 	for env.Pause(ctx, checkpointGap) {
 		timer := time.NewTimer(checkpointEvery - checkpointGap)
@@ -139,14 +139,14 @@ func (c *checkpoints) run(ctx context.Context) error {
 			c.log.Error("alarm", "error", fmt.Errorf("checkpoint: %w", err))
 		}
 	}
-	c.cosigned.savedAt = time.Time{} // so that the last one is saved at once
+	c.cosigned.savedAt = time.Time{} // bypass the rate limit for the final save
 	if err := c.saveCosigned(c.newest.Load()); err != nil {
-		c.log.Warn("the cosignatures could not be saved for the next start", "error", err)
+		c.log.Warn("failed to save cosignatures for the next start", "error", err)
 	}
 	return nil
 }
 
-// runRound runs one round. It does nothing if the last checkpoint is still good enough.
+// runRound signs a checkpoint and collects cosignatures, unless the last checkpoint is still current.
 func (c *checkpoints) runRound(ctx context.Context) error {
 	head, err := c.signAnchored()
 	if err == nil && head != nil {
@@ -155,12 +155,11 @@ func (c *checkpoints) runRound(ctx context.Context) error {
 	return errors.Join(err, c.saveCosigned(c.newest.Load()))
 }
 
-// checkpointPatience is how long a request waits for a new checkpoint.
+// checkpointTimeout is how long a request waits for a new checkpoint.
 const checkpointPatience = 2 * time.Second
 
-// waitForCheckpoint returns a checkpoint of everything that the view had at the time of the request, with
-// cosignatures. If this takes too long, it returns the newest checkpoint there is. It returns nil if
-// nothing is signed.
+// waitForCheckpoint waits for a cosigned checkpoint that covers every leaf visible to checks at the
+// time of the call. On timeout, it returns the newest checkpoint, or nil if none has been signed.
 func (c *checkpoints) waitForCheckpoint(ctx context.Context) *signedHead {
 	size := c.checker.Load().Head.Size
 	deadline := time.NewTimer(checkpointPatience)
@@ -172,7 +171,7 @@ func (c *checkpoints) waitForCheckpoint(ctx context.Context) *signedHead {
 		}
 		select {
 		case c.wanted <- struct{}{}:
-		default: // there is a signal already
+		default: // a request is already pending
 		}
 		select {
 		case <-deadline.C:
@@ -218,8 +217,8 @@ func (c *checkpoints) signAnchored() (*signedHead, error) {
 	return &signedHead{checkpoint: now, note: note}, err
 }
 
-// sign is the only function that signs this node's own checkpoints. The anchor must have the head before.
-// So a crash cannot make the node forget what it has signed.
+// sign is the only function that signs this node's own checkpoints. The caller must first save the
+// head in the anchor, so that a crash cannot make the node forget what it has signed.
 func (c *checkpoints) sign(head ledger.Checkpoint) ([]byte, error) {
 	if problem := c.diverged.Load(); problem != nil {
 		return nil, *problem
@@ -231,8 +230,9 @@ func (c *checkpoints) sign(head ledger.Checkpoint) ([]byte, error) {
 	return ledger.SignCheckpoint(head, own.signer)
 }
 
-// isFreshlyCosigned reports whether a checkpoint is good enough. It uses the time of this node's own
-// cosignature, which each round renews. The others' cosignatures may come from earlier rounds.
+// isFreshlyCosigned reports whether all queried peers have responded and the last round is recent. It
+// dates the round by this node's own cosignature, because the peers' cosignatures may come from
+// earlier rounds.
 func (c *checkpoints) isFreshlyCosigned(h *signedHead) bool {
 	return h.complete && c.now().Sub(h.lines[c.id].at) <= recosignAfter
 }
@@ -240,8 +240,8 @@ func (c *checkpoints) isFreshlyCosigned(h *signedHead) bool {
 // cosignerReply is the answer of another node to our checkpoint.
 type cosignerReply struct {
 	node     *risk.NodeRecord
-	line     string // of its cosignature
-	conflict []byte // its own signed checkpoint with another root
+	line     string // the peer's cosignature line
+	conflict []byte // the peer's own signed checkpoint, if its root differs
 }
 
 // collectCosignatures asks other nodes to cosign a checkpoint. It adds the cosignatures of other
@@ -259,7 +259,7 @@ func (c *checkpoints) collectCosignatures(ctx context.Context, head *signedHead)
 	if hasConflict(replies) {
 		replies = append(replies, c.askAll(ctx, head, c.remainingCandidates(cosigners, filterVoters(nodes)))...)
 	}
-	against, voters := 0, len(filterVoters(nodes))
+	conflictingVoters, voters := 0, len(filterVoters(nodes))
 	for _, r := range replies {
 		switch {
 		case r.line != "" && r.node.Institution != c.creds.Identity.Institution:
@@ -268,12 +268,12 @@ func (c *checkpoints) collectCosignatures(ctx context.Context, head *signedHead)
 			c.log.Error("alarm", "error", "another node has another root at this size: one of the two has diverged or is forged",
 				"node", r.node.Name, "size", head.checkpoint.Size, "theirs", string(r.conflict), "ours", string(head.note))
 			if r.node.Suffrage == risk.Voter {
-				against++
+				conflictingVoters++
 			}
 		}
 	}
-	if against > voters/2 {
-		c.markDiverged(fmt.Errorf("at %d leaves this node's ledger has root %x, and a majority of the voters has a different one: %s, and must be restarted, so that the others rebuild it", head.checkpoint.Size, head.checkpoint.Root, hasDiverged))
+	if conflictingVoters > voters/2 {
+		c.markDiverged(fmt.Errorf("at size %d, this node's ledger has root %x, but most voters have a different root. This node is faulty: %s, and must be restarted so that it can be rebuilt from its peers", head.checkpoint.Size, head.checkpoint.Root, hasDiverged))
 		return c.newest.Load()
 	}
 	ownCosignature, err := c.cosignature(head.checkpoint)
@@ -286,46 +286,47 @@ func (c *checkpoints) collectCosignatures(ctx context.Context, head *signedHead)
 	return head
 }
 
-// cosignature returns this node's signed statement that it has a head, with the time. Our own checkpoint
-// needs it too, because its plain signature has no time. An auditor of three nodes needs the clocks of
-// two besides the leader's.
-func (c *checkpoints) cosignature(of ledger.Checkpoint) (string, error) {
-	own, err := c.signersFor(of.Origin)
+// cosignature returns this node's timestamped signature of a checkpoint. A node also cosigns its own
+// checkpoints, because the plain signature has no timestamp. In a three-node network, an auditor
+// needs the timestamps of both followers to check the leader's clock.
+func (c *checkpoints) cosignature(head ledger.Checkpoint) (string, error) {
+	own, err := c.signersFor(head.Origin)
 	if err != nil {
 		return "", err
 	}
-	return own.cosigner.Line(of, c.now())
+	return own.cosigner.Line(head, c.now())
 }
 
-// earlierRounds returns the cosignatures that this checkpoint has already, and the number of the round
-// that begins.
+// earlierRounds returns the cosignatures already collected for this checkpoint, and the number of the
+// new round.
 func (c *checkpoints) earlierRounds(head *signedHead) (lines map[risk.ID]cosignerLine, round int) {
 	last := c.newest.Load()
 	if last != nil && last.checkpoint == head.checkpoint {
 		return maps.Clone(last.lines), last.rounds + 1
 	}
 	lines = map[risk.ID]cosignerLine{}
-	if last == nil { // this process has just begun
+	if last == nil { // first round since startup
 		var err error
 		if lines, err = c.loadSavedSignatures(head.checkpoint); err != nil {
-			c.log.Warn("the cosignatures that were saved before this start cannot be read", "error", err)
+			c.log.Warn("failed to read the saved cosignatures", "error", err)
 		}
 	}
 	return lines, 1
 }
 
-// hasDiverged is a part of the saved reason. By it, the next start recognises why the data is untrusted.
+// hasDiverged is part of the error that markDiverged saves. The next start looks for this text to
+// learn why the data is untrusted.
 const hasDiverged = "it has diverged, signs nothing more"
 
-// markDiverged makes this node sign nothing more. The next start rebuilds the node, unless the others
-// lack some of its data. Until then its view stays stale.
+// markDiverged stops this node from signing. Its answers to checks are stale until it restarts. It is
+// then rebuilt, unless its peers are missing some of its data.
 func (c *checkpoints) markDiverged(reason error) {
 	c.diverged.Store(&reason)
 	c.log.Error("alarm", "error", reason)
 	c.recovery.markUntrusted(reason)
 }
 
-// askAll asks nodes at the same time, and returns the replies that came in time.
+// askAll asks the nodes concurrently, and returns the valid replies that arrive before the timeout.
 func (c *checkpoints) askAll(ctx context.Context, head *signedHead, nodes []*risk.NodeRecord) []cosignerReply {
 	ctx, cancel := context.WithTimeout(ctx, cosignerPatience)
 	defer cancel()
@@ -366,7 +367,7 @@ func (c *checkpoints) askOne(ctx context.Context, record *risk.NodeRecord, head 
 	return r
 }
 
-// askCosigner asks a node over the network.
+// askCosigner sends a Cosign request to a peer.
 func (c *checkpoints) askCosigner(ctx context.Context, record *risk.NodeRecord, note []byte) (*apiv1.CosignResponse, error) {
 	conn, err := c.peers.dial(addressOf(record))
 	if err != nil {
@@ -397,14 +398,14 @@ func (c *checkpoints) cosign(ctx context.Context, asker *risk.NodeRecord, origin
 	ctx, cancel := context.WithTimeout(ctx, cosignerPatience)
 	defer cancel()
 	if _, err := c.checker.Wait(ctx, theirs.Size); err != nil {
-		return nil, status.Errorf(codes.Unavailable, "checkpoint: has %d leaves, but this node has %d; ask again in a moment", theirs.Size, c.checker.Load().Head.Size)
+		return nil, status.Errorf(codes.Unavailable, "checkpoint: the checkpoint has %d leaves, but this node has only %d; retry shortly", theirs.Size, c.checker.Load().Head.Size)
 	}
 	if err := c.recovery.saveAnchor(); err != nil { // before anything is signed; see sign
 		return nil, env.InternalError(err)
 	}
 	root, err := ledger.RootAt(theirs.Size, c.store.Hashes)
 	if err != nil {
-		return nil, status.Errorf(codes.Unavailable, "checkpoint: this node does not hold the ledger at %d leaves: %v", theirs.Size, err)
+		return nil, status.Errorf(codes.Unavailable, "checkpoint: this node cannot compute its ledger root at size %d: %v", theirs.Size, err)
 	}
 	own := ledger.Checkpoint{Origin: origin, Size: theirs.Size, Root: root}
 	if own != theirs && loadError(&c.recovery.aheadOfNetworkAlarm) != nil {
@@ -424,8 +425,8 @@ func (c *checkpoints) cosign(ctx context.Context, asker *risk.NodeRecord, origin
 	return &apiv1.CosignResponse{Line: line}, nil
 }
 
-// callerRecord finds the record of the node that asks, by its certificate. It also returns the origin of
-// the ledger.
+// callerRecord returns the calling node's record and the ledger's origin. The caller is identified by
+// its certificate.
 func (c *checkpoints) callerRecord(ctx context.Context) (*risk.NodeRecord, string, error) {
 	net, err := c.store.Network()
 	if err != nil || net == nil {
@@ -441,5 +442,5 @@ func (c *checkpoints) callerRecord(ctx context.Context) (*risk.NodeRecord, strin
 			return record, net.Origin, nil
 		}
 	}
-	return nil, "", status.Errorf(codes.PermissionDenied, "there is no node record of %s of %s", caller.Name, caller.Institution)
+	return nil, "", status.Errorf(codes.PermissionDenied, "no record found for node %s of institution %s", caller.Name, caller.Institution)
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// newChecks returns the service that answers checks, with the parts of this node that it uses.
+// newChecks creates the service that answers payment checks.
 func (n *Node) newChecks() *serving.Service {
 	return serving.New(serving.Config{
 		Institution: n.creds.Identity.Institution, Words: n.cfg.Words,
@@ -31,7 +31,8 @@ func (n *Node) newChecks() *serving.Service {
 	})
 }
 
-// recorder passes answers to the parts of the node that remember payments. It reports whether the journal has dropped one.
+// recorder returns a callback that passes each answer to the components that record payments. The
+// callback reports whether the journal dropped the record.
 func recorder(journal *lookback.Keeper, payers *brake.Keeper, merchants *links.Keeper) func(*Identity, *check.Query, *risk.Verdict) (dropped bool) {
 	return func(caller *Identity, q *check.Query, v *risk.Verdict) (dropped bool) {
 		if v.Advice == risk.Allow {
@@ -47,8 +48,8 @@ func recorder(journal *lookback.Keeper, payers *brake.Keeper, merchants *links.K
 // Past answers checks as of an earlier time; see package serving.
 type Past = serving.Historical
 
-// NewPastListings returns the view of a state. keys are the token keys that may be needed; the state says which
-// ones are.
+// NewPast returns a Past that answers checks from st as of the given time. keys holds the available
+// token keys; st determines which of them are used.
 func NewPast(ctx context.Context, st *store.Store, keys []TokenKey, at time.Time) (*Past, error) {
 	return serving.NewHistorical(ctx, st, keys, at)
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// cleanBackupFile is the name of the temporary backup from which Clean rebuilds the data.
+// cleanBackupFile is the name of the temporary backup that Clean restores from.
 const cleanBackupFile = "cleaning.backup"
 
 // Clean rewrites a stopped node's data into new files, so that deleted data no longer remains on

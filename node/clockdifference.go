@@ -48,7 +48,7 @@ func (c *clocks) twoClocksAlarm() []string {
 	if peerName == "" {
 		return nil
 	}
-	return []string{fmt.Sprintf("the clocks of %s and %s are %s apart, and there is no third clock to compare them with; set both by NTP",
+	return []string{fmt.Sprintf("the clocks of %s and %s are %s apart, and there is no third clock to compare them with; synchronize both with NTP",
 		c.cfg.Name, peerName, offset.Abs().Round(time.Second))}
 }
 
@@ -60,7 +60,7 @@ func (c *clocks) explainTimeError(err error, signed *risk.Signed) error {
 		return err
 	}
 	if clockAlarms := c.twoClocksAlarm(); len(clockAlarms) > 0 {
-		return &risk.Error{Kind: refusal.Kind, Field: refusal.Field, Text: refusal.Text + ". But " + clockAlarms[0]}
+		return &risk.Error{Kind: refusal.Kind, Field: refusal.Field, Text: refusal.Text + ". Note that " + clockAlarms[0]}
 	}
 	command, decodeErr := risk.DecodeCommand(signed.Header)
 	if decodeErr != nil || refusal.Kind != risk.TooOld {
@@ -68,5 +68,5 @@ func (c *clocks) explainTimeError(err error, signed *risk.Signed) error {
 	}
 	behind := c.correctedNow().Sub(time.UnixMilli(command.Time)).Round(time.Second)
 	return &risk.Error{Kind: refusal.Kind, Field: refusal.Field,
-		Text: fmt.Sprintf("%s. If it was signed just now, the clock of the machine that signed it is %s behind the nodes' clocks; set that clock", refusal.Text, behind)}
+		Text: fmt.Sprintf("%s. If the command was signed just now, the signing machine's clock is %s behind the nodes' clocks; correct that clock", refusal.Text, behind)}
 }

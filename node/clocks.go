@@ -42,7 +42,7 @@ type clockReading struct {
 	at    time.Time     // leader's time at the measurement
 }
 
-// record notes that another node's clock showed otherTime when the local clock showed now.
+// record stores a reading: another node's clock showed otherTime when the local clock showed now.
 func (c *clocks) record(from clockOwner, otherTime, now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -113,7 +113,7 @@ func (c *clocks) compareWithLeader(leaderTime commonTime, requestedAt, answeredA
 	if offset.Abs() <= maxClockDifference {
 		c.aheadNanos.Store(0)
 		if c.wrong.Swap(nil) != nil {
-			c.log.Info("this node's clock agrees with the others' again")
+			c.log.Info("this node's clock agrees with the other nodes again")
 		}
 		return true
 	}
@@ -121,9 +121,9 @@ func (c *clocks) compareWithLeader(leaderTime commonTime, requestedAt, answeredA
 	if offset < 0 {
 		relation = "behind"
 	}
-	err := fmt.Errorf("this node's clock is %s %s the other nodes'. Set it by NTP. Until then, every answer gives at least the advice set in stale.advice", offset.Abs().Round(time.Second), relation)
+	err := fmt.Errorf("this node's clock is %s %s the other nodes'. Synchronize it with NTP. Until then, every answer is at least as strict as stale.advice", offset.Abs().Round(time.Second), relation)
 	if leaderTime.clocks == 2 {
-		err = fmt.Errorf("this node's clock is %s %s the leader's, and there is no third clock to compare them with. Set both by NTP. Until then, every answer gives at least the advice set in stale.advice", offset.Abs().Round(time.Second), relation)
+		err = fmt.Errorf("this node's clock is %s %s the leader's, and there is no third clock to compare them with. Synchronize both with NTP. Until then, every answer is at least as strict as stale.advice", offset.Abs().Round(time.Second), relation)
 	}
 	// With only two clocks, there is no telling which one is wrong, and a new leader initially
 	// knows only two. So keep the offset found earlier with three or more clocks, unless the new

@@ -18,9 +18,9 @@ import (
 // only to the address in the node's membership record, so they cannot reach the clone. If the clone
 // were elected, the leader would be unreachable.
 //
-// So when a node claims a different address than its record, we ask the node at the recorded
-// address which raft address it uses. Unless it confirms the new address, we reject raft messages
-// from the new address. See cloneprocess.go for clones that claim the same address.
+// Therefore, when a node claims an address that differs from its record, we ask the node at the
+// recorded address which raft address it uses. Unless it confirms the new address, we reject raft
+// messages from the new address. See cloneprocess.go for clones that claim the same address.
 
 // cloneDetector holds the state that is needed to detect cloned nodes.
 type cloneDetector struct {
@@ -51,7 +51,7 @@ const (
 	maxAddressChecks   = 8 // limits concurrent checks, since a peer can claim any address
 )
 
-var errAddressUnverified = errors.New("its address differs from the one in its record, and the node at the recorded address has not answered yet")
+var errAddressUnverified = errors.New("the peer's address differs from its recorded address, and the node at the recorded address has not answered yet")
 
 // cloneError returns an error if a peer may be a clone, in which case its raft messages are
 // rejected. It must not block.
@@ -130,11 +130,11 @@ func (r *replication) verifyClaimedAddress(key claimedAddress) error {
 	resp, err := apiv1.NewClusterClient(conn).NodeStatus(ctx, &apiv1.NodeStatusRequest{})
 	switch {
 	case err != nil:
-		return fmt.Errorf("%s connects from the address %s, but its record has %s, where it does not answer. The other nodes ignore it. If the node has moved, ask the hub to change its record (risknet node move --node %s)", record.Name, key.address, record.Raft, record.Name)
+		return fmt.Errorf("%s connects from the address %s, but does not answer at its recorded address, %s. The other nodes ignore it. If the node has moved, ask the hub to change its record (risknet node move --node %s)", record.Name, key.address, record.Raft, record.Name)
 	case resp.Raft == "" || resp.Raft == key.address:
 		return nil
 	}
-	return fmt.Errorf("%s runs twice: at %s, as its record says, and at %s. One is a copy of the other. Stop the one at %s and delete its data and anchor directories. The other nodes ignore it", record.Name, resp.Raft, key.address, key.address)
+	return fmt.Errorf("%s runs twice: at %s (its recorded address) and at %s. One is a copy of the other. Stop the process at %s and delete its data and anchor directories. The other nodes ignore that process", record.Name, resp.Raft, key.address, key.address)
 }
 
 // alarms returns the recent alarms about cloned nodes. If a clone was detected both by its address

@@ -33,9 +33,9 @@ type processHistory struct {
 	earlier   map[process]bool // processes seen before newest
 
 	recorded process    // the process that answers at the recorded address
-	assumed  bool       // recorded is a guess, because nobody answered at the address
+	assumed  bool       // the field recorded is a guess, because the address did not respond
 	askedAt  time.Time  // when the recorded address was last queried
-	conns    []net.Conn // recent connections opened by recorded
+	conns    []net.Conn // recent connections opened by the recorded process
 
 	duplicate  error     // the alarm, or nil
 	provenAt   time.Time // when two processes last alternated
@@ -46,11 +46,11 @@ const (
 	maxEarlierProcesses = 64
 	maxRecordedConns    = 16 // the per-peer limit of package consensus
 	// cloneConnLifetime is how long a clone's connection stays open, so that the clone receives the
-	// error. If the clone reconnects afterwards, that proves that it is still alive.
+	// error. A later reconnection proves that the clone is still alive.
 	cloneConnLifetime = time.Second
 )
 
-var errDuplicate = errors.New("another process of this node answers at the address of its record")
+var errDuplicate = errors.New("a different process answers at this node's recorded address")
 
 // nextMoment advances a logical clock and returns its new value. Unlike wall-clock times, its
 // values ("moments") order events without ties.
@@ -159,7 +159,7 @@ func (r *replication) isDuplicateProcess(ctx context.Context, record *risk.NodeR
 	return true
 }
 
-// queryRecordedProcess queries which process answers at the recorded address. It reports whether
+// queryRecordedProcess finds out which process answers at the recorded address. It reports whether
 // that process has reappeared after a different process was seen.
 func (r *replication) queryRecordedProcess(ctx context.Context, record *risk.NodeRecord) (hasReappeared bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, nodeStatusTimeout)
@@ -201,7 +201,7 @@ func runsTwiceError(record *risk.NodeRecord, recorded, second process, from net.
 	if err != nil {
 		host = from.String()
 	}
-	return fmt.Errorf("%s runs twice: a process started at %s answers at %s, as its record says, and one started at %s connects from %s. One is a copy of the other. Stop the one started at %s and delete its data and anchor directories. The other nodes ignore it",
+	return fmt.Errorf("%s runs twice: one process (started at %s) answers at the recorded address %s, and another (started at %s) connects from %s. One is a copy of the other. Stop the process started at %s and delete its data and anchor directories. The other nodes ignore that process",
 		record.Name, recorded.startTime(), record.API, second.startTime(), host, second.startTime())
 }
 

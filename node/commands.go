@@ -22,7 +22,7 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// commandService accepts signed commands. Any node can pass on a command, and none can change it.
+// commandService accepts signed commands. Any node can forward a command, but none can alter it.
 type commandService struct {
 	apiv1.UnimplementedCommandsServer
 	replication *replication
@@ -50,9 +50,10 @@ func (s *commandService) Submit(ctx context.Context, req *apiv1.SubmitRequest) (
 	return receipt, nil
 }
 
-// submit orders and applies a command: here if this node leads, otherwise at the leader, if mayForward is
-// true. It calls promised with the promise of each leader that gives one.
-func (r *replication) submit(ctx context.Context, req *apiv1.SubmitRequest, mayForward bool, promised func(note []byte)) (*apiv1.Receipt, error) {
+// submit commits and applies a command. If this node is not the leader and mayForward is true, it
+// forwards the command to the leader. A leader may issue a promise, a signed commitment to include
+// the command in the ledger. submit calls onPromise for each promise.
+func (r *replication) submit(ctx context.Context, req *apiv1.SubmitRequest, mayForward bool, onPromise func(note []byte)) (*apiv1.Receipt, error) {
 	signed, err := risk.DecodeSigned(req.Signed)
 	if err != nil {
 		return nil, refusalStatus(err)
@@ -68,16 +69,16 @@ func (r *replication) submit(ctx context.Context, req *apiv1.SubmitRequest, mayF
 	ctx, cancel := context.WithTimeout(ctx, r.cfg.Limits.SubmitWait)
 	defer cancel()
 	if !mayForward {
-		return r.propose(ctx, signed, promised)
+		return r.propose(ctx, signed, onPromise)
 	}
-	return r.proposeOrForward(ctx, req, signed, promised)
+	return r.proposeOrForward(ctx, req, signed, onPromise)
 }
 
-// wasPromised reports whether another node sends a command together with a valid promise of a leader.
-// Such a command always becomes a leaf. But if its author's key was retired meanwhile, the leaf only says
-// that.
-func (r *replication) wasPromised(req *apiv1.SubmitRequest, signed *risk.Signed, fromOutside bool) bool {
-	if fromOutside || len(req.Promise) == 0 {
+// wasPromised reports whether a peer forwarded the command with a valid promise from a leader. Such a
+// command is always recorded as a leaf. If its author's key has since been retired, the leaf records
+// only that refusal.
+func (r *replication) wasPromised(req *apiv1.SubmitRequest, signed *risk.Signed, fromClient bool) bool {
+	if fromClient || len(req.Promise) == 0 {
 		return false
 	}
 	net, err := r.store.Network()
@@ -101,21 +102,21 @@ func (r *replication) wasPromised(req *apiv1.SubmitRequest, signed *risk.Signed,
 // retryInterval is how long a command waits before it is sent to the leader again.
 const retryInterval = 50 * time.Millisecond
 
-// proposeOrForward lets the current leader order a command, and waits if there is an election. It may
-// send the command several times, because the same bytes are applied only once.
-func (r *replication) proposeOrForward(ctx context.Context, req *apiv1.SubmitRequest, signed *risk.Signed, promised func(note []byte)) (*apiv1.Receipt, error) {
+// proposeOrForward submits a command to the current leader, waiting for any election to finish.
+// Retrying is safe, because a command is applied only once.
+func (r *replication) proposeOrForward(ctx context.Context, req *apiv1.SubmitRequest, signed *risk.Signed, onPromise func(note []byte)) (*apiv1.Receipt, error) {
 	for {
-		_, moved := r.raft.Leadership()
-		receipt, err := r.propose(ctx, signed, promised)
+		_, leaderChanged := r.raft.Leadership()
+		receipt, err := r.propose(ctx, signed, onPromise)
 		if errors.Is(err, consensus.ErrNotLeader) {
-			receipt, err = r.forward(ctx, req, moved, promised)
+			receipt, err = r.forward(ctx, req, leaderChanged, onPromise)
 		}
 		if status.Code(err) != codes.Unavailable {
 			return receipt, err
 		}
 		timer := time.NewTimer(retryInterval)
 		select {
-		case <-moved:
+		case <-leaderChanged:
 		case <-timer.C:
 		case <-r.closing:
 			return nil, err
@@ -126,12 +127,12 @@ func (r *replication) proposeOrForward(ctx context.Context, req *apiv1.SubmitReq
 	}
 }
 
-// errNoState is the answer of a node without a state, because it was not founded yet or has just begun a
-// new incarnation. Another node can be asked.
+// errNoState is returned by a node that has no data, because the network has not been created yet or
+// the node is being rebuilt. The client can try another node.
 var errNoState = serving.ErrNoState
 
-// precheck refuses early what the network would refuse later, so that only one node has the work. The
-// network does not rely on it.
+// precheck rejects invalid commands before they are replicated, to save the other nodes the work.
+// Correctness does not depend on this check.
 func (r *replication) precheck(signed *risk.Signed) error {
 	cmd, err := r.store.Verify(signed, r.clocks.correctedNow().UnixMilli())
 	if err != nil {
@@ -148,7 +149,7 @@ func (r *replication) precheck(signed *risk.Signed) error {
 		return r.validateErasure(p)
 	case *risk.RaiseProtocol:
 		if p.Version > risk.ProtocolVersion {
-			return status.Errorf(codes.FailedPrecondition, "version: this node applies protocols up to %d; upgrade the nodes first", risk.ProtocolVersion)
+			return status.Errorf(codes.FailedPrecondition, "version: this node supports protocol versions up to %d; upgrade the nodes first", risk.ProtocolVersion)
 		}
 	}
 	return nil
@@ -160,11 +161,12 @@ func (r *replication) validateErasure(erase *risk.Erase) error {
 	if err != nil || conflict == nil {
 		return err
 	}
-	return status.Errorf(codes.FailedPrecondition, "listings: erasing %s needs protocol 8, because its reporter listed the same identifier again as %s; raise the protocol first (risknet cluster protocol), or leave out %[1]s",
+	return status.Errorf(codes.FailedPrecondition, "listings: erasing %s needs protocol 8, because its reporter listed the same identifier again as %s; raise the protocol first (risknet cluster protocol), or omit %[1]s",
 		conflict.Erased, conflict.Hidden)
 }
 
-// acceptsRules returns an error if a rule set has faults, or if it reads a fact that nodes of earlier releases may not know.
+// validateRuleSet returns an error if a rule set does not compile, or if it reads a fact that older
+// releases may not support.
 func (r *replication) acceptsRules(source []byte) error {
 	program, err := rules.CompileReceived(r.store, source)
 	if err != nil {
@@ -175,14 +177,14 @@ func (r *replication) acceptsRules(source []byte) error {
 		return err
 	}
 	if needed, fact := program.NeededProtocol(); network.Protocol < needed {
-		return status.Errorf(codes.FailedPrecondition, "rules: %s needs protocol %d, and the network has %d in force; raise the protocol first (risknet cluster protocol), or leave out the rules that read it",
+		return status.Errorf(codes.FailedPrecondition, "rules: %s needs protocol %d, but the network uses protocol %d; raise the protocol first (risknet cluster protocol), or remove the rules that read this fact",
 			fact, needed, network.Protocol)
 	}
 	return nil
 }
 
-// holdsKey returns an error if the hub opens an epoch whose key this node does not have. Every node
-// without the key would have to stop.
+// requireEpochKey returns an error if this node lacks the token key for the epoch that p opens.
+// Opening the epoch would stop every node that lacks the key.
 func (r *replication) holdsKey(p *risk.OpenEpoch) error {
 	for _, k := range r.secrets {
 		if k.Epoch == p.Epoch && risk.CommitEpochKey(k.Secret) == p.Commitment {
@@ -192,8 +194,8 @@ func (r *replication) holdsKey(p *risk.OpenEpoch) error {
 	return status.Errorf(codes.FailedPrecondition, "epoch: %s does not have the key of epoch %d, or has a different one; copy the key to every node and restart the nodes first", r.cfg.Name, p.Epoch)
 }
 
-// propose lets this node's raft order the command. It works only on the leader.
-func (r *replication) propose(ctx context.Context, signed *risk.Signed, promised func(note []byte)) (*apiv1.Receipt, error) {
+// propose appends a command to the raft log and waits for the result. It works only on the leader.
+func (r *replication) propose(ctx context.Context, signed *risk.Signed, onPromise func(note []byte)) (*apiv1.Receipt, error) {
 	r.importPace.wait(ctx, r.now, signed, min(maxImportDelay, r.cfg.Limits.SubmitWait/4))
 	if r.clockSetBack.Swap(false) {
 		r.raft.ForgetStamps()
@@ -201,7 +203,7 @@ func (r *replication) propose(ctx context.Context, signed *risk.Signed, promised
 	entry := risk.Entry{Proposer: r.id, Signed: signed}
 	notifier := newPromiseNotifier(func() {
 		if note := r.promise(signed, entry.At); note != nil {
-			promised(note)
+			onPromise(note)
 		}
 	})
 	result, _, err := r.raft.ProposeStored(ctx, func(at int64) []byte {
@@ -213,9 +215,9 @@ func (r *replication) propose(ctx context.Context, signed *risk.Signed, promised
 	case errors.Is(err, consensus.ErrNotLeader):
 		return nil, err
 	case errors.Is(err, consensus.ErrHeld):
-		return nil, status.Errorf(codes.Unavailable, "the leader accepts no commands now (%v); send the same bytes again in a moment, because another node may lead then", err)
+		return nil, status.Errorf(codes.Unavailable, "the leader is not accepting commands (%v); send the same bytes again in a moment, when another node may have taken over", err)
 	case errors.Is(err, consensus.ErrBusy):
-		return nil, status.Errorf(codes.ResourceExhausted, "the leader has reached its limit of commands; send the same bytes again in a moment")
+		return nil, status.Errorf(codes.ResourceExhausted, "the leader has too many pending commands; send the same bytes again in a moment")
 	case err != nil:
 		return nil, status.Errorf(codes.Unavailable, "the outcome is not known (%v); send the same bytes again; the command will not be applied twice", err)
 	}
@@ -230,16 +232,16 @@ func (r *replication) propose(ctx context.Context, signed *risk.Signed, promised
 	return receipt, nil
 }
 
-// stampOf returns the time of a leaf. It returns the given time if this node does not have the leaf,
-// because it got a snapshot.
-func (r *replication) stampOf(index uint64, otherwise int64) int64 {
+// leafTime returns the timestamp of a leaf. It returns fallback if the leaf is unavailable, for
+// example because this node was restored from a snapshot.
+func (r *replication) stampOf(index uint64, fallback int64) int64 {
 	data, err := r.store.Leaf(index)
 	if err != nil {
-		return otherwise
+		return fallback
 	}
 	leaf, err := risk.DecodeLeaf(data)
 	if err != nil {
-		return otherwise
+		return fallback
 	}
 	return leaf.At
 }
@@ -250,7 +252,7 @@ func receiptOf(a *store.Applied) *apiv1.Receipt {
 	if first := a.Result.First; first != nil {
 		r.Repeated, outcomes = true, first.Outcomes
 		if first.Refusal != risk.Accepted {
-			refusal = &risk.Error{Kind: first.Refusal, Text: "this command was refused when it was first seen"}
+			refusal = &risk.Error{Kind: first.Refusal, Text: "this command was refused when it was first submitted"}
 		}
 	}
 	if refusal != nil {
@@ -270,7 +272,7 @@ func receiptOf(a *store.Applied) *apiv1.Receipt {
 
 // forward sends the command to the leader, and gives up if the leadership changes. The leader does not
 // forward it again.
-func (r *replication) forward(ctx context.Context, req *apiv1.SubmitRequest, moved <-chan struct{}, promised func(note []byte)) (*apiv1.Receipt, error) {
+func (r *replication) forward(ctx context.Context, req *apiv1.SubmitRequest, leaderChanged <-chan struct{}, onPromise func(note []byte)) (*apiv1.Receipt, error) {
 	peer, err := r.leader()
 	if err != nil {
 		return nil, err
@@ -279,20 +281,20 @@ func (r *replication) forward(ctx context.Context, req *apiv1.SubmitRequest, mov
 	defer cancel()
 	go func() {
 		select {
-		case <-moved:
+		case <-leaderChanged:
 			cancel()
 		case <-ctx.Done():
 		}
 	}()
-	receipt, err := handOver(ctx, peer, req, promised)
+	receipt, err := handOver(ctx, peer, req, onPromise)
 	if status.Code(err) == codes.Canceled || status.Code(err) == codes.DeadlineExceeded {
 		return nil, status.Errorf(codes.Unavailable, "the leader did not answer in time; send the same bytes again; the command will not be applied twice")
 	}
 	return receipt, err
 }
 
-// handOver sends the command to the leader, and reads the promise and the receipt.
-func handOver(ctx context.Context, leader apiv1.PeersClient, req *apiv1.SubmitRequest, promised func(note []byte)) (*apiv1.Receipt, error) {
+// sendToLeader sends the command to the leader, and reads the promise and the receipt.
+func handOver(ctx context.Context, leader apiv1.PeersClient, req *apiv1.SubmitRequest, onPromise func(note []byte)) (*apiv1.Receipt, error) {
 	stream, err := leader.Forward(ctx, req)
 	if err != nil {
 		return nil, err
@@ -300,7 +302,7 @@ func handOver(ctx context.Context, leader apiv1.PeersClient, req *apiv1.SubmitRe
 	for {
 		answer, err := stream.Recv()
 		if errors.Is(err, io.EOF) {
-			return nil, status.Error(codes.Unavailable, "the leader gave no receipt; send the same bytes again in a moment")
+			return nil, status.Error(codes.Unavailable, "the leader returned no receipt; send the same bytes again in a moment")
 		}
 		if err != nil {
 			return nil, err
@@ -308,12 +310,12 @@ func handOver(ctx context.Context, leader apiv1.PeersClient, req *apiv1.SubmitRe
 		if answer.Receipt != nil {
 			return answer.Receipt, nil
 		}
-		promised(answer.Promise)
+		onPromise(answer.Promise)
 	}
 }
 
-// awaitVisible waits until this node's own view has the command's leaf, so that the caller can read its
-// own write here. If this takes too long, the receipt says visible: false.
+// awaitVisible waits until checks on this node can see the command, so that the caller can read its
+// own write. On timeout, receipt.Visible is false.
 func (r *replication) awaitVisible(ctx context.Context, req *apiv1.SubmitRequest, receipt *apiv1.Receipt) error {
 	wait := r.cfg.Limits.SubmitWait
 	if req.WaitMs > 0 {
@@ -356,15 +358,15 @@ func refusalStatus(err error) error {
 // ignorePromise is for callers that need no promise.
 func ignorePromise([]byte) {}
 
-// proposeFounding proposes the founding commands, and returns when all are in the ledger. They are its
-// first leaves, so a ledger with at least as many leaves has them.
+// proposeFounding proposes the commands that create the network, and returns when all of them are in
+// the ledger. They are always the first leaves, so the ledger's size shows whether they are present.
 func (r *replication) proposeFounding(ctx context.Context, commands []*risk.Signed) error {
 	for i, signed := range commands {
 		for r.head().Size < uint64(len(commands)) {
-			_, moved := r.raft.Leadership()
+			_, leaderChanged := r.raft.Leadership()
 			receipt, err := r.propose(ctx, signed, ignorePromise)
 			if errors.Is(err, consensus.ErrNotLeader) && r.head().Size > 0 {
-				receipt, err = r.forward(ctx, &apiv1.SubmitRequest{Signed: signed.Encode()}, moved, ignorePromise)
+				receipt, err = r.forward(ctx, &apiv1.SubmitRequest{Signed: signed.Encode()}, leaderChanged, ignorePromise)
 			}
 			if err == nil && receipt.Result == risk.Accepted.String() {
 				break

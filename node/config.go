@@ -2,7 +2,7 @@ package node
 
 import "github.com/risknet/risknet/node/config"
 
-// Package config has a node's configuration. These are its names for users of package node.
+// These aliases re-export the types of package config.
 type (
 	// Config is the whole configuration file.
 	Config         = config.Config
@@ -19,7 +19,7 @@ type (
 	WordsConfig    = config.Words
 )
 
-// ExampleConfig is the text of a configuration file with every key and its meaning.
+// ExampleConfig is a sample configuration file that documents every setting.
 var ExampleConfig = config.Example
 
 // DefaultConfig returns the defaults of all settings.

@@ -54,9 +54,9 @@ func decideStart(inAnchor, inData *incarnation, hasData, anchorHasNoPosition boo
 	case !hasData && anchorHasNoPosition:
 		return startPlan{number: inAnchor.Number, startEmpty: true}, nil
 	case !hasData:
-		return startPlan{number: next(inAnchor.Number), startEmpty: true, reason: "the data is missing, and the anchor shows that there was some"}, nil
+		return startPlan{number: next(inAnchor.Number), startEmpty: true, reason: "the data is missing, although the anchor shows that this node had data"}, nil
 	case inData == nil:
-		return startPlan{number: inAnchor.Number}, &untrustedError{reason: "it does not record which node it belongs to"}
+		return startPlan{number: inAnchor.Number}, &untrustedError{reason: "the directory does not record which node it belongs to"}
 	case inData.Number < inAnchor.Number && anchorHasNoPosition:
 		return startPlan{number: inAnchor.Number, startEmpty: true, reason: "the data is from before this node's last rebuild"}, nil
 	case inData.Number < inAnchor.Number:
@@ -116,9 +116,9 @@ func (r *recovery) openIdentity() error {
 	return newIncarnation(&r.cfg, r.self)
 }
 
-// readOwnIncarnation reads the incarnation file in dir. If the file is damaged, the error is an
-// untrustedError. If the file belongs to another node or network, the error is an ordinary error,
-// because an operator has mixed up the directories.
+// readOwnIncarnation reads the incarnation file in dir. It returns an untrustedError if the file is
+// damaged. A file from another node or network means that an operator has mixed up the directories,
+// so that case returns a plain error and does not trigger a rebuild.
 func (r *recovery) readOwnIncarnation(configKey, dir string) (*incarnation, error) {
 	inc, err := readIncarnation(dir)
 	if err != nil {
@@ -128,10 +128,10 @@ func (r *recovery) readOwnIncarnation(configKey, dir string) (*incarnation, erro
 		return nil, nil
 	}
 	if inc.Network != r.network {
-		return nil, fmt.Errorf("%s: %s belongs to network %s, but this node belongs to %s; use the directory of this network", configKey, dir, inc.Network, r.network)
+		return nil, fmt.Errorf("%s: %s belongs to network %s, but this node belongs to %s; use a directory that belongs to this network", configKey, dir, inc.Network, r.network)
 	}
 	if inc.Node != r.id {
-		return nil, fmt.Errorf("%s: %s belongs to node %s, but this is node %s; two nodes' directories may have been swapped, so put each back", configKey, dir, inc.Node, r.id)
+		return nil, fmt.Errorf("%s: %s belongs to node %s, but this is node %s; two nodes' directories may have been swapped; return each directory to its own node", configKey, dir, inc.Node, r.id)
 	}
 	return inc, nil
 }

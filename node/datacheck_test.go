@@ -245,7 +245,7 @@ func TestNodeIsReadOnlyWhileTheDiskIsFull(t *testing.T) {
 		t.Error("requireSpace allowed use of the reserve")
 	}
 	freeBytes = 100
-	if _, err := openDisk(cfg, func(string) (uint64, error) { return freeBytes, nil }); err == nil || !strings.Contains(err.Error(), "free at least 125") {
+	if _, err := openDisk(cfg, func(string) (uint64, error) { return freeBytes, nil }); err == nil || !strings.Contains(err.Error(), "needs at least 125") {
 		t.Errorf("started on a full disk: %v", err)
 	}
 }

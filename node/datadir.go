@@ -54,14 +54,14 @@ func (d *dataDir) missingError() error {
 			return nil
 		}
 	}
-	return fmt.Errorf("the data directory of this node is gone: %s was deleted, or its volume is not mounted. Mount it again, or leave it empty, and start the node: the others rebuild it", d.path)
+	return fmt.Errorf("the data directory of this node is gone: %s was deleted, or its volume is not mounted. Remount the volume and start the node, or start it with an empty directory to rebuild it from its peers", d.path)
 }
 
 // missingDataGraceSeconds is how long a node keeps running after losing its data directory. The
 // delay lets another node become leader, and lets this node tell its peers why it is stopping.
 const missingDataGraceSeconds = 4
 
-// closeStoreTimeout is the timeout for closing the store. Without it, badger would retry forever on
+// closeStoreTimeout is the timeout for closing the store. Without it, the database would retry forever on
 // a disk that refuses new files.
 const closeStoreTimeout = 30 * time.Second
 
@@ -74,6 +74,6 @@ func closeStore(s *store.Store) error {
 	case err := <-closed:
 		return err
 	case <-time.After(closeStoreTimeout):
-		return fmt.Errorf("%w: the state could not be written within %s; check the disk, then start again", consensus.ErrDisk, closeStoreTimeout)
+		return fmt.Errorf("%w: the state could not be written within %s; check the disk, then restart the node", consensus.ErrDisk, closeStoreTimeout)
 	}
 }

@@ -11,22 +11,22 @@ import (
 	"github.com/risknet/risknet/node/env"
 )
 
-// disk watches the free space where the node writes. Badger writes through mapped files, so a full disk
-// would end the process with SIGBUS in the middle of a write. So the node stops accepting anything new
-// well before.
+// disk monitors the node's free disk space. Badger, the storage engine, writes to memory-mapped
+// files, so a full disk would kill the process with SIGBUS. To avoid that, the node becomes read-only
+// when free space falls below a reserve.
 type disk struct {
 	dir          string
 	reserve      uint64
 	free         func(dir string) (uint64, error)
 	belowReserve atomic.Uint64 // bytes free, if that is below the reserve; else 0
-	freeBytes    atomic.Uint64 // bytes free when last looked
+	freeBytes    atomic.Uint64 // bytes free at the last measurement
 
 	anchor      anchorDisk
-	missingData atomic.Pointer[error] // why there is no data directory any more
+	missingData atomic.Pointer[error] // set if the data directory has disappeared
 }
 
-// startShare is a divisor: this part of the reserve must be free when a node starts, because opening the
-// state writes.
+// A node starts only if reserve/startReserveDivisor bytes are free, because opening the store writes
+// to disk.
 const startShare = 8
 
 func openDisk(cfg *Config, free func(string) (uint64, error)) (*disk, error) {
@@ -40,7 +40,7 @@ func openDisk(cfg *Config, free func(string) (uint64, error)) (*disk, error) {
 		return nil, fmt.Errorf("data: %w", err)
 	}
 	if freeBytes < d.reserve/startShare {
-		return nil, fmt.Errorf("data: %d bytes are free on the disk of %s; free at least %d (an eighth of disk.reserve) before this node starts", freeBytes, d.dir, d.reserve/startShare)
+		return nil, fmt.Errorf("data: %d bytes are free on the disk of %s; this node needs at least %d (an eighth of disk.reserve) to start; free some space", freeBytes, d.dir, d.reserve/startShare)
 	}
 	return d, nil
 }
@@ -59,7 +59,7 @@ func (d *disk) measure() (uint64, error) {
 	return freeBytes, nil
 }
 
-// readOnlyReason returns why this node accepts nothing new, or nil.
+// readOnlyReason returns why this node is read-only, or nil if it is writable.
 func (d *disk) readOnlyReason() error {
 	if problem := d.missingData.Load(); problem != nil {
 		return *problem
@@ -68,31 +68,34 @@ func (d *disk) readOnlyReason() error {
 		return err
 	}
 	if freeBytes := d.belowReserve.Load(); freeBytes > 0 {
-		return fmt.Errorf("the disk of this node is nearly full: %d bytes are free, and disk.reserve is %d. Free some space, and the node continues by itself", freeBytes, d.reserve)
+		return fmt.Errorf("the disk of this node is nearly full: %d bytes are free, and disk.reserve is %d. Free some space; the node then resumes automatically", freeBytes, d.reserve)
 	}
 	return nil
 }
 
-// requireSpace returns an error if so many more bytes would use the reserve. It looks at the disk each
-// time, because a snapshot can fill it within a second.
+// requireSpace returns an error if writing the given number of bytes would cut into the reserve. It
+// measures the disk on every call, because a snapshot can fill the disk within a second.
 func (d *disk) requireSpace(bytes uint64) error {
 	freeBytes, err := d.measure()
 	if err != nil {
 		return err
 	}
 	if freeBytes < d.reserve+bytes {
-		return fmt.Errorf("the disk of this node is too full: %d bytes are free, but %d are needed in addition to disk.reserve of %d", freeBytes, bytes, d.reserve)
+		return fmt.Errorf("the disk of this node is too full: %d bytes are free, but %d are needed in addition to disk.reserve (%d bytes)", freeBytes, bytes, d.reserve)
 	}
 	return nil
 }
 
-// requireSpaceForState returns an error if there is no space for a snapshot and for the state that is
-// made from it. The old state exists until then.
-func (d *disk) requireSpaceForState(image uint64) error { return d.requireSpace(2 * image) }
+// requireSpaceForState returns an error unless there is room for both a snapshot and the state built
+// from it. The old state is not deleted until the new one is complete.
+func (d *disk) requireSpaceForState(snapshotBytes uint64) error {
+	return d.requireSpace(2 * snapshotBytes)
+}
 
 const diskInterval = time.Second
 
-// measureAll records the free space for data and anchor, or why there is no data directory.
+// measureAll measures the free space for the data and anchor directories. If missingErr is not nil,
+// the data directory is gone, and measureAll records only that error.
 func (d *disk) measureAll(missingErr error) error {
 	if missingErr != nil {
 		d.missingData.Store(&missingErr)
@@ -103,9 +106,9 @@ func (d *disk) measureAll(missingErr error) error {
 	return errors.Join(err, d.anchor.measure(d.free))
 }
 
-// watchDisk looks once a second, and logs changes.
+// watchDisk checks the disk once a second, and logs any change in its status.
 func (n *Node) watchDisk(ctx context.Context) error {
-	lastReason, missing := "", 0
+	lastReason, secondsMissing := "", 0
 	for {
 		if err := n.disk.measureAll(n.data.missingError()); err != nil && ctx.Err() == nil {
 			n.log.Error("alarm", "error", err)
@@ -118,10 +121,10 @@ func (n *Node) watchDisk(ctx context.Context) error {
 				n.log.Info("the disk has enough free space again")
 			}
 		}
-		if missing++; n.disk.missingData.Load() == nil {
-			missing = 0
+		if secondsMissing++; n.disk.missingData.Load() == nil {
+			secondsMissing = 0
 		}
-		if missing >= missingDataGraceSeconds && n.replication.isOtherNodeLeader() {
+		if secondsMissing >= missingDataGraceSeconds && n.replication.isOtherNodeLeader() {
 			return fmt.Errorf("this node stops: %w", *n.disk.missingData.Load())
 		}
 		if !env.Pause(ctx, diskInterval) {
@@ -130,7 +133,8 @@ func (n *Node) watchDisk(ctx context.Context) error {
 	}
 }
 
-// withoutNumbers returns the reason without its numbers, which change every second.
+// errorSummary returns the text of err up to the first colon. The rest may contain byte counts, which
+// change constantly.
 func withoutNumbers(err error) string {
 	if err == nil {
 		return ""

@@ -20,7 +20,7 @@ func TestSnapshotNeedsSpaceForItselfAndItsState(t *testing.T) {
 	if err := d.requireSpaceForState(100); err != nil {
 		t.Errorf("an image that fits twice: %v", err)
 	}
-	if err := d.requireSpaceForState(101); err == nil || !strings.Contains(err.Error(), "202 are needed in addition to disk.reserve of 1000") {
+	if err := d.requireSpaceForState(101); err == nil || !strings.Contains(err.Error(), "202 are needed in addition to disk.reserve (1000 bytes)") {
 		t.Errorf("an image that fits once: %v", err)
 	}
 }

@@ -1,12 +1,18 @@
-// Package node is one institution's part of the network. It connects the other packages and runs them.
+// Package node implements a risknet node, the server that an institution runs to take part in the
+// network.
 //
-// It has the servers with their mutual TLS, forwards commands to the leader, and keeps the age of the
-// view, the configuration and the life cycle. Package risk decides what a command does, and package check
-// what a check finds. Packages store, check and consensus do not know each other: view.go and package
-// statemachine connect them. Package serving answers checks; checks.go and redis.go say which parts of
-// the node it uses. The parts of a node, such as recovery and replication, have their own fields; Node
-// opens, runs and closes them.
+// A node runs the mutual TLS servers, forwards commands to the leader, tracks how fresh its data is,
+// and manages startup and shutdown. Other packages do the rest:
 //
-// [New] opens everything and [Node.Run] runs it until its context ends. Both are called once, by the
-// program that starts the node. The other methods may be called from any goroutine.
+//   - risk defines the effect of each command.
+//   - check determines the result of a payment check.
+//   - serving answers check requests. See checks.go and redis.go for its dependencies.
+//   - store, check and consensus are independent of each other. They are connected by view.go and
+//     package statemachine.
+//
+// Each component of a node, such as recovery or replication, owns its state. Node opens, runs and
+// closes the components.
+//
+// [New] opens a node, and [Node.Run] runs it until its context is done. Call each once. The other
+// methods may be called from any goroutine.
 package node

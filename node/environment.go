@@ -10,16 +10,16 @@ import (
 	"github.com/risknet/risknet/node/system"
 )
 
-// Environment has the clock, the network and the disk that a node uses. The zero Environment is the real
-// one; a test network has its own.
+// Environment provides the clock, network and disk that a node uses. The zero value uses the real
+// system; tests can substitute their own.
 type Environment struct {
 	Now    func() time.Time
 	Listen func(address string) (net.Listener, error)
 	Dial   consensus.Dialer
-	Free   func(dir string) (bytes uint64, err error) // on the disk of a directory
+	Free   func(dir string) (bytes uint64, err error) // free space on dir's disk
 	// Memory returns how many bytes of memory the node may use, or 0 if this is not known.
 	Memory func() uint64
-	// Synced is called when the current state is on disk, on the goroutine that waited for it.
+	// Synced is called after the state is synced to disk. It runs on the goroutine that waited for the sync.
 	Synced func()
 	// Version is the version of the program, for its metrics. If it is empty, Go's build information is
 	// used.

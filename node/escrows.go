@@ -6,8 +6,8 @@ import (
 	"github.com/risknet/risknet/node/escrows"
 )
 
-// openEscrows opens the escrow service. f.partners, the service that puts payouts on hold, must
-// already be open, because the two share a signing key and a clock.
+// openEscrows opens the escrow service. It shares a signing key and a clock with f.partners (the
+// service that puts payouts on hold), so f.partners must already be open.
 func (f *features) openEscrows(merchants *escrows.Network, ready func() error) (err error) {
 	holds := f.partners
 	// holds.MembershipError returns an error if the institution has left the network.
@@ -16,7 +16,7 @@ func (f *features) openEscrows(merchants *escrows.Network, ready func() error) (
 		LedgerName: func() (string, error) {
 			net, err := merchants.Store.Network()
 			if err != nil || net == nil {
-				return "", errors.Join(err, errors.New("this node knows no network yet"))
+				return "", errors.Join(err, errors.New("this node has not joined a network yet"))
 			}
 			return net.Origin, nil
 		}})

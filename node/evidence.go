@@ -79,9 +79,9 @@ func (e *peerEvidence) validate(self incarnation, now time.Time) error {
 	case err != nil:
 		return fmt.Errorf("%s: %w", e.from.Name, err)
 	case node != self.Node:
-		return fmt.Errorf("%s: server %q: is not this node", e.from.Name, e.Server)
+		return fmt.Errorf("%s: server %q is not this node", e.from.Name, e.Server)
 	case number > nextNumber(self.Number, now.Add(maxIncarnationAhead)):
-		return fmt.Errorf("%s: server %q: the incarnation number is too high to exist yet", e.from.Name, e.Server)
+		return fmt.Errorf("%s: server %q: the incarnation number is a timestamp too far in the future", e.from.Name, e.Server)
 	}
 	e.number = number
 	return nil
@@ -188,7 +188,7 @@ func compareWithAnchor(anchored ledger.Anchor, logEnd logPosition, size uint64) 
 	if logEnd.index >= anchored.LogIndex && logEnd.term >= anchored.Term {
 		return nil
 	}
-	return &untrustedError{requiredLedgerSize: max(anchored.Size, size), reason: fmt.Sprintf("it ends at entry %d of term %d, but this node had entry %d of term %d, so it is a backup, or the disk has lost writes",
+	return &untrustedError{requiredLedgerSize: max(anchored.Size, size), reason: fmt.Sprintf("the log ends at entry %d of term %d, but this node had entry %d of term %d, so either the directory was restored from a backup or the disk has lost writes",
 		logEnd.index, logEnd.term, anchored.LogIndex, anchored.Term)}
 }
 
@@ -199,7 +199,7 @@ func compareWithPeer(answer *peerEvidence, self incarnation, logEnd logPosition,
 	case answer.number > self.Number && answer.Ready:
 		return &untrustedError{knownNumber: answer.number, requiredLedgerSize: size, reason: fmt.Sprintf("%s knows this node as %s, a later incarnation", answer.from.Name, answer.Server)}
 	case answer.number == self.Number && (answer.Term > logEnd.term || answer.Term == logEnd.term && answer.Index > logEnd.index):
-		return &untrustedError{requiredLedgerSize: size, reason: fmt.Sprintf("it ends at entry %d of term %d, but %s has seen entry %d of term %d", logEnd.index, logEnd.term, answer.from.Name, answer.Index, answer.Term)}
+		return &untrustedError{requiredLedgerSize: size, reason: fmt.Sprintf("the log ends at entry %d of term %d, but %s has seen entry %d of term %d", logEnd.index, logEnd.term, answer.from.Name, answer.Index, answer.Term)}
 	}
 	return nil
 }
@@ -233,23 +233,23 @@ func (r *recovery) handleUntrusted(ctx context.Context, untrusted *untrustedErro
 	}
 	defer lock.Close()
 	if len(r.known.addresses()) == 0 {
-		return fmt.Errorf("%w; this node knows no other node that could rebuild it; put back its last data directory, or see `risknet cluster recover --help`", untrusted)
+		return fmt.Errorf("%w; this node has no known peers to rebuild from; restore its most recent data directory, or see `risknet cluster recover --help`", untrusted)
 	}
 	var lastWarning time.Time
-	var keepReason error // why the data cannot be discarded yet
+	var discardErr error // why the data cannot be discarded yet
 	for wait := 200 * time.Millisecond; ; {
 		evidence, ignoredErr := r.queryPeers(ctx)
 		ready, needed := r.rebuildSources(evidence, untrusted.requiredLedgerSize)
 		if len(ready) >= needed {
-			lastReason := keepReason
-			if keepReason = r.verifyNothingIsLost(ctx, untrusted); keepReason == nil {
+			lastErr := discardErr
+			if discardErr = r.verifyNothingIsLost(ctx, untrusted); discardErr == nil {
 				return r.beginRebuild(untrusted, evidence)
 			}
-			if errors.Is(keepReason, errReopen) {
+			if errors.Is(discardErr, errReopen) {
 				return nil
 			}
-			if lastReason == nil || lastReason.Error() != keepReason.Error() {
-				r.log.Error("alarm", "error", keepReason)
+			if lastErr == nil || lastErr.Error() != discardErr.Error() {
+				r.log.Error("alarm", "error", discardErr)
 			}
 			wait = 5 * time.Second
 		} else if r.now().Sub(lastWarning) > 10*time.Second {
@@ -258,7 +258,7 @@ func (r *recovery) handleUntrusted(ctx context.Context, untrusted *untrustedErro
 			r.log.Warn("waiting until a majority of the other voters has as much data as this node had", "leaves", untrusted.requiredLedgerSize, "enough", needed, "found", ready, "ignored", ignoredErr, "cure", adviceForTooFewVoters(len(ready) > 0))
 		}
 		if !env.Pause(ctx, wait) {
-			return cmp.Or(keepReason, fmt.Errorf("%w; no majority of the other voters with at least %d leaves could be reached; start them first, or see `risknet cluster recover --help`", untrusted, untrusted.requiredLedgerSize))
+			return cmp.Or(discardErr, fmt.Errorf("%w; failed to reach a majority of the other voters that have at least %d leaves; start those voters first, or see `risknet cluster recover --help`", untrusted, untrusted.requiredLedgerSize))
 		}
 	}
 }
@@ -270,7 +270,7 @@ func adviceForTooFewVoters(hasReadyVoter bool) string {
 	if !hasReadyVoter {
 		return "start the other voters"
 	}
-	return "start the voters that are down; if they are lost for good and the network was recovered, stop this node, run `risknet node rejoin --config node.yaml --yes`, and start it"
+	return "start the voters that are down; if they are permanently lost and the network was recovered without them, stop this node, run `risknet node rejoin --config node.yaml --yes`, and start it again"
 }
 
 // beginRebuild begins a new incarnation, numbered higher than every earlier one.

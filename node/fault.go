@@ -23,7 +23,7 @@ func (b *base) serveFaults(ctx context.Context) error {
 	_ = os.Remove(b.cfg.FaultControl)
 	listener, err := net.Listen("unix", b.cfg.FaultControl)
 	if err != nil {
-		return fmt.Errorf("fault_control: %w; the path of a socket has at most 107 bytes, in a directory that this user may write", err)
+		return fmt.Errorf("fault_control: %w; the socket path must be at most 107 bytes long, and its directory must be writable", err)
 	}
 	defer context.AfterFunc(ctx, func() { listener.Close() })()
 	b.log.Warn("fault control is open: this is a test network", "socket", b.cfg.FaultControl)
@@ -39,7 +39,7 @@ func (b *base) serveFaults(ctx context.Context) error {
 	}
 }
 
-// takeFault executes a line of the fault control socket, and returns the answer.
+// runFaultCommand executes one command from the fault control socket, and returns the response.
 func (b *base) takeFault(line string) string {
 	switch point, crash := strings.CutPrefix(line, "crash "); {
 	case line == "cut":
@@ -54,18 +54,18 @@ func (b *base) takeFault(line string) string {
 	return "ok"
 }
 
-// armCrash reads "NAME N", where the name may have spaces. The process ends when it passes that crash
-// point for the N-th time.
+// armCrash parses "NAME N" and makes the process crash the Nth time it reaches the crash point NAME.
+// NAME may contain spaces.
 func armCrash(text string) string {
 	space := strings.LastIndexByte(text, ' ')
 	if space < 0 {
-		return "crash: name a point and a count N, to crash when the point is reached for the Nth time, such as: crash store: cut committed 1"
+		return "crash: specify a crash point and a count N; the node crashes the Nth time it reaches that point (example: `crash store: cut committed 1`)"
 	}
-	skipped, err := strconv.Atoi(text[space+1:])
-	if err != nil || skipped < 1 {
-		return fmt.Sprintf("crash: %q is not a valid number of times; count from 1", text[space+1:])
+	count, err := strconv.Atoi(text[space+1:])
+	if err != nil || count < 1 {
+		return fmt.Sprintf("crash: %q is not a valid number of times; use 1 or more", text[space+1:])
 	}
-	if !fault.Arm(text[:space], skipped) {
+	if !fault.Arm(text[:space], count) {
 		return "this build has no crash points"
 	}
 	return "ok"
@@ -82,7 +82,8 @@ func (b *base) setCut(cut bool) {
 	b.log.Warn("fault control", "cut", cut)
 }
 
-// ignoreAfter drops the error of a listener that was closed because the context has ended.
+// ignoreIfDone returns nil if ctx is done, and err otherwise. Closing the listener at shutdown causes
+// an expected error.
 func ignoreAfter(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return nil

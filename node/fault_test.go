@@ -15,9 +15,9 @@ func TestFaultSocketExplainsItsCommands(t *testing.T) {
 	for line, want := range map[string]string{
 		"crash node: no such point 3":  armed,
 		"crash":                        "use cut, heal or crash NAME N",
-		"crash node:":                  "name a point",
-		"crash node: after the anchor": "count from 1",
-		"crash node: point 0":          "count from 1",
+		"crash node:":                  "specify a crash point",
+		"crash node: after the anchor": "use 1 or more",
+		"crash node: point 0":          "use 1 or more",
 		"explode":                      "use cut, heal or crash NAME N",
 	} {
 		if got := new(Node).takeFault(line); !strings.Contains(got, want) {

@@ -129,8 +129,7 @@ func (n *Node) openFeatures() (err error) {
 	return f.openEscrows(&escrows.Network{Env: f.env, Store: n.store, Checker: n.checker, Keys: n.keys, Checks: checkService}, n.ready)
 }
 
-// lazyCheckService returns the service that answers checks. It must be called only after the node was
-// opened.
+// lazyCheckService returns the service that answers checks. Do not call it before the node is open.
 type lazyCheckService func() *serving.Service
 
 func (c lazyCheckService) Payer(caller Identity, subjects []*apiv1.Subject) ([]check.Subject, error) {
@@ -168,7 +167,7 @@ func (n *Node) openPartners() (*partners.Service, error) {
 		IsClockConfirmed: func() bool { return n.ready() == nil }})
 }
 
-// register adds the services that people and programs call.
+// register registers the features' gRPC services.
 func (f *features) register(server grpc.ServiceRegistrar) {
 	apiv1.RegisterFiguresServer(server, f.closedDays)
 	apiv1.RegisterClusterServer(server, f.cluster)
@@ -218,7 +217,7 @@ func (f *features) flush(abandoned bool) error {
 	return err
 }
 
-// close closes the files of features.
+// close closes the features' files.
 func (f *features) close() error {
 	err := errors.Join(f.shared.Close(), f.lookback.Close(), f.partners.Close())
 	if f.inbox != nil { // nil if the state was never opened

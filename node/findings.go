@@ -39,10 +39,10 @@ func newFindingRecorder(checker *check.Checker) func(d *apiv1.Decision, result s
 // stopReason returns why an answer stopped its payment. An amount rule is a rule that stops a
 // payment because of its amount.
 //
-// After the payer has proven their identity, an answer may let the payment pass and still list the
-// original reasons. A payment that passed was not stopped for its amount, so ForAmount also
-// requires that the final advice stops it. ByListing is set either way, because the listing still
-// explains a fraud.
+// If the payer has proven their identity, an answer may allow the payment but still list the original
+// reasons for stopping it. ForAmount is set only if the final advice stops the payment. ByListing is
+// set regardless of the final advice, because a fraud is then attributed to the listed identifier
+// rather than to a stolen card.
 func stopReason(checker *check.Checker, answer *apiv1.CheckResponse) (stop blame.Stop) {
 	for _, r := range answer.GetReasons() {
 		if stopsPayment(r.Advice) {

@@ -17,8 +17,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// FormatFounding returns the content of a founding file: each signed command after its length, a
-// big-endian u32.
+// FormatFounding encodes the commands that create a network as a founding file. Each command is
+// prefixed with its length as a big-endian uint32.
 func FormatFounding(commands []*risk.Signed) []byte {
 	var file []byte
 	for _, c := range commands {
@@ -29,8 +29,7 @@ func FormatFounding(commands []*risk.Signed) []byte {
 	return file
 }
 
-// loadFounding reads a founding file. The first command must found the network
-// that the configuration names.
+// loadFounding reads a founding file. The id of its first command must equal network.
 func loadFounding(path string, network risk.Hash) ([]*risk.Signed, error) {
 	file, err := os.ReadFile(path)
 	if err != nil {
@@ -50,28 +49,29 @@ func loadFounding(path string, network risk.Hash) ([]*risk.Signed, error) {
 		file = file[4+size:]
 	}
 	if len(commands) == 0 {
-		return nil, errors.New("founding: the file has no command")
+		return nil, errors.New("founding: the file contains no commands")
 	}
 	if commands[0].ID() != network {
-		return nil, fmt.Errorf("founding: %s founds network %s, but the configuration names network %s", path, commands[0].ID(), network)
+		return nil, fmt.Errorf("founding: %s creates network %s, but the configuration specifies network %s", path, commands[0].ID(), network)
 	}
 	return commands, nil
 }
 
-// founding has the state of an empty node that founds or joins its network.
+// founding tracks the progress of an empty node that is creating or joining a network.
 type founding struct {
-	commands   []*risk.Signed        // none if this node has no founding file
+	commands   []*risk.Signed        // empty if this node has no founding file
 	done       atomic.Bool           // all commands are in the ledger, or there are none
-	waitReason atomic.Pointer[error] // why there is nothing here yet
+	waitReason atomic.Pointer[error] // why this node has no network yet
 }
 
-// founderFile is in the anchor while this node may found its network. This is so from the very first
-// start until the network exists. A node that begins another incarnation must not found a second network.
+// founderFile is a marker file in the anchor directory that allows this node to create the network.
+// It exists from the very first start until the network is created. A rebuild removes it, so that the
+// node cannot create a second network.
 const founderFile = "founder"
 
-func (r *recovery) setMayCreateNetwork(may bool) error {
+func (r *recovery) setMayCreateNetwork(allowed bool) error {
 	path := filepath.Join(r.cfg.Anchor, founderFile)
-	if may {
+	if allowed {
 		return env.WriteFile(path, []byte(r.network.String()+"\n"))
 	}
 	if err := os.Remove(path); err != nil {
@@ -88,9 +88,9 @@ func (r *recovery) isFounder() bool {
 	return err == nil && len(r.founding.commands) > 0
 }
 
-// foundedFile is a file beside the founding file. It exists once the network was founded. So a founder
-// that has lost data and anchor knows that this is not its first start, even if there is no other node
-// that it could ask.
+// foundedFile returns the path of a marker file that is written next to the founding file once the
+// network exists. If the founder loses its data and anchor directories, the marker shows that this is
+// not its first start, even without any peers to ask.
 func (r *recovery) foundedFile() string { return r.cfg.Founding + ".done" }
 
 func (r *recovery) wasFounded() bool {
@@ -107,7 +107,7 @@ func (r *recovery) saveFounded() {
 	}
 }
 
-// foundNetwork founds the network if this node is the founder, and brings the founding commands into the
+// foundNetwork creates the network if this node is the founder, and adds the founding commands to the
 // ledger.
 func (r *recovery) foundNetwork(ctx context.Context, raft foundingRaft) error {
 	if err := r.bootstrap(ctx, raft); err != nil {
@@ -119,31 +119,32 @@ func (r *recovery) foundNetwork(ctx context.Context, raft foundingRaft) error {
 	if ctx.Err() != nil {
 		return nil
 	}
-	// If we crash here, the next start writes the note. This node was not ready before.
+	// If we crash here, the next start writes the marker file. The node is not ready until then.
 	r.saveFounded()
 	r.founding.done.Store(true)
 	return r.setMayCreateNetwork(false)
 }
 
-// foundingRaft has the methods of raft that founding needs.
+// foundingRaft is the subset of raft needed to create a network.
 type foundingRaft interface {
-	// isEmpty reports whether no network has ever reached this incarnation.
+	// isEmpty reports whether this incarnation has never been part of a network.
 	isEmpty() bool
 	bootstrap() error
 	// proposeFounding returns when all commands are in the ledger.
 	proposeFounding(ctx context.Context, commands []*risk.Signed) error
 }
 
-// bootstrap founds the network if this node is the founder and nothing was founded before. First, each
-// other founding node must answer that it has nothing, because a silent one may have the network that
-// this node has forgotten. If one of them has the network, its leader adds this node, and the wait ends.
+// bootstrap creates the network if this node is the founder and the network does not exist yet. It
+// first waits until all other founding nodes confirm that they are empty, because an unreachable node
+// might already belong to the network. If the network does exist, the wait ends when its leader adds
+// this node.
 func (r *recovery) bootstrap(ctx context.Context, raft foundingRaft) error {
 	if len(r.founding.commands) == 0 {
 		return nil
 	}
 	if !r.isFounder() {
 		if raft.isEmpty() {
-			r.setWaitReason(fmt.Errorf("this network was founded before, but this node has no data of it. It waits until the other nodes add it. If no node has the network any more, restore a backup and recover it (`risknet node restore --help`, `risknet cluster recover --help`). If the network was never used, remove %s, %s and %s, and it is founded again", r.foundedFile(), r.cfg.Data, r.cfg.Anchor))
+			r.setWaitReason(fmt.Errorf("this network was founded before, but this node has no data and is waiting for the other nodes to add it. If all nodes have lost their data, restore a backup and recover the network (`risknet node restore --help`, `risknet cluster recover --help`). If the network was never used, remove %s, %s and %s to create it again", r.foundedFile(), r.cfg.Data, r.cfg.Anchor))
 		}
 		return nil
 	}
@@ -153,7 +154,7 @@ func (r *recovery) bootstrap(ctx context.Context, raft foundingRaft) error {
 			r.founding.waitReason.Store(nil)
 			err = raft.bootstrap()
 			if errors.Is(err, consensus.ErrNotEmpty) {
-				return nil // the others were quicker
+				return nil // another node has already added this node
 			}
 			return err
 		}
@@ -165,7 +166,7 @@ func (r *recovery) bootstrap(ctx context.Context, raft foundingRaft) error {
 	return nil
 }
 
-// setWaitReason logs what an empty node waits for. It logs each reason once.
+// setWaitReason records why an empty node is waiting, and logs the reason if it has changed.
 func (r *recovery) setWaitReason(reason error) {
 	if before := r.founding.waitReason.Swap(&reason); before == nil || (*before).Error() != reason.Error() {
 		r.log.Warn(noNetwork + reason.Error())
@@ -174,24 +175,24 @@ func (r *recovery) setWaitReason(reason error) {
 
 const noNetwork = "this node has no network yet: "
 
-// verifyNoNetworkExists asks all nodes that the founding file names. Everything that a network has
-// acknowledged is on a majority of its voters. The founder cannot know any more who they were. But if no
-// node has anything, there was no network.
+// verifyNoNetworkExists returns an error unless all other nodes in the founding file confirm that
+// they are empty. A majority is not enough, because a founder without data cannot know which nodes
+// were voters.
 func (r *recovery) verifyNoNetworkExists(ctx context.Context) error {
 	others := foundingPeers(r.founding.commands, r.id)
 	evidence, _ := gatherEvidence(ctx, r.peers, r.id, uniqueAddresses(others))
-	var silent []string
+	var unreachable []string
 	for _, p := range others {
 		seen, ok := evidence[p.identity(r.creds.Identity.Network)]
 		if ok && !seen.isEmpty() {
-			return fmt.Errorf("%s is part of this network already, so the network is not founded again; this node waits until the other nodes add it", p.Name)
+			return fmt.Errorf("%s is part of this network already, so this node will not create the network again; waiting for the other nodes to add this node", p.Name)
 		}
 		if !ok {
-			silent = append(silent, p.Name)
+			unreachable = append(unreachable, p.Name)
 		}
 	}
-	if len(silent) > 0 {
-		return fmt.Errorf("waiting for %s: all founding nodes must be up before a new network is created; start them", strings.Join(silent, ", "))
+	if len(unreachable) > 0 {
+		return fmt.Errorf("waiting for %s: all founding nodes must be up before a new network is created; start them", strings.Join(unreachable, ", "))
 	}
 	return nil
 }

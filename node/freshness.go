@@ -54,7 +54,7 @@ func (n *Node) trackFreshness(ctx context.Context) error {
 	n.replication.followLeader(ctx, func(at time.Time, hasCaughtUp bool) {
 		if err := n.keys.Err(); err != nil {
 			if hasCaughtUp {
-				n.stop(err) // a required hash key is missing
+				n.stop(err) // a required token key is missing
 			}
 			return
 		}

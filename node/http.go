@@ -78,16 +78,16 @@ func (n *Node) readyz(w http.ResponseWriter, _ *http.Request) {
 	fmt.Fprintln(w, "ok")
 }
 
-// neverFresh is a threshold for the age of a node's data. An age above it means that the node has
-// never confirmed that its data is up to date.
+// If the age of the data exceeds neverFresh, the node has never confirmed that its data is up to
+// date.
 const neverFresh = 100 * 365 * 24 * time.Hour
 
 // ready returns nil if clients should use this node, and otherwise the reason why they should not.
 // A node that is not ready may still answer payment checks, for example from stale data.
 //
-// A ready node has recently confirmed that its view (its copy of the data) has everything that a
-// leader with a majority had committed. The setting Stale.MaxAge limits the time since that
-// confirmation.
+// A node is ready if it has recently confirmed with the leader that its view (its copy of the data)
+// includes all committed commands. The leader must have a quorum, and the confirmation must be no
+// older than Stale.MaxAge.
 func (n *Node) ready() error {
 	if problem := loadError(&n.recovery.cloneAlarm); problem != nil {
 		return fmt.Errorf("not ready: %w", problem)
@@ -130,7 +130,7 @@ func (n *Node) ready() error {
 		return errors.New("not ready: the view has not yet been compared with a leader's")
 	}
 	if age := n.checker.Age(); age > n.cfg.Stale.MaxAge {
-		return fmt.Errorf("not ready: the view is %s old, the limit is %s", age.Round(time.Millisecond), n.cfg.Stale.MaxAge)
+		return fmt.Errorf("not ready: the view is %s old, but the limit is %s", age.Round(time.Millisecond), n.cfg.Stale.MaxAge)
 	}
 	return nil
 }

@@ -13,7 +13,7 @@ import (
 // This file re-exports the certificate and TLS code of internal/identity, so that programs outside
 // this module can use it.
 
-// The roles that a certificate can give to its holder. The hub is the institution that operates the
+// The roles that a certificate can grant. The hub is the institution that operates the
 // network.
 const (
 	RoleNode     = identity.RoleNode

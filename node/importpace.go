@@ -14,9 +14,8 @@ const (
 	// minLagToPause is the follower lag at which the leader delays imports. It is a little less than
 	// the default time between two polls, so a follower that is one poll behind causes a pause.
 	minLagToPause = 200 * time.Millisecond
-	// maxImportDelay limits the delay of one command. An import adds many listings at
-	// once. It sends eight commands of 512 reports at a time, so even a follower that lies about
-	// its lag cannot slow an import below 4,000 reports a second.
+	// maxImportDelay limits the delay of one command. A bulk import sends eight commands of 512 reports
+	// at a time, so even a follower that lies about its lag cannot slow it below 4,000 reports a second.
 	maxImportDelay = time.Second
 	// pausePollInterval is how often a delayed command tests whether the pause has ended.
 	pausePollInterval = 10 * time.Millisecond
@@ -51,8 +50,8 @@ func (p *importPace) recordLag(follower string, now time.Time, lag, maxLag time.
 	p.pausedUntil[follower] = now.Add(maxImportDelay)
 }
 
-// wait returns at once, unless a follower lags and the command is part of an import. In that case,
-// it waits until the follower has caught up, or for maxDelay.
+// wait delays an import command while a follower lags, for at most maxDelay. For other commands, it
+// returns immediately.
 func (p *importPace) wait(ctx context.Context, now func() time.Time, signed *risk.Signed, maxDelay time.Duration) {
 	if !p.isPaused(now()) || !isImportCommand(signed) {
 		return
@@ -74,8 +73,7 @@ func (p *importPace) isPaused(now time.Time) bool {
 	return len(p.pausedUntil) > 0
 }
 
-// isImportCommand reports whether a command adds many blacklist entries, or extends the expiry of
-// existing ones.
+// isImportCommand reports whether a command adds many listings or extends existing listings.
 func isImportCommand(signed *risk.Signed) bool {
 	command, err := risk.DecodeCommand(signed.Header)
 	if err != nil {

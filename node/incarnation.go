@@ -16,18 +16,18 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// incarnation identifies a node's data since its last rebuild. It is saved in the data directory and in
-// the anchor. If the two differ, one of them is not what this node left.
+// incarnation identifies a node's data since its last rebuild. It is saved in both the data directory
+// and the anchor directory. A mismatch means that one of the directories was replaced.
 type incarnation struct {
 	Network risk.Hash
 	Node    risk.ID
-	Number  uint64 // from 1
+	Number  uint64 // 1 or more
 }
 
 const incarnationFile = "incarnation"
 
-// server returns the id under which an incarnation takes part in raft. A server that has lost entries
-// which it had acknowledged must never use its old id again, because the others rely on these entries.
+// server returns the incarnation's raft server id. A node that has lost acknowledged entries must
+// never reuse its old id, because its peers assume that this id still has those entries.
 func (i incarnation) server() string { return serverID(i.Node, i.Number) }
 
 func serverID(node risk.ID, number uint64) string {
@@ -37,13 +37,13 @@ func serverID(node risk.ID, number uint64) string {
 	return fmt.Sprintf("%s+%d", node, number)
 }
 
-// splitServer returns the node and the number of the incarnation in a server id.
+// splitServer splits a raft server id into a node id and an incarnation number.
 func splitServer(server string) (node risk.ID, number uint64, err error) {
-	name, suffix, later := strings.Cut(server, "+")
+	name, suffix, hasSuffix := strings.Cut(server, "+")
 	if node, err = risk.ParseID(name); err != nil {
 		return node, 0, fmt.Errorf("server %q: %w", server, err)
 	}
-	if !later {
+	if !hasSuffix {
 		return node, 1, nil
 	}
 	if number, err = strconv.ParseUint(suffix, 10, 64); err != nil || number < 2 {
@@ -54,8 +54,8 @@ func splitServer(server string) (node risk.ID, number uint64, err error) {
 
 const incarnationMagic = "risknet incarnation 1"
 
-// encode returns lines with the magic, the network, the node and the number, and their SHA-256. This hash
-// detects damage, but not forgery.
+// encode returns the content of an incarnation file: one line each for the magic string, network,
+// node and number, followed by a SHA-256 checksum. The checksum detects damage, but not forgery.
 func (i incarnation) encode() []byte {
 	text := fmt.Appendf(nil, "%s\n%s\n%s\n%d\n", incarnationMagic, i.Network, i.Node, i.Number)
 	return fmt.Appendf(text, "%x\n", sha256.Sum256(text))
@@ -65,7 +65,7 @@ func decodeIncarnation(text []byte) (incarnation, error) {
 	var i incarnation
 	lines := strings.Split(string(text), "\n")
 	if len(lines) != 6 || lines[0] != incarnationMagic {
-		return i, errors.New("is not an incarnation file")
+		return i, errors.New("not an incarnation file")
 	}
 	var err error
 	if i.Network, err = risk.ParseHash(lines[1]); err != nil {
@@ -75,15 +75,15 @@ func decodeIncarnation(text []byte) (incarnation, error) {
 		return i, err
 	}
 	if i.Number, err = strconv.ParseUint(lines[3], 10, 64); err != nil || i.Number == 0 {
-		return i, errors.New("has no number")
+		return i, errors.New("invalid incarnation number")
 	}
 	if !bytes.Equal(i.encode(), text) {
-		return i, errors.New("is damaged: its checksum does not match")
+		return i, errors.New("the file is damaged: its checksum does not match")
 	}
 	return i, nil
 }
 
-// readIncarnation returns nil if there is no file.
+// readIncarnation reads the incarnation file in dir. It returns nil if the file does not exist.
 func readIncarnation(dir string) (*incarnation, error) {
 	text, err := os.ReadFile(filepath.Join(dir, incarnationFile))
 	if errors.Is(err, os.ErrNotExist) {
@@ -103,16 +103,16 @@ func (i incarnation) write(dir string) error {
 	return env.WriteFile(filepath.Join(dir, incarnationFile), i.encode())
 }
 
-// nextNumber returns the number of an incarnation that begins now: the milliseconds since 1970, or the
-// last number plus one if that is higher. So even a node that has lost all its files gets a number that
-// it never had before.
+// nextNumber returns the number for a new incarnation: the Unix time in milliseconds, or last+1 if
+// that is higher. Using the time gives a new number even to a node that has lost all its files.
 func nextNumber(last uint64, now time.Time) uint64 {
 	return max(last+1, uint64(now.UnixMilli()))
 }
 
-// If a node has lost all its files, and its clock has gone back since its last incarnation, nextNumber
-// returns a lower number than the last one. The leader still calls the later incarnation, which is gone,
-// and would never accept the new one. So an empty node learns the later number from these calls.
+// If a node loses all its files and its clock is set back, nextNumber can return a lower number than
+// the node had before. The leader would never accept that number, and keeps trying to connect to the
+// lost, higher-numbered incarnation. The empty node learns the higher number from those connection
+// attempts.
 
 // misdirectedConns records connections that are meant for another server.
 type misdirectedConns struct {
@@ -120,11 +120,12 @@ type misdirectedConns struct {
 	confirmed atomic.Bool
 }
 
-// misdirectedFor is how long a node must be called by a later number before it believes it.
+// misdirectedGracePeriod is how long connections for a higher-numbered incarnation must keep arriving
+// before the node acts on them.
 const misdirectedFor = 2 * time.Second
 
-// onMisdirected is called when a connection was meant for a server that this node is not. Everybody with
-// a node's certificate can cause this. At worst, a node without data starts again.
+// onMisdirected is called when an incoming connection is addressed to a different server id. Anyone
+// with a node certificate can trigger it, but the worst outcome is that an empty node restarts.
 func (r *recovery) onMisdirected(server string) {
 	later, ok := laterIncarnation(server, r.self, r.now())
 	if !ok || r.store.Head().Size > 0 || !r.anchor.isEmpty() {
@@ -134,18 +135,18 @@ func (r *recovery) onMisdirected(server string) {
 	if m := &r.misdirectedConns; m.since.CompareAndSwap(nil, &now) || now.Sub(*m.since.Load()) < misdirectedFor || m.confirmed.Swap(true) {
 		return
 	}
-	// If we crash here, the anchor does not have the number yet, and the node is called by it again.
+	// If we crash here, nothing is saved yet, and the next misdirected connections lead here again.
 	if err := later.write(r.cfg.Anchor); err != nil {
 		r.stop(err)
 		return
 	}
-	// If we crash here, the next start finds a later incarnation in the anchor, and no data of it. So it
-	// begins this incarnation.
-	r.stop(fmt.Errorf("%w: other nodes know it as %s, a later incarnation whose data it lacks; its clock has probably gone back", errReopen, server))
+	// If we crash here, the next start finds the new number in the anchor, sees no data for it, and
+	// begins that incarnation.
+	r.stop(fmt.Errorf("%w: peers know this node as %s, a later incarnation whose data is missing; this node's clock was probably set back", errReopen, server))
 }
 
-// laterIncarnation returns the incarnation after the one in a server id. It reports whether that one is a
-// later one of this node, and can be true.
+// laterIncarnation returns a new incarnation numbered higher than the one in server. It returns false
+// unless server is a later incarnation of this node and its number is plausible.
 func laterIncarnation(server string, self incarnation, now time.Time) (incarnation, bool) {
 	node, number, err := splitServer(server)
 	if err != nil || node != self.Node || number <= self.Number || number > nextNumber(self.Number, now.Add(maxIncarnationAhead)) {

@@ -35,7 +35,7 @@ func LoadTokenKeys(path string) ([]TokenKey, error) {
 		number, err := strconv.ParseUint(epoch, 10, 32)
 		raw, hexErr := hex.DecodeString(secret)
 		if err != nil || hexErr != nil || len(raw) != 32 {
-			return nil, fmt.Errorf("token_keys: %s:%d: is not an epoch number, a space and 64 hex digits", path, lineNumber)
+			return nil, fmt.Errorf("token_keys: %s:%d: expected an epoch number, a space and 64 hex digits", path, lineNumber)
 		}
 		keys = append(keys, TokenKey{Epoch: risk.Epoch(number), Secret: [32]byte(raw)})
 	}
@@ -43,7 +43,7 @@ func LoadTokenKeys(path string) ([]TokenKey, error) {
 		return nil, fmt.Errorf("token_keys: %w", err)
 	}
 	if len(keys) == 0 {
-		return nil, fmt.Errorf("token_keys: %s has no key; get the network's keys from the hub", path)
+		return nil, fmt.Errorf("token_keys: %s contains no keys; get the network's keys from the hub", path)
 	}
 	return keys, nil
 }
@@ -67,10 +67,9 @@ func (n *Node) tokenKeysHeld() (epochs []uint32, commitments [][]byte) {
 	return epochs, commitments
 }
 
-// newKeys returns the key set that turns the identifiers in payment checks into tokens. A check
-// also looks up wider scopes of an identifier, such as the /24 range of an IP address. The key set
-// covers the scopes in the network's blacklist, and the scopes in the institution's own exceptions
-// to it.
+// newKeys returns the key set that turns the identifiers in payment checks into tokens. A check also
+// looks up wider scopes of an identifier, such as the /24 range of an IP address. The key set covers
+// the scopes used by the network's listings and by the institution's own exceptions.
 func (n *Node) newKeys(secrets []TokenKey) *serving.Keys {
 	return serving.NewKeys(secrets, func() []risk.Scope { return n.features.exceptions.ScopesInUse() })
 }

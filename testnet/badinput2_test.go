@@ -38,7 +38,7 @@ func TestNodeWithWrongSettingsDoesNotStart(t *testing.T) {
 		"another's papers":    {map[string]string{"TLS_CERTIFICATE": neighbour + "/tls.pem", "TLS_KEY": neighbour + "/tls.key"}, `belongs to node "n1"`},
 		"a key that is not":   {map[string]string{"TLS_KEY": neighbour + "/tls.key"}, "a matching certificate and key"},
 		"no CA":               {map[string]string{"TLS_CA": empty}, "tls.ca"},
-		"no token key":        {map[string]string{"TOKEN_KEYS": empty}, "has no key"},
+		"no token key":        {map[string]string{"TOKEN_KEYS": empty}, "contains no keys"},
 		"an empty founding":   {map[string]string{"FOUNDING": empty}, "founding"},
 		"data that is a file": {map[string]string{"DATA": empty}, "config: data"},
 	} {

@@ -473,8 +473,8 @@ func TestNodeWithTokenKeyOfOtherNetworkDoesNotStart(t *testing.T) {
 	}{
 		"another key":   {node.FormatTokenKeys([]node.TokenKey{{Epoch: 1, Secret: [32]byte{1}}}), "epoch 1 is not the network's; get it from the hub"},
 		"another epoch": {node.FormatTokenKeys([]node.TokenKey{{Epoch: 2, Secret: [32]byte{1}}}), "epoch 1 is missing"},
-		"empty":         {nil, "has no key"},
-		"binary":        {[]byte{0, 1, 2, 0xff}, "token.keys:1: is not"},
+		"empty":         {nil, "contains no keys"},
+		"binary":        {[]byte{0, 1, 2, 0xff}, "token.keys:1: expected an epoch number"},
 	} {
 		if err := os.WriteFile(file, c.text, 0o600); err != nil {
 			t.Fatal(err)

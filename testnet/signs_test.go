@@ -22,7 +22,7 @@ func TestTheftSignalRulesRequireProtocol8(t *testing.T) {
 	author, twoKeyAuthor := n.hubAuthors()
 	hub := n.client("hub", "")
 	_, err := hub.PublishRules(n.ctx, author, []byte(theftSignalRules))
-	if err == nil || !strings.Contains(err.Error(), "payer.signs_7d needs protocol 8, and the network has 7 in force; raise the protocol first") {
+	if err == nil || !strings.Contains(err.Error(), "payer.signs_7d needs protocol 8, but the network uses protocol 7; raise the protocol first") {
 		t.Errorf("protocol 7: got %v, want an error that asks for protocol 8", err)
 	}
 	_, err = twoKeyAuthor.Do(n.ctx, &risk.RaiseProtocol{Version: 8}, nil, nil)

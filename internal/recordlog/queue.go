@@ -13,7 +13,7 @@ const MaxData = chunkBytes - headerBytes
 // disk I/O.
 type queue struct {
 	wake      chan struct{} // signalled when the queue becomes non-empty
-	size      int           // bytes of a chunk
+	size      int           // chunk size in bytes
 	maxChunks int
 
 	mu         sync.Mutex

@@ -17,7 +17,7 @@ type segmentIndex interface {
 	allBlocks() ([]block, error)
 }
 
-// Find calls yield for each record with the key, in reverse order of appending, until yield returns
+// Find calls yield for each record with the key, most recently appended first, until yield returns
 // false. The data is valid only until yield returns. Find sees all records appended before it was
 // called. If a file cannot be opened, Find continues with the other files and returns the error at
 // the end.
@@ -154,7 +154,7 @@ func (l *Log) eachSegment(ctx context.Context, from, to int64, visit func(*segme
 	return visitErr
 }
 
-// allSegments returns all segments, the open one last.
+// allSegments returns the sealed segments, followed by the open segment.
 func (l *Log) allSegments() []*segment {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -167,13 +167,13 @@ func (l *Log) withIndex(s *segment, fn func(segmentIndex) error) error {
 	if s.index != nil {
 		return fn(s.index)
 	}
-	inFile := func(x *indexFile) error { return fn(x) }
-	if l.withIndexFile(s, inFile) == nil {
+	callFn := func(x *indexFile) error { return fn(x) }
+	if l.withIndexFile(s, callFn) == nil {
 		return nil
 	}
 	l.reindexMu.Lock()
 	defer l.reindexMu.Unlock()
-	if l.withIndexFile(s, inFile) == nil {
+	if l.withIndexFile(s, callFn) == nil {
 		return nil // a concurrent read has rebuilt the index
 	}
 	x, err := l.reindex(s)

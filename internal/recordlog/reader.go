@@ -83,9 +83,9 @@ func (r *reader) read(start int64, n int) {
 		}
 		if err != nil {
 			r.unreadableBytes = min(max(4096, 2*r.unreadableBytes), 1<<30)
-			unreadableBytes := min(r.unreadableBytes, len(rest))
-			clear(rest[:unreadableBytes])
-			rest = rest[unreadableBytes:]
+			skip := min(r.unreadableBytes, len(rest))
+			clear(rest[:skip])
+			rest = rest[skip:]
 		}
 	}
 }

@@ -75,7 +75,7 @@ type Log struct {
 	// mu guards the fields that reads use. It is never held during disk I/O.
 	mu     sync.Mutex
 	sealed []*segment // oldest first; copy-on-write
-	number uint32     // of the open segment
+	number uint32     // number of the open segment
 	size   int64
 	index  index
 	*segmentFlags
@@ -86,13 +86,13 @@ type Stats struct {
 	Records    int64  // on disk
 	Bytes      int64  // on disk, indexes included
 	FullBytes  int64  // size at which the log counts as full; 0 if unlimited
-	Oldest     int64  // Unix milliseconds of the oldest readable record; 0 for none
+	Oldest     int64  // Unix milliseconds of the oldest readable record; 0 if there is none
 	Lost       uint64 // records dropped since Open
 	HasRemoved bool   // some records have expired or were removed
 }
 
-// Open opens or creates the log in a directory. It reads the newest segment (file) and every
-// segment without an index, and removes a record left incomplete by a crash.
+// Open opens or creates the log in a directory. It scans the newest segment file and any segment that
+// has no index. It also removes any record that a crash left incomplete.
 func Open(dir string, o Options) (*Log, error) {
 	o.Logger = cmp.Or(o.Logger, slog.Default())
 	o.QueueBytes = cmp.Or(o.QueueBytes, defaultQueue)
@@ -104,7 +104,7 @@ func Open(dir string, o Options) (*Log, error) {
 	}
 	lock, err := durable.Lock(dir, lockTimeout)
 	if errors.Is(err, durable.ErrLocked) {
-		err = fmt.Errorf("%s is in use by another process: stop that one first", dir)
+		err = fmt.Errorf("%s is in use by another process: stop that process first", dir)
 	}
 	if err != nil {
 		return nil, err

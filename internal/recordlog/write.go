@@ -66,8 +66,8 @@ func (l *Log) segmentBytes() int64 {
 	return min(maxSegmentBytes, l.opts.MaxBytes/minSegments)
 }
 
-// bytesThatFit returns how many bytes of whole records fit into the open segment. An empty segment accepts
-// at least one record.
+// bytesThatFit returns the total size of the leading frames that fit into the open segment. An empty
+// segment accepts at least one frame.
 func (l *Log) bytesThatFit(frames []byte) (n int) {
 	available := l.segmentBytes() - l.size - l.index.bytes()
 	for n < len(frames) {
@@ -267,7 +267,7 @@ func removeDigits(text string) string {
 	}, text)
 }
 
-// saveError saves an error for the next report.
+// saveError saves an error for the next call to report.
 func (l *Log) saveError(err error) { l.pendingError = err }
 
 // report logs an alarm about lost records and file errors, at most once a minute. While the cause
@@ -283,7 +283,7 @@ func (l *Log) report(err error) {
 	}
 	cause := l.pendingError
 	if cause == nil {
-		cause = errors.New("they came faster than the disk could write them, or were too long")
+		cause = errors.New("records arrived faster than the disk could write them, or were too large")
 	}
 	reason := removeDigits(cause.Error())
 	switch isSameReason := reason == l.lastAlarm && sinceAlarm >= 0; {

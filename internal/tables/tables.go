@@ -40,7 +40,7 @@ func AllFormats(t testing.TB, table []string) map[string]string {
 	}
 }
 
-// changeCells changes each cell below the header.
+// changeCells returns the table as CSV, with change applied to each cell below the header.
 func changeCells(table []string, change func(string) string) string {
 	text := table[0] + "\n"
 	for _, line := range table[1:] {
@@ -77,14 +77,15 @@ func toWorkbook(t testing.TB, table []string, hiddenRow int) string {
 	if err := book.SetCellStr("十一月", "A1", "商户号"); err != nil {
 		t.Fatal(err)
 	}
-	text := &bytes.Buffer{}
-	if err := book.Write(text); err != nil {
+	file := &bytes.Buffer{}
+	if err := book.Write(file); err != nil {
 		t.Fatal(err)
 	}
-	return text.String()
+	return file.String()
 }
 
-// toJSON returns the table as JSON without the last column, because unknown fields are refused.
+// toJSON returns one JSON object per row. It omits the last column, because the program under test
+// rejects unknown JSON fields.
 func toJSON(t testing.TB, table []string) string {
 	titles, text := strings.Split(table[0], ","), ""
 	for _, line := range table[1:] {

@@ -194,7 +194,7 @@ var guards = map[string]bug{
 	"a node cosigns only a checkpoint that matches its own ledger": {"node/checkpoint.go",
 		"if own != theirs {", "if false {", "audit", "TestADivergedNode"},
 	"a node that has diverged stops signing": {"node/checkpoint.go",
-		"if against > voters/2 {", "if against > 9*voters {", "audit", "TestADivergedNode"},
+		"if conflictingVoters > voters/2 {", "if conflictingVoters > 9*voters {", "audit", "TestADivergedNode"},
 	"a replay verifies the state digest of each leaf": {"store/replay.go",
 		"if digest != leaf.State {", "if false {", "audit", "TestAuditOfASmallNetwork"},
 	"an audit verifies the data that nodes store": {"audit/verify.go",
