@@ -123,8 +123,8 @@ func TestOtherKeysCannotReadDrafts(t *testing.T) {
 		want   string
 	}{
 		"a member's key":            {node.memberKey, nil, "key: drafts are only for holders of a current signing key of the hub"},
-		"a ten-minute-old call":     {node.hubKey1, func(c *apiv1.DraftsCall) { c.TimeMs -= 600_000 }, "time_ms: is -600 s from this node's clock"},
-		"a call to another network": {node.hubKey1, func(c *apiv1.DraftsCall) { c.NetworkId = make([]byte, 32) }, "network_id: belongs to another network"},
+		"a ten-minute-old call":     {node.hubKey1, func(c *apiv1.DraftsCall) { c.TimeMs -= 600_000 }, "time_ms: the call's time differs by -600 s from this node's clock"},
+		"a call to another network": {node.hubKey1, func(c *apiv1.DraftsCall) { c.NetworkId = make([]byte, 32) }, "network_id: the call is for a different network"},
 	} {
 		if got, err := node.call(c.key, c.change); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: got %q, %v; want %q", name, got, err, c.want)

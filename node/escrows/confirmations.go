@@ -24,8 +24,8 @@ import (
 
 // A confirmation tells an acquirer (the merchant's bank) that a buyer has received a purchase
 // order. It is pending at the buyer's institution until a node of the acquirer answers it. Until
-// then, every node of the buyer's institution keeps sending it, so it arrives even if the node that
-// first stored it is down.
+// then, every node of the buyer's institution resends the confirmation, so it arrives even if the
+// original node is down.
 
 // retryDelay is how long to wait before retrying an acquirer that did not answer.
 const retryDelay = 3 * time.Second
@@ -35,7 +35,7 @@ const retryDelay = 3 * time.Second
 func confirmationID(partner, order string) string { return partner + " " + order }
 
 // signedHash returns the hash that a node signs for a confirmation. The same key also signs other
-// messages between institutions. The leading zero byte separates the two domains.
+// messages between institutions. The leading zero byte prevents confusion with those messages.
 func signedHash(message []byte) ledger.Hash {
 	return sha256.Sum256(append([]byte("\x00risknet delivery\n"), message...))
 }
@@ -80,7 +80,7 @@ func (s *Service) saveConfirmations(build func() []*apiv1.DeliveryConfirmation) 
 	})
 }
 
-// findAcquirer resolves an acquirer's name, as written by a caller, to the name of an institution.
+// findAcquirer returns the registered name of the acquirer that the caller entered.
 // The result can be the caller's own institution, because a buyer can be a customer of the
 // merchant's acquirer.
 func (s *Service) findAcquirer(input string) (string, error) {
@@ -117,7 +117,7 @@ func (s *Service) ConfirmDeliveries(ctx context.Context, req *apiv1.ConfirmDeliv
 	}
 	sendCtx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	_ = s.send(sendCtx, acquirer, ids) // on failure they stay waiting, and Run sends them again
+	_ = s.send(sendCtx, acquirer, ids) // on failure, Run resends the confirmations
 	response := &apiv1.ListConfirmationsResponse{}
 	for _, id := range ids {
 		if c := s.confirmation(id); c != nil {
@@ -151,7 +151,7 @@ func (s *Service) sendPending(ctx context.Context, senders *sync.WaitGroup) {
 	byAcquirer := map[string][]string{}
 	for key := range s.waiting.Range {
 		id := key.(string)
-		if _, isStored := s.confirmations.Get(id); !isStored { // its retention has ended
+		if _, isStored := s.confirmations.Get(id); !isStored { // the confirmation has expired
 			s.waiting.Delete(id)
 			continue
 		}
@@ -194,7 +194,7 @@ func (s *Service) send(ctx context.Context, acquirer string, ids []string) error
 		return err
 	}
 	if len(response.States) != len(pending) {
-		return status.Errorf(codes.Internal, "%s has answered %d of %d confirmations", acquirer, len(response.States), len(pending))
+		return status.Errorf(codes.Internal, "%s returned %d results for %d confirmations", acquirer, len(response.States), len(pending))
 	}
 	return s.saveConfirmations(func() (answered []*apiv1.DeliveryConfirmation) {
 		for i, c := range pending {
@@ -208,7 +208,7 @@ func (s *Service) send(ctx context.Context, acquirer string, ids []string) error
 }
 
 func (s *Service) signPending(ids []string) (req *apiv1.SendConfirmationsRequest, pending []*apiv1.DeliveryConfirmation, err error) {
-	origin, err := s.LedgerName() // the ledger's name, which also names the signing key
+	origin, err := s.LedgerName() // also the name of the signing key
 	if err != nil {
 		return nil, nil, err
 	}
@@ -241,7 +241,7 @@ func callAcquirer[Out any](ctx context.Context, s *Service, acquirer string, cal
 	if err != nil {
 		return out, err
 	}
-	lastErr := bilingual.Errorf("%s 的节点没有应答，请稍后再试", "partner: no node of %s answers; try again later", acquirer)
+	lastErr := bilingual.Errorf("%s 的节点没有应答，请稍后再试", "partner: the nodes of %s are not responding; try again later", acquirer)
 	for _, record := range slices.DeleteFunc(nodes, func(r *risk.NodeRecord) bool { return r.Institution != acquirer }) {
 		conn, err := s.Dial(record)
 		if err != nil {
@@ -254,7 +254,7 @@ func callAcquirer[Out any](ctx context.Context, s *Service, acquirer string, cal
 			return out, nil
 		}
 		if status.Code(err) == codes.Unimplemented {
-			lastErr = bilingual.Errorf("%[2]s 的节点 %[1]s 不支持资金监管，请联系该机构升级", "partner: node %s of %s does not support escrows; ask that institution to update it", record.Name, acquirer)
+			lastErr = bilingual.Errorf("%[2]s 的节点 %[1]s 不支持资金监管，请联系该机构升级", "partner: node %s of %s does not support escrows; ask that institution to upgrade the node", record.Name, acquirer)
 		}
 	}
 	return out, wire.Refuse(codes.FailedPrecondition, lastErr)

@@ -12,7 +12,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// maxEndedAge limits how late the inbox may announce that an escrow has ended.
+// maxEndedAge is how long after an escrow ends an inbox entry about its end may still be created.
 const maxEndedAge = 7 * 24 * time.Hour
 
 // updateEntries creates, updates and closes the inbox entries of all escrows. Each call compares
@@ -39,9 +39,9 @@ func (s *Service) updateEntries() error {
 	return errors.Join(errs...)
 }
 
-// setTask keeps an inbox entry open while its task exists, and closes it afterwards. If a person
-// closes the entry while the task still exists, the entry is reopened a day later. It is reopened
-// at once if the task's count grows, or if the task is to make a decision.
+// setTask opens an inbox entry for a pending task, and closes the entry when the task is gone. If a
+// person closes the entry too early, it is reopened a day later. It is reopened immediately if the
+// task's count grows or the task requires a decision.
 func (s *Service) setTask(prefix string, v *apiv1.Escrow, hasTask bool, task *apiv1.InboxEntry) error {
 	id := prefix + v.Id
 	old := s.Inbox.Get(id)
@@ -49,8 +49,7 @@ func (s *Service) setTask(prefix string, v *apiv1.Escrow, hasTask bool, task *ap
 		return s.closeEntry(old)
 	}
 	now := s.now()
-	// SinceMs is zero if closeEntry closed the entry because its task had gone. It stays set if a
-	// person closed the entry.
+	// closeEntry resets SinceMs to zero. Closing an entry manually leaves SinceMs unchanged.
 	isNewTask := old.GetSinceMs() == 0 || old.DueMs != task.DueMs
 	isOverdue := task.DueMs != 0 && now >= task.DueMs
 	needsAction := isNewTask || old.State == inbox.StateDone && (task.Count > old.Count || escrow.WaitsForDecision(task)) ||
@@ -72,7 +71,7 @@ func describeEscrow(e *apiv1.InboxEntry, v *apiv1.Escrow) {
 	e.Escrow, e.Kind, e.Token, e.Code = v.Id, risk.KindMerchant.String(), v.Token, v.Code
 }
 
-// closeEntry closes an entry whose task does not exist any more. The entry may be nil.
+// closeEntry closes an entry whose task no longer exists. The entry may be nil.
 func (s *Service) closeEntry(old *apiv1.InboxEntry) error {
 	if old.GetSinceMs() == 0 {
 		return nil
@@ -83,11 +82,10 @@ func (s *Service) closeEntry(old *apiv1.InboxEntry) error {
 	})
 }
 
-// addEndedEntry creates an inbox entry for an escrow that ended because the merchant's blacklist
-// entry (listing) ended. A person closes the entry after informing the merchant.
+// addEndedEntry creates an inbox entry for an escrow that ended because the merchant's listing
+// ended. A person closes the entry after informing the merchant.
 func (s *Service) addEndedEntry(v *apiv1.Escrow, now int64) error {
 	id := "escrow-ended-" + v.Id
-	// ByManualDecision means that a person ended the escrow.
 	if v.State != escrow.Ended || v.EndReason == escrow.ByManualDecision || now-v.EndedAtMs > maxEndedAge.Milliseconds() || s.Inbox.Get(id) != nil {
 		return nil
 	}
@@ -98,22 +96,21 @@ func (s *Service) addEndedEntry(v *apiv1.Escrow, now int64) error {
 	})
 }
 
-// candidate is a merchant that may need an escrow: the institution watches it, and it is listed.
+// candidate is a listed merchant of this institution that may need an escrow.
 type candidate struct {
 	token *apiv1.AskedToken
-	// evaluatedAt is when its listings were last read; zero if they have changed since.
+	// evaluatedAt is when the listings were last read. It is reset to zero when they change.
 	evaluatedAt int64
 	code        uint32 // risk type if the listings permit an escrow, else zero
 }
 
-// evaluationInterval is how often the listings of a candidate are reread. Rereading is needed
-// because the mere passage of time can change a listing.
+// evaluationInterval is how often the listings of a candidate are reread. A listing can change
+// over time without any command, for example by expiring.
 const evaluationInterval = time.Minute
 
-// updateSuggestions creates an inbox entry that suggests an escrow when the listings of a
-// watched merchant begin to permit one. To find such merchants, it reads only the inbox entries
-// that have changed. That suffices because each new listing of a watched merchant changes the
-// merchant's entry.
+// updateSuggestions suggests an escrow in the inbox when one of the institution's merchants becomes
+// eligible. Every new listing of such a merchant updates the merchant's inbox entry, so only
+// changed entries need to be read.
 func (s *Service) updateSuggestions() error {
 	changed, _ := s.Inbox.After(s.inboxCursor, 2*inbox.MaxEntries, nil)
 	for _, e := range changed {
@@ -130,8 +127,7 @@ func (s *Service) updateSuggestions() error {
 }
 
 // isAboutWatchedSubject reports whether e concerns a merchant or customer of this institution.
-// Entries about payments do not qualify. They can concern another institution's merchant that one
-// of our customers has paid.
+// Entries about payments do not qualify, because the payee may be another institution's merchant.
 func isAboutWatchedSubject(e *apiv1.InboxEntry) bool {
 	return strings.HasPrefix(e.What, "subject_") || e.What == "escrow_possible"
 }
@@ -152,7 +148,7 @@ func (s *Service) updateSuggestion(id string, c *candidate) error {
 		if err := s.closeEntry(old); err != nil {
 			return err
 		}
-		delete(s.candidates, id) // the next change of the merchant's entry adds it again
+		delete(s.candidates, id) // added again when the merchant's entry changes
 		return nil
 	}
 	if old.GetSinceMs() != 0 {
@@ -178,6 +174,6 @@ func (s *Service) isOpenOrEndedManually(tokens []*apiv1.AskedToken) bool {
 			last = state
 		}
 	}
-	// The Reference of an end event holds the reason for the end.
+	// End.Reference is the reason why the escrow ended.
 	return last != nil && (last.End == nil || last.End.Reference == escrow.ByManualDecision)
 }

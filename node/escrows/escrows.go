@@ -20,19 +20,19 @@ import (
 	"github.com/risknet/risknet/node/wire"
 )
 
-// s.book holds the state of all escrows and their orders in memory. Each change of an escrow is
-// stored as an event. The Words field of an event is free text from a person. It holds
-// the contract clause when an escrow starts, and the reason for a later decision.
+// Each change to an escrow is stored as an event. Service.book is the resulting in-memory state of
+// all escrows and their orders. An event's Words field is free text entered by a person: the
+// contract clause in a start event, or the reason for a later decision.
 
-// StartEscrow starts an escrow for one of the institution's merchants, if the merchant's blacklist
-// entries (listings) permit one.
+// StartEscrow starts an escrow for one of the institution's merchants, if the merchant's listings
+// permit an escrow.
 func (s *Service) StartEscrow(ctx context.Context, req *apiv1.StartEscrowRequest) (*apiv1.Escrow, error) {
 	if err := cmp.Or(wire.KnownFieldsOnly(req), escrow.ValidateText("clause", req.Clause), s.requireLiveInstitution()); err != nil {
 		return nil, withStatus(err)
 	}
 	clause := mask.Text(strings.TrimSpace(req.Clause))
 	if clause == "" {
-		return nil, withStatus(bilingual.Errorf("请填写收单协议中允许资金监管的条款", "clause: is missing; name the clause of your contract with the merchant that permits an escrow"))
+		return nil, withStatus(bilingual.Errorf("请填写收单协议中允许资金监管的条款", "clause: a contract clause is required; specify which clause of your merchant agreement permits an escrow"))
 	}
 	event, err := s.identify(ctx, req.Merchant, req.ScopesVersion)
 	if err != nil {
@@ -54,9 +54,9 @@ func (s *Service) StartEscrow(ctx context.Context, req *apiv1.StartEscrowRequest
 		}
 		if len(s.book.escrows) >= maxEscrows {
 			return nil, wire.Refuse(codes.ResourceExhausted, bilingual.Errorf("已保存 %d 项资金监管，已达上限；已结束的记录将在 %d 天后删除",
-				"merchant: %d escrows are stored, which is the limit; an ended one is deleted after %d days", maxEscrows, int(escrow.Retention.Hours()/24)))
+				"merchant: the limit of %d stored escrows has been reached; ended escrows are deleted after %d days", maxEscrows, int(escrow.Retention.Hours()/24)))
 		}
-		// WorstRiskCode returns the risk type of the most severe listing that can justify an escrow.
+		// Code is the risk type of the most severe listing that justifies the escrow.
 		event.Escrow, event.What, event.Words, event.Code, event.LedgerSize = s.newID(event.Tokens, existing), escrow.Start, clause, listings.WorstRiskCode(), size
 		return []*escrow.Event{event}, nil
 	})
@@ -67,7 +67,7 @@ func (s *Service) StartEscrow(ctx context.Context, req *apiv1.StartEscrowRequest
 }
 
 // newID returns the id of a merchant's next escrow. The id is deterministic, so if two colleagues
-// start the escrow at different nodes at once, only one escrow results.
+// start the escrow on different nodes concurrently, only one escrow is created.
 func (s *Service) newID(tokens []*apiv1.AskedToken, existing []*storedEscrow) string {
 	_, epoch := s.Merchants.Position()
 	token := tokens[max(0, slices.IndexFunc(tokens, func(t *apiv1.AskedToken) bool { return t.Epoch == epoch }))]
@@ -94,21 +94,21 @@ func (s *Service) rekey(stored *storedEscrow, event *escrow.Event) ([]*escrow.Ev
 	state := stored.state
 	if !state.IsAbout(event.Tokens) {
 		if slices.ContainsFunc(event.Tokens, func(t *apiv1.AskedToken) bool { return state.HasEpoch(t.Epoch) }) {
-			return nil, bilingual.Errorf("这不是该资金监管所针对的商户，请核对商户号", "merchant: is not the merchant of this escrow; check its number")
+			return nil, bilingual.Errorf("这不是该资金监管所针对的商户，请核对商户号", "merchant: this escrow belongs to a different merchant; check the merchant number")
 		}
-		// The given tokens and the escrow's tokens were made with different keys, so they cannot
-		// show whether this is the same merchant. Require suitable listings instead. Otherwise a
-		// mistyped merchant number, which has no listings, would end the escrow.
+		// The new tokens and the escrow's tokens use different keys, so they cannot be compared.
+		// Instead, require the new tokens to have listings. Otherwise a mistyped merchant number
+		// would look unlisted and end the escrow.
 		listings, _, err := s.Merchants.Listings(event.Tokens, s.now())
 		if err != nil {
 			return nil, err
 		}
 		if !listings.JustifiesEscrow() && !listings.AreSuspended() {
 			return nil, bilingual.Errorf("该商户号的名单记录不足以支持资金监管；请核对商户号。如商户号无误，请用 risknet escrow end 结束资金监管",
-				"merchant: the listings of this number do not permit an escrow; check the number, and if it is right, end the escrow (risknet escrow end)")
+				"merchant: this merchant number has no listing that permits an escrow; check the number, and if it is correct, end the escrow (risknet escrow end)")
 		}
 	}
-	// Merchants.AcquirerCode returns the acquirer's current institution code.
+	// No event is needed if there are no new tokens and the acquirer's code is unchanged.
 	if event.Tokens = state.NewTokens(event.Tokens); len(event.Tokens) == 0 && s.Merchants.AcquirerCode(state.Acquirer) == state.Acquirer {
 		return nil, nil
 	}
@@ -119,12 +119,12 @@ func (s *Service) rekey(stored *storedEscrow, event *escrow.Event) ([]*escrow.Ev
 
 func validateEventCount(stored *storedEscrow) error {
 	if len(stored.events) >= maxEscrowEvents {
-		return bilingual.Errorf("该资金监管已变更 %d 次，已达上限；请结束后重新启动", "id: the escrow has been changed %d times, which is the limit; end it, and start a new one", maxEscrowEvents)
+		return bilingual.Errorf("该资金监管已变更 %d 次，已达上限；请结束后重新启动", "id: the escrow has reached the limit of %d changes; end this escrow and start a new one", maxEscrowEvents)
 	}
 	return nil
 }
 
-// ChangeEscrow records the decision of a person about an escrow.
+// ChangeEscrow records a person's decision about an escrow.
 func (s *Service) ChangeEscrow(ctx context.Context, req *apiv1.ChangeEscrowRequest) (*apiv1.Escrow, error) {
 	if err := validateEscrowChange(req); err != nil {
 		return nil, withStatus(err)
@@ -151,13 +151,13 @@ func validateEscrowChange(req *apiv1.ChangeEscrowRequest) error {
 	appliesToOrders := req.Change == escrow.Pay || req.Change == escrow.Return
 	switch {
 	case !appliesToOrders && !slices.Contains([]string{escrow.Postpone, escrow.End, escrow.Rekey}, req.Change):
-		return bilingual.Errorf("没有 %.40q 这种决定", "change: %.40q must be pay, return, keep, end or rekey", req.Change)
+		return bilingual.Errorf("没有 %.40q 这种决定", "change: %.40q is invalid; use pay, return, keep, end or rekey", req.Change)
 	case req.Change != escrow.Rekey && strings.TrimSpace(req.Words) == "":
-		return bilingual.Errorf("请填写作出决定的理由", "words: is missing; give the reason for the decision")
+		return bilingual.Errorf("请填写作出决定的理由", "words: a reason for the decision is required")
 	case req.Change != escrow.Postpone && req.UntilMs != 0:
-		return bilingual.Errorf("只有继续监管（keep）时才填写日期", "until: is only for keep; leave it out")
+		return bilingual.Errorf("只有继续监管（keep）时才填写日期", "until: a date is allowed only with \"keep\"; omit the date")
 	case len(req.Orders) > 0 && !appliesToOrders:
-		return wire.Refuse(codes.InvalidArgument, bilingual.Errorf("只有结算（pay）和退回（return）可以指定订单", "orders: can be given only with pay or return; %s applies to the whole escrow", req.Change))
+		return wire.Refuse(codes.InvalidArgument, bilingual.Errorf("只有结算（pay）和退回（return）可以指定订单", "orders: individual orders can be specified only with \"pay\" or \"return\"; \"%s\" applies to the whole escrow", req.Change))
 	case len(req.Orders) > 0:
 		if err := validateOrderNumbers(req.Orders, escrow.MaxOrdersPerCall); err != nil {
 			return err
@@ -227,7 +227,7 @@ func (s *Service) ListEscrows(ctx context.Context, req *apiv1.ListEscrowsRequest
 	return response, nil
 }
 
-// view returns an escrow as callers see it. The book must be locked.
+// view returns the API representation of an escrow. The book must be locked.
 func (s *Service) view(stored *storedEscrow) *apiv1.Escrow {
 	v := stored.currentView()
 	if v.State == escrow.Ended {
@@ -235,7 +235,7 @@ func (s *Service) view(stored *storedEscrow) *apiv1.Escrow {
 	}
 	v = proto.CloneOf(v)
 	v.NeedsMerchant = s.mustReenterMerchantNumber(stored.state)
-	// An error is ignored here, because followListings reads the same listings and reports it.
+	// Ignore errors here. followListings reads the same listings and reports any error.
 	if listings, _, err := s.Merchants.Listings(stored.state.Tokens, s.now()); err == nil && !v.NeedsMerchant {
 		v.ExpiresAtMs = listings.ExpireAt()
 	}
@@ -258,7 +258,7 @@ func (s *Service) GetEscrowNotice(ctx context.Context, req *apiv1.GetEscrowNotic
 		return nil, withStatus(err)
 	}
 	if req.Language != "" && req.Language != "en" && req.Language != "zh" {
-		return nil, withStatus(bilingual.Errorf("语言 %.20q 有误，只能是 zh 或 en", "language: %.20q must be zh or en", req.Language))
+		return nil, withStatus(bilingual.Errorf("语言 %.20q 有误，只能是 zh 或 en", "language: %.20q is not supported; use zh or en", req.Language))
 	}
 	s.refresh(ctx)
 	v, err := s.viewEscrow(req.Id)

@@ -295,7 +295,7 @@ func TestEscrowIsDeletedOnlyWhenSettled(t *testing.T) {
 func TestRefusedCallChangesNothing(t *testing.T) {
 	n := newTestNode(t)
 	n.wantError(n.addOrders("T-3", "13800138000"), "looks like a phone number")
-	n.wantError(n.addOrders("T-3", "T-3"), "named twice")
+	n.wantError(n.addOrders("T-3", "T-3"), "appears more than once")
 	n.wantError(n.changeOrders(escrow.Refunded, "", "T-1", "T-9"), "T-9 is not in any escrow")
 	n.wantError(n.changeOrders(escrow.Delivered, " ", "T-1"), "the merchant's word does not count")
 	n.advanceAndExpect(0, "running 2000")
@@ -363,7 +363,7 @@ func TestOnlyBuyerInstitutionConfirmsDelivery(t *testing.T) {
 		return strings.Join(response.GetStates(), ""), err
 	}
 	_, err := confirm("rival", "wallet", 2, 2)
-	n.wantError(err, "must be a confirmation of rival")
+	n.wantError(err, "expected a valid confirmation from rival")
 	_, err = confirm("wallet", "wallet", 1, 2)
 	n.wantError(err, "must be signed by a node of wallet")
 	if state, err := confirm("rival", "rival", 2, 2); state != escrow.UnknownOrder || len(n.customerOrders(t.Context(), "rival", "").Orders) != 0 {

@@ -18,8 +18,8 @@ func (s *Service) states() (list []*escrow.State) {
 	return list
 }
 
-// followListings suspends, resumes and ends escrows as their merchants' blacklist entries
-// (listings) change. Each node does this independently.
+// followListings suspends, resumes and ends escrows as their merchants' listings change. Each node
+// does this independently.
 func (s *Service) followListings() error {
 	var errs []error
 	for _, state := range s.states() {
@@ -28,8 +28,8 @@ func (s *Service) followListings() error {
 	return errors.Join(errs...)
 }
 
-// updateFromListings is like followListings, but for a single escrow. It keeps an API call from acting on
-// an escrow whose listing has just ended.
+// updateFromListings is like followListings, but for a single escrow. It prevents an API call from
+// acting on an escrow whose listing has just ended.
 func (s *Service) updateFromListings(id string) error {
 	s.book.lock()
 	stored, err := s.book.findEscrow(id)
@@ -61,7 +61,8 @@ func (s *Service) follow(state *escrow.State) error {
 	})
 }
 
-// eventFromListings returns the event that the merchant's listings call for, or nil.
+// eventFromListings returns a suspend, resume or end event if the merchant's listings require one.
+// Otherwise it returns nil.
 func (s *Service) eventFromListings(state *escrow.State) (*escrow.Event, error) {
 	listings, size, err := s.Merchants.Listings(state.Tokens, s.now())
 	if err != nil || size < state.LedgerSize {
@@ -76,10 +77,9 @@ func (s *Service) eventFromListings(state *escrow.State) (*escrow.Event, error) 
 	case listings.AreSuspended() && !isSuspended:
 		event.What, event.UntilMs = escrow.Suspend, listings.Now+escrow.MaxSuspension.Milliseconds()
 	case s.mustReenterMerchantNumber(state):
-		// The listings may not really have ended. Merchant numbers are hashed with a key that is
-		// sometimes replaced. The number then has a new hash, and reporters withdraw the listings
-		// under the old hash. Wait until a person enters the number again, so that the escrow gets
-		// the new hash.
+		// The merchant may still be listed. After a key rotation, the merchant number has a new
+		// hash, and listings under the old hash are withdrawn. Wait until a person reenters the
+		// number, so that the escrow gets the new hash.
 		return nil, nil
 	case listings.AreSuspended():
 		if event.Reference = escrow.ListingSuspended; listings.Now < state.SuspendedUntil {
@@ -92,7 +92,7 @@ func (s *Service) eventFromListings(state *escrow.State) (*escrow.Event, error) 
 }
 
 // saveRefundEvents stores events for the refunds that result from holds. A hold is a request from the
-// buyer's institution not to pay out an order. It can end with the money going back to the buyer.
+// buyer's institution not to pay out an order. A hold can end in a refund to the buyer.
 func (s *Service) saveRefundEvents() error {
 	return s.change(func() (events []*escrow.Event, err error) {
 		for number := range s.book.unsaved {

@@ -24,13 +24,13 @@ func isPaidBy(o *escrow.Order, institution string) bool {
 	return o != nil && o.PaidBy == institution && o.PaidBy != escrow.OtherInstitution
 }
 
-// FindCustomerOrders returns the open orders that customers of the calling node's institution have paid.
+// FindCustomerOrders returns the open orders paid by customers of the calling institution.
 func (s *Service) FindCustomerOrders(ctx context.Context, req *apiv1.ListCustomerOrdersRequest) (*apiv1.ListCustomerOrdersResponse, error) {
 	return s.customerOrders(ctx, s.Caller(ctx).Institution, req.After), nil
 }
 
 // customerOrders returns a page of the open orders paid by an institution's customers. It omits
-// everything that the buyer's institution does not need, such as the id of the escrow.
+// fields that the buyer's institution does not need, such as the escrow id.
 func (s *Service) customerOrders(ctx context.Context, institution, after string) *apiv1.ListCustomerOrdersResponse {
 	s.events.Refresh(ctx)
 	s.book.lock()
@@ -44,7 +44,8 @@ func (s *Service) customerOrders(ctx context.Context, institution, after string)
 	return response
 }
 
-// SendConfirmations stores the confirmations of deliveries that a node of a buyer's institution has signed.
+// SendConfirmations handles an incoming call from a buyer's institution. It stores the signed
+// delivery confirmations.
 func (s *Service) SendConfirmations(ctx context.Context, req *apiv1.SendConfirmationsRequest) (*apiv1.SendConfirmationsResponse, error) {
 	return s.acceptConfirmations(ctx, s.Caller(ctx).Institution, req)
 }
@@ -81,11 +82,11 @@ func (s *Service) acceptConfirmations(ctx context.Context, sender string, req *a
 	return response, nil
 }
 
-// verifyConfirmations verifies that each confirmation is signed by a node of the calling institution and addressed to
-// this institution. It returns the order numbers.
+// verifyConfirmations checks that each confirmation is signed by one of the sender's nodes and
+// addressed to this institution. It returns the order numbers.
 func (s *Service) verifyConfirmations(sender string, confirmations []*apiv1.SignedConfirmation) (numbers []string, err error) {
 	if len(confirmations) > escrow.MaxConfirmationsPerCall {
-		return nil, status.Errorf(codes.InvalidArgument, "confirmations: %d are given; at most %d are allowed at a time", len(confirmations), escrow.MaxConfirmationsPerCall)
+		return nil, status.Errorf(codes.InvalidArgument, "confirmations: got %d confirmations; the limit is %d per call", len(confirmations), escrow.MaxConfirmationsPerCall)
 	}
 	keys, err := s.nodeVerifiers(sender)
 	if err != nil {
@@ -94,10 +95,10 @@ func (s *Service) verifyConfirmations(sender string, confirmations []*apiv1.Sign
 	for i, signed := range confirmations {
 		c := &apiv1.DeliveryConfirmation{}
 		if signed.SizeVT() > maxSignedBytes || c.UnmarshalVT(signed.GetMessage()) != nil || c.From != sender || c.Partner != s.Institution() {
-			return nil, status.Errorf(codes.InvalidArgument, "confirmations[%d]: must be a confirmation of %s for %s", i, sender, s.Institution())
+			return nil, status.Errorf(codes.InvalidArgument, "confirmations[%d]: expected a valid confirmation from %s to %s", i, sender, s.Institution())
 		}
 		if key := keys[signed.Node]; key == nil || ledger.VerifyMessage(signed.Signature, signedHash(signed.Message), key) != nil {
-			return nil, status.Errorf(codes.InvalidArgument, "confirmations[%d]: must be signed by a node of %s", i, sender)
+			return nil, status.Errorf(codes.InvalidArgument, "confirmations[%d]: the confirmation must be signed by a node of %s", i, sender)
 		}
 		numbers = append(numbers, c.Order)
 	}

@@ -24,14 +24,13 @@ import (
 // merchants. [Network] implements it.
 type Merchants interface {
 	// Identify returns the tokens of the merchant in a request, and the acquirer's code as the
-	// caller wrote it. scopesVersion is the version of the scopes that the caller used
-	// for its tokens.
+	// caller wrote it. scopesVersion is passed on to the request validation in [Checks].
 	Identify(ctx context.Context, merchant *apiv1.Subject, scopesVersion uint64) (tokens []*apiv1.AskedToken, acquirer string, err error)
 	// Listings returns the listings of tokens, and the ledger size at which they were read.
 	Listings(tokens []*apiv1.AskedToken, now int64) (listings *escrow.Listings, ledgerSize uint64, err error)
-	// Position returns the size of the ledger, and the number of the token key with which new listings are made.
+	// Position returns the size of the ledger, and the number (epoch) of the newest token key.
 	Position() (ledgerSize uint64, newestEpoch uint32)
-	// AcquirerCode returns the code under which the merchants of an acquirer are listed now.
+	// AcquirerCode returns the acquirer's current code, which is used to list its merchants.
 	AcquirerCode(acquirer string) string
 }
 
@@ -57,7 +56,7 @@ const maxTokens = 128
 func (n *Network) Identify(ctx context.Context, merchant *apiv1.Subject, scopesVersion uint64) (tokens []*apiv1.AskedToken, acquirer string, err error) {
 	// Unread is an error text. The caller sets it if it could not parse the merchant number.
 	if merchant.GetKind() != risk.KindMerchant.String() || merchant.Unread != "" || merchant.Value == "" && len(merchant.Tokens) == 0 || len(merchant.Tokens) > maxTokens || len(merchant.Acquirer) > risk.MaxInstitutionNameBytes {
-		return nil, "", status.Error(codes.InvalidArgument, `merchant: must be one merchant, such as {"kind": "merchant", "value": "0102/4711"}`)
+		return nil, "", status.Error(codes.InvalidArgument, `merchant: exactly one merchant is required, such as {"kind": "merchant", "value": "0102/4711"}`)
 	}
 	if _, _, err := n.Checks.StrictestListingAdvice(ctx, &apiv1.CheckRequest{Subjects: []*apiv1.Subject{merchant}, ScopesVersion: scopesVersion}, n.Env.Caller(ctx)); err != nil {
 		return nil, "", err
@@ -67,7 +66,7 @@ func (n *Network) Identify(ctx context.Context, merchant *apiv1.Subject, scopesV
 	}
 	for _, t := range merchant.Tokens {
 		if len(t.Token) != len(risk.Token{}) || t.Kind != "" && t.Kind != merchant.Kind {
-			return nil, "", status.Error(codes.InvalidArgument, "merchant.tokens: each must be a token of a merchant, with 16 bytes")
+			return nil, "", status.Error(codes.InvalidArgument, "merchant.tokens: each token must be a 16-byte merchant token")
 		}
 		tokens = append(tokens, &apiv1.AskedToken{Epoch: t.Epoch, Token: t.Token})
 	}
@@ -129,7 +128,7 @@ func (n *Network) AcquirerCode(acquirer string) string {
 	if acquirer == "" {
 		return ""
 	}
-	normalized, err := serving.AcquirerOf(acquirer + "/1") // the normal form
+	normalized, err := serving.AcquirerOf(acquirer + "/1") // a dummy merchant number makes the code parsable
 	if err != nil {
 		return acquirer
 	}
@@ -152,15 +151,14 @@ func (s *Service) identify(ctx context.Context, merchant *apiv1.Subject, scopesV
 	code := s.Merchants.AcquirerCode(acquirer)
 	if i := slices.IndexFunc(names, func(name string) bool { return s.Merchants.AcquirerCode(name) == code }); i >= 0 && code != s.Merchants.AcquirerCode(s.Institution()) {
 		return nil, wire.Refuse(codes.InvalidArgument, bilingual.Errorf("该商户属于收单机构 %[1]s；只能对本机构的商户启动资金监管。本机构客户的订单可以请求止付（risknet hold ask）",
-			"merchant: belongs to %s; an escrow is only for your own merchants. For orders of your customers, ask for holds (risknet hold ask)", names[i]))
+			"merchant: this merchant belongs to %s; you can start an escrow only for your own merchants. For your customers' orders, request holds (risknet hold ask)", names[i]))
 	}
 	return &escrow.Event{Tokens: tokens, Acquirer: code, By: s.Caller(ctx).Name}, nil
 }
 
-// mustReenterMerchantNumber reports whether a person must enter an escrow's merchant again, because new
-// listings of the merchant would get a token that the escrow lacks. That happens when the token key
-// or the acquirer's primary code changes. The node cannot compute the new token itself, because it
-// does not store the merchant's identifier.
+// mustReenterMerchantNumber reports whether a person must reenter an escrow's merchant number. The
+// merchant's token changes whenever the token key or the acquirer's primary code changes. The node
+// cannot compute the new token itself, because it does not store the merchant number.
 func (s *Service) mustReenterMerchantNumber(state *escrow.State) bool {
 	_, epoch := s.Merchants.Position()
 	return state.End == nil && (!state.HasEpoch(epoch) || s.Merchants.AcquirerCode(state.Acquirer) != state.Acquirer)

@@ -19,7 +19,7 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// s.book holds the state of all escrows and their orders in memory.
+// Service.book is the in-memory state of all escrows and their orders.
 
 // AddEscrowOrders adds purchase orders to an escrow. If one order is rejected, none is added.
 func (s *Service) AddEscrowOrders(ctx context.Context, req *apiv1.AddEscrowOrdersRequest) (*apiv1.AddEscrowOrdersResponse, error) {
@@ -45,7 +45,7 @@ func (s *Service) AddEscrowOrders(ctx context.Context, req *apiv1.AddEscrowOrder
 	return response, nil
 }
 
-// parseNewOrders validates the form of new orders, and returns their events.
+// parseNewOrders validates the fields of new orders and returns an event for each order.
 func (s *Service) parseNewOrders(ctx context.Context, req *apiv1.AddEscrowOrdersRequest) (events []*escrow.Event, err error) {
 	numbers := make([]string, len(req.Orders))
 	for i, o := range req.Orders {
@@ -66,14 +66,14 @@ func (s *Service) parseNewOrders(ctx context.Context, req *apiv1.AddEscrowOrders
 		paidBy := findName(validNames, o.PaidBy)
 		if paidBy == "" { // with a misspelled name, the buyer's institution could never confirm the delivery
 			return nil, bilingual.Errorf("订单 %s 的付款机构 %.40q 在网络中没有节点；请填写以下机构之一，或填写 other：%s",
-				"paid_by: order %s names %.40q, which has no node in this network; write \"other\", or one of %s", o.Order, o.PaidBy, joinNames(names))
+				"paid_by: order %s was paid through %.40q, which has no node in this network; use \"other\" or one of these institutions: %s", o.Order, o.PaidBy, joinNames(names))
 		}
 		events = append(events, &escrow.Event{Escrow: req.Id, Order: o.Order, What: escrow.Add, By: callerName, PaidBy: paidBy, Amount: o.Amount, Currency: o.Currency})
 	}
 	return events, nil
 }
 
-// filterNewOrders returns the events of the orders that the escrow does not have yet. The book must
+// filterNewOrders returns the events for orders that are not yet in the escrow. The book must
 // be locked.
 func (s *Service) filterNewOrders(id string, events []*escrow.Event) (added []*escrow.Event, err error) {
 	stored, err := s.book.findEscrow(id)
@@ -85,10 +85,10 @@ func (s *Service) filterNewOrders(id string, events []*escrow.Event) (added []*e
 		case existing == nil:
 			added = append(added, e)
 		case existing.Escrow != id:
-			return nil, bilingual.Errorf("订单 %s 已在资金监管 %s 中，请勿重复纳入", "orders: %s is in the escrow %s already; leave it out", e.Order, existing.Escrow)
+			return nil, bilingual.Errorf("订单 %s 已在资金监管 %s 中，请勿重复纳入", "orders: %s is already in escrow %s; omit this order", e.Order, existing.Escrow)
 		case existing.Amount != e.Amount || existing.Currency != e.Currency || existing.PaidBy != e.PaidBy:
 			return nil, bilingual.Errorf("订单 %s 此前登记为 %s，付款机构为 %s；如有误，请先删除（risknet escrow remove）",
-				"orders: %s was added with %s, paid by a customer of %s; if that was wrong, remove it first (risknet escrow remove)", e.Order, partner.Amount(existing.Amount, existing.Currency), existing.PaidBy)
+				"orders: %s is already recorded as %s paid by a customer of %s; if that is wrong, remove the order first (risknet escrow remove)", e.Order, partner.Amount(existing.Amount, existing.Currency), existing.PaidBy)
 		}
 	}
 	switch {
@@ -96,13 +96,13 @@ func (s *Service) filterNewOrders(id string, events []*escrow.Event) (added []*e
 		return nil, nil
 	case len(s.book.orders)+len(added) > maxOrders:
 		return nil, wire.Refuse(codes.ResourceExhausted, bilingual.Errorf("已保存 %d 笔订单，最多 %d 笔；资金监管结束 %d 天后其订单将被删除",
-			"orders: %d are stored, and the limit is %d; the orders of an ended escrow are deleted after %d days", len(s.book.orders), maxOrders, int(escrow.Retention.Hours()/24)))
+			"orders: too many orders (%d already stored, limit %d); the orders of an ended escrow are deleted after %d days", len(s.book.orders), maxOrders, int(escrow.Retention.Hours()/24)))
 	}
 	return added, stored.state.ValidateTakesOrders()
 }
 
-// ChangeEscrowOrders records the same change for each of the given orders. If it is refused for one
-// order, no order changes.
+// ChangeEscrowOrders records the same change for each of the given orders. If the change is invalid
+// for any order, nothing is recorded.
 func (s *Service) ChangeEscrowOrders(ctx context.Context, req *apiv1.ChangeEscrowOrdersRequest) (*apiv1.ListEscrowOrdersResponse, error) {
 	req.Reference = strings.TrimSpace(req.Reference)
 	if err := cmp.Or(wire.KnownFieldsOnly(req), validateOrderNumbers(req.Orders, escrow.MaxOrdersPerCall), escrow.ValidateChange(req)); err != nil {
@@ -114,7 +114,7 @@ func (s *Service) ChangeEscrowOrders(ctx context.Context, req *apiv1.ChangeEscro
 	if req.Change == escrow.Remove || strings.ContainsFunc(req.Reference, func(r rune) bool { return r <= ' ' || r > '~' }) {
 		event.Reference = mask.Text(req.Reference)
 	} else if isPersonal(req.Reference) {
-		return nil, withStatus(bilingual.Errorf("编号看起来是个人信息，不能保存；请填写运单号或退款单号", "reference: looks like a phone number or other personal data, which is not stored; give the number of the delivery or refund"))
+		return nil, withStatus(bilingual.Errorf("编号看起来是个人信息，不能保存；请填写运单号或退款单号", "reference: the value looks like a phone number or other personal data and cannot be stored; use the tracking number or refund number"))
 	}
 	s.refresh(ctx)
 	if err := s.change(func() ([]*escrow.Event, error) { return s.eventsForOrders(event, req.Orders) }); err != nil {
@@ -131,7 +131,7 @@ func (s *Service) ChangeEscrowOrders(ctx context.Context, req *apiv1.ChangeEscro
 	return response, nil
 }
 
-// eventsForOrders returns a copy of event for each of the given orders that the event would change.
+// eventsForOrders returns one copy of event per order, skipping orders that would not change.
 // The book must be locked.
 func (s *Service) eventsForOrders(event *escrow.Event, numbers []string) (events []*escrow.Event, err error) {
 	for _, number := range numbers {
@@ -155,8 +155,8 @@ func (s *Service) eventsForOrders(event *escrow.Event, numbers []string) (events
 	return events, nil
 }
 
-// ListEscrowOrders returns the orders that have changed after a cursor. If there are none, the
-// request can ask it to wait for a change.
+// ListEscrowOrders returns the orders that have changed after a cursor. If there are none, it
+// waits up to req.WaitMs for a change.
 func (s *Service) ListEscrowOrders(ctx context.Context, req *apiv1.ListEscrowOrdersRequest) (*apiv1.ListEscrowOrdersResponse, error) {
 	if err := wire.KnownFieldsOnly(req); err != nil {
 		return nil, withStatus(err)
@@ -176,7 +176,7 @@ func (s *Service) ListEscrowOrders(ctx context.Context, req *apiv1.ListEscrowOrd
 		case <-ctx.Done():
 			return nil, status.FromContextError(ctx.Err()).Err()
 		case <-s.Closing:
-			return nil, status.Error(codes.Unavailable, "this node is closing; continue after the last cursor")
+			return nil, status.Error(codes.Unavailable, "this node is shutting down; resume from the last cursor received")
 		}
 	}
 }
@@ -194,7 +194,7 @@ func (s *Service) listOrders(req *apiv1.ListEscrowOrdersRequest) (response *apiv
 	return &apiv1.ListEscrowOrdersResponse{Orders: list[:min(len(list), limit)], More: len(list) > limit}, s.book.changed, nil
 }
 
-// WatchEscrowOrders sends the orders that have changed after a cursor, and then each change.
+// WatchEscrowOrders streams the orders that have changed after a cursor, including future changes.
 func (s *Service) WatchEscrowOrders(req *apiv1.ListEscrowOrdersRequest, stream grpc.ServerStreamingServer[apiv1.EscrowOrder]) error {
 	req.WaitMs = uint32(maxWait.Milliseconds())
 	for {

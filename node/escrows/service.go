@@ -5,14 +5,14 @@
 // Every change is stored as a separate, immutable event, so concurrent changes at different nodes
 // cannot overwrite each other.
 //
-//   - service.go: opens the records, and saves events
+//   - service.go: opens the storage and saves events
 //   - book.go: the escrows and orders in memory
 //   - merchants.go: looks up a merchant in the blacklist
 //   - escrows.go, orders.go: the API for the acquirer's staff and settlement system
 //   - follow.go: suspends and ends escrows as the blacklist changes, and deletes old ones
-//   - entries.go: the entries of the inbox
+//   - entries.go: creates inbox entries about escrows
 //   - confirmations.go: at the buyer's institution, confirms deliveries and sends the confirmations
-//   - incoming.go: at the acquirer, answers the nodes of buyers' institutions
+//   - incoming.go: at the acquirer, serves calls from buyers' institutions
 package escrows
 
 import (
@@ -48,7 +48,7 @@ const (
 	// maxEscrowEvents limits how often people can change one escrow. Ending the escrow is allowed
 	// even beyond this limit.
 	maxEscrowEvents = 200
-	// maxConfirmations limits the confirmations of deliveries that a buyer's institution stores.
+	// maxConfirmations is the maximum number of delivery confirmations stored by a buyer's institution.
 	maxConfirmations = 100_000
 
 	maxPageSize  = 1_000
@@ -65,8 +65,8 @@ type Inbox interface {
 	After(cursor uint64, limit int, states []string) (list []*apiv1.InboxEntry, more bool)
 }
 
-// Holds provides the holds, which are partners' requests not to pay out an order's money. Package
-// partners implements it.
+// Holds provides access to holds. A hold is another institution's request not to pay out an order.
+// Package partners implements this interface.
 type Holds interface {
 	ReceivedHolds(order string) []*apiv1.Hold
 	OrdersWithChangedHolds(after uint64) (orders []string, next uint64)
@@ -78,8 +78,8 @@ type Dependencies struct {
 	Merchants Merchants
 	Inbox     Inbox
 	Holds     Holds
-	// LedgerName returns the name of the network's ledger. Given that name, Signer returns a signer
-	// that uses the node's log key.
+	// LedgerName returns the name of the network's ledger. Signer takes that name as origin and
+	// signs with the node's log key.
 	LedgerName func() (string, error)
 	Signer     func(origin string) (ledger.Signer, error)
 	// IsLive reports whether the hub has admitted the institution to live operation, and the
@@ -105,8 +105,8 @@ type Service struct {
 
 	// Only Run uses the following fields.
 	inboxCursor uint64
-	// candidates holds the institution's own merchants that are blacklisted, and so may need an
-	// escrow. The key is the id of the merchant's "escrow_possible" inbox entry.
+	// candidates holds the institution's listed merchants, which may need an escrow.
+	// The key is the id of the merchant's "escrow_possible" inbox entry.
 	candidates map[string]*candidate
 }
 
@@ -138,7 +138,7 @@ func (s *Service) Run(ctx context.Context) error {
 			lastError = ""
 		} else if ctx.Err() == nil && err.Error() != lastError {
 			lastError = err.Error()
-			s.Log.Warn("cannot update escrows now; the node tries again every second", "error", err)
+			s.Log.Warn("failed to update escrows; retrying every second", "error", err)
 		}
 	}
 	return nil
@@ -146,7 +146,7 @@ func (s *Service) Run(ctx context.Context) error {
 
 func (s *Service) tick() error {
 	s.book.update()
-	if s.Ready() != nil { // old listings or a wrong clock must not end an escrow
+	if s.Ready() != nil { // stale listings or a wrong clock must not end an escrow
 		return nil
 	}
 	return errors.Join(s.followListings(), s.saveRefundEvents(), s.removeExpired(), s.updateEntries(), s.updateSuggestions())
@@ -162,8 +162,8 @@ func (s *Service) refresh(ctx context.Context) {
 	wg.Wait()
 }
 
-// change saves the events that decide returns, and sets their time. No other change happens meanwhile at this node.
-// The book is locked and up to date while decide runs.
+// change calls decide, then timestamps and saves the returned events. Changes on this node are
+// serialized. While decide runs, s.book is locked and up to date.
 func (s *Service) change(decide func() ([]*escrow.Event, error)) error {
 	return s.events.Change(func() (records []shared.Record, err error) {
 		s.book.lock()
@@ -202,7 +202,7 @@ func withStatus(err error) error {
 func (s *Service) requireLiveInstitution() error {
 	if !s.IsLive() {
 		return wire.Refuse(codes.FailedPrecondition, bilingual.Errorf("本机构尚未正式上线或已退出网络，不能启动资金监管或确认送达",
-			"your institution is not live, or has left the network, so it can neither start an escrow nor confirm a delivery; ask the hub"))
+			"your institution cannot start escrows or confirm deliveries because it is not live or has left the network; contact the hub"))
 	}
 	return nil
 }
@@ -241,21 +241,21 @@ func isPersonal(text string) bool {
 	return len(found) == 1 && found[0].From == 0 && found[0].To == len(text) && slices.Contains([]risk.Kind{risk.KindPerson, risk.KindPhone, risk.KindEmail}, found[0].Kind)
 }
 
-// validateOrderNumbers refuses too many orders, duplicates, and malformed order numbers.
+// validateOrderNumbers checks the number of orders, and rejects duplicate or malformed order numbers.
 func validateOrderNumbers(orders []string, maxCount int) error {
 	if len(orders) == 0 || len(orders) > maxCount {
-		return wire.Refuse(codes.InvalidArgument, bilingual.Errorf("现有 %d 笔订单，每次须为 1 至 %d 笔", "orders: %d are given; give from 1 to %d at a time", len(orders), maxCount))
+		return wire.Refuse(codes.InvalidArgument, bilingual.Errorf("现有 %d 笔订单，每次须为 1 至 %d 笔", "orders: got %d orders; specify 1 to %d per call", len(orders), maxCount))
 	}
 	isSeen := make(map[string]bool, len(orders))
 	for _, order := range orders {
 		var err error
 		switch {
 		case serving.IsMissingTransactionID(order):
-			err = bilingual.Errorf("请填写订单号", "order: is missing; give the number of the order")
+			err = bilingual.Errorf("请填写订单号", "order: an order number is required")
 		case isPersonal(order):
-			err = bilingual.Errorf("订单号看起来是个人信息，不能保存，请填写订单号", "order: looks like a phone number or other personal data, which is not stored; give the number of the order")
+			err = bilingual.Errorf("订单号看起来是个人信息，不能保存，请填写订单号", "order: the value looks like a phone number or other personal data and cannot be stored; use the order number")
 		case isSeen[order]:
-			err = bilingual.Errorf("订单 %s 重复", "order: %s is named twice; name it once", order)
+			err = bilingual.Errorf("订单 %s 重复", "order: %s appears more than once; remove the duplicate", order)
 		default:
 			err = partner.ValidateOrderNumber(order)
 		}

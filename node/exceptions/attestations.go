@@ -16,8 +16,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Payers extracts the payer and the device from the subjects of a request. The service that answers
-// payment checks implements it.
+// Payers extracts the payer and the device from the subjects of a request. It is implemented by
+// the payment check service.
 type Payers interface {
 	Payer(caller identity.Identity, subjects []*apiv1.Subject) ([]check.Subject, error)
 }
@@ -67,13 +67,13 @@ func identityKeysFor(institution string, subjects []check.Subject, req *apiv1.Id
 	keys := check.IdentityKeys(institution, subjects)
 	if slices.ContainsFunc(subjects, func(s check.Subject) bool { return s.IsPlace() }) {
 		if serving.UsableTransactionID(req.TransactionId) == "" {
-			return nil, status.Error(codes.InvalidArgument, "transaction_id: is missing or does not identify a payment; at a terminal or a store, an identity check is valid for one payment, so give its transaction id, amount and currency")
+			return nil, status.Error(codes.InvalidArgument, "transaction_id: the id is missing or does not identify a payment; an identity check at a terminal or store covers only one payment, so specify that payment's transaction id, amount and currency")
 		}
 		if req.Amount <= 0 {
-			return nil, status.Error(codes.InvalidArgument, "amount: must be above 0; give the amount of the payment for which the payer was identified")
+			return nil, status.Error(codes.InvalidArgument, "amount: a positive amount is required; specify the amount of the payment that this identity check covers")
 		}
 		if req.Currency == "" {
-			return nil, status.Error(codes.InvalidArgument, "currency: is missing; give the currency of the payment for which the payer was identified, such as CNY")
+			return nil, status.Error(codes.InvalidArgument, "currency: a currency such as CNY is required; specify the currency of the payment that this identity check covers")
 		}
 		keys = check.PaymentKeys(institution, subjects, &risk.Payment{TransactionID: req.TransactionId, Amount: req.Amount, Currency: strings.ToUpper(req.Currency)})
 	}
@@ -88,9 +88,9 @@ func identityKeysFor(institution string, subjects []check.Subject, req *apiv1.Id
 func (checks *IdentityChecks) parseExpiry(req *apiv1.IdentityCheck) (int64, error) {
 	switch {
 	case req.Result != "passed" && req.Result != "failed":
-		return 0, status.Errorf(codes.InvalidArgument, "result: %q must be passed or failed", req.Result)
+		return 0, status.Errorf(codes.InvalidArgument, "result: %q is invalid; use \"passed\" or \"failed\"", req.Result)
 	case req.ValidMs < 0 || req.ValidMs > maxIdentityMillis:
-		return 0, status.Errorf(codes.InvalidArgument, "valid_ms: is %d; an identity check is valid for at most 24 hours (%d ms)", req.ValidMs, maxIdentityMillis)
+		return 0, status.Errorf(codes.InvalidArgument, "valid_ms: %d is out of range; an identity check is valid for at most 24 hours (%d ms)", req.ValidMs, maxIdentityMillis)
 	case req.Result == "failed":
 		return 0, nil
 	case req.ValidMs == 0:
@@ -105,9 +105,9 @@ func missingSubjectMessage(subjects []check.Subject) string {
 	isPlaceholder := func(s check.Subject) bool { return len(s.Asked) == 0 }
 	switch {
 	case slices.ContainsFunc(subjects, isPlaceholder):
-		return "subjects: the payer or the device is a placeholder, such as unknown; give its real identifier"
+		return "subjects: the payer or the device is a placeholder, such as \"unknown\"; specify the real identifier"
 	case !slices.ContainsFunc(subjects, isDevice):
-		return "subjects: no device is given; an identity check is valid only on the device on which it was made, or for one payment at a terminal or a store"
+		return "subjects: no device was specified; an identity check applies either to the device used for verification or to one payment at a terminal or store"
 	}
-	return "subjects: no payer is given; give the phone, card, account, wallet, e-mail address or identity, with the role payer"
+	return "subjects: no payer was specified; add a phone, card, account, wallet, e-mail address or identity with the role \"payer\""
 }

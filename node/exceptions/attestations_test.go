@@ -46,8 +46,8 @@ func TestIdentityCheckNeedsPayerAndDevice(t *testing.T) {
 		wantChanged bool
 		wantError   string
 	}{
-		{"no device", &apiv1.IdentityCheck{Result: "passed", Subjects: payerAndDevice[:1]}, false, "subjects: no device is given"},
-		{"no payer", &apiv1.IdentityCheck{Result: "passed", Subjects: payerAndDevice[1:]}, false, "subjects: no payer is given"},
+		{"no device", &apiv1.IdentityCheck{Result: "passed", Subjects: payerAndDevice[:1]}, false, "subjects: no device was specified"},
+		{"no payer", &apiv1.IdentityCheck{Result: "passed", Subjects: payerAndDevice[1:]}, false, "subjects: no payer was specified"},
 		{"a placeholder", &apiv1.IdentityCheck{Result: "passed", Subjects: []*apiv1.Subject{phone, {Kind: "device", Value: "unknown"}}}, false, "is a placeholder"},
 		{"no result", &apiv1.IdentityCheck{Subjects: payerAndDevice}, false, "result: "},
 		{"more than a day", &apiv1.IdentityCheck{Result: "passed", Subjects: payerAndDevice, ValidMs: 25 * 3_600_000}, false, "valid_ms: "},

@@ -36,7 +36,7 @@ func (o *orphanedExceptions) alarm() error {
 	if n == 0 {
 		return nil
 	}
-	return fmt.Errorf("own exceptions have no effect any more: %d of the exceptions exist only under a token key that has been closed. They are marked in the output of `risknet override list`. Add them again with `risknet override put`, then run `risknet override remove --closed`", n)
+	return fmt.Errorf("own exceptions have no effect any more: %d of this institution's exceptions can no longer match because the token key was retired. `risknet override list` marks the affected exceptions. Add them again with `risknet override put`, then run `risknet override remove --closed`", n)
 }
 
 // refresh calls update. It logs an error only if it differs from the last error logged.
@@ -47,7 +47,7 @@ func (o *orphanedExceptions) refresh(k *Keeper) {
 	}
 	if err != nil && err.Error() != o.lastError {
 		o.lastError = err.Error()
-		k.Log.Warn("cannot update the exceptions of a closed epoch; the node tries again", "error", err)
+		k.Log.Warn("failed to update exceptions from a closed epoch; will retry", "error", err)
 	}
 }
 
@@ -98,8 +98,8 @@ func scanClosedEpochs(set *check.Exceptions, openEpochs []risk.Epoch, now int64,
 	for exception, tokenList := range tokens {
 		counts[contentKey(exception, exception.Epoch)] += len(tokenList)
 	}
-	// countUnmatched returns how many exceptions with the same content as exception have no
-	// counterpart in an open epoch.
+	// countUnmatched considers all exceptions with the same content as its argument. It returns
+	// how many have no counterpart in an open epoch.
 	countUnmatched := func(exception *check.Exception) int {
 		matches := 0
 		for _, epoch := range openEpochs {
@@ -126,12 +126,12 @@ func scanClosedEpochs(set *check.Exceptions, openEpochs []risk.Epoch, now int64,
 	return scan
 }
 
-// contentKey returns a map key made of epoch and the fields of e that are the same in all epochs.
+// contentKey returns a map key that combines epoch with the epoch-independent fields of e.
 // Tokens of different epochs cannot be compared, so equal content is the only evidence that two
 // tokens may belong to the same identifier.
 //
-// An exception can accompany one of the institution's blacklist entries, called a listing. Each new
-// import of the blacklist may extend such an exception, so its expiry is left out.
+// An exception can accompany one of the institution's listings. Each new import may extend such an
+// exception, so the key omits its expiry.
 func contentKey(e *check.Exception, epoch risk.Epoch) check.Exception {
 	if e.HasListing() {
 		return check.Exception{Kind: e.Kind, Epoch: epoch, Advice: e.Advice, Reporter: e.Reporter}

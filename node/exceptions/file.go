@@ -90,8 +90,8 @@ func readFrame(r *bufio.Reader, remaining int64) (*apiv1.ExceptionsPart, int64, 
 	return part, frameHeaderSize + size, part.UnmarshalVT(message)
 }
 
-// load calls visit for each message in the file, in order. droppedBytes is the size of an
-// incomplete trailing frame, which the next appendPart truncates.
+// load calls visit for each message in the file, in order. If the last frame is incomplete,
+// droppedBytes is its size. The next call to appendPart removes that frame.
 func (f *exceptionsFile) load(visit func(*apiv1.ExceptionsPart) error) (droppedBytes int64, err error) {
 	f.size, f.rewriteThreshold = 0, minRewriteBytes
 	file, err := os.Open(f.path)
@@ -115,7 +115,7 @@ func (f *exceptionsFile) load(visit func(*apiv1.ExceptionsPart) error) (droppedB
 			err = visit(part)
 		}
 		if err != nil {
-			return 0, fmt.Errorf("%s: byte %d: %w; replace the file by an earlier copy, or remove it; this node then fetches any missing exceptions from the institution's other nodes", f.path, f.size, err)
+			return 0, fmt.Errorf("%s: byte %d: %w; restore the file from a backup or delete it; this node will then fetch any missing exceptions from the institution's other nodes", f.path, f.size, err)
 		}
 		f.size += size
 	}

@@ -19,9 +19,8 @@ import (
 // IdentityChecks records which payers passed identity verification in the last 24 hours. Only a
 // hash of the payer and device is stored; see check.IdentityKeys.
 //
-// The records are stored and replicated with the same machinery as exceptions, but in a separate
-// replicatedSet. This keeps them out of exception lists and counts, and out of the copies that clients
-// maintain.
+// The records are stored and replicated like exceptions (local overrides of the advice), but in a
+// separate replicatedSet. They therefore never appear in exception lists, counts or client caches.
 type IdentityChecks struct {
 	apiv1.UnimplementedAttestationsServer
 	*replicatedSet
@@ -47,7 +46,7 @@ func NewIdentityChecks(e *env.Env, checker *check.Checker, payers Payers) (*Iden
 // maxIdentityMillis is the longest time for which an identity check is valid.
 const maxIdentityMillis = int64(24 * time.Hour / time.Millisecond)
 
-// cancel revokes a payer's identity checks. It also stores a failure under deviceKeys. That entry
+// cancel revokes a payer's identity checks. It also records a failed check under deviceKeys, which
 // invalidates all earlier identity checks made on the same device.
 func (checks *IdentityChecks) cancel(keys, deviceKeys []check.IdentityKey) (changes []check.ExceptionChange, hadValidCheck bool, err error) {
 	if changes, err = checks.add(keys, 0, 0); err != nil {
@@ -59,9 +58,9 @@ func (checks *IdentityChecks) cancel(keys, deviceKeys []check.IdentityKey) (chan
 }
 
 // add records an identity check under keys and returns the changes that took effect. An identity
-// check can let a payment pass although the payer is blacklisted. That does not apply to blacklist
-// entries added after ledger index lastLeaf. If expiresAt is zero, add instead revokes the identity
-// checks stored under keys.
+// check can let a listed payer's payment pass. It covers only listings up to ledger index lastLeaf.
+//
+// If expiresAt is zero, the identity checks stored under keys are revoked instead.
 func (checks *IdentityChecks) add(keys []check.IdentityKey, lastLeaf uint64, expiresAt int64) ([]check.ExceptionChange, error) {
 	return checks.change(func(set *check.Exceptions, now int64) []check.ExceptionChange {
 		entry := check.Exception{Kind: risk.KindDevice, Leaf: lastLeaf, Expires: expiresAt, Changed: now, By: checks.nodeNumber(), Keep: now + maxIdentityMillis}
@@ -88,7 +87,7 @@ func (checks *IdentityChecks) add(keys []check.IdentityKey, lastLeaf uint64, exp
 	})
 }
 
-// sendTimeout bounds sendToInstitutionNodes. Nodes that miss a change fetch it later.
+// sendTimeout is the time limit for sendToInstitutionNodes. Nodes that miss a change fetch it later.
 const sendTimeout = 200 * time.Millisecond
 
 // sendToInstitutionNodes pushes changes to the institution's other nodes without waiting for the periodic
@@ -130,7 +129,7 @@ func (checks *IdentityChecks) Run(ctx context.Context) error {
 			err := checks.exchange(callCtx, sibling, &apiv1.IdentityChecksRequest{Known: &apiv1.ExceptionsRequest{Sums: checksums}})
 			cancel()
 			if err != nil {
-				checks.Log.Debug("identity checks of another node of this institution could not be fetched", "node", sibling.Name, "error", err)
+				checks.Log.Debug("failed to fetch identity checks from another node of this institution", "node", sibling.Name, "error", err)
 			}
 		}
 		pause = max(exchangeInterval, pauseFactor*time.Since(started))
@@ -144,7 +143,7 @@ func (checks *IdentityChecks) AnswerPeer(req *apiv1.IdentityChecksRequest, strea
 	if err := wire.KnownFieldsOnly(req); err != nil {
 		return status.Error(codes.InvalidArgument, err.Error())
 	}
-	if req.News != nil {
+	if req.News != nil { // News holds new identity checks
 		if err := checks.merge(req.News); err != nil {
 			return status.Error(codes.InvalidArgument, err.Error())
 		}

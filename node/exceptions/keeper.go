@@ -44,8 +44,8 @@ type Keeper struct {
 // starting without it would silently drop the institution's exceptions.
 //
 // onNewScopes is called when an exception introduces a new scope, such as a new IP prefix length.
-// It must reload the token keys, so that checks look up that scope. It is not called during New,
-// because the node loads the keys afterwards anyway.
+// It must reload the token keys, because that also reloads the scopes that checks look up. New does
+// not call it, because the node loads the keys afterward anyway.
 func New(e *env.Env, state State, checker *check.Checker, onNewScopes func()) (*Keeper, error) {
 	k := &Keeper{replicatedSet: newReplicatedSet(e, checker, "exceptions.log"), state: state}
 	k.publish, k.errorField, k.onNewScopes = checker.SetExceptions, "overrides", onNewScopes
@@ -73,7 +73,7 @@ func (k *Keeper) load() error {
 	if droppedBytes > 0 {
 		// An interrupted write was never acknowledged and is safe to drop. Warn anyway, because a
 		// corrupt last frame looks the same.
-		k.Log.Warn("the last change in the file of exceptions is incomplete and was dropped. If another node of this institution has it, it is fetched from there; if there is no other node, compare risknet override list with your records, and add any missing exceptions with `risknet override put`",
+		k.Log.Warn("the last change in the exceptions file is incomplete and was dropped. This node will fetch the change from the institution's other nodes, if they have it. If there are no other nodes, compare `risknet override list` with your records, and add any missing exceptions with `risknet override put`",
 			"file", k.file.path, "bytes", droppedBytes)
 	}
 	legacy, err := k.readLegacyOverrides()
@@ -132,11 +132,11 @@ func (k *Keeper) OutdatedAlarm() error {
 	return nil
 }
 
-// KeyRotationAlarm returns an error if a rotation of the token key has left exceptions without
-// effect.
+// KeyRotationAlarm returns an error if a rotation of the token key has made some exceptions
+// ineffective.
 func (k *Keeper) KeyRotationAlarm() error { return k.orphans.alarm() }
 
-// CountWithoutNewestToken counts the exceptions that will lose their effect when the older epoch closes.
+// CountWithoutNewestToken counts the exceptions that will stop working when the older epoch closes.
 // An epoch is the lifetime of a token key, and these exceptions have no token for the newest key.
 // The node cannot compute the missing tokens, because it never sees the identifiers.
 func (k *Keeper) CountWithoutNewestToken(older, newest risk.Epoch) uint64 {
@@ -147,8 +147,8 @@ func (k *Keeper) CountWithoutNewestToken(older, newest risk.Epoch) uint64 {
 	for _, e := range k.currentSet().All() {
 		tokenCounts[e]++
 	}
-	// Tokens of different epochs cannot be compared. So group the exceptions by content, and let
-	// each new token cancel out one old token.
+	// Tokens of different epochs cannot be compared. Instead, group the exceptions by content, and
+	// subtract each group's number of new tokens from its number of old tokens.
 	unmatched, now := map[check.Exception]int{}, k.Now().UnixMilli()
 	for e, count := range tokenCounts {
 		content := contentKey(e, 0)

@@ -50,14 +50,14 @@ func validateBatch(batch *apiv1.OverrideBatch) error {
 		return status.Error(codes.InvalidArgument, err.Error())
 	}
 	if len(batch.Overrides) > maxOverrideBatch {
-		return status.Errorf(codes.InvalidArgument, "overrides: %d are given; at most %d fit in one message", len(batch.Overrides), maxOverrideBatch)
+		return status.Errorf(codes.InvalidArgument, "overrides: got %d exceptions; the limit is %d per message", len(batch.Overrides), maxOverrideBatch)
 	}
 	return nil
 }
 
-// put atomically adds a list of exceptions. An exception is either manual, or accompanies a listing
-// (a blacklist entry) of the institution, for example from an import. One that accompanies a
-// listing never replaces an unexpired manual exception.
+// put atomically adds a list of exceptions. An exception is either manual or tied to one of the
+// institution's listings, for example by an import. An exception tied to a listing never replaces
+// an unexpired manual exception.
 func (k *Keeper) put(overrides []*apiv1.Override) (*apiv1.OverrideBatchResponse, error) {
 	for i, override := range overrides {
 		if err := k.validateOverride(override); err != nil {
@@ -179,15 +179,15 @@ func (k *Keeper) validateOverride(override *apiv1.Override) error {
 	}
 	switch {
 	case withListing && advice == risk.Allow:
-		return errors.New("advice: allow has no effect together with a listing; add the exception without a listing")
+		return errors.New("advice: \"allow\" has no effect together with a listing; add the exception without a listing")
 	case override.ExpiresAtMs <= now:
-		return errors.New("expires: is missing or in the past; say when the exception ends")
+		return errors.New("expires: the expiry time is missing or in the past; specify when the exception ends")
 	case override.ExpiresAtMs > now+maxDuration && withListing:
-		return errors.New("expires: is more than five years away; no listing may last that long")
+		return errors.New("expires: the expiry time is more than five years away; no listing may last that long")
 	case override.ExpiresAtMs > now+maxDuration:
-		return errors.New("expires: is more than 180 days away; no exception may last that long")
+		return errors.New("expires: the expiry time is more than 180 days away; no exception may last that long")
 	case override.Comment == "" || len(override.Comment) > risk.MaxTextBytes:
-		return fmt.Errorf("comment: is required, with at most %d bytes; it is part of each answer to which the exception applies", risk.MaxTextBytes)
+		return fmt.Errorf("comment: a comment of at most %d bytes is required; it is shown in every answer that uses the exception", risk.MaxTextBytes)
 	}
 	return validateTokens(override)
 }
@@ -201,7 +201,7 @@ func validateScope(kind risk.Kind, scope *apiv1.Scope) error {
 		return err
 	}
 	if scope.Family > 255 || scope.Length > 255 || !wire.ScopeOf(scope).FitsKind(kind) {
-		return fmt.Errorf("scope: family %d and length %d do not fit kind %s", scope.Family, scope.Length, kind)
+		return fmt.Errorf("scope: family %d and length %d are invalid for kind %s", scope.Family, scope.Length, kind)
 	}
 	return nil
 }
@@ -211,14 +211,14 @@ func validateTokens(override *apiv1.Override) error {
 		return err
 	}
 	if len(override.Tokens) == 0 || len(override.Tokens) > risk.MaxLiveEpochs {
-		return fmt.Errorf("tokens: %d are given; give one for each token key that is in use", len(override.Tokens))
+		return fmt.Errorf("tokens: got %d tokens; specify one token for each active token key", len(override.Tokens))
 	}
 	for _, t := range override.Tokens {
 		if err := wire.KnownFieldsOnly(t); err != nil {
 			return err
 		}
 		if len(t.Token) != len(risk.Token{}) {
-			return errors.New("tokens: a token has 16 bytes")
+			return errors.New("tokens: each token must be 16 bytes long")
 		}
 	}
 	return nil
@@ -238,8 +238,8 @@ func (k *Keeper) RemoveOverrides(_ context.Context, batch *apiv1.OverrideBatch) 
 	return k.remove(batch.Overrides)
 }
 
-// remove removes exceptions. An override with a Reporter matches only exceptions that accompany
-// that reporter's listing.
+// remove removes exceptions. If a request sets Reporter, only exceptions tied to that reporter's
+// listings are removed.
 func (k *Keeper) remove(overrides []*apiv1.Override) (*apiv1.OverrideBatchResponse, error) {
 	for i, override := range overrides {
 		if err := validateTokens(override); err != nil {
@@ -266,7 +266,7 @@ func (k *Keeper) remove(overrides []*apiv1.Override) (*apiv1.OverrideBatchRespon
 
 func (k *Keeper) ListOverrides(context.Context, *apiv1.OverridesRequest) (*apiv1.OverridesResponse, error) {
 	response := &apiv1.OverridesResponse{}
-	// List manual exceptions first, because a million imported exceptions could crowd them out.
+	// List manual exceptions first, because imported exceptions could fill the whole response.
 	for _, withListing := range []bool{false, true} {
 		for override := range k.overridesInForce(withListing) {
 			if len(response.Overrides) == maxOverridesListed {
@@ -291,7 +291,7 @@ func (k *Keeper) ExportOverrides(_ *apiv1.OverridesRequest, stream grpc.ServerSt
 			}
 		}
 		// Flush the manual exceptions now. Sorting a million imported exceptions is slow, and some
-		// clients stop reading before those.
+		// clients need only the manual ones.
 		if err := stream.Send(response); err != nil {
 			return err
 		}
@@ -300,8 +300,8 @@ func (k *Keeper) ExportOverrides(_ *apiv1.OverridesRequest, stream grpc.ServerSt
 	return nil
 }
 
-// overridesInForce yields one Override per token, oldest change first. withListing selects between
-// exceptions that accompany a listing and manual exceptions.
+// overridesInForce yields one Override per token, oldest change first. If withListing is true, it
+// yields the exceptions tied to listings. Otherwise it yields the manual exceptions.
 func (k *Keeper) overridesInForce(withListing bool) func(func(*apiv1.Override) bool) {
 	set, now := k.currentSet(), k.Now().UnixMilli()
 	tokens := map[*check.Exception][]risk.Token{}

@@ -36,7 +36,7 @@ func decodePart(part *apiv1.ExceptionsPart) (changes []check.ExceptionChange, sc
 		}
 		const tokenSize = len(risk.Token{})
 		if len(group.Tokens)%tokenSize != 0 {
-			return nil, nil, fmt.Errorf("tokens: %d bytes are not a whole number of tokens", len(group.Tokens))
+			return nil, nil, fmt.Errorf("tokens: length %d is not a multiple of the token size", len(group.Tokens))
 		}
 		tokens := make([]risk.Token, len(group.Tokens)/tokenSize)
 		for i := range tokens {
@@ -47,7 +47,7 @@ func decodePart(part *apiv1.ExceptionsPart) (changes []check.ExceptionChange, sc
 	return changes, scopes.union(requiredScopes(changes)), nil
 }
 
-// encodeGroup returns a group for e that has no tokens yet.
+// encodeGroup returns a group with the fields of e and no tokens.
 func encodeGroup(e *check.Exception) *apiv1.ExceptionGroup {
 	g := &apiv1.ExceptionGroup{Kind: e.Kind.String(), Epoch: uint32(e.Epoch), ExpiresAtMs: e.Expires, Comment: e.Comment,
 		ChangedAtMs: e.Changed, ChangedBy: e.By, KeepUntilMs: e.Keep, ListedAtLeaf: e.Leaf}
@@ -82,7 +82,7 @@ func newPartBuilder(scopes scopeSet) *partBuilder {
 	return builder
 }
 
-// addToken adds a token. If that fills the part, it returns the part and starts a new part.
+// addToken adds a token. If that fills the part, it returns the full part and starts another.
 // Otherwise it returns nil.
 func (builder *partBuilder) addToken(token *risk.Token, e *check.Exception) *apiv1.ExceptionsPart {
 	g := builder.groups[e]

@@ -36,8 +36,8 @@ const (
 	bucketBits = 10
 )
 
-// checksumCache caches the bucket checksums of a set. Checksums omit changes that are past their
-// retention time, so the cache is valid only until the next change reaches that time.
+// checksumCache caches the bucket checksums of a set. Checksums omit records whose retention has
+// ended, so the cache is valid only until the next record's retention ends.
 type checksumCache struct {
 	set        *check.Exceptions
 	validUntil int64
@@ -109,14 +109,14 @@ func (k *Keeper) CopyOverrides(req *apiv1.ExceptionsRequest, stream grpc.ServerS
 }
 
 // sendDiffering sends the exceptions that satisfy isWanted and whose bucket checksum differs from
-// the checksum in req. The last part is returned instead of sent, and is empty if no checksum
-// differs.
+// the checksum in req. It returns the last part for the caller to send. That part contains no
+// exceptions if all checksums match.
 func (s *replicatedSet) sendDiffering(req *apiv1.ExceptionsRequest, builder *partBuilder, isWanted func(*check.Exception, int64) bool, send func(*apiv1.ExceptionsPart) error) (lastPart *apiv1.ExceptionsPart, sums []uint64, err error) {
 	if err := wire.KnownFieldsOnly(req); err != nil {
 		return nil, nil, status.Error(codes.InvalidArgument, err.Error())
 	}
 	if len(req.Sums) != 0 && len(req.Sums) != 1<<bucketBits {
-		return nil, nil, status.Errorf(codes.InvalidArgument, "sums: %d are given; give %d or none", len(req.Sums), 1<<bucketBits)
+		return nil, nil, status.Errorf(codes.InvalidArgument, "sums: got %d checksums; expected %d or none", len(req.Sums), 1<<bucketBits)
 	}
 	set, sums := s.currentWithSums()
 	if slices.Equal(req.Sums, sums) {
@@ -156,7 +156,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 		// Don't warn about an unavailable node. Its exceptions are fetched once it is back.
 		if code := status.Code(err); err != nil && code != codes.Unavailable && ctx.Err() == nil && err.Error() != lastWarning {
 			lastWarning = err.Error()
-			k.Log.Warn("exceptions of another node of this institution could not be fetched", "error", err)
+			k.Log.Warn("failed to fetch exceptions from another node of this institution", "error", err)
 		}
 	}
 	return nil
@@ -171,7 +171,7 @@ type peerContact struct {
 	hasAlarmed          bool
 }
 
-var errMayBeOutdated = errors.New("the own exceptions may be old: no other node of this institution has answered since this one started, so changes that were made there may be missing here; start another node, or compare risknet override list with your records")
+var errMayBeOutdated = errors.New("the own exceptions may be old: none of this institution's other nodes has responded since startup, so this node may be missing their changes; start another node, or compare `risknet override list` with your records")
 
 // noResponseAlarmDelay is how long a node waits for a peer before raising an alarm. It gives nodes that
 // start together time to find each other.

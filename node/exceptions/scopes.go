@@ -16,7 +16,7 @@ import (
 // blacklist also contained some /24.
 //
 // The set only grows, so its size serves as a version number. A node uses that number to detect
-// clients that do not know all scopes yet. The version must not decrease after a restart or a
+// clients with an outdated set. The version must not decrease after a restart or a
 // failover, so the set is persisted and replicated along with the exceptions.
 type scopeSet []risk.Scope
 

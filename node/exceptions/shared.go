@@ -22,7 +22,7 @@ type replicatedSet struct {
 	*env.Env
 	checker    *check.Checker
 	publish    func(*check.Exceptions) // makes a set visible to checks
-	errorField string                  // request field to blame in errors
+	errorField string                  // request field that prefixes error messages
 	// onNewScopes is called when an exception uses a new IP prefix length or domain depth.
 	onNewScopes func()
 	scopes      atomic.Pointer[scopeSet] // nil or empty until an exception has a scope
@@ -42,8 +42,8 @@ func newReplicatedSet(e *env.Env, checker *check.Checker, fileName string) *repl
 // tokens each during a key rotation, plus another million tombstones and changed tokens.
 const maxExceptions = 3 << 20
 
-// loadFile loads the set from its file. It returns the scopes in use, and the size of an ignored
-// incomplete frame at the end of the file.
+// loadFile loads the set from its file. It returns the scopes in use, and the number of bytes
+// ignored because the last write to the file was incomplete.
 func (s *replicatedSet) loadFile(now int64) (scopes scopeSet, droppedBytes int64, err error) {
 	s.set = s.checker.EmptyExceptions()
 	droppedBytes, err = s.file.load(func(part *apiv1.ExceptionsPart) error {
@@ -69,7 +69,7 @@ func (s *replicatedSet) change(buildChanges func(set *check.Exceptions, now int6
 		newSet = newSet.Pruned(now)
 	}
 	if newSet.Len() > maxExceptions && newSet.Len() > s.set.Len() {
-		return nil, status.Errorf(codes.ResourceExhausted, "%s: %d tokens; at most %d are stored, including removed ones that a node which is down may still have", s.errorField, newSet.Len(), maxExceptions)
+		return nil, status.Errorf(codes.ResourceExhausted, "%s: too many tokens (%d, limit %d); removed tokens count too, because offline nodes may still need to learn of their removal", s.errorField, newSet.Len(), maxExceptions)
 	}
 	scopes := requiredScopes(applied)
 	for part := range encodeParts(applied, scopes) {
@@ -84,7 +84,7 @@ func (s *replicatedSet) change(buildChanges func(set *check.Exceptions, now int6
 	if s.file.size > s.file.rewriteThreshold {
 		if err := s.file.rewrite(s.snapshotParts(newSet, now)); err != nil {
 			s.file.rewriteThreshold = 2 * s.file.size // the old file is intact; retry later
-			s.Log.Warn("cannot rewrite the file of exceptions; the old file stays in use", "error", err)
+			s.Log.Warn("failed to compact the exceptions file; continuing with the old file", "error", err)
 		}
 	}
 	return applied, nil

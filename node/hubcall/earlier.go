@@ -8,8 +8,8 @@ import (
 )
 
 // ReadAsCredential is like [Read], but accepts a call signed up to maxAge ago. Such a call must not be
-// executed again. It serves only as a credential: a node of the hub has no signing key, so it
-// presents an old signed call to prove that it acts for the hub.
+// executed again. It serves only as a credential: the hub's nodes have no signing key, so they
+// present an old signed call to prove that they act for the hub.
 func ReadAsCredential(keys Keys, now time.Time, maxAge time.Duration, domain, errPrefix string, request Request, call Call) error {
 	network, err := verify(keys, now, domain, errPrefix, request)
 	if err != nil {
@@ -19,7 +19,7 @@ func ReadAsCredential(keys Keys, now time.Time, maxAge time.Duration, domain, er
 		return status.Errorf(codes.InvalidArgument, "call: %v", err)
 	}
 	if string(call.GetNetworkId()) != string(network.ID[:]) {
-		return status.Error(codes.InvalidArgument, "network_id: belongs to another network")
+		return status.Error(codes.InvalidArgument, "network_id: the call is for a different network")
 	}
 	if now.Sub(time.UnixMilli(call.GetTimeMs())) > maxAge {
 		return status.Errorf(codes.InvalidArgument, "time_ms: the call was signed more than %d days ago", maxAge/(24*time.Hour))

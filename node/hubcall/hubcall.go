@@ -1,5 +1,5 @@
-// Package hubcall authenticates calls that only the hub, the institution that administers the
-// network, may make.
+// Package hubcall authenticates calls that are restricted to the hub. The hub is the institution
+// that administers the network.
 //
 // A call is signed with one of the hub's keys. The signature also covers a domain string that is
 // specific to the kind of call, so it cannot be replayed as another kind of call or as a ledger
@@ -45,8 +45,8 @@ const maxSkewMillis = risk.MaxAheadMillis
 // Read verifies request and decodes it into call. The request must be signed with a current key of
 // the hub, be for this network, and be recent.
 //
-// errPrefix, such as "drafts are", starts the error message "… only for holders of a current
-// signing key of the hub".
+// errPrefix is the subject and verb of the authentication error. For example, "drafts are" produces
+// "drafts are only for holders of a current signing key of the hub".
 func Read(keys Keys, now time.Time, domain, errPrefix string, request Request, call Call) error {
 	network, err := verify(keys, now, domain, errPrefix, request)
 	if err != nil {
@@ -56,10 +56,10 @@ func Read(keys Keys, now time.Time, domain, errPrefix string, request Request, c
 		return status.Errorf(codes.InvalidArgument, "call: %v", err)
 	}
 	if string(call.GetNetworkId()) != string(network.ID[:]) {
-		return status.Error(codes.InvalidArgument, "network_id: belongs to another network")
+		return status.Error(codes.InvalidArgument, "network_id: the call is for a different network")
 	}
 	if skewMillis := call.GetTimeMs() - now.UnixMilli(); skewMillis > maxSkewMillis || skewMillis < -maxSkewMillis {
-		return status.Errorf(codes.InvalidArgument, "time_ms: is %d s from this node's clock; set the clock that is wrong", skewMillis/1000)
+		return status.Errorf(codes.InvalidArgument, "time_ms: the call's time differs by %d s from this node's clock; check the clocks on both machines", skewMillis/1000)
 	}
 	return nil
 }
@@ -80,7 +80,7 @@ func verify(keys Keys, now time.Time, domain, errPrefix string, request Request)
 		return k.Reporter == network.Hub && k.Public.ID().String() == request.GetKey() && k.InUse(now.UnixMilli())
 	})
 	if i < 0 || !ed25519.Verify(authorKeys[i].Public.Bytes[:], append([]byte(domain), request.GetCall()...), request.GetSignature()) {
-		return nil, status.Errorf(codes.Unauthenticated, "key: %s only for holders of a current signing key of the hub; set yours as signing_key in the profile", errPrefix)
+		return nil, status.Errorf(codes.Unauthenticated, "key: %s only for holders of a current signing key of the hub; set signing_key in your profile to such a key", errPrefix)
 	}
 	return network, nil
 }

@@ -1,6 +1,6 @@
 // Package importrun detects bulk imports in the ledger. An import is a series of commands with
-// which one institution, the reporter, creates or revises blacklist listings. The ledger does not
-// mark the end of an import, so it is inferred from the gaps between commands.
+// which one institution, the reporter, creates or revises listings. The ledger does not
+// mark the end of an import, so the end is inferred from the gaps between commands.
 package importrun
 
 import (
@@ -67,7 +67,7 @@ func SummarizeCommand(index uint64, leaf *risk.Leaf, command *risk.Command) *Com
 	summary.Author = command.Author
 	for i, outcome := range leaf.Outcomes {
 		switch outcome.Status {
-		case risk.Created, risk.CreatedAdditional: // the latter: beside a listing of the same reporter
+		case risk.Created, risk.CreatedAdditional: // CreatedAdditional: the reporter already had a listing
 			summary.ReportedListings = append(summary.ReportedListings, risk.ListingID{Leaf: index, Item: uint16(i)})
 		case risk.Revised, risk.WasRenewed, risk.WasResumed:
 			summary.ReportedListings = append(summary.ReportedListings, outcome.Target)
@@ -95,19 +95,19 @@ func NewImport(index uint64, summary *CommandSummary) Import {
 // Add extends the import with the reporter's next command if the command belongs to it, and reports
 // whether it did.
 //
-// A command that only lifts listings can also belong to the import. It does not if it looks like a
-// manual correction: it gives a mistake as its reason, or lifts a listing created since the import
-// began.
-func (run *Import) Add(index uint64, summary *CommandSummary) bool {
+// A command that only lifts listings can also belong to the import, unless it looks like a manual
+// correction. A correction either cites a wrong report as its reason, or lifts a listing created
+// since the import began.
+func (imp *Import) Add(index uint64, summary *CommandSummary) bool {
 	switch {
 	case len(summary.ReportedListings) > 0:
-		if summary.At-run.End > MaxPause {
+		if summary.At-imp.End > MaxPause {
 			return false
 		}
-	case len(summary.liftedListings) == 0 || summary.hasLiftedMistake || summary.At-run.End > MaxPauseBeforeRemovals ||
-		slices.ContainsFunc(summary.liftedListings, func(id risk.ListingID) bool { return id.Leaf >= run.From }):
+	case len(summary.liftedListings) == 0 || summary.hasLiftedMistake || summary.At-imp.End > MaxPauseBeforeRemovals ||
+		slices.ContainsFunc(summary.liftedListings, func(id risk.ListingID) bool { return id.Leaf >= imp.From }):
 		return false
 	}
-	run.To, run.End, run.Listings = index+1, summary.At, run.Listings+len(summary.ReportedListings)
+	imp.To, imp.End, imp.Listings = index+1, summary.At, imp.Listings+len(summary.ReportedListings)
 	return true
 }

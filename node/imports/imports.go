@@ -103,7 +103,7 @@ func parseTokens(req *apiv1.FindPaidRequest) (kind risk.Kind, tokens []risk.Toke
 		return 0, nil, status.Error(codes.InvalidArgument, err.Error())
 	}
 	if len(req.Tokens)%tokenSize != 0 || len(req.Tokens) > maxTokens*tokenSize {
-		return 0, nil, status.Errorf(codes.InvalidArgument, "tokens: has %d bytes; give %d for each token, and %d tokens at most", len(req.Tokens), tokenSize, maxTokens)
+		return 0, nil, status.Errorf(codes.InvalidArgument, "tokens: got %d bytes; expected %d bytes per token and at most %d tokens", len(req.Tokens), tokenSize, maxTokens)
 	}
 	for chunk := range slices.Chunk(req.Tokens, tokenSize) {
 		tokens = append(tokens, risk.Token(chunk))
@@ -149,7 +149,7 @@ func mergeResponse(dst, src *apiv1.FindPaidResponse) {
 	dst.WithoutJournal = append(dst.WithoutJournal, src.WithoutJournal...)
 }
 
-// findListed returns the indexes of the tokens that reporter has already blacklisted. It considers
+// findListed returns the indexes of the tokens already listed by reporter. It considers
 // only the given indexes, and only listings that can stop payments.
 func (s *Service) findListed(reporter string, kind risk.Kind, tokens []risk.Token, indexes []uint32) (listed []uint32, err error) {
 	reporterID, err := env.ParseOptional(reporter, env.ParseReporter)

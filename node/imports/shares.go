@@ -54,20 +54,20 @@ func (s *Service) JudgeImport(ctx context.Context, counts *apiv1.ImportShare) (*
 
 func validateShare(counts *apiv1.ImportShare) error {
 	if counts == nil {
-		return status.Error(codes.InvalidArgument, "share: is missing; give the number of subjects in the list, and the number of them that were paid")
+		return status.Error(codes.InvalidArgument, "share: the counts are required; specify how many subjects the list has and how many of them appeared in recent payments")
 	}
 	if len(counts.GetList()) > maxListName {
-		return status.Errorf(codes.InvalidArgument, "list: has %d bytes; at most %d are allowed", len(counts.List), maxListName)
+		return status.Errorf(codes.InvalidArgument, "list: the name is %d bytes long; the limit is %d", len(counts.List), maxListName)
 	}
 	if counts.GetPaid() > counts.GetSubjects() {
-		return status.Errorf(codes.InvalidArgument, "paid: is %d, but the list has only %d subjects", counts.Paid, counts.Subjects)
+		return status.Errorf(codes.InvalidArgument, "paid: the count is %d, but the list has only %d subjects", counts.Paid, counts.Subjects)
 	}
 	return nil
 }
 
-// isUnusual reports whether the proportion or the number of paid subjects is unusualFactor times
-// that of the baseline. The proportion alone would not do: if it is above a tenth in the baseline,
-// it can never grow tenfold. Without a baseline, any import with at least minUnusualPaid paid
+// isUnusual reports whether the proportion or the number of paid subjects is at least
+// unusualFactor times the baseline. The proportion alone is not enough, because a proportion above
+// 10% cannot grow tenfold. Without a baseline, any import with at least minUnusualPaid paid
 // subjects is unusual.
 func isUnusual(counts *apiv1.ImportShare, baseline []*apiv1.KeptImport) bool {
 	var subjects, paid, maxPaid uint64
@@ -100,7 +100,6 @@ func (s *Service) savedImports(listName string) ([]*apiv1.KeptImport, error) {
 
 // isConfirmed reports whether a user closed an unusual import's inbox entry as correct.
 func (s *Service) isConfirmed(entryID string) bool {
-	// FoundCorrect is the result "the user has found the import to be correct".
 	return entryID != "" && s.inbox.Get(entryID).GetResult() == risk.FoundCorrect.String()
 }
 

@@ -10,8 +10,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// purposesEvents returns an event if the hub has changed the purposes for which this institution may use the shared
-// data.
+// purposesEvents returns an event if the hub has changed this institution's permitted uses of the
+// shared data.
 func (k *Keeper) purposesEvents(change *risk.SetPurposes, cause ledgerRange) []event {
 	if change.Reporter != k.reporterID() {
 		return nil
@@ -34,7 +34,7 @@ func purposeNames(purposes risk.Purpose) []string {
 	return strings.Split(purposes.String(), "+")
 }
 
-// maxKeyAge is the age beyond which an auditor's key produces no inbox entry. It must not exceed
+// maxKeyAge is how long an auditor's key counts as new and gets an inbox entry. It must not exceed
 // DoneRetention. Otherwise a closed entry would be deleted while the key still counts as new, and
 // would then be created again.
 const maxKeyAge = 30 * 24 * time.Hour

@@ -42,10 +42,10 @@ func isDeparture(stage string) bool {
 	return stage == risk.StageSuspended.String() || stage == risk.StageExited.String()
 }
 
-// departureSearch is the search for the names of departed institutions.
+// departureSearch tracks the progress of polling other nodes for departed institutions.
 type departureSearch struct {
 	membership   string             // membershipFingerprint at the start of the search
-	ledgerSize   uint64             // at the start; replies from nodes with a shorter ledger are ignored
+	ledgerSize   uint64             // ledger size at the start; replies from nodes behind it are ignored
 	pendingNodes []*risk.NodeRecord // nodes of institutions that have not replied
 }
 
@@ -54,7 +54,7 @@ func (k *Keeper) watchDepartures(ctx context.Context) {
 	search, delay := &departureSearch{}, firstStatusRetry
 	for {
 		if err := k.findDepartures(ctx, search, k.fetchStatuses); err != nil && ctx.Err() == nil {
-			k.Log.Warn("cannot find out which partners are suspended; the node tries again", "error", err)
+			k.Log.Warn("failed to determine which partners are suspended or have left; will retry", "error", err)
 		}
 		if len(search.pendingNodes) == 0 {
 			delay = updateInterval
@@ -140,8 +140,8 @@ func membershipFingerprint(institutions []*risk.Institution, nodes []*risk.NodeR
 // newDepartureEvent returns an event that updates a partner's entry. An empty stage means that the
 // partner has not departed. If a suspension is lifted before anyone acts on the entry, the event
 // closes the entry.
-func (s ledgerRange) newDepartureEvent(partner, stage string) event {
-	return s.newEvent(PartnerEntryID(partner), func(e *apiv1.InboxEntry) bool {
+func (r ledgerRange) newDepartureEvent(partner, stage string) event {
+	return r.newEvent(PartnerEntryID(partner), func(e *apiv1.InboxEntry) bool {
 		previousStage := DepartureOf(e)
 		switch {
 		case isDeparture(stage):

@@ -15,13 +15,13 @@ type knownImport struct {
 	importrun.Import
 	nextLeaf   uint64 // the next leaf that may belong to the import
 	isComplete bool   // no later command belongs to the import
-	// endedFrom caches the progress of hasImportEnded: the import's listings from this leaf on are
-	// not in force. The hub can resume suspended listings at any time. So endedFrom is valid for
-	// only one update of the inbox, while cachedInUpdate equals Keeper.updateCount.
+	// endedFrom caches the progress of hasImportEnded. None of the import's listings at or after this
+	// leaf is in force. The hub can resume suspended listings at any time, so the cache lasts for
+	// only one inbox update. It is valid if cachedInUpdate equals Keeper.updateCount.
 	endedFrom      uint64
 	cachedInUpdate int
 	// subjects holds the institution's customers that are listed by this import and no other. It is
-	// nil until they are counted.
+	// nil until addSubjects is first called.
 	subjects map[store.Key]bool
 }
 
@@ -103,8 +103,8 @@ func (k *Keeper) extendImport(imp *knownImport) error {
 	return nil
 }
 
-// hasImportEnded reports whether no listing of an import is in force. Suspended listings do not
-// count as in force.
+// hasImportEnded reports whether all of an import's listings are inactive. Suspended listings count
+// as inactive.
 func (k *Keeper) hasImportEnded(view *check.View, imp *knownImport) (bool, error) {
 	if imp.cachedInUpdate != k.updateCount {
 		imp.endedFrom, imp.cachedInUpdate = imp.To, k.updateCount

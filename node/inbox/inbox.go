@@ -12,10 +12,10 @@
 // - weight.go: the entry for a drop in the credibility (weight) of the institution's reports
 // - datause.go: entries for changes to the permitted uses of data, and for new auditor keys
 // - departures.go: entries for partners that were suspended or have left
-// - unneededexceptions.go: the entry for unneeded exceptions (local overrides of the advice)
+// - unneededexceptions.go: the entry for local advice overrides that are no longer needed
 // - listedsubjects.go: one entry for all customers that an import has blacklisted
 // - watchedsubjects.go: the watched subjects, which are the institution's own merchants and other customers
-// - settlement.go: the settlement advice in the entries of listed subjects
+// - settlement.go: adds settlement advice to the entries of listed subjects
 // - service.go: the API with which people and programs read and close entries
 //
 // An entry tracks a single matter, such as a complaint, and is updated as the matter develops. Each
@@ -23,8 +23,8 @@
 // therefore misses no change if it resumes after the highest cursor it has seen.
 //
 // The entries are replicated to all nodes of the institution through a [shared.Set]. Only the
-// cursors differ between nodes. Entries that result from ledger commands are derived by each node
-// independently.
+// cursors differ between nodes. Each node independently derives the entries that result from ledger
+// commands.
 package inbox
 
 import (
@@ -214,7 +214,7 @@ func (b *Box) changedRecords(events []event) (records []shared.Record) {
 	}
 	for _, event := range firstEvents {
 		stored, entryPayments := updatedEntries[event.id], newPayments[event.id]
-		// The nodes' counts only grow, but an event can reset the count that the entry shows.
+		// Per-node counts never decrease, so a reset of the entry's count is stored as an offset.
 		stored.paymentsBeforeReset = b.countPayments(event.id) + entryPayments - stored.entry.Payments
 		r := b.entryRecord(stored)
 		r.IsDerived = event.isDerived
@@ -227,14 +227,14 @@ func (b *Box) changedRecords(events []event) (records []shared.Record) {
 }
 
 // ErrNoEntry is returned for an unknown entry id.
-var ErrNoEntry = errors.New("id: there is no such entry; it may have expired, see risknet inbox tail")
+var ErrNoEntry = errors.New("id: there is no such entry; it may have expired (see risknet inbox tail)")
 
-// Handle assigns, closes or reopens an entry, even if a colleague has taken or closed it.
+// Handle assigns, closes or reopens an entry, even if a colleague has claimed or closed it.
 func (b *Box) Handle(id, state, by, result string) (*apiv1.InboxEntry, error) {
 	return b.HandleRequest(&apiv1.HandleEntryRequest{Id: id, State: state, By: by, Result: result, Anyway: true})
 }
 
-// ColleagueConflictError is returned if a colleague has already taken the entry, or closed it with a different
+// ColleagueConflictError is returned if a colleague has already claimed the entry, or closed it with a different
 // result.
 type ColleagueConflictError struct{ colleague, action string }
 
@@ -242,7 +242,7 @@ func (e *ColleagueConflictError) Error() string {
 	return fmt.Sprintf("id: %s has %s; ask your colleague, or use --anyway", cmp.Or(e.colleague, "somebody else"), e.action)
 }
 
-// HandleRequest assigns, closes or reopens an entry as specified by req. If a colleague has taken or
+// HandleRequest assigns, closes or reopens an entry as specified by req. If a colleague has claimed or
 // closed the entry, HandleRequest returns a [ColleagueConflictError], unless req.Anyway is set. A dry run returns the
 // resulting entry without saving it.
 func (b *Box) HandleRequest(req *apiv1.HandleEntryRequest) (e *apiv1.InboxEntry, err error) {
@@ -289,9 +289,9 @@ func findConflict(previous *apiv1.InboxEntry, req *apiv1.HandleEntryRequest) err
 	case previous.State != StateDone:
 		return nil
 	case req.State == StateDone && req.Result != "" && previous.Result != "" && req.Result != previous.Result:
-		return &ColleagueConflictError{previous.By, "settled the entry as " + previous.Result}
+		return &ColleagueConflictError{previous.By, "closed the entry with result " + previous.Result}
 	case req.State == StateClaimed, isColleague && previous.By != "":
-		return &ColleagueConflictError{previous.By, "settled the entry"}
+		return &ColleagueConflictError{previous.By, "closed the entry"}
 	}
 	return nil
 }

@@ -162,9 +162,9 @@ func TestHandleRequestDetectsConflicts(t *testing.T) {
 		"Wang reopens Li's entry":             {[]*request{{State: StateClaimed, By: "Li"}}, &request{State: StateNew, By: "Wang"}, "id: Li has taken the entry"},
 		"Wang closes Li's entry":              {[]*request{{State: StateClaimed, By: "Li"}}, &request{State: StateDone, By: "Wang"}, "id: Li has taken the entry"},
 		"an anonymous user closes Li's entry": {[]*request{{State: StateClaimed, By: "Li"}}, &request{State: StateDone, Result: "3"}, "done Li 3"},
-		"closed again with another result":    {[]*request{{State: StateDone, By: "Li", Result: "3"}}, &request{State: StateDone, Result: "wrong"}, "id: Li has settled the entry as 3"},
+		"closed again with another result":    {[]*request{{State: StateDone, By: "Li", Result: "3"}}, &request{State: StateDone, Result: "wrong"}, "id: Li has closed the entry with result 3"},
 		"closed again without a result":       {[]*request{{State: StateDone, By: "Li", Result: "3"}}, &request{State: StateDone}, "done Li 3"},
-		"taken after it was closed":           {[]*request{{State: StateDone, Result: "3"}}, &request{State: StateClaimed, By: "Wang"}, "id: somebody else has settled the entry"},
+		"taken after it was closed":           {[]*request{{State: StateDone, Result: "3"}}, &request{State: StateClaimed, By: "Wang"}, "id: somebody else has closed the entry"},
 		"reopened after it was closed":        {[]*request{{State: StateDone, By: "Li", Result: "3"}}, &request{State: StateNew}, "new  "},
 		"taken in a dry run":                  {nil, &request{State: StateClaimed, By: "Wang", DryRun: true}, "taken Wang "},
 	} {

@@ -36,7 +36,7 @@ type State interface {
 // Alerts provides alerts about earlier payments. A typical alert concerns a payment that passed a
 // check before its payee was listed. Package lookback implements this interface.
 type Alerts interface {
-	// Alerts returns the alerts after a cursor, and the number of deleted alerts before them.
+	// Alerts returns the alerts after a cursor, and the number of alerts missed due to deletion.
 	Alerts(after uint64, limit int) (entries []store.Alert, lost uint64, err error)
 	// MoreAlerts returns a channel that is closed when new alerts arrive.
 	MoreAlerts() <-chan struct{}
@@ -58,7 +58,7 @@ type Keeper struct {
 	// capacity 1.
 	membersSignal chan struct{}
 
-	watchedSet         *shared.Set // the subjects that all nodes of the institution watch
+	watchedSet         *shared.Set // the watched subjects, replicated across the institution's nodes
 	mu                 sync.Mutex
 	watched            map[store.Key]watchedSubject
 	watchLists         map[risk.Kind]watchList
@@ -72,7 +72,7 @@ type Keeper struct {
 	// updateEntries. Only Run uses these two fields.
 	imports     map[uint64]*knownImport
 	updateCount int
-	// exceptionsCountedAt is the time of the last count in unneededExceptionEvents, in Unix
+	// exceptionsCountedAt is when unneededExceptionEvents last counted the exceptions, in Unix
 	// milliseconds. Only Run uses this field.
 	exceptionsCountedAt int64
 	seenAlerts          alertIndex // only Run uses this field
@@ -141,7 +141,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 	for {
 		moreAlerts := k.alerts.MoreAlerts()
 		if err := k.updateEntries(ctx); err != nil && ctx.Err() == nil {
-			k.Log.Warn("cannot add new events to the inbox; the node tries again", "error", err)
+			k.Log.Warn("failed to update the inbox; will retry", "error", err)
 		}
 		select {
 		case <-k.wakeSignal:
@@ -173,8 +173,8 @@ func (k *Keeper) updateEntries(ctx context.Context) error {
 }
 
 // readLedger processes the commands from index size to the end of the ledger. It returns the new
-// read position and the latest view of the state. After an error, the view is ahead of the read
-// position.
+// read position and the latest view of the state. After an error, the view includes commands that have
+// not been processed yet.
 func (k *Keeper) readLedger(ctx context.Context, size uint64) (uint64, *check.View, error) {
 	view := k.checker.Load()
 	switch {
@@ -187,7 +187,7 @@ func (k *Keeper) readLedger(ctx context.Context, size uint64) (uint64, *check.Vi
 		events, err := k.readLeaf(size)
 		if errors.Is(err, store.ErrNotHeld) { // this node does not have these commands
 			size = view.Head.Size - 1
-			// The causing commands are unknown, so use an empty range at the end of the ledger.
+			// It is unknown which commands changed the complaints, so use an empty range.
 			events, err = k.openComplaintEvents(ctx, ledgerRange{size + 1, size + 1})
 		}
 		if err == nil {
@@ -212,8 +212,8 @@ func (k *Keeper) findFirstRecentLeaf(size uint64) uint64 {
 	}))
 }
 
-// reminderHours lists how many hours before its deadline an entry triggers a reminder. It is keyed
-// by the entry's What field.
+// reminderHours maps an entry's type (its What field) to its reminder times, in hours before the
+// deadline.
 var reminderHours = map[string][]uint32{"complaint_waits": {6, 24, 48}, "hold_asked": {1}, "hold_allowed": {1}, "hold_longer": {6, 24}, "hold_ending": {6}}
 
 // remind flags entries again as their deadline approaches, unless someone is already working on

@@ -65,21 +65,21 @@ func (k *Keeper) readLeaf(index uint64) ([]event, error) {
 	return k.complaintBatchEvents(complaints, cause)
 }
 
-func (s ledgerRange) newRulesEvent(version uint32) event {
-	return s.newEvent("rules", func(e *apiv1.InboxEntry) bool {
+func (r ledgerRange) newRulesEvent(version uint32) event {
+	return r.newEvent("rules", func(e *apiv1.InboxEntry) bool {
 		e.What, e.RulesVersion = "rules_changed", version
 		return true
 	})
 }
 
 // ledgerRange is the part of the ledger that caused an event. It is given as the size of the ledger
-// before and after the command. The range is empty if the event is not tied to a command, as with a
-// missed deadline, or if this node lacks the command.
+// before and after the command. The range is empty if this node does not have the command, or if no
+// command caused the event (for example, a missed deadline).
 type ledgerRange struct{ sizeBefore, sizeAfter uint64 }
 
 // newEvent returns an event that every node of the institution derives independently.
-func (s ledgerRange) newEvent(id string, change func(*apiv1.InboxEntry) bool) event {
-	return event{id: id, change: change, isDerived: true, ledgerRange: s}
+func (r ledgerRange) newEvent(id string, change func(*apiv1.InboxEntry) bool) event {
+	return event{id: id, change: change, isDerived: true, ledgerRange: r}
 }
 
 // If one command or import changes at most maxSeparateEntries listings, each listing gets a separate entry. Otherwise
@@ -87,8 +87,8 @@ func (s ledgerRange) newEvent(id string, change func(*apiv1.InboxEntry) bool) ev
 const maxSeparateEntries = 20
 
 // ownListingEvents returns the events for a command in which another institution lifted, suspended
-// or resumed this institution's listings. ownID is this institution's reporter id. The names of the
-// entry kinds say "report" for a listing.
+// or resumed this institution's listings. ownID is this institution's reporter id. In entry kinds such as
+// "report_lifted", "report" means a listing.
 func (k *Keeper) ownListingEvents(outcomes []risk.Outcome, ownID risk.ID, commandTime int64, cause ledgerRange) (events []event, err error) {
 	entryKindByStatus := map[risk.Status]string{risk.Lifted: "report_lifted", risk.Erased: "report_lifted", risk.WasSuspended: "report_suspended", risk.WasResumed: "report_resumed"}
 	changedIDs := map[string][]risk.ListingID{}
@@ -155,9 +155,8 @@ func (k *Keeper) groupByImport(ids []risk.ListingID) (map[*knownImport][]risk.Li
 func importReportsEntryID(imp *knownImport) string { return fmt.Sprint("reports-", imp.From) }
 
 // importReportsEvent returns an event that adds the listings in ids to the import's shared entry.
-// Once the hub has suspended all remaining listings of the import, the entry suggests undoing the
-// import. It does not suggest that earlier, because the undo would also end listings that are still
-// in force.
+// The entry suggests undoing the import only after the hub has suspended all remaining listings.
+// Before that, an undo would also end listings that are still in force.
 func (k *Keeper) importReportsEvent(entryKind string, ids []risk.ListingID, imp *knownImport, commandTime int64, cause ledgerRange) (event, error) {
 	canUndo := false
 	if entryKind == "report_suspended" {
@@ -204,8 +203,8 @@ func separateListingEvents(entryKind string, ids []risk.ListingID, commandTime i
 	return events
 }
 
-// openComplaintEvents returns the events of all open complaints. It is called if this node lacks
-// some commands, and so cannot know which complaints they have changed.
+// openComplaintEvents returns the events of all open complaints. It is called if this node is
+// missing some commands and cannot determine which complaints have changed.
 func (k *Keeper) openComplaintEvents(ctx context.Context, cause ledgerRange) ([]event, error) {
 	var openIDs []risk.ID
 	if err := k.state.Complaints(ctx, func(c *risk.Complaint) {
@@ -240,6 +239,7 @@ func (k *Keeper) Put(id string, change func(*apiv1.InboxEntry) (mustAct bool)) e
 func (k *Keeper) RecordForwardedComplaints(complaints, listings []string) error {
 	for i, id := range complaints {
 		if err := k.Put("complaint-"+id, func(e *apiv1.InboxEntry) bool {
+			// Here, "passed" means forwarded to the hub.
 			e.What, e.Complaint, e.Listing, e.Passed = "complaint_passed", id, listings[i], true
 			return true
 		}); err != nil {
@@ -280,7 +280,7 @@ func (k *Keeper) productEvents(changes []risk.PermitChange, cause ledgerRange) (
 const filingTimeout = 7 * 24 * time.Hour
 
 // ForwardedComplaints returns the complaints recorded by RecordForwardedComplaints. It also returns the
-// ids of the listings whose complaints the hub has yet to file.
+// ids of the listings whose complaints are still waiting for the hub to file them.
 func (k *Keeper) ForwardedComplaints() (complaints map[risk.ID]bool, waitingListings map[string]bool) {
 	complaints, waitingListings = map[risk.ID]bool{}, map[string]bool{}
 	entries, _ := k.After(0, MaxEntries, nil)
@@ -323,8 +323,8 @@ func (k *Keeper) complaintEvents(id risk.ID, cause ledgerRange) ([]event, error)
 		e.Complaint, e.Listing, e.DueMs, e.Outcome = id.String(), complaint.Listing.String(), complaint.Due(now), ""
 		isLate := e.DueMs != 0 && now >= e.DueMs
 		if isLate {
-			// The next deadline is the time at which the listing ends for lack of an answer. There
-			// is no such deadline if the complaint waits for the hub.
+			// The next deadline is when the listing ends if the complaint remains unanswered. There
+			// is no such deadline while the complaint is waiting for the hub.
 			e.DueMs = complaint.Ends
 		}
 		switch {
@@ -341,7 +341,7 @@ func (k *Keeper) complaintEvents(id risk.ID, cause ledgerRange) ([]event, error)
 		if changed {
 			e.HoursLeft = 0
 		}
-		if cause.sizeBefore == cause.sizeAfter { // only time has passed
+		if cause.sizeBefore == cause.sizeAfter { // no command caused this event
 			// Do not flag a late complaint again if a person is already working on it.
 			return changed && (e.What != "complaint_late" || e.State != StateClaimed)
 		}

@@ -21,16 +21,16 @@ func importSubjectsEntryID(imp *knownImport) string {
 	return fmt.Sprint("subjects-", imp.From)
 }
 
-// isSharedByImport reports whether e is an import's shared entry. Such an entry offers to undo the
-// import, so UndoFrom and UndoTo hold the import's range in the ledger.
+// isSharedByImport reports whether e is an import's shared entry. Such an entry lets the user undo
+// the import, so UndoFrom and UndoTo hold the import's range in the ledger.
 func isSharedByImport(e *apiv1.InboxEntry) bool {
 	return e.UndoTo > 0 && (e.What == "subject_listed" || e.What == "subject_suspended" || e.What == "subject_cleared")
 }
 
-// importedSubjects holds the watched subjects that are listed by one import alone.
+// importedSubjects holds the watched subjects whose listings all come from a single import.
 type importedSubjects struct {
 	keys       []store.Key
-	newest     *risk.ListingDetail // their newest listing
+	newest     *risk.ListingDetail // the newest listing of any of these subjects
 	advice     risk.Advice         // the strictest advice about any of them
 	settlement settlement          // the strictest settlement advice for any of them
 }
@@ -113,8 +113,8 @@ func (k *Keeper) findSoleImport(listings []risk.ListingDetail, now int64) (imp *
 	return imp, newest, nil
 }
 
-// isShownInInbox reports whether a listing is either suspended or in force. Listings in force do
-// not count if their subject is a victim.
+// isShownInInbox reports whether a listing is suspended, or is in force and not about a fraud
+// victim.
 func isShownInInbox(detail *risk.ListingDetail, now int64) bool {
 	return detail.ActiveAt(now) && detail.Body.Part != risk.CaseRoleVictim || detail.Listing.StateAt(now) == risk.Suspended
 }
@@ -137,19 +137,18 @@ func (k *Keeper) addSubjects(view *check.View, imp *knownImport, keys []store.Ke
 	return nil
 }
 
-// readSubjects adds to imp.subjects every watched subject whose listing from the import has not
-// ended.
+// readSubjects adds to imp.subjects every watched subject that the import still lists.
 func (k *Keeper) readSubjects(view *check.View, imp *knownImport) error {
 	reader := k.state.Reader()
 	for index := imp.From; index < imp.To; index++ {
-		reports, err := k.readSummary(index)
+		summary, err := k.readSummary(index)
 		if err != nil {
 			return err
 		}
-		if reports == nil || reports.Author != imp.Reporter {
+		if summary == nil || summary.Author != imp.Reporter {
 			continue
 		}
-		for _, id := range reports.ReportedListings {
+		for _, id := range summary.ReportedListings {
 			detail, err := reader.ByID(view.Version, id)
 			if err != nil {
 				return err
@@ -266,15 +265,15 @@ func (k *Keeper) isStillListed(view *check.View, imp *knownImport, now int64) (b
 }
 
 // hasOpenListings reports whether any listing of an import is in force or suspended. It also
-// returns true if this node cannot tell, because it lacks the import's part of the ledger.
+// returns true if the import's commands are missing from this node's ledger.
 func (k *Keeper) hasOpenListings(view *check.View, imp *knownImport) (bool, error) {
 	if hasEnded, err := k.hasImportEnded(view, imp); err != nil || !hasEnded {
 		return true, err
 	}
-	reports, err := k.readSummary(imp.From)
-	if err != nil || reports == nil || len(reports.ReportedListings) == 0 {
+	summary, err := k.readSummary(imp.From)
+	if err != nil || summary == nil || len(summary.ReportedListings) == 0 {
 		return true, err
 	}
-	detail, err := k.state.Reader().ByID(view.Version, reports.ReportedListings[0])
+	detail, err := k.state.Reader().ByID(view.Version, summary.ReportedListings[0])
 	return detail != nil && detail.Listing.State == risk.Suspended, err
 }

@@ -10,11 +10,11 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// A passed payment is a payment that passed a check before its payee was blacklisted (listed).
+// A passed payment is a payment that passed a check before its payee was listed.
 // Normally each payee has one inbox entry for these payments. If one import lists many payees,
 // their payments share an entry instead, so that they do not flood the inbox.
 //
-// A shared entry offers to undo the import. Its fields UndoFrom and UndoTo hold the import's range
+// A shared entry lets the user undo the import. Its fields UndoFrom and UndoTo hold the import's range
 // in the ledger. In a payee's entry, both are zero.
 
 type passedPayment struct {
@@ -192,12 +192,12 @@ func removePayeeEntry(payees map[store.Key]*payeeEntry, id string) bool {
 	return true
 }
 
-// isHandled reports whether someone has taken on or closed an entry, or has acted because of it.
+// isHandled reports whether someone has claimed, closed or otherwise acted on an entry.
 func isHandled(e *apiv1.InboxEntry) bool { return e.Acted || e.State != StateNew }
 
-// newEvent returns an event that adds paymentCount to an entry's number of payments. paymentCount
-// is zero if the entry already counts p. inImportEntry distinguishes an import's shared entry from
-// a payee's entry.
+// newEvent returns an event that increases an entry's payment total by paymentCount, which is zero
+// if p was already counted. inImportEntry is true for an import's shared entry, and false for a
+// payee's entry.
 func (p passedPayment) newEvent(id string, paymentCount uint32, inImportEntry bool) event {
 	return event{id: id, payments: paymentCount, change: func(e *apiv1.InboxEntry) bool {
 		if e.State == StateDone && paymentCount > 0 {
@@ -207,7 +207,7 @@ func (p passedPayment) newEvent(id string, paymentCount uint32, inImportEntry bo
 			e.Payments, e.UndoFrom, e.UndoTo, e.Listings, e.Acted = 0, 0, 0, nil, e.Acted && e.State == StateNew
 		}
 		clearUndone(e)
-		// p.Now is the advice that the listing gives now.
+		// p.Now is the listing's current advice.
 		if strictest, _ := risk.ParseAdvice(e.Advice); inImportEntry || p.Now >= strictest || e.Listing == p.Listing.String() {
 			e.Listing, e.Code, e.Advice = p.Listing.String(), uint32(p.Code), p.Now.String()
 		}

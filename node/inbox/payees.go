@@ -21,7 +21,7 @@ type payeeEntry struct {
 	listings []string // listings whose alerts the entry includes
 }
 
-// findPayeeEntries returns the existing entries for the payees of payments. It omits entries whose
+// findPayeeEntries returns the existing inbox entry of each payment's payee. It omits entries whose
 // listings have all ended, because a new listing should then start a new entry.
 func (k *Keeper) findPayeeEntries(payments []passedPayment) (map[store.Key]*payeeEntry, error) {
 	isPayee, entriesByPayee := map[store.Key]bool{}, map[store.Key]*payeeEntry{}
@@ -52,7 +52,7 @@ func (k *Keeper) findPayeeEntries(payments []passedPayment) (map[store.Key]*paye
 	return entriesByPayee, nil
 }
 
-// currentListings returns the listings with these ids that have not ended.
+// currentListings returns the listings with the given ids, omitting ended listings.
 func (k *Keeper) currentListings(view *check.View, ids []string) (listings []*risk.ListingDetail, err error) {
 	now := max(k.Now().UnixMilli(), view.Time)
 	for _, text := range ids {
@@ -139,8 +139,8 @@ func (index *alertIndex) add(alerts []store.Alert) {
 // hasEarlierAlert reports whether any of the listings raised an earlier alert for the same payment.
 func (index *alertIndex) hasEarlierAlert(a *store.Alert, listings []string) bool {
 	return slices.ContainsFunc(listings, func(listing string) bool {
-		// An Escalated alert says that a listing has become stricter, so it may repeat an earlier
-		// alert about the same payment.
+		// One listing can raise a second alert for a payment. That happens when the listing becomes
+		// stricter (Escalated).
 		if listing == a.Listing.String() && a.What != store.Escalated && a.Transaction == "" {
 			return false // without an id, this could be a different payment
 		}

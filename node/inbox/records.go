@@ -55,7 +55,7 @@ func (b *Box) applyRecord(r *shared.Record) {
 // replaceEntry stores an entry and recomputes its payment count across all nodes.
 func (b *Box) replaceEntry(stored storedEntry, cursor uint64) {
 	stored.entry = proto.CloneOf(stored.entry)
-	total := b.countPayments(stored.entry.Id) // may lack the counts of other nodes
+	total := b.countPayments(stored.entry.Id) // other nodes' counts may not have arrived yet
 	stored.entry.Cursor, stored.entry.Payments = max(stored.entry.Cursor, cursor), total-min(total, stored.paymentsBeforeReset)
 	b.entries[stored.entry.Id] = &stored
 }
@@ -133,7 +133,7 @@ func (b *Box) writeFile() error {
 	return errors.Join(err, oldFile.Close())
 }
 
-// encode encodes a record without the fields that differ between nodes.
+// encode serializes a record, omitting the fields that differ between nodes.
 func encode(r *apiv1.InboxRecord) string {
 	if r.Entry != nil {
 		r.Entry = proto.CloneOf(r.Entry)

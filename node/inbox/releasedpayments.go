@@ -5,8 +5,8 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// releasedEvents returns inbox events for payments that a check stopped, and that a later rule
-// change allows to proceed. All payments released by one rule change share an entry, even if
+// releasedEvents returns inbox events for stopped payments that may proceed after a rule
+// change. All payments released by one rule change share an entry, even if
 // different nodes found them.
 func releasedEvents(alerts []store.Alert) (events []event) {
 	for i := range alerts {
@@ -14,7 +14,7 @@ func releasedEvents(alerts []store.Alert) (events []event) {
 		if alert.What != store.PaymentCanGoOn {
 			continue
 		}
-		// The function updates the entry. It returns true because a person must see the update.
+		// change returns true to flag the entry for a person's attention.
 		events = append(events, event{id: "payments-" + alert.RulesChange, payments: 1, change: func(e *apiv1.InboxEntry) bool {
 			if e.State == StateDone {
 				e.Payments = 0
