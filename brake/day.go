@@ -26,8 +26,8 @@ type DayCounter struct {
 	countedStops     []stop         // recent stops that count as evidence
 	passedAtLastStop uint64         // passedPayments at the last counted stop
 
-	// pendingPasses is the number of payments that belong to the stops that recount has removed from
-	// the end of countedStops. The next counted stop includes them in its passedPayments.
+	// When recount drops stops from the end of countedStops, pendingPasses carries over their payment
+	// counts. They are added to the passedPayments of the next counted stop.
 	pendingPasses uint64
 
 	blamed          []string
@@ -46,15 +46,15 @@ type stop struct {
 const (
 	seenPayersCapacity = 1 << 17
 
-	// keptStopCount is the number of recent stops that are kept when older stops are discarded.
-	// This is ample. Harmful rules are hardest to find if the set is only slightly over its limit,
-	// and at 1.5 times the limit a few hundred stops are enough.
+	// keptStopCount is the number of recent stops that are kept when older stops are discarded. A few
+	// hundred stops are enough to find the harmful rules, even if the set stops only 1.5 times as
+	// many payments as its limit allows.
 	keptStopCount = 1 << 13
 )
 
-// NewDayCounter returns a counter for a new rule set. stopLimit is the share of all payments, in
-// parts per million, that the set may stop in addition to those that the previous set stops. Values
-// below 100 are treated as 100.
+// NewDayCounter returns a counter for a new rule set. stopLimit is the share of payments that the
+// new set may stop beyond what the previous set stops. It is in parts per million, and values below
+// 100 are treated as 100.
 func NewDayCounter(stopLimit uint32) *DayCounter { return newDayCounter(stopLimit, seenPayersCapacity) }
 
 func newDayCounter(stopLimit uint32, capacity int) *DayCounter {

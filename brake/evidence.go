@@ -4,7 +4,7 @@ import "math"
 
 // This file implements a sequential test of whether a rule set stops a larger share of payments
 // than its configured bound allows. The evidence is modeled as the capital of a gambler who bets
-// that it does.
+// that the bound is exceeded.
 //
 // Let p0 be the bound and p1 a higher share. Each stopped payment multiplies the capital by p1/p0,
 // and each passed payment by (1-p1)/(1-p0). If the set stays within its bound, the expected capital
@@ -15,9 +15,9 @@ import "math"
 // night is found as quickly as a rule that is harmful all day. The fractions sum to at most 1, so
 // the probability above still holds.
 //
-// A single payee whose payments are rightly stopped must not trip the brake, so a payee counts only
-// once in any ten consecutive stops. So one payee causes about a tenth of the counted stops at
-// most. Of n counted stops, at least 0.9(n-1) remain without that payee. With r = p1/p0, a bet on
+// Correctly stopped payments to a single payee must not trip the brake, so a payee counts only once
+// in any ten consecutive stops. One payee therefore causes at most about a tenth of the counted
+// stops. Of n counted stops, at least 0.9(n-1) remain without that payee. With r = p1/p0, a bet on
 // the remaining stops would grow by at least r^(0.9(n-1)). To stay at or below that bet, each stop
 // multiplies the capital by only r^0.9, and the initial stake is divided by r^0.9.
 
@@ -41,8 +41,8 @@ const (
 	minBound = 0.0001
 )
 
-// oddsFactors defines p1 for each bet, as a multiple of the odds of p0. For a bound of 1%, p1 is
-// 1.5%, 2%, 3.9%, 11%, 50% and 99%.
+// oddsFactors defines p1 for each bet: the odds of p1 are the odds of p0 times the factor. For a
+// bound of 1%, p1 is 1.5%, 2%, 3.9%, 11%, 50% and 99%.
 var oddsFactors = [...]float64{1.5, 2, 4, 12, 100, 10_000}
 
 // bet is the bet on one value of p1.

@@ -97,8 +97,8 @@ func (p *Payers) Has(key uint64) bool {
 // Slots returns the number of slots in the table.
 func (p *Payers) Slots() int { return len(p.fingerprints) }
 
-// ClearPart divides the table into the given number of equal parts, and clears the one with index
-// part.
+// ClearPart divides the table into equal sections and clears one. parts is the number of sections,
+// and part is the index of the section to clear.
 func (p *Payers) ClearPart(part, parts int) {
 	buckets := len(p.fingerprints) / bucketSize
 	for i := buckets * part / parts * bucketSize; i < buckets*(part+1)/parts*bucketSize; i++ {
@@ -167,7 +167,7 @@ func ReadPayers(r io.Reader) (*Payers, error) {
 	}
 	slots := binary.LittleEndian.Uint32(header[len(payersFormat):])
 	if string(header[:len(payersFormat)]) != payersFormat || slots == 0 || slots > maxSlots || slots%bucketSize != 0 {
-		return nil, errors.New("this is not a table of known payers, or it is from a newer version")
+		return nil, errors.New("the data is not a table of known payers, or was written by a newer version")
 	}
 	sum := crc32.New(castagnoli)
 	buf := make([]byte, 4*min(chunkSlots, int(slots)))
@@ -196,7 +196,7 @@ func ReadPayers(r io.Reader) (*Payers, error) {
 func readFull(r io.Reader, buf []byte) error {
 	_, err := io.ReadFull(r, buf)
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		return errors.New("the table of known payers is cut off")
+		return errors.New("the table of known payers is truncated")
 	}
 	if err != nil {
 		return fmt.Errorf("read the table of known payers: %w", err)

@@ -118,12 +118,12 @@ func TestReadPayersRejectsDamagedFiles(t *testing.T) {
 		name, want string
 		file       []byte
 	}{
-		{"empty", "cut off", nil},
-		{"truncated", "cut off", validFile[:len(validFile)-1]},
+		{"empty", "is truncated", nil},
+		{"truncated", "is truncated", validFile[:len(validFile)-1]},
 		{"another file", "not a table", []byte("name: industry-starter\n")},
 		{"zero slots", "not a table", append([]byte(payersFormat), 0, 0, 0, 0)},
 		{"too many slots", "not a table", append([]byte(payersFormat), 0, 0, 0, 255)},
-		{"header claims more slots than the file has", "cut off", append([]byte(payersFormat), 0, 0, 0, 4)},
+		{"header claims more slots than the file has", "is truncated", append([]byte(payersFormat), 0, 0, 0, 4)},
 	} {
 		if _, err := ReadPayers(bytes.NewReader(c.file)); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: got unexpected error %v", c.name, err)

@@ -22,16 +22,16 @@ const firstDay = int64(FirstDay / time.Millisecond)
 // If a rule of the new set stops too many payments, it is "braked": the former set's version of the
 // rule runs instead. See [Checker.Brake].
 type activeRules struct {
-	program  *rules.Program // the newest set that compiles; nil for none
+	program  *rules.Program // the newest set that compiles; nil if there is none
 	rulesOff []RuleOff      // rules of program that are turned off
 
 	activeSince    int64          // activation time in Unix ms; 0 disables the first-day comparison
-	stopLimit      uint32         // extra payments that the set may stop, per million
+	stopLimit      uint32         // extra stops allowed per million payments
 	formerSet      RuleSet        // the set before program; version 0 for none
 	formerRulesOff []RuleOff      // rules of formerSet that are turned off
 	formerProgram  *rules.Program // the compiled formerSet; nil while it is not needed
 	brakedRules    []string       // ids of braked rules in program
-	amountRules    []string       // ids of rules whose stops may suggest a stolen card
+	amountRules    []string       // ids of rules that may indicate a stolen card
 
 	stagedProgram *rules.Program         // a set on trial that does not affect the advice; may be nil
 	stagedNames   map[*rules.Rule]string // names in verdicts, such as "id@version"
@@ -44,7 +44,7 @@ type period struct {
 	end           int64
 	program       *rules.Program    // the active set minus braked and disabled rules; may be nil
 	brakeFallback *rules.Program    // former rules that replace braked rules; may be nil
-	formerProgram *rules.Program    // the former set on the first day; else nil
+	formerProgram *rules.Program    // the former set; nil after the first day
 	wants         rules.NeededFacts // facts that these sets and the staged set read
 }
 
@@ -60,8 +60,8 @@ func (a *activeRules) periodAt(now int64) *period {
 }
 
 // nextRules holds the compiled rule sets of a [Batch] of updates that has not taken effect yet.
-// Another goroutine may brake rules in the meantime, so the braked rules are filled in only by
-// replace.
+// Another goroutine may brake rules in the meantime, so brakedRules stays unset until
+// [nextRules.replace] is called.
 type nextRules struct {
 	sets         activeRules  // brakedRules and periods are not set yet
 	now          int64        // Unix milliseconds
@@ -69,8 +69,8 @@ type nextRules struct {
 	lastResult   *activeRules // result of that call
 }
 
-// compileRules compiles the rule sets of a batch. It returns nil if the batch has none, which means
-// that the current sets stay.
+// compileRules compiles the rule sets of a batch. It returns nil if the batch has none, in which
+// case the current sets remain active.
 func (c *Checker) compileRules(old *activeRules, b *Batch) *nextRules {
 	if len(b.Rules) == 0 {
 		return nil
@@ -123,7 +123,7 @@ func (n *nextRules) replace(old *activeRules) *activeRules {
 }
 
 // prepare compiles the former set if necessary and computes the periods. A period ends when a
-// disabled rule turns on again or when the first day is over.
+// disabled rule is re-enabled or when the first day is over.
 //
 // If the former set does not compile, no rule can be braked. The compile error is ignored, because
 // it was reported when that set was activated.
@@ -176,9 +176,9 @@ func (a *activeRules) newPeriodUntil(until int64) period {
 	return p
 }
 
-// replacementIDs returns the ids of the former set's rules that run in place of the braked rules. A
-// braked rule with a new id may have superseded rules with other ids. In that case, all rules that
-// exist only in the former set run too, so that payments that they used to stop are still stopped.
+// replacementIDs returns the ids of the former set's rules that run in place of the braked rules.
+// If a braked rule is new, it may have superseded rules with other ids. To preserve their
+// protection, the result then includes all rules that exist only in the former set.
 func (a *activeRules) replacementIDs() []string {
 	ids := slices.Clone(a.brakedRules)
 	if !slices.ContainsFunc(ids, func(id string) bool { return !hasRule(a.formerProgram, id) }) {
@@ -237,8 +237,8 @@ func (c *Checker) compileNewest(old *activeRules, sets []RuleSet) (*rules.Progra
 	return current, index
 }
 
-// reportCompileError counts a set that does not compile on this node, and raises an alarm. current
-// is the program that runs instead.
+// reportCompileError increments the failure counter and raises an alarm for a set that does not
+// compile on this node. current is the program that runs instead.
 func (c *Checker) reportCompileError(version uint32, current *rules.Program, err error) {
 	rulesErr := &RulesError{Version: version, Err: err}
 	if current != nil {
@@ -248,7 +248,7 @@ func (c *Checker) reportCompileError(version uint32, current *rules.Program, err
 	c.config.Alarm(rulesErr)
 }
 
-// compile returns the program for a set, reusing one of a's programs if possible.
+// compile returns the program for a set, reusing an already compiled program if possible.
 func (a *activeRules) compile(set RuleSet) (*rules.Program, error) {
 	hash := risk.Hash(sha256.Sum256(set.Text))
 	for _, p := range []*rules.Program{a.program, a.formerProgram, a.stagedProgram} {

@@ -27,14 +27,14 @@ type FirstDayPayment struct {
 	StopLimitPPM uint32 // see [View.StopLimitPPM]
 }
 
-// Brake reverts the rules with the given ids to their versions in the former rule set, starting with the
-// next check. Such rules are called braked. A braked rule that has no former version does not run at all.
-// Such a new rule may have replaced rules of the former set. So braking it also brings back all rules that
+// Brake reverts the rules with the given ids to their versions in the former rule set, starting
+// with the next check. Such rules are called braked. A new rule has no former version, so braking
+// disables it. Because it may have replaced older rules, braking it also restores all rules that
 // exist only in the former set.
 //
-// Each call replaces the ids of the previous call, so an empty list releases the brake. The brake also
-// ends when a set with a different text is activated, or when the limit on stopped payments is raised; see
-// [View.StopLimitPPM].
+// Each call replaces the list of braked rules, so an empty list releases the brake. The brake also
+// ends when a set with a different text is activated, or when the limit on stopped payments is
+// raised; see [View.StopLimitPPM].
 //
 // Brake does nothing if textHash is not the hash of the active set, or if there is no former set.
 // It takes milliseconds for a large set.
@@ -72,7 +72,8 @@ func (c *Checker) BrakedRules() []string { return c.Load().rules.brakedRules }
 // beyond what the former set stops. See [Batch].
 func (v *View) StopLimitPPM() uint32 { return v.rules.stopLimit }
 
-// reportFirstDay calls [Config.OnFirstDayPayment] if q is a payment of this node's own institution.
+// reportFirstDay calls [Config.OnFirstDayPayment] if q is a payment query from this node's own
+// institution.
 func (w *workspace) reportFirstDay(q *Query) {
 	if w.checker.config.OnFirstDayPayment == nil || q.Foreign != nil || !w.isPayment(&q.Payment) {
 		return
@@ -103,8 +104,8 @@ func (w *workspace) isStoppedByFormer() bool {
 }
 
 // appendStoppingRules appends the ids of the active rules that stop the payment. If the rule set's
-// on_error advice stops payments, rules that failed count too. So does w.missedRule, which could
-// not be evaluated because a field of the payment has an unrecognized value.
+// on_error advice stops payments, it also appends the failed rules and w.missedRule. The latter
+// could not be evaluated because a payment field has an unrecognized value.
 func (w *workspace) appendStoppingRules(ids []string) []string {
 	for i, r := range w.decision.Fired {
 		if w.decision.Given[i] > risk.Observe {

@@ -10,8 +10,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Run builds a new base whenever enough changes have gathered above it, until ctx ends. If a build
-// fails, the old base stays, and Run tries again after a pause.
+// Run maintains the filter of listed keys until ctx is done. The filter consists of a large base
+// index and layers of recent changes. Run updates the base whenever enough changes have
+// accumulated. If a build fails, Run keeps the old base and retries after a pause.
 func (c *Checker) Run(ctx context.Context) {
 	for {
 		select {
@@ -58,8 +59,8 @@ func (c *Checker) Rebuild(ctx context.Context) error {
 	return nil
 }
 
-// reportBuildError counts and reports a failed build, unless it was stopped, or became useless
-// because of a new state.
+// reportBuildError counts a failed build and raises an alarm, unless the build was canceled or
+// superseded by a new state.
 func (c *Checker) reportBuildError(ctx context.Context, err error) error {
 	if ctx.Err() == nil && !errors.Is(err, errSuperseded) {
 		c.counters.buildsFailed.Add(1)
@@ -69,8 +70,8 @@ func (c *Checker) reportBuildError(ctx context.Context, err error) error {
 	return err
 }
 
-// freezeRecent sets the recent layer aside before a build. Changes that the build does not see then
-// go into a new recent layer. It returns the view whose state the new base will have.
+// freezeRecent sets the recent layer aside before a build. Later changes go into a new recent
+// layer. The returned view is the one to build from.
 func (c *Checker) freezeRecent() (*View, error) {
 	var pinned *View
 	c.change(func(v *View) bool {
@@ -87,21 +88,21 @@ func (c *Checker) freezeRecent() (*View, error) {
 	return pinned, nil
 }
 
-// installBase replaces the old base and the frozen layer by a new base.
+// installBase replaces the old base and the frozen layer with a new base.
 func (c *Checker) installBase(pinned *View, base *index) bool {
 	return c.change(func(v *View) bool {
 		if v.generation != pinned.generation {
 			return false
 		}
 		if v.filter.base.isUnknown {
-			base.readCount = 0 // changes since then have no sums, so they cannot be folded into this base
+			base.readCount = 0 // force a full rebuild: changes made during this build lack checksums
 		}
 		v.filter.base, v.filter.frozen = base, nil
 		return true
 	})
 }
 
-// thawRecent merges the frozen layer and the changes since then into one layer again.
+// thawRecent undoes freezeRecent by merging the frozen layer with the later changes.
 func (c *Checker) thawRecent(pinned *View) {
 	c.change(func(v *View) bool {
 		if v.generation != pinned.generation {
@@ -112,17 +113,17 @@ func (c *Checker) thawRecent(pinned *View) {
 	})
 }
 
-// Begin sets the first state of a checker. Checks work at once. Until [Checker.Run] has built the
-// filter, they look up every token in the Source, which is slow but correct.
+// Begin sets the checker's initial state. Checks work immediately. Until [Checker.Run] has built
+// the filter, they look up every token in the Source, which is slow but correct.
 func (c *Checker) Begin(source Source, b Batch) {
 	c.replaceState(source, &b, unknownIndex())
 	c.signalBuild()
 }
 
-// Reset replaces the state by another one, such as a restored image, and by the Source that has it.
-// It builds the whole filter before it changes the view. Until then, checks use the old view and
-// its Source. The batch has the position of the new state; its Linked and Unlinked are ignored.
-// After an error, nothing has changed.
+// Reset switches the checker to the state in source, such as a restored snapshot. It builds the
+// whole filter before it changes the view. Until then, checks use the old view and its Source. The
+// batch b specifies the new state's ledger position; b.Linked and b.Unlinked are ignored. On error,
+// the checker is unchanged.
 func (c *Checker) Reset(ctx context.Context, source Source, b Batch) error {
 	base, err := c.build(ctx, c.limitMemory(source), b.Version)
 	if err != nil {
@@ -133,7 +134,7 @@ func (c *Checker) Reset(ctx context.Context, source Source, b Batch) error {
 	return nil
 }
 
-// replaceState makes a view of another state.
+// replaceState installs a view of a new state.
 func (c *Checker) replaceState(source Source, b *Batch, base *index) {
 	sets := c.compileRules(c.Load().rules, b)
 	step := c.members.invalidateAll()
@@ -145,8 +146,8 @@ func (c *Checker) replaceState(source Source, b *Batch, base *index) {
 	})
 }
 
-// surelyContains reports whether a fingerprint that may be in the filter certainly is. As long as
-// the base is unknown, only the layers above it can tell.
+// surelyContains reports whether a filter match for fingerprint p is reliable. Until the base is
+// built, it matches everything, so only a match in a layer of changes is reliable.
 func (f *filter) surelyContains(p uint64) bool {
 	if !f.base.isUnknown {
 		return true
@@ -158,8 +159,8 @@ func (f *filter) surelyContains(p uint64) bool {
 	return recent
 }
 
-// build reads all keys of a version, and verifies that the new index has each of them. The Source
-// must notice if keys are missing there.
+// build indexes all keys of a version, and verifies that the new index contains each of them.
+// Detecting keys that are missing from storage is the Source's responsibility.
 func (c *Checker) build(ctx context.Context, source Source, version uint64) (*index, error) {
 	var builder indexBuilder
 	err := source.Tokens(version, stopIfDone(ctx, func(t KeySum) error {
@@ -178,12 +179,12 @@ func (c *Checker) build(ctx context.Context, source Source, version uint64) (*in
 	return base, nil
 }
 
-// stopIfDone wraps a function for a scan, so that the scan stops soon after ctx ends.
+// stopIfDone wraps a scan callback so that the scan stops soon after ctx is done.
 func stopIfDone(ctx context.Context, do func(KeySum) error) func(risk.Kind, risk.Token, ListingChecksum) error {
-	const often = 1024
+	const keysPerPoll = 1024
 	n := 0
 	return func(kind risk.Kind, token risk.Token, sum ListingChecksum) error {
-		if n++; n%often == 0 && ctx.Err() != nil {
+		if n++; n%keysPerPoll == 0 && ctx.Err() != nil {
 			return ctx.Err()
 		}
 		return do(KeySum{Key{kind, token}, sum})
@@ -191,8 +192,8 @@ func stopIfDone(ctx context.Context, do func(KeySum) error) func(risk.Kind, risk
 }
 
 // measureFalsePositives returns the share of random fingerprints that the filter lets through. With
-// 2^17 of them, a rate of 0.1% is measured to within a tenth. Small sets are built often, so they
-// are measured with fewer.
+// 2^17 probes, a rate of 0.1% is measured with a relative error of about 10%. Small sets are
+// rebuilt often, so they get fewer probes.
 func measureFalsePositives(x *index) float64 {
 	probes, passed := min(1<<17, 1024+16*len(x.fingerprints)), 0
 	for range probes {

@@ -8,9 +8,9 @@ import "sync/atomic"
 // None of these calls blocks a check. The data is saved in chunks of at most [MaxPortion] bytes,
 // called portions.
 
-// dirtyBits has one bit per table entry, which is set if the entry changed since its bit was last
-// cleared by [dirtyBits.take]. A bit that is already set is not written again, which avoids
-// contention on busy entries.
+// dirtyBits has one bit per table entry, which is set when the entry changes and cleared by
+// [dirtyBits.take]. A bit that is already set is not written again, which avoids contention on busy
+// entries.
 type dirtyBits []uint64
 
 func newDirtyBits(size int) dirtyBits { return make(dirtyBits, (size+bitsPerWord-1)/bitsPerWord) }
@@ -37,10 +37,10 @@ func (b dirtyBits) take(word int) uint64 {
 	return atomic.SwapUint64(&b[word], 0)
 }
 
-// TrackChanges starts to record changes. It must be called before the first check.
-// The tables of payments and of usual amounts are hash tables. Their buckets are called sets.
+// TrackChanges starts recording changes. It must be called before the first check.
 func (d *VelocityCounters) TrackChanges() {
 	d.changed = newDirtyBits(len(d.slots))
+	// A set is a hash table bucket.
 	d.payments.setsWithAdditions, d.payments.changedSets = newDirtyBits(int(d.payments.sets)), newDirtyBits(int(d.payments.sets))
 	if d.habits.tracked = true; d.habits.current.Load() != nil {
 		d.habits.current.Store(d.habits.newSets(len(d.habits.current.Load().sets)))
@@ -81,9 +81,9 @@ const fullPortion = MaxPortion - bitsPerWord*max(maxSubjectRecord, maxPaymentsRe
 // length and holds only one type of data. If nothing changed, nothing is appended. now is in Unix
 // milliseconds.
 //
-// AppendChanges looks for new payments only among those of the last two minutes. So call it at least
-// that often. After a longer pause, first call [VelocityCounters.MarkGroupChanged] for all groups: a
-// marked group includes the payments of the last day.
+// Call AppendChanges at least every two minutes, because it does not treat older payments as new.
+// After a longer pause, first call [VelocityCounters.MarkGroupChanged] for all groups. For a marked
+// group, all payments of the last day are saved.
 func (d *VelocityCounters) AppendChanges(dst []byte, from, to int, now int64) (portion []byte, next int) {
 	start, subjectGroups := len(dst), len(d.changed)
 	if from < subjectGroups {

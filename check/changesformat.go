@@ -11,10 +11,10 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// A portion is one chunk of saved counters; see changes.go. Its first byte is its type. Each counter
-// covers a time window, which is divided into eight buckets. A habit is the statistics of a subject's
-// usual amounts. A sign is a suspicious payment that suggests a stolen card. The byte layout of each type
-// follows. The left column is a field's encoding or its size in bytes.
+// A portion is one chunk of saved counters; see changes.go. Its first byte is its type. Each
+// counter covers a time window, which is divided into eight buckets. A habit summarizes a subject's
+// usual amounts. A sign is a suspicious payment that suggests a stolen card. The byte layout of
+// each type follows. The left column is a field's encoding or its size in bytes.
 //
 // A subjects portion is the byte 1, then for each subject
 //
@@ -63,7 +63,7 @@ const (
 	maxPaymentsRecord = binary.MaxVarintLen64 + 1 + entriesPerSet*8
 )
 
-var errBadPortion = errors.New("the data does not have the format of saved payment counters")
+var errBadPortion = errors.New("the saved payment counters have an invalid format")
 
 // appendSubjects appends the changed subjects of a group, and removes those that were idle for too
 // long. If concurrent writes prevent a consistent read, the subject stays dirty for the next call.
@@ -237,7 +237,7 @@ type savedSubject struct {
 	windows  [rules.Windows][bucketsPerWindow]bucket
 }
 
-// read reads a subject. savedAt is the time of the portion in Unix milliseconds.
+// read decodes a subject. savedAt is the time of the portion in Unix milliseconds.
 func (subject *savedSubject) read(r *portionReader, savedAt int64) {
 	*subject = savedSubject{hash: r.uint64(), last: savedAt - r.varint()}
 	r.failed = r.failed || subject.hash == 0 || subject.last < 0
@@ -263,8 +263,8 @@ func (subject *savedSubject) read(r *portionReader, savedAt int64) {
 	}
 }
 
-// read reads a bucket. On entry, b must hold the record's previous bucket, because the encoding may
-// repeat it.
+// read decodes a bucket. On entry, b must hold the record's previous bucket, because the encoding
+// may repeat it.
 func (b *bucket) read(r *portionReader) {
 	parties := r.byte()
 	if parties == repeatedBucket {

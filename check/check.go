@@ -9,13 +9,13 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// maxTries is the number of views that a check tries. A newer view is needed if the Source has
-// dropped the version of the last one.
+// maxTries is the maximum number of attempts per check. A check retries with a newer view if the
+// Source has discarded the version that the check was reading.
 const maxTries = 4
 
-// Check answers a query. It fills v and reuses its lists. The data that v points to is shared and
-// must not be changed. The error is a [*QueryError] or [ErrEmpty]. Every other problem is in the
-// verdict.
+// Check answers a query. It fills v and reuses v's slices. The data that v points to is shared and
+// must not be changed. The error is a [*QueryError] or [ErrEmpty]. All other problems are reported
+// in the verdict.
 func (c *Checker) Check(q *Query, v *risk.Verdict) error {
 	if err := c.lookupSubjects(q, v); err != nil {
 		return err
@@ -44,7 +44,8 @@ func (c *Checker) Check(q *Query, v *risk.Verdict) error {
 }
 
 // Review answers a query from the current listings and exceptions alone. It runs no rules and
-// counts no payment. The advice is the strictest one, even if it is about the payee's money.
+// counts no payment. It returns the strictest advice, even if that advice applies to the payee's
+// funds rather than to the payment.
 func (c *Checker) Review(q *Query, v *risk.Verdict) error {
 	if err := c.lookupSubjects(q, v); err != nil {
 		return err
@@ -80,7 +81,7 @@ func (c *Checker) lookupSubjects(q *Query, v *risk.Verdict) error {
 	}
 }
 
-// reset resets the verdict and the working memory for a view.
+// reset prepares the verdict and the workspace for a check against view.
 func (w *workspace) reset(view *View, q *Query) {
 	now := q.Now
 	if now.IsZero() {
@@ -102,7 +103,7 @@ func (w *workspace) reset(view *View, q *Query) {
 		w.phase = risk.PhaseIn
 	}
 	if q.Payment.Time == 0 && w.phase != risk.PhasePost {
-		w.facts.Payment.Time = w.now // the payment is made now, or soon
+		w.facts.Payment.Time = w.now // the payment is in progress or imminent
 	}
 	age, limit := w.ageAt(now), w.checker.config.MaxAge
 	if q.MaxAge > 0 {
@@ -110,7 +111,7 @@ func (w *workspace) reset(view *View, q *Query) {
 	}
 	v := w.verdict
 	reasons, weights, shadow := v.Reasons[:0], v.Weights[:0], v.Shadow[:0]
-	*v = risk.Verdict{} // a literal with fields would be built elsewhere and then copied
+	*v = risk.Verdict{} // zeroing and then assigning fields avoids copying a temporary struct
 	v.Advice, v.Reasons, v.Weights, v.Shadow = risk.Allow, reasons, weights, shadow
 	v.RulesVersion, v.BrakedRules, v.Head = view.ProgramVersion, view.rules.brakedRules, view.Head
 	v.AgeMillis, v.Stale = age.Milliseconds(), age > limit
@@ -122,7 +123,7 @@ func (w *workspace) reset(view *View, q *Query) {
 	}
 }
 
-// ageAt is [Checker.ageAt] with a cache, because the checks of a batch share their time.
+// ageAt is [Checker.ageAt] with a cache, because all checks in a batch use the same timestamp.
 func (w *workspace) ageAt(now time.Time) time.Duration {
 	//nolint:staticcheck // unlike Equal, == compares both the wall clock and the monotonic clock
 	if completeAt := w.checker.completeAt.Load(); now != w.age.now || completeAt != w.age.completeAt || completeAt == nil {
@@ -131,9 +132,9 @@ func (w *workspace) ageAt(now time.Time) time.Duration {
 	return w.age.value
 }
 
-// findListings looks up the listings of every subject. It returns false if the Source has dropped the
-// version and a newer view may be tried.
-func (w *workspace) findListings(q *Query, last bool) bool {
+// findListings looks up the listings of every subject. It returns false if the Source has discarded
+// the view's version and the caller should retry with a newer view.
+func (w *workspace) findListings(q *Query, isLastTry bool) bool {
 	w.facts.Any.Present = len(q.Subjects) > 0
 	purpose := q.Payment.Purpose
 	if purpose == 0 {
@@ -168,11 +169,11 @@ func (w *workspace) findListings(q *Query, last bool) bool {
 				continue
 			}
 			list, found, err := readListings(w.view.source, w.view.Version, key, w.now)
-			if errors.Is(err, ErrGone) && !last {
+			if errors.Is(err, ErrGone) && !isLastTry {
 				return false
 			}
 			if err == nil && len(list) == 0 && !w.view.filter.surelyContains(fingerprint) {
-				continue // until the filter is built, the Source decides
+				continue // not damage: the filter matches every token until it is built
 			}
 			if err != nil || len(list) == 0 || found != sum && sum != 0 {
 				w.reportDamage(key, err, i)
@@ -192,8 +193,8 @@ func (w *workspace) findListings(q *Query, last bool) bool {
 	return true
 }
 
-// computeFingerprints computes the fingerprint of each token. It also starts to load the filter's memory for all
-// of them, so that the lookups do not wait one after the other.
+// computeFingerprints computes the fingerprint of each token. It also prefetches the filter's
+// memory for all tokens, so that their cache misses overlap.
 func (w *workspace) computeFingerprints(q *Query) {
 	w.fingerprints = w.fingerprints[:0]
 	for i := range q.Subjects {
@@ -203,20 +204,20 @@ func (w *workspace) computeFingerprints(q *Query) {
 		}
 	}
 	w.prefetched = w.view.filter.prefetch(w.fingerprints)
-	if sieve := w.exceptions.filter; sieve != nil {
-		w.prefetched ^= sieve.prefetch(w.fingerprints)
+	if exceptionFilter := w.exceptions.filter; exceptionFilter != nil {
+		w.prefetched ^= exceptionFilter.prefetch(w.fingerprints)
 	}
 }
 
-// canSkip reports whether a fingerprint certainly has neither a listing nor an exception. This is so
-// for nearly all tokens.
+// canSkip reports whether a fingerprint certainly has neither a listing nor an exception. This is
+// true of nearly all tokens.
 func (w *workspace) canSkip(fingerprint uint64) bool {
 	w.asked++
 	return !w.view.filter.mayContain(fingerprint) && !w.exceptions.mayContain(fingerprint)
 }
 
-// findKey reports whether a key is listed, and returns its sum. It counts the lookups that the bloom
-// filters cannot decide.
+// findKey reports whether a key is listed, and returns the checksum of its listings. It also counts
+// Bloom filter hits and false positives.
 func (w *workspace) findKey(fingerprint uint64, key Key) (sum ListingChecksum, listed bool) {
 	known, sum := w.view.filter.lookup(fingerprint, key)
 	if known == miss {
@@ -238,7 +239,7 @@ func (w *workspace) reportDamage(key Key, err error, subject int) {
 	w.addReason(damageReason(key.Kind, subject, w.checker.config.DamageAdvice))
 }
 
-// runRules runs the rules over the facts.
+// runRules evaluates the rules against the query's facts.
 func (w *workspace) runRules() {
 	view, program := w.view, w.programs.program
 	if program == nil {
@@ -282,12 +283,13 @@ func (w *workspace) addReason(r risk.Reason) {
 	w.verdict.Advice = max(w.verdict.Advice, r.Advice)
 }
 
-// finish counts the reporters. It also removes the references to the view and to the caller's data,
-// so that an idle query keeps no old state in memory.
+// finish counts the distinct institutions that reported the listings in force. It also removes the
+// references to the view and to the caller's data, so that an idle query keeps no old state in
+// memory.
 func (w *workspace) finish() {
 	for i, f := range w.inForce {
-		known := func(o subjectListing) bool { return o.Report().Listing.Reporter == f.Report().Listing.Reporter }
-		if !slices.ContainsFunc(w.inForce[:i], known) {
+		sameReporter := func(o subjectListing) bool { return o.Report().Listing.Reporter == f.Report().Listing.Reporter }
+		if !slices.ContainsFunc(w.inForce[:i], sameReporter) {
 			w.verdict.Reporters++
 		}
 	}
@@ -297,20 +299,20 @@ func (w *workspace) finish() {
 	w.view, w.exceptions, w.verdict, w.subjects = nil, nil, nil, nil
 }
 
-// Explain returns how each rule decided in the last check of a query. The rules of the former set
-// that replace braked ones come last.
+// Explain returns a trace of each rule's evaluation in the most recent check of q. If rules were
+// reverted by [Checker.Brake], the traces of their replacements come last.
 func (c *Checker) Explain(q *Query) ([]rules.Trace, error) {
 	switch {
 	case q.work == nil || q.work.checker == nil:
-		return nil, errors.New("explain: the query was not checked yet")
+		return nil, errors.New("explain: the query has not been checked yet")
 	case q.work.programs == nil || q.work.programs.program == nil:
 		return nil, nil
 	}
 	traces, err := q.work.programs.program.Explain(&q.work.facts)
 	if braked := q.work.programs.brakeFallback; braked != nil && err == nil {
-		var asBefore []rules.Trace
-		asBefore, err = braked.Explain(&q.work.facts)
-		traces = append(traces, asBefore...)
+		var fallbackTraces []rules.Trace
+		fallbackTraces, err = braked.Explain(&q.work.facts)
+		traces = append(traces, fallbackTraces...)
 	}
 	return traces, err
 }

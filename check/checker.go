@@ -18,12 +18,12 @@ type Checker struct {
 	completeAt atomic.Pointer[time.Time]
 
 	building    atomic.Bool
-	buildSignal chan struct{} // gets a value when the filter may need a build
+	buildSignal chan struct{} // signaled when the filter may need a build
 	counters    counters
 }
 
-// New returns a checker without a state. Its checks return [ErrEmpty] until the first
-// [Checker.Begin] or [Checker.Reset].
+// New returns a checker without a state. Its checks return [ErrEmpty] until [Checker.Begin] or
+// [Checker.Reset] is called.
 func New(config Config) (*Checker, error) {
 	if err := config.complete(); err != nil {
 		return nil, err
@@ -38,68 +38,69 @@ func New(config Config) (*Checker, error) {
 	return c, nil
 }
 
-// Batch has the changes of the state in one step of the ledger.
+// Batch holds the state changes from one ledger update.
 type Batch struct {
-	Version uint64 // of the Source, after the step
+	Version uint64 // the Source's version after the update
 	Head    risk.Head
 	Time    int64 // the network's time, in Unix milliseconds
 
-	// Linked has the keys with a new or a changed listing. Unlinked has the keys that have lost a
-	// listing. Each key has the change of its sum. A key can be in a list several times, and in
-	// both lists. Unlinked keys can still have other listings, so the checker looks them up in the
+	// Linked holds the keys with a new or changed listing. Unlinked holds the keys that lost a
+	// listing. Each Sum is a delta to add to the key's checksum. A key may appear more than once, and
+	// in both lists. Unlinked keys can still have other listings, so the checker looks them up in the
 	// Source.
 	Linked   []KeySum
 	Unlinked []KeySum
 
-	// Rules has the active rule set, followed by older ones in case it does not compile. It is
-	// empty if this set and the fields that go with it have not changed. Version 0 means that there
-	// is none.
+	// Rules holds the active rule set, followed by older sets to use if it does not compile. Rules is
+	// empty if neither the active set nor the related fields below have changed. Version 0 means that
+	// no set is active.
 	Rules []RuleSet
 
-	// Off has the rules of the active set that are turned off. It is read only if Rules is set.
+	// Off lists the active set's disabled rules. It is read only if Rules is set.
 	Off []RuleOff
 
-	// FormerSet is the set that was active before Rules[0]. On the first day of Rules[0], it runs
-	// too. So the checker finds the payments that only the new rules stop; see
-	// [Config.OnFirstDayPayment]. Braked rules run in their version from FormerSet, even after that
-	// day; see [Checker.Brake]. Version 0 means that there is no former set, so no rule can be
-	// braked. All fields from FormerSet to StagedSet are read only if Rules is set.
+	// FormerSet is the set that was active before Rules[0]. Both sets run during the new set's first
+	// day, to find the payments that only the new rules stop; see [Config.OnFirstDayPayment]. A
+	// braked rule is replaced by its version in FormerSet, even after that day; see [Checker.Brake].
+	// Version 0 means that there is no former set, so no rule can be braked. All fields from
+	// FormerSet to StagedSet are read only if Rules is set.
 	FormerSet RuleSet
-	// FormerRulesOff has the rules of FormerSet that are turned off.
+	// FormerRulesOff lists the disabled rules of FormerSet.
 	FormerRulesOff []RuleOff
-	// ActiveSince is the time when Rules[0] came into force, in Unix milliseconds. It is zero
-	// without FormerSet.
+	// ActiveSince is the time when Rules[0] came into force, in Unix milliseconds. It is zero if
+	// there is no former set.
 	ActiveSince int64
-	// StopLimitPPM is the share of all payments, in millionths, that Rules[0] is allowed to stop in
-	// addition to the payments that FormerSet stops.
+	// StopLimitPPM is the share of payments that Rules[0] may stop beyond what FormerSet stops, in
+	// parts per million.
 	StopLimitPPM uint32
-	// StagedSet is a set that runs in shadow beside Rules[0]; version 0 means none.
+	// StagedSet is a trial set that runs alongside Rules[0] without affecting the advice. Version 0
+	// means none.
 	StagedSet RuleSet
 
 	// Policy is nil if the active policy has not changed.
 	Policy *risk.Policy
 
-	// Protocol is the protocol in force. It is zero if the protocol has not changed.
+	// Protocol is the network's protocol version, or zero if it has not changed.
 	Protocol uint32
 
-	// Protected has all protections. It is nil if they have not changed.
+	// Protected lists all protections, or is nil if they have not changed.
 	Protected []*risk.ProtectionDetail
 }
 
-// KeySum is a key with its sum, or with the change of its sum.
+// KeySum pairs a key with the checksum of its listings, or with a delta to that checksum.
 type KeySum struct {
 	Key
 	Sum ListingChecksum
 }
 
-// RuleSet is the text of a rule set, with the version that the network has given to it.
+// RuleSet is the text of a rule set, with the version number assigned by the network.
 type RuleSet struct {
 	Version uint32
 	Text    []byte
 }
 
-// ApplyBatch updates the view with a batch. Batches must come in the order of their versions. A batch
-// that is older than the view has no effect.
+// ApplyBatch updates the view with a batch. Batches must be applied in version order. A batch that
+// is older than the view has no effect.
 func (c *Checker) ApplyBatch(b Batch) {
 	old := c.Load()
 	if b.Version < old.Version {
@@ -108,7 +109,7 @@ func (c *Checker) ApplyBatch(b Batch) {
 	listed, gone := c.computeChanges(old, &b)
 	sets := c.compileRules(old.rules, &b)
 	step := c.members.invalidate(c.hasher, &b)
-	var from, to *layer // computed again only if the layer has changed
+	var from, to *layer // cached across retries, unless the recent layer changes
 	c.change(func(v *View) bool {
 		if v.filter.recent != from {
 			from = v.filter.recent
@@ -123,7 +124,7 @@ func (c *Checker) ApplyBatch(b Batch) {
 	}
 }
 
-// signalBuild tells Run to test whether a build is needed.
+// signalBuild wakes Run to check whether a build is needed.
 func (c *Checker) signalBuild() {
 	select {
 	case c.buildSignal <- struct{}{}:
@@ -131,15 +132,15 @@ func (c *Checker) signalBuild() {
 	}
 }
 
-// needsBuild reports whether the filter must be built, because it never was or because there are enough
-// changes.
+// needsBuild reports whether the filter must be built, either for the first time or because enough
+// changes have accumulated.
 func (c *Checker) needsBuild() bool {
 	f := &c.Load().filter
 	return f.base.isUnknown || f.recent.size() >= c.config.recentKeys(len(f.base.fingerprints))
 }
 
-// computeChanges returns the keys of a batch with their new sums, and separately the keys that have no
-// listings any more.
+// computeChanges splits a batch's keys into those that are listed, with their new checksums, and
+// those that no longer have listings.
 func (c *Checker) computeChanges(old *View, b *Batch) (listed []KeySum, gone []Key) {
 	added := make(map[Key]ListingChecksum, len(b.Linked)+len(b.Unlinked))
 	for _, t := range b.Linked {
@@ -152,7 +153,7 @@ func (c *Checker) computeChanges(old *View, b *Batch) (listed []KeySum, gone []K
 	}
 	for k, sum := range added {
 		if known, before := old.filter.lookup(c.hasher.fingerprint(k), k); known == hit && before == 0 {
-			sum = 0
+			sum = 0 // an unknown checksum stays unknown
 		} else {
 			sum += before
 		}
@@ -175,7 +176,7 @@ func isGone(source Source, version uint64, k Key) bool {
 	return err == nil && len(left) == 0
 }
 
-// update updates everything in the view except the filter.
+// update applies a batch to everything in the view except the filter.
 func (v *View) update(b *Batch, sets *nextRules) {
 	v.Version, v.Head, v.Time = b.Version, b.Head, b.Time
 	if b.Policy != nil {
@@ -196,12 +197,12 @@ func (v *View) update(b *Batch, sets *nextRules) {
 	}
 }
 
-// MarkViewComplete records the last time when the view was known to be complete. It is complete if it has
-// everything that a leader with a quorum had committed.
+// MarkViewComplete records when the view was last known to be complete, meaning that it contained
+// everything committed by a leader with a quorum.
 func (c *Checker) MarkViewComplete(at time.Time) { c.completeAt.Store(&at) }
 
-// Age returns the time since the view was known to be complete. If it never was, Age returns the
-// longest duration.
+// Age returns the time since the view was known to be complete. If the view has never been
+// complete, Age returns the maximum Duration.
 func (c *Checker) Age() time.Duration { return c.ageAt(c.config.Now()) }
 
 // ageAt measures the age by the monotonic clock and by the wall clock, and returns the larger one.

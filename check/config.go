@@ -8,75 +8,74 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Config has an institution's settings for its own answers. The zero value is ready to use.
+// Config holds an institution's settings for answering checks. The zero value is ready to use.
 type Config struct {
-	// Seed is the secret of the fingerprints. It must not leave the process or outlive it. Zero
-	// means a new random one.
+	// Seed is the secret used to hash tokens into fingerprints. It must never be shared or stored.
+	// Zero selects a random seed.
 	Seed maphash.Seed
 
-	// Self is the reporting id of this node's institution, for rules about its own listings. Zero
-	// means none.
+	// Self is the reporter id of this node's institution. Rules use it to recognize the institution's
+	// own listings. Zero means none.
 	Self risk.ID
 
-	// Dynamics has the payments that this node has counted, for rules that read counts. Nil means
-	// that none are counted.
+	// Dynamics holds this node's payment counters, which rules can read. Nil disables counting.
 	Dynamics *VelocityCounters
 
 	// Members is the size of the cache of listed tokens for [Checker.Member]. A token takes about
 	// 20 bytes. Zero means no cache.
 	Members int
 
-	// Nobody reports whether a value names nobody in particular, such as a placeholder. Listings of
-	// such a value by members do not count, and a payer's identity check does not have to cover it.
-	// Nobody is called only in these two cases, and returns a note for the answer. Nil means that
-	// all values name somebody.
+	// The Nobody function reports whether a value is a placeholder that identifies no one in
+	// particular, and returns a note for the answer. Listings that members report for a placeholder
+	// are ignored, and a payer's identity check need not cover a placeholder. The function is called
+	// only for these two decisions. Nil means that there are no placeholders.
 	Nobody func(q *Query, subject int, asked *risk.TokenLookup) (note Note, nobody bool)
 
-	// Products returns the products that the payee's acquirer may use at a time, for rules that
-	// read them. Nil means that no acquirer may use any.
+	// Products returns the products that the payee's acquirer may use at time now. Rules can read the
+	// result. Nil means that no acquirer may use any.
 	Products func(q *Query, now int64) Products
 
-	// OnFirstDayPayment is called for each payment of this node's own institution on the first day of a rule
-	// set, on the goroutine of the check. It must return at once. It is not called for lookups, or
-	// in the phase post. Nil means that rule sets are not compared with former ones.
+	// OnFirstDayPayment is called for each of this institution's payments during a rule set's first
+	// day. It runs on the check's goroutine and must not block. It is not called for lookups or in
+	// the "post" phase. Nil means that rule sets are not compared with former ones.
 	OnFirstDayPayment func(*FirstDayPayment)
 
-	// Now is this node's clock. Listings are checked at this time, but never before the network's
-	// time. So neither a caller's clock nor a slow clock of this node can hide a listing, such as
-	// behind an exception that has ended. Nil means the system's clock.
+	// Now is this node's clock. Checks use the later of this time and the network's time. This
+	// prevents a slow clock on the caller or the node from hiding a listing, for example by keeping
+	// an expired exception in force. Nil means the system's clock.
 	Now func() time.Time
 
-	// MaxAge is the age from which a view is stale. The age counts from the last time when the view
-	// was known to be complete; see [Checker.MarkViewComplete]. Zero means 30 s.
+	// MaxAge is the age beyond which a view is stale. The age is the time since the view was last
+	// known to be complete; see [Checker.MarkViewComplete]. Zero means 30 s.
 	MaxAge time.Duration
-	// StaleAdvice is the least advice for an answer from a stale view. Its reason is "stale". Zero
-	// means step_up.
+	// StaleAdvice is the minimum advice for an answer from a stale view. The answer includes the
+	// reason "stale". Zero means step_up.
 	StaleAdvice risk.Advice
-	// DamageAdvice is the least advice if a listing cannot be read, or if no rule set can run
-	// although there is one. It must be stricter than allow. Zero means deny.
+	// DamageAdvice is the minimum advice if a listing cannot be read, or if a rule set is active but
+	// no set compiles. It must be stricter than allow. Zero means deny.
 	DamageAdvice risk.Advice
 
-	// RecentKeys is the number of changes after which the filter is built again. Zero means 65,536,
-	// or a 64th of the keys in the filter if that is more.
+	// RecentKeys is the number of changes after which the filter is rebuilt. Zero means 65,536 or
+	// 1/64 of the keys in the filter, whichever is larger.
 	RecentKeys int
 	// RetryAfter is the pause after a failed build. Zero means 10 s.
 	RetryAfter time.Duration
 
-	// Room returns an error if there is not enough memory for the filter of a new state with so
-	// many keys. The error is wrapped in a *BuildError. Nil means that there is always enough.
+	// Room returns an error if there is not enough memory to build a new state's filter with the
+	// given number of keys. The error is wrapped in a *BuildError. Nil means that there is always
+	// enough.
 	Room func(keys int) error
 
-	// Known reports whether this institution uses a word in a field of its payments, such as
-	// payment.channel. It is called for words that are neither documented nor in a rule. Nil means
-	// that the institution has no such words.
+	// Known reports whether word is one of this institution's custom values for a payment field, such
+	// as payment.channel. It is called for values that are not documented and do not appear in any
+	// rule. Nil means that there are no custom values.
 	Known func(field, word string) bool
-	// Noted is called with the field of each unknown word, on the goroutine of the check. It may be
-	// nil, because the answer names the word too.
+	// Noted is called on the check's goroutine for each field with an unrecognized value. It may be
+	// nil, because the answer also reports the value.
 	Noted func(field string)
 
-	// Alarm gets a *DamageError, *RulesError or *BuildError. It must return at once, because it may
-	// be called on the goroutine of a payment. It may be nil, because the counters show these
-	// errors too.
+	// Alarm is called with a *DamageError, *RulesError or *BuildError. It must not block, because it
+	// may run on a check's goroutine. It may be nil, because the counters show these errors too.
 	Alarm func(error)
 }
 
@@ -109,20 +108,21 @@ func (c *Config) complete() error {
 	}
 	switch {
 	case c.MaxAge < 0:
-		return fmt.Errorf("max_age: is %v; give a positive duration", c.MaxAge)
+		return fmt.Errorf("max_age: %v is negative; use a positive duration", c.MaxAge)
 	case c.RetryAfter < 0:
-		return fmt.Errorf("retry_after: is %v; give a positive duration", c.RetryAfter)
+		return fmt.Errorf("retry_after: %v is negative; use a positive duration", c.RetryAfter)
 	case c.RecentKeys < 0:
-		return fmt.Errorf("recent_keys: is %d; give a positive number", c.RecentKeys)
+		return fmt.Errorf("recent_keys: %d is negative; use a positive number", c.RecentKeys)
 	case !c.StaleAdvice.Valid():
-		return fmt.Errorf("stale_advice: %s is no advice; use one of allow … deny", c.StaleAdvice)
+		return fmt.Errorf("stale_advice: %s is not valid advice; use a value from allow to deny", c.StaleAdvice)
 	case !c.DamageAdvice.Valid() || c.DamageAdvice == risk.Allow:
-		return fmt.Errorf("damage_advice: %s would let a listed subject pass; use one of observe … deny", c.DamageAdvice)
+		return fmt.Errorf("damage_advice: %s would let a listed subject pass; use a value from observe to deny", c.DamageAdvice)
 	}
 	return nil
 }
 
-// recentKeys returns the number of changes after which a filter with so many keys is built again.
+// recentKeys returns the number of changes that triggers a rebuild. base is the number of keys in
+// the filter.
 func (c *Config) recentKeys(base int) int {
 	if c.RecentKeys > 0 {
 		return c.RecentKeys

@@ -13,14 +13,14 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// VelocityCounters has the payments that this node itself has counted for each subject (事中交易动态): counts,
-// amounts and counterparties in windows, and usual amounts. This data never leaves the node. The
+// VelocityCounters tracks each subject's payment activity (事中交易动态): its usual amounts, and its
+// payment counts, totals and counterparties per time window. This data never leaves the node. The
 // number of subjects is fixed. Each subject belongs to a set of four slots, where a new subject
-// replaces the one that was idle longest.
+// replaces the least recently used one.
 //
-// No check waits for another. A slot has one writer at a time. If a check finds it in use, it gives
-// up after a few tries, and UncountedPayments counts the payment. The same checks in the same order have the
-// same result on every machine, so that a replay is reliable.
+// No check waits for another. A slot has one writer at a time. If a slot stays locked, the check
+// skips counting the payment; see UncountedPayments. The same checks in the same order produce the
+// same result on every machine, so replays are reliable.
 type VelocityCounters struct {
 	slots           []slot
 	sets            uint64
@@ -28,9 +28,9 @@ type VelocityCounters struct {
 	habits          habitTable
 	changed         dirtyBits            // slots that have changed; nil if they are not saved
 	isRestoring     atomic.Bool          // saved data is being loaded; see Restore
-	shortageWarning atomic.Pointer[Note] // for answers; nil if the memory is large enough; see FindMemoryShortage
+	shortageWarning atomic.Pointer[Note] // added to answers; nil if there is enough memory; see FindMemoryShortage
 
-	_ [64]byte // separates the counters from the data that checks read
+	_ [64]byte // keeps the counters below off the cache line that checks read
 
 	lost         atomic.Uint64
 	subjectCount atomic.Int64
@@ -38,11 +38,11 @@ type VelocityCounters struct {
 
 const (
 	slotsPerSet      = 4 // slots in a set
-	bucketsPerWindow = 8 // in a window, which is exact to an eighth
+	bucketsPerWindow = 8 // a window advances in steps of one eighth of its length
 	maxAttempts      = 64
 
 	// IdleMillis is how long a subject is remembered after its last payment, in milliseconds. Older
-	// amounts say little, and the law requires that personal data is deleted.
+	// amounts are of little use, and the law requires personal data to be deleted.
 	IdleMillis = risk.RetentionMillis
 )
 
@@ -52,16 +52,16 @@ var bucketWidths = [rules.Windows]int64{
 	24 * time.Hour.Milliseconds() / bucketsPerWindow, 7 * 24 * time.Hour.Milliseconds() / bucketsPerWindow, 30 * 24 * time.Hour.Milliseconds() / bucketsPerWindow,
 }
 
-// bucket is one eighth of a window. All fields are read and written atomically. The slot's turn
-// shows a reader whether they have changed meanwhile.
+// bucket is one eighth of a window. All fields are read and written atomically. Readers detect
+// concurrent changes with the slot's sequence number.
 type bucket struct {
-	number  int64 // of this eighth, counted from 1970
+	number  int64 // start time in Unix milliseconds, divided by the bucket width
 	count   int64
 	amount  int64
 	parties uint64 // a bit for each counterparty, by its hash (linear counting)
 }
 
-// slot has the data of one subject.
+// slot holds one subject's data.
 type slot struct {
 	sequence uint32 // odd while a goroutine writes
 	currency uint32 // currency of the usual amounts
@@ -69,7 +69,7 @@ type slot struct {
 	last     int64  // time of its last payment
 
 	kind       uint32 // risk.Kind of the subject; 0 if it was restored from disk
-	signs      uint32 // see signs
+	signs      uint32 // recent signs of a stolen card; see type signs
 	usualCount uint64
 	mean       uint64 // float64 bits, minor units
 	squares    uint64 // float64 bits, sum of squared differences (Welford)
@@ -80,9 +80,9 @@ type slot struct {
 // BytesPerSubject is the memory that one subject takes.
 const BytesPerSubject = 56 + 8 + rules.Windows*bucketsPerWindow*32
 
-// paymentsEach is the number of payments that are remembered for each subject. Subjects share this
-// memory, so frequent payers use most of it. When newer payments have replaced a payment, another
-// query about it counts it again.
+// paymentsPerSubject sizes the table that detects repeated queries about a payment. All subjects
+// share the table, so frequent payers use most of it. A payment that was evicted from the table is
+// counted again if it is queried again.
 const paymentsEach = 32
 
 // NewVelocityCounters allocates memory for a number of subjects, rounded up to a multiple of four.
@@ -90,8 +90,8 @@ func NewVelocityCounters(subjects int) *VelocityCounters {
 	return NewVelocityCountersWithPayments(subjects, 0)
 }
 
-// NewVelocityCountersWithPayments also sets how many payments are remembered. A payment takes one place for each of
-// its subjects that are counted. Zero means 32 places for each subject.
+// NewVelocityCountersWithPayments also sets how many payments are remembered. A payment uses one
+// entry per counted subject. Zero means 32 entries per subject.
 func NewVelocityCountersWithPayments(subjects, payments int) *VelocityCounters {
 	sets := max(1, (subjects+slotsPerSet-1)/slotsPerSet)
 	return &VelocityCounters{slots: hugepages.Make[slot](sets * slotsPerSet), sets: uint64(sets), payments: newPaymentTable(cmp.Or(payments, sets*slotsPerSet*paymentsEach))}
@@ -104,13 +104,13 @@ func (d *VelocityCounters) UncountedPayments() uint64 { return d.lost.Load() }
 // Subjects returns the number of subjects in memory.
 func (d *VelocityCounters) Subjects() int { return int(d.subjectCount.Load()) }
 
-// hashKey returns a number for a key, the same in every process. It needs no hash function, because
-// tokens are keyed hashes already.
+// hashKey maps a key to a number that is the same in every process. It needs no hash function,
+// because tokens are keyed hashes already.
 func hashKey(k Key) uint64 {
 	return max(1, binary.BigEndian.Uint64(k.Token[:])^uint64(k.Kind)<<56)
 }
 
-// mixBits spreads the bits, because tokens in tests differ in few of them.
+// mixBits scrambles p, because test tokens differ in only a few bits.
 func mixBits(p uint64) uint64 {
 	p ^= p >> 32
 	p *= 0x9e3779b97f4a7c15
@@ -125,27 +125,27 @@ func (d *VelocityCounters) slotsOf(hash uint64) []slot {
 // firstSlot returns the index of the first slot in a subject's set.
 func (d *VelocityCounters) firstSlot(hash uint64) uint64 { return mixBits(hash) % d.sets * slotsPerSet }
 
-// subjectPayment is a payment from the view of one of its subjects.
+// subjectPayment is a payment as seen by one of its subjects.
 type subjectPayment struct {
 	now           int64
 	amount        int64
 	currency      uint32
 	counterparty  uint64        // hash of the counterparty; 0 for none
-	hash          uint64        // hash of payment and subject; 0 if it is not identified
+	hash          uint64        // hash of payment and subject; 0 if the payment cannot be identified
 	kind          risk.Kind     // kind of the subject
-	place         entryPosition // place of the entry with this hash
-	isUsual       bool          // the payment was not stopped, so it is a usual amount
+	place         entryPosition // position of hash in the payment table
+	isUsual       bool          // the payment was not stopped, so its amount counts as usual
 	unreadWindows uint8         // a bit for each window that no rule reads
 
-	// hasUnusualAmount is set for a payer if a rule about the amount asks to stop the payment.
+	// hasUnusualAmount is set for a payer if an amount-based rule advises stopping the payment.
 	hasUnusualAmount bool
 
 	hasID bool // the payment has a transaction id
 }
 
-// read sets the facts about a subject before this payment. If an earlier query has counted the
-// payment, read subtracts it, so that both queries get the same answer. It returns false if the
-// subject is not known.
+// read fills into with a subject's counters as they were before this payment. If an earlier query
+// has counted the payment, read subtracts it, so that both queries get the same answer. It returns
+// false if the subject is not known.
 func (d *VelocityCounters) read(hash uint64, s *subjectPayment, into *rules.Velocity) bool {
 	if s.place = (entryPosition{}); s.hash != 0 {
 		s.place = d.payments.find(s.hash, s.now, s.hasID)
@@ -214,7 +214,7 @@ func (sl *slot) read(s *subjectPayment, into *rules.Velocity) {
 	}
 }
 
-// setFactsFor writes the facts about the usual amounts before this payment to into.
+// setFactsFor stores the amount statistics, excluding this payment, in *into.
 func (h habit) setFactsFor(s *subjectPayment, into *rules.Velocity) {
 	if s.place.isCounted && s.place.entry&habitChangedBit != 0 {
 		h = h.remove(s.amount)
@@ -222,8 +222,8 @@ func (h habit) setFactsFor(s *subjectPayment, into *rules.Velocity) {
 	h.setFacts(s.amount, into)
 }
 
-// countedIn returns the bucket of a window in which the payment was counted before. It also returns
-// the bit of the counterparty, if that was new there.
+// countedIn returns the number of the bucket in which the payment was already counted. It also
+// returns the counterparty's bit if this payment added it to the bucket.
 func (s *subjectPayment) countedIn(window int) (bucket int64, party uint64) {
 	bucket = (s.now/tick - entryAge(s.place.entry, s.now)) / (bucketWidths[window] / tick)
 	if s.place.entry>>(1+window)&1 == 1 {
@@ -232,7 +232,7 @@ func (s *subjectPayment) countedIn(window int) (bucket int64, party uint64) {
 	return bucket, party
 }
 
-// addCapped returns the sum, or the largest number if the sum is too large.
+// addCapped returns a+b, capped at math.MaxInt64.
 func addCapped(a, b int64) int64 {
 	if a > math.MaxInt64-b {
 		return math.MaxInt64
@@ -240,7 +240,7 @@ func addCapped(a, b int64) int64 {
 	return a + b
 }
 
-// countPayment counts a payment for a subject, once.
+// countPayment counts a payment for a subject, unless it was already counted.
 func (d *VelocityCounters) countPayment(hash uint64, s *subjectPayment) {
 	place := d.payments.add(s.place, s.hash, s.now)
 	if place.isCounted {
@@ -266,15 +266,15 @@ func (d *VelocityCounters) countPayment(hash uint64, s *subjectPayment) {
 	if sl.kind != uint32(s.kind) {
 		atomic.StoreUint32(&sl.kind, uint32(s.kind))
 	}
-	what := sl.addPayment(s)
+	changeFlags := sl.addPayment(s)
 	atomic.StoreUint32(&sl.sequence, sequence+2)
 	d.changed.set(i)
-	place.finish(what, true)
+	place.finish(changeFlags, true)
 	d.payments.markSet(d.payments.setsWithAdditions, s.hash)
 }
 
 // updateUsual updates a payment that was counted before. The newest answer decides whether the
-// payment was stopped, and so whether it is a usual amount.
+// payment was stopped, and therefore whether its amount counts as usual.
 func (d *VelocityCounters) updateUsual(hash uint64, s *subjectPayment, at entryPosition) {
 	belongs := s.isUsual && s.amount > 0
 	if belongs == (at.entry&habitChangedBit != 0) || !atomic.CompareAndSwapUint64(at.word, at.entry, at.entry^habitChangedBit) {
@@ -304,9 +304,9 @@ func (d *VelocityCounters) updateUsual(hash uint64, s *subjectPayment, at entryP
 // noSlot means that no slot could be locked.
 const noSlot = math.MaxUint64
 
-// lockSlot finds the slot of a subject, or one for a new subject, and locks it. It returns the index of
-// the slot and its turn. To unlock the slot, the caller sets the turn to turn+2, or to turn if
-// nothing was changed.
+// lockSlot finds the slot of a subject, or one for a new subject, and locks it. It returns the
+// slot's index and its sequence number before locking. To unlock the slot, the caller stores
+// sequence+2, or sequence if nothing was changed.
 func (d *VelocityCounters) lockSlot(hash uint64) (place uint64, sequence uint32) {
 	first := d.firstSlot(hash)
 	set := d.slots[first : first+slotsPerSet]
@@ -349,9 +349,9 @@ func (d *VelocityCounters) removeIdle(sl *slot, now int64) {
 	atomic.StoreUint32(&sl.sequence, sequence+2)
 }
 
-// isContested reports whether another slot of a set has the subject, or is being written. In the
-// second case, another check may be adding the same subject there. The subject would have two
-// slots, and only one of them would be read.
+// isContested reports whether another slot in the set holds the subject or is locked. A locked slot
+// may be receiving the same subject from another check. The subject would then have two slots, and
+// only one of them would be read.
 func isContested(set []slot, taken *slot, hash uint64) bool {
 	for i := range set {
 		sl := &set[i]
@@ -384,8 +384,8 @@ func partyBit(party uint64) uint64 {
 	return 1 << (mixBits(party) % 64)
 }
 
-// addPayment adds a payment to a slot that the caller has locked. It returns the changes, as the entries
-// of payments have them.
+// addPayment adds a payment to a slot that the caller has locked. It returns the change flags to
+// store in the payment's [paymentTable] entry.
 func (sl *slot) addPayment(s *subjectPayment) (changed uint64) {
 	if s.now-sl.last > IdleMillis {
 		atomic.StoreUint64(&sl.usualCount, 0)
@@ -400,21 +400,21 @@ func (sl *slot) addPayment(s *subjectPayment) (changed uint64) {
 	party := partyBit(s.counterparty)
 	for w := range sl.windows {
 		number := s.now / bucketWidths[w]
-		at, one := &sl.windows[w][number%bucketsPerWindow], bucket{number: number}
+		at, old := &sl.windows[w][number%bucketsPerWindow], bucket{number: number}
 		if at.number == number {
-			one = *at
+			old = *at
 		} else {
 			atomic.StoreInt64(&at.number, number)
 		}
 		// Each store waits for the one before it, so values that stay the same are not stored.
-		atomic.StoreInt64(&at.count, one.count+1)
-		if amount := addCapped(one.amount, s.amount); at.amount != amount {
+		atomic.StoreInt64(&at.count, old.count+1)
+		if amount := addCapped(old.amount, s.amount); at.amount != amount {
 			atomic.StoreInt64(&at.amount, amount)
 		}
-		if parties := one.parties | party; at.parties != parties {
+		if parties := old.parties | party; at.parties != parties {
 			atomic.StoreUint64(&at.parties, parties)
 		}
-		if one.parties&party != party {
+		if old.parties&party != party {
 			changed |= 2 << w
 		}
 	}
@@ -427,7 +427,7 @@ func (sl *slot) addPayment(s *subjectPayment) (changed uint64) {
 
 // addUsual adds the amount to the usual amounts.
 func (sl *slot) addUsual(s *subjectPayment) {
-	if sl.currency != s.currency { // start again, because the usual amounts have one currency
+	if sl.currency != s.currency { // start over: usual amounts are tracked in only one currency
 		atomic.StoreUint32(&sl.currency, s.currency)
 		atomic.StoreUint64(&sl.usualCount, 0)
 	}
@@ -448,12 +448,12 @@ func (sl *slot) setHabit(h habit) {
 	atomic.StoreUint64(&sl.usualCount, h.count)
 }
 
-// estimateParties estimates the number of counterparties from their bits (linear counting). The error is
-// about a tenth for up to a hundred counterparties.
+// estimateParties estimates the number of counterparties from their bits (linear counting). The
+// error is about 10% for up to a hundred counterparties.
 func estimateParties(set uint64) int64 { return partyEstimates[bits.OnesCount64(set)] }
 
-// partyEstimates has -64·ln(zeros/64) for each number of ones. If all 64 bits are set, the true number
-// can be any higher one.
+// partyEstimates maps the number of set bits to -64·ln(zeros/64). If all 64 bits are set, the true
+// count may be arbitrarily high.
 var partyEstimates = [65]int64{
 	0, 1, 2, 3, 4, 5, 6, 7, 9, 10, 11, 12, 13, 15, 16, 17,
 	18, 20, 21, 23, 24, 25, 27, 28, 30, 32, 33, 35, 37, 39, 40, 42,

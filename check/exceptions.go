@@ -20,12 +20,12 @@ type Exception struct {
 	Advice  risk.Advice // 0 if the change removed the override
 	Expires int64       // Unix milliseconds, like all times here
 	Comment string
-	// Reporter is set if the exception is tied to a listing (a blacklist entry), and identifies the
-	// institution that reported it. A tied exception applies only until the listing ends, and can
-	// only make the advice stricter.
+	// Reporter is set if the exception is tied to a listing, and identifies the institution that
+	// reported the listing. A tied exception applies only until the listing ends, and can only make
+	// the advice stricter.
 	//
 	// If Reporter is zero, the exception replaces the advice of all listings, except that it cannot
-	// lift a deny that comes from a public authority's listing.
+	// override "deny" advice that comes from a public authority's listing.
 	Reporter risk.ID
 	// Leaf is a ledger index at which the tied listing was current, or zero if unknown. A listing
 	// that was first reported after Leaf is a different listing.
@@ -35,8 +35,8 @@ type Exception struct {
 	// changed twice, the later change wins. The higher By breaks a tie.
 	Changed int64
 	By      uint64
-	// Keep is a deadline. The change must be stored until then, even if the exception has ended. The
-	// stored change is needed to override older changes from nodes that were offline.
+	// Keep is the time until which the change must be stored, even if the exception has ended. This
+	// lets it supersede older changes from nodes that were offline.
 	Keep int64
 }
 
@@ -68,8 +68,8 @@ func (e *Exception) hasCurrentListing(list []risk.ListingDetail, now int64) bool
 	})
 }
 
-// isNewer reports whether e supersedes old. Exceptions from the first release have no timestamp, so
-// among them the stricter advice wins.
+// isNewer reports whether e supersedes old. Exceptions written by risknet's first release have no
+// timestamp, so among them the stricter advice wins.
 func (e *Exception) isNewer(old *Exception) bool {
 	return cmp.Or(cmp.Compare(e.Changed, old.Changed), cmp.Compare(e.By, old.By), cmp.Compare(e.Advice, old.Advice),
 		cmp.Compare(e.Expires, old.Expires), cmp.Compare(e.Comment, old.Comment)) > 0
@@ -210,7 +210,7 @@ func (x *Exceptions) With(now int64, changes []ExceptionChange) (*Exceptions, []
 	return &next, applied
 }
 
-// add adds rows to a set that no other goroutine reads yet.
+// add inserts rows. The set must not be shared with other goroutines yet.
 func (x *Exceptions) add(now int64, rows []exceptionRow) {
 	// If rows contains a key twice, sort the newest change first, so that CompactFunc keeps it.
 	slices.SortFunc(rows, func(a, b exceptionRow) int {
@@ -237,7 +237,7 @@ func (x *Exceptions) add(now int64, rows []exceptionRow) {
 	x.addToFilter(rows)
 }
 
-// minRowsToFold is the length that recentRows must exceed before a change merges it into baseRows.
+// A change merges recentRows into baseRows only if recentRows is longer than minRowsToFold.
 const minRowsToFold = 1024
 
 // merge merges a short sorted list of new rows into a long sorted list of old rows. If a key is in

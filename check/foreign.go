@@ -10,8 +10,8 @@ import (
 type ForeignDetails struct {
 	// OnError is the advice that the active rule set prescribes if a rule fails.
 	OnError risk.Advice
-	// Unlisted holds reasons, not subjects. They are the reasons that the rules would return if no subject
-	// were listed. It is filled only if a subject is listed.
+	// Unlisted holds the reasons that the rules would return if all listings were ignored. It is
+	// empty unless a subject is listed.
 	Unlisted []risk.Reason
 	// Standing holds the subjects' current listings, even those that are suspended or not shared
 	// for the query's purpose.

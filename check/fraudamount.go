@@ -15,8 +15,8 @@ type PassedPayment struct {
 	Currency string
 }
 
-// SetFraud removes a fraudulent payment's amount from the payer's habit. Otherwise each fraud that
-// passes would make the next one look more normal. If isFraud is false, SetFraud reverts an earlier
+// SetFraud removes a fraudulent payment's amount from the payer's habit. Otherwise each successful
+// fraud would make the next one look more normal. If isFraud is false, SetFraud reverts an earlier
 // call and adds the amount back. Call it only when a payment's status changes, because every call
 // adjusts the habit.
 //
@@ -53,9 +53,9 @@ func (d *VelocityCounters) SetFraud(subject *Subject, p PassedPayment, isFraud b
 	d.changed.set(i)
 }
 
-// mayContain reports whether amount could have been added to h. It may never have been added, for
-// example if the node lost the payer's data after the payment. Removing it anyway would make the
-// mean or the variance far too small.
+// mayContain reports whether amount could have been added to h. The amount can be missing, for
+// example if the node lost the payer's data after the payment. Removing a missing amount would make
+// the mean or the variance far too small.
 func (h habit) mayContain(amount int64) bool {
 	const tolerance = 1.001 // habitEntry stores rounded values
 	count, difference := float64(h.count), float64(amount)-h.mean

@@ -25,7 +25,7 @@ func (h habit) add(amount int64) habit {
 	return h
 }
 
-// remove undoes an earlier add of amount. It need not have been the most recent one.
+// remove undoes an earlier add of amount. The amount need not be the most recently added.
 func (h habit) remove(amount int64) habit {
 	if h.count <= 1 {
 		return habit{}

@@ -64,8 +64,8 @@ type habitSet struct {
 //	amounts  mean and sum of squared differences, each as a float32. The lowest 7 bits hold the
 //	         upper half of the signs instead, so the sum is accurate to five digits
 //
-// The signs count the payer's recent payments that suggest a stolen card. They consist of two bitmaps with
-// one bit per day.
+// A sign is a recent payment that suggests a stolen card. Signs are stored in two bitmaps with one
+// bit per day.
 type habitEntry struct{ hash, state, amounts uint64 }
 
 const (
@@ -132,8 +132,8 @@ func (e habitEntry) withSigns(s signs) habitEntry {
 
 func (e habitEntry) currency() uint32 { return unpackCurrency(uint32(e.state)) }
 
-// withLongerHistory returns e with the habit of older, if older covers more payments in the same
-// currency. Two entries for one subject arise if lock contention kept a check from finding the
+// withLongerHistory returns e, but uses the older entry's habit if it covers more payments in the
+// same currency. A subject can get a second entry if lock contention kept a check from finding the
 // first.
 func (e habitEntry) withLongerHistory(older habitEntry) habitEntry {
 	if older.count() > e.count() && older.currency() == e.currency() {
@@ -161,8 +161,8 @@ func (d *VelocityCounters) SetMaxHabits(subjects int) {
 	d.habits.current.Store(d.habits.newSets(min(d.habits.limit, max(minHabitSets, len(d.slots)/slotsPerSet))))
 }
 
-// HabitCapacity returns the largest argument for SetMaxHabits that keeps d within the given number of
-// bytes. The result is at least the number of slots.
+// HabitCapacity returns the largest argument for SetMaxHabits that keeps total memory use within
+// the given number of bytes. The result is at least the number of slots.
 func (d *VelocityCounters) HabitCapacity(bytes uint64) int {
 	usedBytes := uint64(len(d.slots))*BytesPerSubject + uint64(len(d.payments.entries))*8
 	return max(len(d.slots), int((bytes-min(bytes, usedBytes))/BytesPerHabit))
@@ -334,7 +334,7 @@ func (s *habitSet) store(i int, e habitEntry) {
 	atomic.StoreUint64(&s.amounts[i], e.amounts)
 }
 
-// Values for the onConflict parameter of [habitSets.put]. They say what to do if the subject
+// Values for the onConflict parameter of [habitSets.put]. They specify what to do if the subject
 // already has an entry.
 const (
 	keepExisting      = iota

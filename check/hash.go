@@ -8,15 +8,15 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// hasher computes the 64-bit fingerprint of a key. Its secret numbers come from a seed of this
-// process, so nobody outside can search for tokens with the same fingerprint. For the same reason,
-// the filter is built at each start and never stored, because the seed would then be on disk.
+// hasher computes the 64-bit fingerprint of a key. Its coefficients are derived from a secret
+// per-process seed, so an attacker cannot search for colliding tokens. Storing the filter would
+// require writing the seed to disk, so the filter is rebuilt at each start.
 //
-// The method is multilinear hashing: the upper half of a sum of products with secret numbers of 128
-// bits. For any two keys that somebody chooses without these numbers, the probability of the same
-// fingerprint is 2^-64 (Lemire and Kaser, Strongly Universal String Hashing is Fast, The Computer
-// Journal 57(11), 2014). A last reversible step distributes similar keys over the buckets. All this
-// takes a fifth of the time of maphash for 17 bytes.
+// The method is multilinear hashing: multiply each part of the key by a secret 128-bit coefficient,
+// add the products, and use the upper 64 bits. Two keys chosen without knowledge of the
+// coefficients collide with probability 2^-64 (Lemire and Kaser, Strongly Universal String Hashing
+// is Fast, The Computer Journal 57(11), 2014). A final, reversible mixing step spreads similar keys
+// over the buckets. For a 17-byte key, this method is five times as fast as maphash.
 type hasher struct{ kind, left, right, plus uint128 }
 
 type uint128 struct{ high, low uint64 }
@@ -42,7 +42,8 @@ func newHasher(seed maphash.Seed) hasher {
 
 func (h *hasher) fingerprint(k Key) uint64 { return h.fingerprintOf(k.Kind, &k.Token) }
 
-// fingerprintOf is fingerprint without a Key, because to copy a token takes longer than to hash it.
+// fingerprintOf is like fingerprint, but takes a pointer because copying a token is slower than
+// hashing it.
 func (h *hasher) fingerprintOf(kind risk.Kind, token *risk.Token) uint64 {
 	sum := h.left.times(binary.LittleEndian.Uint64(token[:8])).
 		add(h.right.times(binary.LittleEndian.Uint64(token[8:]))).

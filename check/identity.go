@@ -134,7 +134,7 @@ func (c *Checker) SetIdentityChecks(set *Exceptions) {
 	})
 }
 
-// applyIdentityCheck lowers the advice step_up if the payer has already passed an identity check.
+// applyIdentityCheck relaxes step_up advice if the payer has already passed an identity check.
 // Callers skip it for other advice, because the lookup is slow.
 func (w *workspace) applyIdentityCheck(q *Query) {
 	if w.view.identities.filter == nil || q.Foreign != nil || w.verdict.Stale {
@@ -192,8 +192,8 @@ func allowsIdentityCheck(r *risk.Reason) bool {
 	return true // a listing or a rule
 }
 
-// identityCheck combines the identity checks of all of a payer's identifiers. It holds their
-// earliest leaf and expiry.
+// identityCheck combines the identity checks of all of a payer's identifiers. It holds the lowest
+// ledger index and the earliest expiry among them.
 type identityCheck struct {
 	subject int    // index of an identifier of the payer
 	leaf    uint64 // the last ledger index at the time of the identity check
@@ -250,8 +250,8 @@ func (w *workspace) findIdentityCheckOn(scope identityScope, payer, device *Subj
 	return nil
 }
 
-// isPlaceholder reports whether a subject is a placeholder, a dummy value that many people share,
-// such as an e-mail address that means "none".
+// isPlaceholder reports whether a subject is a dummy value that many people share, such as an
+// e-mail address that means "none".
 func (w *workspace) isPlaceholder(q *Query, subject int) bool {
 	for i := range q.Subjects[subject].Asked {
 		if q.Subjects[subject].Asked[i].Kind == q.Subjects[subject].Kind && w.checker.isPlaceholder(q, subject, i) {

@@ -8,15 +8,15 @@ import (
 	"github.com/bits-and-blooms/bloom/v3"
 )
 
-// All bits of one key are in one block of the bloom filter, and a block is one cache line. So a
-// look-up costs one access to memory, and not several as in an ordinary bloom filter of 10 million
-// keys. The price is 15 bits for each key instead of 13.8, for a false-positive rate of 0.14%
-// (measured with 200,000 keys). Keys that pass are only looked up among the fingerprints. An index
-// takes 12 bytes for each key.
+// The Bloom filter is divided into blocks of one cache line, and all bits of a key are in the same
+// block. A lookup therefore costs one memory access, where an ordinary Bloom filter with 10 million
+// keys needs several. In exchange, a false-positive rate of 0.14% requires 15 bits per key instead
+// of 13.8 (measured with 200,000 keys). A false positive costs only a search of the sorted
+// fingerprints. The whole index uses 12 bytes per key.
 const (
 	blockBits  = 512
 	keyBits    = 15
-	bitsPerKey = 7 // each takes 9 bits of a 64-bit hash
+	bitsPerKey = 7 // bits set per key; each position uses 9 bits of a 64-bit hash
 )
 
 // entry is a listed key in an index.
@@ -25,8 +25,8 @@ type entry struct {
 	sum         ListingChecksum
 }
 
-// sortEntries sorts entries. Keys with the same fingerprint become one entry. Its sum is 0, which
-// means unknown, unless the sums are equal.
+// sortEntries sorts entries and merges those with the same fingerprint. If their checksums differ,
+// the merged entry's checksum is 0, which means unknown.
 func sortEntries(list []entry) []entry {
 	slices.SortFunc(list, func(a, b entry) int { return cmp.Compare(a.fingerprint, b.fingerprint) })
 	kept := list[:0]
@@ -41,31 +41,30 @@ func sortEntries(list []entry) []entry {
 	return kept
 }
 
-// index is a set of fingerprints: a bloom filter for a quick answer in most cases, and the sorted
-// fingerprints with the sums of their keys. It never changes once it is shared.
+// index is a set of fingerprints, each with the checksum of its key's listings. A Bloom filter
+// answers most lookups, and the rest search a sorted slice. It never changes once it is shared.
 type index struct {
 	bloom  *bloom.BloomFilter
 	blocks uint64
 
-	fingerprints []uint64          // sorted, each once
-	sums         []ListingChecksum // of the fingerprints, in the same order
-	bucketStarts []uint32          // index of the first fingerprint of each bucket, and the end
-	shift        uint              // the highest 64-shift bits of a fingerprint are its bucket
+	fingerprints []uint64          // sorted and unique
+	sums         []ListingChecksum // sums[i] belongs to fingerprints[i]
+	bucketStarts []uint32          // start of each bucket in fingerprints, then len(fingerprints)
+	shift        uint              // a fingerprint's bucket is fingerprint >> shift
 
-	readCount int  // number of fingerprints that the last build has read; see updateBase
-	isUnknown bool // the set was not read yet, so it may have any key
+	readCount int  // number of fingerprints at the last full build; see updateBase
+	isUnknown bool // not built yet, so any key may be present
 }
 
-// unknownIndex returns the index of a set that was not read yet.
+// unknownIndex returns a placeholder that matches every key until the real index is built.
 func unknownIndex() *index {
 	x := newIndex(nil, bloomBlocks(0))
 	x.isUnknown = true
 	return x
 }
 
-// bloomBlocks returns the number of blocks of the bloom filter for n keys. It is the same for all n
-// up to the next power of two, so that a growing set can often copy the bits of the previous
-// filter.
+// bloomBlocks returns the number of Bloom filter blocks for n keys. It rounds n up to a power of
+// two, so that a growing set can often copy the bits of the previous filter.
 func bloomBlocks(n int) uint64 {
 	return max(1, uint64(1)<<bits.Len64(uint64(max(0, n-1)))*keyBits/blockBits)
 }
@@ -83,7 +82,7 @@ func emptyIndex(blocks uint64) *index {
 	return &index{blocks: blocks, bloom: bloom.New(uint(blocks*blockBits), bitsPerKey)}
 }
 
-// appendEntries adds sorted entries that come after all present ones.
+// appendEntries adds sorted entries, which must all sort after the existing entries.
 func (x *index) appendEntries(list []entry) {
 	for _, e := range list {
 		x.fingerprints, x.sums = append(x.fingerprints, e.fingerprint), append(x.sums, e.sum)
@@ -91,8 +90,8 @@ func (x *index) appendEntries(list []entry) {
 	}
 }
 
-// with returns the set with more entries, which must be sorted. They replace entries with the same
-// fingerprints.
+// with returns an index that also contains the given entries, which must be sorted. They replace
+// existing entries that have the same fingerprints.
 func (x *index) with(more []entry) *index {
 	if len(more) == 0 {
 		return x
@@ -137,8 +136,8 @@ func (x *index) entries() []entry {
 	return list
 }
 
-// locations computes the bits of a fingerprint in the bloom filter. Its highest bits choose the
-// block, and a second hash of all its bits chooses the places in the block.
+// locations computes a fingerprint's bit positions in the Bloom filter. The fingerprint's highest
+// bits select the block, and a second hash selects the positions within the block.
 func (x *index) locations(p uint64, at *[bitsPerKey]uint64) {
 	block, _ := bits.Mul64(p, x.blocks)
 	h := (p ^ p>>32) * 0x9e3779b97f4a7c15
@@ -149,7 +148,7 @@ func (x *index) locations(p uint64, at *[bitsPerKey]uint64) {
 	}
 }
 
-// markAll makes a new bloom filter.
+// markAll rebuilds the Bloom filter from the given fingerprints.
 func (x *index) markAll(fingerprints []uint64) {
 	x.bloom = bloom.New(uint(x.blocks*blockBits), bitsPerKey)
 	for _, p := range fingerprints {
@@ -166,8 +165,8 @@ func (x *index) mark(p uint64) {
 	}
 }
 
-// keysPerBucket is the maximum average number of fingerprints in a bucket. They take a few cache
-// lines, and a search reads three of them.
+// keysPerBucket is an upper bound on the average bucket size. A bucket spans a few cache lines, and
+// a search reads three of those lines.
 const keysPerBucket = 64
 
 // buildBuckets divides the sorted fingerprints into buckets.
@@ -188,7 +187,8 @@ func (x *index) buildBuckets() {
 	}
 }
 
-// mayContain asks the bloom filter. It returns false if the set does not have the fingerprint.
+// mayContain tests the Bloom filter. A false result means that the fingerprint is definitely
+// absent.
 func (x *index) mayContain(p uint64) bool {
 	if len(x.fingerprints) == 0 {
 		return x.isUnknown
@@ -213,8 +213,8 @@ func (x *index) bloomMayContain(p uint64) bool {
 	return x.bloom.TestLocations(at[:])
 }
 
-// find looks up a fingerprint and returns the sum of its key. A set that was not read yet has every
-// fingerprint, with an unknown sum.
+// find looks up a fingerprint and returns its checksum. An index that is not built yet matches
+// every fingerprint and returns 0, the unknown checksum.
 func (x *index) find(p uint64) (ListingChecksum, bool) {
 	if x.isUnknown {
 		return 0, true
@@ -228,7 +228,7 @@ func (x *index) find(p uint64) (ListingChecksum, bool) {
 	return x.sums[int(from)+at], true
 }
 
-// size returns the size of the set in memory.
+// size returns the index's memory use in bytes.
 func (x *index) size() int {
 	return int(x.blocks*blockBits/8) + 10*len(x.fingerprints) + 4*len(x.bucketStarts)
 }

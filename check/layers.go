@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// layer holds changes to the set of listed keys. A key is a hashed identifier with its kind, and it
-// counts as listed here if it has any listing, on any list and in any state.
+// layer holds changes to the set of listed keys. A key is a hashed identifier with its kind. Here,
+// a key is "listed" if it has at least one listing, regardless of the list or the listing's state.
 //
 // For an added key, the layer stores only a fingerprint (a short hash) and a checksum. A removed
 // key is stored in full, because two keys can share a fingerprint, and removing the fingerprint
@@ -26,8 +26,8 @@ func (l *layer) isRemoved(k Key) bool {
 	return found
 }
 
-// with returns a layer that has the changes of l and the given ones. It does not modify l. Each key
-// in listed comes with the checksum of its listings. No key may be in both lists.
+// with returns a layer that combines l with the given changes. It does not modify l. Each key in
+// listed comes with the checksum of its listings. No key may be in both lists.
 func (l *layer) with(h hasher, listed []KeySum, unlisted []Key) *layer {
 	if len(listed) == 0 && len(unlisted) == 0 {
 		return l
@@ -81,7 +81,7 @@ func compareKeys(a, b Key) int {
 // store.
 type filter struct {
 	recent *layer // the newest changes
-	frozen *layer // changes from before the running rebuild, or nil
+	frozen *layer // changes made before the current rebuild began, or nil
 	base   *index
 }
 

@@ -11,17 +11,18 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// members is a cache of listed tokens. It is for callers that only ask whether a subject is listed.
-// Reading the listings takes ten times as long as the rest of such a check. The cache has only
-// positive answers. The filter answers for tokens that are not listed.
+// members caches listed tokens for membership queries, which ask only whether a subject is listed.
+// Reading the listings takes ten times as long as the rest of such a query. Only positive answers
+// are cached, because the filter already rules out unlisted tokens.
 //
-// An entry has the step of the view that it comes from. It is valid until a later batch touches its
-// token. A batch marks the places of its tokens before its view is in use. So a goroutine that
-// reads this view, or a later one, sees the mark. All words are atomic. If a goroutine reads a tag
-// and an entry of different writes, they do not match and are ignored.
+// Each batch or reset increments a counter called the step. An entry records the step of its view,
+// and is valid until a later batch touches its token. A batch invalidates entries before its view
+// is published, so readers of that view never use outdated entries. All fields are accessed
+// atomically. A tag and an entry from different writes do not match, so a torn read is a cache
+// miss.
 type members struct {
 	size      int           // number of pairs; a power of two, or zero
-	pairs     []pair        // see allocate; most nodes never need it
+	pairs     []pair        // allocated on first use; most nodes never need the cache
 	steps     atomic.Uint64 // number of batches and resets
 	minStep   atomic.Uint64 // entries of earlier steps are not valid
 	count     atomic.Int64
@@ -34,9 +35,8 @@ type pair struct {
 	ways    [2]struct{ tag, entry atomic.Uint64 }
 }
 
-// An entry has a step in the lower 40 bits. The upper bits have the time until which the token is
-// listed, in units of 1,024 s since 1970. It is rounded down, so the listings are read again a
-// little early.
+// An entry stores a step in its lower 40 bits. The upper bits store the listing's expiry time, in
+// units of 1,024 s since 1970. The time is rounded down, so the entry expires slightly early.
 const (
 	stepBits   = 40
 	unitMillis = 1_024_000
@@ -49,8 +49,8 @@ func newMembers(count int) *members {
 	return &members{size: 1 << bits.Len(uint(count-1)/2)}
 }
 
-// allocate allocates the memory of the cache when it is used for the first time. After allocated is
-// true, any goroutine can read pairs.
+// allocate creates the cache's table on first use. Once m.allocated is true, any goroutine may read
+// m.pairs.
 func (m *members) allocate() {
 	if !m.allocated.Load() {
 		m.once.Do(func() {
@@ -62,14 +62,14 @@ func (m *members) allocate() {
 
 func tagOf(fingerprint, entry uint64) uint64 { return fingerprint ^ entry*0x9e3779b97f4a7c15 }
 
-// at returns the two pairs where a token may be. With one pair, a tenth of the tokens would replace
-// each other in a cache that is half empty. With two, hardly any do.
+// at returns the two pairs where a token may be. With only one candidate pair, a tenth of the
+// tokens would evict each other even in a half-empty cache. With two, evictions are rare.
 func (m *members) at(fingerprint uint64) [2]*pair {
 	last := uint64(len(m.pairs) - 1)
 	return [2]*pair{&m.pairs[fingerprint&last], &m.pairs[fingerprint>>32&last]}
 }
 
-// has reports whether the cache has a valid entry for a token at a time.
+// has reports whether the cache has a valid entry for a token at time now.
 func (m *members) has(fingerprint uint64, now int64) bool {
 	if len(m.pairs) == 0 {
 		return false
@@ -86,7 +86,7 @@ func (m *members) has(fingerprint uint64, now int64) bool {
 	return false
 }
 
-// add records that a token is listed until a time, according to the view of a step.
+// add records that a token is listed until the given time. step identifies the view that was read.
 func (m *members) add(fingerprint uint64, step uint64, until int64) {
 	if len(m.pairs) == 0 || until < unitMillis {
 		return
@@ -112,9 +112,9 @@ func (m *members) add(fingerprint uint64, step uint64, until int64) {
 	way.tag.Store(tagOf(fingerprint, entry))
 }
 
-// invalidate begins the step of a batch and marks its tokens. Before the first question there is nothing
-// to mark, so it makes all entries invalid instead. Otherwise, a first question that comes
-// meanwhile could record an answer from an older view.
+// invalidate begins a new step and invalidates the entries for a batch's tokens. If the cache is
+// not allocated yet, it invalidates all earlier steps instead. Otherwise a concurrent first query
+// could cache an answer from an older view.
 func (m *members) invalidate(h hasher, b *Batch) (step uint64) {
 	if !m.allocated.Load() {
 		return m.invalidateAll()
@@ -132,7 +132,7 @@ func (m *members) invalidate(h hasher, b *Batch) (step uint64) {
 	return step
 }
 
-// invalidateAll begins a new step and makes all entries invalid.
+// invalidateAll begins a new step and invalidates all entries.
 func (m *members) invalidateAll() (step uint64) {
 	step = m.steps.Add(1)
 	for old := m.minStep.Load(); old < step && !m.minStep.CompareAndSwap(old, step); {
@@ -143,7 +143,7 @@ func (m *members) invalidateAll() (step uint64) {
 
 // Member reports whether one of a query's subjects has a listing in force, other than as a victim.
 // [Checker.Review] does the same and returns the reasons. If the view is stale, a negative answer
-// does not count.
+// is unreliable.
 func (c *Checker) Member(q *Query, v *risk.Verdict) (listed, stale bool, err error) {
 	if q.Payment.Purpose != 0 && q.Payment.Purpose != risk.PurposeScreening {
 		err := c.Review(q, v)
@@ -154,43 +154,43 @@ func (c *Checker) Member(q *Query, v *risk.Verdict) (listed, stale bool, err err
 		return false, false, ErrEmpty
 	}
 	c.members.allocate()
-	at, sure := max(now.UnixMilli(), view.Time), true
+	at, surelyUnlisted := max(now.UnixMilli(), view.Time), true
 	for i := range q.Subjects {
 		for j := range q.Subjects[i].Asked {
 			key := Key{q.Subjects[i].Asked[j].Kind, q.Subjects[i].Asked[j].Token}
 			fingerprint := c.hasher.fingerprint(key)
 			if !view.filter.mayContain(fingerprint) {
-				continue // most questions end here, after one read of memory
+				continue // most lookups end here, after one memory access
 			}
 			if c.members.has(fingerprint, at) && !c.isPlaceholder(q, i, j) {
 				return true, false, nil
 			}
 			if known, _ := view.filter.lookup(fingerprint, key); known == hit {
-				sure = false
+				surelyUnlisted = false
 			}
 		}
 	}
-	if sure {
+	if surelyUnlisted {
 		return false, c.ageAt(now) > c.config.MaxAge, nil
 	}
 	return c.findMember(q, v)
 }
 
-// TokenStatus is the answer of [Checker.LookupTokens] about a token.
+// TokenStatus is the result of [Checker.LookupTokens] for one token.
 type TokenStatus uint8
 
 const (
 	Unlisted     TokenStatus = iota // no listing in force
-	Undetermined                    // there may be one: call Member
+	Undetermined                    // possibly listed; call Member to find out
 	Listed                          // a listing in force
 )
 
-// recalledAtOnce is the number of tokens whose memory is loaded at the same time. A cache miss
-// costs as much as the rest of a lookup.
+// lookupBatchSize is the number of tokens looked up together, so that their CPU cache misses
+// overlap. One miss costs as much as the rest of a lookup.
 const recalledAtOnce = 32
 
-// LookupTokens looks up many tokens in one view, without reading listings. known gets the answer for each
-// token. If the view is stale, Unlisted does not count.
+// LookupTokens looks up many tokens in one view, without reading listings. It stores the status of
+// asked[i] in known[i]. If the view is stale, Unlisted is unreliable.
 func (c *Checker) LookupTokens(asked []risk.TokenLookup, known []TokenStatus) (stale bool, err error) {
 	view, now := c.Load(), c.config.Now()
 	if view.source == nil {
@@ -244,9 +244,9 @@ func (c *Checker) findMember(q *Query, v *risk.Verdict) (listed, stale bool, err
 	return isMember(v), v.Stale, nil
 }
 
-// isMember reports whether a verdict has a listing of somebody who is not a victim. Callers refuse
-// members, and a victim must not be refused. A damaged listing counts, because it may name a
-// suspect.
+// isMember reports whether a verdict includes a listing for someone other than a victim. Victims
+// are excluded because callers reject a subject if the result is true. A damaged listing counts,
+// because it may refer to a suspect.
 func isMember(v *risk.Verdict) bool {
 	return slices.ContainsFunc(v.Reasons, func(r risk.Reason) bool {
 		return r.Rule == risk.ReasonDamage || r.Rule == "" && r.Part != risk.CaseRoleVictim
@@ -254,17 +254,16 @@ func isMember(v *risk.Verdict) bool {
 }
 
 const (
-	// After each warmAtOnce tokens, Warm waits for the next tick of warmPause, so that checks get
-	// the processor.
+	// Warm processes at most warmBatchSize tokens per warmPause, to leave CPU time for checks.
 	warmAtOnce = 256
 	warmPause  = 15 * time.Millisecond
-	// warmEvery is the time after which Warm looks for work again.
+	// warmEvery is how often Warm polls for work.
 	warmEvery = time.Second
 )
 
 // Warm fills the cache with listed tokens before callers ask for them. It starts after the first
-// question about members, and again after each build of the filter, because many listings have
-// changed then. It runs until ctx ends.
+// membership query, and repeats after each filter rebuild, because a rebuild means that many
+// listings have changed. It runs until ctx is done.
 func (c *Checker) Warm(ctx context.Context) {
 	tick := time.NewTicker(warmEvery)
 	defer tick.Stop()
@@ -282,9 +281,10 @@ func (c *Checker) Warm(ctx context.Context) {
 	}
 }
 
-// warm reads the listings of all tokens once, while the cache has space.
+// warm reads the listings of all tokens once. It skips the remaining tokens when the cache is
+// nearly full.
 func (c *Checker) warm(ctx context.Context) error {
-	view, looked := c.Load(), 0
+	view, lookups := c.Load(), 0
 	if view.source == nil {
 		return ErrEmpty
 	}
@@ -295,7 +295,7 @@ func (c *Checker) warm(ctx context.Context) error {
 		if c.members.has(c.hasher.fingerprint(t.Key), c.config.Now().UnixMilli()) || int(c.members.count.Load()) > len(c.members.pairs)*3/2 {
 			return nil
 		}
-		if looked++; looked%warmAtOnce == 0 {
+		if lookups++; lookups%warmAtOnce == 0 {
 			select {
 			case <-pause.C:
 			case <-ctx.Done():

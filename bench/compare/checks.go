@@ -25,8 +25,9 @@ func (n *network) sampleAnswer(ctx context.Context) ([]byte, error) {
 }
 
 // checkTrials returns the benchmarks of payment checks over gRPC with TLS. Each check has six
-// unlisted subjects, and the node has 100 rules. In a row, least and most are limits for the node's
-// result, and reach is the minimum ratio of that result to the echo server's.
+// unlisted subjects, and the node has 100 rules. The fields least and most are the lower and upper
+// limits for the node's result. The field reach is the minimum ratio of that result to the echo
+// server's.
 func (n *network) checkTrials(opts options) []trial {
 	streamLatency := row{name: "stream-p99", what: "the same, p99 of a message", peer: echoPeerName, unit: "ms", most: 5}
 	return []trial{
@@ -38,7 +39,7 @@ func (n *network) checkTrials(opts options) []trial {
 	}
 }
 
-// checkLoads has the load generator's settings, by the name of the report row.
+// checkLoads maps the name of a report row to the load generator's settings.
 var checkLoads = map[string]client.Load{
 	"unary": {Mode: "unary"}, "stream": {Mode: "stream", Callers: 16}, "batch": {Mode: "batch"}, "raw": {Mode: "batch", Raw: true},
 }
@@ -46,8 +47,8 @@ var checkLoads = map[string]client.Load{
 const echoPeerName = "a bare gRPC echo"
 
 // checkTrial returns a benchmark that sends the same load first to an echo server and then to the
-// node. It measures checks per second for the row throughput, and the 99th percentile of a
-// message's round trip for the optional row latency.
+// node. The throughput row reports checks per second. The optional latency row reports the 99th
+// percentile of a message's round-trip time.
 func (n *network) checkTrial(opts options, baseLoad client.Load, throughput row, latency ...row) trial {
 	throughput.peer, throughput.unit = echoPeerName, "checks/s"
 	baseLoad.Duration, baseLoad.Subjects = opts.runDuration, subjectsPerCheck

@@ -23,9 +23,9 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// echo is the baseline for the benchmarks of checks: a bare gRPC server that returns one fixed
-// answer to every check. It uses the same TLS, messages and generated code as a node. Like a node,
-// it runs in its own process.
+// echo is the baseline for the check benchmarks: a bare gRPC server that returns one fixed answer
+// to every check. It uses the same TLS, messages and generated code as a node. Like a node, it runs
+// in its own process.
 type echo struct {
 	listen, certFile, keyFile, caFile, answerFile string
 	json                                          bool // serve JSON over HTTPS instead; see serveJSON
@@ -33,12 +33,12 @@ type echo struct {
 
 func echoFlags() *echo {
 	e := &echo{}
-	flag.StringVar(&e.listen, "echo", "", "be the echo server at this address")
-	flag.StringVar(&e.certFile, "cert", "", "its certificate")
-	flag.StringVar(&e.keyFile, "key", "", "its key")
-	flag.StringVar(&e.caFile, "ca", "", "the CA of its callers")
-	flag.StringVar(&e.answerFile, "answer", "", "file of the answer to each check")
-	flag.BoolVar(&e.json, "json", false, "answer JSON over HTTPS")
+	flag.StringVar(&e.listen, "echo", "", "run as the echo server at this address")
+	flag.StringVar(&e.certFile, "cert", "", "certificate file of the echo server")
+	flag.StringVar(&e.keyFile, "key", "", "private key file of the echo server")
+	flag.StringVar(&e.caFile, "ca", "", "CA file that the echo server uses to verify clients")
+	flag.StringVar(&e.answerFile, "answer", "", "file containing the echo server's fixed answer")
+	flag.BoolVar(&e.json, "json", false, "make the echo server use JSON over HTTPS instead of gRPC")
 	return e
 }
 
@@ -129,7 +129,7 @@ func (c codec) Unmarshal(data mem.BufferSlice, v any) error {
 }
 
 // startEcho starts a copy of this program as an echo server, and waits up to five seconds for it to
-// listen. The server uses the first node's certificate and a real answer of that node.
+// listen. The server uses the first node's certificate and replays a real answer from that node.
 func (n *network) startEcho(ctx context.Context, extraArgs ...string) (address string, stop func(), err error) {
 	answer, err := n.sampleAnswer(ctx)
 	if err != nil {
@@ -169,5 +169,5 @@ func (n *network) startEcho(ctx context.Context, extraArgs ...string) (address s
 		time.Sleep(50 * time.Millisecond)
 	}
 	stop()
-	return "", nil, fmt.Errorf("the echo server at %s does not come up", address)
+	return "", nil, fmt.Errorf("the echo server at %s failed to start", address)
 }

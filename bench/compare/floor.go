@@ -6,9 +6,9 @@ import (
 	"strconv"
 )
 
-// floorTrial measures a lower bound for the benchmark "import-1m", which imports a million listings
-// (blacklist entries). It only writes records of the same size to three Badger databases.
-// A listing needs two records: the listing itself, and an entry in the index of tokens.
+// floorTrial measures a lower bound for the benchmark "import-1m", which imports a million
+// listings. The trial only writes records of the same size to three Badger databases. A listing
+// needs two records: the listing itself, and an entry in the token index.
 func floorTrial(o options) trial {
 	const twoRecords, oneRecord = "import-1m-floor", "import-1m-floor-one"
 	return trial{rows: []row{

@@ -9,8 +9,8 @@
 //	benchstat -col program both.txt
 //
 // The command builds risknet, starts networks in temporary directories, and removes them at the
-// end. If a row needs Redis and the command runs as root, it installs Redis with apt-get. If that
-// is not possible, the report says so.
+// end. If a row needs Redis and the command runs as root, it installs Redis with apt-get. If Redis
+// is unavailable, the report marks the row as not measured.
 //
 // All rows together take about an hour, 20 GB of disk space and 12 GB of memory. With --rows, only
 // the named rows are measured, and the report keeps the latest figures of the other rows.
@@ -32,24 +32,24 @@ type options struct {
 	runCount           int
 	runDuration        time.Duration
 	redisSetSize       int // members of the set that the Redis rows query
-	importListingCount int // blacklist entries in the import rows
-	largeListingCount  int // blacklist entries in the largest rows
+	importListingCount int // listings in the import benchmarks
+	largeListingCount  int // listings in the largest benchmarks
 	answerCount        int // answers to verify under load
 	out                string
 }
 
 func main() {
 	var opts options
-	flag.StringVar(&opts.rows, "rows", "", "only these rows, by name")
-	flag.IntVar(&opts.runCount, "goes", 5, "measurements of each side of a row, in turn; the median counts")
-	flag.DurationVar(&opts.runDuration, "for", 5*time.Second, "how long one measurement takes")
-	flag.IntVar(&opts.redisSetSize, "members", 1_000_000, "members of the set that the Redis rows ask")
-	flag.IntVar(&opts.importListingCount, "million", 1_000_000, "listings of the rows that import a million")
-	flag.IntVar(&opts.largeListingCount, "many", 10_000_000, "listings of the rows with ten million")
-	flag.IntVar(&opts.answerCount, "checks", 10_000_000, "answers to judge under load")
-	flag.StringVar(&opts.out, "out", "docs/results/speed.md", "the report; its figures (.jsonl) and its plot (.svg) lie beside it")
-	otherProgram := flag.String("against", "", "a risknet `program` of another version: measure both in turn, for benchstat")
-	reportOnly := flag.Bool("report", false, "measure nothing and write the report of what is kept")
+	flag.StringVar(&opts.rows, "rows", "", "comma-separated names of the report rows to measure (default all)")
+	flag.IntVar(&opts.runCount, "goes", 5, "number of runs per row, alternating risknet and its baseline; the median is reported")
+	flag.DurationVar(&opts.runDuration, "for", 5*time.Second, "duration of one measurement")
+	flag.IntVar(&opts.redisSetSize, "members", 1_000_000, "size of the set that the Redis benchmarks query")
+	flag.IntVar(&opts.importListingCount, "million", 1_000_000, "number of listings in the import benchmarks")
+	flag.IntVar(&opts.largeListingCount, "many", 10_000_000, "number of listings in the largest benchmarks")
+	flag.IntVar(&opts.answerCount, "checks", 10_000_000, "number of answers to verify under load")
+	flag.StringVar(&opts.out, "out", "docs/results/speed.md", "path of the report; the results (.jsonl) and plot (.svg) are saved in the same directory")
+	otherProgram := flag.String("against", "", "compare this version with another risknet `program`, and print the results for benchstat")
+	reportOnly := flag.Bool("report", false, "write the report from saved results, without measuring")
 	echo := echoFlags()
 	flag.Parse()
 	ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt)
@@ -87,7 +87,7 @@ func compare(ctx context.Context, opts options) error {
 	wanted := func(name string) bool { return opts.rows == "" || slices.Contains(strings.Split(opts.rows, ","), name) }
 	for name := range strings.SplitSeq(opts.rows, ",") {
 		if name != "" && !known[name] {
-			return fmt.Errorf("rows: there is none named %q", name)
+			return fmt.Errorf("rows: unknown row %q", name)
 		}
 	}
 	for _, s := range suites {
@@ -98,13 +98,14 @@ func compare(ctx context.Context, opts options) error {
 	return writeReport(opts)
 }
 
-// suite is a group of trials (benchmarks) that share one network. network is nil if they need none.
+// suite is a group of trials (benchmarks) that share one network. The network field is nil if they
+// do not need a network.
 type suite struct {
 	network *network
 	trials  []trial
 }
 
-// run runs the trials that have a wanted row, and starts the network before the first of them. It
+// run executes the trials that have a selected row. The network starts before the first of them. It
 // saves the results after each trial, so that an interruption does not lose them.
 func (s *suite) run(ctx context.Context, opts options, program *program, wanted func(string) bool) error {
 	started := false

@@ -15,8 +15,8 @@ func runPeers(ctx context.Context, args ...string) ([]byte, error) {
 	return output(ctx, "go", append([]string{"run", "-C", "bench/peers", "."}, args...)...)
 }
 
-// badgerTimes has the seconds that the Badger database needs, without risknet, to load, scan and
-// copy a number of entries.
+// badgerTimes records how many seconds a bare Badger database takes to load, scan and copy its
+// entries.
 type badgerTimes struct {
 	Load float64 `json:"load_s"`
 	Scan float64 `json:"scan_s"`
@@ -31,10 +31,10 @@ func measureBadger(ctx context.Context, entries int) (times badgerTimes, err err
 	return times, json.Unmarshal(out, &times)
 }
 
-// inProcessTrial returns the benchmark of a payment check without any network, compared with other
-// rule engines. In a row, most is the limit for risknet's result, and ratioMost is the limit for
-// its ratio to the peer's result. The trial runs once, because bench/peers repeats the measurements
-// itself and prints medians.
+// inProcessTrial returns a benchmark that compares an in-process payment check with other rule
+// engines. The field most is the upper limit for risknet's result, and ratioMost is the upper limit
+// for the ratio of that result to the peer's. The trial runs once, because bench/peers repeats the
+// measurements itself and prints medians.
 func inProcessTrial(opts options) trial {
 	const us = "µs"
 	rows := []row{

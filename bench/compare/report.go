@@ -15,8 +15,8 @@ import (
 )
 
 // writeReport writes a Markdown table with the latest saved figures of all rows, in the order of
-// the suites, and a plot of the ratios. It keeps the existing report's text from the first "## "
-// heading on, because that part is not generated.
+// the suites, and a plot of the ratios. Everything from the existing report's first "## " heading
+// onward is preserved, because that part is not generated.
 func writeReport(opts options) error {
 	latest, err := loadResults(opts)
 	if err != nil {
@@ -42,7 +42,7 @@ func writeReport(opts options) error {
 	return os.WriteFile(opts.out, []byte(text), 0o644)
 }
 
-// reportRow is a row with its latest figures, and the day and machine of their measurement.
+// reportRow is a row with its latest figures, and when and where they were measured.
 type reportRow struct {
 	measured
 	day, machine string
@@ -67,7 +67,7 @@ func formatTable(opts options, list []reportRow) string {
 			machines = append(machines, m)
 		}
 	}
-	fmt.Fprintf(&b, "# Speed\n\nThe table is written by `go run ./bench/compare` (about an hour; `--rows unary,stream` measures some rows), on %s that carried clients and servers. Each figure is the median of several runs; the last column says how many, and when. In each run both sides are measured in turn, and the ratio is the median of the runs' ratios. For times and memory, a ratio above 1 means that risknet needs more.\n\n",
+	fmt.Fprintf(&b, "# Speed\n\nThe command `go run ./bench/compare` generates this table in about an hour. To measure only some rows, add a flag such as `--rows unary,stream`. Clients and servers shared one machine. The measurements ran on %s. Each figure is the median of several runs; the last column shows the number of runs and the date. Each run measures risknet and its peer in turn, and the ratio is the median of the per-run ratios. For time and memory, a ratio above 1 means that risknet uses more than the peer.\n\n",
 		strings.Join(machines, " and "))
 	b.WriteString("| row | what | peer | peer's | ours | unit | ratio | to reach | reached | runs, day |\n|---|---|---|---|---|---|---|---|---|---|\n")
 	for i := range list {
@@ -105,7 +105,7 @@ func cpuName() string {
 // omits rows that have no ratio or have an absolute upper limit (most).
 func plotRatios(list []reportRow, path string) error {
 	p := plot.New()
-	p.Title.Text, p.Y.Label.Text, p.Y.Min = "ours by the peer's", "ratio", 0
+	p.Title.Text, p.Y.Label.Text, p.Y.Min = "risknet relative to its peer", "ratio", 0
 	var ratios plotter.Values
 	var names []string
 	for i := range list {

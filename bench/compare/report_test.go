@@ -113,7 +113,7 @@ func TestReportNamesTheMeasuringMachine(t *testing.T) {
 		t.Fatal(err)
 	}
 	text, err := os.ReadFile(opts.out)
-	if err != nil || !strings.Contains(string(text), "on 96 cores (elsewhere) that carried") || strings.Contains(string(text), describeMachine()) {
+	if err != nil || !strings.Contains(string(text), "ran on 96 cores (elsewhere). Each") || strings.Contains(string(text), describeMachine()) {
 		t.Errorf("got %.300s, %v", text, err)
 	}
 }

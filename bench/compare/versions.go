@@ -58,8 +58,8 @@ func compareVersions(ctx context.Context, o options, otherPath string, out io.Wr
 	return ctx.Err()
 }
 
-// benchmark measures one row of the results table. It needs only a single network, and no
-// third-party product as a baseline.
+// benchmark measures one row of the results table. It runs against one network and has no
+// third-party baseline.
 type benchmark struct {
 	row     string
 	prepare func(context.Context, *network) error
@@ -93,7 +93,7 @@ func (o *options) benchmarks() ([]benchmark, error) {
 			}
 		}
 		if !found {
-			return nil, fmt.Errorf("rows: %q cannot be compared with another version", name)
+			return nil, fmt.Errorf("rows: %q is not a row that --against supports", name)
 		}
 	}
 	return requested, nil

@@ -8,8 +8,8 @@
 // servers share a second process. Every server discards the commands instead of applying them,
 // because the cost of applying does not depend on the number of servers.
 //
-// Each line of the output is one measurement as JSON. The plot shows the leader's CPU use by the
-// number of non-voters.
+// Each line of the output is one measurement as JSON. The plot shows the leader's CPU use against
+// the number of non-voters.
 package main
 
 import (
@@ -46,9 +46,9 @@ func run(ctx context.Context, args []string, in io.Reader, out io.Writer) error 
 		return lead(ctx, args[1], in, out)
 	}
 	flags := flag.NewFlagSet("growth", flag.ContinueOnError)
-	counts := flags.String("non-voters", "0,10,25,50", "how many servers without a vote, in rising order")
-	duration := flags.Duration("duration", 20*time.Second, "of each measurement")
-	plotDir := flags.String("out", "docs/results", "write growth.svg into this directory; empty: no plot")
+	counts := flags.String("non-voters", "0,10,25,50", "comma-separated numbers of non-voting servers to test, in ascending order")
+	duration := flags.Duration("duration", 20*time.Second, "duration of each measurement")
+	plotDir := flags.String("out", "docs/results", "directory for growth.svg; if empty, no plot is written")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
@@ -56,7 +56,7 @@ func run(ctx context.Context, args []string, in io.Reader, out io.Writer) error 
 	for word := range strings.SplitSeq(*counts, ",") {
 		nonVoters, err := strconv.Atoi(word)
 		if err != nil || nonVoters < 0 || len(nonVoterCounts) > 0 && nonVoters <= nonVoterCounts[len(nonVoterCounts)-1] {
-			return fmt.Errorf("non-voters: %q: give numbers in rising order", *counts)
+			return fmt.Errorf("non-voters: invalid value %q; use non-negative integers in ascending order", *counts)
 		}
 		nonVoterCounts = append(nonVoterCounts, nonVoters)
 	}
@@ -67,9 +67,9 @@ func run(ctx context.Context, args []string, in io.Reader, out io.Writer) error 
 	return drawPlot(filepath.Join(*plotDir, "growth.svg"), measured)
 }
 
-// loads are the workloads of the leader: none, single reports to the blacklist, and a bulk import.
-// Bytes is the size of a real command with that number of Items (blacklist entries). The idle load
-// must be first, because the other loads are compared with it.
+// loads are the workloads of the leader: idle, single reports to the blacklist, and a bulk import.
+// Bytes is the size of a real command with that number of Items (listings). The idle load must be
+// first, because the other loads are compared with it.
 var loads = []load{
 	{Name: "idle"},
 	{Name: "reports", Items: 1, Bytes: 612, PerSecond: 100},
@@ -95,7 +95,7 @@ type row struct {
 	// use. The true cost is a little higher, because commands replace some of the messages that an
 	// idle leader sends.
 	Command float64 `json:"leader_us_per_command,omitempty"`
-	// Each is the time that one non-voter adds to Command. EachIdle is the CPU use that one
+	// The field Each is the time that one non-voter adds to Command. EachIdle is the CPU use that one
 	// non-voter adds to an idle leader, in thousandths of a core. Both are relative to the
 	// measurement with the fewest non-voters.
 	Each     float64 `json:"per_non_voter_us_per_command,omitempty"`
@@ -150,8 +150,8 @@ func measureGrowth(ctx context.Context, nonVoterCounts []int, duration time.Dura
 }
 
 // newRow computes a row from the leader's measurement. It stores the row of an idle load in *idle,
-// and subtracts *idle from other loads. The cost per non-voter is relative to the first of the
-// earlier rows that has the same load.
+// and subtracts *idle from other loads. The cost per non-voter is relative to the earliest row with
+// the same load.
 func newRow(nonVoters int, l load, result leaderResponse, idle *row, rows []row) row {
 	r := row{NonVoters: nonVoters, Load: l.Name, Items: l.Items, Bytes: l.Bytes, PerSecond: float64(result.Commands) / result.Seconds,
 		Share: result.CPU / result.Seconds, P50: result.P50 * 1000}

@@ -97,7 +97,7 @@ func (d *discardMachine) ApplyBatch(entries []consensus.Entry) ([]any, error) {
 
 func (d *discardMachine) Sync() error { return nil }
 
-var errNoSnapshot = errors.New("a state that is discarded has no image")
+var errNoSnapshot = errors.New("the benchmark's state machine does not support snapshots")
 
 func (d *discardMachine) OpenImage(func() error) (consensus.Image, error) { return nil, errNoSnapshot }
 func (d *discardMachine) StageImage() (consensus.Staging, error)          { return nil, errNoSnapshot }
@@ -115,7 +115,7 @@ func (n peerName) Key() string { return string(n) }
 
 func (n peerName) SpeaksFor(server string) error {
 	if server != string(n) {
-		return fmt.Errorf("the certificate of %s is not that of %s", string(n), server)
+		return fmt.Errorf("the certificate was issued to %s, not to %s", string(n), server)
 	}
 	return nil
 }
@@ -174,7 +174,7 @@ func identifyPeer(ctx context.Context, conn net.Conn) (consensus.Peer, error) {
 		}
 		inner, ok := conn.(interface{ NetConn() net.Conn })
 		if !ok {
-			return nil, errors.New("a connection without TLS")
+			return nil, errors.New("the connection does not use TLS")
 		}
 		conn = inner.NetConn()
 	}

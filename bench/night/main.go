@@ -33,8 +33,8 @@ func main() {
 	}
 }
 
-// steps lists the imports in order. After each import, the field resultKey of its JSON output must
-// equal the number of addresses.
+// steps lists the imports in order. resultKey is a field in the import's JSON output. Its value
+// must equal the number of addresses.
 var steps = []struct {
 	name      string
 	ageDays   int
@@ -95,7 +95,7 @@ func measure(ctx context.Context, dir string, count int, networks []*network, ou
 			}
 			var counts map[string]any
 			if err := json.Unmarshal(output, &counts); err != nil || counts[step.resultKey] != float64(count) {
-				return fmt.Errorf("%s: not all %d addresses are %s: %s", step.name, count, step.resultKey, output)
+				return fmt.Errorf("%s: expected all %d addresses to be %s, but the import printed: %s", step.name, count, step.resultKey, output)
 			}
 			fmt.Fprintf(table, "%s\t%s\t%.1f\t%.1f\n", n.program, step.name, time.Since(start).Seconds(), n.cpuSeconds()-cpuBefore)
 		}

@@ -40,7 +40,7 @@ func main() {
 func run(ctx context.Context, args []string, out io.Writer) error {
 	flags := flag.NewFlagSet("pages", flag.ContinueOnError)
 	dir := flags.String("dir", "", "directory of the network")
-	profile := flags.String("profile", "hub", "profile whose pages are read: hub, member-1 or auditor")
+	profile := flags.String("profile", "hub", "profile to run the console with: hub, member-1 or auditor")
 	requests := flags.Int("times", 10, "number of requests for each page")
 	extraPages := flags.String("and", "", "additional pages, separated by spaces")
 	if err := flags.Parse(args); err != nil {
@@ -60,7 +60,7 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	defer console.Wait() //nolint:errcheck // it is killed
+	defer console.Wait() //nolint:errcheck // the console is killed, so Wait always fails
 	defer stop()
 	var consoleInfo struct {
 		Link  string
@@ -96,7 +96,7 @@ func measure(link, dir string, consolePID, requests int, pages []string, out io.
 			}
 			return browser.Get(root + page)
 		})
-		if err != nil { // e.g. a member's page that the hub does not have
+		if err != nil { // for example, the hub requested a page that only members have
 			fmt.Fprintf(table, "%s\t%v\n", page, err)
 			continue
 		}

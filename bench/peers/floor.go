@@ -11,16 +11,16 @@ import (
 	"github.com/dgraph-io/badger/v4"
 )
 
-// importFloor is the time in seconds that Badger alone needs to store listings (blacklist entries)
-// for three nodes on one machine. It is a lower bound for an import, which also runs Raft and
-// computes signatures and hashes.
+// importFloor is the time in seconds that Badger alone needs to store listings for three nodes on
+// one machine. It is a lower bound for an import, which also runs Raft and computes signatures and
+// hashes.
 type importFloor struct {
 	TwoRecords float64 `json:"two_records_s"` // id -> listing, and token (hashed identifier) -> id
 	OneRecord  float64 `json:"one_record_s"`  // token -> listing
 }
 
-// listingBytes and tokenIndexKeyBytes are the sizes for a listing that `risknet list import` creates with
-// its default flags.
+// listingBytes and tokenIndexKeyBytes are the value and index key sizes of a listing that `risknet
+// list import` creates with its default flags.
 const (
 	listingBytes       = 465
 	tokenIndexKeyBytes = 37
@@ -80,7 +80,8 @@ func storeAtEachNode(listings int, add func(*badger.WriteBatch, uint64) error) (
 	return max(elapsed[0], elapsed[1], elapsed[2]).Seconds(), errors.Join(errs[:]...)
 }
 
-// storeListings fills a new database, and returns how long after start the last listing was stored.
+// storeListings fills a new database, and returns the time from start until the last listing was
+// stored.
 func storeListings(listings int, add func(*badger.WriteBatch, uint64) error, start time.Time) (_ time.Duration, err error) {
 	dir, err := os.MkdirTemp("", "risknet-peers-")
 	if err != nil {

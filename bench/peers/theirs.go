@@ -38,7 +38,7 @@ func facts() (nested map[string]any) {
 // variables have dotted names, as in risknet. Their values are put into an activation only once.
 func celEngine(rules []string) (engine, error) {
 	types := map[string]*cel.Type{"amount": cel.IntType, "level": cel.IntType, "reporters": cel.IntType, "listed": cel.BoolType}
-	options := []cel.EnvOption{cel.CostModelVersion(1)} // pinned to the version that package rules uses
+	options := []cel.EnvOption{cel.CostModelVersion(1)} // the same version as in risknet's rules package
 	flat := map[string]any{}
 	for subject, fields := range facts() {
 		for field, value := range fields.(map[string]any) {
@@ -158,7 +158,7 @@ func opaEngine(ctx context.Context, rules []string) (engine, error) {
 		}
 		matches, ok := results[0].Expressions[0].Value.([]any)
 		if !ok {
-			return 0, fmt.Errorf("the result is %v", results)
+			return 0, fmt.Errorf("unexpected OPA result: %v", results)
 		}
 		return len(matches), nil
 	}}, nil
@@ -173,7 +173,7 @@ func peerRows(o options, c *check.Checker) (rows []row, err error) {
 	ctx := context.Background()
 	for _, set := range []ruleSet{bench(100), asked(100)} {
 		ours := checkSide(o.each, c, set)
-		// The last word of the set's name, "check" or "asked", ends the names of its rows.
+		// The last word of the set's name, "check" or "asked", is the suffix of its row names.
 		setSuffix := strings.Fields(set.name)[len(strings.Fields(set.name))-1]
 		celRun, err := celEngine(set.expressions)
 		if err != nil {
@@ -191,7 +191,7 @@ func peerRows(o options, c *check.Checker) (rows []row, err error) {
 			// No rule may match, so that both sides have the same result. checkSide verifies this
 			// for risknet.
 			if matches, err := peer.countMatches(); err != nil || matches != 0 {
-				return nil, fmt.Errorf("%s: %d of %s fire, and none with us (%w)", peer.name, matches, set.name, err)
+				return nil, fmt.Errorf("%s: expected no matches, but got %d in rule set %q (%w)", peer.name, matches, set.name, err)
 			}
 			name := []string{"cel-go", "expr", "opa"}[i] + "-" + setSuffix
 			theirs := func() (float64, error) {
