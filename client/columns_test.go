@@ -175,7 +175,7 @@ func TestColumnKindMatchesRequestedKind(t *testing.T) {
 	}
 	for _, o := range []client.RowOptions{withKind(listRowOptions(client.FormatCSV), "phone"), withKind(listRowOptions(client.FormatCSV, "商户号=merchant"), "phone"), withKind(paymentRowOptions(client.FormatCSV), "phone")} {
 		_, err := client.NewRowReader(strings.NewReader("商户号,备注\n0102/1,x\n"), o)
-		if err == nil || !strings.Contains(err.Error(), `the file has no column of kind phone, only "商户号" of kind merchant`) {
+		if err == nil || !strings.Contains(err.Error(), `the file has no phone column, only "商户号" (merchant)`) {
 			t.Errorf("got %v, want an error about the missing phone column", err)
 		}
 	}

@@ -65,9 +65,9 @@ func TestWhatAUNListNames(t *testing.T) {
 		"5 person=GW/PASSPORT/TX 000-123 reference=XXi.001 listed=2012-12-31",
 		"5 person=TR/PASSPORT/TX000777 reference=XXi.001 listed=2012-12-31",
 		"5 person=TT/DRIVING-LICENCE/892B reference=XXi.001 listed=2012-12-31",
-		"5 XXi.001: Passport Ruritanian passport number RX1! person: it is not clear which country issued this; list it by hand as country/document/number",
+		"5 XXi.001: Passport Ruritanian passport number RX1! person: the issuing country is unknown; report the number manually in the form country/document/number",
 		"5 person=LY/PASSPORT/B-00 reference=XXi.001 listed=2012-12-31",
-		"5 XXi.001: Passport 12 (Ruritania)! person: it is not clear which country issued this; list it by hand as country/document/number",
+		"5 XXi.001: Passport 12 (Ruritania)! person: the issuing country is unknown; report the number manually in the form country/document/number",
 		"25 person=name/T. EXEMPLO reference=1000002 listed=2011-03-22",
 		"32 company=name/EXAMPLE TRADING CO. (ETC) reference=XXe.001 listed=2014-06-30",
 		"32 company=name/EXAMPLE TRADING CO. reference=XXe.001 listed=2014-06-30",
@@ -91,7 +91,7 @@ func TestWhatTheTreasurysListNames(t *testing.T) {
 		"2 email=testa@example.com reference=2",
 		"2 email=testa@EXAMPLE.com reference=2",
 		"2 phone=+(357)(22660766) reference=2",
-		"2 2: 03669! phone: has no country code; list it by hand like +86 138 0013 8000",
+		"2 2: 03669! phone: the number has no country code; report it manually in the form +86 138 0013 8000",
 		"2 person=name/THE SAMPLE reference=2 list=watch advice=observe",
 		"3 company=name/EXAMPLE WEB reference=3",
 		"3 domain=example.com reference=3",
@@ -102,9 +102,9 @@ func TestWhatTheTreasurysListNames(t *testing.T) {
 		"3 wallet=XBT:1BvBMSEYstWetqTFn5Au4m4GFg7xJaNVN2 reference=3",
 		"3 wallet=XBT:1BvBMSEYstWetqTFn5Au4m4GFg7xJaNVN3 reference=3",
 		"5 person=name/Tale LONG reference=5",
-		"5 5: Passport TX9! the remarks are cut off here after 1000 characters; list it by hand",
+		"5 5: Passport TX9! this item is incomplete because the remarks are cut off after 1000 characters; report it manually",
 		"5 email=long@example.com reference=5",
-		`6 6,"SHORT"! the record has 2 columns; records of sdn.csv have 12, and records of alt.csv have 5`,
+		`6 6,"SHORT"! the record has 2 columns; expected 12 for sdn.csv or 5 for alt.csv`,
 	}
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got\n%s\n(%v), want\n%s", strings.Join(got, "\n"), err, strings.Join(want, "\n"))

@@ -95,7 +95,7 @@ func TestOFACAliasFile(t *testing.T) {
 			t.Errorf("%s: got\n%s\n(%v), want\n%s", name, strings.Join(rows, "\n"), err, strings.Join(want, "\n"))
 		}
 	}
-	if _, err := partyRows(t, client.FormatOFAC, alt); err == nil || !strings.Contains(err.Error(), "import both: sdn.csv alt.csv") {
+	if _, err := partyRows(t, client.FormatOFAC, alt); err == nil || !strings.Contains(err.Error(), "no main records (sdn.csv); import both files together") {
 		t.Errorf("alias file alone: got %v, want an error", err)
 	}
 }

@@ -81,7 +81,7 @@ func TestImportPicksSuspectColumns(t *testing.T) {
 	for _, c := range [][]string{
 		{"受害人手机号,嫌疑人手机号\n13700109005,13700109006\n", "phone=13700109005 role=victim", "受害人手机号=phone"},
 		{"受害人姓名,手机号\n张三,13700109005\n", "phone=13700109005", "手机号=phone"},
-		{"受害人手机号,嫌疑人账号\n13700109005,6228480402564890018\n", `file error: column: "受害人手机号" has identifiers of victims, but "嫌疑人账号" does not; import the file once for each of the two columns`, "受害人手机号=phone", "嫌疑人账号=account"},
+		{"受害人手机号,嫌疑人账号\n13700109005,6228480402564890018\n", `file error: column: "受害人手机号" identifies victims, but "嫌疑人账号" does not; import the two columns separately`, "受害人手机号=phone", "嫌疑人账号=account"},
 	} {
 		if got := readList(c[0], csvOptions(t, c[2:]...)); got != c[1] {
 			t.Errorf("%s with %q: got %s, want %s", c[0], c[2:], got, c[1])

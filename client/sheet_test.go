@@ -57,9 +57,9 @@ func TestWorkbookIsReadLikeTable(t *testing.T) {
 func TestInvalidWorkbookIsRefused(t *testing.T) {
 	for name, c := range map[string]struct{ text, want string }{
 		"an old workbook":      {"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1" + strings.Repeat("\x00", 512), "save it as .xlsx or CSV"},
-		"another archive":      {"PK\x03\x04" + strings.Repeat("x", 100), "unpack it"},
-		"an empty workbook":    {writeWorkbook(t), "no sheet with cells"},
-		"a truncated workbook": {writeWorkbook(t, []any{"phone"}, []any{"13800138000"})[:3000], "unpack it"},
+		"another archive":      {"PK\x03\x04" + strings.Repeat("x", 100), "unpack the archive"},
+		"an empty workbook":    {writeWorkbook(t), "no non-empty sheets"},
+		"a truncated workbook": {writeWorkbook(t, []any{"phone"}, []any{"13800138000"})[:3000], "unpack the archive"},
 	} {
 		_, err := client.NewRowReader(strings.NewReader(c.text), client.PaymentRowOptions(client.RowOptions{Format: client.FormatCSV}))
 		if err == nil || !strings.Contains(err.Error(), c.want) {
@@ -127,7 +127,7 @@ func TestSheetSelection(t *testing.T) {
 	for sheet, want := range map[string]string{
 		"":    "说明 12月 其他: 2 0102/7211|x",
 		"12月": "说明 11月 其他: 3 y|0102/7212 4 z|0102/7213",
-		"10月": `sheet: the workbook has no sheet "10月" with cells; it has 说明, 11月, 12月, 其他`,
+		"10月": `sheet: "10月" is empty or not in the workbook; available sheets: 说明, 11月, 12月, 其他`,
 		"all": `sheet: "11月" has the columns 商户编号, 备注, and "其他" has 商户编号; read each of them with --sheet NAME`,
 	} {
 		if got := read(sheet); got != want {

@@ -7,7 +7,7 @@ import "strings"
 const formulaCharacters = "=+-@\t\r\n＝＋－＠"
 
 // Cell escapes text for use as a spreadsheet cell. It prepends an apostrophe if the text would be
-// evaluated as a formula. [Value] reverses it.
+// evaluated as a formula. [Value] undoes the escaping.
 func Cell(text string) string {
 	if beginsLikeFormula(text) {
 		return "'" + text

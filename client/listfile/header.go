@@ -8,8 +8,8 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// headerSearchLines is how many lines are searched for the header, which may follow a caption and
-// notes.
+// headerSearchLines is the number of lines to search for the header. A caption and notes may
+// precede the header.
 const headerSearchLines = 50
 
 // peekLines returns up to headerSearchLines lines without consuming them.
@@ -50,13 +50,13 @@ func (r *RowReader) detectFormat(o *RowOptions) error {
 	firstLine := strings.ToLower(strings.TrimSpace(lines[firstIndex]))
 	switch {
 	case strings.HasPrefix(firstLine, "<!doctype html") || strings.HasPrefix(firstLine, "<html"):
-		return bilingual.Errorf("文件：是网页而不是名单，请重新获取", "file: is a web page, not a list; fetch the list again, or save it as text")
+		return bilingual.Errorf("文件：是网页而不是名单，请重新获取", "file: the file is a web page, not a list; download the list again or save it as text")
 	case (firstLine == "[" || strings.HasPrefix(firstLine, "[{")) && (o.Guess || r.format == FormatNDJSON):
-		return bilingual.Errorf("文件：是一个 JSON 数组，请改为每行一个对象", "file: is one JSON array; write one object per line, as jq -c '.[]' does")
+		return bilingual.Errorf("文件：是一个 JSON 数组，请改为每行一个对象", "file: the file is one JSON array; convert it to one object per line, for example with jq -c '.[]'")
 	case !o.Guess:
 	case ipsumLine.MatchString(lines[firstIndex]):
 		return bilingual.Errorf("文件：每个标识后带有计数，格式为 IPsum，请使用 --format ipsum",
-			"file: has a count after each identifier, like the IPsum list; say --format ipsum")
+			"file: each identifier is followed by a count, as in the IPsum list; say --format ipsum")
 	case firstLine[0] == '{':
 		r.format = FormatNDJSON
 	case len(o.Columns) > 0 || isTable(lines[firstIndex:], r.layout.isKnownTitle):
@@ -105,7 +105,7 @@ func (r *RowReader) readHeader(o *RowOptions) error {
 	rec, err := nextRecord(r.lines)
 	switch {
 	case isEOF(err):
-		return bilingual.Errorf("文件：为空，请填写（CSV 文件第一行为表头）", "file: is empty; a CSV file begins with a header")
+		return bilingual.Errorf("文件：为空，请填写（CSV 文件第一行为表头）", "file: the file is empty; a CSV file must begin with a header")
 	case err != nil:
 		return err
 	case rec.err != nil:
@@ -122,8 +122,8 @@ func (r *RowReader) readHeader(o *RowOptions) error {
 	if err := r.mapColumns(titles, o); err != nil {
 		return err
 	}
-	// A caption or the sheet's name may say that these rows must not be blacklisted. The line
-	// number is 0, because the captions are not tied to one line.
+	// A caption or the sheet's name may mark the table as a white list. Passing 0 omits the line
+	// number from the error.
 	if err := r.refuseWhiteList(0, append(r.captionsIn(lines), r.lines.sheet)...); err != nil {
 		return err
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// helperColumn is a column that is not returned to the caller. It either completes another column,
-// as a bank code completes an account number, or decides whether the row is imported.
+// helperColumn is a column that is not returned to the caller. It either completes another column
+// or determines whether the row is imported. For example, a bank code completes an account number.
 type helperColumn struct {
 	Column     // Field is one of the constants below
 	index  int // index in the record
@@ -20,8 +20,8 @@ type helperColumn struct {
 }
 
 // The fields of helper columns. A merchant number is unique only within its acquirer, and an
-// account number only within its bank. Tables keep these institution codes in separate columns, and
-// the reader joins them to the number, as in 0102/4711.
+// account number only within its bank. Tables often have the acquirer or bank code in a separate
+// column. The reader prepends that code to the number, as in 0102/4711.
 const (
 	helperAcquirer   = "acquirer"
 	helperBank       = "bank"
@@ -60,10 +60,10 @@ func invertTitles(fields map[string]string) map[string]string {
 // helperFieldByKind maps an identifier kind to the helper column that supplies its institution code.
 var helperFieldByKind = map[risk.Kind]string{risk.KindMerchant: helperAcquirer, risk.KindTerminal: helperAcquirer, risk.KindStore: helperAcquirer, risk.KindAccount: helperBank, risk.KindWallet: helperOperator}
 
-// helperField returns the helper field for a title, such as payee.bank, or "" if there is none.
+// helperField returns the helper field (such as payee.bank) for a title, or "" if there is none.
 //
-// The reader reads both blacklists and files of payments. A status column is a helper only in a
-// blacklist, because every payment is checked, whatever its status.
+// A status column is a helper only in a blacklist. In a payment file, every payment is checked
+// regardless of its status.
 func (o *RowOptions) helperField(title string) string {
 	name, role := NormaliseTitle(title), ""
 	field := helperTitles[name]
@@ -117,8 +117,8 @@ func (r *RowReader) columnsToComplete(helper *helperColumn, helperColumns []help
 	return indexes
 }
 
-// addInstitutionCode prefixes code to the identifiers in the helper's target columns, unless they
-// already include an institution code.
+// addInstitutionCode prepends code to each identifier in the helper's target columns, unless the
+// identifier already includes an institution code.
 func (r *RowReader) addInstitutionCode(cells []string, helper *helperColumn, code string) {
 	if code = normaliseCell(code); code == "" || token.IsMissing(code) {
 		return
@@ -146,7 +146,7 @@ func (r *RowReader) addInstitutionCode(cells []string, helper *helperColumn, cod
 	}
 }
 
-// keepHelpers stores the applicable helper columns in r.helperColumns and adds the rest to r.Unused.
+// addHelpers appends the applicable helper columns to r.helperColumns and the rest to r.Unused.
 func (r *RowReader) keepHelpers(helperColumns []helperColumn) {
 	for _, helper := range helperColumns {
 		if helper.Field != helperStatus && helper.Field != helperDelisted {
@@ -159,8 +159,8 @@ func (r *RowReader) keepHelpers(helperColumns []helperColumn) {
 	}
 }
 
-// fillRow fills a row's cells from cellAt and applies the helper columns. It returns false if a
-// status column says to skip the row.
+// fillRow fills a row's cells from cellAt and applies the helper columns. It returns false if the
+// row should be skipped because of its status.
 func (r *RowReader) fillRow(row *Row, cellAt func(col int) string) bool {
 	row.Cells = make([]string, len(r.columnIndexes))
 	for i, col := range r.columnIndexes {

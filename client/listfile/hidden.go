@@ -8,7 +8,7 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// A workbook still contains the rows that a filter hides, but its sender may have meant to submit
+// Rows hidden by a filter are still stored in the workbook, but the sender may have meant to submit
 // only the visible rows.
 
 var (
@@ -59,7 +59,7 @@ func (r *RowReader) HiddenRows() (count int) {
 func (r *RowReader) refuseHiddenRows(o *RowOptions) error {
 	if n := r.HiddenRows(); n > 0 && o.RefusesHiddenRows {
 		return bilingual.Errorf("文件：工作表 %q 中有被筛选或隐藏的行（%d 行），无法判断是否一并提交；如需提交请取消筛选，否则请将可见行复制到新工作簿",
-			"file: the sheet %q has hidden rows (%d), and it is not clear whether to use them; clear the filter to use them, or copy the visible rows into a new workbook", r.lines.sheet, n)
+			"file: the sheet %q has hidden rows (%d); to include them, clear the filter; to exclude them, copy the visible rows into a new workbook", r.lines.sheet, n)
 	}
 	return nil
 }

@@ -6,17 +6,16 @@ import (
 )
 
 // Sanctions lists do not always say which country issued an identity document. The document number
-// is then blacklisted once for each plausible country. There are only a few such countries, so the
-// number is unlikely to match another person's.
+// is then listed once for each plausible country. Few countries are plausible, so a false match
+// with another person's document is unlikely.
 
-// maxIssuers limits the number of countries that one document is listed for.
+// maxIssuers is the maximum number of candidate countries for one document.
 const maxIssuers = 4
 
-// issuers returns the codes of the countries that may have issued the document. words, number and
-// brackets are the text before the document number, the number itself and the note after it.
-// reg is the type of the document, such as a passport.
-func (d *document) issuers(words, number, brackets string, reg register) []string {
-	code, isNamed := d.issuer(words, number, brackets, reg)
+// issuers returns the codes of the countries that may have issued the document. The arguments words,
+// number and note come from splitNumber. reg is the document type, such as a passport.
+func (d *document) issuers(words, number, note string, reg register) []string {
+	code, isNamed := d.issuer(words, number, note, reg)
 	if code != "" {
 		return []string{code}
 	}
@@ -37,7 +36,7 @@ func (d *document) issuers(words, number, brackets string, reg register) []strin
 	return codes
 }
 
-// programmes maps the name prefix of a US sanctions programme to its target countries.
+// countriesByProgramme maps the name prefix of a US sanctions programme to its target countries.
 var programmes = map[string][]string{
 	"BELARUS": {"Belarus"}, "BURMA": {"Burma"}, "BURUNDI": {"Burundi"}, "CAR": {"Central African Republic"}, "CUBA": {"Cuba"}, "DARFUR": {"Sudan"},
 	"DPRK": {"Korea, North"}, "DRCONGO": {"Congo, Democratic Republic of the"}, "HK": {"Hong Kong"}, "HRIT-IR": {"Iran"}, "IFSR": {"Iran"}, "IRAN": {"Iran"},
@@ -46,8 +45,8 @@ var programmes = map[string][]string{
 	"VENEZUELA": {"Venezuela"}, "YEMEN": {"Yemen"}, "ZIMBABWE": {"Zimbabwe"},
 }
 
-// programmeTargets returns the target countries of the sanctions programmes in a field of the US
-// list. The field puts each programme in brackets, but omits the first and last bracket:
+// programmeTargets returns the target countries of a record's US sanctions programmes. The US list
+// separates multiple programmes with "] [", as in:
 //
 //	IRAN] [IRGC
 func programmeTargets(programme string) (countries []string) {

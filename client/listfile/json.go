@@ -13,8 +13,7 @@ import (
 // readKeys treats the keys of the first JSON lines as column titles. If the user mapped no columns,
 // every field name is accepted as a key too.
 //
-// Some keys map to helper fields, which only the reader uses. Examples are a bank code and the
-// status of the row.
+// Keys such as a bank code or row status become helper columns; see helperColumn.
 func (r *RowReader) readKeys(o *RowOptions) error {
 	lines, err := r.lines.peekLines()
 	if err != nil {
@@ -121,22 +120,22 @@ func (r *RowReader) readObject(row *Row, text string) (keep bool) {
 		r.setRowZone(row, cellAt)
 		return keep
 	case r.options.isUnitOrZone(unknownKey):
-		row.setError(bilingual.Errorf("%q 不在前几行中，请在每行填写", "%q: is not in the first lines; write it in each line", unknownKey))
+		row.setError(bilingual.Errorf("%q 不在前几行中，请在每行填写", "%q: this key is missing from the first lines of the file; include it in every line", unknownKey))
 	case r.isUnmappedJSON:
-		row.setError(bilingual.Errorf("无法识别 %q，请用 --column 列名=字段 指定要使用的键", "%q: is not a field; say which keys to use with --column NAME=FIELD", unknownKey))
+		row.setError(bilingual.Errorf("无法识别 %q，请用 --column 列名=字段 指定要使用的键", "%q: this key is not a known field; select the keys to read with --column NAME=FIELD", unknownKey))
 	default:
 		row.setError(bilingual.Errorf("%q 可能是字段 %s，而前几行没有该字段，请使用 --column '%s=%s'",
-			"%q: looks like the field %s, but is missing from the first lines; use --column '%s=%s'", unknownKey, r.lateKeyField(unknownKey), unknownKey, r.lateKeyField(unknownKey)))
+			"%q: this key looks like the field %s, but is missing from the first lines of the file; use --column '%s=%s'", unknownKey, r.lateKeyField(unknownKey), unknownKey, r.lateKeyField(unknownKey)))
 	}
 	return true
 }
 
-// maxLateKeys limits the size of the r.fieldsOfLateKeys cache.
+// maxLateKeys limits the size of the r.lateKeyFields cache.
 const maxLateKeys = 1000
 
-// lateKeyField handles a key that was absent from the first lines and so has no column. If the key
-// holds payment data or removes an entry from the blacklist, it must not be ignored. lateKeyField
-// then returns its field, so that the row can be rejected. Otherwise it returns "".
+// lateKeyField returns the field for a late key, or "" if the key can safely be ignored. A late key
+// has no column because it was absent from the first lines. Ignoring it is unsafe if it carries
+// payment data or marks the row as delisted, so the caller rejects such a row.
 func (r *RowReader) lateKeyField(key string) string {
 	field, ok := r.fieldsOfLateKeys[key]
 	if ok {
@@ -176,7 +175,7 @@ func (r *RowReader) decodeObject(text string) (object map[string]any, err error)
 			return nil, errNotObject
 		}
 		if _, isRepeated := object[name]; isRepeated && r.isUsedKey(name) {
-			return nil, bilingual.Errorf("%q 在对象中出现两次，请只写一次", "%q: occurs twice in the object; remove one occurrence", name)
+			return nil, bilingual.Errorf("%q 在对象中出现两次，请只写一次", "%q: this key occurs twice in the object; remove the duplicate", name)
 		}
 		object[name] = value
 	}

@@ -13,8 +13,8 @@ func TestUnitAndZoneAreReadFromJSONKeys(t *testing.T) {
 	for _, columns := range [][]Column{nil, {{Name: "渠道", Field: "channel"}}} {
 		for line, want := range map[string]string{
 			`{"金额":"1.00","单位":"元","时间":"2026-12-20 02:00:00","时区":"UTC+9"}`: "2026-12-20T02:00:00+09:00",
-			`{"金额":"1.00","单位":"万元","时间":"2026-12-20 02:00:00"}`:             "amount: is in 万元",
-			`{"金额":"100","单位":"分","时间":"2026-12-20 02:00:00"}`:               "amount: is in 分",
+			`{"金额":"1.00","单位":"万元","时间":"2026-12-20 02:00:00"}`:             "amount: the unit 万元 differs",
+			`{"金额":"100","单位":"分","时间":"2026-12-20 02:00:00"}`:               "amount: the unit 分 differs",
 			`{"金额":"1.00","时间":"2026-12-20 02:00:00","时区":"Mars"}`:           "time: \"Mars\" is not a known zone",
 		} {
 			text := first + line
@@ -40,7 +40,7 @@ func TestUnitAndZoneAreReadFromJSONKeys(t *testing.T) {
 		rows, err := NewRowReader(strings.NewReader(lines), RowOptions{Format: FormatNDJSON, Fields: []string{"amount", "time", "channel"}, Columns: []Column{{Name: "time", Field: "time"}}, Repeat: true, Zone: time.UTC})
 		for err == nil {
 			var row Row
-			if row, err = rows.Next(); row.Line == 61 && !strings.Contains(row.Fault, "is not in the first lines") {
+			if row, err = rows.Next(); row.Line == 61 && !strings.Contains(row.Fault, "is missing from the first lines") {
 				t.Errorf("a time zone that is not in the first lines is accepted: %s %s", row.Fault, row.Cells)
 			}
 		}

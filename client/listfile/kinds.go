@@ -9,7 +9,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// similarKinds maps an identifier kind to a look-alike kind that column titles often use instead.
+// similarKinds maps an identifier kind to the kind that it is often confused with in column titles.
 // Agents and companies are both identified by credit codes (Chinese registration numbers), and many
 // tables call a card number an account.
 var similarKinds = map[risk.Kind]risk.Kind{risk.KindAgent: risk.KindCompany, risk.KindCompany: risk.KindAgent, risk.KindCard: risk.KindAccount}
@@ -35,7 +35,7 @@ func (r *RowReader) adjustKind(o *RowOptions, keysInFile []string) error {
 			similarIndex = i
 		}
 		if isKind {
-			otherColumns = append(otherColumns, fmt.Sprintf("%q of kind %s", c.Name, kind))
+			otherColumns = append(otherColumns, fmt.Sprintf("%q (%s)", c.Name, kind))
 		}
 	}
 	if len(otherColumns) == 0 {
@@ -53,7 +53,7 @@ func (r *RowReader) adjustKind(o *RowOptions, keysInFile []string) error {
 		}
 	}
 	return bilingual.Errorf("主体类型：文件中没有%[1]s列（%[2]s）；请用 --column 列名=%[3]s 指定，或用 --kind 选择其他类型",
-		"kind: the file has no column of kind %s, only %s; choose the column with --column NAME=%s, or another kind with --kind", r.kind, strings.Join(otherColumns, ", "), r.kind.String())
+		"kind: the file has no %s column, only %s; select a column with --column NAME=%s, or change --kind", r.kind, strings.Join(otherColumns, ", "), r.kind.String())
 }
 
 // fieldKind returns the identifier kind of a field such as "phone" or "payee.phone".

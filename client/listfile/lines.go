@@ -34,7 +34,7 @@ type lineReader struct {
 	in     *bufio.Reader
 	rows   *sheetRows // the rows of a workbook; nil for a text file
 	number int
-	// How the file was saved.
+	// The encoding and layout of the file.
 	encoding     string
 	sheet        string
 	otherSheets  []string // all other non-empty sheets
@@ -84,7 +84,7 @@ func (r *lineReader) next() (line, error) {
 	raw = bytes.TrimSuffix(bytes.TrimSuffix(raw, []byte("\n")), []byte("\r"))
 	l := line{number: r.number}
 	if len(raw) > maxLineBytes {
-		l.err = bilingual.Errorf("该行超过 %d 字节，请每行填写一条记录", "the line is longer than %d bytes; give one record per line", maxLineBytes)
+		l.err = bilingual.Errorf("该行超过 %d 字节，请每行填写一条记录", "the line is longer than %d bytes; write one record per line", maxLineBytes)
 		raw = raw[:128]
 	}
 	l.text = string(raw)
@@ -96,7 +96,7 @@ func (r *lineReader) next() (line, error) {
 	}
 	if l.err == nil && r.encoding != textform.UTF8 && bytes.ContainsRune(raw, utf8.RuneError) {
 		l.err = bilingual.Errorf("该行的编码与前面各行（%s）不同，请将文件另存为 UTF-8",
-			"the line is not %s text, unlike the preceding lines; convert the file to UTF-8", r.encoding)
+			"the preceding lines are encoded in %s, but this line is not; convert the file to UTF-8", r.encoding)
 	}
 	if errors.Is(err, io.EOF) {
 		err = nil // the last line has no line feed; the next call returns io.EOF

@@ -62,7 +62,7 @@ func (r *xmlReader) next() (element, error) {
 // Phonetic hints (<rPh>) are skipped.
 func (r *xmlReader) text(end string) (string, error) {
 	var content strings.Builder
-	isText, isPronunciation := end == "v", false
+	isText, isPhonetic := end == "v", false
 	for {
 		t, err := r.token()
 		if err != nil {
@@ -70,7 +70,7 @@ func (r *xmlReader) text(end string) (string, error) {
 		}
 		switch t := t.(type) {
 		case xml.CharData:
-			if isText && !isPronunciation {
+			if isText && !isPhonetic {
 				content.Write(t)
 			}
 			if content.Len() > maxTokenBytes {
@@ -78,7 +78,7 @@ func (r *xmlReader) text(end string) (string, error) {
 			}
 		case xml.StartElement:
 			isText = isText || t.Name.Local == "t"
-			isPronunciation = isPronunciation || t.Name.Local == "rPh"
+			isPhonetic = isPhonetic || t.Name.Local == "rPh"
 		case xml.EndElement:
 			switch t.Name.Local {
 			case end:
@@ -86,7 +86,7 @@ func (r *xmlReader) text(end string) (string, error) {
 			case "t":
 				isText = false
 			case "rPh":
-				isPronunciation = false
+				isPhonetic = false
 			}
 		}
 	}
@@ -94,7 +94,8 @@ func (r *xmlReader) text(end string) (string, error) {
 
 var escapedCharacter = regexp.MustCompile(`_x[0-9A-Fa-f]{4}_`)
 
-// unescape decodes the characters that XML cannot contain: _x000D_ is a carriage return.
+// unescape decodes the escape sequences that workbooks use for special characters, such as _x000D_
+// for a carriage return.
 func unescape(text string) string {
 	if !strings.Contains(text, "_x") {
 		return text

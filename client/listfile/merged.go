@@ -25,8 +25,8 @@ func (m *mergedRange) String() string {
 	return fmt.Sprintf("%s%d:%s%d", columnName(m.left), m.top, columnName(m.right), m.bottom)
 }
 
-// readMergedAndHidden returns the merged ranges and hidden rows of a sheet. The ranges are stored after the
-// rows, so this takes a separate pass over the sheet.
+// readMergedAndHidden returns the merged ranges and hidden rows of a sheet. The ranges are stored
+// after the rows, so reading them requires a separate pass over the sheet.
 func (b *workbook) readMergedAndHidden(part string) (ranges []mergedRange, hidden []int, err error) {
 	in, err := b.open(part, maxSheetBytes)
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 
 // usTreasuryReader reads the US Treasury's list of specially designated nationals (SDN). The list
 // consists of sdn.csv, with the records, and alt.csv, with aliases. The two files may be
-// concatenated in either order. They have no header, and write an empty field as -0-.
+// concatenated in either order. Neither has a header. An empty field is written as -0-.
 //
 // Names have dedicated fields. All other identifiers appear as free text in the remarks of sdn.csv.
 // See https://ofac.treasury.gov/specially-designated-nationals-list-data-formats-data-schemas
@@ -88,7 +88,7 @@ func (r *usTreasuryReader) record() (record, error) {
 	}
 	if len(rec.fields) != sdnColumns && len(rec.fields) != altColumns {
 		rec.err = bilingual.Errorf("该记录有 %d 列，而 sdn.csv 为 %d 列、alt.csv 为 %d 列",
-			"the record has %d columns; records of sdn.csv have %d, and records of alt.csv have %d", len(rec.fields), sdnColumns, altColumns)
+			"the record has %d columns; expected %d for sdn.csv or %d for alt.csv", len(rec.fields), sdnColumns, altColumns)
 		return rec, nil
 	}
 	rec.fields[0] = strings.TrimLeft(rec.fields[0], sdnEOF)
@@ -105,7 +105,7 @@ func (r *usTreasuryReader) record() (record, error) {
 func (r *usTreasuryReader) nextEarlyAlias() (party, error) {
 	if len(r.kinds) == 0 {
 		return party{}, bilingual.Errorf("文件：只有 alt.csv 中的别名，无法得知属于何人，请同时导入 sdn.csv 和 alt.csv",
-			"file: has only the aliases of alt.csv, without the records to which they belong; import both: sdn.csv alt.csv")
+			"file: the input has only aliases (alt.csv) and no main records (sdn.csv); import both files together")
 	}
 	alias := r.earlyAliases[0]
 	r.earlyAliases = r.earlyAliases[1:]
@@ -128,7 +128,7 @@ func (r *usTreasuryReader) aliasParty(a sdnAlias) party {
 	return p
 }
 
-// lacksAliases reports whether aliases of a record may be missing, because alt.csv was not read.
+// lacksAliases reports whether a record's aliases may be missing because alt.csv was not read.
 func (r *usTreasuryReader) lacksAliases(number string) bool {
 	_, isKnown := r.kinds[number]
 	return isKnown && !r.hasAliases
@@ -152,11 +152,10 @@ func (p *party) addIdentifiers(name, partyType, programme, remarks string) risk.
 	}
 	if n := len(items) - 1; len(remarks) >= sdnMaxRemarks && !strings.HasSuffix(remarks, ".") {
 		p.ids = append(p.ids, identifier{text: items[n], err: bilingual.Errorf("备注在第 %d 个字符处被截断，请手工报送该条",
-			"the remarks are cut off here after %d characters; list it by hand", sdnMaxRemarks)})
+			"this item is incomplete because the remarks are cut off after %d characters; report it manually", sdnMaxRemarks)})
 		items = items[:n]
 	}
-	// If a document names no issuer and likelyIssuers is empty, the sanctioned countries are
-	// assumed.
+	// The sanctioned countries are the last resort when a document's issuer is unknown.
 	sanctionedCountries := programmeTargets(programme)
 	for _, item := range items {
 		p.addRemark(kind, trimRemark(item), likelyIssuers, sanctionedCountries)

@@ -33,7 +33,7 @@ type identifier struct {
 	value       string
 	text        string // the text in the source
 	err         error
-	isWeakAlias bool   // an uncertain alias, which is only watched, not blocked
+	isWeakAlias bool   // an uncertain alias; it goes on the watch list
 	skipReason  string // why it is skipped; empty if it is imported
 }
 
@@ -94,11 +94,12 @@ func (r *RowReader) nextParty() (Row, error) {
 	return row, nil
 }
 
-// SkippedByReason returns the number of deliberately skipped records and identifiers, by reason. Rejected
-// rows are not included.
+// SkippedByReason returns the number of deliberately skipped records and identifiers, by reason.
+// Rejected rows are not included.
 func (r *RowReader) SkippedByReason() map[string]int { return r.skipCounts }
 
-// MissingFile returns the name of a companion file of the published list that was not read, or "".
+// MissingFile returns "alt.csv" if the US Treasury list was read without that file of aliases.
+// Otherwise it returns "".
 func (r *RowReader) MissingFile() string {
 	if treasury, ok := r.sanctionsList.(*usTreasuryReader); ok && !treasury.hasAliases {
 		return "alt.csv"
@@ -106,8 +107,7 @@ func (r *RowReader) MissingFile() string {
 	return ""
 }
 
-// IsPublishedList reports whether the file is a published list, whose records have several identifiers
-// each.
+// IsPublishedList reports whether the file is a published sanctions list.
 func (r *RowReader) IsPublishedList() bool { return r.sanctionsList != nil }
 
 // WeakAliasKinds returns the identifier kinds that may have weak (uncertain) aliases. These aliases go on
@@ -121,8 +121,8 @@ func (r *RowReader) WeakAliasKinds() (kinds []risk.Kind) {
 	return kinds
 }
 
-// LacksAliases reports whether the record with the given reference may have aliases in a companion
-// file that was not read; see [RowReader.MissingFile].
+// LacksAliases reports whether the record with the given reference may be missing aliases because
+// the alias file was not read; see [RowReader.MissingFile].
 func (r *RowReader) LacksAliases(reference string) bool {
 	treasury, ok := r.sanctionsList.(*usTreasuryReader)
 	return ok && treasury.lacksAliases(reference)
@@ -161,7 +161,7 @@ func (p *party) addPhone(text string) {
 	case strings.HasPrefix(text, "(") || len(digits) >= 11 && digits[0] != '0':
 		id.value = "+" + text
 	default:
-		id.err = bilingual.Errorf("手机号：缺少国家代码，请按 +86 138 0013 8000 手工报送", "phone: has no country code; list it by hand like +86 138 0013 8000")
+		id.err = bilingual.Errorf("手机号：缺少国家代码，请按 +86 138 0013 8000 手工报送", "phone: the number has no country code; report it manually in the form +86 138 0013 8000")
 	}
 	p.ids = append(p.ids, id)
 }

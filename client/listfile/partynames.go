@@ -12,7 +12,7 @@ type nameQuality int
 
 const (
 	primaryName nameQuality = iota
-	strongAlias             // an alias
+	strongAlias             // a reliable alias
 	weakAlias               // an uncertain or very common alias
 )
 
@@ -36,7 +36,7 @@ func (p *party) addNames(kind risk.Kind, text string, quality nameQuality) {
 	}
 }
 
-// splitNames splits a text at the semicolons outside of brackets.
+// splitNames splits text at semicolons, except those inside brackets.
 func splitNames(text string) (names []string) {
 	depth, start := 0, 0
 	for i, c := range text + ";" {
@@ -55,17 +55,17 @@ func splitNames(text string) (names []string) {
 	return names
 }
 
-// maxBrackets limits the bracketed parts that nameForms analyses. A name with more is returned
-// unchanged.
+// maxBrackets is the maximum number of bracketed parts in a name. nameForms returns a name
+// unchanged if it exceeds this limit.
 const maxBrackets = 8
 
 // nameForms returns the variants under which a name is listed:
 //
-//   - The full name, including brackets, which can mark a branch: EXAMPLE FOUNDATION (KENYA).
+//   - The full name, including brackets, as in the branch name EXAMPLE FOUNDATION (KENYA).
 //   - The name without its bracketed parts. For a company, this variant is added only if each of
 //     these parts is an acronym or contains digits.
-//   - The alternative names in brackets. Brackets hold such names if their text is in another
-//     script or contains semicolons.
+//   - The alternative names in brackets. Bracketed text counts as alternative names if it is in
+//     another script or contains semicolons.
 func nameForms(kind risk.Kind, name string) []string {
 	outside, groups := splitBrackets(name)
 	if len(groups) > maxBrackets {
@@ -115,7 +115,7 @@ func splitBrackets(name string) (outside, inside []string) {
 	return append(outside, name[start:]), inside
 }
 
-// removeBrackets removes brackets with their content.
+// removeBrackets removes brackets and the text inside them.
 func removeBrackets(name string) string {
 	depth := 0
 	return collapseSpaces(strings.Map(func(c rune) rune {
@@ -144,7 +144,7 @@ func haveDifferentScripts(a, b string) bool {
 
 // isAcronym reports whether abbreviation is an acronym of name. An acronym may take several letters from
 // one word: EXICO stands for EXAMPLE INDUSTRIAL COMPANY. A country name is never an acronym,
-// because it marks a branch.
+// because it identifies a local branch of the company.
 func isAcronym(name, abbreviation string) bool {
 	if lookupCountry(abbreviation) != "" || strings.ContainsAny(abbreviation, " ") {
 		return false
@@ -169,8 +169,7 @@ func upperLetters(text string) (letters []rune) {
 }
 
 // canSpell reports whether letters can be formed by picking letters from words, in order. The first
-// word must supply at least one letter, and the first letter picked from any word must be its
-// initial.
+// word must be used. Each word that is used must contribute its initial, and may contribute more.
 func canSpell(letters []rune, words [][]rune) bool {
 	isSpelt := make([]bool, len(letters)+1) // isSpelt[n]: the words so far can spell the first n letters
 	isSpelt[0] = true

@@ -14,13 +14,13 @@ import (
 
 // register is an official register, such as a tax register, or a document type, such as a passport.
 type register struct {
-	word    string // substring that identifies it in a description
-	name    string // its name in an identifier, as in GB/PASSPORT/123
+	word    string // keyword to look for in a description
+	name    string // name used in identifiers, such as PASSPORT in GB/PASSPORT/123
 	country string // code of the issuer, if it is always the same country
 }
 
 // globalRegisterCountries maps each worldwide register to the country where it is based. That
-// country counts as the issuer of its numbers, even if a list mentions the company's country.
+// country is always used as the issuer, even if the list gives a different country for the company.
 var globalRegisterCountries = map[string]string{"DUNS": "US", "IMO": "GB", "LEI": "CH"}
 
 // personRegisters and companyRegisters are in priority order. The first match wins.
@@ -67,8 +67,8 @@ func findRegister(registers []register, descriptions ...string) register {
 	return register{}
 }
 
-// labelLastWords is the set of words that can end a label such as "Passport No.", without surrounding
-// punctuation.
+// labelLastWords is the set of words that can end a label such as "Passport No.". The words are
+// stored without surrounding punctuation.
 var labelLastWords = func() map[string]bool {
 	words := map[string]bool{}
 	for _, word := range strings.Fields("no number # id card code passport license licence certificate account registry registration nacional electoral " +
@@ -79,7 +79,7 @@ var labelLastWords = func() map[string]bool {
 	return words
 }()
 
-// cutNumberLabel splits a remark into the label of a number and the number.
+// cutNumberLabel splits a remark such as "Passport No. 123" into its label and number.
 func cutNumberLabel(item string) (label, number string, found bool) {
 	fields := strings.Fields(item)
 	end := 0
@@ -173,14 +173,14 @@ func (p *party) addNumber(kind risk.Kind, d document) {
 	var err error
 	switch {
 	case reg.name == "":
-		err = bilingual.Errorf("无法判断证件类型", "it is not clear what document this is")
+		err = bilingual.Errorf("无法判断证件类型", "the document type is unknown")
 	case len(countries) == 0:
-		err = bilingual.Errorf("无法判断签发国家", "it is not clear which country issued this")
+		err = bilingual.Errorf("无法判断签发国家", "the issuing country is unknown")
 	case number == "":
-		err = bilingual.Errorf("号码夹在文字中", "the number cannot be separated from the words around it")
+		err = bilingual.Errorf("号码夹在文字中", "the number cannot be separated from the surrounding text")
 	}
 	if err != nil {
-		id.err = bilingual.Errorf("%s：%v，请手工按 %s 报送", "%s: %w; list it by hand as %s", kind, err, form)
+		id.err = bilingual.Errorf("%s：%v，请手工按 %s 报送", "%s: %w; report the number manually in the form %s", kind, err, form)
 		p.ids = append(p.ids, id)
 		return
 	}
@@ -197,8 +197,8 @@ func (p *party) addNumber(kind risk.Kind, d document) {
 	}
 }
 
-// issuer returns the code of the issuing country. An empty code with isNamed set means that the
-// list names an issuer that we do not recognise.
+// issuer returns the code of the issuing country. If the list specifies an issuer that is not
+// recognised, the code is empty and isNamed is true.
 func (d *document) issuer(words, number, note string, reg register) (country string, isNamed bool) {
 	switch {
 	case globalRegisterCountries[reg.name] != "":
@@ -222,7 +222,7 @@ func (d *document) issuer(words, number, note string, reg register) (country str
 func (p *party) addBank(bic string) {
 	id := identifier{kind: risk.KindCompany, text: "SWIFT/BIC " + bic}
 	if bic = strings.ToUpper(strings.TrimSpace(bic)); len(bic) != 8 && len(bic) != 11 || strings.ContainsFunc(bic, isInvalidInNumber) {
-		id.err = bilingual.Errorf("企业：BIC 应为 8 或 11 位，请手工按 country/BIC/number 报送", "company: a BIC has 8 or 11 characters; list it by hand as country/BIC/number")
+		id.err = bilingual.Errorf("企业：BIC 应为 8 或 11 位，请手工按 country/BIC/number 报送", "company: a BIC must have 8 or 11 letters or digits; report the bank manually in the form country/BIC/number")
 	} else {
 		id.value = bic[4:6] + "/BIC/" + bic
 	}
@@ -262,7 +262,7 @@ func splitNumber(text string) (words, number, note string) {
 		if slices.ContainsFunc(fields[end:], hasDigit) {
 			return words, "", note
 		}
-		fields, note = fields[:end], cmp.Or(note, strings.Join(fields[end:], " ")) // the trailing words say where the register is kept
+		fields, note = fields[:end], cmp.Or(note, strings.Join(fields[end:], " ")) // the trailing words are the place of registration
 	}
 	for _, field := range fields {
 		if strings.ContainsFunc(field, isInvalidInNumber) || strings.EqualFold(strings.Trim(field, ".:"), "no") {

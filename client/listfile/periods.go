@@ -29,18 +29,18 @@ var (
 	// expires".
 	permanentDate = regexp.MustCompile(`^(2099|[3-9][0-9]{3})[-/.年]?12[-/.月]?31`)
 	// ambiguousPeriod matches a number followed by m or M, which could mean months or minutes.
-	// ParsePeriod rejects such text. The exception is 61m to 99m, which can only be minutes and is
-	// left for the caller to parse as a Go duration.
+	// ParsePeriod rejects such text. The exception is 61m to 99m: these are assumed to be minutes,
+	// and the caller parses them as Go durations.
 	ambiguousPeriod = regexp.MustCompile(`^([0-9]{1,2})(m|M)$`)
 )
 
-// ParsePeriod parses a period such as "3 months", 半年 or "permanent", and returns its end counted
-// from now. isPeriod is false for any other text, including Go durations such as 720h.
+// ParsePeriod parses a period such as "3 months", 半年 or "permanent", and returns its end time,
+// assuming that it starts at now. isPeriod is false for any other text, including Go durations such as 720h.
 func ParsePeriod(text string, now time.Time) (end time.Time, isPeriod bool, err error) {
 	text = strings.TrimSpace(norm.NFKC.String(text))
 	if match := ambiguousPeriod.FindStringSubmatch(text); match != nil {
 		if n, _ := strconv.Atoi(match[1]); match[2] == "M" || n <= 60 {
-			return now, true, bilingual.Errorf("%[1]q 可能是月，也可能是分钟，请按 %[2]d个月 或 30d 填写", "%q may be months or minutes; write %dmo or %dmin", text, n, n)
+			return now, true, bilingual.Errorf("%[1]q 可能是月，也可能是分钟，请按 %[2]d个月 或 30d 填写", "%q could mean months or minutes; write %dmo or %dmin", text, n, n)
 		}
 	}
 	if permanentWords[foldWord(text)] != "" || permanentDate.MatchString(text) {

@@ -20,7 +20,7 @@ const (
 	staffPrefix   = "staff."
 )
 
-// partyWords maps title prefixes to a payment party or to a role in a case.
+// rolePrefixes maps title prefixes to a payment party or to a role in a case.
 var partyWords = []struct{ prefix, role string }{
 	{"收款方", "payee."}, {"收款人", "payee."}, {"收款", "payee."}, {"收方", "payee."}, {"转入方", "payee."}, {"转入", "payee."}, {"入账", "payee."},
 	{"付款方", "payer."}, {"付款人", "payer."}, {"付款", "payer."}, {"付方", "payer."}, {"转出方", "payer."}, {"转出", "payer."}, {"汇款人", "payer."}, {"汇款", "payer."}, {"扣款", "payer."},
@@ -59,17 +59,17 @@ func isContact(title string) bool {
 // personalKinds are the kinds of identifiers that suspects and victims can both have.
 var personalKinds = []risk.Kind{risk.KindPerson, risk.KindPhone, risk.KindEmail, risk.KindCard, risk.KindAccount, risk.KindWallet}
 
-// caseAttribute matches words that describe the case rather than a person, such as "amount" in the
-// title "victim amount".
+// caseAttribute matches words that describe the case rather than a person, such as "count" in the
+// title "victim count".
 var caseAttribute = regexp.MustCompile(`^数|(?:金额|数|类型|类别|时间|日期|原因|地点|地址|情况|手法|方式|等级|标志|标识|状态|amount|count|type|time|date|reason)$`)
 
 // identifierColumns groups the indexes of a list's identifier columns by role.
 type identifierColumns struct {
 	suspects, victims, contacts, payers, payees []int
-	persons                                     []int // personal identifiers whose title gives no role
+	persons                                     []int // personal identifiers whose title has no role prefix
 	otherKinds                                  []int // merchants, devices and other kinds
-	// These are set if any title mentions the role, even the title of a column without identifiers,
-	// such as "victim name".
+	// These flags are set if any title mentions the role. Columns without identifiers, such as
+	// "victim name", also count.
 	mentionsSuspects, mentionsVictims bool
 }
 
@@ -139,11 +139,11 @@ func (r *RowReader) excludedColumns(titles []string, o *RowOptions) (excluded []
 	}
 	title := titles[ambiguous[0]]
 	return nil, bilingual.Errorf("第 %[1]d 行（表头）：%[2]q 可能是受害人或无关人员的信息；请指定要报送的列，例如 --column '%[3]s=%[4]s'",
-		"line %d: header: %q may belong to a victim or to another person who must not be listed; name the columns to be listed, such as --column '%s=%s'", r.headerLine, title, title, o.field(title))
+		"line %d: header: %q may belong to a victim or to another person who must not be listed; specify which columns to import, for example --column '%s=%s'", r.headerLine, title, title, o.field(title))
 }
 
-// existingTitles returns the titles that actually occur in the file. For JSON, the titles argument
-// also contains field names that readKeys added, and these are left out.
+// existingTitles returns the titles that actually occur in the file. For JSON, it omits the field
+// names that readKeys added to titles.
 func (r *RowReader) existingTitles(titles []string) []string {
 	if !r.isUnmappedJSON {
 		return titles
@@ -174,14 +174,14 @@ func (r *RowReader) setVictimRole(titles []string) error {
 	}
 	victimTitle := r.Columns[victimIndex].Name
 	if otherTitle != "" {
-		return bilingual.Errorf("列 %q 为受害人信息，%q 不是；请将两列分两次导入", "column: %q has identifiers of victims, but %q does not; import the file once for each of the two columns", victimTitle, otherTitle)
+		return bilingual.Errorf("列 %q 为受害人信息，%q 不是；请将两列分两次导入", "column: %q identifies victims, but %q does not; import the two columns separately", victimTitle, otherTitle)
 	}
 	role := slices.IndexFunc(r.Columns, func(c Column) bool { return c.Field == "role" })
 	if role < 0 {
 		role = len(r.Columns)
 		r.Columns, r.columnIndexes = append(r.Columns, Column{Name: victimTitle, Field: "role"}), append(r.columnIndexes, noColumn)
 	}
-	// A helper column adjusts each row as it is read. This one fills in the role.
+	// Add a helper column that fills in the role of each row.
 	r.helperColumns = append(r.helperColumns, helperColumn{Column: Column{Name: victimTitle, Field: helperVictimRole}, index: r.columnIndexes[victimIndex], targets: []int{role}})
 	return nil
 }

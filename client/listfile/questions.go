@@ -8,14 +8,14 @@ import (
 
 // A column title can be a yes-or-no question about the row, such as is_fraud, blacklisted or 是否涉案.
 
-// accusationTopics are the topics, such as "fraud", that accuse the row's subject. If the answer to
-// such a question is "no", the row is not imported.
+// accusationTopics are question topics that imply wrongdoing, such as "fraud". A row that answers
+// "no" to such a question is not imported.
 var accusationTopics = wordSet("涉案 涉诈 涉赌 涉嫌 涉嫌欺诈 涉嫌诈骗 欺诈 确认欺诈 诈骗 可疑 嫌疑 嫌疑人 上报 报送 属实 确认 核实 查实 风险 高风险 " +
 	"fraud fraudulent confirmed_fraud scam suspicious suspect suspected confirmed reported high_risk")
 
-// questionTopic returns the topic of a question: "fraud" for is_fraud, 涉案 for 是否涉案. If the title
-// lacks a question marker such as is_ or 是否, an English title is itself the topic, but a Chinese
-// title yields "".
+// questionTopic returns the topic of a question: "fraud" for is_fraud, 涉案 for 是否涉案. An English
+// title without a question marker such as is_ is returned whole. A Chinese title without a marker
+// yields "".
 func questionTopic(title string) string {
 	name := NormaliseTitle(title)
 	for _, prefix := range []string{"是否已经", "是否已", "是否为", "是否被", "是否", "is_", "was_", "has_been_"} {
@@ -44,9 +44,9 @@ func removeNoun(topic string) string {
 	return topic
 }
 
-// statusField recognises a title that is a yes-or-no question about whether the row is imported. It
-// returns helperStatus if "yes" means that the row is imported, and helperDelisted if "yes" means
-// that the row is skipped. It returns "" for other titles.
+// statusField returns the helper field for the title of a yes-or-no column: helperStatus if "yes"
+// means to import the row, or helperDelisted if "yes" means to skip it. It returns "" for other
+// titles.
 func statusField(title string) string {
 	switch topic := questionTopic(title); {
 	case unlistedStatuses[topic] && len(topic) > 1:
@@ -61,8 +61,8 @@ func statusField(title string) string {
 // means the opposite.
 var oppositeResults = map[string]string{"approved": "declined", "declined": "approved", "confirmed_fraud": "confirmed_good", "confirmed_good": "confirmed_fraud", "passed": "failed", "failed": "passed"}
 
-// resultForYes returns the result that "yes" means in a column, such as confirmed_fraud for the
-// column is_fraud. It returns "" if the title is not such a question.
+// resultForYes returns the result that corresponds to "yes" in a column. For example, the title
+// is_fraud yields confirmed_fraud. It returns "" if the title is not a question about the result.
 func (o *RowOptions) resultForYes(title string) string {
 	topic, result := questionTopic(title), ""
 	switch {

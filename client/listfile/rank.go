@@ -48,8 +48,8 @@ func (o *RowOptions) rank(title string) int { return o.Rank(NormaliseTitle(title
 func (r *RowReader) sameFieldError(a, b, field string) error {
 	if a == b {
 		return bilingual.Errorf("第 %d 行（表头）：有两列都叫 %q，请删除其中一列或改名",
-			"line %d: header: two columns are called %q; take one out, or give it another title", r.headerLine, a)
+			"line %d: header: two columns are called %q; remove or rename one of them", r.headerLine, a)
 	}
 	return bilingual.Errorf("第 %d 行（表头）：%q 和 %q 都可能是 %s，请指定其一：--column '%s=%s' 或 --column '%s=%s'",
-		"line %d: header: %q and %q can both be the %s; name the right one: --column '%s=%s' or --column '%s=%s'", r.headerLine, a, b, field, a, field, b, field)
+		"line %d: header: %q and %q both match the field %s; choose one with --column '%s=%s' or --column '%s=%s'", r.headerLine, a, b, field, a, field, b, field)
 }

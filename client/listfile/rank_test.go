@@ -34,7 +34,7 @@ func TestBestRankedColumnIsUsed(t *testing.T) {
 	if err != nil || len(r.Outranked) != 0 || r.Columns[0].Name != "描述" || len(r.Columns) != 2 {
 		t.Errorf("one of two columns mapped explicitly: got %+v, %v", r, err)
 	}
-	if _, err := openTable("ip,备注,备注\n", RowOptions{Rank: rank}); err == nil || !strings.Contains(err.Error(), "take one out") {
+	if _, err := openTable("ip,备注,备注\n", RowOptions{Rank: rank}); err == nil || !strings.Contains(err.Error(), "remove or rename one of them") {
 		t.Errorf("two columns with the same title: %v", err)
 	}
 }

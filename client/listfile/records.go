@@ -17,7 +17,7 @@ func (r *RowReader) nextCSV() (Row, error) {
 	}
 }
 
-// readRecord returns the next row. keep is false if a status column says to skip the row.
+// readRecord returns the next row. keep is false if the row is skipped because of its status.
 func (r *RowReader) readRecord() (row Row, keep bool, err error) {
 	rec, err := r.nextNonEmpty()
 	row = newRow(rec.line, rec.text, rec.err)
@@ -29,7 +29,7 @@ func (r *RowReader) readRecord() (row Row, keep bool, err error) {
 			rec.fields = rec.fields[:len(rec.fields)-1]
 		}
 		if len(rec.fields) != r.width {
-			row.setError(bilingual.Errorf("列数（%d）与表头（%d）不一致，请逐列填写或留空", "the record has %d fields, but the header has %d; give each column a value or leave it empty", len(rec.fields), r.width))
+			row.setError(bilingual.Errorf("列数（%d）与表头（%d）不一致，请逐列填写或留空", "the record has %d fields, but the header has %d; include a field for every column, even if it is empty", len(rec.fields), r.width))
 			return row, true, nil
 		}
 	}
@@ -70,25 +70,25 @@ func (r *RowReader) sheetError(rec *record) error {
 	for i, col := range r.columnIndexes {
 		if slices.Contains(rec.uncalculated, col) {
 			return bilingual.Errorf("%s：单元格 %s%d 的公式尚无计算结果，请用表格软件打开并重新保存",
-				"%s: the formula in cell %s%d has no result yet; open the workbook in a spreadsheet and save it again", FieldName(r.Columns[i].Field), columnName(col), rec.line)
+				"%s: the formula in cell %s%d has no result yet; open the workbook in a spreadsheet program and save it again", FieldName(r.Columns[i].Field), columnName(col), rec.line)
 		}
 		for _, merged := range rec.merged {
 			switch {
 			case col < merged.left || col > merged.right:
 			case isAmount(r.Columns[i]) && merged.bottom > merged.top:
 				return bilingual.Errorf("%s：单元格 %s 已合并，无法判断各行金额，请取消合并并逐行填写",
-					"%s: the cells %s are merged, so the amount of each row is unknown; unmerge them and write each amount", FieldName(r.Columns[i].Field), &merged)
+					"%s: the cells %s are merged, so the amount of each row is unknown; unmerge them and enter an amount in each row", FieldName(r.Columns[i].Field), &merged)
 			case col > merged.left && slices.Contains(r.columnIndexes, merged.left):
 				return bilingual.Errorf("%s：单元格 %s 跨列合并，请取消合并并逐列填写",
-					"%s: the cells %s are merged over several columns; unmerge them and fill each", FieldName(r.Columns[i].Field), &merged)
+					"%s: the cells %s are merged across columns; unmerge them and fill in each cell", FieldName(r.Columns[i].Field), &merged)
 			}
 		}
 	}
 	return nil
 }
 
-// nextNonEmpty returns the next record, skipping empty records. Payment files are an exception: an
-// empty record between two payments is returned as a payment without values.
+// nextNonEmpty returns the next record, skipping empty records. In a payment file, however, an
+// empty record is skipped only at the end. Elsewhere it is returned with all fields blank.
 func (r *RowReader) nextNonEmpty() (record, error) {
 	if len(r.emptyLines) == 0 && r.recordAfterEmpty == nil {
 		rec, err := r.nextRow()

@@ -9,13 +9,13 @@ import (
 
 // Tables often contain totals, remarks, signatures and repeated headers between or below the data
 // rows. In a column that accepts any text, such as device IDs, they would be imported as
-// identifiers. But a real device can be called Note12-88213, so a single word is not enough: a row
-// is skipped only if all of it matches the patterns in remarks.go.
+// identifiers. A keyword such as "note" does not prove that a row is a remark, because Note12-88213
+// could be a real device ID. A row is skipped only if the whole row matches a pattern in remarks.go.
 
 // skipReasonRemark is the reason under which [RowReader.SkippedByReason] counts such rows.
 const skipReasonRemark = "sums, remarks and signatures beside the rows of the table"
 
-// tableLayout describes the header of a table, and uses it to recognise rows that are not data.
+// tableLayout describes the header of a table. Its methods recognise rows that are not data.
 type tableLayout struct {
 	// isKnownTitle reports whether the reader recognises a column title.
 	isKnownTitle func(title string) bool
@@ -31,7 +31,7 @@ type tableLayout struct {
 	isAfterSumTitles bool
 	// otherTableLine is the line where a second table with different columns starts, or 0.
 	otherTableLine int
-	// lastIDLabel caches the last prefix, such as "wallet", that isIDWithColons accepted.
+	// lastIDLabel caches the prefix that isIDWithColons last accepted, such as "wallet".
 	lastIDLabel string
 }
 
@@ -69,7 +69,7 @@ func (r *RowReader) nextRow() (record, error) {
 			r.countSkippedRemark()
 		case otherTableRow:
 			rec.err = bilingual.Errorf("第 %d 行起为列不同的另一个表，请另存为单独的文件",
-				"a table with other columns begins in line %d; save it as a separate file", r.layout.otherTableLine)
+				"a second table with different columns begins on line %d; save that table as a separate file", r.layout.otherTableLine)
 			return rec, nil
 		default:
 			return rec, nil
@@ -122,8 +122,7 @@ func (f *tableLayout) classify(rec *record) rowKind {
 	return dataRow
 }
 
-// repeatsTitles reports whether a row has the titles of the table in the same columns, perhaps in
-// another language.
+// repeatsTitles reports whether a row repeats the table's header, possibly in another language.
 func (f *tableLayout) repeatsTitles(cells []string, filledCount int) bool {
 	matches := 0
 	for col, cell := range cells {
@@ -147,9 +146,8 @@ func (f *tableLayout) beginsOtherTable(filledCells []string) bool {
 	return countCells(filledCells, f.isKnownTitle)*2 > len(filledCells) && allCells(filledCells, func(cell string) bool { return f.isKnownTitle(cell) || !strings.ContainsAny(cell, "0123456789") })
 }
 
-// isClearlyData is the fast path of classify. It reports whether the first non-empty cell is a
-// value (see isNumberOrID), or is a word that is followed by a value. The word must not look like the
-// start of a total, a signature or a header.
+// isClearlyData is the fast path of classify. It reports whether any cell is a number or ID. If the
+// first non-empty cell is something else, it must not look like a total, signature or header.
 func (f *tableLayout) isClearlyData(fields []string) bool {
 	for col, field := range fields {
 		first := strings.Trim(field, quoteCutset)

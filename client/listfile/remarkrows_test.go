@@ -60,7 +60,7 @@ func TestDeviceNamesAreNotRemarks(t *testing.T) {
 
 func TestSecondTableIsRefused(t *testing.T) {
 	rows := readAll(t, strings.NewReader("设备号,备注\nAbCd-1,x\n\n手机号,备注\n13800138000,y\n设备号,备注\nAbCd-2,z\n"), deviceOptions)
-	if len(rows) != 4 || rows[0] != "AbCd-1|x" || !strings.Contains(rows[1], "begins in line 4") || !strings.Contains(rows[2], "begins in line 4") || rows[3] != "AbCd-2|z" {
+	if len(rows) != 4 || rows[0] != "AbCd-1|x" || !strings.Contains(rows[1], "begins on line 4") || !strings.Contains(rows[2], "begins on line 4") || rows[3] != "AbCd-2|z" {
 		t.Errorf("got %q", rows)
 	}
 }

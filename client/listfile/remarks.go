@@ -32,14 +32,14 @@ var (
 	// remarkStart matches the typical opening words of a remark without a colon.
 	remarkStart = regexp.MustCompile(`^(?i:[注*※#]\s*[0-9]*[.、]?\s*\p{Han}.*[^0-9A-Za-z]|备注 .+|[0-9]+[.、]\s*\p{Han}.+|(?:以上|上述|本表|本名单|本清单|此表|仅供|内部资料|请).+` +
 		`|(?:generated|exported|printed|prepared|created|downloaded|approved|signed|reviewed|updated) (?:on|by|at|from) .+|(?:the|these|this|all|please|for internal) \w+ .+|confidential)$`)
+	// framedText matches text between rules, such as "--- internal ---".
 	framedText = regexp.MustCompile(`^#?[-=*_#~—]{2,}[^0-9]+[-=*_#~—]{2,}$`)
 	// labelAndText splits a remark at its colon into a label and a text.
 	labelAndText = regexp.MustCompile(`^\(?([\p{Han}A-Za-z][\p{Han}A-Za-z /、()]{0,30}?[0-9]?)\s*:\s*(.*)$`)
 	// remarkLabel matches labels such as "Note" that introduce a remark rather than an identifier.
 	remarkLabel = regexp.MustCompile(`^(?i:注[0-9]?|.*(?:备注|附注|说明|提示|声明|日期|时间|来源|单位|部门|机构|人|员|签字|签名|签章|盖章|范围|口径|版本|密级|依据|标准|电话|合计|总计|小计|条数|笔数|总数|总额)` +
 		`|notes?|remarks?|comments?|sources?|disclaimer|date|author|contact|version|(?:(?:last )?updated|generated|exported|printed|prepared|created|approved|signed|reviewed)(?: \w+)?)$`)
-	// signature matches a cell such as "Prepared by", which is followed by a cell with a name or
-	// date.
+	// signature matches the label of a name or date, such as "Prepared by".
 	signature = regexp.MustCompile(`^(?i:注|备注|说明|(?:制表|填表|填报|审核|复核|审批|经办|报送|导出|打印|统计|更新)(?:人|员|日期|时间|单位|部门|机构)?|负责人|联系人|联系电话|日期|签字|签名|盖章|(?:prepared|approved|reviewed|signed) by|date|notes?|remarks?|source)$`)
 )
 
@@ -50,8 +50,8 @@ func isSumRow(filledCells []string) bool {
 	return sumWord.MatchString(filledCells[0]) && allCells(filledCells[1:], isNumber)
 }
 
-// isRemarkRow reports whether each cell is a remark, or the first cell is a label for the other
-// cells.
+// isRemarkRow reports whether a row is a remark: either the first cell is a label such as "Note:",
+// or every cell reads like a remark.
 func isRemarkRow(filledCells []string, isIdentifierTitle func(string) bool) bool {
 	if len(filledCells) == 0 {
 		return false
@@ -62,7 +62,7 @@ func isRemarkRow(filledCells []string, isIdentifierTitle func(string) bool) bool
 	return allCells(filledCells, func(cell string) bool { return isRemarkText(cell, isIdentifierTitle) })
 }
 
-// isRemarkText reports whether a text reads like a remark, and not like an identifier.
+// isRemarkText reports whether a cell reads like a remark rather than an identifier.
 func isRemarkText(cell string, isIdentifierTitle func(string) bool) bool {
 	if isNumberOrID(cell) {
 		return false

@@ -65,7 +65,7 @@ type Column struct {
 func ParseColumn(text string) (Column, error) {
 	i := strings.LastIndexByte(text, '=')
 	if i < 1 || i == len(text)-1 {
-		return Column{}, bilingual.Errorf("列对应关系 %q 有误，请按 列名=字段 填写，例如 ip_address=ip", "column: %q is not NAME=FIELD; write for example ip_address=ip", text)
+		return Column{}, bilingual.Errorf("列对应关系 %q 有误，请按 列名=字段 填写，例如 ip_address=ip", "column: %q is not in the form NAME=FIELD, such as ip_address=ip", text)
 	}
 	return Column{Name: text[:i], Field: text[i+1:]}, nil
 }
@@ -74,7 +74,7 @@ func ParseColumn(text string) (Column, error) {
 // empty if the record lacks the column.
 type Row struct {
 	Line  int    // line at which the record begins
-	Text  string // the record as it is in the file
+	Text  string // the original text of the record
 	Cells []string
 	// Fault is the English error message for an invalid record, and empty for a valid record.
 	// [Row.Err] returns the error itself.
@@ -129,9 +129,9 @@ type RowReader struct {
 	recordAfterEmpty  *record        // the record after the empty records
 	isUnmappedJSON    bool           // NDJSON without column mappings; unknown keys are errors
 	ignoresDuplicates bool           // see IgnoresDuplicates
-	kind              risk.Kind      // kind of identifiers in a list without columns; may be 0
+	kind              risk.Kind      // identifier kind for a plain list; may be 0
 	sanctionsList     partyReader    // for a sanctions list; used instead of lines
-	queuedRows        []Row          // unreturned rows of the last sanctions list entry
+	queuedRows        []Row          // remaining rows of the current sanctions list record
 	onlyKind          risk.Kind      // see RowOptions.Only
 	skipCounts        map[string]int // number of skipped records, by reason
 	createdAt         string         // see CreatedAt
@@ -148,17 +148,17 @@ type RowOptions struct {
 	// Titles maps additional titles to fields. The keys must be normalised with [NormaliseTitle].
 	Titles map[string]string
 	// Rank chooses between columns that map to the same field. The title with the lowest rank wins,
-	// and a tie is an error. If Rank is nil, the first column wins. Set it where picking the wrong
-	// column would do harm.
+	// and a tie is an error. If Rank is nil, the first column wins. Set Rank if picking the wrong
+	// column would be harmful.
 	Rank func(title string) int
-	// Identity is the name of the field, such as "phone", in which the identifiers of a file without
-	// columns are returned. Such a file has one identifier per line.
+	// Identity is the field name to use for a plain list, such as "phone". A plain list has one
+	// identifier per line and no columns.
 	Identity string
-	// Kind is the kind of the identifiers in a file without columns. It is needed only if Identity
-	// is a generic field such as "value".
+	// Kind is the identifier kind for a plain list. It is needed only if Identity is a generic
+	// field such as "value".
 	Kind risk.Kind
-	// Repeat is true if the rows are payments. The name means that a field may be repeated: in a
-	// file of payments, several columns may map to the same field.
+	// Repeat allows several columns to map to the same field. Setting it also marks the file as a
+	// payment file.
 	Repeat bool
 	// Only restricts a sanctions list to one identifier kind. Zero means all kinds.
 	Only risk.Kind
@@ -174,7 +174,7 @@ type RowOptions struct {
 	// first sheet with a table is read.
 	Sheet string
 
-	book *workbook // if set, it is read instead of the file
+	book *workbook // an already open workbook to read instead of the input; may be nil
 }
 
 // NewRowReader returns a reader for a file. It reads the beginning of the file, including the
@@ -192,7 +192,7 @@ func NewRowReader(in io.Reader, o RowOptions) (*RowReader, error) {
 			return nil, err
 		}
 		if r.OtherSheets = r.lines.otherSheets; o.Sheet != "" && r.lines.sheet == "" {
-			return nil, bilingual.Errorf("该文件不是工作簿，没有工作表，请去掉 --sheet", "sheet: the file is not a workbook and has no sheets; leave --sheet out")
+			return nil, bilingual.Errorf("该文件不是工作簿，没有工作表，请去掉 --sheet", "sheet: the file is not a workbook and has no sheets; omit --sheet")
 		}
 	}
 	if err := o.validateColumns(); err != nil {
@@ -203,7 +203,7 @@ func NewRowReader(in io.Reader, o RowOptions) (*RowReader, error) {
 	}
 	r.isFormatDetected, o.Format = r.format != o.Format, r.format
 	if o.Format != FormatCSV && o.Format != FormatNDJSON && len(o.Columns) > 0 {
-		return nil, bilingual.Errorf("%s 格式的文件没有列，请使用 --format csv 或 ndjson", "column: a file of format %s has no columns; use --format csv or ndjson", o.Format)
+		return nil, bilingual.Errorf("%s 格式的文件没有列，请使用 --format csv 或 ndjson", "column: the %s format has no columns; use --format csv or ndjson", o.Format)
 	}
 	if o.Format.Source() != "" && !slices.Contains(o.Fields, "reference") {
 		return nil, bilingual.Errorf("%s 格式仅用于导入名单，此处请使用 values、csv、ndjson 或 ipsum",
@@ -246,8 +246,8 @@ func NewRowReader(in io.Reader, o RowOptions) (*RowReader, error) {
 	return r, nil
 }
 
-// LineOf returns the line number for an error message. row is the row that Next returned along with
-// the error.
+// LineOf returns the line number at which Next failed. Pass the row that Next returned with the
+// error.
 func (r *RowReader) LineOf(row Row) int {
 	if r.lines == nil {
 		return row.Line
@@ -255,8 +255,8 @@ func (r *RowReader) LineOf(row Row) int {
 	return r.lines.number + 1
 }
 
-// IgnoresDuplicates reports whether duplicate records for an identifier should be ignored. This applies to
-// sanctions lists and to files with listing or delisting dates, which may repeat a record.
+// IgnoresDuplicates reports whether duplicate records for an identifier should be ignored.
+// Duplicates are expected in sanctions lists and in files with listing or delisting dates.
 func (r *RowReader) IgnoresDuplicates() bool { return r.ignoresDuplicates }
 
 // CreatedAt returns the file's creation time as stated in the file, or "".
@@ -409,12 +409,12 @@ func (r *RowReader) readValue(row *Row, text string) {
 func readIPsum(row *Row, text string) {
 	parts := strings.Fields(text)
 	if len(parts) > 2 {
-		row.setError(bilingual.Errorf("该行内容多于一个标识和一个计数，请按 标识<TAB>计数 填写", "the line has more than an identifier and a count; write IDENTIFIER<TAB>COUNT"))
+		row.setError(bilingual.Errorf("该行内容多于一个标识和一个计数，请按 标识<TAB>计数 填写", "the line has more than two columns; use the form IDENTIFIER<TAB>COUNT"))
 		return
 	}
 	if len(parts) == 2 {
 		if _, err := strconv.ParseUint(parts[1], 10, 32); err != nil {
-			row.setError(bilingual.Errorf("第二列不是计数，请按 标识<TAB>计数 填写", "the second column is not a count; write IDENTIFIER<TAB>COUNT"))
+			row.setError(bilingual.Errorf("第二列不是计数，请按 标识<TAB>计数 填写", "the second column is not a count; use the form IDENTIFIER<TAB>COUNT"))
 			return
 		}
 	}

@@ -6,7 +6,7 @@ import (
 )
 
 // sharedTexts is a workbook's shared string table, which cells refer to by index. The strings are
-// packed into large blocks, each with a length prefix. Millions of separate Go strings would need
+// length-prefixed and packed into large blocks. Millions of separate Go strings would need
 // several times the memory.
 type sharedTexts struct {
 	part   string // path of the table in the workbook's ZIP archive; may be empty
@@ -17,8 +17,8 @@ type sharedTexts struct {
 
 const (
 	blockBits = 20
-	// maxTexts is the maximum number of shared texts. It is enough for a sheet of 1,048,576 rows
-	// with 12 different texts in each row.
+	// maxTexts is the maximum number of shared strings. It is enough for a sheet of 1,048,576 rows
+	// with 12 distinct strings in each row.
 	maxTexts = 12 << 20
 )
 

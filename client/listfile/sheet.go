@@ -13,18 +13,18 @@ import (
 )
 
 const (
-	maxSheetRows = 1 << 20 // the most rows and columns that a spreadsheet allows
+	maxSheetRows = 1 << 20 // spreadsheet limits on rows and columns
 	maxColumns   = 1 << 14
 
-	// minColumnsRead is the number of columns that are always read. Further columns are read only
-	// up to the last one that the RowReader uses.
+	// minColumnsRead is the number of columns that are always read. Beyond that, reading stops
+	// at the last column that the RowReader uses.
 	minColumnsRead = 256
 	// maxBlankRows is the longest run of empty rows that is returned. Longer gaps are skipped.
 	maxBlankRows = 1000
 )
 
-// sheetRows reads the rows of a sheet as lines that are already split into cells. The number of a
-// line is the number of its row.
+// sheetRows reads the rows of a sheet as lines that are already split into cells. Line numbers equal
+// row numbers.
 type sheetRows struct {
 	book       *workbook
 	xml        *xmlReader
@@ -35,7 +35,7 @@ type sheetRows struct {
 	row        int           // number of the row that was read last
 	width      int           // number of columns that are read
 	maxCells   int           // number of cells in the widest row so far
-	nextLine   *line         // the next non-empty row, held back until the gap above it is returned
+	nextLine   *line         // the next non-empty row; returned after the empty rows above it
 }
 
 func (b *workbook) rows(s *sheet) (*sheetRows, error) {
@@ -173,7 +173,7 @@ func (s *sheetRows) readCells(l *line) error {
 			continue
 		}
 		if size += len(text); size > maxLineBytes {
-			l.err, l.cells = bilingual.Errorf("该行超过 %d 字节，内容过长，请每行填写一条记录", "the row has more than %d bytes; give one record per row", maxLineBytes), nil
+			l.err, l.cells = bilingual.Errorf("该行超过 %d 字节，内容过长，请每行填写一条记录", "the row is longer than %d bytes; enter one record per row", maxLineBytes), nil
 			continue
 		}
 		for len(l.cells) <= column {
@@ -223,7 +223,7 @@ func (s *sheetRows) cell(c element, isWanted bool) (text string, err error) {
 	}
 }
 
-// errNoResult is the error for a formula that no spreadsheet has calculated yet.
+// errNoResult is returned for a formula that has not been calculated yet.
 var errNoResult = bilingual.Errorf("公式尚无计算结果", "the formula has no result")
 
 func (b *workbook) cellText(text, kind, style string) (string, error) {

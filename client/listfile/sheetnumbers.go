@@ -17,7 +17,7 @@ type numberStyle struct {
 	amount               amountStyle
 }
 
-// readStyles reads how each cell style of the workbook shows numbers.
+// readStyles reads the number format of each cell style in the workbook.
 func (b *workbook) readStyles(part string) error {
 	codes := map[string]string{} // custom formats by ID
 	isCellStyle := false
@@ -128,7 +128,7 @@ func roundLikeSheet(value float64) string {
 
 const (
 	maxDayNumber = 2_958_465 // 9999-12-31
-	minDateDay   = 20_000    // a day in 1954; smaller values are durations
+	minDateDay   = 20_000    // a day in 1954; smaller values are not assumed to be dates
 	leapDay      = 60        // 1900-02-29: spreadsheets count it, but it never existed
 )
 

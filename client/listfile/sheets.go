@@ -62,7 +62,7 @@ func (b *workbook) openSheet(name string, isBlacklist bool, isKnownTitle func(ti
 	}
 	if chosen == nil && name != "" {
 		return nil, bilingual.Errorf("工作簿中没有该工作表，或该工作表没有内容：%q。现有工作表：%s",
-			"sheet: the workbook has no sheet %q with cells; it has %s", name, strings.Join(others.names, ", "))
+			"sheet: %q is empty or not in the workbook; available sheets: %s", name, strings.Join(others.names, ", "))
 	}
 	if chosen == nil {
 		return nil, errNoSheet
@@ -72,8 +72,8 @@ func (b *workbook) openSheet(name string, isBlacklist bool, isKnownTitle func(ti
 	return text, err
 }
 
-// isTableOrList reports whether the first rows of a sheet are a table or a list of identifiers, and
-// not text such as instructions.
+// isTableOrList reports whether the first rows of a sheet are a table or a list of identifiers, as
+// opposed to prose such as instructions.
 func isTableOrList(lines []string, isKnownTitle func(string) bool) bool {
 	return isKnownTitle == nil || isTable(lines, isKnownTitle) || allCells(lines, func(text string) bool { return text == "" || isNumberOrID(text) })
 }

@@ -23,7 +23,7 @@ func parseSingle(text string, kind risk.Kind) (value string, err error) {
 	}
 	if len(cells) > 1 {
 		return "", bilingual.Errorf("该行有多列，请每行填写一个标识，或在上方添加表头并使用 --format csv",
-			"has several columns; give one identifier per line, or write the titles of the columns above them, such as %s,note, and say --format csv", kind)
+			"found several columns; write one identifier per line, or add a header such as '%s,note', and say --format csv", kind)
 	}
 	return cells[0], nil
 }

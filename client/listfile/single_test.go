@@ -9,7 +9,7 @@ import (
 )
 
 func TestSingleColumnStripsQuotesAndSeparators(t *testing.T) {
-	const columnsError = "has several columns"
+	const columnsError = "found several columns"
 	for _, c := range []struct {
 		kind       risk.Kind
 		line, want string // want is the identifier or an error prefix

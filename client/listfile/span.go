@@ -10,7 +10,7 @@ import (
 )
 
 // Span is the interval that a date or time denotes, in Unix milliseconds. First and Last are
-// inclusive. A date spans the whole day, and a number with a precision of seconds spans one second.
+// inclusive. A date spans the whole day, and a numeric timestamp in seconds spans one second.
 // For other times, First and Last are equal.
 type Span struct {
 	First, Last int64
@@ -113,9 +113,9 @@ func daySpan(day time.Time, zone *time.Location) Span {
 // sheetEpoch is day 0 in spreadsheets.
 var sheetEpoch = time.Date(1899, time.December, 30, 0, 0, 0, 0, time.UTC)
 
-// parseTimeNumber interprets an integer by its length: Unix milliseconds (from 1973), Unix seconds
-// (from 2001), a date without separators, or a spreadsheet day number (1954 to 2119). Any other
-// number is an error.
+// parseTimeNumber interprets an integer by its length: Unix milliseconds (1973 or later), Unix
+// seconds (2001 or later), a date without separators, or a spreadsheet day number (1954 to 2119).
+// Any other number is an error.
 func parseTimeNumber(text string, n int64, zone *time.Location) (Span, error) {
 	switch {
 	case n == 0:
@@ -134,7 +134,7 @@ func parseTimeNumber(text string, n int64, zone *time.Location) (Span, error) {
 	if day, err := time.Parse("20060102", text); err == nil && day.UnixMilli() >= 0 && day.Year() < 2200 {
 		return daySpan(day, zone), nil
 	}
-	return Span{}, bilingual.Errorf("%q 有多种读法，请按 2026-01-31 填写", "%q is an ambiguous or invalid time; write 2026-01-31, or milliseconds since 1970", text)
+	return Span{}, bilingual.Errorf("%q 有多种读法，请按 2026-01-31 填写", "%q is an ambiguous or invalid time; write a date such as 2026-01-31, or milliseconds since 1970", text)
 }
 
 // parseSheetTime converts a fractional spreadsheet day number, rounding to the second.

@@ -31,8 +31,8 @@ func wordSet(text string) map[string]bool {
 	return set
 }
 
-// isStatusWord reports whether text, such as "active", can be a value in a status column.
-// Accusations such as "fraud" or "suspicious" count too.
+// isStatusWord reports whether text is a possible value of a status column, such as "active",
+// "fraud" or "suspicious".
 func isStatusWord(text string) bool {
 	return listedStatuses[NormaliseTitle(text)] || unlistedStatuses[NormaliseTitle(text)] || accusationTopics[NormaliseTitle(text)]
 }
@@ -67,7 +67,7 @@ func (r *RowReader) isPastDate(cell string) bool {
 	return err == nil && span.Last > 0 && span.Last < wallclock.Now().UnixMilli()
 }
 
-// maxUnknownStates is the maximum number of words in [RowReader.UnknownStatusValues].
+// maxUnknownStatuses is the maximum number of entries in [RowReader.UnknownStatusValues].
 const maxUnknownStates = 5
 
 func (r *RowReader) recordUnknownState(title, word string) {

@@ -93,8 +93,8 @@ var fieldsByTitle = func() map[string]string {
 	return fields
 }()
 
-// dateFieldsByEvent maps an event, such as "deleted" or "expired", to the field that holds the
-// event's date. In a title, the event is followed by one of dateWords, as in deleted_at.
+// dateFieldsByEvent maps an event such as "deleted" to the field for its date. A column title
+// consists of the event and a suffix from dateWords, as in deleted_at.
 var dateFieldsByEvent = invertTitles(map[string]string{
 	"delisted": "解除 移出 移除 撤销 撤出 撤回 删除 剔除 解除名单 移出名单 移除名单 撤出名单 出名单 delisting removed removal lifted revoked deleted",
 	"expires":  "到期 失效 过期 有效期截止 expired",
@@ -122,7 +122,7 @@ var paymentTitles = invertTitles(map[string]string{
 })
 
 // IsWithinOneTypo reports whether a and b differ by at most one typo: a missing, extra or wrong letter, or
-// two swapped neighbours.
+// two adjacent letters swapped.
 func IsWithinOneTypo(a, b string) bool {
 	start := 0
 	for start < min(len(a), len(b)) && a[start] == b[start] {

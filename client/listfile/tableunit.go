@@ -11,9 +11,9 @@ import (
 )
 
 // A table may declare the unit of its amounts, usually yuan or fen (cents). The declaration can be
-// above the header, in a separate column or in a remark. The reader appends the unit to the title
-// of the amount column, as in 金额(元), "amount (yuan)", because callers look for it there. A unit
-// already in the title takes precedence.
+// above the header, in a separate column or in a remark. Callers look for the unit in the title of
+// the amount column, so the reader appends it there: 金额 (amount) becomes 金额(元), amount in yuan.
+// A unit already in the title takes precedence.
 
 const (
 	yuanUnit = "元"
@@ -24,8 +24,8 @@ const (
 )
 
 var (
-	// unitSentence matches a declaration such as "amounts in yuan" or 单位：元. 单位 also means
-	// "organisation", so a known unit must follow.
+	// unitSentence matches a declaration such as "amounts in yuan" or 单位：元 (unit: yuan). The
+	// word 单位 can also mean "organisation", so it matches only if a known unit follows.
 	unitSentence = regexp.MustCompile(`(?:单位` + optionalAll + `[为是以]?|units?(?: is| are)?|amounts? (?:are )?(?:all )?in|\bin|[(\[])[ :]*(?:人民币)?[ (]*` + unitWords + `(?:$|[^\p{L}\p{N}])` +
 		`|以(?:人民币)?` + unitWords + `(?:为单位|计|表示|列示)|金额` + optionalAll + `[为是按](?:人民币)?` + unitWords + `(?:$|[^\p{L}\p{N}])`)
 	// unitCell matches a cell that has only a unit.
@@ -34,8 +34,8 @@ var (
 )
 
 // ErrContradictingUnits is returned if a table declares several amount units, or declares a unit
-// after amounts were already read in another.
-var ErrContradictingUnits = bilingual.Errorf("金额：表中注明了多种单位", "amount: the table names several units")
+// that conflicts with the amounts already read.
+var ErrContradictingUnits = bilingual.Errorf("金额：表中注明了多种单位", "amount: the table specifies conflicting units")
 
 // amountUnit is the state of unit detection.
 type amountUnit struct {
@@ -46,10 +46,9 @@ type amountUnit struct {
 	defaultUnit string
 }
 
-// SetDefaultUnit tells the reader which unit, "yuan" or "fen", the caller assumes if the table
-// declares none. This matters when a remark declares a unit after amounts were already read. Such a
-// remark is an error unless it agrees with the default. Here "yuan" stands for the major unit of
-// any currency, so a remark about dollars agrees with it.
+// SetDefaultUnit sets the unit that the caller assumes if the table declares none: "fen", or "yuan"
+// for the major unit of any currency. If a remark declares a unit after amounts were already read,
+// that unit must agree with the default. Otherwise the reader returns an error.
 func (r *RowReader) SetDefaultUnit(unit string) { r.unit.defaultUnit = unit }
 
 func normaliseUnit(word string) string {
@@ -115,7 +114,7 @@ func (r *RowReader) findUnit(lines []string, header int, titles []string) error 
 		case unit == "" || unit == r.unit.word:
 		case r.unit.word != "":
 			return bilingual.Errorf("%v（%s 和 %s），请在金额列的表头注明正确的单位，例如 金额(元)",
-				"%w: %s and %s; write the right one into the title of the amounts, such as 金额(元)", ErrContradictingUnits, r.unit.word, unit)
+				"%w: %s and %s; put the correct unit in the title of the amount column, such as 金额(元)", ErrContradictingUnits, r.unit.word, unit)
 		default:
 			r.unit.word = unit
 		}
@@ -134,7 +133,7 @@ func (r *RowReader) addUnitToTitles() error {
 	}
 	if r.unit.word == "角" { // jiao, a tenth of a yuan
 		return bilingual.Errorf("文件：注明金额以角为单位，请改为以元填写，并将表头写为 金额(元)",
-			"file: says that amounts are in units of 角; write out each amount in yuan, and 金额(元) as the title")
+			"file: the amounts are declared in 角 (tenths of a yuan); convert them to yuan and title the column 金额(元)")
 	}
 	for i := range r.Columns {
 		c := &r.Columns[i]
@@ -143,7 +142,7 @@ func (r *RowReader) addUnitToTitles() error {
 		}
 		if c.Field == "amount_decimal" && r.unit.word == fenUnit {
 			return bilingual.Errorf("列 %q 以元为单位，而表中注明金额以分为单位。请按 12.50 填写各金额，或使用 --column '%s=amount'",
-				"column: %q is in major units, but the table says that its amounts are in fen; write out each amount, such as 12.50, or use --column '%s=amount'", c.Name, c.Name)
+				"column: %q is read in major units, but the table declares its amounts in fen; convert them to major units, such as 12.50, or use --column '%s=amount'", c.Name, c.Name)
 		}
 		c.Name += "(" + r.unit.word + ")"
 		r.hasMajorUnits = r.hasMajorUnits || c.Field == "amount" && r.unit.word != fenUnit
@@ -204,7 +203,7 @@ func (r *RowReader) unitError(fields []string) error {
 	match := unitCell.FindStringSubmatch(cell)
 	switch {
 	case match != nil && normaliseUnit(match[1]) != r.unit.word, match == nil && isScaledUnit(cell):
-		return bilingual.Errorf("金额：该行单位为 %s，与前面各行不同，请统一单位", "amount: is in %s, unlike the first rows; write all amounts in one unit", cell)
+		return bilingual.Errorf("金额：该行单位为 %s，与前面各行不同，请统一单位", "amount: the unit %s differs from the unit of the first rows; use the same unit in every row", cell)
 	}
 	return nil
 }
@@ -223,5 +222,5 @@ func (r *RowReader) checkAmountUnitRemark(rec *record) (isRemark bool, err error
 		return unit != "", nil
 	}
 	return true, bilingual.Errorf("%v：第 %d 行注明单位为%s，而此前的金额未按该单位读取，请在表头注明单位，例如 金额(%s)",
-		"%w: line %d says %s, and the amounts before it were not read in that unit; write the unit into their title, such as 金额(%s)", ErrContradictingUnits, rec.line, unit, unit)
+		"%w: line %d declares the unit %s, but earlier amounts were not read in that unit; put the unit in the title of the amount column, such as 金额(%s)", ErrContradictingUnits, rec.line, unit, unit)
 }

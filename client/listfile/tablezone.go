@@ -61,7 +61,7 @@ func parseZone(text string) (*time.Location, error) {
 		}
 		if slices.Contains(ambiguousZones, word) {
 			return nil, bilingual.Errorf("%s 是多个时区的名称，请写明偏移量，例如 UTC+8",
-				"%s is the name of several zones; write an offset such as UTC+8 there", strings.ToUpper(word))
+				"%s can refer to several zones; replace it with an offset such as UTC+8", strings.ToUpper(word))
 		}
 	}
 	for word, hours := range zoneHours {
@@ -104,8 +104,7 @@ type tableZone struct {
 	column int            // index of the zone column, or -1
 }
 
-// readTitles reads the header of a table, or the keys of JSON, and finds the time zone of the
-// table.
+// readTitles reads the CSV header or the JSON keys, and finds the table's time zone.
 func (r *RowReader) readTitles(o *RowOptions) error {
 	if r.format == FormatNDJSON {
 		if err := r.readKeys(o); err != nil {
@@ -179,10 +178,10 @@ func (r *RowReader) recordZone(text string, source sourceText) error {
 	case zone == nil:
 		return nil
 	case userZone != nil && !sameZone(userZone, zone):
-		return bilingual.Errorf("时区：--zone 为 %s，而 %s 注明为 %s，请去掉 --zone", "zone: you specified %s, but %s says %s; leave --zone out", userZone, source, zone)
+		return bilingual.Errorf("时区：--zone 为 %s，而 %s 注明为 %s，请去掉 --zone", "zone: you specified %s, but %s says %s; omit --zone", userZone, source, zone)
 	case declared.zone != nil && !sameZone(declared.zone, zone):
 		return bilingual.Errorf("时间：%s 注明时区 %s，而 %s 注明 %s，请在每个时间后写明时区，例如 2026-12-31T10:00:00+08:00",
-			"time: %s says %s, and %s says %s; write the zone after each time, such as 2026-12-31T10:00:00+08:00", declared.source, declared.zone, source, zone)
+			"time: %s says %s, but %s says %s; add a UTC offset to each time, as in 2026-12-31T10:00:00+08:00", declared.source, declared.zone, source, zone)
 	}
 	declared.zone, declared.source = zone, source
 	return nil
@@ -214,7 +213,7 @@ func (r *RowReader) setRowZone(row *Row, cellAt func(col int) string) {
 	case zone == nil:
 		row.setError(bilingual.Errorf("时间：时区 %q 无法识别，请写明偏移量，例如 UTC+8", "time: %q is not a known zone; write an offset such as UTC+8", text))
 	case expected != nil && !sameZone(expected, zone):
-		row.setError(bilingual.Errorf("时间：该行的时区为 %s，而表格或 --zone 为 %s，请去掉其中一个", "time: the row says %s, but the table or --zone says %s; remove one of them", zone, expected))
+		row.setError(bilingual.Errorf("时间：该行的时区为 %s，而表格或 --zone 为 %s，请去掉其中一个", "time: the row's zone is %s, but the table or --zone specifies %s; remove one of the two zones", zone, expected))
 	}
 	if row.err != nil {
 		row.Cells = nil

@@ -13,8 +13,8 @@ import (
 	"github.com/risknet/risknet/textform"
 )
 
-// detectionBytes is how much of a file is used to detect its encoding. A later line in a different
-// encoding is rejected.
+// detectionBytes is the number of bytes used to detect a file's encoding. A later line in a
+// different encoding is rejected.
 const detectionBytes = 4 << 20
 
 // Text reads a file as UTF-8 with \n line endings.
@@ -35,10 +35,10 @@ type otherSheets struct {
 }
 
 var (
-	errPicture    = bilingual.Errorf("文件：是图片而不是名单，请取得 Excel 或文本格式的名单", "file: is a picture, not a list; get the list as a workbook or as text")
-	errDocument   = bilingual.Errorf("文件：是 PDF 文档而不是名单，请取得 Excel 或文本格式的名单", "file: is a PDF document, not a list; get the list as a workbook or as text")
-	errCompressed = bilingual.Errorf("文件：是压缩文件，请先解压", "file: is compressed; unpack it first")
-	// fileErrors maps the magic bytes of commonly mistaken file types to helpful errors.
+	errPicture    = bilingual.Errorf("文件：是图片而不是名单，请取得 Excel 或文本格式的名单", "file: the file is a picture, not a list; obtain the list as a workbook or text file")
+	errDocument   = bilingual.Errorf("文件：是 PDF 文档而不是名单，请取得 Excel 或文本格式的名单", "file: the file is a PDF document, not a list; obtain the list as a workbook or text file")
+	errCompressed = bilingual.Errorf("文件：是压缩文件，请先解压", "file: the file is compressed; unpack it first")
+	// fileErrors maps the magic bytes of common unsupported file types to their errors.
 	fileErrors = map[string]error{
 		"%PDF-": errDocument, "\xff\xd8\xff": errPicture, "\x89PNG": errPicture, "GIF8": errPicture,
 		"\x1f\x8b\x08":       errCompressed, // gzip

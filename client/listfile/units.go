@@ -30,13 +30,13 @@ func findScaledUnit(text string) (before, unit string) {
 
 func isAmount(c Column) bool { return c.Field == "amount" || c.Field == "amount_decimal" }
 
-// refuseAmountsInMultiples returns an error if the title of a column of amounts has a unit such as
+// refuseScaledUnitInTitles returns an error if the title of an amount column has a unit such as
 // 万元 (ten thousand yuan).
 func refuseAmountsInMultiples(columns []Column) error {
 	for _, c := range columns {
 		if _, unit := findScaledUnit(c.Name); unit != "" && isAmount(c) {
 			return bilingual.Errorf("列 %q 注明金额以%s为单位，请写出完整金额（例如 12500.00），并去掉表头中的单位",
-				"column: %q says that its amounts are in units of %s; write out each amount, such as 12500.00, and take the unit out of the title", c.Name, unit)
+				"column: %q has amounts in units of %s; write each amount in full, such as 12500.00, and remove the unit from the title", c.Name, unit)
 		}
 	}
 	return nil
@@ -55,7 +55,7 @@ func (r *RowReader) refuseScaledUnitInLines(lines []string) error {
 	for _, text := range lines {
 		if before, unit := findScaledUnit(text); unit != "" && wordsBeforeUnit.MatchString(before) {
 			return bilingual.Errorf("文件：表头上方注明金额以%s为单位，请写出完整金额（例如 12500.00），并删除该行",
-				"file: says above the header that amounts are in units of %s; write out each amount, such as 12500.00, and remove that line", unit)
+				"file: a caption or remark says that amounts are in units of %s; write each amount in full, such as 12500.00, and remove that line", unit)
 		}
 	}
 	return nil

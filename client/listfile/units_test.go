@@ -21,7 +21,7 @@ func TestScaledUnitInTitleIsRefused(t *testing.T) {
 	} {
 		o := RowOptions{Columns: []Column{{Name: title, Field: "amount"}}}
 		_, err := openTable("ip,\""+title+"\"\n203.0.113.7,5\n", o)
-		if err == nil || !strings.Contains(err.Error(), "in units of "+unit+"; write out each amount") {
+		if err == nil || !strings.Contains(err.Error(), "in units of "+unit+"; write each amount in full") {
 			t.Errorf("%s: got %v", title, err)
 		}
 	}

@@ -11,7 +11,7 @@ import (
 
 // withRole adds a payment role to a user's column mapping if the title implies one. For example,
 // mapping "payer mobile" to "phone" yields "payer.phone".
-// It does so only in a file of payments, which is marked by o.Repeat.
+// This applies only to payment files, for which o.Repeat is set.
 func (o *RowOptions) withRole(c Column, title string) Column {
 	if _, isKind := fieldKind(c.Field); !isKind || !o.Repeat || strings.Contains(c.Field, ".") {
 		return c
@@ -47,11 +47,11 @@ func (r *RowReader) refuseOverlookedColumn() error {
 		switch {
 		case field == "amount" && !r.hasField("amount") && !r.hasField("amount_decimal"):
 			return bilingual.Errorf("第 %[1]d 行（表头）：没有金额列，%[2]q 可能是金额；请用 --column '%[3]s=amount' 指定，或删除该列",
-				"line %d: header: no column is read as the amount, but %q may contain it; name the right one with --column '%s=amount', or take it out", r.headerLine, title, title)
+				"line %d: header: no amount column was recognised, but %q may be one; if so, use --column '%s=amount'; if not, remove that column", r.headerLine, title, title)
 		case !isKind || !slices.Contains(personalKinds, kind) && kind != risk.KindMerchant:
 		case !hasParty("payee."), !hasParty("payer."):
 			return bilingual.Errorf("第 %[1]d 行（表头）：%[2]q 可能属于付款人，也可能属于收款人；请用 --column '%[3]s=payer.%[4]s' 或 --column '%[5]s=payee.%[6]s' 指明，均不是则用 %[7]s",
-				"line %d: header: %q may belong to the payer or to the payee; name the right one with --column '%s=payer.%s' or --column '%s=payee.%s', or use %s if it belongs to neither", r.headerLine, title, title, field, title, field, "other."+field)
+				"line %d: header: %q may belong to the payer or to the payee; use --column '%s=payer.%s' or --column '%s=payee.%s'; if it belongs to neither, map it to %s", r.headerLine, title, title, field, title, field, "other."+field)
 		}
 	}
 	return nil

@@ -20,8 +20,8 @@ type unReader struct {
 	createdAt string // when the list was generated
 }
 
-// maxPartyBytes limits the bytes that are read for one person or company. The longest real records
-// have 10 KiB.
+// maxPartyBytes is the maximum size of the record for one person or company. The longest real
+// records are about 10 KiB.
 const maxPartyBytes = 1 << 20
 
 // boundedReader returns an error once it has read the permitted number of bytes.
@@ -85,10 +85,10 @@ func newUNReader(in io.Reader) (*unReader, error) {
 	for {
 		token, err := r.xml.Token()
 		if isEOF(err) {
-			return nil, bilingual.Errorf("文件：为空；un-xml 格式的文件是联合国综合名单（XML）", "file: is empty; a file of format un-xml is the UN consolidated list in XML")
+			return nil, bilingual.Errorf("文件：为空；un-xml 格式的文件是联合国综合名单（XML）", "file: the file is empty; the un-xml format requires the UN consolidated list in XML")
 		}
 		if err != nil {
-			return nil, bilingual.Errorf("文件：不是 XML（%v）", "file: is not XML: %w", err)
+			return nil, bilingual.Errorf("文件：不是 XML（%v）", "file: the file is not XML: %w", err)
 		}
 		start, ok := token.(xml.StartElement)
 		if !ok {
@@ -96,7 +96,7 @@ func newUNReader(in io.Reader) (*unReader, error) {
 		}
 		if start.Name.Local != "CONSOLIDATED_LIST" {
 			return nil, bilingual.Errorf("文件：以 <%s> 开头，而 un-xml 格式的文件以 <CONSOLIDATED_LIST> 开头",
-				"file: begins with <%s>; a file of format un-xml begins with <CONSOLIDATED_LIST>", start.Name.Local)
+				"file: the file begins with <%s>, but the un-xml format requires <CONSOLIDATED_LIST>", start.Name.Local)
 		}
 		for _, a := range start.Attr {
 			if a.Name.Local == "dateGenerated" {
@@ -134,8 +134,8 @@ func unDay(text string) string {
 	return text[:min(len(text), len("2026-01-31"))]
 }
 
-// committeeCountries has the country of each sanctions committee that deals with one country. The
-// key is the first two letters of a record's reference number.
+// committeeCountries maps each country-specific sanctions committee to its country. The first two
+// letters of a record's reference number identify the committee.
 var committeeCountries = map[string]string{
 	"CD": "Congo, Democratic Republic of the", "CF": "Central African Republic", "HT": "Haiti", "IQ": "Iraq", "IR": "Iran", "KP": "Korea, North",
 	"LY": "Libya", "ML": "Mali", "SD": "Sudan", "SO": "Somalia", "SS": "South Sudan", "TA": "Afghanistan", "YE": "Yemen",
@@ -166,9 +166,9 @@ func (un *unParty) party(line int, isPerson bool) party {
 			p.addNames(kind, alias.Name, strongAlias)
 		}
 	}
-	nations := slices.DeleteFunc(un.Nationality, func(name string) bool { return lookupCountry(name) == "" })
-	if len(nations) == 0 {
-		nations = slices.DeleteFunc(slices.Compact(un.Births), func(name string) bool { return lookupCountry(name) == "" })
+	likelyIssuers := slices.DeleteFunc(un.Nationality, func(name string) bool { return lookupCountry(name) == "" })
+	if len(likelyIssuers) == 0 {
+		likelyIssuers = slices.DeleteFunc(slices.Compact(un.Births), func(name string) bool { return lookupCountry(name) == "" })
 	}
 	for _, d := range un.Documents {
 		if number := collapseSpaces(d.Number); number == "" || strings.EqualFold(number, "na") {
@@ -178,7 +178,7 @@ func (un *unParty) party(line int, isPerson bool) party {
 		if collapseSpaces(country) == "" {
 			country = d.At
 		}
-		p.addNumber(kind, document{descriptions: []string{d.Exact, d.Type}, number: d.Number, country: country, likelyIssuers: nations, fallbackCountries: un.relatedCountries()})
+		p.addNumber(kind, document{descriptions: []string{d.Exact, d.Type}, number: d.Number, country: country, likelyIssuers: likelyIssuers, fallbackCountries: un.relatedCountries()})
 	}
 	if isPerson {
 		return p

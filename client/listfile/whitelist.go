@@ -97,8 +97,8 @@ func (r *RowReader) ValidateRest() error {
 // refuseWhiteList returns an error if a caption marks the rows as a white list. line is 0 for
 // captions above the table.
 func (r *RowReader) refuseWhiteList(line int, captions ...string) error {
-	// A file with a column of delisting dates may contain removed entries. JSON without column
-	// mappings is still checked, because it has a column for every field, even for unused ones.
+	// Skip files with a column of delisting dates, where removed entries are expected. Unmapped JSON
+	// is not skipped, because readKeys adds that column whether or not the file has it.
 	if !r.isBlacklist || r.hasField("delisted") && !r.isUnmappedJSON {
 		return nil
 	}
@@ -107,10 +107,10 @@ func (r *RowReader) refuseWhiteList(line int, captions ...string) error {
 		if announcesWhiteList(text) {
 			position := ""
 			if line > 0 {
-				position = fmt.Sprintf(" in line %d", line)
+				position = fmt.Sprintf(" on line %d", line)
 			}
 			return bilingual.Errorf("文件：%[1]q 表明有记录无需报送，请去掉该部分，或用 --sheet 选择其他工作表",
-				"file: %q%s says that rows are not to be listed; take that part out, or choose another sheet with --sheet NAME", text, position)
+				"file: the text %q%s indicates that some rows must not be listed; remove that section, or choose another sheet with --sheet NAME", text, position)
 		}
 	}
 	return nil

@@ -76,6 +76,6 @@ var caseRoles = wordMap(map[string]string{
 	"linked":  "关联人 关联 关联人员 关系人",
 })
 
-// NormaliseRole returns the role that a word means: suspect, victim or linked. Any other text is
+// NormaliseRole converts a word to a case role: suspect, victim or linked. Any other text is
 // returned unchanged.
 func NormaliseRole(text string) string { return cmp.Or(caseRoles[foldWord(text)], text) }

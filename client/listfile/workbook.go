@@ -14,8 +14,8 @@ import (
 
 // This package parses workbooks itself because it needs to stream rows in bounded memory. The
 // Excelize library unpacks all sheets into memory and copies long cells several times. Also, a
-// sheet can have 16,384 columns. If a single cell is in the last of them, Excelize returns 16,384
-// cells for every later row.
+// single cell in the last of a sheet's 16,384 columns makes Excelize return 16,384 cells for every
+// later row.
 //
 // The compressed workbook is kept in memory, because raw identifiers must not be written to a
 // temporary file.
@@ -37,15 +37,15 @@ var (
 	xlsMagic  = []byte("\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1")
 
 	errOldWorkbook = bilingual.Errorf("文件：是旧版 Excel（.xls）格式，或设有密码；请去掉密码，另存为 .xlsx 或 CSV",
-		"file: is a workbook in the old .xls format, or protected by a password; save it as .xlsx or CSV, without a password")
+		"file: the workbook is in the old .xls format or is protected by a password; save it as .xlsx or CSV, without a password")
 	// errInvalidWorkbook is returned for a damaged workbook or any other ZIP archive.
 	errInvalidWorkbook = bilingual.Errorf("文件：是压缩包，或不是可读取的 .xlsx 工作簿；请解压，或另存为 CSV",
-		"file: is an archive or a damaged .xlsx workbook; unpack it, or save the list as CSV")
+		"file: the file is an archive or a damaged .xlsx workbook; unpack the archive, or save the list as CSV")
 	errWorkbookTooLarge = bilingual.Errorf("文件：工作簿过大（超过 %d MiB，或解压后过大），请另存为 CSV",
-		"file: is a workbook of more than %d MiB, or is too large when unpacked; save the list as CSV", maxBookBytes>>20)
+		"file: the workbook exceeds %d MiB or is too large when unpacked; save the list as CSV", maxBookBytes>>20)
 	errCellTooLong = bilingual.Errorf("文件：有内容过长的单元格，请删除该单元格，或另存为 CSV",
 		"file: the workbook has a cell that is longer than a spreadsheet allows; delete that cell, or save the list as CSV")
-	errNoSheet = bilingual.Errorf("文件：工作簿中没有内容，请核对是否选对文件", "file: the workbook has no sheet with cells")
+	errNoSheet = bilingual.Errorf("文件：工作簿中没有内容，请核对是否选对文件", "file: the workbook has no non-empty sheets")
 )
 
 // workbook is an .xlsx file: a ZIP archive of XML parts (ECMA-376).
@@ -93,7 +93,7 @@ func workbookError(err error) error {
 	return errInvalidWorkbook
 }
 
-// readParts reads the parts that all sheets need, except the shared texts.
+// readParts reads the parts that all sheets need, except the shared string table.
 func (b *workbook) readParts() error {
 	mainPart := "xl/workbook.xml"
 	links, err := b.links("_rels/.rels", "")

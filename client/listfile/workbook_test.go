@@ -130,7 +130,7 @@ func TestWorkbookCellsAreReadAsShown(t *testing.T) {
 		`<c t="s"><v>0</v></c>`:                     "套 现",
 		`<c t="s"><v>1</v></c>`:                     "东京",
 		`<c t="inlineStr"><is><r><t>a</t></r><r><t xml:space="preserve"> b</t></r></is></c>`: "a b",
-		`<c><f>A1+1</f></c>`: "! note: the formula in cell B2 has no result yet; open the workbook in a spreadsheet and save it again",
+		`<c><f>A1+1</f></c>`: "! note: the formula in cell B2 has no result yet; open the workbook in a spreadsheet program and save it again",
 	} {
 		book := sheetXML{styles: styles, texts: "<si><t>套_x000D_\n现</t></si>\n<si>\n <t>东京</t><rPh sb=\"0\" eb=\"2\"><t>トウキョウ</t></rPh>\n</si>",
 			rows: `<row r="1">` + textCellXML("A1", "ip") + textCellXML("B1", "note") + `</row><row r="2">` + textCellXML("A2", "192.0.2.1") + cell + `</row>`}
@@ -166,7 +166,7 @@ func TestMergedCellsFillEachRow(t *testing.T) {
 		afterRows: `<mergeCells><mergeCell ref="A2:A4"/><mergeCell ref="C5:C6"/><mergeCell ref="C7:D7"/></mergeCells>`,
 	}
 	got := readAll(t, bytes.NewReader(book.pack(t)), RowOptions{Format: FormatCSV, Fields: []string{"ip", "note", "amount", "level"}})
-	want := []string{"套现|192.0.2.1|10|", "套现|192.0.2.2|20|", "! amount: the cells C5:C6", "! amount: the cells C5:C6", "! level: the cells C7:D7 are merged over several columns"}
+	want := []string{"套现|192.0.2.1|10|", "套现|192.0.2.2|20|", "! amount: the cells C5:C6", "! amount: the cells C5:C6", "! level: the cells C7:D7 are merged across columns"}
 	if !slices.EqualFunc(got, want, strings.HasPrefix) {
 		t.Errorf("got %q", got)
 	}

@@ -16,7 +16,7 @@ func (r *RowReader) AssumedZone() *time.Location {
 	return r.Zone()
 }
 
-// Zone returns the zone for times without a zone.
+// Zone returns the default time zone, which applies to times that do not specify one.
 func (r *RowReader) Zone() *time.Location { return r.cells.location() }
 
 func (c *cellReader) location() *time.Location {
@@ -26,7 +26,7 @@ func (c *cellReader) location() *time.Location {
 	return c.zone
 }
 
-// zonedLayout is RFC 3339 with the fraction of a second, if there is one.
+// zonedLayout is RFC 3339 with optional fractional seconds.
 const zonedLayout = "2006-01-02T15:04:05.999Z07:00"
 
 // instantFields are the fields in which a bare date means the start of that day.

@@ -12,10 +12,10 @@ import (
 
 // Find returns the personal numbers in text, in order and without overlaps.
 //
-// It errs on the side of false positives. For example, one in ten order numbers of 13 to 19 digits
-// passes the Luhn check and is reported as a card, unless it starts with a date. An 11-digit number
-// may look like a Chinese mobile number. Any long number after a word such as "phone" or 账号 is
-// reported too.
+// It errs on the side of false positives. For example, an order number of 13 to 19 digits has a
+// 10% chance of passing the Luhn check. It is then reported as a card, unless it starts with a date.
+// An 11-digit number may look like a Chinese mobile number. Any long number after a word such as
+// "phone" or 账号 (account number) is reported too.
 func Find(text string) []Match {
 	if !MayContainNumber(text) {
 		return nil
@@ -109,8 +109,8 @@ func (s *scanner) findNumbers() {
 	}
 }
 
-// classify returns the kind and end index of the number that the groups form. The kind is 0 if it
-// is not a personal number.
+// classify returns the kind and end index of the number that the groups form. The kind is 0 if they
+// do not form a personal number.
 func (s *scanner) classify(groups []group) (risk.Kind, int) {
 	digits, end := "", groups[len(groups)-1].to
 	for _, g := range groups {
@@ -151,7 +151,8 @@ func isPhone(digits string, groups []group) bool {
 }
 
 // isLandline reports whether the groups form a landline number. Local numbers start with a digit
-// from 2 to 8. The rare prefix 20 is excluded, because it usually marks the year in a case number.
+// from 2 to 8. The rare prefix 20 is excluded, because it is usually the start of a year, as in
+// the case number 0571-20260001.
 func isLandline(groups []group, local string) bool {
 	areaCodeLength := groups[0].len()
 	if areaCodeLength < 3 || areaCodeLength > 4 || len(local) < 7 || len(local) > 8 || local[0] < '2' || local[0] > '8' || local[:2] == "20" {

@@ -68,7 +68,7 @@ func TestAmbiguousColumnsNeedAFlag(t *testing.T) {
 func TestAmountsInThousandsAreRefused(t *testing.T) {
 	for _, table := range []string{"订单号,金额(万元)\nG-1,5\n", "订单号,金额（千元）\nG-1,5\n", "单位：万元\n订单号,金额\nG-1,5\n"} {
 		defaults := testHoldDefaults
-		if _, err := readHoldFile(t, table, &defaults); err == nil || !strings.Contains(err.Error(), "write out each amount") {
+		if _, err := readHoldFile(t, table, &defaults); err == nil || !strings.Contains(err.Error(), "write each amount in full") {
 			t.Errorf("%s: got %v", table, err)
 		}
 	}
