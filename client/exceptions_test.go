@@ -27,9 +27,9 @@ func TestPutOverrideRejectsSharedValue(t *testing.T) {
 		kind             risk.Kind
 		value, wantError string // wantError is a prefix; empty means success
 	}{
-		{risk.KindIP, "0.0.0.0/0", "ip: is a range with the addresses of many"},
-		{risk.KindIP, "203.0.0.0/8", "ip: is a range with the addresses of many"},
-		{risk.KindIP, "2001::/16", "ip: is a range with the addresses of many"},
+		{risk.KindIP, "0.0.0.0/0", "ip: the range covers many"},
+		{risk.KindIP, "203.0.0.0/8", "ip: the range covers many"},
+		{risk.KindIP, "2001::/16", "ip: the range covers many"},
 		{risk.KindDomain, "com", "domain: is a suffix below which anybody can register"},
 		{risk.KindDomain, "qq.com", "domain: is a public mail provider; list the mailboxes one by one"},
 		{risk.KindDevice, "NULL", "device: is a placeholder for a missing value"},

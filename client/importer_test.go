@@ -215,7 +215,7 @@ func TestReportRejectsInvalidFieldValues(t *testing.T) {
 		{"code", "x", "code: "}, {"code", "70000", "999"}, {"level", "0", "level: "}, {"list", "grey", "black, hint, watch"},
 		{"expires", "soon", "expires: "}, {"expires", "30", "neither a duration nor a time"}, {"origin", "copy", "copy:NAME"}, {"origin", "own:", "own"}, {"origin", "hearsay:x", "authority:NAME"},
 		{"advice", "forbid", "deny"}, {"tier", "4", "tier: "}, {"purposes", "fun", "purpose"}, {"phases", "never", "phase"},
-		{"found", "yesterday", "found: "}, {"note", strings.Repeat("x", 513), "512"}, {"colour", "red", "not a field"},
+		{"found", "yesterday", "found: "}, {"note", strings.Repeat("x", 513), "512"}, {"colour", "red", "unknown listing field"},
 	} {
 		report := client.NewReport(risk.KindIP, time.Now())
 		if err := report.Set(c.field, c.value); err == nil || !strings.Contains(err.Error(), c.wantError) {
@@ -248,9 +248,9 @@ func TestImportRejectsValuesThatMatchManyPeople(t *testing.T) {
 		{risk.KindDomain, "com.cn", "domain: is a suffix below which anybody can register"},
 		{risk.KindDomain, "qq.com", "domain: is a public mail provider; list the mailboxes one by one"},
 		{risk.KindMerchant, "jialian/0000", "merchant: is a placeholder"},
-		{risk.KindIP, "0.0.0.0/0", "ip: is a range with the addresses of many"},
-		{risk.KindIP, "11.0.0.0/8", "ip: is a range with the addresses of many"},
-		{risk.KindIP, "2001::/16", "ip: is a range with the addresses of many"},
+		{risk.KindIP, "0.0.0.0/0", "ip: the range covers many"},
+		{risk.KindIP, "11.0.0.0/8", "ip: the range covers many"},
+		{risk.KindIP, "2001::/16", "ip: the range covers many"},
 		{risk.KindDomain, "com", "domain: is a suffix"},
 	} {
 		run := func(anybody bool) (reason string) {

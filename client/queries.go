@@ -29,8 +29,8 @@ func query[Out any](ctx context.Context, c *Client, call func(context.Context, g
 // Listings returns the listings of exactly this identifier, in any state. If minSize is not zero,
 // the node answers only when its ledger has at least minSize entries.
 //
-// The identifier is sent as tokens (keyed hashes). They may need several requests, because a node
-// accepts only risk.MaxLiveEpochs tokens in one request.
+// The identifier is sent as tokens (keyed hashes). A node accepts at most risk.MaxLiveEpochs tokens
+// per request, so Listings may send several requests.
 func (c *Client) Listings(ctx context.Context, kind risk.Kind, raw string, minSize uint64) ([]*apiv1.Listing, error) {
 	keys, err := c.Keyring(ctx)
 	if err != nil {
@@ -81,7 +81,7 @@ func (c *Client) listings(ctx context.Context, in *apiv1.ListingsRequest) ([]*ap
 	return out.GetListings(), err
 }
 
-// InForce reports whether a listing counts in checks at the time now.
+// InForce reports whether a listing affects checks at the given time.
 func InForce(l *apiv1.Listing, now time.Time) bool {
 	at := now.UnixMilli()
 	switch l.State {
@@ -92,8 +92,8 @@ func InForce(l *apiv1.Listing, now time.Time) bool {
 	return false
 }
 
-// Export calls the function each for every current listing of the node. If ended is set, it
-// includes listings that have ended.
+// Export passes every current listing on the node to the callback. If ended is set, it includes
+// listings that have ended.
 func (c *Client) Export(ctx context.Context, ended bool, each func(*apiv1.Listing) error) error {
 	return c.export(ctx, &apiv1.ExportListingsRequest{Ended: ended}, each)
 }
@@ -144,7 +144,7 @@ func Suspend(ctx context.Context, to Sender, op risk.ItemOp, note string, ids ..
 }
 
 // firstRefusal returns an error for the first refused outcome in the receipt, or nil if there is
-// none. ids are the listings that the command named, in the order of the outcomes.
+// none. ids are the command's target listings, in the same order as the outcomes.
 func firstRefusal(receipt *apiv1.Receipt, ids []risk.ItemID) error {
 	for i, out := range receipt.GetOutcomes() {
 		if out.Status == risk.Refused.String() {
@@ -157,7 +157,7 @@ func firstRefusal(receipt *apiv1.Receipt, ids []risk.ItemID) error {
 // Lift ends the listings with the given ids before they expire.
 func Lift(ctx context.Context, to Sender, reason risk.LiftReason, note string, ids ...risk.ListingID) (*apiv1.Receipt, error) {
 	if len(ids) == 0 {
-		return nil, errors.New("lift: names no listing; give an id, as list get shows it")
+		return nil, errors.New("lift: no listing was specified; use an id from the output of list get")
 	}
 	items, bodies := liftItems(reason, note, ids)
 	receipt, err := sendItems(ctx, to, items, bodies)
@@ -173,7 +173,7 @@ func liftItems(reason risk.LiftReason, note string, ids []risk.ListingID) (items
 	return items, bodies
 }
 
-// Institutions returns the institutions of the network, by reporter id.
+// Institutions returns the network's institutions, sorted by reporter id.
 func (c *Client) Institutions(ctx context.Context) ([]*apiv1.Institution, error) {
 	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.InstitutionsResponse, error) {
 		return apiv1.NewRegistryClient(conn).Institutions(ctx, &apiv1.InstitutionsRequest{})
@@ -199,7 +199,7 @@ func (c *Client) Status(ctx context.Context) ([]*apiv1.StatusRow, error) {
 	return out.GetRows(), err
 }
 
-// NetworkStatus returns the rows of Status, and the hub's open tasks for the whole network.
+// NetworkStatus is like [Client.Status], but also returns the hub's pending network-wide tasks.
 func (c *Client) NetworkStatus(ctx context.Context) (*apiv1.StatusResponse, error) {
 	return query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.StatusResponse, error) {
 		return apiv1.NewClusterClient(conn).Status(ctx, &apiv1.StatusRequest{})

@@ -27,17 +27,17 @@ type Question struct {
 	MinSize uint64
 	MaxAge  time.Duration
 	Explain bool
-	// NoSubjects declares that the payment has no subjects on purpose. Without this flag, a payment
-	// without subjects is treated as an error: its advice is at least as strict as the rule set's
-	// advice for errors.
+	// NoSubjects declares that the payment intentionally has no subjects. Otherwise, missing
+	// subjects count as an error, and the advice is at least as strict as the rule set's advice for
+	// errors.
 	NoSubjects bool
 	// Amounts is the unit in which Set and SetLenient read amounts.
 	Amounts  AmountUnit
 	subjects []askedSubject
 }
 
-// askedSubject is one subject of a question. If its identifier is invalid, subject has only a kind,
-// and invalidReason explains the problem without quoting any part of the identifier.
+// askedSubject is one subject of a question. If the identifier is invalid, only subject.Kind is
+// set, and invalidReason explains the problem without quoting any part of the identifier.
 type askedSubject struct {
 	role          string
 	subject       token.Subject
@@ -118,9 +118,9 @@ var subjectFields = func() map[string]subjectField {
 	return fields
 }()
 
-// QuestionFields returns the names of all fields of a check, to which the columns of a file can be
-// mapped. These are the fields of the payment, the kinds of identifiers such as ip, and the kinds
-// with a role such as payee.account.
+// QuestionFields returns the field names of a check, for use in column mappings. They include the
+// payment fields, the identifier kinds (such as ip), and the role-qualified kinds (such as
+// payee.account).
 func QuestionFields() []string {
 	fields := slices.Sorted(maps.Keys(paymentFields))
 	var roles []string
@@ -147,10 +147,10 @@ func (f subjectField) parse(text string) askedSubject {
 	return parsed
 }
 
-// SetLenient is like [Question.Set], but is for data that may be damaged. It returns no error for
-// an empty or invalid identifier. The node then looks up the other identifiers, and adds a reason
-// about the invalid one to its answer. The advice is at least as strict as the rule set's advice
-// for errors. [Question.Validate] returns an error if all identifiers are invalid.
+// SetLenient is like [Question.Set], but returns no error for an empty or invalid identifier. The
+// node looks up the other identifiers and mentions the invalid identifier in its answer. The advice
+// is then at least as strict as the rule set's advice for errors. [Question.Validate] returns an
+// error if all identifiers are invalid.
 func (q *Question) SetLenient(field, text string) error {
 	f, ok := subjectFields[field]
 	if !ok {
@@ -176,7 +176,7 @@ func (q *Question) Set(field, text string) error {
 	set := paymentFields[field]
 	if set == nil {
 		return bilingual.Errorf("查询没有 %q 这个字段，请使用主体类型（如 ip）或 角色.类型（如 payee.account）",
-			"%s: is not a field of a check; use a kind such as ip, or ROLE.KIND such as payee.account", field)
+			"%s: unknown check field; use a kind such as ip, or ROLE.KIND such as payee.account", field)
 	}
 	if q.Payment == nil {
 		q.Payment = &apiv1.Payment{}
@@ -199,9 +199,9 @@ func (q *Question) Validate() error {
 	readable := func(s askedSubject) bool { return s.invalidReason == "" }
 	switch {
 	case len(q.subjects) == 0 && q.Payment == nil:
-		return bilingual.Errorf("请至少填写一个主体标识", "subject: is missing; name at least one identifier")
+		return bilingual.Errorf("请至少填写一个主体标识", "subject: is missing; specify at least one identifier")
 	case len(q.subjects) > risk.MaxSubjects:
-		return bilingual.Errorf("共有 %d 个主体标识，每次查询最多 %d 个", "subject: %d are given; at most %d are allowed in one check", len(q.subjects), risk.MaxSubjects)
+		return bilingual.Errorf("共有 %d 个主体标识，每次查询最多 %d 个", "subject: the check has %d subjects; at most %d are allowed", len(q.subjects), risk.MaxSubjects)
 	case len(q.subjects) > 0 && !slices.ContainsFunc(q.subjects, readable):
 		return q.subjects[0].parseError()
 	}
@@ -235,8 +235,9 @@ func (q *Question) request(k *Keyring, scratch []risk.TokenLookup) (*apiv1.Check
 
 // Check sends one check and returns the answer.
 //
-// A check needs a token for each size of range that listings use, such as an IP prefix length. If
-// the node reports that a size is missing, Check fetches the keyring again and retries.
+// Listings can cover ranges of different sizes, such as /24 and /16 IP prefixes, and a check needs
+// a token for each size in use. If the node reports a missing size, Check fetches the keyring again
+// and retries.
 func (c *Client) Check(ctx context.Context, q *Question) (*apiv1.CheckResponse, error) {
 	if err := q.Validate(); err != nil {
 		return nil, err

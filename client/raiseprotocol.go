@@ -8,9 +8,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Old programs that support only protocol 1 or 2 must stop once the network uses a later protocol.
-// Under protocols 3 to 7 they stop only at a record that they cannot parse, so RaiseProtocol
-// deliberately adds one: the stop record. From protocol 8 on, the new storage format stops them.
+// Programs that support only protocol 1 or 2 must stop once the network uses a later protocol.
+// Under protocols 3 to 7, they keep running until they read a record that they cannot parse.
+// RaiseProtocol therefore adds such a record, called the stop record. From protocol 8 on, the new
+// storage format stops these programs.
 const (
 	firstWithStopRecord = 3
 	lastWithStopRecord  = 7
@@ -35,7 +36,8 @@ func RaiseProtocol(ctx context.Context, node *Client, sender Sender, version uin
 		}
 	}
 	if protocol := max(network.Protocol, version); protocol >= firstWithStopRecord && protocol <= lastWithStopRecord {
-		// The stop record is a version of the directory of institution codes. Version 0 means none.
+		// The stop record takes the form of an update to the directory of institution codes. If the
+		// directory is still at version 0, the record is missing.
 		codes, err := node.InstitutionCodes(ctx)
 		var receipt *apiv1.Receipt
 		if err == nil && codes.Version == 0 {
@@ -43,7 +45,7 @@ func RaiseProtocol(ctx context.Context, node *Client, sender Sender, version uin
 		}
 		switch {
 		case err != nil && !isSavedForCosigning(err):
-			return nil, fmt.Errorf("protocol %d is in force, but the record that stops programs of protocol 1 and 2 may be missing; run the same command again: %w", protocol, err)
+			return nil, fmt.Errorf("protocol %d is in force, but the record that stops old programs (protocols 1 and 2) may be missing; run the same command again: %w", protocol, err)
 		case receipt != nil || err != nil:
 			return receipt, err
 		}

@@ -8,9 +8,9 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// CountRefusals counts our refused payments, grouped by the reason for refusal and by the later
-// outcome. If the request has a decision ID, it counts only refusals similar to that decision. The
-// first call can take several seconds on a node with millions of refusals.
+// CountRefusals counts this institution's refused payments, grouped by refusal reason and by
+// eventual outcome. If the request has a decision ID, only refusals similar to that decision are
+// counted. The first call can take several seconds on a node with millions of refusals.
 func (c *Client) CountRefusals(ctx context.Context, in *apiv1.CountRefusalsRequest) (*apiv1.RefusalsResult, error) {
 	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.RefusalsResult, error) {
 		return apiv1.NewTrialsClient(conn).CountRefusals(ctx, in)

@@ -9,10 +9,9 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// rejectsInChinese translates field errors from nodes of the second release, which send only
-// English. Errors from newer nodes carry their own Chinese text.
-// The keys are the exact words of those nodes, so they cannot be reworded. A "chain" is a
-// blockchain.
+// rejectsInChinese translates field errors from nodes that run risknet's second release, which
+// sends only English. Errors from newer nodes include their own Chinese text. The keys must match
+// the old messages exactly, so they cannot be reworded. A "chain" is a blockchain.
 var rejectsInChinese = map[string]string{
 	"contains something that is not a digit":                                              "含有非数字字符，请仅填写数字、空格和连字符",
 	"is not 12 to 19 digits long":                                                         "长度不是 12 至 19 位，请填写完整卡号",
@@ -100,9 +99,8 @@ var placeholderHintsInChinese = map[token.NonIdentifyingReason]string{
 	token.PublicSuffix: "请逐个报送其下的域名", token.MailProvider: "请逐个报送邮箱地址",
 }
 
-// TranslateOldRejection translates an error from the second release, or returns "" if it has no
-// translation. It is not needed for a [Reject] or any other current error, which already includes
-// Chinese.
+// TranslateOldRejection translates an error from risknet's second release into Chinese. It returns
+// "" if no translation exists. Current errors, including [Reject], already contain Chinese.
 func TranslateOldRejection(reason string) string {
 	field, text, hasField := strings.Cut(reason, ": ")
 	if refusal, err := risk.ParseRefusal(field); err == nil {

@@ -13,9 +13,9 @@ import (
 // starts at the file's timestamp and advances in fixed steps as time passes. A second import within
 // the same step changes nothing, and an import in a later step renews the listings.
 
-// maxRenewalStep is just under a day, in milliseconds. Two files would get the same source date if
-// their timestamps differed by a whole number of steps. The step is a prime, so that this does not
-// happen for the common differences of whole hours or days.
+// maxRenewalStep is just under a day, in milliseconds. Two files get the same source date if their
+// timestamps differ by a whole number of steps. Timestamps often differ by whole hours or days, so
+// the step is a prime number to avoid such collisions.
 const maxRenewalStep = 86_399_993
 
 // renewalStepFor returns the step for listings with the given lifetime, in milliseconds. It halves
@@ -34,9 +34,9 @@ func (r *Report) renewalStep() int64 { return renewalStepFor(r.Item.Expiry - r.n
 // hasFileDate reports whether the source date defaulted to the file's timestamp.
 func (r *Report) hasFileDate() bool { return r.isUndated && r.Item.SourceDate == r.fileTime }
 
-// sourceDate returns the date that the user gave, or else the file's timestamp plus the whole steps
-// that have passed since. A timestamp more than [risk.MaxAheadMillis] in the future is ignored as a
-// clock error.
+// sourceDate returns the date that the user specified. The default is the file's timestamp,
+// advanced by as many whole steps as have elapsed. A timestamp more than [risk.MaxAheadMillis] in
+// the future is ignored as a clock error.
 func (r *Report) sourceDate() int64 {
 	if !r.hasFileDate() || r.isStale() {
 		return r.Item.SourceDate
@@ -63,10 +63,10 @@ func (r *Report) isStale() bool {
 	return r.hasFileDate() && r.fileTime != 0 && r.Item.Origin.Kind == risk.OriginCopy && now-r.fileTime > r.Item.Expiry-now
 }
 
-var errStale = errors.New("expires: the listing has ended, and this copy of the list is older than the lifetime of its listings; fetch the list again, or give --source-date if it is up to date")
+var errStale = errors.New("expires: the listing has ended, and this copy of the list is older than the lifetime of its listings; fetch the list again, or use --source-date if this copy is up to date")
 
-// hasEnded reports whether a listing was already imported from this copy, or a newer one, and has
-// since ended. A stale copy must not revive it.
+// hasEnded reports whether a listing was imported earlier and has since ended. Only imports of this
+// copy or a newer copy count. A stale copy must not revive such a listing.
 func (run *importRun) hasEnded(report *Report, key listingKey) (bool, error) {
 	if run.Past == nil { // no source of earlier listings
 		return false, nil
@@ -81,9 +81,9 @@ func (run *importRun) hasEnded(report *Report, key listingKey) (bool, error) {
 	return run.ended[key], nil
 }
 
-// readEnded reports whether all our listings with the same key have ended. A key identifies the
-// subject, list, risk code and origin. It considers only listings that were copied from another
-// list, and are at least as new as this file.
+// readEnded returns a map that is true for each key whose listings have all ended. A key identifies
+// the subject, list, risk code and origin. The map covers only the reporter's listings that were
+// copied from another list and are at least as new as this file.
 func (run *importRun) readEnded(report *Report) (map[listingKey]bool, error) {
 	ended := map[listingKey]bool{}
 	now := report.now.UnixMilli()

@@ -13,49 +13,50 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// Report has the content of a listing before its identifier becomes a token. [NewReport] sets the defaults, and
-// [Report.Set] changes a field.
+// Report holds the content of a listing before its identifier is hashed into a token. [NewReport]
+// sets the defaults, and [Report.Set] changes a field.
 type Report struct {
 	Kind  risk.Kind
 	Value string // the raw identifier; it never leaves this process
 	Item  risk.Item
 	Body  risk.ListingBody
-	// Delisted is the time at which the source ends, or has ended, its own listing; zero if it has not. An
-	// identifier is not listed if that time has passed.
+	// Delisted is the time at which the source removes the identifier from its own list, or zero if
+	// unset. If that time has passed, the identifier is not listed.
 	Delisted int64
-	// Anybody accepts identifiers that many subjects have or are in, such as com.cn or 11.0.0.0/8. They count only
-	// if the hub lists them.
+	// Anybody allows identifiers that cover many subjects, such as com.cn or 11.0.0.0/8. Such
+	// listings take effect only if the hub reports them.
 	Anybody bool
-	// CodeTable is the table of the numbers of risk types in [Report.Set]. Zero means that nobody
-	// has chosen one: then it is the table of merchants.
+	// CodeTable selects the table in which [Report.Set] looks up numeric risk types. If it is zero,
+	// no table was chosen and the merchant table is used.
 	CodeTable risk.CodeTable
 
-	unsureType string // the risk type, if it means another one for persons
+	unsureType string // the risk type as entered, if its meaning depends on CodeTable
 	hasRole    bool
 
-	others         []identifier // further identifiers of the same case
-	acceptsSeveral bool         // the network accepts further identifiers
+	others         []identifier // additional identifiers in the same case
+	acceptsSeveral bool         // the network accepts several identifiers per report
 
-	maskedField string // the first text in which a number of a person was covered
+	maskedField string // the first free-text field in which a personal number was masked
 
-	chain    string // of a wallet address that does not name it
-	isDryRun bool   // nobody signs it, so it needs no commitment
+	chain    string // blockchain of a wallet address that has no chain prefix
+	isDryRun bool   // the report will not be signed, so it needs no commitment
 	now      time.Time
-	hasDays  bool // a date without a zone was read as a day
+	hasDays  bool // a date was interpreted in the report's time zone
 
-	inspections *inspections // set if this is the result of one; see inspections.go
-	result      string       // of that
+	inspections *inspections // set if the report is a merchant inspection; see inspections.go
+	result      string       // result of the inspection
 	inspectedOn span         // day of the inspection; zero if not known
 
-	// isUndated says that nobody has given a source date. It then follows from made, the time at which the file was
-	// made. Made is zero if that time is not known.
+	// isUndated is set if the user specified no source date. The date is then derived from
+	// fileTime, which is the file's timestamp, or zero if unknown.
 	isUndated bool
 	fileTime  int64
 }
 
-// NewReport returns a report with the defaults: code 99, level 2, the black list, the reporter's own case,
-// proof tier 2, every purpose, thirty days. The advice follows from list and level unless it is set. Durations
-// count from now, and a date without a zone is a day in the time zone of now.
+// NewReport returns a report with these defaults: risk code 99, level 2, the black list, origin
+// "own", proof tier 2, all purposes, and expiry after 30 days. Unless the advice is set, it is
+// derived from the list and level. The argument now is the starting point for durations, and
+// supplies the time zone for dates that have none.
 func NewReport(kind risk.Kind, now time.Time) Report {
 	return Report{
 		Kind: kind,
@@ -66,7 +67,7 @@ func NewReport(kind risk.Kind, now time.Time) Report {
 	}
 }
 
-// Set reads a field by its name. An empty text changes nothing.
+// Set parses text into the named field. If text is empty, Set does nothing.
 func (r *Report) Set(field, text string) error {
 	if text == "" {
 		return nil
@@ -76,7 +77,7 @@ func (r *Report) Set(field, text string) error {
 		set = inspectionFields[field]
 	}
 	if set == nil {
-		return bilingual.Errorf("名单记录没有 %q 这个字段", "%s: is not a field of a listing", field)
+		return bilingual.Errorf("名单记录没有 %q 这个字段", "%s: unknown listing field", field)
 	}
 	if err := set(r, text); err != nil {
 		return listfile.AddFieldName(field, err)
@@ -84,8 +85,8 @@ func (r *Report) Set(field, text string) error {
 	return nil
 }
 
-// ReportFields lists the fields of a listing that a column may be mapped to.
-// Value, or the name of a kind, is the identifier.
+// ReportFields returns the listing fields to which a column can be mapped. The identifier goes in
+// the field "value", or in a field named after its kind, such as "phone".
 func ReportFields() []string {
 	fields := []string{"value"}
 	for _, kind := range risk.AllKinds() {
@@ -141,7 +142,8 @@ var reportFields = func() map[string]func(*Report, string) error {
 	return fields
 }()
 
-// addIdentifier sets the identifier of the report. Further identifiers of the same record belong to the same case.
+// addIdentifier sets the report's identifier. Any additional identifiers in the record join the
+// same case.
 func (r *Report) addIdentifier(kind risk.Kind, value string) error {
 	switch {
 	case r.Value != "" && !r.acceptsSeveral:
@@ -154,21 +156,22 @@ func (r *Report) addIdentifier(kind risk.Kind, value string) error {
 	return nil
 }
 
-// parseBegin reads a time. A date means the beginning of that day in the report's time zone.
+// parseStart parses a start time. A bare date means the start of that day in the report's time
+// zone.
 func (r *Report) parseBegin(text string) (int64, error) {
 	s, err := parseSpan(text, r.now.Location())
 	r.hasDays = r.hasDays || s.day
 	return s.first, err
 }
 
-// parseEnd reads the time at which something ends. A date means the end of that day.
+// parseEnd parses an end time. A bare date means the end of that day.
 func (r *Report) parseEnd(text string) (int64, error) {
 	s, err := parseSpan(text, r.now.Location())
 	r.hasDays = r.hasDays || s.day
 	return s.last, err
 }
 
-// parseUntil reads an end in the future, as a duration from now or as a time.
+// parseUntil parses an expiry, which is either a duration from now or a future time.
 func (r *Report) parseUntil(text string) (int64, error) {
 	if end, is, err := listfile.ParsePeriod(text, r.now); is {
 		return end.UnixMilli(), err
@@ -188,9 +191,9 @@ func (r *Report) parseUntil(text string) (int64, error) {
 	return at, nil
 }
 
-// setListed reads the day on which the source listed the identifier. The reported event was not later, and the listing
-// counts from that day on. The day may lie ahead, because the source may be in another time zone. Then the listing
-// counts from the time of the report.
+// setListed parses the date on which the source listed the identifier. That date becomes both the
+// event date and the listing's effective date. It may be up to a day in the future, because the
+// source may be in another time zone. In that case the listing takes effect when it is reported.
 func (r *Report) setListed(text string) error {
 	at, err := r.parseBegin(text)
 	switch {
@@ -204,13 +207,14 @@ func (r *Report) setListed(text string) error {
 	return nil
 }
 
-// setSourceDate reads a source date that somebody has given.
+// setSourceDate parses an explicit source date.
 func (r *Report) setSourceDate(text string) error {
 	r.isUndated = false
 	return parseInto(&r.Item.SourceDate, text, r.parseBegin)
 }
 
-// parseDelisted reads the time at which the source ended its listing. The word after may come before the time.
+// parseDelisted parses the time at which the source ended its listing. The prefix "after " is
+// optional.
 func (r *Report) parseDelisted(text string) (int64, error) {
 	return r.parseEnd(strings.TrimPrefix(text, "after "))
 }
@@ -218,7 +222,7 @@ func (r *Report) parseDelisted(text string) (int64, error) {
 // isDelisted reports whether the source has ended its listing.
 func (r *Report) isDelisted() bool { return r.Delisted != 0 && r.Delisted <= r.now.UnixMilli() }
 
-// level reads the level of a risk by its number or by a word for it.
+// setLevel parses a risk level, written as a number or as a word such as "high".
 func (r *Report) level(text string) error {
 	if err := setNumber(&r.Item.Level, listfile.NormaliseLevel(text), 1, 3); err != nil {
 		return bilingual.Errorf("%v：1 为高，2 为中，3 为低", "%w; write 1 for high (高), 2 for medium (中) or 3 for low (低)", err)
@@ -227,7 +231,7 @@ func (r *Report) level(text string) error {
 }
 
 func setNumber[N ~uint8 | ~uint16](into *N, text string, low, high int) error {
-	n, err := strconv.Atoi(strings.TrimSuffix(text, ".0")) // some programs write whole numbers like this
+	n, err := strconv.Atoi(strings.TrimSuffix(text, ".0")) // some programs write 2 as 2.0
 	if err != nil || n < low || n > high {
 		return bilingual.Errorf("%q 不是 %d 至 %d 的整数", "%q is not a whole number from %d to %d", text, low, high)
 	}
@@ -251,7 +255,7 @@ func setText(into *string, text string, limit int) error {
 	return nil
 }
 
-// parseOrigin reads own, own:NAME, authority:NAME or copy:NAME.
+// parseOrigin parses own, own:NAME, authority:NAME or copy:NAME.
 func parseOrigin(text string) (risk.Origin, error) {
 	name, source, _ := strings.Cut(text, ":")
 	kind, err := risk.ParseOriginKind(name)
@@ -292,24 +296,24 @@ func parsePurposes(text string) (set risk.Purpose, err error) {
 	return set, nil
 }
 
-// splitList splits a text at plus signs, spaces, semicolons and commas.
+// splitList splits text at plus signs, spaces, semicolons and commas.
 func splitList(text string) []string {
 	return strings.FieldsFunc(text, func(c rune) bool { return c == '+' || c == ' ' || c == ';' || c == ',' })
 }
 
-// subject brings the identifier into normal form.
+// subject returns the normalised identifier.
 func (r *Report) subject() (token.Subject, error) {
 	switch {
 	case r.Kind == 0:
 		return token.Subject{}, bilingual.Errorf("主体类型：未填写，请用 --kind 指定，或将某一列对应到主体类型",
-			"kind: is not given; name it with --kind, or map a column to a kind")
+			"kind: no identifier kind was specified; name it with --kind, or map a column to a kind")
 	case r.Value == "":
-		return token.Subject{}, bilingual.Errorf("%s：为空，请填写", "%s: is empty; give a value", r.Kind)
+		return token.Subject{}, bilingual.Errorf("%s：为空，请填写", "%s: is empty; enter a value", r.Kind)
 	}
 	value := r.Value
 	if r.chain != "" {
 		if r.Kind != risk.KindWallet {
-			return token.Subject{}, bilingual.Errorf("链名称仅用于钱包，不用于%s，请去掉", "chain: belongs to a wallet and not to a %s; leave it out", r.Kind)
+			return token.Subject{}, bilingual.Errorf("链名称仅用于钱包，不用于%s，请去掉", "chain: applies only to wallets, not to the kind %s; omit the chain", r.Kind)
 		}
 		value = r.chain + ":" + value
 	}
@@ -323,28 +327,29 @@ func (r *Report) subject() (token.Subject, error) {
 	return s, refuseShared(s)
 }
 
-// refuseShared returns an error for an identifier that many subjects have or are in, because a listing would affect all of
-// them.
+// refuseShared returns an error if an identifier covers many subjects, because a listing would
+// affect all of them.
 func refuseShared(s token.Subject) error {
 	why := token.WhyNonIdentifying(s)
 	switch {
 	case why != token.Identifying:
 		return bilingual.Errorf("%s：%s，%s", "%s: %s; %s", s.Kind, why, placeholderHint(why))
-	case s.Scope.Broad(): // a top-level domain is a public suffix
+	case s.Scope.Broad(): // an IP range; the case above handles top-level domains
 		return bilingual.Errorf("%s：网段过大，涉及众多机构和家庭，请报送更小的网段（/%d 及以上，IPv6 为 /%d 及以上）",
-			"%s: is a range with the addresses of many institutions and households; list smaller ones, /%d or longer (IPv6: /%d)", s.Kind, risk.BroadIPv4Bits, risk.BroadIPv6Bits)
+			"%s: the range covers many institutions and households; list smaller ranges, with a prefix of /%d or longer (IPv6: /%d)", s.Kind, risk.BroadIPv4Bits, risk.BroadIPv6Bits)
 	}
 	return nil
 }
 
-// makeListing returns the item and its body for an identifier's token. Many people have the same name, so a listing of a
-// name has a category of its own and asks for step_up at most.
+// makeListing builds the item and body that list an identifier's token. Many people share a name,
+// so a listing by name gets a special category, and its advice is capped at step_up.
 func (r *Report) makeListing(s token.Subject, asked risk.TokenLookup) (risk.Item, risk.Body, error) {
 	it, content := r.Item, r.Body
 	it.SourceDate = r.sourceDate()
 	if r.Delisted != 0 && r.Delisted < it.Expiry {
-		// The network ends a current listing earlier only if its content changes. So the date is also the review
-		// date, unless the report has one.
+		// The network shortens a current listing only if its content changes. To change the
+		// content, use the delisting date as the review date too, unless a review date is already
+		// set.
 		it.Expiry, content.Review = r.Delisted, cmp.Or(content.Review, r.Delisted)
 	}
 	it.Kind, it.Scope = asked.Kind, asked.Scope
@@ -359,7 +364,7 @@ func (r *Report) makeListing(s token.Subject, asked risk.TokenLookup) (risk.Item
 		content.Category, content.Action = risk.CategoryName, min(content.Action, risk.StepUp)
 	}
 	if mayHavePersonalNumbers(&content) {
-		masked := content // a copy, so that other contents stay off the heap
+		masked := content // copy, so that content does not escape to the heap
 		r.maskedField = maskListing(&masked)
 		content = masked
 	}
@@ -378,7 +383,7 @@ func (r *Report) makeListing(s token.Subject, asked risk.TokenLookup) (risk.Item
 	return it, body, nil
 }
 
-// defaultAdvice returns the advice of a listing if its reporter has set none.
+// defaultAdvice returns the advice to use if the reporter specified none.
 func defaultAdvice(list risk.List, level risk.Level) risk.Advice {
 	switch {
 	case list == risk.ListWatch:

@@ -9,7 +9,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// LostCommand is a listing command that the network accepted and then lost when it was restored
+// LostCommand is a listing command that was accepted, but was lost when the network was restored
 // from a backup.
 type LostCommand struct {
 	Leaf   uint64 // its ledger index before the loss
@@ -22,15 +22,16 @@ type RepublishResult struct {
 	Refused  int `json:"refused"`
 	// Ended counts listings that were skipped because a later lost command lifted them.
 	Ended int `json:"ended"`
-	// NotSendable counts items whose body was erased, or that refer to a listing that was lost too.
+	// NotSendable counts items that cannot be resent, because either the body was erased or the
+	// target listing was also lost.
 	NotSendable int `json:"left"`
 }
 
 // Republish re-signs and resends lost reports, extensions and lifts, in order. It needs no raw
-// identifiers, because the commands already contain their hashes.
+// identifiers, because the commands already contain the tokens.
 //
-// lost must contain all of the institution's lost commands. Otherwise Republish may restore a
-// listing that a missing command lifted.
+// The slice must contain all of the institution's lost commands. If a lift is omitted, Republish
+// may restore a listing that should have ended.
 func Republish(ctx context.Context, author *Author, lost []LostCommand) (RepublishResult, error) {
 	var result RepublishResult
 	run := republishRun{commands: map[uint64]*risk.Command{}, lifted: map[risk.ListingID]bool{}}
@@ -88,7 +89,7 @@ func (r *republishRun) add(author *Author, lostCommand LostCommand) error {
 		return err
 	}
 	if command.Author != author.Reporter {
-		return fmt.Errorf("belongs to reporting id %s, but the profile signs for %s; use the profile of that institution", command.Author, author.Reporter)
+		return fmt.Errorf("belongs to reporting id %s, but the profile signs for %s; use the profile of the command's author", command.Author, author.Reporter)
 	}
 	if len(lostCommand.Signed.Bodies) != len(command.Items) {
 		return fmt.Errorf("has %d bodies for %d items", len(lostCommand.Signed.Bodies), len(command.Items))
@@ -117,7 +118,7 @@ func (r *republishRun) itemsToSend(lostCommand LostCommand, result *RepublishRes
 		isReport := item.Op == risk.ItemPublish || item.Op == risk.ItemAddIdentifier
 		hasEnded := isReport && r.lifted[risk.ListingID{Leaf: lostCommand.Leaf, Item: firstOfReport(command.Items, uint16(i))}]
 		switch {
-		case item.Op == risk.ItemLift && r.commands[item.Target.Leaf] != nil: // skip: its target is not resent
+		case item.Op == risk.ItemLift && r.commands[item.Target.Leaf] != nil: // skip: the lifted report is not resent either
 		case hasEnded:
 			result.Ended++
 		case lostCommand.Signed.Bodies[i].Erased() || !isReport && item.Target.Leaf >= r.firstLeaf:

@@ -34,8 +34,8 @@ type RescueNode struct {
 	ID          string `json:"id"`
 	Name        string `json:"name"`
 	Institution string `json:"institution"`
-	// Spared is set if the node need not sign. That applies to the hub's own nodes if the other
-	// nodes form a majority.
+	// Spared exempts the node from signing. The hub's own nodes are exempt if the other nodes form
+	// a majority.
 	Spared    bool   `json:"spared,omitempty"`
 	Signature []byte `json:"signature,omitempty"`
 }
@@ -51,7 +51,7 @@ func NewRescue(ctx context.Context, c *Client, keys []risk.PublicKey) (*Rescue, 
 		return nil, fmt.Errorf("network: %w", err)
 	}
 	if len(keys) < int(network.Threshold) {
-		return nil, fmt.Errorf("key: %d are given, but %d of the hub's keys must sign together; give enough keys, and a spare in case one is lost", len(keys), network.Threshold)
+		return nil, fmt.Errorf("key: too few keys (%d); %d of the hub's keys must sign together, so specify at least that many, plus a spare in case one is lost", len(keys), network.Threshold)
 	}
 	r := &Rescue{Network: hex.EncodeToString(network.NetworkId), Until: wallclock.Now().Add(rescueDays * 24 * time.Hour).UTC().Truncate(time.Second)}
 	for _, key := range keys {
@@ -100,7 +100,7 @@ func ParseRescue(text []byte) (*Rescue, error) {
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.DisallowUnknownFields()
 	if err := decoder.Decode(r); err != nil {
-		return nil, fmt.Errorf("is not a request for new keys of the hub: %w", err)
+		return nil, fmt.Errorf("is not a request to replace the hub's keys: %w", err)
 	}
 	if _, err := r.command(); err != nil {
 		return nil, err
@@ -126,7 +126,7 @@ func (r *Rescue) command() (*risk.ReplaceHubKeys, error) {
 		params.Ended = append(params.Ended, id)
 	}
 	if len(params.Keys) == 0 || len(params.Ended) == 0 || len(r.Nodes) == 0 {
-		return nil, errors.New("keys, ended_keys, nodes: one of them is missing; ask the hub for a new request")
+		return nil, errors.New("keys, ended_keys, nodes: at least one of these fields is empty; ask the hub for a new request")
 	}
 	for _, n := range r.Nodes {
 		id, err := risk.ParseID(n.ID)
@@ -156,8 +156,8 @@ func (r *Rescue) consentBytes() ([]byte, error) {
 	return params.ConsentBytes(network), nil
 }
 
-// Code returns a short fingerprint of the request. The hub reads it out to each node's operator,
-// who compares it with their copy to detect tampering.
+// Code returns a short fingerprint of the request. The hub reads the fingerprint aloud to each
+// node's operator, who can then verify that the request has not been tampered with.
 func (r *Rescue) Code() (string, error) {
 	message, err := r.consentBytes()
 	if err != nil {
@@ -172,7 +172,7 @@ func (r *Rescue) Code() (string, error) {
 	return strings.Join(groups, " "), nil
 }
 
-// Sign signs the request on behalf of a node, using the key with which the node signs its log.
+// Sign signs the request on behalf of a node, using the node's log-signing key.
 func (r *Rescue) Sign(node string, network risk.Hash, key ed25519.PrivateKey) error {
 	index := slices.IndexFunc(r.Nodes, func(n RescueNode) bool { return n.ID == node })
 	message, err := r.consentBytes()
@@ -184,9 +184,9 @@ func (r *Rescue) Sign(node string, network risk.Hash, key ed25519.PrivateKey) er
 	case index < 0:
 		return errors.New("this node has no vote in the network; only voting nodes sign")
 	case r.Nodes[index].Spared:
-		return errors.New("this node belongs to the hub; only the nodes of members sign")
+		return errors.New("this node belongs to the hub; only member nodes need to sign")
 	case wallclock.Now().After(r.Until):
-		return fmt.Errorf("until: the request ended on %s; ask the hub for a new one", r.Until.Format(time.RFC3339))
+		return fmt.Errorf("until: the request expired on %s; ask the hub for a new one", r.Until.Format(time.RFC3339))
 	}
 	r.Nodes[index].Signature = ed25519.Sign(key, message)
 	return nil
@@ -200,9 +200,9 @@ func (r *Rescue) MergeSignatures(other *Rescue) error {
 		return err
 	}
 	if otherCode, err := other.Code(); err != nil || otherCode != ownCode {
-		return errors.Join(errors.New("is a copy of another request; send only copies of the same request"), err)
+		return errors.Join(errors.New("belongs to a different request; send only copies of the same request"), err)
 	}
-	// The code does not cover the signing nodes, so the copies may list them differently.
+	// The fingerprint excludes the list of signing nodes, so that list may differ between copies.
 	merged := slices.Clone(r.Nodes)
 	for _, signer := range other.Nodes {
 		if len(signer.Signature) == 0 {
@@ -210,7 +210,7 @@ func (r *Rescue) MergeSignatures(other *Rescue) error {
 		}
 		index := slices.IndexFunc(merged, func(n RescueNode) bool { return n.ID == signer.ID })
 		if index < 0 {
-			return fmt.Errorf("nodes: %q has signed this copy, but the first copy does not list that node; send only copies of the unchanged request", signer.Name)
+			return fmt.Errorf("nodes: %q has signed this copy, but the first copy does not list that node; send only unedited copies of the request", signer.Name)
 		}
 		merged[index].Signature = signer.Signature
 	}
@@ -274,7 +274,7 @@ func (r *Rescue) signAndSend(ctx context.Context, c *Client, keys []ed25519.Priv
 	}
 	threshold := int(network.Threshold)
 	if len(keys)+len(cosigners) < threshold {
-		return nil, fmt.Errorf("key: %d are given, but %d of the new keys must sign; if other people hold them, add --draft FILE", len(keys), threshold)
+		return nil, fmt.Errorf("key: too few keys (%d); %d of the new keys must sign; if other people hold the remaining keys, add --draft FILE", len(keys), threshold)
 	}
 	author := &Author{Network: risk.Hash(network.NetworkId), Reporter: hub, Keys: keys[:min(len(keys), threshold)], To: c}
 	if len(cosigners) > 0 {

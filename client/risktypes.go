@@ -22,7 +22,7 @@ type AmbiguousTypeError struct{ Code uint16 }
 func (e *AmbiguousTypeError) Error() string {
 	merchant, _ := risk.RiskTypeOf(e.Code)
 	person, _ := risk.RiskTypeOf(risk.PersonCodeOffset + e.Code)
-	return fmt.Sprintf("code: %02d is %s (%s) for merchants, and %s (%s) for persons; say which types are meant",
+	return fmt.Sprintf("code: %02d is %s (%s) for merchants, and %s (%s) for persons; specify whether the list uses merchant or person risk types",
 		e.Code, merchant.English, merchant.Chinese, person.English, person.Chinese)
 }
 
@@ -33,7 +33,7 @@ func (e *AmbiguousTypeError) Chinese() string {
 	return fmt.Sprintf("风险类型编号 %02d 在商户风险类型中为“%s”，在个人风险类型中为“%s”，请说明适用哪一种", e.Code, merchant.Chinese, person.Chinese)
 }
 
-// The identifier kinds that usually belong to persons, and to merchants.
+// personKinds usually identify persons, and merchantKinds usually identify merchants.
 const (
 	personKinds = risk.KindSet(1<<risk.KindPerson | 1<<risk.KindCard | 1<<risk.KindPhone | 1<<risk.KindAccount |
 		1<<risk.KindEmail | 1<<risk.KindWallet)
@@ -65,9 +65,9 @@ func (r *Report) setRole(text string) error {
 	return err
 }
 
-// AmbiguousType returns an error if a numeric risk type was read from the merchant table by
-// default, although all the identifiers belong to persons. kinds are the identifier kinds in the
-// list, and default to the report's own.
+// AmbiguousType returns an error if a numeric risk type defaulted to the merchant table although
+// all the identifiers belong to persons. The arguments are the identifier kinds in the list. If
+// they are omitted, the report's own kinds are used.
 func (r *Report) AmbiguousType(kinds ...risk.Kind) *AmbiguousTypeError {
 	if len(kinds) == 0 {
 		kinds = append(kinds, r.Kind)
@@ -90,14 +90,14 @@ func (r *Report) protectVictim(body *risk.ListingBody) error {
 	if r.hasRole && body.Part != risk.CaseRoleVictim {
 		riskType, _ := risk.RiskTypeOf(r.Item.Code)
 		return bilingual.Errorf("涉案角色：填写为 %[1]s，而风险类型 %[2]d（%[4]s）为受害人类型，请去掉涉案角色，或改用嫌疑人类型",
-			"role: is %s, but risk type %d describes victims: %s (%s); leave the role out, or give the type of a suspect",
+			"role: is %s, but risk type %d describes victims: %s (%s); omit the role, or use a risk type for suspects",
 			body.Part, r.Item.Code, riskType.English, riskType.Chinese)
 	}
 	body.Part, body.Action = risk.CaseRoleVictim, min(body.Action, risk.StepUp)
 	return nil
 }
 
-// typeCheck is the state for choosing an import's risk type table.
+// codeTableState holds the state needed to choose an import's risk type table.
 type typeCheck struct {
 	protocol uint32 // the network's protocol; zero if unknown
 	kinds    []risk.Kind
@@ -178,13 +178,13 @@ func validateCodeProtocol(code uint16, protocol uint32) error {
 		alternative = "code 99 and the role victim"
 	}
 	return bilingual.Errorf("风险类型：%d 为个人风险类型，网络启用协议 %d 后才能使用（目前为协议 %d）；在此之前请使用类型 99",
-		"code: %d is a risk type for persons, which needs protocol %d, and the network uses protocol %d; ask the hub to raise it (risknet cluster protocol), or report with %s until then",
+		"code: %d is a risk type for persons, which needs protocol %d, but the network uses protocol %d; ask the hub to raise the protocol (risknet cluster protocol), or use %s until then",
 		code, risk.ProtocolOfPersonTypes, protocol, alternative)
 }
 
-// registerMerchantTableCode lets [Importer.Sync] end the listings of an earlier import that wrongly used the
-// merchant table. Sync ends only listings whose code occurs in the file, so registerMerchantTableCode
-// registers the item's code from the merchant table too.
+// registerMerchantTableCode registers the merchant-table equivalent of the item's risk code. An
+// earlier import may have used the merchant table by mistake. [Importer.Sync] can end that import's
+// listings only if their code is registered.
 func (run *importRun) registerMerchantTableCode(kind risk.Kind, item *risk.Item) {
 	if run.Template.CodeTable != risk.PersonTable || item.Code <= risk.PersonCodeOffset || item.Origin.Ref.IsZero() {
 		return
@@ -194,9 +194,9 @@ func (run *importRun) registerMerchantTableCode(kind risk.Kind, item *risk.Item)
 	run.subjects.registerClaim(claimOf(kind, &merchantItem))
 }
 
-// isListedForPerson reports whether the file lists the subject with the same risk type number as c,
-// but from the person table instead of the merchant table. If so, the existing listing that c
-// describes came from an import that used the wrong table.
+// isListedForPerson reports whether the file lists the subject under the person-table equivalent of
+// c's risk code. If so, the existing listing came from an import that used the merchant table by
+// mistake.
 func (run *importRun) isListedForPerson(c claim, token risk.Token) bool {
 	if run.Template.CodeTable != risk.PersonTable || c.code >= risk.PersonCodeOffset {
 		return false

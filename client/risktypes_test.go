@@ -76,7 +76,7 @@ func TestRiskTypeTableIsResolved(t *testing.T) {
 		"no prompt is configured": {text: "card,code\n" + card + ",04\n", listings: "card 4 suspect deny", unsure: 1},
 		"the user does not answer": {answer: "nothing", text: "card,code\n" + card + ",04\n",
 			wantError: "04 is Selling stolen goods or helping to move illicit money (销赃或协助转移赃款) for merchants, and Lost or stolen card (victim) (失窃卡（受害人信息）) for persons"},
-		"the user does not answer about the third row": {answer: "nothing", text: "card,phone,code\n" + card + ",,赌博\n,13800138000,\n,13800138001,9\n", wantError: "say which types are meant"},
+		"the user does not answer about the third row": {answer: "nothing", text: "card,phone,code\n" + card + ",,赌博\n,13800138000,\n,13800138001,9\n", wantError: "specify whether the list uses merchant or person risk types"},
 		"the user chooses the table for persons": {answer: "person", text: "card,phone,code\n" + card + ",,赌博\n,13800138000,\n,13800138001,9\n,13800138002,8\n",
 			listings: "card 46 suspect deny, phone 1008 victim step_up, phone 1009 suspect deny, phone 99 suspect deny"},
 		"the user chooses the table for merchants":      {answer: "merchant", text: "card,code\n" + card + ",04\n", listings: "card 4 suspect deny"},
@@ -91,7 +91,7 @@ func TestRiskTypeTableIsResolved(t *testing.T) {
 		"a merchant with a phone":                    {answer: "nothing", text: "merchant,phone,code\n48021000/898440358120181,13800138000,04\n", listings: "merchant 4 suspect deny, phone 4 suspect deny"},
 		"a code only in the merchant table":          {answer: "nothing", text: "card,code\n" + card + ",46\n", listings: "card 46 suspect deny"},
 		"no type":                                    {answer: "nothing", text: "card\n" + card + "\n", listings: "card 99 suspect deny"},
-		"a default type":                             {answer: "nothing", text: "card\n" + card + "\n", fields: []string{"code", "8"}, wantError: "say which types are meant"},
+		"a default type":                             {answer: "nothing", text: "card\n" + card + "\n", fields: []string{"code", "8"}, wantError: "specify whether the list uses merchant or person risk types"},
 		"a stricter advice for a victim":             {table: risk.PersonTable, text: "card,code\n" + card + ",04\n", fields: []string{"advice", "hold_funds", "level", "1"}, listings: "card 1004 victim step_up"},
 		"the type of a victim with the role suspect": {table: risk.PersonTable, text: "card,code,role\n" + card + ",04,suspect\n", wantError: "role: is suspect, but risk type 1004 describes victims"},
 	} {

@@ -16,11 +16,11 @@ import (
 // sheetDigits is the number of digits that a spreadsheet keeps.
 const sheetDigits = 15
 
-// minRoundedToRefuse is how many rounded numbers it takes to reject a whole file.
+// minRoundedToRefuse is the minimum count of rounded numbers at which a whole file is rejected.
 const minRoundedToRefuse = 10
 
 var errRounded = bilingual.Errorf("第 15 位之后均为零，可能已被表格软件舍入，请将该列设为文本后重新导出；如确为真实号码，请使用 --exact",
-	"ends in zeros after its 15th digit, as spreadsheets round numbers; export the list again with the column as text, or say --exact if its numbers are real")
+	"ends in zeros after its 15th digit, so a spreadsheet may have rounded it; export the list again with the column as text, or say --exact if the numbers are correct")
 
 // roundedKinds are the kinds whose identifiers can be numbers with more than fifteen digits.
 var roundedKinds = risk.KindSet(1<<risk.KindCard | 1<<risk.KindAccount | 1<<risk.KindPerson | 1<<risk.KindCompany | 1<<risk.KindAgent |
@@ -28,9 +28,9 @@ var roundedKinds = risk.KindSet(1<<risk.KindCard | 1<<risk.KindAccount | 1<<risk
 
 var stripSeparators = strings.NewReplacer(" ", "", "-", "")
 
-// countZeros examines the number at the end of an identifier. zeros is the count of digits after
-// the 15th if they are all zero, and 0 otherwise. isIssuedWithZeros reports whether digits 12 to 15 are zero
-// too, which suggests that the number was issued that way.
+// countZeros examines the number at the end of an identifier. If all digits after the 15th are
+// zero, it returns their count in zeros. isIssuedWithZeros reports whether digits 12 to 15 are also
+// zero, which suggests that the zeros are genuine.
 func countZeros(value string) (length, zeros int, isIssuedWithZeros bool) {
 	number := value[strings.LastIndexAny(value, "/:")+1:]
 	if len(number) <= sheetDigits || strings.Trim(number, "0123456789") != "" {
@@ -56,7 +56,7 @@ func (run *importRun) refuseSpreadsheetRounding(s token.Subject) error {
 }
 
 // refuseRoundedFile examines the long numbers in the first rows. It returns an error if at least
-// half of them, and at least minRoundedToRefuse, appear to be rounded.
+// half of them appear to be rounded, provided that the count reaches minRoundedToRefuse.
 func (run *importRun) refuseRoundedFile(rows *RowReader) error {
 	longCount, roundedCount := 0, 0
 	for _, row := range rows.Peek() {
@@ -77,7 +77,7 @@ func (run *importRun) refuseRoundedFile(rows *RowReader) error {
 		return nil
 	}
 	return bilingual.Errorf("文件：前 %[2]d 个长号码中有 %[1]d 个第 15 位之后均为零，可能已被表格软件舍入。如确为真实号码，请使用 --exact；否则请将该列设为文本后重新导出",
-		"file: %d of its first %d long numbers end in zeros after the 15th digit, as spreadsheets round them: are they real? If so, say --exact; if not, export the list again with the column as text", roundedCount, longCount)
+		"file: %d of its first %d long numbers end in zeros after the 15th digit, so a spreadsheet may have rounded them; if the numbers are correct, say --exact; otherwise export the list again with the column as text", roundedCount, longCount)
 }
 
 func (run *importRun) mayBeRounded(c Column) bool {

@@ -15,7 +15,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// RuleSets lists all published rule sets, and names the active one.
+// RuleSets returns all published rule sets and the version of the active set.
 func (c *Client) RuleSets(ctx context.Context) (*apiv1.RuleSetsResponse, error) {
 	return query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.RuleSetsResponse, error) {
 		return apiv1.NewRegistryClient(conn).RuleSets(ctx, &apiv1.RuleSetsRequest{})
@@ -30,8 +30,8 @@ func (c *Client) RuleSource(ctx context.Context, version uint32) ([]byte, error)
 	return out.GetSource(), err
 }
 
-// PublishRules publishes a rule set without activating it, and returns its version. Numbers of persons in its
-// comments are masked.
+// PublishRules publishes a rule set without activating it, and returns its version. Personal
+// numbers in the rule set's comments, such as phone numbers, are masked.
 func (c *Client) PublishRules(ctx context.Context, author *Author, source []byte) (uint32, error) {
 	source = maskComments(source)
 	hash := sha256.Sum256(source)
@@ -54,7 +54,7 @@ func (c *Client) PublishRules(ctx context.Context, author *Author, source []byte
 			return version, nil
 		}
 		if !time.Now().Before(deadline) || !pause(ctx, wait) {
-			return 0, errors.New("rules: the set was published, but the node does not show it yet; see rules history")
+			return 0, errors.New("rules: the set was published, but the node does not show it yet; run risknet rules history to check")
 		}
 	}
 }
@@ -73,31 +73,33 @@ func ActivateRules(ctx context.Context, author *Author, version uint32) (*apiv1.
 	return author.Do(ctx, &risk.ActivateRules{Version: version}, nil, nil)
 }
 
-// ReplaceRules activates a published rule set in place of the rule set from which it was made. If another one was
-// activated in between, that one stays active, and the error says so.
-func (c *Client) ReplaceRules(ctx context.Context, author *Author, version, before uint32) error {
+// ReplaceRules activates a published rule set in place of baseVersion, from which it was derived.
+// If someone has activated a different rule set in the meantime, ReplaceRules leaves that set
+// active and returns an error.
+func (c *Client) ReplaceRules(ctx context.Context, author *Author, version, baseVersion uint32) error {
 	sets, err := c.RuleSets(ctx)
 	if err != nil {
 		return err
 	}
-	if sets.Active != before {
-		return otherActivatedError(sets.Active, before)
+	if sets.Active != baseVersion {
+		return otherActivatedError(sets.Active, baseVersion)
 	}
 	if _, err := ActivateRules(ctx, author, version); err != nil {
 		return err
 	}
-	// The command does not name the rule set that it replaces. If a third rule set has become superseded since the
-	// first look, somebody activated it in between. It is brought back.
-	known := map[uint32]string{}
+	// The activation command is unconditional, so check for a race. If a third rule set has been
+	// superseded since the first query, someone activated it just before our command. Roll back to
+	// it.
+	earlierStates := map[uint32]string{}
 	for _, set := range sets.RuleSets {
-		known[set.Version] = set.State
+		earlierStates[set.Version] = set.State
 	}
 	after, err := c.RuleSets(ctx)
 	if err != nil {
 		return err
 	}
 	for _, set := range after.RuleSets {
-		if set.Version == before || set.Version == version || set.State != "superseded" || known[set.Version] == set.State {
+		if set.Version == baseVersion || set.Version == version || set.State != "superseded" || earlierStates[set.Version] == set.State {
 			continue
 		}
 		if after.Active == version {
@@ -105,17 +107,16 @@ func (c *Client) ReplaceRules(ctx context.Context, author *Author, version, befo
 				return err
 			}
 		}
-		return otherActivatedError(set.Version, before)
+		return otherActivatedError(set.Version, baseVersion)
 	}
 	return nil
 }
 
-func otherActivatedError(now, before uint32) error {
-	return fmt.Errorf("rules: rule set %d has replaced %d in the meantime, and stays active; run the command again to base your change on it", now, before)
+func otherActivatedError(activeVersion, baseVersion uint32) error {
+	return fmt.Errorf("rules: rule set %d has replaced %d in the meantime, and stays active; run the command again to base your change on the active set", activeVersion, baseVersion)
 }
 
-// RollbackRules activates the rule set that was active before the present one, and returns the version of the one
-// that it replaces.
+// RollbackRules reactivates the previous rule set. It returns the version that was deactivated.
 func (c *Client) RollbackRules(ctx context.Context, author *Author) (from uint32, err error) {
 	sets, err := c.RuleSets(ctx)
 	if err != nil {
@@ -128,28 +129,30 @@ func (c *Client) RollbackRules(ctx context.Context, author *Author) (from uint32
 	return sets.Active, err
 }
 
-// RestoreRules activates an earlier rule set again, in place of the active one. It needs one key of the hub, and
-// protocol 5.
+// RestoreRules replaces the active rule set with an earlier version. It requires protocol 5 and a
+// signature from one of the hub's keys.
 func RestoreRules(ctx context.Context, author *Author, from, to uint32) (*apiv1.Receipt, error) {
 	return author.Do(ctx, &risk.RestoreRules{From: from, To: to}, nil, nil)
 }
 
-// TurnRuleOff makes every node skip one rule of the active rule set, for 24 hours at most. A duration of zero turns
-// the rule on again. One key of the hub can turn a rule off for a day in all, so the network may allow less time,
-// which [Client.RuleSets] shows. It needs protocol 5.
-func TurnRuleOff(ctx context.Context, author *Author, version uint32, rule string, long time.Duration) (*apiv1.Receipt, error) {
-	return author.Do(ctx, &risk.SwitchRule{Version: version, Rule: rule, Millis: long.Milliseconds()}, nil, nil)
+// TurnRuleOff makes every node skip one rule of the active rule set for up to 24 hours. A zero
+// duration turns the rule back on. With a single hub key, a rule can be off for only one day in
+// total, so the network may shorten the duration. [Client.RuleSets] shows the result. TurnRuleOff
+// requires protocol 5.
+func TurnRuleOff(ctx context.Context, author *Author, version uint32, rule string, duration time.Duration) (*apiv1.Receipt, error) {
+	return author.Do(ctx, &risk.SwitchRule{Version: version, Rule: rule, Millis: duration.Milliseconds()}, nil, nil)
 }
 
-// Admission is an institution that the hub takes in.
+// Admission describes an institution that the hub admits to the network.
 type Admission struct {
 	Name string
 	Role risk.InstitutionRole
 	Keys []risk.PublicKey
 }
 
-// CommitmentOpening has the data that, together with the name of an institution, open the commitment of its reporting id. The
-// hub keeps it, and shows it only to the auditor.
+// CommitmentOpening proves which institution is behind a reporting id. The ledger stores only a
+// commitment, which is a hash of these fields and the institution's name. The hub keeps the opening
+// and shows it only to the auditor.
 type CommitmentOpening struct {
 	Reporter risk.ID
 	Salt     [16]byte

@@ -17,8 +17,8 @@ import (
 	"github.com/risknet/risknet/internal/wallclock"
 )
 
-// trialsDomain prefixes the hub's signed queries to members, so that their signatures cannot be
-// reused for commands.
+// trialsDomain is prepended to each query before the hub signs it, so that the signature cannot be
+// reused for a command.
 const trialsDomain = "risknet/v1 trials\x00"
 
 const (
@@ -28,7 +28,7 @@ const (
 	trialSlack = 15 * time.Second
 )
 
-// TryRules runs a trial: it replays the payments recorded by our nodes against a rule set. The
+// TryRules runs a trial, which replays this institution's recorded payments against a rule set. The
 // request contains the rule source, the time range and a time limit.
 func (c *Client) TryRules(ctx context.Context, in *apiv1.TryRulesRequest) (*apiv1.TrialResult, error) {
 	return callTrial(ctx, c, in.Seconds, func(ctx context.Context, node apiv1.TrialsClient) (*apiv1.TrialResult, error) {
@@ -104,8 +104,8 @@ func callTrial[Out any](ctx context.Context, c *Client, seconds uint32, call fun
 	}
 }
 
-// explainTrials rewords errors from older nodes that do not support trials. A trial can test a rule
-// set or a policy, which says how much weight reports get.
+// explainTrials rewords errors from older nodes that cannot run trials of rule sets or of policies.
+// A policy determines how much weight each report has.
 func explainTrials(err error) error {
 	call, ok := errors.AsType[*CallError](err)
 	switch {
@@ -117,8 +117,8 @@ func explainTrials(err error) error {
 	return err
 }
 
-// AskTrial runs a trial on our own nodes or, for the hub, on the members' nodes. Members limit how
-// many hub queries they answer per day.
+// AskTrial runs a trial on this institution's nodes. If the caller is the hub, the trial runs on
+// the members' nodes instead. Members limit how many hub queries they answer per day.
 func (c *Client) AskTrial(ctx context.Context, in *apiv1.TryRulesRequest) (*apiv1.TrialResult, error) {
 	key, err := c.hubKey(ctx)
 	switch {
@@ -130,7 +130,7 @@ func (c *Client) AskTrial(ctx context.Context, in *apiv1.TryRulesRequest) (*apiv
 	return c.TryRules(ctx, in)
 }
 
-// AskHits counts hits at the same nodes as [Client.AskTrial].
+// AskHits counts rule hits. It selects nodes in the same way as [Client.AskTrial].
 func (c *Client) AskHits(ctx context.Context, in *apiv1.CountHitsRequest) (*apiv1.HitsResult, error) {
 	key, err := c.hubKey(ctx)
 	switch {

@@ -21,8 +21,9 @@ import (
 // AddSealingKey generates an encryption key in a new file next to the profile, and prepends it to
 // the profile's sealing_keys. It returns the command that publishes the key.
 //
-// published is the public key currently on the network, if any. If the profile's first key differs
-// from it, an earlier attempt failed before publishing. That key is then reused.
+// The argument published is the public key currently on the network, if any. If the profile's first
+// key is different, an earlier attempt failed to publish it. AddSealingKey then reuses that key
+// instead of generating a new one.
 func (p *Profile) AddSealingKey(profilePath string, published []byte) (file string, command *risk.SetSealingKey, err error) {
 	if len(p.SealingKeys) > 0 {
 		if public, err := publicSealingKey(p.SealingKeys[0]); err == nil && !bytes.Equal(public, published) {
@@ -57,7 +58,7 @@ func publicSealingKey(file string) ([]byte, error) {
 	}
 	block, _ := pem.Decode(text)
 	if block == nil || block.Type != sealingBlock {
-		return nil, errors.New("holds no sealing key")
+		return nil, errors.New("the file contains no sealing key")
 	}
 	return sealed.Public(block.Bytes)
 }
@@ -82,7 +83,7 @@ func addKeyToProfile(path, keyFile string) error {
 		err = durable.Replacement{Mode: info.Mode().Perm()}.Write(path, newText)
 	}
 	if err != nil {
-		return fmt.Errorf("profile: cannot be written, so no sealing key was made: %w", err)
+		return fmt.Errorf("profile: cannot be written, so no sealing key was created: %w", err)
 	}
 	return nil
 }
@@ -122,7 +123,7 @@ func withSealingKey(text []byte, keyFile string) ([]byte, error) {
 	want := *before
 	want.SealingKeys = append([]string{keyFile}, before.SealingKeys...)
 	if err := settings.Decode(out, after); err != nil || !reflect.DeepEqual(&want, after) {
-		return nil, fmt.Errorf("profile: has a layout that this program cannot edit; run risknet key seal --out %s, and add the file to sealing_keys yourself", keyFile)
+		return nil, fmt.Errorf("profile: this program cannot edit the profile's YAML layout; run risknet key seal --out %s, and add the key file to sealing_keys yourself", keyFile)
 	}
 	return out, nil
 }

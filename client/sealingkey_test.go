@@ -28,7 +28,7 @@ func TestSealingKeyIsAddedToProfile(t *testing.T) {
 			if string(out) != c.after || (err == nil) != (c.after != "") {
 				t.Errorf("got %q, %v; want %q", out, err, c.after)
 			}
-			if err != nil && !strings.Contains(err.Error(), "add the file to sealing_keys yourself") {
+			if err != nil && !strings.Contains(err.Error(), "add the key file to sealing_keys yourself") {
 				t.Errorf("the error %v does not say what to do", err)
 			}
 		})

@@ -16,9 +16,9 @@ import (
 // order number or a phone number.
 type SearchText struct {
 	Text string // stripped of quotes and invisible characters
-	// Order is the text as an order number, or "" if it cannot be one. NeedsConfirmation means that
-	// it could also be personal data, such as a phone or card number. In that case, do not send it
-	// to a node until the user confirms that it is an order number.
+	// Order is the text as an order number, or "" if the text cannot be an order number. If
+	// NeedsConfirmation is set, the text could also be personal data, such as a phone or card
+	// number. Do not send it to a node until the user confirms that it is an order number.
 	Order             string
 	NeedsConfirmation bool
 	Listing           string // id of a listing, such as 12.7
@@ -42,7 +42,7 @@ func ParseSearch(text string) (queries []SearchText, err error) {
 			continue
 		}
 		if len(queries) == MaxSearchLines {
-			return nil, bilingual.Errorf("一次最多查找 %d 行，请减少后重试", "q: has more than %d lines; look for fewer at once", MaxSearchLines)
+			return nil, bilingual.Errorf("一次最多查找 %d 行，请减少后重试", "q: the search has more than %d lines; enter fewer lines", MaxSearchLines)
 		}
 		query, hasLabel := parseLabelled(line)
 		if !hasLabel {
@@ -53,7 +53,7 @@ func ParseSearch(text string) (queries []SearchText, err error) {
 		queries = append(queries, query)
 	}
 	if queries == nil {
-		return nil, bilingual.Errorf("请输入编号、主体标识或机构名称", "q: is empty; type a number, an identifier or a name")
+		return nil, bilingual.Errorf("请输入编号、主体标识或机构名称", "q: the search is empty; enter a number, an identifier or a name")
 	}
 	return queries, nil
 }
@@ -142,14 +142,15 @@ func (s *SearchText) findKinds() {
 			s.Kinds = append(s.Kinds, kind)
 		}
 	}
-	if operator, _, found := strings.Cut(s.Text, "/"); found && isNumber(strings.TrimSpace(operator)) { // a wallet's prefix is an operator's name, never a number
+	if operator, _, found := strings.Cut(s.Text, "/"); found && isNumber(strings.TrimSpace(operator)) { // a wallet ID starts with its provider's name, never with a number
 		s.Kinds = slices.DeleteFunc(s.Kinds, func(k risk.Kind) bool { return k == risk.KindWallet })
 	}
 	slices.SortStableFunc(s.Kinds, func(a, b risk.Kind) int { return vagueness(a) - vagueness(b) })
 	s.IsIdentifier = len(s.Kinds) > 0 && vagueness(s.Kinds[0]) < 2 && strings.ContainsAny(s.Text, "/@:+.")
 }
 
-// vagueness ranks a kind by how permissive its format is, from 0 (strict) to 2 (almost any text).
+// vagueness rates how permissive a kind's format is, from 0 (strict) to 2 (accepts almost any
+// text).
 func vagueness(kind risk.Kind) int {
 	switch kind {
 	case risk.KindMerchant, risk.KindAccount, risk.KindTerminal, risk.KindStore: // almost any text with a slash fits

@@ -81,7 +81,7 @@ func TestEachLineIsSearchedSeparately(t *testing.T) {
 	if err != nil || len(list) != 2 || list[0].Order != "T-1" || list[1].Order != "T-2" {
 		t.Errorf("got %v (%v)", list, err)
 	}
-	for text, want := range map[string]string{" \n\u200b": "q: is empty", "4.2E+27": "rounded by a spreadsheet", strings.Join(strings.Split("abcdefghijk", ""), "\n"): "more than 10 lines"} {
+	for text, want := range map[string]string{" \n\u200b": "q: the search is empty", "4.2E+27": "rounded by a spreadsheet", strings.Join(strings.Split("abcdefghijk", ""), "\n"): "more than 10 lines"} {
 		if _, err := client.ParseSearch(text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v, want %s", text, err, want)
 		}

@@ -9,8 +9,8 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// searchLabels maps labels that users type before a number, as in "listing 12.7", to fields. Any
-// column title works as a label too; see [listfile.FieldOf].
+// searchLabels maps labels to fields. A label is a word that users type before a number, as in
+// "listing 12.7". Any column title also works as a label; see [listfile.FieldOf].
 var searchLabels = map[string]string{
 	"order": "transaction_id", "payment": "transaction_id", "transaction": "transaction_id", "订单": "transaction_id", "交易": "transaction_id",
 	"listing": "record", "entry": "record", "receipt": "record", "complaint": "record", "decision": "record", "request": "record",
@@ -18,7 +18,7 @@ var searchLabels = map[string]string{
 }
 
 // parseLabelled parses a query that starts with a label, such as "merchant 0102/4711" or 订单号：T-1.
-// It returns false if there is no label or the value does not fit it.
+// It returns false if there is no label or the value is invalid for that label.
 func parseLabelled(text string) (SearchText, bool) {
 	for offset, char := range text {
 		isSeparator := unicode.IsSpace(char) || char == ':' || char == '#'

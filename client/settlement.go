@@ -21,8 +21,8 @@ type SettlementReader struct {
 	Amounts  AmountUnit // unit of the amounts in the file
 	Currency string     // default for rows without a currency
 	Rail     string     // default clearing network, such as "unionpay"
-	// Several is set when more than one file is read. Every payment must then have a number, so
-	// that duplicates across files can be detected.
+	// Several is set when more than one file is read. Every payment must then have a transaction
+	// ID, so that duplicates across files can be detected.
 	Several  bool
 	Book     figures.Book
 	Read     int
@@ -31,7 +31,7 @@ type SettlementReader struct {
 	// Reject is called for each row that cannot be used.
 	Reject func(line int, err error)
 
-	zone *time.Location // time zone of the days in the file
+	zone *time.Location // time zone of the dates in the file
 }
 
 var railField = listfile.Field{Name: "rail", Titles: "清算渠道 清算机构 clearing"}
@@ -47,10 +47,10 @@ var settlementColumns = append([]listfile.Field{
 // SettlementRowOptions returns the options for reading a settlement file.
 func SettlementRowOptions(o RowOptions) RowOptions { return o.WithFields(settlementColumns) }
 
-// refundWords mark a transaction type as a refund or reversal.
+// refundWords are substrings that identify a transaction type as a refund or reversal.
 var refundWords = []string{"退款", "退货", "撤销", "冲正", "refund", "revers", "void", "cancel"}
 
-// isRefund reports whether a transaction type is a refund. Unknown types are payments.
+// isRefund reports whether a transaction type is a refund. Unknown types count as payments.
 func isRefund(text string) bool {
 	text = strings.ToLower(norm.NFKC.String(text))
 	return slices.ContainsFunc(refundWords, func(word string) bool { return strings.Contains(text, word) })
@@ -64,12 +64,12 @@ func (s *SettlementReader) ReadPayments(rows *RowReader) error {
 	}
 	switch {
 	case !hasColumn["time"] && !hasColumn["transaction_date"]:
-		return bilingual.Errorf("没有交易时间列，请用 --column 列名=time 指定", "column: no column has the time of the payments; name it with --column NAME=time")
+		return bilingual.Errorf("没有交易时间列，请用 --column 列名=time 指定", "column: no column has the time of the payments; select one with --column NAME=time")
 	case !hasColumn["amount"] && !hasColumn["amount_decimal"]:
-		return bilingual.Errorf("没有金额列，请用 --column 列名=amount 指定", "column: no column has the amounts; name it with --column NAME=amount")
+		return bilingual.Errorf("没有金额列，请用 --column 列名=amount 指定", "column: no column has the amounts; select one with --column NAME=amount")
 	case s.Several && !hasColumn["transaction_id"]:
 		return bilingual.Errorf("没有交易号列，同一交易在两个文件中会重复计算，请用 --column 列名=transaction_id 指定",
-			"column: no column has the payment numbers, and without them a payment in two files would count twice; name it with --column NAME=transaction_id")
+			"column: no column has the payment numbers, so a payment that appears in two files would count twice; select the column with --column NAME=transaction_id")
 	}
 	s.zone = rows.Zone()
 	unit, err := s.amountUnit(rows.Columns)
@@ -119,11 +119,11 @@ func (s *SettlementReader) amountUnit(columns []Column) (AmountUnit, error) {
 		return AmountsYuan, nil
 	}
 	return "", bilingual.Errorf("金额：列 %q 未注明以元还是以分为单位，请使用 --amounts yuan 或 --amounts fen",
-		"amount: the column %q does not say whether it is in yuan or in fen; say --amounts yuan or --amounts fen", columns[index].Name)
+		"amount: the column %q does not say whether it is in yuan or in fen; use --amounts yuan or --amounts fen", columns[index].Name)
 }
 
 func (s *SettlementReader) add(columns []Column, row *Row, unit AmountUnit) error {
-	// A Question is a payment check. Here it only serves to parse the payment's fields.
+	// Use a Question only to parse the payment's fields. No check is sent.
 	q, dimensions := Question{Amounts: unit, Payment: &apiv1.Payment{}}, figures.Dimensions{Rail: s.Rail, Wallet: walletBrand(columns, row)}
 	result, hasAmount, amountText := "", false, ""
 	for i, c := range columns {
@@ -168,12 +168,12 @@ func (s *SettlementReader) add(columns []Column, row *Row, unit AmountUnit) erro
 		s.Declined++
 		return nil
 	case payment.TimeMs == 0:
-		return bilingual.Errorf("时间：未填写，请填写交易时间", "time: is missing; say when the payment was made")
+		return bilingual.Errorf("时间：未填写，请填写交易时间", "time: is missing; enter the time of the payment")
 	case !hasAmount:
 		return bilingual.Errorf("金额：未填写；如未付款请填 0", "amount: is missing; write 0 if nothing was paid")
 	case s.Several && payment.TransactionId == "":
 		return bilingual.Errorf("交易号：未填写，同一交易在两个文件中会重复计算，请填写",
-			"transaction_id: is missing, and without it a payment in two files would count twice; fill it in")
+			"transaction_id: is missing; enter it so that a payment that appears in two files is not counted twice")
 	}
 	if err := s.setAmount(&q); err != nil {
 		return err
@@ -188,8 +188,8 @@ func (s *SettlementReader) add(columns []Column, row *Row, unit AmountUnit) erro
 	return s.Book.AddWithParties(hashParties(columns, row), payment.TransactionId, time.UnixMilli(payment.TimeMs).In(s.zone), dimensions, payment.Amount)
 }
 
-// setCategory parses a payment's rail (clearing network), channel or scene (domestic, inbound or
-// outbound), and stores it in the matching field of dimensions.
+// setCategory parses text into the named field of dimensions. The rail is the clearing network, and
+// the scene is domestic, inbound or outbound.
 func setCategory(dimensions *figures.Dimensions, field, text string) (err error) {
 	switch field {
 	case "rail":
@@ -218,7 +218,7 @@ func (s *SettlementReader) setAmount(q *Question) error {
 		}
 		if payment.Amount != 0 && payment.Amount != amount {
 			return bilingual.Errorf("两个金额列不一致，请用 --column 指定正确的一列",
-				"amount_decimal: differs from the column amount; name the right column with --column")
+				"amount_decimal: the two amount columns disagree; select the correct column with --column")
 		}
 		payment.Amount = amount
 	}

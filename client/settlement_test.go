@@ -60,7 +60,7 @@ func TestSettlementFilesAreRead(t *testing.T) {
 		{name: "an English title without a unit", file: "time,Transaction Amount\n" + paidAt + ",100", want: "amount: the column"},
 		{name: "a title that says fen", file: "time,交易金额（分）\n" + paidAt + ",100", want: "other  domestic  CNY 1 100"},
 		{name: "a title that says yuan", file: "time,交易金额（元）\n" + paidAt + ",100", want: "other  domestic  CNY 1 10000"},
-		{name: "two amounts that differ", file: "time,amount,amount_decimal\n" + paidAt + ",100,2.00", want: "line 2: amount_decimal: differs from the column"},
+		{name: "two amounts that differ", file: "time,amount,amount_decimal\n" + paidAt + ",100,2.00", want: "line 2: amount_decimal: the two amount columns disagree"},
 		{name: "a currency that does not exist", file: "time,amount,currency\n" + paidAt + ",100,ABC", want: `line 2: currency: "ABC" is not known`},
 		{name: "a phone number as the channel", file: "time,amount,channel\n" + paidAt + ",100,13800138000", want: "line 2: channel: "},
 		{name: "an unknown result", file: "time,amount,result\n" + paidAt + ",100,perhaps", want: "line 2: result: "},

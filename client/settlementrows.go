@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// refundResults are statuses that mark a row as a refund, rather than as a refunded payment.
+// refundResults are the statuses of a refund transaction, as opposed to the payment that it
+// refunds.
 var refundResults = map[string]bool{"退款成功": true, "退款中": true, "退款失败": true, "退款关闭": true}
 
 // totalRowPrefix matches the start of a totals row.

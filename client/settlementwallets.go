@@ -132,7 +132,7 @@ func (n *WalletNamer) Rename(list []figures.Figure) []figures.Figure {
 func (n *WalletNamer) Warning() string {
 	const maxShown = 10
 	if n.droppedNames {
-		return fmt.Sprintf("the names of wallets are left out, because they need protocol %d and the network has %d; their payments are counted only by country",
+		return fmt.Sprintf("wallet names are omitted, because they need protocol %d and the network uses protocol %d; wallet payments are counted only by country",
 			risk.FirstProtocolWithWalletNames, n.protocol)
 	}
 	names := slices.Sorted(maps.Keys(n.unknown))
@@ -142,6 +142,6 @@ func (n *WalletNamer) Warning() string {
 	if len(names) > maxShown {
 		names = append(names[:maxShown], fmt.Sprintf("and %d more", len(names)-maxShown))
 	}
-	return "wallets that are not known count as other wallets: " + strings.Join(names, ", ") +
+	return "these names are unknown and are grouped as other wallets: " + strings.Join(names, ", ") +
 		"; correct the names, or ask the hub to add them with risknet institution code add CODE NAME --kind wallet"
 }

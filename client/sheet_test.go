@@ -128,7 +128,7 @@ func TestSheetSelection(t *testing.T) {
 		"":    "说明 12月 其他: 2 0102/7211|x",
 		"12月": "说明 11月 其他: 3 y|0102/7212 4 z|0102/7213",
 		"10月": `sheet: "10月" is empty or not in the workbook; available sheets: 说明, 11月, 12月, 其他`,
-		"all": `sheet: "11月" has the columns 商户编号, 备注, and "其他" has 商户编号; read each of them with --sheet NAME`,
+		"all": `sheet: "11月" has the columns 商户编号, 备注, but "其他" has 商户编号; read each sheet separately with --sheet NAME`,
 	} {
 		if got := read(sheet); got != want {
 			t.Errorf("sheet %q:\n got %s\nwant %s", sheet, got, want)

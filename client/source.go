@@ -11,8 +11,8 @@ import (
 )
 
 // An institution may maintain several lists of its own. Each report carries a mark, which is a
-// keyed hash of the list's name. An import ends only listings that have the mark of the list being
-// imported. Reports from older programs are unmarked, and any import can end them.
+// keyed hash of the list's name. An import ends only listings with its own list's mark. Reports
+// from older programs are unmarked, and any import can end them.
 
 // SourceOf derives a list name from the letters of a file name, so that fraud-2026-12-22.csv and
 // fraud_20261223 (1).xlsx count as the same list.
@@ -52,8 +52,9 @@ func (run *importRun) markSource() {
 	run.Template.Item.Origin = current
 }
 
-// claimAndKey returns a listing's claim and key. The claim is its kind, list, risk code and origin.
-// The key also identifies its subject. A former mark of the list counts as the current mark.
+// claimAndKey returns a listing's claim and key. The claim consists of the kind, list, risk code
+// and origin. The key is the claim plus the subject's token. Older marks are replaced by the list's
+// current mark.
 func (run *importRun) claimAndKey(l *apiv1.Listing) (c claim, key listingKey, err error) {
 	c, key, err = claimAndKey(l)
 	if current, isFormer := run.sources[c.origin]; isFormer {
@@ -63,7 +64,7 @@ func (run *importRun) claimAndKey(l *apiv1.Listing) (c claim, key listingKey, er
 }
 
 // isReplacedByCopy reports whether the import of a public list replaces l. Older programs imported
-// public lists as the institution's own reports. Now such reports are labelled as copies.
+// public lists as the institution's own reports, whereas this version imports them as copies.
 func (run *importRun) isReplacedByCopy(l *apiv1.Listing, c claim, key listingKey) bool {
 	if !run.isPublicList || !hasUnnamedOrigin(l) || l.Reference != "" || l.Note != "" || l.OccurredFromMs != 0 {
 		return false

@@ -9,66 +9,67 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Exporter gives every listing in force, one after the other. [Client] is one.
+// Exporter streams the listings that are in force. [Client] implements it.
 type Exporter interface {
 	Export(ctx context.Context, ended bool, each func(*apiv1.Listing) error) error
 }
 
-// exportOwn exports only the reporter's own listings. If the exporter can select them itself, the others are not
-// sent. In a large network most listings are of others.
+// exportOwn exports only the reporter's own listings. It lets the exporter do the filtering if
+// possible, because in a large network most listings belong to other reporters.
 func (run *importRun) exportOwn(ctx context.Context, from Exporter, ended bool, each func(*apiv1.Listing) error) error {
 	type byReporter interface {
 		ExportByReporter(ctx context.Context, reporter risk.ID, ended bool, each func(*apiv1.Listing) error) error
 	}
-	if own, can := from.(byReporter); can {
-		return own.ExportByReporter(ctx, run.Reporter, ended, each)
+	if exporter, ok := from.(byReporter); ok {
+		return exporter.ExportByReporter(ctx, run.Reporter, ended, each)
 	}
 	return from.Export(ctx, ended, filterByReporter(run.Reporter.String(), each))
 }
 
-// ShrunkError says that the file names less than half as many listings as its source had before, or that it is
-// probably another list; see Other. The import has not lifted the listings that the file lacks, because a file that
-// was cut off must not empty the list.
+// ShrunkError means that the import did not lift the listings that are missing from the file.
+// Either the file has fewer than half as many listings as before and may be truncated, or it
+// appears to be a different list.
 type ShrunkError struct {
-	Held    int // listings that the file names
-	Stood   int // listings that stood before the import
+	Held    int // listings in the file
+	Stood   int // listings in force before the import
 	Dropped int // listings that would be lifted
-	// Other says that all listings in the file are newer than the dropped ones, so the file is probably another
-	// list with the same name. The dropped listings are then left even if [Importer.Anyway] is set.
+	// Other is set if the file is probably a different list with the same name, because all its
+	// listings are newer than the missing listings. In that case nothing missing is lifted, even if
+	// [Importer.Anyway] is set.
 	Other bool
 }
 
 func (e *ShrunkError) Error() string {
 	if e.Other {
-		return fmt.Sprintf("sync: the file lacks %d of your listings and has only newer ones, so it seems to be another list with the same name, and the old listings were not lifted; give each list its own name with --source, or lift all its listings with an empty file and --yes, and then import this file again",
+		return fmt.Sprintf("sync: the file lacks %d of your listings and has only newer ones, so it seems to be another list with the same name; the old listings were not lifted; use --source to give each list its own name, or replace the old list by importing an empty file with --yes and then importing this file again",
 			e.Dropped)
 	}
-	return fmt.Sprintf("sync: the file has %d entries and lacks more than half of the %d current listings, so it may be cut off, and the %d missing listings were not lifted; if the file is complete, add --yes",
+	return fmt.Sprintf("sync: the file has %d entries and lacks more than half of the %d current listings, so it may be cut off; the %d missing listings were not lifted; if the file is complete, add --yes",
 		e.Held, e.Stood, e.Dropped)
 }
 
-// manyOthers is the least number of dropped listings for which a file can count as another list instead of a newer
-// version.
+// minDroppedForOtherList is how many listings must be missing before a file can be treated as a
+// different list rather than a newer version.
 const manyOthers = 5
 
 // comparison is the result of comparing the current listings with the file.
 type comparison struct {
-	current int              // current listings of the file's claims; a case counts once
-	ended   []risk.ListingID // the file says that they ended
-	dropped []risk.ListingID // the file does not name them
-	parts   []risk.ListingID // not in the file, but others of their cases are
+	current int              // current listings within the file's scope; a case counts once
+	ended   []risk.ListingID // marked as ended in the file
+	dropped []risk.ListingID // missing from the file
+	parts   []risk.ListingID // missing from the file, although part of their case remains
 	copied  []string         // see isReplacedByCopy
 
-	oldestKept, newestDropped int64 // when they were reported
+	oldestKept, newestDropped int64 // report times, in Unix milliseconds
 }
 
-// isAnother reports whether all listings that the file names were reported after all that it does not name. Then
-// the file is not a newer version of the old list, but another list with the same name. Later imports of the new
-// list find the same, because the times of the reports do not change.
-func (t *comparison) isAnother() bool { return t.newestDropped < t.oldestKept }
+// isDifferentList reports whether every listing in the file was reported later than every missing
+// listing. If so, the file is a different list with the same name, not a newer version of the old
+// list. Report times never change, so a repeated import gives the same result.
+func (c *comparison) isAnother() bool { return c.newestDropped < c.oldestKept }
 
-// liftTakenBack ends the listings that the source has taken back. If the program stops before that, the new listings are
-// there and nothing is lifted yet. The same import then does the rest.
+// liftRemoved lifts the listings that the source has removed. It runs after the new listings have
+// been sent. If the program is interrupted in between, repeating the import completes the work.
 func (run *importRun) liftTakenBack(ctx context.Context) error {
 	if run.Standing == nil || !run.Sync && run.result.Ended == 0 {
 		return nil
@@ -80,15 +81,15 @@ func (run *importRun) liftTakenBack(ctx context.Context) error {
 	if err := run.liftCopied(ctx, found.copied); err != nil {
 		return err
 	}
-	var left error
+	var notLiftedErr error
 	if shrunk := run.findShrinkage(&found); run.To == nil {
 		run.result.PredictedShrinkage = shrunk
 	} else if shrunk != nil {
-		left = shrunk
+		notLiftedErr = shrunk
 		found.dropped, found.parts = nil, nil
 	}
-	if lost := len(found.dropped) + len(found.parts); lost > 0 && run.unread.count > 0 {
-		left = &UnreadableLinesError{Lines: run.unread.lines, Count: run.unread.count, Dropped: lost}
+	if missing := len(found.dropped) + len(found.parts); missing > 0 && run.unread.count > 0 {
+		notLiftedErr = &UnreadableLinesError{Lines: run.unread.lines, Count: run.unread.count, Dropped: missing}
 		found.dropped, found.parts = nil, nil
 	}
 	if err := run.liftWithReason(ctx, risk.LiftKeepingCase, found.parts, "The source does not name it any more."); err != nil {
@@ -103,17 +104,18 @@ func (run *importRun) liftTakenBack(ctx context.Context) error {
 	if err := run.liftWithdrawn(ctx, found.dropped, "The source does not name it any more."); err != nil {
 		return err
 	}
-	return left
+	return notLiftedErr
 }
 
-// findShrinkage returns a [ShrunkError] if the listings that are missing from the file must not be lifted, and
-// nil otherwise.
+// findShrinkage returns a [ShrunkError] if it is unsafe to lift the listings that are missing from
+// the file. Otherwise it returns nil.
 func (run *importRun) findShrinkage(found *comparison) *ShrunkError {
 	earlier, dropped := found.current, len(found.dropped)
-	if run.To != nil { // a dry run has added no listings
+	if run.To != nil { // not a dry run, so exclude the listings just added
 		earlier -= run.result.Accepted
 	}
-	// A public list may replace all its entries from one day to the next, so its new entries count, too.
+	// A public list may replace all its entries overnight, so its new entries count as remaining.
+	// For the reporter's own list, only the surviving entries count.
 	isOwn, remaining := run.Template.Item.Origin.Kind == risk.OriginOwn, run.subjects.count
 	if isOwn && remaining > 0 {
 		remaining = earlier - dropped
@@ -125,8 +127,8 @@ func (run *importRun) findShrinkage(found *comparison) *ShrunkError {
 	return nil
 }
 
-// compare goes through the current listings of the reporter. It passes over listings under a token key that is not
-// in use any more. They cannot be compared, and checks do not find them either.
+// compare compares the reporter's current listings with the file. It skips listings whose token key
+// has been retired, because they cannot be compared and no longer match any check.
 func (run *importRun) compare(ctx context.Context) (comparison, error) {
 	var found comparison
 	cases := existingCases{}
@@ -149,8 +151,8 @@ func (run *importRun) compare(ctx context.Context) (comparison, error) {
 		}
 		listed, known := run.subjects.find(c, key.token)
 		if l.CaseId != "" {
-			fresh, err := cases.add(l, key, listed, known)
-			if fresh {
+			isNewCase, err := cases.add(l, key, listed, known)
+			if isNewCase {
 				found.current++
 			}
 			return err
@@ -163,7 +165,7 @@ func (run *importRun) compare(ctx context.Context) (comparison, error) {
 			return nil
 		}
 		if !known {
-			known = run.isListedForPerson(c, key.token) // and no longer as a merchant's type
+			known = run.isListedForPerson(c, key.token) // if so, end the listing with the merchant code
 		}
 		if !known && !run.Template.coversDate(l.SourceDateMs) {
 			run.result.Kept++
@@ -186,7 +188,8 @@ func (run *importRun) compare(ctx context.Context) (comparison, error) {
 	return found, err
 }
 
-// claimAndKey returns the claim to which a listing belongs, and what the listing is about.
+// claimAndKey returns a listing's claim (its kind, list, risk code and origin) and its key, which
+// also includes the subject's token.
 func claimAndKey(l *apiv1.Listing) (claim, listingKey, error) {
 	kind, err := risk.ParseKind(l.Kind)
 	if err != nil {

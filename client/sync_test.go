@@ -361,7 +361,7 @@ func TestAWalletsChainMayStandInAColumnOfItsOwn(t *testing.T) {
 		t.Errorf("%s (%v) %v", got.counts(), got.err, got.rejects)
 	}
 	o.Columns = columns("asset=chain", "address=device")
-	if got := importText(t, newNetwork(t), 0, text, o); len(got.rejects) != 4 || !strings.Contains(got.rejects[0].Reason, "belongs to a wallet") {
+	if got := importText(t, newNetwork(t), 0, text, o); len(got.rejects) != 4 || !strings.Contains(got.rejects[0].Reason, "applies only to wallets") {
 		t.Errorf("%s %v", got.counts(), got.rejects)
 	}
 }

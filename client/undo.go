@@ -26,8 +26,8 @@ type UndoRange struct {
 	// From and To are the half-open range of ledger indexes. If To is zero, the range extends to
 	// the end of the ledger.
 	From, To uint64
-	// Since, if set, overrides From and To. It selects all changes from that time on, from any
-	// source.
+	// Since, if set, overrides From and To. It selects all changes made at or after that time,
+	// regardless of their source.
 	Since time.Time
 	// AllSources includes the changes from all of the reporter's sources (imported lists). By
 	// default only the source of the first change is included, so that an undo leaves concurrent
@@ -58,7 +58,7 @@ type UndoPlan struct {
 
 	toEnd, toRestore, toReinstate []risk.ListingID
 	endedEarlier                  []risk.ListingID // ended by an earlier undo
-	inForce, suspended            []risk.ListingID // current reports whose content was set in the range
+	inForce, suspended            []risk.ListingID // current reports that were created or revised in the range
 }
 
 // CodeCount counts listings by their risk code.
@@ -80,12 +80,12 @@ type NothingChangedError struct {
 
 func (e *NothingChangedError) Error() string {
 	if e.Since.IsZero() && !e.OtherReporter.IsZero() {
-		return fmt.Sprintf("range: the changes between the ledger sizes %d and %d belong to another institution, with the reporting id %s; that institution can undo them, or the hub can with --reporter %[3]s", e.From, e.To, e.OtherReporter)
+		return fmt.Sprintf("range: the changes between the ledger sizes %d and %d belong to another institution, with the reporting id %s; that institution can undo them, or the hub can do so with --reporter %[3]s", e.From, e.To, e.OtherReporter)
 	}
 	if !e.Since.IsZero() {
 		return fmt.Sprintf("since: reporter %s has changed no listing since %s; see risknet list find --changed-since", e.Reporter, e.Since.Format(time.DateTime+" -07:00"))
 	}
-	return fmt.Sprintf("range: reporter %s has changed no listing between the ledger sizes %d and %d; give the range that risknet list import has printed, or --since", e.Reporter, e.From, e.To)
+	return fmt.Sprintf("range: reporter %s has changed no listing between the ledger sizes %d and %d; use the range printed by risknet list import, or use --since", e.Reporter, e.From, e.To)
 }
 
 // maxPlanTries limits how often PlanUndo restarts after a node fails mid-stream.
@@ -94,7 +94,7 @@ const maxPlanTries = 10
 // PlanUndo fetches the reporter's changes in the range and the current state of those listings. If
 // progress is not nil, it is called with the number of reports found so far.
 func (c *Client) PlanUndo(ctx context.Context, r UndoRange, progress func(count int)) (*UndoPlan, error) {
-	// Again also asks for later commands that repeated these listings.
+	// The Again field also requests later commands that reported the same listings unchanged.
 	request := &apiv1.ListChangesRequest{Reporter: r.Reporter.String(), From: r.From, To: r.To, OneSource: !r.AllSources && r.Since.IsZero(), Again: true}
 	if !r.Since.IsZero() {
 		request.SinceMs = r.Since.UnixMilli()
@@ -138,7 +138,7 @@ func rewordListChangesError(err error) error {
 	switch {
 	case ok && callErr.Status.Code() == codes.Unimplemented:
 		return bilingual.Errorf("节点 %s 版本过旧，无法查询导入变更了哪些记录；请升级，或用 --endpoint 指定其他节点",
-			"endpoint: the node at %s runs an older release and cannot say what an import has changed; update it, or ask another with --endpoint", callErr.Address)
+			"endpoint: the node at %s runs an older release and cannot list an import's changes; update it, or ask another with --endpoint", callErr.Address)
 	case ok && callErr.Status.Code() == codes.OutOfRange:
 		return bilingual.Errorf("该范围超出节点的账本，请核对是否与导入时给出的范围一致", "range: %s", strings.TrimPrefix(callErr.Status.Message(), "to: "))
 	}
@@ -154,8 +154,8 @@ type changeCollector struct {
 	importFinder
 }
 
-// changedReport is a changed listing, or a case (the listings of one record). contentLeaf is the
-// ledger index of its current content.
+// changedReport is a changed listing, or a changed case. A case groups the listings that came from
+// one record. contentLeaf is the ledger index of the report's current content.
 type changedReport struct {
 	id          risk.ListingID // its oldest listing that changed in the range
 	code        uint16
@@ -163,7 +163,7 @@ type changedReport struct {
 	state       string
 	endedBy     string
 	contentLeaf uint64
-	lastImport  *ImportSummary // the last import in the range that changed it
+	lastImport  *ImportSummary // the last import in the range to change the report
 	repeatedAt  time.Time      // when another import reported the same content
 }
 
@@ -279,8 +279,8 @@ func (p *UndoPlan) addCurrent(report *changedReport, isNew bool) {
 // Changes returns the number of reports that the undo changes.
 func (p *UndoPlan) Changes() int { return len(p.toEnd) + len(p.toRestore) + len(p.toReinstate) }
 
-// InForce and Suspended count the current reports whose content was set by a change in the range.
-// The hub can suspend the reports that are in force, and resume the suspended reports.
+// InForce and Suspended count the current reports that were created or revised in the range. The
+// hub can suspend the first group and resume the second.
 func (p *UndoPlan) InForce() int   { return len(p.inForce) }
 func (p *UndoPlan) Suspended() int { return len(p.suspended) }
 
@@ -291,7 +291,7 @@ func (p *UndoPlan) EndedByEarlierUndo() int { return len(p.endedEarlier) }
 // FitDraft truncates the plan so that its commands fit into one draft for cosigning. It returns the
 // number of reports left over.
 func (p *UndoPlan) FitDraft() (remaining int) {
-	capacity := maxDraftCommands*risk.MaxItems - 2*risk.MaxItems // each slice below may end in a partly filled command
+	capacity := maxDraftCommands*risk.MaxItems - 2*risk.MaxItems // leave room for partly filled commands
 	for _, ids := range []*[]risk.ListingID{&p.toEnd, &p.toRestore, &p.toReinstate} {
 		count := min(capacity, len(*ids))
 		remaining += len(*ids) - count

@@ -13,20 +13,20 @@ import (
 type UndoHints struct {
 	// Imports are the imports and single reports in the range, oldest first.
 	Imports []*ImportSummary
-	// ImportsToUndoFirst are later imports that changed the same listings. They must be undone
-	// before this range. The newest comes first.
+	// ImportsToUndoFirst are later imports that changed the same listings, newest first. They must
+	// be undone before the changes in this range can be.
 	ImportsToUndoFirst []*ImportSummary
 	// RepeatedReports counts the reports that another import repeated unchanged, most recently at
 	// LastRepeatedAt. The undo reverts them anyway. If the other import was correct, run it again
 	// afterwards.
 	RepeatedReports int
 	LastRepeatedAt  time.Time
-	// Precision and PrecisionAfter are the reporter's share of correct reports, in per mille,
-	// before and after the undo. Both are zero if it does not change.
+	// Precision and PrecisionAfter are the reporter's share of correct reports, in thousandths,
+	// before and after the undo. Both are zero if the share does not change.
 	Precision, PrecisionAfter int
 
-	// laterRevisionIndexes has the ledger index of the latest revision of each report that was
-	// revised after the range.
+	// laterRevisionIndexes holds one ledger index for each report that was revised after the range.
+	// The index points to the latest revision.
 	laterRevisionIndexes []uint64
 }
 
@@ -43,12 +43,12 @@ type importFinder struct {
 	latestBySource       map[string]*ImportSummary // the latest import of each source
 	allImports           []*ImportSummary
 	current              *ImportSummary            // the import of the message being processed
-	reportByListing      map[string]*changedReport // by the id of each listing after a report's first
+	reportByListing      map[string]*changedReport // keyed by listing ID; omits the first listing of each case
 	otherReporterInRange risk.ID                   // another institution with changes in the range
 }
 
-// assignToImport assigns the command in message to an import. A command that only lifts listings does
-// not name the list that it came from, so it is assigned to the preceding import.
+// assignToImport determines which import sent the command in message. A command that only lifts
+// listings has no source, so it is attributed to the preceding import.
 func (c *changeCollector) assignToImport(message *apiv1.ListChangesResponse) error {
 	if message.Precision != message.PrecisionAfter {
 		c.plan.Precision, c.plan.PrecisionAfter = int(message.Precision), int(message.PrecisionAfter)
@@ -95,8 +95,8 @@ func (c *changeCollector) recordChange(report *changedReport, change *apiv1.List
 	}
 }
 
-// recordRepeat reports whether a change merely repeated a listing's content. If it came from a
-// different import, its time is recorded.
+// recordRepeat reports whether a change merely repeated a listing's content. If the repeat came
+// from a different import, recordRepeat saves that import's time.
 func (c *changeCollector) recordRepeat(change *apiv1.ListingChange) bool {
 	if change.Change != risk.Unchanged.String() {
 		return false

@@ -16,8 +16,8 @@ import (
 // UndoRun executes an [UndoPlan]. After an interruption, run it again with a fresh plan for the
 // same range.
 type UndoRun struct {
-	// Sender signs and sends the commands. To undo another institution's changes, it must sign with as
-	// many of the hub's keys as the threshold requires.
+	// Sender signs and sends the commands. Undoing another institution's changes requires enough
+	// hub keys to meet the signing threshold.
 	Sender Sender
 	// InFlight limits concurrent commands. Zero means 8.
 	InFlight int
@@ -33,8 +33,8 @@ type UndoRun struct {
 }
 
 // postponedUndo is a listing that cannot be restored yet, because a new listing of the same subject
-// is still current. It is retried after all new listings have ended. counter points to the result
-// field to increment on success.
+// is still current. The restore is retried after all new listings have ended. On success, *counter
+// is incremented.
 type postponedUndo struct {
 	id      risk.ListingID
 	counter *int
@@ -51,7 +51,7 @@ type UndoResult struct {
 	// Unanswered counts the reports that were in flight when the undo was interrupted. They may or
 	// may not have changed.
 	Unanswered int
-	// LedgerSize is the ledger size after the last outcome.
+	// LedgerSize is the ledger size after the last acknowledged command.
 	LedgerSize uint64
 }
 
@@ -64,8 +64,8 @@ func (r *UndoResult) Done() int {
 	return n
 }
 
-// Undo reverts the changes in a plan. Only the hub may set isAbuse. Each report then
-// counts as a false report in the reporter's record.
+// Undo reverts the changes in a plan. If isAbuse is set, each report counts as a false report
+// against the reporter. Only the hub may set isAbuse.
 func (u *UndoRun) Undo(ctx context.Context, p *UndoPlan, isAbuse bool) (UndoResult, error) {
 	send := func(ctx context.Context, ids []risk.ListingID) (*apiv1.Receipt, error) {
 		return u.sendUndo(ctx, &risk.Undo{Reporter: p.Reporter, From: p.From, To: p.To, IsAbuse: isAbuse, Listings: ids})
@@ -98,8 +98,8 @@ func (u *UndoRun) Undo(ctx context.Context, p *UndoPlan, isAbuse bool) (UndoResu
 	return u.result, u.draftErr
 }
 
-// EndAsErrors replaces Undo under protocols before [UndoProtocol]. It only ends the new listings,
-// and each counts as a false report in the reporter's record.
+// EndAsErrors is the fallback for Undo under protocols before [UndoProtocol]. It only ends the new
+// listings, and each counts as a false report against the reporter.
 func (u *UndoRun) EndAsErrors(ctx context.Context, p *UndoPlan) (UndoResult, error) {
 	err := u.sendAll(ctx, p.toEnd, &u.result.Ended, func(ctx context.Context, ids []risk.ListingID) (*apiv1.Receipt, error) {
 		items, bodies := liftItems(risk.LiftWrongReport, "The import was a mistake.", ids)
@@ -108,8 +108,8 @@ func (u *UndoRun) EndAsErrors(ctx context.Context, p *UndoPlan) (UndoResult, err
 	return u.result, cmp.Or(err, u.draftErr)
 }
 
-// Suspend suspends the plan's current listings, or resumes them if op is [risk.ItemResume]. One
-// signature of the hub is enough.
+// Suspend suspends the plan's current listings, or resumes them if op is [risk.ItemResume]. It
+// requires only one hub signature.
 func (u *UndoRun) Suspend(ctx context.Context, p *UndoPlan, op risk.ItemOp, note string) (UndoResult, error) {
 	ids := p.inForce
 	if op == risk.ItemResume {
@@ -127,8 +127,8 @@ func (u *UndoRun) Suspend(ctx context.Context, p *UndoPlan, op risk.ItemOp, note
 	return u.result, cmp.Or(err, u.draftErr)
 }
 
-// sendUndo sends one Undo command. Listings that the network refuses because the command is too
-// large are retried in smaller batches.
+// sendUndo sends one Undo command. If the command is too large, the network refuses some of its
+// listings, and sendUndo retries those in smaller batches.
 func (u *UndoRun) sendUndo(ctx context.Context, p *risk.Undo) (*apiv1.Receipt, error) {
 	receipt, err := u.Sender.Do(ctx, p, nil, nil)
 	if err != nil || len(p.Listings) <= safeBatchSize || len(receipt.Outcomes) != len(p.Listings) {
@@ -201,7 +201,7 @@ func (u *UndoRun) countUnanswered(n int) {
 
 func (u *UndoRun) countOutcomes(ids []risk.ListingID, counter *int, receipt *apiv1.Receipt) error {
 	if len(receipt.Outcomes) != len(ids) {
-		return fmt.Errorf("undo: the node has sent %d outcomes for %d listings; run the same command again", len(receipt.Outcomes), len(ids))
+		return fmt.Errorf("undo: the node returned %d outcomes for %d listings; run the same command again", len(receipt.Outcomes), len(ids))
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()

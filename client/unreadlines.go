@@ -9,8 +9,8 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// An import with Sync set lifts (ends) the blacklist entries that are missing from the file. If a
-// line is unreadable, it lifts none, because that line could contain any of them.
+// An import with Sync set lifts (ends) the listings that are missing from the file. If a line is
+// unreadable, nothing is lifted, because a seemingly missing listing could be on that line.
 
 // UnreadableLinesError means that a sync did not lift the missing listings, because some lines were
 // unreadable.
@@ -25,7 +25,7 @@ func (e *UnreadableLinesError) Error() string {
 	if e.Count > len(e.Lines) {
 		lines += fmt.Sprintf(" and %d more", e.Count-len(e.Lines))
 	}
-	return fmt.Sprintf("sync: nothing was lifted, because some lines that may name a listed subject could not be read: %s. The readable lines lack %d of the current listings; correct the lines and import the list again", lines, e.Dropped)
+	return fmt.Sprintf("sync: nothing was lifted, because these unreadable lines may contain listed subjects: %s. The readable lines lack %d of the current listings; correct the unreadable lines and import the list again", lines, e.Dropped)
 }
 
 // maxShownLines limits the line numbers in the error.
@@ -38,8 +38,8 @@ type unreadLines struct {
 }
 
 // recordUnreadableRow records a rejected row if it might contain an identifier. It ignores
-// published sanctions lists. Their rejected entries are assumed to fail in every import, and so to
-// have no listing.
+// published sanctions lists: an entry rejected now was presumably rejected in every earlier import
+// too, so it has no listing to protect.
 func (run *importRun) recordUnreadableRow(rows *RowReader, row Row) {
 	if rows.IsPublishedList() || row.Fault != "" && !mayHaveIdentifier(row.Text) || row.Fault == "" && !run.hasIdentifier(rows.Columns, row.Cells) {
 		return

@@ -23,8 +23,8 @@ type waitingRecord struct {
 }
 
 // waitingRecords buffers records in a temporary file, because a long list may not fit in memory.
-// The records include their raw text, in case they are rejected, so the file is encrypted with a
-// key held only in memory.
+// Each record includes its raw text for reporting rejections. To protect that text, the file is
+// encrypted with a key held only in memory.
 type waitingRecords struct {
 	file       *os.File
 	key        cipher.Block
@@ -44,7 +44,7 @@ func newWaitingRecords() (w *waitingRecords, err error) {
 	if w.file, err = os.CreateTemp("", "risknet-import-"); err != nil {
 		return nil, err
 	}
-	_ = os.Remove(w.file.Name()) // unlink early in case of a crash; fails on Windows
+	_ = os.Remove(w.file.Name()) // unlink now so that a crash leaves no file; fails on Windows
 	w.buffer = bufio.NewWriterSize(cipher.StreamWriter{S: w.newStream(), W: w.file}, 64<<10)
 	w.compressor, _ = flate.NewWriter(w.buffer, flate.BestSpeed) // fails only for an invalid level
 	w.encoder = gob.NewEncoder(w.compressor)
@@ -59,8 +59,8 @@ func (w *waitingRecords) newStream() cipher.Stream {
 
 // add appends a record. It omits the random salts and hashes, which do not compress.
 func (w *waitingRecords) add(row Row, items []risk.Item, bodies []risk.Body) error {
-	// An item is the header of a listing, and a body is its content. A Comparison serves only as a
-	// compact encoding for them.
+	// An item is the header of a listing, and a body is its content. risk.Comparison is used here
+	// only for its compact encoding.
 	parts := risk.Comparison{Items: append([]risk.Item(nil), items...), Bodies: bodies}
 	for i := range parts.Items {
 		parts.Items[i].Commitment = risk.Hash{}

@@ -28,7 +28,7 @@ func ParseZone(text string) (*time.Location, error) {
 	return zone, nil
 }
 
-// SetZone sets the time zone for dates without one. The default is the local zone.
+// SetZone sets the time zone for dates that specify none. The default is the local zone.
 func (r *Report) SetZone(zone *time.Location) { r.now = r.now.In(zone) }
 
 // ZoneName returns a human-readable name for a zone. For the local zone, it consults the system

@@ -36,7 +36,7 @@ func TestPersonRiskTypesRequireProtocol8(t *testing.T) {
 	n := startWithOptions(t, Options{Nodes: 3, Voters: 3, Protocol: 7})
 	rejection, err := n.reportVictim()
 	n.must(err)
-	if want := "1004 is a risk type for persons, which needs protocol 8, and the network uses protocol 7; ask the hub to raise it (risknet cluster protocol), or report with code 99 and the role victim until then"; !strings.Contains(rejection, want) {
+	if want := "1004 is a risk type for persons, which needs protocol 8, but the network uses protocol 7; ask the hub to raise the protocol (risknet cluster protocol), or use code 99 and the role victim until then"; !strings.Contains(rejection, want) {
 		t.Errorf("protocol 7: got unexpected rejection %q", rejection)
 	}
 	if got := n.check("n2", "card", "6222021234567890128", 0); got.Listed {

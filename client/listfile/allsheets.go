@@ -28,7 +28,7 @@ type laterSheet struct {
 func (r *RowReader) openOtherSheets(o RowOptions) error {
 	if r.lines == nil || r.lines.rows == nil || r.format != FormatCSV {
 		return bilingual.Errorf("%s 用于读取工作簿中的各个表，而该文件没有工作表，请去掉 --sheet",
-			"sheet: %s reads the tables of a workbook, and this file has none; leave --sheet out", AllSheets)
+			"sheet: the value %q selects every table in a workbook, but this file has no sheets; omit --sheet", AllSheets)
 	}
 	if r.skipCounts == nil {
 		r.skipCounts = map[string]int{}
@@ -43,7 +43,7 @@ func (r *RowReader) openOtherSheets(o RowOptions) error {
 		sheet := laterSheet{RowReader: rows, columnIndexes: matchColumns(r.Columns, rows.Columns)}
 		if sheet.columnIndexes == nil || r.hasMajorUnits != rows.hasMajorUnits || r.unit.word != rows.unit.word {
 			return bilingual.Errorf("各工作表的列不同（%q：%s；%q：%s），请用 --sheet 逐个读取",
-				"sheet: %q has the columns %s, and %q has %s; read each of them with --sheet NAME", r.lines.sheet, columnTitles(r.Columns), name, columnTitles(rows.Columns))
+				"sheet: %q has the columns %s, but %q has %s; read each sheet separately with --sheet NAME", r.lines.sheet, columnTitles(r.Columns), name, columnTitles(rows.Columns))
 		}
 		rows.skipCounts = r.skipCounts
 		r.laterSheets = append(r.laterSheets, sheet)
@@ -115,11 +115,11 @@ func (r *RowReader) describeSheets() string {
 	if len(r.laterSheets) == 0 {
 		return fmt.Sprintf("the sheet %q of a workbook", r.lines.sheet)
 	}
-	return fmt.Sprintf("the sheet %q of a workbook and then %s (line %d is row 1 of the second)", r.lines.sheet, strings.Join(r.lines.laterSheets, ", "), 2*sheetLineStep+1)
+	return fmt.Sprintf("the sheet %q of a workbook and then %s (line %d is row 1 of the second sheet)", r.lines.sheet, strings.Join(r.lines.laterSheets, ", "), 2*sheetLineStep+1)
 }
 
-// UnreadTables returns the names of the skipped sheets that contain a table. It omits sheets whose
-// name says that they are a white list (subjects that must not be blacklisted).
+// UnreadTables returns the names of the skipped sheets that contain a table. It omits any sheet
+// whose name marks it as a white list of trusted subjects.
 func (r *RowReader) UnreadTables() []string {
 	if r.lines == nil {
 		return nil

@@ -64,9 +64,8 @@ func normaliseAmount(amount string) string {
 // removeExponent converts an amount from exponent notation to plain digits. An amount that lost
 // digits, such as 1.23457E+11, is returned unchanged and rejected later.
 //
-// The result always has a decimal point, which marks it as an amount in major units. Without the
-// point, it could be mistaken for a number of cents. It cannot be one, because programs write cents
-// without an exponent.
+// The result always has a decimal point, so that it is read in major units rather than cents.
+// Programs never write amounts in cents with an exponent.
 func removeExponent(amount string) string {
 	parts := exponentForm.FindStringSubmatch(amount)
 	if parts == nil {

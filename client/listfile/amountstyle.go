@@ -54,8 +54,8 @@ func (b *workbook) cellAmountStyle(cell element) amountStyle {
 	return b.styles[style].amount
 }
 
-// formatAsShown formats the value in column col as the spreadsheet displays it. It changes only the
-// "amount" field, whose unit may be yuan or fen. The unit of "amount_decimal" is fixed.
+// formatAsShown formats the value in column col as the spreadsheet displays it. It affects only the
+// "amount" field, which may be in yuan or fen. The "amount_decimal" field is always in major units.
 func (r *RowReader) formatAsShown(rec *record, col int, text string) string {
 	if len(rec.amountStyles) == 0 || text == "" || strings.Trim(text, "-.0123456789") != "" {
 		return text

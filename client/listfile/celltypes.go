@@ -18,7 +18,7 @@ type cellType uint8
 const (
 	keywordCell       cellType = iota // a code or a word from a fixed list, such as CNY or deny
 	textCell                          // free text; full-width characters are kept
-	identifierCell                    // a phone number, card number or other blacklistable value
+	identifierCell                    // a phone number, card number or other identifier
 	transactionIDCell                 // the ID of a payment, a purchase order or a decision
 	countryCell
 	amountCell
@@ -79,7 +79,7 @@ func (r *RowReader) normaliseRow(row *Row) {
 	}
 	for i, cell := range row.Cells {
 		if r.cells.types[i] != textCell && r.Columns[i].Field != "transaction_id" && isTooNarrow(cell) {
-			row.setError(bilingual.Errorf("%[1]s：列宽不足，数字显示为 %[2]q，请加宽该列后重新保存", "%s: %q is how a spreadsheet shows a number in a narrow column; make the column wider and save the table again", FieldName(r.Columns[i].Field), cell))
+			row.setError(bilingual.Errorf("%[1]s：列宽不足，数字显示为 %[2]q，请加宽该列后重新保存", "%s: %q is how a spreadsheet shows a number in a narrow column; widen the column and save the table again", FieldName(r.Columns[i].Field), cell))
 			row.Cells = nil
 			return
 		}

@@ -14,7 +14,7 @@ import (
 // helper column is used only by the reader: for example, it supplies the bank code for an account
 // number, or holds the status of the row.
 //
-// RowOptions.Repeat is set if the file contains payments rather than a blacklist.
+// RowOptions.Repeat is set if the file contains payments rather than listings.
 
 // titleMatcher returns a function that reports whether the reader recognises a column title.
 func (r *RowReader) titleMatcher(o *RowOptions) func(title string) bool {
@@ -41,7 +41,7 @@ func (r *RowReader) mapColumns(titles []string, o *RowOptions) error {
 			col = slices.IndexFunc(titles, func(title string) bool { return sameTitle(c.Name, title) })
 		}
 		if col < 0 {
-			return bilingual.Errorf("表头中没有列 %q；现有的列：%s", "column: %q is not in the header; it has %s", c.Name, strings.Join(titles, ", "))
+			return bilingual.Errorf("表头中没有列 %q；现有的列：%s", "column: %q is not in the header; the columns are %s", c.Name, strings.Join(titles, ", "))
 		}
 		if slices.Contains(o.Fields, c.Field) {
 			r.Columns, r.columnIndexes = append(r.Columns, o.withRole(c, titles[col])), append(r.columnIndexes, col)
@@ -108,7 +108,7 @@ func (r *RowReader) findFields(titles []string, helperColumns []helperColumn, o 
 	}
 	if len(r.Columns) == 0 {
 		return bilingual.Errorf("第 %d 行（表头）：无法识别列 %q，请用 --column 列名=字段 指定要使用的列",
-			"line %d: header: %q is not a field; say which columns to use with --column NAME=FIELD", r.headerLine, titles[0])
+			"line %d: header: %q is not a field; select the columns with --column NAME=FIELD", r.headerLine, titles[0])
 	}
 	r.keepHelpers(helperColumns)
 	r.joinTimeColumns(titles, o)
@@ -119,9 +119,8 @@ func (r *RowReader) findFields(titles []string, helperColumns []helperColumn, o 
 	return r.setVictimRole(titles)
 }
 
-// hasAmbiguousIDColumn reports whether a payment file has several candidates for the transaction ID
-// column, and the user's column mappings choose none of them. The payments are then read without an
-// ID. It returns false if the user mapped no columns at all.
+// hasAmbiguousIDColumn reports whether a payment file has several possible transaction ID columns,
+// and the user mapped only other fields. The payments are then read without an ID.
 func (r *RowReader) hasAmbiguousIDColumn(titles []string, o *RowOptions) bool {
 	count := 0
 	for _, title := range titles {
@@ -140,18 +139,18 @@ func (r *RowReader) refuseMisspeltTitle(title, field string, o *RowOptions) erro
 		return nil
 	}
 	return bilingual.Errorf("第 %d 行（表头）：无法识别列 %q；如指 %s，请改用该名称，否则请用 --column 列名=字段 指定要使用的列",
-		"line %d: header: %q is not a field; if you mean %s, write that, and if not, name the columns to use with --column NAME=FIELD", r.headerLine, title, o.Fields[similarIndex])
+		"line %d: header: %q is not a field; if you mean %s, correct the title; otherwise select the columns with --column NAME=FIELD", r.headerLine, title, o.Fields[similarIndex])
 }
 
-// refuseSecondColumn returns the error for a second column with the same payment field. It returns
-// nil if the user mapped the first column explicitly.
+// refuseSecondColumn returns an error for a column that duplicates a payment field. It returns nil
+// if the user explicitly mapped the first of the two columns.
 func (r *RowReader) refuseSecondColumn(title, field string, o *RowOptions) error {
 	first := slices.IndexFunc(r.Columns, func(c Column) bool { return c.Field == field })
 	if first < r.mappedCount {
 		return nil
 	}
 	return bilingual.Errorf("第 %d 行（表头）：%q 和 %q 都是 %s；请删除其中一列，或用 --column 列名=字段 指定要使用的列",
-		"line %d: header: %q and %q are both %s; take one out, or name the columns to use with --column NAME=FIELD", r.headerLine, r.Columns[first].Name, title, field)
+		"line %d: header: %q and %q are both %s; remove one column, or select the columns with --column NAME=FIELD", r.headerLine, r.Columns[first].Name, title, field)
 }
 
 // field returns the field for a column title. Identifier fields have a role prefix in payment

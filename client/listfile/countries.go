@@ -9,8 +9,8 @@ import (
 	"golang.org/x/text/language/display"
 )
 
-// extraCountryNames are names that public sanctions lists use in addition to the names in the
-// Unicode CLDR. The keys are in the form that foldCountry returns.
+// extraCountryNames are country names that appear in public sanctions lists but not in the Unicode
+// locale data (CLDR). The keys are normalised by foldCountry.
 var extraCountryNames = map[string]string{
 	"bahamas, the": "BS", "bolivia (plurinational state of)": "BO", "brunei darussalam": "BN", "burma": "MM",
 	"cabo verde": "CV", "congo": "CG", "congo, democratic republic of the": "CD", "congo, republic of the": "CG",
@@ -25,7 +25,7 @@ var extraCountryNames = map[string]string{
 	"united states of america": "US", "us": "US", "venezuela (bolivarian republic of)": "VE", "viet nam": "VN", "virgin islands, british": "VG", "virgin islands, u.s.": "VI",
 }
 
-// countryCodes maps English names, as foldCountry returns them, to ISO 3166-1 codes.
+// countryCodes maps English names, normalised by foldCountry, to ISO 3166-1 codes.
 var countryCodes = sync.OnceValue(func() map[string]string {
 	codes := map[string]string{}
 	names := display.English.Regions()
@@ -53,8 +53,8 @@ var chineseCountries = sync.OnceValue(func() map[string]string {
 	return codes
 })
 
-// normaliseCountry returns the two-letter code of a country that is given by its name or by another
-// code, such as 泰国, THA or 764. It returns other texts unchanged.
+// normaliseCountry converts a country name or code, such as 泰国, THA or 764, to a two-letter code.
+// It returns any other text unchanged.
 func normaliseCountry(text string) string {
 	if len(text) == 2 {
 		return text

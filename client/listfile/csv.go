@@ -13,15 +13,14 @@ import (
 // the limit, the record's first line is rejected, and reading resumes at its second line.
 const maxRecordLines = 64
 
-// record is one CSV record or one row of a workbook. If err is set, it is a line that could not be
-// parsed.
+// record is one CSV record or one row of a workbook. If err is set, the record could not be parsed.
 type record struct {
 	line   int // number of the record's first line in the file
 	text   string
 	fields []string
 	err    error
 
-	merged       []mergedRange // these three fields are copied from the type line
+	merged       []mergedRange // for this field and the next two, see the line struct
 	uncalculated []int
 	amountStyles []amountStyle
 }
@@ -73,7 +72,7 @@ func completeRecord(r *lineReader, rec *record) (extraLines []line, err error) {
 			extraLines = append(extraLines, next)
 		}
 		if err != nil || next.err != nil || len(extraLines) >= maxRecordLines {
-			rec.err = bilingual.Errorf("引号没有成对，请补全，其中的引号写两次", "a quote is opened and not closed; close it, or double each quote that is part of the value")
+			rec.err = bilingual.Errorf("引号没有成对，请补全，其中的引号写两次", "a quote is opened and not closed; add the closing quote, or double each quote that is part of the value")
 			return extraLines, nil
 		}
 		text.WriteString("\n")
@@ -84,8 +83,8 @@ func completeRecord(r *lineReader, rec *record) (extraLines []line, err error) {
 	return extraLines, nil
 }
 
-// endsInsideQuotes reports whether text ends inside a quoted field. inside is whether text begins
-// inside such a field. A quote opens a quoted field only if it is the field's first character.
+// endsInsideQuotes reports whether text ends inside a quoted field. Pass inside as true if text
+// begins in such a field. A quote opens a quoted field only if it is the field's first character.
 func endsInsideQuotes(text string, separator byte, inside bool) bool {
 	atFieldStart := !inside
 	for i := 0; i < len(text); i++ {
@@ -110,7 +109,7 @@ func oneLine(err error) string { return strings.Join(strings.Fields(err.Error())
 
 func (rec *record) parse(separator byte) {
 	fields, err := splitCSVFields(rec.text, separator)
-	if err != nil { // retry without the = of ="4200…", a guard against rounding
+	if err != nil { // exports write ="4200…" to prevent rounding; retry without the =
 		quotedStart := string(separator) + `"`
 		if text := strings.ReplaceAll(string(separator)+rec.text, string(separator)+`="`, quotedStart)[1:]; text != rec.text {
 			if retried, retryErr := splitCSVFields(text, separator); retryErr == nil {

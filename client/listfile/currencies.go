@@ -67,8 +67,8 @@ type tableCurrency struct {
 	isAdded bool       // the column was added by findCurrency
 }
 
-// currencyDeclaration matches a currency declaration above the header. Group 1 is set if the wording,
-// such as "unit:" or "in", also declares the unit of the amounts.
+// currencyDeclaration matches a currency declaration above the header. Group 1 matches words such
+// as "unit" and "in", which also declare the unit of the amounts.
 var currencyDeclaration = regexp.MustCompile(`(?i)(?:(单位|\bunits?\b|\bin\b)|币种|币别|货币|\bcurrency\b)(.*)`)
 
 // findCurrency looks for a declared currency in the titles and in the lines above the header. If
@@ -88,7 +88,7 @@ func (r *RowReader) findCurrency(o *RowOptions, linesAbove []string) error {
 		codes := FindCurrencies(c.Name)
 		if len(codes) > 0 && len(currency.codes) > 0 && !slices.ContainsFunc(codes, func(code string) bool { return slices.Contains(currency.codes, code) }) {
 			return bilingual.Errorf("%s 与表头 %q 注明的币种不同，请用 --column 列名=amount 指定一个金额列",
-				"column: %s and the title %q name different currencies; name one column of amounts with --column NAME=amount", currency.source, c.Name)
+				"column: %s and the title %q specify different currencies; select one amount column with --column NAME=amount", currency.source, c.Name)
 		}
 		if len(codes) > 0 {
 			currency.codes, currency.source = codes, sourceText{text: c.Name}

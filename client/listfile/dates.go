@@ -92,7 +92,7 @@ func (r *RowReader) rewriteDates(row *Row) {
 			day, month = month, day
 		}
 		if n, _ := strconv.Atoi(month); n > 12 {
-			row.setError(bilingual.Errorf("%s：%q 中没有这样的月份，而此前的日期写法不同，请按 2026-01-31 填写", "%s: %q has an invalid month, because earlier dates have the %s first; write it like 2026-01-31", FieldName(r.Columns[i].Field), cell, r.dateOrder))
+			row.setError(bilingual.Errorf("%s：%q 中没有这样的月份，而此前的日期写法不同，请按 2026-01-31 填写", "%s: %q has an invalid month if read like the earlier dates, which have the %s first; write the date like 2026-01-31", FieldName(r.Columns[i].Field), cell, r.dateOrder))
 			row.Cells = nil
 			return
 		}

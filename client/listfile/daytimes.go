@@ -69,8 +69,9 @@ func (r *RowReader) joinTimeColumns(titles []string, o *RowOptions) {
 	}
 }
 
-// mergeTimeColumn merges cell, which holds one half of a timestamp, into the row's cell with the
-// other half. If the time of day is ambiguous, it refuses the row and returns false.
+// mergeTimeColumn joins the two halves of a timestamp. One half is in cell, and the other is in the
+// helper's target column, which receives the result. If the time of day is ambiguous,
+// mergeTimeColumn rejects the row and returns false.
 func (r *RowReader) mergeTimeColumn(row *Row, helper *helperColumn, cell string) bool {
 	i := helper.targets[0]
 	day, clock := cell, row.Cells[i]
@@ -131,7 +132,7 @@ func parseClock(text string) (clock string, isClock bool, err error) {
 		text += "00"
 	case len(text) < 5: // a spreadsheet may have removed leading zeros
 		return "", false, bilingual.Errorf("%q 可能是时和分，也可能是分和秒，请按 12:00:00 填写",
-			"%q may be hours and minutes, or minutes and seconds; write it like 12:00:00", text)
+			"%q may be hours and minutes, or minutes and seconds; write the time like 12:00:00", text)
 	}
 	t, err := time.Parse("150405", strings.Repeat("0", 6-len(text))+text)
 	return t.Format("15:04:05"), err == nil, nil

@@ -39,7 +39,7 @@ func TestDateAndTimeColumnsAreJoined(t *testing.T) {
 		{"Date,Time", "12/31/2026", "9:30 PM", "2026-12-31T21:30:00Z"},
 		{"transaction_date,transaction_time", "`2026-12-03", "`12:00", "2026-12-03T12:00:00Z"},
 		{"Date,Time", "2026-12-03 00:00:00", "0930", "2026-12-03T09:30:00Z"},
-		{"Date,Time", "2026-12-03", "1200", `time: "1200" may be hours and minutes, or minutes and seconds; write it like 12:00:00`},
+		{"Date,Time", "2026-12-03", "1200", `time: "1200" may be hours and minutes, or minutes and seconds; write the time like 12:00:00`},
 		{"Date,Time", "2026-12-01", "2026-12-03 12:00:01", "2026-12-03T12:00:01Z"},
 		{"Date,Time", "", "2026-12-03 12:00:01", "2026-12-03T12:00:01Z"},
 		{"到期日期,时间", "2027-12-01", "12:00:01", "12:00:01"},

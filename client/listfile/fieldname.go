@@ -62,8 +62,8 @@ func (s sourceText) Chinese() string {
 	return fmt.Sprintf("表头 %q", s.text)
 }
 
-// Err returns the row's error with English and Chinese texts, or nil if the row is valid. The
-// exported field Fault holds only the English text. The error itself is in the field err.
+// Err returns the row's error, or nil if the row is valid. Unlike row.Fault, the error can include
+// a Chinese translation.
 func (row *Row) Err() error {
 	if row.err == nil && row.Fault != "" {
 		return errors.New(row.Fault)

@@ -14,9 +14,9 @@ type Field struct {
 	// field, in addition to the standard titles of [FieldOf]. If several columns match, a preferred
 	// title wins and a fallback title loses.
 	PreferredTitles, Titles, FallbackTitles string
-	// If Required is set, a table must contain this field or the field named by Alternative.
-	// Otherwise reading fails, and Hint is appended to the error message. An example of a hint is
-	// "or give --partner for all lines".
+	// If Required is set, a table must contain either this field or the Alternative field.
+	// Otherwise reading fails, and the error message ends with Hint, which suggests another way to
+	// supply the value.
 	Required          bool
 	Alternative, Hint string
 }
@@ -60,7 +60,7 @@ func (r *RowReader) requireFields(required []Field) error {
 		if r.hasField(f.Name) || f.Alternative != "" && r.hasField(f.Alternative) {
 			continue
 		}
-		advice, hint := bilingual.Errorf("请用 --column 列名=%s 指定", "name it with --column NAME=%s", f.Name), ""
+		advice, hint := bilingual.Errorf("请用 --column 列名=%s 指定", "select one with --column NAME=%s", f.Name), ""
 		if f.Hint != "" {
 			hint = ", " + f.Hint
 		}
@@ -70,8 +70,8 @@ func (r *RowReader) requireFields(required []Field) error {
 }
 
 // validateColumns validates the user's column mappings. A column may also be mapped to a helper
-// field. Such a field, for example a bank code or a status, is used only by the reader and is not
-// returned to the caller.
+// field, such as a bank code or a status. The reader uses helper fields internally and does not
+// return them.
 func (o *RowOptions) validateColumns() error {
 	mapped := map[string]bool{}
 	for _, c := range o.Columns {
@@ -80,7 +80,7 @@ func (o *RowOptions) validateColumns() error {
 				"column: %s=%s: %q is not a field; use one of %s", c.Name, c.Field, c.Field, strings.Join(o.Fields, ", "))
 		}
 		if mapped[c.Field] && !o.Repeat {
-			return bilingual.Errorf("列对应关系：字段 %s 对应了两列，请只保留一列", "column: the field %s is mapped twice; map it once", c.Field)
+			return bilingual.Errorf("列对应关系：字段 %s 对应了两列，请只保留一列", "column: the field %s is mapped twice; remove one mapping", c.Field)
 		}
 		mapped[c.Field] = true
 	}

@@ -6,9 +6,9 @@ import (
 )
 
 // FindTable finds the header row and the column separator in the first lines of a file. It tries
-// each separator and picks the line with the most known titles. Data rows that happen to contain a
-// known title are skipped. A first line such as "sep=;", which some spreadsheets write, specifies
-// the separator.
+// each separator and picks the line that contains the most recognised titles. It skips data rows
+// that happen to contain a title. Some spreadsheets specify the separator in a first line such as
+// "sep=;".
 //
 // If no title is known, FindTable returns false and picks the first line with several cells.
 func FindTable(lines []string, isKnownTitle func(column string) bool) (Table, bool) {
@@ -22,14 +22,14 @@ func FindTable(lines []string, isKnownTitle func(column string) bool) (Table, bo
 	best, maxKnown := Table{Separator: candidates[0], Header: start}, 0
 	maxCells := 0
 	for _, separator := range []byte(candidates) {
-		rows, hasOtherCells := make([][]string, len(lines)), make([]bool, len(lines))
+		rows, hasNonTitleCells := make([][]string, len(lines)), make([]bool, len(lines))
 		for i := start; i < len(lines); i++ {
 			rows[i] = trimCells(Cells(lines[i], separator))
-			hasOtherCells[i] = countCells(rows[i], isKnownTitle) < countFilled(rows[i])
+			hasNonTitleCells[i] = countCells(rows[i], isKnownTitle) < countFilled(rows[i])
 		}
 		for i := start; i < len(lines); i++ {
 			knownCount := countCells(rows[i], isKnownTitle)
-			if knownCount > 0 && isData(rows, i, hasOtherCells, isKnownTitle) {
+			if knownCount > 0 && isData(rows, i, hasNonTitleCells, isKnownTitle) {
 				continue
 			}
 			if knownCount > maxKnown || knownCount == maxKnown && knownCount > 0 && i < best.Header {
@@ -69,12 +69,11 @@ func firstWideRow(rows [][]string, start int) (row, cellCount int) {
 // isData reports whether rows[index] is a data row even though it contains known titles. An earlier
 // row must be wide enough to be the header, and one of these conditions must hold:
 //
-//   - A cell of the row that is not a known title contains digits.
+//   - The row has a cell that contains digits and is not a known title.
 //   - Another row that looks like data has a known title in the same column.
 //
-// Row i looks like data if hasOtherCells[i] is set, that is, if it has a cell that is not a known
-// title.
-func isData(rows [][]string, index int, hasOtherCells []bool, isKnownTitle func(string) bool) bool {
+// Row i looks like data if hasNonTitleCells[i] is set.
+func isData(rows [][]string, index int, hasNonTitleCells []bool, isKnownTitle func(string) bool) bool {
 	row, hasHeaderAbove := rows[index], false
 	for _, above := range rows[:index] {
 		hasHeaderAbove = hasHeaderAbove || countFilled(above) > 1 && countFilled(above) >= countFilled(row)
@@ -93,7 +92,7 @@ func isData(rows [][]string, index int, hasOtherCells []bool, isKnownTitle func(
 			continue
 		}
 		for i, other := range rows {
-			if i != index && column < len(other) && hasOtherCells[i] && isKnownTitle(other[column]) {
+			if i != index && column < len(other) && hasNonTitleCells[i] && isKnownTitle(other[column]) {
 				return true
 			}
 		}
