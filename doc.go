@@ -1,5 +1,5 @@
 // Package risknet is the root of risknet, a node that shares a payment blacklist between
-// institutions. This package has no code, because the code is in the subdirectories.
+// institutions. All code is in the subdirectories.
 //
 // README.md is for operators, and DESIGN.md is for developers. arch_test.go enforces which packages
 // may import each other.

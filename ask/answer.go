@@ -38,7 +38,7 @@ type Answer struct {
 	// existing system decide, and log the advice.
 	AdvisoryOnly bool `json:"unenforced"`
 	// Stale means that the node has lost contact with the other nodes and may be missing recent
-	// blacklist entries. The advice is then at least as strict as the stale.advice setting in
+	// listings. The advice is then at least as strict as the stale.advice setting in
 	// node.yaml.
 	Stale bool `json:"stale"`
 	// ResponseCode is the ISO 8583 response code (data element 39) for the advice. While AdvisoryOnly
@@ -47,8 +47,8 @@ type Answer struct {
 	// DecisionID identifies the stored answer. Log it, so that you can look the answer up later
 	// with `risknet decision show`.
 	DecisionID string `json:"decisionId"`
-	// Listed reports whether any identifier in the payment has a listing (a blacklist entry) in
-	// force, whatever the advice.
+	// Listed reports whether any identifier in the payment has a listing in force, regardless of
+	// the advice. A listing is an entry on the black, watch or hint list.
 	Listed  bool     `json:"listed"`
 	Reasons []Reason `json:"reasons"`
 }
@@ -70,7 +70,7 @@ type Reason struct {
 }
 
 // Appeal explains how to appeal a listing, in English and Chinese. Custom text from the reporting
-// institution appears untranslated in both fields. Older nodes leave the Chinese fields empty.
+// institution is never translated. Older nodes leave the Chinese fields empty.
 type Appeal struct {
 	Steps   string `json:"how"`
 	Papers  string `json:"papers"`
@@ -99,7 +99,7 @@ type checkResponse struct {
 func (a *checkResponse) decode(data []byte) error {
 	err := json.Unmarshal(data, a)
 	if err == nil && (a.Advice == "" || a.Stale && a.Advice == Allow) {
-		return fmt.Errorf("advice: is %q, stale: %t", a.Advice, a.Stale)
+		return fmt.Errorf("advice: %q is invalid in an answer with stale=%t", a.Advice, a.Stale)
 	}
 	return err
 }

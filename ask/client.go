@@ -26,8 +26,8 @@ type Config struct {
 	// CA, Certificate and Key are paths of PEM files: the network's CA, and this program's
 	// certificate and key. If the files change, new connections use the new contents.
 	CA, Certificate, Key string
-	// Institution is your institution's name. Set it if the certificate lacks the name.
-	// Certificates from your own CA lack it.
+	// Institution is your institution's name. It is required if the certificate does not contain
+	// the name, as with certificates issued by your own CA.
 	Institution string
 
 	// nodesFile caches discovered addresses across restarts. Empty disables the cache.
@@ -76,7 +76,7 @@ type Client struct {
 // New returns a client for the given nodes. [Open] reads them from a profile instead.
 func New(config Config) (*Client, error) {
 	if len(config.Nodes) == 0 {
-		return nil, bilingual.Errorf("缺少节点地址：请填写本机构节点的 listen.http 地址（主机:端口）", "nodes: is empty; give the address of your node's listen.http, host:port")
+		return nil, bilingual.Errorf("缺少节点地址：请填写本机构节点的 listen.http 地址（主机:端口）", "nodes: no address was specified; use your node's listen.http address (host:port)")
 	}
 	for _, address := range config.Nodes {
 		if _, _, err := net.SplitHostPort(address); err != nil {
@@ -85,7 +85,7 @@ func New(config Config) (*Client, error) {
 	}
 	for _, file := range []struct{ key, path string }{{"ca", config.CA}, {"certificate", config.Certificate}, {"key", config.Key}} {
 		if file.path == "" {
-			return nil, bilingual.Errorf("缺少 %s：请填写 PEM 文件的路径", "%s: is missing; give the path of the PEM file", file.key)
+			return nil, bilingual.Errorf("缺少 %s：请填写 PEM 文件的路径", "%s: the path of a PEM file is required", file.key)
 		}
 	}
 	files, err := identity.OpenOwnFiles(identity.Files{CA: config.CA, Certificate: config.Certificate, Key: config.Key})
@@ -116,12 +116,12 @@ func institutionName(files *identity.ClientTLSFiles, configured string) (string,
 	id, _ := identity.FromCertificate(files.Current().Certificate.Leaf)
 	switch {
 	case id.Institution == "" && configured == "":
-		return "", bilingual.Errorf("缺少机构名称：证书 %s 中没有机构名称，请填写 institution", "institution: is missing, and the certificate %s does not contain it; give the name of your institution", files.Certificate)
+		return "", bilingual.Errorf("缺少机构名称：证书 %s 中没有机构名称，请填写 institution", "institution: a name is required, because the certificate %s does not contain one; specify your institution's name", files.Certificate)
 	case id.Institution == "":
 		return configured, nil
 	case configured != "" && configured != id.Institution:
 		return "", bilingual.Errorf("证书 %[2]s 属于机构 %[3]q，而不是 %[1]q：请更正机构名称或更换证书",
-			"institution: is %q, but the certificate %s belongs to %q; correct one of them", configured, files.Certificate, id.Institution)
+			"institution: the configured name is %q, but the certificate %s belongs to %q; correct the name or use another certificate", configured, files.Certificate, id.Institution)
 	}
 	return id.Institution, nil
 }
@@ -206,7 +206,7 @@ func (c *Client) discoverNodes() {
 
 // Check asks whether a payment may proceed. It returns when ctx is done, or after two seconds at
 // the latest. Each node gets up to half a second before Check tries the next. While all nodes are
-// known to be down, Check fails fast, allowing a tenth of a second per node and not retrying.
+// known to be down, Check allows only a tenth of a second per node and does not retry.
 //
 // If Check returns an error, do not authorize. Verify the payer as for [StepUp].
 func (c *Client) Check(ctx context.Context, p Payment) (Answer, error) {
@@ -296,7 +296,7 @@ func (c *Client) tryEachNode(ctx context.Context, method string, request []byte,
 	nodes := c.nodesInOrder()
 	for i, n := range nodes {
 		if hasAnswer && n.state.Load() != ready {
-			continue // we already have a stale answer, and this node would do no better
+			continue // we already have a stale answer, and this node is not ready
 		}
 		fresh, err := n.send(ctx, len(nodes)-i-1, method, request, handle)
 		if fresh {

@@ -68,7 +68,7 @@ func (n *node) transportError(err error) error {
 		return &nodeError{error: explainedErr, state: unreachable, retryAfter: noRetry}
 	}
 	return &nodeError{state: unreachable, error: bilingual.Errorf("节点 %s 未作出应答（%v）：请确认节点正在运行，且该地址为 listen.http 而不是 listen.api",
-		"no answer from %s (%w); check that the node runs, and that the address is its listen.http, not its listen.api", n.address, err)}
+		"no answer from %s (%w); check that the node is running and that you are using its listen.http address, not listen.api", n.address, err)}
 }
 
 // protocolError is an error response in the Connect RPC protocol.
@@ -111,7 +111,7 @@ func (n *node) responseError(status int, body []byte) error {
 			return &nodeError{state: unready, error: fmt.Errorf("%s: %s", n.address, strings.TrimSpace(string(body)))}
 		}
 		return &nodeError{state: unready, retryAfter: noRetry, error: bilingual.Errorf("%s 返回了 HTTP %d：请核对 listen.http 地址，并升级旧版本的节点",
-			"%s answers with HTTP %d; check that the address is the listen.http of a node, and update the node if it is older than this program", n.address, status)}
+			"%s responded with HTTP %d; check that this is a node's listen.http address, and upgrade the node if it is older than this program", n.address, status)}
 	}
 	switch protoErr.Code {
 	case "resource_exhausted":

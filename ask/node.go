@@ -24,8 +24,8 @@ const (
 	// maxHandshakes limits concurrent TLS handshakes with one node. During a burst, reusing a few
 	// connections is cheaper for both sides than opening hundreds.
 	maxHandshakes = 4
-	// minFairTimeout is the least time that a node must have been given before a timeout marks it
-	// as unreachable. Missing a shorter deadline says little about the node's health.
+	// minFairTimeout is the shortest timeout that can mark a node as unreachable. Missing a
+	// shorter deadline says little about the node's health.
 	minFairTimeout = 100 * time.Millisecond
 	// connectTimeout bounds one connection attempt, which may outlive the request that started it.
 	connectTimeout = 3 * time.Second
@@ -119,9 +119,9 @@ func (n *node) tlsConfig() *tls.Config {
 		}}
 }
 
-// send sends one request and passes the response to handle. It leaves part of ctx's time for the
-// remainingNodes nodes that may be tried next. Time spent waiting for a free connection does not
-// count against the node's timeout.
+// send sends one request and passes the response to handle. It reserves part of ctx's time for the
+// untried nodes, whose number is remainingNodes. Time spent waiting for a free connection does
+// not count against the node's timeout.
 func (n *node) send(ctx context.Context, remainingNodes int, method string, request []byte, handle responseHandler) (isAnswerFresh bool, err error) {
 	if err := n.waitForSlot(ctx, remainingNodes); err != nil {
 		return false, err
@@ -140,7 +140,7 @@ func (n *node) send(ctx context.Context, remainingNodes int, method string, requ
 	}
 	if isAnswerFresh, err = handle(data); err != nil {
 		return false, &nodeError{error: bilingual.Errorf("%s 的应答无法读取（%v）：请核对 listen.http 地址",
-			"the answer of %s cannot be read (%w); check that the address is the listen.http of a node", n.address, err), state: unready, retryAfter: noRetry}
+			"failed to parse the response from %s (%w); check that this is a node's listen.http address", n.address, err), state: unready, retryAfter: noRetry}
 	}
 	return isAnswerFresh, nil
 }
@@ -200,8 +200,8 @@ func (n *node) fetchNodeAddresses(ctx context.Context, institution string) (addr
 }
 
 // requestHeader is sent with every request. The Idempotency-Key entry makes net/http retry a
-// request if the node has just closed the idle connection. The entry is empty, so it is not
-// transmitted.
+// request if the node has just closed the idle connection. net/http only checks that the entry
+// exists, and does not transmit an empty one.
 var requestHeader = http.Header{"Content-Type": {"application/json"}, "Idempotency-Key": {}}
 
 // call performs one HTTP request. It does not follow redirects, because the body contains

@@ -40,7 +40,7 @@ type Payment struct {
 	// Subjects are all known identifiers of the payer and the payee.
 	Subjects []Subject `json:"-"`
 	// NoSubjects confirms that the payment has no identifiers. Without it, the node treats an empty
-	// Subjects as an input error, and returns at least the advice that is configured for errors.
+	// Subjects as an input error, and the advice is at least as strict as the advice for errors.
 	NoSubjects bool `json:"-"`
 }
 
@@ -83,7 +83,7 @@ type wireSubject struct {
 }
 
 // encode returns the request as JSON. encoding/json would silently replace invalid UTF-8, so encode
-// rejects it in payment fields. An identifier with invalid UTF-8 is sent without its value, because
+// rejects it in payment fields. A subject with invalid UTF-8 is sent without its value, because
 // the node would otherwise look up the wrong identifier.
 func (p *Payment) encode() ([]byte, error) {
 	for _, field := range []struct{ name, text string }{
@@ -91,7 +91,7 @@ func (p *Payment) encode() ([]byte, error) {
 		{"country", p.Country}, {"payer country", p.PayerCountry}, {"phase", p.Phase}, {"purpose", p.Purpose},
 	} {
 		if !utf8.ValidString(field.text) {
-			return nil, fmt.Errorf("%s: %q is not UTF-8; convert it first", field.name, field.text)
+			return nil, fmt.Errorf("%s: %q is not UTF-8; convert the value to UTF-8", field.name, field.text)
 		}
 	}
 	request := checkRequest{Payment: wirePayment{Payment: p}, Subjects: make([]wireSubject, len(p.Subjects)), NoSubjects: p.NoSubjects}

@@ -29,8 +29,8 @@ type profile struct {
 	Network       string   `yaml:"network"`
 }
 
-// Open returns a client for the node at the http address in a command-line profile. It does not
-// wait for a connection. The caller must call [Client.Close].
+// Open reads a profile of the command-line tool and returns a client for its http address. It does
+// not wait for a connection. The caller must call [Client.Close].
 //
 // The client discovers the institution's other nodes and fails over to them. It caches their
 // addresses next to the profile, in profile.yaml.nodes, so that the program can restart while the
@@ -51,7 +51,7 @@ func Open(path string) (*Client, error) {
 func readProfile(path string) (Config, error) {
 	text, err := settings.ReadFile(path, settings.MaxBytes)
 	if errors.Is(err, os.ErrNotExist) {
-		return Config{}, bilingual.Errorf("文件不存在", "there is no such file; give the path of your institution's profile")
+		return Config{}, bilingual.Errorf("文件不存在", "there is no such file; specify the path of your institution's profile")
 	}
 	if err != nil {
 		return Config{}, err
@@ -61,7 +61,7 @@ func readProfile(path string) (Config, error) {
 		return Config{}, err
 	}
 	if p.HTTP == "" {
-		return Config{}, bilingual.Errorf("缺少 http：请填写节点的 listen.http 地址（主机:端口）", "http: is missing; give the address of your node's listen.http, host:port")
+		return Config{}, bilingual.Errorf("缺少 http：请填写节点的 listen.http 地址（主机:端口）", "http: an address is required; use your node's listen.http address (host:port)")
 	}
 	if _, _, err := net.SplitHostPort(p.HTTP); err != nil {
 		return Config{}, bilingual.Errorf("http：%q 有误，请按 主机:端口 填写", "http: %q is not host:port", p.HTTP)

@@ -33,11 +33,11 @@ func TestOpenReadsNodeAndFiles(t *testing.T) {
 		for text, want := range map[string]string{
 			"http: 127.0.0.1:1\nendpoint: 127.0.0.1:2\nca: ca.pem\ncertificate: tls.pem\nkey: tls.key\ninstitution: acme\n": "",
 			"http: 127.0.0.1:1\nca: " + baseConfig.CA + "\ncertificate: tls.pem\nkey: tls.key\n":                            "",
-			"endpoint: 127.0.0.1:2\nca: ca.pem\ncertificate: tls.pem\nkey: tls.key\n":                                       "http: is missing",
+			"endpoint: 127.0.0.1:2\nca: ca.pem\ncertificate: tls.pem\nkey: tls.key\n":                                       "http: an address is required",
 			"http: 127.0.0.1\nca: ca.pem\ncertificate: tls.pem\nkey: tls.key\n":                                             `"127.0.0.1" is not host:port`,
-			"http: 127.0.0.1:1\ncertificate: tls.pem\nkey: tls.key\n":                                                       "ca: is missing",
+			"http: 127.0.0.1:1\ncertificate: tls.pem\nkey: tls.key\n":                                                       "ca: the path of a PEM file is required",
 			"http: 127.0.0.1:1\nca: ca.pem\ncertificate: tls.pem\nkey: ca.pem\n":                                            "key: ",
-			"http: 127.0.0.1:1\nca: ca.pem\ncertificate: tls.pem\nkey: tls.key\ninstitution: hub\n":                         `institution: is "hub", but the certificate `,
+			"http: 127.0.0.1:1\nca: ca.pem\ncertificate: tls.pem\nkey: tls.key\ninstitution: hub\n":                         `institution: the configured name is "hub", but the certificate `,
 			"http: 127.0.0.1:1\nhttps: yes\n":                                                                               "https is not a key",
 		} {
 			path := filepath.Join(dir, "profile.yaml")
@@ -77,7 +77,7 @@ func TestUnnamedCertificateNeedsInstitution(t *testing.T) {
 		if err := os.WriteFile(config.Key, key, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := New(config); err == nil || !strings.HasPrefix(err.Error(), "institution: is missing") {
+		if _, err := New(config); err == nil || !strings.HasPrefix(err.Error(), "institution: a name is required") {
 			t.Errorf("without the institution: %v", err)
 		}
 		for institution, isValid := range map[string]bool{"acme": true, "hub": false} {

@@ -60,8 +60,8 @@ func countMissingBodies(replayed *store.Replayed) (missing uint64) {
 	return missing
 }
 
-// hasItems reports whether the command in a leaf has items. It returns false for a malformed leaf,
-// because the error is reported later, when the leaf is applied.
+// hasItems reports whether the command in a leaf has items. It returns false for a malformed leaf.
+// The decoding error is reported later, when the leaf is applied.
 func hasItems(leaf []byte) bool {
 	l, err := risk.DecodeLeaf(leaf)
 	if err != nil {

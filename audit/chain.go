@@ -9,7 +9,7 @@ import (
 )
 
 // chain collects the signed commands that prove which key belongs to which node. The network's id
-// is the hash of the founding command. That command names the keys of the hub (the network's
+// is the hash of the founding command. That command lists the keys of the hub (the network's
 // operator), and the hub signs each node's record.
 //
 // The chain also keeps outdated records, because a signature with a node's old key is still
@@ -18,9 +18,9 @@ type chain struct {
 	keys    []SignedHeader
 	hub     risk.ID
 	records []nodeRecord
-	// hubKeysReplaced is true once the voting nodes have approved new keys for the hub. Evidence
-	// cannot use commands that are signed with the new keys. An outsider who has only the network's
-	// id cannot verify them, because the outsider does not know which nodes were voters.
+	// hubKeysReplaced is true once the voting nodes have approved new keys for the hub. Commands
+	// signed with the new keys are useless as evidence: an outsider has only the network's id, and
+	// so cannot tell which nodes were entitled to approve the keys.
 	hubKeysReplaced bool
 }
 
@@ -70,7 +70,7 @@ func (c *chain) institution(node risk.ID) (institution string) {
 	return institution
 }
 
-// complete adds the commands that an outsider needs to verify the evidence from the network's id.
+// complete adds to e the commands that an outsider needs to verify e, given the network's id.
 // It includes only the nodes that the evidence depends on, and removes the signatures of all other
 // nodes. This keeps the evidence small in a network of any size.
 //
@@ -85,7 +85,7 @@ func (c *chain) complete(e *Evidence, network risk.Hash, leaf []byte) error {
 	all := &court{Evidence: e, origin: hub.founding.Origin, nodes: (&chain{records: records}).nodes(), leaf: leaf}
 	if _, err := all.judge(); err != nil {
 		if len(records) < len(c.records) {
-			return fmt.Errorf("outsiders cannot verify node records that were added after the hub's keys were replaced, and the evidence fails without these records: %w", err)
+			return fmt.Errorf("some node records were added after the hub's keys were replaced, so outsiders cannot verify them; without them the evidence is invalid: %w", err)
 		}
 		return err
 	}
@@ -102,7 +102,7 @@ func (c *chain) complete(e *Evidence, network risk.Hash, leaf []byte) error {
 }
 
 // keepSignaturesOf returns a signed checkpoint (note) with only the cosignatures of the given
-// nodes. It also keeps the main signature, whose key name is origin, the name of the ledger.
+// nodes. It also keeps the main signature, which uses the ledger's name (origin) as its key name.
 func keepSignaturesOf(note, origin string, nodes map[*risk.NodeRecord]bool) string {
 	text, lines, ok := strings.Cut(note, "\n\n")
 	if !ok {

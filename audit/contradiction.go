@@ -26,7 +26,7 @@ type ChangedError struct {
 }
 
 func (e *ChangedError) Error() string {
-	return fmt.Sprintf("the ledger does not begin with the %d leaves that were verified before: its history was changed. %s and %s are signed and contradict each other; keep both",
+	return fmt.Sprintf("the ledger does not begin with the %d leaves that were verified before: its history was changed. The signed checkpoints in %s and %s contradict each other; keep both files",
 		e.Before, filepath.Join(e.dir, keptCheckpoint), filepath.Join(e.dir, keptContradiction))
 }
 
@@ -35,13 +35,12 @@ func (e *ChangedError) Error() string {
 type ShorterError struct{ Size, Before uint64 }
 
 func (e *ShorterError) Error() string {
-	return fmt.Sprintf("the node shows %d leaves, and %d were verified before; if it does not catch up, its history was changed", e.Size, e.Before)
+	return fmt.Sprintf("the node has only %d leaves, but %d were verified before; if the node does not catch up, its history was changed", e.Size, e.Before)
 }
 
-// extend is like [Replica.Extend] for a signed checkpoint. A replica that is kept for the next
-// audit may store only the state, without the leaves. In that case extend also saves
-// an inclusion proof for the last leaf. With the saved checkpoint, it is evidence if the node
-// later changes its history.
+// extend is like [Replica.Extend] for a signed checkpoint. If the replica is saved without its
+// leaves, extend also saves an inclusion proof for the last leaf. That proof and the saved
+// checkpoint serve as evidence if the node later changes its history.
 func (r *Replica) extend(ctx context.Context, signed *SignedCheckpoint, size uint64) error {
 	if err := r.saveCheckpoint(signed); err != nil {
 		return err
@@ -79,7 +78,7 @@ func (l *Log) compareWithSavedCheckpoint(ctx context.Context, dir string, signed
 		return nil // the earlier audit used a different node
 	}
 	if err != nil {
-		return &SavedStateError{dir, "has no checkpoint that can be read"}
+		return &SavedStateError{dir, "contains an unreadable checkpoint"}
 	}
 	if old.Size > signed.Size {
 		return &ShorterError{Size: signed.Size, Before: old.Size}
@@ -129,7 +128,7 @@ func (e *ChangedError) evidence(ctx context.Context, log *Log) (*Evidence, error
 	}
 	currentLeaf, err := proveHash(1, e.currentCheckpoint.Size, savedLeaf.Index, log.Hashes(ctx, e.currentCheckpoint.Checkpoint))
 	if err == nil && bytes.Equal(currentLeaf.Hash, savedLeaf.Hash) {
-		err = errors.New("the last leaf of the earlier audit is unchanged, and there is no proof of an older leaf")
+		err = errors.New("the last leaf of the earlier audit is unchanged, and no proofs were saved for older leaves")
 	}
 	return &Evidence{Kind: TwoHistories, Heads: heads, Leaves: []EvidenceLeaf{savedLeaf, currentLeaf}}, err
 }
@@ -137,10 +136,9 @@ func (e *ChangedError) evidence(ctx context.Context, log *Log) (*Evidence, error
 // errChainComplete makes readChain stop early.
 var errChainComplete = errors.New("the chain is complete")
 
-// readChain collects the commands that prove that a key belongs to the accused node. They are the
-// network's founding, the additions of the administrator's (hub's) keys, and the node's
-// registration. These are usually near the start of the ledger, so readChain stops as soon as it
-// has them all.
+// readChain collects the commands that link a key to the accused node: those that founded the
+// network, added the hub's keys, and registered the node. They are usually near the start of the
+// ledger, and readChain stops as soon as it has them all.
 func (m *Monitor) readChain(ctx context.Context, signed *SignedCheckpoint, e *Evidence) error {
 	chainLength := 0
 	err := m.Log.Leaves(ctx, 0, signed.Size, func(first uint64, leaves [][]byte) error {

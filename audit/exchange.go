@@ -21,8 +21,8 @@ import (
 // threads, each about one hold or warning. A hold is a request to delay the payout for a purchase
 // order. A warning reports suspicious purchase orders.
 //
-// Signatures prove that the messages and receipts are genuine. Nothing proves that they are
-// complete, so a reader must trust whoever created the Exchange.
+// Signatures prove that the messages and receipts are genuine. They do not prove that none
+// were omitted, so a reader must trust whoever created the Exchange.
 type Exchange struct {
 	Network  string         `json:"network"`
 	Size     uint64         `json:"ledger_size"` // ledger size when the list of nodes was read
@@ -60,9 +60,9 @@ func NewMessageReader(profile *client.Profile) MessageReader {
 	}
 }
 
-// ReadBothSides reads both sides of an institution's conversations. It uses s as the directory of
-// all nodes, and starts with the node at address. It then reads all nodes of the institutions that
-// occur in that node's messages, because any one node may lack some messages.
+// ReadBothSides reads both sides of an institution's conversations. It first reads the node at
+// address, and then every institution that occurs in that node's messages. It reads all nodes of
+// each institution, because a single node may be missing some messages.
 //
 // It returns an error if the first node fails or ctx is done. Errors from other nodes are recorded
 // in [NodeMessages.Error].
@@ -170,7 +170,7 @@ func (e *Exchange) DescribeReadErrors(institution string) string {
 		}
 	}
 	if len(reasons) == 0 {
-		return "it has no node in the network"
+		return "the institution has no node in the network"
 	}
 	return strings.Join(reasons, "; ")
 }
@@ -204,7 +204,7 @@ func (e *Exchange) findMissing() (messages map[ledger.Hash]bool, lackingInstitut
 	return messages, lackingInstitutions
 }
 
-// RetainCorrespondences removes all messages that are not about the given holds and warnings.
+// RetainCorrespondences removes all messages that do not belong to the given threads.
 func (e *Exchange) RetainCorrespondences(threads []*Correspondence) {
 	threadIDs := map[string]bool{}
 	for _, c := range threads {

@@ -19,7 +19,7 @@ type listingReader interface {
 	ListingsOf(ctx context.Context, kind string, tokens []*apiv1.AskedToken) ([]*apiv1.Listing, error)
 }
 
-// FindListing returns the listing with an id, or nil if it does not exist or no longer exists.
+// FindListing returns the listing with the given id, or nil if there is none.
 // Nodes look up listings only by token (the hash of the listed identifier), so FindListing first
 // reads the token from the ledger.
 func FindListing(ctx context.Context, log bodyReader, node listingReader, id risk.ListingID) (*apiv1.Listing, error) {
@@ -36,7 +36,7 @@ func FindListing(ctx context.Context, log bodyReader, node listingReader, id ris
 		return nil, nil //nolint:nilerr // there is no such listing
 	}
 	token := []*apiv1.AskedToken{{Epoch: uint32(body.Epoch), Token: body.Token[:]}}
-	for _, kind := range risk.AllKinds() { // trying each kind avoids a ledger read of up to 16 MiB
+	for _, kind := range risk.AllKinds() { // cheaper than fetching the kind in a 16 MiB bundle
 		listings, err := node.ListingsOf(ctx, kind.String(), token)
 		if err != nil {
 			return nil, err

@@ -18,7 +18,7 @@ import (
 // An audit rebuilds the network's state by applying the ledger's entries (leaves) to a replica. If
 // the replica is kept on disk, the next audit reads only new leaves. The directory contains:
 //
-//	state/      the state after the last leaf, and the Merkle tree's right edge
+//	state/      the state after the last leaf, and the hashes needed to extend the Merkle tree
 //	seal        the hash of the state when it was closed; see Store.Fingerprint
 //	checkpoint  the newest signed checkpoint that covers the leaves, for `audit prove --since`
 //	last        the inclusion proof of the last leaf for that checkpoint
@@ -45,16 +45,16 @@ type SavedStateError struct {
 
 func (e *SavedStateError) Error() string { return fmt.Sprintf("%s %s", e.Dir, e.Reason) }
 
-// isStateOnly reports whether the replica is saved in a directory (Options.Keep), but omits the
-// leaves and stores only the state and the tree's right edge.
+// isStateOnly reports whether the replica is saved in a directory (Options.Keep) without its
+// leaves. Such a replica stores only the state and the hashes needed to extend the Merkle tree.
 func (r *Replica) isStateOnly() bool { return r.options.Keep != "" && !r.options.Ledger }
 
 // openKept opens the replica of an earlier audit in the directory o.Keep, or creates a replica
-// there. It refuses to store bodies. A body is the erasable part of a listing. The network may have
-// to destroy it later, and could not reach a copy in this directory.
+// there. It refuses to store bodies. A body is the erasable part of a listing. If the network later
+// erased a body, a copy in this directory would survive.
 func openKept(log *Log, o Options) (r *Replica, err error) {
 	if o.Bodies {
-		return nil, errors.New("a replica with the contents of listings cannot be kept on disk, because the network may have to erase them")
+		return nil, errors.New("cannot keep listing contents in a replica on disk, because the network may have to erase those contents later")
 	}
 	if err := os.MkdirAll(o.Keep, 0o700); err != nil {
 		return nil, err
@@ -117,7 +117,7 @@ func (r *Replica) verifySeal() error {
 	}
 	digest, err := r.store.Rescan()
 	if err == nil && digest != r.store.Digest() {
-		err = &SavedStateError{r.dir, "was changed since it was verified"}
+		err = &SavedStateError{r.dir, "has been modified since it was verified"}
 	}
 	return err
 }
@@ -155,7 +155,7 @@ func (r *Replica) resume(ctx context.Context, signed *SignedCheckpoint, size uin
 	tree := r.log.Hashes(ctx, signed.Checkpoint)
 	root, err := ledger.RootAt(head.Size, tree)
 	if err != nil {
-		return fmt.Errorf("the tree of the checkpoint at %d leaves: %w", head.Size, err)
+		return fmt.Errorf("failed to compute the root of the checkpoint's first %d leaves: %w", head.Size, err)
 	}
 	if root != ledger.Hash(head.Root) {
 		err := &ChangedError{Before: head.Size, dir: r.dir, currentCheckpoint: signed}

@@ -82,7 +82,7 @@ func TestAuditDetectsRewrittenHistory(t *testing.T) {
 		t.Fatal("the ledgers belong to different networks")
 	}
 	other.reportMany(200, 1)
-	if _, err := other.verifyOnce(Options{Keep: keepDir}); err == nil || !strings.Contains(err.Error(), "203 leaves, and 303 were verified before") {
+	if _, err := other.verifyOnce(Options{Keep: keepDir}); err == nil || !strings.Contains(err.Error(), "203 leaves, but 303 were verified before") {
 		t.Errorf("shorter ledger: got %v, want an error about its size", err)
 	}
 	other.reportMany(200, 1)

@@ -23,8 +23,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Log is a ledger as one node serves it (c2sp.org/tlog-tiles). Its users verify all data from the
-// node.
+// Log reads the ledger from one node, using the c2sp.org/tlog-tiles protocol. The node is not
+// trusted, so callers must verify the data that they read.
 type Log struct {
 	address  string
 	origin   string
@@ -33,21 +33,21 @@ type Log struct {
 	tls      *tls.Config
 	profiled bool // the key comes from a profile's log_key
 
-	noBodies  atomic.Bool // the node does not show bodies to this caller
+	noBodies  atomic.Bool // this caller may not read item bodies
 	decrypter *complaintDecrypter
 
 	mu    sync.Mutex
-	tiles map[ledger.Tile][]byte // hash tiles that were fetched
+	tiles map[ledger.Tile][]byte // cache of fetched hash tiles
 }
 
-// OpenLog prepares to read the ledger at host:port. The key of the node there is a note verifier
-// key.
+// OpenLog returns a Log for the node at address (host:port). logKey is the node's public key, in
+// the signed-note verifier key format.
 func OpenLog(address, logKey string, config *tls.Config) (*Log, error) {
 	if address == "" {
-		return nil, errors.New("profile: http: is missing; give the address of the node's HTTP side")
+		return nil, errors.New("profile: http: an address is required; specify the node's HTTP address")
 	}
 	if logKey == "" {
-		return nil, errors.New("profile: log_key: is missing; give the note verifier key of the node at http")
+		return nil, errors.New("profile: log_key: a key is required; specify the public log key (note verifier key) of the node at the profile's http address")
 	}
 	verifier, err := ledger.ParseVerifier(logKey)
 	if err != nil {
@@ -64,8 +64,8 @@ func newLog(address string, verifier ledger.Verifier, config *tls.Config) *Log {
 	return l
 }
 
-// SetTLSConfig sets the TLS settings for new connections, because the network has a new CA. The Log must
-// not be in use meanwhile.
+// SetTLSConfig sets the TLS settings for new connections, for example after the network's CA has
+// changed. It must not be called concurrently with other methods.
 func (l *Log) SetTLSConfig(config *tls.Config) {
 	l.http.CloseIdleConnections()
 	l.tls = config
@@ -74,7 +74,7 @@ func (l *Log) SetTLSConfig(config *tls.Config) {
 		HTTP2: &http.HTTP2Config{SendPingTimeout: 10 * time.Second, PingTimeout: 10 * time.Second}}
 }
 
-// Close ends idle connections.
+// Close closes idle connections.
 func (l *Log) Close() {
 	l.http.CloseIdleConnections()
 	l.decrypter.close()
@@ -102,10 +102,11 @@ func (l *Log) Checkpoint(ctx context.Context) (*SignedCheckpoint, error) {
 	return &SignedCheckpoint{c, note}, nil
 }
 
-// explain adds the possible reasons if a profile's key did not sign the checkpoint.
+// explain adds context to a checkpoint error. If the profile's log_key does not match the
+// signature, it lists the likely causes.
 func (l *Log) explain(err error) error {
 	if l.profiled && errors.Is(err, ledger.ErrOtherKeys) {
-		return fmt.Errorf("profile: log_key: is not the key with which the node at %s signs. It is another node's, or this node's from before it was replaced; `risknet cluster status -o json` shows the log_key of each node", l.address)
+		return fmt.Errorf("profile: log_key: the node at %s signs with a different key. Either log_key belongs to another node, or this node has been replaced; `risknet cluster status -o json` shows the log_key of each node", l.address)
 	}
 	return fmt.Errorf("%s: %w", l.address, err)
 }
@@ -146,8 +147,8 @@ func (l *Log) Hashes(ctx context.Context, c ledger.Checkpoint) ledger.HashReader
 	return l.retryFresh(ledger.TileHashes(c.Size, c.Root, func(t ledger.Tile) ([]byte, error) { return l.Tile(ctx, t) }))
 }
 
-// retryFresh returns a reader that, after an error, reads again without the stored tiles. If the node
-// has changed its history, these belong to another tree.
+// retryUncached wraps read so that it clears the tile cache and retries after an error. If the node
+// has changed its history, the cached tiles belong to a different tree.
 func (l *Log) retryFresh(read ledger.HashReader) ledger.HashReader {
 	return func(indexes []uint64, into []ledger.Hash) error {
 		err := read(indexes, into)
@@ -155,17 +156,17 @@ func (l *Log) retryFresh(read ledger.HashReader) ledger.HashReader {
 			return nil
 		}
 		l.mu.Lock()
-		known := len(l.tiles)
+		cached := len(l.tiles)
 		clear(l.tiles)
 		l.mu.Unlock()
-		if known > 0 {
+		if cached > 0 {
 			err = read(indexes, into)
 		}
 		return err
 	}
 }
 
-// keptTiles is how many tiles a Log keeps in memory. Each has 8 KiB.
+// maxCachedTiles limits the number of tiles that a Log caches. A tile is 8 KiB.
 const keptTiles = 4096
 
 // leafHashes returns the hashes of a tile of leaves, verified against the root.
@@ -174,20 +175,20 @@ func (l *Log) leafHashes(ctx context.Context, c ledger.Checkpoint, t ledger.Tile
 	for i := range indexes {
 		indexes[i] = ledger.StoredIndex(0, t.Index*ledger.TileWidth+uint64(i))
 	}
-	var unread error // a tile that cannot be read is not the node's fault
+	var fetchErr error // a failed fetch is returned as is, not as a verification failure
 	tiles := l.retryFresh(ledger.TileHashes(c.Size, c.Root, func(t ledger.Tile) (data []byte, err error) {
-		data, unread = l.Tile(ctx, t)
-		return data, unread
+		data, fetchErr = l.Tile(ctx, t)
+		return data, fetchErr
 	}))
-	if err := tiles(indexes, hashes); unread != nil {
-		return nil, unread
+	if err := tiles(indexes, hashes); fetchErr != nil {
+		return nil, fetchErr
 	} else if err != nil {
-		return nil, &BadTile{t, fmt.Sprintf("or one above it does not lead to the root of the checkpoint (%v)", err)}
+		return nil, &BadTile{t, fmt.Sprintf("this tile or one of its ancestors does not match the checkpoint's root (%v)", err)}
 	}
 	return hashes, nil
 }
 
-// verifyLeaves verifies neighbouring leaves of one bundle against the tree of a checkpoint.
+// verifyLeaves verifies consecutive leaves from one bundle against the tree of a checkpoint.
 func (l *Log) verifyLeaves(ctx context.Context, c ledger.Checkpoint, first uint64, leaves [][]byte) error {
 	hashes, err := l.leafHashes(ctx, c, tileOf(first, c.Size))
 	if err != nil {
@@ -201,53 +202,53 @@ func (l *Log) verifyLeaves(ctx context.Context, c ledger.Checkpoint, first uint6
 	return nil
 }
 
-// maxParallelFetches is how many bundles of leaves are fetched at a time. maxPrefetchBytes limits
-// their total size: a bundle of the largest commands has 16 MiB, and one of small commands has 100
-// KiB.
+// maxParallelFetches limits the number of leaf bundles fetched concurrently, and maxPrefetchBytes
+// limits their total size. A bundle ranges from about 100 KiB to 16 MiB, depending on its commands.
 const (
 	maxParallelFetches = 8
 	maxPrefetchBytes   = 48 << 20
 )
 
-// bundle has 256 leaves, or fewer at the end of the tree.
+// bundle is a batch of 256 leaves. The last bundle of the tree may be shorter.
 type bundle struct {
 	first  uint64
 	leaves [][]byte
 	err    error
-	share  int64 // the part of maxParallelFetches that it uses
+	share  int64 // fetch slots occupied; see bundleWeight
 }
 
-// bundleWeight returns how many bundles a bundle of the given size counts as.
+// bundleWeight returns the number of fetch slots that a bundle of the given size occupies. There
+// are maxParallelFetches slots in total.
 func bundleWeight(bytes int64) int64 {
 	return min(1+bytes*maxParallelFetches/maxPrefetchBytes, maxParallelFetches)
 }
 
-// Leaves visits, in order, the leaves from an index up to a size.
+// Leaves passes the leaves with indexes in [from, size) to visit, in order, one bundle at a time.
 func (l *Log) Leaves(ctx context.Context, from, size uint64, visit func(first uint64, leaves [][]byte) error) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	queue, room := make(chan chan bundle, maxParallelFetches), semaphore.NewWeighted(maxParallelFetches)
-	var share atomic.Int64 // of the last bundle; the next one has about the same size
-	share.Store(maxParallelFetches)
+	queue, slots := make(chan chan bundle, maxParallelFetches), semaphore.NewWeighted(maxParallelFetches)
+	var lastWeight atomic.Int64 // used as an estimate for the next bundle
+	lastWeight.Store(maxParallelFetches)
 	go func() {
 		defer close(queue)
 		for n := from / ledger.TileWidth; n*ledger.TileWidth < size; n++ {
-			wanted := share.Load()
-			if room.Acquire(ctx, wanted) != nil {
+			reserved := lastWeight.Load()
+			if slots.Acquire(ctx, reserved) != nil {
 				return
 			}
-			one := make(chan bundle, 1)
-			queue <- one // does not block: the queue has room for all bundles
+			result := make(chan bundle, 1)
+			queue <- result // does not block: the queue has room for all bundles
 			go func() {
 				b := l.bundle(ctx, n, size)
-				share.Store(b.share)
-				b.share = wanted
-				one <- b
+				lastWeight.Store(b.share)
+				b.share = reserved
+				result <- b
 			}()
 		}
 	}()
-	for one := range queue {
-		b := <-one
+	for result := range queue {
+		b := <-result
 		if b.err != nil {
 			return b.err
 		}
@@ -258,7 +259,7 @@ func (l *Log) Leaves(ctx context.Context, from, size uint64, visit func(first ui
 		if err := visit(b.first+skip, b.leaves[skip:]); err != nil {
 			return err
 		}
-		room.Release(b.share)
+		slots.Release(b.share)
 	}
 	return ctx.Err()
 }
@@ -277,7 +278,7 @@ func (l *Log) bundle(ctx context.Context, n, size uint64) bundle {
 	return bundle{first, leaves, err, bundleWeight(int64(len(data)))}
 }
 
-// Bodies returns the bodies of a leaf's items. Those that the node does not keep any more are marked
+// Bodies returns the bodies of a leaf's items. Bodies that the node no longer stores are marked
 // as erased; see [risk.Body.Erased].
 func (l *Log) Bodies(ctx context.Context, leaf uint64) ([]risk.Body, error) {
 	data, err := l.get(ctx, fmt.Sprintf("bodies/%d", leaf), risk.MaxEntryBytes)
@@ -287,8 +288,8 @@ func (l *Log) Bodies(ctx context.Context, leaf uint64) ([]risk.Body, error) {
 	return risk.DecodeBodies(data)
 }
 
-// Records visits every record of the node's state, in the order of the keys. Before that, it calls
-// begin with the head of the ledger to which the state belongs.
+// Records calls visit for every record of the node's state, in key order. It first calls begin with
+// the ledger's size and root for that state.
 func (l *Log) Records(ctx context.Context, begin func(risk.Head) error, visit func(key, value []byte) error) error {
 	body, err := l.ask(ctx, "state/records")
 	if err != nil {
@@ -317,24 +318,25 @@ func (l *Log) Records(ctx context.Context, begin func(risk.Head) error, visit fu
 	}
 }
 
-// readRecord returns io.EOF only if the stream is complete.
-func readRecord(in *bufio.Reader, before uint64) (key, value []byte, err error) {
+// readRecord reads the next record. received is the number of records read so far. It returns
+// io.EOF only if the stream is complete.
+func readRecord(in *bufio.Reader, received uint64) (key, value []byte, err error) {
 	var number [8]byte
 	if _, err := io.ReadFull(in, number[:2]); err != nil {
 		return nil, nil, brokenOff(err)
 	}
 	switch n := binary.BigEndian.Uint16(number[:]); n {
-	case 0:
+	case 0: // end marker, followed by the number of records sent
 		if _, err := io.ReadFull(in, number[:]); err != nil {
 			return nil, nil, brokenOff(err)
 		}
-		if sent := binary.BigEndian.Uint64(number[:]); sent != before {
-			return nil, nil, fmt.Errorf("%d came of %d", before, sent)
+		if sent := binary.BigEndian.Uint64(number[:]); sent != received {
+			return nil, nil, fmt.Errorf("received %d records, but the node reports sending %d", received, sent)
 		}
 		return nil, nil, io.EOF
-	case 0xffff:
+	case 0xffff: // error marker, followed by a message
 		text, _ := io.ReadAll(io.LimitReader(in, 4<<10))
-		return nil, nil, fmt.Errorf("after %d records the node says: %q", before, text)
+		return nil, nil, fmt.Errorf("the node reported an error after %d records: %q", received, text)
 	default:
 		key = make([]byte, n)
 	}
@@ -346,7 +348,7 @@ func readRecord(in *bufio.Reader, before uint64) (key, value []byte, err error) 
 	}
 	size := binary.BigEndian.Uint32(number[:])
 	if size > risk.MaxEntryBytes {
-		return nil, nil, fmt.Errorf("record %x is said to have %d bytes", key, size)
+		return nil, nil, fmt.Errorf("record %x is too large: its declared size is %d bytes", key, size)
 	}
 	value = make([]byte, size)
 	if _, err := io.ReadFull(in, value); err != nil {
@@ -357,12 +359,12 @@ func readRecord(in *bufio.Reader, before uint64) (key, value []byte, err error) 
 
 func brokenOff(err error) error {
 	if errors.Is(err, io.EOF) {
-		return errors.New("the stream broke off")
+		return errors.New("the stream ended unexpectedly")
 	}
 	return err
 }
 
-// VerifyItself lets the node read and verify its whole state and ledger once. This includes data
+// VerifyItself asks the node to verify its own state and ledger in full. This includes data
 // that an auditor cannot read: indexes, bodies, and the tree on disk.
 func (l *Log) VerifyItself(ctx context.Context) error {
 	text, err := l.get(ctx, "state/verify", 4<<10)
@@ -371,7 +373,7 @@ func (l *Log) VerifyItself(ctx context.Context) error {
 	}
 	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
 	if last := lines[len(lines)-1]; !strings.HasPrefix(last, "ok") {
-		return wrongState{fmt.Errorf("%s says of itself: %q", l.address, last)}
+		return wrongState{fmt.Errorf("%s failed its self-check: %q", l.address, last)}
 	}
 	return nil
 }
@@ -387,33 +389,33 @@ func (l *Log) get(ctx context.Context, path string, limit int64) ([]byte, error)
 		return nil, fmt.Errorf("%s/%s: %w", l.address, path, err)
 	}
 	if int64(len(data)) > limit {
-		return nil, fmt.Errorf("%s/%s: is longer than %d bytes", l.address, path, limit)
+		return nil, fmt.Errorf("%s/%s: the response is longer than %d bytes", l.address, path, limit)
 	}
 	return data, nil
 }
 
-// askPatience is how long a node may postpone its answer.
+// maxRetryWait limits the total time spent waiting between retries of one request.
 const askPatience = 30 * time.Second
 
-// ask requests a path, and repeats the request if the node asks for that. For example, a node that was
-// started from an image first has to fetch the older leaves.
+// fetchWithRetry requests a path, and retries if the node responds with Retry-After. For example, a
+// node that was started from an image does so while it downloads the older leaves.
 func (l *Log) ask(ctx context.Context, path string) (io.ReadCloser, error) {
 	for waited := time.Duration(0); ; {
-		body, after, err := l.askOnce(ctx, path)
-		if waited += after; after == 0 || waited > askPatience {
+		body, retryAfter, err := l.askOnce(ctx, path)
+		if waited += retryAfter; retryAfter == 0 || waited > askPatience {
 			return body, err
 		}
 		select {
-		case <-time.After(after):
+		case <-time.After(retryAfter):
 		case <-ctx.Done():
 			return nil, fmt.Errorf("%w; %w", err, context.Cause(ctx))
 		}
 	}
 }
 
-// askOnce requests a path once. With an error, it returns after how long to repeat the request, or
-// zero.
-func (l *Log) askOnce(ctx context.Context, path string) (body io.ReadCloser, after time.Duration, err error) {
+// fetchOnce requests a path once. On error, retryAfter is the delay before the next attempt, or
+// zero if the request should not be retried.
+func (l *Log) askOnce(ctx context.Context, path string) (body io.ReadCloser, retryAfter time.Duration, err error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+l.address+"/"+path, nil)
 	if err != nil {
 		return nil, 0, err
@@ -435,18 +437,18 @@ func (l *Log) askOnce(ctx context.Context, path string) (body io.ReadCloser, aft
 	case resp.StatusCode == http.StatusForbidden:
 		return nil, 0, &ForbiddenError{string(text)}
 	case resp.StatusCode == http.StatusServiceUnavailable:
-		seconds, _ := strconv.ParseUint(resp.Header.Get("Retry-After"), 10, 16) // 0 if the node names no time
-		after = time.Duration(seconds) * time.Second
+		seconds, _ := strconv.ParseUint(resp.Header.Get("Retry-After"), 10, 16) // 0 if the header is absent
+		retryAfter = time.Duration(seconds) * time.Second
 	}
-	return nil, after, fmt.Errorf("%s/%s: %s: %s", l.address, path, resp.Status, text)
+	return nil, retryAfter, fmt.Errorf("%s/%s: %s: %s", l.address, path, resp.Status, text)
 }
 
-// ForbiddenError is the reason why a node does not show data to this caller.
+// ForbiddenError means that the node denied this caller access. Text is the node's reason.
 type ForbiddenError struct{ Text string }
 
 func (e *ForbiddenError) Error() string { return e.Text }
 
-// silentError is the message of a node that has stopped signing.
+// notSigningError means that a node has stopped signing checkpoints. text is the node's message.
 type silentError struct{ text string }
 
 func (e *silentError) Error() string { return e.text }

@@ -18,18 +18,18 @@ import (
 // A listing without its body is "lost": the replica cannot find it, so the repeated check could be
 // wrong.
 //
-// A command that destroys a body leaves a [risk.Mark] in the ledger, which is a hash of the token.
+// A command that destroys a body records a hash of the token, called a [risk.Mark], in the ledger.
 // This file uses the marks to determine whether a lost listing concerned the payment.
 
-// lostEntry is a listing that was in force at the time of the repeated check, but whose body from
-// that time is gone.
+// lostEntry is a listing that was in force at the time of the original check. The body that it had
+// then is gone.
 type lostEntry struct {
 	LostListing
 	subjectKind
 
 	reporter       risk.ID
 	origin         risk.Origin
-	members        []risk.CaseMember // the listings reported together with it (its case)
+	members        []risk.CaseMember // listings from the same report (case)
 	hasChangedCase bool              // the case may have different members now
 
 	hasTokenOrMark bool
@@ -82,8 +82,8 @@ func (r *Replica) findLost(ctx context.Context, at int64) (*lostListings, error)
 	return lost, lost.finish(ctx, r.log.Bodies)
 }
 
-// findLostInStore finds the lost listings in a replica's store. The caller then passes the later
-// leaves to readLeaves, and calls finish.
+// findLostInStore finds the lost listings in a replica's store. The caller must then pass the
+// ledger's remaining leaves to readLeaves, and call finish.
 func findLostInStore(ctx context.Context, st *store.Store, at int64) (*lostListings, error) {
 	lost := &lostListings{all: map[risk.ListingID]*lostEntry{}, marks: map[risk.Mark][]*lostEntry{}, sources: map[source]bool{},
 		tokens: map[risk.Token][]*lostEntry{}, unidentified: map[subjectKind]int{}}
@@ -156,7 +156,7 @@ func (lost *lostListings) readLeaves(first uint64, leaves [][]byte) error {
 	return nil
 }
 
-// recordDestroyed records the marks that a command left for target and for the other listings of
+// recordDestroyed stores a command's marks for target and for the other listings of
 // its case.
 //
 // The ledger does not say which mark belongs to which listing, so each of these listings is indexed
@@ -179,7 +179,7 @@ func (lost *lostListings) recordDestroyed(target *lostEntry, outcome *risk.Outco
 		l.At, l.Leaf = loss.At, loss.Leaf
 		switch _, erased := params.(*risk.Erase); {
 		case undo != nil && (l.Listing.Leaf < undo.From || l.Listing.Leaf >= undo.To):
-			l.Cause = LossByRestore // predates the undone range; its token may still exist
+			l.Cause = LossByRestore // only a revision was undone; the token may still exist
 			continue
 		case undo != nil:
 			l.Cause = LossByUndo

@@ -17,9 +17,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// monitorDirName is the subdirectory of the audit directory that belongs to the monitor, which
-// audits continuously. monitorStateFile is the file there that holds a checksum and the
-// [savedState].
+// monitorDirName is the [Monitor]'s subdirectory of the audit directory. monitorStateFile is a file
+// in that subdirectory, containing a checksum and the [savedState].
 const monitorDirName, monitorStateFile = "monitor", "memory"
 
 // saveInterval is the number of ledger entries (leaves) between two saves. After a crash, the
@@ -54,8 +53,8 @@ type savedSighting struct {
 // index.
 const ownCommandBytes = len(risk.Hash{}) + 8
 
-// saveState writes the monitor's state to disk. It does nothing unless m.Keep names a directory for
-// the state.
+// saveState writes the monitor's state to disk. It does nothing if m.Keep, the directory for the
+// state, is empty.
 func (m *Monitor) saveState() error {
 	if m.Keep == "" || m.replica == nil {
 		return nil

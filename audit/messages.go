@@ -49,7 +49,7 @@ func (s *NodeDirectory) VerifyMessage(stored *apiv1.KeptMessage) AuditedMessage 
 		return m
 	}
 	if signer.Institution != m.From {
-		m.Err = fmt.Errorf("signature: was made by %s, but the message is from %s", signer.Institution, m.From)
+		m.Err = fmt.Errorf("signature: the signer belongs to %s, but the message is from %s", signer.Institution, m.From)
 		return m
 	}
 	if receipt == nil {
@@ -62,7 +62,7 @@ func (s *NodeDirectory) VerifyMessage(stored *apiv1.KeptMessage) AuditedMessage 
 	case err != nil:
 		m.Err = fmt.Errorf("receipt: %w", err)
 	case signer.Institution != m.To:
-		m.Err = fmt.Errorf("receipt: was signed by %s, but the message is to %s", signer.Institution, m.To)
+		m.Err = fmt.Errorf("receipt: the signer belongs to %s, but the message is addressed to %s", signer.Institution, m.To)
 	default:
 		m.Received, m.ReceivedBy = time.UnixMilli(receipt.AtMs), signer.Name
 	}
@@ -77,7 +77,7 @@ type Correspondence struct {
 	Hold     *partner.HoldState    // nil for a warning, or if the request is missing
 	Warning  *partner.WarningState // nil for a hold, or if the first message is missing
 	Messages []AuditedMessage      // begins with the request or warning, if it was found
-	NotAsked []string              // institutions none of whose nodes answered
+	NotAsked []string              // institutions from which no node answered
 }
 
 // HasOpeningMessage reports whether the opening request or warning was found, rather than only
@@ -121,7 +121,7 @@ func (c *messageCopies) add(s *NodeDirectory, stored *apiv1.KeptMessage, institu
 	}
 	m, oldCopy := s.VerifyMessage(stored), c.AuditedMessage
 	if m.Err != nil && institution != "" {
-		m.Err = fmt.Errorf("%w (in the copy of %s)", m.Err, institution)
+		m.Err = fmt.Errorf("%w (in the copy stored by %s)", m.Err, institution)
 	}
 	c.isProven = c.isProven || m.Err == nil
 	if c.firstCopy == nil || oldCopy.Received.IsZero() && m.Err == nil {

@@ -16,55 +16,59 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Monitor watches a network for one institution. It verifies that the ledger only grows and follows
-// the rules, that all nodes show the same ledger, that stamps are true, that promises to this
-// institution are kept, and that nobody else writes in its name. It has a replica, so its first
-// Poll takes as long as a verification.
+// Monitor watches a network on behalf of one institution. It verifies that:
+//   - the ledger only grows, and follows the rules
+//   - all nodes serve the same ledger
+//   - ledger entries (leaves) are not backdated
+//   - every command that a leader promised to append for this institution is in the ledger
+//   - nobody else submits commands in this institution's name
+//
+// The first Poll builds a replica of the ledger, so it takes as long as a full verification.
 type Monitor struct {
 	Log     *Log
 	Network risk.Hash
 	Dir     string // for the replica; see Options
-	// Keep is a directory from which the monitor continues at its next start. Protect it like the
-	// profile. If it is empty, nothing is kept.
+	// Keep is the directory in which the monitor saves its state between runs. Protect it as
+	// carefully as the client profile. If Keep is "", nothing is saved.
 	Keep  string
 	Nodes Nodes
 	Now   func() time.Time
 
 	// Reporter is the institution's reporting id, and Outbox returns the commands that it has sent.
-	// Without them, the monitor does not verify promises or commands in the institution's name.
+	// Both are needed to check promises and to detect commands forged in the institution's name.
 	Reporter risk.ID
 	Outbox   func() (map[risk.Hash]*client.Sent, error)
 
 	replica     *Replica
-	savedSize   uint64            // leaves that the saved memory covers; see memory
-	last        *SignedCheckpoint // from Log; the leaves of the replica match it
+	savedSize   uint64            // number of leaves covered by the saved state
+	last        *SignedCheckpoint // largest checkpoint from Log that matches the replica
 	chain       chain
 	sightings   sightingLog
-	ownCommands map[risk.Hash]uint64 // leaves of Reporter, by the hash of their command
-	settled     map[risk.Hash]bool   // commands that need no further look
+	ownCommands map[risk.Hash]uint64 // leaf index of each command by Reporter
+	settled     map[risk.Hash]bool   // commands that need not be checked again
 	reported    map[string]bool
 	alarms      []Alarm
 }
 
 // Nodes connects to the other nodes of the network.
 type Nodes interface {
-	// Ledger opens the ledger of a node, which signs with its own key.
+	// Ledger returns a Log for node n. key verifies the node's signatures.
 	Ledger(n *risk.NodeRecord, key ledger.Verifier) *Log
-	// Absent asks a node to confirm that a promised command is not in the ledger. The answer is a
-	// signed note. It is empty if the command is a leaf.
+	// Absent asks a node to confirm that a promised command is not in the ledger. It returns a
+	// signed note, or "" if the command is in the ledger after all.
 	Absent(ctx context.Context, n *risk.NodeRecord, promise string) (note string, err error)
 }
 
-// Alarm is a violation of the rules. Evidence is empty if there is no evidence that a third party
-// could verify offline.
+// Alarm reports a violation of the rules. Evidence is empty unless a third party could verify the
+// violation offline.
 type Alarm struct {
 	Text     string
 	Accused  []string
 	Evidence []byte
-	Leaf     []byte // a part of the evidence that did not fit into it
+	Leaf     []byte // a leaf that is too large to embed in Evidence
 }
 
-// Close removes the replica, unless it is kept.
+// Close saves the monitor's state if Keep is set. Otherwise it deletes the replica.
 func (m *Monitor) Close() error {
 	if m.replica == nil {
 		return nil
@@ -80,8 +84,8 @@ func (m *Monitor) Size() uint64 {
 	return m.replica.Head().Size
 }
 
-// Poll looks once, and returns the new alarms. After an error, the look is incomplete, but the
-// alarms are valid.
+// Poll runs all checks once and returns the new alarms. On error, some checks may have been
+// skipped, but the returned alarms are still valid.
 func (m *Monitor) Poll(ctx context.Context) ([]Alarm, error) {
 	m.alarms = nil
 	err := m.poll(ctx)
@@ -100,7 +104,7 @@ func (m *Monitor) poll(ctx context.Context) error {
 		return err
 	}
 	var faults []error
-	for _, n := range nodes { // a faulty node does not stop the others' comparison
+	for _, n := range nodes { // continue even if one node fails
 		if err := m.compareWithTimeout(ctx, n); err != nil {
 			faults = append(faults, fmt.Errorf("%s: %w", n.Name, err))
 		}
@@ -108,7 +112,7 @@ func (m *Monitor) poll(ctx context.Context) error {
 	return errors.Join(append(faults, m.promises(ctx, nodes))...)
 }
 
-// nodePatience is the time limit for the comparison with one node.
+// compareTimeout is the time limit for the comparison with one node.
 const nodePatience = time.Minute
 
 func (m *Monitor) compareWithTimeout(ctx context.Context, n *risk.NodeRecord) error {
@@ -142,7 +146,7 @@ func (m *Monitor) begin() (err error) {
 	return nil
 }
 
-// alarm records an alarm, but each text only once.
+// alarm records an alarm, unless one with the same text was already reported.
 func (m *Monitor) alarm(a Alarm) {
 	if !m.reported[a.Text] {
 		m.reported[a.Text] = true
@@ -150,8 +154,8 @@ func (m *Monitor) alarm(a Alarm) {
 	}
 }
 
-// accuse completes the evidence, and verifies it as a third party would. If that fails, there is an
-// alarm without evidence.
+// accuse raises an alarm with evidence. It first completes the evidence and verifies it as a third
+// party would. If either step fails, the alarm is raised without evidence.
 func (m *Monitor) accuse(text string, e *Evidence, leaf []byte) {
 	var data []byte
 	err := m.chain.complete(e, m.Network, leaf)
@@ -168,7 +172,7 @@ func (m *Monitor) accuse(text string, e *Evidence, leaf []byte) {
 	m.alarm(Alarm{Text: fmt.Sprintf("%s (no evidence: %v)", text, err)})
 }
 
-// own reads the new leaves from our own node.
+// followOwnNode reads the new leaves from our own node.
 func (m *Monitor) own(ctx context.Context) error {
 	signed, err := m.Log.Checkpoint(ctx)
 	if err != nil {
@@ -181,9 +185,9 @@ func (m *Monitor) own(ctx context.Context) error {
 	}
 	if signed.Size > m.Size() {
 		err := m.replica.extend(ctx, signed, signed.Size)
-		_, leaf := errors.AsType[*BadLeaf](err)
-		_, tile := errors.AsType[*BadTile](err)
-		if leaf || tile {
+		_, isBadLeaf := errors.AsType[*BadLeaf](err)
+		_, isBadTile := errors.AsType[*BadTile](err)
+		if isBadLeaf || isBadTile {
 			m.alarm(Alarm{Text: err.Error()})
 		}
 		if err != nil {
@@ -191,8 +195,8 @@ func (m *Monitor) own(ctx context.Context) error {
 		}
 		m.backdated(signed)
 	}
-	// A node may go back to a smaller checkpoint. Evidence needs a signed note of all leaves that we have
-	// read, so the larger one is kept.
+	// A node may revert to a smaller checkpoint. Keep the larger one, because evidence needs a
+	// checkpoint that covers all leaves read so far.
 	if m.last == nil || signed.Size >= m.last.Size {
 		m.last = signed
 	}
@@ -210,16 +214,16 @@ func (m *Monitor) compare(ctx context.Context, n *risk.NodeRecord) error {
 		return err
 	}
 	if _, _, err := ledger.OpenCheckpoint(m.last.Note, m.Log.origin, key); err == nil {
-		return nil // our own node; a key hash alone could be forged
+		return nil // n signed our checkpoint, so it is our own node
 	}
 	log := m.Nodes.Ledger(n, key)
 	defer log.Close()
 	signed, err := log.Checkpoint(ctx)
 	if err != nil {
-		if _, silent := errors.AsType[*silentError](err); silent {
-			m.alarm(Alarm{Text: fmt.Sprintf("%s signs nothing: %v", n.Name, err), Accused: []string{n.Name}})
+		if _, notSigning := errors.AsType[*silentError](err); notSigning {
+			m.alarm(Alarm{Text: fmt.Sprintf("%s has stopped signing: %v", n.Name, err), Accused: []string{n.Name}})
 		}
-		return ctx.Err() // it is down or slow, which is no contradiction
+		return ctx.Err() // a node that is down or slow is not accused
 	}
 	_, err = m.contradicts(ctx, log, signed)
 	return err
@@ -239,7 +243,7 @@ func (m *Monitor) contradicts(ctx context.Context, log *Log, signed *SignedCheck
 	}
 	text := fmt.Sprintf("the first %d leaves at %s differ from those read earlier from %s", size, log.address, m.Log.address)
 	if m.last == nil {
-		m.alarm(Alarm{Text: text + " (no evidence: there is no signed checkpoint of the earlier one)"})
+		m.alarm(Alarm{Text: text + " (no evidence: no signed checkpoint covers the leaves read earlier)"})
 		return true, nil
 	}
 	e, err := &Evidence{Kind: TwoRoots, Heads: []string{string(m.last.Note), string(signed.Note)}}, error(nil)
@@ -269,20 +273,21 @@ func (m *Monitor) sameRoot(ctx context.Context, size uint64, signed *SignedCheck
 	return ours == root, err
 }
 
-// twoHistories finds the first leaf that differs, and proves it in both trees.
+// twoHistories finds the first leaf that differs between the two trees, and returns evidence with
+// an inclusion proof from each tree.
 func (m *Monitor) twoHistories(ctx context.Context, size uint64, signed *SignedCheckpoint, theirs ledger.HashReader) (*Evidence, error) {
 	ours := m.replica.tree(ctx)
-	same, different := uint64(0), size // the first same leaves are equal, the first different are not
-	for different-same > 1 {
-		middle := same + (different-same)/2
+	sameSize, differentSize := uint64(0), size // tree sizes at which the roots match and differ
+	for differentSize-sameSize > 1 {
+		middle := sameSize + (differentSize-sameSize)/2
 		equal, err := m.sameRoot(ctx, middle, signed, theirs)
 		if err != nil {
 			return nil, err
 		}
 		if equal {
-			same = middle
+			sameSize = middle
 		} else {
-			different = middle
+			differentSize = middle
 		}
 	}
 	e := &Evidence{Kind: TwoHistories, Heads: []string{string(m.last.Note), string(signed.Note)}}
@@ -290,7 +295,7 @@ func (m *Monitor) twoHistories(ctx context.Context, size uint64, signed *SignedC
 		size uint64
 		read ledger.HashReader
 	}{{m.last.Size, ours}, {signed.Size, theirs}} {
-		leaf, err := proveHash(i, tree.size, same, tree.read)
+		leaf, err := proveHash(i, tree.size, sameSize, tree.read)
 		if err != nil {
 			return nil, err
 		}
@@ -299,7 +304,7 @@ func (m *Monitor) twoHistories(ctx context.Context, size uint64, signed *SignedC
 	return e, nil
 }
 
-// promises finds out whether the promises to this institution were kept.
+// checkOutbox compares the outbox with the ledger to detect forged commands and broken promises.
 func (m *Monitor) promises(ctx context.Context, nodes []*risk.NodeRecord) error {
 	if m.Outbox == nil {
 		return nil
@@ -309,16 +314,16 @@ func (m *Monitor) promises(ctx context.Context, nodes []*risk.NodeRecord) error 
 	case errors.Is(err, fs.ErrNotExist) && len(m.ownCommands) == 0:
 		return nil // nothing was ever sent
 	case errors.Is(err, fs.ErrNotExist):
-		return fmt.Errorf("outbox: %w, and %d leaves are in our name; give the file in which this institution's programs record the commands they send", err, len(m.ownCommands))
+		return fmt.Errorf("outbox: %w, but the ledger has %d leaves in our name; specify the file in which this institution's programs record the commands they send", err, len(m.ownCommands))
 	case err != nil:
 		return err
 	}
 	m.inOurName(sent)
-	for id, one := range sent {
-		if _, kept := m.ownCommands[id]; kept || m.settled[id] {
+	for id, command := range sent {
+		if _, inLedger := m.ownCommands[id]; inLedger || m.settled[id] {
 			continue
 		}
-		for _, promise := range one.Promises {
+		for _, promise := range command.Promises {
 			if err := m.promised(ctx, id, promise, nodes); err != nil {
 				return err
 			}
@@ -327,7 +332,7 @@ func (m *Monitor) promises(ctx context.Context, nodes []*risk.NodeRecord) error 
 	return nil
 }
 
-// inOurName looks for leaves in our name that we did not send.
+// checkAuthorship raises alarms for commands that are in our name but that we did not send.
 func (m *Monitor) inOurName(sent map[risk.Hash]*client.Sent) {
 	var foreign []risk.Hash
 	own := 0
@@ -342,32 +347,32 @@ func (m *Monitor) inOurName(sent map[risk.Hash]*client.Sent) {
 	}
 	slices.SortFunc(foreign, func(a, b risk.Hash) int { return cmp.Compare(m.ownCommands[a], m.ownCommands[b]) })
 	if own == 0 && len(foreign) > 1 {
-		m.alarm(Alarm{Text: fmt.Sprintf("none of the %d leaves in our name is in the outbox: check that this institution's programs record their commands in this outbox. If they do, a signing key of ours is in other hands; retire it", len(foreign))})
+		m.alarm(Alarm{Text: fmt.Sprintf("none of the %d leaves in our name is in the outbox: check that this institution's programs record their commands in this outbox. If they do, one of our signing keys is compromised; retire that key", len(foreign))})
 		return
 	}
 	for _, id := range foreign {
-		m.alarm(Alarm{Text: fmt.Sprintf("leaf %d is command %s in our name, and we did not send it: a signing key of ours is in other hands; retire it", m.ownCommands[id], id)})
+		m.alarm(Alarm{Text: fmt.Sprintf("leaf %d is command %s in our name, and we did not send it: one of our signing keys is compromised; retire that key", m.ownCommands[id], id)})
 	}
 }
 
-// promised asks the nodes about a promised command that is not a leaf.
+// checkPromise asks the nodes about a promised command that we have not seen in the ledger.
 func (m *Monitor) promised(ctx context.Context, id risk.Hash, note string, nodes []*risk.NodeRecord) error {
 	promise, leader := openPromise(note, m.Log.origin, m.chain.nodes())
 	if leader == nil || risk.Hash(promise.Command) != id {
-		m.alarm(Alarm{Text: fmt.Sprintf("the promise of command %s is not signed by a node of the network, or is about another command", id)})
+		m.alarm(Alarm{Text: fmt.Sprintf("the promise for command %s is not signed by a node of the network, or refers to a different command", id)})
 		m.settled[id] = true
 		return nil
 	}
 	if m.Now().UnixMilli() < promise.By+2*denialTolerance.Milliseconds() {
 		return nil
 	}
-	text := fmt.Sprintf("command %s was promised and is not a leaf", id)
+	text := fmt.Sprintf("command %s was promised but is not in the ledger", id)
 	denials, enough, err := m.denials(ctx, note, promise, leader, nodes)
 	switch {
 	case err != nil || len(denials) == 0:
-		return err // we have not read its leaf yet, or no node answers
+		return err // we have not read the command's leaf yet, or no node answered
 	case !enough: // others may answer next time
-		m.alarm(Alarm{Text: text + " (no evidence yet: neither the leader itself nor nodes of two other institutions say so)"})
+		m.alarm(Alarm{Text: text + " (no evidence yet: the leader, or nodes of two other institutions, must confirm that the command is missing)"})
 		return nil
 	}
 	m.settled[id] = true
@@ -375,10 +380,10 @@ func (m *Monitor) promised(ctx context.Context, id risk.Hash, note string, nodes
 	return nil
 }
 
-// denials collects signed notes that a promised command is not in the ledger, until there are
-// enough: one of the leader that made the promise, or those of nodes of two other institutions. It
-// ignores invalid answers, because they would spoil the evidence.
-func (m *Monitor) denials(ctx context.Context, note string, promise ledger.Promise, leader *risk.NodeRecord, nodes []*risk.NodeRecord) (said []string, enough bool, err error) {
+// collectDenials collects signed notes stating that a promised command is not in the ledger. One
+// note is enough if it comes from the leader that made the promise. Otherwise, notes from two other
+// institutions are required. Invalid notes are ignored, because they would invalidate the evidence.
+func (m *Monitor) denials(ctx context.Context, note string, promise ledger.Promise, leader *risk.NodeRecord, nodes []*risk.NodeRecord) (denials []string, enough bool, err error) {
 	var others []*risk.NodeRecord
 	for _, n := range nodes {
 		absence, err := m.Nodes.Absent(ctx, n, note)
@@ -392,10 +397,10 @@ func (m *Monitor) denials(ctx context.Context, note string, promise ledger.Promi
 			return []string{absence}, true, nil
 		}
 		if more := addInstitution(others, n, leader); len(more) > len(others) && len(others) < 2 {
-			others, said = more, append(said, absence)
+			others, denials = more, append(denials, absence)
 		}
 	}
-	return said, len(others) >= 2, nil
+	return denials, len(others) >= 2, nil
 }
 
 // denies reports whether a note is valid evidence that the promise was broken.

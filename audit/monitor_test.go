@@ -272,7 +272,7 @@ func (network *testNetwork) testGrowthProofFails(t *testing.T) {
 	signed, err := network.log().Checkpoint(network.ctx)
 	network.must(err)
 	shorter := network.leaves()[:signed.Size-1]
-	if _, err := Prove(network.ctx, network.forge(0, shorter), nil, signed.Note); err == nil || !strings.Contains(err.Error(), "has signed one of") {
+	if _, err := Prove(network.ctx, network.forge(0, shorter), nil, signed.Note); err == nil || !strings.Contains(err.Error(), "previously signed a checkpoint with") {
 		t.Errorf("wrong error for a shorter ledger: %v", err)
 	}
 	data, err := Prove(network.ctx, network.forge(0, network.forked(5)), nil, signed.Note)

@@ -65,8 +65,8 @@ type complaintDecrypter struct {
 	conn    io.Closer
 }
 
-// read returns the complaint texts in a command. The result sealed is true if some of them could
-// not be decrypted.
+// read returns the complaint texts in a command. It sets sealed if any of them could not be
+// decrypted.
 func (d *complaintDecrypter) read(ctx context.Context, params risk.Params, bodies []risk.Body) (text string, sealed bool) {
 	var summaries []string
 	for i, body := range bodies {
@@ -84,8 +84,8 @@ func (d *complaintDecrypter) read(ctx context.Context, params risk.Params, bodie
 	return strings.Join(summaries, "; "), sealed
 }
 
-// complaintID returns the complaint that an item belongs to. It returns false for any other item,
-// and for a [risk.ShareKeys] item, which contains keys but no text.
+// complaintID returns the complaint that an item belongs to. It returns false if the item is not
+// part of a complaint, or is a [risk.ShareKeys] item, which contains keys but no text.
 func complaintID(params risk.Params, item int) (id risk.ID, ok bool) {
 	switch p := params.(type) {
 	case *risk.Complain:
@@ -119,8 +119,8 @@ func (d *complaintDecrypter) open(ctx context.Context, complaint risk.ID, body [
 	return d.openShared(ctx, complaint, body)
 }
 
-// openShared decrypts a text that was shared with this institution after it was written. The key is
-// then in a later step of the complaint, so openShared fetches the whole complaint from the node.
+// openShared decrypts a text to which this institution was granted access only later. The key is
+// stored in a later step of the complaint, so openShared fetches the whole complaint from the node.
 func (d *complaintDecrypter) openShared(ctx context.Context, complaint risk.ID, body []byte) *client.ComplaintContent {
 	if d.node == nil {
 		conn, err := client.DialNode(d.session.Profile.Endpoint, d.session.TLS)

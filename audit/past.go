@@ -73,8 +73,8 @@ func (r *Replica) replayInto(to *store.Store, size uint64) error {
 	return nil
 }
 
-// Past returns a [node.Past] that answers payment checks from the replica's state. keys are the
-// secret keys with which identifiers are hashed into tokens.
+// Past returns a [node.Past] that answers payment checks from the replica's state. The secret keys
+// are used to hash identifiers into tokens.
 //
 // The replica must have been created with [Options.Bodies]. A body holds the content of a listing,
 // and may have been lost since, for example by an erasure or a revision; see [LossCause]. Answers
@@ -100,8 +100,8 @@ type PastState struct {
 func (s *PastState) Close() error { return s.replica.Close() }
 
 // StateAt is like [Replica.Past], but the result also accepts questions with plain identifiers.
-// Checks are evaluated at the time at. If at is zero or earlier than the replica's last leaf, the
-// time of that leaf is used.
+// Checks are evaluated at the given time. If that time is zero or precedes the replica's last leaf,
+// the leaf's timestamp is used instead.
 func (r *Replica) StateAt(ctx context.Context, keys []node.TokenKey, at time.Time) (*PastState, error) {
 	clock, err := r.store.Clock()
 	if err != nil {
@@ -125,8 +125,8 @@ func (r *Replica) StateAt(ctx context.Context, keys []node.TokenKey, at time.Tim
 }
 
 // Check answers one request. If the original answer may have depended on a lost body, Check
-// returns an [*UnknownAnswerError]. It then also returns a response, which is based on the
-// remaining listings.
+// returns an [*UnknownAnswerError]. The error is accompanied by a response based on the remaining
+// listings.
 //
 // The receiver is a value for compatibility with released programs.
 func (s PastState) Check(ctx context.Context, req *apiv1.CheckRequest) (*apiv1.CheckResponse, error) {

@@ -38,7 +38,8 @@ type Growth struct {
 	Path       [][]byte `json:"path"`
 }
 
-// maxProofBytes limits the size of a proof file. The largest leaf and two paths fit, in base64.
+// maxProofBytes limits the size of a proof file. It leaves room for the largest leaf and two
+// Merkle paths, encoded in base64.
 const maxProofBytes = 256 << 10
 
 // Prove returns an encoded [Proof] for the node's newest checkpoint. If leaf is not nil, it proves
@@ -64,7 +65,7 @@ func Prove(ctx context.Context, log *Log, leaf *uint64, since []byte) ([]byte, e
 	if err != nil {
 		return nil, err
 	}
-	_, err = VerifyProof(data, log.verifier) // report an invalid proof now
+	_, err = VerifyProof(data, log.verifier) // catch an invalid proof before it is handed out
 	return append(data, '\n'), err
 }
 
@@ -87,7 +88,7 @@ func (l *Log) proveGrowth(ctx context.Context, checkpoint ledger.Checkpoint, sin
 		return nil, fmt.Errorf("since: %w", err)
 	}
 	if old.Size > checkpoint.Size {
-		return nil, fmt.Errorf("since: the node shows a ledger of %d leaves, and has signed one of %d before; if it does not catch up, its history was changed", checkpoint.Size, old.Size)
+		return nil, fmt.Errorf("since: the node has only %d leaves, but previously signed a checkpoint with %d; if the node does not catch up, its history was changed", checkpoint.Size, old.Size)
 	}
 	path, err := ledger.ProveConsistency(old.Size, checkpoint.Size, l.Hashes(ctx, checkpoint))
 	return &Growth{Checkpoint: string(since), Path: hashesToBytes(path)}, err
@@ -125,24 +126,24 @@ type Proven struct {
 // checkpoints.
 func VerifyProof(data []byte, key ledger.Verifier) (*Proven, error) {
 	if len(data) > maxProofBytes {
-		return nil, fmt.Errorf("proof: has %d bytes; at most %d are allowed", len(data), maxProofBytes)
+		return nil, fmt.Errorf("proof: the file has %d bytes; at most %d are allowed", len(data), maxProofBytes)
 	}
 	var p Proof
 	decoder := json.NewDecoder(bytes.NewReader(data))
 	decoder.DisallowUnknownFields()
 	err := decoder.Decode(&p)
 	if err == nil && decoder.More() {
-		err = errors.New("there is more behind it")
+		err = errors.New("unexpected data after the JSON object")
 	}
 	if err != nil {
-		return nil, fmt.Errorf("proof: %w; give a file that `risknet audit prove` has written", err)
+		return nil, fmt.Errorf("proof: %w; specify a file written by `risknet audit prove`", err)
 	}
 	if p.Leaf == nil && p.Since == nil {
-		return nil, errors.New("proof: proves nothing; it must have the field leaf or the field since")
+		return nil, errors.New("proof: the file proves nothing; it must have a \"leaf\" or \"since\" field")
 	}
 	checkpoint, _, err := ledger.OpenCheckpoint([]byte(p.Checkpoint), key.Name(), key)
 	if errors.Is(err, ledger.ErrOtherKeys) {
-		return nil, errors.New("proof: another node has signed it; verify it with the key of that one (--log-key), or with the profile that made the proof")
+		return nil, errors.New("proof: the checkpoint was signed by a different node; use that node's key (--log-key), or the profile that created the proof")
 	}
 	if err != nil {
 		return nil, fmt.Errorf("proof: %w", err)
@@ -189,7 +190,7 @@ func (p *Proven) verifyGrowth(g *Growth, key ledger.Verifier) error {
 	p.Since = &old
 	err = ledger.VerifyConsistency(path, old.Size, old.Root, p.Checkpoint.Size, p.Checkpoint.Root)
 	if errors.Is(err, ledger.ErrProof) {
-		return fmt.Errorf("the ledger of %d leaves does not begin with the %d of the earlier checkpoint: its history was changed, or this proof", p.Checkpoint.Size, old.Size)
+		return fmt.Errorf("the ledger of %d leaves does not begin with the %d leaves of the earlier checkpoint: either the ledger's history or this proof was changed", p.Checkpoint.Size, old.Size)
 	}
 	return err
 }

@@ -13,52 +13,51 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// Options say how to audit a ledger.
+// Options configures an audit.
 type Options struct {
-	// Network is the network's id. A ledger of another network is refused. If it is zero, any
-	// network is accepted, and the audit only proves that the ledger is consistent in itself.
+	// Network is the network's id. Another network's ledger is rejected. If Network is zero, any
+	// network is accepted, and the audit proves only that the ledger is internally consistent.
 	Network risk.Hash
-	// Bodies also fetches and applies the bodies of items, as far as they are kept. The replica can
-	// then answer checks. The profile must have the right to read bodies.
+	// Bodies makes the replica fetch the contents (bodies) of items, unless they have been erased.
+	// The replica can then answer payment checks. The profile needs permission to read bodies.
 	Bodies bool
-	// Dir is the directory for a temporary replica. If it is empty, the system's directory for
-	// temporary files is used.
+	// Dir is the directory for a temporary replica. It defaults to the system's temporary
+	// directory.
 	Dir string
-	// Keep is a directory in which the replica stays after Close. The next replica with the same
-	// directory continues from there, and reads only new leaves. Changes by others are noticed,
-	// unless they also make a new seal. So protect the directory like the profile. It has the
-	// state, without the ledger and the bodies. If Keep is empty, nothing is kept.
+	// Keep is a directory in which the replica's state is saved, so that the next audit reads only
+	// new ledger entries (leaves). Bodies are never saved. If Keep is "", nothing is saved.
+	//
+	// A stored hash detects changes to the state, but an attacker could recompute it. Protect the
+	// directory as carefully as the client profile.
 	Keep string
-	// Ledger also stores the leaves and the whole tree in Keep.
+	// Ledger makes the replica also save the leaves and the whole Merkle tree in Keep.
 	Ledger bool
-	// Anew deletes the replica in Keep, and begins again from the founding.
+	// Anew deletes the replica in Keep, and starts over from the first leaf.
 	Anew bool
-	// Progress, if set, is called from time to time with the number of applied leaves, and the
-	// number of all leaves.
-	Progress func(done, of uint64)
-	// Checked, if set, is called with the number of nodes whose records were read, and the number
-	// of all nodes.
-	Checked func(done, of int)
+	// Progress, if set, is called periodically with the number of leaves applied and the total.
+	Progress func(done, total uint64)
+	// Checked, if set, is called with the number of nodes whose records were read and the total.
+	Checked func(done, total int)
 	// Visit, if set, is called with each leaf after it was applied.
 	Visit func(index uint64, leaf []byte)
 }
 
-// Replica is a ledger with its state, made only from the leaves.
+// Replica is a local copy of the network's state, rebuilt from the ledger's leaves.
 type Replica struct {
 	options            Options
 	log                *Log
 	dir                string
 	store              *store.Store
 	one                sync.Mutex
-	startSize          uint64            // leaves that an earlier audit has applied
+	startSize          uint64            // number of leaves applied by earlier audits
 	verifiedCheckpoint ledger.Checkpoint // the last checkpoint that leaves were verified against
 	signed             *SignedCheckpoint // the same checkpoint, if a node has signed it
 	lock               *os.File          // nil if the replica is not kept
-	// Missing is the number of bodies that no node keeps any more.
+	// Missing is the number of bodies that no node stores anymore.
 	Missing uint64
 }
 
-// BadLeaf names a wrong leaf, and the reason.
+// BadLeaf is the error for a leaf that failed verification.
 type BadLeaf struct {
 	Leaf   uint64
 	Reason string
@@ -66,7 +65,7 @@ type BadLeaf struct {
 
 func (e *BadLeaf) Error() string { return fmt.Sprintf("leaf %d: %s", e.Leaf, e.Reason) }
 
-// BadTile names a wrong tile, and the reason.
+// BadTile is the error for a tile (a block of Merkle tree hashes) that failed verification.
 type BadTile struct {
 	Tile   ledger.Tile
 	Reason string
@@ -74,8 +73,8 @@ type BadTile struct {
 
 func (e *BadTile) Error() string { return e.Tile.Path() + ": " + e.Reason }
 
-// NewReplica opens the replica in [Options.Retention]. Without Keep, it makes an empty replica, which
-// Close removes.
+// NewReplica opens the replica in the directory [Options.Keep]. If Keep is not set, it creates an
+// empty, temporary replica.
 func NewReplica(log *Log, o Options) (*Replica, error) {
 	if o.Progress == nil {
 		o.Progress = func(uint64, uint64) {}
@@ -95,7 +94,7 @@ func NewReplica(log *Log, o Options) (*Replica, error) {
 	return r, nil
 }
 
-// Close removes the replica, unless it is kept.
+// Close closes the replica, and deletes it if it is temporary.
 func (r *Replica) Close() error {
 	if r.options.Keep != "" {
 		return r.closeKept()
@@ -106,23 +105,23 @@ func (r *Replica) Close() error {
 // Head returns the size and the root of the applied ledger.
 func (r *Replica) Head() risk.Head { return r.store.Head() }
 
-// Extend applies the leaves of a checkpoint's ledger up to the size until. Each leaf is verified
-// against the checkpoint's root before it is applied, because it cannot be removed afterwards.
-func (r *Replica) Extend(ctx context.Context, c ledger.Checkpoint, until uint64) error {
+// Extend applies leaves until the replica has the given size. Each leaf is first verified against
+// the checkpoint's root, because applying a leaf cannot be undone.
+func (r *Replica) Extend(ctx context.Context, c ledger.Checkpoint, size uint64) error {
 	from := r.Head().Size
 	r.verifiedCheckpoint = c
-	err := r.log.Leaves(ctx, from, until, func(first uint64, leaves [][]byte) error {
+	err := r.log.Leaves(ctx, from, size, func(first uint64, leaves [][]byte) error {
 		if err := r.log.verifyLeaves(ctx, c, first, leaves); err != nil {
 			return err
 		}
 		if err := r.apply(ctx, first, leaves); err != nil {
 			return err
 		}
-		r.options.Progress(first+uint64(len(leaves)), until)
+		r.options.Progress(first+uint64(len(leaves)), size)
 		return nil
 	})
-	if wrong, ok := errors.AsType[*store.ReplayError](err); ok {
-		err = &BadLeaf{wrong.Leaf, wrong.Reason}
+	if replayErr, ok := errors.AsType[*store.ReplayError](err); ok {
+		err = &BadLeaf{replayErr.Leaf, replayErr.Reason}
 	}
 	if err != nil {
 		return err
@@ -154,41 +153,41 @@ func (r *Replica) apply(ctx context.Context, first uint64, leaves [][]byte) erro
 	return nil
 }
 
-// founded verifies that the first leaf founds the expected network.
+// verifyFounding verifies that the first leaf creates the expected network.
 func (r *Replica) founded() error {
 	net, err := r.store.Network()
 	if err != nil {
 		return err
 	}
 	if net == nil {
-		return &BadLeaf{0, "does not found a network"}
+		return &BadLeaf{0, "the ledger does not begin with a founding command"}
 	}
 	if want := r.options.Network; !want.IsZero() && net.ID != want {
-		return &BadLeaf{0, fmt.Sprintf("founds network %s and not %s", net.ID, want)}
+		return &BadLeaf{0, fmt.Sprintf("the ledger belongs to network %s, not %s", net.ID, want)}
 	}
 	if net.Origin != r.log.origin {
-		return &BadLeaf{0, fmt.Sprintf("founds the ledger %q and not %q", net.Origin, r.log.origin)}
+		return &BadLeaf{0, fmt.Sprintf("the ledger is named %q, not %q", net.Origin, r.log.origin)}
 	}
 	return nil
 }
 
-// lead verifies that the applied leaves lead to the root of a checkpoint.
+// verifyRoot verifies that the replica's root matches the checkpoint's tree at the same size.
 func (r *Replica) lead(ctx context.Context, c ledger.Checkpoint) error {
 	head := r.Head()
 	root := c.Root
 	if head.Size < c.Size {
 		var err error
 		if root, err = ledger.RootAt(head.Size, r.log.Hashes(ctx, c)); err != nil {
-			return fmt.Errorf("the tree of the checkpoint at %d leaves: %w", head.Size, err)
+			return fmt.Errorf("failed to compute the root of the checkpoint's first %d leaves: %w", head.Size, err)
 		}
 	}
 	if root == ledger.Hash(head.Root) {
 		return nil
 	}
-	return fmt.Errorf("the %d leaves have root %x, the checkpoint's is %x", head.Size, head.Root, root)
+	return fmt.Errorf("the %d leaves have root %x, but the checkpoint requires %x", head.Size, head.Root, root)
 }
 
-// tileOf returns the tile with the hash of a leaf, in a tree of the given size.
+// tileOf returns the tile that contains a leaf's hash, in a tree of the given size.
 func tileOf(leaf, size uint64) ledger.Tile {
 	n := leaf / ledger.TileWidth
 	return ledger.Tile{Index: n, Width: int(min(ledger.TileWidth, size-n*ledger.TileWidth))}

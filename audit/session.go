@@ -61,8 +61,8 @@ type Verification struct {
 	// States enables verification of the records that each node stores.
 	States bool
 	// Evidence enables comparison of the nodes' checkpoints, and collects evidence of
-	// contradictions. [Options.Anew] discards the state of an earlier audit, but not its
-	// checkpoint. With Evidence, the ledger must still extend that checkpoint.
+	// contradictions. It also requires the ledger to extend the checkpoint saved by an earlier
+	// audit, even if [Options.Anew] discards that audit's state.
 	Evidence bool
 	// Passed, if not nil, is called after the ledger has been verified and before the nodes' records
 	// are read.
@@ -147,7 +147,7 @@ func (s *Session) Nodes(ctx context.Context) ([]*apiv1.Node, error) {
 }
 
 // TokenKeys returns the keys for hashing identifiers. It fetches the current keys from the
-// session's node, and adds older keys from file, if that exists.
+// session's node, and adds older keys from the given file if it exists.
 func (s *Session) TokenKeys(ctx context.Context, file string) ([]node.TokenKey, error) {
 	conn, err := client.DialNode(s.Profile.Endpoint, s.TLS)
 	if err != nil {

@@ -31,7 +31,7 @@ type NodeDirectory struct {
 	Nodes   []*Signer `json:"nodes"`
 }
 
-// Signer is a node with one of its keys.
+// Signer is a node together with one signing key. A node that has changed keys has several Signers.
 type Signer struct {
 	ID          string `json:"id"`
 	Name        string `json:"name"`
@@ -68,9 +68,8 @@ func ReadNodeDirectory(ctx context.Context, log *Log, o Options) (*NodeDirectory
 	return s, errors.Join(err, r.Close())
 }
 
-// readSkippedLeaves reads the leaves that s still lacks after VerifyAt, which skips the leaves that
-// an earlier audit applied. If the saved nodes belong to a different ledger, it starts over from
-// the first leaf.
+// readSkippedLeaves adds the leaves that VerifyAt skipped because an earlier audit had applied
+// them. If the saved nodes belong to a different ledger, it starts over from the first leaf.
 func (s *NodeDirectory) readSkippedLeaves(ctx context.Context, log *Log, signed *SignedCheckpoint, saved NodeDirectory) error {
 	isSameLedger := saved.Size <= signed.Size
 	if isSameLedger && saved.Size > 0 {

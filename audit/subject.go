@@ -36,13 +36,13 @@ func describeSubject(params risk.Params) (about Phrase, comment string) {
 		return phrase("%s as %s", p.Reporter, p.Role), ""
 	case *risk.ChangeStage:
 		return phrase("%s to %s", p.Reporter, p.To), p.Comment
-	case *risk.SetPurposes:
+	case *risk.SetPurposes: // the institution, its new purposes, and its previous purposes
 		return phrase("%s for %s, before for %s", p.Reporter, p.To, p.From), p.Comment
 	case *risk.AddKey:
 		return phrase("%s of %s", p.Key.ID().String(), p.Reporter), ""
 	case *risk.RetireKey:
 		return phrase("%s of %s", p.Key.String(), p.Reporter), ""
-	case *risk.ReplaceHubKeys:
+	case *risk.ReplaceHubKeys: // Consent lists the nodes that approved the keys
 		return phrase("%d new keys, by the word of %d nodes", len(p.Keys), len(p.Consent)), ""
 	case *risk.NodeRecord:
 		return phrase("%s of %s", p.Name, p.Institution), ""
@@ -52,6 +52,7 @@ func describeSubject(params risk.Params) (about Phrase, comment string) {
 		return phrase("%s", p.Fingerprint.String()[:16]), p.Reason
 	case *risk.SetInstitutionCodes:
 		if p.StopsOlderPrograms() {
+			// This command adds no institution code. It only stops nodes that run older programs.
 			return phrase("no code; programs of protocol 2 stop"), ""
 		}
 		return phrase("%s", formatInstitutionNames(&p.Change)), ""

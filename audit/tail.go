@@ -8,7 +8,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Line describes one leaf for people.
+// Line is a human-readable description of one ledger entry (leaf).
 type Line struct {
 	Leaf     uint64
 	At       time.Time
@@ -17,31 +17,31 @@ type Line struct {
 	Author   risk.ID
 	Proposer risk.ID // the node that was the leader
 	Signers  []risk.Signer
-	Refusal  string // empty if it was accepted
+	Refusal  string // empty if the command was accepted
 	Items    int
 	Outcomes map[string]int // number of items by their result
 	Results  []risk.Outcome // the result of each item
 
-	// About describes the subject of the command apart from its items: an institution and its
-	// stage, a node, or institutions of the directory.
+	// About describes the command's target, such as an institution or a node. It does not cover the
+	// command's items.
 	About string
-	Said  Phrase // the same text with its arguments
-	// Why is the comment in the command. [Tail] also reads the text that comes with some commands,
-	// if the node keeps it and shows it to the caller. These commands lift, suspend or resume
-	// listings, end protections, or open, answer or decide complaints.
+	Said  Phrase // About as a format string and arguments, for translation
+	// Why is the command's comment. Some commands store their text separately: those that lift,
+	// suspend or resume listings, end protections, or open, answer or decide complaints. [Tail]
+	// fetches that text if the node still has it and the caller may read it.
 	Why string
-	// Sealed reports whether the command has words about complaints that the profile cannot open.
+	// Sealed reports whether the command has complaint text that the profile's keys cannot decrypt.
 	Sealed bool
 }
 
-// Filter selects leaves. Fields that are zero select all.
+// Filter selects leaves. A zero field matches every leaf.
 type Filter struct {
 	Author  risk.ID
 	Kind    string
 	Refused bool // only commands that were refused, or have a refused item
 	// Accepted selects only commands that were accepted with all their items.
 	Accepted bool
-	// Listing selects only commands that made, changed or confirmed the listing.
+	// Listing selects only commands that created, changed or confirmed the listing.
 	Listing risk.ListingID
 }
 
@@ -53,7 +53,7 @@ func (f *Filter) matches(l *Line) bool {
 func (l *Line) isRefused() bool { return l.Refusal != "" || l.Outcomes[risk.Refused.String()] > 0 }
 
 func (l *Line) concerns(id risk.ListingID) bool {
-	return slices.ContainsFunc(l.Listings(), func(one risk.ListingID) bool { return one == id })
+	return slices.ContainsFunc(l.Listings(), func(listing risk.ListingID) bool { return listing == id })
 }
 
 // Count is the number of items with the same result.
@@ -62,7 +62,7 @@ type Count struct {
 	Items  int
 }
 
-// statuses are the possible results of an item, in the order in which people read them.
+// statuses are the possible results of an item, in display order.
 var statuses = []risk.Status{risk.Created, risk.CreatedAdditional, risk.TooManyListings, risk.Revised, risk.WasRenewed, risk.Extended, risk.Unchanged,
 	risk.WasSuspended, risk.WasResumed, risk.Lifted, risk.StatusUndone, risk.StatusRestored, risk.Erased, risk.Kept, risk.Noted, risk.Refused}
 
@@ -76,7 +76,7 @@ func (l *Line) Counts() (counts []Count) {
 	return counts
 }
 
-// Listings returns the listing of each result, or zero if there is none.
+// Listings returns one listing id per result. The id is zero if the result concerns no listing.
 func (l *Line) Listings() []risk.ListingID {
 	list := make([]risk.ListingID, len(l.Results))
 	for i, o := range l.Results {
@@ -87,7 +87,7 @@ func (l *Line) Listings() []risk.ListingID {
 	return list
 }
 
-// Describe decodes a leaf and describes it for people.
+// Describe decodes a leaf and returns its description.
 func Describe(index uint64, data []byte) (*Line, error) {
 	leaf, command, err := readLeaf(index, data)
 	if err != nil {
@@ -108,7 +108,7 @@ func readLeaf(index uint64, data []byte) (*risk.Leaf, *risk.Command, error) {
 	return leaf, command, nil
 }
 
-// DescribeLeaf describes a decoded leaf for people.
+// DescribeLeaf is like [Describe], but for a leaf that is already decoded.
 func DescribeLeaf(index uint64, leaf *risk.Leaf, command *risk.Command) *Line {
 	l := &Line{Leaf: index, At: time.UnixMilli(leaf.At), Command: risk.CommandID(leaf.Header), Kind: command.Params.Kind().String(),
 		Author: command.Author, Proposer: leaf.Proposer, Signers: command.Signers, Items: len(command.Items), Outcomes: map[string]int{}, Results: risk.AllOutcomes(command.Params, leaf.Outcomes)}
@@ -127,8 +127,8 @@ func DescribeLeaf(index uint64, leaf *risk.Leaf, command *risk.Command) *Line {
 	return l
 }
 
-// Tail visits the leaves from an index on. If follow is set, it continues with new ones. Each
-// bundle is verified against the checkpoint before it is shown.
+// Tail calls show for each leaf that matches the filter, starting at index from. If follow is set,
+// it keeps polling for new leaves. Leaves are verified against the checkpoint first.
 func Tail(ctx context.Context, log *Log, from uint64, follow bool, filter Filter, show func(*Line) error) error {
 	for {
 		signed, err := log.Checkpoint(ctx)

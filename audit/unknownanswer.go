@@ -11,9 +11,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// LossCause explains why a listing (a blacklist entry) lost its body. The body contains the hashed
-// identifier, the note and other erasable fields. Messages for users call the body the listing's
-// "words".
+// LossCause explains why a listing lost its body. The body contains the hashed identifier, the note
+// and other erasable fields. In user-facing messages, "words" means the body.
 type LossCause string
 
 // The causes of a loss.
@@ -45,7 +44,7 @@ func (l LossCause) Sentence() string {
 	}
 }
 
-// LostListing is a listing that was in force at a past time, but whose body from that time is gone.
+// LostListing is a listing that was in force at a past time. The body that it had then is gone.
 type LostListing struct {
 	Listing risk.ListingID
 	Cause   LossCause

@@ -16,22 +16,22 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// Report has the verified facts about a ledger.
+// Report contains the verified facts about a ledger.
 type Report struct {
 	Network   risk.Hash
 	Origin    string
 	Size      uint64
 	Root      ledger.Hash
-	Entries   uint64    // leaves that were read, applied and matched their digests
-	Before    uint64    // leaves that an earlier audit has read; see Options.Retention
-	Time      time.Time // the network's clock at that size
+	Entries   uint64    // number of leaves that this audit applied and verified
+	Before    uint64    // number of leaves verified by earlier audits; see Options.Keep
+	Time      time.Time // the network's time as of the last verified leaf
 	SignedBy  string    // the node that signed the checkpoint
 	Signer    string    // the institution of that node
 	Cosigners []Cosigner
-	Missing   uint64 // bodies that no node keeps any more
+	Missing   uint64 // number of item bodies that no node stores anymore
 }
 
-// Cosigner is a node of another institution that had the same root.
+// Cosigner is another institution's node that also signed the checkpoint.
 type Cosigner struct {
 	Node        string
 	Institution string
@@ -39,9 +39,8 @@ type Cosigner struct {
 }
 
 // Verify reads and verifies the whole ledger of a node: the checkpoint's signatures, every leaf
-// with its signatures, refusal, outcomes and state digest, every tile, and the root. The error is a
-// [*BadLeaf] or [*BadTile] if it is due to one of them. The caller has to close the replica, which
-// is nil after an error.
+// with its signatures, refusal, outcomes and state digest, every tile, and the root. An invalid leaf
+// or tile is reported as a [*BadLeaf] or [*BadTile]. On success, the caller must close the replica.
 func Verify(ctx context.Context, log *Log, o Options) (*Replica, *Report, error) {
 	signed, err := log.Checkpoint(ctx)
 	if err != nil {
@@ -50,10 +49,10 @@ func Verify(ctx context.Context, log *Log, o Options) (*Replica, *Report, error)
 	return VerifyAt(ctx, log, signed, signed.Size, o)
 }
 
-// VerifyAt is [Verify] for the first leaves of a checkpoint's ledger, up to the given size.
+// VerifyAt is like [Verify], but uses the given checkpoint and stops after size leaves.
 func VerifyAt(ctx context.Context, log *Log, signed *SignedCheckpoint, size uint64, o Options) (*Replica, *Report, error) {
 	if size == 0 || size > signed.Size {
-		return nil, nil, fmt.Errorf("size: %d is out of range for this checkpoint; give 1 to %d", size, signed.Size)
+		return nil, nil, fmt.Errorf("size: %d is out of range for this checkpoint; specify a value from 1 to %d", size, signed.Size)
 	}
 	r, err := NewReplica(log, o)
 	if err != nil {
@@ -89,7 +88,7 @@ func (r *Replica) verify(ctx context.Context, signed *SignedCheckpoint, size uin
 	return report, r.signers(signed, report)
 }
 
-// signers verifies the checkpoint's signatures with the keys in the node records.
+// verifySigners verifies the checkpoint's signatures with the keys in the node records.
 func (r *Replica) signers(signed *SignedCheckpoint, report *Report) error {
 	nodes, err := r.store.Nodes()
 	if err != nil {
@@ -111,12 +110,12 @@ func (r *Replica) signers(signed *SignedCheckpoint, report *Report) error {
 		}
 	}
 	if own == nil {
-		return fmt.Errorf("log_key: does not belong to any node in the ledger at %d leaves; ask the hub which node this is", report.Size)
+		return fmt.Errorf("log_key: no node with this key is registered in the ledger's first %d leaves; ask the hub to identify the node", report.Size)
 	}
 	return nil
 }
 
-// NodeReport has the result for the state of one node.
+// NodeReport is the result of verifying one node's state.
 type NodeReport struct {
 	Name        string
 	Institution string // the institution that runs the node
@@ -128,19 +127,19 @@ type NodeReport struct {
 	Wrong bool
 }
 
-// wrongState marks an error in data that a node has sent.
+// wrongStateError means that a node's data is incorrect, as opposed to unavailable.
 type wrongState struct{ error }
 
 func (e wrongState) Unwrap() error { return e.error }
 
 func isWrong(err error) bool {
-	_, state := errors.AsType[wrongState](err)
-	_, record := errors.AsType[*BadRecord](err)
-	return state || record
+	_, isWrongState := errors.AsType[wrongState](err)
+	_, isBadRecord := errors.AsType[*BadRecord](err)
+	return isWrongState || isBadRecord
 }
 
-// States compares the records of every node with the digest in the leaves, and lets each node
-// verify itself. Addresses and keys of the nodes come from their records in the ledger. If a node
+// States compares each node's stored records with the state digest in the ledger, and asks each
+// node to verify itself. The nodes' addresses and keys come from the ledger. If a node
 // has more leaves than the replica, the replica is extended.
 func (r *Replica) States(ctx context.Context, config *tls.Config) ([]NodeReport, error) {
 	nodes, err := r.store.Nodes()
@@ -148,8 +147,8 @@ func (r *Replica) States(ctx context.Context, config *tls.Config) ([]NodeReport,
 		return nil, err
 	}
 	reports := make([]NodeReport, len(nodes))
-	var wait sync.WaitGroup
-	var read atomic.Int64
+	var group sync.WaitGroup
+	var done atomic.Int64
 	for i, n := range nodes {
 		verifier, err := ledger.NewVerifier(r.log.origin, n.LogKey.Bytes[:])
 		if err != nil {
@@ -157,23 +156,23 @@ func (r *Replica) States(ctx context.Context, config *tls.Config) ([]NodeReport,
 		}
 		report := &reports[i]
 		report.Name, report.Institution = n.Name, n.Institution
-		wait.Go(func() {
+		group.Go(func() {
 			log := newLog(n.HTTP, verifier, config)
 			defer log.Close()
 			if report.Err = r.state(ctx, log, report); report.Err == nil {
 				report.Err = log.VerifyItself(ctx)
 			}
 			report.Wrong = isWrong(report.Err)
-			if n := read.Add(1); r.options.Checked != nil {
+			if n := done.Add(1); r.options.Checked != nil {
 				r.options.Checked(int(n), len(nodes))
 			}
 		})
 	}
-	wait.Wait()
+	group.Wait()
 	return reports, ctx.Err()
 }
 
-// BadRecord names a wrong record in a node's state.
+// BadRecord is the error for an incorrect or missing record in a node's state.
 type BadRecord struct {
 	Key    []byte
 	Reason string
@@ -181,8 +180,8 @@ type BadRecord struct {
 
 func (e *BadRecord) Error() string { return fmt.Sprintf("record %x: %s", e.Key, e.Reason) }
 
-// state reads the records of one node and compares their digest with that in the leaf. If the two
-// differ, it reads the records again to find the wrong one.
+// verifyState reads one node's records and compares their digest with the digest in the ledger. If
+// the digests differ, it rereads the records to find the first incorrect one.
 func (r *Replica) state(ctx context.Context, log *Log, report *NodeReport) error {
 	sum := store.NewSum()
 	var head risk.Head
@@ -204,18 +203,18 @@ func (r *Replica) state(ctx context.Context, log *Log, report *NodeReport) error
 	if want == sum.Digest() {
 		return nil
 	}
-	wrong := error(wrongState{fmt.Errorf("at %d leaves its %d records give digest %s, leaf %d says %s", head.Size, report.Records, sum.Digest(), head.Size-1, want)})
+	wrong := error(wrongState{fmt.Errorf("at ledger size %d, the node's %d records have digest %s, but leaf %d specifies %s", head.Size, report.Records, sum.Digest(), head.Size-1, want)})
 	if r.isStateOnly() {
-		return fmt.Errorf("%w; to find the record, run an audit that does not keep its state on disk", wrong) // this replica has no leaves to find it
+		return fmt.Errorf("%w; to find the incorrect record, run an audit that does not keep its state on disk", wrong) // the search needs stored leaves
 	}
 	return cmp.Or(r.firstBadRecord(ctx, log), wrong)
 }
 
 // digestAt extends the replica up to a node's head, verifies the head, and returns the state digest
-// that the ledger has there.
+// recorded in the head's last leaf.
 func (r *Replica) digestAt(ctx context.Context, head risk.Head) (risk.Hash, error) {
 	if head.Size == 0 {
-		return risk.Hash{}, errors.New("has no state yet")
+		return risk.Hash{}, errors.New("the node has no state yet")
 	}
 	if err := r.reach(ctx, head.Size); err != nil {
 		return risk.Hash{}, err
@@ -225,7 +224,7 @@ func (r *Replica) digestAt(ctx context.Context, head risk.Head) (risk.Hash, erro
 		return risk.Hash{}, err
 	}
 	if root != ledger.Hash(head.Root) {
-		return risk.Hash{}, wrongState{fmt.Errorf("at %d leaves it has root %x, the ledger of %s has %x: one of the two has diverged or is forged", head.Size, head.Root, r.log.address, root)}
+		return risk.Hash{}, wrongState{fmt.Errorf("at ledger size %d, this node has root %x, but %s has root %x: one of the two ledgers has diverged or is forged", head.Size, head.Root, r.log.address, root)}
 	}
 	leaf, err := r.leafAt(ctx, head.Size-1)
 	if err != nil {
@@ -254,8 +253,8 @@ func (r *Replica) leafAt(ctx context.Context, index uint64) (*risk.Leaf, error) 
 	return risk.DecodeLeaf(encoded)
 }
 
-// reach extends the replica up to the size of another node's ledger. It waits until our own node
-// has a checkpoint of that size.
+// extendTo extends the replica to at least the given size. If necessary, it waits until our own
+// node has a checkpoint that large.
 func (r *Replica) reach(ctx context.Context, size uint64) error {
 	for r.Head().Size < size {
 		signed, err := r.log.Checkpoint(ctx)
@@ -269,7 +268,7 @@ func (r *Replica) reach(ctx context.Context, size uint64) error {
 			continue
 		}
 		if err := wait(ctx, 200*time.Millisecond); err != nil {
-			return fmt.Errorf("checkpoint of %d leaves: %w", size, err)
+			return fmt.Errorf("waiting for a checkpoint of %d leaves: %w", size, err)
 		}
 	}
 	return nil
@@ -286,8 +285,8 @@ func wait(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// firstBadRecord reads a node's records again, and compares them one by one with a state that is
-// made from the same leaves.
+// firstBadRecord reads a node's records again, and compares them one by one with the state
+// rebuilt from the ledger.
 func (r *Replica) firstBadRecord(ctx context.Context, log *Log) error {
 	var own *walk
 	defer func() {
@@ -309,7 +308,7 @@ func (r *Replica) firstBadRecord(ctx context.Context, log *Log) error {
 	return own.rest()
 }
 
-// walk visits the records of a state that is made from the leaves.
+// recordIterator iterates over the records of a state rebuilt from the ledger.
 type walk struct {
 	records chan [2][]byte
 	failed  chan error
@@ -319,7 +318,7 @@ type walk struct {
 
 func (w *walk) close() {
 	w.stop()
-	for range w.records { // until the walk has ended
+	for range w.records { // drain until the producer exits
 	}
 	w.remove()
 }
@@ -329,18 +328,18 @@ func (w *walk) compare(key, value []byte) error {
 	own, more := <-w.records
 	switch {
 	case !more:
-		return errors.Join(<-w.failed, &BadRecord{key, "is not in the state that the leaves give"})
+		return errors.Join(<-w.failed, &BadRecord{key, "the ledger does not produce this record"})
 	case bytes.Compare(own[0], key) < 0:
 		return &BadRecord{own[0], "is missing"}
 	case bytes.Compare(own[0], key) > 0:
-		return &BadRecord{key, "is not in the state that the leaves give"}
+		return &BadRecord{key, "the ledger does not produce this record"}
 	case !bytes.Equal(own[1], value):
-		return &BadRecord{key, fmt.Sprintf("holds %x, the leaves give %x", value, own[1])}
+		return &BadRecord{key, fmt.Sprintf("the node stores %x, but the ledger produces %x", value, own[1])}
 	}
 	return nil
 }
 
-// rest returns an error if the node lacks records at the end.
+// checkExhausted returns an error if we have records beyond the node's last one.
 func (w *walk) rest() error {
 	own, more := <-w.records
 	if !more {

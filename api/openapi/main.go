@@ -12,7 +12,7 @@ import (
 	"google.golang.org/protobuf/types/pluginpb"
 )
 
-// services lists the public services, which the description covers.
+// services lists the public services. The description covers only these.
 var services = []string{"Checks", "Attestations", "Decisions", "Counts", "Trials", "Brakes", "Commands", "Registry", "Overrides", "Complaints", "Permits", "Inbox", "Links", "Figures", "Holds", "Escrows", "Warnings", "Partners", "Cluster"}
 
 type object = map[string]any
@@ -34,7 +34,7 @@ func generate(plugin *protogen.Plugin) error {
 	if err := encoder.Encode(object{
 		"openapi": "3.1.0",
 		"info": object{"title": "risknet", "version": "v1", "license": object{"name": "Apache-2.0", "identifier": "Apache-2.0"},
-			"description": "A node serves this API as JSON over HTTPS, at its `http` port. Callers need a certificate of the network. Each call is one request and one response, as in the Connect protocol. 64-bit numbers come as strings, fields that are zero or empty are left out."},
+			"description": "A node serves this API as JSON over HTTPS, on its `http` port. Callers need a client certificate that the network trusts. Each call is one request and one response, as in the Connect protocol. 64-bit integers are encoded as strings. Zero and empty fields are omitted."},
 		"paths": d.paths, "components": object{"schemas": d.schemas},
 	}); err != nil {
 		return err
@@ -134,7 +134,7 @@ func (d *description) valueSchema(f *protogen.Field) object {
 }
 
 func errorSchema() object {
-	return object{"type": "object", "description": "An error of the Connect protocol. Details are messages of google.rpc: BadRequest names the field, RetryInfo says how long to wait.",
+	return object{"type": "object", "description": "A Connect protocol error. Its details are google.rpc messages: BadRequest identifies the invalid field, and RetryInfo specifies how long to wait.",
 		"properties": object{
 			"code":    object{"type": "string", "description": "invalid_argument, permission_denied, unavailable, …"},
 			"message": object{"type": "string"},

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// Answer is the result of a payment check in the JSON form that scripts get from the command line
-// and from the Redis interface. It is made from a [CheckResponse]. Unlike in protobuf's JSON,
+// Answer is the result of a payment check in the JSON form used by the command line and the Redis
+// interface. It is built from a [CheckResponse], but differs from protobuf's JSON encoding:
 // 64-bit integers are JSON numbers, times are RFC 3339 strings, and the main fields are present
 // even if they are zero. Scripts depend on the fields, so fields may be added but never removed.
 type Answer struct {
@@ -31,8 +31,8 @@ type Answer struct {
 	DecisionID string `json:"decision_id,omitempty"`
 	// ResponseCode is the ISO 8583 response code (data element 39).
 	ResponseCode string `json:"response_code,omitempty"`
-	// BrakedRules holds the ids of rules that the node has reverted to the previous rule set,
-	// because they stopped too many good payments. See the command "risknet rules brake".
+	// BrakedRules holds the ids of rules that stopped too many legitimate payments, so the node
+	// reverted them to the previous rule set. See the command "risknet rules brake".
 	BrakedRules []string `json:"braked_rules,omitempty"`
 	AnswerSettlement
 }
@@ -55,7 +55,7 @@ type AnswerReason struct {
 	ExpiresAt  string      `json:"expires_at,omitempty"`
 	State      string      `json:"state,omitempty"`
 	Exit       *AnswerExit `json:"exit,omitempty"`
-	// Taken maps each action to the number of institutions that took it because of the listing.
+	// Taken counts, for each action, the institutions that took that action because of the listing.
 	Taken map[string]uint32 `json:"taken,omitempty"`
 	// CaseID is set if the listing belongs to a case, which is a report with several identifiers.
 	// Matched lists the identifiers of the case that also occur in the check.
@@ -83,8 +83,8 @@ type AnswerExit struct {
 	WhomZH   string `json:"whom_zh,omitempty"`
 }
 
-// AnswerWeight is the combined weight of the listings about one subject, such as the payee. It
-// explains AtMost, the strictest advice that these listings can lead to.
+// AnswerWeight is the combined weight of the listings about one subject, such as the payee.
+// AtMost is the strictest advice that these listings can cause. The other fields explain why.
 type AnswerWeight struct {
 	Subject    int32  `json:"subject"`
 	Confidence uint32 `json:"confidence"`
@@ -122,9 +122,9 @@ func AnswerOf(r *CheckResponse) Answer {
 	return a
 }
 
-// Enforced returns a pointer to false if the answer is for information only, because the
-// institution has not completed its admission to the network or is no longer live. Otherwise it
-// returns nil, so that the JSON field is omitted.
+// Enforced returns a pointer to false if the answer is for information only, and nil
+// otherwise, so that the JSON field is omitted. An answer is for information only if the
+// institution has not completed its admission to the network or is no longer live.
 func (x *CheckResponse) Enforced() *bool {
 	if x.Unenforced {
 		return new(bool)

@@ -1,6 +1,6 @@
 package apiv1
 
-// KeptSince returns a sentence that says since when the matching decisions have been stored.
+// KeptSince returns a sentence that describes how far back the stored decisions go.
 // Decisions with the advice "allow" are so numerous that they are often removed earlier than the
 // others. The result is empty if nothing was removed.
 func (x *ListDecisionsResponse) KeptSince(formatTime func(millis int64) string) string {
@@ -8,13 +8,13 @@ func (x *ListDecisionsResponse) KeptSince(formatTime func(millis int64) string) 
 	allowFromMs, othersFromMs := x.AllowedFromMs, x.AdvisedFromMs
 	switch {
 	case allowFromMs > 0 && othersFromMs > 0:
-		return "answers of allow are kept since " + formatTime(allowFromMs) + ", all others since " + formatTime(othersFromMs)
+		return "stored allow answers go back to " + formatTime(allowFromMs) + ", and all other answers to " + formatTime(othersFromMs)
 	case allowFromMs > 0:
-		return "answers of allow are kept since " + formatTime(allowFromMs) + "; all others are still there"
+		return "stored allow answers go back to " + formatTime(allowFromMs) + "; no other answers have been removed"
 	case othersFromMs > 0:
-		return "answers other than allow are kept since " + formatTime(othersFromMs)
+		return "stored answers other than allow go back to " + formatTime(othersFromMs)
 	case x.KeptFromMs > 0: // only nodes of an earlier release responded
-		return "answers are kept since " + formatTime(x.KeptFromMs)
+		return "stored answers go back to " + formatTime(x.KeptFromMs)
 	}
 	return ""
 }

@@ -1,9 +1,10 @@
 package apiv1
 
-// WaitsForDecision reports whether the link still needs a decision here. A link is a proposal to
-// blacklist the new number of a merchant that has changed its acquirer. The new acquirer decides
-// first, while State is "asked". Its "yes" then waits for the network operator, whose copy names
-// that acquirer in Institution. x may be nil.
+// WaitsForDecision reports whether this institution still has to decide on the link. x may be nil.
+//
+// A link is a proposal to blacklist the new number of a merchant that has changed its acquirer. The
+// new acquirer decides first, while State is "asked". If it answers "yes", the network operator
+// decides next. In the operator's copy of the link, Institution is set to the new acquirer.
 func (x *MerchantLink) WaitsForDecision() bool {
 	return x.GetState() == "asked" || x.GetState() == "yes" && x.GetInstitution() != ""
 }

@@ -6,8 +6,8 @@ import (
 )
 
 // partyKinds are the kinds of identifiers used to compare payers and payees, most reliable first.
-// Two payments are compared by the most reliable kind that both have. For example, if the phones
-// match, the cards are ignored. IP addresses and devices are left out, because they can change
+// Two payments are compared by the most reliable kind that both have. For example, if both have
+// a phone, cards are ignored. IP addresses and devices are left out, because they can change
 // during a payment.
 var partyKinds = []string{"merchant", "person", "phone", "wallet", "account", "card", "terminal", "store", "company", "email", "agent", "mini_program"}
 

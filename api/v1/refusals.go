@@ -6,8 +6,8 @@ const (
 	// MinKnownOutcomes is the number of refused payments whose outcome (fraud or legitimate) must be
 	// known before a fraud rate is computed.
 	MinKnownOutcomes = 20
-	// An institution hides a count of maxHiddenCount or less. Count.Few is the number of
-	// institutions that have hidden their count.
+	// maxHiddenCount is the largest count that an institution hides instead of reporting it.
+	// Count.Few is the number of institutions that hid their counts.
 	maxHiddenCount = 19
 )
 

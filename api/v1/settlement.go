@@ -7,7 +7,7 @@ type AnswerSettlement struct {
 	Settlement string `json:"settlement,omitempty"`
 	// SettlementUntil is left out if the settlement has no fixed end.
 	SettlementUntil string `json:"settlement_until,omitempty"`
-	// PayerWarning is a sentence about the merchant that a wallet can show.
+	// PayerWarning is a warning about the merchant. A wallet can show it to the payer.
 	PayerWarning   string `json:"payer_warning,omitempty"`
 	PayerWarningZH string `json:"payer_warning_zh,omitempty"`
 }

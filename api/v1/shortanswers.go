@@ -1,6 +1,6 @@
 package apiv1
 
-// ShortAnswersHeader is the key of the gRPC metadata with which a caller of CheckStream asks for
+// ShortAnswersHeader is the gRPC metadata key that a CheckStream caller sets to request
 // short answers. Its value does not matter. A short answer omits root and rules_hash if they are
 // unchanged since the last full answer on the stream. Older nodes ignore the header.
 const ShortAnswersHeader = "risknet-short-answers"
@@ -11,8 +11,8 @@ type AnswerRestorer struct {
 	root, rulesHash []byte // of the last full answer
 }
 
-// Restore completes the answers of a message. It must be called for every message of the stream, in
-// order. The hashes are not copied, so several answers may refer to the same memory.
+// Restore fills in the omitted fields of each answer in m. Call it for every message of the stream,
+// in order. The hashes are not copied, so several answers may refer to the same memory.
 func (r *AnswerRestorer) Restore(m *CheckBatchResponse) {
 	for _, answer := range m.Checks {
 		switch {

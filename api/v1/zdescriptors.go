@@ -11,8 +11,8 @@ var (
 	File_v1_network_proto protoreflect.FileDescriptor
 )
 
-// Init functions run in file name order. This file's name starts with z so that the generated files
-// have set their descriptors by now.
+// Init functions run in file name order. This file's name starts with z so that this function runs
+// after the generated files have set their descriptors.
 func init() {
 	File_v1_check_proto, File_v1_common_proto, File_v1_network_proto = File_risknet_v1_check_proto, File_risknet_v1_common_proto, File_risknet_v1_network_proto
 }

@@ -28,12 +28,12 @@ import (
 
 func main() {
 	var opts options
-	flag.StringVar(&opts.url, "url", "", "the node, https://HOST:PORT")
+	flag.StringVar(&opts.url, "url", "", "URL of the node (https://HOST:PORT)")
 	flag.StringVar(&opts.ca, "ca", "", "CA certificate file")
-	flag.StringVar(&opts.cert, "cert", "", "own certificate file")
-	flag.StringVar(&opts.key, "key", "", "key file of the certificate")
-	flag.StringVar(&opts.logKey, "log-key", "", "note verifier key of the node")
-	flag.StringVar(&opts.since, "since", "", "checkpoint file that was saved before")
+	flag.StringVar(&opts.cert, "cert", "", "client certificate file")
+	flag.StringVar(&opts.key, "key", "", "private key file for the client certificate")
+	flag.StringVar(&opts.logKey, "log-key", "", "the node's public log key, in signed-note verifier format")
+	flag.StringVar(&opts.since, "since", "", "verify that the ledger extends the checkpoint saved in this file")
 	flag.StringVar(&opts.save, "save", "", "file to save the checkpoint in")
 	flag.Parse()
 	if err := run(opts, os.Stdout); err != nil {
@@ -71,7 +71,7 @@ func run(opts options, out io.Writer) error {
 			return fmt.Errorf("leaf %d: %w", index, err)
 		}
 	}
-	fmt.Fprintf(out, "%d leaves are in the tree of root %x\n", tree.N, tree.Hash[:])
+	fmt.Fprintf(out, "%d leaves are in the tree with root %x\n", tree.N, tree.Hash[:])
 	if err := opts.verifyGrowth(tree, tiles, out); err != nil || opts.save == "" {
 		return err
 	}
@@ -97,9 +97,9 @@ func (opts *options) verifyGrowth(tree tlog.Tree, tiles tlog.HashReader, out io.
 		err = tlog.CheckTree(proof, tree.N, tree.Hash, old.N, old.Hash)
 	}
 	if err != nil {
-		return fmt.Errorf("the tree of %d leaves does not begin with the %d of %s: %w", tree.N, old.N, opts.since, err)
+		return fmt.Errorf("the tree of %d leaves does not begin with the %d leaves of checkpoint %s: %w", tree.N, old.N, opts.since, err)
 	}
-	fmt.Fprintf(out, "they begin with the %d leaves of %s\n", old.N, opts.since)
+	fmt.Fprintf(out, "these leaves begin with the %d leaves of checkpoint %s\n", old.N, opts.since)
 	return nil
 }
 
@@ -120,7 +120,7 @@ func openCheckpoint(signed []byte, key string) (tlog.Tree, error) {
 		return tlog.Tree{}, fmt.Errorf("checkpoint: %w", err)
 	}
 	if origin != verifier.Name() {
-		return tlog.Tree{}, fmt.Errorf("checkpoint is of log %q, the key of %q", origin, verifier.Name())
+		return tlog.Tree{}, fmt.Errorf("the checkpoint is for log %q, but the key is for log %q", origin, verifier.Name())
 	}
 	tree.Hash, err = tlog.ParseHash(root)
 	return tree, err
@@ -217,7 +217,7 @@ func splitBundle(data []byte, width int) ([][]byte, error) {
 	entries := make([][]byte, width)
 	for i := range entries {
 		if len(data) < 2 || len(data)-2 < int(binary.BigEndian.Uint16(data)) {
-			return nil, errors.New("is cut off")
+			return nil, errors.New("the data is truncated")
 		}
 		n := 2 + int(binary.BigEndian.Uint16(data))
 		entries[i], data = data[2:n], data[n:]

@@ -53,7 +53,7 @@ func fillJournal(dir string, count int) (err error) {
 			for _, kind := range []risk.Kind{risk.KindDevice, risk.KindPhone, risk.KindMerchant} {
 				lookup := risk.TokenLookup{Kind: kind, Epoch: 1}
 				_, _ = rand.Read(lookup.Token[:]) // never fails
-				// note.Asked lists the lookups of all subjects. A subject's Asked counts its own lookups.
+				// note.Asked lists the lookups of all subjects. NoteSubject.Asked is a count.
 				note.Subjects, note.Asked = append(note.Subjects, store.NoteSubject{Kind: kind, Asked: 1}), append(note.Asked, lookup)
 			}
 			notes[i] = note

@@ -103,7 +103,7 @@ func (n *network) measure(ctx context.Context, addresses int, out io.Writer) err
 	if err := group.Wait(); err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(out, "the import took %.1f s; the data of the busy node was at most %.2f s old\n", time.Since(start).Seconds(), maxAge.Seconds())
+	_, err = fmt.Fprintf(out, "the import took %.1f s; the busy node's data was at most %.2f s old\n", time.Since(start).Seconds(), maxAge.Seconds())
 	return err
 }
 
