@@ -9,8 +9,8 @@ type limitedSource struct {
 	ensureMemory func(keys int) error // see [Config.Room]
 }
 
-// keysPerMemoryCheck is the number of keys between calls to ensureMemory. That many keys take less
-// than 2 MB.
+// keysPerMemoryCheck is the number of keys between calls to ensureMemory. A filter needs less than
+// 2 MB for that many keys.
 const keysPerMemoryCheck = 1 << 16
 
 func (c *Checker) limitMemory(source Source) Source {

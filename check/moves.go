@@ -14,12 +14,12 @@ type countedSubject struct {
 	role        risk.Role
 	kind        risk.Kind
 	hash        uint64
-	paymentHash uint64        // hash of payment and subject; 0 if it is not identified
-	place       entryPosition // place of the entry with this hash
+	paymentHash uint64        // hash of the payment and the subject; 0 if the payment cannot be identified
+	place       entryPosition // position of paymentHash in the payment table
 }
 
-// setVelocity sets the facts that this node has counted itself, for each subject whose facts the rules
-// read. If they read none, it returns at once.
+// setVelocity fills in the subjects' payment counters and usual amounts (the Moves facts). It skips
+// subjects for which no rule reads these facts.
 func (w *workspace) setVelocity(q *Query) {
 	wants := w.wants()
 	if wants == nil {
@@ -55,12 +55,12 @@ func (w *workspace) setVelocity(q *Query) {
 	}
 }
 
-// restoringNote is in answers while the saved counts are loaded after a start.
-var restoringNote = Note{Subject: noSubject, Text: "this node has just started and is still loading its counts of payments, so rules may see too few",
+// restoringNote is added to answers while the saved counters are being loaded at startup.
+var restoringNote = Note{Subject: noSubject, Text: "this node has just started and is still loading its payment counters, so rules may see too few payments",
 	TextZH: "本节点刚刚启动，仍在读取已记住的交易：按交易计数的规则可能偏低"}
 
-// findCounted lists the subjects whose payments are counted. It also starts to load the memory for
-// all their payments, so that the lookups do not wait one after the other.
+// findCountedSubjects collects the subjects whose payments are counted. It also prefetches their
+// entries in the payment table, so that the cache misses overlap.
 func (w *workspace) findCounted(q *Query, wants *rules.NeededFacts) {
 	payment := uint64(0)
 	if w.isPayment(&q.Payment) {
@@ -73,36 +73,36 @@ func (w *workspace) findCounted(q *Query, wants *rules.NeededFacts) {
 		if len(s.Asked) == 0 || !wants.Roles[s.Role] && !wants.Kinds[s.Kind] {
 			continue
 		}
-		one := countedSubject{subject: i, role: s.Role, kind: s.Kind, hash: hashKey(ownKey(s))}
+		counted := countedSubject{subject: i, role: s.Role, kind: s.Kind, hash: hashKey(ownKey(s))}
 		if payment != 0 {
-			one.paymentHash = max(1, mixHashes(payment, one.hash))
+			counted.paymentHash = max(1, mixHashes(payment, counted.hash))
 			if !w.payment.hasID {
-				one.paymentHash = withTime(one.paymentHash, cmp.Or(q.Payment.Time, w.now))
+				counted.paymentHash = withTime(counted.paymentHash, cmp.Or(q.Payment.Time, w.now))
 			}
-			w.prefetched ^= w.checker.config.Dynamics.payments.prefetch(one.paymentHash)
+			w.prefetched ^= w.checker.config.Dynamics.payments.prefetch(counted.paymentHash)
 		}
-		w.countedSubjects = append(w.countedSubjects, one)
+		w.countedSubjects = append(w.countedSubjects, counted)
 	}
 }
 
-// hashPayment returns a hash that identifies a payment, the same in every process. Queries with the
-// same transaction id, amount, currency and payee are about the same payment. Without an id, the
-// payer and the time take its place; see withTime. If the payer, the payee or the amount is
-// missing too, the result is 0, and each query counts as a payment.
+// hashPayment returns a hash that identifies a payment and is stable across processes. Queries with
+// the same transaction id, amount, currency and payee refer to the same payment. If there is no id,
+// the payer and the time are used instead; see withTime. If the payer, the payee or the amount is
+// also missing, the result is 0, and each query counts as a separate payment.
 func (w *workspace) hashPayment(p *risk.Payment) uint64 {
-	which := hashID(p.TransactionID)
-	if which == 0 {
-		which = w.partyHashes[risk.RolePayer]
-		if which == 0 || w.partyHashes[risk.RolePayee] == 0 || p.Amount == 0 {
+	idHash := hashID(p.TransactionID)
+	if idHash == 0 {
+		idHash = w.partyHashes[risk.RolePayer]
+		if idHash == 0 || w.partyHashes[risk.RolePayee] == 0 || p.Amount == 0 {
 			return 0
 		}
 	}
-	return max(1, mixHashes(mixHashes(which, w.partyHashes[risk.RolePayee]), mixHashes(uint64(w.payment.amount), uint64(w.payment.currency))))
+	return max(1, mixHashes(mixHashes(idHash, w.partyHashes[risk.RolePayee]), mixHashes(uint64(w.payment.amount), uint64(w.payment.currency))))
 }
 
-// isPayment reports whether a query is about a payment that is about to be made. If a request has no
-// phase, package serving sets the phase pre. So in this phase, a query may also be a lookup, or about
-// a customer.
+// isPayment reports whether a query concerns a pending payment. Package serving uses PhasePre for
+// requests that specify no phase, so a query in that phase may also be a plain lookup or a customer
+// screening.
 func (w *workspace) isPayment(p *risk.Payment) bool {
 	switch w.phase {
 	case risk.PhaseIn:
@@ -114,32 +114,32 @@ func (w *workspace) isPayment(p *risk.Payment) bool {
 	}
 }
 
-// minUsualAmounts is the number of payments from which the usual amounts are reliable.
+// minUsualAmounts is the number of payments needed before a subject's usual amounts are reliable.
 const minUsualAmounts = 10
 
-// mergeVelocity adds the facts about another subject of the same role or kind. Each count and amount is
-// the highest of any subject. So a payer who changes the card and keeps the phone is still a
-// frequent payer. The usual amounts are those of one subject. It is the one whose usual amounts
-// this payment exceeds most, among subjects with at least habitual payments. If there is none, it
-// is the one with the most payments.
-func mergeVelocity(all, one *rules.Velocity) {
-	for i := range one.Count {
-		all.Count[i] = max(all.Count[i], one.Count[i])
-		all.Amount[i] = max(all.Amount[i], one.Amount[i])
-		all.Parties[i] = max(all.Parties[i], one.Parties[i])
+// mergeVelocity merges one subject's facts into the combined facts for its role or kind. Each count
+// and amount is the maximum over the subjects, so a payer who switches cards but uses the same
+// phone still counts as a frequent payer. The usual amounts come from a single subject. Among the
+// subjects with at least minUsualAmounts payments, the one with the highest Excess is chosen. If no
+// subject qualifies, the one with the most payments is chosen.
+func mergeVelocity(merged, subject *rules.Velocity) {
+	for i := range subject.Count {
+		merged.Count[i] = max(merged.Count[i], subject.Count[i])
+		merged.Amount[i] = max(merged.Amount[i], subject.Amount[i])
+		merged.Parties[i] = max(merged.Parties[i], subject.Parties[i])
 	}
-	all.StolenCardSigns = max(all.StolenCardSigns, one.StolenCardSigns)
-	better := one.Payments > all.Payments
-	if all.Payments >= minUsualAmounts {
-		better = one.Payments >= minUsualAmounts && one.Excess > all.Excess
+	merged.StolenCardSigns = max(merged.StolenCardSigns, subject.StolenCardSigns)
+	useSubjectAmounts := subject.Payments > merged.Payments
+	if merged.Payments >= minUsualAmounts {
+		useSubjectAmounts = subject.Payments >= minUsualAmounts && subject.Excess > merged.Excess
 	}
-	if better {
-		all.Payments, all.Mean, all.Spread, all.Excess = one.Payments, one.Mean, one.Spread, one.Excess
+	if useSubjectAmounts {
+		merged.Payments, merged.Mean, merged.Spread, merged.Excess = subject.Payments, subject.Mean, subject.Spread, subject.Excess
 	}
 }
 
-// countPayment counts the payment for each subject once. It runs after the verdict, because a payment
-// that was stopped is not a usual amount.
+// countPayment counts the payment once for each subject. It runs after the verdict, because a
+// stopped payment must not affect the usual amounts.
 func (w *workspace) countPayment(q *Query) {
 	if w.wants() == nil || !w.isPayment(&q.Payment) {
 		return
@@ -157,8 +157,8 @@ func (w *workspace) countPayment(q *Query) {
 	}
 }
 
-// counterpartyHash returns the hash of a subject's counterparty; 0 for none. If the payer is named again
-// without a role, he is not his own counterparty.
+// counterpartyHash returns the hash of a subject's counterparty, or 0 if there is none. A payer who
+// also appears with RoleOther does not count as their own counterparty.
 func (w *workspace) counterpartyHash(s *countedSubject) uint64 {
 	party := w.partyHashes[oppositeRole(s.role)]
 	if s.role == risk.RoleOther && party == s.hash {
@@ -167,7 +167,7 @@ func (w *workspace) counterpartyHash(s *countedSubject) uint64 {
 	return party
 }
 
-// partyHash returns the hash of the subject in a role; 0 for none.
+// partyHash returns the hash of the subject that has the given role, or 0 if there is none.
 func partyHash(q *Query, role risk.Role) uint64 {
 	party := q.partyIndex(role)
 	if party < 0 {
@@ -176,8 +176,9 @@ func partyHash(q *Query, role risk.Role) uint64 {
 	return hashKey(ownKey(&q.Subjects[party]))
 }
 
-// partyIndex returns the index of the subject in a role; -1 for none. If there are several, it returns
-// the one with the lowest kind, so that the order of the subjects makes no difference.
+// partyIndex returns the index of the subject that has the given role, or -1 if there is none. If
+// there are several, it returns the one with the lowest kind, so that the order of the subjects
+// makes no difference.
 func (q *Query) partyIndex(role risk.Role) int {
 	party := -1
 	for i := range q.Subjects {
@@ -188,8 +189,7 @@ func (q *Query) partyIndex(role risk.Role) int {
 	return party
 }
 
-// wants returns the facts that rules read. It returns nil if no payments have to be read or
-// counted.
+// wants reports which facts the rules need. It returns nil if the payment counters are not in use.
 func (w *workspace) wants() *rules.NeededFacts {
 	if w.checker.config.Dynamics == nil || !w.programs.wants.Any {
 		return nil
@@ -199,6 +199,6 @@ func (w *workspace) wants() *rules.NeededFacts {
 
 // ownKey returns the key under which the payments of a subject are counted.
 func ownKey(s *Subject) Key {
-	own := risk.PrimaryToken(s.Kind, s.Asked)
-	return Key{own.Kind, own.Token}
+	primary := risk.PrimaryToken(s.Kind, s.Asked)
+	return Key{primary.Kind, primary.Token}
 }

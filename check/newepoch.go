@@ -22,7 +22,7 @@ func formerHash(s *Subject) uint64 {
 
 // copyToNewHash copies a subject's counters from its former hash to its new hash. It returns false
 // if there is nothing to copy, or if concurrent checks keep the slots locked. Counterparties are
-// not copied, because their hashes changed too, so each would be counted twice.
+// not copied, because their hashes have changed too. Copying them would count each one twice.
 func (d *VelocityCounters) copyToNewHash(former, hash uint64, now int64) bool {
 	set, src := d.slotsOf(former), (*slot)(nil)
 	for i := range set {
@@ -31,7 +31,7 @@ func (d *VelocityCounters) copyToNewHash(former, hash uint64, now int64) bool {
 		}
 	}
 	if src == nil {
-		// The table d.habits keeps the usual amounts of subjects that were evicted from the slots.
+		// The table d.habits stores the usual amounts of subjects that were evicted from the slots.
 		e, ok := d.habits.find(former, now)
 		if e.hash = hash; ok {
 			d.habits.put(e)

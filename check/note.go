@@ -2,8 +2,8 @@ package check
 
 import "github.com/risknet/risknet/risk"
 
-// Note is a warning about the query that is included in the answer. For example, part of the query
-// was unreadable or was ignored.
+// Note is a warning about the query that is included in the answer. For example, a note may report
+// that part of the query was unreadable or ignored.
 type Note struct {
 	Text, TextZH string // the field, the problem and the fix, in English and Chinese
 	Subject      int    // index in Query.Subjects, or -1
@@ -12,7 +12,7 @@ type Note struct {
 	Fails bool
 }
 
-// addNotes adds the query's notes to the answer. The receiver holds the working state of one check.
+// addNotes adds the query's notes to the answer.
 func (w *workspace) addNotes(q *Query) {
 	for i := range q.Notes {
 		w.addNote(&q.Notes[i])

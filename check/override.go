@@ -6,20 +6,20 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Override is an institution's own exception for one token, until it expires. Its advice replaces
-// the advice of the subject's listings, and rules do not see these listings. It has no such effect
-// if an authority's listing allows the advice deny. The advice can be stricter than the advice of
-// the listings, and it also counts if there are no listings.
+// Override is an institution's own temporary exception for one token. Its advice replaces the
+// advice from the subject's listings, and the listings are hidden from the rules. However, the
+// listings still apply if an authority's listing permits the deny advice. An override may be
+// stricter than the listings, and it also applies to an unlisted subject.
 type Override struct {
 	Kind    risk.Kind
 	Token   risk.Token
 	Advice  risk.Advice
-	Expires int64 // Unix milliseconds; each exception must end
+	Expires int64 // Unix milliseconds; required
 	Comment string
 }
 
-// SetOverrides replaces all exceptions. If two exceptions have the same key, the one with the
-// stricter advice counts.
+// SetOverrides replaces all exceptions. If two exceptions have the same key, the stricter one is
+// used.
 func (c *Checker) SetOverrides(list []Override) error {
 	changes := make([]ExceptionChange, len(list))
 	for i, o := range list {
@@ -27,9 +27,9 @@ func (c *Checker) SetOverrides(list []Override) error {
 		case !o.Kind.Valid():
 			return fmt.Errorf("overrides[%d].kind: %s is not known", i, o.Kind)
 		case !o.Advice.Valid():
-			return fmt.Errorf("overrides[%d].advice: %s is no advice; use one of allow … deny", i, o.Advice)
+			return fmt.Errorf("overrides[%d].advice: %s is not a valid advice; use a value from allow to deny", i, o.Advice)
 		case o.Expires <= 0:
-			return fmt.Errorf("overrides[%d].expires: is missing; an exception must end", i)
+			return fmt.Errorf("overrides[%d].expires: is missing; every exception needs an expiry time", i)
 		}
 		changes[i] = ExceptionChange{Tokens: []risk.Token{o.Token},
 			Exception: Exception{Kind: o.Kind, Advice: o.Advice, Expires: o.Expires, Comment: o.Comment, Keep: o.Expires}}
@@ -39,11 +39,11 @@ func (c *Checker) SetOverrides(list []Override) error {
 	return nil
 }
 
-// EmptyExceptions returns an empty set. Only this checker can use it, and the sets that are made from
-// it.
+// EmptyExceptions returns an empty set of exceptions. The set, and any set derived from it, may be
+// used only with this checker.
 func (c *Checker) EmptyExceptions() *Exceptions { return &Exceptions{hasher: c.hasher} }
 
-// noExceptions is the set for checks by other institutions.
+// noExceptions is the empty set, which is used for checks from other institutions.
 var noExceptions Exceptions
 
 // SetExceptions replaces the set of exceptions. It takes effect with the next check.

@@ -8,8 +8,8 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// PastListings re-evaluates the listings (blacklist entries) that applied to an earlier payment,
-// under any [risk.Policy]. It is not safe for concurrent use.
+// PastListings re-evaluates the listings that applied to an earlier payment, under any
+// [risk.Policy]. It is not safe for concurrent use.
 //
 // It reconstructs the past from the current records, by dropping listings that were reported later
 // and reviving listings that have ended since. It cannot reconstruct a listing that was revised or
@@ -29,8 +29,8 @@ type PastListings struct {
 // this node.
 func (c *Checker) NewPastListings() *PastListings { return &PastListings{checker: c} }
 
-// Read loads the listings for q as they were at paymentTime, in Unix milliseconds, when the ledger
-// had ledgerSize entries.
+// Read loads the listings for q as of paymentTime (Unix milliseconds). ledgerSize is the number of
+// ledger entries at that time.
 func (p *PastListings) Read(q *Query, paymentTime int64, ledgerSize uint64) error {
 	if err := q.validate(); err != nil {
 		return err
@@ -86,9 +86,9 @@ func listingsAt(list []risk.ListingDetail, paymentTime int64, ledgerSize uint64)
 	return list
 }
 
-// Weigh returns the verdict of the listings and the institution's exceptions under a policy,
-// without running rules. It also returns the listing facts that rules would read. Both results are
-// valid until the next call.
+// Weigh applies policy to the listings and the institution's exceptions, without running any rules.
+// It returns the verdict and the listing facts that rules would read. Both results are valid until
+// the next call.
 func (p *PastListings) Weigh(policy *risk.Policy) (*risk.Verdict, *rules.Facts) {
 	p.view.policy = policy
 	w := &p.work

@@ -21,15 +21,15 @@ type paymentTable struct {
 	entries []uint64
 	sets    uint64
 
-	// setsWithAdditions marks the sets with new entries, and changedSets marks the sets whose older entries
-	// changed. Both are nil if payments are not saved to disk.
+	// setsWithAdditions marks the sets that have new entries. changedSets marks the sets in which
+	// an existing entry was modified. Both are nil if payments are not saved to disk.
 	setsWithAdditions, changedSets dirtyBits
 }
 
-// From the top bit down, an entry holds a hash of payment and subject, the time at which the
-// payment was counted (see [tick]), and change flags. One flag is set if the amount was added to
-// the subject's amount statistics (its habit). Each counter window also has a flag, which is set if
-// the counterparty was new in that window. A zero entry is free.
+// From the top bit down, an entry holds a hash of the payment and the subject, the time at which
+// the payment was counted (see [tick]), and change flags. One flag is set if the amount was added
+// to the subject's amount statistics (its habit). Each counter window also has a flag, which is set
+// if the counterparty was new in that window. A zero entry is free.
 const (
 	changeBits    = 1 + rules.Windows
 	tickBits      = 18 // 22 days; after that, an old entry looks new again
@@ -56,8 +56,8 @@ func withTime(hash uint64, paymentTime int64) uint64 {
 	return hash&^timeMask | uint64(paymentTime/tick)<<timeShift&timeMask
 }
 
-// isNear reports whether an entry and a hash belong to the same payment, for a payment without a
-// transaction id. The two must be equal except for their times, which may differ by up to
+// isNear reports whether an entry and a hash refer to the same payment. It is used for payments
+// without a transaction id. The two must be equal except for their times, which may differ by up to
 // maxTimeDifference.
 func isNear(entry, hash uint64) bool {
 	stored := entry >> hashShift
@@ -69,7 +69,7 @@ func isNear(entry, hash uint64) bool {
 // multiples of it, so a time in ticks determines the bucket in every window.
 const tick = int64(time.Minute/time.Millisecond) / bucketsPerWindow
 
-// maxEntryAge is how long a repeated payment is recognised: one day, in ticks.
+// maxEntryAge is how long a counted payment is remembered: one day, in ticks.
 const maxEntryAge = 24 * int64(time.Hour/time.Millisecond) / tick
 
 func newPaymentTable(count int) paymentTable {
@@ -150,8 +150,8 @@ func (p *paymentTable) find(hash uint64, now int64, hasID bool) entryPosition {
 	return oldest
 }
 
-// add writes the entry for a payment that is about to be counted. place is the result of find. If
-// the returned isCounted is true, the payment was already counted.
+// add writes the entry for a payment that is about to be counted. place is the result of find. The
+// returned position has isCounted set if the payment was already counted.
 func (p *paymentTable) add(place entryPosition, hash uint64, now int64) entryPosition {
 	entry := newPaymentEntry(hash, now)
 	for range maxAttempts {

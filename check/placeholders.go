@@ -3,9 +3,9 @@ package check
 import "github.com/risknet/risknet/risk"
 
 // dropPlaceholderListings returns list unchanged unless the value is a placeholder that many people
-// share, such as the device id 0; see [Config.Nobody]. For a placeholder it keeps only the listings
-// (blacklist entries) made by the hub, the network's operator. Otherwise one careless report could
-// block every customer without a device id.
+// share, such as a device id of 0; see [Config.Nobody]. For a placeholder it keeps only the
+// listings reported by the hub, the network's operator. Otherwise one careless report could block
+// every customer without a device id.
 func (w *workspace) dropPlaceholderListings(q *Query, subject int, lookup *risk.TokenLookup, list []risk.ListingDetail) []risk.ListingDetail {
 	if w.checker.config.Nobody == nil { // no function to detect placeholders
 		return list

@@ -4,7 +4,7 @@ package check
 // may offer.
 type Products struct {
 	IDs   string // separated by spaces
-	InUse bool   // some acquirer has a permit for some product
+	InUse bool   // at least one acquirer has a product permit
 	Note  *Note  // set if IDs is empty because the query has an error
 }
 

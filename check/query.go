@@ -8,43 +8,44 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// Query is one check. Only one goroutine may use it at a time. It can be used again for the next
-// check, which saves allocations. The zero value with some subjects is ready to use.
+// Query is the input to one check. It is not safe for concurrent use. Reusing a Query for the next
+// check saves allocations. Only Subjects needs to be set.
 type Query struct {
 	Payment  risk.Payment
 	Subjects []Subject
-	MaxAge   time.Duration // counts if it is less than Config.MaxAge; zero for none
+	MaxAge   time.Duration // data age limit; ignored if zero or above Config.MaxAge
 	Notes    []Note        // remarks about the query, for the answer
-	Origin   any           // the caller's own data, for Config.Nobody and others
-	// Foreign is set if another institution asks, and gets the data that this institution needs.
-	// The exceptions of this node do not count then.
+	Origin   any           // caller-defined data for callbacks such as Config.Nobody
+	// Foreign is non-nil if the query comes from another institution. The check fills it with extra
+	// data for that institution, and ignores this node's exceptions.
 	Foreign *ForeignDetails
-	// Institution is the caller's institution. Only its own identity checks count.
+	// Institution is the caller's institution. Identity checks by other institutions are ignored.
 	Institution string
-	// Now is the current time, if the caller has just read the clock. Many checks can share one
-	// reading. If Now is zero, the check calls Config.Now.
+	// Now optionally supplies the current time, so that many checks can share one clock reading. If
+	// Now is zero, the check calls Config.Now.
 	Now time.Time
 
 	work *workspace
 }
 
-// Subject is one party or thing in a payment.
+// Subject is an identifier that appears in a payment, such as a card or a device.
 type Subject struct {
 	Kind risk.Kind
 	Role risk.Role
-	// Asked has all tokens under which the subject could be listed: for each open epoch, and for
-	// each prefix or parent domain in use. They include the domain of an e-mail address or a URL.
+	// Asked holds all tokens under which the subject could be listed. There is one for each open
+	// epoch and for each IP prefix or parent domain in use. For an e-mail address or a URL, Asked
+	// also includes the tokens of its domain.
 	Asked []risk.TokenLookup
 }
 
 func (q *Query) validate() error {
 	if n := len(q.Subjects); n > risk.MaxSubjects {
-		return badQuery("subjects", "%d are named; at most %d are allowed in one check", n, risk.MaxSubjects)
+		return badQuery("subjects", "%d subjects were specified; at most %d are allowed in one check", n, risk.MaxSubjects)
 	}
-	asked := 0
+	tokenCount := 0
 	for i := range q.Subjects {
 		s := &q.Subjects[i]
-		asked += len(s.Asked)
+		tokenCount += len(s.Asked)
 		switch {
 		case !s.Kind.Valid():
 			return badQuery(fmt.Sprintf("subjects[%d].kind", i), "%s is not known", s.Kind)
@@ -57,11 +58,11 @@ func (q *Query) validate() error {
 			}
 		}
 	}
-	if asked > risk.MaxTokenLookups {
-		return badQuery("subjects", "they ask for %d tokens; at most %d are allowed in one check: name fewer subjects", asked, risk.MaxTokenLookups)
+	if tokenCount > risk.MaxTokenLookups {
+		return badQuery("subjects", "the subjects need %d tokens, but at most %d are allowed in one check; specify fewer subjects", tokenCount, risk.MaxTokenLookups)
 	}
 	if q.MaxAge < 0 {
-		return badQuery("max_age", "is %v; give a positive duration", q.MaxAge)
+		return badQuery("max_age", "%v is negative; use a positive duration", q.MaxAge)
 	}
 	return nil
 }
@@ -70,7 +71,7 @@ func badQuery(field, format string, args ...any) error {
 	return &QueryError{Field: field, Text: fmt.Sprintf(format, args...)}
 }
 
-// cachedAge is the last age of the data that was computed, with its inputs.
+// cachedAge caches the most recently computed data age, along with the inputs to that computation.
 type cachedAge struct {
 	now        time.Time
 	completeAt *time.Time
@@ -81,15 +82,15 @@ type cachedAge struct {
 type workspace struct {
 	checker    *Checker
 	view       *View
-	exceptions *Exceptions // exceptions that count for the caller
+	exceptions *Exceptions // exceptions that apply to the caller
 	verdict    *risk.Verdict
-	subjects   []Subject // of the query
+	subjects   []Subject // from the query
 	now        int64
 	phase      risk.Phase
 	age        cachedAge
 
 	fingerprints []uint64 // fingerprints of the tokens, in the order of the query
-	prefetched   uint64   // so that the compiler does not remove [filter.prefetch]
+	prefetched   uint64   // keeps the compiler from optimizing away [filter.prefetch]
 
 	facts           rules.Facts
 	filledFacts     rules.FilledSubjects // the parts of facts that are set
@@ -105,26 +106,27 @@ type workspace struct {
 	partyHashes     [risk.Roles]uint64 // hashes of payer and payee; see partyHash
 	countedSubjects []countedSubject
 
-	programs       *period        // the programs of this check, also for Explain
-	brakedDecision rules.Decision // of programs.brakeFallback
-	otherDecision  rules.Decision // of a program that does not change the verdict
+	programs       *period        // the compiled rules for this check; also used by Explain
+	brakedDecision rules.Decision // result of programs.brakeFallback
+	otherDecision  rules.Decision // result of a program that does not affect the verdict
 	beforeRules    risk.Advice    // the verdict's advice before the rules ran
-	missedRule     *rules.Rule    // a rule that might match if the words were known
+	missedRule     *rules.Rule    // a rule that an unknown field value may have kept from matching
 	firstDay       FirstDayPayment
 
-	lookups uint64 // not in the shared counter yet
+	lookups uint64 // lookups not yet added to the shared counter
 	asked   uint64 // tokens that were looked up in this check
 
 	isRecheck bool // the payment was answered before; see [Checker.CheckAgain]
 }
 
-// subjectListing is a listing in force of one subject.
+// subjectListing pairs a listing that is in force with the index of its subject.
 type subjectListing struct {
 	*risk.ListingDetail
 	subject int
 }
 
-// lookupBatch is the number of lookups that a query counts before it adds them to the shared counter.
+// lookupBatch is the number of lookups that a workspace accumulates before updating the shared
+// counter.
 const lookupBatch = 1024
 
 func (w *workspace) countLookups() {
@@ -135,42 +137,44 @@ func (w *workspace) countLookups() {
 	}
 }
 
-// tally has the reporters of the listings of some subjects, so that each reporter counts once.
+// tally tracks the distinct reporters for a group of subjects, so that each reporter is counted
+// once.
 type tally struct {
 	reporters []risk.ID
-	victim    bool // a victim is listed under a risk type that is not a victim's
+	victim    bool // a victim's listing has a code for which risk.IsVictimType is false
 }
 
-func (t *tally) addSuspect(about *rules.SubjectFacts, s *risk.ListingDetail) {
-	it := &s.Listing.Item
-	about.Suspect = true
-	about.Black = about.Black || it.List == risk.ListBlack
-	about.Hint = about.Hint || it.List == risk.ListHint
-	about.Watch = about.Watch || it.List == risk.ListWatch
-	if level := uint8(it.Level); about.Level == 0 || level != 0 && level < about.Level {
-		about.Level = level // 1 is the gravest
+func (t *tally) addSuspect(facts *rules.SubjectFacts, detail *risk.ListingDetail) {
+	item := &detail.Listing.Item
+	facts.Suspect = true
+	facts.Black = facts.Black || item.List == risk.ListBlack
+	facts.Hint = facts.Hint || item.List == risk.ListHint
+	facts.Watch = facts.Watch || item.List == risk.ListWatch
+	if level := uint8(item.Level); facts.Level == 0 || level != 0 && level < facts.Level {
+		facts.Level = level // level 1 is the most severe
 	}
-	if len(about.Codes) < rules.MaxCodes && !contains(about.Codes, it.Code) {
-		about.Codes = append(about.Codes, it.Code)
+	if len(facts.Codes) < rules.MaxCodes && !contains(facts.Codes, item.Code) {
+		facts.Codes = append(facts.Codes, item.Code)
 	}
-	if reporter := s.Report().Listing.Reporter; !contains(t.reporters, reporter) {
+	if reporter := detail.Report().Listing.Reporter; !contains(t.reporters, reporter) {
 		t.reporters = append(t.reporters, reporter)
-		about.Reporters++
+		facts.Reporters++
 	}
 }
 
 func (t *tally) reset() { t.reporters, t.victim = t.reporters[:0], false }
 
-func contains[T comparable](list []T, one T) bool {
+func contains[T comparable](list []T, value T) bool {
 	for i := range list {
-		if list[i] == one {
+		if list[i] == value {
 			return true
 		}
 	}
 	return false
 }
 
-// resetTallies resets the tallies. Few checks use them, so few pay for this.
+// resetTallies resets the tallies. It returns early if they were not used, which is the common
+// case.
 func (w *workspace) resetTallies() {
 	if !w.hasTallies {
 		return
@@ -185,6 +189,6 @@ func (w *workspace) resetTallies() {
 	}
 }
 
-// Facts returns the facts that rules have read in the last check of a query. They are valid until
-// the next one, and must not be changed.
+// Facts returns the facts that were passed to the rules in the last check of q. They are valid
+// until the next check, and must not be modified.
 func (q *Query) Facts() *rules.Facts { return &q.work.facts }

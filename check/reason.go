@@ -9,28 +9,29 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// noSubject is the subject of a reason that is about no subject.
+// noSubject is the subject index for a reason that concerns no particular subject.
 const noSubject = -1
 
-// listingReason returns the reason for a listing. advice is the part of the listing in this
-// verdict. It is allow if the listing is for another phase, or if an exception replaces it.
-func listingReason(f subjectListing, role risk.Role, advice risk.Advice, state risk.ListingState) risk.Reason {
-	l, b := &f.Listing, &f.Body
+// listingReason returns the reason for a listing. advice is the listing's contribution to the
+// verdict. That is allow if the listing applies to another phase or is overridden by an exception.
+func listingReason(found subjectListing, role risk.Role, advice risk.Advice, state risk.ListingState) risk.Reason {
+	listing, body := &found.Listing, &found.Body
 	r := risk.Reason{
-		Listing: l.ID, Code: l.Item.Code, Level: l.Item.Level, Advice: advice,
-		Text: b.Note, TextZH: b.NoteZH, Subject: f.subject,
-		List: l.Item.List, Part: b.Part, Reporter: l.Reporter,
-		ReportedAt: l.ReportedAt, Expires: l.Item.Expiry, State: state, Taken: l.Taken,
-		Kind: l.Item.Kind, Role: role, Case: l.Case,
+		Listing: listing.ID, Code: listing.Item.Code, Level: listing.Item.Level, Advice: advice,
+		Text: body.Note, TextZH: body.NoteZH, Subject: found.subject,
+		List: listing.Item.List, Part: body.Part, Reporter: listing.Reporter,
+		ReportedAt: listing.ReportedAt, Expires: listing.Item.Expiry, State: state, Taken: listing.Taken,
+		Kind: listing.Item.Kind, Role: role, Case: listing.Case,
 	}
 	if r.Text == "" {
-		r.Text = fmt.Sprintf("%s is on the %s list, level %d, code %02d", l.Item.Kind, r.List, r.Level, r.Code)
+		r.Text = fmt.Sprintf("%s is on the %s list, level %d, code %02d", listing.Item.Kind, r.List, r.Level, r.Code)
 	}
 	if r.TextZH == "" {
 		r.TextZH = fmt.Sprintf("%s，风险等级%d，类型%02d", listZH[min(int(r.List), len(listZH)-1)], r.Level, r.Code)
 	}
-	if b.Exit != (risk.AppealInstructions{}) {
-		r.Exit = &b.Exit
+	// Exit holds the appeal instructions.
+	if body.Exit != (risk.AppealInstructions{}) {
+		r.Exit = &body.Exit
 	}
 	return r
 }
@@ -69,26 +70,26 @@ func damageReason(kind risk.Kind, subject int, advice risk.Advice) risk.Reason {
 }
 
 func staleReason(age, limit time.Duration, advice risk.Advice) risk.Reason {
-	text := fmt.Sprintf("this node last had all data %v ago; the limit is %v", age.Round(time.Millisecond), limit)
+	text := fmt.Sprintf("this node's data was last up to date %v ago; the limit is %v", age.Round(time.Millisecond), limit)
 	if age == math.MaxInt64 {
-		text = fmt.Sprintf("this node does not know yet whether it has all data; the limit is %v", limit)
+		text = fmt.Sprintf("this node does not know yet whether its data is up to date; the age limit is %v", limit)
 	}
 	return risk.Reason{Rule: risk.ReasonStale, Advice: advice, Subject: noSubject,
 		Text: text, TextZH: "本节点数据已超过允许的时效"}
 }
 
-func ruleReason(r *rules.Rule, given risk.Advice) risk.Reason {
-	return risk.Reason{Rule: r.ID, Code: r.Code, Advice: given, Text: r.ReasonEN, TextZH: r.ReasonZH, Subject: noSubject}
+func ruleReason(r *rules.Rule, advice risk.Advice) risk.Reason {
+	return risk.Reason{Rule: r.ID, Code: r.Code, Advice: advice, Text: r.ReasonEN, TextZH: r.ReasonZH, Subject: noSubject}
 }
 
 func failedReason(r *rules.Rule, advice risk.Advice) risk.Reason {
 	return risk.Reason{Rule: risk.ReasonError, Code: r.Code, Advice: advice, Subject: noSubject,
-		Text:   fmt.Sprintf("rule %q failed, so the rule set's advice for errors applies", r.ID),
+		Text:   fmt.Sprintf("rule %q failed, so the rule set's on_error advice applies", r.ID),
 		TextZH: fmt.Sprintf("规则 %q 运行失败，按规则集声明的措施处理", r.ID)}
 }
 
 func noProgramReason(version uint32, advice risk.Advice) risk.Reason {
 	return risk.Reason{Rule: risk.ReasonError, Advice: advice, Subject: noSubject,
-		Text:   fmt.Sprintf("rule set %d does not compile on this node, and no older one can run", version),
+		Text:   fmt.Sprintf("rule set %d does not compile on this node, and no older rule set is available", version),
 		TextZH: fmt.Sprintf("规则集 %d 无法在本节点编译，且没有可用的旧版本", version)}
 }

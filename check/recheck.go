@@ -6,9 +6,9 @@ import (
 )
 
 // CheckAgain re-checks an earlier payment against the current listings, exceptions and rules. The
-// payment counters and usual amounts are taken from original, the facts of the first check. The
-// payment is not counted again. CheckAgain ignores whether the payer's identity was verified, so it
-// may advise step_up (verify the payer) where Check would advise allow.
+// payment counters and usual amounts are copied from original, which holds the first check's facts.
+// The payment is not counted again. CheckAgain ignores whether the payer's identity was verified,
+// so it may advise step_up (verify the payer) where Check would advise allow.
 func (c *Checker) CheckAgain(q *Query, original *rules.Facts, v *risk.Verdict) error {
 	if err := c.lookupSubjects(q, v); err != nil {
 		return err
@@ -16,7 +16,7 @@ func (c *Checker) CheckAgain(q *Query, original *rules.Facts, v *risk.Verdict) e
 	w := q.work
 	w.countLookups()
 	w.copyVelocity(original)
-	w.isRecheck = true // so that unknown values are not counted twice
+	w.isRecheck = true // so that the metrics do not count unknown field values twice
 	w.runRules()
 	w.isRecheck = false
 	if v.Advice > risk.Observe {

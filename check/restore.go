@@ -33,8 +33,9 @@ type Restorer struct {
 // can come from the network's shared clock, which may be up to 5 minutes ahead.
 const maxClockLead = 5 * int64(time.Minute/time.Millisecond)
 
-// Restore starts loading saved portions. now is in Unix milliseconds. Until [Restorer.Done] is
-// called, answers that depend on counters include a warning that payments may be missing.
+// Restore returns a Restorer for loading saved portions. The time now is in Unix milliseconds.
+// Until [Restorer.Done] is called, answers that depend on counters include a warning that payments
+// may be missing.
 func (d *VelocityCounters) Restore(now int64) *Restorer {
 	d.isRestoring.Store(true)
 	return &Restorer{d: d, now: now, restored: make([]uint32, len(d.slots))}
@@ -47,7 +48,7 @@ func (r *Restorer) Done() { r.d.isRestoring.Store(false) }
 // Add loads the records before the damage and returns an error.
 //
 // Portions must be added newest first, because only the first record of each subject is used. Add
-// the portions for which [IsPaymentsPortion] is true before the others. Otherwise a payment that is
+// the payment portions (see [IsPaymentsPortion]) before all others. Otherwise a payment that is
 // checked again during the restore may be counted twice.
 func (r *Restorer) Add(portion []byte, savedAt int64) error {
 	reader := &portionReader{data: portion}
@@ -87,8 +88,8 @@ func (r *Restorer) restoreSubject(subject *savedSubject) {
 	if r.now-subject.last > IdleMillis {
 		return
 	}
-	// A habit is the statistics of a subject's usual amounts. Its signs count recent payments that suggest
-	// a stolen card.
+	// A habit summarizes a subject's usual amounts. Signs are recent payments that suggest a stolen
+	// card.
 	if e, ok := r.d.habits.take(subject.hash, r.now); ok { // a newer habit was already restored
 		last := max(subject.last, e.last())
 		subject.last, subject.currency, subject.habit, subject.signs = last, e.currency(), e.habit(), e.signs().moveTo(e.last(), last)
@@ -122,7 +123,7 @@ func (r *Restorer) restoreSubject(subject *savedSubject) {
 }
 
 // lockSlot locks the subject's slot, or a slot for a new subject. It retries until it succeeds,
-// because giving up would lose a month of data.
+// because giving up would lose up to a month of the subject's history.
 func (r *Restorer) lockSlot(hash uint64) (index uint64, sequence uint32) {
 	r.d.GrowHabits()
 	for {
@@ -220,7 +221,7 @@ func (p *paymentTable) restoreEntry(set []uint64, entry uint64, now int64) bool 
 		for i := range set {
 			existing := atomic.LoadUint64(&set[i])
 			if existing != 0 && existing>>hashShift == entry>>hashShift {
-				return false // from a newer portion, or counted since the start
+				return false // already restored from a newer portion, or counted since startup
 			}
 			existingAge := entryAge(existing, now)
 			if existing == 0 {

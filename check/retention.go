@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// numSampledSets is the number of evenly spaced sets of slots that [VelocityCounters.Retention] samples.
+// numSampledSets is the number of slot sets that [VelocityCounters.Retention] samples, at even
+// intervals.
 const numSampledSets = 1024
 
 // VelocityRetention returns [VelocityCounters.Retention] for the current time, or zero if the checker has no VelocityCounters.

@@ -2,8 +2,8 @@ package check
 
 import "slices"
 
-// RuleOff is a rule that the network has temporarily turned off. Checks skip the rule until the
-// time Until.
+// RuleOff is a rule that the network has temporarily turned off. Until is the time at which checks
+// resume running the rule.
 type RuleOff struct {
 	Rule  string
 	Until int64 // Unix milliseconds

@@ -11,11 +11,10 @@ import (
 // gets the money. This file computes the settlement advice. Most of its functions are methods of
 // workspace, which holds the intermediate results of one check.
 
-// payeeListings collects data about the payee's listings (blacklist entries) while the subjects are
-// looked up. The settlement advice is computed from it afterwards.
+// payeeListings collects data about the payee's listings while the subjects are looked up. The
+// settlement advice is computed from it afterwards.
 type payeeListings struct {
-	// listedIdentifiers is the set of the payee's identifiers for which the rules get the fact
-	// "listed".
+	// listedIdentifiers holds the payee identifiers that the rules see as listed.
 	listedIdentifiers rules.Party
 	// delayStarters are the listings that have started a settlement delay. Listings that have ended
 	// since then are included.
@@ -25,8 +24,8 @@ type payeeListings struct {
 	prepaymentListings []*risk.ListingDetail // scratch buffer for weighPrepayments
 }
 
-// unconfirmedReport is a credible report that money paid to a merchant in advance is at risk. No
-// independent report has confirmed it yet.
+// unconfirmedReport is a credible report that prepayments to a merchant are at risk. No independent
+// report has confirmed it yet.
 type unconfirmedReport struct {
 	listing *risk.Listing
 	weight  int // index in Verdict.Weights
@@ -45,8 +44,8 @@ func (w *workspace) resetPayee() {
 
 func (s *Subject) isOnPayeesSide() bool { return risk.IsOnPayeesSide(s.Kind, s.Role) }
 
-// addDelayStarts records the listings of a token that have started a settlement delay. It ignores
-// their state and the purposes for which they are shared, because the reporter can change both.
+// addDelayStarts records which of a token's listings have started a settlement delay. It ignores
+// each listing's state and permitted purposes, because the reporter can change both.
 func (w *workspace) addDelayStarts(s *Subject, list []risk.ListingDetail) {
 	for i := range list {
 		if list[i].Listing.DelayFrom != 0 && s.isOnPayeesSide() {
@@ -55,9 +54,9 @@ func (w *workspace) addDelayStarts(s *Subject, list []risk.ListingDetail) {
 	}
 }
 
-// weighPrepayments evaluates the current subject's listings that warn of a risk to money paid in
-// advance. They are evaluated apart from the other listings, because a report about something else
-// does not confirm them. The subject must be the last entry in Verdict.Weights. maxAdvice is the
+// weighPrepayments evaluates the current subject's listings that warn of a risk to prepayments.
+// They are evaluated separately from the other listings, because a report about something else does
+// not confirm them. The subject must be the last entry in Verdict.Weights. maxAdvice is the
 // strictest advice that its listings may cause.
 func (w *workspace) weighPrepayments(maxAdvice risk.Advice) {
 	list := w.payee.prepaymentListings[:0]
@@ -148,11 +147,10 @@ func (w *workspace) firedReason(d *rules.Decision, i int) risk.Reason {
 	return r
 }
 
-// Settlement returns the settlement advice that the listings of one token cause for a merchant, and
-// the time until which it applies. It considers only delays that protect money paid in advance, and
-// returns zeros if there is none in any phase of a payment. Like [View.StrictestAdvice], it
-// considers neither rules nor exceptions. The slice listings must contain every listing of the
-// token.
+// Settlement returns the settlement advice for a merchant, based on the listings of one token, and
+// the time at which that advice ends. It considers only delays that protect prepayments. It returns
+// zeros if no such delay applies in any payment phase. Like [View.StrictestAdvice], it considers
+// neither rules nor exceptions. The slice listings must contain every listing of the token.
 func (v *View) Settlement(kind risk.Kind, token risk.Token, listings []risk.ListingDetail, now int64) (advice risk.Advice, until int64) {
 	index := slices.IndexFunc(listings, func(s risk.ListingDetail) bool { return risk.EndangersPrepayments(s.Listing.Item.Code) })
 	if index < 0 {

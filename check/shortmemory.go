@@ -73,11 +73,11 @@ func (m *MemoryShortage) note() *Note {
 	}
 	needed, remembered := formatDuration(m.Needed), formatDuration(m.Remembered)
 	return &Note{Subject: noSubject,
-		Text:   fmt.Sprintf("this node forgets a subject about %s after its last payment, because its memory is full, and a rule looks back %s; so rules may see too few payments", remembered, needed),
+		Text:   fmt.Sprintf("this node's memory is full, so it forgets a subject about %s after the subject's last payment; a rule looks back %s and may see too few payments", remembered, needed),
 		TextZH: fmt.Sprintf("本节点内存已满，主体在最后一笔交易约 %s 后即被遗忘，而规则需回看 %s：按交易计数的规则可能偏低", remembered, needed)}
 }
 
-// formatDuration formats d in its largest useful unit, such as 30d, 5h, 12m or 40s.
+// formatDuration formats d in a single unit, such as 30d, 5h, 12m or 40s.
 func formatDuration(d time.Duration) string {
 	for _, unit := range []struct {
 		length time.Duration
@@ -90,7 +90,7 @@ func formatDuration(d time.Duration) string {
 	return fmt.Sprintf("%ds", d/time.Second)
 }
 
-// String formats the remembered and the needed duration.
+// String returns the actual and required retention, such as "5h instead of 30d".
 func (m *MemoryShortage) String() string {
 	return fmt.Sprintf("%s instead of %s", formatDuration(m.Remembered), formatDuration(m.Needed))
 }
@@ -126,8 +126,8 @@ func (d *VelocityCounters) usualAmountRetention(now time.Time) time.Duration {
 	sampled := 0
 	for setIndex := 0; setIndex < len(table.sets); setIndex += max(1, len(table.sets)/numSampledSets) {
 		sampled++
-		if victim, full := table.sets[setIndex].lowest(now.UnixMilli()); full {
-			ages = append(ages, now.UnixMilli()-victim.last())
+		if nextEvicted, full := table.sets[setIndex].lowest(now.UnixMilli()); full {
+			ages = append(ages, now.UnixMilli()-nextEvicted.last())
 		}
 	}
 	if len(table.sets) < d.habits.limit || len(ages)*100 < sampled*minFullPercent {

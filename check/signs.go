@@ -13,10 +13,11 @@ import (
 // signs records a payer's recent suspicious payments. Each such payment is a "sign" (an indication)
 // that the card was stolen; see [blame.SuggestsStolenCard].
 //
-// The value consists of two bitmaps of signBitmapBits bits. The lower bitmap records the first sign of each day,
-// and the upper bitmap records the second. Bit 0 is the UTC day of the payer's last payment, bit 1 the day
-// before, and so on. Further signs on the same day are dropped, so that the value fits into a
-// [habitEntry]. That compact record is all that remains of a payer after its eviction from the counters.
+// The value consists of two bitmaps, each signBitmapBits wide. The lower bitmap records the first
+// sign of each day, and the upper bitmap records the second. Bit 0 is the UTC day of the payer's
+// last payment, bit 1 the day before, and so on. Further signs on the same day are dropped, so that
+// the value fits into a [habitEntry]. That compact record is all that remains of a payer after its
+// eviction from the counters.
 type signs uint32
 
 const (
@@ -52,7 +53,7 @@ func (s signs) set(last, paidAt int64, isSign bool) signs {
 	return s &^ firstBit
 }
 
-// setFacts stores the number of signs as of now in facts.
+// setFacts sets facts.StolenCardSigns to the number of signs at time now.
 func (s signs) setFacts(last, now int64, facts *rules.Velocity) {
 	facts.StolenCardSigns = int64(bits.OnesCount32(uint32(s.moveTo(last, now))))
 }
@@ -103,8 +104,8 @@ func findAmountRules(programs ...*rules.Program) (ids []string) {
 			continue
 		}
 		for _, r := range p.Rules() {
-			// A rule with the advice "limit" enforces a cap for a type of payment, which does not
-			// make the payer suspicious.
+			// A rule with the advice "limit" only enforces a cap on a type of payment. Exceeding
+			// the cap does not make the payer suspicious.
 			if r.Advice > risk.Observe && r.Advice != risk.Limit && blame.IsAmountRule(r.When) {
 				ids = append(ids, r.ID)
 			}

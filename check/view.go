@@ -7,26 +7,26 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// View is one state of the network, from which a node answers checks. It is immutable, so any
-// goroutine may keep it.
+// View is a snapshot of the network's state, from which a node answers checks. It is immutable, so
+// goroutines may share and retain it.
 type View struct {
 	Version uint64    // the Source's number for this state
-	Head    risk.Head // of the ledger
+	Head    risk.Head // the head of the ledger
 	Time    int64     // the network's time, in Unix milliseconds
 
 	RulesVersion   uint32         // the active rule set; 0 for none
-	Program        *rules.Program // of the newest rule set that compiles; nil for none
-	ProgramVersion uint32         // of Program; not RulesVersion if that does not compile
+	Program        *rules.Program // the newest rule set that compiles; nil if none
+	ProgramVersion uint32         // differs from RulesVersion if the active rule set does not compile
 
-	rules       *activeRules          // the rule sets that run
+	rules       *activeRules          // the rule sets in use
 	protocol    uint32                // the protocol in force
 	policy      *risk.Policy          // how reports are weighed
 	protections *risk.ProtectionIndex // the subjects under protection
 	source      Source                // nil until there is a state
-	generation  uint64                // number of replaced states; see Reset
-	step        uint64                // of the last batch or reset; see members
+	generation  uint64                // how often the state has been replaced; see Reset
+	step        uint64                // sequence number of the last batch or reset; see members
 	filter      filter
-	exceptions  *Exceptions   // the institution's own
+	exceptions  *Exceptions   // the institution's own exceptions
 	identities  *Exceptions   // identity checks of payers; see identity.go
 	next        chan struct{} // closed when a newer view is in place
 }
@@ -45,29 +45,29 @@ func (v *View) Exceptions() *Exceptions {
 // Load returns the newest view.
 func (c *Checker) Load() *View { return c.view.Load() }
 
-// IsUnlisted reports whether a token has no listings in a version. true is certain. false may also mean
-// that the newest view has another version.
+// IsUnlisted reports whether a token is known to have no listings in the given version. It always
+// returns false if that is not the version of the newest view.
 func (c *Checker) IsUnlisted(version uint64, k Key) bool {
 	v := c.Load()
 	if v.Version != version || v.source == nil {
 		return false
 	}
-	known, _ := v.filter.lookup(c.hasher.fingerprint(k), k)
-	return known != hit
+	result, _ := v.filter.lookup(c.hasher.fingerprint(k), k)
+	return result != hit
 }
 
-// ListingChecksum returns the sum over a token's listings in a version. It returns false if the sum is not
-// known.
+// ListingChecksum returns the checksum of a token's listings in the given version. It returns false
+// if the checksum is unknown.
 func (c *Checker) ListingChecksum(version uint64, k Key) (ListingChecksum, bool) {
 	v := c.Load()
 	if v.Version != version || v.source == nil {
 		return 0, false
 	}
-	known, sum := v.filter.lookup(c.hasher.fingerprint(k), k)
-	return sum, known == hit && sum != 0
+	result, sum := v.filter.lookup(c.hasher.fingerprint(k), k)
+	return sum, result == hit && sum != 0
 }
 
-// Wait waits until a view has at least size leaves, and returns it.
+// Wait blocks until the ledger has at least size leaves, and returns the view at that point.
 func (c *Checker) Wait(ctx context.Context, size uint64) (*View, error) {
 	for {
 		v := c.Load()
@@ -82,9 +82,9 @@ func (c *Checker) Wait(ctx context.Context, size uint64) (*View, error) {
 	}
 }
 
-// change replaces the newest view. edit gets a copy to change. If another goroutine replaces the
-// view meanwhile, edit is called again. If edit returns false, the view stays, and change returns
-// false.
+// change calls edit on a copy of the newest view and publishes the copy. If another goroutine
+// publishes a view first, change starts over. If edit returns false, change publishes nothing and
+// returns false.
 func (c *Checker) change(edit func(next *View) bool) bool {
 	for {
 		old := c.view.Load()

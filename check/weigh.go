@@ -7,38 +7,38 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// addMatching adds the listings that apply to a token: they have its kind and scope, and their data
-// may be used for the purpose of the check. The listings in force are added to w.inForce. All
-// listings are added to w.matching, because ended ones still show when a case (the listings of one
-// report) began. Listings that were already found by another token of the subject are left out.
-func (w *workspace) addMatching(asked *risk.TokenLookup, list []risk.ListingDetail, purpose risk.Purpose, subject, first int) {
+// addMatching collects the listings that match the token's kind and scope and may be used for the
+// check's purpose. It adds all of them to w.matching, because even an ended listing shows when its
+// case began. It adds those in force to w.inForce as well. Listings already found through another
+// of the subject's tokens are skipped.
+func (w *workspace) addMatching(lookup *risk.TokenLookup, list []risk.ListingDetail, purpose risk.Purpose, subject, first int) {
 	for i := range list {
-		s := &list[i]
-		it := &s.Listing.Item
-		if it.Kind != asked.Kind || it.Scope != asked.Scope || s.Body.Purposes&purpose == 0 {
+		detail := &list[i]
+		item := &detail.Listing.Item
+		if item.Kind != lookup.Kind || item.Scope != lookup.Scope || detail.Body.Purposes&purpose == 0 {
 			continue
 		}
-		known := func(o *risk.ListingDetail) bool { return o.Listing.ID == s.Listing.ID }
-		if slices.ContainsFunc(w.matching, known) {
+		isSameListing := func(o *risk.ListingDetail) bool { return o.Listing.ID == detail.Listing.ID }
+		if slices.ContainsFunc(w.matching, isSameListing) {
 			continue
 		}
-		w.matching = append(w.matching, s)
-		if s.ActiveAt(w.now) {
-			w.inForce = append(w.inForce, subjectListing{s, subject})
+		w.matching = append(w.matching, detail)
+		if detail.ActiveAt(w.now) {
+			w.inForce = append(w.inForce, subjectListing{detail, subject})
 		}
 	}
 }
 
-// weighListings turns a subject's listings into reasons. It also turns them into facts for the rules,
-// unless an exception replaces them. If an authority's listing allows the advice deny, neither an
-// exception nor a protection weakens the listings.
-func (w *workspace) weighListings(s *Subject, first int, isReplaced bool) {
-	found := w.inForce[first:]
+// weighListings turns a subject's listings into reasons. It also turns them into facts for the
+// rules, unless an exception overrides the listings. If an authority's listing permits the deny
+// advice, exceptions and protections cannot weaken the result.
+func (w *workspace) weighListings(s *Subject, firstInForce int, isOverridden bool) {
+	found := w.inForce[firstInForce:]
 	if len(found) > 0 {
 		weight := w.view.policy.Weigh(w.now, w.matching)
-		hard := weight.Authority && weight.AtMost == risk.Deny
+		authorityMayDeny := weight.Authority && weight.AtMost == risk.Deny
 		isProtected := false
-		if p := w.findProtection(s); p != nil && !hard {
+		if p := w.findProtection(s); p != nil && !authorityMayDeny {
 			isProtected = true
 			weight.AtMost = min(weight.AtMost, risk.StepUp)
 			w.addReason(protectedReason(p, found[0].subject))
@@ -46,13 +46,13 @@ func (w *workspace) weighListings(s *Subject, first int, isReplaced bool) {
 		w.verdict.Listed = true
 		if slices.ContainsFunc(found, func(f subjectListing) bool { return f.Body.Part != risk.CaseRoleVictim }) {
 			w.verdict.Weights = append(w.verdict.Weights, risk.SubjectWeight{Subject: found[0].subject, Weight: weight})
-			if s.isOnPayeesSide() && !isProtected && (!isReplaced || hard) {
+			if s.isOnPayeesSide() && !isProtected && (!isOverridden || authorityMayDeny) {
 				w.weighPrepayments(weight.AtMost)
 			}
 		}
 		for _, f := range found {
 			advice := risk.Allow
-			if !isReplaced || hard {
+			if !isOverridden || authorityMayDeny {
 				advice = adviceOf(f.ListingDetail, w.now, w.phase, weight.AtMost)
 				w.addListing(s, f.ListingDetail, advice, &weight)
 			}
@@ -63,26 +63,26 @@ func (w *workspace) weighListings(s *Subject, first int, isReplaced bool) {
 	w.matching = w.matching[:0]
 }
 
-// StrictestAdvice returns the strictest advice that a check can have in any phase because of the listings
-// of one token, before rules and exceptions. all must have all listings of the token, in every
+// StrictestAdvice returns the strictest advice that one token's listings can cause in any phase. It
+// ignores rules and exceptions. The slice listings must contain every listing of the token, in any
 // state.
-func (v *View) StrictestAdvice(kind risk.Kind, token risk.Token, all []*risk.ListingDetail, now int64) risk.Advice {
-	weight := v.policy.Weigh(now, all)
-	hardest := risk.Allow
-	for _, s := range all {
-		if !s.ActiveAt(now) {
+func (v *View) StrictestAdvice(kind risk.Kind, token risk.Token, listings []*risk.ListingDetail, now int64) risk.Advice {
+	weight := v.policy.Weigh(now, listings)
+	strictest := risk.Allow
+	for _, detail := range listings {
+		if !detail.ActiveAt(now) {
 			continue
 		}
-		most := weight.AtMost
-		asked := risk.TokenLookup{Kind: kind, Scope: s.Listing.Item.Scope, Token: token}
-		if hard := weight.Authority && most == risk.Deny; !hard && v.protections.Lookup(&asked, now) != nil {
-			most = min(most, risk.StepUp)
+		maxAdvice := weight.AtMost
+		lookup := risk.TokenLookup{Kind: kind, Scope: detail.Listing.Item.Scope, Token: token}
+		if authorityMayDeny := weight.Authority && maxAdvice == risk.Deny; !authorityMayDeny && v.protections.Lookup(&lookup, now) != nil {
+			maxAdvice = min(maxAdvice, risk.StepUp)
 		}
 		for phase := range risk.Phases {
-			hardest = max(hardest, adviceOf(s, now, phase, most))
+			strictest = max(strictest, adviceOf(detail, now, phase, maxAdvice))
 		}
 	}
-	return hardest
+	return strictest
 }
 
 // findProtection returns the subject's protection that is in force, or nil.
@@ -95,57 +95,58 @@ func (w *workspace) findProtection(s *Subject) *risk.ProtectionDetail {
 	return nil
 }
 
-// addListing adds a listing to the facts about any subject, about the subject's role and about the kind
-// of the listing. If the subject has another kind, it also adds the listing to the facts about that
-// kind. An example is an e-mail address whose domain is listed.
-func (w *workspace) addListing(s *Subject, st *risk.ListingDetail, advice risk.Advice, weight *risk.Weight) {
+// addListing records a listing in three groups of facts: those for all subjects, for the subject's
+// role, and for the listing's kind. If the subject's kind differs, as for an e-mail address whose
+// domain is listed, the facts for that kind are updated too.
+func (w *workspace) addListing(s *Subject, detail *risk.ListingDetail, advice risk.Advice, weight *risk.Weight) {
 	w.hasTallies = true
-	f, kind := &w.facts, st.Listing.Item.Kind
+	f, kind := &w.facts, detail.Listing.Item.Kind
 	if s.isOnPayeesSide() {
 		w.payee.listedIdentifiers.Add(s.Role, kind)
 		w.payee.listedIdentifiers.Add(s.Role, s.Kind)
 	}
-	w.addListingTo(&w.anyTally, &f.Any, st, advice, weight)
-	w.addListingTo(&w.roleTallies[s.Role], &f.ByRole[s.Role], st, advice, weight)
-	w.addListingTo(&w.kindTallies[kind], &f.ByKind[kind], st, advice, weight)
+	w.addListingTo(&w.anyTally, &f.Any, detail, advice, weight)
+	w.addListingTo(&w.roleTallies[s.Role], &f.ByRole[s.Role], detail, advice, weight)
+	w.addListingTo(&w.kindTallies[kind], &f.ByKind[kind], detail, advice, weight)
 	if s.Kind != kind {
-		w.addListingTo(&w.kindTallies[s.Kind], &f.ByKind[s.Kind], st, advice, weight)
+		w.addListingTo(&w.kindTallies[s.Kind], &f.ByKind[s.Kind], detail, advice, weight)
 	}
 }
 
-// addListingTo adds a listing to the facts about some subjects. If the listing is about a victim, it sets
-// only a few facts, so that rules about suspects do not match. If the subject is a suspect too, the
-// risk type of a victim does not protect it, because the starter rules ignore victims.
-func (w *workspace) addListingTo(t *tally, about *rules.SubjectFacts, st *risk.ListingDetail, advice risk.Advice, weight *risk.Weight) {
-	about.Listed = true
-	about.Advice = max(about.Advice, advice)
-	if st.Body.Part == risk.CaseRoleVictim {
-		about.AtMost = max(about.AtMost, risk.StepUp)
-		t.victim = t.victim || !risk.IsVictimType(st.Listing.Item.Code)
-		about.Victim = t.victim || !about.Suspect
+// addListingTo records a listing in one group of facts. A victim's listing sets only a few facts,
+// so that rules about suspects do not match. If the group also has a suspect, a listing with a
+// victim risk type does not set Victim. Otherwise the suspect would escape the starter rules, which
+// ignore victims.
+func (w *workspace) addListingTo(t *tally, facts *rules.SubjectFacts, detail *risk.ListingDetail, advice risk.Advice, weight *risk.Weight) {
+	facts.Listed = true
+	facts.Advice = max(facts.Advice, advice)
+	if detail.Body.Part == risk.CaseRoleVictim {
+		facts.AtMost = max(facts.AtMost, risk.StepUp)
+		t.victim = t.victim || !risk.IsVictimType(detail.Listing.Item.Code)
+		facts.Victim = t.victim || !facts.Suspect
 		return
 	}
-	about.AtMost = max(about.AtMost, weight.AtMost)
-	t.addSuspect(about, st)
-	about.Victim = t.victim
-	about.Own = about.Own || st.Listing.Reporter == w.checker.config.Self
-	about.Authority = about.Authority || weight.Authority
-	about.Confidence = max(about.Confidence, int(weight.Confidence))
-	about.Origins = max(about.Origins, weight.Origins)
+	facts.AtMost = max(facts.AtMost, weight.AtMost)
+	t.addSuspect(facts, detail)
+	facts.Victim = t.victim
+	facts.Own = facts.Own || detail.Listing.Reporter == w.checker.config.Self
+	facts.Authority = facts.Authority || weight.Authority
+	facts.Confidence = max(facts.Confidence, int(weight.Confidence))
+	facts.Origins = max(facts.Origins, weight.Origins)
 }
 
-// adviceOf returns the advice of a listing in a phase. It is the advice that the reporter wants,
-// but not stricter than most. For a victim it is at most step_up, because a victim must be warned
-// and not refused.
-func adviceOf(s *risk.ListingDetail, now int64, phase risk.Phase, most risk.Advice) risk.Advice {
-	if s.Body.Phases != 0 && s.Body.Phases&(1<<phase) == 0 {
+// adviceOf returns a listing's advice for the given phase. This is the advice requested by the
+// reporter, capped at maxAdvice. For a victim the cap is step_up, because victims should be warned
+// rather than refused.
+func adviceOf(detail *risk.ListingDetail, now int64, phase risk.Phase, maxAdvice risk.Advice) risk.Advice {
+	if detail.Body.Phases != 0 && detail.Body.Phases&(1<<phase) == 0 {
 		return risk.Allow
 	}
-	if s.Body.Part == risk.CaseRoleVictim {
-		most = risk.StepUp
+	if detail.Body.Part == risk.CaseRoleVictim {
+		maxAdvice = risk.StepUp
 	}
-	if s.Listing.IsLimitedToStepUpAt(now) {
-		most = min(most, risk.StepUp)
+	if detail.Listing.IsLimitedToStepUpAt(now) {
+		maxAdvice = min(maxAdvice, risk.StepUp)
 	}
-	return min(max(risk.Allow, s.Body.Action), most)
+	return min(max(risk.Allow, detail.Body.Action), maxAdvice)
 }

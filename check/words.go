@@ -24,8 +24,8 @@ func (w *workspace) addUnknownWords(program *rules.Program) {
 	w.dropAcceptedFieldValues(decision)
 	matchingRule, advice := program.RuleAffectedByUnknownWords(&w.facts, decision), w.errorAdvice()
 	w.missedRule = matchingRule
-	// A rule that stops too many payments is braked: its former version runs instead. Test those versions
-	// too.
+	// If a rule stops too many payments, the brake replaces it with its previous version. Test
+	// those previous versions too.
 	if replacements := w.programs.brakeFallback; replacements != nil {
 		w.brakedDecision.Unknown = append(w.brakedDecision.Unknown[:0], decision.Unknown...)
 		if r, onError := replacements.RuleAffectedByUnknownWords(&w.facts, &w.brakedDecision), replacements.OnError(w.phase); r != nil && (matchingRule == nil || onError > advice) {
@@ -41,15 +41,15 @@ func (w *workspace) addUnknownWords(program *rules.Program) {
 			reason.TextZH += fmt.Sprintf("；规则 %q 可能适用于本交易", matchingRule.ID)
 		}
 		w.addReason(reason)
-		if !w.isRecheck { // the first check has reported the field already
-			w.checker.config.Noted(unknown.Field) // reports the field, for the metrics
+		if !w.isRecheck { // a recheck must not count the field again
+			w.checker.config.Noted(unknown.Field) // counts the field in the metrics
 		}
 	}
 	clear(decision.Unknown) // release the strings of the caller's query
 }
 
-// dropAcceptedFieldValues removes the words that the institution has declared. While [Checker.Brake] has
-// reverted any rules to the previous rule set, it also removes the words that this set uses.
+// dropAcceptedFieldValues removes the words that the institution has declared. If [Checker.Brake]
+// has reverted any rules, it also removes the words used by the previous rule set.
 func (w *workspace) dropAcceptedFieldValues(decision *rules.Decision) {
 	isDeclared, former := w.checker.config.Known, w.view.rules.formerProgram
 	decision.Unknown = slices.DeleteFunc(decision.Unknown, func(unknown rules.UnknownWord) bool {

@@ -15,17 +15,17 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Application is an institution's request to join the network. The hub drafts it, the applicant signs it, and the hub
-// sends it. It is a JSON file. Its only secret is the salt, which together with the name opens the commitment to the
-// applicant's name.
+// Application is an institution's request to join the network. The hub drafts it, the applicant signs it, and the
+// hub submits it. It is exchanged as a JSON file. The only secret in the file is the salt: anyone who has the salt
+// can test a name against the commitment (a salted hash of the applicant's name).
 type Application struct {
 	Header    []byte   `json:"header"`
 	Reporter  string   `json:"reporter"`
 	Salt      [16]byte `json:"salt"`
-	Signature []byte   `json:"signature,omitempty"` // the applicant's
+	Signature []byte   `json:"signature,omitempty"` // the applicant's signature
 }
 
-// Draft makes an application for a new reporting id. It is valid for a day.
+// Draft creates an application with a new reporting id. The application is valid for a day.
 func Draft(author *Author, a Admission) (*Application, error) {
 	app, reporter := &Application{}, risk.ID{}
 	_, _ = rand.Read(reporter[:]) // never fails since Go 1.24
@@ -43,11 +43,11 @@ func Draft(author *Author, a Admission) (*Application, error) {
 	return app, err
 }
 
-// ParseApplication reads the file.
+// ParseApplication parses the contents of an application file.
 func ParseApplication(text []byte) (*Application, *risk.RecordApplication, error) {
 	app := &Application{}
 	if err := json.Unmarshal(text, app); err != nil {
-		return nil, nil, fmt.Errorf("application: %w; give the file that `institution apply --draft` has written", err)
+		return nil, nil, fmt.Errorf("application: %w; use the file written by `institution apply --draft`", err)
 	}
 	command, err := risk.DecodeCommand(app.Header)
 	if err != nil {
@@ -55,18 +55,18 @@ func ParseApplication(text []byte) (*Application, *risk.RecordApplication, error
 	}
 	params, ok := command.Params.(*risk.RecordApplication)
 	if !ok || params.Reporter.String() != app.Reporter {
-		return nil, nil, errors.New("application: the file is not an application; give the file that `institution apply --draft` has written")
+		return nil, nil, errors.New("application: the file is not an application; use the file written by `institution apply --draft`")
 	}
 	return app, params, nil
 }
 
-// Text returns the content of the file.
+// Text returns the contents of the application file.
 func (a *Application) Text() ([]byte, error) {
 	text, err := json.MarshalIndent(a, "", "  ")
 	return append(text, '\n'), err
 }
 
-// CommitsToName reports whether the application commits to a name. The sender has to know the name.
+// CommitsToName reports whether the application's commitment matches name.
 func (a *Application) CommitsToName(name string) bool {
 	_, params, err := a.read()
 	return err == nil && params.Commitment == risk.CommitInstitution(a.Salt, params.Reporter, name)
@@ -84,27 +84,27 @@ func (a *Application) read() (*risk.Command, *risk.RecordApplication, error) {
 	return command, params, nil
 }
 
-// Cosign signs an application with one of the applicant's own keys, after it has compared the application with the
-// applicant's name, role and keys. The ledger has the name as a commitment that the hub can open to an auditor. If the
-// hub could add a key, it could report in the applicant's name. If it could commit to another name, the applicant's
-// reports would be attributed to another institution.
-func (a *Application) Cosign(key ed25519.PrivateKey, of Admission) error {
+// Cosign verifies that the application matches the applicant's name, role and keys, and then signs it with key.
+// Verification protects the applicant from the hub. With an extra key, the hub could file reports as the applicant.
+// With a false name in the commitment, the hub could convince an auditor that the applicant's reports came from
+// another institution.
+func (a *Application) Cosign(key ed25519.PrivateKey, expected Admission) error {
 	command, params, err := a.read()
 	if err != nil {
 		return err
 	}
-	own := publicKey(key.Public().(ed25519.PublicKey))
+	ownKey := publicKey(key.Public().(ed25519.PublicKey))
 	switch last := command.Signers[len(command.Signers)-1]; {
-	case last.Key != own.ID() || last.Reporter != params.Reporter:
-		return fmt.Errorf("key: is %s, but the application must be signed with %s", own.ID(), last.Key)
-	case params.Role != of.Role:
-		return fmt.Errorf("role: the application is for the role %s; if your role is %s, ask the hub for a new draft", params.Role, of.Role)
-	case params.Commitment != risk.CommitInstitution(a.Salt, params.Reporter, of.Name):
-		return fmt.Errorf("name: the application was not drafted for the name %q; give the name that the hub used, or ask the hub for a new draft with exactly this name", of.Name)
+	case last.Key != ownKey.ID() || last.Reporter != params.Reporter:
+		return fmt.Errorf("key: your key is %s, but the application must be signed with %s", ownKey.ID(), last.Key)
+	case params.Role != expected.Role:
+		return fmt.Errorf("role: the application is for the role %s; if your role is %s, ask the hub for a new draft", params.Role, expected.Role)
+	case params.Commitment != risk.CommitInstitution(a.Salt, params.Reporter, expected.Name):
+		return fmt.Errorf("name: the application was not drafted for the name %q; specify the name that the hub used, or ask the hub for a new draft with your exact name", expected.Name)
 	}
 	for _, k := range params.Keys {
-		if k != own && !slices.Contains(of.Keys, k) {
-			return fmt.Errorf("keys: the application also contains the key %s; if that key is yours, give its file with --reporter-key; if not, do not sign", k.ID())
+		if k != ownKey && !slices.Contains(expected.Keys, k) {
+			return fmt.Errorf("keys: the application also contains the key %s; if that key is yours, pass its file with --reporter-key; otherwise do not sign", k.ID())
 		}
 	}
 	a.Signature = ed25519.Sign(key, risk.SigningBytes(a.Header))
@@ -120,23 +120,23 @@ func (a *Application) Network() (risk.Hash, error) {
 	return command.Network, nil
 }
 
-// Send signs the application with the hub's keys, too, and sends it.
+// Send adds the hub's signatures to the application and submits it.
 func (a *Application) Send(ctx context.Context, author *Author) (*apiv1.Receipt, error) {
 	if len(a.Signature) == 0 {
-		return nil, errors.New("application: is not signed by the applicant; have it run `institution apply --cosign FILE`")
+		return nil, errors.New("application: the file is not signed by the applicant; ask the applicant to run `institution apply --cosign FILE`")
 	}
 	command, params, err := a.read()
 	if err != nil {
 		return nil, err
 	}
-	var hub []risk.ID
+	var draftKeyIDs []risk.ID
 	for _, signer := range command.Signers {
 		if signer.Reporter != params.Reporter {
-			hub = append(hub, signer.Key)
+			draftKeyIDs = append(draftKeyIDs, signer.Key)
 		}
 	}
-	if own := author.KeyIDs(); !slices.Equal(hub, own) {
-		return nil, fmt.Errorf("application: was drafted with key %s of the hub, and this profile signs with %s; ask the holder of the first key to send it, or draft it again", joinIDs(hub), joinIDs(own))
+	if ownKeyIDs := author.KeyIDs(); !slices.Equal(draftKeyIDs, ownKeyIDs) {
+		return nil, fmt.Errorf("application: the draft was created with hub key %s, but this profile signs with %s; ask whoever created the draft to send it, or create a new draft", joinIDs(draftKeyIDs), joinIDs(ownKeyIDs))
 	}
 	signed := &risk.Signed{Header: a.Header}
 	for _, key := range author.Keys {
@@ -146,7 +146,7 @@ func (a *Application) Send(ctx context.Context, author *Author) (*apiv1.Receipt,
 	return author.Send(ctx, signed)
 }
 
-// ParsePurposes reads the names of purposes.
+// ParsePurposes parses purpose names and returns the combined set.
 func ParsePurposes(names []string) (risk.Purpose, error) {
 	var all risk.Purpose
 	for _, name := range names {
@@ -159,57 +159,57 @@ func ParsePurposes(names []string) (risk.Purpose, error) {
 	return all, nil
 }
 
-// FindInstitution returns the institution with a reporting id.
+// FindInstitution returns the institution with the given reporting id.
 func (c *Client) FindInstitution(ctx context.Context, reporter string) (*apiv1.Institution, error) {
 	list, err := c.Institutions(ctx)
 	if err != nil {
 		return nil, err
 	}
-	at := slices.IndexFunc(list, func(i *apiv1.Institution) bool { return i.Reporter == reporter })
-	if at < 0 {
-		return nil, fmt.Errorf("reporter: no institution %s; see institution list", reporter)
+	index := slices.IndexFunc(list, func(i *apiv1.Institution) bool { return i.Reporter == reporter })
+	if index < 0 {
+		return nil, fmt.Errorf("reporter: no institution %s was found; see institution list", reporter)
 	}
-	return list[at], nil
+	return list[index], nil
 }
 
-// ItsNode returns the record of a node, and an error if the node does not belong to the institution. The record names
-// an institution, and the opening proves that the applicant has committed to this name.
+// ItsNode returns the record of the named node, or an error if the node does not belong to the institution. To
+// verify ownership, it tests the institution name in the node's record against the commitment from the application.
 func (c *Client) ItsNode(ctx context.Context, institution CommitmentOpening, name string) (*apiv1.Node, error) {
 	network, err := c.Network(ctx)
 	if err != nil {
 		return nil, err
 	}
-	at := slices.IndexFunc(network.Nodes, func(n *apiv1.Node) bool { return n.Name == name })
-	if at < 0 {
+	index := slices.IndexFunc(network.Nodes, func(n *apiv1.Node) bool { return n.Name == name })
+	if index < 0 {
 		return nil, fmt.Errorf("node: the network has no node %q; see cluster status", name)
 	}
-	node := network.Nodes[at]
+	node := network.Nodes[index]
 	list, err := c.Institutions(ctx)
 	if err != nil {
 		return nil, err
 	}
-	named := NamedCommitmentOpening{institution, node.Institution}
-	if !slices.ContainsFunc(list, named.Matches) {
-		return nil, fmt.Errorf("node: %s is a node of %s, but %s has applied under another name; give the applicant's own node and salt", node.Name, node.Institution, institution.Reporter)
+	opening := NamedCommitmentOpening{institution, node.Institution}
+	if !slices.ContainsFunc(list, opening.Matches) {
+		return nil, fmt.Errorf("node: %s is a node of %s, but %s has applied under another name; specify the applicant's own node and salt", node.Name, node.Institution, institution.Reporter)
 	}
 	return node, nil
 }
 
-// KnowsItsReporter returns an error if a node lacks the reporting id of its institution. Such a node cannot find out
-// whether the institution is live.
+// KnowsItsReporter returns an error if the named node is not configured with its institution's reporting id. Such a
+// node cannot determine whether the institution is live.
 func (c *Client) KnowsItsReporter(ctx context.Context, name string) error {
 	nodes, err := c.Status(ctx)
 	if err != nil {
 		return err
 	}
 	if slices.ContainsFunc(nodes, func(n *apiv1.StatusRow) bool { return n.Name == name && n.ReporterMissing }) {
-		return fmt.Errorf("node: %s does not know its institution's reporting id, so its systems would act on answers before the institution is live; have `reporter` written into its node.yaml, and restart it", name)
+		return fmt.Errorf("node: %s does not know its institution's reporting id, so the institution's systems would act on answers before going live; ask the node's operator to set `reporter` in node.yaml and restart the node", name)
 	}
 	return nil
 }
 
-// ProveNode returns the hash of a conformance report, after it has verified that the run has passed at the node. An
-// institution needs this hash to move to the stage shadow.
+// ProveNode verifies that a conformance report records a successful run on the node, and returns the report's hash.
+// An institution needs this hash to advance to the shadow stage.
 func (c *Client) ProveNode(ctx context.Context, node *apiv1.Node, report []byte) (risk.Hash, error) {
 	network, err := c.Network(ctx)
 	if err != nil {
@@ -218,15 +218,15 @@ func (c *Client) ProveNode(ctx context.Context, node *apiv1.Node, report []byte)
 	return ProveConformance(report, network.NetworkId, node.Api, wallclock.Now())
 }
 
-// ConformanceAt runs the conformance vectors at a node of another institution, and returns the report and the text of
-// its file.
+// ConformanceAt runs the conformance test vectors against another institution's node. It returns the report and its
+// JSON encoding.
 func (c *Client) ConformanceAt(ctx context.Context, node *apiv1.Node, reporter string) (*Conformance, []byte, error) {
-	there, err := Dial(c.profile, node.Api)
+	nodeClient, err := Dial(c.profile, node.Api)
 	if err != nil {
 		return nil, nil, err
 	}
-	defer there.Close()
-	report, err := RunConformanceOf(ctx, there, reporter)
+	defer nodeClient.Close()
+	report, err := RunConformanceOf(ctx, nodeClient, reporter)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -234,7 +234,7 @@ func (c *Client) ConformanceAt(ctx context.Context, node *apiv1.Node, reporter s
 	return report, text, err
 }
 
-// Text returns the file of a report. Its hash enters the ledger.
+// Text returns the contents of the report file. The hash of these bytes is recorded in the ledger.
 func (r *Conformance) Text() ([]byte, error) {
 	text, err := json.MarshalIndent(r, "", "  ")
 	return append(text, '\n'), err
@@ -248,7 +248,7 @@ func NodeRecord(n *apiv1.Node) (*risk.NodeRecord, error) {
 	return &risk.NodeRecord{Name: n.Name, HTTP: n.Http, LogKey: publicKey(n.LogKey)}, nil
 }
 
-// ReadPublicKey reads an Ed25519 public key from the text of a PEM file of that name.
+// ReadPublicKey parses a PEM-encoded Ed25519 public key. name is the file name, for use in errors.
 func ReadPublicKey(name string, text []byte) (risk.PublicKey, error) {
 	key, err := identity.ParsePublicKey(name, text)
 	if err != nil {

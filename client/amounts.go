@@ -26,8 +26,8 @@ const (
 	AmountsYuan AmountUnit = "yuan"
 )
 
-// ParseAmountUnit parses the name of a unit. With an empty name, amounts are read as minor units, but
-// an amount with decimals is rejected, because 12500.00 could be in either unit.
+// ParseAmountUnit parses the name of a unit. An empty name means minor units. In that case an
+// amount with decimals is rejected, because 12500.00 could be in either unit.
 func ParseAmountUnit(name string) (AmountUnit, error) {
 	switch a := AmountUnit(name); a {
 	case "", AmountsFen, AmountsYuan:
@@ -37,7 +37,7 @@ func ParseAmountUnit(name string) (AmountUnit, error) {
 }
 
 // errNoUnit is returned if no unit was specified and an amount does not look like minor units.
-var errNoUnit = bilingual.Errorf("可能以元为单位，也可能以分为单位，请使用 --amounts yuan 或 --amounts fen", "so it may be in yuan or in fen; say --amounts yuan or --amounts fen")
+var errNoUnit = bilingual.Errorf("可能以元为单位，也可能以分为单位，请使用 --amounts yuan 或 --amounts fen", "so it may be in yuan or in fen; specify --amounts yuan or --amounts fen")
 
 // parseMinor parses an amount in unit a and returns it in minor units.
 func (a AmountUnit) parseMinor(text string) (int64, error) {
@@ -92,18 +92,18 @@ func (a AmountUnit) explainInvalid(number string) error {
 	_, decimals, _ := strings.Cut(number, ".")
 	switch {
 	case negativeAmount.MatchString(number):
-		return bilingual.Errorf("为负数，金额应为 0 或以上", "is negative; an amount is 0 or more")
+		return bilingual.Errorf("为负数，金额应为 0 或以上", "is negative; an amount must be 0 or more")
 	case amountWithExponent.MatchString(number):
-		return bilingual.Errorf("为科学计数法，请写出完整金额", "has an exponent; write all digits of the amount")
+		return bilingual.Errorf("为科学计数法，请写出完整金额", "has an exponent; write out the amount in full")
 	case a != AmountsYuan:
 		return bilingual.Errorf("不是以分为单位的整数，1 元请填写 100", "is not a whole number of minor units; write 1 yuan as 100")
 	case isNumber(decimals):
-		return bilingual.Errorf("有 %d 位小数，而元有 2 位，请改用 amount_decimal 填写", "has %d decimals, and yuan have 2; %s", len(decimals), useAmountDecimal)
+		return bilingual.Errorf("有 %d 位小数，而元有 2 位，请改用 amount_decimal 填写", "has %d decimals, but yuan amounts have 2; %s", len(decimals), useAmountDecimal)
 	}
-	return bilingual.Errorf("不是有效金额，请填写数字，小数点用“.”，如 1234.50", "is not an amount in yuan; write digits, and a point before the decimals, as in 1234.50")
+	return bilingual.Errorf("不是有效金额，请填写数字，小数点用“.”，如 1234.50", "is not an amount in yuan; use digits and a decimal point, as in 1234.50")
 }
 
-const useAmountDecimal = "give it as amount_decimal, which takes amounts of any currency as they are written"
+const useAmountDecimal = "use amount_decimal, which accepts a decimal amount in any currency"
 
 // validateCurrency rejects AmountsYuan for a currency that does not have two decimal places.
 func (a AmountUnit) validateCurrency(p *apiv1.Payment) error {
@@ -112,7 +112,7 @@ func (a AmountUnit) validateCurrency(p *apiv1.Payment) error {
 	}
 	if decimals, ok := risk.Decimals(p.Currency); ok && decimals != 2 { // the node refuses an unknown currency
 		return bilingual.Errorf("金额：%s 有 %d 位小数，而元有 2 位，请改用 amount_decimal 填写",
-			"amount: %s has %d decimals, and yuan have 2; %s", p.Currency, decimals, useAmountDecimal)
+			"amount: %s has %d decimals, but yuan amounts have 2; %s", p.Currency, decimals, useAmountDecimal)
 	}
 	return nil
 }
@@ -137,9 +137,9 @@ func (c *Checker) withAmountUnit(rows *RowReader) (*Checker, error) {
 	return &checker, nil
 }
 
-// ValidateAmountUnit reads the whole file and returns an error if the unit is unknown and any amount
-// is ambiguous. A single amount with decimals is enough, because it suggests that the integer
-// amounts are in yuan too.
+// ValidateAmountUnit reads the whole file and returns an error if the unit is unknown and any
+// amount is ambiguous. Even one amount with decimals suggests that the integer amounts are in yuan
+// too.
 //
 // If the file can be read twice, call ValidateAmountUnit before [Checker.Run]. Run only notices an
 // ambiguous amount after it has treated the earlier amounts as minor units.

@@ -39,8 +39,8 @@ func TestParseAmount(t *testing.T) {
 		{"-", client.AmountsYuan, 0, "not an amount in yuan"},
 		{"1e5", client.AmountsYuan, 0, "has an exponent"},
 		{"1.25E+06", "", 0, "has an exponent"},
-		{"1.234,50", client.AmountsYuan, 0, "not an amount in yuan; write digits, and a point before the decimals, as in 1234.50"},
-		{"12.505", client.AmountsYuan, 0, "has 3 decimals, and yuan have 2; give it as amount_decimal"},
+		{"1.234,50", client.AmountsYuan, 0, "not an amount in yuan; use digits and a decimal point, as in 1234.50"},
+		{"12.505", client.AmountsYuan, 0, "has 3 decimals, but yuan amounts have 2; use amount_decimal"},
 		{"¥600", "", 0, "--amounts yuan or --amounts fen"},
 		{"600元", "", 0, "--amounts yuan or --amounts fen"},
 		{"¥600", client.AmountsFen, 600, ""},
@@ -71,7 +71,7 @@ func TestAmountsYuanRequiresTwoDecimalCurrency(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if err := q.Validate(); (err == nil) != isAccepted || !isAccepted && !strings.Contains(err.Error(), "give it as amount_decimal") {
+		if err := q.Validate(); (err == nil) != isAccepted || !isAccepted && !strings.Contains(err.Error(), "use amount_decimal") {
 			t.Errorf("%s: got %v", currency, err)
 		}
 	}
@@ -88,7 +88,7 @@ func TestDecimalAmountWithoutUnitStopsRun(t *testing.T) {
 	}
 	wholeAmounts := strings.Repeat("d,600,CNY\n", 3000)
 	o := client.RowOptions{Format: client.FormatCSV}
-	const unitError = `amount: "12.5" has decimals, so it may be in yuan or in fen; say --amounts yuan`
+	const unitError = `amount: "12.5" has decimals, so it may be in yuan or in fen; specify --amounts yuan`
 	for name, test := range map[string]struct {
 		text    string
 		answers int // number of answers before the run stops

@@ -18,18 +18,17 @@ import (
 )
 
 // Asker sends the checks of many goroutines to nodes. It is meant for payment systems. The calling
-// goroutine turns the identifiers into tokens (keyed hashes). The checks are sent in batches, over
-// a few streams that stay open to each of a few nodes. A batch contains the checks that arrived
-// while earlier batches were in flight. So no check waits for a batch to fill, and a single check
-// is sent at once.
+// goroutine turns the identifiers into tokens (keyed hashes). The checks are sent in batches over
+// long-lived streams to a few nodes. A batch contains the checks that arrived while earlier batches
+// were in flight. So no check waits for a batch to fill, and a single check is sent at once.
 //
 // The client's own node is asked first. If that node does not respond, refuses the check or ends
 // its stream, another node is asked before the check times out. If no node answers, the check
 // fails, or returns the advice in AskerConfig.NoAnswer.
 //
-// An institution can have exceptions: its own advice about an identifier, set with `risknet
-// override`. The nodes of other institutions do not know these exceptions. So the Asker keeps a
-// copy of them, and applies it to the answers of such nodes.
+// An institution can override the advice for an identifier with `risknet override`. Other
+// institutions' nodes do not know these exceptions, so the Asker caches them and applies them to
+// answers from those nodes.
 //
 // If a stream breaks or a check is hedged (see [Hedge]), the check may reach two nodes, or one node
 // twice. Each node that answers it adds the payment to its payment counters.
@@ -40,11 +39,11 @@ type Asker struct {
 	// The next three fields are set before keys is stored for the first time.
 	nodes                []*askedNode
 	hasOtherInstitutions bool     // nodes of other institutions may answer
-	ownAddresses         []string // further nodes of the client's institution
+	ownAddresses         []string // the institution's other nodes
 
 	keys       atomic.Pointer[Keyring] // nil until a node has been reached
 	startError atomic.Pointer[error]   // why no node has been reached yet
-	starting   sync.WaitGroup          // waits for the goroutine that first reaches a node
+	starting   sync.WaitGroup          // tracks the goroutine that retries the initial connection
 
 	exceptions      atomic.Pointer[ownExceptions] // nil until they have been fetched
 	changed         atomic.Pointer[chan struct{}] // replaced and closed to wake waiting checks
@@ -71,22 +70,22 @@ type askedNode struct {
 // AskerConfig configures an Asker. The zero value suits a payment system that runs next to its
 // institution's node.
 type AskerConfig struct {
-	// Nodes are the gRPC addresses of further nodes. They are asked in this order, after the
+	// Nodes are the gRPC addresses of additional nodes. They are asked in this order, after the
 	// client's own node. If Nodes is empty, the Asker uses the nodes that the network has on record
-	// for the client's institution. A client that was dialled with another endpoint than its
-	// profile's asks only the node at that endpoint.
+	// for the client's institution. If the client was dialed with an endpoint other than the one in
+	// its profile, only that endpoint is used.
 	Nodes []string
 	// OtherInstitutions also allows nodes of other institutions. They are asked after the nodes of
 	// the client's institution. Such a node receives no identifiers and no exceptions, but it
 	// learns:
-	// - the data of the payment, and its tokens;
+	// - the payment's data and tokens;
 	// - that the client's institution asks about listed tokens;
 	// - the lengths of the IP prefixes and domains in the institution's exceptions.
 	//
-	// CheckResponse.OtherInstitution names the institution whose node has answered. If
+	// CheckResponse.OtherInstitution identifies the institution whose node answered. If
 	// OtherInstitutions is false, each node must have a certificate of the client's institution.
 	OtherInstitutions bool
-	// MostNodes is the largest number of nodes to which streams are kept. Zero means 3.
+	// MostNodes is the maximum number of nodes to connect to. Zero means 3.
 	MostNodes int
 	// Streams is the number of streams to each node. Zero means 2.
 	Streams int
@@ -100,10 +99,10 @@ type AskerConfig struct {
 	// Timeout is the time limit of a check. The check's context may end it earlier. Zero means 2
 	// seconds.
 	Timeout time.Duration
-	// AnswerWithin is how long a stream with unanswered checks may deliver no answer. After that,
-	// the stream is closed, and its checks are sent to other nodes. Zero means 500 ms.
+	// AnswerWithin is how long a stream may stay silent while checks are pending. After that, the
+	// stream is closed, and its checks are sent to other nodes. Zero means 500 ms.
 	AnswerWithin time.Duration
-	// MaxAge is the limit for the age of a node's data. It applies if Question.MaxAge is zero.
+	// MaxAge is the maximum age of a node's data. It applies if Question.MaxAge is zero.
 	MaxAge time.Duration
 	// Stale selects how to handle an answer whose data is older than MaxAge.
 	Stale StalePolicy
@@ -111,13 +110,13 @@ type AskerConfig struct {
 	// then has the reason "no_answer". NoAnswer must not be risk.Allow. If it is zero, the check
 	// returns an error instead.
 	NoAnswer risk.Advice
-	// Hedge sets whether a second node is asked before the first node has failed.
+	// Hedge controls whether a slow check is also sent to a second node.
 	Hedge Hedge
 }
 
 // StalePolicy selects how to handle a stale answer, which is an answer based on data that is too
-// old. No policy changes the advice to allow, because the node has already applied its own setting
-// for stale data.
+// old. Under every policy, a stale answer has an advice stricter than allow, because the node has
+// already applied its stale-data setting.
 type StalePolicy uint8
 
 const (
@@ -157,7 +156,7 @@ const (
 )
 
 // ErrAskerClosed is returned by checks that are waiting when Close is called, and by later checks.
-var ErrAskerClosed = errors.New("asker: it was closed")
+var ErrAskerClosed = errors.New("asker: already closed")
 
 func (c AskerConfig) withDefaults() (AskerConfig, error) {
 	c.MostNodes, c.Streams = cmp.Or(c.MostNodes, defaultMostNodes), cmp.Or(c.Streams, defaultStreams)
@@ -166,28 +165,28 @@ func (c AskerConfig) withDefaults() (AskerConfig, error) {
 	c.Hedge.Share = cmp.Or(c.Hedge.Share, defaultHedgeShare)
 	switch {
 	case c.MostNodes < 1 || c.MostNodes > maxTried || c.Streams < 1 || c.Window < 1 || c.Queue < 1 || c.Timeout < 0 || c.AnswerWithin < 0 || c.MaxAge < 0 || c.Hedge.After < 0:
-		return c, fmt.Errorf("asker: a limit or duration is negative, or MostNodes is more than %d; correct it, or leave it at zero for the default", maxTried)
+		return c, fmt.Errorf("asker: a limit or duration is negative, or MostNodes is more than %d; correct the value, or use zero for the default", maxTried)
 	case c.Batch < 1 || c.Batch > maxMessageChecks:
-		return c, fmt.Errorf("asker: batch: %d; a message carries 1 to %d checks", c.Batch, maxMessageChecks)
+		return c, fmt.Errorf("asker: batch: %d is out of range; use 1 to %d checks per message", c.Batch, maxMessageChecks)
 	case c.NoAnswer == risk.Allow || c.NoAnswer != 0 && !c.NoAnswer.Valid():
-		return c, fmt.Errorf("asker: no_answer: %v; an unanswered check must not be allowed, so use observe or a stricter advice", c.NoAnswer)
+		return c, fmt.Errorf("asker: no_answer: %v is not permitted; an unanswered check must not pass, so use observe or a stricter advice", c.NoAnswer)
 	case c.Stale > StaleRefuse:
 		return c, fmt.Errorf("asker: stale: %d is not a known policy", c.Stale)
 	case c.Hedge.Share < 0 || c.Hedge.Share > 1:
-		return c, fmt.Errorf("asker: hedge share: %g; give a share from 0 to 1", c.Hedge.Share)
+		return c, fmt.Errorf("asker: hedge share: %g is out of range; use a value from 0 to 1", c.Hedge.Share)
 	}
 	return c, c.validateNodes()
 }
 
 // NewAsker fetches the token keys and the list of nodes from the client's own node, and opens the
-// streams. The caller must close the Asker first, and c after it.
+// streams. The caller must close the Asker before closing c.
 //
 // If the client's own node is down or refuses the certificate, NewAsker still returns an Asker,
 // which keeps trying to reach a node. The Asker needs the token keys to make a request. It fetches
 // them only from nodes of the client's institution: the client's own node and AskerConfig.Nodes.
-// While the keys are missing, a check waits for them as long as it would wait for an answer. It
-// then returns AskerConfig.NoAnswer or an error, both with the cause. Use [Asker.Await] to wait
-// until a node can be asked.
+// While the keys are missing, a check waits for them as long as it would wait for an answer. The
+// check then returns AskerConfig.NoAnswer or an error. Either result includes the cause. Use
+// [Asker.Await] to wait until a node can be asked.
 func NewAsker(ctx context.Context, c *Client, cfg AskerConfig) (*Asker, error) {
 	cfg, err := cfg.withDefaults()
 	if err != nil {
@@ -219,11 +218,11 @@ func (c *Client) nodesToAsk(network *apiv1.NetworkResponse, cfg AskerConfig) (ad
 	}
 	c.addNodes(network)
 	allowedInstitutions = c.ownInstitutions(network)
-	further := cfg.Nodes
-	if len(further) == 0 {
-		further = recordedAddresses(network, allowedInstitutions, cfg.OtherInstitutions)
+	otherAddresses := cfg.Nodes
+	if len(otherAddresses) == 0 {
+		otherAddresses = recordedAddresses(network, allowedInstitutions, cfg.OtherInstitutions)
 	}
-	for _, address := range further {
+	for _, address := range otherAddresses {
 		if !slices.Contains(addresses, address) && len(addresses) < cfg.MostNodes {
 			addresses = append(addresses, address)
 		}
@@ -301,7 +300,7 @@ func (a *Asker) Check(ctx context.Context, q *Question) (*apiv1.CheckResponse, e
 	return a.noAnswer(err), nil
 }
 
-// reasonNoAnswer marks a response that the Asker made itself, because no node answered.
+// reasonNoAnswer marks a response generated by the Asker because no node answered.
 const reasonNoAnswer = "no_answer"
 
 // noAnswer returns a response with the advice in AskerConfig.NoAnswer, and with err as its reason.

@@ -22,9 +22,9 @@ const reasonUnknownExceptions = "exceptions_unknown"
 // timestamps. It must match package check.
 const maxClockSkewMillis = int64(time.Hour / time.Millisecond)
 
-// applyOwnExceptions applies our exceptions if the answer came from another institution, according
-// to the node's certificate or answer.OtherInstitution.
-// A lane is a gRPC stream to one node.
+// applyOwnExceptions applies our exceptions if the answer came from another institution, as shown
+// by the node's certificate or by answer.OtherInstitution. connection is the stream that delivered
+// the answer.
 func (s *pendingCheck) applyOwnExceptions(answer *apiv1.CheckResponse, connection *lane) error {
 	institution := connection.foreign.Load()
 	name := ""
@@ -57,12 +57,12 @@ func (a *exceptionApplier) apply(answer *apiv1.CheckResponse, institution string
 	}
 	exceptions := a.exceptions
 	if exceptions == nil {
-		return a.raiseToErrorAdvice(answer, reasonUnknownExceptions, "this institution's own exceptions are not known yet", "本机构自定义例外尚未获知")
+		return a.raiseToErrorAdvice(answer, reasonUnknownExceptions, "your institution's exceptions have not been loaded yet", "本机构自定义例外尚未获知")
 	}
 	if answer.OtherInstitution.OnError == "" && answer.Listed && slices.ContainsFunc(answer.Reasons, isExceptionReason) {
 		// The other institution applied one of its own exceptions. That may have removed listings
 		// from the answer, and we cannot restore them.
-		return a.raiseToErrorAdvice(answer, reasonUnknownExceptions, "an exception of that institution may have hidden listings", "该机构的自定义例外替代了名单信息")
+		return a.raiseToErrorAdvice(answer, reasonUnknownExceptions, "one of that institution's exceptions may have hidden some listings", "该机构的自定义例外替代了名单信息")
 	}
 	if _, err := risk.ParseAdvice(answer.Advice); err != nil {
 		return err
@@ -107,10 +107,11 @@ func (a *exceptionApplier) raiseToErrorAdvice(answer *apiv1.CheckResponse, rule,
 			return err
 		}
 	}
-	// OfPayer marks a reason that is not about the payee or its money. It is set for the stricter
-	// advices, so that milder advice about the payer does not replace them.
+	// OfPayer marks a reason that is not about the payee or its money. It is set here if
+	// errorAdvice is stricter than limit, so that milder advice about the payer cannot replace
+	// errorAdvice.
 	answer.Reasons = append(answer.Reasons, &apiv1.Reason{Rule: rule, Advice: errorAdvice.String(), Subject: -1, OfPayer: errorAdvice > risk.Limit,
-		Text:   fmt.Sprintf("a node of %s has answered, but %s", answer.OtherInstitution.Name, cause),
+		Text:   fmt.Sprintf("the answer came from a node of %s, but %s", answer.OtherInstitution.Name, cause),
 		TextZh: "由其他机构的节点作出应答，" + causeZH})
 	return addReasonsToAdvice(answer, 1)
 }
@@ -125,9 +126,9 @@ func (e *ownException) reason(subject int32) *apiv1.Reason {
 	return &apiv1.Reason{Rule: risk.ReasonOverride, Advice: e.advice.String(), Text: text, TextZh: "本机构自定义例外", Subject: subject, ExpiresAtMs: e.expiresMs}
 }
 
-// hasCurrentListing reports whether the listing (blacklist entry) that the exception is tied to is
-// among the current listings in OtherInstitution.Standing. Nodes of the first release set neither
-// that field nor OnError, so the reasons of their answers are searched instead.
+// hasCurrentListing reports whether the exception's listing appears in OtherInstitution.Standing,
+// which holds the current listings. Nodes running the first release set neither Standing nor
+// OnError, so for those nodes it searches the answer's reasons instead.
 func (e *ownException) hasCurrentListing(answer *apiv1.CheckResponse, lookup *risk.TokenLookup, subject int32) bool {
 	if answer.OtherInstitution.OnError == "" {
 		return slices.ContainsFunc(answer.Reasons, func(r *apiv1.Reason) bool {
@@ -150,8 +151,8 @@ func (e *ownException) covers(leaf uint64, reportedAt int64) bool {
 	return leaf <= e.leaf
 }
 
-// hasAuthorityListing reports whether the subject has a listing from an authority that may deny
-// payments. Exceptions never override such a listing.
+// hasAuthorityListing reports whether the subject has an authority's listing that permits the deny
+// advice. Exceptions never override such a listing.
 func hasAuthorityListing(answer *apiv1.CheckResponse, subject int32) bool {
 	return slices.ContainsFunc(answer.Weights, func(w *apiv1.Weight) bool {
 		return w.Subject == subject && w.Authority && w.AtMost == risk.Deny.String()
@@ -160,9 +161,9 @@ func hasAuthorityListing(answer *apiv1.CheckResponse, subject int32) bool {
 
 // cancelListingsOfSubjects removes the effect of the given subjects' listings from an answer.
 //
-// Listings also affect the results of rules. OtherInstitution.Unlisted holds the results without
-// any listing, so it can be used only if no other subject is listed. Otherwise the results are
-// kept, and the advice may be stricter than our own node's.
+// Listings also affect the results of rules. OtherInstitution.Unlisted holds the results that the
+// rules would return if nothing were listed, so it can be used only if no other subject is listed.
+// Otherwise the results are kept, and the advice may be stricter than our own node's.
 func cancelListingsOfSubjects(answer *apiv1.CheckResponse, subjects []int32) error {
 	hasReplaced, hasOther := false, false
 	for _, r := range answer.Reasons {

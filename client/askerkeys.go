@@ -9,18 +9,18 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// fetch is a request for a new keyring. Done is closed when it ends.
+// fetch is a request for a new keyring. The done channel is closed when the request finishes.
 type fetch struct {
 	old  *Keyring
 	done chan struct{}
 }
 
-// renewEvery is the shortest time between two requests for the keyring. Without it, a node that is ahead of the
-// client's own node would cause useless requests until the own node has caught up.
+// minRenewInterval is the minimum time between two keyring requests. Without it, a node that is ahead of the
+// client's own node would trigger useless requests until the client's node caught up.
 const renewEvery = 50 * time.Millisecond
 
-// renewKeys fetches a new keyring in the background, unless that has happened or is going on. Many checks may call it
-// at a time.
+// renewKeys fetches a new keyring in the background, unless old has already been replaced or a fetch is in
+// progress. It is safe for concurrent use.
 func (a *Asker) renewKeys(old *Keyring) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -48,7 +48,7 @@ func (a *Asker) renewKeys(old *Keyring) {
 	})
 }
 
-// notifyChange wakes the checks that wait for a node.
+// notifyChange wakes the checks that are waiting for a node.
 func (a *Asker) notifyChange() {
 	next := make(chan struct{})
 	close(*a.changed.Swap(&next))
@@ -69,18 +69,18 @@ func (a *Asker) hedgeAfter() time.Duration {
 	}
 }
 
-// timeToFirstLane returns the time until the first lane can be used again.
+// timeUntilLaneReady returns how long it will be until any lane (a stream to a node) is usable again.
 func (a *Asker) timeToFirstLane() time.Duration {
-	now, first := a.sinceBegun(), maxRetry
+	now, shortest := a.sinceBegun(), maxRetry
 	for _, node := range a.nodes {
 		for _, l := range node.lanes {
-			first = min(first, max(0, time.Duration(max(l.pausedUntil.Load(), l.shedUntil.Load()))-now))
+			shortest = min(shortest, max(0, time.Duration(max(l.pausedUntil.Load(), l.shedUntil.Load()))-now))
 		}
 	}
-	return first
+	return shortest
 }
 
-// isShedding reports whether a node has asked for a pause because of its load.
+// isShedding reports whether an overloaded node has requested a pause.
 func (a *Asker) isShedding() bool {
 	now := a.sinceBegun()
 	for _, node := range a.nodes {
@@ -93,8 +93,8 @@ func (a *Asker) isShedding() bool {
 	return false
 }
 
-var errShedding = status.Error(codes.ResourceExhausted, "asker: the nodes are overloaded and accept no more checks before this check's deadline; try again later, or use more nodes")
+var errShedding = status.Error(codes.ResourceExhausted, "asker: the nodes are overloaded and will not accept this check before its deadline; try again later, or use more nodes")
 
 func (a *Asker) errFull() error {
-	return status.Errorf(codes.ResourceExhausted, "asker: queue: is full, with %d checks waiting for each stream; send fewer checks at a time, or use more nodes or a longer queue", a.cfg.Queue)
+	return status.Errorf(codes.ResourceExhausted, "asker: queue: all queues are full, with %d checks waiting for each stream; send fewer checks at a time, or use more nodes or a longer queue", a.cfg.Queue)
 }

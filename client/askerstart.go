@@ -91,9 +91,9 @@ func (a *Asker) callOwnNodes(ctx context.Context, call func(context.Context, grp
 	return firstErr
 }
 
-// trustedNodes returns clients for the nodes that we accept keys and node lists from: the node
-// named in the client's configuration file, followed by otherAddresses. If the client is pinned to
-// one endpoint, that endpoint is used instead of otherAddresses.
+// trustedNodes returns clients for the nodes that we accept keys and node lists from: the node in
+// the client's configuration file, followed by otherAddresses. If the client is pinned to one
+// endpoint, that endpoint is used instead of otherAddresses.
 func (c *Client) trustedNodes(otherAddresses []string) []*Client {
 	nodes := []*Client{c.configuredNodeClient()}
 	if c.pinned {
@@ -107,7 +107,7 @@ func (c *Client) trustedNodes(otherAddresses []string) []*Client {
 	return nodes
 }
 
-// ownNodeClient returns a client for address that requires a certificate of our institution.
+// ownNodeClient returns a client for address that accepts only our institution's certificates.
 func (c *Client) ownNodeClient(address string) *Client {
 	ownNode := c.configuredNodeClient()
 	ownNode.useOnlyNode(address)
@@ -224,7 +224,8 @@ func (s *pendingCheck) waitForKeys(ctx context.Context) error {
 	}
 }
 
-// validateNodes rejects malformed addresses up front, so that checks do not wait for them.
+// validateNodes rejects malformed addresses up front, so that checks do not waste time on
+// unreachable nodes.
 func (c *AskerConfig) validateNodes() error {
 	for _, address := range c.Nodes {
 		if _, _, err := net.SplitHostPort(address); err != nil {

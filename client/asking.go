@@ -15,25 +15,26 @@ import (
 )
 
 const (
-	// mostOpen is the largest number of nodes that have a check at the same time.
+	// maxOpenLanes is the maximum number of lanes (streams to nodes) on which a check may be pending at once.
 	mostOpen = 2
-	// mostRefusals is how often nodes that shed load may refuse a check before it fails. More attempts would only add
-	// to their load.
+	// maxRefusals is how many times overloaded nodes may refuse a check before the check fails. More attempts would
+	// only add to their load.
 	mostRefusals = 3
-	// firstPause and lastPause are the shortest and the longest pause before all nodes are tried again.
+	// minRoundPause and maxRoundPause bound the pause before all nodes are tried again.
 	firstPause, lastPause = 5 * time.Millisecond, 250 * time.Millisecond
-	// maxTried bounds the nodes of an asker.
+	// maxAskerNodes is the maximum number of nodes that an Asker can use.
 	maxTried = 64
 )
 
-// neverCompared recognises the answer of a node that has just started. Such a node does not know yet whether its data
-// is complete, so it reports an age that is greater than this.
+// unknownAgeThreshold identifies an answer from a node that has just started. Such a node does not know yet whether
+// its data is complete, so it reports an age that is greater than this.
 const neverCompared = 100 * 365 * 24 * time.Hour
 
-// ErrStale is the error of a check under [StaleRefuse] if no node has data that is new enough.
-var ErrStale = errors.New("asker: max_age: the data of every node that answered is older than MaxAge or the node's stale.max_age; check the status of the nodes, or raise the lower limit")
+// ErrStale is returned under [StaleRefuse] if no node has sufficiently recent data.
+var ErrStale = errors.New("asker: max_age: every node that answered has data older than MaxAge or its own stale.max_age; check the status of the nodes, or increase the smaller of these two limits")
 
-// call receives the outcomes of a check from the lanes. It is reused when no lane has the check any more.
+// call receives the outcomes of a check from the lanes. It is reused once the check is no longer pending on any
+// lane.
 type call struct {
 	outcomes chan outcome // has room for all possible outcomes
 	timer    *time.Timer
@@ -52,23 +53,23 @@ type outcome struct {
 	lane   *lane
 	answer []byte
 	err    error
-	// alone is set if another check of the same message may be the cause of the error.
+	// retryAlone is set if another check in the same message may have caused the error.
 	alone bool
 }
 
-// pendingCheck is one check that is not answered yet. It belongs to the goroutine that has called [Asker.Check].
+// pendingCheck is a check that is awaiting an answer. It is owned by the goroutine that called [Asker.Check].
 type pendingCheck struct {
 	asker    *Asker
 	question *Question
-	keys     *Keyring // with which the request was made
+	keys     *Keyring // the keyring used to encode the request
 	call     *call
-	began    time.Duration // after asker.began
-	asked    time.Duration // when it was last given to a lane, after asker.began
+	began    time.Duration // start of the check, relative to asker.began
+	asked    time.Duration // when the check was last queued, relative to asker.began
 	pause    time.Duration // last pause between two rounds over the nodes
 
-	openLanes int    // lanes that have it
+	openLanes int    // number of lanes on which the check is pending
 	tried     uint64 // nodes tried since the last pause, one bit for each
-	isAlone   bool   // sent by itself from here on
+	isAlone   bool   // the check must be sent in a message of its own
 	isHedged  bool
 	refusals  int
 	stale     *apiv1.CheckResponse // the stale answer with the newest data
@@ -79,7 +80,7 @@ func (s *pendingCheck) run(ctx context.Context) (*apiv1.CheckResponse, error) {
 	a := s.asker
 	s.call = a.calls.Get().(*call)
 	defer s.release()
-	s.isAlone = s.question.MinSize > 0 // else the other checks of the message would wait, too
+	s.isAlone = s.question.MinSize > 0 // waiting for MinSize would delay the other checks in the message
 	s.asked = s.began
 	if a.keys.Load() == nil {
 		if err := s.waitForKeys(ctx); err != nil {
@@ -125,17 +126,19 @@ func (s *pendingCheck) release() {
 	}
 }
 
-// encode makes the tokens and the request. If a lane still has an older request, encode does not overwrite it.
+// encode computes the tokens and encodes the request. It allocates a new buffer if a lane is still using the
+// previous request.
 func (s *pendingCheck) encode(keys *Keyring) {
-	room := s.call.request[:0]
+	buffer := s.call.request[:0]
 	if s.openLanes > 0 {
-		room = nil
+		buffer = nil
 	}
-	s.call.request, s.call.buffer = s.question.appendCheck(room, keys, s.call.buffer)
+	s.call.request, s.call.buffer = s.question.appendCheck(buffer, keys, s.call.buffer)
 	s.keys = keys
 }
 
-// send gives the check to a lane. If no lane accepts it, send waits until one may do so, and returns false.
+// send queues the check on a lane. If no lane accepts the check, send waits until a retry is worthwhile and returns
+// false.
 func (s *pendingCheck) send(ctx context.Context) (sent bool, err error) {
 	a := s.asker
 	if f := a.keyringFetch.Load(); f != nil && f.old == s.keys {
@@ -145,7 +148,7 @@ func (s *pendingCheck) send(ctx context.Context) (sent bool, err error) {
 		s.encode(keys)
 		s.tried = 0
 	}
-	changed := *a.changed.Load() // before the look, so that nothing is missed
+	changed := *a.changed.Load() // load before enqueue, so that no change is missed
 	full, ok := s.enqueue()
 	switch {
 	case ok:
@@ -157,20 +160,20 @@ func (s *pendingCheck) send(ctx context.Context) (sent bool, err error) {
 	case s.stale != nil, s.refusals >= mostRefusals: // no other node is left to ask
 		return false, s.lastError
 	}
-	rest := a.timeToFirstLane()
-	if rest > s.timeLeft() && (s.refusals > 0 || a.isShedding()) {
+	laneDelay := a.timeToFirstLane()
+	if laneDelay > s.timeLeft() && (s.refusals > 0 || a.isShedding()) {
 		return false, cmp.Or(s.lastError, errShedding)
 	}
 	if s.refusals == 0 {
-		rest = 0
+		laneDelay = 0
 	}
 	s.tried, s.pause = 0, min(max(2*s.pause, firstPause), lastPause)
-	return false, s.wait(ctx, changed, min(s.timeLeft(), max(rest, s.pause)))
+	return false, s.wait(ctx, changed, min(s.timeLeft(), max(laneDelay, s.pause)))
 }
 
-// wait returns after a signal or after the given time. It returns an error if the time of the check is over.
-func (s *pendingCheck) wait(ctx context.Context, signal <-chan struct{}, most time.Duration) error {
-	s.call.timer.Reset(max(0, most))
+// wait blocks until signal is closed or maxWait elapses. It returns an error if the check has timed out.
+func (s *pendingCheck) wait(ctx context.Context, signal <-chan struct{}, maxWait time.Duration) error {
+	s.call.timer.Reset(max(0, maxWait))
 	select {
 	case <-signal:
 	case <-s.call.timer.C:
@@ -186,9 +189,10 @@ func (s *pendingCheck) wait(ctx context.Context, signal <-chan struct{}, most ti
 	return nil
 }
 
-// enqueue puts the check into the queue of the first node that accepts it. Full reports whether a queue was full.
+// enqueue puts the check into the queue of the first node that accepts it. The result full reports whether any
+// queue was full.
 func (s *pendingCheck) enqueue() (full, ok bool) {
-	one := attempt{call: s.call, request: s.call.request}
+	entry := attempt{call: s.call, request: s.call.request}
 	hedgeDelay, now := s.asker.hedgeAfter(), s.asker.sinceBegun()
 	for _, avoidLate := range []bool{hedgeDelay > 0, false} {
 		for _, node := range s.asker.nodes {
@@ -199,8 +203,8 @@ func (s *pendingCheck) enqueue() (full, ok bool) {
 			switch {
 			case l == nil:
 			case s.stale != nil && s.asker.cfg.Stale == StaleTake && l.foreign.Load() != nil:
-				// It would not be better than the answer of the own node.
-			case l.enqueue(one, s.isAlone):
+				// Another institution's answer would be no better than the stale answer that we already have.
+			case l.enqueue(entry, s.isAlone):
 				s.tried |= 1 << node.index
 				s.openLanes++
 				s.asked = now
@@ -216,7 +220,8 @@ func (s *pendingCheck) enqueue() (full, ok bool) {
 	return full, false
 }
 
-// handleOutcome handles the outcome of the check at one node. If it returns neither an answer nor an error, the check goes on.
+// handleOutcome handles the outcome of the check at one node. If it returns neither an answer nor an error, the
+// check remains pending.
 func (s *pendingCheck) handleOutcome(o outcome) (*apiv1.CheckResponse, error) {
 	if o.err == nil {
 		answer, err := s.decodeAnswer(o)
@@ -249,28 +254,28 @@ func (s *pendingCheck) handleOutcome(o outcome) (*apiv1.CheckResponse, error) {
 	return nil, nil
 }
 
-// decodeAnswer decodes an answer. It returns an error if the answer has one or is not valid. It keeps a stale answer for later
-// if other nodes are to be asked first.
+// decodeAnswer decodes an answer. It returns an error if the answer is invalid or reports a failure. If a stale
+// answer requires asking other nodes first, it is saved as a fallback.
 func (s *pendingCheck) decodeAnswer(o outcome) (*apiv1.CheckResponse, error) {
 	answer := &apiv1.CheckResponse{}
 	err := answer.UnmarshalVT(o.answer)
 	switch {
 	case err != nil:
-		return nil, fmt.Errorf("answer of %s: %w", o.lane.node.address, err)
+		return nil, fmt.Errorf("answer from %s: %w", o.lane.node.address, err)
 	case answer.ErrorCode == uint32(codes.ResourceExhausted):
 		if answer.RetryAfterMs > 0 {
-			most := maxRetry.Milliseconds() // limited first, so that the product cannot overflow
-			o.lane.pauseForLoad(time.Duration(min(answer.RetryAfterMs, most)) * time.Millisecond)
+			maxMillis := maxRetry.Milliseconds() // cap before multiplying, to avoid overflow
+			o.lane.pauseForLoad(time.Duration(min(answer.RetryAfterMs, maxMillis)) * time.Millisecond)
 		}
 		return nil, status.Error(codes.ResourceExhausted, answer.Error)
 	case answer.Error != "":
 		return nil, explain(o.lane.node.address, status.Error(cmp.Or(codes.Code(answer.ErrorCode), codes.InvalidArgument), answer.Error))
 	case answer.Advice == "" || answer.Stale && answer.Advice == risk.Allow.String():
-		return nil, fmt.Errorf("answer of %s: the advice %q is not valid (stale: %t); use the same version for client and node", o.lane.node.address, answer.Advice, answer.Stale)
+		return nil, fmt.Errorf("answer from %s: the advice %q is not valid (stale: %t); use the same version for client and node", o.lane.node.address, answer.Advice, answer.Stale)
 	}
 	if s.asker.hasOtherInstitutions {
 		if err := s.applyOwnExceptions(answer, o.lane); err != nil {
-			return nil, fmt.Errorf("answer of %s: %w", o.lane.node.address, err)
+			return nil, fmt.Errorf("answer from %s: %w", o.lane.node.address, err)
 		}
 	}
 	if !answer.Stale || s.asker.cfg.Stale == StaleTake && answer.AgeMs < neverCompared.Milliseconds() {
@@ -287,8 +292,8 @@ func (s *pendingCheck) decodeAnswer(o outcome) (*apiv1.CheckResponse, error) {
 	return nil, nil
 }
 
-// handleTimer runs when the timer ends. It asks a second node if the check may be hedged, or returns an error if the time of
-// the check is over.
+// handleTimer runs when the timer fires. It asks a second node if the check may be hedged, or returns an error if
+// the check has timed out.
 func (s *pendingCheck) handleTimer() error {
 	if s.timeLeft() <= 0 {
 		return s.timeout()
@@ -305,12 +310,12 @@ func (s *pendingCheck) handleTimer() error {
 	return nil
 }
 
-// timeLeft returns the rest of the time for the check.
+// timeLeft returns the time remaining until the check times out.
 func (s *pendingCheck) timeLeft() time.Duration {
 	return s.asker.cfg.Timeout - (s.asker.sinceBegun() - s.began)
 }
 
-// nextWake returns the time until the check has to be hedged or ends.
+// nextWake returns the time until the check should be hedged or times out.
 func (s *pendingCheck) nextWake() time.Duration {
 	left := s.timeLeft()
 	after := s.asker.hedgeAfter()
@@ -327,8 +332,8 @@ func (s *pendingCheck) timeout() error {
 // giveUp ends a check without a fresh answer. It returns the stale answer if there is one and the configuration allows
 // it. Otherwise it returns the error, with the reason why no node has answered.
 func (s *pendingCheck) giveUp(err error) (*apiv1.CheckResponse, error) {
-	gone := errors.Is(err, context.Canceled) || errors.Is(err, ErrAskerClosed)
-	if s.stale != nil && s.asker.cfg.Stale != StaleRefuse && !gone {
+	isCanceled := errors.Is(err, context.Canceled) || errors.Is(err, ErrAskerClosed)
+	if s.stale != nil && s.asker.cfg.Stale != StaleRefuse && !isCanceled {
 		return s.stale, nil
 	}
 	if errors.Is(err, context.DeadlineExceeded) {
@@ -337,13 +342,14 @@ func (s *pendingCheck) giveUp(err error) (*apiv1.CheckResponse, error) {
 	if s.lastError == nil && status.Code(err) == codes.DeadlineExceeded {
 		s.lastError = s.asker.firstError()
 	}
-	if s.lastError != nil && !gone && !errors.Is(err, s.lastError) {
+	if s.lastError != nil && !isCanceled && !errors.Is(err, s.lastError) {
 		return nil, &lateError{err: err, why: s.lastError}
 	}
 	return nil, err
 }
 
-// lateError has the code of the error that ended a check, and also the reason why no node had answered before.
+// unansweredError combines the error that ended a check with the reason that no node answered. Its gRPC code comes
+// from the former.
 type lateError struct{ err, why error }
 
 func (e *lateError) Error() string {

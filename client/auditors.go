@@ -21,7 +21,7 @@ type institutionsNode interface {
 }
 
 // complaintAuditors returns the IDs of the auditors that have gone live and have an encryption key.
-// If there are too many, the earliest admitted are chosen, so that the hub cannot displace an
+// If there are too many, those admitted first are chosen, so that the hub cannot displace an
 // auditor by admitting new ones.
 func complaintAuditors(institutions []*apiv1.Institution, keys map[string][]byte) (auditors []string) {
 	for _, institution := range inOrderOfAdmission(institutions) {

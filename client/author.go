@@ -26,9 +26,10 @@ type Submitter interface {
 type Author struct {
 	Network  risk.Hash
 	Reporter risk.ID
-	// Keys all sign each command. They belong to Reporter. The author's own key comes first.
+	// Every key in Keys signs each command. The keys belong to Reporter. The author's own key comes
+	// first.
 	Keys []ed25519.PrivateKey
-	// To sends the commands to the network.
+	// To is the Submitter through which commands are sent.
 	To Submitter
 	// Lifetime is how long a command stays valid. Zero means 15 minutes.
 	Lifetime time.Duration
@@ -45,13 +46,13 @@ type Author struct {
 
 const (
 	defaultLifetime = 15 * time.Minute
-	// submitTimeout is the time limit of one attempt. A node answers before this limit, even if its
-	// state does not show the command yet. Receipt.Visible is then false.
+	// submitTimeout is the time limit of one attempt. A node answers before this limit, even if it
+	// has not applied the command yet. Receipt.Visible is then false.
 	submitTimeout = 30 * time.Second
 )
 
-// NewAuthor returns an author with the keys of the client's profile. It asks the node for the id of the network, and
-// fails if no node answers.
+// NewAuthor returns an Author that signs with the keys in the client's profile. It asks a node for
+// the network id, and fails if no node answers.
 func NewAuthor(ctx context.Context, c *Client) (*Author, error) {
 	reporter, keys, err := c.profile.Signers()
 	if err != nil {
@@ -81,13 +82,13 @@ func (a *Author) Do(ctx context.Context, params risk.Params, items []risk.Item, 
 	receipt, err := a.Send(ctx, signed)
 	if got := len(receipt.GetOutcomes()); err == nil && len(items) > 0 && got != len(items) {
 		return nil, bilingual.Errorf("命令已写入账本（第 %d 条），但节点为 %[3]d 项内容返回了 %[2]d 个结果：请升级节点，并核对实际结果",
-			"receipt: the command is in the ledger at leaf %d, but the node gave %d outcomes for %d items; update the node, and see what the command has done", receipt.Leaf, got, len(items))
+			"receipt: the command is in the ledger at leaf %d, but the node returned %d outcomes for %d items; update the node, and verify the command's effect", receipt.Leaf, got, len(items))
 	}
 	return receipt, err
 }
 
-// Sign makes a command with the current time and signs it. It masks personal numbers, such as phone
-// numbers, in the command's free texts.
+// Sign creates a command with the current time and signs it. It masks personal numbers, such as
+// phone numbers, in the command's free-text fields.
 func (a *Author) Sign(params risk.Params, items []risk.Item, bodies []risk.Body) (*risk.Signed, error) {
 	params = maskParams(params)
 	items, bodies, err := maskBodies(items, bodies)
@@ -110,9 +111,9 @@ func (a *Author) Sign(params risk.Params, items []risk.Item, bodies []risk.Body)
 // Send sends a signed command, and resends the same bytes until a node returns the outcome or
 // Patience has passed. Resending is safe, because the network applies a command only once.
 func (a *Author) Send(ctx context.Context, signed *risk.Signed) (*apiv1.Receipt, error) {
-	in := &apiv1.SubmitRequest{Signed: signed.Encode()}
-	if len(in.Signed) > risk.MaxEntryBytes {
-		return nil, fmt.Errorf("command: has %d bytes; at most %d are allowed, so send fewer items", len(in.Signed), risk.MaxEntryBytes)
+	request := &apiv1.SubmitRequest{Signed: signed.Encode()}
+	if len(request.Signed) > risk.MaxEntryBytes {
+		return nil, fmt.Errorf("command: the command is %d bytes long; at most %d are allowed, so send fewer items", len(request.Signed), risk.MaxEntryBytes)
 	}
 	if err := a.Outbox.recordSending(signed); err != nil {
 		return nil, err
@@ -122,7 +123,7 @@ func (a *Author) Send(ctx context.Context, signed *risk.Signed) (*apiv1.Receipt,
 		patience = a.lifetime()
 	}
 	for wait := minRetryPause; ; wait = nextWait(wait) {
-		receipt, err := a.submitOnce(ctx, in)
+		receipt, err := a.submitOnce(ctx, request)
 		if outboxErr := a.Outbox.recordAnswer(signed, receipt, err); outboxErr != nil {
 			return receipt, outboxErr
 		}
@@ -134,7 +135,7 @@ func (a *Author) Send(ctx context.Context, signed *risk.Signed) (*apiv1.Receipt,
 		case !retryable(err):
 			return nil, err
 		case time.Since(began) >= patience:
-			return nil, fmt.Errorf("the result of this command is still unknown after %s: %w; try again when more nodes are up; nothing is applied twice", patience, err)
+			return nil, fmt.Errorf("the result of this command is still unknown after %s: %w; try again when more nodes are up (nothing will be applied twice)", patience, err)
 		}
 		if a.Retrying != nil {
 			a.Retrying(err)
@@ -145,12 +146,12 @@ func (a *Author) Send(ctx context.Context, signed *risk.Signed) (*apiv1.Receipt,
 	}
 }
 
-func (a *Author) submitOnce(ctx context.Context, in *apiv1.SubmitRequest) (*apiv1.Receipt, error) {
-	attempt, cancel := context.WithTimeout(ctx, submitTimeout)
+func (a *Author) submitOnce(ctx context.Context, request *apiv1.SubmitRequest) (*apiv1.Receipt, error) {
+	attemptCtx, cancel := context.WithTimeout(ctx, submitTimeout)
 	defer cancel()
-	receipt, err := a.To.Submit(attempt, in)
+	receipt, err := a.To.Submit(attemptCtx, request)
 	if err == nil && receipt == nil {
-		return nil, status.Error(codes.Internal, "the node gave no receipt")
+		return nil, status.Error(codes.Internal, "the node returned no receipt")
 	}
 	return receipt, err
 }

@@ -11,8 +11,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// Backup writes an archive with the state and the ledger of the profile's own node, and returns its length. If it
-// returns an error, the archive is not complete.
+// Backup writes an archive of the state and ledger from the profile's own node, and returns the number of bytes
+// written. If it returns an error, the archive is incomplete.
 func (c *Client) Backup(ctx context.Context, to io.Writer) (int64, error) {
 	conn, err := c.Conn(c.Endpoint())
 	if err != nil {
@@ -39,8 +39,8 @@ func (c *Client) Backup(ctx context.Context, to io.Writer) (int64, error) {
 	}
 }
 
-// ConfirmBackup reports to the profile's own node that the last backup could be read completely, with the size and the
-// root of its ledger. The node then shows the backup's time to monitoring.
+// ConfirmBackup notifies the profile's own node that the last backup was read back successfully. size and root
+// describe the ledger in that backup. The node then publishes the backup time as a metric.
 func (c *Client) ConfirmBackup(ctx context.Context, size uint64, root []byte) error {
 	conn, err := c.Conn(c.Endpoint())
 	if err != nil {
@@ -48,7 +48,7 @@ func (c *Client) ConfirmBackup(ctx context.Context, size uint64, root []byte) er
 	}
 	_, err = apiv1.NewClusterClient(conn).ConfirmBackup(ctx, &apiv1.ConfirmBackupRequest{Size: size, Root: root})
 	if status.Code(err) == codes.Unimplemented {
-		return nil // an older program, which has no such metric
+		return nil // older releases do not have this metric
 	}
 	if err != nil {
 		return explain(c.Endpoint(), err)

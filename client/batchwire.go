@@ -27,7 +27,7 @@ type rawAnswers struct {
 }
 
 // appendCheck appends q to an encoded CheckBatchRequest. It writes the same bytes as the generated
-// code, but avoids the allocation of forty messages and slices. scratch is a buffer for tokens, and
+// code, but avoids allocating about forty messages and slices. scratch is a buffer for tokens, and
 // is returned for reuse. The field numbers are from check.proto and common.proto.
 func (q *Question) appendCheck(data []byte, k *Keyring, scratch []risk.TokenLookup) ([]byte, []risk.TokenLookup) {
 	data, check := openField(data, 1) // CheckBatchRequest.checks
@@ -138,7 +138,7 @@ func (a *rawAnswers) read(data []byte) error {
 		}
 		data = data[n:]
 		if number != 1 || kind != protowire.BytesType {
-			return fmt.Errorf("CheckBatchResponse has a field %d that this program does not know", number)
+			return fmt.Errorf("CheckBatchResponse contains unknown field %d", number)
 		}
 		answer, n := protowire.ConsumeBytes(data)
 		if n < 0 {
@@ -161,7 +161,7 @@ func (batchCodec) Name() string { return proto.Name }
 func (batchCodec) Marshal(v any) (mem.BufferSlice, error) {
 	batch, ok := v.(*rawBatch)
 	if !ok {
-		return nil, fmt.Errorf("asker: a %T is not a batch", v)
+		return nil, fmt.Errorf("asker: type %T is not a batch", v)
 	}
 	return mem.BufferSlice{mem.SliceBuffer(batch.data)}, nil
 }
@@ -170,7 +170,7 @@ func (batchCodec) Marshal(v any) (mem.BufferSlice, error) {
 func (batchCodec) Unmarshal(data mem.BufferSlice, v any) error {
 	answers, ok := v.(*rawAnswers)
 	if !ok {
-		return fmt.Errorf("asker: a %T is not an answer", v)
+		return fmt.Errorf("asker: type %T is not an answer", v)
 	}
 	return answers.read(data.Materialize())
 }

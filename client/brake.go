@@ -22,7 +22,7 @@ func (c *Client) Brake(ctx context.Context) (*apiv1.BrakeStatus, error) {
 }
 
 // SwitchBrake turns the brake on or off on all of the institution's nodes. version must be the
-// active rule set.
+// active rule set's version.
 func (c *Client) SwitchBrake(ctx context.Context, version uint32, off bool) (*apiv1.BrakeStatus, error) {
 	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.BrakeStatus, error) {
 		return apiv1.NewBrakesClient(conn).SwitchBrake(ctx, &apiv1.SwitchBrakeRequest{RulesVersion: version, Off: off})

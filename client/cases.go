@@ -11,21 +11,21 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// A record with several identifiers is reported as a case: a group of listings (blacklist entries),
-// one per identifier, that end together. See package risk.
+// A record with several identifiers is reported as a case: a group of listings that end together.
+// There is one listing per identifier. See package risk.
 
 // CasesProtocol is the first protocol version that supports cases.
 const CasesProtocol = 3
 
-// SourcesProtocol is the first protocol version in which a listing records the list that it was
+// SourcesProtocol is the first protocol version in which a listing records which source list it was
 // imported from.
 const SourcesProtocol = 3
 
 var errTwoIdentifiers = bilingual.Errorf("该行有两个标识；请只保留一个，或请清算机构将网络协议升级到 3，此后按一个案件处理",
-	"the record names two identifiers; give only one, or ask the hub to raise the network's protocol to 3 (risknet cluster protocol), "+
-		"which treats them as one case")
+	"the record has two identifiers; specify only one, or ask the hub to raise the network's protocol to 3 (risknet cluster protocol), "+
+		"which can report both as one case")
 
-var errNoIdentifier = bilingual.Errorf("该行没有任何标识，请至少填写一个", "the record names no identifier: all its identifier columns are empty; fill in at least one")
+var errNoIdentifier = bilingual.Errorf("该行没有任何标识，请至少填写一个", "all identifier columns of the record are empty; fill in at least one")
 
 type identifier struct {
 	kind  risk.Kind
@@ -51,7 +51,7 @@ func (r *Report) subjects() ([]token.Subject, error) {
 		}
 		if slices.ContainsFunc(subjects, func(other token.Subject) bool { return other.Kind == s.Kind }) {
 			return nil, bilingual.Errorf("%s：该行有两个，每个案件每种标识只能有一个，请将另一个单独报送",
-				"%s: the record names two; a case has one identifier of each kind, so put the other into a separate record", s.Kind)
+				"%s: the record has two identifiers of this kind, but a case allows only one; move the second to a separate record", s.Kind)
 		}
 		subjects = append(subjects, s)
 	}
@@ -71,10 +71,10 @@ type casePart struct {
 func (run *importRun) addCase(rows *RowReader, row Row, report *Report) error {
 	subjects, err := report.subjects()
 	if err != nil {
-		if first, subjectErr := report.subject(); subjectErr == nil { // so that a sync keeps its listing
+		if first, subjectErr := report.subject(); subjectErr == nil { // so that a sync keeps this identifier's listing
 			run.recordSubject(report, first, run.tokenOf(first))
 		}
-		run.recordUnreadableRow(rows, row) // so that a sync ends no listings
+		run.recordUnreadableRow(rows, row) // so that a sync does not end listings by mistake
 		return run.reject(row, err)
 	}
 	parts := make([]casePart, len(subjects))
@@ -101,8 +101,8 @@ func (run *importRun) addCase(rows *RowReader, row Row, report *Report) error {
 		}
 	}
 	if err := run.buildCase(report, parts); err != nil {
-		if subjectErr, ok := errors.AsType[*exportError](err); ok {
-			return subjectErr.error
+		if exportErr, ok := errors.AsType[*exportError](err); ok {
+			return exportErr.error
 		}
 		return run.reject(row, err)
 	}
@@ -124,12 +124,12 @@ type exportError struct{ error }
 // an outdated copy of the list and all its listings have ended.
 func (run *importRun) buildCase(report *Report, parts []casePart) (err error) {
 	for i := range parts {
-		p := &parts[i]
-		if p.item, p.body, err = run.makeListing(report, p.subject, p.token); err != nil {
+		part := &parts[i]
+		if part.item, part.body, err = run.makeListing(report, part.subject, part.token); err != nil {
 			return err
 		}
 		if i > 0 {
-			p.item.Op = risk.ItemAddIdentifier
+			part.item.Op = risk.ItemAddIdentifier
 		}
 	}
 	if !report.isStale() {
@@ -257,8 +257,8 @@ func sendItems(ctx context.Context, sender Sender, items []risk.Item, bodies []r
 	return receipt, nil
 }
 
-// existingCase is an existing case, as compared with an import file. The file may contain all, some
-// or none of its identifiers.
+// existingCase records how an existing case compares with an import file. The file may contain all,
+// some or none of the case's identifiers.
 type existingCase struct {
 	size       int            // number of its identifiers
 	listing    risk.ListingID // any listing of the case; lifting it ends the case
@@ -294,13 +294,14 @@ func (c existingCases) add(l *apiv1.Listing, key listingKey, isInFile, hasEnded 
 	return isFirst, nil
 }
 
-// addEnded records in result the cases and listings that the file ends.
+// addEnded determines which cases and listings the import ends, and adds them to result.
 //
 // If the file contains only some identifiers of a case, the missing ones are removed from the case.
 // But if the remaining ones all belong to other cases that are complete in the file, the whole case
 // ends. For example, a changed phone number creates a new case, which replaces the old one.
 //
-// A case with an identifier kind that the file does not use came from another source, and is kept.
+// A case is kept if it has a kind of identifier that the file does not use, because such a case
+// came from another source.
 func (c existingCases) addEnded(run *importRun, result *comparison) {
 	inFullCase := map[listingKey]bool{} // identifiers of cases that are complete in the file
 	for _, entry := range c {
@@ -330,8 +331,8 @@ func (c existingCases) addEnded(run *importRun, result *comparison) {
 // ownCases is keyed by case ID.
 type ownCases map[string]*ownCase
 
-// ownCase is one of our cases whose identifiers may have got new tokens (keyed hashes). It is
-// lifted once the new tokens are listed.
+// ownCase is one of our cases whose identifiers may have new tokens. The case is lifted once the
+// new tokens are listed.
 type ownCase struct {
 	size          int
 	listing       risk.ListingID // any listing of the case; lifting it ends the case
@@ -350,8 +351,9 @@ func (c ownCases) add(l *apiv1.Listing, key listingKey, hasNewerToken bool) (err
 	return err
 }
 
-// replaced returns one listing of each outdated case whose identifiers are all listed under their
-// newest tokens. It adds the keys of the up-to-date cases to listedKeys.
+// replaced finds the outdated cases whose identifiers have all been relisted under their newest
+// tokens, and returns one listing from each. It adds the keys of the up-to-date cases to
+// listedKeys.
 func (c ownCases) replaced(m moves, listedKeys map[listingKey]bool) (endedListings []risk.ListingID) {
 	for _, entry := range c {
 		for _, key := range entry.keys {
@@ -369,8 +371,8 @@ func (c ownCases) replaced(m moves, listedKeys map[listingKey]bool) (endedListin
 	return endedListings
 }
 
-// mergeReasonsByCase shortens another institution's answer to a payment check. That answer gives
-// one reason for each matching listing. Afterwards it gives one reason for each case.
+// mergeReasonsByCase shortens another institution's answer to a payment check. Such an answer has
+// one reason per matching listing; the reasons for each case are merged into one.
 func mergeReasonsByCase(answer *apiv1.CheckResponse) {
 	cases := map[string]*apiv1.Reason{}
 	answer.Reasons = slices.DeleteFunc(answer.Reasons, func(r *apiv1.Reason) bool {

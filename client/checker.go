@@ -22,23 +22,23 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// Checker makes a check for every record of a file. It sends the checks in batches over one stream,
+// Checker runs a check for every record in a file. It sends the checks in batches over one stream,
 // and delivers the answers in the order of the file.
 //
-// If the stream breaks, the unanswered checks are sent again. If the caller has named a node, they
+// If the stream breaks, the unanswered checks are sent again. If the caller specified a node, they
 // go to the same node. Otherwise they go to the institution's other nodes, and then to nodes of
 // other institutions.
 //
 // A node of another institution does not know this institution's exceptions (its own advice about
 // identifiers). So the Checker applies the exceptions to that node's answers. In such an answer,
-// CheckResponse.OtherInstitution names the node's institution.
+// CheckResponse.OtherInstitution identifies the node's institution.
 //
-// A check needs a token (a keyed hash) for each size of range that listings use, such as an IP
-// prefix length. If a node reports that a size is missing, the Checker fetches the keyring again
-// and makes new tokens.
+// Listings can cover ranges, such as IP prefixes, and a check needs one token for each prefix
+// length in use. If a node reports that a token is missing, the Checker refetches the keyring and
+// recomputes the tokens.
 type Checker struct {
 	Client *Client
-	// Template has the values that all questions have in common.
+	// Template holds the values that all questions have in common.
 	Template Question
 	// Answer is called with each answer, one at a time. If it returns an error, the run ends.
 	Answer func(Answer) error
@@ -48,7 +48,7 @@ type Checker struct {
 	Patience time.Duration
 }
 
-// Answer is the result for one record. It has a response or an error.
+// Answer is the result for one record. It holds a response or an error.
 type Answer struct {
 	Line     int
 	Error    string
@@ -86,7 +86,7 @@ type checkRun struct {
 	*Checker
 	columns        []Column
 	doubled        [][2]int           // pairs of columns for one field; see doubledColumns
-	exceptions     *checkerExceptions // nil if the caller named a node
+	exceptions     *checkerExceptions // nil if the caller specified a node
 	hasPayeeColumn bool
 	keys           atomic.Pointer[Keyring]
 	inOrder        chan *batch
@@ -139,8 +139,8 @@ func (c *Checker) Run(ctx context.Context, rows *RowReader) (int, error) {
 	return run.answered, err
 }
 
-// readBatches splits the file into batches. It sends each batch to work, where it is prepared in
-// parallel, and to run.inOrder, which keeps the order of the file.
+// readBatches splits the file into batches. It sends each batch on two channels: work feeds the
+// goroutines that prepare batches, and run.inOrder preserves the file order.
 func (run *checkRun) readBatches(ctx context.Context, rows *RowReader, work chan<- *batch) error {
 	defer close(work)
 	defer close(run.inOrder)
@@ -174,7 +174,7 @@ func (run *checkRun) readBatches(ctx context.Context, rows *RowReader, work chan
 	}
 }
 
-// prepare makes the questions of a batch and their tokens.
+// prepare builds a batch's questions and computes their tokens.
 func (run *checkRun) prepare(b *batch) {
 	defer close(b.ready)
 	b.answers = make([]Answer, len(b.rows))
@@ -214,7 +214,7 @@ func (run *checkRun) makeQuestion(row *Row) (Question, error) {
 	for _, pair := range run.doubled {
 		if a, b := row.Cells[pair[0]], row.Cells[pair[1]]; a != "" && b != "" && a != b {
 			return q, bilingual.Errorf("%s：列 %[3]q 为 %[2]q，而列 %[5]q 为 %[4]q，请只使用其中一列",
-				"%s: is %q in the column %q and %q in %q; use one of them", run.columns[pair[0]].Field, a, run.columns[pair[0]].Name, b, run.columns[pair[1]].Name)
+				"%s: found %q in column %q but %q in column %q; fill in only one of these columns", run.columns[pair[0]].Field, a, run.columns[pair[0]].Name, b, run.columns[pair[1]].Name)
 		}
 	}
 	for i, c := range run.columns {
@@ -222,7 +222,7 @@ func (run *checkRun) makeQuestion(row *Row) (Question, error) {
 			continue
 		}
 		if strings.HasPrefix(c.Field, "amount") && token.IsMissing(row.Cells[i]) {
-			return q, bilingual.Errorf("金额：填写为 %s，无法得知支付金额，请填写", "amount: is %s, so nobody knows how much was paid; fill it in", row.Cells[i])
+			return q, bilingual.Errorf("金额：填写为 %s，无法得知支付金额，请填写", "amount: %s marks a missing value; fill in the amount paid", row.Cells[i])
 		}
 		if err := q.SetLenient(c.Field, row.Cells[i]); err != nil {
 			return q, err
@@ -254,7 +254,7 @@ func (b *batch) tokenise(keys *Keyring) {
 }
 
 // sendWithRetries sends all batches, and opens a new stream whenever one breaks. It stops at a
-// permanent error, or if no answer has arrived for the time in Patience.
+// permanent error, or if no answer arrives within run.Patience.
 func (run *checkRun) sendWithRetries(ctx context.Context) error {
 	limit := run.Patience
 	if limit == 0 {
@@ -288,10 +288,10 @@ func (run *checkRun) sendWithRetries(ctx context.Context) error {
 }
 
 // errNodeBusy means that the node cannot answer the batches of this run in time.
-var errNodeBusy = bilingual.Errorf("节点繁忙，请稍后重试", "the node has too many checks to answer them in time; ask again later")
+var errNodeBusy = bilingual.Errorf("节点繁忙，请稍后重试", "the node is too busy to answer the checks in time; try again later")
 
 // runStream sends batches over one stream until all are answered or the stream breaks. Afterwards,
-// run.unanswered has the batches that must be sent again.
+// run.unanswered holds the batches that must be sent again.
 func (run *checkRun) runStream(ctx context.Context, conn grpc.ClientConnInterface) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -349,7 +349,7 @@ func (run *checkRun) send(ctx context.Context, stream apiv1.Checks_CheckStreamCl
 }
 
 // sendOne sends one batch, with new tokens if the keyring has changed. It ignores errors, because
-// receive gets the reason why the stream has ended.
+// receive reports why the stream ended.
 func (run *checkRun) sendOne(ctx context.Context, stream apiv1.Checks_CheckStreamClient, b *batch) {
 	if keys := run.keys.Load(); b.keys != keys {
 		b.tokenise(keys)
@@ -368,7 +368,7 @@ func (run *checkRun) receive(stream apiv1.Checks_CheckStreamClient, restorer *ap
 		}
 		restorer.Restore(out)
 		if len(out.Checks) != len(b.questions) {
-			return status.Errorf(codes.Internal, "the node has sent %d answers to %d requests; use the same version for client and node", len(out.Checks), len(b.questions))
+			return status.Errorf(codes.Internal, "the node sent %d answers to %d requests; use the same version for client and node", len(out.Checks), len(b.questions))
 		}
 		for _, response := range out.Checks {
 			if codes.Code(response.ErrorCode) != codes.ResourceExhausted {
@@ -414,7 +414,7 @@ func streamEndError(err error) error {
 	return err
 }
 
-// PaymentRowOptions returns o with the fields that a file of checks may have. For a file without
+// PaymentRowOptions returns a copy of o that accepts the fields of a check. For a file without
 // columns, the caller must set o.Identity to the kind of the file's identifiers.
 func PaymentRowOptions(o RowOptions) RowOptions {
 	o.Fields, o.Repeat = QuestionFields(), true

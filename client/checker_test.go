@@ -223,7 +223,7 @@ func TestTwoColumnsOfOneFieldMayTakeTurns(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	equal(t, got, []string{"2 allow", "3 allow", `4 amount: is "100" in the column "credit" and "200" in "debit"; use one of them`, "5 allow"})
+	equal(t, got, []string{"2 allow", "3 allow", `4 amount: found "100" in column "credit" but "200" in column "debit"; fill in only one of these columns`, "5 allow"})
 }
 
 // If a file has a column with payees, a payment without a payee is allowed only if the caller has said that it has

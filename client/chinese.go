@@ -10,9 +10,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// ExitInChinese returns exit, the instructions for appealing a listing, with the English fields
-// replaced by Chinese. If the node sent no Chinese, it translates the texts of [risk.DefaultAppealInstructions].
-// Custom text is left unchanged.
+// ExitInChinese returns a listing's appeal instructions with the English fields replaced by
+// Chinese. If the node sent no Chinese, it translates the texts of
+// [risk.DefaultAppealInstructions]. Custom text is left unchanged.
 func ExitInChinese(exit apiv1.AnswerExit) apiv1.AnswerExit {
 	chinese := risk.AppealInstructions{How: exit.How, Papers: exit.Papers, Whom: exit.Whom}.Chinese()
 	exit.How, exit.Papers, exit.Whom = cmp.Or(exit.HowZH, chinese.How), cmp.Or(exit.PapersZH, chinese.Papers), cmp.Or(exit.WhomZH, chinese.Whom)

@@ -12,7 +12,7 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// reportedPlace is a terminal or shop that is listed for the use of stolen cards.
+// reportedPlace is a terminal or shop that is listed because stolen cards were used there.
 type reportedPlace struct {
 	subject  *apiv1.Subject
 	payments []blame.StoppedPayment
@@ -22,10 +22,11 @@ type reportedPlace struct {
 // the listing of a terminal or shop expires in less than half that time.
 const cleanPlaceDays = 60
 
-// fraudDays is how far back frauds are read to estimate how long disputes take to arrive.
+// fraudDays is the number of days of confirmed frauds used to estimate how long disputes take to
+// arrive.
 const fraudDays = 180
 
-// CleanPlaces finds terminals and shops that were listed for the use of stolen cards, but where our
+// CleanPlaces finds terminals and shops that were listed for stolen-card fraud, but where our
 // customers' payments are now free of fraud; see [blame.IsClean]. It returns the other
 // institutions' listings of those places. Once enough institutions report [risk.FoundClean] for a
 // listing, the listing stops blocking payments until the next fraud.
@@ -67,7 +68,7 @@ func (c *Client) CleanPlaces(ctx context.Context, reporter risk.ID, now time.Tim
 }
 
 // undisputedAge returns the age at which a payment counts as undisputed, or zero if too few frauds
-// are known to tell.
+// are known to estimate that age.
 func (c *Client) undisputedAge(ctx context.Context, now time.Time) (time.Duration, error) {
 	var delays []time.Duration
 	request := &apiv1.ListDecisionsRequest{Outcome: "confirmed_fraud", FromMs: now.AddDate(0, 0, -fraudDays).UnixMilli(), ToMs: now.UnixMilli()}
@@ -127,7 +128,7 @@ func (c *Client) outcomeFromIdentityCheck(ctx context.Context, decision *apiv1.D
 	return outcome, err
 }
 
-// placeToBlame returns the decision's subject that is listed for the use of stolen cards, or nil.
+// placeToBlame returns the decision's subject that is listed for stolen-card fraud, or nil.
 func placeToBlame(d *apiv1.Decision) *apiv1.Subject {
 	for _, r := range d.Answer.GetReasons() {
 		if r.Listing != "" && r.Code == uint32(blame.PlaceCode) && r.Subject >= 0 && int(r.Subject) < len(d.Subjects) && len(d.Subjects[r.Subject].Tokens) > 0 {

@@ -18,32 +18,32 @@ import (
 
 // Client calls the nodes of one network with one profile.
 //
-// Queries go to the endpoint that the caller has named. If the caller has named none, they go to the profile's own
-// node, or to another one while that does not answer. Queries that only an institution's own nodes may answer never go
-// to other institutions. Any node accepts commands, so commands always go on to another node if one does not answer.
+// Queries go to the endpoint specified by the caller. By default they go to the profile's own node, and fail over
+// if that node does not answer. Queries that are private to an institution are never sent to other institutions'
+// nodes. Commands always fail over, because any node accepts them.
 type Client struct {
 	profile *Profile
 	files   *identity.ClientTLSFiles
-	tls     *tls.Config       // from the files as they were in Dial
-	caller  identity.Identity // in the certificate of tls
+	tls     *tls.Config       // built from the files at the time of Dial
+	caller  identity.Identity // from the client certificate
 	reach   Reach
-	pinned  bool // the caller named an endpoint; questions stay there
+	pinned  bool // the caller specified an endpoint, so queries do not fail over
 
 	mu    sync.Mutex
-	sent  *Outbox // nil until outbox opens it
+	sent  *Outbox // opened lazily by the outbox method
 	conns map[string]*grpc.ClientConn
-	own   ring // nodes of the own institution
-	all   ring // the nodes in own, then nodes of other institutions
+	own   ring // nodes of the client's institution
+	all   ring // the same nodes, followed by other institutions' nodes
 	keys  *Keyring
 }
 
 // Dial returns a client. It opens no connection before the first call. An empty endpoint means the profile's own node.
 func Dial(p *Profile, endpoint string) (*Client, error) { return DialVia(nil, p, endpoint) }
 
-// Reach opens a connection to an address. Nil uses the machine's own network.
+// Reach opens a connection to an address. A nil Reach uses the default dialer.
 type Reach func(ctx context.Context, address string) (net.Conn, error)
 
-// DialVia is like [Dial], with another way to open connections.
+// DialVia is like [Dial], but uses reach to open connections.
 func DialVia(reach Reach, p *Profile, endpoint string) (*Client, error) {
 	files, err := identity.OpenOwnFiles(p.files())
 	if err != nil {
@@ -62,7 +62,7 @@ func DialVia(reach Reach, p *Profile, endpoint string) (*Client, error) {
 	return c, nil
 }
 
-// Close ends all connections.
+// Close closes all connections.
 func (c *Client) Close() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -76,7 +76,7 @@ func (c *Client) Close() {
 	}
 }
 
-// outbox opens the profile's outbox. It returns nil if the profile names none.
+// outbox opens the profile's outbox. It returns nil if the profile has no outbox.
 func (c *Client) outbox() (*Outbox, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -91,7 +91,7 @@ func (c *Client) outbox() (*Outbox, error) {
 // Profile returns the profile of the client.
 func (c *Client) Profile() *Profile { return c.profile }
 
-// TLSConfig returns the client's TLS settings, for requests to the HTTP side of a node.
+// TLSConfig returns the client's TLS settings, for requests to a node's HTTP server.
 func (c *Client) TLSConfig() *tls.Config { return c.tls }
 
 // Endpoint returns the address that is asked first.
@@ -111,36 +111,36 @@ func (c *Client) Conn(address string) (*grpc.ClientConn, error) {
 	return conn, err
 }
 
-// retryTimeout is how long a query is repeated while no node answers. Tests change it.
+// retryTimeout is how long a query is retried while no node answers. Tests change it.
 var retryTimeout = 5 * time.Second
 
 // askTimeout is the time limit of one attempt, after which another node is asked.
 const askTimeout = 10 * time.Second
 
-// Ask calls a node, and repeats the call while no node answers. If the caller has named an endpoint, only that node is
-// called. Otherwise a second node is tried even if the first one has used up the time. Use Ask only for calls that may
-// be repeated.
+// Ask calls a node, and retries until a node answers or retryTimeout elapses. If the caller specified an endpoint,
+// only that node is called. Otherwise a second node is tried even if the first attempt used up retryTimeout. Use
+// Ask only for calls that are safe to repeat.
 func (c *Client) Ask(ctx context.Context, call func(context.Context, grpc.ClientConnInterface) error) error {
 	deadline := time.Now().Add(retryTimeout)
-	var before error
+	var previousErr error
 	var refused certFailures
 	for tries, wait := 1, minRetryPause; ; tries, wait = tries+1, nextWait(wait) {
-		once, cancel := context.WithTimeout(ctx, askTimeout)
-		way, err := c.try(once, !c.pinned, call)
-		inVain := refused.addFailed(way, err)
+		attemptCtx, cancel := context.WithTimeout(ctx, askTimeout)
+		conn, err := c.try(attemptCtx, !c.pinned, call)
+		allRefusedCert := refused.addFailed(conn, err)
 		cancel()
-		if ctx.Err() != nil && before != nil {
-			err = before // more useful than the error that the time is over
+		if ctx.Err() != nil && previousErr != nil {
+			err = previousErr // more informative than the context error
 		}
-		before = err
-		late := !time.Now().Before(deadline) && (tries > 1 || c.pinned)
-		if !retryable(err) || late || inVain || !pause(ctx, wait) {
-			return explain(way.address, err)
+		previousErr = err
+		isPastDeadline := !time.Now().Before(deadline) && (tries > 1 || c.pinned)
+		if !retryable(err) || isPastDeadline || allRefusedCert || !pause(ctx, wait) {
+			return explain(conn.address, err)
 		}
 	}
 }
 
-// Network returns the network's records, and adds its nodes to the ones that c can ask.
+// Network returns the network's records, and makes the network's nodes available to c for failover.
 func (c *Client) Network(ctx context.Context) (*apiv1.NetworkResponse, error) {
 	var network *apiv1.NetworkResponse
 	err := c.Ask(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
@@ -154,22 +154,22 @@ func (c *Client) Network(ctx context.Context) (*apiv1.NetworkResponse, error) {
 	return network, nil
 }
 
-// addNodes adds the nodes of a network to the ones that c can ask. The nodes of the own institution come first, because
-// others know neither the institution's exceptions nor the CA that it may have for its own programs.
+// addNodes makes the network's nodes available for failover. The nodes of the client's institution come first.
+// Other nodes do not know the institution's exceptions, or any CA that it uses for its own client certificates.
 func (c *Client) addNodes(network *apiv1.NetworkResponse) {
-	others := c.caller.Institution != ""
+	includeOthers := c.caller.Institution != ""
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	institutions := c.ownInstitutions(network)
 	c.own.add(recordedAddresses(network, institutions, false))
-	c.all.add(recordedAddresses(network, institutions, others))
+	c.all.add(recordedAddresses(network, institutions, includeOthers))
 }
 
 // Submit sends a signed command to one node, once.
-func (c *Client) Submit(ctx context.Context, in *apiv1.SubmitRequest) (*apiv1.Receipt, error) {
+func (c *Client) Submit(ctx context.Context, request *apiv1.SubmitRequest) (*apiv1.Receipt, error) {
 	var receipt *apiv1.Receipt
 	address, err := c.attempt(ctx, true, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
-		receipt, err = apiv1.NewCommandsClient(conn).Submit(ctx, in)
+		receipt, err = apiv1.NewCommandsClient(conn).Submit(ctx, request)
 		return err
 	})
 	return receipt, explain(address, err)
@@ -182,7 +182,7 @@ const (
 
 func nextWait(wait time.Duration) time.Duration { return min(wait*2, lastWait) }
 
-// pause waits, and reports whether the context is still alive.
+// pause sleeps for the given duration. It returns false if ctx is done first.
 func pause(ctx context.Context, wait time.Duration) bool {
 	timer := time.NewTimer(wait)
 	defer timer.Stop()

@@ -11,8 +11,8 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// CodesChange is a pending edit to the directory of institution codes. These codes identify the
-// acquirer or bank at the start of a merchant or account identifier. The methods accept an
+// CodesChange is a pending edit to the directory of institution codes. Such a code is the prefix of
+// a merchant or account identifier, and identifies the acquirer or bank. The methods accept an
 // institution's code or any of its aliases.
 type CodesChange struct{ before, After *risk.InstitutionCodes }
 
@@ -39,7 +39,7 @@ func (c *CodesChange) Add(kinds risk.KindSet, names ...string) (*risk.Institutio
 		return nil, err
 	case index < 0 && kinds == 0:
 		return nil, bilingual.Errorf("主体类型：未填写。%q 为新机构代码，请说明用于哪类主体：merchant、terminal、store、account",
-			"kind: is missing; %q is a new code, so give the kinds of identifiers that begin with it: merchant, terminal, store, account", names[0])
+			"kind: is missing; %q is a new code, so specify which kinds of identifiers start with this code: merchant, terminal, store, account", names[0])
 	case index < 0:
 		index = len(c.After.List)
 		c.After.List = append(c.After.List, risk.InstitutionCodeEntry{})
@@ -112,7 +112,7 @@ func (c *CodesChange) Remove(name string) (*risk.InstitutionCodeEntry, error) {
 
 func normaliseNames(kinds risk.KindSet, texts []string) (names []string, err error) {
 	if len(texts) == 0 {
-		return nil, bilingual.Errorf("请填写机构代码，其后为其他名称", "name: is missing; give the institution's code, and then its other names")
+		return nil, bilingual.Errorf("请填写机构代码，其后为其他名称", "name: is missing; specify the institution's code, followed by any other names")
 	}
 	for _, text := range texts {
 		name, err := token.NormaliseCode(kinds, text)
@@ -130,8 +130,9 @@ func nameIndex(institution *risk.InstitutionCodeEntry, name string) int {
 	return slices.IndexFunc(institution.Names, func(n risk.InstitutionName) bool { return n.Name == name })
 }
 
-// find returns the index of the institution with this code, or with this alias for one of the
-// kinds. It returns -1 if there is none.
+// find returns the index of the institution whose code is name. Failing that, it looks for name
+// among the aliases of the institutions that use any of the given kinds. It returns -1 if there is
+// no match.
 func (c *CodesChange) find(kinds risk.KindSet, name string) (int, error) {
 	if index := slices.IndexFunc(c.After.List, func(i risk.InstitutionCodeEntry) bool { return i.Code() == name }); index >= 0 {
 		return index, nil
@@ -143,7 +144,7 @@ func (c *CodesChange) find(kinds risk.KindSet, name string) (int, error) {
 	for index := range c.After.List {
 		if institution := &c.After.List[index]; institution.Kinds&kinds != 0 && nameIndex(institution, name) >= 0 {
 			if match >= 0 {
-				return -1, bilingual.Errorf("%q 同时属于 %s 和 %s，请填写机构代码", "name: %q belongs to both %s and %s; give the code of the institution", name, c.After.List[match].Code(), institution.Code())
+				return -1, bilingual.Errorf("%q 同时属于 %s 和 %s，请填写机构代码", "name: %q belongs to both %s and %s; use the institution code instead", name, c.After.List[match].Code(), institution.Code())
 			}
 			match = index
 		}

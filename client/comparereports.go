@@ -11,11 +11,11 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Most records of a nightly import are unchanged, and resending them would cost 96 bytes of ledger
-// each. The import therefore first asks a node which records match an existing listing (blacklist
-// entry). For those records it merely extends the listing's expiry, using compact [risk.Extend]
-// commands. The listing IDs are buffered, mostly until the end of the file, and sorted, which keeps
-// the commands small.
+// Most records of a nightly import are unchanged, and resending them would add 96 bytes per record
+// to the ledger. The import therefore first asks a node which records match an existing listing.
+// For those records it merely extends the listing's expiry, using compact [risk.Extend] commands.
+// The listing IDs are buffered, usually until the end of the file, because sorting them keeps the
+// commands small.
 //
 // Once buffering starts, changed records are buffered too, and are sent after the extensions. This
 // stops a record from overtaking an earlier record about the same listing. It also keeps new
@@ -40,12 +40,12 @@ func (c *Client) CompareReports(ctx context.Context, comparison *risk.Comparison
 }
 
 const (
-	// minExtended is the fewest listings that justify an Extend command.
+	// minExtended is the minimum number of listings that justifies an Extend command.
 	minExtended = 32
 	// comparisonsInFlight limits concurrent comparisons.
 	comparisonsInFlight = 4
-	// sampleEvery saves comparisons for a list that seems to be new. A list seems new after this
-	// many commands with too few matches. The same number is then the interval between comparisons.
+	// sampleEvery reduces comparisons for a list that appears to be new. After sampleEvery commands
+	// with too few matches, only one command in every sampleEvery is compared.
 	sampleEvery = 8
 	// maxDates limits the distinct (expiry, source date) pairs among buffered records.
 	maxDates = 4096
@@ -70,8 +70,8 @@ type comparisons struct {
 	misses    int                // commands with too few matches since buffering last began
 	waiting   *importBuffer      // the buffer; nil unless buffering
 
-	// comparedLedgerSize and comparedTime are the size and time of the oldest ledger state that any
-	// comparison has used since the last flush. comparedLedgerSize is zero before the first comparison.
+	// comparedLedgerSize and comparedTime are the size and time of the oldest ledger state used by
+	// any comparison since the last flush. comparedLedgerSize is zero before the first comparison.
 	comparedLedgerSize uint64
 	comparedTime       int64
 }
@@ -84,7 +84,7 @@ type importBuffer struct {
 	needsReport []bool
 
 	// extensions has two entries per (expiry, source date) pair. The first holds the listings whose
-	// expiry stays the same, and the second holds those whose expiry moves.
+	// expiry stays the same, and the second holds those whose expiry is extended.
 	extensions []extension
 	indexOf    map[[2]int64]int16 // maps a date pair to its first entry in extensions
 	// extensionOf maps the hash of a buffered [listingKey] to an index in extensions, or to
@@ -238,7 +238,7 @@ func (w *importBuffer) findExtension(expiry, sourceDate int64, extends bool) int
 func (w *importBuffer) recordKeys(keys []listingKey, index int16) int16 {
 	hashes := make([]uint64, len(keys))
 	for i, key := range keys {
-		key.origin = risk.Origin{} // a report may also replace a listing of no named list
+		key.origin = risk.Origin{} // a report may also replace a listing that has no source list
 		hashes[i] = maphash.Comparable(w.seed, key)
 		if earlier, isKnown := w.extensionOf[hashes[i]]; isKnown && (earlier == noExtension || earlier/2 != index/2) {
 			index = noExtension

@@ -64,7 +64,7 @@ func TestCodesChange(t *testing.T) {
 		{add(banks, "314"), `name: stands for many banks`},
 		{add(acquirers), `name: is missing`},
 		{add(banks, "2", "嘉联"), initial + " | 2 嘉联"},
-		{retire("嘉联"), `name: "嘉联" belongs to both 1 and 2; give the code of the institution`},
+		{retire("嘉联"), `name: "嘉联" belongs to both 1 and 2; use the institution code instead`},
 		{retire("jialian"), "1 嘉联 (JIALIAN) | 2 嘉联"},
 		{add(0, "jialian"), initial + " | 2 嘉联"},
 		{retire("2"), initial + " | (2) 嘉联"},

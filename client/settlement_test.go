@@ -35,7 +35,7 @@ func TestSettlementFilesAreRead(t *testing.T) {
 		{name: "date and time in two columns", file: "交易日期,交易时间,交易金额(分)\n2026-12-03,12:00:01,100\n20261203,235959,100\n2026-12-03,0.5,100\n2026-12-03,,100", want: "other  domestic  CNY 4 400"},
 		{name: "dates without times", file: "交易日期,amount\n2026-12-03,100", want: "other  domestic  CNY 1 100"},
 		{name: "amounts with the rounding errors of a formula", file: "time,交易金额(元)\n" + paidAt + ",0.30000000000000004\n" + paidAt + ",0.7999999999999999\n" + paidAt + ",1.0000000000000001E-2", want: "other  domestic  CNY 3 111"},
-		{name: "JPY in a column titled yuan", file: "time,交易金额(元),currency\n" + paidAt + ",100,JPY", want: "line 2: amount: JPY has 0 decimals, and yuan have 2; give it as amount_decimal, which"},
+		{name: "JPY in a column titled yuan", file: "time,交易金额(元),currency\n" + paidAt + ",100,JPY", want: "line 2: amount: JPY has 0 decimals, but yuan amounts have 2; use amount_decimal, which"},
 		{name: "an amount with three decimals", file: "time,交易金额(元)\n" + paidAt + ",0.305", want: "line 2: amount: "},
 		{name: "payments that were refunded or closed later", file: "time,amount,result\n" + paidAt + ",100,已退款\n" + paidAt + ",100,退款成功\n" + paidAt + ",100,已关闭", want: "other  domestic  CNY 1 100"},
 		{name: "a status column as the result", file: "time,amount,交易状态\n" + paidAt + ",100,支付成功\n" + paidAt + ",100,未支付\n" + paidAt + ",100,TRADE_CLOSED\n" + paidAt + ",100,NOTPAY", want: "other  domestic  CNY 1 100"},

@@ -65,7 +65,7 @@ var bugs = map[string]bug{
 		"c.meta.lanes.Add(c.store.hasher, ch.Key, ch.New)", "if ch.Key[0] != risk.TableScopes {\n\t\t\tc.meta.lanes.Add(c.store.hasher, ch.Key, ch.New)\n\t\t}",
 		"store", "SameEntries|Transcripts"},
 	"a check counts listings that are not in force": {"check/weigh.go",
-		"if s.ActiveAt(w.now) {", "if true {",
+		"if detail.ActiveAt(w.now) {", "if true {",
 		"check", "Transcripts"},
 	"a server accepts connections meant for another server id": {"consensus/transport.go",
 		"if id == t.id {", "if true {",
