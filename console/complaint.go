@@ -23,7 +23,7 @@ type complaintView struct {
 	Steps             []complaintStep
 	MissingAnswerText string // what happens if nobody answers
 	IsHub             bool
-	PossibleAnswers   []option // answers that this institution can give now
+	PossibleAnswers   []option // answers available to this institution now
 	// ReaderField lets the hub share the complaint's encrypted texts with another institution.
 	ReaderField  field
 	ChosenAnswer string
@@ -33,7 +33,7 @@ type complaintView struct {
 	Papers       []hiddenPaper
 	KeyNotice    *keyNotice // nil unless the encryption key is missing
 	AccessHint   string     // how to get access to texts that cannot be decrypted
-	DraftID      string     // id of a decision that an auditor still has to sign
+	DraftID      string     // id of a draft decision that awaits an auditor's signature
 	Refused      string
 	Error        *errorView
 }
@@ -61,7 +61,7 @@ func viewFromAnswerForm(form url.Values) *complaintView {
 }
 
 // findComplaint fetches a complaint by id. The optional query parameter "size" is the minimum
-// ledger size that the node must have reached.
+// ledger size that the node must reach before it answers.
 func (h *complaintHandlers) findComplaint(pc *pageContext, idText string) (*apiv1.Complaint, error) {
 	id, err := risk.ParseID(idText)
 	if err != nil {
@@ -123,7 +123,7 @@ func (h *complaintHandlers) showComplaint(pc *pageContext, page *complaintView, 
 		}
 	}
 	query := pc.URL.Query()
-	page.WasForwarded = query.Has("passed")
+	page.WasForwarded = query.Has("passed") // set by forwardAnswer
 	if id, err := risk.ParseHash(query.Get("draft")); err == nil {
 		page.DraftID = id.String()
 	}
@@ -150,7 +150,7 @@ func (h *complaintHandlers) decryptSteps(pc *pageContext, complaint *apiv1.Compl
 		case decrypted[i].Err != nil && len(profile.SealingKeys) == 0:
 			step.DecryptionNote = pc.translate("This text is sealed, and your profile has no key for it.")
 		case decrypted[i].Err != nil:
-			step.DecryptionNote = pc.localize("This text is sealed for other institutions.", "内容已加密，仅限其他有关机构查看。")
+			step.DecryptionNote = pc.localize("This text is encrypted, and only other institutions can read it.", "内容已加密，仅限其他有关机构查看。")
 		case decrypted[i].Words != nil:
 			step.Text, step.Papers = decrypted[i].Words.Text, decrypted[i].Words.Papers
 		}
@@ -161,7 +161,7 @@ func (h *complaintHandlers) decryptSteps(pc *pageContext, complaint *apiv1.Compl
 
 // accessRequestText explains how to ask the hub for access to a complaint's encrypted texts.
 func (l locale) accessRequestText(complaint *apiv1.Complaint) string {
-	return fmt.Sprintf(l.localize("Only the hub can share the sealed texts. Call the hub and quote complaint %s. Its staff open the complaint in their console, choose your institution under “Let another institution read this”, and press “Let them read it”. The texts then appear on this page.",
+	return fmt.Sprintf(l.localize("Only the hub can share the sealed texts. Contact the hub about complaint %s. Ask its staff to open the complaint in their console, select your institution under “Let another institution read this”, and press “Let them read it”. The texts will then appear on this page.",
 		"加密内容仅可由清算机构授权查看。请致电清算机构并提供申诉编号 %s，由其在控制台打开该申诉，在“允许其他机构查看以上内容”中选择贵机构，并点击“允许查看”。授权后，内容将显示在本页。"), complaint.Id)
 }
 
@@ -209,7 +209,7 @@ func (h *complaintHandlers) possibleAnswers(pc *pageContext, complaint *apiv1.Co
 			answers = append(answers, option{act.String(), pc.translate("Take the complaint back, as the person wishes")})
 		case risk.Uphold:
 			answers = append(answers, option{act.String(), pc.translate("The listing stays as it is")})
-		case risk.Amend:
+		case risk.Amend: // one option for each possible cap on the listing's advice
 			for strictest := risk.HoldFunds; strictest >= risk.Observe; strictest-- {
 				answers = append(answers, option{act.String() + " " + strictest.String(), pc.translate("The listing stays, and advises at most: %s", pc.termLabel(strictest.String()))})
 			}
@@ -221,9 +221,9 @@ func (h *complaintHandlers) possibleAnswers(pc *pageContext, complaint *apiv1.Co
 	return append(answers, h.answersNeedingReceipt(pc, complaint, hub)...), nil
 }
 
-// NeedsReceipt reports whether the form must ask for the complainant's receipt, the secret code
-// issued when the complaint was filed. The hub requires the receipt for answers that this
-// institution forwards on the complainant's behalf.
+// NeedsReceipt reports whether the form must ask for the complainant's receipt, a secret code
+// issued with the complaint. The hub requires this code whenever an institution forwards an answer
+// on the complainant's behalf.
 func (p *complaintView) NeedsReceipt() bool {
 	return slices.ContainsFunc(p.PossibleAnswers, func(o option) bool { return needsReceipt(o.Value) })
 }
@@ -232,7 +232,7 @@ func (p *complaintView) NeedsReceipt() bool {
 func parseComplaintAnswer(text string) (answer risk.ComplaintAnswer, err error) {
 	name, detail, _ := strings.Cut(text, " ")
 	if name == "" {
-		return answer, newPageError("请选择答复方式", "act: is missing; choose what to answer")
+		return answer, newPageError("请选择答复方式", "act: an answer is required; select one")
 	}
 	if answer.Act, err = risk.ParseComplaintAct(name); err == nil && answer.Act == risk.ConfirmListing {
 		answer.Basis, err = risk.ParseBasis(detail)
@@ -246,7 +246,7 @@ func parseComplaintAnswer(text string) (answer risk.ComplaintAnswer, err error) 
 func (l locale) describeEffects(complaint *apiv1.Complaint, answer risk.ComplaintAnswer, adviceText string) (texts []string) {
 	switch answer.Act {
 	case risk.Concede:
-		falseReports := 1
+		falseReports := 1 // the penalty for conceding; a late answer adds one
 		if complaint.Late {
 			falseReports++
 		}
@@ -272,8 +272,8 @@ func (l locale) describeEffects(complaint *apiv1.Complaint, answer risk.Complain
 	return nil
 }
 
-// falseReportText states that the network will count n false reports against the reporter. The
-// count is one less for the ground risk.NoLongerApplies, which means that the listing was originally correct.
+// falseReportText describes the reporter's penalty, which is n false reports. If the complaint's
+// ground is risk.NoLongerApplies, the listing was originally correct, so the penalty is n-1.
 func (l locale) falseReportText(complaint *apiv1.Complaint, n int) string {
 	if complaint.Ground == risk.NoLongerApplies.String() {
 		n--

@@ -15,8 +15,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// handleComplaintForm reads an objection or an answer and asks the user to confirm it. Of the
-// attached files, called papers, only the names and hashes are kept.
+// handleComplaintForm reads an objection or an answer and asks the user to confirm it. Attached
+// files are called papers. Only their names and hashes are stored.
 func (h *complaintHandlers) handleComplaintForm(pc *pageContext) error {
 	form, err := readFormWithAttachments(pc, h.node.Profile().Institution)
 	if err != nil {
@@ -80,7 +80,7 @@ func (h *complaintHandlers) confirmAnswer(pc *pageContext, form url.Values, form
 	page := &confirmAnswerView{ID: complaint.Id, AnswerText: answerOptions[index].Text, Effects: pc.describeEffects(complaint, answer, strictestAdvice), Note: message.Text, Papers: prefilled.Papers, Error: pc.explainError(formErr),
 		HiddenFields: []field{{Name: "act", Value: form.Get("act")}, {Name: "note", Value: message.Text}, {Name: "seen", Value: complaint.State}, {Name: "receipt", Value: prefilled.Receipt}}}
 	for _, p := range page.Papers {
-		page.HiddenFields = append(page.HiddenFields, field{Name: "kept", Value: p.JSON})
+		page.HiddenFields = append(page.HiddenFields, field{Name: "kept", Value: p.JSON}) // read by parseHiddenPapers
 	}
 	if page.Note != "" || len(page.Papers) > 0 {
 		sealer, err := client.NewSealer(pc.Context(), h.node)
@@ -104,8 +104,8 @@ func (h *complaintHandlers) confirmAnswer(pc *pageContext, form url.Values, form
 	return pc.render(status, "complaintact.html", "Confirm your answer", "", page)
 }
 
-// readersWithoutKey returns display names for the intended readers of a text that have no
-// encryption key. reporters holds their reporter ids.
+// readersWithoutKey returns display names for the institutions in reporters, a list of reporter
+// ids. These institutions are meant to read a text but have no encryption key.
 func (l locale) readersWithoutKey(sealer *client.Sealer, reporters []string, filer string) (names []string) {
 	for _, reporter := range reporters {
 		name := l.translate("the reporter of the listing")
@@ -201,7 +201,7 @@ func explainMissingReaderKey(pc *pageContext, err error) error {
 	return err
 }
 
-// complaintRefusalText explains why the network has refused a complaint.
+// complaintRefusalText explains why the network refused a complaint.
 func (l locale) complaintRefusalText(refusal string) string {
 	switch refusal {
 	case "":
@@ -266,8 +266,7 @@ func (h *complaintHandlers) withAuditor(pc *pageContext, author *client.Author) 
 	return author.DraftingWith(keys...), nil
 }
 
-// draftDecision stores a decision on the hub's node as a draft, because an auditor has to sign it
-// too.
+// draftDecision saves a decision as a draft on the hub's node, to await an auditor's signature.
 func (h *complaintHandlers) draftDecision(pc *pageContext, author *client.Author, answer client.PreparedAct) error {
 	_, err := client.AnswerComplaints(pc.Context(), author, []client.PreparedAct{answer})
 	draftedErr, ok := errors.AsType[*client.AddedToDraftError](err)
@@ -281,7 +280,7 @@ func (h *complaintHandlers) draftDecision(pc *pageContext, author *client.Author
 	return pc.redirect("complaints/" + answer.Complaint.String() + "?draft=" + draftedErr.Draft.ID().String())
 }
 
-// downloadDraft serves a draft as a download, for the hub to hand to the auditor.
+// downloadDraft serves a draft as a file, which the hub then sends to the auditor.
 func (h *complaintHandlers) downloadDraft(pc *pageContext) error {
 	draft, err := h.findDraft(pc)
 	if err != nil {
@@ -347,8 +346,8 @@ func (h *complaintHandlers) countersign(pc *pageContext) error {
 	return pc.render(status, "countersign.html", "Sign a decision of the hub", "complaints/sign", page)
 }
 
-// parseDecisionDraft parses a draft and describes its effects in page. It fails if this profile is
-// not among the draft's signers.
+// parseDecisionDraft parses a draft and describes its effects in page. It fails if none of the
+// profile's keys is among the draft's signers.
 func (h *complaintHandlers) parseDecisionDraft(pc *pageContext, page *countersignView, text []byte, formErr error) (*client.CommandDraft, error) {
 	if formErr != nil {
 		return nil, errUnreadableForm
@@ -384,7 +383,7 @@ func (h *complaintHandlers) parseDecisionDraft(pc *pageContext, page *countersig
 			}
 		}
 	}
-	_, page.Comment = client.ParseCommitmentOpenings(draft.Comment) // strips the lines that name institutions
+	_, page.Comment = client.ParseCommitmentOpenings(draft.Comment) // strips the appended lines from openings.txt
 	encodedText, err := json.Marshal(text)
 	page.DraftJSON = string(encodedText)
 	return draft, err

@@ -7,12 +7,12 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// isDecision reports whether an answer to a complaint is the hub's decision.
+// isDecision reports whether an answer to a complaint is a decision by the hub.
 func isDecision(a risk.ComplaintAnswer) bool {
 	return a.Act == risk.Uphold || a.Act == risk.Amend || a.Act == risk.Overturn
 }
 
-// hasAcceptedDecision reports whether the network accepted at least one decision among the answers.
+// hasAcceptedDecision reports whether params contains a decision that the network accepted.
 func hasAcceptedDecision(params *risk.AnswerComplaints, outcomes []risk.Outcome) bool {
 	for i, a := range params.Answers {
 		if isDecision(a) && (i >= len(outcomes) || outcomes[i].Status != risk.Refused) {

@@ -11,22 +11,22 @@ import (
 
 // lastDeadline returns the deadline that applied when a complaint was closed. Closed complaints do
 // not store a deadline, so it is derived from the times of the steps. The deadline depends on who
-// had to answer: the listing's reporter or the hub. If the steps do not show which, lastDeadline
-// returns the hub's deadline, which is later, and sets isUpperBound.
+// had to answer: the listing's reporter or the hub. If the steps leave that unclear, lastDeadline
+// returns the hub's deadline (the later of the two) and sets isUpperBound.
 func lastDeadline(complaint *apiv1.Complaint, holidays *risk.Holidays) (due int64, isUpperBound bool) {
 	openedAt := complaint.Steps[0].AtMs
 	due = holidays.AddDays(openedAt, risk.AnswerDays)
 	waitedForReporter, papersDue := complaint.State == risk.Lapsed.String(), int64(0)
 	for _, step := range complaint.Steps[1:] {
 		switch step.Act {
-		case risk.ConfirmListing.String(): // the reporter stands firm, so the hub's deadline starts
+		case risk.ConfirmListing.String(): // the reporter confirmed the listing, so the hub's deadline starts
 			return holidays.AddDays(step.AtMs, risk.DecisionDays), false
 		case risk.Concede.String():
 			waitedForReporter = true
-		case risk.AskPapers.String():
+		case risk.AskPapers.String(): // a request for documents extends the deadline
 			waitedForReporter, papersDue = true, holidays.AddDays(step.AtMs, risk.PapersDays)
 			due += papersDue - step.AtMs
-		case risk.SendPapers.String():
+		case risk.SendPapers.String(): // the unused part of the extension is removed
 			due -= papersDue - step.AtMs
 		}
 	}
@@ -40,8 +40,8 @@ func lastDeadline(complaint *apiv1.Complaint, holidays *risk.Holidays) (due int6
 // recorded yet. That can happen when a deadline is missed: the complaint closes immediately, but
 // the closing step reaches the ledger later.
 func closingTime(complaint *apiv1.Complaint) int64 {
-	// A ShareKeys step only gives another institution access to the texts. It can follow the closing
-	// step, so it is skipped.
+	// A ShareKeys step only grants another institution access to the texts. Skip such steps,
+	// because they can follow the closing step.
 	for i, step := range slices.Backward(complaint.Steps) {
 		switch {
 		case i == 0 || complaint.State == risk.Lapsed.String() && step.Act != "" && step.Act != risk.ShareKeys.String():
@@ -53,8 +53,8 @@ func closingTime(complaint *apiv1.Complaint) int64 {
 	return 0
 }
 
-// addLastDeadline sets the deadline in the row of a closed complaint. If the answer was late, it
-// also sets the delay.
+// addLastDeadline sets the deadline in the row of a closed complaint. If the deadline was missed,
+// it also sets TimeLeft to the delay.
 func (r *complaintRow) addLastDeadline(l locale, complaint *apiv1.Complaint, holidayPeriods []*apiv1.ClosedPeriod) {
 	closedAt := closingTime(complaint)
 	if complaint.WaitsFor != "" || closedAt == 0 {

@@ -9,8 +9,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// keyNotice warns that the institution has no sealing (encryption) key, and has a button that
-// creates one. If FormID is set, the button submits that HTML form, which preserves the user's
+// keyNotice warns that the institution has no sealing (encryption) key, and offers a button to
+// create one. If FormID is set, the button submits that HTML form, which preserves the user's
 // input.
 type keyNotice struct{ Text, URL, FormID string }
 
@@ -39,13 +39,13 @@ func (h *complaintHandlers) missingKeyNotice(pc *pageContext, form string) (*key
 	return nil, nil
 }
 
-// errNoHubKey replaces [client.ErrNoHubKey], whose advice suits only the command line. An objection
-// is a customer's request to review a listing. The hub opens a complaint for it.
+// errNoHubKey replaces [client.ErrNoHubKey], whose message is written for the command line. An
+// objection is a customer's request to review a listing.
 var errNoHubKey = newPageError("清算机构尚未登记加密密钥，暂时无法接收异议；请联系清算机构在其控制台“异议申诉”页面生成密钥，然后重试",
-	"the hub has no sealing key yet, so it cannot take objections; ask it to make one in its console, under Complaints, and try again")
+	"the hub has no sealing key yet, so it cannot receive objections; ask the hub to create a key on the Complaints page of its console, then try again")
 
-// checkHubKey checks that the hub has a sealing key, without which it cannot receive
-// objections. keyErr is errNoHubKey if it has none. err is set if the lookup itself failed.
+// checkHubKey checks that the hub has the sealing key that it needs to receive objections. If the
+// key is missing, keyErr is errNoHubKey. If the lookup itself fails, err is set.
 func (h *complaintHandlers) checkHubKey(pc *pageContext) (keyErr, err error) {
 	if h.role() == roleHub {
 		return nil, nil
@@ -83,8 +83,8 @@ func (h *complaintHandlers) createKey(pc *pageContext) error {
 	return pc.redirect("complaints")
 }
 
-// addKey stores a new sealing key beside the profile, adds it to the profile, and registers it in
-// the network.
+// addKey creates a sealing key file in the profile's directory. It adds the key to the profile and
+// registers it with the network.
 func (h *complaintHandlers) addKey(pc *pageContext) error {
 	author, err := pc.author()
 	if err != nil {
@@ -139,27 +139,27 @@ func (r *forwardingResults) add(from string, complaint risk.ID, listing, refusal
 	r.Rows = append(r.Rows, forwardingResult{from, complaint.String(), listing, refusal})
 }
 
-// submitForwardedRequests submits to the network the objections and answers that were forwarded to
-// the hub, like `risknet complaint take`.
+// submitForwardedRequests reads the objections and answers forwarded to the hub and submits them to
+// the network. It is the equivalent of `risknet complaint take`.
 func (h *complaintHandlers) submitForwardedRequests(pc *pageContext) error {
 	author, err := pc.author()
 	if err != nil {
 		return err
 	}
-	report := &forwardingResults{}
+	results := &forwardingResults{}
 	h.keysMu.RLock()
 	defer h.keysMu.RUnlock()
 	_, err = client.HandleForwardedRequests(pc.Context(), h.node, func(request *client.ForwardedRequest) error {
-		result, err := client.HandleRequest(pc.Context(), author, request.Text)
-		for _, c := range result.Opened {
-			report.add(request.Institution, c.Complaint, c.Listing.String(), pc.complaintRefusalText(c.Refusal))
+		handled, err := client.HandleRequest(pc.Context(), author, request.Text)
+		for _, c := range handled.Opened {
+			results.add(request.Institution, c.Complaint, c.Listing.String(), pc.complaintRefusalText(c.Refusal))
 		}
-		for _, answer := range result.Acts {
-			report.add(request.Institution, answer.Complaint, answer.Listing, pc.answerRefusalText(answer.Refusal))
+		for _, answer := range handled.Acts {
+			results.add(request.Institution, answer.Complaint, answer.Listing, pc.answerRefusalText(answer.Refusal))
 		}
 		return err
 	})
-	report.Error = pc.explainError(err)
-	reportURL := h.objections.addReport(report)
-	return pc.redirect(reportURL)
+	results.Error = pc.explainError(err)
+	resultsURL := h.objections.addReport(results)
+	return pc.redirect(resultsURL)
 }

@@ -8,9 +8,10 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
+// errListingFound stops the search early. It does not indicate a failure.
 var errListingFound = errors.New("listing found")
 
-// searchListing starts a background search for a complaint's listing. The complaint holds only the
+// searchListing starts a background search for a complaint's listing. The complaint stores only the
 // listing's id, and nodes have no index by id. The search therefore scans all of the reporter's
 // listings, which can take a while.
 func (h *complaintHandlers) searchListing(pc *pageContext) error {

@@ -17,19 +17,19 @@ import (
 // maxObjections limits how many objections the console remembers. They are held in memory only.
 const maxObjections = 50
 
-// objection is a customer's objection to the listings that stopped a payment. It becomes one
-// complaint per listing, each with a receipt that lets the customer track it. The receipts are
-// generated before sending, so a retry reuses them. The customer's statement is encrypted for each
-// institution that may read it.
+// objection is a customer's challenge to the listings that stopped a payment. It becomes one
+// complaint per listing. Each complaint has a receipt, a code with which the customer can track it.
+// The receipts are generated before sending, so a retry reuses them. The customer's statement is
+// encrypted separately for each authorized institution.
 type objection struct {
 	decision, ground, note string
 	papers                 []client.DocumentInfo // attached files
-	keylessReaders         []string              // institutions that should read it but have no key
+	keylessReaders         []string              // intended readers that have no encryption key
 	complaints             []client.Objection
 
 	mu      sync.Mutex
 	isSent  bool
-	hubNode string // node that received it; empty if entered at the hub
+	hubNode string // node that received the objection; empty if the user works at the hub
 }
 
 // objectionStore holds the most recent objections entered in this console. At the hub, it also
@@ -59,9 +59,9 @@ func (s *objectionStore) get(numberText string) (*objection, error) {
 	return s.recentObjections[number%maxObjections], nil
 }
 
-var errObjectionExpired = newPageError("控制台已不再保留该异议页面，请在“异议申诉”中凭受理编号查找", "path: this console no longer has this objection; find it by its receipt under Complaints")
+var errObjectionExpired = newPageError("控制台已不再保留该异议页面，请在“异议申诉”中凭受理编号查找", "path: this objection is no longer stored in the console; search for its receipt on the Complaints page")
 
-// addReport stores r and returns the URL of its page.
+// addForwardingResults stores r and returns the URL of its page.
 func (s *objectionStore) addReport(r *forwardingResults) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -71,14 +71,14 @@ func (s *objectionStore) addReport(r *forwardingResults) string {
 
 func (h *complaintHandlers) forwardedPage(pc *pageContext) error {
 	number, err := strconv.Atoi(pc.PathValue("number"))
-	report := h.objections.findReport(number)
-	if err != nil || report == nil {
+	results := h.objections.findReport(number)
+	if err != nil || results == nil {
 		return errPageNotFound
 	}
-	return pc.render(http.StatusOK, "complaintspassed.html", "Objections from institutions", "", report)
+	return pc.render(http.StatusOK, "complaintspassed.html", "Objections from institutions", "", results)
 }
 
-// findReport returns the report with the given number, or nil.
+// findForwardingResults returns the results with the given number, or nil.
 func (s *objectionStore) findReport(number int) *forwardingResults {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -152,8 +152,8 @@ func (h *complaintHandlers) showObjectionForm(pc *pageContext, form url.Values, 
 
 func isEmpty(text string) bool { return text == "" }
 
-// disputedListings returns the listings given in the form. If the form gives a decision instead, it
-// returns the listings that caused the decision.
+// disputedListings returns the listings specified in the form. If the form specifies a decision (a
+// stored check result) instead, it returns the listings that caused that decision.
 func (h *complaintHandlers) disputedListings(pc *pageContext, form url.Values) (ids []risk.ListingID, answer *apiv1.CheckResponse, err error) {
 	if h.role() == roleAuditor {
 		return nil, nil, errors.New(pc.translate("profile: an auditor cannot take objections; the institution that has stopped the payment can"))
@@ -217,6 +217,7 @@ func (h *complaintHandlers) prepareObjection(pc *pageContext, form url.Values) e
 	}
 	obj.keylessReaders = pc.readersWithoutKey(sealer, keylessReporters, "")
 	number := strconv.Itoa(h.objections.add(obj))
+	// Skip the preview if the user asked to send immediately and there is nothing to warn about.
 	if form.Get("send") != "" && len(obj.keylessReaders) == 0 && len(client.AcceptableComplaints(obj.complaints)) == len(obj.complaints) {
 		pc.SetPathValue("number", number)
 		return h.sendObjection(pc)
@@ -268,8 +269,8 @@ func (h *complaintHandlers) showObjection(pc *pageContext, formErr error) error 
 	return pc.render(status, "objected.html", title, "", page)
 }
 
-// sendObjection forwards an objection to the hub, which files the complaint in its own name. That
-// way no one else learns which institution sent the objection. If the user works at the hub, the
+// sendObjection forwards an objection to the hub, which files the complaint under the hub's name.
+// This hides the sending institution from everyone else. If the user works at the hub, the
 // complaint is opened directly.
 func (h *complaintHandlers) sendObjection(pc *pageContext) error {
 	obj, err := h.objections.get(pc.PathValue("number"))
@@ -299,8 +300,8 @@ func (h *complaintHandlers) sendObjectionOnce(pc *pageContext, obj *objection) e
 	return err
 }
 
-// receipts returns an objection's receipts for the printed notice, or nil if it has not been sent
-// yet.
+// receipts returns an objection's receipts for the printed notice, or nil if the objection has not
+// been sent yet.
 func (s *objectionStore) receipts(number string) (receipts []string) {
 	obj, err := s.get(number)
 	if err != nil {

@@ -37,7 +37,7 @@ type hiddenPaper struct {
 
 func toHiddenPapers(papers []client.DocumentInfo) (hidden []hiddenPaper) {
 	for _, p := range papers {
-		text, _ := json.Marshal(p) // cannot fail, because a paper has only strings
+		text, _ := json.Marshal(p) // cannot fail, because all fields are strings
 		hidden = append(hidden, hiddenPaper{p, string(text)})
 	}
 	return hidden
@@ -53,13 +53,13 @@ func parseHiddenPapers(form url.Values) (papers []client.DocumentInfo, err error
 		papers = append(papers, p)
 	}
 	if len(papers) > maxPaperCount {
-		return nil, fmt.Errorf("paper: %d are named; at most %d are possible", len(papers), maxPaperCount)
+		return nil, fmt.Errorf("paper: %d files are attached; at most %d are allowed", len(papers), maxPaperCount)
 	}
 	return papers, nil
 }
 
 // readFormWithAttachments reads a multipart form. It hashes the attached files and discards their
-// content. holder is the institution that retains the originals.
+// content. holder is the institution that stores the original documents.
 func readFormWithAttachments(pc *pageContext, holder string) (form url.Values, err error) {
 	pc.Body = http.MaxBytesReader(pc.w, pc.Body, maxPapersSize)
 	parts, err := pc.MultipartReader()
@@ -90,7 +90,7 @@ func readFormWithAttachments(pc *pageContext, holder string) (form url.Values, e
 		if err != nil {
 			return form, explainPapersError(err)
 		}
-		form.Add("kept", toHiddenPapers([]client.DocumentInfo{paper})[0].JSON)
+		form.Add("kept", toHiddenPapers([]client.DocumentInfo{paper})[0].JSON) // read by parseHiddenPapers
 	}
 	return form, errUnreadableForm
 }
@@ -112,12 +112,12 @@ func cleanFileName(name string) string {
 	return name
 }
 
-// readNoteAndAttachments reads the note and the papers of a form. It masks personal numbers in the note
-// and the file names, so that the preview matches what will be sent.
+// readNoteAndAttachments reads the note and the papers of a form. It masks personal numbers, such
+// as phone numbers, in the note and the file names, so that the preview matches what will be sent.
 func readNoteAndAttachments(form url.Values) (message client.ComplaintContent, err error) {
 	message.Text = strings.ReplaceAll(strings.TrimSpace(form.Get("note")), "\r\n", "\n")
 	if len(message.Text) > maxNoteSize {
-		return message, fmt.Errorf("note: has %d bytes; at most %d are possible. Put the rest into a paper", len(message.Text), maxNoteSize)
+		return message, fmt.Errorf("note: the text is too long (%d bytes, but at most %d are allowed); attach the rest as a file", len(message.Text), maxNoteSize)
 	}
 	message.Text = mask.Text(message.Text)
 	message.Papers, err = parseHiddenPapers(form)

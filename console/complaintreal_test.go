@@ -121,13 +121,13 @@ func firstComplaint(t *testing.T, page string) string {
 // complaint. As a side effect, the function creates the objecting institution's key.
 func checkObjectionFailsWithoutHubKey(t *testing.T, web *webClient, decision string) {
 	t.Helper()
-	if page := web.get(200, "complaints/new?decision="+decision); !strings.Contains(page, "ask it to make one in its console") || strings.Contains(page, "<textarea") {
+	if page := web.get(200, "complaints/new?decision="+decision); !strings.Contains(page, "ask the hub to create a key on the Complaints page") || strings.Contains(page, "<textarea") {
 		t.Errorf("the form accepts a text although the hub has no encryption key: %s", page)
 	}
 	fields := []string{"do", "object", "decision", decision, "ground", "cured", "note", "He sold the shop."}
-	wantTexts(t, web.postWithDocument(200, "complaints/key", "lease.pdf", "a lease", fields...), "He sold the shop.", `value="cured" selected`, "lease.pdf", "ask it to make one in its console")
+	wantTexts(t, web.postWithDocument(200, "complaints/key", "lease.pdf", "a lease", fields...), "He sold the shop.", `value="cured" selected`, "lease.pdf", "ask the hub to create a key on the Complaints page")
 	web.postWithDocument(200, "complaints/papers", "", "", fields...)
-	if page := web.post(400, "complaints/objected/0"); !strings.Contains(page, "ask it to make one in its console") || strings.Contains(page, "--request") {
+	if page := web.post(400, "complaints/objected/0"); !strings.Contains(page, "ask the hub to create a key on the Complaints page") || strings.Contains(page, "--request") {
 		t.Errorf("want advice for the console rather than a command-line flag, got: %s", page)
 	}
 }
@@ -179,7 +179,7 @@ func TestObjectionWorkflow(t *testing.T) {
 
 	auditor := openLink(t, network.startConsole("auditor"), "")
 	auditor.post(200, "complaints/key")
-	wantTexts(t, auditor.get(200, "complaints/"+complaint), "sealed for other institutions", "Only the hub can share the sealed texts")
+	wantTexts(t, auditor.get(200, "complaints/"+complaint), "only other institutions can read it", "Only the hub can share the sealed texts")
 	wantTexts(t, hub.post(400, "complaints/share/"+complaint), "“Let another institution read this” is missing")
 	hub.post(200, "complaints/share/"+complaint, "reader", textBetween(t, hub.get(200, "complaints/"+complaint), `name="reader"><option value=""></option><option value="`, `"`))
 	wantTexts(t, auditor.get(200, "complaints/"+complaint), "Two victims.", "The terminal changed hands.", "More institutions can read the text")

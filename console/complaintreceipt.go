@@ -10,13 +10,13 @@ import (
 )
 
 // receiptSuffix marks an answer option that must be forwarded through the hub. When the hub files a
-// complaint on an institution's behalf, only the hub can act as its filer. The institution forwards
-// its answers together with the complainant's receipt, a secret code that authorizes them.
+// complaint on an institution's behalf, that institution cannot submit answers directly. Instead,
+// it sends them to the hub with the complainant's receipt, a secret code that authorizes them.
 const receiptSuffix = " receipt"
 
-// answersNeedingReceipt returns the answers that must be forwarded through the hub. One such answer
-// cancels the complaint. It is offered only after the user has entered the receipt. The query
-// parameter "shown" records that the user has done so.
+// answersNeedingReceipt returns the answers that must be forwarded through the hub. The option to
+// cancel the complaint is offered only after the user has entered the receipt, as indicated by the
+// query parameter "shown".
 func (h *complaintHandlers) answersNeedingReceipt(pc *pageContext, complaint *apiv1.Complaint, hub string) (answers []option) {
 	if ownReporter := h.node.Profile().Reporter; ownReporter == "" || ownReporter == hub || ownReporter == complaint.Reporter || complaint.Filer != hub {
 		return nil

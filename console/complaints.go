@@ -24,7 +24,7 @@ type complaintNode interface {
 	PassToHub(ctx context.Context, r *client.ComplaintRequest) (node string, err error)
 }
 
-// complaintHandlers serves the complaint pages. A listed person can object to the listings. The
+// complaintHandlers serves the complaint pages. A person can object to being listed. The
 // console stores that objection and forwards it to the hub. The hub then opens one complaint per
 // listing.
 type complaintHandlers struct {
@@ -32,8 +32,8 @@ type complaintHandlers struct {
 	objections objectionStore
 }
 
-// SetProfilePath sets the path of the profile file, so that the console can add new encryption keys to
-// it.
+// SetProfilePath sets the path of the profile file, so that the console can add new encryption keys
+// to the profile.
 func (c *Console) SetProfilePath(file string) { c.profilePath = file }
 
 func (c *Console) complaintPages() routeTable {
@@ -63,8 +63,7 @@ func (c *Console) complaintPages() routeTable {
 	}
 }
 
-// Display labels for the grounds of a complaint, its states, and the reasons for confirming a
-// listing.
+// Display labels for complaint grounds, complaint states, and reasons for confirming a listing.
 var (
 	groundLabels = []field{{Name: "not_me", Label: "The identifier is somebody else's"}, {Name: "identity_stolen", Label: "Somebody acted under the person's name"},
 		{Name: "wrong_facts", Label: "It did not happen as reported"}, {Name: "cured", Label: "It was true, and is not any more"}, {Name: "no_reason_given", Label: "Nobody told the person why"}}
@@ -78,8 +77,8 @@ var (
 		{Name: "with_police", Label: "a case is open with the police or a court"}, {Name: "not_cured", Label: "nothing was corrected"}}
 )
 
-// lookupLabel returns the translated label for a protocol term. It falls back to the term itself,
-// which may come from a newer release.
+// lookupLabel returns the translated label for a protocol term. If the term is not in labels, for
+// example because a newer release added it, lookupLabel falls back to termLabel.
 func (l locale) lookupLabel(labels []field, name string) string {
 	index := slices.IndexFunc(labels, func(f field) bool { return f.Name == name })
 	if index < 0 {
@@ -145,7 +144,7 @@ type complaintsView struct {
 	ExportURL    string
 	IsTruncated  bool
 	OurTurnCount int // complaints that this institution has to answer
-	OverdueCount int // those of them that are overdue
+	OverdueCount int // the overdue complaints among those
 	Forwarded    forwardedRequests
 	KeyNotice    *keyNotice // nil unless the encryption key is missing
 	Receipt      string
@@ -241,8 +240,8 @@ func (h *complaintHandlers) readComplaints(pc *pageContext) (rows []complaintRow
 	isMember := h.role() == roleMember
 	switch pc.URL.Query().Get("view") {
 	case "":
-		if isMember { // complaints against us, and ours that await documents
-			// Passed adds the complaints that this institution forwarded to the hub.
+		if isMember { // complaints about our listings, and complaints we filed that await documents
+			// The Passed flag also selects complaints that we forwarded to the hub.
 			filters = []*apiv1.ListComplaintsRequest{{Reporter: ownReporter, Passed: true}, {States: []string{risk.AwaitingDocuments.String()}}}
 		}
 	case "all":
@@ -251,10 +250,10 @@ func (h *complaintHandlers) readComplaints(pc *pageContext) (rows []complaintRow
 	case viewLate: // open complaints first, then closed ones
 		filters = []*apiv1.ListComplaintsRequest{{}, {States: closedStates()}}
 	default:
-		return nil, false, newPageError("没有这种筛选方式，请在页面上选择", "view: must be all, ended or late, or be left out")
+		return nil, false, newPageError("没有这种筛选方式，请在页面上选择", "view: must be all, ended, late or empty")
 	}
 	if isMember && ownReporter == "" && pc.URL.Query().Get("view") != "all" {
-		return nil, false, newPageError("当前配置文件没有报送机构编号，因此没有我方名单记录；请换用报送人员的配置文件打开控制台", "profile: has no reporting id, so your institution has no listings here; use the profile of a colleague who reports")
+		return nil, false, newPageError("当前配置文件没有报送机构编号，因此没有我方名单记录；请换用报送人员的配置文件打开控制台", "profile: your profile has no reporting id, so your institution's listings cannot be identified; use the profile of a colleague who submits reports")
 	}
 	if isMember && showsClosedComplaints(pc) {
 		for _, filter := range filters {
@@ -321,8 +320,8 @@ func (h *complaintHandlers) complaintsCSV(pc *pageContext) error {
 	return pc.sendCSV("complaints", table)
 }
 
-// findByReceipt redirects to the complaint that belongs to a receipt, the code given to the
-// complainant. The receipt is secret, so it never appears in a URL.
+// findByReceipt looks up a complaint by its receipt and redirects to the complaint's page. A receipt
+// is the complainant's secret code, so it never appears in a URL.
 func (h *complaintHandlers) findByReceipt(pc *pageContext) error {
 	if err := pc.ParseForm(); err != nil {
 		return errUnreadableForm
@@ -331,7 +330,7 @@ func (h *complaintHandlers) findByReceipt(pc *pageContext) error {
 	id, err := client.ParseReceipt(text)
 	if err == nil {
 		if _, err = h.node.Complaint(pc.Context(), id.String(), 0); isNotFound(err) && h.findForwardedObjection(pc.Context(), id.String()) != nil {
-			err = nil
+			err = nil // the objection has been forwarded, but the hub has not opened the complaint yet
 		}
 	}
 	if err != nil {
@@ -340,8 +339,8 @@ func (h *complaintHandlers) findByReceipt(pc *pageContext) error {
 	return pc.redirect("complaints/" + id.String() + "?shown=1")
 }
 
-// receiptError adds the possible reasons why a receipt matches no complaint. Temporary errors are
-// returned unchanged.
+// receiptError replaces a permanent call error with an explanation of why a receipt might match no
+// complaint. Other errors are returned unchanged.
 func (l locale) receiptError(err error) error {
 	if call, ok := errors.AsType[*client.CallError](err); ok && !call.Temporary() {
 		return errors.New(l.translate("receipt: no complaint has this receipt. Check the digits. If they are right, either the hub has not opened the complaint yet (that takes a few days), or the complaint ended more than half a year ago"))

@@ -13,7 +13,7 @@ import (
 // possibleReaders returns the institutions with which the hub can share a complaint's encrypted
 // texts.
 func (h *complaintHandlers) possibleReaders(pc *pageContext, complaint *apiv1.Complaint, hub string) ([]institutionChoice, error) {
-	hasTexts := slices.ContainsFunc(complaint.Steps, func(s *apiv1.ComplaintStep) bool { return len(s.Words) > 0 })
+	hasTexts := slices.ContainsFunc(complaint.Steps, func(s *apiv1.ComplaintStep) bool { return len(s.Words) > 0 }) // Words is the encrypted text
 	if !hasTexts || h.node.Profile().Reporter != hub {
 		return nil, nil
 	}
@@ -23,8 +23,8 @@ func (h *complaintHandlers) possibleReaders(pc *pageContext, complaint *apiv1.Co
 	return readers, err
 }
 
-// institutionsWithKeys returns the live institutions, other than the hub, that have registered an
-// encryption key.
+// institutionsWithKeys returns the live institutions that have registered an encryption key. It
+// excludes the hub.
 func (h *complaintHandlers) institutionsWithKeys(pc *pageContext, hub string) (auditors, others []institutionChoice, err error) {
 	institutions, err := h.node.Institutions(pc.Context())
 	if err != nil {

@@ -37,13 +37,13 @@ type Console struct {
 	pages http.Handler
 
 	// openingsPath is the path of openings.txt, which maps pseudonymous reporter ids to institution
-	// names. It is empty for members, which may not learn the names.
+	// names. It is empty for members, which are not allowed to see the names.
 	openingsPath string
 	profilePath  string      // path of the profile; empty if unknown
 	isPractice   bool        // see [Console.MarkDemo]
 	role         string      // role in the user's certificate
-	menu         []menuEntry // menu of this role
-	hasSearch    bool        // the role's pages include a search
+	menu         []menuEntry // menu for this role
+	hasSearch    bool        // whether this role has a search page
 
 	tasks taskSet
 
@@ -58,8 +58,8 @@ type Console struct {
 	reports              reportStore
 	alerts               alertCache
 	identifiers          knownIdentifiers
-	ruleSets             sync.Map      // ruleSet by version; a published set never changes
-	trialSummaries       sync.Map      // summary of the last trial, by the SHA-256 of the rule set
+	ruleSets             sync.Map      // maps a version to its ruleSet; a published set never changes
+	trialSummaries       sync.Map      // summary of each rule set's last trial, keyed by the set's SHA-256
 	todayCounter         ledgerCounter // events for the hub's start page
 	weeklyCounter        ledgerCounter // new listings per institution and week
 	nodeStatus           nodeStatusCache
@@ -67,12 +67,12 @@ type Console struct {
 	menuCounts           menuCounts
 	stoppedPaymentsCache backgroundValue[*stoppedSummary]
 	yesterdayCache       backgroundValue[*dayTotals]
-	monthCounts          sync.Map                        // *backgroundValue[[]figures.RiskStatistic] by month
+	monthCounts          sync.Map                        // maps a month to its *backgroundValue[[]figures.RiskStatistic]
 	lastDayCache         backgroundValue[*newestEntries] // entries of the last 24 hours, for the hub's start page
 	newLeafReader        func() (leafReader, error)
 }
 
-// New returns a console. address is the host:port that browsers must use. directory holds the
+// New returns a console. address is the host:port that browsers must use. directory contains the
 // profile and, for the hub and auditors, openings.txt.
 func New(node Node, address, directory string) *Console {
 	role := node.Profile().Role()

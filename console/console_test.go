@@ -235,7 +235,7 @@ func TestUsedLinkWorksOnlyInFirstBrowser(t *testing.T) {
 	wantTexts(t, web.readBody(200, response, err), "/ask")
 	web.client.Jar = nil
 	response, err = web.client.Get(web.link)
-	wantTexts(t, web.readBody(403, response, err), "each link works once", "start risknet demo again")
+	wantTexts(t, web.readBody(403, response, err), "each link works once", "or risknet demo, if the link came from the demo")
 }
 
 // An imported listing can have a Chinese note. The note arrives in Text, while TextZh holds only a

@@ -8,8 +8,8 @@ import (
 	"github.com/risknet/risknet/client/listfile"
 )
 
-// isLongNumber reports whether a cell is a number that spreadsheets would round. They keep only 15
-// digits, and order numbers are often longer.
+// isLongNumber reports whether a cell is a number that spreadsheets would round. Spreadsheets
+// store only 15 digits, and order numbers are often longer.
 func isLongNumber(cell string) bool { return len(cell) > 15 && strings.Trim(cell, "0123456789") == "" }
 
 // idCell marks a listing id as text, because a spreadsheet would otherwise read the id 41.10 as the

@@ -15,7 +15,7 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// factsView lists the facts that the rules saw about a subject.
+// factsView lists the facts about a subject that were used as input to the rules.
 type factsView struct{ SubjectName, Facts string }
 
 func (c *Console) decisionPage(pc *pageContext) error { return c.showDecision(pc, "", nil) }
@@ -30,14 +30,14 @@ func (c *Console) decisionFromURL(pc *pageContext) (*apiv1.Decision, error) {
 	return c.node.Decision(pc.Context(), id)
 }
 
-// factsText lists facts under the names used in rules. It omits zero and false values, which rules
+// factsText formats facts with the names used in rules. It omits zero and false values, which rules
 // cannot distinguish from unknown facts.
 func factsText(facts *apiv1.Facts) string {
 	var parts []string
 	facts.ProtoReflect().Range(func(descriptor protoreflect.FieldDescriptor, value protoreflect.Value) bool {
 		name := string(descriptor.Name())
 		switch {
-		case name == "about":
+		case name == "about": // identifies the subject and is not a fact
 		case name == "codes":
 			parts = append(parts, fmt.Sprint("codes ", facts.Codes))
 		case descriptor.IsList(): // one value per time window
@@ -71,7 +71,7 @@ func (c *Console) recordOutcome(pc *pageContext) error {
 	note := strings.TrimSpace(pc.PostForm.Get("note"))
 	err = errors.Join(client.SetOutcome(outcome, "result", pc.PostForm.Get("result")), client.SetOutcome(outcome, "note", note))
 	if err == nil && outcome.Result == "" {
-		err = newPageError("请选择交易结果", "result: is missing; choose how the payment ended")
+		err = newPageError("请选择交易结果", "result: an outcome is required; select how the payment ended")
 	}
 	if err == nil {
 		err = c.saveOutcome(pc.Context(), decision, outcome)

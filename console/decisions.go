@@ -65,8 +65,8 @@ func newDecisionRow(d *apiv1.Decision) decisionRow {
 	return row
 }
 
-// decisionResults is one page of search results. After an error, it holds the decisions received so
-// far.
+// decisionResults is one page of search results. After an error, it contains the decisions received
+// so far.
 type decisionResults struct {
 	rows         []decisionRow
 	next         string // cursor of the next page
@@ -128,6 +128,7 @@ func (pc *pageContext) explainMissingDecisions(request *apiv1.ListDecisionsReque
 	if results.lastResponse.LeftOut > 0 {
 		gaps = append(gaps, pc.translate("Answers from this period that were not stored: %d. A node was too busy, or its disk was full.", results.lastResponse.LeftOut))
 	}
+	// Decisions with the advice "allow" can be retained for a different period than the others.
 	switch allowKeptSince, othersKeptSince := results.lastResponse.AllowedFromMs, results.lastResponse.AdvisedFromMs; {
 	case results.lastResponse.KeptFromMs <= request.FromMs:
 	case allowKeptSince > 0 && othersKeptSince > 0:
@@ -140,8 +141,8 @@ func (pc *pageContext) explainMissingDecisions(request *apiv1.ListDecisionsReque
 	return gaps
 }
 
-// searchDecisions redirects to a URL that encodes the search and can be reloaded or shared. The URL
-// contains only keyed hashes of the identifier, which keeps the identifier out of browser history.
+// searchDecisions redirects to a URL that encodes the search and can be reloaded or shared. The
+// subject's identifier appears only as keyed hashes, so it stays out of the browser history.
 func (c *Console) searchDecisions(pc *pageContext) error {
 	if err := pc.ParseForm(); err != nil {
 		return errUnreadableForm

@@ -35,7 +35,7 @@ type draftRow struct {
 type signerView struct {
 	Key         string
 	IsInProfile bool
-	IsOwnKey    bool // the user's own key, which is the profile's first
+	IsOwnKey    bool // the user's own key, which is listed first in the profile
 }
 
 type draftsView struct {
@@ -126,7 +126,7 @@ func (r *draftRow) addSigners(pc *pageContext, draft *client.CommandDraft, ownKe
 	}
 	signedKeys, missingKeys := draft.Signers()
 	r.SignedBy, r.MissingSigners = signerViews(signedKeys), signerViews(missingKeys)
-	_, r.Comment = client.ParseCommitmentOpenings(draft.Comment) // strips the lines that name institutions
+	_, r.Comment = client.ParseCommitmentOpenings(draft.Comment) // strips the appended lines from openings.txt
 	r.IsFullySigned, r.NeedsOwnSignature = len(missingKeys) == 0, slices.ContainsFunc(r.MissingSigners, func(s signerView) bool { return s.IsInProfile })
 	r.ExpiresMS, r.TimeLeft = draft.EndsAt().UnixMilli(), pc.timeLeftText(wallclock.Until(draft.EndsAt()))
 }
@@ -163,8 +163,8 @@ func joinKeys(signers []signerView) string {
 	return strings.Join(keys, " ")
 }
 
-// draftView is the page of one draft and its effects. The user cannot sign a draft whose effects
-// the console cannot describe.
+// draftView is the page that shows one draft and its effects. Signing is disabled if the console
+// cannot describe the effects.
 type draftView struct {
 	draftRow
 	Effects []draftEffect
@@ -236,8 +236,8 @@ func (c *Console) showDraft(pc *pageContext, formErr error, subject subjectRow) 
 }
 
 // explainDraft describes a draft's effects, as `risknet sign` does before signing. If subject is
-// set, it fails unless the draft concerns that subject. decryptionProfile holds the keys for the
-// draft's encrypted texts. If it is nil, those texts are omitted.
+// set, the draft must concern that subject. decryptionProfile provides the keys for the draft's
+// encrypted texts; if the profile is nil, those texts are omitted.
 func (c *Console) explainDraft(pc *pageContext, draft *client.CommandDraft, subject subjectRow, decryptionProfile *client.Profile) ([]explain.Effect, string, error) {
 	var expected []*explain.Subject
 	if subject.Value != "" {
@@ -315,7 +315,7 @@ func (c *Console) handleDraft(pc *pageContext) error {
 	if err != nil {
 		return err
 	}
-	if pc.PostForm.Get("read") != hashCommands(draft) {
+	if pc.PostForm.Get("read") != hashCommands(draft) { // "read" is the hash of the commands that the user saw
 		return c.showDraft(pc, errors.New(pc.translate("draft: it has changed since you read it; read it again before you sign it")), subject)
 	}
 	if action == "remove" {
@@ -346,7 +346,7 @@ func (c *Console) signDraft(pc *pageContext, draft *client.CommandDraft, subject
 	if err != nil {
 		return 0, err
 	}
-	signer.Patience = sendTimeout
+	signer.Patience = sendTimeout // how long to keep retrying
 	if action != "send" {
 		if err := signer.Cosign(draft); err != nil {
 			return 0, draftError(err)

@@ -34,7 +34,7 @@ type editView struct {
 
 // ruleProblem is a problem in a rule set and its position.
 type ruleProblem struct {
-	Line, Column int // the column is 0 if it is unknown
+	Line, Column int // Column is 0 if unknown
 	Rule, Text   string
 	SourceLine   string
 }
@@ -116,8 +116,9 @@ func (c *Console) editResultPage(pc *pageContext) error {
 	return pc.render(status, "edit.html", "Edit rules", "", page)
 }
 
-// compileSource compiles a rule set and compares it with the active set. A text that contains only
-// individual rules is first merged into the active set. The program is nil if the text has errors.
+// compileSource compiles a rule set and compares it with the active set. If source contains only
+// individual rules, they are first merged into the active set. The returned program is nil if
+// source has errors.
 func (c *Console) compileSource(pc *pageContext, source []byte) (*editView, *rules.Program, error) {
 	page := c.newEditView(source)
 	page.IsCompiled = true
@@ -197,12 +198,12 @@ func (c *Console) publishSource(pc *pageContext, source []byte) (uint32, error) 
 	return version, nil
 }
 
-// rememberTrial saves a trial's summary for the person who cosigns the rule set's activation.
+// rememberTrial saves a trial's summary, to be shown to whoever cosigns the rule set's activation.
 func (c *Console) rememberTrial(source []byte, text string) {
 	c.trialSummaries.Store(sha256.Sum256(source), text)
 }
 
-// lastTrial returns the summary of this console's last trial of a rule set, or nil.
+// lastTrial returns the summary of the last trial that this console ran for a rule set, or nil.
 func (c *Console) lastTrial(source []byte) *client.DraftTrial {
 	text, ok := c.trialSummaries.Load(sha256.Sum256(source))
 	if !ok {

@@ -8,7 +8,7 @@ import (
 
 // escapeControls replaces characters that could disguise text with JSON-style escapes such as
 // \u202e. This is needed because much of a page's text comes from other institutions. The function
-// is applied to the whole rendered page, so that no template can forget it.
+// is applied to the whole rendered page, so that templates need not call it.
 func escapeControls(page []byte) []byte {
 	if bytes.IndexFunc(page, isControl) < 0 {
 		return page

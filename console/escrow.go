@@ -14,7 +14,7 @@ import (
 	"github.com/risknet/risknet/fields"
 )
 
-// escrowNode is the part of the node API that the page of an escrow uses.
+// escrowNode is the part of the node API that the escrow page uses.
 type escrowNode interface {
 	Escrows(ctx context.Context, id string) ([]*apiv1.Escrow, error)
 	EscrowOrders(ctx context.Context, filter *apiv1.ListEscrowOrdersRequest) ([]*apiv1.EscrowOrder, error)
@@ -24,14 +24,14 @@ type escrowNode interface {
 
 var _ escrowNode = (*client.Client)(nil)
 
-// escrowView is the escrow page. In an escrow, an acquirer withholds the money of a merchant's
+// escrowView is the escrow page. In an escrow, an acquirer withholds payment for a merchant's
 // orders until delivery. The API calls an order "kept" while its money is withheld.
 type escrowView struct {
 	*apiv1.Escrow
 	pager
 	Facts              []option   // label and value pairs
 	SumRows, OrderRows [][]string // the first row holds the column titles
-	HasExcess          bool       // money of an order may have been moved twice
+	HasExcess          bool       // an order's funds may have been transferred twice
 	CanDecide          bool
 	Form               url.Values // the submitted form, shown again after an error
 	Notice             string
@@ -41,10 +41,10 @@ type escrowView struct {
 const escrowOrdersPerPage = 100
 
 var (
-	errNoEscrow      = newPageError("没有该资金监管记录；全部记录见 risknet escrow list", "id: there is no such escrow; see risknet escrow list")
-	errNoDecision    = newPageError("请选择决定", "decision: is missing; choose one")
-	errEscrowDate    = newPageError("请填写下次决定的日期，如 2027-12-31", "until: give the date of the next decision, such as 2027-12-31")
-	errEscrowChanged = newPageError("监管中的订单刚刚发生变化，请重新查看后再决定", "orders: the kept orders have just changed; look at them again, and then decide")
+	errNoEscrow      = newPageError("没有该资金监管记录；全部记录见 risknet escrow list", "id: there is no such escrow; run `risknet escrow list` to see all escrows")
+	errNoDecision    = newPageError("请选择决定", "decision: a decision is required; select one")
+	errEscrowDate    = newPageError("请填写下次决定的日期，如 2027-12-31", "until: enter the date when the next decision is due, such as 2027-12-31")
+	errEscrowChanged = newPageError("监管中的订单刚刚发生变化，请重新查看后再决定", "orders: the orders in escrow have just changed; review them again before you decide")
 )
 
 func (c *Console) escrowFromURL(pc *pageContext) (escrowNode, *apiv1.Escrow, error) {
@@ -100,9 +100,9 @@ func (c *Console) showEscrow(pc *pageContext, formErr error) error {
 	return pc.render(status, "escrow.html", "Escrow", path, page)
 }
 
-// decideEscrow records the user's decision about all kept orders: to pay the money out, return it,
-// or keep it longer. Paying and returning cannot be undone, so decideEscrow refuses them if the
-// number of kept orders has changed since the page was shown.
+// decideEscrow records the user's decision for all orders in escrow: pay the money out, return it,
+// or withhold it longer. The first two choices cannot be undone, so they are rejected if the number
+// of withheld orders has changed since the page was shown.
 func (c *Console) decideEscrow(pc *pageContext) error {
 	if err := pc.ParseForm(); err != nil {
 		return errUnreadableForm
@@ -111,7 +111,7 @@ func (c *Console) decideEscrow(pc *pageContext) error {
 	if err != nil {
 		return err
 	}
-	request := &apiv1.ChangeEscrowRequest{Id: record.Id, Change: pc.PostForm.Get("decision"), Words: pc.PostForm.Get("words")} // Words: the user's note
+	request := &apiv1.ChangeEscrowRequest{Id: record.Id, Change: pc.PostForm.Get("decision"), Words: pc.PostForm.Get("words")} // Words is the user's note
 	switch {
 	case request.Change == escrow.Postpone:
 		if request.UntilMs, err = client.ParseUntil(pc.PostForm.Get("until")); err != nil || request.UntilMs == 0 {

@@ -64,8 +64,8 @@ func TestEscrowDecisionForm(t *testing.T) {
 	web := openConsole(t, node, page)
 	wantTexts(t, web.get(200, page), "3600.00", "3000.00", "600.00", "&lt;b&gt;9.2", "T-&lt;i&gt;1", "Return to the buyers", "notice in en")
 	wantTexts(t, web.get(400, "escrows/5a"), "there is no such escrow")
-	wantTexts(t, web.post(400, page, "words", "closed", "kept", "1"), "choose one", `value="closed"`)
-	wantTexts(t, web.post(400, page, "decision", "keep", "words", "a court decides"), "give the date")
+	wantTexts(t, web.post(400, page, "words", "closed", "kept", "1"), "a decision is required; select one", `value="closed"`)
+	wantTexts(t, web.post(400, page, "decision", "keep", "words", "a court decides"), "enter the date")
 	wantTexts(t, web.post(400, page, "decision", "return", "words", "closed", "kept", "2"), "have just changed")
 	web.post(200, page, "decision", "return", "words", "closed", "kept", "1")
 	if len(node.escrowChanges) != 1 || node.escrowChanges[0].Change != "return" || node.escrowChanges[0].Words != "closed" {

@@ -40,13 +40,13 @@ type exceptionsView struct {
 	Error            *errorView
 }
 
-// exceptionRow is one exception in the list. Its subject, such as a merchant, is known only by
-// keyed hashes called tokens.
+// exceptionRow is one exception in the list. The subject (a merchant, for example) is identified
+// only by keyed hashes called tokens.
 type exceptionRow struct {
 	Kind, Advice, Comment, ExtendURL, EndURL string
 	ExpiresMS                                int64
-	ClearedMS                                int64 // when the last listing was withdrawn; else 0
-	IsIneffective                            bool  // the hashing key of its tokens was retired
+	ClearedMS                                int64 // when the subject's last listing was withdrawn, or 0
+	IsIneffective                            bool  // the key used to compute its tokens has been retired
 
 	override *apiv1.Override
 }
@@ -98,9 +98,9 @@ func exceptionSubject(exception *apiv1.Override) string {
 	return encodeSubject(s)
 }
 
-// compareWithListings sets ClearedMS in each row whose subject is no longer listed because the
-// listings were withdrawn. Such an exception is probably obsolete. isPartial reports that some rows
-// were skipped.
+// compareWithListings sets ClearedMS in each row whose subject is no longer listed after a
+// withdrawal. Such an exception is probably obsolete. isPartial is true if some rows were left
+// unchecked because of the row limit or a timeout.
 func (c *Console) compareWithListings(pc *pageContext, rows []exceptionRow) (isPartial bool, err error) {
 	ctx, cancel := context.WithTimeout(pc.Context(), pageWait)
 	defer cancel()
@@ -188,7 +188,7 @@ func (c *Console) addException(pc *pageContext) error {
 	exception.Until, errs[2] = endOfDay(pc.PostForm.Get("until"))
 	err := errors.Join(errs[:]...)
 	if err == nil && exception.Comment == "" {
-		err = newPageError("请填写原因，供查看查询结果的同事参考", "comment: is missing; give the reason, which is shown with the answer")
+		err = newPageError("请填写原因，供查看查询结果的同事参考", "comment: is missing; enter a reason, which will be shown with the check result")
 	}
 	if err == nil {
 		_, err = c.node.PutOverride(pc.Context(), exception)
@@ -211,7 +211,7 @@ func (c *Console) exceptionFromURL(pc *pageContext) (*apiv1.Override, error) {
 	}
 	index := slices.IndexFunc(exceptions, func(o *apiv1.Override) bool { return exceptionSubject(o) == subject })
 	if index < 0 {
-		return nil, newPageError("该例外已到期，无需操作", "exception: has already ended; no action is needed")
+		return nil, newPageError("该例外已到期，无需操作", "exception: this exception has already ended; no action is needed")
 	}
 	return exceptions[index], nil
 }
@@ -239,7 +239,7 @@ func (c *Console) extendException(pc *pageContext) error {
 	}
 	until, err := endOfDay(pc.PostForm.Get("until"))
 	if err == nil && until.UnixMilli() <= exception.ExpiresAtMs {
-		err = newPageError("该例外的到期日已不早于所选日期，请选择更晚的日期", "until: the exception already lasts that long; choose a later day")
+		err = newPageError("该例外的到期日已不早于所选日期，请选择更晚的日期", "until: the exception already lasts that long; choose a later date")
 	}
 	if err == nil {
 		exception.ExpiresAtMs = until.UnixMilli()

@@ -10,8 +10,8 @@ import (
 // maxExpiries limits how many certificates and keys the network page lists.
 const maxExpiries = 8
 
-// expiry is the expiration of a certificate or a key. IsSoon is true if it is less than
-// renewalPeriod away.
+// expiry is the expiration of a certificate or a key. IsSoon is true if less than renewalPeriod
+// remains.
 type expiry struct {
 	Text   string
 	AtMS   int64

@@ -38,7 +38,7 @@ func isPageError(err error) bool {
 
 // explainError prepares err for display, and returns nil if err is nil. On Chinese pages, a
 // pageError is shown in Chinese. Errors from a node or from package client stay in English so that
-// the user can quote them, and get a Chinese hint.
+// the user can quote them. A Chinese hint is added to those errors.
 func (l locale) explainError(err error) *errorView {
 	view := l.newErrorView(err)
 	if view == nil || !l.chinese {
@@ -59,8 +59,8 @@ func (l locale) explainError(err error) *errorView {
 	return view
 }
 
-// newErrorView does the first step of explainError, and returns nil if err is nil. On Chinese
-// pages, it translates texts found in the catalogue. It also adds a hint for a failed call or a
+// newErrorView converts err to an errorView, and returns nil if err is nil. On Chinese pages, it
+// translates messages found in the translation catalogue, or adds a hint for a failed call or a
 // refused command.
 func (l locale) newErrorView(err error) *errorView {
 	if err == nil {
@@ -84,8 +84,8 @@ func (l locale) newErrorView(err error) *errorView {
 	return view
 }
 
-// explainFieldErrors translates field errors, one per line of text, into Chinese. Lines without a
-// translation are dropped.
+// explainFieldErrors translates field errors into Chinese. text contains one error per line. Lines
+// without a translation are dropped.
 func (l locale) explainFieldErrors(text string) string {
 	var hints []string
 	for line := range strings.SplitSeq(text, "\n") {
@@ -129,7 +129,7 @@ func (l locale) rejectReason(reject *client.Reject) string {
 	return l.replaceFlags(reject.Reason)
 }
 
-// replaceFlags rewrites advice meant for the command line, replacing flags with the labels of the
+// replaceFlags adapts a command-line message to the console, replacing flags with the labels of the
 // matching form fields.
 func (l locale) replaceFlags(text string) string {
 	if !strings.Contains(text, "--") {
@@ -148,11 +148,11 @@ func (l locale) replaceFlags(text string) string {
 	return englishColumnAdvice.ReplaceAllString(text, "${1}${2} under "+quoted("Columns"))
 }
 
-// These patterns match Chinese advice to use --column, with and without a specific column name.
+// These patterns match Chinese suggestions to use --column, with and without a specific column name.
 var (
 	chineseColumnAdvice    = regexp.MustCompile(` ?(?:使?用 )?--column '([^']+)'(?: 指[定明])?`)
 	chineseAnyColumnAdvice = regexp.MustCompile(`使?用 --column (?:列名=\S+ ?)?`)
 )
 
-// englishColumnAdvice matches English advice to use --column.
+// englishColumnAdvice matches English suggestions to use --column.
 var englishColumnAdvice = regexp.MustCompile(`--column (?:'([^']+)'|([^ ,;]+))`)

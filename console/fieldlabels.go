@@ -10,8 +10,8 @@ import (
 	"sync"
 )
 
-// fieldLabels records the label of every form field rendered so far, by language and field name. An
-// error about a field may appear on a page without the form, and still needs the label.
+// fieldLabels records the label of every form field rendered so far, by language and field name. This
+// makes a label available even when an error is shown on a page that does not contain the form.
 type fieldLabels struct {
 	mu    sync.Mutex
 	byKey map[labelKey]string
@@ -91,7 +91,7 @@ func (pc *pageContext) replaceFieldNames(page []byte) []byte {
 		if !hasStart || !hasEnd {
 			return append(out, page...)
 		}
-		hasEnglishSentence := pc.chinese && bytes.Contains(message, []byte("</p><p>")) // if so, the English part stays unchanged
+		hasEnglishSentence := pc.chinese && bytes.Contains(message, []byte("</p><p>")) // English text above a Chinese hint is left unchanged
 		out = append(append(out, before...), errorStartTag...)
 		out = append(out, fieldErrorPrefix.ReplaceAllFunc(message, func(prefix []byte) []byte {
 			parts := fieldErrorPrefix.FindSubmatch(prefix)

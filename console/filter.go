@@ -14,9 +14,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// decisionFilterForm returns the fields of the decision search. Their values end up in the URL, so
-// there is no field for a subject's identifier: URLs may contain only its keyed hashes, called
-// tokens.
+// decisionFilterForm returns the fields of the decision search. The values end up in the URL, so
+// the form has no field for a subject's identifier. A URL may identify a subject only by keyed
+// hashes, called tokens.
 func decisionFilterForm() []field {
 	adviceNames := make([]string, 0, risk.Deny)
 	for a := risk.Observe; a.Valid(); a++ {
@@ -117,4 +117,4 @@ func parseSubject(text string) (*apiv1.Subject, error) {
 	return s, nil
 }
 
-var errInvalidSubject = newPageError("该地址中的主体标识不完整，请在表单中重新填写", "subject: is damaged in this URL; type the identifier into the form again")
+var errInvalidSubject = newPageError("该地址中的主体标识不完整，请在表单中重新填写", "subject: the URL contains an invalid subject; enter the identifier in the form again")

@@ -19,7 +19,7 @@ func (c *Console) findForwardedObjection(ctx context.Context, complaintID string
 		return nil
 	}
 	entries, err := c.inboxEntries(ctx, true)                                                                                                // includes entries that a colleague has closed
-	index := slices.IndexFunc(entries, func(e *apiv1.InboxEntry) bool { return e.What == "complaint_passed" && e.Complaint == complaintID }) // passed means forwarded
+	index := slices.IndexFunc(entries, func(e *apiv1.InboxEntry) bool { return e.What == "complaint_passed" && e.Complaint == complaintID }) // "passed" means forwarded to the hub
 	if err != nil || index < 0 {
 		return nil
 	}
@@ -28,14 +28,14 @@ func (c *Console) findForwardedObjection(ctx context.Context, complaintID string
 
 // showWaitingObjection shows an objection that the hub has not opened yet.
 func (pc *pageContext) showWaitingObjection(e *apiv1.InboxEntry) error {
-	page := &verdict{Badge: pc.localize("with the hub", "待清算机构受理"), Tone: "info", Text: pc.localize("The hub has the objection, and has not opened the complaint yet.", "清算机构已收到该异议，尚未受理。"),
-		Explanation: fmt.Sprintf(pc.localize("It is about listing %s. Once the hub has opened the complaint, the reporter has 7 days to answer.", "涉及名单记录 %s。受理后，报送机构须在 7 日内答复。"), e.Listing)}
+	page := &verdict{Badge: pc.localize("with the hub", "待清算机构受理"), Tone: "info", Text: pc.localize("The hub has received the objection but has not opened the complaint yet.", "清算机构已收到该异议，尚未受理。"),
+		Explanation: fmt.Sprintf(pc.localize("The objection concerns listing %s. Once the hub has opened the complaint, the reporter has 7 days to answer.", "涉及名单记录 %s。受理后，报送机构须在 7 日内答复。"), e.Listing)}
 	return pc.render(http.StatusOK, "complaintwaits.html", "Complaint", "complaints/"+e.Complaint, page)
 }
 
-// objectionLink returns the URL of the form for objecting to the listings. It skips listings that
-// have ended, already have a complaint, or must by law be kept secret from the subject. It returns
-// "" if none remain or if the user is an auditor.
+// objectionLink returns the URL of the form for objecting to the listings. It skips a listing if
+// it has ended, if it already has a complaint, or if the law forbids disclosing it to the subject.
+// The result is "" if no listings remain or if the user is an auditor.
 func (c *Console) objectionLink(listings []*apiv1.Listing) string {
 	query := url.Values{}
 	for _, l := range listings {

@@ -26,7 +26,7 @@ type guard struct {
 
 	mu          sync.Mutex
 	unusedLinks map[string]string // maps the key of each unused link to its target page
-	usedLinks   map[string]string // the same for links that have been used
+	usedLinks   map[string]string // maps the key of each used link to its target page
 }
 
 func newGuard(address string) *guard {
@@ -49,7 +49,7 @@ func (c *Console) Link(page string) string {
 func ParsePage(text string) (string, error) {
 	u, err := url.Parse(strings.TrimPrefix(text, "/"))
 	if err != nil || u.IsAbs() || u.Host != "" || strings.HasPrefix(u.Path, "/") {
-		return "", fmt.Errorf("path: %q is not a page; copy it from the foot of a page, such as decisions?advice=deny", text)
+		return "", fmt.Errorf("path: %q is not a valid page path; copy the path from the footer of a page (for example, decisions?advice=deny)", text)
 	}
 	pageNames := []string{"about"}
 	for _, s := range sections {
@@ -58,7 +58,7 @@ func ParsePage(text string) (string, error) {
 		}
 	}
 	if name := firstSegment(u.Path); name != "" && !slices.Contains(pageNames, name) {
-		return "", fmt.Errorf("path: there is no page %q; begin with %s", name, strings.Join(pageNames, ", "))
+		return "", fmt.Errorf("path: unknown page %q; the path must begin with one of: %s", name, strings.Join(pageNames, ", "))
 	}
 	return u.String(), nil
 }
@@ -110,9 +110,9 @@ func (g *guard) isAdmitted(r *http.Request) bool {
 
 func equalSecrets(a, b string) bool { return subtle.ConstantTimeCompare([]byte(a), []byte(b)) == 1 }
 
-// redeemLink redeems a one-time link and sets the cookie. It responds with a page that refreshes to
-// the target. A redirect would fail for a link clicked on another site, because browsers then
-// withhold SameSite=Strict cookies.
+// redeemLink redeems a one-time link and sets the cookie. It responds with a page that loads the
+// target through a Refresh header. A redirect would fail for a link clicked on another site,
+// because browsers then withhold SameSite=Strict cookies.
 func (g *guard) redeemLink(w http.ResponseWriter, r *http.Request, key string) {
 	g.mu.Lock()
 	page, ok := g.unusedLinks[key]
@@ -135,8 +135,8 @@ func (g *guard) redeemLink(w http.ResponseWriter, r *http.Request, key string) {
 }
 
 func respondForbidden(w http.ResponseWriter) {
-	http.Error(w, "This console lets in the browser that has opened its link, and each link works once. Run risknet console again for a new one, or start risknet demo again if the link is from there.\n"+
-		"If somebody else may have used your link, end the console with Ctrl-C.\n\n"+
+	http.Error(w, "Access denied. Only the browser that first opened a console link can use this console, and each link works once. To get a new link, run risknet console again (or risknet demo, if the link came from the demo).\n"+
+		"If someone else may have used your link, stop the console with Ctrl-C.\n\n"+
 		"控制台仅允许打开过其链接的浏览器访问，每个链接只能使用一次。请重新运行 risknet console 获取新链接；演示中的链接，请重新运行 risknet demo。\n"+
 		"如怀疑链接已被他人使用，请按 Ctrl-C 结束控制台。", http.StatusForbidden)
 }

@@ -6,15 +6,16 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// headline is the headline of a start page. It states whether a period was normal.
+// headline is the summary at the top of a start page. It reports whether anything unusual happened
+// in a period.
 type headline struct {
 	Text      string
 	IsUnusual bool
 	Parts     []headlinePart
 }
 
-// headlinePart is a fragment of a headline about one kind of event. Separator is the punctuation
-// that precedes it.
+// headlinePart is a headline fragment that describes one kind of event. Separator is the
+// punctuation before the fragment.
 type headlinePart struct{ Separator, Text, Link string }
 
 // newHeadline joins the parts into a headline. It starts with unusualIntro if there are unusual
@@ -44,7 +45,7 @@ type entryCounts struct {
 	rules, institutions, other int
 }
 
-// Command kinds that change the active rules, and kinds that belong to an institution's admission.
+// Command kinds that change the active rules, and kinds used to admit an institution.
 var (
 	ruleChangeKinds = []string{risk.KindActivateRules.String(), risk.KindSetRulesStage.String(), risk.KindRestoreRules.String(), risk.KindSwitchRule.String()}
 	admissionKinds  = []string{risk.KindRecordApplication.String(), risk.KindAdmit.String(), risk.KindChangeStage.String()}
@@ -68,7 +69,7 @@ func (n *entryCounts) add(kind string, refused bool) {
 	}
 }
 
-// countPart returns a part for n events, or nothing if n is zero.
+// countPart returns a headline part that reports n events, or nil if n is zero.
 func (pc *pageContext) countPart(n int, text phrase, page string) []headlinePart {
 	if n == 0 {
 		return nil
@@ -79,8 +80,8 @@ func (pc *pageContext) countPart(n int, text phrase, page string) []headlinePart
 // unusualEntryParts describes the entries that an auditor or the hub should review.
 func (pc *pageContext) unusualEntryParts(n *entryCounts) []headlinePart {
 	return slices.Concat(
-		pc.countPart(n.undone, phrase{"%d imports taken back", "撤回导入 %d 次"}, "ledger?kind="+risk.KindUndo.String()),
-		pc.countPart(n.rollbacks, phrase{"%d rollbacks of the rules", "规则集回退 %d 次"}, "rules"),
+		pc.countPart(n.undone, phrase{"%d imports undone", "撤回导入 %d 次"}, "ledger?kind="+risk.KindUndo.String()),
+		pc.countPart(n.rollbacks, phrase{"%d rollbacks of the rule set", "规则集回退 %d 次"}, "rules"),
 		pc.countPart(n.refused, phrase{"%d commands refused", "被拒指令 %d 条"}, refusedEntriesURL))
 }
 

@@ -24,12 +24,12 @@ func amountCell(minor int64, currency string) string {
 }
 
 // holdView is the page of one hold, with forms for the actions that are currently possible. A hold
-// is one institution's request that another withhold the money of an order. The institution at the
-// other end is called the partner.
+// is a request from one institution to another to withhold the funds for an order. The other
+// institution is called the partner.
 type holdView struct {
 	holdRow
 	RequestedAmount string
-	TrackRecord     string // the partner's track record
+	TrackRecord     string // how the partner's earlier requests turned out
 	DeliveryProblem string // why the latest message is still undelivered
 	Steps           []partnerStep
 	Forms           []holdForm
@@ -42,7 +42,7 @@ type holdView struct {
 	ExpandedForm   string // action of the form that was just submitted
 	PaymentURL     string // empty if the payment was not found
 	MerchantURL    string
-	MerchantNumber string // empty unless entered in this session
+	MerchantNumber string // empty unless the user entered it in this session
 	WasListed      bool   // the merchant was listed when the payment was checked
 
 	GroupURL string // empty unless requested together with other holds
@@ -61,7 +61,7 @@ var messageLabels = []field{{Name: partner.Ask, Label: "asks for the hold"}, {Na
 	{Name: partner.Confirmed, Label: "has done something about it"}, {Name: partner.NotConfirmed, Label: "has found nothing wrong"}}
 
 // partnerSteps returns the messages exchanged about a hold or a warning, oldest first. It returns
-// none for read-only users.
+// nil for read-only users.
 func (c *Console) partnerSteps(pc *pageContext, id string) (steps []partnerStep, err error) {
 	if !c.canWrite() {
 		return nil, nil
@@ -73,7 +73,7 @@ func (c *Console) partnerSteps(pc *pageContext, id string) (steps []partnerStep,
 		}
 		sender := m.From
 		switch {
-		case m.What == partner.Allow && m.By == "acceptance":
+		case m.What == partner.Allow && m.By == "acceptance": // allowed automatically, not by a person
 			sender = pc.translate("Automatic approval")
 		case m.What == partner.Allow:
 			sender = m.By
@@ -85,7 +85,7 @@ func (c *Console) partnerSteps(pc *pageContext, id string) (steps []partnerStep,
 	return steps, err
 }
 
-var errNoPartnerRecord = newPageError("未找到该记录；办结半年后记录即被删除", "id: there is no such record here; records are deleted half a year after their end")
+var errNoPartnerRecord = newPageError("未找到该记录；办结半年后记录即被删除", "id: record not found; records are deleted six months after they are closed")
 
 func (c *Console) holdByID(pc *pageContext, id string) (hold *apiv1.Hold, err error) {
 	err = c.node.Holds(pc.Context(), &apiv1.ListHoldsRequest{Id: id}, func(h *apiv1.Hold) error {
@@ -119,9 +119,9 @@ func (c *Console) showHold(pc *pageContext, values url.Values, formErr error) er
 
 func (c *Console) newHoldView(pc *pageContext, hold *apiv1.Hold, values url.Values) (page *holdView, err error) {
 	page = &holdView{holdRow: pc.newHoldRow(hold), RequestedAmount: pc.formatMoney(hold.Amount, hold.Currency), DeliveryProblem: pc.undeliveredReason(hold), HasNotice: hold.Received && fields.IsHeld(hold), Root: "/" + c.guard.secret, ExpandedForm: values.Get("act")}
-	page.Summary = fmt.Sprintf(pc.localize("You ask %s to hold the money of this order.", "本机构请求%s止付该订单资金。"), hold.Partner)
+	page.Summary = fmt.Sprintf(pc.localize("You have asked %s to hold the funds for this order.", "本机构请求%s止付该订单资金。"), hold.Partner)
 	if hold.Received {
-		page.Summary = fmt.Sprintf(pc.localize("%s asks you to hold the money of this order.", "%s请求止付该订单资金。"), hold.Partner)
+		page.Summary = fmt.Sprintf(pc.localize("%s asks you to hold the funds for this order.", "%s请求止付该订单资金。"), hold.Partner)
 	}
 	if page.Steps, err = c.partnerSteps(pc, hold.Id); err != nil {
 		return nil, err

@@ -14,14 +14,14 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// holdForm is a form for answering or changing a hold, which is a request to withhold the money of
+// holdForm is a form for answering or changing a hold, which is a request to withhold the funds for
 // an order. A page has several of these forms, so the field names are prefixed with Action.
 type holdForm struct {
 	Action, Title, Explanation, Button string
 	Fields                             []field
 }
 
-// holdForms returns a form for each action that package partner currently allows.
+// holdForms returns a form for each action that is currently valid for the hold.
 func (l locale) holdForms(hold *apiv1.Hold, now int64, values url.Values) (forms []holdForm) {
 	if !hold.Received {
 		return l.requesterForms(hold, values)
@@ -47,7 +47,7 @@ func (l locale) holdForms(hold *apiv1.Hold, now int64, values url.Values) (forms
 		forms = append(forms, holdForm{Action: partner.Refused, Title: l.translate("Refuse the later end"), Explanation: l.translate("The money stays held until %s, as before.", formatTime(hold.HeldUntilMs)), Button: l.translate("Refuse the later end"),
 			Fields: l.prefixFields(partner.Refused, values, field{Name: "words", Label: "Words for the partner"})})
 	}
-	if partner.WentToMerchant(hold) {
+	if partner.WentToMerchant(hold) { // the hold has ended, but the money can still be returned
 		forms = append(forms, holdForm{Action: partner.Returned, Title: l.translate("Return the money to the payer"), Button: l.translate("It is returned"),
 			Explanation: l.translate("The hold has ended. Press this only if the whole amount has since been returned to the payer."),
 			Fields:      l.prefixFields(partner.Returned, values, field{Name: "words", Label: "Words for the partner"})})
@@ -166,13 +166,15 @@ func (c *Console) answerHold(pc *pageContext, hold *apiv1.Hold, act string, form
 	return err
 }
 
+// The page replaces a prefix such as "reason:" with the field's label, which then reads as the
+// subject of the sentence.
 var (
-	errInvalidDate   = newPageError("日期无法识别，请按 2026-12-31 填写", "until: is not a date; write it as 2026-12-31")
+	errInvalidDate   = newPageError("日期无法识别，请按 2026-12-31 填写", "until: invalid date; use the format 2026-12-31")
 	errNoReason      = newPageError("请选择原因", "reason: is missing; choose one")
-	errNoOrderAmount = newPageError("请核实并填写订单总金额", "whole: is missing; look up the whole amount of the order")
-	errNoPayer       = newPageError("请核实付款人是哪家机构的客户", "payer: is missing; look up whose customer paid the order")
+	errNoOrderAmount = newPageError("请核实并填写订单总金额", "whole: is missing; enter the order's total amount")
+	errNoPayer       = newPageError("请核实付款人是哪家机构的客户", "payer: is missing; look up the order and select the payer's institution")
 	errForeignPayer  = newPageError("该订单不是由请求机构的客户支付，不得止付：请解除止付，并以该原因拒绝",
-		"payer: the order was not paid by a customer of the institution that asks, so its money must not be held; release it, and refuse with that reason")
+		"payer: the payer is not a customer of the requesting institution, so the funds must not be held; release them and refuse the request for that reason")
 )
 
 func (l locale) parseConfirmHeldForm(request *apiv1.AnswerHoldRequest, hold *apiv1.Hold, formValue func(string) string) (err error) {
@@ -187,10 +189,10 @@ func (l locale) parseConfirmHeldForm(request *apiv1.AnswerHoldRequest, hold *api
 	}
 	if maxAmount := min(hold.Amount, request.OrderAmount); request.Amount == 0 || request.Amount > maxAmount {
 		return newPageError("止付金额须大于 0，且不超过 %s（请求金额与订单金额中的较小者）",
-			"amount: must be more than 0, and at most %s (the requested amount or the amount of the order, whichever is smaller)", partner.Amount(maxAmount, hold.Currency))
+			"amount: must be greater than 0 and at most %s (the requested amount or the order total, whichever is smaller)", partner.Amount(maxAmount, hold.Currency))
 	}
 	switch formValue("payer") {
-	case "theirs":
+	case "theirs": // the payer is the partner's customer
 		request.PaidBy = hold.Partner
 	case "":
 		return errNoPayer

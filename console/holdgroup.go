@@ -11,21 +11,22 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// holdGroupNode is the part of the node API that answers a group of holds at once. It is separate
-// from [Node], because adding methods to that released interface would break its implementations.
+// holdGroupNode is the part of the node API that answers a group of holds in one call. It is
+// separate from [Node], because adding methods to that public interface would break existing
+// implementations.
 type holdGroupNode interface {
 	AnswerHoldGroup(ctx context.Context, in *apiv1.AnswerHoldGroupRequest) ([]*apiv1.Hold, error)
 }
 
-// holdGroupView shows a group of holds that were requested together, on orders of one merchant. A
-// hold is a request to withhold the money of an order.
+// holdGroupView shows a group of holds that were requested together for one merchant's orders. A
+// hold is a request to withhold the funds for an order.
 type holdGroupView struct {
 	ID, Summary, RiskType, Note string
 	TrackRecord                 string // how the partner's earlier requests ended
 	Forms                       []holdGroupForm
 }
 
-// holdGroupForm is the form that answers all waiting holds of a group. Count and Amount are the
+// holdGroupForm is the form that answers all pending holds in a group. Count and Amount are the
 // number and total amount of those holds.
 type holdGroupForm struct {
 	holdForm
@@ -53,7 +54,7 @@ func (c *Console) newHoldGroupView(pc *pageContext, id string, values url.Values
 		return nil, errNoPartnerRecord
 	}
 	first := group[0]
-	page := &holdGroupView{ID: id, RiskType: pc.riskTypeName(first.Code), Note: first.Words, // Words: a free-text note
+	page := &holdGroupView{ID: id, RiskType: pc.riskTypeName(first.Code), Note: first.Words, // Words is a free-text note
 		Summary: pc.translate("You have asked %s to hold these orders of one merchant together: %d.", first.Partner, len(group))}
 	if first.Received {
 		page.Summary = pc.translate("%s has asked you to hold these orders of one merchant together: %d.", first.Partner, len(group))
@@ -85,7 +86,7 @@ func (l locale) holdGroupForms(group []*apiv1.Hold, values url.Values) (forms []
 	return forms
 }
 
-// answerHoldGroup allows or refuses the waiting holds of a group.
+// answerHoldGroup allows or refuses the pending holds in a group.
 func (c *Console) answerHoldGroup(pc *pageContext) error {
 	if err := pc.ParseForm(); err != nil {
 		return errUnreadableForm
@@ -99,7 +100,7 @@ func (c *Console) answerHoldGroup(pc *pageContext) error {
 	}
 	request := &apiv1.AnswerHoldGroupRequest{Group: form.Get("group"), Answer: form.Get("act"), Reason: form.Get("all-reason"), Words: strings.TrimSpace(form.Get("all-words")),
 		Count: uint32(count), Amount: amount}
-	err := errNoReason
+	err := errNoReason // returned only for a refusal without a reason
 	if request.Answer != partner.Refused || request.Reason != "" {
 		_, err = node.AnswerHoldGroup(pc.Context(), request)
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// holdRequestView is the page for asking an acquirer to withhold the money of an order. It shows
+// holdRequestView is the page for asking an acquirer to withhold the funds for an order. It shows
 // the form first, then a summary to confirm.
 type holdRequestView struct {
 	Fields  []field
@@ -69,8 +69,8 @@ func (c *Console) askHold(pc *pageContext) error {
 	return pc.redirect("holds/" + hold.Id)
 }
 
-// readHoldRequest parses the form. The hours are ignored if a police or court order sets the end
-// date.
+// readHoldRequest parses the form. The requested number of hours is ignored if a police or court
+// order sets the end date.
 func readHoldRequest(form url.Values) (*apiv1.AskHoldRequest, error) {
 	request := &apiv1.AskHoldRequest{}
 	if err := fields.HoldRequestForm.Read(request, form); err != nil {
@@ -79,8 +79,8 @@ func readHoldRequest(form url.Values) (*apiv1.AskHoldRequest, error) {
 	if request.Hours = cmp.Or(request.Hours, partner.MaxHoldHours); request.Reference != "" || request.UntilMs != 0 {
 		request.Hours = 0
 	}
-	// The node masks personal numbers, and the preview must match. The reference is masked only if
-	// it consists of nothing but such a number.
+	// Mask personal numbers as the node does, so that the preview matches what is sent. Words is the
+	// user's note. The reference is masked only if the entire value is a personal number.
 	request.Words, request.Reference = mask.Text(request.Words), mask.IfPersonalNumber(request.Reference)
 	return request, fields.ValidHoldRequest(request)
 }

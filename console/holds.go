@@ -14,18 +14,18 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// maxPartnerRecords limits how many holds or warnings a page reads. The most recently changed are read
-// first.
+// maxPartnerRecords limits how many holds or warnings a page reads. The most recently changed
+// records are read first.
 const maxPartnerRecords = 5_000
 
-// holdRow is a hold with its display texts. A hold is one institution's request that another
-// withhold the money of an order.
+// holdRow is a hold with its display texts. A hold is a request from one institution to another to
+// withhold the funds for an order.
 type holdRow struct {
 	*apiv1.Hold
 	StateText, ReasonText, RiskType, DirectionText string
-	AmountText                                     string // the amount held or, if none, the amount requested
+	AmountText                                     string // the amount held, or else the amount requested
 	NextStep                                       string // empty once the hold has ended
-	DeadlineMS                                     int64  // of the next step
+	DeadlineMS                                     int64  // deadline for the next step
 	IsOurTurn                                      bool
 }
 
@@ -70,10 +70,10 @@ func (c *Console) partnerFilter(pc *pageContext, states fields.EnumValues) ([]fi
 		{Name: "order", Label: "Order", Value: query.Get("order")}}, err
 }
 
-// wordOptions appends one option per word to options.
-func (l locale) wordOptions(words fields.EnumValues, options ...option) []option {
-	for _, w := range words {
-		options = append(options, option{w.Name, l.localize(w.English, w.Chinese)})
+// enumOptions appends one option per enum value to options.
+func (l locale) wordOptions(values fields.EnumValues, options ...option) []option {
+	for _, v := range values {
+		options = append(options, option{v.Name, l.localize(v.English, v.Chinese)})
 	}
 	return options
 }
@@ -109,7 +109,7 @@ func (c *Console) findHolds(pc *pageContext) (holds []*apiv1.Hold, isPartial boo
 		if len(holds) == maxPartnerRecords {
 			return errLimitReached
 		}
-		hold.WaitsInChinese = cmp.Or(hold.WaitsInChinese, translatePartnerFault(hold.Waits)) // Waits: why delivery has failed so far
+		hold.WaitsInChinese = cmp.Or(hold.WaitsInChinese, translatePartnerFault(hold.Waits)) // Waits explains why the last message is undelivered
 		holds = append(holds, hold)
 		return nil
 	})
@@ -130,8 +130,8 @@ func (c *Console) findHolds(pc *pageContext) (holds []*apiv1.Hold, isPartial boo
 	return holds, isPartial, err
 }
 
-// holdRank returns 0 if a hold awaits this institution's decision, 1 if it needs another action
-// here, and 2 otherwise.
+// holdRank returns 0 if a hold awaits this institution's decision, 1 if this institution must take
+// some other action, and 2 otherwise.
 func holdRank(h *apiv1.Hold) int {
 	switch {
 	case fields.WaitsForPerson(h):
@@ -191,7 +191,7 @@ func (pc *pageContext) filterHolds(holds []*apiv1.Hold) (choices []filterLink, s
 	return choices, selected, err
 }
 
-var errUnknownHoldFilter = newPageError("没有这种筛选方式，请在页面上选择", "kind: must be ours, partners or held, or be left out")
+var errUnknownHoldFilter = newPageError("没有这种筛选方式，请在页面上选择", "kind: must be ours, partners, held or empty")
 
 func (c *Console) holdsPage(pc *pageContext) error { return c.showHolds(pc, url.Values{}, nil) }
 

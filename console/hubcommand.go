@@ -33,28 +33,28 @@ func (pc *pageContext) author() (*client.Author, error) {
 	return author, err
 }
 
-// hubCommand is a command by the hub that affects the whole network. The user reviews its effects
-// on a page before signing, and a second signer sees the same description.
+// hubCommand is a network-wide command issued by the hub. The user reviews a description of its
+// effects before signing. Cosigners see the same description.
 type hubCommand struct {
 	params         risk.Params
-	needsQuorum    bool               // several keys of the hub must sign
-	trial          *client.DraftTrial // for new rules: their result on past payments, or nil
+	needsQuorum    bool               // several hub keys must sign
+	trial          *client.DraftTrial // result of replaying past payments against new rules, or nil
 	Title          string
 	formURL        string  // URL of the page that shows and signs the command
 	resultURL      string  // URL of the page that shows the result
-	hiddenFields   []field // all values of the command
+	hiddenFields   []field // all of the command's parameters
 	editableFields []field
-	extraWarnings  []string // warnings in addition to those of package explain
+	extraWarnings  []string // shown after the warnings from package explain
 	err            error
 	afterSend      func(context.Context) error // optional; called once the command is accepted
 }
 
-// valuesHash returns a hash of the values and notes shown. The form posts it back, so that nothing
-// is signed if a value was edited after the page was rendered.
+// valuesHash returns a hash of the values and warnings shown. The form posts it back, so that
+// nothing is signed if a value was edited after the page was rendered.
 func (cmd *hubCommand) valuesHash() string {
 	hash := sha256.New()
 	for _, f := range cmd.hiddenFields {
-		if f.Name != "quorate" {
+		if f.Name != "quorate" { // "quorate" only records that cosigners are needed
 			fmt.Fprintf(hash, "%q=%q\n", f.Name, f.Value)
 		}
 	}
@@ -83,7 +83,7 @@ type effectView struct {
 	NewRuleSet uint32 // version of the rule set to activate, or 0; also 0 for a rollback
 	Trial      string
 	CanTry     bool      // the command can be tried on past payments
-	RuleDiff   *diffView // nil if no rule changes or a set is unreadable
+	RuleDiff   *diffView // nil if the command switches no rule set, or if a set is unreadable
 }
 
 func (l locale) newEffectView(effect *explain.Effect) effectView {
@@ -114,8 +114,9 @@ func (l locale) formatAll(texts []explain.Text) (out []string) {
 	return out
 }
 
-// newExplainer returns an explainer that knows the institutions' names. It reads them from the
-// openings. An opening is a line of openings.txt that links a pseudonymous reporter id to a name.
+// newExplainer returns an explainer that knows the institutions' names. The names come from
+// openings.txt. Each line of that file, called an opening, links a pseudonymous reporter id to a
+// name.
 func (c *Console) newExplainer(pc *pageContext, subjects ...*explain.Subject) (*explain.Explainer, error) {
 	openings, err := client.LoadOpenings(c.openingsPath)
 	if err != nil {
@@ -180,8 +181,8 @@ func (pc *pageContext) showHubCommand(cmd *hubCommand) error {
 }
 
 // ruleChanges compares the active rules with the rule set that a command activates. It returns nil
-// for other commands. It also returns nil if either set is unreadable, because that must not
-// prevent a rollback.
+// for other commands. If either set is unreadable, it returns nil rather than an error, so that a
+// rollback remains possible.
 func (c *Console) ruleChanges(pc *pageContext, params risk.Params) *diffView {
 	var from, to uint32
 	switch p := params.(type) {
@@ -233,8 +234,8 @@ func (set cosignerSet) choices() (signers []cosignerChoice) {
 	return signers
 }
 
-// findCosignerSet returns the keys that can cosign for author. It fails if there are too few to
-// reach the threshold.
+// findCosignerSet returns the keys that can cosign for author. It fails if there are too few keys
+// to reach the required number of signatures.
 func (c *Console) findCosignerSet(pc *pageContext, author *client.Author) (set cosignerSet, err error) {
 	network, err := c.node.Network(pc.Context())
 	if err != nil {
@@ -289,7 +290,7 @@ func (c *Console) cosigners(pc *pageContext, author *client.Author) ([]risk.ID, 
 }
 
 // signHubCommand signs a command and sends it. If others must sign too, the node stores the command
-// as a draft until they have signed.
+// as a draft instead.
 func (c *Console) signHubCommand(pc *pageContext, cmd *hubCommand) error {
 	if postedHash := pc.PostForm.Get("read"); cmd.params == nil || len(cmd.editableFields) > 0 && postedHash != cmd.valuesHash() {
 		if postedHash == "" && cmd.err == nil { // the user asked for a fresh preview
@@ -340,8 +341,8 @@ func (c *Console) draftComment(pc *pageContext, draft *client.CommandDraft) stri
 	return comment
 }
 
-// saveInstitutionNames takes the lines that draftComment appended to a draft's comment and adds them to the
-// local openings.txt. It skips lines that do not match the ledger.
+// saveInstitutionNames copies the openings in a draft's comment to the local openings.txt. It skips
+// openings that do not match the ledger. See draftComment.
 func (c *Console) saveInstitutionNames(pc *pageContext, draft *client.CommandDraft) error {
 	draftOpenings, _ := client.ParseCommitmentOpenings(draft.Comment)
 	if len(draftOpenings) == 0 || c.openingsPath == "" {

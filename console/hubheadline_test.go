@@ -53,7 +53,7 @@ func TestHubStartPageShowsUnusualEvents(t *testing.T) {
 	setStatus("voter")
 	node.inbox = []*apiv1.InboxEntry{{Id: "a", What: "listings_doubted", State: "new", AtMs: time.Now().UnixMilli()}, {Id: "b", What: "listings_doubted", State: "new", AtMs: time.Now().Add(-30 * time.Hour).UnixMilli()}}
 	c.UseLeaves(encodeLeaf(t, &risk.ActivateRules{Version: 1}, risk.Accepted), encodeLeaf(t, &risk.ActivateRules{Version: 9}, risk.NotFound), encodeLeaf(t, &risk.Undo{From: 1, To: 2}, risk.Accepted))
-	waitForTextsInOrder("today", "n2 (bank) did not answer at", ", ", "1 hint that new listings may be wrong", "1 import taken back", "ledger?result=refused", "1 command refused", ". Other news: ", "the rules changed 1 time",
+	waitForTextsInOrder("today", "n2 (bank) did not answer at", ", ", "1 hint that new listings may be wrong", "1 import undone", "ledger?result=refused", "1 command refused", ". Other news: ", "the rules changed 1 time",
 		"What has happened", "was taken back")
 }
 

@@ -15,8 +15,8 @@ func TestCloseInboxEntry(t *testing.T) {
 		{Id: "complaint-5a", What: "complaint_waits", State: "taken", By: "Li", Complaint: "5a", DueMs: 1_790_000_000_000}}
 	web := openConsole(t, node, "inbox")
 	page := web.get(200, "inbox?all=no")
-	wantTexts(t, page, "A customer of yours was listed: merchant", "High-risk merchant", "Rule set 7", "days late", "by 21 Sep", "Li", "/complaints/5a")
-	if strings.Index(page, "A complaint about a report waits for you") > strings.Index(page, "The rules have changed") {
+	wantTexts(t, page, "One of your customers was listed: merchant", "High-risk merchant", "Rule set 7", "days late", "by 21 Sep", "Li", "/complaints/5a")
+	if strings.Index(page, "A complaint about a report needs your response") > strings.Index(page, "The rules have changed") {
 		t.Error("the entry with the earliest deadline does not come first")
 	}
 	web.post(200, "inbox/subject-1", "state", "done", "listing", "41.7", "action", "hold_funds", "result", "confirmed")
@@ -26,7 +26,7 @@ func TestCloseInboxEntry(t *testing.T) {
 	wantTexts(t, web.post(400, "inbox-watch", "kind", "merchant", "values", "0102/M-7\nNULL"), "line 2: ", "0102/M-7\nNULL</textarea>")
 	wantTexts(t, web.post(200, "inbox-watch", "kind", "merchant", "values", "0102/M-7\nNULL", "partial", "yes"), "the inbox watches now: 1")
 	wantTexts(t, web.post(200, "inbox-watch", "kind", "merchant", "values", "", "none", "yes"), "the inbox watches now: 0")
-	wantTexts(t, web.post(200, "inbox-watch", "kind", "merchant", "values", "0102/M-7"), "the inbox watches now: 1", "A customer of yours was listed: 0102/M-7")
+	wantTexts(t, web.post(200, "inbox-watch", "kind", "merchant", "values", "0102/M-7"), "the inbox watches now: 1", "One of your customers was listed: 0102/M-7")
 	wantTexts(t, web.get(200, "inbox?all=no&lang=zh-CN"), "本机构客户被列入名单", "申诉待答复")
 }
 

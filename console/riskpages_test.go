@@ -60,7 +60,7 @@ func TestReleasedPaymentsAreGrouped(t *testing.T) {
 	node := &reportAcceptingNode{fakeNode: &fakeNode{fakeRiskData: fakeRiskData{alerts: []*apiv1.Alert{releasedAlert(1, "T-1", "allow"), releasedAlert(2, "T-2", "observe"), releasedAlert(3, "T-3", "allow"), newAlert(4, "T-3", "listed", "")}}}}
 	node.inbox = []*apiv1.InboxEntry{{Id: "payments-rules-7-ab", What: "payments_can_go_on", State: "new", Reason: "rule_off", Payments: 3}}
 	web := openConsole(t, node, "")
-	wantTexts(t, web.get(200, "inbox"), "3 payments that rules had stopped can go on", "alerts/rules-7-ab")
+	wantTexts(t, web.get(200, "inbox"), "3 payments stopped by rules can now proceed", "alerts/rules-7-ab")
 	wantTexts(t, web.get(200, "alerts"), "Payments that can now proceed", "the hub has turned a rule off", "Payments: 2, <strong>199.00 CNY</strong>")
 	page := web.get(200, "alerts/rules-7-ab")
 	wantTexts(t, page, "refuse-all", "T-1", "T-2", `<span class="advice observe">`)
@@ -202,7 +202,7 @@ func TestExtendAndWithdrawNeedConfirmation(t *testing.T) {
 	node.listings[0].State = "withdrawn"
 	wantTexts(t, web.post(200, "listings/41.7/lift"+subjectQuery, "reason", "withdrawn"), "risknet list undo ")
 	wantTexts(t, web.get(400, "listings/42.0"+subjectQuery), "is no longer here")
-	wantTexts(t, web.get(400, "listings/41.7?subject=x"), "subject: is damaged")
+	wantTexts(t, web.get(400, "listings/41.7?subject=x"), "subject: the URL contains an invalid subject")
 	wantTexts(t, web.get(400, "listings/x"), "must be a number like 131.0")
 }
 

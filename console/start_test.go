@@ -69,7 +69,7 @@ func TestStartPageShowsTasksAndUnusualHours(t *testing.T) {
 	web := openConsole(t, busyNode(time.Now()), "inbox")
 	page := web.getWhenLoaded("inbox")
 	wantInOrder(t, page, "<title>(1) Today", "Waiting for you", "All tasks: 5 open, plus finished ones", "Hold the money of an order", "member-2 · 4200002817202600201", "18,000.00", "38 min", "/holds/b1", "Decide",
-		"4200002817202600203", "Li", "has it", "Open", "12 payments passed before the payee was listed", "/alerts/41.7", "A complaint about a report waits for you", "5 days", "Answer", "The rules have changed",
+		"4200002817202600203", "Li", "has it", "Open", "12 payments passed before the payee was listed", "/alerts/41.7", "A complaint about a report needs your response", "5 days", "Answer", "The rules have changed",
 		"was not as usual: ", " payments were stopped, nearly all to the same merchant", "usually at most", "advice=step_up", "Payments checked since ", "Stopped or sent for verification", "Amount refused", "12,932.24", "Good customers stopped",
 		`role="img"`, " stopped", "Why they were stopped", "the payee is on the black list", "Newest refusals", "4200002817202600576", "not noted yet")
 	if strings.Contains(page, "style=") {
