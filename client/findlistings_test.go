@@ -161,7 +161,7 @@ func TestLoadOpenings(t *testing.T) {
 		t.Error("an opening matches the commitment to another name")
 	}
 	for _, invalidLine := range []string{"acme", reporter.String() + " 12 Acme", reporter.String() + " " + risk.ID(salt).String()} {
-		if _, err := loadOpenings(line + invalidLine + "\n"); err == nil || !strings.Contains(err.Error(), "openings.txt:2: write REPORTER SALT NAME") {
+		if _, err := loadOpenings(line + invalidLine + "\n"); err == nil || !strings.Contains(err.Error(), "openings.txt:2: expected REPORTER SALT NAME") {
 			t.Errorf("%q: got %v", invalidLine, err)
 		}
 	}

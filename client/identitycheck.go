@@ -11,13 +11,13 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// IdentityCheck is the result of re-verifying a payer after the advice step_up.
+// IdentityCheck is the result of re-verifying a payer after a check advised step_up.
 type IdentityCheck struct {
 	Passed bool
 	Valid  time.Duration // how long the result is valid; zero means 24 hours
-	// Size marks a point in time by the number of ledger entries. Copy it from the answer that
-	// advised step_up. A listing added or revised after that point requires a new verification.
-	// Zero means the node's current size.
+	// Size is the number of ledger entries when step_up was advised. Copy it from that answer.
+	// A listing added or revised later requires a new verification. Zero means the current size
+	// of the node's ledger.
 	Size uint64
 }
 
@@ -44,7 +44,7 @@ func (c *Client) AddIdentityCheckOf(ctx context.Context, d *apiv1.Decision, chec
 
 func (c *Client) addIdentityCheck(ctx context.Context, subjects []*apiv1.Subject, payment *apiv1.Payment, check IdentityCheck) (*apiv1.IdentityCheckResponse, error) {
 	in := &apiv1.IdentityCheck{Result: "failed", Subjects: subjects, ValidMs: check.Valid.Milliseconds(), Size: check.Size}
-	if !hasPayerDevice(subjects) { // set only if needed, as older nodes refuse these fields
+	if !hasPayerDevice(subjects) { // older nodes reject these fields, so set them only if needed
 		in.TransactionId, in.Amount, in.Currency = payment.GetTransactionId(), payment.GetAmount(), payment.GetCurrency()
 	}
 	if check.Passed {

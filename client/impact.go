@@ -27,13 +27,13 @@ import (
 type ImportForecast struct {
 	Subjects, PaidSubjects uint64
 	Kind                   risk.Kind // kind of the subjects; zero if there are several kinds
-	Since                  time.Time // the oldest payment still on record
+	Since                  time.Time // time of the oldest payment still on record
 
-	// IsUnusual is set if PaidSubjects is at least 20 and ten times as high as in earlier imports
-	// of the list, either in absolute terms or relative to Subjects.
+	// IsUnusual is set if PaidSubjects is at least 20 and also ten times as high as in earlier
+	// imports of the list, either as a count or as a fraction of Subjects.
 	IsUnusual bool
-	// BlocksUnattendedImports is set if unusual imports by unattended programs must be aborted. The
-	// institution configures that.
+	// BlocksUnattendedImports is set if the institution is configured to abort unusual imports
+	// that run unattended.
 	BlocksUnattendedImports bool
 	// LargestImport is the number of subjects in the largest earlier import, or zero.
 	LargestImport uint64
@@ -46,7 +46,7 @@ type ImportForecast struct {
 
 var (
 	errHubHasNoPayments     = errors.New("the hub's nodes do not check payments")
-	errCannotCompare        = errors.New("this node cannot compare a list with past payments; upgrade it, or ask a node of your institution")
+	errCannotCompare        = errors.New("this node cannot compare a list with past payments; upgrade the node, or use one of your institution's nodes")
 	errNoRememberedPayments = errors.New("your nodes have recorded no payments yet")
 )
 
@@ -67,7 +67,7 @@ func (c *Client) ForecastImport(ctx context.Context, im *Importer, open func() (
 	}
 	if s.forecast.Since.IsZero() {
 		if len(s.forecast.NodesWithoutJournal) > 0 {
-			return nil, fmt.Errorf("%s: no journal is kept there; set journal.keep and journal.bytes", strings.Join(s.forecast.NodesWithoutJournal, ", "))
+			return nil, fmt.Errorf("%s: the journal is disabled; set journal.keep and journal.bytes", strings.Join(s.forecast.NodesWithoutJournal, ", "))
 		}
 		return nil, errNoRememberedPayments
 	}
@@ -87,8 +87,8 @@ func (c *Client) ForecastImport(ctx context.Context, im *Importer, open func() (
 	return forecast, err
 }
 
-// RecordImport stores a forecast as the baseline for later imports of the list. The import occupies
-// the ledger entries in the range [from, to).
+// RecordImport stores a forecast as the baseline for later imports of the list. [from, to) is the
+// range of ledger entries that the import wrote.
 //
 // confirmed means that a person approved the import. If an unusual import was not approved, the
 // node creates an inbox entry, and RecordImport returns its ID.
@@ -103,13 +103,13 @@ func (c *Client) RecordImport(ctx context.Context, forecast *ImportForecast, fro
 	return response.GetEntry(), err
 }
 
-// toImportShare returns the counts that show which fraction of the subjects was paid.
+// toImportShare returns the list's subject counts, total and paid, as an API message.
 func (f *ImportForecast) toImportShare() *apiv1.ImportShare {
 	return &apiv1.ImportShare{List: f.list, Subjects: f.Subjects, Paid: f.PaidSubjects}
 }
 
 // listName returns the key under which nodes group the imports of a list, or "" for an unnamed
-// list. It does not reveal the file name.
+// list. The key does not reveal the file name.
 func (im *Importer) listName() string {
 	clone := *im
 	run := &importRun{Importer: &clone}
@@ -182,7 +182,7 @@ func (s *forecastSearch) readList(ctx context.Context, im *Importer, rows *RowRe
 		send(batch)
 	}
 	if requestErr := group.Wait(); requestErr != nil {
-		return requestErr // takes priority, since it is what cancelled Run
+		return requestErr // the cause of Run's cancellation
 	}
 	return err
 }
@@ -193,7 +193,7 @@ func (r *Report) canStopPayments() bool {
 		(r.Body.Action == 0 || r.Body.Action > risk.Observe)
 }
 
-// add adds a record's identifiers to the batches, and returns any batches that are now full.
+// add appends a record's identifiers to the batches, and returns any batches that are now full.
 func (s *forecastSearch) add(subjects []token.Subject) (full []*tokenBatch) {
 	tokens := s.keys.ring.ListingTokens(subjects[0]) // includes older keys, to match older payments
 	first := firstIdentifier{subjects[0].Kind, tokens[0].Token}

@@ -17,93 +17,93 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// Sender signs a command and sends it until its outcome is known. [Author] is one.
+// Sender signs a command and retries sending it until the outcome is known. [Author] implements Sender.
 type Sender interface {
 	Do(context.Context, risk.Params, []risk.Item, []risk.Body) (*apiv1.Receipt, error)
 }
 
 // Importer turns a file of identifiers into listings.
 //
-// It keeps a few commands in flight and remembers which listings they are about. If a later record is about the same
-// listing, it waits for the earlier command, so the result is the same as if the records were sent one by one. An
-// interrupted import is run again from the beginning. Listings that exist already are then unchanged.
+// It sends several commands concurrently. A record waits for any earlier command that affects the same listing, so
+// the result is the same as if the records were sent one by one. To resume an interrupted import, run it again from
+// the beginning. Existing listings are left unchanged.
 type Importer struct {
-	// Template has the values for everything that a record does not say.
+	// Template supplies defaults for the fields that a record omits.
 	Template Report
-	// Keys make the tokens. Nil in a dry run.
+	// Keys hashes identifiers into tokens. It is nil in a dry run.
 	Keys *Keyring
 	// To sends the commands. Nil means a dry run: every record is read, normalised and checked, and nothing is sent.
 	To Sender
-	// HubKeys is the number of the hub's keys that would sign. A dry run needs it, because the network accepts a broad
-	// prefix or a top-level domain only with the signatures of [risk.BroadSigners] keys.
+	// HubKeys is the number of available hub signing keys. A dry run uses it to predict rejections: listing a broad
+	// IP prefix or a top-level domain requires [risk.BroadSigners] signatures.
 	HubKeys int
 	// InFlight is the largest number of commands in flight at a time. Zero means 8.
 	InFlight int
-	// Reject is called for each rejected record, in no particular order. An error from it ends the import.
+	// Reject is called for each rejected record, in no particular order. If it fails, the import stops.
 	Reject func(Reject) error
-	// Progress, if set, is called now and then with the number of records that have been read.
+	// Progress, if set, is called periodically with the number of records read.
 	Progress func(read int)
-	// HasRead, if set, is called when the import stops reading the list, also after an interruption. Commands may still
-	// be in flight.
+	// HasRead, if set, is called when reading ends, even if the import was interrupted. Commands may still be in
+	// flight.
 	HasRead func()
-	// Stage, if set, is called when another phase begins that may take long: "extend", "compare" (with the current
-	// listings) or "lift". Total is the number of listings, or zero if that is not known. The returned function is
-	// called now and then with the number of listings done.
+	// Stage, if set, is called at the start of each slow phase: "extend", "compare" or "lift". total is the number
+	// of listings to process, or zero if unknown. The returned function is called periodically with the number
+	// processed so far.
 	Stage func(name string, total int) (done func(count int))
 
-	// Standing exports the current listings. Run lifts the ones that the reporter made from this source and that the
-	// source has taken back. Nil lifts nothing.
+	// Standing exports the current listings. Run uses it to lift the reporter's listings that the source has
+	// withdrawn. If Standing is nil, Run skips that step.
 	Standing Exporter
-	// Past exports earlier listings. If a list has not changed for longer than its listings live, Run then does not
-	// renew listings that have ended. Nil makes them again.
+	// Past exports earlier listings. Run uses it to avoid renewing ended listings from a stale list, that is, a list
+	// older than the lifetime of its listings. If Past is nil, those listings are created again.
 	Past Exporter
-	// Comparer finds the records of a long list that have not changed. Run then extends their listings with short
-	// commands, and keeps the records in a temporary file meanwhile. The network must have the protocol of
-	// [risk.KindExtend], and To must not draft commands. Nil sends every record as a report.
+	// Comparer finds the unchanged records in a long list. Run buffers those records in a temporary file and extends
+	// their listings with compact commands. This requires a network that supports [risk.KindExtend], and a To that
+	// sends commands rather than drafting them. If Comparer is nil, every record is sent as a full report.
 	Comparer ReportComparer
-	// Reporter is the institution that reports. Standing and Past are searched for its listings only.
+	// Reporter is the reporting institution. Run reads only this institution's listings from Standing and Past.
 	Reporter risk.ID
-	// Sync also lifts the listings that the source no longer names. If the source names less than half of the current
-	// listings, Run does not do that, and returns a [ShrunkError], unless Anyway is set.
+	// Sync also lifts listings that are no longer in the source. If fewer than half of the current listings would
+	// remain, Run returns a [ShrunkError] instead. Anyway overrides this safeguard.
 	Sync, Anyway bool
 
-	// Source names the list from which own cases come; see [SourceOf]. It is empty for cases that come from no list.
-	// The network must have [SourcesProtocol] or a later one.
+	// Source identifies the list when the institution imports its own cases; see [SourceOf]. It is empty if the cases
+	// do not come from a list. It requires [SourcesProtocol] or later.
 	Source string
 
-	// Exact says that numbers ending in zeros are real. Otherwise they may be refused, because a spreadsheet may have
+	// Exact accepts numbers that end in zeros. Otherwise they may be rejected, because a spreadsheet may have
 	// rounded them.
 	Exact bool
 
-	// Cases makes one case of a record with several identifiers. The network must have [CasesProtocol] or a later one.
+	// Cases imports a record with several identifiers as a single case. It requires [CasesProtocol] or later.
 	// If Cases is false, such a record is rejected.
 	Cases bool
 
-	// Own also sets an exception of the institution for the records that were listed. The exception ends with the
-	// listing. Nil sets none.
+	// Own, if set, also creates an exception (a local override of the advice) for each listed record. The exception
+	// expires with the listing.
 	Own *OwnExceptions
 
-	// Strict rejects a record if its free texts contain a personal number. Otherwise the number is masked.
+	// Strict rejects a record if a free-text field contains a personal number. Otherwise the number is masked.
 	Strict bool
 
-	// AskCodeTable is called once if a list names only persons and its risk types are bare numbers, because a number may
-	// mean one type for persons and another for merchants. It asks the user which table the numbers are from. If
-	// AskCodeTable is nil, they are read as types of merchants, and ImportResult.AmbiguousCodes counts them.
+	// AskCodeTable asks the user which table of risk types a list uses. The same number may mean one type for persons
+	// and another for merchants. AskCodeTable is called once if a list contains only persons and its risk types are
+	// bare numbers. If it is nil, the merchant table is used, and ImportResult.AmbiguousCodes counts those records.
 	AskCodeTable func(*AmbiguousTypeError) (risk.CodeTable, error)
 
 	types   typeCheck
 	anyCode bool // institution codes need not be in the directory
-	// each, if set, is called in a dry run with the identifiers of each readable record, also of repeated ones. The run
-	// then only looks for subjects.
+	// onRecord, if set, is called in a dry run with the identifiers of each valid record, including duplicates. Such a
+	// run builds no listings.
 	each func(*Report, []token.Subject) error
 }
 
-// Reject is a record that was rejected.
+// Reject describes a rejected record.
 type Reject struct {
 	Line   int
 	Reason string
 	Input  string // the record as written in the file
-	// InChinese is Reason in Chinese; empty if there is none.
+	// InChinese is the Chinese translation of Reason, if any.
 	InChinese string
 }
 
@@ -111,55 +111,55 @@ type Reject struct {
 type ImportResult struct {
 	Read      int
 	Accepted  int // new subjects
-	Unchanged int // listed already, or earlier in the file
-	Revised   int // listed already, with other content
-	Extended  int // listed already, with an earlier end
+	Unchanged int // already listed, or repeated in the file
+	Revised   int // already listed with different content
+	Extended  int // already listed with an earlier expiry
 	Rejected  int
-	Ended     int // not listed, because the source has taken them back
-	// Lifted counts the listings that were lifted, because the source has taken them back or no longer names them.
+	Ended     int // skipped because the source has withdrawn them
+	// Lifted counts the listings that were lifted because the source has withdrawn or dropped them.
 	Lifted int
 	// PredictedShrinkage is set in a dry run if the real import would return this error. Lifted then includes
 	// listings that the real import would keep.
 	PredictedShrinkage *ShrunkError
-	// Moved counts the listings that were made under an older token key or an older normal form, and have been replaced
-	// by listings under the newer one.
+	// Moved counts the listings that were replaced because the token key or the identifier's normal form has
+	// changed.
 	Moved int
-	// Kept counts listings that the file does not name, and that Sync left because
-	// they were reported after the file was made.
+	// Kept counts listings that are absent from the file but were not lifted, because they are newer than the file.
 	Kept int
-	// Elsewhere counts listings that the file does not name, and that Sync left because another file of the same source
-	// may name them, such as alt.csv of the US Treasury.
+	// Elsewhere counts listings that are absent from the file but were not lifted, because they may be in another
+	// file from the same source, such as the US Treasury's alt.csv.
 	Elsewhere int
-	// Stale counts the records of a copy that has not changed for longer than its listings live. They renew no listing.
+	// Stale counts the records from a copied list that is older than the lifetime of its listings. These records do
+	// not renew listings.
 	Stale int
 	// Unnamed counts the records with a risk code that has no name; nil if there were none.
 	Unnamed *RiskCodeCounts
-	// AmbiguousCodes counts the records of persons whose risk type was a number that means one type for persons and another for
-	// merchants. It was read as a type of merchants.
+	// AmbiguousCodes counts the person records whose numeric risk type means one thing for persons and another for
+	// merchants. The merchant meaning was used.
 	AmbiguousCodes *RiskCodeCounts
-	// Unlisted are institution codes that the directory does not have; nil if there were none.
+	// Unlisted counts the unknown or retired institution codes; nil if there were none.
 	Unlisted *UnlistedCodes
-	// Own counts the records for which the import has set an exception of the institution. An exception that was set by
-	// itself stays, and its record is not counted.
+	// Own counts the records for which the import created an exception. An exception that was set separately is
+	// left unchanged and is not counted.
 	Own int
-	// Masked counts the records with a personal number in their free texts. The number was masked.
+	// Masked counts the records in which a personal number was masked in a free-text field.
 	Masked int
-	// Undated counts results of inspections without a date. They count as made now, so an older file may replace newer
-	// results.
+	// Undated counts inspection results without a date. They are treated as current, so importing an old file may
+	// overwrite newer results.
 	Undated int
-	// Zone names the zone in which dates were read as days; empty if there were none.
+	// Zone is the time zone used to interpret dates. It is empty if the file had no plain dates.
 	Zone string
 	// Size is the size that the ledger must have for every outcome to be visible.
 	Size uint64
-	// From is the first leaf that an undo of the import needs. The last one is before Size. See [UndoCommand].
+	// From is the first ledger index of the import. An undo covers the range [From, Size). See [UndoCommand].
 	From uint64
-	// CanUndo is set if the import has made, changed or lifted a listing. An extension cannot be undone.
+	// CanUndo is set if the import created, changed or lifted a listing. Extending an expiry cannot be undone.
 	CanUndo bool
 
 	// Suspended is the number of records whose listings the hub has suspended. These listings stay suspended.
 	Suspended int
 
-	unanswered bool // an interrupted command may still become a leaf
+	unanswered bool // an interrupted command may still reach the ledger
 }
 
 const (
@@ -168,8 +168,7 @@ const (
 	batchBytes = risk.MaxEntryBytes - risk.MaxHeaderBytes - 64<<10
 )
 
-// listingKey identifies a listing within an import. Two records with the same listingKey are about the same
-// listing.
+// listingKey identifies a listing within an import.
 type listingKey struct {
 	kind   risk.Kind
 	token  risk.Token
@@ -185,15 +184,15 @@ type importRun struct {
 	group    *errgroup.Group
 	next     *pendingCommand
 	subjects *fileSubjects       // nil if earlier records are not needed
-	ended    map[listingKey]bool // nil until a record of a stale copy needs it
+	ended    map[listingKey]bool // nil until the first stale record
 	moves    moves               // nil if older listings are not replaced
 	comparisons
 
-	isInOtherFile func(*apiv1.Listing) bool // set if a file that was not given may name a listing
+	isInOtherFile func(*apiv1.Listing) bool // set if the source has other files that may contain a listing
 
-	hasExactNumbers bool // has long numbers that no spreadsheet has rounded
+	hasExactNumbers bool // the file has long numbers that were not rounded
 	unread          unreadLines
-	sources         sources // nil if the list has no mark
+	sources         sources // nil if the list has no source marker
 	isPublicList    bool    // the file is a public list, compiled from other lists
 
 	mu       sync.Mutex
@@ -204,18 +203,18 @@ type importRun struct {
 	ledgerSizeAfterExtend uint64
 }
 
-// Run reads all records, and returns when each has its outcome. The result is also valid together with an error. If To
+// Run reads all records, and waits for their outcomes. The result is valid even if Run returns an error. If To
 // drafts the commands instead of sending them, the error is an [AddedToDraftError].
 func (im *Importer) Run(ctx context.Context, rows *RowReader) (ImportResult, error) {
 	if unread := rows.UnreadTables(); im.Sync && !im.Anyway && len(unread) > 0 {
 		return ImportResult{}, bilingual.Errorf("工作表 %s 未读取，其中的主体将被撤销报送；请使用 --sheet all，如不属于该名单请使用 --yes",
-			"sync: the sheets %s have tables that are not read, so the listings in them would be lifted; add --sheet all, or --yes if they are not part of the list", strings.Join(unread, ", "))
+			"sync: the tables in sheets %s were skipped, so their listings would be lifted; add --sheet all, or add --yes if those sheets are not part of the list", strings.Join(unread, ", "))
 	}
-	marked := *im
-	im = &marked
-	group, inner := errgroup.WithContext(ctx)
+	clone := *im
+	im = &clone
+	group, groupCtx := errgroup.WithContext(ctx)
 	group.SetLimit(cmp.Or(im.InFlight, defaultInFlight))
-	run := &importRun{Importer: im, ctx: inner, group: group, next: newPendingCommand(),
+	run := &importRun{Importer: im, ctx: groupCtx, group: group, next: newPendingCommand(),
 		inFlight: map[listingKey]*pendingCommand{}}
 	if im.To != nil {
 		im.To = leafRecorder{im.To, run}
@@ -244,8 +243,8 @@ func (im *Importer) Run(ctx context.Context, rows *RowReader) (ImportResult, err
 		err = run.sendWaiting(true)
 	}
 	run.stopComparing()
-	if sent := group.Wait(); sent != nil {
-		err = sent // the reason why reading stopped
+	if sendErr := group.Wait(); sendErr != nil {
+		err = sendErr // the reason why reading stopped
 	}
 	if err == nil {
 		err = ctx.Err()
@@ -282,8 +281,8 @@ func (run *importRun) readAll(rows *RowReader) error {
 	return run.ctx.Err()
 }
 
-func (run *importRun) progress(now bool) {
-	if run.Progress != nil && (now || run.result.Read%risk.MaxItems == 0) {
+func (run *importRun) progress(force bool) {
+	if run.Progress != nil && (force || run.result.Read%risk.MaxItems == 0) {
 		run.Progress(run.result.Read)
 	}
 }
@@ -292,7 +291,7 @@ func (run *importRun) progress(now bool) {
 func (run *importRun) addRow(rows *RowReader, row Row) error {
 	report, subject, err := run.parseRow(rows, row)
 	if err != nil {
-		if subject.Kind != 0 && !strings.Contains(subject.Value, "*") { // rejected, but still named by the file
+		if subject.Kind != 0 && !strings.Contains(subject.Value, "*") { // rejected, but still counts as present in the file
 			run.recordSubject(&report, subject, run.tokenOf(subject))
 		} else {
 			run.recordUnreadableRow(rows, row)
@@ -302,8 +301,8 @@ func (run *importRun) addRow(rows *RowReader, row Row) error {
 	if len(report.others) > 0 {
 		return run.addCase(rows, row, &report)
 	}
-	asked := run.tokenOf(subject)
-	again := run.recordSubject(&report, subject, asked)
+	lookup := run.tokenOf(subject)
+	isDuplicate := run.recordSubject(&report, subject, lookup)
 	if report.isDelisted() {
 		run.count(&run.result.Ended)
 		return nil
@@ -315,13 +314,13 @@ func (run *importRun) addRow(rows *RowReader, row Row) error {
 	if err := run.countInstitutionCode(subject); err != nil {
 		return run.reject(row, err)
 	}
-	item, body, err := run.makeListing(&report, subject, asked)
-	key := listingKey{asked.Kind, asked.Token, item.List, item.Code, item.Origin}
+	item, body, err := run.makeListing(&report, subject, lookup)
+	key := listingKey{lookup.Kind, lookup.Token, item.List, item.Code, item.Origin}
 	if err == nil && report.isStale() {
 		run.count(&run.result.Stale)
-		ended, failed := run.hasEnded(&report, key)
-		if failed != nil {
-			return failed
+		ended, exportErr := run.hasEnded(&report, key)
+		if exportErr != nil {
+			return exportErr
 		}
 		if ended {
 			err = errStale
@@ -330,18 +329,18 @@ func (run *importRun) addRow(rows *RowReader, row Row) error {
 	switch {
 	case err != nil:
 		return run.reject(row, err)
-	case again && (rows.IgnoresDuplicates() || run.To == nil):
+	case isDuplicate && (rows.IgnoresDuplicates() || run.To == nil):
 		run.count(&run.result.Unchanged)
 	case run.To == nil:
 		return run.countDryRun(&report, subject)
 	default:
-		run.recordMove(subject, asked, &item)
+		run.recordMove(subject, lookup, &item)
 		return run.enqueueItem(row, key, item, body)
 	}
 	return nil
 }
 
-// countDryRun counts a record in a dry run, and passes its identifiers to each.
+// countDryRun counts a record in a dry run, and passes its identifiers to run.onRecord.
 func (run *importRun) countDryRun(report *Report, subjects ...token.Subject) error {
 	run.count(&run.result.Accepted)
 	if run.each == nil {
@@ -350,14 +349,14 @@ func (run *importRun) countDryRun(report *Report, subjects ...token.Subject) err
 	return run.each(report, subjects)
 }
 
-// makeListing makes the item and the body of a listing. In a dry run it also refuses a broad prefix or a top-level domain if
-// too few keys of the hub would sign, as the network would.
-func (run *importRun) makeListing(report *Report, s token.Subject, asked risk.TokenLookup) (risk.Item, risk.Body, error) {
+// makeListing builds a listing's item and body. In a dry run it also applies the network's rule that a broad IP
+// prefix or a top-level domain requires several hub signatures.
+func (run *importRun) makeListing(report *Report, s token.Subject, lookup risk.TokenLookup) (risk.Item, risk.Body, error) {
 	if run.each != nil {
 		return report.Item, risk.Body{}, nil // the body is not needed
 	}
 	before := report.maskedField
-	item, body, err := report.makeListing(s, asked)
+	item, body, err := report.makeListing(s, lookup)
 	if err == nil {
 		err = run.countMasked(report, before)
 	}
@@ -367,8 +366,8 @@ func (run *importRun) makeListing(report *Report, s token.Subject, asked risk.To
 	return item, body, err
 }
 
-// parseRow parses a record and brings its identifier into normal form. If it returns a subject together with an error, the
-// file still names that subject.
+// parseRow parses a record and normalises its identifier. It may return a subject together with an error. That
+// subject still counts as present in the file.
 func (run *importRun) parseRow(rows *RowReader, row Row) (Report, token.Subject, error) {
 	report := run.Template
 	report.acceptsSeveral = run.Cases
@@ -376,8 +375,8 @@ func (run *importRun) parseRow(rows *RowReader, row Row) (Report, token.Subject,
 		return report, token.Subject{}, row.Err()
 	}
 	if known, err := report.setFields(rows.Columns, row.Cells); err != nil {
-		subject, failed := report.subject()
-		if !known || failed != nil || len(report.others) > 0 {
+		subject, subjectErr := report.subject()
+		if !known || subjectErr != nil || len(report.others) > 0 {
 			subject = token.Subject{}
 		}
 		return report, subject, err
@@ -397,12 +396,12 @@ func (run *importRun) parseRow(rows *RowReader, row Row) (Report, token.Subject,
 	subject, err := report.subject()
 	if err == nil {
 		if err = run.refuseSpreadsheetRounding(subject); err != nil {
-			subject = token.Subject{} // a rounded number is another subject's
+			subject = token.Subject{} // a rounded number identifies the wrong subject
 		}
 	}
 	if err == nil && report.inspections != nil {
 		if err = report.inspections.addResult(&report, subject, row.Line); err != nil {
-			subject = token.Subject{} // another result counts
+			subject = token.Subject{} // another result takes precedence
 		} else if report.inspectedOn.first == 0 {
 			run.count(&run.result.Undated)
 		}
@@ -419,8 +418,7 @@ func (run *importRun) enqueueItem(row Row, key listingKey, item risk.Item, body 
 	return nil
 }
 
-// RiskCodeCounts counts the records with each risk code that [risk.RiskTypeOf] does not
-// know.
+// RiskCodeCounts counts records by risk code.
 type RiskCodeCounts struct{ Records map[uint16]int }
 
 // countUnnamedCode counts a risk code without a name. Only the reading goroutine may call it.
@@ -440,7 +438,7 @@ func (run *importRun) count(n *int) {
 	*n++
 }
 
-// tokenOf returns the token of a subject. Without keys, as in a dry run, it returns a hash in its place.
+// tokenOf returns the token of a subject. Without keys, as in a dry run, it substitutes an unkeyed hash.
 func (run *importRun) tokenOf(s token.Subject) risk.TokenLookup {
 	if run.Keys != nil {
 		return run.Keys.ring.ListSubject(s)
@@ -449,24 +447,24 @@ func (run *importRun) tokenOf(s token.Subject) risk.TokenLookup {
 	return risk.TokenLookup{Kind: s.Kind, Scope: s.Scope, Epoch: 1, Token: risk.Token(sum[:16])}
 }
 
-// recordSubject records that the file names a subject, and reports whether an earlier record has listed the same subject.
-func (run *importRun) recordSubject(report *Report, s token.Subject, asked risk.TokenLookup) bool {
+// recordSubject marks a subject as present in the file, and reports whether an earlier row already listed it.
+func (run *importRun) recordSubject(report *Report, s token.Subject, lookup risk.TokenLookup) bool {
 	if run.subjects == nil {
 		return false
 	}
-	run.registerMerchantTableCode(asked.Kind, &report.Item)
-	tokens := []risk.Token{asked.Token}
+	run.registerMerchantTableCode(lookup.Kind, &report.Item)
+	tokens := []risk.Token{lookup.Token}
 	if run.Keys != nil {
 		for _, other := range run.Keys.ring.ReplacedTokens(s) {
 			tokens = append(tokens, other.Token)
 		}
 	}
-	return run.subjects.add(claimOf(asked.Kind, &report.Item), tokens, !report.isDelisted())
+	return run.subjects.add(claimOf(lookup.Kind, &report.Item), tokens, !report.isDelisted())
 }
 
-// OpenRows opens a file for an import. If the template has no source date, it gets the time at which the source made
-// the file. If the file does not say that, it gets the time at which the file was last changed. Each later import
-// renews the listings that an [Importer] reports with such a date.
+// OpenRows opens a file for an import. If r has no source date, OpenRows sets it to the creation time stated in the
+// file, or else to changed, the file's modification time. Listings with such an inferred date are renewed by each
+// later import.
 func (r *Report) OpenRows(in io.Reader, changed time.Time, o RowOptions) (*RowReader, error) {
 	o.Fields, o.Identity, o.Kind, o.RefusesHiddenRows = ReportFields(), "value", r.Kind, true
 	if o.Format.Source() != "" {
@@ -475,7 +473,7 @@ func (r *Report) OpenRows(in io.Reader, changed time.Time, o RowOptions) (*RowRe
 	if o.Zone == nil {
 		o.Zone = r.now.Location()
 	}
-	r.now = r.now.In(o.Zone) // a date is a day there
+	r.now = r.now.In(o.Zone) // dates in the file use this zone
 	rows, err := NewRowReader(in, o)
 	if err != nil {
 		return nil, err
@@ -483,10 +481,10 @@ func (r *Report) OpenRows(in io.Reader, changed time.Time, o RowOptions) (*RowRe
 	if r.Item.SourceDate != 0 {
 		return rows, nil
 	}
-	made, err := ParseTime(rows.CreatedAt())
-	if (err != nil || made == 0) && !changed.IsZero() {
-		made = changed.UnixMilli()
+	createdAt, err := ParseTime(rows.CreatedAt())
+	if (err != nil || createdAt == 0) && !changed.IsZero() {
+		createdAt = changed.UnixMilli()
 	}
-	r.Item.SourceDate, r.fileTime, r.isUndated = made, made, true
+	r.Item.SourceDate, r.fileTime, r.isUndated = createdAt, createdAt, true
 	return rows, nil
 }

@@ -55,10 +55,12 @@ func (r leafRecorder) Do(ctx context.Context, params risk.Params, items []risk.I
 	return receipt, nil
 }
 
-// finalResult returns the result of the import. The result has the range of ledger entries that an
-// undo would cover. Extend commands may move the end of that range, but never its start. These
-// commands only postpone the expiry of listings. An undo applies to one imported list: the list of
-// the first change in the range. With an earlier start, that could be someone else's list.
+// finalResult returns the import's result, including the range of ledger entries that an undo would
+// cover.
+//
+// Extend commands, which only postpone expiry, may move the end of the range but never its start.
+// An undo uses the first change in the range to decide which imported list to revert, so an earlier
+// start could select someone else's list.
 func (run *importRun) finalResult() ImportResult {
 	result := run.result
 	if run.ledgerSizeAfterExtend > result.Size {

@@ -64,9 +64,9 @@ type EntryHandler interface {
 	TellOfEntry(ctx context.Context, entry *apiv1.InboxEntry, measure risk.Advice, result string) (shared bool, err error)
 }
 
-// CloseEntry marks an entry as done. If the caller gives a measure (the action taken) or a finding
-// (request.Result), CloseEntry first publishes them to the network. Publishing cannot be undone, so
-// CloseEntry checks with a dry run that the node will accept the update.
+// CloseEntry marks an entry as done. measure is the action taken, and request.Result is the finding.
+// If either is set, CloseEntry first publishes it to the network. Publishing cannot be undone, so a
+// dry run checks beforehand that the node will accept the update.
 func CloseEntry(ctx context.Context, handler EntryHandler, request *apiv1.HandleEntryRequest, measure risk.Advice) (*apiv1.InboxEntry, error) {
 	if measure != 0 || request.Result != "" {
 		dryRun := proto.CloneOf(request)
@@ -75,12 +75,12 @@ func CloseEntry(ctx context.Context, handler EntryHandler, request *apiv1.Handle
 		if err != nil {
 			return nil, err
 		}
-		// A link is a listing of the new number of a merchant that has changed its acquirer.
+		// A link is a listing of a merchant's new number after a change of acquirer.
 		if measure != 0 && entry.IsLink {
-			return nil, errors.New("action: the listing is a link, so the ledger would show your reporting id beside the merchant's number; leave it out")
+			return nil, errors.New("action: the listing is a link, so sharing an action would connect your reporting id to the merchant's number in the ledger; omit the action")
 		}
 		if measure != 0 && !IsSharedEntry(entry) {
-			return nil, fmt.Errorf("action: %s; leave it out", cmp.Or(notSharedReasons[entry.What], "the entry is not about another institution's listing"))
+			return nil, fmt.Errorf("action: %s; omit the action", cmp.Or(notSharedReasons[entry.What], "the entry is not about another institution's listing"))
 		}
 		if _, err := handler.TellOfEntry(ctx, entry, measure, request.Result); err != nil {
 			return nil, err
@@ -91,25 +91,25 @@ func CloseEntry(ctx context.Context, handler EntryHandler, request *apiv1.Handle
 
 // notSharedReasons explains, by entry type, why a measure cannot be shared with other institutions.
 var notSharedReasons = func() map[string]string {
-	const ownReason, complaintReason, endedReason = "the listing is your institution's own, and a measure is shared only if another institution made the listing",
-		"other institutions learn of a complaint from its answer, not from your measure", "the subject is not listed any more, so no other institution is told of your measure"
-	const manyReason = "the entry is about many listings; report your measures with risknet feedback"
+	const ownReason, complaintReason, endedReason = "the listing is your institution's own, and actions are shared only for other institutions' listings",
+		"for a complaint, other institutions see the answer, not your action", "the subject is no longer listed, so your action is not shared"
+	const manyReason = "the entry is about many listings; report your actions with risknet feedback"
 	return map[string]string{
 		// "word_lost_weight" means that our reports now count for less. The types that end in
-		// "_braked" are about the automatic brake on a change of rules.
+		// "_braked" mean that a rule change was reverted automatically.
 		"subject_cleared": endedReason, "report_lifted": ownReason, "report_suspended": ownReason, "report_resumed": ownReason,
 		"complaint_waits": complaintReason, "complaint_late": complaintReason, "complaint_moved": complaintReason, "complaint_ended": complaintReason,
 		"rules_changed": "a change of rules is not about a listing", "payments_cleared": endedReason, "payments_passed": manyReason, "subject_listed": manyReason, "subject_suspended": manyReason, "reports_undone": ownReason, "word_lost_weight": ownReason,
 		"payments_stopped": "the entry is about many payments", "payments_can_go_on": "the payments were stopped by rules, not by a listing", "listings_doubted": "the entry is about a whole import", "import_hits_payees": ownReason,
 		"rules_braked": "a change of rules is not about a listing", "members_braked": "a change of rules is not about a listing", "rule_refuses_good_customers": "the entry is about a rule, not a listing",
-		"exceptions_unneeded": "exceptions are your institution's own",
+		"exceptions_unneeded": "exceptions are private to your institution",
 	}
 }()
 
 // IsSharedEntry reports whether measures and findings on this entry are shared with other
-// institutions. That is the case if it concerns a single current listing of another institution,
-// rather than a whole import. Entries with IsLink set are not shared, because the ledger would then
-// reveal the merchant's new acquirer.
+// institutions. They are shared if the entry concerns a single current listing of another
+// institution, rather than a whole import. Entries with IsLink set are not shared, because the
+// ledger would then reveal the merchant's new acquirer.
 func IsSharedEntry(entry *apiv1.InboxEntry) bool {
 	return entry.GetUndoTo() == 0 && !entry.GetIsLink() && slices.Contains([]string{"subject_listed", "subject_suspended", "payments_passed"}, entry.GetWhat())
 }
@@ -171,7 +171,7 @@ func (c *Client) watch(ctx context.Context, kind risk.Kind, count int, tokenAt f
 			return apiv1.NewInboxClient(conn).WatchSubjects(ctx, &apiv1.WatchSubjectsRequest{Anew: isFirst, Kind: kind.String(), Tokens: batch, Total: total})
 		})
 		if err != nil && !isFirst {
-			return watched, fmt.Errorf("watch: only %d of %d subjects are watched; give the whole list again: %w", watched, total, err)
+			return watched, fmt.Errorf("watch: only %d of %d subjects are watched; submit the whole list again: %w", watched, total, err)
 		}
 		if err != nil {
 			return watched, fmt.Errorf("watch: %w", err)

@@ -19,7 +19,7 @@ type inspectedRow struct {
 }
 
 // latestRow identifies the line with a merchant's latest result. If two results conflict, line and
-// contradicting are their line numbers.
+// conflictingLine are their line numbers.
 type latestRow struct {
 	line, contradicting int
 	hasTime             bool // the line includes an inspection time
@@ -105,7 +105,7 @@ func (r *Report) setInspectionTime(text string) error {
 	}
 	if s.first > r.now.Add(24*time.Hour).UnixMilli() {
 		return bilingual.Errorf("%s 尚未到来，请填写本次巡检的日期；下次巡检日期请另列填写",
-			"%s is in the future; give the day of this inspection, and put the day of the next one into the column next", text)
+			"%s is in the future; enter the date of this inspection here, and put the next inspection date in the \"next\" column", text)
 	}
 	if start := time.UnixMilli(s.first).In(r.now.Location()); !s.day && start.Format(time.TimeOnly) == "00:00:00" {
 		s.last = start.AddDate(0, 0, 1).UnixMilli() - 1

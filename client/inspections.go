@@ -17,11 +17,11 @@ import (
 )
 
 // Merchant inspection results (数字化巡检) are imported as ordinary reports. A merchant that fails goes
-// on the watch list until shortly after its next inspection. A merchant that passes has that
-// listing withdrawn.
+// on the watch list until shortly after its next inspection. If the merchant later passes, that
+// listing is lifted.
 //
 // These reports use a dedicated source name. An inspection import therefore lifts only inspection
-// listings, whichever machine imported them.
+// listings, including those imported from other machines.
 
 // InspectionCode is the risk code for a failed inspection. It lies outside the standard codes of
 // the Payment & Clearing Association of China, so these listings never replace other listings.
@@ -44,7 +44,7 @@ type inspections struct {
 	latest  map[string]latestRow       // set by Report.ScanLatestInspections
 	earlier map[string]*earlierResults // results from earlier imports
 	passed  []passedMerchant
-	days    map[string]string // date of the passed inspection, by listing ID
+	days    map[string]string // date on which the merchant passed, by listing ID
 	note    string            // the reason given when lifting
 }
 
@@ -101,7 +101,7 @@ func NewInspectionReport(now time.Time, note string) Report {
 // lifts the merchant's listing.
 func (r *Report) setResult(text string) error {
 	if r.result = listfile.ParseInspectionResult(text); r.result == "" {
-		return bilingual.Errorf("%q 不是巡检结果，请填写 合格 或 不合格", "%q is not a result; write passed or failed (合格 or 不合格)", text)
+		return bilingual.Errorf("%q 不是巡检结果，请填写 合格 或 不合格", "%q is not a result; use passed or failed (合格 or 不合格)", text)
 	}
 	if r.result == "passed" {
 		r.Delisted = r.now.UnixMilli()
@@ -130,13 +130,13 @@ func (r *Report) validateInspection() error {
 	case r.inspections == nil || r.result == "passed":
 		return nil
 	case r.result == "":
-		return bilingual.Errorf("巡检结果：未填写，请填写 合格 或 不合格", "result: is missing; write passed or failed")
+		return bilingual.Errorf("巡检结果：未填写，请填写 合格 或 不合格", "result: the inspection result is missing; use passed or failed")
 	case r.Body.Review == 0:
-		return bilingual.Errorf("下次巡检日期：未填写，请按 2027-01-15 填写", "next: is missing; give the day of the next inspection, such as 2027-01-15")
+		return bilingual.Errorf("下次巡检日期：未填写，请按 2027-01-15 填写", "next: the next inspection date is missing; enter a date such as 2027-01-15")
 	case r.Item.Expiry-inspectionGrace.Milliseconds() <= r.now.UnixMilli():
-		return bilingual.Errorf("下次巡检日期：日期已过，请填写今后的日期", "next: is in the past; give the day of the next inspection")
+		return bilingual.Errorf("下次巡检日期：日期已过，请填写今后的日期", "next: the date is in the past; enter the date of the next inspection")
 	case r.Item.Expiry > r.now.UnixMilli()+risk.MaxListingMillis:
-		return bilingual.Errorf("下次巡检日期：距今超过五年，请核对", "next: is more than five years away; check the date")
+		return bilingual.Errorf("下次巡检日期：距今超过五年，请核对", "next: the date is more than five years away; check for a typo")
 	}
 	return nil
 }
@@ -149,13 +149,13 @@ func (i *inspections) addResult(r *Report, s token.Subject, line int) error {
 	switch latest := i.latest[s.Value]; {
 	case latest.contradicting != 0:
 		return bilingual.Errorf("巡检结果：同一商户的巡检结果互相矛盾（第 %d 行和第 %d 行），请增加“巡检日期”列，或删除较早的一条",
-			"result: lines %d and %d contradict each other; add a column time with the day of each inspection, or leave out the older one", latest.line, latest.contradicting)
+			"result: lines %d and %d contradict each other; add a \"time\" column with the inspection dates, or remove the older line", latest.line, latest.contradicting)
 	case latest.line != 0 && latest.line != line:
 		return bilingual.Errorf("商户：同一商户另有更晚的巡检结果（第 %d 行），以该结果为准",
-			"merchant: line %d has a later result of the same merchant, and that result takes precedence", latest.line)
+			"merchant: line %d has a later result for the same merchant, which takes precedence", latest.line)
 	case hasResult && previous.hasPassed != hasPassed:
 		return bilingual.Errorf("巡检结果：与同一商户第 %d 行的结果不同，请删除较早的一条",
-			"result: line %d has the opposite result for the same merchant; leave out the older one", previous.line)
+			"result: line %d has the opposite result for the same merchant; remove the older result", previous.line)
 	}
 	if err := i.earlier[s.Value].validate(r); err != nil {
 		return err
@@ -173,7 +173,7 @@ func (i *inspections) addResult(r *Report, s token.Subject, line int) error {
 	return nil
 }
 
-// PrepareInspections is like [Client.PrepareImport], for an import with the template of [NewInspectionReport].
+// PrepareInspections is like [Client.PrepareImport], but for a template from [NewInspectionReport].
 func (c *Client) PrepareInspections(ctx context.Context, im *Importer, reporter risk.ID) error {
 	im.Source = inspectionSource
 	if err := c.PrepareImport(ctx, im, reporter); err != nil {
@@ -181,7 +181,7 @@ func (c *Client) PrepareInspections(ctx context.Context, im *Importer, reporter 
 	}
 	if im.Source == "" {
 		return bilingual.Errorf("巡检结果须在网络启用协议 %d 后提交，请由清算机构用 risknet cluster protocol --raise 启用",
-			"inspection: needs protocol %d, and the network uses an older one; the hub raises it with risknet cluster protocol --raise", SourcesProtocol)
+			"inspection: inspections require protocol %d, but the network uses an older version; ask the hub to run risknet cluster protocol --raise", SourcesProtocol)
 	}
 	m := &inspectedMerchants{c, im}
 	im.Standing = m // supplies the current listings
@@ -256,7 +256,7 @@ func RefuseInspectionFile(unusedTitles []string) error {
 		return nil
 	}
 	return bilingual.Errorf("文件：内容为巡检结果，若作为名单导入，巡检合格的商户也会被列入，请使用 risknet attest add --file",
-		"file: has results of inspections; importing it as a list would also list the merchants that have passed, so use risknet attest add --file")
+		"file: the file contains inspection results, so importing it would also list the merchants that passed; use risknet attest add --file")
 }
 
 // OpenInspections opens a file of inspections.

@@ -78,7 +78,7 @@ func OtherInstitutionNames(directory *risk.InstitutionCodes, institutions []stri
 func (k *Keyring) useCodes(in *apiv1.InstitutionCodes) error {
 	directory, err := decodeCodes(in)
 	if err == nil {
-		k.codes = token.NewCodes(directory, 0) // with the time 0, retired names are looked up too
+		k.codes = token.NewCodes(directory, 0) // a time of 0 includes retired names
 		k.ring = k.ring.WithCodes(k.codes)
 	}
 	return err
@@ -127,12 +127,12 @@ func (u *UnlistedCodes) Lines(keys *Keyring) (lines []string) {
 		lines = append(lines, fmt.Sprintf("%s: %s (%s); %s", code.Kind, code, records, code.Suggestion(keys.codes)))
 	}
 	if remaining := len(codes) - maxShown; remaining > 0 {
-		lines = append(lines, fmt.Sprintf("%d other codes are not in the directory of institution codes either", remaining))
+		lines = append(lines, fmt.Sprintf("%d more institution codes are unknown or retired", remaining))
 	}
 	return lines
 }
 
-// String says what is wrong with the code.
+// String describes what is wrong with the code.
 func (u UnlistedCode) String() string {
 	if u.Retired {
 		return fmt.Sprintf("the institution code %q is retired", u.Code)
@@ -140,7 +140,7 @@ func (u UnlistedCode) String() string {
 	return fmt.Sprintf("no institution has the code %q", u.Code)
 }
 
-// Suggestion suggests the code's successor, or else similar codes and the command that lists them all.
+// Suggestion returns a hint for the user: the replacement code, or else how to find a valid code.
 func (u UnlistedCode) Suggestion(codes *token.Codes) string {
 	if current := codes.Current(u.Kind, u.Code); current != "" {
 		return "use " + current
@@ -149,8 +149,8 @@ func (u UnlistedCode) Suggestion(codes *token.Codes) string {
 }
 
 // countInstitutionCode counts a record whose institution code is unknown or retired. If the
-// directory is closed (declared complete by the hub), it returns an error instead. But a retired
-// code is always accepted if its institution has a current code.
+// hub has declared the directory complete, it returns an error instead, unless the code is retired
+// and has a replacement.
 func (run *importRun) countInstitutionCode(s token.Subject) error {
 	if run.Keys == nil || run.anyCode {
 		return nil

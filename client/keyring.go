@@ -14,26 +14,27 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// Keyring makes tokens, and knows which scopes a check has to look up. It does not change; a newer one replaces it.
+// Keyring hashes identifiers into tokens. It also records which scopes, such as IP prefix lengths, a check must
+// look up. A Keyring is immutable.
 type Keyring struct {
 	ring    *token.Keyring
 	scopes  token.ScopesInUse
-	codes   *token.Codes // nil while there are none
+	codes   *token.Codes // institution codes; nil if there are none
 	version uint64
 
-	// acquirers is set if the network knows products. Rules may then ask for the acquirer of a merchant.
+	// sendsAcquirer is set if the network supports product permits. Rules may then refer to a merchant's acquirer.
 	acquirers bool
-	// payerFirst is set if the advice for the payer comes before the advice for the money; see [risk.Measures].
+	// payerFirst is set if advice about the payer overrides advice to delay or hold the money; see [risk.Measures].
 	payerFirst bool
 }
 
-// NewKeyring makes a keyring from the answer of a node.
+// NewKeyring builds a keyring from a node's response.
 func NewKeyring(in *apiv1.KeyringResponse) (*Keyring, error) {
 	k := &Keyring{version: in.ScopesVersion, acquirers: in.Protocol >= PermitsProtocol, payerFirst: in.Protocol >= risk.FirstProtocolWithSettlement}
 	var keys []token.Key
 	for _, key := range in.Keys {
 		if len(key.Secret) != 32 {
-			return nil, fmt.Errorf("keyring: the key of epoch %d has %d bytes and not 32; see the node's token_keys", key.Epoch, len(key.Secret))
+			return nil, fmt.Errorf("keyring: the key for epoch %d has %d bytes instead of 32; check the node's token_keys setting", key.Epoch, len(key.Secret))
 		}
 		keys = append(keys, token.NewKey(risk.Epoch(key.Epoch), [32]byte(key.Secret)))
 	}
@@ -48,8 +49,8 @@ func NewKeyring(in *apiv1.KeyringResponse) (*Keyring, error) {
 	return k, k.useCodes(in.InstitutionCodes)
 }
 
-// Keyring returns the token keys in use. It fetches them once, from a node of the own institution: the node that
-// the caller has named, or else the profile's node.
+// Keyring returns the token keys in use. It fetches them once, from one of our institution's nodes: the
+// node that the caller selected, or else the profile's node.
 func (c *Client) Keyring(ctx context.Context) (*Keyring, error) {
 	c.mu.Lock()
 	keys := c.keys
@@ -60,18 +61,18 @@ func (c *Client) Keyring(ctx context.Context) (*Keyring, error) {
 	return c.FreshKeyring(ctx)
 }
 
-// configuredNodeClient returns a client that asks only the profile's own node, because no other node is trusted without proof.
+// configuredNodeClient returns a client that uses only the profile's node. No other node is trusted without proof.
 func (c *Client) configuredNodeClient() *Client {
-	one := &Client{profile: c.profile, files: c.files, tls: c.tls, caller: c.caller, reach: c.reach, pinned: true, conns: map[string]*grpc.ClientConn{}}
-	one.useOnlyNode(c.profile.Endpoint)
-	return one
+	nodeClient := &Client{profile: c.profile, files: c.files, tls: c.tls, caller: c.caller, reach: c.reach, pinned: true, conns: map[string]*grpc.ClientConn{}}
+	nodeClient.useOnlyNode(c.profile.Endpoint)
+	return nodeClient
 }
 
 // FreshKeyring fetches the keyring again, after a new scope or token key has come into use.
 func (c *Client) FreshKeyring(ctx context.Context) (*Keyring, error) {
 	var keys *Keyring
 	var err error
-	for _, node := range slices.Backward(c.trustedNodes(nil)) { // a node that the caller names is the last
+	for _, node := range slices.Backward(c.trustedNodes(nil)) { // in reverse, so that a node the caller selected is tried first
 		if keys, err = node.keyring(ctx); err == nil {
 			break
 		}
@@ -85,7 +86,7 @@ func (c *Client) FreshKeyring(ctx context.Context) (*Keyring, error) {
 	return keys, nil
 }
 
-// keyring fetches the keyring from the node that the client asks, and closes the client.
+// keyring fetches the keyring from the client's node, and then closes the client.
 func (c *Client) keyring(ctx context.Context) (keys *Keyring, err error) {
 	defer c.Close()
 	err = c.Ask(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
@@ -103,36 +104,36 @@ func fetchKeyring(ctx context.Context, conn grpc.ClientConnInterface) (*Keyring,
 	return NewKeyring(in)
 }
 
-// addWhyNoFailover adds to the error of a node without token keys why no other node was asked. An error about a certificate
-// stays as it is, because no other node would answer either.
+// explainNoFailover wraps a failure to fetch the token keys with the reason why no other node was tried.
+// Certificate errors are returned unchanged, because other nodes would fail in the same way.
 func addWhyNoFailover(err error) error {
-	failed, ok := errors.AsType[*CallError](err)
-	if !ok || handshakeMessage(failed.Status.Message()) != "" {
+	callErr, ok := errors.AsType[*CallError](err)
+	if !ok || handshakeMessage(callErr.Status.Message()) != "" {
 		return err
 	}
-	failed.Alone = true
-	return fmt.Errorf("token key: only your institution's own node can supply it: %w", err)
+	callErr.Alone = true // there is no other node to try
+	return fmt.Errorf("token key: only your institution's own node can supply the key: %w", err)
 }
 
-// checkTokens returns the tokens that a check looks up for an identifier.
-func (k *Keyring) checkTokens(s token.Subject, room []risk.TokenLookup) []risk.TokenLookup {
+// checkTokens returns the tokens that a check looks up for an identifier. It reuses buffer.
+func (k *Keyring) checkTokens(s token.Subject, buffer []risk.TokenLookup) []risk.TokenLookup {
 	s = token.SubjectForLookup(s)
-	room = k.ring.AppendSubjectLookups(room[:0], s, k.scopes)
-	if len(room) == 0 { // nothing of this family is listed; ask for itself all the same
-		room = append(room, k.ring.ListSubject(s))
+	buffer = k.ring.AppendSubjectLookups(buffer[:0], s, k.scopes)
+	if len(buffer) == 0 { // no scope of this family is in use; still look up the exact identifier
+		buffer = append(buffer, k.ring.ListSubject(s))
 	}
-	return room
+	return buffer
 }
 
-// makeSubject returns an identifier in normal form as the subject of a check, with its tokens.
-func (k *Keyring) makeSubject(role string, s token.Subject, room []risk.TokenLookup) (*apiv1.Subject, []risk.TokenLookup) {
-	room = k.checkTokens(s, room)
-	out := &apiv1.Subject{Kind: s.Kind.String(), Role: role, Tokens: make([]*apiv1.AskedToken, len(room))}
+// makeSubject converts a normalised identifier to a check subject with its tokens.
+func (k *Keyring) makeSubject(role string, s token.Subject, buffer []risk.TokenLookup) (*apiv1.Subject, []risk.TokenLookup) {
+	buffer = k.checkTokens(s, buffer)
+	out := &apiv1.Subject{Kind: s.Kind.String(), Role: role, Tokens: make([]*apiv1.AskedToken, len(buffer))}
 	out.Acquirer = k.acquirerToSend(role, s)
-	tokens := make([]apiv1.AskedToken, len(room))
-	secret := make([]byte, 0, len(room)*len(risk.Token{}))
-	for i := range room {
-		a, t := &room[i], &tokens[i]
+	tokens := make([]apiv1.AskedToken, len(buffer))
+	secret := make([]byte, 0, len(buffer)*len(risk.Token{}))
+	for i := range buffer {
+		a, t := &buffer[i], &tokens[i]
 		secret = append(secret, a.Token[:]...)
 		t.Epoch, t.Token = uint32(a.Epoch), secret[len(secret)-len(a.Token):len(secret):len(secret)]
 		if a.Kind != s.Kind {
@@ -143,7 +144,7 @@ func (k *Keyring) makeSubject(role string, s token.Subject, room []risk.TokenLoo
 		}
 		out.Tokens[i] = t
 	}
-	return out, room
+	return out, buffer
 }
 
 // listedToken returns the token of one identifier under the newest epoch.
@@ -163,24 +164,24 @@ func (k *Keyring) ListingToken(kind risk.Kind, raw string) (risk.TokenLookup, er
 // exactTokens returns the tokens of the identifier itself, without its wider scopes.
 func (k *Keyring) exactTokens(kind risk.Kind, raw string) ([]*apiv1.AskedListing, error) {
 	s, err := token.Normalise(kind, raw)
-	if err != nil { // the first release accepted it, so it may be listed
-		first, failed := token.NormaliseLegacy(kind, raw)
-		if failed != nil {
+	if err != nil { // the first release may have accepted and listed this value
+		legacy, legacyErr := token.NormaliseLegacy(kind, raw)
+		if legacyErr != nil {
 			return nil, asFieldError(err)
 		}
-		s = first
+		s = legacy
 	}
 	return toRequestTokens(k.ring.ExactTokens(s)), nil
 }
 
-func toRequestTokens(asked []risk.TokenLookup) (tokens []*apiv1.AskedListing) {
-	for _, a := range asked {
+func toRequestTokens(lookups []risk.TokenLookup) (tokens []*apiv1.AskedListing) {
+	for _, a := range lookups {
 		tokens = append(tokens, &apiv1.AskedListing{Epoch: uint32(a.Epoch), Token: a.Token[:]})
 	}
 	return tokens
 }
 
-// asFieldError removes the kind of a refusal from an error that was found before anything was sent.
+// asFieldError formats a local validation error as "field: text", without the refusal kind.
 func asFieldError(err error) error {
 	if refusal, ok := errors.AsType[*risk.Error](err); ok && refusal.Field != "" {
 		return &wrongField{refusal}
@@ -188,17 +189,17 @@ func asFieldError(err error) error {
 	return err
 }
 
-// wrongField is an error that this program has found before anything was sent.
+// invalidFieldError is a validation error found before the request was sent.
 type wrongField struct{ refusal *risk.Error }
 
 func (e *wrongField) Error() string { return e.refusal.Field + ": " + e.refusal.Text }
 
-// Chinese returns the Chinese sentence of the refusal. If the refusal has none, it returns the sentence for its kind.
+// Chinese returns the refusal's Chinese text, or else the generic text for that kind of refusal.
 func (e *wrongField) Chinese() string {
 	return cmp.Or(e.refusal.Chinese(), refusalsInChinese[e.refusal.Kind])
 }
 
-// widerTokens returns the tokens that a check looks up in addition to those of the identifier itself.
+// widerTokens returns the additional tokens that a check looks up, such as those of enclosing IP prefixes.
 func (k *Keyring) widerTokens(kind risk.Kind, raw string) ([]risk.TokenLookup, error) {
 	s, err := token.Normalise(kind, raw)
 	if err != nil {

@@ -16,28 +16,29 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// lane is a stream to one node. It is opened again if it breaks, after a pause that grows with each failure.
-// The node then has to answer an empty message. After that, the lane sends one check at a time until the first
-// one is answered.
+// lane is a stream of checks to one node. If the stream breaks, the lane reopens it after a pause that grows with
+// each failure. The lane tests the new stream with an empty message, and then sends one check at a time until a
+// check is answered.
 type lane struct {
 	asker *Asker
 	node  *askedNode
 	conn  *grpc.ClientConn
 	queue chan attempt
-	// foreign is the name of the node's institution. It is nil if that is the own institution.
+	// otherInstitution is the name of the node's institution, or nil if the node is ours.
 	foreign atomic.Pointer[string]
 
+	// The three times below are durations since asker.began.
 	state        atomic.Int32
-	lastError    atomic.Pointer[error] // why the last stream has ended
-	failures     atomic.Int32          // in a row
-	oldestSentAt atomic.Int64          // when the oldest unanswered message was sent, as the time since asker.began; 0 if there is none
-	pausedUntil  atomic.Int64          // end of the pause after a failure, as the time since asker.began
-	shedUntil    atomic.Int64          // end of the pause for which the node has asked because of its load, as the time since asker.began
+	lastError    atomic.Pointer[error] // why the last stream ended
+	failures     atomic.Int32          // consecutive failures
+	oldestSentAt atomic.Int64          // when the oldest unanswered message was sent; 0 if there is none
+	pausedUntil  atomic.Int64          // end of the pause after a failure
+	shedUntil    atomic.Int64          // end of the pause requested by an overloaded node
 }
 
 const (
-	laneDown int32 = iota
-	laneProbed
+	laneDown   int32 = iota
+	laneProbed       // reopened after a failure, but no check has been answered yet
 	laneUp
 )
 
@@ -48,9 +49,9 @@ type attempt struct {
 }
 
 var (
-	// errNotRead is the error of messages that were sent after one that the node has refused. They can be sent
-	// again.
-	errNotRead = errors.New("asker: the node has not read the message")
+	// errNotRead means that the node did not read a message, for example because it rejected an earlier one.
+	// The message can be resent.
+	errNotRead = errors.New("asker: the node did not read the message")
 	errSilent  = status.Error(codes.Unavailable, "no answer came in time")
 )
 
@@ -72,28 +73,29 @@ func (n *askedNode) lane(now time.Duration, avoidLate bool, hedgeDelay time.Dura
 	return best
 }
 
-// pauseForLoad stops sending checks on the lane for the time that its node has asked for. The stream stays
-// open, and the node still answers the checks that it has.
-func (l *lane) pauseForLoad(rest time.Duration) {
+// pauseForLoad stops sending checks on the lane for as long as the node requested. The stream stays open, and
+// the node still answers the checks it has already received.
+func (l *lane) pauseForLoad(delay time.Duration) {
 	now, until := l.asker.sinceBegun(), l.shedUntil.Load()
-	if time.Duration(until) <= now { // otherwise another check of the same message has set the pause
-		l.shedUntil.CompareAndSwap(until, int64(now+jitter(rest)))
+	if time.Duration(until) <= now { // otherwise another check in the same message already set the pause
+		l.shedUntil.CompareAndSwap(until, int64(now+jitter(delay)))
 	}
 }
 
-// isLate reports whether the node has not answered the oldest message for longer than hedgeDelay.
+// isLate reports whether the oldest unanswered message has waited longer than hedgeDelay.
 func (l *lane) isLate(now, hedgeDelay time.Duration) bool {
 	since := l.oldestSentAt.Load()
 	return since != 0 && now-time.Duration(since) > hedgeDelay
 }
 
-// enqueue passes an attempt to the lane, which then answers it. It returns false if the queue is full.
-func (l *lane) enqueue(one attempt, alone bool) bool {
+// enqueue passes an attempt to the lane. If alone is set, the check bypasses the queue and is sent in a separate
+// call. enqueue returns false if the queue is full.
+func (l *lane) enqueue(check attempt, alone bool) bool {
 	if alone {
-		return l.asker.spawn(func() { l.callAlone(one) })
+		return l.asker.spawn(func() { l.callAlone(check) })
 	}
 	select {
-	case l.queue <- one:
+	case l.queue <- check:
 		return true
 	default:
 		return false
@@ -103,26 +105,25 @@ func (l *lane) enqueue(one attempt, alone bool) bool {
 // run keeps the stream open until the asker is closed.
 func (l *lane) run() {
 	for l.asker.ctx.Err() == nil {
-		rest, err := l.session()
-		if rest > 0 {
-			timer := time.NewTimer(rest)
+		delay, err := l.session()
+		if delay > 0 {
+			timer := time.NewTimer(delay)
 			l.refuseQueued(timer.C, err)
 			timer.Stop()
 		}
 	}
 }
 
-// startPause records the error of a broken stream. It returns the time until the next one is opened, and
-// records the end of that time.
+// startPause records why a stream broke and when it may be reopened. It returns the length of the pause.
 func (l *lane) startPause(opened bool, err error) time.Duration {
 	l.lastError.Store(&err)
-	rest := l.pauseAfter(opened, err)
-	l.pausedUntil.Store(int64(l.asker.sinceBegun() + rest))
-	return rest
+	delay := l.pauseAfter(opened, err)
+	l.pausedUntil.Store(int64(l.asker.sinceBegun() + delay))
+	return delay
 }
 
-// pauseAfter returns the pause after a broken stream. There is none if the stream had been open and the error
-// is about a request, and not about the node.
+// pauseAfter returns the pause after a broken stream. The pause is zero if the stream had been open and a
+// request, rather than the node, caused the error.
 func (l *lane) pauseAfter(opened bool, err error) time.Duration {
 	switch code := status.Code(err); {
 	case code == codes.ResourceExhausted:
@@ -138,21 +139,21 @@ func (l *lane) pauseAfter(opened bool, err error) time.Duration {
 	return jitter(wait)
 }
 
-// isRequestError reports whether an error is about the request, so that the node may answer the next one.
+// isRequestError reports whether code indicates a bad request rather than a problem with the node.
 func isRequestError(code codes.Code) bool {
 	return code == codes.InvalidArgument || code == codes.PermissionDenied || code == codes.FailedPrecondition
 }
 
-// jitter changes a pause at random, so that the clients of one node do not all return at the same time.
+// jitter randomises a pause, so that a node's clients do not all retry at the same time.
 func jitter(wait time.Duration) time.Duration { return wait/2 + rand.N(wait) }
 
 const (
-	// defaultRetry is the pause for a node that sheds load without naming a time.
+	// defaultRetry is the pause if an overloaded node does not specify one.
 	defaultRetry = 100 * time.Millisecond
 	maxRetry     = 30 * time.Second
 )
 
-// retryAfter returns the pause for which a node that sheds load has asked.
+// retryAfter returns the pause that an overloaded node requested.
 func retryAfter(err error) time.Duration {
 	for _, detail := range status.Convert(err).Details() {
 		if info, ok := detail.(*errdetails.RetryInfo); ok && info.GetRetryDelay().AsDuration() > 0 {
@@ -162,12 +163,12 @@ func retryAfter(err error) time.Duration {
 	return defaultRetry
 }
 
-// refuseQueued returns an error for each attempt in the queue, until the lane may send again.
+// failQueued fails each queued attempt with err until the pause ends.
 func (l *lane) refuseQueued(until <-chan time.Time, err error) {
 	for {
 		select {
-		case one := <-l.queue:
-			one.call.outcomes <- outcome{lane: l, err: err}
+		case check := <-l.queue:
+			check.call.outcomes <- outcome{lane: l, err: err}
 		case <-until:
 			return
 		case <-l.asker.ctx.Done():
@@ -176,7 +177,7 @@ func (l *lane) refuseQueued(until <-chan time.Time, err error) {
 	}
 }
 
-// comeUp marks the lane as usable, and wakes the checks that wait for a lane.
+// markUsable marks the lane as usable, and wakes any checks waiting for a lane.
 func (l *lane) comeUp() {
 	l.pausedUntil.Store(0)
 	if l.failures.Load() > 0 {
@@ -196,13 +197,13 @@ func (l *lane) recordAnswer() {
 	}
 }
 
-// callAlone sends a check in a call of its own, because it may have caused the error of a message with several
-// checks.
-func (l *lane) callAlone(one attempt) {
+// callAlone sends a check in a separate call. It is used for a check that could delay a batch, or may have
+// caused one to fail.
+func (l *lane) callAlone(check attempt) {
 	ctx, cancel := context.WithTimeout(l.asker.ctx, l.asker.cfg.AnswerWithin)
 	defer cancel()
 	answer := &rawAnswers{single: true}
-	request := &rawBatch{bytes.Clone(singleCheck(one.request))} // gRPC may use the request after this call has ended
+	request := &rawBatch{bytes.Clone(singleCheck(check.request))} // gRPC may use the request after this call has ended
 	o := outcome{lane: l, err: l.conn.Invoke(ctx, apiv1.Checks_Check_FullMethodName, request, answer, batchOption)}
 	switch {
 	case o.err == nil:
@@ -210,5 +211,5 @@ func (l *lane) callAlone(one attempt) {
 	case status.Code(o.err) == codes.ResourceExhausted:
 		l.pauseForLoad(retryAfter(o.err))
 	}
-	one.call.outcomes <- o
+	check.call.outcomes <- o
 }

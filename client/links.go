@@ -14,9 +14,9 @@ import (
 )
 
 // A blacklisted merchant may move to another acquirer, where it gets a new merchant number. The new
-// acquirer is then asked whether it is the same merchant. A yes becomes a request to the hub (the
-// network operator) to blacklist the new number. The resulting listing is called a link, because it
-// refers to the earlier report (the "case"); see [risk.LinkOrigin].
+// acquirer is then asked whether it is the same merchant. If it confirms, the hub (the network
+// operator) receives a request to blacklist the new number. The resulting listing is called a link,
+// because it refers to the earlier report (the "case"); see [risk.LinkOrigin].
 
 // These notes explain a link in the answer to a check.
 const (
@@ -37,8 +37,8 @@ func (c *Client) listLinks(ctx context.Context, in *apiv1.ListLinksRequest) ([]*
 	return out.GetLinks(), err
 }
 
-// LinkQuestions returns the open questions about the merchants of a check. If the check names no merchant, it
-// returns all open questions.
+// LinkQuestions returns the open questions about the merchants in the check q. If q contains no
+// merchant, it returns all open questions.
 func (c *Client) LinkQuestions(ctx context.Context, q *Question) ([]*apiv1.MerchantLink, error) {
 	links, err := c.Links(ctx, "asked")
 	if err != nil || len(links) == 0 {
@@ -80,8 +80,7 @@ func (c *Client) RefuseLink(ctx context.Context, id, reason string) (*apiv1.Merc
 }
 
 // EnterLink grants an acquirer's request: it blacklists the merchant's new number as a link to the
-// earlier case. Only the hub may call it. If the link was entered before, EnterLink changes
-// nothing.
+// earlier case. Only the hub may call it. If the link already exists, EnterLink changes nothing.
 func (c *Client) EnterLink(ctx context.Context, id string) (*apiv1.MerchantLink, error) {
 	links, err := c.listLinks(ctx, &apiv1.ListLinksRequest{Id: id})
 	if err != nil {
@@ -89,14 +88,14 @@ func (c *Client) EnterLink(ctx context.Context, id string) (*apiv1.MerchantLink,
 	}
 	if len(links) != 1 || links[0].Institution == "" {
 		return nil, bilingual.Errorf("这不是收单机构的申请；仅清算机构可登记关联，收单机构请用 risknet link yes 答复",
-			"id: this is not a request from an acquirer; only the hub enters links, and an acquirer answers with risknet link yes")
+			"id: this is not a request from an acquirer; only the hub can enter links (as an acquirer, use risknet link yes)")
 	}
 	request := links[0]
 	if request.State == "entered" {
 		return request, nil
 	}
 	if request.State != "yes" {
-		return nil, bilingual.Errorf("该申请不在等待清算机构处理（状态 %s），须由收单机构重新确认", "id: the request is not awaiting the hub's decision (its state is %s); the acquirer has to answer yes again", request.State)
+		return nil, bilingual.Errorf("该申请不在等待清算机构处理（状态 %s），须由收单机构重新确认", "id: the request is not awaiting the hub's decision (its state is %s); the acquirer must confirm the merchant again", request.State)
 	}
 	item, body, err := c.newLinkItem(ctx, request)
 	if err != nil {
@@ -155,17 +154,17 @@ func (c *Client) newLinkItem(ctx context.Context, request *apiv1.MerchantLink) (
 	return item, body, nil
 }
 
-// linkRefusalError explains why the network has refused a link.
+// linkRefusalError explains why the network refused a link.
 func linkRefusalError(refusal string, request *apiv1.MerchantLink) error {
 	switch refusal {
 	case risk.Ended.String(), risk.NotFound.String(), risk.BadExpiry.String():
 		return bilingual.Errorf("名单记录 %s 的案件已结束或已暂停，不能关联", "id: the case of listing %s has ended or is suspended, so nothing can be linked to it", request.CaseListing)
 	case risk.Cleared.String():
-		return bilingual.Errorf("同一关联此前已作为误报解除；请驳回该申请", "id: the same link has been lifted as an error; refuse the request")
+		return bilingual.Errorf("同一关联此前已作为误报解除；请驳回该申请", "id: the same link was previously lifted as a mistake; refuse the request")
 	case risk.TooMany.String():
 		return bilingual.Errorf("该案件或该商户的关联过多；请驳回该申请，由收单机构自行报送", "id: the case or the merchant has too many links; refuse the request, and let the acquirer report the merchant")
 	case risk.EpochClosed.String():
-		return bilingual.Errorf("该申请的令牌密钥已停用；请驳回，并请收单机构重新登记商户", "id: the request's token key is no longer in use; refuse it, and ask the acquirer to submit its merchant list again")
+		return bilingual.Errorf("该申请的令牌密钥已停用；请驳回，并请收单机构重新登记商户", "id: the request's token key is no longer in use; refuse the request, and ask the acquirer to submit its merchant list again")
 	}
-	return bilingual.Errorf("网络拒绝了该关联（%s）；关联须由清算机构登记，且网络协议须为版本 %d", "id: the network has refused the link (%s); a link must be signed by the hub, and the network must use protocol %d", refusal, risk.LinkProtocol)
+	return bilingual.Errorf("网络拒绝了该关联（%s）；关联须由清算机构登记，且网络协议须为版本 %d", "id: the network refused the link (%s); a link must be signed by the hub, and the network must use protocol %d", refusal, risk.LinkProtocol)
 }

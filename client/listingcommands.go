@@ -31,8 +31,8 @@ func isRefusedAsNoOp(outcome *apiv1.Outcome) bool {
 // the number of listings processed so far.
 //
 // A listing that has already ended or needs no change is not an error, so an interrupted call can
-// be repeated. The exception is a call with a single ID, where scripts rely on the error. Any other
-// refusal stops the call, which then returns the outcomes so far.
+// be repeated. If ids has only one element, however, such a listing is an error, because scripts
+// rely on that. Any other refusal stops the call, which then returns the outcomes so far.
 func SendInCommands(ids []risk.ListingID, maxItems int, send func(batch []risk.ListingID) (*apiv1.Receipt, error), progress func(count int)) (*ListingOutcomes, error) {
 	result := &ListingOutcomes{}
 	var draftErr error
@@ -44,7 +44,7 @@ func SendInCommands(ids []risk.ListingID, maxItems int, send func(batch []risk.L
 		}
 		if len(receipt.GetOutcomes()) != len(batch) {
 			if err == nil {
-				err = bilingual.Errorf("节点未返回每条名单记录的结果，请升级节点", "the receipt does not have an outcome for each listing; update the node")
+				err = bilingual.Errorf("节点未返回每条名单记录的结果，请升级节点", "the node did not return an outcome for each listing; upgrade the node")
 			}
 			return result, err
 		}

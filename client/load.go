@@ -32,8 +32,8 @@ type Load struct {
 	Hits     float64 // fraction of subjects that are listed
 	// Raw sends identifiers instead of tokens (keyed hashes), so the node has to make the tokens.
 	Raw bool
-	// Address, if set, is the node to test instead of the client's own node. That node must have a
-	// certificate of the network.
+	// Address, if set, is the node to test instead of the client's own node. That node's certificate
+	// must be valid for this network.
 	Address string
 	// Callers is the number of calling goroutines in the modes "unary" and "client". In the other
 	// modes, it is the number of messages in flight on each stream. Zero selects a default for the
@@ -43,8 +43,8 @@ type Load struct {
 	// the number of connections that the callers share. Zero means 4, or the Asker's default in the
 	// mode "client".
 	Streams int
-	// Rate is the number of checks that are scheduled per second, however fast the node answers. If
-	// it is zero, each caller sends its next check as soon as it has an answer.
+	// Rate is the number of checks that are scheduled per second, regardless of the node's speed.
+	// If it is zero, each caller sends its next check as soon as it has an answer.
 	Rate float64
 	// Asker configures the Asker in the mode "client".
 	Asker AskerConfig
@@ -125,7 +125,7 @@ type loadCaller struct {
 }
 
 // measure calls runCaller in the given number of goroutines, waits for them, and merges their
-// statistics. The context of runCaller ends after l.Duration.
+// statistics. The context passed to runCaller ends after l.Duration.
 func (l Load) measure(ctx context.Context, callers, batchSize int, runCaller func(ctx context.Context, i int, p *pace, stats *loadStats)) (LoadResult, error) {
 	allStats := make([]*loadStats, min(callers, maxLoadStats))
 	for i := range allStats {
@@ -160,7 +160,7 @@ func (l Load) window() int {
 func newHistogram() *hdrhistogram.Histogram { return hdrhistogram.New(1, 60_000_000, 3) }
 
 // maxLoadStats limits the number of loadStats in a test, because each histogram takes about 200 kB.
-// If there are more callers, they share the loadStats.
+// Beyond this limit, several callers share one loadStats.
 const maxLoadStats = 64
 
 // loadStats collects the counts and latencies of one or more callers.
@@ -366,7 +366,7 @@ func (l Load) question(random *rand.Rand) (q Question, err error) {
 }
 
 // loadSubject makes up a subject. index is its position in the question, and selects its role and
-// kind. With the probability hits, the subject is one of the listed devices.
+// kind. hits is the probability that the subject is a listed device.
 func loadSubject(random *rand.Rand, index int, hits float64) (field, value string) {
 	roles := []string{"payer.", "payee.", ""}
 	role := roles[index%len(roles)]

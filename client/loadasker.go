@@ -10,8 +10,8 @@ import (
 const (
 	// defaultAskerCallers is the default number of goroutines that share the Asker in a load test.
 	defaultAskerCallers = 256
-	// fixedRateCallers is the default number of goroutines if Load.Rate is set. If they are all
-	// busy when a check is due, the check waits.
+	// fixedRateCallers is the default number of goroutines if Load.Rate is set. A scheduled check
+	// waits until one of them is free.
 	fixedRateCallers = 512
 )
 
@@ -27,7 +27,7 @@ func (l Load) defaultCallers(withoutRate int) int {
 // and decodes the answers during the test, as a payment system does.
 func (c *Client) loadAsker(ctx context.Context, l Load) (LoadResult, error) {
 	if l.Raw || l.Address != "" {
-		return LoadResult{}, errors.New("load: an asker makes its own tokens and uses the client's nodes; leave out the options raw and address")
+		return LoadResult{}, errors.New("load: the raw and address options are not supported in client mode, which hashes identifiers locally and uses the client's nodes")
 	}
 	l.Asker.Streams = cmp.Or(l.Asker.Streams, l.Streams)
 	a, err := NewAsker(ctx, c, l.Asker)

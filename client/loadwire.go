@@ -14,8 +14,8 @@ import (
 )
 
 // A load test runs on the same machine as the node that it measures. Any CPU time that the test
-// spends on encoding and decoding is lost to the node. So the questions are encoded before the test
-// begins, and the answers are inspected in their wire format, without decoding them into structs.
+// spends on encoding and decoding is unavailable to the node. So the questions are encoded in
+// advance, and the answers are inspected in their wire format, without decoding them into structs.
 
 // loadQuestion is an encoded request that a load test sends many times.
 type loadQuestion struct {
@@ -32,13 +32,13 @@ func newLoadQuestion(m *apiv1.CheckBatchRequest, unary bool) (*loadQuestion, err
 	return &loadQuestion{mem.BufferSlice{mem.SliceBuffer(data)}, len(m.Checks)}, err
 }
 
-// loadAnswer counts the answers in one response message. checks is the number of all answers.
+// loadAnswer counts the answers in one response message. checks is the total.
 // refused counts the checks that the node shed because it was overloaded. errs counts the answers
 // that have another error, or that lack the advice or the ledger's root hash.
 type loadAnswer struct {
 	unary                 bool
 	checks, errs, refused int
-	hasRoot               bool // carries over, as a stream may omit a repeated root
+	hasRoot               bool // persists across messages, since a stream may omit an unchanged root
 }
 
 func (a *loadAnswer) read(data []byte) error {
@@ -56,7 +56,7 @@ func (a *loadAnswer) read(data []byte) error {
 }
 
 // errStopFields makes eachField stop early.
-var errStopFields = errors.New("what follows is not looked at")
+var errStopFields = errors.New("skip the remaining fields")
 
 // countResponse counts one encoded CheckResponse. The field numbers are from check.proto. A node
 // writes the fields in the order of their numbers, so the scan can stop after field 17.
@@ -127,7 +127,7 @@ func (loadCodec) Name() string { return proto.Name }
 func (loadCodec) Marshal(v any) (mem.BufferSlice, error) {
 	q, ok := v.(*loadQuestion)
 	if !ok {
-		return nil, fmt.Errorf("load: a %T is not a query", v)
+		return nil, fmt.Errorf("load: unexpected request type %T", v)
 	}
 	return q.wire, nil
 }
@@ -135,7 +135,7 @@ func (loadCodec) Marshal(v any) (mem.BufferSlice, error) {
 func (loadCodec) Unmarshal(data mem.BufferSlice, v any) error {
 	a, ok := v.(*loadAnswer)
 	if !ok {
-		return fmt.Errorf("load: a %T is not an answer", v)
+		return fmt.Errorf("load: unexpected response type %T", v)
 	}
 	buffer := data.MaterializeToBuffer(mem.DefaultBufferPool())
 	defer buffer.Free()

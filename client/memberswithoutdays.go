@@ -14,7 +14,7 @@ import (
 // but submitted no daily figures. It does nothing unless the profile is an auditor's.
 //
 // The hub (the network operator) submits no figures and is left out. Its name is looked up in
-// openings. Each opening reveals the name of the institution behind a reporter ID.
+// openings, which map reporter IDs to institution names.
 func AddMembersWithoutFigures(ctx context.Context, node interface {
 	Profile() *Profile
 	Network(ctx context.Context) (*apiv1.NetworkResponse, error)

@@ -15,9 +15,9 @@ import (
 
 var (
 	errNoSubject = bilingual.Errorf("请填写主体标识；如该交易确实不涉及任何主体，请使用 --no-subjects",
-		"subject: is missing; fill in an identifier, or say --no-subjects if the payment has none")
+		"subject: the subject is missing; fill in an identifier, or use --no-subjects if the payment has no subjects")
 	errNoPayee = bilingual.Errorf("请填写收款方的一个标识；如该交易确实不涉及任何主体，请使用 --no-subjects",
-		"payee: is missing; fill in one of its identifiers, or say --no-subjects if the payment has none")
+		"payee: the payee is missing; fill in a payee identifier, or use --no-subjects if the payment has no subjects")
 )
 
 func isPayeeColumn(c Column) bool { return strings.HasPrefix(c.Field, risk.RolePayee.String()+".") }

@@ -39,7 +39,7 @@ func ParseDuration(text string) (time.Duration, error) {
 }
 
 func badDuration(text string) error {
-	return bilingual.Errorf("%q 不是有效时长，请按 720h、30d 或 90m 填写", "%q is not a duration; write 720h, 30d or 90m", text)
+	return bilingual.Errorf("%q 不是有效时长，请按 720h、30d 或 90m 填写", "%q is not a duration; use a value such as 720h, 30d or 90m", text)
 }
 
 // ParseTime parses a time and returns it in Unix milliseconds. An empty text yields zero. The
@@ -48,9 +48,9 @@ func badDuration(text string) error {
 // - a date, which means midnight UTC;
 // - Unix milliseconds or Unix seconds;
 // - a date without separators;
-// - the day number of a spreadsheet.
+// - a spreadsheet's serial day number.
 //
-// The length of an integer decides its format. An ambiguous integer is an error.
+// The number of digits determines an integer's format. An ambiguous integer is an error.
 func ParseTime(text string) (int64, error) {
 	s, err := parseSpan(text, time.UTC)
 	return s.first, err

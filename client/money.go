@@ -19,7 +19,7 @@ var (
 	currencyWord       = regexp.MustCompile(`[A-Za-z]{3,}`)
 )
 
-// currencySigns maps each sign to the currencies that it can stand for.
+// currencySigns maps each currency symbol to the currencies that it can stand for.
 var currencySigns = map[string][]string{"$": {"USD", "HKD", "SGD", "AUD", "CAD", "NZD", "TWD", "MOP"}, "€": {"EUR"}, "£": {"GBP"}, "¥": {"CNY", "JPY"}, "元": {"CNY"}}
 
 // CurrencyCode returns the ISO 4217 code for a currency name. For example, "cny" and "RMB" yield
@@ -31,7 +31,7 @@ func CurrencyCode(text string) (string, error) {
 	}
 	code, ok := risk.Currencies.Canonical(normalised)
 	if !ok {
-		return "", bilingual.Errorf("币种：%q 无法识别，请填写三位币种代码，如 CNY", "currency: %q is not the code of a currency; write its three letters, such as CNY", text)
+		return "", bilingual.Errorf("币种：%q 无法识别，请填写三位币种代码，如 CNY", "currency: %q is not a currency code; use a three-letter code such as CNY", text)
 	}
 	return code, nil
 }
@@ -74,18 +74,18 @@ func simplifyAmount(amount, currency string) string {
 	return strings.TrimSuffix(whole+"."+fraction[:decimals], ".")
 }
 
-// validateCurrencySymbol rejects an amount with the sign or code of a different currency.
+// validateCurrencySymbol rejects an amount with the symbol or code of a different currency.
 func validateCurrencySymbol(amount, currency string) error {
 	amount = norm.NFKC.String(amount)
 	for sign, currencies := range currencySigns {
 		if strings.Contains(amount, sign) && !slices.Contains(currencies, currency) {
 			return bilingual.Errorf("币种：该处为 %s，而金额带有符号 %s，请填写正确的币种",
-				"currency: is %s, and the amount has the sign %s; specify the right currency", currency, sign)
+				"currency: the currency is %s, but the amount has the symbol %s; specify the correct currency", currency, sign)
 		}
 	}
 	for _, word := range currencyWord.FindAllString(amount, -1) {
 		if code, ok := risk.Currencies.Canonical(word); ok && code != currency {
-			return bilingual.Errorf("币种：该处为 %s，而金额注明为 %s，请填写正确的币种", "currency: is %s, and the amount says %s; specify the right currency", currency, word)
+			return bilingual.Errorf("币种：该处为 %s，而金额注明为 %s，请填写正确的币种", "currency: the currency is %s, but the amount is in %s; specify the correct currency", currency, word)
 		}
 	}
 	return nil
@@ -95,7 +95,7 @@ func validateCurrencySymbol(amount, currency string) error {
 func ValidateTitleCurrency(title, currency string) error {
 	if codes := listfile.FindCurrencies(title); len(codes) > 0 && !slices.Contains(codes, currency) {
 		return bilingual.Errorf("币种：该处为 %s，而表头 %q 注明为 %s，请填写正确的币种",
-			"currency: is %s, and the title %q says %s; specify the right currency", currency, title, strings.Join(codes, ", "))
+			"currency: the currency is %s, but the column title %q indicates %s; specify the correct currency", currency, title, strings.Join(codes, ", "))
 	}
 	return nil
 }

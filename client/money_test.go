@@ -8,9 +8,9 @@ import (
 // An amount in the wrong currency can be off by a factor of a hundred and still look plausible.
 func TestOtherCurrencySignIsRefused(t *testing.T) {
 	for _, c := range []struct{ text, currency, wantError string }{
-		{"USD 500", "CNY", "the amount says USD"}, {"500 usd", "CNY", "the amount says usd"}, {"ＵＳＤ500", "CNY", "the amount says USD"}, {"USD 500 CNY", "CNY", "the amount says USD"},
-		{"500 CNY", "JPY", "the amount says CNY"}, {"$500", "CNY", "has the sign $"}, {"500元", "USD", "has the sign 元"},
-		{"PTS 500", "CNY", "is not an amount"}, {"500", "156", "its three letters, such as CNY"}, {"500", "", "its three letters"},
+		{"USD 500", "CNY", "the amount is in USD"}, {"500 usd", "CNY", "the amount is in usd"}, {"ＵＳＤ500", "CNY", "the amount is in USD"}, {"USD 500 CNY", "CNY", "the amount is in USD"},
+		{"500 CNY", "JPY", "the amount is in CNY"}, {"$500", "CNY", "has the symbol $"}, {"500元", "USD", "has the symbol 元"},
+		{"PTS 500", "CNY", "is not an amount"}, {"500", "156", "a three-letter code such as CNY"}, {"500", "", "a three-letter code"},
 	} {
 		if got, err := Money(c.text, c.currency); err == nil || !strings.Contains(err.Error(), c.wantError) {
 			t.Errorf("%s in %s: got %d, %v; want %q", c.text, c.currency, got, err, c.wantError)

@@ -43,7 +43,7 @@ func RiskStatistics(ctx context.Context, node RiskNode, month string) ([]figures
 func riskStatistics(ctx context.Context, node RiskNode, month string, isMember bool) ([]figures.RiskStatistic, error) {
 	start, err := time.ParseInLocation("2006-01", month, time.Local)
 	if err != nil {
-		return nil, bilingual.Errorf("月份请按 2026-12 填写", "month: must be a year and a month, like 2026-12")
+		return nil, bilingual.Errorf("月份请按 2026-12 填写", "month: expected a year and month, such as 2026-12")
 	}
 	counter := &monthCounter{node: node, from: start.UnixMilli(), to: start.AddDate(0, 1, 0).UnixMilli()}
 	countFuncs := []func(context.Context) error{counter.countListings, counter.countComplaints}
@@ -79,8 +79,8 @@ func (m *monthCounter) countChecks(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// The coverage says which payments the node has examined. LeftOut counts unstored answers, and
-	// Cut says why the node stopped early. Least marks a count as a lower bound.
+	// coverage describes which payments the node examined. LeftOut counts the answers that were not
+	// stored, and Cut is the reason if the node stopped early. Least marks a count as a lower bound.
 	coverage := hits.GetReach()
 	n := int64(coverage.GetPayments().GetPayments() + coverage.GetLeftOut())
 	m.counts = append(m.counts, figures.RiskStatistic{What: figures.Checked, Count: n, Least: coverage.GetCut() != "" || len(coverage.GetMissing()) > 0})

@@ -32,7 +32,7 @@ func (m moves) newest(key listingKey) listingKey {
 	return key
 }
 
-// recordMove records the older tokens of a record's subject.
+// recordMove maps a subject's older tokens to its newest token.
 func (run *importRun) recordMove(s token.Subject, newest risk.TokenLookup, item *risk.Item) {
 	if run.moves != nil {
 		run.moves.add(newest, run.Keys.ring.ReplacedTokens(s), item)
@@ -40,7 +40,7 @@ func (run *importRun) recordMove(s token.Subject, newest risk.TokenLookup, item 
 }
 
 // liftMoved lifts old listings that have a replacement under the newest token. If the import stops
-// before this step, the old and the new listing both remain until a later import adds a listing.
+// before this step, both listings remain until a later import adds a listing and so repeats the step.
 func (run *importRun) liftMoved(ctx context.Context) error {
 	if len(run.moves) == 0 || run.result.Accepted == 0 && len(run.Keys.ring.Epochs()) == 1 {
 		return nil
@@ -64,7 +64,7 @@ func (run *importRun) liftMoved(ctx context.Context) error {
 		return err
 	})
 	if err != nil {
-		return fmt.Errorf("look for older listings of the same subjects: %w", err)
+		return fmt.Errorf("failed to find older listings of the same subjects: %w", err)
 	}
 	toLift := cases.replaced(run.moves, current)
 	for key, id := range olderListings {

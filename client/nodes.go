@@ -44,11 +44,11 @@ func (r *ring) useNext(failedIndex int) {
 	r.current = (failedIndex + 1) % len(r.nodes)
 }
 
-// returnAfter is how long to avoid the first node after it fails. Tests override it.
+// failbackDelay is how long to avoid the first node after it fails. Tests override it.
 var returnAfter = 20 * time.Second
 
-// returnToFirst switches back to the first node once returnAfter has passed and it is connected
-// again.
+// returnToFirst switches back to the first node once failbackDelay has passed and that node has
+// reconnected.
 func (r *ring) returnToFirst(firstConn *grpc.ClientConn) {
 	if r.current == 0 || firstConn == nil || time.Since(r.leftFirstAt) < returnAfter {
 		return
@@ -61,7 +61,7 @@ func (r *ring) returnToFirst(firstConn *grpc.ClientConn) {
 }
 
 // attemptConn is the connection for one attempt. Some methods may be sent only to our own
-// institution's nodes, so it chooses a ring for each call.
+// institution's nodes, so attemptConn chooses a ring for each call.
 type attemptConn struct {
 	client       *Client
 	mayUseOthers bool // failover is allowed

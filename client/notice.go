@@ -27,7 +27,7 @@ type NoticeSection struct {
 }
 
 // ErrNoticeForbidden means that the law forbids a notice to the subject.
-var ErrNoticeForbidden = errors.New("decision: its only reasons are about money laundering, and the law forbids telling the subject of such a report")
+var ErrNoticeForbidden = errors.New("decision: all reasons for this decision concern money laundering, and the law forbids disclosing such reports to the subject")
 
 // DisclosableListings returns the listings behind a decision that may be disclosed to the subject. It
 // returns [ErrNoticeForbidden] if all of them are secret by law.
@@ -51,7 +51,7 @@ func DisclosableListings(d *apiv1.Decision) (ids []risk.ListingID, err error) {
 func NoticeOf(d *apiv1.Decision, institution string, receipts []string, chinese bool) (*Notice, error) {
 	answer := d.Answer
 	if advice, err := risk.ParseAdvice(answer.GetAdvice()); err != nil || advice <= risk.Observe && answer.GetSettlement() == "" {
-		return nil, errors.New("decision: the payment was let through, so there is nothing to tell")
+		return nil, errors.New("decision: the payment was allowed, so no notice is needed")
 	}
 	var reasons []apiv1.AnswerReason
 	hasSecret := false
@@ -69,19 +69,19 @@ func NoticeOf(d *apiv1.Decision, institution string, receipts []string, chinese 
 		return nil, ErrNoticeForbidden
 	}
 	w := noticeWriter{chinese: chinese}
-	n := &Notice{Title: w.choose("Notice about a payment that was not carried out as asked", "交易风险处置告知书")}
+	n := &Notice{Title: w.choose("Notice about a payment that was not processed as requested", "交易风险处置告知书")}
 	n.add(w.choose("What was done", "一、处置措施"), w.describeMeasure(d))
 	n.add(w.choose("Why", "二、处置理由"), w.describeReasons(reasons)...)
 	n.add(w.choose("Who is responsible", "三、责任机构"), w.choose(
-		fmt.Sprintf("%s has decided this. It uses risk information that institutions share under the law through a clearing institution, which is responsible for the sharing.", cmp.Or(institution, "The institution that shows you this notice")),
+		fmt.Sprintf("%s made this decision based on risk information that institutions share under the law. A clearing institution is responsible for sharing that information.", cmp.Or(institution, "The institution that gave you this notice")),
 		fmt.Sprintf("本次处置由%s作出，依据为清算机构依法组织共享的风险信息；清算机构对信息共享负责。", cmp.Or(institution, "向您出示本告知书的机构"))))
 	n.add(w.choose("If you object", "四、异议申诉"), w.describeObjection(reasons)...)
-	n.add(w.choose("A person decides", "五、人工复核"), w.choose(
-		"You can ask for a person to review this decision, and you can have your view heard. It costs nothing.",
+	n.add(w.choose("Human review", "五、人工复核"), w.choose(
+		"You can ask for a person to review this decision, and you can state your point of view. This is free of charge.",
 		"您有权要求由工作人员进行复核并陈述意见，不收取任何费用。"))
 	if len(receipts) > 0 {
 		n.add(w.choose("Your receipt", "六、申诉受理编号"), append(slices.Clone(receipts), w.choose(
-			"With this number, any institution of the network can tell you the state of your objection. Show it to nobody else.",
+			"With this number, any institution in the network can tell you the status of your objection. Do not share the number with anyone else.",
 			"凭此编号可在任一成员机构查询申诉进度。请勿向他人出示。"))...)
 	}
 	return n, nil
@@ -124,11 +124,11 @@ func (w noticeWriter) choose(english, chinese string) string {
 
 var measuresInChinese = map[string]string{"step_up": "要求重新核实身份", "limit": "限制交易金额", "delay_settlement": "延迟资金结算", "hold_funds": "暂缓支付资金", "deny": "拒绝交易"}
 
-var measures = map[string]string{"step_up": "you were asked to prove your identity again", "limit": "its amount was limited", "delay_settlement": "its settlement was delayed",
-	"hold_funds": "its money was held", "deny": "it was refused"}
+var measures = map[string]string{"step_up": "you were asked to prove your identity again", "limit": "the amount was limited", "delay_settlement": "settlement was delayed",
+	"hold_funds": "the money was held", "deny": "it was refused"}
 
-// measureTexts returns the texts for an answer's advice and, if it adds anything, for its
-// settlement advice.
+// measureTexts returns the texts for an answer's advice and settlement advice. It omits the
+// settlement advice if that is redundant.
 func measureTexts(answer *apiv1.CheckResponse, texts map[string]string) (names []string) {
 	if answer.Advice != risk.Allow.String() && answer.Advice != risk.Observe.String() {
 		names = append(names, cmp.Or(texts[answer.Advice], answer.Advice))
@@ -155,7 +155,7 @@ func (w noticeWriter) describeMeasure(d *apiv1.Decision) string {
 		}
 		return text + "：" + strings.Join(measureTexts(d.Answer, measuresInChinese), "，并") + "。"
 	}
-	text := "The payment of " + timestamp
+	text := "The payment on " + timestamp
 	if amount != "" {
 		text += " for " + amount
 	}
@@ -185,7 +185,7 @@ func (w noticeWriter) describeReasons(reasons []apiv1.AnswerReason) (lines []str
 	return lines
 }
 
-// describeObjection describes how to object, with which documents and by when.
+// describeObjection describes how to object, which documents to bring, and when to expect an answer.
 func (w noticeWriter) describeObjection(reasons []apiv1.AnswerReason) (lines []string) {
 	for _, r := range reasons {
 		if r.Exit == nil { // Exit holds the instructions for an appeal
@@ -202,15 +202,15 @@ func (w noticeWriter) describeObjection(reasons []apiv1.AnswerReason) (lines []s
 		}
 	}
 	if len(lines) == 0 {
-		lines = []string{w.choose("Tell the institution that shows you this notice what is wrong, and bring an identity document.", "请向出示本告知书的机构说明异议内容，并携带身份证明文件。")}
+		lines = []string{w.choose("Explain your objection to the institution that gave you this notice, and bring an identity document.", "请向出示本告知书的机构说明异议内容，并携带身份证明文件。")}
 	}
-	if instruction := w.choose("Object at the institution that shows you this notice; it passes your objection on.", "请向出示本告知书的机构提出异议，由其转交办理。"); !slices.Contains(lines, instruction) {
+	if instruction := w.choose("Submit your objection to the institution that gave you this notice, which will forward it.", "请向出示本告知书的机构提出异议，由其转交办理。"); !slices.Contains(lines, instruction) {
 		lines = append([]string{instruction}, lines...)
 	}
 	lines = append(lines, w.choose(
-		"Your statement can be read by the institution that takes it, the institution that reported the risk, the clearing institution, and the auditor that supervises the clearing institution.",
+		"Your statement can be read by the institution that receives it, the institution that reported the risk, the clearing institution, and the auditor that supervises the clearing institution.",
 		"您的申诉内容可由受理机构、报送机构、清算机构以及对清算机构实施监督的审计机构查看。"))
 	return append(lines, w.choose(
-		fmt.Sprintf("The institution that reported the risk answers within %d days. If it upholds its report, the clearing institution decides within %d more days. Wrong information is removed at once.", risk.AnswerDays, risk.DecisionDays),
+		fmt.Sprintf("The institution that reported the risk answers within %d days. If it upholds its report, the clearing institution decides within %d more days. Incorrect information is removed immediately.", risk.AnswerDays, risk.DecisionDays),
 		fmt.Sprintf("报送机构应在 %d 日内答复；如维持原报送信息，由清算机构在其后 %d 日内作出决定。经核实有误的，立即解除。", risk.AnswerDays, risk.DecisionDays)))
 }

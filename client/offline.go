@@ -10,8 +10,8 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// RunOffline answers every record of a file without a network. It calls ask for one question at a time, in the
-// order of the file. The field Client is not used.
+// RunOffline checks every record in a file without contacting a node. It calls ask for one record at a time,
+// in file order, and returns the number of records answered. c.Client is not used.
 func (c *Checker) RunOffline(ctx context.Context, rows *RowReader, keys *Keyring, ask func(context.Context, *apiv1.CheckRequest) (*apiv1.CheckResponse, error)) (int, error) {
 	c, err := c.withAmountUnit(rows)
 	if err != nil {

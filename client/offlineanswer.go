@@ -7,7 +7,7 @@ import (
 )
 
 // AskOffline is like [Client.Check], but calls ask instead of a node. keys is the keyring for
-// hashing identifiers. To query old data, pass the keyring of that time.
+// hashing identifiers. To query old data, pass the keyring that was in use at the time.
 func (q *Question) AskOffline(ctx context.Context, keys *Keyring, ask func(context.Context, *apiv1.CheckRequest) (*apiv1.CheckResponse, error)) (*apiv1.CheckResponse, error) {
 	if err := q.Validate(); err != nil {
 		return nil, err

@@ -19,7 +19,7 @@ import (
 // NamedCommitmentOpening reveals which institution is behind a reporter ID. The ledger stores only a
 // commitment: a salted hash of the institution's name. The opening is the name and the salt.
 type NamedCommitmentOpening struct {
-	Opening // a CommitmentOpening under its released name
+	Opening // the old name of CommitmentOpening, kept for compatibility
 	Name    string
 }
 
@@ -41,15 +41,15 @@ func LoadOpenings(path string) (openings []NamedCommitmentOpening, err error) {
 		}
 		opening, ok := parseOpening(line)
 		if !ok {
-			return nil, fmt.Errorf("openings: %s:%d: write REPORTER SALT NAME, as `institution admit` prints them", path, lineNumber)
+			return nil, fmt.Errorf("openings: %s:%d: expected REPORTER SALT NAME, as printed by `institution admit`", path, lineNumber)
 		}
 		openings = append(openings, opening)
 	}
 	return openings, scanner.Err()
 }
 
-// ParseCommitmentOpenings splits the comment that is sent to the cosigners of a command into openings and
-// remaining text. The openings are unverified; see [NamedCommitmentOpening.Matches].
+// ParseCommitmentOpenings splits a comment for cosigners into openings and the remaining text. The
+// openings are unverified; see [NamedCommitmentOpening.Matches].
 func ParseCommitmentOpenings(comment string) (openings []NamedCommitmentOpening, rest string) {
 	var otherLines []string
 	for line := range strings.SplitSeq(comment, "\n") {
@@ -99,7 +99,7 @@ func InstitutionName(openings []NamedCommitmentOpening, institution *apiv1.Insti
 func AddOpening(path string, opening NamedCommitmentOpening) error {
 	opening.Name = strings.TrimSpace(opening.Name)
 	if opening.Name == "" || strings.ContainsFunc(opening.Name, unicode.IsControl) {
-		return errors.New("name: is missing, or is not a single line of text; give the institution's name")
+		return errors.New("name: the institution's name is missing or is not a single line of text")
 	}
 	openings, err := LoadOpenings(path)
 	if err != nil || slices.Contains(openings, opening) {
@@ -115,7 +115,7 @@ func AddOpening(path string, opening NamedCommitmentOpening) error {
 	}
 	file, err := os.OpenFile(path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
 	if err != nil {
-		return fmt.Errorf("openings: %w; write this line into it: %s", err, strings.TrimSpace(line))
+		return fmt.Errorf("openings: %w; add this line to the file manually: %s", err, strings.TrimSpace(line))
 	}
 	_, err = file.WriteString(line)
 	return errors.Join(err, file.Sync(), file.Close())

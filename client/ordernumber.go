@@ -34,13 +34,13 @@ func isRounded(number string) bool {
 }
 
 // RefusePersonalOrderNumber returns an error if an order number is an identity number, phone number
-// or e-mail address. Order numbers are sent to other institutions, and nodes apply the same rule.
+// or e-mail address. Such data must not be sent to other institutions. Nodes enforce this too.
 // Card and account numbers are accepted, because many order numbers look like them.
 func RefusePersonalOrderNumber(order string) error {
 	found := mask.Find(order)
 	if len(found) == 1 && found[0].From == 0 && found[0].To == len(order) && slices.Contains([]risk.Kind{risk.KindPerson, risk.KindPhone, risk.KindEmail}, found[0].Kind) {
 		return bilingual.Errorf("订单号看起来是个人信息（%s），不能发送给其他机构，请填写订单号",
-			"order: looks like a %s, which goes to no other institution; give the number of the order", found[0].Kind)
+			"order: the value looks like personal data (%s), which cannot be sent to other institutions; enter the order number", found[0].Kind)
 	}
 	return nil
 }

@@ -19,8 +19,8 @@ import (
 // Outbox is a file in which an [Author] records every command before sending it. The author later
 // adds the result and the leader's promise, which is a signed statement that the command will be
 // added to the ledger. With this file, the institution's auditor can verify that the promises were
-// kept, and that nobody else signs commands in the institution's name. The file names each command
-// only by its id, so it has no raw identifiers and no command contents.
+// kept, and that nobody else signs commands in the institution's name. The file identifies commands
+// only by id, so it contains no raw identifiers or command contents.
 //
 // The file has one JSON object per line. Several processes may append to it.
 type Outbox struct {
@@ -32,7 +32,7 @@ type Outbox struct {
 // answer to a command.
 type OutboxLine struct {
 	Command string `json:"command"`
-	// Promise is the leader's promise, as a signed note.
+	// Promise is the leader's promise, in the signed-note format.
 	Promise string `json:"promise,omitempty"`
 	// Leaf is the command's position in the ledger, as the node reported it.
 	Leaf   *uint64 `json:"leaf,omitempty"`
@@ -48,13 +48,13 @@ func OpenOutbox(path string) (*Outbox, error) {
 		}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("outbox: %w; name a file that can be written", err)
+		return nil, fmt.Errorf("outbox: %w; specify a writable file", err)
 	}
 	return &Outbox{file: file}, nil
 }
 
-// endLine appends a newline if a crash has left the last line incomplete, so that the next record
-// starts on its own line.
+// terminateLastLine appends a newline if a crash has left the last line incomplete, so that the
+// next record starts on its own line.
 func endLine(file *os.File) error {
 	last := []byte{'\n'}
 	end, err := file.Seek(0, io.SeekEnd)
@@ -138,10 +138,10 @@ func (o *Outbox) write(line OutboxLine) error {
 	return nil
 }
 
-// maxOutboxLine is the limit for a line, in bytes. It is more than a line with a promise needs.
+// maxOutboxLine is the maximum length of a line in bytes. It leaves ample room for a promise.
 const maxOutboxLine = 16 << 10
 
-// Sent has everything that an outbox has recorded about one command.
+// Sent holds the outbox's records for one command.
 type Sent struct {
 	Promises []string
 	Leaf     *uint64 // position in the ledger, or nil if unknown
@@ -157,12 +157,12 @@ func ReadOutbox(in io.Reader) (map[risk.Hash]*Sent, error) {
 		text, err := lines.ReadSlice('\n')
 		if errors.Is(err, io.EOF) {
 			if skipped > 0 && len(sent) == 0 {
-				return nil, fmt.Errorf("outbox: none of the file's %d lines is an outbox record; give the file in which this institution's programs record the commands they send", skipped)
+				return nil, fmt.Errorf("outbox: none of the file's %d lines is an outbox record; specify the file where this institution's programs record the commands they send", skipped)
 			}
 			return sent, nil
 		}
 		if errors.Is(err, bufio.ErrBufferFull) || len(text) > maxOutboxLine {
-			return nil, fmt.Errorf("outbox: line %d has more than %d bytes, which is too long for an outbox record; give the file in which this institution's programs record the commands they send", n, maxOutboxLine)
+			return nil, fmt.Errorf("outbox: line %d has more than %d bytes, which is too long for an outbox record; specify the file where this institution's programs record the commands they send", n, maxOutboxLine)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("outbox: %w", err)
@@ -174,7 +174,7 @@ func ReadOutbox(in io.Reader) (map[risk.Hash]*Sent, error) {
 		}
 		id, err := hex.DecodeString(line.Command)
 		if err != nil || len(id) != len(risk.Hash{}) {
-			return nil, fmt.Errorf("outbox: line %d: command: %q is not an id", n, line.Command)
+			return nil, fmt.Errorf("outbox: line %d: command: %q is not a valid id", n, line.Command)
 		}
 		record := sent[risk.Hash(id)]
 		if record == nil {

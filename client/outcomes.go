@@ -18,7 +18,7 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// maxOutcomes is the most outcomes that a node accepts in one request.
+// maxOutcomes is the maximum number of outcomes that a node accepts in one request.
 const maxOutcomes = 1_000
 
 // ReportOutcomes tells our nodes how payments ended, and returns one result per outcome. It is
@@ -43,7 +43,7 @@ func (c *Client) ReportOutcomes(ctx context.Context, outcomes []*apiv1.PaymentOu
 		})
 		if err == nil && len(response.Results) != len(batch) {
 			err = bilingual.Errorf("节点只处理了 %[2]d 条中的 %[1]d 条，请核对客户端与节点的版本是否一致",
-				"outcomes: the node has answered %d of %d; use the same version for client and node", len(response.Results), len(batch))
+				"outcomes: the node returned %d results for %d outcomes; use the same version for client and node", len(response.Results), len(batch))
 		}
 		if err != nil {
 			return results, rewordOldNodeError(err)
@@ -77,7 +77,7 @@ func OutcomesForPayment(d *apiv1.Decision, withSameID []*apiv1.Decision, outcome
 }
 
 // replaceIdentifiers replaces the identifiers of an outcome with their hashes. It drops invalid
-// identifiers, since the transaction number is usually enough, and says why in dropReason.
+// identifiers, since the transaction number is usually enough. dropReason explains the drop.
 func (c *Client) replaceIdentifiers(ctx context.Context, o *apiv1.PaymentOutcome) (dropReason string, err error) {
 	var subjects []*apiv1.Subject
 	for _, s := range o.Subjects {
@@ -142,7 +142,7 @@ func SetOutcome(o *apiv1.PaymentOutcome, field, text string) (err error) {
 	default:
 		f, ok := subjectFields[field]
 		if !ok {
-			return bilingual.Errorf("交易结果没有 %q 这个字段", "%s: is not a field of an outcome", field)
+			return bilingual.Errorf("交易结果没有 %q 这个字段", "%s: unknown outcome field", field)
 		}
 		subject := &apiv1.Subject{Role: f.role, Kind: f.kind.String(), Value: text}
 		if subject.Unread = f.parse(text).invalidReason; subject.Unread != "" {
@@ -173,7 +173,7 @@ var PaymentResults = []string{"approved", "declined", "charged_back", "confirmed
 func parseResult(text string) (string, error) {
 	result := listfile.ParsePaymentResult(text)
 	if !slices.Contains(PaymentResults, result) {
-		return "", bilingual.Errorf("%q 无法识别，请使用 %s", "%q is not known; use %s", text, strings.Join(PaymentResults, ", "))
+		return "", bilingual.Errorf("%q 无法识别，请使用 %s", "%q is not known; use one of %s", text, strings.Join(PaymentResults, ", "))
 	}
 	return result, nil
 }

@@ -48,9 +48,9 @@ type ownException struct {
 	advice    risk.Advice
 	expiresMs int64
 	comment   string
-	reporter  string // reporter of the related blacklist entry, if any
+	reporter  string // reporter of the related listing, if any
 	changedMs int64
-	leaf      uint64 // ledger index of that entry; zero if unknown
+	leaf      uint64 // ledger index of that listing; zero if unknown
 }
 
 func (x *ownExceptions) group(token []byte) *ownGroup {
@@ -71,7 +71,7 @@ func (x *ownExceptions) find(lookup *risk.TokenLookup, now int64) *ownException 
 	return nil
 }
 
-// add adds an exception's tokens. Call sortTokens before publishing the snapshot.
+// add inserts an exception's tokens. Call sortTokens before publishing the snapshot.
 func (x *ownExceptions) add(e *ownException, tokens []byte) {
 	for ; len(tokens) >= len(risk.Token{}); tokens = tokens[len(risk.Token{}):] {
 		g := x.group(tokens)
@@ -96,11 +96,11 @@ type exceptionCopier struct {
 }
 
 const (
-	// minRefreshInterval is the minimum interval between refreshes. Nodes use the same interval among
-	// themselves.
+	// minRefreshInterval is the minimum interval between refreshes. Nodes copy exceptions from each
+	// other at the same interval.
 	minRefreshInterval = time.Second
-	// refreshPauseFactor is the ratio of the pause after a refresh to the duration of the refresh. It
-	// keeps a long import from triggering a full download every second.
+	// refreshPauseFactor sets the pause after a refresh, as a multiple of the time the refresh took.
+	// This prevents a long import from triggering a full download every second.
 	refreshPauseFactor = 10
 )
 
@@ -201,7 +201,7 @@ func (c *Client) copyExceptions(ctx context.Context, old *ownExceptions) (*ownEx
 	case snapshot == nil && old != nil:
 		return old, nil
 	case snapshot == nil || len(snapshot.checksums) != len(snapshot.groups):
-		return nil, fmt.Errorf("exceptions of %s: they came without checksums; use the same version for client and node", c.Endpoint())
+		return nil, fmt.Errorf("exceptions from %s: the response has no checksums; use the same version for client and node", c.Endpoint())
 	}
 	snapshot.sortTokens()
 	for i := range snapshot.checksums {

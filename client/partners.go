@@ -11,12 +11,13 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// callPartnerService runs an RPC about holds or order warnings, and rewords the error from a node too old
-// to support them. A hold asks another institution to withhold the money for a purchase order.
+// callPartnerService runs an RPC about holds or order warnings. If the node is too old to support
+// them, it returns an error that says so. A hold asks another institution to withhold the money for
+// a purchase order.
 func callPartnerService[Out any](ctx context.Context, c *Client, call func(context.Context, grpc.ClientConnInterface) (Out, error)) (Out, error) {
 	response, err := query(ctx, c, call)
 	if isUnimplemented(err) {
-		err = bilingual.Errorf("该节点不支持止付请求和风险交易通知，请升级节点", "endpoint: the node does not support holds and warnings; update it")
+		err = bilingual.Errorf("该节点不支持止付请求和风险交易通知，请升级节点", "endpoint: the node does not support holds and warnings; upgrade the node")
 	}
 	return response, err
 }

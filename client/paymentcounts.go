@@ -20,7 +20,7 @@ func (c *Client) CountPayments(ctx context.Context, since time.Time) (*apiv1.Cou
 		return apiv1.NewCountsClient(conn).CountPayments(ctx, in)
 	})
 	if status.Code(err) == codes.Unimplemented {
-		return nil, bilingual.Errorf("节点版本过旧，没有交易笔数统计；请升级节点", "endpoint: the node keeps no counts of payments; update it")
+		return nil, bilingual.Errorf("节点版本过旧，没有交易笔数统计；请升级节点", "endpoint: the node is too old to count payments; upgrade it")
 	}
 	return out, err
 }

@@ -25,7 +25,7 @@ func (run *importRun) submitNext(isLast bool) error {
 }
 
 // send sends a command in the background. It blocks while too many commands are in flight, or while
-// a command in flight affects one of the same listings (blacklist entries).
+// a command in flight affects one of the same listings.
 func (run *importRun) send(command *pendingCommand) {
 	if len(command.items) == 0 {
 		return
@@ -40,7 +40,7 @@ func (run *importRun) send(command *pendingCommand) {
 	run.mu.Unlock()
 	run.group.Go(func() error {
 		receipt, err := sendItems(run.ctx, run.To, command.items, command.bodies)
-		if isSavedForCosigning(err) { // not sent yet; later commands are saved with it
+		if isSavedForCosigning(err) { // saved as a draft; later commands join the same draft
 			run.mu.Lock()
 			run.drafted = err
 			run.mu.Unlock()
@@ -86,7 +86,7 @@ func (run *importRun) finishCommand(command *pendingCommand) {
 func (run *importRun) countOutcomes(command *pendingCommand, receipt *apiv1.Receipt) error {
 	if len(receipt.Outcomes) != len(command.items) {
 		return bilingual.Errorf("节点返回了 %d 个结果，而提交了 %d 行，请重新导入",
-			"import: the node has sent %d outcomes for %d lines; run the import again", len(receipt.Outcomes), len(command.items))
+			"import: the node returned %d outcomes for %d lines; run the import again", len(receipt.Outcomes), len(command.items))
 	}
 	lines, outcomes := command.outcomesByRecord(receipt.Outcomes)
 	for i, outcome := range outcomes {
@@ -139,8 +139,8 @@ func (c *pendingCommand) add(row Row, key listingKey, item risk.Item, body risk.
 	c.bytes += len(body.Data) + 24
 }
 
-// hasSpaceFor reports whether the parts of one record, one for each identifier, fit into the
-// command.
+// hasSpaceFor reports whether all parts of a record fit into the command. A record has one part
+// per identifier.
 func (c *pendingCommand) hasSpaceFor(parts []casePart) bool {
 	size := c.bytes
 	for i := range parts {

@@ -88,7 +88,7 @@ func FindAcquirer(directory *risk.InstitutionCodes, name string) (string, error)
 	}
 	index := directory.Find(1<<risk.KindMerchant, code)
 	if index < 0 {
-		return "", bilingual.Errorf("机构代码表中没有收单机构 %q，请用 risknet institution code list 查询", "acquirer: no institution has the code or name %q for its merchants; see risknet institution code list", code)
+		return "", bilingual.Errorf("机构代码表中没有收单机构 %q，请用 risknet institution code list 查询", "acquirer: no institution has the code or name %q as an acquirer; see risknet institution code list", code)
 	}
 	return directory.List[index].Code(), nil
 }
@@ -147,8 +147,8 @@ func PermittedProducts(ctx context.Context, node PermitsNode, institution string
 	return code, products, err
 }
 
-// PermitRequest asks the hub for a permit. It is sent encrypted and kept out of the ledger, where
-// it would link the institution's pseudonym to its public acquirer code.
+// PermitRequest asks the hub for a permit. It is sent encrypted and is not stored in the ledger,
+// because a ledger entry would link the institution's pseudonym to its public acquirer code.
 type PermitRequest struct {
 	Version  int    `json:"risknet_permit_request"`
 	Network  string `json:"network"`
@@ -163,7 +163,7 @@ func (c *Client) AskPermit(ctx context.Context, product, acquirer string) (node 
 		return "", err
 	}
 	if network.Protocol < PermitsProtocol {
-		return "", bilingual.Errorf("网络协议升级到版本 %d 后才能开通产品，当前为版本 %d；由清算机构升级", "protocol: products need protocol %d, and the network uses protocol %d; the hub raises it", PermitsProtocol, network.Protocol)
+		return "", bilingual.Errorf("网络协议升级到版本 %d 后才能开通产品，当前为版本 %d；由清算机构升级", "protocol: products require protocol %d, but the network uses protocol %d; ask the hub to raise the protocol version", PermitsProtocol, network.Protocol)
 	}
 	if _, err := c.Permits(ctx, product, acquirer); err != nil { // fails for an unknown product
 		return "", err
@@ -182,7 +182,7 @@ func (c *Client) AskPermit(ctx context.Context, product, acquirer string) (node 
 // topicPermit tags permit requests among the encrypted requests to the hub.
 const topicPermit = "permit"
 
-// WaitingPermit is a request that the hub has not decided yet.
+// WaitingPermit is a permit request that awaits the hub's decision.
 type WaitingPermit struct {
 	PermitRequest
 	ID          string // ID on the hub's node
@@ -216,7 +216,7 @@ func (c *Client) WaitingPermits(ctx context.Context, handledIDs ...string) (list
 			permit.Err = json.Unmarshal(request.Text, &permit.PermitRequest)
 		}
 		if permit.Err == nil && permit.Version != 1 {
-			permit.Err = errors.New("request: has a newer format; use a newer program")
+			permit.Err = errors.New("request: the request is in a newer format; upgrade this program")
 		}
 		list = append(list, permit)
 	}

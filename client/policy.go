@@ -14,8 +14,8 @@ import (
 	"github.com/risknet/risknet/settings"
 )
 
-// Policy returns the active policy. A policy has the parameters from which all nodes compute their
-// confidence in the reports about a subject.
+// Policy returns the active policy. A policy sets the parameters that all nodes use to compute
+// their confidence in the reports about a subject.
 func (c *Client) Policy(ctx context.Context) (*risk.Policy, error) {
 	policy, _, err := c.Policies(ctx)
 	return policy, err
@@ -58,9 +58,8 @@ type PolicyText struct {
 	Hold     uint16            `yaml:"hold_funds" json:"hold_funds"`
 	Deny     uint16            `yaml:"deny" json:"deny"`
 	Cases    []CaseText        `yaml:"cases" json:"cases"`
-	// RestThreshold is the number of institutions that must find no more fraud at a terminal or
-	// shop before its listings no longer stop payments. A file may omit it. Zero turns this rule
-	// off.
+	// RestThreshold is optional. Once this many institutions report that fraud at a terminal or
+	// shop has ceased, its listings no longer stop payments. Zero disables this rule.
 	RestThreshold uint16 `yaml:"rest,omitempty" json:"rest"`
 }
 
@@ -111,7 +110,7 @@ func ReadPolicy(in io.Reader) (*risk.Policy, error) {
 		return nil, err
 	}
 	if len(t.Tiers) != len(risk.Policy{}.Tiers) {
-		return nil, fmt.Errorf("tiers: %d are given; there are %d, from 0 to %d", len(t.Tiers), len(risk.Policy{}.Tiers), risk.MaxTier)
+		return nil, fmt.Errorf("tiers: found %d values, but %d are required, for tiers 0 to %d", len(t.Tiers), len(risk.Policy{}.Tiers), risk.MaxTier)
 	}
 	p := &risk.Policy{Version: t.Version, Tiers: [risk.MaxTier + 1]uint16(t.Tiers), Copied: t.Copied, Name: t.Name, Fade: t.FadeDays,
 		Trust: t.Trust, Penalty: t.Penalty, Least: t.Least, StepUp: t.StepUp, Hold: t.Hold, Deny: t.Deny, RestThreshold: t.RestThreshold}
@@ -133,7 +132,7 @@ func ReadPolicy(in io.Reader) (*risk.Policy, error) {
 	return p, p.Check()
 }
 
-// refuseEmpty returns an error for a key without a value. It permits null for the key "cases",
+// rejectEmptyKey returns an error for a key without a value. It permits null for the key "cases",
 // because `risknet policy show -o json` writes null if there are no cases.
 func refuseEmpty(key, written string) error {
 	if key == "cases" && written != "" {
@@ -144,5 +143,5 @@ func refuseEmpty(key, written string) error {
 
 func missingInPolicy(key string) error {
 	return bilingual.Errorf("共享策略文件缺少 %s 的值，该项会按 0 计算；请以 risknet policy show 的输出为基础修改",
-		"%s: is missing, and would count as 0; start from the output of policy show", key)
+		"%s: the value is missing and would count as 0; start from the output of policy show", key)
 }

@@ -45,7 +45,7 @@ func TestAPolicyHasNoEmptyFields(t *testing.T) {
 	}
 	refused := func(changed, key string) {
 		t.Helper()
-		if _, err := client.ReadPolicy(strings.NewReader(changed)); err == nil || !strings.HasPrefix(err.Error(), key+": is missing") {
+		if _, err := client.ReadPolicy(strings.NewReader(changed)); err == nil || !strings.HasPrefix(err.Error(), key+": the value is missing") {
 			t.Errorf("%s is empty: %v", key, err)
 		}
 	}

@@ -17,7 +17,7 @@ func (c *Client) PrepareImport(ctx context.Context, im *Importer, reporter risk.
 	if im.Own != nil { // the import also sets local overrides
 		im.Own.To = c.PutOverrides
 		if _, err := c.PutOverrides(ctx, nil); err != nil { // fail early, before anything is published
-			return fmt.Errorf("here: %w", err)
+			return fmt.Errorf("here: %w", err) // "here" is the name of the --here flag
 		}
 	}
 	keys, err := c.Keyring(ctx)
@@ -48,7 +48,7 @@ type LifetimeError struct {
 }
 
 func (e *LifetimeError) Error() string {
-	return fmt.Sprintf("expires: a listing with code %d can last at most %d days in this network; give %dd or less", e.Code, e.Days, e.Days)
+	return fmt.Sprintf("expires: a listing with code %d can last at most %d days in this network; specify %dd or less", e.Code, e.Days, e.Days)
 }
 
 // Chinese returns the error in Chinese.
@@ -57,7 +57,8 @@ func (e *LifetimeError) Chinese() string {
 }
 
 // FitLife enforces the network's maximum lifetime for the report's risk code. If the expiry is too
-// late, FitLife moves it earlier, or returns a [LifetimeError] if the user chose it (isRequested).
+// late, FitLife moves it earlier. If isRequested is set, the user chose the expiry, so FitLife
+// returns a [LifetimeError] instead.
 func (c *Client) FitLife(ctx context.Context, r *Report, isRequested bool) error {
 	lifetimes, _, err := c.Lives(ctx)
 	if err != nil {
@@ -76,7 +77,8 @@ func (c *Client) FitLife(ctx context.Context, r *Report, isRequested bool) error
 	return nil
 }
 
-// OriginOf returns the default origin (who is responsible for the content) for a list format.
+// OriginOf returns the default origin for a list format. The origin identifies who is responsible
+// for the content.
 func OriginOf(format Format) string {
 	if format == FormatIPsum {
 		return "copy:ipsum" // IPsum aggregates other people's lists

@@ -19,7 +19,7 @@ import (
 // ProfileEnv names the environment variable that holds a profile's path.
 const ProfileEnv = "RISKNET_PROFILE"
 
-// Profile has the address of a node, and the client's certificate and keys. It is stored as a YAML
+// Profile holds a node's address and the client's certificate and keys. It is stored as a YAML
 // file. Unknown keys are an error. Relative paths are relative to the file's directory.
 type Profile struct {
 	// Endpoint is the gRPC address of the institution's own node, host:port.
@@ -38,33 +38,32 @@ type Profile struct {
 	// Reporter. The hub, which operates the network, needs several signatures for some commands.
 	CosigningKeys []string `yaml:"cosigning_keys"`
 	// SealingKeys are the paths of the keys that decrypt the texts of complaints sent to the
-	// institution. The newest key comes first. Keep an older key as long as a complaint that was
-	// encrypted for it is open.
+	// institution. The newest key comes first. Keep each older key until all complaints encrypted
+	// with it are closed.
 	SealingKeys []string `yaml:"sealing_keys"`
 	// Institution is the name of the client's institution.
 	Institution string `yaml:"institution"`
 	// Reporter is the pseudonymous id under which the institution reports, 32 hex digits.
 	Reporter string `yaml:"reporter"`
 	// LogKey is the public key that verifies the ledger checkpoints of the node at the address
-	// HTTP. It has the format of a verifier key for signed notes.
+	// HTTP. It uses the signed-note verifier key format.
 	LogKey string `yaml:"log_key"`
 	// Outbox is the path of a file that records every command sent with this profile, for `risknet
 	// audit monitor`. If it is empty, commands are not recorded.
 	Outbox string `yaml:"outbox"`
 	// Network is the network's id, 64 hex digits. It is the id of the command that founded the
-	// network. An audit takes only this id on trust.
+	// network. It is the only value that an audit trusts without proof.
 	Network string `yaml:"network"`
 }
 
-// LoadProfile reads a profile file. The files that it names are opened when they
-// are first needed.
+// LoadProfile reads a profile file. The files that it refers to are opened on first use.
 func LoadProfile(path string) (*Profile, error) {
 	text, err := settings.ReadFile(path, settings.MaxBytes)
 	if errors.Is(err, os.ErrNotExist) {
-		return nil, bilingual.Errorf("配置文件不存在：请用 --profile 或环境变量 %[2]s 指定", "profile: there is no file %s; name one with --profile or %s", path, ProfileEnv)
+		return nil, bilingual.Errorf("配置文件不存在：请用 --profile 或环境变量 %[2]s 指定", "profile: file %s does not exist; specify a profile with --profile or %s", path, ProfileEnv)
 	}
 	if err != nil {
-		return nil, bilingual.Errorf("配置文件 %s 无法读取：%v", "profile %s: %w; name a profile that can be read", path, err)
+		return nil, bilingual.Errorf("配置文件 %s 无法读取：%v", "profile %s: %w; specify a readable profile", path, err)
 	}
 	p := &Profile{}
 	if err := settings.Decode(text, p); err != nil {
@@ -93,14 +92,14 @@ func (p *Profile) resolvePaths(dir string) {
 }
 
 func (p *Profile) validate() error {
-	for _, f := range []struct{ key, value, cure string }{
-		{"endpoint", p.Endpoint, "give the node's gRPC address, host:port"},
-		{"ca", p.CA, "name the network's CA certificate"},
-		{"certificate", p.Certificate, "name this client's certificate"},
-		{"key", p.Key, "name the key of the certificate"},
+	for _, f := range []struct{ key, value, hint string }{
+		{"endpoint", p.Endpoint, "specify the node's gRPC address as host:port"},
+		{"ca", p.CA, "specify the path of the network's CA certificate"},
+		{"certificate", p.Certificate, "specify the path of this client's certificate"},
+		{"key", p.Key, "specify the path of the certificate's private key"},
 	} {
 		if f.value == "" {
-			return fmt.Errorf("%s: is missing; %s", f.key, f.cure)
+			return fmt.Errorf("%s: this setting is missing; %s", f.key, f.hint)
 		}
 	}
 	for key, address := range map[string]string{"endpoint": p.Endpoint, "http": p.HTTP} {
@@ -110,26 +109,26 @@ func (p *Profile) validate() error {
 	}
 	if p.Reporter != "" {
 		if _, err := risk.ParseID(p.Reporter); err != nil {
-			return bilingual.Errorf("reporter 有误（%v），请填写清算机构准入的报送机构编号", "reporter: %w; give the reporting id that the hub admitted", err)
+			return bilingual.Errorf("reporter 有误（%v），请填写清算机构准入的报送机构编号", "reporter: %w; use the reporting id under which the hub admitted your institution", err)
 		}
 	}
 	if p.Network != "" {
 		if _, err := risk.ParseHash(p.Network); err != nil {
-			return bilingual.Errorf("network 有误（%v），请填写网络创立命令的编号", "network: %w; give the id of the founding command", err)
+			return bilingual.Errorf("network 有误（%v），请填写网络创立命令的编号", "network: %w; use the id of the command that founded the network", err)
 		}
 	}
 	if p.SigningKey != "" && p.Reporter == "" {
-		return bilingual.Errorf("缺少 reporter：使用 signing_key 签名须填写报送机构编号", "reporter: is missing; a profile with a signing_key needs a reporting id")
+		return bilingual.Errorf("缺少 reporter：使用 signing_key 签名须填写报送机构编号", "reporter: this setting is missing; a profile with a signing_key needs a reporting id")
 	}
 	if p.SigningKey == "" && len(p.CosigningKeys) > 0 {
-		return bilingual.Errorf("缺少 signing_key：cosigning_keys 只能与其共同签名", "signing_key: is missing; cosigning_keys can only be used together with it")
+		return bilingual.Errorf("缺少 signing_key：cosigning_keys 只能与其共同签名", "signing_key: this setting is missing; cosigning_keys require a signing_key")
 	}
 	return nil
 }
 
 // ErrNoSigningKey means that a profile has no signing key, so it cannot send commands.
 var ErrNoSigningKey = bilingual.Errorf("没有签名密钥，不能报送或签署；请换用有签名密钥的配置文件",
-	"profile: signing_key: is missing; use the profile of an institution that may sign this")
+	"profile: signing_key: this setting is missing; use a profile that can sign this command")
 
 // Signers returns the reporter id and loads its signing keys. It skips keys that cannot be read,
 // because many commands need only one signature. It fails if no key can be read.

@@ -18,9 +18,9 @@ import (
 // Spread is the result of MeasurePublish: how fast commands take effect in the network. All times
 // are measured from the sending of a command.
 //
-// Own and All are for reports, which list a subject. Own ends when the receipt arrives from the
-// node that accepted the command. All ends when the last node of the network has answered a check
-// with the new state. OwnLift and AllLift are the same for lifts, which end a listing.
+// The Own and All histograms cover reports, which list a subject. Own measures the time until the
+// receipt arrives. All measures the time until every node has answered a check with the new state.
+// OwnLift and AllLift are the equivalents for lifts, which end a listing.
 type Spread struct {
 	Own, All         *hdrhistogram.Histogram // microseconds
 	OwnLift, AllLift *hdrhistogram.Histogram
@@ -39,7 +39,7 @@ type Pace struct {
 }
 
 // MeasurePublish measures how fast commands reach all nodes. It reports pace.Count made-up
-// subjects, one at a time, and lifts each listing again.
+// subjects, one at a time, and then lifts each listing.
 //
 // Before it sends a command, it sends each node a check whose MinSize is above the current size of
 // the ledger. The node holds this check, and answers as soon as it has applied the command. So
@@ -103,9 +103,9 @@ func (p *publishRun) reportAndLift(ctx context.Context, value string) error {
 	if err != nil {
 		return err
 	}
-	lift, empty := risk.Item{Op: risk.ItemLift, Target: risk.ItemID{Leaf: reported.Leaf}, Reason: risk.LiftWithdrawn}, risk.NewBody([]byte{})
-	lift.Commitment = empty.Commit()
-	_, err = p.measureCommand(ctx, in, false, lift, empty)
+	lift, emptyBody := risk.Item{Op: risk.ItemLift, Target: risk.ItemID{Leaf: reported.Leaf}, Reason: risk.LiftWithdrawn}, risk.NewBody([]byte{})
+	lift.Commitment = emptyBody.Commit()
+	_, err = p.measureCommand(ctx, in, false, lift, emptyBody)
 	return err
 }
 

@@ -41,7 +41,7 @@ func TestSyncFailsIfSheetIsNotRead(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := (&client.Importer{Sync: true}).Run(t.Context(), rows); err == nil || !strings.Contains(err.Error(), "the sheets 12月 have tables that are not read") {
+	if _, err := (&client.Importer{Sync: true}).Run(t.Context(), rows); err == nil || !strings.Contains(err.Error(), "the tables in sheets 12月 were skipped") {
 		t.Error(err)
 	}
 	if rows, err = client.NewRowReader(bytes.NewReader(twoSheets(t, "白名单")), options); err != nil || len(rows.UnreadTables()) > 0 {

@@ -79,7 +79,7 @@ func TestHoldTableErrorsIncludeLineNumber(t *testing.T) {
 		"T-2,0,":                "line 3: amount: 0 must be more than 0",
 		"T-2,,":                 "line 3: amount: no amount was given",
 		"T-2,-5,":               `line 3: amount: "-5" is not an amount`,
-		"13800138000,5,":        "line 3: order: looks like a phone",
+		"13800138000,5,":        "line 3: order: the value looks like personal data (phone)",
 		"unknown,5,":            "line 3: order: is missing",
 		"########,5,":           "line 3: order: \"########\" is how a spreadsheet shows a number in a narrow column",
 		"T-1,6,":                "line 3: order: line 2 has the same order number",
@@ -88,7 +88,7 @@ func TestHoldTableErrorsIncludeLineNumber(t *testing.T) {
 		"T-2,5":                 "line 3: the record has 2 fields, but the header has 3",
 		"T 2,5,":                "line 3: order: ",
 		"T-2,5.000,":            `line 3: amount: "5.000" has 3 decimals`,
-		"T-2,USD 5,":            "line 3: currency: is CNY",
+		"T-2,USD 5,":            "line 3: currency: the currency is CNY",
 		"420000281720261E+27,5": "line 3: ",
 	} {
 		if _, err := readHoldFile(t, "order,amount,hours\nT-1,5,\n"+row+"\n", defaults); err == nil || !strings.Contains(err.Error(), want) {
