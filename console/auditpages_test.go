@@ -250,7 +250,7 @@ func TestEachPastStateIsRestoredOnce(t *testing.T) {
 	web := openConsole(t, &fakeNode{}, "")
 	wantTexts(t, web.get(200, "then?size=12"), `value="12"`)
 	wantTexts(t, web.post(400, "then", "kind", "ip", "value", "203.0.113.9"), "“Ledger size” is missing", `value="203.0.113.9"`)
-	wantTexts(t, web.post(400, "then", "size", "12", "at", "2026-01-31T12:00", "kind", "ip", "value", "203.0.113.9"), "remove the size or the time")
+	wantTexts(t, web.post(400, "then", "size", "12", "at", "2026-01-31T12:00", "kind", "ip", "value", "203.0.113.9"), "enter either a ledger size or a time, not both")
 	for i, size := range []string{"12", "12", "13"} {
 		web.post(200, "then", "size", size, "kind", "ip", "value", "203.0.113.9")
 		page := web.waitForPage("then/" + string(rune('0'+i)))
@@ -264,7 +264,7 @@ func TestEachPastStateIsRestoredOnce(t *testing.T) {
 		web.readBody(200, response, err)
 		time.Sleep(10 * time.Millisecond)
 	}
-	wantTexts(t, web.readBody(400, response, err), "the ledger has 41 entries, which is fewer than 42", `name="size" value="42"`, `value="203.0.113.9"`)
+	wantTexts(t, web.readBody(400, response, err), "the ledger has only 41 entries, but size 42 was requested", `name="size" value="42"`, `value="203.0.113.9"`)
 }
 
 func TestPastAnswerPageExplainsUnknownAnswer(t *testing.T) {

@@ -19,12 +19,12 @@ func (pc *pageContext) outageParts(nodes []nodeView, since int64) (parts []headl
 	if down := downNodes(nodes); len(down) == 1 {
 		add(pc.localize("%s does not answer", "节点 %s无应答"), pc.formatNode(namedNode{Name: down[0].Name, Institution: down[0].Institution}))
 	} else if len(down) > 1 {
-		add(pc.localize("%s nodes do not answer", "%s 个节点无应答"), explain.FormatNumber(len(down)))
+		add(pc.localize("%s nodes are not answering", "%s 个节点无应答"), explain.FormatNumber(len(down)))
 	}
 	if recovered, lastDownMs := pc.console.outages.recoveredSince(since, nodes); len(recovered) == 1 {
 		add(pc.localize("%s did not answer at %s", "节点 %s在 %s 无应答"), pc.formatNode(namedNode{Name: recovered[0].Name, Institution: recovered[0].Institution}), formatTimeOfDay(lastDownMs))
 	} else if len(recovered) > 1 {
-		add(pc.localize("%s nodes did not answer for a time, the last one at %s", "%s 个节点一度无应答，最近一次在 %s"), explain.FormatNumber(len(recovered)), formatTimeOfDay(lastDownMs))
+		add(pc.localize("%s nodes were temporarily unreachable, most recently at %s", "%s 个节点一度无应答，最近一次在 %s"), explain.FormatNumber(len(recovered)), formatTimeOfDay(lastDownMs))
 	}
 	return parts
 }
@@ -48,12 +48,12 @@ func (pc *pageContext) largeReportParts(lastDay *newestEntries) []headlinePart {
 }
 
 // hubHeadline returns the headline of the hub's start page, which states whether the last 24 hours
-// were normal. It returns nil if any input but yesterday is missing or still loading. The headline
-// also mentions institutions that have not yet submitted yesterday's payment figures.
+// were normal. It returns nil if page or lastDay is incomplete. If the yesterday argument is not
+// nil, the headline also mentions institutions that have not submitted their payment figures.
 func (pc *pageContext) hubHeadline(page *todayView, yesterday *dayTotals, lastDay *newestEntries) *headline {
 	now := pc.now()
 	since := now.Add(-24 * time.Hour).UnixMilli()
-	if page.StatusAtMS == 0 { // no node status yet; it is slow to arrive when a node is down
+	if page.StatusAtMS == 0 { // the node status is not in yet; a node that is down delays it
 		page.isLoading = page.isLoading || pc.console.nodeStatus.isRefreshing()
 		return nil
 	}
@@ -61,8 +61,8 @@ func (pc *pageContext) hubHeadline(page *todayView, yesterday *dayTotals, lastDa
 		page.isLoading = true
 		return nil
 	}
-	// The page must cover all 24 hours. CountedFromMS and CountedUntilMS are both zero once all
-	// ledger entries are counted.
+	// The counts must cover the full 24 hours. CountedFromMS and CountedUntilMS mark the ends of a
+	// partial count, so both are zero when counting is complete.
 	if page.SinceMS > since || page.CountedFromMS+page.CountedUntilMS != 0 || page.Error != nil {
 		return nil
 	}
@@ -85,7 +85,7 @@ func (pc *pageContext) hubHeadline(page *todayView, yesterday *dayTotals, lastDa
 	}
 	outageParts, usualParts := pc.outageParts(page.nodes, since), pc.ruleChangeParts(entryKindCounts)
 	if len(outageParts) == 0 { // the text says "now", because earlier outages may be unknown
-		usualParts = slices.Insert(usualParts, 0, headlinePart{Text: pc.localize("all nodes answer now", "目前所有节点均正常应答"), Link: pc.absoluteURL("network")})
+		usualParts = slices.Insert(usualParts, 0, headlinePart{Text: pc.localize("all nodes are answering now", "目前所有节点均正常应答"), Link: pc.absoluteURL("network")})
 	}
 	unusualParts := slices.Concat(outageParts, pc.largeReportParts(lastDay),
 		pc.countPart(suspectImportCount, phrase{"%d hints that new listings may be wrong", "%d 条提示称新增名单可能有误"}, "inbox?what=listings_doubted"), pc.unusualEntryParts(entryKindCounts))
@@ -96,5 +96,5 @@ func (pc *pageContext) hubHeadline(page *todayView, yesterday *dayTotals, lastDa
 			usualParts = append(usualParts, pc.countPart(len(missing), phrase{"%d institutions have not yet submitted the previous day's figures", "%d 家机构尚未报送昨日交易"}, yesterdaysMonthURL(now))...)
 		}
 	}
-	return pc.newHeadline(pc.localize("The last 24 hours were as usual", "最近 24 小时运行正常"), pc.localize("Not as usual in the last 24 hours", "最近 24 小时有异常"), unusualParts, usualParts)
+	return pc.newHeadline(pc.localize("The last 24 hours were normal", "最近 24 小时运行正常"), pc.localize("Unusual events in the last 24 hours", "最近 24 小时有异常"), unusualParts, usualParts)
 }

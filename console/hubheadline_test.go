@@ -44,11 +44,11 @@ func TestHubStartPageShowsUnusualEvents(t *testing.T) {
 		})
 		wantInOrder(t, text, append([]string{first}, texts...)...)
 	}
-	waitForTextsInOrder("today", "The last 24 hours were as usual; ", "all nodes answer now</a>, ", "/rules", "the rules changed 1 time</a>.")
+	waitForTextsInOrder("today", "The last 24 hours were normal; ", "all nodes are answering now</a>, ", "/rules", "the rules changed 1 time</a>.")
 	waitForTextsInOrder("today?lang=zh-CN", "最近 24 小时运行正常；", "目前所有节点均正常应答", "规则变更 1 次</a>。")
 
 	setStatus("down")
-	waitForTextsInOrder("today?lang=en", "Not as usual in the last 24 hours</strong>: ", "/network", "n2 (bank) does not answer</a>. Other news: ", "the rules changed")
+	waitForTextsInOrder("today?lang=en", "Unusual events in the last 24 hours</strong>: ", "/network", "n2 (bank) does not answer</a>. Other news: ", "the rules changed")
 
 	setStatus("voter")
 	node.inbox = []*apiv1.InboxEntry{{Id: "a", What: "listings_doubted", State: "new", AtMs: time.Now().UnixMilli()}, {Id: "b", What: "listings_doubted", State: "new", AtMs: time.Now().Add(-30 * time.Hour).UnixMilli()}}

@@ -22,8 +22,8 @@ type hubNode interface {
 type ruleNode interface {
 	CountHits(ctx context.Context, in *apiv1.CountHitsRequest) (*apiv1.HitsResult, error)
 	// AskHits counts the payments that each rule matched. AskTrial replays past payments against a
-	// rule set. Both query the institution's own nodes or, for the hub, the members' nodes. Members
-	// limit how many such queries the hub may make per day.
+	// rule set. A member's queries go to its own nodes. The hub's queries go to the members' nodes,
+	// subject to a daily limit that each member sets.
 	AskHits(ctx context.Context, in *apiv1.CountHitsRequest) (*apiv1.HitsResult, error)
 	AskTrial(ctx context.Context, in *apiv1.TryRulesRequest) (*apiv1.TrialResult, error)
 	PublishRules(ctx context.Context, author *client.Author, source []byte) (version uint32, err error)
@@ -41,10 +41,9 @@ type draftNode interface {
 }
 
 type admissionNode interface {
-	// ItsNode returns the named node, or an error if it belongs to another institution. A
-	// client.CommitmentOpening identifies the institution and proves its name.
+	// ItsNode returns the named node, or an error if the node does not belong to institution.
 	ItsNode(ctx context.Context, institution client.CommitmentOpening, name string) (*apiv1.Node, error)
-	// KnowsItsReporter returns an error if the named node lacks its institution's reporter id.
+	// KnowsItsReporter returns an error unless the named node has its reporter id configured.
 	KnowsItsReporter(ctx context.Context, name string) error
 	// ProveNode verifies that the node passed the conformance test, and returns the report's hash.
 	ProveNode(ctx context.Context, node *apiv1.Node, report []byte) (risk.Hash, error)

@@ -35,7 +35,7 @@ const (
 )
 
 // dayTotals holds one day's payment count, summed over the institutions that have submitted their
-// final figures for that day. The pages call this "closing the day".
+// final figures. Submitting these figures is called "closing the day".
 type dayTotals struct {
 	payments     uint64
 	institutions []string // names of those institutions
@@ -92,8 +92,8 @@ func (c *Console) startReadingNodes(maxAge time.Duration) func(time.Duration) (*
 	})
 }
 
-// addPendingDrafts adds the drafts awaiting a signature to todos. A profile without a signing key
-// has none.
+// addPendingDrafts adds the drafts awaiting a signature to todos. It adds nothing if the user's
+// profile has no signing key.
 func (c *Console) addPendingDrafts(pc *pageContext, todos *hubTodos) {
 	if drafts, page, err := c.readDrafts(pc, maxDraftRows); err == nil {
 		todos.drafts, todos.draftCount = drafts, page.totalRows
@@ -106,29 +106,29 @@ const restartPeriod = 2 * time.Minute
 // hubTodoRows returns the start page rows for todos.
 func (pc *pageContext) hubTodoRows(todos *hubTodos) (rows []todoRow) {
 	if down := todos.downNodes; len(down) > 0 {
-		row := todo{Kind: pc.localize("Node", "节点"), DueText: pc.localize("now", "立即"), Link: pc.absoluteURL("network"), ButtonText: pc.withCount(viewButton, 0), Details: []string{down[0].Name, pc.localize("Call its operator", "请联系其运维")}}
+		row := todo{Kind: pc.localize("Node", "节点"), DueText: pc.localize("now", "立即"), Link: pc.absoluteURL("network"), ButtonText: pc.withCount(viewButton, 0), Details: []string{down[0].Name, pc.localize("Contact the node's operator", "请联系其运维")}}
 		if since := down[0].DownSinceMS; since == 0 || pc.now().Sub(time.UnixMilli(since)) < restartPeriod { // 0 means that the outage was only just noticed
-			row.Details[1] = pc.localize("It may be restarting", "可能正在重启")
+			row.Details[1] = pc.localize("The node may be restarting", "可能正在重启")
 		}
 		if since := pc.downSinceText(&down[0]); since != "" {
 			row.Details = slices.Insert(row.Details, 1, since)
 		}
 		if row.Text = fmt.Sprintf(pc.localize("The node of %s does not answer", "%s的节点无应答"), down[0].Institution); len(down) > 1 {
-			row.Text = fmt.Sprintf(pc.localize("%s nodes do not answer; the first belongs to %s", "%s 个节点无应答，首个属于%s"), explain.FormatNumber(len(down)), down[0].Institution)
+			row.Text = fmt.Sprintf(pc.localize("%s nodes are not answering, including a node of %s", "%s 个节点无应答，首个属于%s"), explain.FormatNumber(len(down)), down[0].Institution)
 		}
 		rows = append(rows, todoRow{todo: row})
 	}
-	draftTodo := todo{Kind: pc.localize("Second signature", "待授权"), Link: pc.absoluteURL("drafts"), ButtonText: pc.localize("Read it", "审阅")}
+	draftTodo := todo{Kind: pc.localize("Second signature", "待授权"), Link: pc.absoluteURL("drafts"), ButtonText: pc.localize("Review", "审阅")}
 	for _, d := range todos.drafts {
 		row := draftTodo
-		row.Text, row.DueMS, row.Link = cmp.Or(capitalize(d.Summary), pc.localize("A command that cannot be read", "无法读取的指令")), d.ExpiresMS, pc.absoluteURL("drafts/"+d.ID)
+		row.Text, row.DueMS, row.Link = cmp.Or(capitalize(d.Summary), pc.localize("Unreadable command", "无法读取的指令")), d.ExpiresMS, pc.absoluteURL("drafts/"+d.ID)
 		if d.Author != "" {
-			row.Details = []string{fmt.Sprintf(pc.localize("in the name of %s", "以%s名义"), d.Author)}
+			row.Details = []string{fmt.Sprintf(pc.localize("on behalf of %s", "以%s名义"), d.Author)}
 		}
 		rows = append(rows, todoRow{row, d.ExpiresMS, 0})
 	}
 	if otherDrafts := todos.draftCount - len(todos.drafts); otherDrafts > 0 {
-		draftTodo.Text, draftTodo.DueMS, draftTodo.ButtonText = pc.withCount(phrase{"Others: %d commands wait for a signature", "其他：%d 条指令待授权"}, otherDrafts), todos.drafts[len(todos.drafts)-1].ExpiresMS, pc.localize("All", "全部")
+		draftTodo.Text, draftTodo.DueMS, draftTodo.ButtonText = pc.withCount(phrase{"%d more commands awaiting a signature", "其他：%d 条指令待授权"}, otherDrafts), todos.drafts[len(todos.drafts)-1].ExpiresMS, pc.localize("All", "全部")
 		rows = append(rows, todoRow{draftTodo, draftTodo.DueMS, 1})
 	}
 	return rows
@@ -146,9 +146,9 @@ func capitalize(text string) string {
 // hubFigures returns the key figures of the hub's start page. The payment count includes only
 // institutions that have closed the day.
 func (pc *pageContext) hubFigures(page *todayView, yesterday *dayTotals) []stat {
-	payments := stat{Label: pc.localize("Settled payments, yesterday", "昨日结算交易"), Number: "–", Note: pc.localize("no institution has closed the day yet", "尚无机构报送")}
+	payments := stat{Label: pc.localize("Settled payments, yesterday", "昨日结算交易"), Number: "–", Note: pc.localize("no institution has submitted figures yet", "尚无机构报送")}
 	if yesterday == nil {
-		payments.Note, page.isLoading = pc.localize("being read", "正在读取"), true
+		payments.Note, page.isLoading = pc.localize("loading", "正在读取"), true
 	} else if len(yesterday.institutions) > 0 {
 		payments.Number, payments.Note = explain.FormatNumber(yesterday.payments), pc.reportingSummary(yesterday.institutions, page.nodes)
 		payments.Link = pc.absoluteURL(yesterdaysMonthURL(pc.now()))
@@ -176,8 +176,8 @@ func yesterdaysMonthURL(now time.Time) string {
 // maxNamedInstitutions limits how many institutions a note lists by name.
 const maxNamedInstitutions = 2
 
-// institutionsWithoutFigures returns the institutions, other than the user's own, that run a node
-// and have not closed the day yet.
+// institutionsWithoutFigures returns the institutions that run a node but are not in reported. It
+// omits the user's own institution.
 func (pc *pageContext) institutionsWithoutFigures(reported []string, nodes []nodeView) (missing []string) {
 	for _, n := range nodes {
 		if n.Institution != pc.console.node.Profile().Institution && !slices.Contains(reported, n.Institution) && !slices.Contains(missing, n.Institution) {
@@ -191,7 +191,7 @@ func (pc *pageContext) institutionsWithoutFigures(reported []string, nodes []nod
 // reportingSummary states how many institutions have closed the day, and names some that have not.
 func (pc *pageContext) reportingSummary(reported []string, nodes []nodeView) string {
 	missing := pc.institutionsWithoutFigures(reported, nodes)
-	note := fmt.Sprintf(pc.localize("%d of %d institutions have closed the day", "已报送机构 %d 家，共 %d 家"), len(reported), len(reported)+len(missing))
+	note := fmt.Sprintf(pc.localize("%d of %d institutions have submitted figures", "已报送机构 %d 家，共 %d 家"), len(reported), len(reported)+len(missing))
 	if len(missing) > 0 {
 		note += pc.localize("; missing: ", "；未报送：") + strings.Join(missing[:min(len(missing), maxNamedInstitutions)], pc.localize(", ", "、"))
 	}
@@ -260,11 +260,12 @@ func (t *todayView) timeline() (events []timelineEvent) {
 	return events[:min(len(events), maxEventRows)]
 }
 
-// ShownNodeProblems returns the node problems that fit on the page. OmittedNodeProblems counts the
-// rest.
+// ShownNodeProblems returns the node problems that fit on the page.
 func (t *todayView) ShownNodeProblems() []string {
 	return t.NodeProblems[:min(len(t.NodeProblems), maxBarRows)]
 }
+
+// OmittedNodeProblems returns the number of node problems that do not fit on the page.
 func (t *todayView) OmittedNodeProblems() int {
 	return len(t.NodeProblems) - len(t.ShownNodeProblems())
 }

@@ -20,8 +20,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// inboxPageSize is the page size of the inbox. Each page load reads all entries, which is
-// affordable because a node keeps no more than 20,000.
+// inboxPageSize is the page size of the inbox. Each page load still reads all entries. That is
+// cheap, because a node stores at most 20,000 of them.
 const inboxPageSize = 100
 
 // knownIdentifiers maps keyed hashes back to the raw identifiers that the user entered in this
@@ -54,15 +54,15 @@ type inboxView struct {
 	Entries         []inboxEntry
 	ShowsClosed     bool
 	ToggleClosedURL string
-	Query           string // the current query, which the forms post back
+	Query           string // the URL's query string, preserved when a form is submitted
 	pager
 	Results      []option
 	Actions      []string
 	Kinds        []string
 	Confirmation string
 	Error        *errorView
-	OverrideForm url.Values // resubmitting it overrides a colleague's change
-	EntryToClaim string     // entry to claim once the user has given a name
+	OverrideForm url.Values // form to resubmit in order to override a colleague's change
+	EntryToClaim string     // entry to claim after the user enters their name
 	ClaimForm    url.Values // form to resubmit with that name
 	UserName     string
 	CustomerForm url.Values // the submitted customer list, if it had errors
@@ -75,7 +75,7 @@ type inboxEntry struct {
 	Summary                           string // the partner, the order and the amount
 	DueText                           string // when the hold must be answered, or when it ends
 	OutcomeText                       string // how the complaint, request, hold or warning ended
-	IsActionShared                    bool   // other institutions learn which action was taken
+	IsActionShared                    bool   // the action taken is shared with other institutions
 	CanTakeOver                       bool   // a colleague has claimed the entry
 	NeedsDecision                     bool   // the entry closes only after an answer or a decision
 	Details                           []string
@@ -131,7 +131,7 @@ func (c *Console) showInbox(pc *pageContext, status int, page *inboxView) error 
 		if number, _ := strconv.Atoi(query.Get("page")); number <= page.PageCount {
 			return err
 		}
-		query.Set("page", strconv.Itoa(page.PageCount)) // the last page has just become empty
+		query.Set("page", strconv.Itoa(page.PageCount)) // the requested page no longer exists; go to the last one
 		return pc.redirect(pageURL("inbox", query))
 	}
 	if len(query) > 0 {
@@ -178,7 +178,7 @@ func entryURL(e *apiv1.InboxEntry) string {
 		return pageURL("holds", url.Values{"complaint": {e.Complaint}, "state": {"all"}})
 	case e.Complaint != "":
 		return "complaints/" + e.Complaint
-	case e.What == "payments_passed" && e.UndoTo > 0: // the entry is about a whole import
+	case e.What == "payments_passed" && e.UndoTo > 0: // UndoTo is set if the entry covers a whole import
 		return "alerts"
 	case e.What == "payments_passed":
 		return "alerts/" + e.Listing
@@ -252,7 +252,7 @@ func (c *Console) handleEntry(pc *pageContext) error {
 var errInvalidCustomerLines = errors.New("values: have lines that cannot be read, so nothing was changed; correct these lines, or tick the box below to leave them out")
 
 // watchCustomers replaces the list of watched customers for one kind of identifier. The inbox
-// reports when a watched customer is listed and when the listing ends.
+// gets an entry whenever a listing of a watched customer begins or ends.
 func (c *Console) watchCustomers(pc *pageContext) error {
 	if err := pc.ParseForm(); err != nil {
 		return errUnreadableForm

@@ -43,7 +43,7 @@ func (pc *pageContext) filterEntries(page *inboxView, entries []*apiv1.InboxEntr
 	choices = []filterLink{{pc.localize("All", "全部"), link(showAll, ""), explain.FormatNumber(len(entries) - noticeCount + page.hubTodoCount), filter == ""}}
 	for _, k := range slices.Concat(entryKinds, []entryKind{{topic: otherTopic}}) {
 		if n := counts[k.topic.name]; n > 0 {
-			choices = append(choices, filterLink{pc.withCount(k.topic.badge, 0), link(showAll, k.topic.name), explain.FormatNumber(n), filter == k.topic.name}) // the badge has no %d, so 0 is not printed
+			choices = append(choices, filterLink{pc.withCount(k.topic.badge, 0), link(showAll, k.topic.name), explain.FormatNumber(n), filter == k.topic.name}) // withCount only translates here; the 0 is unused
 			delete(counts, k.topic.name)
 		}
 	}
@@ -53,13 +53,13 @@ func (pc *pageContext) filterEntries(page *inboxView, entries []*apiv1.InboxEntr
 	if k := lookupEntryKind(filter); filter != "" && k.topic != otherTopic {
 		page.SelectedKind = pc.withCount(k.plural, len(selected))
 	}
-	if filter == "payments_passed" && len(selected) > 0 { // count payees, not entries: one payee can have several
+	if filter == "payments_passed" && len(selected) > 0 { // count payees, because a payee can have several entries
 		page.SelectedKind = pc.passedPaymentsText(selected)
 	}
 	return choices, selected
 }
 
-// sortByDeadline sorts entries as the start page does, with closed entries last.
+// sortByDeadline sorts open entries by deadline, then by age. Closed entries come last.
 func sortByDeadline(entries []*apiv1.InboxEntry, now time.Time) {
 	closedRank := func(entry *apiv1.InboxEntry) int {
 		if entry.State == "done" {

@@ -37,8 +37,8 @@ func partnerLink(e *apiv1.InboxEntry) string {
 	return ""
 }
 
-// canLapse reports whether an entry concerns a hold request whose money has not been withheld yet.
-// Such a request lapses at the entry's due time.
+// canLapse reports whether an entry concerns a hold request for which no money is being held yet.
+// Such a request expires at the entry's due time.
 func canLapse(e *apiv1.InboxEntry) bool {
 	return e.What == "hold_asked" || e.What == "hold_allowed" && e.Outcome == partner.Asked
 }
@@ -66,7 +66,7 @@ func (l locale) fillPartnerTexts(entry *inboxEntry) {
 		if entry.Reason != "" {
 			entry.OutcomeText += l.localize(": ", "：") + l.format(slices.Concat(fields.RefusalReasons, fields.ReleaseReasons).Text(entry.Reason))
 		}
-		if entry.Longer == partner.Refused || entry.Longer == partner.Granted { // Longer: the answer to a request for an extension
+		if entry.Longer == partner.Refused || entry.Longer == partner.Granted { // Longer holds the answer to an extension request
 			entry.OutcomeText += l.localize(", ", "，") + l.lookupLabel([]field{{Name: partner.Granted, Label: "for as long as police or a court want it"}, {Name: partner.Refused, Label: "a later end was refused"}}, entry.Longer)
 		}
 	case entry.Warning != "":

@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// maxInspectionsBytes limits an uploaded file of merchant inspections, in bytes. The limit is
-	// low because the request blocks until the file is processed.
+	// maxInspectionsBytes is the maximum size of an uploaded file of merchant inspections. It is
+	// small because the request blocks until the file is processed.
 	maxInspectionsBytes = 8 << 20
 	// inspectionsPath is the path of the page that accepts the file.
 	inspectionsPath = "inspections"
@@ -86,14 +86,14 @@ func (pc *pageContext) inspectionRows(inspection client.Inspection, file []byte)
 	case err == nil:
 		rows.Peek() // detects whether dates are day-first or month-first
 	case strings.HasPrefix(err.Error(), "column: no column contains "):
-		err = newPageError("文件缺少商户号或巡检结果列，请将各列命名为：商户号、巡检结果、下次巡检日期、备注，或在“列对应关系”中注明", "column: the merchant or result column is missing; name the file's columns merchant, result, next and note, or name them under Columns")
+		err = newPageError("文件缺少商户号或巡检结果列，请将各列命名为：商户号、巡检结果、下次巡检日期、备注，或在“列对应关系”中注明", "column: the merchant or result column is missing; use the headers merchant, result, next and note, or map your own headers in the Columns field")
 	}
 	return rows, err
 }
 
 func (c *Console) sendInspections(pc *pageContext, page *inspectionsView, file []byte) error {
 	if len(file) == 0 && page.Merchant == "" {
-		return newPageError("请选择文件，或填写一个商户号", "file: is missing; choose a file, or type one merchant")
+		return newPageError("请选择文件，或填写一个商户号", "file: is missing; choose a file or enter a merchant number")
 	}
 	baseReport := client.NewInspectionReport(wallclock.Now(), page.Note)
 	scanRows, err := pc.inspectionRows(page.Inspection, file)

@@ -14,7 +14,7 @@ func TestPassedInspectionEndsWatchListing(t *testing.T) {
 	wantTexts(t, web.postFile(200, "inspections", "", nil, "merchant", "0102/4711", "result", "failed", "next", "2099-01-15"), "next: the date is more than five years away")
 	next := dateInAMonth()
 	wantTexts(t, web.postFile(200, "inspections", "", nil, "merchant", "0102/4711", "result", "failed", "next", next), "On the watch list now: 1.")
-	wantTexts(t, web.postFile(400, "inspections", "r.csv", []byte("merchant,when\n0102/4711,today\n")), "columns merchant, result, next and note")
+	wantTexts(t, web.postFile(400, "inspections", "r.csv", []byte("merchant,when\n0102/4711,today\n")), "headers merchant, result, next and note")
 	inspectionsCSV := func(passedDate, failedDate string) []byte {
 		return []byte("商户号,巡检结果,下次巡检日期,巡检日期\n0102/4712,合格,," + passedDate + "\n0102/4711,合格,," + passedDate + "\n0102/4712,不合格," + next + "," + failedDate + "\n")
 	}
@@ -34,7 +34,7 @@ func TestFirstErrorsOfInspectionFileAreShown(t *testing.T) {
 	}
 	page = web.postFile(200, "inspections", "r.csv", []byte("店铺,结论,备注\n0102/4711,better,x\n"), "columns", "店铺=merchant; 结论=result")
 	wantTexts(t, page, "understood as: line 2: merchant 0102/4711, result better, note x.", `value="店铺=merchant; 结论=result"`)
-	wantTexts(t, web.postFile(400, "inspections", "r.csv", []byte("店铺,备注\n0102/4711,x\n")), "name them under")
+	wantTexts(t, web.postFile(400, "inspections", "r.csv", []byte("店铺,备注\n0102/4711,x\n")), "map your own headers in the Columns field")
 }
 
 func dateInAMonth() string { return time.Now().AddDate(0, 1, 0).Format(time.DateOnly) }

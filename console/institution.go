@@ -76,7 +76,7 @@ func (c *Console) showInstitution(pc *pageContext, formErr error) error {
 		page.Requirements, page.Steps = "", nil
 	}
 	nextStages := stage.Next()
-	if stage == risk.StageSuspended { // either may be the stage before the suspension
+	if stage == risk.StageSuspended { // the institution may have been live or quarantined before
 		nextStages = append(nextStages, risk.StageLive, risk.StageQuarantined)
 	}
 	for _, to := range nextStages {
@@ -110,13 +110,13 @@ func (c *Console) precisionText(pc *pageContext, institution *apiv1.Institution)
 	if err != nil {
 		return "", err
 	}
-	return fmt.Sprintf(pc.localize("Confirmed reports: %s. Every institution is also credited with %d confirmed reports from the start. An error counts %d times as much as a confirmed report.", "已印证的报送 %s 笔，另为每家机构初始计入 %d 笔；每次误报按 %d 笔计算。"),
+	return fmt.Sprintf(pc.localize("Confirmed reports: %s. Every institution also starts with a credit of %d confirmed reports. A false report counts %d times as much as a confirmed report.", "已印证的报送 %s 笔，另为每家机构初始计入 %d 笔；每次误报按 %d 笔计算。"),
 		explain.FormatNumber(institution.Good), policy.Trust, policy.Penalty), nil
 }
 
 // conformanceReportPath returns the path of an institution's conformance report, which shows that
-// its node answers checks correctly. The report's hash is recorded in the ledger. Callers verify
-// that reporter is a known id before they touch the file, which rules out path traversal.
+// its node answers checks correctly. The report's hash is recorded in the ledger. To prevent
+// path traversal, callers must verify that reporter is a known id before they use the file.
 func (c *Console) conformanceReportPath(reporter string) string {
 	return filepath.Join(filepath.Dir(c.openingsPath), "conformance-"+reporter+".json")
 }
@@ -152,8 +152,8 @@ func (c *Console) findInstitutionNode(pc *pageContext, reporter string) (*apiv1.
 	return c.node.ItsNode(pc.Context(), opening.Opening, network.Nodes[index].Name) // verifies that the node belongs to the institution
 }
 
-// conformanceProof returns the hash of the institution's conformance report, which must show a
-// pass. Moving an institution to [risk.StageShadow] requires this hash.
+// conformanceProof returns the hash of the institution's conformance report, or an error if the
+// node has not passed the test. Moving an institution to [risk.StageShadow] requires this hash.
 func (c *Console) conformanceProof(pc *pageContext, reporter string) (proof risk.Hash, err error) {
 	node, err := c.findInstitutionNode(pc, reporter)
 	if err == nil {

@@ -12,8 +12,8 @@ import (
 	"github.com/risknet/risknet/explain"
 )
 
-// maxDropdownSize is the most institutions that a form offers in a drop-down list. Beyond that, the
-// form has a text input with autocompletion.
+// maxDropdownSize is the maximum number of institutions in a drop-down list. If there are more, the
+// form uses a text input with autocompletion instead.
 const maxDropdownSize = 20
 
 // institutionChoice is an institution that the user can select in a form.
@@ -29,8 +29,8 @@ const nameSeparator = " · "
 // IsTextInput reports whether the field is a text input rather than a drop-down list.
 func (f field) IsTextInput() bool { return len(f.Institutions) > maxDropdownSize }
 
-// InputText returns the text for the input: the name of the selected institution, or what the user
-// typed if that matches none.
+// InputText returns the text for the input: the name of the selected institution. If none is
+// selected, it returns the text that the user typed.
 func (f field) InputText() string {
 	if index := slices.IndexFunc(f.Institutions, func(i institutionChoice) bool { return i.Value == f.Value }); index >= 0 {
 		return f.Institutions[index].Name
@@ -38,8 +38,8 @@ func (f field) InputText() string {
 	return f.Value
 }
 
-// addAliases adds aliases from the directory of institution codes. Aliases matter only for typed
-// input, so it does nothing for a short list.
+// addAliases adds aliases from the directory of institution codes. It does nothing if choices fits
+// in a drop-down list, because aliases matter only for typed input.
 func (pc *pageContext) addAliases(choices []institutionChoice) {
 	if len(choices) <= maxDropdownSize {
 		return
@@ -90,11 +90,11 @@ func resolveInstitution(fieldName string, choices []institutionChoice, input str
 	}
 	switch len(matches) {
 	case 0:
-		return "", newPageError("没有名称包含“%[2]s”的机构，请重新输入，并从提示中选择", "%s: no institution has %q in its name; type another part of the name, and choose one that is suggested", fieldName, input)
+		return "", newPageError("没有名称包含“%[2]s”的机构，请重新输入，并从提示中选择", "%s: no institution has %q in its name; type another part of the name and choose from the suggestions", fieldName, input)
 	case 1:
 		return matches[0].Value, nil
 	}
-	return "", newPageError("有 %[2]d 家机构的名称包含“%[3]s”，请写明是哪一家，例如“%[4]s”或“%[5]s”", "%s: %d institutions have %q in their name; say which one, such as %q or %q", fieldName, len(matches), input, matches[0].Name, matches[1].Name)
+	return "", newPageError("有 %[2]d 家机构的名称包含“%[3]s”，请写明是哪一家，例如“%[4]s”或“%[5]s”", "%s: %d institutions have %q in their name; enter a full name, such as %q or %q", fieldName, len(matches), input, matches[0].Name, matches[1].Name)
 }
 
 // partners returns the institutions with which this one can exchange holds and warnings. The list
@@ -119,15 +119,15 @@ func (pc *pageContext) unavailablePartnerText(name string) (string, error) {
 }
 
 // partnerChoices returns the partners to offer in a form. A drop-down list always includes the
-// partner named by chosen, even if that partner has left the network.
-func (pc *pageContext) partnerChoices(chosen string) ([]institutionChoice, error) {
+// currently selected partner, even if it has left the network.
+func (pc *pageContext) partnerChoices(selected string) ([]institutionChoice, error) {
 	partners, err := pc.partners()
 	var choices []institutionChoice
 	for _, p := range partners {
 		choices = append(choices, institutionChoice{Value: p.Institution, Name: p.Institution})
 	}
-	if chosen != "" && len(choices) <= maxDropdownSize && !slices.ContainsFunc(choices, func(c institutionChoice) bool { return c.Value == chosen }) {
-		choices = append(choices, institutionChoice{Value: chosen, Name: chosen})
+	if selected != "" && len(choices) <= maxDropdownSize && !slices.ContainsFunc(choices, func(c institutionChoice) bool { return c.Value == selected }) {
+		choices = append(choices, institutionChoice{Value: selected, Name: selected})
 	}
 	pc.addAliases(choices)
 	return choices, err
@@ -150,7 +150,7 @@ func (pc *pageContext) resolvePartner(form url.Values) error {
 }
 
 // reporterChoices returns a choice for each reporter id. A reporter id is an institution's
-// pseudonym. The institution's name in the other language becomes an alias.
+// pseudonym. If the Chinese and English names differ, the one not shown becomes an alias.
 func (pc *pageContext) reporterChoices(reporterNames nameMap) ([]institutionChoice, error) {
 	otherLanguageNames, err := pc.console.loadNames(&pageContext{Request: pc.Request, console: pc.console, locale: pc.otherLanguage()})
 	var choices []institutionChoice

@@ -27,7 +27,7 @@ func TestPartnerIsChosenByPartOfName(t *testing.T) {
 	}
 	for _, tc := range []struct{ input, english, chinese string }{
 		{"nobody", "“Partner”: no institution has &#34;nobody&#34; in its name; type another part", "没有名称包含“nobody”的机构"},
-		{"农村", "“Partner”: 170 institutions have &#34;农村&#34; in their name; say which one, such as &#34;" + bankName(0), "有 170 家机构的名称包含“农村”，请写明是哪一家"},
+		{"农村", "“Partner”: 170 institutions have &#34;农村&#34; in their name; enter a full name, such as &#34;" + bankName(0), "有 170 家机构的名称包含“农村”，请写明是哪一家"},
 	} {
 		for _, form := range []string{"holds/ask", "warnings/send", "holds/partners"} {
 			page := web.post(400, form, append(holdRequestFields, "orders", "A-1", "hours", "3", "partner", tc.input)...)

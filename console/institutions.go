@@ -66,8 +66,7 @@ func (l locale) stageTitle(stage risk.Stage) string {
 }
 
 // describeMissingRequirements describes what an institution still needs for its next stage. hasName
-// is false if openings.txt lacks the institution's name, in which case its nodes cannot be
-// identified.
+// reports whether openings.txt contains the institution's name, which is needed to find its nodes.
 func (l locale) describeMissingRequirements(institution *apiv1.Institution, hasName bool, nodes []nodeView) string {
 	stage, _ := risk.ParseStage(institution.Stage)
 	nodeProblem := ""
@@ -106,8 +105,8 @@ func (c *Console) readInstitutions(pc *pageContext) ([]institutionRow, error) {
 	return slices.DeleteFunc(rows, institutionRow.IsHub), err
 }
 
-// IsHub reports whether the row describes the hub, which reports listings but never went through
-// admission.
+// IsHub reports whether the row describes the hub. The hub can submit listings like a member, but
+// does not go through admission.
 func (r institutionRow) IsHub() bool { return r.Role == risk.RoleHub.String() }
 
 func (c *Console) readAllInstitutions(pc *pageContext) ([]institutionRow, error) {

@@ -28,14 +28,13 @@ func createdListings(line *audit.Line) int {
 
 func isLargeReport(line *audit.Line) bool { return createdListings(line) >= minLargeReportSize }
 
-// readBaseline loads the older reports that describeLargeReports compares against. remainingSpan is
-// the part of the ledger that has not been fetched yet. readBaseline does nothing unless a recent
-// report is large.
+// readBaseline loads the older reports that describeLargeReports compares against. It does nothing
+// unless a recent report is large. remainingSpan is the part of the ledger not yet fetched.
 func (n *newestEntries) readBaseline(ctx context.Context, ledger auditLedger, checkpoint *audit.SignedCheckpoint, remainingSpan audit.Span) {
 	if !slices.ContainsFunc(n.lines, isLargeReport) || remainingSpan.Until == 0 {
 		return
 	}
-	// An error is harmless: there are then fewer reports to compare against.
+	// An error is harmless; it only leaves fewer reports to compare against.
 	if lines, _, err := ledger.ReadBackwards(ctx, checkpoint, remainingSpan, audit.Filter{Kind: risk.KindListings.String()}, maxComparedReports, maxNewestEntries); err == nil {
 		n.baseline = append(n.baseline, lines...)
 	}
@@ -60,7 +59,7 @@ func (pc *pageContext) describeLargeReports(newest *newestEntries, reporterNames
 		}
 		comparison := fmt.Sprintf(pc.localize("usually at most %s", "平时至多 %s 条"), explain.FormatNumber(maxEarlier))
 		if maxEarlier == 0 {
-			comparison = pc.localize("no earlier report to compare with", "此前无报送可供比较")
+			comparison = pc.localize("no earlier report for comparison", "此前无报送可供比较")
 		}
 		text := fmt.Sprintf(pc.localize("%s entered %s listings at once (%s)", "%s一次录入 %s 条名单记录（%s）"), pc.padForChinese(reporterNames.displayName(line.Author.String())), explain.FormatNumber(count), comparison)
 		parts = append(parts, headlinePart{Text: text, Link: pc.absoluteURL(fmt.Sprintf("ledger/%d", line.Leaf))})

@@ -18,7 +18,7 @@ import (
 )
 
 // maxScannedPerPage and maxScannedPerCSV limit how many ledger entries are scanned for one page and
-// for one CSV file. Package audit calls a stored entry a leaf, and a decoded entry a line.
+// for one CSV file.
 const maxScannedPerPage, maxScannedPerCSV = 1 << 14, 1 << 17
 
 // ledgerView is the page on which an auditor reads the ledger, newest entries first.
@@ -32,7 +32,7 @@ type ledgerView struct {
 	UnverifiedCount   uint64
 	DailyChart        *chart
 	IsChartComplete   bool
-	OldestSearched    uint64 // where the scan stopped, if older entries remain
+	OldestSearched    uint64 // number of the oldest entry scanned, if older ones remain
 	NextPageURL       string // empty on the last page
 	ExportURL         string
 }
@@ -142,7 +142,8 @@ func normalizeQuery(query url.Values) url.Values {
 	return out
 }
 
-// read returns the matching entries and the span of older entries that it did not scan.
+// read returns the matching entries, one audit.Line each, and the span of older entries that it did
+// not scan.
 func (s *ledgerSearch) read(pc *pageContext, ledger auditLedger, checkpoint *audit.SignedCheckpoint, maxMatches, maxScanned int) (lines []*audit.Line, remainingSpan audit.Span, err error) {
 	span := audit.Span{Until: checkpoint.Size}
 	if s.to != 0 {
@@ -251,8 +252,8 @@ func (h *auditHandlers) startCountingDays() (since int64) {
 }
 
 // entriesByDayChart returns a chart of ledger entries per day. since is the result of
-// startCountingDays. isComplete is false while counting is still under way. The first count of a
-// long ledger is too slow to wait for.
+// startCountingDays. Counting a long ledger for the first time is slow, so the chart may be
+// partial, in which case isComplete is false.
 func (h *auditHandlers) entriesByDayChart(pc *pageContext, since int64, ledgerSize uint64) (result *chart, isComplete bool) {
 	today, counts := startOfDay(wallclock.Now()), h.dailyCounter.waitForCounts(since, 0)
 	if counts.reachedOldest || ledgerSize <= 2*leavesPerBundle {
@@ -283,7 +284,7 @@ func (n nameMap) replaceIDs(text string) string {
 // newEntryRow describes a ledger entry in the page's language.
 func (l locale) newEntryRow(line *audit.Line, reporterNames nameMap) entryRow {
 	description := l.commandText(line.Kind)
-	if details := l.formatPhrase(line.Said, reporterNames); details != "" { // Said: the command's details
+	if details := l.formatPhrase(line.Said, reporterNames); details != "" { // Said holds the command's details
 		description = l.translate("%s: %s", description, details)
 	}
 	reason := line.Why
@@ -366,7 +367,7 @@ func (h *auditHandlers) ledgerCSV(pc *pageContext) error {
 	return pc.sendCSV(name, table)
 }
 
-// entryView is one entry with its details.
+// entryView is the detail page of one ledger entry.
 type entryView struct {
 	entryRow
 	Command, Proposer string

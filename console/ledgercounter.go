@@ -23,7 +23,8 @@ type leafReader interface {
 const (
 	// leavesPerBundle is the number of leaves that a node sends in one bundle.
 	leavesPerBundle = 256
-	// maxBundles limits the bundles read in one step. New counts become visible after each step.
+	// maxBundles limits the bundles read in one step of a scan. The counts are updated after each
+	// step.
 	maxBundles = 8
 	// targetStepDuration is the target duration of one step. A bundle of very large leaves can take
 	// longer.
@@ -202,7 +203,7 @@ func (c *ledgerCounts) clone() ledgerCounts {
 	return result
 }
 
-// counterState is a snapshot of the counts and their completeness.
+// counterState is a snapshot of the counts and of how far counting has progressed.
 type counterState struct {
 	ledgerCounts
 	reachedOldest bool // counted back to the requested time
@@ -251,7 +252,7 @@ func (c *ledgerCounter) waitForCounts(since int64, timeout time.Duration) counte
 	return counterState{c.counts.clone(), c.isComplete, c.size > 0 && c.endCounted >= c.size, c.err}
 }
 
-// read counts forwards to the newest leaf, then backwards to c.sinceMs.
+// read extends the counted range, first forwards to the newest leaf, then backwards to c.sinceMs.
 func (c *ledgerCounter) read(ctx context.Context, open func() (leafReader, error)) error {
 	log, err := open()
 	if err != nil {
@@ -302,9 +303,9 @@ func (c *ledgerCounter) read(ctx context.Context, open func() (leafReader, error
 	return nil
 }
 
-// countRange counts a range of leaves and reports whether any is older than c.sinceMs. During a
-// read, only countRange and its caller write c.firstCounted and c.endCounted, so the caller may use
-// them without the lock.
+// countRange counts a range of leaves and reports whether any is older than c.sinceMs. While a
+// scan is running, only its goroutine writes c.firstCounted and c.endCounted, so that goroutine may
+// read them without the lock.
 func (c *ledgerCounter) countRange(ctx context.Context, log leafReader, from, to uint64) (hasOlder bool, err error) {
 	var counts ledgerCounts
 	err = log.Leaves(ctx, from, to, func(first uint64, leaves [][]byte) error {

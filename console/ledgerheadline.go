@@ -15,7 +15,7 @@ const (
 	entriesPerRead = leavesPerBundle
 	// maxNewestEntries limits how many recent entries are read in total.
 	maxNewestEntries = 4 * entriesPerRead
-	// newestMaxAge is how long cached entries may be shown while fresh ones are loading.
+	// newestEntriesMaxAge is how long cached entries may be shown while fresh ones are loading.
 	newestMaxAge = time.Minute
 )
 
@@ -28,7 +28,7 @@ type newestEntries struct {
 	lines         []*audit.Line // newest first
 	isTruncated   bool          // reading stopped at maxNewestEntries
 	readFailed    bool          // some entries could not be read
-	// baseline holds older entries, as a baseline for spotting unusually large reports.
+	// baseline holds older entries, used to detect unusually large reports.
 	baseline []*audit.Line
 }
 
@@ -46,9 +46,11 @@ func (h *auditHandlers) ledgerSize(ctx context.Context) (uint64, error) {
 }
 
 // getNewestEntries returns the newest entries of a ledger of the given size. Entries with many
-// listings are slow to read, so getNewestEntries waits at most briefWait. It then returns the
-// cached entries instead, or nil if the cache is too old. Verifications of the last hour count as
-// the auditor's current session, and are ignored here.
+// listings are slow to read. If reading takes longer than briefWait, getNewestEntries returns the
+// cached entries, or nil if the cache is too old.
+//
+// Verifications made in the last hour are skipped if there is an earlier one, so that verifying
+// again does not empty the auditor's summary.
 func (h *auditHandlers) getNewestEntries(lastReport *verificationReport, size uint64) *newestEntries {
 	verifiedCount, _ := lastReport.lastVerifiedBeforeSession(wallclock.Now())
 	verifiedCount = min(verifiedCount, size)
@@ -123,11 +125,11 @@ func (pc *pageContext) verificationTodo(lastReport *verificationReport, size uin
 	case !lastReport.Passed || !lastReport.hasNoProblems():
 		return nil
 	case unverifiedCount > 0:
-		task.Text = pc.withCount(phrase{"Verify %d new entries of the ledger", "核验账本新增的 %d 条记录"}, int(unverifiedCount))
+		task.Text = pc.withCount(phrase{"Verify %d new entries in the ledger", "核验账本新增的 %d 条记录"}, int(unverifiedCount))
 	case len(missing) > 0:
-		task.Kind, task.Text = pc.localize("Node", "节点"), fmt.Sprintf(pc.localize("Verify %s again: its copy could not be read", "重新核验 %s：上次未能读取其副本"), pc.formatNodes(missing[:1]))
+		task.Kind, task.Text = pc.localize("Node", "节点"), fmt.Sprintf(pc.localize("Verify %s again: its copy of the ledger could not be read", "重新核验 %s：上次未能读取其副本"), pc.formatNodes(missing[:1]))
 		if len(missing) > 1 {
-			task.Text = pc.withCount(phrase{"Verify %d nodes again: their copies could not be read", "重新核验 %d 个节点：上次未能读取其副本"}, len(missing))
+			task.Text = pc.withCount(phrase{"Verify %d nodes again: their copies of the ledger could not be read", "重新核验 %d 个节点：上次未能读取其副本"}, len(missing))
 		}
 	default:
 		return nil
@@ -153,7 +155,7 @@ func (pc *pageContext) ledgerHeadline(lastReport *verificationReport, newest *ne
 		case age > 24*time.Hour:
 			period = fmt.Sprintf(pc.localize("since the last verification (%s)", "上次核验（%s）以来"), pc.formatRelativeTime(endedAt, now))
 		case age >= auditSessionPeriod:
-			period += fmt.Sprintf(pc.localize(", which include the time since the last verification (%s)", "（包括上次核验 %s 以来）"), pc.formatRelativeTime(endedAt, now))
+			period += fmt.Sprintf(pc.localize(", including the time since the last verification (%s)", "（包括上次核验 %s 以来）"), pc.formatRelativeTime(endedAt, now))
 		}
 	}
 	categories := &entryCounts{}
@@ -161,8 +163,8 @@ func (pc *pageContext) ledgerHeadline(lastReport *verificationReport, newest *ne
 		categories.add(line.Kind, line.Refusal != "")
 	}
 	usualParts := slices.Concat(pc.ruleChangeParts(categories),
-		pc.countPart(categories.institutions, phrase{"%d steps in admissions", "机构准入变更 %d 次"}, "ledger?kind=institutions"),
+		pc.countPart(categories.institutions, phrase{"%d changes in admission status", "机构准入变更 %d 次"}, "ledger?kind=institutions"),
 		pc.countPart(categories.other, phrase{"other entries: %d", "其他记录 %d 条"}, "ledger"))
-	return pc.newHeadline(fmt.Sprintf(pc.localize("The ledger was as usual %s", "%s账本情况正常"), period),
-		fmt.Sprintf(pc.localize("The ledger was not as usual %s", "%s账本有异常"), period), slices.Concat(pc.describeLargeReports(newest, reporterNames), pc.unusualEntryParts(categories)), usualParts)
+	return pc.newHeadline(fmt.Sprintf(pc.localize("Ledger activity was normal %s", "%s账本情况正常"), period),
+		fmt.Sprintf(pc.localize("Ledger activity was unusual %s", "%s账本有异常"), period), slices.Concat(pc.describeLargeReports(newest, reporterNames), pc.unusualEntryParts(categories)), usualParts)
 }

@@ -25,19 +25,19 @@ func TestAuditorStartPageShowsTasksAndUnusualEntries(t *testing.T) {
 	ledger := &fakeLedger{lines: []*audit.Line{newEntryAt(1, "activate_rules", time.Hour), newEntryAt(0, "found", 25*time.Hour)}, result: audit.VerificationResult{Report: &audit.Report{Size: 2}, Nodes: []audit.NodeReport{{Name: "n1", Size: 2}}}}
 	console.UseAuditLedger(t, ledger)
 	web := openConsole(t, withAuditorRole(t, &fakeNode{}), "")
-	wantInOrder(t, web.get(200, "verify"), "Waiting for you", "Verify the ledger for the first time: 2 entries", "no deadline", "The ledger was as usual in the last 24 hours; ", "the rules changed 1 time</a>.")
+	wantInOrder(t, web.get(200, "verify"), "Waiting for you", "Verify the ledger for the first time: 2 entries", "no deadline", "Ledger activity was normal in the last 24 hours; ", "the rules changed 1 time</a>.")
 	if strings.Contains(web.get(200, "verify"), "Verify all again") {
 		t.Error("the page offers to repeat a verification before the first one")
 	}
 
 	web.post(200, "verify")
-	wantInOrder(t, web.waitForPage("verify"), "Nothing waits for you.", "Nothing is wrong.", "The ledger was as usual in the last 24 hours; ", "the rules changed 1 time", "Verify all again")
+	wantInOrder(t, web.waitForPage("verify"), "Nothing waits for you.", "Nothing is wrong.", "Ledger activity was normal in the last 24 hours; ", "the rules changed 1 time", "Verify all again")
 
 	refused := newEntryAt(2, "activate_rules", time.Minute)
 	refused.Refusal = "not_found"
 	ledger.lines = append([]*audit.Line{newEntryAt(3, "listings", time.Minute), refused}, ledger.lines...)
-	wantInOrder(t, web.get(200, "verify"), "Waiting for you", "Verify 2 new entries of the ledger", "last verification: just now", "no deadline",
-		"The ledger was not as usual in the last 24 hours</strong>: ", "ledger?result=refused", "1 command refused</a>. Other news: ", "the rules changed 1 time</a>, ", "other entries: 1")
+	wantInOrder(t, web.get(200, "verify"), "Waiting for you", "Verify 2 new entries in the ledger", "last verification: just now", "no deadline",
+		"Ledger activity was unusual in the last 24 hours</strong>: ", "ledger?result=refused", "1 command refused</a>. Other news: ", "the rules changed 1 time</a>, ", "other entries: 1")
 	wantInOrder(t, web.get(200, "verify?lang=zh-CN"), "待你处理", "核验账本新增的 2 条记录", "无期限", "最近 24 小时账本有异常", "被拒指令 1 条", "其他记录 1 条")
 }
 
@@ -55,9 +55,9 @@ func TestUnusuallyLargeReportIsShown(t *testing.T) {
 	ledger.result = audit.VerificationResult{Report: &audit.Report{Size: 4}, Nodes: []audit.NodeReport{{Name: "n1", Size: 4}}}
 	web := openConsole(t, node, "")
 	web.post(200, "verify")
-	wantInOrder(t, web.waitForPage("verify"), "The ledger was not as usual in the last 24 hours</strong>: ", "/ledger/2", "Acme Bank entered 200 listings at once (usually at most 6)")
+	wantInOrder(t, web.waitForPage("verify"), "Ledger activity was unusual in the last 24 hours</strong>: ", "/ledger/2", "Acme Bank entered 200 listings at once (usually at most 6)")
 	ledger.lines[2].Outcomes["created"] = 150
-	wantTexts(t, web.get(200, "verify"), "The ledger was as usual")
+	wantTexts(t, web.get(200, "verify"), "Ledger activity was normal")
 }
 
 func TestSingleNewEntryUsesSingular(t *testing.T) {
@@ -67,7 +67,7 @@ func TestSingleNewEntryUsesSingular(t *testing.T) {
 	web.post(200, "verify")
 	web.waitForPage("verify")
 	ledger.lines = append([]*audit.Line{newLedgerLine(1, "set_sealing_key", audit.Phrase{})}, ledger.lines...)
-	wantTexts(t, web.get(200, "verify"), "Verify 1 new entry of the ledger")
+	wantTexts(t, web.get(200, "verify"), "Verify 1 new entry in the ledger")
 	wantTexts(t, web.get(200, "ledger"), "set a sealing key")
 }
 

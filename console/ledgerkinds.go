@@ -85,10 +85,10 @@ func allCommandKinds() (kinds []risk.CommandKind) {
 	return kinds
 }
 
-// englishCommandTexts holds replacements for some command descriptions of package risk. The
-// originals make sense only when they follow an institution's name.
+// englishCommandTexts overrides those command descriptions from package risk that make sense only
+// after an institution's name.
 var englishCommandTexts = map[string]string{
-	risk.KindSetSealingKey.String(): "set a sealing key", risk.KindReplaceHubKeys.String(): "replace lost keys of the hub", risk.KindFindings.String(): "say what was found out about listings",
+	risk.KindSetSealingKey.String(): "set a sealing key", risk.KindReplaceHubKeys.String(): "replace the hub's lost keys", risk.KindFindings.String(): "report findings about listings",
 }
 
 // commandText describes a kind of command in words.
@@ -104,12 +104,13 @@ func (l locale) commandText(kind string) string {
 	return kind
 }
 
-// commandChoices returns the command groups for the search form, with chosen selected.
+// commandChoices returns the command groups for the search form. chosen is the name of the group or
+// command kind to preselect.
 func (l locale) commandChoices(chosen string) []commandGroup {
 	groups := slices.Clone(commandGroups)
 	for i := range groups {
 		g := &groups[i]
-		g.Title = l.withCount(g.title, 0) // only translates, because the title has no %d
+		g.Title = l.withCount(g.title, 0) // withCount only translates here; the 0 is unused
 		g.Choices = []selectChoice{{g.name, l.localize("All: ", "全部") + g.Title, g.name == chosen}}
 		for _, k := range allCommandKinds() {
 			if kind := k.String(); g.contains(kind) {

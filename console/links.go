@@ -12,9 +12,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// linkNode is the part of the node API for links. When a merchant that was reported in a fraud case
-// moves to another acquirer, it gets a new merchant number. A link ties that number to the case.
-// The new acquirer confirms that the merchant is the same, and the hub then records the link.
+// linkNode is the part of the node API for links. A merchant reported for fraud may move to another
+// acquirer and get a new merchant number. A link ties that number to the original fraud case. The
+// new acquirer confirms the merchant's identity, and the hub then records the link.
 //
 // linkNode is not part of [Node], so that implementations of Node from earlier releases stay valid.
 type linkNode interface {
@@ -36,11 +36,11 @@ func (l locale) linkChoices(link *apiv1.MerchantLink) (choices []option) {
 		for _, reason := range []string{"other_merchant", "evidence_missing", "not_your_merchant"} {
 			choices = append(choices, option{reason, l.localize("Refuse: ", "驳回：") + l.format(explain.LinkReason(reason))})
 		}
-	case link.GetInstitution() != "":
+	case link.GetInstitution() != "": // the hub has nothing to decide
 	case state == "asked":
 		choices = []option{yes, no}
 	case state == "yes":
-		choices = []option{{"no", l.localize("Take the answer back", "撤回答复")}}
+		choices = []option{{"no", l.localize("Withdraw the answer", "撤回答复")}}
 	case state == "no" || state == "refused":
 		choices = []option{yes}
 	}
@@ -93,7 +93,7 @@ func (c *Console) watchCreditCodes(pc *pageContext, page *inboxView) error {
 	}
 	// list.Unreadable is the number of credit codes that could not be parsed.
 	if page.Error = pc.explainError(err); err == nil && list.Unreadable > 0 {
-		page.Confirmation += " " + pc.withCount(phrase{"Credit codes that cannot be read, and are not compared with cases: %d.", "无法识别、未与案件比对的统一社会信用代码：%d 个。"}, list.Unreadable)
+		page.Confirmation += " " + pc.withCount(phrase{"Invalid credit codes (not checked against fraud cases): %d.", "无法识别、未与案件比对的统一社会信用代码：%d 个。"}, list.Unreadable)
 	}
 	return c.showInbox(pc, http.StatusOK, page)
 }

@@ -17,12 +17,12 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// listingView is the detail page of one listing. A listing is an entry on the shared blacklist
-// about one subject, such as a merchant.
+// listingView is the detail page of one listing. A listing puts one subject, such as a merchant, on
+// one of the shared lists.
 type listingView struct {
 	listingRow
 	StateReason  string  // reason for the last change of state
-	ReportTexts  []field // such as the note
+	ReportTexts  []field // text fields of the report, such as its note
 	IsCurrent    bool
 	ActionsTaken []string // actions that institutions took because of the listing
 	Appeals      []appealView
@@ -46,7 +46,7 @@ func (c *Console) listingFromURL(pc *pageContext) (*apiv1.Listing, error) {
 	}
 	index := slices.IndexFunc(listings, func(l *apiv1.Listing) bool { return l.Id == pc.PathValue("id") })
 	if index < 0 {
-		return nil, newPageError("该名单记录已不存在：名单记录终止半年后即被清除", "listing: is no longer here; listings are deleted half a year after their end")
+		return nil, newPageError("该名单记录已不存在：名单记录终止半年后即被清除", "listing: this listing no longer exists; listings are deleted half a year after they end")
 	}
 	return listings[index], nil
 }
@@ -85,7 +85,7 @@ func (c *Console) listingPage(pc *pageContext) error {
 	for _, t := range listing.Taken {
 		page.ActionsTaken = append(page.ActionsTaken, pc.translate("%s: %d institutions", pc.termLabel(t.Action), t.Institutions))
 	}
-	if appeal := apiv1.ExitOf(listing.Exit); appeal != nil { // Exit: instructions for an appeal
+	if appeal := apiv1.ExitOf(listing.Exit); appeal != nil { // Exit holds the appeal instructions
 		page.Appeals = []appealView{{Listings: []string{listing.Id}, EN: *appeal, ZH: client.ExitInChinese(*appeal)}}
 	}
 	return pc.render(http.StatusOK, "listing.html", "Listing", pageURL("listings/"+listing.Id, subjectQuery), page)
@@ -103,8 +103,8 @@ func (c *Console) redirectToListing(pc *pageContext) error {
 		return err
 	}
 	if listing == nil {
-		reason := cmp.Or(c.missingListingReason(pc, id), "it is not there any more")
-		return newPageError("没有该编号的名单记录：%s", "listing: there is none with this number: %s", reason)
+		reason := cmp.Or(c.missingListingReason(pc, id), "the listing no longer exists")
+		return newPageError("没有该编号的名单记录：%s", "listing: not found: %s", reason)
 	}
 	return pc.redirect(listingURL(listing))
 }
@@ -113,9 +113,9 @@ func (c *Console) redirectToListing(pc *pageContext) error {
 func (c *Console) withdrawalMessage(pc *pageContext, listing *apiv1.Listing) string {
 	switch listing.State {
 	case risk.Withdrawn.String():
-		return pc.localize("Taken back: the listing is not in force any more at any institution.", "已撤销：各机构不再据此处理交易。")
+		return pc.localize("Taken back: the listing is no longer in force at any institution.", "已撤销：各机构不再据此处理交易。")
 	case risk.LiftedError.String():
-		text := pc.localize("Taken back as an error: the listing is not in force any more at any institution.", "已作误报撤销：各机构不再据此处理交易。")
+		text := pc.localize("Taken back as an error: the listing is no longer in force at any institution.", "已作误报撤销：各机构不再据此处理交易。")
 		if weight, _ := c.ownReportWeight(pc); weight != "" {
 			text += pc.localize(" The weight of your reports is now "+weight+".", "本机构报送的权重现为 "+weight+"。")
 		}
@@ -125,8 +125,8 @@ func (c *Console) withdrawalMessage(pc *pageContext, listing *apiv1.Listing) str
 }
 
 // ownReportWeight returns the weight that the network gives to this institution's reports, such as
-// "83.3%". It also returns the weight that one more false report would result in. Unknown values
-// are empty.
+// "83.3%". It also returns what the weight would be after one more false report. Unknown values are
+// empty.
 func (c *Console) ownReportWeight(pc *pageContext) (current, afterFalseReport string) {
 	institutions, err := c.node.Institutions(pc.Context())
 	ownReporter := c.node.Profile().Reporter
@@ -144,7 +144,7 @@ func (c *Console) ownReportWeight(pc *pageContext) (current, afterFalseReport st
 		return uint32(policy.Precision(risk.Reputation{Reported: confirmedReports + falseReports, Errors: falseReports}))
 	}
 	confirmedReports, falseReports := institutions[index].Good, institutions[index].Errors
-	if precision(confirmedReports, falseReports) != institutions[index].Precision { // older nodes do not send the Good field
+	if precision(confirmedReports, falseReports) != institutions[index].Precision { // older nodes omit the count of confirmed reports
 		return current, ""
 	}
 	return current, percent(precision(confirmedReports-min(confirmedReports, 1), falseReports+1))
@@ -223,7 +223,7 @@ func (c *Console) extendListing(pc *pageContext) error {
 func endOfDay(text string) (time.Time, error) {
 	day, err := time.ParseInLocation(time.DateOnly, text, time.Local)
 	if err != nil {
-		return day, newPageError("日期无法识别，请按 2026-12-31 填写", "until: is not a date; write it as 2026-12-31")
+		return day, newPageError("日期无法识别，请按 2026-12-31 填写", "until: invalid date; use the format 2026-12-31")
 	}
 	return day.AddDate(0, 0, 1).Add(-time.Millisecond), nil
 }
@@ -248,9 +248,9 @@ func (c *Console) showWithdraw(pc *pageContext, formErr error) error {
 	if currentWeight, reducedWeight := c.ownReportWeight(pc); reducedWeight != "" {
 		weightText += fmt.Sprintf(pc.localize(" from %s to about %s", "，由 %s 降至约 %s"), currentWeight, reducedWeight)
 	} else if currentWeight != "" {
-		weightText += fmt.Sprintf(pc.localize("; it is %s now", "，当前为 %s"), currentWeight)
+		weightText += fmt.Sprintf(pc.localize(" (currently %s)", "，当前为 %s"), currentWeight)
 	}
-	texts = append(texts, pc.localize("If you choose “it was a mistake”, later imports need new evidence to list the subject again, and "+weightText+".", "属于误报的：没有新证据时，再次导入不会重新列入；"+weightText+"。"),
+	texts = append(texts, pc.localize("If you choose “it was a mistake”, later imports cannot relist the subject without new evidence. In addition, "+weightText+".", "属于误报的：没有新证据时，再次导入不会重新列入；"+weightText+"。"),
 		pc.translate("If you choose “the case is over” and later import a file that still names the subject, the subject is listed again."))
 	if otherIdentifiers := pc.otherIdentifiers(listing); otherIdentifiers != "" {
 		texts = append(texts, pc.translate("The listings of the other identifiers of the case end too: %s.", otherIdentifiers))

@@ -18,16 +18,14 @@ import (
 )
 
 const (
-	// pageWait is how long a page waits for slow data such as listings. Listings are slow because
-	// nodes do not index them by institution, so a search may scan millions of keys between two
-	// matches.
+	// pageWait is how long a page waits for slow data such as listings. Nodes do not index
+	// listings by institution, so a search may scan millions of keys between two matches.
 	pageWait = 150 * time.Millisecond
 	// endingSoonPeriod is how close to its expiry a listing must be to count as ending soon.
 	endingSoonPeriod = 7 * 24 * time.Hour
 )
 
-// listingsView is the page of the listings that an institution has reported. A listing is an entry
-// on the shared blacklist.
+// listingsView is the page that shows the listings reported by one institution.
 type listingsView struct {
 	Views          []viewLink
 	Filter         []field
@@ -39,7 +37,7 @@ type listingsView struct {
 	Rows           []listingRow
 	ScannedCount   int // records scanned so far, if the scan is incomplete
 	NextPageURL    string
-	CurrentCount   string // label with the total; set only if no listing ends soon
+	CurrentCount   string // labeled count of current listings; set only if none ends soon
 	AllURL         string // URL of the view of all current listings
 	FullSearchURL  string // URL of the full background search
 	ExportURL      string
@@ -60,7 +58,7 @@ type viewLink struct {
 type listingRow struct {
 	Identifier                                                    string // the raw identifier, if still in memory
 	Case                                                          string // number and note of the case
-	LiftURL                                                       string // URL to withdraw the listing, if the user may
+	LiftURL                                                       string // URL to withdraw the listing; empty if not allowed
 	ID, Kind, RiskType, Level, List, Advice, State, Reporter, URL string
 	ReportedMS, ExpiresMS                                         int64
 	IsOwn                                                         bool
@@ -137,20 +135,20 @@ func (c *Console) listingFilter(pc *pageContext) (*apiv1.FindListingsRequest, []
 	}
 	if reporter := query.Get("reporter"); reporter != "" && c.role == roleHub {
 		if _, err := risk.ParseID(reporter); err != nil {
-			return request, form, newPageError("机构的报送编号有误，请从机构页面打开其报送记录", "reporter: is not a valid reporting id; open the reports from the institution's page")
+			return request, form, newPageError("机构的报送编号有误，请从机构页面打开其报送记录", "reporter: invalid reporting id; open the reports from the institution's page")
 		}
 		request.Reporter = reporter
 	}
 	if request.Reporter == "" {
-		return request, form, newPageError("当前配置文件没有报送机构编号，因此没有我方名单；请换用报送人员的配置文件打开控制台", "profile: has no reporting id, so your institution has no listings here; use the profile of a colleague who reports")
+		return request, form, newPageError("当前配置文件没有报送机构编号，因此没有我方名单；请换用报送人员的配置文件打开控制台", "profile: your profile has no reporting id, so your institution's listings cannot be shown; use the profile of a colleague who submits reports")
 	}
 	return request, form, nil
 }
 
 var errTimeBudgetExceeded = errors.New("time budget exceeded")
 
-// findListings searches for about maxTime, but always waits for the node's first response. next is
-// the cursor for continuing the search, and scanned is the number of records examined.
+// findListings runs a search and stops it after roughly maxTime, but never before the node's first
+// response. next is the cursor for resuming the search. scanned is the number of records examined.
 func (c *Console) findListings(pc *pageContext, request *apiv1.FindListingsRequest, maxTime time.Duration) (listings []*apiv1.Listing, next string, scanned int, err error) {
 	ctx, cancel := context.WithCancelCause(pc.Context())
 	defer cancel(nil)
@@ -255,7 +253,7 @@ func (pc *pageContext) showListings(page *listingsView, err error) error {
 		title, page.IsHub = hubListingsTab.Title, page.OtherName == ""
 	}
 	if page.OtherName != "" {
-		title = pc.localize("Reports of ", "报送机构：") + page.OtherName
+		title = pc.localize("Reports by ", "报送机构：") + page.OtherName
 	}
 	return pc.render(status, "listings.html", title, pageURL("listings", pc.URL.Query()), page)
 }

@@ -66,7 +66,7 @@ func (l locale) literalTerm(name string) string {
 	return strings.ReplaceAll(name, "_", " ")
 }
 
-// localize returns chinese on Chinese pages, unless it is empty, and english otherwise.
+// localize returns the text in the page's language. It falls back to English if chinese is empty.
 func (l locale) localize(english, chinese string) string {
 	if l.chinese && chinese != "" {
 		return chinese
@@ -92,7 +92,7 @@ func formatTime(millis int64) string {
 	return time.UnixMilli(millis).Format("2006-01-02 15:04:05 -07:00")
 }
 
-// formatAnswerTime formats a time of an [apiv1.Answer] like formatTime.
+// formatAnswerTime is like formatTime, but takes an RFC 3339 timestamp from an [apiv1.Answer].
 func formatAnswerTime(text string) string {
 	t, err := time.Parse(time.RFC3339, text)
 	if err != nil {

@@ -39,8 +39,8 @@ var sections = []section{
 	{"then", "Past answers"}, // checks against a past state of the network
 }
 
-// sectionByFirstSegment assigns a section to pages outside that section's path. For example, the
-// pages under "found" belong to the section "listings".
+// sectionByFirstSegment maps the first segment of a URL path to a section with a different path.
+// For example, the search results under "found" belong to the "listings" section.
 var sectionByFirstSegment = map[string]string{"found": "listings"}
 
 // menuEntry is a top-level menu item. Its pages appear as tabs.
@@ -62,11 +62,11 @@ func newMenuEntry(title, chinese, icon, paths string) menuEntry {
 	return e
 }
 
-// hubListingsTab replaces the title "Our listings", which at the hub could be read as all listings
-// of the network.
+// hubListingsTab is the hub's version of the "Our listings" tab. It has a different title because
+// the hub's staff could take "our listings" to mean all listings in the network.
 var hubListingsTab = section{Path: "listings", Title: "Listings of the hub"}
 
-// withTab replaces the tab that has the same path.
+// withTab returns e with tab in place of the existing tab for the same path.
 func (e menuEntry) withTab(tab section) menuEntry {
 	index := slices.IndexFunc(e.Tabs, func(old section) bool { return old.Path == tab.Path })
 	e.Tabs[index] = tab

@@ -38,9 +38,9 @@ func (m *menuCounts) expire() {
 	m.countedAt = time.Time{}
 }
 
-// read returns the cached counts. isStale tells the caller to recount. If there are several
-// concurrent callers, isStale is true for only one of them, so that they do not all recount.
-func (m *menuCounts) read() (numbers map[string]int, isStale bool) {
+// read returns the cached counts. If isStale is true, the caller must recount. To avoid duplicate
+// work, only one of several concurrent callers sees isStale set.
+func (m *menuCounts) read() (counts map[string]int, isStale bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if isStale = time.Since(m.countedAt) >= countsMaxAge; isStale {

@@ -18,14 +18,13 @@ import (
 	"github.com/risknet/risknet/internal/wallclock"
 )
 
-// maxSelectableMonths is how many months the user can choose from. Institutions cannot submit
-// figures for much older days. A day is "closed" once an institution has submitted its figures for
-// that day. The figures are encrypted, which the pages call "sealed".
+// maxSelectableMonths is how many months the user can choose from. It roughly matches how far back
+// institutions can submit figures.
 const maxSelectableMonths = 24
 
-var errNoDecryptionKey = newPageError("配置文件未包含加密密钥，无法查看已加密的报送数据。请在“异议申诉”页面生成密钥，或使用 risknet key seal", "profile: has no sealing key to decrypt the daily figures; make one on the page Complaints, or with the command `risknet key seal`")
+var errNoDecryptionKey = newPageError("配置文件未包含加密密钥，无法查看已加密的报送数据。请在“异议申诉”页面生成密钥，或使用 risknet key seal", "profile: your profile has no sealing key to decrypt the daily figures; create one on the Complaints page or run `risknet key seal`")
 
-var errSealedForOthers = newPageError("该月已有报送数据，但未使用本机构现有密钥加密，无法查看。请在配置文件中补充旧密钥，或请报送机构使用 risknet report close --correct 重新加密", "month: its days are sealed, and your keys open none of them; name older keys in the profile, or ask the institutions to seal the days again with the command `risknet report close --correct`")
+var errSealedForOthers = newPageError("该月已有报送数据，但未使用本机构现有密钥加密，无法查看。请在配置文件中补充旧密钥，或请报送机构使用 risknet report close --correct 重新加密", "month: none of your keys can decrypt this month's figures; add your older keys to the profile, or ask the institutions to re-encrypt the figures with `risknet report close --correct`")
 
 type monthView struct {
 	Month     string
@@ -48,7 +47,7 @@ func (c *Console) readSelectedMonth(pc *pageContext) (*figures.Month, error) {
 	var emptyMonth *figures.Month
 	for _, month := range months[:2] {
 		m, err := c.readMonth(pc, month)
-		if err != nil || m.Closed > 0 || m.IsUnreadable() { // Closed: the number of closed days
+		if err != nil || m.Closed > 0 || m.IsUnreadable() { // Closed counts the days submitted
 			return m, err
 		}
 		emptyMonth = m
@@ -98,10 +97,10 @@ func (c *Console) readMonth(pc *pageContext, month string) (*figures.Month, erro
 // networkCountsMaxAge is how long the result of startNetworkCounts is cached.
 const networkCountsMaxAge = 5 * time.Minute
 
-// startNetworkCounts starts counting a month's checks, listings and other network records in the
-// background, because that can take seconds. The returned function waits up to a timeout, then
-// returns the counts and the time at which they were taken. The time is zero until the first count
-// has finished. After an error the counts are empty.
+// startNetworkCounts starts counting a month's checks, listings and other network records. It runs
+// in the background, because counting can take seconds. The returned function waits up to the given
+// timeout, then returns the counts and their timestamp. The timestamp is zero until the first count
+// has finished. If counting fails, the counts are empty.
 func (c *Console) startNetworkCounts(month string) func(time.Duration) ([]figures.RiskStatistic, int64) {
 	node, ok := c.node.(client.RiskNode)
 	if !ok {
@@ -111,7 +110,7 @@ func (c *Console) startNetworkCounts(month string) func(time.Duration) ([]figure
 	return cached.(*backgroundValue[[]figures.RiskStatistic]).refresh(networkCountsMaxAge, c.tasks.running.Go, func() ([]figures.RiskStatistic, error) {
 		ctx, cancel := context.WithTimeout(c.tasks.context, requestTimeout)
 		defer cancel()
-		counts, _ := client.RiskStatistics(ctx, node, month) // the printable page reports this error
+		counts, _ := client.RiskStatistics(ctx, node, month) // only exports and the printable page show this error
 		return counts, nil
 	})
 }
@@ -121,7 +120,7 @@ func (c *Console) startNetworkCounts(month string) func(time.Duration) ([]figure
 func (c *Console) readMonthWithCounts(pc *pageContext) (*figures.Month, error) {
 	m, err := c.readSelectedMonth(pc)
 	if node, ok := c.node.(client.RiskNode); ok && err == nil {
-		m.Known, err = client.RiskStatistics(pc.Context(), node, m.Name) // Known: the network's own counts
+		m.Known, err = client.RiskStatistics(pc.Context(), node, m.Name) // Known holds the network's own counts
 	}
 	return m, err
 }

@@ -12,8 +12,8 @@ import (
 type nameMap map[string]string
 
 // loadNames returns a display name for every institution. The hub and auditors get real names from
-// openings.txt. Each line of that file is an opening, which links a reporter id to a name. Members
-// see only fixed pseudonyms for other institutions, such as "institution B".
+// openings.txt. That file maps reporter ids to names. Members see other institutions only under
+// fixed pseudonyms, such as "institution B".
 func (c *Console) loadNames(pc *pageContext) (nameMap, error) {
 	institutions, err := c.node.Institutions(pc.Context())
 	if err != nil {

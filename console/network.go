@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	// staleAfter is how old a node's data may be before the console flags the node as stale. The
-	// node's own limit, the setting stale.max_age, may differ.
+	// staleAfter is how old a node's data may be before the console flags the node as stale. It is
+	// independent of the node's own stale.max_age setting.
 	staleAfter = 30 * time.Second
 	// renewalPeriod is how long before expiry a certificate should be replaced.
 	renewalPeriod = 30 * 24 * time.Hour
@@ -23,7 +23,7 @@ const (
 
 // networkView is the page that shows the health of the nodes.
 type networkView struct {
-	Notices       []string // reasons to doubt the answers of some nodes
+	Notices       []string // warnings that some nodes' answers may be unreliable
 	HubProblems   []string // problems that the hub has to solve
 	Nodes         []nodeView
 	PastOutages   []string

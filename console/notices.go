@@ -10,7 +10,8 @@ import (
 // requests. They require no action.
 var noticeKinds = []string{"complaint_passed", "complaint_moved", "complaint_ended", "product_asked", "link_passed"}
 
-// hubNoticeKinds are notices only at the hub, because the hub made these changes itself.
+// hubNoticeKinds are the kinds that count as notices only for the hub. They report changes that the
+// hub made itself.
 var hubNoticeKinds = []string{"rules_changed", "partner_suspended", "partner_exited", "partner_resumed"}
 
 // noticeFilter is the value of the "what" query parameter that makes the inbox show notices.

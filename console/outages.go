@@ -87,7 +87,8 @@ func (t *outageTracker) annotate(nodes []nodeView) {
 	}
 }
 
-// downSinceText states since when a node has been down, or returns "" if that is unknown.
+// downSinceText returns a text such as "since 14:05" for a node that is down, or "" if the start of
+// the outage is unknown.
 func (l locale) downSinceText(n *nodeView) string {
 	if n.DownSinceMS == 0 {
 		return ""
@@ -107,9 +108,9 @@ func (t *outageTracker) describePastOutages(l locale, nodes []nodeView) (sentenc
 		if latest.recoveredMs == 0 {
 			continue
 		}
-		format := l.localize("%s (%s) did not answer from %s to %s: %s.", "%s（%s）自 %s 至 %s 无应答，持续%s。")
+		format := l.localize("%s (%s) did not answer from %s to %s (%s).", "%s（%s）自 %s 至 %s 无应答，持续%s。")
 		if latest.beganEarlier {
-			format = l.localize("%s (%s) was already down at %s and came back at %s. This console saw it down for %s.", "%s（%s）自 %s 或更早至 %s 无应答，本控制台启动后持续%s。")
+			format = l.localize("%s (%s) was already down at %s and came back at %s. The observed outage lasted %s.", "%s（%s）自 %s 或更早至 %s 无应答，本控制台启动后持续%s。")
 		}
 		duration := time.Duration(latest.recoveredMs-latest.firstFailureMs) * time.Millisecond
 		sentences = append(sentences, fmt.Sprintf(format, n.Name, n.Institution, l.formatShortTime(latest.firstFailureMs), l.formatShortTime(latest.recoveredMs), l.formatRoughDuration(duration)))

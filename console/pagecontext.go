@@ -47,7 +47,7 @@ type frame struct {
 	SharedURL    string
 	Institution  string
 	IsDemo       bool   // the console shows sample data
-	Node         string // identifies the node, for users with several consoles
+	Node         string // node label, to tell several open consoles apart
 	Menu         []menuEntry
 	Counts       map[string]string // number of pending tasks, by menu path
 	ActiveEntry  menuEntry         // the menu entry of this page
@@ -105,8 +105,8 @@ func (c *Console) applyChoices(query url.Values) (hasChanged bool) {
 	return hasChanged
 }
 
-// pageURL returns a page's relative URL in the form that [ParsePage] accepts. It is safe to paste
-// into a shell inside quotes.
+// pageURL returns a page's relative URL in the form that [ParsePage] accepts. The URL needs no
+// escaping when quoted in a shell command.
 func pageURL(path string, query url.Values) string {
 	if len(query) == 0 {
 		return path

@@ -16,11 +16,11 @@ var pageTopics = []struct {
 	{"certificates keys expiry 证书到期 密钥到期", phrase{"Certificates and keys: what ends next", "证书和密钥：即将到期"}, "network#ends"},
 }
 
-// minWordLength is the minimum length of a search text that is all ASCII. Chinese words are
-// shorter, so a Chinese search text needs only two characters.
+// minASCIIQueryLength applies to queries that are all ASCII. Others need only two characters,
+// because Chinese words are shorter.
 const minWordLength = 3
 
-// findPages searches the titles of the pages in the user's menu, and pageTopics.
+// findPages searches pageTopics and the titles of the pages in the user's menu.
 func (h *searchHandlers) findPages(pc *pageContext, s *client.SearchText) (hits []searchHit, err error) {
 	query := strings.ToLower(s.Text)
 	if n := utf8.RuneCountInString(query); n < minWordLength && n == len(query) || n < 2 {

@@ -63,8 +63,8 @@ func (c *Console) partnerPages() routeTable {
 // canWrite reports whether the user may send and answer requests.
 func (c *Console) canWrite() bool { return c.node.Profile().Role() != roleOperator }
 
-// partnersView shows each partner's track record. It also shows which partners have their hold
-// requests approved automatically.
+// partnersView shows each partner's track record. It also lists the partners whose hold
+// requests are approved automatically.
 type partnersView struct {
 	Tables        []partnerTable
 	AutoApprovals []autoApprovalRow
@@ -83,8 +83,8 @@ type partnerRow struct {
 	*apiv1.PartnerRecord
 }
 
-// autoApprovalRow is the limit up to which a partner's hold requests are approved automatically.
-// The API calls this limit an acceptance.
+// autoApprovalRow shows the largest amount for which a partner's hold requests are approved
+// automatically. The API calls this limit an acceptance.
 type autoApprovalRow struct {
 	Partner, Amount string
 	*apiv1.Acceptance
@@ -147,8 +147,8 @@ func partnerFormFields[M any](l locale, form fields.Form[M], values url.Values, 
 	return list
 }
 
-// setAutoApproval sets the limit up to which a partner's hold requests are approved automatically.
-// An amount of 0 turns this off.
+// setAutoApproval sets the largest amount for which a partner's hold requests are approved
+// automatically. An amount of 0 disables automatic approval.
 func (c *Console) setAutoApproval(pc *pageContext) error {
 	if err := pc.ParseForm(); err != nil {
 		return errUnreadableForm

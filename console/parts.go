@@ -22,7 +22,7 @@ type todo struct {
 type stat struct {
 	Label, Number, Unit string
 	Note                string
-	Link                string // target of the note; see [pageContext.absoluteURL]
+	Link                string // URL that Note links to; see [pageContext.absoluteURL]
 	IsProblem           bool   // the note describes a problem
 }
 
@@ -64,8 +64,8 @@ func (l locale) takenByText(name string) string {
 	return l.translate("%s has it", l.padForChinese(name))
 }
 
-// padForChinese appends a space to name on Chinese pages if it ends in an ASCII character. The
-// space separates it from the Chinese text that follows.
+// padForChinese separates name from the Chinese text that follows it. On Chinese pages, it appends
+// a space if name ends in an ASCII character.
 func (l locale) padForChinese(name string) string {
 	if l.chinese && name != "" && name[len(name)-1] < utf8.RuneSelf {
 		name += " "

@@ -39,9 +39,9 @@ func parseMoment(form []field) (m moment, err error) {
 	size, timeText := form[0].Value, form[1].Value
 	switch {
 	case size == "" && timeText == "":
-		return m, newPageError("请填写账本大小或时间，以确定按何时的数据应答", "size: is missing; give a ledger size or a time")
+		return m, newPageError("请填写账本大小或时间，以确定按何时的数据应答", "size: is missing; enter a ledger size or a time")
 	case size != "" && timeText != "":
-		return m, newPageError("账本大小和时间只能二选一，请去掉其中一项", "size: is given together with a time; remove the size or the time")
+		return m, newPageError("账本大小和时间只能二选一，请去掉其中一项", "size: enter either a ledger size or a time, not both")
 	case size != "":
 		if m.Size, err = strconv.ParseUint(size, 10, 64); err != nil || m.Size == 0 {
 			err = fmt.Errorf("size: %q is not a valid ledger size; enter a number, such as 1200", size)
@@ -51,7 +51,7 @@ func parseMoment(form []field) (m moment, err error) {
 	if m.AtMS, _, err = client.ParseLocalTime(timeText); err != nil {
 		err = fmt.Errorf("time: %w", err)
 	} else if m.AtMS > wallclock.Now().UnixMilli() {
-		err = newPageError("该时间尚未到来，请填写过去的时间", "time: is in the future; enter a past time")
+		err = newPageError("该时间尚未到来，请填写过去的时间", "time: this time is in the future; enter a past time")
 	}
 	return m, err
 }
@@ -64,8 +64,8 @@ type pastCheck struct {
 	moment []field
 	size   uint64 // ledger size at that moment
 	answer *apiv1.CheckResponse
-	// unknownErr is set if the original answer cannot be reconstructed. In that case answer
-	// reflects only the listings whose contents still exist.
+	// unknownErr is set if the original answer cannot be reconstructed. The answer field then
+	// reflects only listings whose contents have not been deleted.
 	unknownErr *audit.UnknownAnswerError
 }
 
@@ -201,16 +201,16 @@ func (h *auditHandlers) answerPastCheck(ctx context.Context, t *task, l locale, 
 		}
 		if state.size = m.Size; m.Size == 0 {
 			if state.size, err = ledger.SizeAt(ctx, checkpoint, time.UnixMilli(m.AtMS)); err == nil && state.size == 0 {
-				err = newPageError("该时间早于网络创立时间，请填写更晚的时间", "time: is before the network was founded; give a later time")
+				err = newPageError("该时间早于网络创立时间，请填写更晚的时间", "time: the network did not exist yet at this time; enter a later time")
 			}
 		}
 		if err == nil && state.size > checkpoint.Size {
-			err = fmt.Errorf("size: the ledger has %d entries, which is fewer than %d", checkpoint.Size, state.size)
+			err = fmt.Errorf("size: the ledger has only %d entries, but size %d was requested", checkpoint.Size, state.size)
 		}
 		if err != nil {
 			return nil, 0, err
 		}
-		// Then rebuilds the state that the network had at that moment.
+		// The ledger.Then method rebuilds the state that the network had at that moment.
 		if state.restored, err = ledger.Then(ctx, checkpoint, state.size, time.UnixMilli(m.AtMS), h.retiredKeysPath(), showProgress); err != nil {
 			if state.restored = nil; strings.HasPrefix(err.Error(), tokenKeyErrorPrefix) && h.resultsDir != "" {
 				err = fmt.Errorf("%w, and save it as %s", err, h.retiredKeysPath())
@@ -224,8 +224,8 @@ func (h *auditHandlers) answerPastCheck(ctx context.Context, t *task, l locale, 
 	return answer, state.size, err
 }
 
-// retiredKeysPath returns the path of the file of retired keys for hashing identifiers. It returns
-// "" for members, which have no such file.
+// retiredKeysPath returns the path of the file that holds retired token keys (keys once used to
+// hash identifiers). It returns "" for members, which have no such file.
 func (h *auditHandlers) retiredKeysPath() string {
 	if h.resultsDir == "" {
 		return ""
@@ -297,4 +297,4 @@ func (l locale) describeUnknownAnswer(e *audit.UnknownAnswerError) (reasons []st
 	return reasons
 }
 
-var errPastCheckExpired = newPageError("控制台已不再保留该次查询，请在“历史”中重新查询", "path: this console no longer has this answer; ask again under Past answers")
+var errPastCheckExpired = newPageError("控制台已不再保留该次查询，请在“历史”中重新查询", "path: this answer has expired; repeat the check on the “Past answers” page")

@@ -17,8 +17,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// paymentView is the page of a checked payment. It shows the answer and its reasons, the outcomes,
-// and what staff may tell a customer who calls.
+// paymentView is the page of a checked payment. It shows the network's answer and the reasons for
+// it, the recorded outcomes, and what staff may tell the customer.
 type paymentView struct {
 	ID, Transaction  string
 	AtMS             int64
@@ -38,7 +38,7 @@ type paymentView struct {
 	Note             string
 	Error            *errorView
 	IdentityRecorded bool   // an identity check was just recorded
-	SimilarRefusals  string // outcomes of other payments refused for this reason
+	SimilarRefusals  string // outcomes of other payments refused for the same reason
 }
 
 // paymentParty is a subject of the payment, such as the payer's phone.
@@ -56,8 +56,8 @@ type callerInfo struct {
 	CanObject   bool              // the customer can object to a listing
 }
 
-// reasonRow is one reason for the answer: a listing or a rule. Rules whose advice is no stricter
-// than that of the listings share a single row.
+// reasonRow is one reason for the answer: a listing or a rule. Rules that are no stricter than the
+// listings are combined into a single row.
 type reasonRow struct {
 	Advice      string
 	SharedRules int // number of rules in a shared row; otherwise zero
@@ -67,7 +67,7 @@ type reasonRow struct {
 	Reporter    string
 	AtMS        int64
 	ExpiresMS   int64
-	URL         string // of the listing or rule set
+	URL         string // URL of the listing or rule set
 	SourceID    string // id of the listing or rules
 }
 
@@ -229,8 +229,10 @@ func (l locale) verdictSentence(decision *apiv1.Decision, a *answerView) verdict
 }
 
 // mainReasonSentence describes the reason with the strictest advice. On a tie, a listing wins over
-// a rule. A reason about settlement with the payee can be stricter than the advice for the payment
-// itself. So if that advice is step_up or limit, reasons with the same advice are preferred.
+// a rule.
+//
+// If the payment's advice is step_up or limit, reasons with exactly that advice are preferred. A
+// stricter reason may concern only the settlement with the payee, not the payment itself.
 func (l locale) mainReasonSentence(decision *apiv1.Decision, a *answerView) verdict {
 	result := verdict{Advice: a.Advice, Text: l.translate("Nothing was found against this payment.")}
 	if len(a.Reasons) == 0 {
@@ -300,13 +302,13 @@ func (l locale) reportersText(institutions int, subjectName string, types []stri
 func (l locale) weightText(w *apiv1.AnswerWeight) string {
 	text := fmt.Sprintf(l.localize("With %d independent reports, the strictest possible advice is: %s.", "%d 份独立报送，最多支持：%s。"), w.Origins, l.termLabel(w.AtMost))
 	if w.Origins == 1 {
-		text = fmt.Sprintf(l.localize("With one report alone, the strictest possible advice is: %s.", "仅一份独立报送，最多支持：%s。"), l.termLabel(w.AtMost))
+		text = fmt.Sprintf(l.localize("With only one report, the strictest possible advice is: %s.", "仅一份独立报送，最多支持：%s。"), l.termLabel(w.AtMost))
 	}
 	if w.Authority {
 		text += l.localize(" An authority is among the reporters.", "其中包括主管机关。")
 	}
 	if w.ReviewDue {
-		text += l.localize(" A case waits for its review.", "有案件待复核。")
+		text += l.localize(" A case is awaiting review.", "有案件待复核。")
 	}
 	return text
 }
@@ -320,7 +322,7 @@ func (c *Console) newCallerInfo(pc *pageContext, decision *apiv1.Decision, a *an
 	if err != nil || slices.Contains([]string{"", risk.Allow.String(), risk.Observe.String()}, a.Advice) {
 		return nil
 	}
-	info := &callerInfo{Text: pc.localize("Say that a rule against fraud has stopped the payment. Do not say which one.", "可告知：该交易触发了反欺诈规则。不得透露具体规则。"), CanObject: len(a.Appeals) > 0}
+	info := &callerInfo{Text: pc.localize("Tell the customer that an anti-fraud rule stopped the payment. Do not say which rule.", "可告知：该交易触发了反欺诈规则。不得透露具体规则。"), CanObject: len(a.Appeals) > 0}
 	if !info.CanObject {
 		return info
 	}
@@ -329,7 +331,7 @@ func (c *Console) newCallerInfo(pc *pageContext, decision *apiv1.Decision, a *an
 	if pc.chinese {
 		info.Appeal = &appeal.ZH
 	}
-	info.Text = fmt.Sprintf(pc.localize("Say that the reason is a report by payment institutions, but do not say which ones. The person can object at your institution, and gets an answer within %d days.",
+	info.Text = fmt.Sprintf(pc.localize("Tell the customer that payment institutions have reported a risk. Do not name the institutions. The customer can file an objection with your institution and will get an answer within %d days.",
 		"可告知：有支付机构报送了风险信息；可在本机构提出异议，%d 天内答复。不得透露报送机构。"), info.Appeal.Days)
 	return info
 }
@@ -350,7 +352,7 @@ func (l locale) paymentTimeline(decision *apiv1.Decision, related []*apiv1.Decis
 	addAnswer(decision, l.localize("Answer: ", "查询结果："))
 	for _, answer := range related {
 		if answer.Id != decision.Id && len(events) < 20 {
-			addAnswer(answer, l.localize("The same order again: ", "同一订单再次查询："))
+			addAnswer(answer, l.localize("Another check of the same order: ", "同一订单再次查询："))
 		}
 	}
 	slices.SortStableFunc(events, func(a, b timelineEvent) int { return cmp.Compare(b.AtMS, a.AtMS) })

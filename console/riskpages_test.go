@@ -143,7 +143,7 @@ func TestHubReadsAnotherInstitutionsReports(t *testing.T) {
 	node := &fakeNode{fakeRiskData: fakeRiskData{findResponse: &apiv1.FindListingsResponse{Listings: []*apiv1.Listing{older, newer}}}}
 	node.institutions = []*apiv1.Institution{{Reporter: otherReporter, Role: "member", Stage: "live"}}
 	page := "listings?view=all&reporter=" + otherReporter
-	wantInOrder(t, openConsole(t, withRole(t, node, "hub"), "").get(200, page), "Reports of institution A", "52.0", "41.7")
+	wantInOrder(t, openConsole(t, withRole(t, node, "hub"), "").get(200, page), "Reports by institution A", "52.0", "41.7")
 	if node.listingFilter.Reporter != otherReporter {
 		t.Errorf("hub's filter has the wrong reporter %q", node.listingFilter.Reporter)
 	}
@@ -201,7 +201,7 @@ func TestExtendAndWithdrawNeedConfirmation(t *testing.T) {
 	wantTexts(t, web.get(200, "listings/41.7/lift"+subjectQuery), "you can restore the listing within 7 days")
 	node.listings[0].State = "withdrawn"
 	wantTexts(t, web.post(200, "listings/41.7/lift"+subjectQuery, "reason", "withdrawn"), "risknet list undo ")
-	wantTexts(t, web.get(400, "listings/42.0"+subjectQuery), "is no longer here")
+	wantTexts(t, web.get(400, "listings/42.0"+subjectQuery), "this listing no longer exists")
 	wantTexts(t, web.get(400, "listings/41.7?subject=x"), "subject: the URL contains an invalid subject")
 	wantTexts(t, web.get(400, "listings/x"), "must be a number like 131.0")
 }
