@@ -204,7 +204,7 @@ func TestVerificationPageCountsNewEntries(t *testing.T) {
 	console.UseAuditLedger(t, ledger)
 	web := openConsole(t, withAuditorRole(t, &fakeNode{}), "")
 	web.post(200, "verify")
-	wantTexts(t, web.waitForPage("verify"), "Nothing is wrong.</strong>", "No entry and no node was left unchecked")
+	wantTexts(t, web.waitForPage("verify"), "Nothing is wrong.</strong>", "Everything was checked")
 	ledger.lines = append([]*audit.Line{newLedgerLine(2, "listings", audit.Phrase{}), newLedgerLine(1, "listings", audit.Phrase{})}, ledger.lines...)
 	wantTexts(t, web.get(200, "ledger"), "Not verified on this machine yet: 2.")
 	page := web.get(200, "verify")
@@ -213,13 +213,13 @@ func TestVerificationPageCountsNewEntries(t *testing.T) {
 	ledger.checkpointError = errors.New("no answer")
 	pageWithoutCheckpoint := web.get(200, "verify?lang=en")
 	wantTexts(t, pageWithoutCheckpoint, "There may be newer entries")
-	if strings.Contains(page+pageWithoutCheckpoint, "No entry and no node was left unchecked") {
+	if strings.Contains(page+pageWithoutCheckpoint, "Everything was checked") {
 		t.Error("page claims that everything was checked, although there are unverified entries")
 	}
 }
 
 func TestMembersCannotVerifyLedger(t *testing.T) {
-	wantTexts(t, openConsole(t, &fakeNode{}, "").get(400, "verify"), "profile: is a member", "only to the auditor and the hub")
+	wantTexts(t, openConsole(t, &fakeNode{}, "").get(400, "verify"), "profile: this is a member", "only the auditor and the hub")
 }
 
 func TestLedgerShowsInstitutionsAndCommands(t *testing.T) {

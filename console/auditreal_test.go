@@ -77,7 +77,7 @@ func TestAuditorVerifiesAndReadsRealNetwork(t *testing.T) {
 	network, auditor := newAuditedNetwork(t)
 	web := openConsole(t, auditor, "")
 	web.post(200, "verify")
-	wantTexts(t, web.waitForPage("verify"), "Nothing is wrong", "from the founding on", "as the ledger says", "member-1")
+	wantTexts(t, web.waitForPage("verify"), "Nothing is wrong", "since the network was founded", "as the ledger says", "member-1")
 	web.post(200, "verify")
 	wantTexts(t, web.waitForPage("verify"), "Nothing is wrong", "of them were verified before")
 

@@ -147,7 +147,7 @@ func TestWarningIsMarkedAsSeenOnlyByButton(t *testing.T) {
 		t.Error("merely viewing the warning sent an answer")
 	}
 	web.post(200, warningPage, "act", "seen")
-	wantTexts(t, web.post(400, warningPage, "words", "we look"), "“What was done” is missing", `value="we look"`)
+	wantTexts(t, web.post(400, warningPage, "words", "we look"), "“What was done”: no result was selected", `value="we look"`)
 	web.post(200, warningPage, "result", "3", "words", "closed")
 	web.post(200, warningPage, "result", "not_confirmed")
 	for i, want := range []*apiv1.AnswerWarningRequest{{Id: warningID, Answer: "seen"}, {Id: warningID, Answer: "done", Result: 3, Words: "closed"}, {Id: warningID, Answer: "not_confirmed"}} {
@@ -155,7 +155,7 @@ func TestWarningIsMarkedAsSeenOnlyByButton(t *testing.T) {
 			t.Errorf("got request %v, want %v", node.requests[i], want)
 		}
 	}
-	wantTexts(t, web.post(400, "warnings/send", "partner", "wallet", "orders", "\r\n", "code", "12"), "“Orders, one per line, 10 at most” is missing")
+	wantTexts(t, web.post(400, "warnings/send", "partner", "wallet", "orders", "\r\n", "code", "12"), "“Orders, one per line, 10 at most”: no order number was entered")
 	web.post(200, "warnings/send", "partner", "wallet", "orders", "W-1\r\n\r\nW-2 ", "code", "12")
 	if want := (&apiv1.SendWarningRequest{Partner: "wallet", Orders: []string{"W-1", "W-2"}, Code: 12}); !proto.Equal(node.requests[3], want) {
 		t.Errorf("unexpected requests %v", node.requests[3])

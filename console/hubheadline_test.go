@@ -54,7 +54,7 @@ func TestHubStartPageShowsUnusualEvents(t *testing.T) {
 	node.inbox = []*apiv1.InboxEntry{{Id: "a", What: "listings_doubted", State: "new", AtMs: time.Now().UnixMilli()}, {Id: "b", What: "listings_doubted", State: "new", AtMs: time.Now().Add(-30 * time.Hour).UnixMilli()}}
 	c.UseLeaves(encodeLeaf(t, &risk.ActivateRules{Version: 1}, risk.Accepted), encodeLeaf(t, &risk.ActivateRules{Version: 9}, risk.NotFound), encodeLeaf(t, &risk.Undo{From: 1, To: 2}, risk.Accepted))
 	waitForTextsInOrder("today", "n2 (bank) did not answer at", ", ", "1 hint that new listings may be wrong", "1 import undone", "ledger?result=refused", "1 command refused", ". Other news: ", "the rules changed 1 time",
-		"What has happened", "was taken back")
+		"What has happened", "was undone")
 }
 
 // While the ledger is loading, the page must not claim that nothing happened.

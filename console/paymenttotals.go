@@ -40,7 +40,7 @@ func (c *Console) stoppedTotals(pc *pageContext) (totals []stat) {
 			continue
 		}
 		stopped, refused, checked := sumCountsBetween(counts, period.from, period.to)
-		total := stat{Label: period.label, Number: explain.FormatNumber(stopped), Note: fmt.Sprintf(pc.localize("%s of them refused; of %s checked payments", "其中拒绝 %s 笔；共查询 %s 笔"), explain.FormatNumber(refused), explain.FormatNumber(checked))}
+		total := stat{Label: period.label, Number: explain.FormatNumber(stopped), Note: fmt.Sprintf(pc.localize("including %s refused; %s payments checked in total", "其中拒绝 %s 笔；共查询 %s 笔"), explain.FormatNumber(refused), explain.FormatNumber(checked))}
 		if since.After(period.from) {
 			total.Note += fmt.Sprintf(pc.localize(", counted since %s", "，自 %s起统计"), pc.formatDay(since, now))
 		}

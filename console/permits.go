@@ -18,10 +18,11 @@ import (
 type permitNode interface {
 	Permits(ctx context.Context, product, acquirer string) (*apiv1.ListPermitsResponse, error)
 	AskPermit(ctx context.Context, product, acquirer string) (node string, err error)
-	// AskedPermits returns this institution's pending requests.
+	// AskedPermits returns the pending permit requests made by this institution.
 	AskedPermits(ctx context.Context) ([]client.WaitingPermit, error)
 	// WaitingPermits returns the pending requests of all institutions. Only the hub may call it.
 	WaitingPermits(ctx context.Context, drop ...string) ([]client.WaitingPermit, error)
+	// DropAnswered removes the pending requests that the changes resolve.
 	DropAnswered(ctx context.Context, changes []risk.PermitChange) error
 }
 
@@ -102,8 +103,8 @@ func (c *Console) showPermits(pc *pageContext, values url.Values, formErr error)
 	return pc.render(status, "permits.html", "Products", "permits", page)
 }
 
-// ownInstitutionCode returns a member's institution code, or "" if the directory of codes does not
-// list the member.
+// ownInstitutionCode returns a member's institution code, or "" if the member is not in the code
+// directory.
 func (c *Console) ownInstitutionCode(pc *pageContext) string {
 	profile := c.node.Profile()
 	if role := profile.Role(); role == roleHub || role == roleAuditor || profile.Institution == "" {
@@ -182,10 +183,10 @@ func (c *Console) requestPermit(pc *pageContext) error {
 	return pc.redirect(pageURL("permits", url.Values{"asked": {nodeName}}))
 }
 
-// grantedProductWarnings warns about products that an institution could still use after being
-// suspended.
+// grantedProductWarnings returns a warning if an institution would keep product permits after
+// its suspension.
 func (c *Console) grantedProductWarnings(pc *pageContext, reporter string) ([]string, error) {
-	institution, _ := c.findOpening(pc, reporter) // looks up the name; on error, the code counts as unknown
+	institution, _ := c.findOpening(pc, reporter) // on error, the name is empty and no code is found
 	code, products, err := client.PermittedProducts(pc.Context(), c.node, institution.Name)
 	switch {
 	case err != nil || len(products) == 0:
@@ -230,7 +231,7 @@ func (c *Console) buildPermitCommand(pc *pageContext, values url.Values) (*hubCo
 	if err != nil {
 		return nil, err
 	}
-	currentExpiry := int64(0) // expiry of the current permission, or 0
+	currentExpiry := int64(0) // expiry of the current permit, or 0
 	for _, permit := range response.Permits {
 		if permit.Product == change.Product && permit.Acquirer == change.Acquirer && permit.State == risk.PermitGranted.String() {
 			currentExpiry = permit.UntilMs
@@ -283,9 +284,9 @@ func (c *Console) parseAcquirer(pc *pageContext, values url.Values) (string, err
 	return code, nil
 }
 
-// lastDayField returns the form field for a permission's last day and, if the value is valid, sets
-// change.Until. For an existing permission the field defaults to the current last day, so that the
-// permission is not shortened by accident.
+// lastDayField returns the form field for a permit's expiry date. If the date is valid, it also sets
+// change.Until. For an existing permit, the field defaults to the current expiry date, so that the
+// permit is not shortened by accident.
 func (pc *pageContext) lastDayField(cmd *hubCommand, change *risk.PermitChange, text string, currentExpiry int64) field {
 	input := field{Name: "until", Label: "Last day", Type: "date", Value: text}
 	switch {
@@ -312,8 +313,8 @@ func (pc *pageContext) lastDayField(cmd *hubCommand, change *risk.PermitChange, 
 }
 
 // permitReasonField returns the form field for the reason of a refusal or revocation, and sets
-// change.Reason. There is deliberately no default, because the acquirer reads the reason and the
-// ledger records it.
+// change.Reason. The field has no default. The user must choose the reason deliberately, because it
+// is shown to the acquirer and recorded in the ledger.
 func (pc *pageContext) permitReasonField(cmd *hubCommand, change *risk.PermitChange, text string) field {
 	input := field{Name: "reason", Label: "What the acquirer has to do", Value: text, Options: []option{{"", pc.translate("Choose one")}}}
 	for _, reason := range risk.PermitReasons() {

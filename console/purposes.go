@@ -10,13 +10,13 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// addPurposeFields adds one checkbox for each permitted use of the shared data, and ticks the
+// addPurposeFields adds one checkbox for each permitted use of the shared data, and checks the
 // chosen ones.
 func (cmd *hubCommand) addPurposeFields(chosen []string) {
 	for _, name := range []string{"transaction_screening", "onboarding", "aml", "investigation"} {
 		f := field{Name: "purposes", Label: name, Type: "checkbox", Value: name}
 		if slices.Contains(chosen, name) {
-			cmd.hiddenFields, f.Example = append(cmd.hiddenFields, field{Name: "purposes", Value: name}), "checked" // on a checkbox, Example ticks the box
+			cmd.hiddenFields, f.Example = append(cmd.hiddenFields, field{Name: "purposes", Value: name}), "checked" // for a checkbox, Example holds the initial state
 		}
 		cmd.editableFields = append(cmd.editableFields, f)
 	}
@@ -58,7 +58,7 @@ func (c *Console) buildPurposesCommand(pc *pageContext, values url.Values) (*hub
 		return nil, err
 	}
 	if minProtocol := risk.KindSetPurposes.Protocol(); network.Protocol < minProtocol {
-		return nil, newPageError("变更数据用途需要协议 %d，请先升级协议（risknet cluster protocol）", "protocol: a change of purposes needs protocol %d; raise it first (risknet cluster protocol)", minProtocol)
+		return nil, newPageError("变更数据用途需要协议 %d，请先升级协议（risknet cluster protocol）", "protocol: changing purposes requires protocol %d; upgrade the network first with `risknet cluster protocol`", minProtocol)
 	}
 	params, chosen := &risk.SetPurposes{Reporter: reporter, Comment: strings.TrimSpace(values.Get("comment"))}, values["purposes"]
 	if !values.Has("comment") && len(chosen) == 0 { // the form has not been submitted yet
@@ -76,7 +76,7 @@ func (c *Console) buildPurposesCommand(pc *pageContext, values url.Values) (*hub
 	cmd.editableFields = append(cmd.editableFields, field{Name: "comment", Label: "Comment for the ledger", Value: params.Comment})
 	switch {
 	case len(chosen) == 0:
-		cmd.err = newPageError("请至少保留一种用途；如需停止该机构使用数据，请暂停该机构", "purposes: at least one must remain; to end all use of the data, suspend the institution")
+		cmd.err = newPageError("请至少保留一种用途；如需停止该机构使用数据，请暂停该机构", "purposes: at least one must remain; to stop the institution from using any data, suspend it")
 	case params.To != 0 && params.To != params.From:
 		cmd.params = params
 	}

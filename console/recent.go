@@ -6,8 +6,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// maxRecentValues limits how many recent values the console keeps. They contain raw identifiers, so
-// they are held in memory only.
+// maxRecentValues is the capacity of a [recentValues] buffer. The values contain raw identifiers, so
+// they are stored in memory only.
 const maxRecentValues = 20
 
 // recentCheck is a payment check submitted through the form, with its answer or error.

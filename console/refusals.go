@@ -29,8 +29,8 @@ func (pc *pageContext) countRefusals(request *apiv1.CountRefusalsRequest) *apiv1
 	return result
 }
 
-// similarRefusals summarizes the outcomes of payments refused for the same reason as the given
-// decision. It returns "" if that decision was not a refusal.
+// similarRefusals summarizes the outcomes of all refusals that share the given decision's
+// reason. It returns "" if that decision was not a refusal.
 func (pc *pageContext) similarRefusals(decisionID string) string {
 	rows := pc.countRefusals(&apiv1.CountRefusalsRequest{DecisionId: decisionID}).GetRefusals()
 	if len(rows) == 0 {
@@ -39,7 +39,7 @@ func (pc *pageContext) similarRefusals(decisionID string) string {
 	return pc.format(explain.Refusals(rows[0]))
 }
 
-// addRefusalSummaries summarizes, for each rule, how the payments that it refused turned out.
+// addRefusalSummaries adds to each rule a summary of the outcomes of its refused payments.
 func (pc *pageContext) addRefusalSummaries(page *rulesView) {
 	texts := map[string]string{}
 	for _, row := range pc.countRefusals(&apiv1.CountRefusalsRequest{}).GetRefusals() {

@@ -7,22 +7,22 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// relatedEntry is the inbox entry that concerns the current page, such as a complaint's page. It
-// lets the user claim the entry without going to the inbox.
+// relatedEntry is the inbox entry for the record on the current page, such as a complaint. The user
+// can claim the entry there without going to the inbox.
 type relatedEntry struct {
 	*apiv1.InboxEntry
-	Text            string // the entry in a sentence
+	Text            string // one-sentence description
 	IsClaimedByUser bool
 	UserName        string // empty if unknown
 }
 
-// entryPages lists the first path segments of the pages that inbox entries link to; see [entryURL].
+// entryPages lists the top-level paths that an inbox entry can link to; see [entryURL].
 var entryPages = []string{"holds", "warnings", "complaints", "alerts", "rules", "permits"}
 
 // findRelatedEntry returns the open inbox entry that links to page, or nil. Errors are ignored,
 // because the page works without the entry.
 func (c *Console) findRelatedEntry(pc *pageContext, page string) *relatedEntry {
-	if openHold := pc.URL.Query().Get("open"); page == "holds" && openHold != "" { // a hold is shown beside the list
+	if openHold := pc.URL.Query().Get("open"); page == "holds" && openHold != "" { // the holds page shows one selected hold
 		page += "/" + openHold
 	}
 	if _, tab := c.findMenuEntry("inbox"); tab == "" || !slices.Contains(entryPages, firstSegment(page)) {

@@ -16,9 +16,9 @@ import (
 // uploaded files and rejected lines with raw identifiers.
 const maxReports = 10
 
-// report is a submitted form that asks to put one identifier, or a file of identifiers, on the
-// shared blacklist. It first goes through a dry run, which sends nothing. The user can then start
-// the real import.
+// report is a request to add identifiers to a shared list. It contains either a single identifier
+// or an uploaded file. It first goes through a dry run, which sends nothing. The user can then
+// start the real import.
 type report struct {
 	submittedReport
 	dryRunTaskID int
@@ -104,8 +104,8 @@ func (pc *pageContext) showReportForm(values url.Values, file *upload, previousN
 	return pc.render(status, "report.html", "Report", "report", page)
 }
 
-// reportPage shows the report form. The query can prefill it from an earlier report or from a
-// subject. A subject is the merchant, phone or other entity to be listed.
+// reportPage shows the report form. URL parameters can prefill it with an earlier report or with the
+// subject to be listed, such as a merchant or a phone number.
 func (c *Console) reportPage(pc *pageContext) error {
 	previousNumber := pc.URL.Query().Get("again")
 	if r := c.reports.get(previousNumber); r != nil {
@@ -117,9 +117,9 @@ func (c *Console) reportPage(pc *pageContext) error {
 	return pc.showReportForm(c.subjectFromURL(pc.URL.Query()), nil, "", nil)
 }
 
-var errNoRecords = newPageError("文件中没有任何记录，请核对是否选对文件、是否已保存", "file: has no records; check that it is the right file, and that it was saved")
+var errNoRecords = newPageError("文件中没有任何记录，请核对是否选对文件、是否已保存", "file: the file has no records; check that you chose the right file and saved your changes")
 
-var errNoFile = newPageError("请选择文件，或填写单个标识", "file: is missing; choose a file, or type one identifier")
+var errNoFile = newPageError("请选择文件，或填写单个标识", "file: no file was selected; choose a file or enter a single identifier")
 
 // startReportDryRun starts a dry run of the submitted report.
 func (c *Console) startReportDryRun(pc *pageContext) error {
@@ -130,14 +130,14 @@ func (c *Console) startReportDryRun(pc *pageContext) error {
 	previousNumber := values.Get("again")
 	if previous := c.reports.get(previousNumber); previous != nil && file == nil && previous.file != nil && values.Get("value") == "" {
 		if file, err = newUpload(previous.file.Name, previous.file.open()); err != nil {
-			return pc.showReportForm(values, nil, "", newPageError("该文件已不再保留，请重新选择", "file: is no longer here; choose it again"))
+			return pc.showReportForm(values, nil, "", newPageError("该文件已不再保留，请重新选择", "file: the earlier upload is no longer available; choose the file again"))
 		}
 	}
 	r := &report{submittedReport: submittedReport{values, file}}
 	if file == nil && values.Get("value") == "" {
 		err = errNoFile
 	} else if file != nil && values.Get("value") != "" {
-		err = newPageError("文件和单个标识只能二选一，请去掉其中一项", "value: is given together with a file; remove the value or the file")
+		err = newPageError("文件和单个标识只能二选一，请去掉其中一项", "value: both an identifier and a file were provided; remove one of them")
 	} else {
 		_, _, err = r.template(wallclock.Now())
 	}
@@ -166,8 +166,8 @@ func (c *Console) sendReport(pc *pageContext) error {
 	return pc.redirect("report/" + pc.PathValue("number"))
 }
 
-// Errors start with the name of the faulty input. "path" means the path of the URL.
-var errReportExpired = newPageError("控制台已不再保留该次报送的页面，请重新填写报送表单。已报送的记录见“我方名单”", "path: this console no longer has this report; fill in its form again")
+// errReportExpired means that the report was evicted. The prefix "path" refers to the URL path.
+var errReportExpired = newPageError("控制台已不再保留该次报送的页面，请重新填写报送表单。已报送的记录见“我方名单”", "path: this report is no longer available in the console; fill in the report form again")
 
 // newestTask returns the import's task or, if the import has not started, the dry run's task.
 func (c *Console) newestTask(r *report) (t *task, isSent bool) {
@@ -182,10 +182,10 @@ func (c *Console) newestTask(r *report) (t *task, isSent bool) {
 // reportResultView is the result of a dry run or an import.
 type reportResultView struct {
 	*importResult
-	Subject        string // set if no file was uploaded
+	Subject        string // kind and identifier; empty if a file was uploaded
 	IsSent         bool
 	Number         string
-	AcceptedCount  int // listings accepted, or that would be accepted
+	AcceptedCount  int // accepted listings; in a dry run, the expected number
 	ShownRejects   []client.Reject
 	OmittedRejects int // number of rejected lines not shown
 	Error          *errorView
@@ -241,7 +241,7 @@ func (c *Console) rejectsCSV(pc *pageContext) error {
 		result, _ = t.result.(*importResult)
 	}
 	if result == nil {
-		return newPageError("文件仍在读取，请在完成后重试", "path: the uploaded file is still being read; load this table again when that is done")
+		return newPageError("文件仍在读取，请在完成后重试", "path: the uploaded file is still being read; try the download again when reading has finished")
 	}
 	table := [][]string{{pc.translate("Line"), pc.translate("What is wrong"), pc.translate("Text in the file")}}
 	for _, reject := range result.Rejects {

@@ -102,12 +102,12 @@ func TestInvalidReportFormKeepsInput(t *testing.T) {
 		name, file, text, wantErr string
 		fields                    []string
 	}{
-		{"no file and no identifier", "", "", " is missing; choose a file", nil},
-		{"a file and an identifier", "a.csv", "x", "“One identifier” is given together with a file", []string{"value", "13800138000"}},
+		{"no file and no identifier", "", "", ": no file was selected; choose a file", nil},
+		{"a file and an identifier", "a.csv", "x", "“One identifier”: both an identifier and a file were provided", []string{"value", "13800138000"}},
 		{"an invalid level", "a.txt", "13800138000", "“Risk level”: ", []string{"kind", "phone", "level", "9"}},
 		{"an expiry in the past", "a.txt", "13800138000", "“Listed until the end of”: ", []string{"kind", "phone", "expires", "2020-01-01"}},
-		{"identifiers without a kind", "a.txt", "13800138000\n13800138001", "“Kind” is missing", []string{"kind", ""}},
-		{"an authority without a name", "a.txt", "13800138000", "“Name of that authority or list” is missing", []string{"kind", "phone", "origin", "authority"}},
+		{"identifiers without a kind", "a.txt", "13800138000\n13800138001", "“Kind”: no kind was selected", []string{"kind", ""}},
+		{"an authority without a name", "a.txt", "13800138000", "“Name of that authority or list”: no source was entered", []string{"kind", "phone", "origin", "authority"}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			wantTexts(t, web.postReport(400, tc.file, tc.text, append(tc.fields, "reference", "case 17")...), tc.wantErr, `value="case 17"`)
@@ -122,7 +122,7 @@ func TestUploadedFileIsReused(t *testing.T) {
 	wantTexts(t, web.postReport(400, "list.txt", "13800138000", "kind", ""), "If you choose no other file, list.txt is used", `name="again" value="0"`)
 	wantTexts(t, web.postReport(200, "", "", "kind", "phone", "again", "0"), "Would be listed</dt><dd>1")
 	wantTexts(t, web.get(200, "report?again=1"), "If you choose no other file, list.txt is used")
-	wantTexts(t, web.get(400, "report/77"), "no longer has this report")
+	wantTexts(t, web.get(400, "report/77"), "this report is no longer available")
 }
 
 func TestNoFileIsLeftOnDisk(t *testing.T) {

@@ -24,8 +24,8 @@ var (
 	sheetField   = field{Name: "sheet", Label: "Sheet of the workbook"}
 )
 
-// reportForm returns the fields of a report, which match those of `risknet list import`. Most
-// reports need only mainFields.
+// reportForm returns the fields of the report form. They correspond to the options of `risknet list
+// import`. Most reports need only mainFields.
 func (l locale) reportForm(now time.Time) (mainFields, otherFields []field) {
 	mainFields = []field{
 		{Name: "kind", Label: "Kind", Options: l.kindOptions(), Value: risk.KindPhone.String()},
@@ -84,7 +84,8 @@ func (l locale) riskTypeOptions() (options []option) {
 	return options
 }
 
-// optionGroup is a group of options in a drop-down list. Only long lists use titles.
+// optionGroup is a group of options in a drop-down list. English and Chinese hold the group's
+// title, which is empty in short lists.
 type optionGroup struct {
 	English, Chinese string
 	Options          []option
@@ -102,15 +103,15 @@ func (f field) Groups() (groups []optionGroup) {
 	if f.Name != "code" {
 		return []optionGroup{{Options: f.Options}}
 	}
-	allGroups := []optionGroup{{}, {English: "Deceives customers, or takes part in fraud", Chinese: "欺骗消费者或参与欺诈"},
-		{English: "Other risks of merchants", Chinese: "其他商户风险"}, {English: "Persons", Chinese: "个人风险"}}
+	allGroups := []optionGroup{{}, {English: "Customer deception or involvement in fraud", Chinese: "欺骗消费者或参与欺诈"},
+		{English: "Other merchant risks", Chinese: "其他商户风险"}, {English: "Persons", Chinese: "个人风险"}}
 	for _, o := range f.Options {
 		index := 2
 		if o.Value == "" {
 			index = 0
 		} else if slices.Contains(deceptiveRiskTypes, o.Value) {
 			index = 1
-		} else if len(o.Value) > 3 {
+		} else if len(o.Value) > 3 { // only risk types for individuals have such long codes
 			index = 3
 		}
 		allGroups[index].Options = append(allGroups[index].Options, o)
@@ -121,7 +122,7 @@ func (f field) Groups() (groups []optionGroup) {
 	return slices.DeleteFunc(allGroups, func(g optionGroup) bool { return len(g.Options) == 0 })
 }
 
-// withoutPersonTypes removes from a form the risk types that apply to individuals.
+// withoutPersonTypes returns the form without the risk types for individuals.
 func (l locale) withoutPersonTypes(form []field) []field {
 	for i := range form {
 		if form[i].Name == "code" {
@@ -173,11 +174,11 @@ func (r *submittedReport) template(now time.Time) (client.Report, client.RowOpti
 	if name := r.values.Get("format"); name != "" && r.file != nil {
 		options.Format = client.Format(name)
 		if options.Format.Source() != "" {
-			kind = 0 // published lists specify the kind per record
+			kind = 0 // in a published list, each record has its own kind
 		}
 	}
 	template := client.NewReport(kind, now)
-	template.CodeTable = risk.MerchantTable // the form offers types by name, so their codes are unambiguous
+	template.CodeTable = risk.MerchantTable // the form's own risk type code is never ambiguous
 	errs := []error{err}
 	mainFields, otherFields := locale{}.reportForm(now)
 	for _, f := range slices.Concat(mainFields, otherFields) {
@@ -227,7 +228,7 @@ func formatOrigin(kind, source string, format client.Format) (string, error) {
 	case kind == "":
 		return "own:" + source, nil
 	case source == "":
-		return "", newPageError("请填写该有权机构或名单的名称", "source: is missing; name the authority or the list from which the information comes")
+		return "", newPageError("请填写该有权机构或名单的名称", "source: no source was entered; enter the name of the authority or list that supplied the information")
 	}
 	return kind + ":" + source, nil
 }

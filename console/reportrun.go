@@ -25,9 +25,9 @@ const maxRejects = 100_000
 type importResult struct {
 	client.ImportResult
 	Rejects         []client.Reject // the first maxRejects, sorted by line
-	FileFormat      string          // as detected
+	FileFormat      string          // detected format
 	UnusedColumns   []string
-	SkippedByReason map[string]int  // skipped rows of a published list
+	SkippedByReason map[string]int  // number of rows skipped, for each reason
 	Item            risk.Item       // default values from the form
 	Tier            risk.Tier       // default strength of evidence
 	Columns         []client.Column // mapping of the file's columns to fields
@@ -39,8 +39,8 @@ type importResult struct {
 // previewRowCount is the number of rows that a dry run shows.
 const previewRowCount = 3
 
-// importTask returns a task function that imports a report or, if isDryRun is set, only simulates
-// the import.
+// importTask returns a task function that imports a report. If isDryRun is set, the task only
+// simulates the import.
 func (c *Console) importTask(r *report, l locale, isDryRun bool) func(context.Context, *task) (any, error) {
 	return func(ctx context.Context, t *task) (any, error) {
 		result := &importResult{}
@@ -109,9 +109,9 @@ func (c *Console) prepareImport(ctx context.Context, r *report, isDryRun bool) (
 		return nil, nil, err
 	}
 	if template.Kind == 0 && (rows.Format() == client.FormatValues || rows.Format() == client.FormatIPsum) {
-		return nil, nil, newPageError("文件每行为一个标识，请选择其主体类型", "kind: is missing; each line is an identifier, so choose their kind")
+		return nil, nil, newPageError("文件每行为一个标识，请选择其主体类型", "kind: no kind was selected; the input contains only identifiers, so choose the kind in the form")
 	}
-	if err := client.RefuseInspectionFile(rows.Unused); err != nil { // rejects files of inspection results
+	if err := client.RefuseInspectionFile(rows.Unused); err != nil { // merchant inspection results have their own page
 		return nil, nil, err
 	}
 	hasColumn := func(field string) bool {
@@ -128,8 +128,8 @@ func (c *Console) prepareImport(ctx context.Context, r *report, isDryRun bool) (
 		return nil, nil, err
 	}
 	// The importer calls AskCodeTable if it cannot tell whether risk codes refer to merchants or to
-	// individuals. The console cannot prompt, so the import fails, and the user answers in the
-	// form.
+	// individuals. A background task cannot prompt the user, so the import fails instead. The user
+	// then chooses the code table in the form.
 	importer := &client.Importer{Template: template, Source: source, Exact: r.values.Get("exact") != "",
 		AskCodeTable: func(ambiguous *client.AmbiguousTypeError) (risk.CodeTable, error) { return 0, ambiguous }}
 	if name := r.values.Get("here"); name != "" { // advice for the institution's own nodes only
@@ -146,15 +146,15 @@ func (c *Console) prepareImport(ctx context.Context, r *report, isDryRun bool) (
 		return nil, nil, err
 	}
 	if rows.HasDelistingDates() {
-		// Both fields are functions that export existing listings. Setting Standing lets the
-		// importer lift the listings that the file marks as ended.
+		// To lift the listings that the file marks as ended, the importer needs Standing, a
+		// function that exports the current listings. The exporter in Past also returns those.
 		importer.Standing = importer.Past
 	}
 	return importer, rows, nil
 }
 
-// describeCommonValues lists the form values that apply to all records, omitting fields that the
-// file has a column for.
+// describeCommonValues lists the form values that apply to all records. It omits values that are
+// overridden by a column in the file.
 func (l locale) describeCommonValues(r *importResult) string {
 	var texts []string
 	for _, value := range []struct{ field, text string }{
@@ -243,8 +243,8 @@ func (l locale) describeFormat(text string) string {
 	})
 }
 
-// wait blocks until the task ends or maxWait has passed. This lets a short task show its result
-// without a progress page.
+// wait blocks until the task ends or maxWait has passed. Callers use it to skip the progress page
+// for short tasks.
 func (t *task) wait(maxWait time.Duration) {
 	select {
 	case <-t.done:

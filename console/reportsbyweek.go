@@ -17,9 +17,9 @@ type reporterWeek struct {
 	startMs  int64
 }
 
-// weekCounts counts the listings that an institution reported, and those that it withdrew as false
-// reports.
-type weekCounts struct{ Reported, Errors uint64 } // Errors: false reports
+// weekCounts holds an institution's totals for one week. Reported counts its reported listings.
+// Errors counts the listings that it withdrew as false reports.
+type weekCounts struct{ Reported, Errors uint64 }
 
 func startOfWeek(t time.Time) time.Time {
 	day := startOfDay(t)
@@ -53,12 +53,12 @@ func (c *Console) reportsByWeek(pc *pageContext, reporter risk.ID) (result *char
 		week := counts.weeks[reporterWeek{reporter, weekStart.UnixMilli()}]
 		reported, falseReports = reported+week.Reported, falseReports+week.Errors
 		weekColumn := column{Parts: []columnPart{{"stop", week.Errors}, {"all", week.Reported}}, // "stop" and "all" are CSS classes
-			Tooltip: fmt.Sprintf(pc.localize("week of %s: %d reported, %d taken back as errors", "%s当周：报送 %d 条，因误报撤销 %d 条"), pc.formatDay(weekStart, thisWeek), week.Reported, week.Errors)}
+			Tooltip: fmt.Sprintf(pc.localize("week of %s: %d reported, %d withdrawn as false reports", "%s当周：报送 %d 条，因误报撤销 %d 条"), pc.formatDay(weekStart, thisWeek), week.Reported, week.Errors)}
 		if i%3 == 0 {
 			weekColumn.AxisLabel = weekStart.Format(pc.localize("2 Jan", "1/2"))
 		}
 		result.Columns = append(result.Columns, weekColumn)
 	}
-	result.Label = fmt.Sprintf(pc.localize("Reports of the last 12 weeks: %d, and %d were taken back as errors", "近 12 周报送 %d 条，因误报撤销 %d 条"), reported, falseReports)
+	result.Label = fmt.Sprintf(pc.localize("Last 12 weeks: %d reported, %d withdrawn as false reports", "近 12 周报送 %d 条，因误报撤销 %d 条"), reported, falseReports)
 	return result, counts.reachedOldest && counts.reachedNewest
 }

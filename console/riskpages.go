@@ -9,7 +9,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// riskNode is the part of the node API that a risk officer's pages use.
+// riskNode is the part of the node API used by the pages for risk officers.
 type riskNode interface {
 	complaintNode
 	partnerNode
@@ -24,9 +24,10 @@ type riskNode interface {
 	// KeptDays returns the daily payment totals that institutions have submitted.
 	KeptDays(ctx context.Context, from, to string, own bool) ([]*apiv1.ClosedDay, error)
 	Inbox(ctx context.Context, after uint64, states []string, fn func(*apiv1.InboxEntry) error) error
-	// TellOfEntry tells the network how the institution acted on an inbox entry.
+	// TellOfEntry reports to the network how the institution acted on an inbox entry.
 	TellOfEntry(ctx context.Context, e *apiv1.InboxEntry, action risk.Advice, result string) (isSent bool, err error)
 	HandleEntry(ctx context.Context, in *apiv1.HandleEntryRequest) (*apiv1.InboxEntry, error)
+	// NameSubjects reads raw identifiers from in and computes their tokens.
 	NameSubjects(ctx context.Context, kind risk.Kind, in io.Reader, reject func(line int, err error)) (client.IdentifiersByToken, []*apiv1.AskedToken, error)
 	WatchSubjects(ctx context.Context, kind risk.Kind, tokens []*apiv1.AskedToken) (watched uint64, err error)
 	WatchAlerts(ctx context.Context, after uint64, follow bool, fn func(*apiv1.Alert) error) error
@@ -38,8 +39,8 @@ type riskNode interface {
 	PutOverrides(ctx context.Context, list []*apiv1.Override) (changed int, err error)
 	EndOverrides(ctx context.Context, list []*apiv1.Override) (ended int, err error)
 
-	// FitLife caps a report's expiry at the network's maximum lifetime. If the user chose the
-	// expiry, FitLife returns an error instead of changing it.
+	// FitLife enforces the network's maximum listing lifetime. If the report expires too late,
+	// FitLife shortens the expiry, or returns an error if isUserChosen is set.
 	FitLife(ctx context.Context, r *client.Report, isUserChosen bool) error
 	PrepareImport(ctx context.Context, im *client.Importer, reporter risk.ID) error
 	PrepareInspections(ctx context.Context, im *client.Importer, reporter risk.ID) error

@@ -13,8 +13,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// approvalProtocol is the protocol version that introduced two-person approval of rule sets,
-// one-person rollback, and turning off single rules.
+// approvalProtocol is the protocol version that introduced two-person approval of rule sets. It
+// also lets one person roll back a rule set or turn off a single rule.
 const approvalProtocol = 5
 
 // maxOffHours limits how long a rule can be turned off.
@@ -54,8 +54,8 @@ func (c *Console) buildRuleCommand(pc *pageContext, values url.Values) (*hubComm
 	if shownVersion := values.Get("active"); shownVersion != "" && shownVersion != active {
 		return nil, errors.New(pc.translate("rules: rule set %s has come into force since you opened the page, so nothing was done; open Rules and look again", active))
 	}
-	// signHubCommand adds the field "quorate" to the form if the network has refused the command
-	// for lack of a second signature.
+	// The form field "quorate" means that a second signature is required. signHubCommand sets it
+	// after the network refuses a command with only one signature.
 	cmd := &hubCommand{Title: "Change the rules in force", formURL: "rules/change", resultURL: "rules", needsQuorum: values.Get("quorate") != ""}
 	action := values.Get("do")
 	cmd.hiddenFields = []field{{Name: "do", Value: action}, {Name: "active", Value: active}}
@@ -71,8 +71,8 @@ func (c *Console) buildRuleCommand(pc *pageContext, values url.Values) (*hubComm
 	return nil, errPageNotFound
 }
 
-// prepareActivation fills in the command that activates a rule set. Reactivating an earlier set
-// needs only one signature, unlike activating a new one.
+// prepareActivation fills in the command that activates a rule set. A new set needs two
+// signatures, but a previously active set needs only one.
 func (c *Console) prepareActivation(pc *pageContext, cmd *hubCommand, values url.Values, network *apiv1.NetworkResponse, sets *apiv1.RuleSetsResponse) error {
 	version, err := pc.parseVersion("version", values.Get("version"), sets)
 	if err != nil {
@@ -93,7 +93,8 @@ func (c *Console) prepareActivation(pc *pageContext, cmd *hubCommand, values url
 		}
 		return nil
 	}
-	// A trial replays past payments against the rule set. The second signer sees its result.
+	// Show the second signer the result of the latest trial, which replayed past payments against
+	// this rule set.
 	cmd.params, cmd.needsQuorum, cmd.trial = &risk.ActivateRules{Version: version}, true, c.lastTrial(source)
 	return nil
 }

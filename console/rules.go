@@ -23,8 +23,8 @@ const (
 	hitsTimeoutSeconds = 20
 )
 
-// rulesView is the page with one rule set and the history of all sets. It defaults to the active
-// set.
+// rulesView is the page that shows one rule set and the history of all sets. By default, the page
+// shows the active set.
 type rulesView struct {
 	Version        uint32
 	IsActive       bool
@@ -45,7 +45,7 @@ type rulesView struct {
 // historyRow is a published rule set.
 type historyRow struct {
 	*apiv1.RuleSet
-	WasEverActive bool   // if so, one signature can restore it
+	WasEverActive bool   // such a set can be restored with one signature
 	Stage         string // rollout stage, such as shadow; empty if not staged
 	ActiveSinceMS int64  // 0 if inactive or unknown
 }
@@ -101,7 +101,7 @@ func (c *Console) readRules(pc *pageContext) (*rulesView, error) {
 	if text := pc.URL.Query().Get("version"); text != "" {
 		number, err := strconv.ParseUint(text, 10, 32)
 		if err != nil {
-			return nil, newPageError("没有该编号的规则集，请从历史版本中选择", "version: must be the number of a rule set; choose one from the history")
+			return nil, newPageError("没有该编号的规则集，请从历史版本中选择", "version: invalid rule set number; choose a rule set from the history")
 		}
 		page.Version = uint32(number)
 	}
@@ -123,7 +123,7 @@ func (c *Console) readRules(pc *pageContext) (*rulesView, error) {
 	}
 	set, err := rules.Parse(source)
 	if err != nil {
-		return nil, newPageError("该规则集需要更新版本的 risknet，请先升级程序", "version: this rule set is written for a newer program; update risknet")
+		return nil, newPageError("该规则集需要更新版本的 risknet，请先升级程序", "version: this rule set requires a newer version of risknet; update the program")
 	}
 	offUntil := map[string]int64{}
 	if page.IsActive {
@@ -144,7 +144,7 @@ func (c *Console) readRules(pc *pageContext) (*rulesView, error) {
 	return page, nil
 }
 
-// countHits sets, for each rule, how many of the institution's own payments it matched.
+// countHits fills in each rule's hit count, based on the institution's own payments.
 func (c *Console) countHits(pc *pageContext, page *rulesView) error {
 	result, err := c.node.CountHits(pc.Context(), &apiv1.CountHitsRequest{FromMs: wallclock.Now().Add(-hitsWindow).UnixMilli(), Seconds: hitsTimeoutSeconds})
 	if err != nil {
@@ -159,7 +159,7 @@ func (c *Console) countHits(pc *pageContext, page *rulesView) error {
 		page.Rules[i].Hits = hits[page.Rules[i].ID]
 	}
 	page.HasHitCounts = true
-	// Reach describes which payments the count covered.
+	// result.Reach describes which payments were examined.
 	page.Notices = append(page.Notices, pc.translate("Hits were counted in your institution's payments since %s. Payments examined: %d.", formatTime(result.Reach.GetFromMs()), result.Reach.GetPayments().GetPayments()))
 	for _, m := range result.Reach.GetMissing() {
 		page.Notices = append(page.Notices, pc.translate("%s cannot be reached, so its answers are missing here.", m.Name))

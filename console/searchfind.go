@@ -27,9 +27,11 @@ type searchSource struct {
 	find func(pc *pageContext, s *client.SearchText) ([]searchHit, error)
 }
 
-// searchLine searches for one line of input as a whole. If that finds nothing, it searches for each
-// number in the line separately. A text that could be a personal identifier has NeedsConfirmation
-// set. Orders are searched for such a text only if the user confirms that it is an order number.
+// searchLine searches for one whole line of input. If nothing matches, it searches for each number
+// in the line separately.
+//
+// If the input might be a personal identifier, s.NeedsConfirmation is set. The input is then treated
+// as an order number only if isConfirmedOrderNumber is true.
 func (h *searchHandlers) searchLine(pc *pageContext, s *client.SearchText, isConfirmedOrderNumber bool) []resultGroup {
 	lineResults := h.searchText(pc, s, isConfirmedOrderNumber)
 	if len(lineResults.Hits) > 0 {
@@ -42,11 +44,11 @@ func (h *searchHandlers) searchLine(pc *pageContext, s *client.SearchText, isCon
 	if len(numbers) == 0 {
 		return []resultGroup{lineResults}
 	}
-	var parts []resultGroup
+	var groups []resultGroup
 	for i := range numbers {
-		parts = append(parts, h.searchText(pc, &numbers[i], isConfirmedOrderNumber))
+		groups = append(groups, h.searchText(pc, &numbers[i], isConfirmedOrderNumber))
 	}
-	return parts
+	return groups
 }
 
 // searchText searches all applicable kinds of records concurrently.
@@ -58,34 +60,34 @@ func (h *searchHandlers) searchText(pc *pageContext, s *client.SearchText, isCon
 		wg.Go(func() { results[i], errs[i] = source.find(pc, s) })
 	}
 	wg.Wait()
-	part := resultGroup{Text: s.Text, AsksIfOrder: h.canSeePayments() && s.NeedsConfirmation && !isConfirmedOrderNumber}
+	group := resultGroup{Text: s.Text, AsksIfOrder: h.canSeePayments() && s.NeedsConfirmation && !isConfirmedOrderNumber}
 	var names []string
 	for i, source := range sources {
 		if !slices.Contains(names, source.name) {
 			names = append(names, source.name)
 		}
-		if part.Hits = append(part.Hits, results[i]...); errs[i] != nil && !isNotFound(errs[i]) {
+		if group.Hits = append(group.Hits, results[i]...); errs[i] != nil && !isNotFound(errs[i]) {
 			errView := pc.explainError(errs[i])
-			part.Failures = append(part.Failures, pc.localize(source.name+" cannot be searched now. ", source.name+"暂时无法查找。")+errView.Hint+errView.Text)
+			group.Failures = append(group.Failures, pc.localize(source.name+" cannot be searched now. ", source.name+"暂时无法查找。")+errView.Hint+errView.Text)
 		}
 	}
-	part.SearchedKinds = strings.Join(names, pc.localize(", ", "、"))
+	group.SearchedKinds = strings.Join(names, pc.localize(", ", "、"))
 	switch {
-	case len(part.Hits) > 0:
+	case len(group.Hits) > 0:
 	case s.Listing != "":
-		part.MissingReason = h.missingListingReason(pc, s.Listing)
+		group.MissingReason = h.missingListingReason(pc, s.Listing)
 	case slices.Contains(names, pc.localize("the ledger", "账本")):
-		part.MissingReason = h.ledgerEndHint(pc, s.Entry)
+		group.MissingReason = h.ledgerEndHint(pc, s.Entry)
 	}
-	return part
+	return group
 }
 
-// maxEntryDigits limits the length of a ledger entry number. Longer numbers are taken to be
+// maxEntryDigits limits the length of a ledger entry number. Longer numbers are treated as
 // identifiers.
 const maxEntryDigits = 9
 
-// ledgerEndHint states the number of the last ledger entry, for users who searched for an entry
-// that does not exist yet.
+// ledgerEndHint returns a hint with the number of the last ledger entry. It is shown when the user
+// searches for an entry that does not exist yet.
 func (h *searchHandlers) ledgerEndHint(pc *pageContext, entry string) string {
 	if len(entry) > maxEntryDigits {
 		return ""
@@ -130,19 +132,19 @@ func (c *Console) missingListingReason(pc *pageContext, text string) string {
 	case err != nil:
 		return ""
 	case int(id.Item) < len(bodies) && bodies[id.Item].Erased():
-		return pc.localize("The text of this listing is deleted, because the listing was taken back or ended at least half a year ago. Search for its subject to see what is still kept. If this report only renewed an older listing, search for the number of the older listing.", "该名单记录的内容已清除：该记录已被撤回，或已终止满半年。可查找其主体，查看仍保留的信息。若该条目仅为续期，原名单记录沿用原编号。")
+		return pc.localize("The text of this listing is deleted. Either the listing was withdrawn, or it ended at least six months ago. Search for its subject to see the remaining information. If this number belongs to a renewal, search for the number of the original listing instead.", "该名单记录的内容已清除：该记录已被撤回，或已终止满半年。可查找其主体，查看仍保留的信息。若该条目仅为续期，原名单记录沿用原编号。")
 	}
 	return fmt.Sprintf(pc.localize("Entry %d of the ledger has no listing with this number.", "账本第 %d 条中没有该编号的名单记录。"), id.Leaf)
 }
 
 // searchSources returns the kinds of records to search for s. It skips kinds that s cannot match
-// and kinds that the user's role may not see.
+// and kinds that the user is not allowed to see.
 func (h *searchHandlers) searchSources(pc *pageContext, s *client.SearchText, isConfirmedOrderNumber bool) (sources []searchSource) {
 	addSource := func(english, chinese string, find func(*pageContext, *client.SearchText) ([]searchHit, error)) {
 		sources = append(sources, searchSource{pc.localize(english, chinese), find})
 	}
-	hasPayments := h.canSeePayments()
-	if hasPayments && s.Order != "" && (isConfirmedOrderNumber || !s.NeedsConfirmation) {
+	canSeePayments := h.canSeePayments()
+	if canSeePayments && s.Order != "" && (isConfirmedOrderNumber || !s.NeedsConfirmation) {
 		addSource("payments", "交易", h.findPayments)
 		addSource("hold requests", "止付请求", h.findHolds)
 		addSource("warnings", "风险提醒", h.findWarnings)
@@ -154,13 +156,13 @@ func (h *searchHandlers) searchSources(pc *pageContext, s *client.SearchText, is
 		addSource("listings", "名单记录", h.findListing)
 	}
 	if s.ID != "" {
-		if hasPayments {
+		if canSeePayments {
 			addSource("payments", "交易", h.findDecision)
 			addSource("hold requests", "止付请求", h.findHold)
 		}
 		addSource("complaints", "申诉", h.findComplaint)
 	}
-	if s.Entry != "" && !hasPayments {
+	if s.Entry != "" && !canSeePayments {
 		addSource("the ledger", "账本", h.findEntry)
 	}
 	for i, kind := range s.Kinds {
@@ -247,7 +249,7 @@ func (h *searchHandlers) holdHits(pc *pageContext, request *apiv1.ListHoldsReque
 	return hits, err
 }
 
-// findWarnings scans the newest warnings, because nodes do not index warnings by order.
+// findWarnings scans the newest warnings, because nodes do not index them by order number.
 func (h *searchHandlers) findWarnings(pc *pageContext, s *client.SearchText) (hits []searchHit, err error) {
 	readCount := 0
 	err = h.node.Warnings(pc.Context(), &apiv1.ListWarningsRequest{NewestFirst: true}, func(warning *apiv1.OrderWarning) error {
@@ -274,7 +276,7 @@ func (h *searchHandlers) findComplaint(pc *pageContext, s *client.SearchText) ([
 	}
 	if isNotFound(err) {
 		if e := h.findForwardedObjection(pc.Context(), s.Complaint); e != nil {
-			return []searchHit{{Badge: pc.localize("complaint", "申诉"), BadgeClass: "badge", Text: pc.localize("With the hub, not opened yet", "待清算机构受理"), Details: pc.translate("listing %s", e.Listing), URL: "complaints/" + e.Complaint}}, nil
+			return []searchHit{{Badge: pc.localize("complaint", "申诉"), BadgeClass: "badge", Text: pc.localize("Waiting for the hub to open a case", "待清算机构受理"), Details: pc.translate("listing %s", e.Listing), URL: "complaints/" + e.Complaint}}, nil
 		}
 	}
 	if err != nil {
@@ -322,8 +324,8 @@ func (h *searchHandlers) findEntry(pc *pageContext, s *client.SearchText) ([]sea
 	return []searchHit{{Badge: pc.localize("entry", "账本"), BadgeClass: "badge", Text: pc.localize("Entry "+entry+" of the ledger", "账本第 "+entry+" 条"), URL: "ledger/" + entry}}, nil
 }
 
-// findSubject looks up text as an identifier of the given kind. An identifier without listings
-// yields a hit only if isLikely is set, which means that text is probably of that kind.
+// findSubject looks up text as an identifier of the given kind. isLikely means that text is probably
+// of that kind. If so, findSubject returns a hit even if the identifier has no listings.
 func (h *searchHandlers) findSubject(pc *pageContext, text string, kind risk.Kind, isLikely bool) ([]searchHit, error) {
 	s, err := h.node.ListedSubject(pc.Context(), kind, text)
 	if err != nil {
@@ -351,7 +353,7 @@ func (h *searchHandlers) findSubject(pc *pageContext, text string, kind risk.Kin
 		if hasMore {
 			suffix = "+"
 		}
-		result.Details = fmt.Sprintf(pc.localize("Payments stopped here in 30 days: %d%s", "近 30 天本机构拦截 %d%s 笔"), stopped, suffix)
+		result.Details = fmt.Sprintf(pc.localize("Payments stopped at your institution in the last 30 days: %d%s", "近 30 天本机构拦截 %d%s 笔"), stopped, suffix)
 	}
 	return []searchHit{result}, nil
 }
@@ -384,8 +386,8 @@ func (l locale) summarizeRiskTypes(listings []*apiv1.Listing) string {
 	return strings.Join(types, l.localize(", ", "、"))
 }
 
-// countStopped counts a subject's stopped payments. It gives up after pageWait or 100 payments and
-// then sets hasMore.
+// countStopped counts a subject's stopped payments. It stops after 100 payments or when pageWait
+// has elapsed. hasMore reports whether the count may be incomplete.
 func (h *searchHandlers) countStopped(ctx context.Context, s *apiv1.Subject) (n int, hasMore bool) {
 	ctx, cancel := context.WithTimeout(ctx, pageWait)
 	defer cancel()
@@ -400,8 +402,8 @@ func stoppedPaymentsRequest(s *apiv1.Subject, limit uint32) *apiv1.ListDecisions
 	return &apiv1.ListDecisionsRequest{Subject: s, Advice: risk.StepUp.String(), FromMs: startOfDay(wallclock.Now()).AddDate(0, 0, 1-activityDays).UnixMilli(), Limit: limit}
 }
 
-// rememberIdentifier caches an identifier in memory under its keyed hashes, so that pages that know
-// only a hash can show the identifier.
+// rememberIdentifier caches a raw identifier in memory, indexed by its tokens (keyed hashes). Pages
+// can then show the identifier instead of a token.
 func (h *searchHandlers) rememberIdentifier(s *apiv1.Subject, text string) {
 	byToken := client.IdentifiersByToken{}
 	for _, t := range s.Tokens {
@@ -420,7 +422,7 @@ func (h *searchHandlers) findInstitutions(pc *pageContext, s *client.SearchText)
 		partners, err := h.node.Partners(pc.Context())
 		for _, p := range partners {
 			if matches(p.Institution) {
-				hits = append(hits, searchHit{Badge: badge, BadgeClass: "badge", Text: p.Institution, Details: pc.localize("hold requests from it and to it", "与该机构往来的止付请求"), URL: pageURL("holds", map[string][]string{"partner": {p.Institution}, "state": {"all"}})})
+				hits = append(hits, searchHit{Badge: badge, BadgeClass: "badge", Text: p.Institution, Details: pc.localize("hold requests to and from this institution", "与该机构往来的止付请求"), URL: pageURL("holds", map[string][]string{"partner": {p.Institution}, "state": {"all"}})})
 			}
 		}
 		return hits[:min(len(hits), maxHits)], err

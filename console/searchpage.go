@@ -12,7 +12,7 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// searchHandlers serves the search pages and the page of a subject. It caches recent searches and
+// searchHandlers serves the search pages and the subject page. It caches recent searches and
 // their results in memory.
 type searchHandlers struct {
 	*Console
@@ -51,11 +51,11 @@ type resultsView struct {
 type resultGroup struct {
 	Text string
 	Hits []searchHit
-	// AsksIfOrder makes the page ask whether the text is an order number. Orders are searched only
-	// after the user confirms.
+	// AsksIfOrder makes the page ask whether the text is an order number. The text is looked up
+	// as an order number only after the user confirms.
 	AsksIfOrder   bool
 	SearchedKinds string
-	Failures      []string // one for each kind that could not be searched
+	Failures      []string // an error message for each kind of record that failed
 	MissingReason string   // why a ledger entry or listing was not found, if known
 }
 
@@ -82,10 +82,10 @@ func (h *searchHandlers) search(pc *pageContext) error {
 	return pc.redirect("search/" + strconv.Itoa(h.queries.add(&searchQuery{text: pc.PostForm.Get("q"), isOrder: pc.PostForm.Get("as") == "order"})))
 }
 
-var errSearchExpired = bilingual.Errorf("控制台已不再保留这次查找，请重新输入", "path: this console no longer has this search; type the text again")
+var errSearchExpired = bilingual.Errorf("控制台已不再保留这次查找，请重新输入", "path: this search is no longer available in the console; enter the query again")
 
-// resultsPage shows the results of a search. It redirects straight to a single result, unless part
-// of the search failed or the query might also be an order number.
+// resultsPage shows the results of a search. If there is exactly one result, it redirects there,
+// unless part of the search failed or the query might also be an order number.
 func (h *searchHandlers) resultsPage(pc *pageContext) error {
 	number, err := strconv.Atoi(pc.PathValue("number"))
 	if err != nil {
@@ -101,10 +101,10 @@ func (h *searchHandlers) resultsPage(pc *pageContext) error {
 		page.Error = pc.explainError(err)
 		return pc.render(http.StatusBadRequest, "search.html", pc.localize("Search", "查找"), "", page)
 	}
-	parts, finishedAtMS := h.startSearch(pc, query, lines)(pageWait)
-	page.Groups, page.IsLoading = parts, finishedAtMS == 0
-	if len(parts) == 1 && len(parts[0].Hits) == 1 && !parts[0].AsksIfOrder && len(parts[0].Failures) == 0 {
-		return pc.redirect(parts[0].Hits[0].URL)
+	groups, finishedAtMS := h.startSearch(pc, query, lines)(pageWait)
+	page.Groups, page.IsLoading = groups, finishedAtMS == 0
+	if len(groups) == 1 && len(groups[0].Hits) == 1 && !groups[0].AsksIfOrder && len(groups[0].Failures) == 0 {
+		return pc.redirect(groups[0].Hits[0].URL)
 	}
 	return pc.render(http.StatusOK, "search.html", pc.localize("Search", "查找"), "", page)
 }
@@ -119,15 +119,15 @@ func (h *searchHandlers) startSearch(pc *pageContext, query *searchQuery, lines 
 	if pc.chinese {
 		language = 1
 	}
-	return query.results[language].refresh(resultsMaxAge, h.tasks.running.Go, func() (parts []resultGroup, err error) {
+	return query.results[language].refresh(resultsMaxAge, h.tasks.running.Go, func() (groups []resultGroup, err error) {
 		ctx, cancel := context.WithTimeout(h.tasks.context, requestTimeout)
 		defer cancel()
 		// The search may outlive the request, so it uses a separate context.
 		backgroundPC := &pageContext{Request: pc.WithContext(ctx), console: pc.console, locale: pc.locale}
 		for i := range lines {
-			parts = append(parts, h.searchLine(backgroundPC, &lines[i], query.isOrder)...)
+			groups = append(groups, h.searchLine(backgroundPC, &lines[i], query.isOrder)...)
 		}
-		return parts, nil
+		return groups, nil
 	})
 }
 
@@ -136,8 +136,8 @@ func subjectURL(s *apiv1.Subject) string {
 	return pageURL("about", map[string][]string{"subject": {encodeSubject(&apiv1.Subject{Kind: s.Kind, Tokens: s.Tokens})}})
 }
 
-// isNotFound reports whether err proves that a record does not exist, either because the node lacks
-// it or because the id is malformed.
+// isNotFound reports whether err means that a record does not exist. A malformed id also counts as
+// not found.
 func isNotFound(err error) bool {
 	call, ok := errors.AsType[*client.CallError](err)
 	return ok && (call.IsNotFound() || call.IsInvalidRequest())

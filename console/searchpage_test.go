@@ -72,7 +72,7 @@ func TestSubjectPageURLContainsOnlyToken(t *testing.T) {
 		location = "about?subject=merchant~3." + strings.Repeat("ab", 16)
 		page = web.waitForPage(location)
 	}
-	wantTexts(t, page, "0102/4711", "2 institutions have reported it", "Yours is not among them", "second report", "Second report.", "12.7", "99.50", "T-1", "report?subject=merchant~3")
+	wantTexts(t, page, "0102/4711", "2 institutions have reported it", "Your institution is not among them", "second report", "Second report.", "12.7", "99.50", "T-1", "report?subject=merchant~3")
 	if strings.Contains(location, "4711") || node.decisionFilter.Subject.GetKind() != "merchant" || node.decisionFilter.TransactionId != "" {
 		t.Errorf("got URL %s and filter %v; want the identifier in neither", location, node.decisionFilter)
 	}
@@ -172,7 +172,7 @@ func TestSlowSearchesShowTheirProgress(t *testing.T) {
 	wantTexts(t, web.get(200, subjectPage), "It is not listed.", "Stopped payments are being counted.", `id="live"`)
 	close(slow.release)
 	wantTexts(t, web.waitForPage("search/0"), "T-1", "99.50")
-	wantTexts(t, web.waitForPage(subjectPage), "Stopped here, 30 days", "T-1")
+	wantTexts(t, web.waitForPage(subjectPage), "Stopped at your institution, last 30 days", "T-1")
 }
 
 func TestListingIsFoundByItsID(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 // and cancels background tasks such as imports.
 func (c *Console) Serve(ctx context.Context, listener net.Listener) error {
 	defer c.tasks.shutdown()
-	defer c.reports.closeFiles() // closing the files stops the tasks that read them
+	defer c.reports.closeFiles() // also stops any task that is reading an uploaded file
 	defer c.tasks.stop()
 	server := &http.Server{Handler: c, ReadHeaderTimeout: 10 * time.Second, ReadTimeout: time.Minute, IdleTimeout: 2 * time.Minute}
 	if c.role == roleHub {

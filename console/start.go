@@ -25,8 +25,8 @@ const briefWait = 150 * time.Millisecond
 
 // startView is the start page of a risk officer.
 type startView struct {
-	// TitleBadge is a prefix for the page title, such as "(3) ". It counts the requests to withhold
-	// money that will expire soon.
+	// TitleBadge is a prefix for the page title, such as "(3) ". The number counts the hold
+	// requests that will expire soon.
 	TitleBadge    string
 	Day           string
 	Tasks         []todo // items that need action
@@ -45,7 +45,7 @@ type startView struct {
 	Error                    *errorView // why some numbers are missing
 }
 
-// daySummary reports whether the last 24 hours were normal.
+// daySummary describes whether the last 24 hours were normal.
 type daySummary struct {
 	UnusualHours []unusualHourRow
 	Text         string // shown if no hour was unusual
@@ -58,7 +58,7 @@ type refusalRow struct {
 	AtMS                                     int64
 }
 
-var errCountingUnsupported = bilingual.Errorf("该节点不统计交易笔数", "node: does not count payments")
+var errCountingUnsupported = bilingual.Errorf("该节点不统计交易笔数", "node: this node does not count payments")
 
 // countingNode counts payments by hour. It is separate from [Node] so that existing implementations
 // of [Node] keep compiling.
@@ -126,7 +126,7 @@ func (c *Console) startPage(pc *pageContext) error {
 	return pc.render(http.StatusOK, "start.html", "Today", "inbox", page)
 }
 
-// newDaySummary describes the unusual hours of the last 24, each with its likely cause.
+// newDaySummary describes the unusual hours in the past day, each with its likely cause.
 func (pc *pageContext) newDaySummary(hours *pastHours, unusualHours []unusualHour, summary *stoppedSummary) *daySummary {
 	result := &daySummary{Text: pc.localize("The last 24 hours were as usual.", "最近 24 小时交易情况正常。")}
 	switch {
@@ -134,7 +134,7 @@ func (pc *pageContext) newDaySummary(hours *pastHours, unusualHours []unusualHou
 		result.Text = pc.localize("No payments have been checked yet.", "尚无查询交易。")
 	case !hours.hasBaseline():
 		from := time.UnixMilli(hours.baselineReadyAt())
-		result.Text = fmt.Sprintf(pc.localize("From %s on, this page says whether the last 24 hours were as usual. It needs a week of payments to compare them with.", "自 %s起，本页将显示最近 24 小时的交易是否正常，需先积累一周的交易数据。"), from.Format(pc.localize("Monday, 2 January,", "1 月 2 日")))
+		result.Text = fmt.Sprintf(pc.localize("Starting on %s this page will show whether the last 24 hours were normal. The comparison requires a week of payment history.", "自 %s起，本页将显示最近 24 小时的交易是否正常，需先积累一周的交易数据。"), from.Format(pc.localize("Monday, 2 January,", "1 月 2 日")))
 	}
 	for _, hour := range unusualHours[:min(len(unusualHours), 3)] {
 		text, usual := hour.describe(pc.locale)
@@ -161,8 +161,8 @@ func (pc *pageContext) countPayees(entries []*apiv1.InboxEntry) int {
 	return len(payees)
 }
 
-// passedPaymentsText summarizes several inbox entries about payments that passed before the payee
-// was listed. If all concern one payee, it describes the entry with the most payments.
+// passedPaymentsText summarizes inbox entries about payments that were allowed before their payee
+// was listed. If all entries concern one payee, it describes the entry with the most payments.
 func (pc *pageContext) passedPaymentsText(entries []*apiv1.InboxEntry) string {
 	if n := pc.countPayees(entries); n > 1 {
 		return pc.withCount(lookupEntryKind(entries[0].What).plural, n)
@@ -170,8 +170,8 @@ func (pc *pageContext) passedPaymentsText(entries []*apiv1.InboxEntry) string {
 	return pc.describeEntry(slices.MaxFunc(entries, func(a, b *apiv1.InboxEntry) int { return cmp.Compare(a.Payments, b.Payments) }))
 }
 
-// passedPaymentsStat counts the payments that passed before their payee was listed, based on the
-// open inbox entries.
+// passedPaymentsStat counts the payments that were allowed before their payee was listed. The count
+// is based on the open inbox entries.
 func (pc *pageContext) passedPaymentsStat(entries []*apiv1.InboxEntry) stat {
 	payments, lookBackEntries := 0, []*apiv1.InboxEntry{}
 	for _, entry := range entries {
@@ -180,9 +180,9 @@ func (pc *pageContext) passedPaymentsStat(entries []*apiv1.InboxEntry) stat {
 		}
 	}
 	payees := pc.countPayees(lookBackEntries)
-	figure := stat{Label: pc.localize("Passed, listed afterwards", "通过后列入名单"), Number: explain.FormatNumber(payments), Note: pc.localize("nothing is open", "无未处理事项")}
+	figure := stat{Label: pc.localize("Allowed before the payee was listed", "通过后列入名单"), Number: explain.FormatNumber(payments), Note: pc.localize("nothing to review", "无未处理事项")}
 	if payees > 0 {
-		figure.Note, figure.Link = pc.withCount(phrase{"%d payees, to be looked at", "%d 个收款方待核查"}, payees), pc.absoluteURL("alerts")
+		figure.Note, figure.Link = pc.withCount(phrase{"%d payees to review", "%d 个收款方待核查"}, payees), pc.absoluteURL("alerts")
 	}
 	return figure
 }
@@ -201,7 +201,7 @@ func (pc *pageContext) addStoppedPayments(page *startView, summary *stoppedSumma
 	for _, decision := range summary.newestRefused {
 		row := refusalRow{ID: decision.Id, Order: decision.Payment.GetTransactionId(), Reason: pc.reasonText(strictestReason(decision)), LatestOutcome: decision.LastFinding().GetResult(), AtMS: decision.AtMs}
 		if row.Order == "" {
-			row.Order = pc.localize("without a number", "无订单号")
+			row.Order = pc.localize("no order number", "无订单号")
 		}
 		if decision.Payment.GetAmount() != 0 {
 			row.Amount = pc.formatMoney(decision.Payment.Amount, decision.Payment.Currency)

@@ -70,7 +70,7 @@ func TestStartPageShowsTasksAndUnusualHours(t *testing.T) {
 	page := web.getWhenLoaded("inbox")
 	wantInOrder(t, page, "<title>(1) Today", "Waiting for you", "All tasks: 5 open, plus finished ones", "Hold the money of an order", "member-2 · 4200002817202600201", "18,000.00", "38 min", "/holds/b1", "Decide",
 		"4200002817202600203", "Li", "has it", "Open", "12 payments passed before the payee was listed", "/alerts/41.7", "A complaint about a report needs your response", "5 days", "Answer", "The rules have changed",
-		"was not as usual: ", " payments were stopped, nearly all to the same merchant", "usually at most", "advice=step_up", "Payments checked since ", "Stopped or sent for verification", "Amount refused", "12,932.24", "Good customers stopped",
+		"Unusual activity at ", " payments were stopped, nearly all to the same merchant", "usually at most", "advice=step_up", "Payments checked since ", "Stopped or sent for verification", "Amount refused", "12,932.24", "Good customers stopped",
 		`role="img"`, " stopped", "Why they were stopped", "the payee is on the black list", "Newest refusals", "4200002817202600576", "not noted yet")
 	if strings.Contains(page, "style=") {
 		t.Error("page has an inline style, which the Content-Security-Policy forbids")
@@ -93,7 +93,7 @@ func TestThousandsOfEntriesAreGroupedIntoFewRows(t *testing.T) {
 	if rows := strings.Count(page, `class="button small"`); rows > 8 {
 		t.Errorf("the page has %d rows, want at most 8", rows)
 	}
-	wantInOrder(t, page, "(99&#43;) Today", "All tasks: 3,005 open, plus finished ones", "38 min", "Li", "Others: Hold the money of 1,000 orders", "The first one: 临澜农村商业银行", "Total 100,000.00", "inbox?what=hold_asked", "1,001 payees were listed after payments had passed")
+	wantInOrder(t, page, "(99&#43;) Today", "All tasks: 3,005 open, plus finished ones", "38 min", "Li", "Others: Hold the money of 1,000 orders", "Earliest: 临澜农村商业银行", "Total 100,000.00", "inbox?what=hold_asked", "1,001 payees were listed after payments had passed")
 }
 
 func TestFirstWeekHasNoComparison(t *testing.T) {
@@ -125,7 +125,7 @@ func TestNoticesAreNotCountedAsTasks(t *testing.T) {
 func TestStartPageExplainsIncompleteFigures(t *testing.T) {
 	node := busyNode(time.Now())
 	node.pastDecisions.Decisions = node.pastDecisions.Decisions[:10]
-	wantInOrder(t, openConsole(t, node, "inbox").getWhenLoaded("inbox"), "covers only 10 out of 74 refused payments, because the answers for the other payments are not stored", "Based on only 10 out of", "because the answers")
+	wantInOrder(t, openConsole(t, node, "inbox").getWhenLoaded("inbox"), "covers only 10 out of 74 refused payments, because the answers for the other payments were not stored", "Based on only 10 out of", "because the answers")
 	demo := startConsole(t, node)
 	demo.MarkDemo() // marks the console as a demo with sample data
 	wantTexts(t, openLink(t, demo, "inbox").getWhenLoaded("inbox"), "because the demo stores no details for the other payments")

@@ -18,12 +18,12 @@ const (
 	// maxPaymentsToRead limits how many stopped payments the start page reads. The newest are read
 	// first.
 	maxPaymentsToRead = 2000
-	// maxComparedPayments limits how many stopped payments of an unusual hour are searched for a
-	// common payee or reason.
+	// maxComparedPayments limits how many stopped payments are examined to find the cause of an
+	// unusual hour.
 	maxComparedPayments = 1000
 	// stoppedMaxAge is how long the stopped payments are cached.
 	stoppedMaxAge = 50 * time.Second
-	// Row limits of the start page's tables of refused payments and of the most frequent reasons.
+	// Row limits for two tables on the start page: refused payments and top reasons.
 	maxRefusalRows, maxReasonRows = 4, 6
 )
 
@@ -36,7 +36,7 @@ type stoppedSummary struct {
 	amounts           map[string]int64 // refused amounts, by currency
 	reasons           []stopReason     // the most frequent first
 	newestRefused     []*apiv1.Decision
-	goodCustomers     [2]int        // stopped but confirmed good: last 24 h, previous 24 h
+	goodCustomers     [2]int        // stopped payments later confirmed good; [0] last 24 h, [1] the 24 h before
 	dominantPayeeKind string        // set if one payee dominates the unusual hour
 	dominantReason    *apiv1.Reason // set if one reason dominates the unusual hour
 	dominantShare     float64       // share of that payee or reason; 0 if neither is set
@@ -50,7 +50,8 @@ type stopReason struct {
 	count int
 }
 
-// strictestReason returns the first reason whose advice equals the answer's overall advice, or nil.
+// strictestReason returns the reason that determined the decision's overall advice, or nil. If
+// several reasons have that advice, it returns the first.
 func strictestReason(d *apiv1.Decision) *apiv1.Reason {
 	reasons := d.Answer.GetReasons()
 	if i := slices.IndexFunc(reasons, func(r *apiv1.Reason) bool { return r.Advice == d.Answer.GetAdvice() }); i >= 0 {
@@ -62,8 +63,8 @@ func strictestReason(d *apiv1.Decision) *apiv1.Reason {
 // reasonKey identifies a reason by its rule or, for a listing, by its risk type.
 func reasonKey(r *apiv1.Reason) string { return cmp.Or(r.Rule, "listing "+fmt.Sprint(r.Code)) }
 
-// startLoadingStoppedPayments starts reading the stopped payments in the background. Errors are cached like
-// results, so that the next page load does not retry immediately.
+// startLoadingStoppedPayments starts reading the stopped payments in the background. Errors are
+// cached too, so that the next page load does not retry immediately.
 func (c *Console) startLoadingStoppedPayments(now time.Time, worstHour unusualHour) func(time.Duration) (*stoppedSummary, int64) {
 	return c.stoppedPaymentsCache.refresh(stoppedMaxAge, c.tasks.running.Go, func() (*stoppedSummary, error) {
 		ctx, cancel := context.WithTimeout(c.tasks.context, requestTimeout)
@@ -76,8 +77,8 @@ func (c *Console) startLoadingStoppedPayments(now time.Time, worstHour unusualHo
 	})
 }
 
-// readStoppedPayments reads the payments stopped in the last 24 hours. If worstHour is set, it also looks
-// for a payee or reason that dominates that hour.
+// readStoppedPayments reads the payments stopped in the last 24 hours. If worstHour is set, it also
+// looks for a payee or reason that dominates that hour.
 func (c *Console) readStoppedPayments(ctx context.Context, now time.Time, worstHour unusualHour) (*stoppedSummary, error) {
 	s := &stoppedSummary{isComplete: true, amounts: map[string]int64{}, unusualHourStart: worstHour.startMs}
 	reasons := map[string]*stopReason{}
@@ -160,7 +161,7 @@ func (c *Console) findDominantCause(ctx context.Context, s *stoppedSummary, hour
 	if err != nil {
 		return err
 	}
-	if next == "" { // all were read, but the node may have counted more than it stored
+	if next == "" { // no more pages, but the node may have counted more payments than it stored
 		total = max(total, int(hour.payments))
 	}
 	mostFrequent := func(counts map[string]int) (key string, share float64) {
@@ -185,11 +186,10 @@ func (c *Console) findDominantCause(ctx context.Context, s *stoppedSummary, hour
 // Thresholds above which the start page says "most" and "nearly all".
 const majority, largeMajority = 0.5, 0.8
 
-// describeDominantCause describes the payee or reason that dominates an hour, or returns "" if none
-// does. The hour is given by its start in Unix ms. Any hour other than s.unusualHourStart yields
-// "".
-func (s *stoppedSummary) describeDominantCause(l locale, hour int64) string {
-	if s == nil || s.unusualHourStart != hour {
+// describeDominantCause describes the payee or reason behind most stopped payments in an hour. It
+// returns "" if there is no such cause, or if hourStartMs is not s.unusualHourStart.
+func (s *stoppedSummary) describeDominantCause(l locale, hourStartMs int64) string {
+	if s == nil || s.unusualHourStart != hourStartMs {
 		return ""
 	}
 	quantifier := l.localize("most", "大多")
@@ -227,7 +227,7 @@ func placeholderTotal(payments int) string {
 }
 
 // hasMissingAnswers reports whether some of the counted payments have no stored answer. A gap of up
-// to 10% is ignored, because the count is slightly more recent.
+// to 10% is ignored, because the counter can be slightly ahead of the answers that were read.
 func hasMissingAnswers(answers int, counted uint64) bool { return 10*uint64(answers) < 9*counted }
 
 // missingAnswersReason explains why the page lacks the answers for some payments.
@@ -238,7 +238,7 @@ func (pc *pageContext) missingAnswersReason(s *stoppedSummary) string {
 	case pc.console.isPractice:
 		return pc.localize("the demo stores no details for the other payments", "其余交易在演示中仅虚构了笔数")
 	}
-	return pc.localize("the answers for the other payments are not stored, or are at a node that cannot be reached", "其余应答未保存，或所在节点无法连接")
+	return pc.localize("the answers for the other payments were not stored or are on an unreachable node", "其余应答未保存，或所在节点无法连接")
 }
 
 // figures returns the start page's figures that are computed from individual answers.
@@ -266,7 +266,7 @@ func (s *stoppedSummary) figures(l locale, countedRefusals uint64, missingReason
 	case s.goodCustomers[0] > 0:
 		goodCustomers.Note = l.localize("as many as the day before", "与前一日持平")
 	default:
-		goodCustomers.Note = l.localize("among the payments whose outcome you have noted", "以本机构登记的交易结果为准")
+		goodCustomers.Note = l.localize("among the payments whose outcome you have recorded", "以本机构登记的交易结果为准")
 	}
 	return []stat{refused, goodCustomers}
 }

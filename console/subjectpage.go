@@ -143,8 +143,8 @@ func (l locale) tierText(tier uint32) string {
 	return names[min(int(tier), len(names)-1)]
 }
 
-// findSecondReporterListing returns the oldest listing whose reporter is not the first reporter, or
-// nil. It skips listings that are not in force, and listings of victims. The listings must be
+// findSecondReporterListing returns the earliest listing by a second institution, or nil if there
+// is none. It ignores inactive listings and those that identify a victim. The listings must be
 // sorted newest first.
 func findSecondReporterListing(listings []*apiv1.Listing) *apiv1.Listing {
 	firstReporter := ""
@@ -165,11 +165,11 @@ func (l locale) describeListings(listings []*apiv1.Listing, ownReporter string) 
 	if len(suspectListings) == 0 {
 		switch {
 		case slices.ContainsFunc(listings, func(listing *apiv1.Listing) bool { return listing.State == risk.Suspended.String() }):
-			return verdict{Badge: l.termLabel("suspended"), Tone: "warn", Text: l.localize("Its listing is suspended while the hub looks into the case.", "清算机构正在调查，名单记录已暂停。"), Explanation: l.localize("The listing stops no payments now, but may come into force again.", "目前不拦截交易，之后可能恢复。")}
+			return verdict{Badge: l.termLabel("suspended"), Tone: "warn", Text: l.localize("The listing is suspended while the hub investigates.", "清算机构正在调查，名单记录已暂停。"), Explanation: l.localize("It does not stop payments now, but it may be reinstated.", "目前不拦截交易，之后可能恢复。")}
 		case len(listings) > 0:
 			return verdict{Badge: l.localize("ended", "已结束"), Text: l.localize("It is not listed any more.", "目前不在名单中。"), Explanation: l.localize("Its earlier listings have ended.", "此前的名单记录均已结束。")}
 		}
-		return verdict{Badge: l.localize("not listed", "未列入"), Text: l.localize("It is not listed.", "未列入名单。"), Explanation: l.localize("No institution has reported it in the last half year.", "近半年没有机构报送过。")}
+		return verdict{Badge: l.localize("not listed", "未列入"), Text: l.localize("It is not listed.", "未列入名单。"), Explanation: l.localize("No institution has reported it in the last six months.", "近半年没有机构报送过。")}
 	}
 	var reporters []string
 	lastExpiry := int64(0)
@@ -178,12 +178,12 @@ func (l locale) describeListings(listings []*apiv1.Listing, ownReporter string) 
 			reporters = append(reporters, listing.Reporter)
 		}
 	}
-	result := verdict{Badge: l.localize("listed", "已列入"), Tone: "bad", Explanation: l.localize("One report alone is at most a reason to verify the payer.", "仅一家机构报送时，最多要求对付款人核身。")}
+	result := verdict{Badge: l.localize("listed", "已列入"), Tone: "bad", Explanation: l.localize("A single report leads at most to payer verification.", "仅一家机构报送时，最多要求对付款人核身。")}
 	if result.Text = l.localize("One institution has reported it: ", "一家机构已报送：") + l.summarizeRiskTypes(suspectListings); len(reporters) > 1 {
 		result.Text = fmt.Sprintf(l.localize("%d institutions have reported it: ", "%d 家机构已报送："), len(reporters)) + l.summarizeRiskTypes(suspectListings)
-		result.Explanation = l.localize("Yours is not among them.", "本机构未报送。")
+		result.Explanation = l.localize("Your institution is not among them.", "本机构未报送。")
 		if slices.Contains(reporters, ownReporter) {
-			result.Explanation = l.localize("Yours is among them.", "其中包括本机构。")
+			result.Explanation = l.localize("Your institution is among them.", "其中包括本机构。")
 		}
 	}
 	result.Explanation += l.localize(" The last listing ends on ", "最后一条名单记录将于 ") + l.formatDay(time.UnixMilli(lastExpiry), wallclock.Now()) + l.localize(".", "到期。")
@@ -200,14 +200,14 @@ func (l locale) reportEvents(listings []*apiv1.Listing, reporterNames nameMap) (
 		}
 		events = append(events, event)
 		if endedMs := cmp.Or(listing.EndedAtMs, listing.ExpiresAtMs); listingHasEnded(listing) && endedMs != 0 {
-			events = append(events, subjectEvent{AtMS: endedMs, Text: fmt.Sprintf(l.localize("The listing of %s has ended: %s", "%s的名单记录已结束：%s"), reporterNames.displayName(listing.Reporter), l.termLabel(listing.State)), Class: "t-good"})
+			events = append(events, subjectEvent{AtMS: endedMs, Text: fmt.Sprintf(l.localize("The listing reported by %s has ended: %s", "%s的名单记录已结束：%s"), reporterNames.displayName(listing.Reporter), l.termLabel(listing.State)), Class: "t-good"})
 		}
 	}
 	return events
 }
 
-// relatedNotes returns notes on complaints against the listings and on identifiers reported
-// together with them.
+// relatedNotes returns a note for each listing's complaint, and another for any other identifiers
+// reported in the same case.
 func (l locale) relatedNotes(listings []*apiv1.Listing) (notes []subjectNote) {
 	for _, listing := range listings {
 		if listing.Complaint != "" {
@@ -237,7 +237,7 @@ func (h *searchHandlers) addActivity(pc *pageContext, page *subjectPageView, sub
 	if subjectActivity.hasMore {
 		suffix = "+"
 	}
-	page.Figures = []stat{{Label: pc.localize("Stopped here, 30 days", "近 30 天本机构拦截"), Number: explain.FormatNumber(subjectActivity.stoppedCount) + suffix},
+	page.Figures = []stat{{Label: pc.localize("Stopped at your institution, last 30 days", "近 30 天本机构拦截"), Number: explain.FormatNumber(subjectActivity.stoppedCount) + suffix},
 		{Label: pc.localize("Amount stopped", "拦截金额"), Number: placeholderTotal(subjectActivity.stoppedCount)}, {Label: pc.localize("Fraud or charged back", "欺诈或拒付"), Number: explain.FormatNumber(subjectActivity.fraudCount)}}
 	if amounts := pc.formatSums(subjectActivity.amounts); len(amounts) > 0 {
 		page.Figures[1].Number, page.Figures[1].Unit, _ = strings.Cut(amounts[0], " ")
@@ -268,7 +268,7 @@ func (h *searchHandlers) addAlerts(pc *pageContext, page *subjectPageView, listi
 		page.Events = append(page.Events, subjectEvent{AtMS: alert.AtMS, Text: fmt.Sprintf(pc.localize("Earlier payments in a look-back alert: %d", "回溯交易 %d 笔"), alert.PaymentCount), URL: "alerts/" + alert.ID, Class: "t-warn"})
 	}
 	if len(groups) > 0 {
-		passedGroup := *groups[0] // stopped payments are counted in another figure
+		passedGroup := *groups[0] // a copy without the stopped payments, which are counted separately
 		passedGroup.payments = slices.DeleteFunc(slices.Clone(passedGroup.payments), func(alert *apiv1.Alert) bool {
 			adviceThen, err := risk.ParseAdvice(alert.AdviceThen)
 			return err == nil && adviceThen >= risk.StepUp
@@ -289,7 +289,7 @@ func (h *searchHandlers) addAlerts(pc *pageContext, page *subjectPageView, listi
 // stoppedDaysChart charts the stopped payments per day. It marks the day on which a second
 // institution reported the subject.
 func (l locale) stoppedDaysChart(subjectActivity *activity, secondReport *apiv1.Listing) *chart {
-	result := &chart{Label: l.localize("Stopped payments of the last 30 days", "近 30 天每日拦截笔数"), Height: 84, HasScale: true}
+	result := &chart{Label: l.localize("Payments stopped in the last 30 days", "近 30 天每日拦截笔数"), Height: 84, HasScale: true}
 	today := startOfDay(wallclock.Now())
 	for i, counts := range subjectActivity.days {
 		day := today.AddDate(0, 0, i-activityDays+1)

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// task is a background job, such as an import, that takes too long for a page to wait for. It keeps
-// running when the user leaves the page, and is cancelled when the console shuts down.
+// task is a long-running background job, such as an import. It keeps running when the user leaves
+// the page, and is canceled when the console shuts down.
 type task struct {
 	done chan struct{}
 	// result and err are valid once done is closed.
@@ -19,7 +19,7 @@ type task struct {
 	currentProgress progress
 }
 
-// progress is the state of a running task, rendered by "progress" in parts.html.
+// progress is the state of a running task, rendered by the "progress" template in parts.html.
 type progress struct {
 	Text        string // the current step, already translated
 	Done, Total uint64 // Total is 0 if unknown
@@ -50,7 +50,7 @@ func (t *task) hasEnded() bool {
 
 // taskSet holds a console's tasks. Finished tasks are kept so that their pages can be reloaded.
 type taskSet struct {
-	context context.Context //nolint:containedctx // tasks outlive the request that begins them
+	context context.Context //nolint:containedctx // tasks outlive the request that starts them
 	stop    context.CancelFunc
 	running *sync.WaitGroup
 
@@ -104,7 +104,7 @@ func (s *taskSet) shutdown() {
 	}
 }
 
-// showProgress renders a page that shows a task's progress and reloads until the task finishes.
+// showProgress renders a task's progress page, which reloads until the task finishes.
 func (pc *pageContext) showProgress(title string, t *task) error {
 	return pc.render(http.StatusOK, "progress.html", title, "", t.progress())
 }

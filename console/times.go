@@ -81,8 +81,8 @@ func (l locale) formatDeadline(until, now time.Time) string {
 	return l.translate("by %s", l.formatDayTime(until, now))
 }
 
-// timeElement wraps text in an HTML time element. Its title holds the exact time, which the print
-// style sheet appends to the text.
+// timeElement wraps text in an HTML time element. The title attribute holds the exact time. When
+// the page is printed, that time appears after the text.
 func timeElement(t time.Time, text string) template.HTML {
 	return template.HTML(`<time datetime="` + t.Format(time.RFC3339) + `" title="` + formatTime(t.UnixMilli()) + `">` + template.HTMLEscapeString(text) + `</time>`) //nolint:gosec // the text is escaped
 }
@@ -96,7 +96,8 @@ func (l locale) relativeTimeHTML(millis int64) template.HTML {
 	return timeElement(t, l.formatRelativeTime(t, wallclock.Now()))
 }
 
-// relativeTimeHTMLFromRFC3339 is like relativeTimeHTML for the RFC 3339 times of an [apiv1.Answer].
+// relativeTimeHTMLFromRFC3339 is like relativeTimeHTML, but takes an RFC 3339 time, as used in
+// [apiv1.Answer].
 func (l locale) relativeTimeHTMLFromRFC3339(text string) template.HTML {
 	t, err := time.Parse(time.RFC3339, text)
 	if err != nil {
@@ -115,12 +116,12 @@ func (l locale) timeLeftHTML(millis int64) template.HTML {
 	return `<span class="due ` + template.HTML(urgency) + `">` + timeElement(t, text) + `</span>` //nolint:gosec // urgency is one of three fixed values
 }
 
-// formatShortTime is formatDayTime for Unix milliseconds.
+// formatShortTime is like formatDayTime, but takes Unix milliseconds.
 func (l locale) formatShortTime(millis int64) string {
 	return l.formatDayTime(time.UnixMilli(millis), wallclock.Now())
 }
 
-// formatDeadlineMillis is formatDeadline for Unix milliseconds. Zero yields "".
+// formatDeadlineMillis is like formatDeadline, but takes Unix milliseconds. Zero yields "".
 func (l locale) formatDeadlineMillis(millis int64) string {
 	if millis == 0 {
 		return ""
@@ -128,7 +129,7 @@ func (l locale) formatDeadlineMillis(millis int64) string {
 	return l.formatDeadline(time.UnixMilli(millis), wallclock.Now())
 }
 
-// formatMoney formats an amount in minor units, such as "18,000.00 CNY".
+// formatMoney formats an amount as in "18,000.00 CNY". The amount is given in minor units.
 func (l locale) formatMoney(minor int64, currency string) string {
 	unit := currency
 	if l.chinese && currency == "CNY" {

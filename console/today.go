@@ -19,10 +19,11 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// todayTableRows limits each table on the page. startPageTimeout is how long the page waits for the ledger
-// and the nodes. If they take longer, the page shows partial data and reloads.
 const (
-	todayTableRows   = 20
+	// todayTableRows limits the rows in each table on the hub's start page.
+	todayTableRows = 20
+	// startPageTimeout is how long the page waits for the ledger and the nodes. If they take
+	// longer, the page shows partial data and reloads.
 	startPageTimeout = 150 * time.Millisecond
 	// csvWait is how long the CSV export waits for the ledger. It is generous because the file
 	// must be complete.
@@ -33,11 +34,11 @@ const (
 // chosen day.
 type todayView struct {
 	SinceMS            int64
-	SinceDate          string // for the form
+	SinceDate          string // SinceMS as a date, for the form
 	CountedFromMS      int64  // events before this are not counted yet; 0 if all are
 	CountedUntilMS     int64  // events after this are not counted yet; 0 if all are
 	EntryCount         uint64
-	DroppedEvents      uint64 // because a list was full
+	DroppedEvents      uint64 // events omitted because a list was full
 	Listings           []countRow
 	Created            uint64
 	Lifted             uint64
@@ -51,7 +52,7 @@ type todayView struct {
 	Timeline           []timelineEvent
 	NodeProblems       []string
 	DisabledRules      []string // rules that the hub has turned off
-	StatusAtMS         int64    // time of the nodes' status; 0 until it arrives
+	StatusAtMS         int64    // when the node status was fetched; 0 if still loading
 	nodes              []nodeView
 	isLoading          bool // some background data is still loading
 
@@ -90,7 +91,7 @@ type eventRow struct {
 	RefusalReason string
 }
 
-// openLog opens the ledger on the profile's node.
+// openLog opens the ledger on the node configured in the user's profile.
 func (c *Console) openLog() (leafReader, error) {
 	profile := c.node.Profile()
 	config, err := profile.TLS()
@@ -228,7 +229,7 @@ func (l locale) eventText(params risk.Params, names nameMap) string {
 		}
 		return l.translate("Rule %s was turned off for up to %g hours.", p.Rule, (time.Duration(p.Millis) * time.Millisecond).Hours())
 	case *risk.Undo:
-		return fmt.Sprintf(l.localize("An import by %s was taken back.", "%s的一次导入已撤回。"), l.padForChinese(names.displayName(p.Reporter.String())))
+		return fmt.Sprintf(l.localize("An import by %s was undone.", "%s的一次导入已撤回。"), l.padForChinese(names.displayName(p.Reporter.String())))
 	case *risk.Permits:
 		var texts []string
 		for i := range p.Changes {
@@ -259,7 +260,7 @@ func (c *Console) todayPage(pc *pageContext) error {
 	waitForPaymentTotals, waitForRecentEntries := c.startReadingYesterday(now), c.startReadingLastDay() // these run in parallel with reading the ledger
 	group, ctx := errgroup.WithContext(pc.Context())
 	group.Go(func() (err error) {
-		if entries, err = c.inboxEntries(ctx, false); role != roleHub { // only the hub's inbox matters here
+		if entries, err = c.inboxEntries(ctx, false); role != roleHub { // for other roles, ignore inbox errors
 			return nil
 		}
 		c.addMissedDeadlines(ctx, entries)
@@ -308,7 +309,7 @@ func (c *Console) todayCSV(pc *pageContext) error {
 	for _, part := range []struct {
 		title string
 		rows  []eventRow
-	}{{pc.translate("Institutions"), page.StageChanges}, {pc.translate("Rules"), page.Rules}, {pc.translate("Products"), page.Products}, {pc.translate("Complaints"), page.ComplaintDecisions}, {pc.translate("Refused commands"), page.Refused}, {pc.localize("Imports taken back", "撤回的导入"), page.Undone}} {
+	}{{pc.translate("Institutions"), page.StageChanges}, {pc.translate("Rules"), page.Rules}, {pc.translate("Products"), page.Products}, {pc.translate("Complaints"), page.ComplaintDecisions}, {pc.translate("Refused commands"), page.Refused}, {pc.localize("Imports undone", "撤回的导入"), page.Undone}} {
 		for _, r := range part.rows {
 			table = append(table, []string{part.title, time.UnixMilli(r.AtMS).Format(time.RFC3339), r.Actor, r.Text, "", "", "", r.RefusalReason})
 		}

@@ -19,8 +19,8 @@ const (
 	// maxRowsPerKind limits the rows for one kind of inbox entry. If there are more entries, the
 	// last row summarizes the rest.
 	maxRowsPerKind = 3
-	// lapseWarningPeriod is how long before its deadline a hold request is counted in the title of
-	// the start page. A hold request asks an acquirer to withhold the money of an order.
+	// A hold request asks an acquirer to withhold the money for an order. Requests that expire
+	// within lapseWarningPeriod are counted in the title of the start page.
 	lapseWarningPeriod = 2 * time.Hour
 )
 
@@ -31,9 +31,9 @@ type todoRow struct {
 	deadline, createdMs int64
 }
 
-// entryDeadline returns an inbox entry's deadline, or zero if it has none. For a hold that needs no
-// action, DueMs is only the end of the hold and does not count as a deadline. A "hold_longer" entry
-// asks for an extension, so it does need action.
+// entryDeadline returns an inbox entry's deadline, or zero if it has none. Entries about holds have a
+// deadline only if they need action, such as answering a request for an extension ("hold_longer").
+// Otherwise, DueMs is merely the time at which the hold ends.
 func entryDeadline(e *apiv1.InboxEntry) int64 {
 	if (e.Hold != "" || e.Group != "") && !canLapse(e) && e.What != "hold_allowed" && e.What != "hold_longer" && e.What != "hold_ending" {
 		return 0
@@ -41,8 +41,8 @@ func entryDeadline(e *apiv1.InboxEntry) int64 {
 	return e.DueMs
 }
 
-// effectiveDeadline returns the entry's deadline or, if it has none, a default that depends on its
-// kind.
+// effectiveDeadline returns the entry's deadline. An entry without a deadline gets the default for
+// its kind.
 func effectiveDeadline(e *apiv1.InboxEntry, now time.Time) int64 {
 	return cmp.Or(entryDeadline(e), now.Add(lookupEntryKind(e.What).defaultDeadline).UnixMilli())
 }
@@ -75,7 +75,7 @@ func (c *Console) todoRows(pc *pageContext, entries []*apiv1.InboxEntry, now tim
 	return rows
 }
 
-// mostUrgentRows returns the most urgent rows.
+// mostUrgentRows sorts rows by urgency and returns the first maxTodoRows.
 func mostUrgentRows(rows []todoRow) (todos []todo) {
 	slices.SortStableFunc(rows, func(a, b todoRow) int {
 		return cmp.Or(cmp.Compare(a.deadline, b.deadline), cmp.Compare(a.createdMs, b.createdMs))
@@ -86,8 +86,8 @@ func mostUrgentRows(rows []todoRow) (todos []todo) {
 	return todos
 }
 
-// newTodoRow returns a row with the badge, deadline, age and link of e. Badges, buttons and notes
-// contain no %d, so withCount only translates them.
+// newTodoRow returns a row with the badge, deadline, age and link of e. The badge text contains no
+// count, so withCount only translates it.
 func (pc *pageContext) newTodoRow(e *apiv1.InboxEntry, now time.Time) todoRow {
 	kind := lookupEntryKind(e.What)
 	return todoRow{todo{Kind: pc.withCount(kind.topic.badge, 0), DueMS: entryDeadline(e), DueText: pc.formatWaitingTime(e.AtMs, now), Link: pc.absoluteURL(pageURL("inbox", url.Values{"what": {e.What}}))}, effectiveDeadline(e, now), e.AtMs}
@@ -113,7 +113,7 @@ func (l locale) formatWaitingTime(since int64, now time.Time) string {
 // allEntriesText returns the text of the link to the full inbox.
 func (l locale) allEntriesText(openCount int) string {
 	if openCount == 0 {
-		return l.localize("What was done", "已处理事项")
+		return l.localize("Finished tasks", "已处理事项")
 	}
 	return l.withCount(phrase{"All tasks: %d open, plus finished ones", "全部 %d 项及已处理"}, openCount)
 }
@@ -174,7 +174,7 @@ func (pc *pageContext) groupedEntriesRow(entries []*apiv1.InboxEntry, isRemainde
 		}
 	}
 	if partner := entries[0].Partner; partner != "" {
-		row.Details = append(row.Details, l.localize("The first one: ", "最早一项：")+partner)
+		row.Details = append(row.Details, l.localize("Earliest: ", "最早一项：")+partner)
 	}
 	if claimText := l.claimSummary(entries); claimText != "" {
 		row.Details = append(row.Details, claimText)
@@ -203,8 +203,8 @@ func (l locale) formatTotals(sums map[string]int64) (texts []string) {
 	return texts
 }
 
-// countLapsing counts the unclaimed hold requests that lapse soon. This includes approved requests
-// whose money has not been withheld yet.
+// countLapsing counts the unclaimed hold requests that expire soon. An approved request still
+// counts until the money has been withheld.
 func countLapsing(entries []*apiv1.InboxEntry, now time.Time) (n int) {
 	for _, e := range entries {
 		if canLapse(e) && e.State == "new" && now.UnixMilli() < e.DueMs && e.DueMs <= now.Add(lapseWarningPeriod).UnixMilli() {

@@ -25,10 +25,10 @@ func TestStartPageTaskOrderAndPayeeCount(t *testing.T) {
 		node.alerts = append(node.alerts, &apiv1.Alert{Cursor: uint64(i + 1), Kind: "merchant", Listing: node.inbox[i].Listing, Token: &apiv1.AskedToken{Epoch: 1, Token: []byte{byte(i / 2), 15: 1}}})
 	}
 	web := openConsole(t, node, "inbox")
-	wantInOrder(t, web.getWhenLoaded("inbox"), "(1) Today", "A hold was allowed", "10 min", "2 payees were listed after payments had passed", `/alerts" aria-label`, `/alerts">2 payees, to be looked at`)
+	wantInOrder(t, web.getWhenLoaded("inbox"), "(1) Today", "A hold was allowed", "10 min", "2 payees were listed after payments had passed", `/alerts" aria-label`, `/alerts">2 payees to review`)
 	wantTexts(t, web.get(200, "inbox?what=payments_passed"), "2 payees were listed after payments had passed")
 	node.inbox = node.inbox[:2]
-	wantInOrder(t, web.getWhenLoaded("inbox"), "3 payments passed before the payee was listed", "1 payee, to be looked at")
+	wantInOrder(t, web.getWhenLoaded("inbox"), "3 payments passed before the payee was listed", "1 payee to review")
 }
 
 func TestAlertsShowOrdersAndLinkToPayee(t *testing.T) {

@@ -18,12 +18,12 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// trialTimeoutSeconds limits how long nodes spend on a trial or on counting rule hits for the hub.
-// Both run as background tasks, so the limit can be generous.
+// trialTimeoutSeconds limits how long nodes spend on a trial. It also applies when the hub asks for
+// rule hit counts. Both are background tasks, so the limit can be generous.
 const trialTimeoutSeconds = 300
 
-// trialView shows the result of a trial, which replays past payments against a rule set to see
-// which would be stopped or let through.
+// trialView shows the result of a trial. A trial replays past payments against a rule set to find
+// out which payments would be stopped or allowed.
 type trialView struct {
 	TaskNumber      string
 	Period          string
@@ -89,8 +89,8 @@ func (c *Console) startPublishedTrial(pc *pageContext) error {
 }
 
 // startTrial starts a trial and redirects to its page. The task keeps the result, so reloading the
-// page does not repeat the trial. This matters because each member accepts only a limited number of
-// queries from the hub per day.
+// page does not repeat the trial. Repeats are costly, because each member limits the number of
+// hub queries per day.
 func (c *Console) startTrial(pc *pageContext, source []byte, signURL string) error {
 	days, err := strconv.Atoi(cmp.Or(pc.PostForm.Get("days"), trialDayOptions[0]))
 	if err != nil || !slices.Contains(trialDayOptions, strconv.Itoa(days)) {
@@ -112,16 +112,16 @@ func (c *Console) startTrial(pc *pageContext, source []byte, signURL string) err
 
 func (pc *pageContext) newTrialView(r *trialResult) *trialView {
 	view := &trialView{TaskNumber: pc.PathValue("number"), Source: string(r.source), Caveats: pc.formatAll(explain.Gaps(r.Reach)),
-		Summary: []string{pc.format(explain.TrialCoverage(r.Reach))}, SignURL: r.signURL, Period: pc.localize("Payments of the last 24 hours", "近 24 小时的交易")}
+		Summary: []string{pc.format(explain.TrialCoverage(r.Reach))}, SignURL: r.signURL, Period: pc.localize("Payments in the last 24 hours", "近 24 小时的交易")}
 	if r.days > 1 {
-		view.Period = pc.withCount(phrase{"Payments of the last %d days", "近 %d 天的交易"}, r.days)
+		view.Period = pc.withCount(phrase{"Payments in the last %d days", "近 %d 天的交易"}, r.days)
 	}
 	if r.GetReach().GetInstitutions() == 0 {
 		return view
 	}
 	view.HasNoise = pc.console.node.Profile().Role() == roleHub
 	view.Summary = append(view.Summary, pc.format(explain.NewlyStopped(r.TrialResult)), pc.format(explain.NewlyAllowed(r.TrialResult)))
-	for _, b := range r.Blind { // rules that lacked counter data for some payments
+	for _, b := range r.Blind { // Blind lists the rules that lacked counter data for some payments
 		if b.GetAll().GetPayments() > 0 {
 			view.Caveats = append(view.Caveats, pc.translate("Rule %s may apply more often than this trial shows. It uses payment counters, which had no data yet for %s of the payments.", b.Name, pc.format(explain.Payments(b.All))))
 		}
@@ -129,7 +129,7 @@ func (pc *pageContext) newTrialView(r *trialResult) *trialView {
 	view.Charts = pc.newTrialCharts(r.Stopped)
 	view.Tallies = append(pc.changeRows(pc.translate("would stop"), r.Stopped), pc.changeRows(pc.translate("would let through"), r.Released)...)
 	if r.GetStopped().GetAll().GetAll().GetFew()+r.GetReleased().GetAll().GetAll().GetFew() > 0 {
-		view.SuppressionNote = pc.format(explain.ExplanationOfFew) // the text that defines "few"
+		view.SuppressionNote = pc.format(explain.ExplanationOfFew) // explains why small counts are shown as "few"
 	}
 	for _, e := range r.Examples {
 		view.Examples = append(view.Examples, exampleRow{e.DecisionId, e.Advice, e.TransactionId, client.AmountText(e.Amount, e.Currency), strings.Join(e.Rules, " "), e.Outcome, e.AtMs})
@@ -215,8 +215,9 @@ func (pc *pageContext) newHitsView(r *apiv1.HitsResult) *hitsView {
 	view.LacksMembers = len(r.GetReach().GetMissing()) > 0
 	suppressedCount := uint32(0)
 	for _, rule := range r.Rules {
-		// A rule is either live or in shadow mode, where it has no effect. Show a row for the other
-		// mode only if it has a numeric count, because a suppressed count may be zero.
+		// A rule is either live or in shadow mode, where it has no effect. Always show a row for the
+		// current mode. Add a row for the other mode only if that mode certainly had hits. A
+		// suppressed count is not enough, because it may be zero.
 		isShadow := rule.Mode == rules.Shadow.String() || strings.Contains(rule.Rule, "@") // "@" marks a staged rule
 		if !isShadow || rule.Live.GetAll().GetPayments() > 0 {
 			row := pc.newTallyRow(pc.translate("in force"), rule.Rule, rule.Live)

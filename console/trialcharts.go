@@ -14,7 +14,7 @@ import (
 // trialCharts visualizes the past payments that a proposed rule set would have stopped.
 type trialCharts struct {
 	OutcomeBar template.HTML // a bar split by the payments' outcomes
-	Legend     []legendRow   // of OutcomeBar
+	Legend     []legendRow   // legend for OutcomeBar
 	ByAmount   []bar
 	ByChannel  []bar
 }
@@ -32,13 +32,14 @@ func (l locale) newTrialCharts(stopped *apiv1.Change) *trialCharts {
 	if tally.GetAll().GetPayments() == 0 {
 		return nil
 	}
-	// Institutions withhold small counts for privacy. Few is the number of withheld counts.
+	// Institutions suppress small counts for privacy. The Few field is the number of counts that
+	// were suppressed.
 	fraud := &apiv1.Count{Payments: tally.GetConfirmedFraud().GetPayments() + tally.GetChargedBack().GetPayments(), Few: tally.GetConfirmedFraud().GetFew() + tally.GetChargedBack().GetFew()}
 	good, total := tally.GetConfirmedGood(), tally.All.Payments
 	unknown := total - min(total, fraud.Payments+good.GetPayments())
-	// "stop", "all" and "main" are the CSS classes of the colours.
+	// "stop", "all" and "main" are CSS classes that set the colors.
 	charts := &trialCharts{Legend: []legendRow{{"stop", l.localize("fraud or charged back: ", "欺诈或拒付：") + l.format(explain.Payments(fraud))},
-		{"all", l.localize("not known: ", "结果未知：") + explain.FormatNumber(unknown)}, {"main", l.localize("good customers: ", "正常客户：") + l.format(explain.Payments(good))}}}
+		{"all", l.localize("outcome unknown: ", "结果未知：") + explain.FormatNumber(unknown)}, {"main", l.localize("good customers: ", "正常客户：") + l.format(explain.Payments(good))}}}
 	charts.OutcomeBar = sharesSVG([]columnPart{{"stop", fraud.Payments}, {"all", unknown}, {"main", good.GetPayments()}}, charts.Legend)
 	byAmount := slices.SortedStableFunc(slices.Values(stopped.ByAmount), func(a, b *apiv1.Tally) int {
 		return cmp.Compare(slices.Index(amountBands, a.Name), slices.Index(amountBands, b.Name))
@@ -47,8 +48,8 @@ func (l locale) newTrialCharts(stopped *apiv1.Change) *trialCharts {
 	return charts
 }
 
-// tallyBars returns a bar for each tally with a non-zero count. Counts that institutions suppressed
-// for privacy get no bar; see [explain.ExplanationOfFew].
+// tallyBars returns a bar for each tally with a non-zero count. No bar is drawn for a count that
+// was suppressed for privacy; see [explain.ExplanationOfFew].
 func (l locale) tallyBars(tallies []*apiv1.Tally) (bars []bar) {
 	maxPayments := uint64(1)
 	for _, t := range tallies {

@@ -20,10 +20,11 @@ const (
 	// baselineDays is the number of previous days that form the baseline. No hour is flagged until
 	// the node has that much history.
 	baselineDays = 7
-	// minExcessStopped is how many stopped payments above the baseline it takes to flag an hour.
+	// minExcessStopped is the minimum number of stopped payments above the baseline for an hour to
+	// be flagged.
 	minExcessStopped = 20
-	// minUsualPayments is how many payments an hour must usually have before a drop in payments can
-	// flag it.
+	// minUsualPayments is the minimum baseline for detecting low traffic. Hours that usually have
+	// fewer payments are never flagged for low traffic.
 	minUsualPayments = 100
 )
 
@@ -58,7 +59,8 @@ func (p *pastHours) hasBaseline() bool {
 	return p.oldestMs != 0 && p.baselineReadyAt() <= p.startMs+displayedHours*hourMillis
 }
 
-// sum totals the given number of hours, starting daysEarlier days before the first displayed hour.
+// sum adds up the payment counts of consecutive hours. The range starts daysEarlier days before the
+// first displayed hour.
 func (p *pastHours) sum(hours, daysEarlier int) *apiv1.PaymentHour {
 	sum := &apiv1.PaymentHour{}
 	for i := range hours {
@@ -72,7 +74,7 @@ func (p *pastHours) sum(hours, daysEarlier int) *apiv1.PaymentHour {
 // unusualHour is an hour that deviates from the baseline.
 type unusualHour struct {
 	startMs       int64
-	isLowTraffic  bool   // if false, too many payments were stopped
+	isLowTraffic  bool   // true: unusually few payments; false: unusually many stopped
 	payments      uint64 // checked payments if isLowTraffic, else stopped ones
 	usualPayments uint64 // baseline minimum if isLowTraffic, else maximum
 }
@@ -80,8 +82,9 @@ type unusualHour struct {
 // unusualHours returns the unusual hours, worst first. Each hour is compared with the same time on
 // the previous baselineDays days, and is unusual in two cases:
 //
-// - It has over twice as many stopped payments as any hour within ±1 hour on those days.
-// - It has under half as many payments as the same hour on every one of those days.
+//   - Its stopped payments are more than double the baseline maximum. The maximum covers the same
+//     hour and the two adjacent hours.
+//   - Its total payments are less than half the baseline minimum for the same hour.
 //
 // Small numbers are ignored; see minExcessStopped and minUsualPayments. The second case does not
 // apply to the current hour, which is incomplete.
@@ -121,13 +124,13 @@ func (u *unusualHour) deviation() uint64 {
 // formatTimeOfDay formats Unix milliseconds as a time of day, such as "02:00".
 func formatTimeOfDay(startMs int64) string { return time.UnixMilli(startMs).Format("15:04") }
 
-// describe returns one text with the hour's count and one with the baseline.
+// describe returns descriptions of the hour's actual count and of its baseline.
 func (u *unusualHour) describe(l locale) (actual, baseline string) {
 	timeOfDay, n, usual := formatTimeOfDay(u.startMs), explain.FormatNumber(u.payments), explain.FormatNumber(u.usualPayments)
 	if u.isLowTraffic {
-		return fmt.Sprintf(l.localize("%s was not as usual: only %s payments came", "%s 交易异常：仅有 %s 笔"), timeOfDay, n), fmt.Sprintf(l.localize("usually at least %s", "平时至少 %s 笔"), usual)
+		return fmt.Sprintf(l.localize("Unusual activity at %s: only %s payments were checked", "%s 交易异常：仅有 %s 笔"), timeOfDay, n), fmt.Sprintf(l.localize("usually at least %s", "平时至少 %s 笔"), usual)
 	}
-	return fmt.Sprintf(l.localize("%s was not as usual: %s payments were stopped", "%s 交易异常：拦截 %s 笔"), timeOfDay, n), fmt.Sprintf(l.localize("usually at most %s", "平时至多 %s 笔"), usual)
+	return fmt.Sprintf(l.localize("Unusual activity at %s: %s payments were stopped", "%s 交易异常：拦截 %s 笔"), timeOfDay, n), fmt.Sprintf(l.localize("usually at most %s", "平时至多 %s 笔"), usual)
 }
 
 // link returns the URL of the hour's stopped payments.
@@ -145,7 +148,7 @@ func decisionsURL(fromMs, toMs int64, advice risk.Advice) string {
 	return pageURL("decisions", query)
 }
 
-// charts returns hourly charts of the stopped payments, by advice, and of all payments.
+// charts returns two hourly charts: stopped payments broken down by advice, and all payments.
 func (p *pastHours) charts(l locale, unusual []unusualHour) (stopped, all *chart) {
 	stopped, all = &chart{Height: 106, HasScale: true}, &chart{Height: 32, AlignsWithScale: true, Label: l.localize("All payments by hour", "每小时全部交易")}
 	busiestHour, mostStopped := p.startMs, uint64(0)
@@ -154,7 +157,7 @@ func (p *pastHours) charts(l locale, unusual []unusualHour) (stopped, all *chart
 		h, hour := p.hours[startMs], formatTimeOfDay(startMs)
 		limited := h.GetLimit() + h.GetDelaySettlement() + h.GetHoldFunds()
 		hourColumn := column{Parts: stoppedColumnParts(h.GetStepUp(), limited, h.GetDeny()),
-			Tooltip: fmt.Sprintf(l.localize("%s · verify %s · limit, settle later, hold %s · refuse %s", "%s · 核身 %s · 限额、延迟结算、冻结 %s · 拒绝 %s"), hour, explain.FormatNumber(h.GetStepUp()), explain.FormatNumber(limited), explain.FormatNumber(h.GetDeny()))}
+			Tooltip: fmt.Sprintf(l.localize("%s · sent for verification: %s · limited, delayed or held: %s · refused: %s", "%s · 核身 %s · 限额、延迟结算、冻结 %s · 拒绝 %s"), hour, explain.FormatNumber(h.GetStepUp()), explain.FormatNumber(limited), explain.FormatNumber(h.GetDeny()))}
 		if i%6 == 0 {
 			hourColumn.AxisLabel = hour
 		}
@@ -167,9 +170,9 @@ func (p *pastHours) charts(l locale, unusual []unusualHour) (stopped, all *chart
 			busiestHour, mostStopped = startMs, n
 		}
 	}
-	stopped.Label = l.localize("Stopped payments of the last 24 hours by advice", "最近 24 小时按处置措施统计的拦截交易")
+	stopped.Label = l.localize("Payments stopped in the last 24 hours, by advice", "最近 24 小时按处置措施统计的拦截交易")
 	if mostStopped > 0 {
-		stopped.Label += fmt.Sprintf(l.localize("; most between %s and %s", "；%s 至 %s 最多"), formatTimeOfDay(busiestHour), formatTimeOfDay(busiestHour+hourMillis))
+		stopped.Label += fmt.Sprintf(l.localize("; the peak was between %s and %s", "；%s 至 %s 最多"), formatTimeOfDay(busiestHour), formatTimeOfDay(busiestHour+hourMillis))
 	}
 	return stopped, all
 }
@@ -190,7 +193,7 @@ func (p *pastHours) figures(l locale) []stat {
 	weekAgo, completeHours := p.sum(displayedHours-1, baselineDays), p.sum(displayedHours-1, 0) // excludes the current, incomplete hour
 	if p.hasBaseline() && weekAgo.Payments() > 0 {
 		change := 100 * (float64(completeHours.Payments())/float64(weekAgo.Payments()) - 1)
-		if checked.Note = fmt.Sprintf(l.localize("%+.0f%% on a week ago", "较上周同日 %+.0f%%"), change); math.Abs(change) < 0.5 {
+		if checked.Note = fmt.Sprintf(l.localize("%+.0f%% compared with a week ago", "较上周同日 %+.0f%%"), change); math.Abs(change) < 0.5 {
 			checked.Note = l.localize("as many as a week ago", "与上周同日持平")
 		}
 	}

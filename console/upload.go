@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// maxUploadBytes limits an uploaded file, in bytes. Two million lines, each with a phone number
-	// and a note, take about half of that.
+	// maxUploadBytes is the maximum size of an uploaded file. For comparison, two million phone
+	// numbers with notes need about half that size.
 	maxUploadBytes = 256 << 20
 	// uploadPath is the page to which maxUploadBytes applies.
 	uploadPath = "report"
@@ -56,17 +56,17 @@ func discardBody(r *http.Request) {
 	}
 }
 
-// readFormFile reads the file in the named form field into memory. text is empty if no file was
-// selected.
+// readFormFile reads the file in the named form field into memory. The returned text is empty if
+// no file was selected.
 func (pc *pageContext) readFormFile(name string, limit int64) (text []byte, filename string, err error) {
 	tooLarge := func() error {
 		discardBody(pc.Request)
 		if limit < 1<<20 {
 			return newPageError("%s：文件超过 %d KiB，即本页面允许的上限，请选择较小的文件",
-				"%s: has more than %d KiB, which is the most that this page takes; choose a smaller one", name, limit>>10)
+				"%s: the file exceeds this page's limit of %d KiB; choose a smaller file", name, limit>>10)
 		}
 		return newPageError("%s：文件超过 %d MiB，即本页面允许的上限，请选择较小的文件或拆分后提交",
-			"%s: has more than %d MiB, which is the most that this page takes; choose a smaller one, or split it", name, limit>>20)
+			"%s: the file exceeds this page's limit of %d MiB; split it or choose a smaller file", name, limit>>20)
 	}
 	if pc.ContentLength > limit+maxFormBytes {
 		return nil, "", tooLarge()
@@ -92,8 +92,8 @@ func (pc *pageContext) readFormFile(name string, limit int64) (text []byte, file
 }
 
 // upload is an uploaded file of identifiers, stored in a temporary file. Where possible, the file
-// is unlinked while still open. Nobody else can then find it, and it vanishes when the process
-// exits.
+// is unlinked while still open. This hides it from other processes and ensures that it is deleted
+// when this process exits.
 type upload struct {
 	Name string
 	file *os.File
@@ -103,7 +103,7 @@ type upload struct {
 func newUpload(name string, content io.Reader) (*upload, error) {
 	file, err := os.CreateTemp("", "risknet-*")
 	if err != nil {
-		return nil, fmt.Errorf("file: cannot be stored temporarily: %w", err)
+		return nil, fmt.Errorf("file: failed to create a temporary file for the upload: %w", err)
 	}
 	u := &upload{Name: name, file: file}
 	_ = os.Remove(file.Name()) // fails on Windows; u.close tries again
@@ -160,7 +160,7 @@ func readUpload(r *http.Request) (url.Values, *upload, error) {
 	return values, nil, errUnreadableForm
 }
 
-var errFileTooLarge = newPageError("文件超过 %d MiB，请拆分后提交，或使用 risknet list import（最大 4 GiB）", "file: is larger than %d MiB; split it, or use the command `risknet list import`, which takes up to 4 GiB", maxUploadBytes>>20)
+var errFileTooLarge = newPageError("文件超过 %d MiB，请拆分后提交，或使用 risknet list import（最大 4 GiB）", "file: the file is larger than %d MiB; split it, or use the command `risknet list import`, which accepts up to 4 GiB", maxUploadBytes>>20)
 
 func readPart(part *multipart.Part, values url.Values, file *upload) (*upload, error) {
 	if name := part.FileName(); name != "" {

@@ -39,8 +39,8 @@ func TestTooLargeFilesAreRefusedWithLimit(t *testing.T) {
 	fileOfSize := func(size int) []byte {
 		return []byte("merchant,result\n" + strings.Repeat("0102/1,better\n", size/14))
 	}
-	wantTexts(t, web.postFile(400, "inspections", "a.csv", fileOfSize(9<<20)), "has more than 8 MiB")
+	wantTexts(t, web.postFile(400, "inspections", "a.csv", fileOfSize(9<<20)), "limit of 8 MiB")
 	wantTexts(t, web.postFile(200, "inspections", "a.csv", append(fileOfSize(14), bytes.Repeat([]byte("\n"), 7<<20)...)), "&#34;better&#34; is not a result")
-	wantTexts(t, web.postFile(400, "rules/edit", "a.yaml", fileOfSize(3<<20), "do", "check"), "has more than 256 KiB")
-	wantTexts(t, web.postFile(400, "rules/edit", "a.yaml", fileOfSize(300<<10), "do", "check"), "has more than 256 KiB")
+	wantTexts(t, web.postFile(400, "rules/edit", "a.yaml", fileOfSize(3<<20), "do", "check"), "limit of 256 KiB")
+	wantTexts(t, web.postFile(400, "rules/edit", "a.yaml", fileOfSize(300<<10), "do", "check"), "limit of 256 KiB")
 }

@@ -31,8 +31,8 @@ func isTakenBy(e *apiv1.InboxEntry, name string) bool {
 	return e.State == "taken" && name != "" && strings.EqualFold(e.By, name)
 }
 
-// isStillTakenBy reports whether an entry is still claimed by the colleague that the page showed.
-// If not, the user must confirm the takeover again.
+// isStillTakenBy reports whether an entry is still claimed by the given colleague. If the claim has
+// changed since the page was loaded, the user must confirm again before taking over the entry.
 func (c *Console) isStillTakenBy(ctx context.Context, id, colleague string) bool {
 	entries, err := c.inboxEntries(ctx, false)
 	return err == nil && slices.ContainsFunc(entries, func(e *apiv1.InboxEntry) bool { return e.Id == id && e.State == "taken" && e.By == colleague })
@@ -45,16 +45,17 @@ func (c *Console) changeUserName(pc *pageContext) error {
 	}
 	name := strings.TrimSpace(pc.PostForm.Get("name"))
 	if name == "" {
-		return c.showInboxError(pc, http.StatusBadRequest, newPageError("请填写姓名", "name: is missing; enter your name"))
+		return c.showInboxError(pc, http.StatusBadRequest, newPageError("请填写姓名", "name: the field is empty; enter your name"))
 	}
 	c.SetUserName(name)
 	return pc.redirect("inbox?all=no")
 }
 
-// maxNamedColleagues limits how many colleagues a row on the start page lists by name.
+// maxNamedColleagues limits the number of names in a claim summary.
 const maxNamedColleagues = 2
 
-// claimSummary states how many of the entries are claimed, and by whom. It returns "" if none is.
+// claimSummary describes how many of the entries are claimed, and by whom. It returns "" if all
+// entries are unclaimed.
 func (l locale) claimSummary(entries []*apiv1.InboxEntry) string {
 	takenCount, names := 0, []string{}
 	for _, entry := range entries {

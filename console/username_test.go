@@ -28,7 +28,7 @@ func TestClaimingEntryNeedsUserName(t *testing.T) {
 		t.Errorf("got updates %v, want 2 by Chen Jie", node.handledEntries)
 	}
 	wantTexts(t, web.post(200, "inbox-name", "name", "Wang Fang"), "Your name, as colleagues see it: <bdi>Wang Fang")
-	wantTexts(t, web.post(400, "inbox-name", "name", " "), "“Name” is missing")
+	wantTexts(t, web.post(400, "inbox-name", "name", " "), "“Name”: the field is empty")
 }
 
 func TestStartPageShowsWhoClaimedEntries(t *testing.T) {

@@ -16,12 +16,12 @@ import (
 )
 
 // verificationReport is the result of verifying the ledger, suitable for filing with a regulator.
-// The latest report is stored locally, next to the state from which the next verification resumes.
+// The latest report is stored locally, along with the state needed to resume verification later.
 type verificationReport struct {
 	BeganMS, EndedMS int64
 	Origin, Network  string // the ledger's name and the network's id
 	Root             string
-	Before, Size     uint64 // entries verified by earlier runs; total entries
+	Before, Size     uint64 // number of entries verified by earlier runs, and in total
 	SignedBy         namedNode
 	Cosigned         []namedNode
 	Passed           bool // all entries were verified
@@ -30,11 +30,12 @@ type verificationReport struct {
 	Earlier          []earlierReport // newest first
 }
 
-// hasNoProblems differs from Passed: a ledger can pass while a node's records are wrong.
+// hasNoProblems reports whether the verification found nothing wrong. Unlike Passed, it also covers
+// the records stored on each node.
 func (r *verificationReport) hasNoProblems() bool { return len(r.Problems) == 0 }
 
-// countUnverified returns how many entries are unverified in a ledger of the given size. If r does
-// not report a successful verification, all entries count as unverified.
+// countUnverified returns how many entries are unverified in a ledger of the given size. If r is
+// nil or unsuccessful, all entries count as unverified.
 func (r *verificationReport) countUnverified(size uint64) uint64 {
 	if r == nil || !r.Passed || !r.hasNoProblems() {
 		return size
@@ -45,12 +46,13 @@ func (r *verificationReport) countUnverified(size uint64) uint64 {
 // auditSessionPeriod is how long a verification counts as part of the auditor's current session.
 const auditSessionPeriod = time.Hour
 
-// lastVerifiedBeforeSession returns the ledger size and end time of the last successful verification before
-// the auditor's current session. The page summarizes the entries added since then. Verifications in
-// the current session are skipped, so that verifying again does not empty that summary.
+// lastVerifiedBeforeSession returns the ledger size and end time of the last successful
+// verification before the auditor's current session. The verification page summarizes the entries
+// added since then. Runs in the current session are skipped, so that the summary is not reset
+// when the auditor verifies again.
 //
-// If all verifications belong to this session, lastVerifiedBeforeSession uses the oldest. It returns zeros if
-// r does not report a successful verification.
+// If all runs belong to this session, the oldest is used. If r is nil or unsuccessful, both results
+// are zero.
 func (r *verificationReport) lastVerifiedBeforeSession(now time.Time) (size uint64, endedMs int64) {
 	if r == nil || !r.Passed || !r.hasNoProblems() {
 		return 0, 0
@@ -75,7 +77,7 @@ type earlierReport struct {
 	Good    bool // the run found no problems
 }
 
-// namedNode is a node and its institution. AtMS is the time of its signature, if any.
+// namedNode is a node and its institution. AtMS is the time of the node's signature, if any.
 type namedNode struct {
 	Name, Institution string
 	AtMS              int64
@@ -114,8 +116,8 @@ const (
 	problemNoCheckpoint           = "silent"
 )
 
-// problemFromError converts err to a problem. isFinding is false if err only means that the
-// verification could not run.
+// problemFromError converts err to a problem. isFinding is true if the verification detected a
+// problem, and false if err is nil or the verification merely failed to run.
 func problemFromError(err error) (p problem, isFinding bool) {
 	if err == nil {
 		return p, false
@@ -211,7 +213,7 @@ func (r *verificationReport) addResults(verification *audit.VerificationResult, 
 		}
 		r.Nodes = append(r.Nodes, result)
 	}
-	if err != nil && len(verification.Alarms) > 0 { // the alarms repeat these problems, with evidence
+	if err != nil && len(verification.Alarms) > 0 { // the loop below adds these problems again, with evidence
 		r.Problems = nil
 	}
 	for _, alarm := range verification.Alarms {
@@ -285,7 +287,7 @@ func loadLastReport(dir string) (*verificationReport, error) {
 		err = json.Unmarshal(data, r)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("the report of the last verification cannot be read: %w; verify again", err)
+		return nil, fmt.Errorf("failed to read the last verification report: %w; run the verification again", err)
 	}
 	return r, nil
 }

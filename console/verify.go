@@ -53,7 +53,7 @@ func (l locale) nodeResults(nodes []verifiedNode) (results []nodeResult) {
 	for _, n := range nodes {
 		result := nodeResult{n, n.Error}
 		if n.Answer == nodeUnreadable && slices.ContainsFunc([]string{"connection refused", "connection reset", "deadline exceeded", "no such host", "no route to host", "EOF"}, func(substring string) bool { return strings.Contains(n.Error, substring) }) {
-			result.Explanation = l.localize("It did not answer. Once it runs again, verify it again.", "节点无应答。恢复运行后，请重新核验。")
+			result.Explanation = l.localize("The node did not respond. Repeat the verification when the node is running again.", "节点无应答。恢复运行后，请重新核验。")
 		}
 		results = append(results, result)
 	}
@@ -62,7 +62,7 @@ func (l locale) nodeResults(nodes []verifiedNode) (results []nodeResult) {
 
 type problemView struct{ Text, Detail, Evidence string }
 
-var errNotAuditor = newPageError("当前为成员机构的配置文件。节点仅向审计机构和清算机构提供其存储内容，请使用这两类机构的配置文件打开控制台", "profile: is a member profile, but nodes show their records only to the auditor and the hub; open the console with the profile of one of these")
+var errNotAuditor = newPageError("当前为成员机构的配置文件。节点仅向审计机构和清算机构提供其存储内容，请使用这两类机构的配置文件打开控制台", "profile: this is a member profile, but only the auditor and the hub may read a node's records; open the console with an auditor or hub profile")
 
 func (h *auditHandlers) verifyPage(pc *pageContext) error {
 	if h.resultsDir == "" {
@@ -104,24 +104,24 @@ func (h *auditHandlers) verifyPage(pc *pageContext) error {
 	return pc.render(http.StatusOK, "verify.html", "Verify the ledger", "verify", page)
 }
 
-// verificationVerdict summarizes a verification in one sentence. For a successful one, it also
+// verificationVerdict summarizes a verification in one sentence. On success, it also
 // mentions any nodes and newer entries that were not checked. unverifiedCount is meaningful only if
 // isSizeKnown is true.
 func (l locale) verificationVerdict(r *verificationReport, unverifiedCount uint64, isSizeKnown bool) verdict {
 	if !r.hasNoProblems() {
-		return verdict{Text: l.translate("Something is wrong."), Explanation: l.localize("The problems are listed below, with the nodes that they concern.", "问题及涉及的节点见下。")}
+		return verdict{Text: l.translate("Something is wrong."), Explanation: l.localize("The problems and the affected nodes are listed below.", "问题及涉及的节点见下。")}
 	}
-	result := verdict{Text: l.translate("Nothing is wrong."), Explanation: fmt.Sprintf(l.localize("%s entries, from the founding on%s. Nobody has changed, removed or slipped in an entry.", "自网络创立起共 %s 条%s，没有记录被修改、删除或插入。"), explain.FormatNumber(r.Size), l.formatEntryRange(r.Size))}
+	result := verdict{Text: l.translate("Nothing is wrong."), Explanation: fmt.Sprintf(l.localize("%s entries since the network was founded%s. No entry has been changed, removed or inserted.", "自网络创立起共 %s 条%s，没有记录被修改、删除或插入。"), explain.FormatNumber(r.Size), l.formatEntryRange(r.Size))}
 	switch unreadable, nodeCount := len(r.UnreadableNodes()), len(r.Nodes); {
 	case unreadable == 0 && nodeCount > 0 && (unverifiedCount > 0 || !isSizeKnown):
-		result.Explanation += fmt.Sprintf(l.localize(" The copies of all %d nodes were checked too.", "%d 个节点的副本均已核对。"), nodeCount)
+		result.Explanation += fmt.Sprintf(l.localize(" The copies on all %d nodes were also checked.", "%d 个节点的副本均已核对。"), nodeCount)
 	case unreadable == 0 && nodeCount > 0:
-		result.Explanation += fmt.Sprintf(l.localize(" No entry and no node was left unchecked: the copies of all %d nodes were checked too.", "核验无遗漏：%d 个节点的副本均已核对。"), nodeCount)
+		result.Explanation += fmt.Sprintf(l.localize(" Everything was checked, including the copies on all %d nodes.", "核验无遗漏：%d 个节点的副本均已核对。"), nodeCount)
 	case unreadable > 0:
 		result.Text += fmt.Sprintf(l.localize(" Copies that could not be checked: %d of %d.", "%[2]d 份副本中有 %[1]d 份未能核对。"), unreadable, nodeCount)
 	}
 	if !isSizeKnown {
-		result.Explanation += l.localize(" There may be newer entries, because the node does not say how many the ledger has now.", "可能另有新增记录：节点未告知账本当前的记录数。")
+		result.Explanation += l.localize(" There may be newer entries; the node did not report the current ledger size.", "可能另有新增记录：节点未告知账本当前的记录数。")
 	} else if unverifiedCount > 0 {
 		result.Text += fmt.Sprintf(l.localize(" Newer entries, not verified yet: %s.", "另有新增记录 %s 条，尚未核验。"), explain.FormatNumber(unverifiedCount))
 	}
@@ -145,7 +145,7 @@ func (l locale) verifiedAspects(r *verificationReport) []verifiedAspect {
 	}
 	historyText := fmt.Sprintf(l.localize("Nodes that have signed this same ledger: %d.", "签署同一账本的节点：%d 个。"), 1+len(r.Cosigned))
 	if r.Before > 0 { // Before: the number of entries verified earlier
-		historyText += fmt.Sprintf(l.localize(" It continues the %s entries that were verified before.", "账本与此前核验过的 %s 条记录相连续。"), explain.FormatNumber(r.Before))
+		historyText += fmt.Sprintf(l.localize(" The ledger still begins with the %s entries verified earlier.", "账本与此前核验过的 %s 条记录相连续。"), explain.FormatNumber(r.Before))
 	}
 	matchingCopies, tone := 0, "good"
 	for _, n := range r.Nodes {
@@ -158,7 +158,7 @@ func (l locale) verifiedAspects(r *verificationReport) []verifiedAspect {
 	}
 	return []verifiedAspect{
 		{"good", explain.FormatNumber(r.Size) + l.localize(" signatures", " 个签名"), l.localize("Each entry was signed by an authorised institution, with a key that was valid at the time.", "每条记录均由当时有权限的机构以有效密钥签名。")},
-		{"good", explain.FormatNumber(r.Size) + l.localize(" decisions", " 项处理结果"), l.localize("Calculated again on this machine: each result follows from the entries before it.", "在本机重新推算，每项结果均由此前的记录得出。")},
+		{"good", explain.FormatNumber(r.Size) + l.localize(" decisions", " 项处理结果"), l.localize("Each decision was recomputed on this machine and follows from the preceding entries.", "在本机重新推算，每项结果均由此前的记录得出。")},
 		{"good", l.localize("One history", "账本唯一"), historyText},
 		{tone, fmt.Sprintf(l.localize("%d of %d copies", "%[2]d 份副本中的 %[1]d 份"), matchingCopies, len(r.Nodes)), l.localize("The data stored at these nodes matches the ledger.", "节点实际存储的内容与账本一致。")},
 	}
@@ -200,8 +200,10 @@ func (h *auditHandlers) runVerification(ctx context.Context, t *task, lang local
 		t.setProgress(progress{Text: lang.translate("The ledger is right. The data stored at each node is being checked now, which can take minutes."), Done: uint64(done), Total: uint64(total)})
 	}
 	showEntryProgress(0, 0)
+	// States also checks the data stored on each node. Passed is called once the ledger itself has
+	// been verified. Keep is the directory for the results.
 	outcome, err := ledger.Verify(ctx, audit.Verification{States: true, Evidence: true, Passed: func() { showNodeProgress(0, len(nodes)) },
-		Options: audit.Options{Keep: h.resultsDir, Anew: fromScratch, Progress: showEntryProgress, Checked: showNodeProgress}}) // Keep: the directory for the results
+		Options: audit.Options{Keep: h.resultsDir, Anew: fromScratch, Progress: showEntryProgress, Checked: showNodeProgress}})
 	if err != nil {
 		if _, isFinding := problemFromError(err); !isFinding || outcome == nil || ctx.Err() != nil {
 			return err

@@ -10,8 +10,8 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// warningView is the page of one warning and its answer. A warning notifies another institution,
-// the partner, of orders that look fraudulent.
+// warningView is the page that shows one warning and its answer. A warning notifies a partner
+// institution of orders that look fraudulent.
 type warningView struct {
 	warningRow
 	DeliveryProblem string // why the latest message is still undelivered
@@ -57,10 +57,10 @@ func (c *Console) showWarning(pc *pageContext, values url.Values, formErr error)
 	return pc.render(status, "warning.html", "Warning", "warnings/"+warning.Id, page)
 }
 
-var errNoResult = newPageError("请选择处理结果", "result: is missing; choose what was done")
+var errNoResult = newPageError("请选择处理结果", "result: no result was selected; choose what was done")
 
-// answerWarning sends the partner either a final answer or an acknowledgement. Acknowledging takes
-// an explicit click, because opening the page does not mean that anyone is handling the warning.
+// answerWarning sends the partner either a final answer or an acknowledgement. The user must
+// acknowledge explicitly, because opening the page does not mean that anyone is handling the warning.
 func (c *Console) answerWarning(pc *pageContext) error {
 	if err := pc.ParseForm(); err != nil {
 		return errUnreadableForm

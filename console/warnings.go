@@ -40,7 +40,7 @@ type warningsView struct {
 }
 
 // findWarnings returns the warnings that match the filter. Warnings awaiting this institution's
-// answer come first, and each group is sorted by most recent change.
+// answer come first. Within each of the two groups, the most recently changed come first.
 func (c *Console) findWarnings(pc *pageContext) (warnings []*apiv1.OrderWarning, isPartial bool, err error) {
 	query := pc.URL.Query()
 	if err := pc.resolvePartner(query); err != nil {
@@ -58,7 +58,8 @@ func (c *Console) findWarnings(pc *pageContext) (warnings []*apiv1.OrderWarning,
 		case len(warnings) == maxPartnerRecords:
 			return errLimitReached
 		}
-		warning.WaitsInChinese = cmp.Or(warning.WaitsInChinese, translatePartnerFault(warning.Waits)) // Waits: why delivery has failed so far
+		// Waits explains why the warning has not been delivered yet.
+		warning.WaitsInChinese = cmp.Or(warning.WaitsInChinese, translatePartnerFault(warning.Waits))
 		warnings = append(warnings, warning)
 		return nil
 	})
@@ -161,4 +162,4 @@ func (c *Console) sendWarning(pc *pageContext) error {
 	return pc.redirect("warnings/" + warning.Id)
 }
 
-var errNoOrder = newPageError("请填写对方系统中的订单号", "order: is missing; give the number by which the partner knows the order")
+var errNoOrder = newPageError("请填写对方系统中的订单号", "order: no order number was entered; use the order number from the partner's system")

@@ -18,47 +18,50 @@ import (
 
 const (
 	maxAddressBytes = 255
-	maxHostBytes    = 253 // of a DNS name, RFC 1035
+	maxHostBytes    = 253 // maximum length of a DNS name (RFC 1035)
 )
 
-// hostForm matches a DNS name. A host is written into the node's certificate and onto the
-// operator's screen, so wild cards and control characters are not permitted.
+// dnsNamePattern matches a DNS name. It rejects wildcards and control characters, because host names
+// are written into node certificates and displayed to the operator.
 var hostForm = regexp.MustCompile(`^(?i)` + label + `(\.` + label + `)*$`)
 
+// dnsLabelPattern matches one dot-separated part of a DNS name.
 const label = `[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?`
 
-// checkAddress validates an address that other machines dial: a host and a port.
+// checkAddress validates a host:port address that other machines will dial.
 func checkAddress(field, address string) error {
 	if problem := addressProblem(address); problem != "" {
-		return fmt.Errorf("%s: %q is not an address that others can dial: %s; give host:port, such as n6.example:7001", field, address, problem)
+		return fmt.Errorf("%s: %q is not an address that others can dial: %s; use host:port, such as n6.example:7001", field, address, problem)
 	}
 	return nil
 }
 
-// addressProblem describes why others cannot dial an address, or returns an empty text.
+// addressProblem describes why other machines cannot dial an address. It returns "" if the address
+// is valid.
 func addressProblem(address string) string {
 	host, port, err := net.SplitHostPort(address)
 	number, portErr := strconv.ParseUint(port, 10, 16)
 	ip, ipErr := netip.ParseAddr(host)
 	switch {
 	case err != nil || net.JoinHostPort(host, port) != address:
-		return "it is not a host and a port"
+		return "the format is invalid"
 	case portErr != nil || number == 0 || port != strconv.FormatUint(number, 10):
 		return "its port is not a number from 1 to 65535"
-	case ipErr == nil && ip.Zone() == "" && !ip.Unmap().IsUnspecified(): // an IP of one machine
+	case ipErr == nil && ip.Zone() == "" && !ip.Unmap().IsUnspecified(): // a specific IP address
 		return ""
 	case ipErr == nil || len(host) > maxHostBytes || !hostForm.MatchString(host):
-		return fmt.Sprintf("its host is neither the IP of one machine nor a name of letters, digits and hyphens between dots, of at most %d bytes%s", maxHostBytes, dnsForm(host))
+		return fmt.Sprintf("its host is neither a specific IP address nor a valid DNS name (letters, digits, hyphens and dots; at most %d bytes)%s", maxHostBytes, dnsForm(host))
 	case len(address) > maxAddressBytes:
 		return fmt.Sprintf("it is longer than %d bytes", maxAddressBytes)
 	}
 	return ""
 }
 
-// dnsForm returns the form in which DNS knows a name in another script, as a cure for an error.
+// punycodeHint returns an error message suffix that suggests the ASCII form of an internationalized
+// host name. It returns "" for any other host.
 func dnsForm(host string) string {
 	if name, err := idna.Lookup.ToASCII(host); err == nil && name != strings.ToLower(host) && hostForm.MatchString(name) {
-		return "; DNS knows it as " + name
+		return "; the ASCII form of the host is " + name
 	}
 	return ""
 }
@@ -70,12 +73,12 @@ func checkAddresses(raft, api, http string) error {
 		}
 	}
 	if sameAddress(raft, api) || sameAddress(api, http) || sameAddress(raft, http) {
-		return errors.New("raft, api, http: are not three different addresses; give each its own port")
+		return errors.New("raft, api, http: three different addresses are required; use a separate port for each")
 	}
 	return nil
 }
 
-// hostOf returns the host of an address in the form in which hosts are compared.
+// hostOf returns the host of an address, normalized for comparison.
 func hostOf(address string) string {
 	host, _, _ := net.SplitHostPort(address)
 	if ip, err := netip.ParseAddr(host); err == nil {
@@ -84,23 +87,25 @@ func hostOf(address string) string {
 	return strings.ToLower(host)
 }
 
-func sameAddress(one, other string) bool {
-	_, port, _ := net.SplitHostPort(one)
-	_, otherPort, _ := net.SplitHostPort(other)
-	return hostOf(one) == hostOf(other) && port == otherPort
+func sameAddress(a, b string) bool {
+	_, portA, _ := net.SplitHostPort(a)
+	_, portB, _ := net.SplitHostPort(b)
+	return hostOf(a) == hostOf(b) && portA == portB
 }
 
-// hostsOf returns the hosts of the addresses, each once.
+// hostsOf returns the distinct hosts of the request's addresses.
 func hostsOf(r Request) []string {
 	hosts := []string{hostOf(r.Raft), hostOf(r.API), hostOf(r.HTTP)}
 	slices.Sort(hosts)
 	return slices.Compact(hosts)
 }
 
-// refuseUsedAddresses refuses an address that another node has. The ledger would accept it, but the leader does not
-// follow a record with the raft address of another node. It also refuses any port on a host of
-// another institution: the certificate is for the host, so with that certificate the new node could
-// answer in place of the other one.
+// refuseUsedAddresses returns an error if another node already uses one of the requested addresses.
+// The ledger would accept such a node record, but the leader ignores records with a duplicate Raft
+// address.
+//
+// A host used by another institution is also rejected, whatever the port. Certificates are issued
+// per host, so the new node could impersonate that institution's node.
 func refuseUsedAddresses(network *apiv1.NetworkResponse, terms Terms, r Request) error {
 	for _, n := range network.Nodes {
 		if n.Name == terms.Name {
@@ -109,10 +114,10 @@ func refuseUsedAddresses(network *apiv1.NetworkResponse, terms Terms, r Request)
 		for _, used := range []string{n.Raft, n.Api, n.Http} {
 			for field, address := range map[string]string{"raft": r.Raft, "api": r.API, "http": r.HTTP} {
 				if sameAddress(address, used) {
-					return fmt.Errorf("%s: %s is an address of node %s; give this node its own", field, address, n.Name)
+					return fmt.Errorf("%s: %s is already used by node %s; choose a different address", field, address, n.Name)
 				}
 				if host := hostOf(address); n.Institution != terms.Institution && host == hostOf(used) && !isLoopback(host) {
-					return fmt.Errorf("%s: %s is the host of node %s of %s; give a host of %s alone", field, host, n.Name, n.Institution, terms.Institution)
+					return fmt.Errorf("%s: host %s is already used by node %s (institution %s); choose a host that only %s uses", field, host, n.Name, n.Institution, terms.Institution)
 				}
 			}
 		}
@@ -120,8 +125,8 @@ func refuseUsedAddresses(network *apiv1.NetworkResponse, terms Terms, r Request)
 	return nil
 }
 
-// CheckMove refuses new addresses of a node if other machines cannot dial them, or if another node
-// has them.
+// CheckMove validates a node's new addresses. It returns an error if other machines cannot dial them
+// or another node already uses them.
 func CheckMove(network *apiv1.NetworkResponse, record *risk.NodeRecord) error {
 	if err := checkAddresses(record.Raft, record.API, record.HTTP); err != nil {
 		return err
@@ -129,8 +134,8 @@ func CheckMove(network *apiv1.NetworkResponse, record *risk.NodeRecord) error {
 	return refuseUsedAddresses(network, Terms{Name: record.Name, Institution: record.Institution}, Request{Raft: record.Raft, API: record.API, HTTP: record.HTTP})
 }
 
-// isLoopback reports whether each machine has this host for itself. The nodes of a test network share
-// it.
+// isLoopback reports whether host is localhost or a loopback address. Institutions may share such a
+// host, as they do in a test network.
 func isLoopback(host string) bool {
 	ip, err := netip.ParseAddr(host)
 	return host == "localhost" || err == nil && ip.IsLoopback()

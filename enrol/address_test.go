@@ -16,7 +16,7 @@ func TestAddressMustHaveAHostAndAPort(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	const host, port, form = "its host is neither", "its port is not", "not a host and a port"
+	const host, port, form = "its host is neither", "its port is not", "the format is invalid"
 	for address, want := range map[string]string{
 		"*.hub.example:7001": host, "hub.*:7001": host, "hub.example.:7001": host, "-hub.example:7001": host,
 		"hub_1.example:7001": host, ":7001": host, "0.0.0.0:7001": host, "[::]:7001": host, "[::ffff:0.0.0.0]:7001": host,
@@ -27,7 +27,7 @@ func TestAddressMustHaveAHostAndAPort(t *testing.T) {
 		"n6.example": form, "n6.example\x1b[2A\r:7001": form, "[n6.example]:7001": form,
 	} {
 		err := checkAddress("raft", address)
-		if err == nil || !strings.HasPrefix(err.Error(), "raft: ") || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "give host:port") {
+		if err == nil || !strings.HasPrefix(err.Error(), "raft: ") || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "use host:port") {
 			t.Errorf("%q: %v", address, err)
 		}
 		if err != nil && strings.ContainsAny(err.Error(), "\x1b\r\n") {
@@ -37,7 +37,7 @@ func TestAddressMustHaveAHostAndAPort(t *testing.T) {
 }
 
 func TestErrorNamesTheDNSFormOfAHost(t *testing.T) {
-	if err := checkAddress("raft", "节点.中国:7001"); err == nil || !strings.Contains(err.Error(), "DNS knows it as xn--3px729a.xn--fiqs8s") {
+	if err := checkAddress("raft", "节点.中国:7001"); err == nil || !strings.Contains(err.Error(), "the ASCII form of the host is xn--3px729a.xn--fiqs8s") {
 		t.Error(err)
 	}
 }
@@ -78,10 +78,10 @@ func TestHostOfAnotherInstitutionIsRefused(t *testing.T) {
 	terms := Terms{Name: "n6", Institution: "member-5"}
 	request := Request{Raft: "n6.example:1", API: "n6.example:2", HTTP: "n6.example:3"}
 	for raft, want := range map[string]string{
-		"hub.example:9999":          "raft: hub.example is the host of node n1 of hub; give a host of member-5 alone",
-		"[::ffff:10.0.0.1]:9999":    "raft: 10.0.0.1 is the host of node n1 of hub; give a host of member-5 alone",
-		"MEMBER-5.example:7001":     "raft: MEMBER-5.example:7001 is an address of node n2; give this node its own",
-		"[::ffff:127.0.0.1]:7003":   "raft: [::ffff:127.0.0.1]:7003 is an address of node n1; give this node its own",
+		"hub.example:9999":          "raft: host hub.example is already used by node n1 (institution hub); choose a host that only member-5 uses",
+		"[::ffff:10.0.0.1]:9999":    "raft: host 10.0.0.1 is already used by node n1 (institution hub); choose a host that only member-5 uses",
+		"MEMBER-5.example:7001":     "raft: MEMBER-5.example:7001 is already used by node n2; choose a different address",
+		"[::ffff:127.0.0.1]:7003":   "raft: [::ffff:127.0.0.1]:7003 is already used by node n1; choose a different address",
 		"member-5.example:9999":     "", // its own institution's
 		"127.0.0.1:9999":            "", // every machine's own
 		"localhost:9999":            "",
@@ -105,9 +105,9 @@ func TestMoveNeedsUnusedAddresses(t *testing.T) {
 		"192.0.2.1:7011":  "",
 		"192.0.2.9:7001":  "",
 		"192.0.2.1:99999": "its port is not a number from 1 to 65535",
-		"0.0.0.0:7001":    "its host is neither the IP of one machine nor a name",
-		"192.0.2.1:7002":  "are not three different addresses",
-		"192.0.2.2:7001":  "is an address of node n2; give this node its own",
+		"0.0.0.0:7001":    "its host is neither a specific IP address nor a valid DNS name",
+		"192.0.2.1:7002":  "three different addresses are required",
+		"192.0.2.2:7001":  "is already used by node n2; choose a different address",
 	} {
 		err := CheckMove(network, &risk.NodeRecord{Name: "n1", Institution: "hub", Raft: raft, API: "192.0.2.1:7002", HTTP: "192.0.2.1:7003"})
 		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {

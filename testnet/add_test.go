@@ -147,7 +147,7 @@ func TestHubRefusesWrongRegistrations(t *testing.T) {
 	}
 	terms, request := newcomer("n2")
 	request.HTTP = known.Nodes[0].Raft
-	if _, err := net.hub("hub").Register(net.ctx, terms, request); err == nil || !strings.Contains(err.Error(), "is an address of node n1") {
+	if _, err := net.hub("hub").Register(net.ctx, terms, request); err == nil || !strings.Contains(err.Error(), "is already used by node n1") {
 		t.Errorf("an address in use: %v", err)
 	}
 	// The last voter cannot be replaced: nobody would be left to order anything.
