@@ -92,8 +92,8 @@ func TestIdentifiersAreSentOnlyToOwnNodes(t *testing.T) {
 		change func(*identity.Identity)
 		want   string
 	}{
-		"another institution": {func(id *identity.Identity) { id.Institution = "hub" }, `its certificate belongs to institution "hub"`},
-		"a member's program":  {func(id *identity.Identity) { id.Role = identity.RoleMember }, `its certificate has the role "member"`},
+		"another institution": {func(id *identity.Identity) { id.Institution = "hub" }, `the server's certificate belongs to institution "hub"`},
+		"a member's program":  {func(id *identity.Identity) { id.Role = identity.RoleMember }, `the server's certificate has the role "member"`},
 		"another network":     {func(id *identity.Identity) { id.Network = "south" }, `in network "south"`},
 		"another CA":          {nil, "is a node of another network"},
 	} {

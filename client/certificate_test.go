@@ -104,7 +104,7 @@ func TestWrongNetworkError(t *testing.T) {
 	writeCertificate(t, newAuthority(t, "north", p), "north", time.Now(), p)
 	for network, want := range map[string]string{
 		"south": ` is a node of another network, "south", but this profile is for "north"; correct the address`,
-		"north": ` is a node of another network that is called "north" too`,
+		"north": ` is a node of another network that is also called "north"`,
 	} {
 		p.Endpoint = listenForHandshakes(t, serverTLS(t, newAuthority(t, network, other), network))
 		c, err := client.Dial(p, "")
@@ -134,9 +134,9 @@ func TestInvalidCertificateError(t *testing.T) {
 	}{
 		"the hub has revoked the certificate": {now, now, nil, func(c *tls.Config) {
 			c.VerifyConnection = func(tls.ConnectionState) error { return errors.New("revoked") }
-		}, "profile: certificate: ADDRESS refuses CERTIFICATE: it was revoked"},
+		}, "profile: certificate: ADDRESS refuses CERTIFICATE: the certificate was revoked"},
 		"the node knows another CA": {now, now, nil, func(c *tls.Config) { c.ClientCAs = newPKI(t).pool },
-			"profile: certificate: ADDRESS refuses CERTIFICATE: it does not know the CA that issued it"},
+			"profile: certificate: ADDRESS refuses CERTIFICATE: the node does not trust the issuing CA"},
 		"the node's clock is wrong": {now, now, nil, func(c *tls.Config) { c.Time = func() time.Time { return now.AddDate(3, 0, 0) } },
 			"profile: certificate: ADDRESS refuses CERTIFICATE as not valid at this time"},
 		"the client's certificate has expired":          {now.AddDate(-2, 0, 0), now, nil, nil, "profile: certificate: CERTIFICATE ended at "},
@@ -214,7 +214,7 @@ func TestRunningProgramUsesNewCA(t *testing.T) {
 		t.Fatal(err)
 	}
 	oldCA.serve(t, listener, newCA.server, nil)
-	if _, err := c.Network(t.Context()); err == nil || !strings.Contains(err.Error(), "get the new ca from the hub") {
+	if _, err := c.Network(t.Context()); err == nil || !strings.Contains(err.Error(), "get the new CA certificate from the hub") {
 		t.Errorf("a node with a certificate of an unknown CA: %v", err)
 	}
 	if err := os.WriteFile(c.Profile().CA, []byte(oldCA.ca+newCA.ca), 0o600); err != nil {

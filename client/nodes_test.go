@@ -83,7 +83,7 @@ func TestPrivateRequestFailsIfOwnNodeIsUntrusted(t *testing.T) {
 	p.serve(t, listener, otherCA.server, nil)
 	client.GiveUpAfter(t, time.Hour)
 	ctx := await.Context(t)
-	if _, err := c.Overrides(ctx); err == nil || !strings.Contains(err.Error(), "get the new ca from the hub") {
+	if _, err := c.Overrides(ctx); err == nil || !strings.Contains(err.Error(), "get the new CA certificate from the hub") {
 		t.Errorf("overrides from a node of another CA: %v", err)
 	}
 	if ctx.Err() != nil {

@@ -44,7 +44,7 @@ func TestSettlementFilesAreRead(t *testing.T) {
 
 		{name: "one payment number with two payees", file: "订单号,time,amount,商户号\nT-1," + paidAt + ",100,M-1\nT-1," + paidAt + ",100,M-2\nT-1," + paidAt + ",100,M-2", want: "other  domestic  CNY 2 200"},
 		{name: "one payment number with two payees and two amounts", file: "订单号,time,amount,商户号\nT-1," + paidAt + ",100,M-1\nT-1," + paidAt + ",250,M-2", want: "other  domestic  CNY 2 350"},
-		{name: "one payment number with one payee and two amounts", file: "订单号,time,amount,商户号\nT-1," + paidAt + ",100,M-1\nT-1," + paidAt + ",250,M-1", want: `line 3: transaction_id: "T-1" is in an earlier row with another amount`},
+		{name: "one payment number with one payee and two amounts", file: "订单号,time,amount,商户号\nT-1," + paidAt + ",100,M-1\nT-1," + paidAt + ",250,M-1", want: `line 3: transaction_id: "T-1" already appears in an earlier row with a different amount`},
 		{name: "one payment number with two payers", file: "订单号,time,amount,付款卡号\nT-1," + paidAt + ",100,6222020000000000000\nT-1," + paidAt + ",100,6222021234567890128", want: "other  domestic  CNY 2 200"},
 		{name: "one payment number with two masked cards", file: "订单号,time,amount,付款卡号\nT-1," + paidAt + ",100,622202******0006\nT-1," + paidAt + ",100,622202******0128", want: "other  domestic  CNY 1 100"},
 		{name: "one payment number with a merchant in only one row", file: "订单号,time,amount,商户号\nT-1," + paidAt + ",100,M-1\nT-1," + paidAt + ",100,", want: "other  domestic  CNY 1 100"},

@@ -50,5 +50,5 @@ func TestReturnToPayerAfterHoldExpires(t *testing.T) {
 	web := openConsole(t, node, "")
 	wantTexts(t, web.get(200, "holds/"+holdID), "The hold has ended. Press this only if", `value="returned"`)
 	h.State, h.EndedAs, h.ReturnedAtMs = "returned", "expired", h.AskedAtMs
-	wantTexts(t, web.get(200, "holds/"+holdID), "Returned to the payer after the end of the hold", "Returned after the hold ended")
+	wantTexts(t, web.get(200, "holds/"+holdID), "Returned to the payer after the hold ended", "Returned after the hold ended")
 }

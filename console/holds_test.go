@@ -36,7 +36,7 @@ func TestHoldsThatWaitForDecisionComeFirst(t *testing.T) {
 	node := acquirerNode()
 	web := openConsole(t, node, "holds")
 	page := web.get(200, "holds")
-	wantTexts(t, page, "wait for a decision here: 1", "1,250.00 CNY", "100 JPY", "Decide whether the money is held", "The partner does not have this yet", "the merchant has no balance")
+	wantTexts(t, page, "wait for a decision here: 1", "1,250.00 CNY", "100 JPY", "Decide whether to hold the money", "The partner does not have this yet", "the merchant has no balance")
 	if first, second := strings.Index(page, "A-2"), strings.Index(page, "A-3"); first > second || second > strings.Index(page, "A-1") {
 		t.Error("wrong order of holds; want A-2, A-3, A-1")
 	}
@@ -210,7 +210,7 @@ func TestApprovedHoldIsShownAsPending(t *testing.T) {
 	for _, page := range []string{"inbox?all=no", "holds/" + holdID} {
 		text := web.get(200, page)
 		wantTexts(t, text, "Allowed, not held yet")
-		if strings.Contains(text, "held until") || strings.Contains(text, "Waits for an answer") {
+		if strings.Contains(text, "held until") || strings.Contains(text, "Awaiting an answer") {
 			t.Errorf("%s shows the hold as held or unanswered, want approved:\n%s", page, text)
 		}
 	}

@@ -35,7 +35,7 @@ func TestHoldLifecycle(t *testing.T) {
 	request := []string{"partner", "member-2", "order", "A-1", "amount", "1,250.50", "currency", "CNY", "code", "12", "words", "the payer was deceived", "hours", "24"}
 	wantTexts(t, wallet.post(200, "holds/ask", request...), "member-2 is asked to hold 1,250.50 CNY of order A-1")
 	page := wallet.post(200, "holds/ask", append(request, "do", "send")...)
-	wantTexts(t, page, "Waits for an answer", "It is not needed any more")
+	wantTexts(t, page, "Awaiting an answer", "It is not needed any more")
 	holdURL := "holds/" + findID(t, page, "<code>")
 	wantTexts(t, wallet.post(400, "holds/ask", append(request, "amount", "1", "do", "send", "order", "A-1")[2:]...), "Partner: is missing", `value="A-1"`)
 
@@ -43,14 +43,14 @@ func TestHoldLifecycle(t *testing.T) {
 	wantTexts(t, acquirer.waitForText("inbox?all=no", "A partner asks for a hold"), "/"+holdURL)
 	confirmation := []string{"act", "held", "held-amount", "1,000", "held-whole", "1250.50", "held-payer", "theirs"}
 	wantTexts(t, acquirer.post(400, holdURL, confirmation...), "nobody has allowed this hold", "Allow it")
-	wantTexts(t, acquirer.post(200, holdURL, "act", "allow"), "Allowed: hold the money, then confirm it")
-	wantTexts(t, acquirer.post(200, holdURL, confirmation...), "A part of the money is held", "1,000.00 CNY", "It is released")
+	wantTexts(t, acquirer.post(200, holdURL, "act", "allow"), "Allowed: hold the money, then confirm the hold")
+	wantTexts(t, acquirer.post(200, holdURL, confirmation...), "Part of the money is held", "1,000.00 CNY", "It is released")
 	wantTexts(t, acquirer.get(200, holdURL+"/notice?in=zh-CN&contact=95188"), "资金止付通知", "1,000.00 CNY", "95188")
 
-	wantTexts(t, wallet.waitForText(holdURL, "A part of the money is held"), "holds the money")
+	wantTexts(t, wallet.waitForText(holdURL, "Part of the money is held"), "holds the money")
 	until := time.Now().AddDate(0, 1, 0).Format(time.DateOnly)
 	wantTexts(t, wallet.post(200, holdURL, "act", "extend", "extend-reference", "Jing No. 7", "extend-until", until), "Jing No. 7")
-	wantTexts(t, acquirer.waitForText(holdURL, "Jing No. 7"), "Decide whether it is held until", "Refuse the later end")
+	wantTexts(t, acquirer.waitForText(holdURL, "Jing No. 7"), "Decide whether to extend the hold until", "Refuse the later end")
 	wantTexts(t, acquirer.post(200, holdURL, "act", "refused", "refused-words", "send the document"), "send the document")
 	wantTexts(t, acquirer.post(200, holdURL, "act", "released", "released-reason", "delivered"), "the goods were delivered")
 	wallet.waitForText(holdURL, "the goods were delivered")
@@ -66,9 +66,9 @@ func TestWarningLifecycle(t *testing.T) {
 	warningURL := "warnings/" + findID(t, page, "<code>")
 	wantTexts(t, acquirer.waitForText("warnings", "B-2"), "wait for your answer: 1")
 	acquirer.post(200, warningURL, "act", "seen")
-	wallet.waitForText(warningURL, "Somebody examines it")
-	wantTexts(t, acquirer.post(200, warningURL, "result", "3", "words", "the merchant is closed"), "Settled: something was done")
-	wantTexts(t, wallet.waitForText(warningURL, "Settled: something was done"), "the merchant is closed")
+	wallet.waitForText(warningURL, "Under review")
+	wantTexts(t, acquirer.post(200, warningURL, "result", "3", "words", "the merchant is closed"), "Settled: action was taken")
+	wantTexts(t, wallet.waitForText(warningURL, "Settled: action was taken"), "the merchant is closed")
 	wallet.waitForText("inbox?all=no", "Your warning was answered")
 	wantTexts(t, acquirer.get(200, "inbox?all=yes"), "A partner warns of orders")
 

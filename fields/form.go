@@ -22,10 +22,10 @@ type Form[M any] []Input[M]
 // Input is a field that a user sets with a flag, in a table column, or on a console page.
 type Input[M any] struct {
 	listfile.Field                    // field name and accepted column titles
-	EnglishLabel, ChineseLabel string // label; empty if web forms omit the field or render it specially
+	EnglishLabel, ChineseLabel string // empty if web forms omit the field or render it specially
 	Type, Default, Example     string // for web forms; Type is "number", "date" or ""
 	FlagUsage                  string // the flag's help text; empty if the form defines no flag
-	Advice                     string // hint for a missing required field; default "fill it in"
+	Advice                     string // hint if a required field is empty; defaults to "fill it in"
 	Set                        func(M, string) error
 }
 
@@ -84,7 +84,7 @@ func setText[M any](field func(M) *string) func(M, string) error {
 	return func(m M, text string) error { *field(m) = text; return nil }
 }
 
-// setNote returns a setter for a note to another institution (the partner).
+// setNote returns a setter for a note to a partner institution.
 func setNote[M any](field func(M) *string) func(M, string) error {
 	return func(m M, text string) error { *field(m) = text; return ValidNote(text) }
 }
@@ -92,7 +92,7 @@ func setNote[M any](field func(M) *string) func(M, string) error {
 // ValidNote returns an error if a note is too long to send to a partner.
 func ValidNote(text string) error {
 	if size := len(strings.TrimSpace(text)); size > partner.MaxNoteBytes {
-		return bilingual.Errorf("说明共 %d 个字符（%d 字节），最多 %d 字节，即 %d 个汉字", "note: has %d characters, which are %d bytes; at most %d bytes are allowed: %d Chinese characters, or %d Latin letters",
+		return bilingual.Errorf("说明共 %d 个字符（%d 字节），最多 %d 字节，即 %d 个汉字", "note: the text is too long (%d characters, %d bytes); the limit is %d bytes, enough for %d Chinese characters or %d Latin letters",
 			utf8.RuneCountInString(text), size, partner.MaxNoteBytes, partner.MaxNoteBytes/3, partner.MaxNoteBytes)
 	}
 	return nil
@@ -122,12 +122,14 @@ func setCurrency[M any](field func(M) *string) func(M, string) error {
 	return func(m M, text string) (err error) { *field(m), err = client.CurrencyCode(text); return err }
 }
 
-// setAmount returns a setter for an amount. The currency must precede the amount in the form.
+// setAmount returns a setter for an amount. Parsing depends on the currency, so the currency field
+// must come first in the form.
 func setAmount[M any](field func(M) *int64, currency func(M) string) func(M, string) error {
 	return func(m M, text string) (err error) { *field(m), err = Amount("amount", text, currency(m)); return err }
 }
 
 // Amount parses an amount in major units, such as 500.00, and returns it in minor units.
+// name is the field name to use in errors.
 func Amount(name, text, currency string) (int64, error) {
 	minor, err := client.Money(text, currency)
 	if err != nil && !strings.HasPrefix(err.Error(), "currency: ") {

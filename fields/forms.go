@@ -26,14 +26,14 @@ var HoldRequestForm = Form[holdRequest]{
 	{Field: listfile.Field{Name: "order", Required: true, Titles: "transaction_id order_number trade_no 订单 订单编号 交易订单号 交易单号 支付订单号 支付单号 平台订单号 微信支付订单号 微信订单号 支付宝交易号",
 		FallbackTitles: "商户订单号 商户订单编号 商户单号 商户交易号 商户流水号 商家订单号 商家订单编号 merchant_order merchant_order_no merchant_order_id merchant_order_number out_trade_no"},
 		EnglishLabel: "Order", ChineseLabel: "订单号", Advice: "give the number of the order", Set: func(req holdRequest, text string) (err error) { req.Order, err = client.OrderNumber(text); return err }},
-	{Field: listfile.Field{Name: "partner", Required: true, Hint: "or give --partner for all lines", Titles: "acquirer 收单机构 收款机构 合作机构", FallbackTitles: "institution 机构"},
-		EnglishLabel: "Partner", ChineseLabel: "合作机构", FlagUsage: "the `institution` that has the money (required)", Set: setText(func(req holdRequest) *string { return &req.Partner })},
-	{Field: listfile.Field{Name: "currency", Required: true, Hint: "or give --currency for all lines"},
+	{Field: listfile.Field{Name: "partner", Required: true, Hint: "or use --partner for all lines", Titles: "acquirer 收单机构 收款机构 合作机构", FallbackTitles: "institution 机构"},
+		EnglishLabel: "Partner", ChineseLabel: "合作机构", FlagUsage: "the `institution` that received the payment (required)", Set: setText(func(req holdRequest) *string { return &req.Partner })},
+	{Field: listfile.Field{Name: "currency", Required: true, Hint: "or use --currency for all lines"},
 		EnglishLabel: "Currency", ChineseLabel: "币种", Default: "CNY", FlagUsage: "currency `code` (ISO 4217), such as CNY (required)", Set: setCurrency(func(req holdRequest) *string { return &req.Currency })},
-	{Field: listfile.Field{Name: "amount", Required: true, Hint: "or give --amount-decimal for all lines", PreferredTitles: "止付金额 请求止付金额 申请止付金额 应止付金额 amount_asked_for amount_to_hold hold_amount",
+	{Field: listfile.Field{Name: "amount", Required: true, Hint: "or use --amount-decimal for all lines", PreferredTitles: "止付金额 请求止付金额 申请止付金额 应止付金额 amount_asked_for amount_to_hold hold_amount",
 		Titles: "amount_decimal 订单金额 支付金额 涉案金额 被骗金额"},
 		EnglishLabel: "Amount", ChineseLabel: "金额", Example: "12.50", Set: setAmount(func(req holdRequest) *int64 { return &req.Amount }, holdRequest.GetCurrency)},
-	{Field: listfile.Field{Name: "code", Required: true, Hint: "or give --code for all lines"}, EnglishLabel: "Risk type", ChineseLabel: "风险类型", Set: setCode(func(req holdRequest) *uint32 { return &req.Code })},
+	{Field: listfile.Field{Name: "code", Required: true, Hint: "or use --code for all lines"}, EnglishLabel: "Risk type", ChineseLabel: "风险类型", Set: setCode(func(req holdRequest) *uint32 { return &req.Code })},
 	{Field: listfile.Field{Name: "merchant"}, EnglishLabel: "Merchant, if you know it", ChineseLabel: "商户号（选填）", Example: "0102/4711",
 		FlagUsage: "the merchant's `identifier`, such as 0102/4711; the partner receives only a hash of it", Set: func(req holdRequest, text string) error { req.Merchant = text; return client.ValidMerchant(text) }},
 	{Field: listfile.Field{Name: "note", Titles: "words 补充说明"},
@@ -50,13 +50,13 @@ var HoldRequestForm = Form[holdRequest]{
 // requested.
 func rejectReceivedHold(_ holdRequest, direction string) error {
 	if direction == "received" || direction == "本机构收到" {
-		return bilingual.Errorf("该止付请求由对方发出，请删除该行", "direction: another institution has asked you for this hold; remove the line")
+		return bilingual.Errorf("该止付请求由对方发出，请删除该行", "direction: this hold was requested by another institution; remove the line")
 	}
 	return nil
 }
 
-// WarningRequestForm is the form for a warning about suspicious orders. It does not include the
-// order numbers.
+// WarningRequestForm is the form for a warning about suspicious orders. The caller sets the order
+// numbers separately.
 var WarningRequestForm = Form[warningRequest]{
 	{Field: listfile.Field{Name: "partner", Required: true}, EnglishLabel: "Partner", ChineseLabel: "合作机构", FlagUsage: "the `institution` to warn (required)", Set: setText(func(req warningRequest) *string { return &req.Partner })},
 	{Field: listfile.Field{Name: "code", Required: true}, EnglishLabel: "Risk type", ChineseLabel: "风险类型", Set: setCode(func(req warningRequest) *uint32 { return &req.Code })},

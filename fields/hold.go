@@ -10,8 +10,8 @@ import (
 
 type hold = *apiv1.Hold
 
-// Hold describes the fields of a hold. During a hold, the merchant's institution does not pay out
-// the money for an order.
+// Hold describes the fields of a hold. During a hold, the merchant's institution (the acquirer)
+// does not pay out the money for an order.
 var Hold = Table[hold]{
 	{"id", Always, "Id", "编号", plainValue(hold.GetId)},
 	{"cursor", Always, "", "", plainValue(hold.GetCursor)},
@@ -42,20 +42,20 @@ var Hold = Table[hold]{
 	{"merchant_token", IfSet, "", "", plainValue(merchantToken)},
 	{"group", IfSet, "", "", plainValue(hold.GetGroup)},
 	{"returned_at", IfSet, "Returned after the hold ended", "止付结束后退回时间", timeValue(hold.GetReturnedAtMs)},
-	{"ended_as", IfSet, "", "", plainValue(hold.GetEndedAs)}, // state before returned_at: expired or released
+	{"ended_as", IfSet, "", "", plainValue(hold.GetEndedAs)}, // state before the money was returned: expired or released
 	{"next", Never, "Next step", "下一步", func(h hold) Value { text, _ := NextStep(h); return Value{Text: text} }},
 	{"by_when", Never, "By when", "截止时间", timeValue(func(h hold) int64 { _, until := NextStep(h); return until })},
 }
 
-// Labels for the states of a hold, and for the reasons of refusals and releases.
+// Labels for hold states, refusal reasons and release reasons.
 var (
-	HoldStates = EnumValues{{partner.Asked, "Waits for an answer", "待答复"}, {partner.Held, "The money is held", "资金已止付"}, {partner.PartlyHeld, "A part of the money is held", "部分资金已止付"},
+	HoldStates = EnumValues{{partner.Asked, "Awaiting an answer", "待答复"}, {partner.Held, "The money is held", "资金已止付"}, {partner.PartlyHeld, "Part of the money is held", "部分资金已止付"},
 		{partner.Refused, "Not held: refused", "已拒绝止付"}, {partner.Lapsed, "Lapsed without an answer", "逾期未答复，已失效"}, {partner.Released, "Released to the merchant", "已解除止付"},
-		{partner.Returned, "Returned to the payer", "已退回付款人"}, {partner.Expired, "Ended: the time of the hold was over", "止付期限届满，已结束"}}
-	RefusalReasons = EnumValues{{"already_settled", "the merchant has the money already", "资金已结算给商户"}, {"no_balance", "the merchant has no balance", "商户余额不足"},
-		{"unknown_order", "there is no such order", "订单不存在"}, {"not_your_customer", "the payer is no customer of the institution that asks", "付款人不是请求机构的客户"}}
+		{partner.Returned, "Returned to the payer", "已退回付款人"}, {partner.Expired, "Ended: the hold expired", "止付期限届满，已结束"}}
+	RefusalReasons = EnumValues{{"already_settled", "the merchant has already been paid", "资金已结算给商户"}, {"no_balance", "the merchant has no balance", "商户余额不足"},
+		{"unknown_order", "the order was not found", "订单不存在"}, {"not_your_customer", "the payer is not a customer of the requesting institution", "付款人不是请求机构的客户"}}
 	ReleaseReasons = EnumValues{{"delivered", "the goods were delivered", "商品已送达"}, {"refunded", "the merchant has refunded the payer", "商户已退款给付款人"},
-		{"cleared", "the suspicion was cleared", "已排除嫌疑"}, {"court", "police or a court have ended the hold", "公安机关或法院已解除止付"}}
+		{"cleared", "the suspicion was cleared", "已排除嫌疑"}, {"court", "the police or a court ended the hold", "公安机关或法院已解除止付"}}
 )
 
 // AllowedHoldState is the label for a hold request that this institution has approved but not yet
@@ -73,13 +73,13 @@ func merchantToken(h hold) string {
 
 func holdState(h hold) Value {
 	if h.ReturnedAtMs != 0 {
-		return Value{h.State, explain.Textf("Returned to the payer after the end of the hold", "止付结束后已退回付款人")}
+		return Value{h.State, explain.Textf("Returned to the payer after the hold ended", "止付结束后已退回付款人")}
 	}
 	if h.State == partner.Asked && h.ToDo == partner.ToHold {
 		return Value{h.State, AllowedHoldState}
 	}
 	if h.State == partner.Lapsed && h.Withdrawn {
-		return Value{h.State, explain.Textf("Withdrawn by the institution that asked", "请求机构已撤回")}
+		return Value{h.State, explain.Textf("Withdrawn by the requesting institution", "请求机构已撤回")}
 	}
 	return Value{h.State, HoldStates.Text(h.State)}
 }
@@ -94,12 +94,11 @@ func holdReason(h hold) Value {
 // IsHeld reports whether money is held.
 func IsHeld(h *apiv1.Hold) bool { return h.State == partner.Held || h.State == partner.PartlyHeld }
 
-// WantsLaterEnd reports whether a request to extend a hold is still undecided. Such a request cites
-// a police or court document.
+// WantsLaterEnd reports whether a request to extend a hold is still undecided.
 func WantsLaterEnd(h *apiv1.Hold) bool { return IsHeld(h) && h.Longer == partner.Asked }
 
 // WaitsForPerson reports whether someone at this institution must approve or refuse a hold or its
-// extension. A request for an extension resets AllowedBy.
+// extension. AllowedBy records who approved the hold, and is cleared when an extension is requested.
 func WaitsForPerson(h *apiv1.Hold) bool {
 	return h.Received && h.AllowedBy == "" && (h.State == partner.Asked || WantsLaterEnd(h) && !h.Withdrawn)
 }
@@ -109,23 +108,23 @@ func NextStep(h *apiv1.Hold) (step explain.Text, deadlineMs int64) {
 	wantedUntil := timeText(h.WantedUntilMs)
 	switch {
 	case WaitsForPerson(h) && h.State == partner.Asked:
-		return explain.Textf("Decide whether the money is held", "请决定是否止付"), h.AnswerByMs
+		return explain.Textf("Decide whether to hold the money", "请决定是否止付"), h.AnswerByMs
 	case WaitsForPerson(h):
-		return explain.Textf("Decide whether it is held until %s", "请决定是否延长止付至 %s", wantedUntil), h.HeldUntilMs
+		return explain.Textf("Decide whether to extend the hold until %s", "请决定是否延长止付至 %s", wantedUntil), h.HeldUntilMs
 	case h.ToDo == partner.ToHold:
-		return explain.Textf("Allowed: hold the money, then confirm it", "已批准：请止付资金并答复"), h.AnswerByMs
+		return explain.Textf("Allowed: hold the money, then confirm the hold", "已批准：请止付资金并答复"), h.AnswerByMs
 	case h.ToDo == partner.ToExtend:
-		return explain.Textf("Allowed: hold the money for longer, then confirm it", "已批准延期：请延长止付并答复"), h.HeldUntilMs
+		return explain.Textf("Allowed: extend the hold, then confirm the extension", "已批准延期：请延长止付并答复"), h.HeldUntilMs
 	case h.ToDo == partner.ToRelease:
-		return explain.Textf("Release the money: the partner does not need the hold any more", "请求机构已不再需要：请解除止付"), h.HeldUntilMs
+		return explain.Textf("Release the money: the partner no longer needs the hold", "请求机构已不再需要：请解除止付"), h.HeldUntilMs
 	case h.State == partner.Asked:
-		return explain.Textf("The partner answers", "等待合作机构答复"), h.AnswerByMs
+		return explain.Textf("Wait for the partner to answer", "等待合作机构答复"), h.AnswerByMs
 	case IsHeld(h) && h.Withdrawn:
-		return explain.Textf("The partner releases the money", "等待对方解除止付"), h.HeldUntilMs
+		return explain.Textf("Wait for the partner to release the money", "等待对方解除止付"), h.HeldUntilMs
 	case WantsLaterEnd(h):
-		return explain.Textf("The partner decides whether it is held until %s", "等待对方决定是否延长至 %s", wantedUntil), h.HeldUntilMs
+		return explain.Textf("Wait for the partner to decide whether to extend the hold until %s", "等待对方决定是否延长至 %s", wantedUntil), h.HeldUntilMs
 	case IsHeld(h) && h.Longer == partner.Refused:
-		return explain.Textf("The hold ends, because a later end was refused", "延长请求被拒绝，止付到期"), h.HeldUntilMs
+		return explain.Textf("The hold ends; the extension was refused", "延长请求被拒绝，止付到期"), h.HeldUntilMs
 	case IsHeld(h):
 		return explain.Textf("The hold ends", "止付到期"), h.HeldUntilMs
 	}

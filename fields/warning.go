@@ -20,7 +20,7 @@ var Warning = Table[warning]{
 	{"state", Always, "State", "状态", warningState},
 	{"orders", Always, "Orders", "订单号", func(w warning) Value { return Value{w.Orders, untranslated(strings.Join(w.Orders, "\n"))} }},
 	{"code", Always, "Risk type", "风险类型", riskTypeValue(warning.GetCode)},
-	{"words", IfSet, "Words", "补充说明", plainValue(warning.GetWords)},
+	{"words", IfSet, "Words", "补充说明", plainValue(warning.GetWords)}, // a free-text note
 	{"sent_at", Always, "Sent at", "发送时间", timeValue(warning.GetSentAtMs)},
 	{"result", IfSet, "What was done", "已采取的措施", handlingResult},
 	{"answer_words", IfSet, "Answer of the partner", "对方的说明", plainValue(warning.GetAnswerWords)},
@@ -30,9 +30,8 @@ var Warning = Table[warning]{
 }
 
 // WarningStates holds the labels for the states of a warning.
-// Its type, EnumValues, is a table of labels. It is unrelated to the free-text field "words".
-var WarningStates = EnumValues{{partner.Sent, "On its way to the partner", "尚未送达"}, {partner.Delivered, "The partner has it", "已送达"}, {partner.Seen, "Somebody examines it", "正在核查"},
-	{partner.Confirmed, "Settled: something was done", "已办结：已采取措施"}, {partner.NotConfirmed, "Settled: nothing wrong was found", "已办结：未发现异常"}}
+var WarningStates = EnumValues{{partner.Sent, "On its way to the partner", "尚未送达"}, {partner.Delivered, "Delivered to the partner", "已送达"}, {partner.Seen, "Under review", "正在核查"},
+	{partner.Confirmed, "Settled: action was taken", "已办结：已采取措施"}, {partner.NotConfirmed, "Settled: nothing wrong was found", "已办结：未发现异常"}}
 
 // WaitsForAnswer reports whether this institution has to answer a warning.
 func WaitsForAnswer(w *apiv1.OrderWarning) bool { return w.Received && w.EndedAtMs == 0 }
@@ -41,7 +40,7 @@ func warningState(w warning) Value {
 	text := WarningStates.Text(w.State)
 	switch {
 	case WaitsForAnswer(w) && w.State == partner.Delivered:
-		text = explain.Textf("Waits for your answer", "待本机构答复")
+		text = explain.Textf("Awaiting your answer", "待本机构答复")
 	case w.EndedAtMs != 0 && w.State != partner.Confirmed && w.State != partner.NotConfirmed:
 		text = explain.Textf("Ended without an answer", "逾期未答复，已结束")
 	}

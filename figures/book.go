@@ -15,7 +15,7 @@ import (
 // Figure is the count and total amount of the payments that share the same [Dimensions], such as
 // channel, currency and scene. The scene is domestic, inbound or outbound.
 type Figure struct {
-	Words        // the Dimensions; Words is an older name of that type
+	Words        // Words is an alias for Dimensions
 	Count  int64 `json:"count"`
 	Amount int64 `json:"amount"` // in minor units
 }
@@ -59,14 +59,14 @@ func appendFigures(text []byte, figures []Figure, withWallets bool) []byte {
 }
 
 const (
-	// maxSum is the largest count or amount (in minor units) of one figure. It keeps the total of a
-	// year within 64 bits.
+	// maxSum limits the count and the amount (in minor units) of one figure, so that a yearly total
+	// fits in 64 bits.
 	maxSum = 10_000_000_000_000_000
 	// maxFigures is the largest number of figures in a day.
 	maxFigures = 5_000
 )
 
-// Validate validates a day received from another institution. It also replaces unknown rails
+// Validate checks a day received from another institution. It also replaces unknown rails
 // (clearing networks) and channels with "other".
 func (d *Day) Validate() error {
 	if _, err := time.Parse(time.DateOnly, d.Date); err != nil {
@@ -79,7 +79,7 @@ func (d *Day) Validate() error {
 // and channels.
 func validateFigures(figures []Figure, limit int64) error {
 	if len(figures) > maxFigures {
-		return fmt.Errorf("figures: there are %d; at most %d are allowed", len(figures), maxFigures)
+		return fmt.Errorf("figures: too many figures (%d); the limit is %d", len(figures), maxFigures)
 	}
 	for i := range figures {
 		f := &figures[i]
@@ -125,7 +125,7 @@ func (d *Day) Amounts() []Sum {
 	return sums
 }
 
-// Equal reports whether two versions have the same figures.
+// Equal reports whether two versions of a day have the same figures.
 func (d *Day) Equal(other *Day) bool { return slices.Equal(d.Figures, other.Figures) }
 
 // addCapped adds two non-negative numbers, saturating at math.MaxInt64. This keeps one
@@ -145,7 +145,7 @@ type Book struct {
 	payments map[[16]byte]countedPayment
 }
 
-// countedPayment is kept for detecting duplicates.
+// countedPayment records a payment so that its duplicates can be detected.
 type countedPayment struct {
 	figure  *Figure
 	amount  int64
@@ -161,7 +161,7 @@ func (b *Book) Add(transactionID string, paidAt time.Time, dims Dimensions, amou
 // never a duplicate.
 func (b *Book) AddWithParties(parties Parties, transactionID string, paidAt time.Time, dims Dimensions, amount int64) error {
 	if amount < 0 {
-		return errors.New("amount: is negative; leave out refunds")
+		return errors.New("amount: the amount is negative; omit refunds")
 	}
 	if b.days == nil {
 		b.days, b.payments = map[string]map[Dimensions]*Figure{}, map[[16]byte]countedPayment{}
@@ -175,7 +175,7 @@ func (b *Book) AddWithParties(parties Parties, transactionID string, paidAt time
 	figure := b.days[date][dims]
 	if isDuplicate {
 		if earlier.figure != figure || earlier.amount != amount {
-			return fmt.Errorf("transaction_id: %q is in an earlier row with another %s; correct one of the rows", transactionID, b.describeDifferences(earlier, date, dims, amount))
+			return fmt.Errorf("transaction_id: %q already appears in an earlier row with a different %s; correct one of the rows", transactionID, b.describeDifferences(earlier, date, dims, amount))
 		}
 		b.Twice++ // count the duplicate
 		earlier.parties = Parties{cmp.Or(earlier.parties.Payee, parties.Payee), cmp.Or(earlier.parties.Payer, parties.Payer)}
@@ -183,7 +183,7 @@ func (b *Book) AddWithParties(parties Parties, transactionID string, paidAt time
 		return nil
 	}
 	if amount > maxSum || figure != nil && figure.Amount > maxSum-amount {
-		return errors.New("amount: the sum of the day is too large; check that the amounts are in the right unit")
+		return errors.New("amount: the daily total is too large; check that the amounts are in the right unit")
 	}
 	if figure == nil {
 		figure = b.newFigure(date, dims)
@@ -221,7 +221,7 @@ func (b *Book) mergeWallet(earlier *countedPayment, date string, dims Dimensions
 func (b *Book) describeDifferences(earlier countedPayment, date string, dims Dimensions, amount int64) string {
 	earlierDims, differences := earlier.figure.Words, []string{}
 	if earlier.amount != amount && earlierDims.Currency == dims.Currency {
-		differences = append(differences, fmt.Sprintf("amount (%s, and here %s)", Money(earlier.amount, earlierDims.Currency), Money(amount, dims.Currency)))
+		differences = append(differences, fmt.Sprintf("amount (%s earlier, %s here)", Money(earlier.amount, earlierDims.Currency), Money(amount, dims.Currency)))
 	}
 	if b.days[date][earlierDims] != earlier.figure {
 		differences = append(differences, "day")
@@ -229,7 +229,7 @@ func (b *Book) describeDifferences(earlier countedPayment, date string, dims Dim
 	for _, field := range []struct{ name, old, current string }{{"currency", earlierDims.Currency, dims.Currency}, {"rail", earlierDims.Rail, dims.Rail}, {"channel", earlierDims.Channel, dims.Channel},
 		{"scene", earlierDims.Scene, dims.Scene}, {"country", earlierDims.Country, dims.Country}, {"wallet", earlierDims.Wallet, dims.Wallet}} {
 		if field.old != field.current {
-			differences = append(differences, fmt.Sprintf("%s (%s, and here %s)", field.name, cmp.Or(field.old, "none"), cmp.Or(field.current, "none")))
+			differences = append(differences, fmt.Sprintf("%s (%s earlier, %s here)", field.name, cmp.Or(field.old, "none"), cmp.Or(field.current, "none")))
 		}
 	}
 	return strings.Join(differences, ", ")

@@ -6,15 +6,17 @@ import (
 	"strings"
 )
 
-// The first chapter of a monthly report breaks payments down by rail and channel, and then by
-// foreign wallet. A rail is the clearing network that carries a payment. A channel is the way the
-// payer pays, such as an app or a QR code. Line.Of is the name of a line's rail or wallet, or empty
-// for a total. This file renders the chapter as tables, charts and prose.
+// This file renders the first chapter of a monthly report as tables, charts and prose. The chapter
+// breaks payments down by rail and channel, and then by foreign wallet.
+//
+// A rail is the clearing network that carries a payment. A channel is the payment method, such as
+// an app or a QR code. In each table row, the field Line.Of holds the name of the rail or wallet.
+// The field is empty in a total row.
 
 // chapterChannels lists the channels in display order.
 var chapterChannels = []string{"mini_program", "app", "code", "pos", "offline", "web", "transfer", "ecny", otherKey, ""}
 
-// chapterChannelNames holds display names for channels. Other channels take theirs from
+// chapterChannelNames holds display names for channels. Channels not listed here use
 // scenarioNames.
 var chapterChannelNames = map[string]localizedName{"code": {"QR code", "扫码"}, "pos": {"Terminal", "POS 终端"}, "offline": {"Other offline", "其他线下"}}
 
@@ -103,9 +105,9 @@ func (m *Month) WalletTable(l Language) *Table {
 		return nil
 	}
 	table := newChapterTable(l, "Foreign wallets by name", "Foreign wallet", "Country or region")
-	table.Note = l.format("These payments are also in the table of rails.", "本表各项已包含在清算渠道各项之中。")
+	table.Note = l.format("These payments are also included in the table by rail and channel.", "本表各项已包含在清算渠道各项之中。")
 	if m.walletsPartlyNamed {
-		table.Note += l.format(" No change is shown for individual wallets, because an institution reported wallet names on only some days of the two months.",
+		table.Note += l.format(" Month-on-month changes are omitted for individual wallets, because an institution reported wallet names for only some days of this month and the previous one.",
 			"本月和上月有机构仅在部分日期报送了钱包名称，各钱包不计算环比。")
 	}
 	for i := range lines {
@@ -140,7 +142,7 @@ type Comparison struct {
 	Lines []NamedLine
 }
 
-// maxChartedWallets limits the wallets in a chart. The table is not limited.
+// maxChartedWallets limits the number of wallets in a chart. The table lists all wallets.
 const maxChartedWallets = 12
 
 // RailComparison returns the chart of rails by channel, or nil if there is nothing to compare.
@@ -198,7 +200,7 @@ func (m *Month) Summary(l Language) (s Summary) {
 	if total == nil {
 		return s
 	}
-	s.Overview = l.format("In %s, the number of payments in yuan was %s, and their amount %s CNY. ", "%s，共处理人民币支付业务%s笔，金额%s元。",
+	s.Overview = l.format("In %s, there were %s payments in yuan, totaling %s CNY. ", "%s，共处理人民币支付业务%s笔，金额%s元。",
 		m.monthName(l), l.shortNumber(total.Count), l.shortYuan(total.Amount)) + l.describe(l.format("All rails: ", "各清算渠道合计"), total, nil)
 	if len(m.Missing)+len(m.Unread) > 0 {
 		s.Overview += l.format(" Some days were not reported or cannot be read, so they are not included; see the remarks.", "部分日期未报送或无法读取，未计入上述数据，详见报送情况说明。")
@@ -212,7 +214,7 @@ func (m *Month) Summary(l Language) (s Summary) {
 	}
 	if line := findLine(m.AllForeignWallets, "", "CNY"); line != nil && line.Count > 0 {
 		largest := m.namedWallets(l)
-		s.Wallets = l.describe(l.format("Foreign wallets used here: ", "境外钱包在境内使用（外包内用）："), line, largest[:min(len(largest), maxDescribedWallets)])
+		s.Wallets = l.describe(l.format("Foreign wallets used domestically: ", "境外钱包在境内使用（外包内用）："), line, largest[:min(len(largest), maxDescribedWallets)])
 	}
 	return s
 }
@@ -242,7 +244,7 @@ func (l Language) describeAverage(line *Line) string {
 	if count > 0 && amount > 0 || count < 0 && amount < 0 { // same direction: "up 1% and 2%"
 		amountChange = percent(amount)[1:]
 	}
-	return text + l.format(", %s and %s on the month before", "，环比分别%s、%s", l.describeChange(count), amountChange)
+	return text + l.format(", %s and %s from the previous month", "，环比分别%s、%s", l.describeChange(count), amountChange)
 }
 
 func (l Language) describeChange(perMille int64) string {

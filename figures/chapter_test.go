@@ -75,7 +75,7 @@ func TestRailAndWalletTables(t *testing.T) {
 	if got := m.Summary(Chinese).Rails[0]; got != want {
 		t.Errorf("got summary\n%s\nwant\n%s", got, want)
 	}
-	if got := m.Summary(English).Overview; !strings.Contains(got, "up 11.5% and 407.4% on the month before") || !strings.Contains(got, "Some days were not reported") {
+	if got := m.Summary(English).Overview; !strings.Contains(got, "up 11.5% and 407.4% from the previous month") || !strings.Contains(got, "Some days were not reported") {
 		t.Errorf("got unexpected overview %q", got)
 	}
 }
@@ -119,7 +119,7 @@ func TestWalletChangeOmittedWhenNamesAreIncomplete(t *testing.T) {
 func TestDuplicatePaymentKeepsWallet(t *testing.T) {
 	for _, c := range []struct{ first, second, want string }{
 		{"kplus", "", "kplus 1 100"}, {"", "kplus", "kplus 1 100"}, {"kplus", "kplus", "kplus 1 100"},
-		{"kplus", "truemoney", "another wallet (kplus, and here truemoney)"},
+		{"kplus", "truemoney", "a different wallet (kplus earlier, truemoney here)"},
 	} {
 		var b Book
 		got := ""

@@ -20,7 +20,7 @@ const (
 	railChannelTable
 	foreignWalletTable
 	foreignWalletTotalTable // one total row per currency
-	institutionTable        // this table and those below have no totals since launch
+	institutionTable        // this table and those below omit the since-launch totals
 	scenarioTable           // by payment scenario, such as offline or app
 	crossBorderTable        // by direction (Scene) and foreign country
 	tableCount
@@ -35,8 +35,9 @@ type monthCounter struct {
 	isComparable      bool // the same institutions reported in both months
 	tables            [tableCount]map[lineKey]*lineSums
 	launch            Launch
-	// withWallets and withoutWallets are sets of institutions. They record who reported inbound
-	// payments with, and without, wallet names on some day of this month or the previous one.
+	// withWallets is the set of institutions that included wallet names in a day's inbound payments.
+	// withoutWallets is the set of those that omitted the names. Both cover this month and the
+	// previous one, and an institution can be in both.
 	withWallets, withoutWallets map[string]bool
 }
 
@@ -158,6 +159,7 @@ func (c *monthCounter) sortedLines(table int) []Line {
 		if table == institutionTable {
 			days, isComparable = c.daysByInstitution[key.name], true
 		}
+		// Of is the row's name, and Sum is its year-to-date total.
 		line := Line{Of: key.name, Channel: key.channel, Country: key.country, Currency: key.currency, Count: s.month.Count, Amount: s.month.Amount, Sum: s.yearToDate, SinceLaunch: sinceLaunch,
 			Days: days.month, Daily: Average{divideRounded(s.month.Count, days.month), divideRounded(s.month.Amount, days.month)}}
 		if isComparable && s.prevMonth.Count > 0 && s.prevMonth.Amount > 0 && days.month > 0 {

@@ -45,7 +45,7 @@ var scenarioByChannel = map[string]string{"qr_static": "offline", "qr_dynamic": 
 var scenarioNames = map[string]localizedName{"offline": {"Offline", "线下"}, "mini_program": {"Mini program", "小程序"}, "app": {"App", "App"}, "web": {"Web page", "网页"}, "transfer": {"Transfer", "转账"},
 	"ecny": {"e-CNY wallet", "数字人民币钱包"}, otherKey: {"Other", "其他"}, "": {"Not stated", "未注明"}}
 
-var sceneNames = map[string]localizedName{"inbound": {"Inbound: foreign wallet, used here", "外包内用"}, "outbound": {"Outbound: wallet from here, used abroad", "内包外用"}}
+var sceneNames = map[string]localizedName{"inbound": {"Inbound: foreign wallet used domestically", "外包内用"}, "outbound": {"Outbound: domestic wallet used abroad", "内包外用"}}
 
 // railSynonyms and channelSynonyms map terms used by other systems to this package's terms.
 var (
@@ -57,8 +57,8 @@ var (
 		"付款码": "qr_dynamic", "qr": "qr_dynamic", "qr_code": "qr_dynamic", "code": "qr_dynamic"}
 )
 
-// normalizeWord returns the key in the words map that text stands for, ignoring case and resolving
-// synonyms.
+// normalizeWord looks up text in synonyms and then in words, ignoring case. It returns the
+// canonical spelling.
 func normalizeWord(text string, words, synonyms map[string]string) (word string, ok bool) {
 	word = risk.FoldWord(strings.TrimSpace(norm.NFKC.String(text)))
 	if synonym := synonyms[word]; synonym != "" {
@@ -113,7 +113,7 @@ func (d *Dimensions) Fill(walletCountry, merchantCountry string) error {
 	if d.Scene == "" {
 		switch {
 		case isAbroad(walletCountry) && isAbroad(merchantCountry):
-			return errors.New("scene: is missing, and both countries are abroad; write inbound or outbound")
+			return errors.New("scene: is missing, and cannot be inferred because both countries are foreign; specify inbound or outbound")
 		case isAbroad(walletCountry):
 			d.Scene = "inbound"
 		case isAbroad(merchantCountry):
@@ -134,7 +134,7 @@ func (d *Dimensions) Fill(walletCountry, merchantCountry string) error {
 		d.Wallet = ""
 	}
 	if d.Country == "CN" {
-		return fmt.Errorf("scene: is %s, but the foreign country is CN; correct one of them", d.Scene)
+		return fmt.Errorf("scene: the payment is %s, but its foreign country is CN; correct the scene or the country", d.Scene)
 	}
 	if d.Rail == "" {
 		d.Rail = d.impliedRail()
@@ -158,16 +158,16 @@ func (d *Dimensions) validate() error {
 	case !risk.Scenes.Has(d.Scene):
 		return fmt.Errorf("scene: %q is not known; use %s", d.Scene, strings.Join(risk.Scenes.Words(), ", "))
 	case !risk.IsCurrency(d.Currency) || !risk.Currencies.Has(d.Currency):
-		return fmt.Errorf("currency: %q is not known; use a code of ISO 4217, such as CNY", d.Currency)
+		return fmt.Errorf("currency: %q is not known; use an ISO 4217 code, such as CNY", d.Currency)
 	case d.Country != "" && (!risk.IsCountry(d.Country) || !risk.Countries.Has(d.Country)):
-		return fmt.Errorf("country: %q is not known; use a code of ISO 3166, such as TH", d.Country)
+		return fmt.Errorf("country: %q is not known; use an ISO 3166 code, such as TH", d.Country)
 	}
 	return nil
 }
 
-// replaceUnknown replaces unknown rails and channels with "other". Their payments still count, but
-// an institution cannot inject arbitrary text into a shared report. Any well-formed wallet name is
-// kept, because new wallets can be registered at run time.
+// replaceUnknown replaces unknown rails and channels with "other". This prevents an institution from
+// injecting arbitrary text into a shared report. The payments are still counted. Any well-formed
+// wallet name is kept, because new wallets can be registered at run time.
 func (d *Dimensions) replaceUnknown() {
 	if _, ok := railNames[d.Rail]; !ok {
 		d.Rail = otherKey

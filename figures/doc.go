@@ -5,5 +5,6 @@
 // on), followed by foreign wallets. Further tables are by institution, payment scenario and
 // country.
 //
-// The package counts payments, not risk checks. A payment may have two checks, or none.
+// The package counts payments, not risk checks. The two numbers differ, because a payment may be
+// checked twice or not at all.
 package figures

@@ -6,9 +6,10 @@ import (
 	"time"
 )
 
-// EarlierTotals (期初累计数) sum all institutions' payments from the launch of the service until daily
-// reporting began. A report adds them to the daily figures to get its totals since launch. The hub,
-// the network's clearing house, enters them once. A correction is a new version.
+// EarlierTotals (期初累计数) holds the payment totals of all institutions for the period between the
+// launch of the service and the start of daily reporting. A report adds these totals to the daily
+// figures to compute its totals since launch. The hub (the network's clearing house) enters the
+// totals once, and submits any correction as a new version.
 type EarlierTotals struct {
 	Launched string   `json:"launched"` // first day covered, such as 2023-09-01
 	Until    string   `json:"until"`    // last day covered
@@ -26,7 +27,7 @@ func (e *EarlierTotals) CommitmentText() []byte {
 	return appendFigures(fmt.Appendf(nil, "earlier totals\n%s\n%s\n%d\n%x\n", e.Launched, e.Until, e.Version, e.Salt), e.Figures, true)
 }
 
-// Validate validates the totals. Like [Day.Validate], it replaces unknown clearing networks and
+// Validate checks the dates and figures. Like [Day.Validate], it replaces unknown clearing networks and
 // channels with "other".
 func (e *EarlierTotals) Validate() error {
 	if err := e.ValidateDates(); err != nil {
@@ -35,7 +36,7 @@ func (e *EarlierTotals) Validate() error {
 	return validateFigures(e.Figures, maxEarlierSum)
 }
 
-// ValidateDates validates the first and the last day of the totals.
+// ValidateDates checks that Launched and Until form a valid date range.
 func (e *EarlierTotals) ValidateDates() error {
 	for _, field := range [][2]string{{"launched", e.Launched}, {"until", e.Until}} {
 		if _, err := time.Parse(time.DateOnly, field[1]); err != nil {
@@ -76,7 +77,7 @@ func (m *Month) launchNote(l Language) string {
 		}
 		return text
 	}
-	text := l.format("Totals since launch are the hub's earlier totals for %s to %s, and the reported days after that.",
+	text := l.format("Totals since launch are the sum of the hub's earlier totals (%s to %s) and the daily figures reported after that period.",
 		"上线以来累计数为清算机构录入的期初累计数（%s 至 %s）与此后各报送日之和。", launch.From, launch.EarlierUntil)
 	if launch.EarlierVersion > 1 {
 		text += l.format(" The earlier totals were corrected (version %d).", "期初累计数已更正（第 %d 版）。", launch.EarlierVersion)

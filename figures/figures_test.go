@@ -46,11 +46,11 @@ func TestRepeatedPaymentCountsOnce(t *testing.T) {
 		wantError     string
 	}{
 		{"the same payment again", "T-1", "2026-12-03", app, 100, ""},
-		{"the same id with another amount", "T-1", "2026-12-03", app, 101, "with another amount (1.00, and here 1.01); correct"},
-		{"the same id on another day", "T-1", "2026-12-04", app, 100, "with another day; correct"},
-		{"the same id in another channel", "T-1", "2026-12-03", card, 100, "with another channel (app, and here pos); correct"},
-		{"the same id with another rail and no channel", "T-1", "2026-12-03", Dimensions{Rail: "other", Scene: "domestic", Currency: "CNY"}, 100, "with another rail (unionpay, and here other), channel (app, and here none); correct"},
-		{"a negative amount", "T-2", "2026-12-03", app, -1, "amount: is negative"},
+		{"the same id with another amount", "T-1", "2026-12-03", app, 101, "with a different amount (1.00 earlier, 1.01 here); correct"},
+		{"the same id on another day", "T-1", "2026-12-04", app, 100, "with a different day; correct"},
+		{"the same id in another channel", "T-1", "2026-12-03", card, 100, "with a different channel (app earlier, pos here); correct"},
+		{"the same id with another rail and no channel", "T-1", "2026-12-03", Dimensions{Rail: "other", Scene: "domestic", Currency: "CNY"}, 100, "with a different rail (unionpay earlier, other here), channel (app earlier, none here); correct"},
+		{"a negative amount", "T-2", "2026-12-03", app, -1, "amount: the amount is negative"},
 		{"an amount in the wrong unit", "T-2", "2026-12-03", app, maxSum, "too large"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -309,7 +309,7 @@ func TestFillDerivesMissingFields(t *testing.T) {
 		{"a given rail", Dimensions{Rail: "unionpay"}, "TH", "", "unionpay  inbound TH CNY"},
 		{"a wallet and a merchant abroad", Dimensions{}, "TH", "HK", "scene: is missing"},
 		{"a wallet and a merchant abroad, and a given scene", Dimensions{Scene: "outbound"}, "TH", "HK", "cross_border  outbound HK CNY"},
-		{"an inbound payment with a Chinese wallet", Dimensions{Scene: "inbound"}, "CN", "CN", "scene: is inbound"},
+		{"an inbound payment with a Chinese wallet", Dimensions{Scene: "inbound"}, "CN", "CN", "scene: the payment is inbound"},
 	} {
 		w := c.dims
 		w.Currency = "CNY"

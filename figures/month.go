@@ -30,7 +30,7 @@ type Month struct {
 	Wallets      []Line          `json:"wallets"` // cross-border payments, by country
 	Daily        []DaySum        `json:"daily"`
 
-	// The following tables open the report (its "first chapter"). Their lines include totals since
+	// The following tables form the first chapter of the report. Their lines include totals since
 	// the launch of the service.
 	RailChannels      []Line `json:"rail_channels"`
 	ForeignWallets    []Line `json:"foreign_wallets"`     // inbound payments, by wallet and country
@@ -56,7 +56,8 @@ type Line struct {
 	Daily    Average `json:"daily"`
 	Change   *Change `json:"change"` // null if the two months cannot be compared
 	Sum      Total   `json:"since_january"`
-	// SinceLaunch is set only in All, Rails and the first chapter of a [Month].
+	// SinceLaunch is set only in these tables of a [Month]: All, Rails, RailChannels, ForeignWallets
+	// and AllForeignWallets.
 	SinceLaunch Total `json:"since_launch,omitzero"`
 }
 
@@ -93,8 +94,8 @@ func parseMonth(month string) (time.Time, error) {
 	return start, nil
 }
 
-// Span returns the range of days needed to build a month's report, not counting the totals since
-// launch. The range covers the year to date and the previous month.
+// Span returns the range of days needed to build a month's report: the year to date and the
+// previous month. Only the totals since launch need earlier days.
 func Span(month string) (from, to string, err error) {
 	start, err := parseMonth(month)
 	if err != nil {
@@ -117,9 +118,9 @@ func Report(month string, days []Day, unreadable []Remark, now time.Time) (*Mont
 	return ReportSinceLaunch(month, nil, days, unreadable, now)
 }
 
-// ReportSinceLaunch is like [Report], but adds the [EarlierTotals] to the totals since launch. The
-// parameter earlier may be nil. Days that the earlier totals cover are not counted twice. Earlier
-// totals that end after the month are ignored, because they cannot be split by day.
+// ReportSinceLaunch is like [Report], but adds the [EarlierTotals] to the totals since launch.
+// Days covered by those totals are not counted twice. The earlier argument is ignored if it is nil.
+// It is also ignored if its period extends past the month, because totals cannot be split by day.
 func ReportSinceLaunch(month string, earlier *EarlierTotals, days []Day, unreadable []Remark, now time.Time) (*Month, error) {
 	start, err := parseMonth(month)
 	if err != nil {
@@ -177,7 +178,7 @@ func ReportSinceLaunch(month string, earlier *EarlierTotals, days []Day, unreada
 
 // compareMonths counts each institution's closed days, and determines whether the same institutions
 // reported in this month and the previous one. If not, the report omits the month-on-month change
-// of the totals, because it would mostly show that institutions joined or left.
+// of the totals, which would mostly reflect institutions joining or leaving.
 func (c *monthCounter) compareMonths(m *Month, closedByInstitution map[string]map[string]bool) {
 	c.daysByInstitution, c.isComparable = map[string]dayCounts{}, true
 	var joined []Remark

@@ -35,7 +35,7 @@ type Chart struct {
 type Bar struct {
 	X           int
 	Y, Height   float64
-	Label, Says string // day of the month, and tooltip
+	Label, Says string // Label is the day of the month; Says is the tooltip
 }
 
 const (
@@ -106,7 +106,7 @@ type comparisonBar struct {
 	Y           int
 	Width       float64
 	Name, Value string
-	Shade       int // alternates between rails (clearing networks)
+	Shade       int // color index; changes with each rail (clearing network)
 }
 
 const (

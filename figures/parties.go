@@ -6,8 +6,8 @@ import (
 	"fmt"
 )
 
-// Parties are the payee and the payer of a payment. Some systems reuse transaction IDs. The parties
-// tell such payments apart.
+// Parties are the payee and the payer of a payment. They distinguish payments that share a
+// transaction ID, since some systems reuse IDs.
 type Parties struct{ Payee, Payer Party }
 
 // Party is a short hash of a payee's or payer's identifier. Zero means unknown.

@@ -9,7 +9,7 @@ import (
 // Remark marks a range of an institution's days in a report, for example as missing or late.
 type Remark struct {
 	Institution string `json:"institution"`
-	From        string `json:"from"` // the first day, as 2026-12-03
+	From        string `json:"from"` // the first day, such as 2026-12-03
 	To          string `json:"to"`   // the last day
 	Version     int    `json:"version,omitempty"`
 }
@@ -86,8 +86,8 @@ func (m *Month) IsUnreadable() bool {
 	return m.Closed == 0 && slices.ContainsFunc(m.Unread, func(r Remark) bool { return r.From <= m.Name+"-31" && r.To >= m.Name+"-01" })
 }
 
-// AddLedgerMismatch adds a day to m.Uncommitted. That list holds the days that do not match the
-// hash that their institution published in the ledger.
+// AddLedgerMismatch records that a day does not match its hash in the ledger. Such days are listed
+// in m.Uncommitted.
 func (m *Month) AddLedgerMismatch(d *Day) {
 	m.Uncommitted = MergeRemarks(append(m.Uncommitted, Remark{Institution: sanitizeName(d.Institution), From: d.Date, To: d.Date}))
 }

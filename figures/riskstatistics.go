@@ -15,19 +15,18 @@ const (
 	Stopped        = "stopped"
 	Frauds         = "frauds"
 	Listed         = "listed"
-	Lifted         = "lifted" // removed or expired, excluding Undone
+	Lifted         = "lifted" // removed or expired, but not retracted
 	Undone         = "undone" // retracted as mistakes
 	Complained     = "complaints"
 	AnsweredInTime = "answered_in_time" // complaints answered before their deadline
 )
 
 var riskStatisticNames = map[string]localizedName{Checked: {"Payments checked", "风险查询交易笔数"}, Stopped: {"Payments limited, held or refused", "限额、暂缓或拒绝的交易笔数"},
-	Frauds: {"Frauds confirmed", "确认欺诈笔数"}, Listed: {"New listings (replaced ones not counted)", "新增名单记录（不含已被替换的）"}, Lifted: {"Ended listings (replaced ones not counted)", "终止名单记录（不含已被替换的）"},
-	Undone:     {"Listings that were reported by mistake and taken back", "误报后已整批撤回的名单记录"},
+	Frauds: {"Frauds confirmed", "确认欺诈笔数"}, Listed: {"New listings (excluding replaced listings)", "新增名单记录（不含已被替换的）"}, Lifted: {"Ended listings (excluding replaced listings)", "终止名单记录（不含已被替换的）"},
+	Undone:     {"Listings retracted as mistakes", "误报后已整批撤回的名单记录"},
 	Complained: {"Complaints about listings", "名单异议申诉"}, AnsweredInTime: {"Complaints answered in time", "按期答复的申诉"}}
 
-// RiskTable returns the table of the risk statistics, which Month stores in its field Known. It
-// returns nil if there are none.
+// RiskTable returns a table of the risk statistics in m.Known, or nil if there are none.
 func (m *Month) RiskTable(l Language) *Table {
 	if len(m.Known) == 0 {
 		return nil

@@ -65,10 +65,10 @@ func (m *Month) FurtherTables(l Language) (tables []Table) {
 		textCells   func(*Line) []string
 	}{
 		{"All payments", nil, m.All, func(*Line) []string { return nil }},
-		{"By institution, CNY alone", []string{"Institution"}, byInstitution, func(line *Line) []string { return []string{line.Of} }},
+		{"By institution (CNY only)", []string{"Institution"}, byInstitution, func(line *Line) []string { return []string{line.Of} }},
 		{"By rail", []string{"Rail"}, m.Rails, func(line *Line) []string { return []string{l.displayName(railNames, line.Of)} }},
 		{"By scenario", []string{"Scenario"}, m.Scenes, func(line *Line) []string { return []string{l.displayName(scenarioNames, line.Of)} }},
-		{"Wallets across borders", []string{"Wallet", "Country or region"}, m.Wallets, func(line *Line) []string {
+		{"Cross-border wallets", []string{"Wallet", "Country or region"}, m.Wallets, func(line *Line) []string {
 			return []string{l.displayName(sceneNames, line.Of), l.countryName(line.Country)}
 		}},
 	} {
@@ -120,7 +120,7 @@ func (m *Month) Remarks(l Language) *Table {
 	for _, group := range []struct {
 		title   string
 		remarks []Remark
-	}{{"Not closed", m.Missing}, {"No figures for the month before", m.Joined}, {"Closed late", m.Late}, {"Corrected", m.Corrected}, {"Cannot be read", m.Unread}, {"Not as in the ledger", m.Uncommitted}} {
+	}{{"Not closed", m.Missing}, {"No figures for the previous month", m.Joined}, {"Closed late", m.Late}, {"Corrected", m.Corrected}, {"Cannot be read", m.Unread}, {"Does not match the ledger", m.Uncommitted}} {
 		for _, r := range group.remarks {
 			title := l.translate(group.title)
 			if r.Version > 0 {

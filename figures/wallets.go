@@ -87,9 +87,8 @@ func RenameWallets(figures []Figure, rename func(wallet string) string) []Figure
 }
 
 // Merge sorts figures and sums the figures with equal [Dimensions]. It modifies the slice in place.
-// A figure holds its Dimensions in the field Words.
 func Merge(figures []Figure) []Figure {
-	slices.SortFunc(figures, func(a, b Figure) int { return a.compare(&b.Words) })
+	slices.SortFunc(figures, func(a, b Figure) int { return a.compare(&b.Words) }) // Words holds the Dimensions
 	merged := figures[:0]
 	for _, f := range figures {
 		if last := len(merged) - 1; last >= 0 && merged[last].Words == f.Words {

@@ -68,7 +68,7 @@ func TestAskerContinuesAfterRestartAndWithNewCertificate(t *testing.T) {
 	revokedCert, err := tls.LoadX509KeyPair(c.Profile().Certificate, c.Profile().Key)
 	n.must(err)
 	n.revokeCertificates(revokedCert.Leaf)
-	wantNoAnswer("refuses " + c.Profile().Certificate + ": it was revoked")
+	wantNoAnswer("refuses " + c.Profile().Certificate + ": the certificate was revoked")
 	n.renewCertificate(c.Profile())
 	awaitAnswer("a revoked certificate was replaced")
 }

@@ -136,7 +136,7 @@ func TestReadHoldTableFromConsole(t *testing.T) {
 			t.Errorf("%s: got %v", language, req)
 		}
 		table = strings.NewReplacer(",sent,", ",received,", "本机构发出", "本机构收到").Replace(table)
-		if _, err := readHoldFile(t, table, &holdDefaults{}); err == nil || !strings.Contains(err.Error(), "another institution has asked you for this hold") {
+		if _, err := readHoldFile(t, table, &holdDefaults{}); err == nil || !strings.Contains(err.Error(), "this hold was requested by another institution") {
 			t.Errorf("%s: got %v", language, err)
 		}
 	}

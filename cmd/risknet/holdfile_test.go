@@ -95,7 +95,7 @@ func TestHoldTableErrorsIncludeLineNumber(t *testing.T) {
 			t.Errorf("%s: got %v; want %s", row, err, want)
 		}
 	}
-	for table, want := range map[string]string{"order,amount\n4200002817202610,5\n420000281720261000,5\n": "a spreadsheet has rounded the long order numbers", "order,amount\n": "has no orders", "amount\n5\n": "--column NAME=order", "order\nT-1\n": "give --amount-decimal for all lines", "order,金额(分)\nT-1,500\n": "is in minor units"} {
+	for table, want := range map[string]string{"order,amount\n4200002817202610,5\n420000281720261000,5\n": "a spreadsheet has rounded the long order numbers", "order,amount\n": "has no orders", "amount\n5\n": "--column NAME=order", "order\nT-1\n": "use --amount-decimal for all lines", "order,金额(分)\nT-1,500\n": "is in minor units"} {
 		if _, err := readHoldFile(t, table, defaults); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v; want %s", table, err, want)
 		}

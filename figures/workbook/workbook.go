@@ -22,7 +22,7 @@ const MediaType = "application/vnd.openxmlformats-officedocument.spreadsheetml.s
 const (
 	// headerRow is the row of the column titles. The table's title is in the row above.
 	headerRow = 2
-	// maxDigits is the precision of numbers in spreadsheets.
+	// maxDigits is the number of significant digits that a spreadsheet preserves.
 	maxDigits = 15
 	// maxColumnWidth is the maximum column width, in characters.
 	maxColumnWidth = 60
@@ -51,7 +51,7 @@ type writer struct {
 func Write(out io.Writer, m *figures.Month, l figures.Language) error {
 	w := &writer{file: excelize.NewFile(), styles: map[cellStyle]int{}}
 	title := m.Title(l)
-	// A rail is a clearing network that carries payments, such as UnionPay.
+	// A rail is a clearing network, such as UnionPay.
 	if table := m.RailTable(l); table != nil {
 		w.addTable(title, table)
 		w.addComparison(table, m.RailComparison(l))

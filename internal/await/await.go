@@ -17,11 +17,11 @@ const Patience = 5 * time.Minute
 
 const pollInterval = 10 * time.Millisecond
 
-var errTimeLimit = errors.New("the test has waited for too long")
+var errTimeLimit = errors.New("timed out waiting")
 
-// Context returns a context for a call that may hang. The context expires after [Patience]. If `go
-// test` would time out sooner, the context expires shortly before that, so that the test can still
-// report a useful error.
+// Context returns a context for a call that may hang. The context expires after [Patience]. If the
+// "go test" timeout comes first, the context expires shortly before that timeout, so that the test
+// can still report a useful error.
 func Context(t testing.TB) context.Context {
 	ctx, cancel := withTimeLimit(t)
 	t.Cleanup(cancel)

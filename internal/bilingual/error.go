@@ -24,8 +24,8 @@ func (e *bilingual) Unwrap() error { return e.error }
 
 // Errorf is like [fmt.Errorf], but takes a Chinese format as well as the English one. Both formats
 // receive the same arguments. The Chinese format may omit trailing arguments or use indexes such as
-// %[2]s, and must use %v instead of %w. In the Chinese text, an argument that has a Chinese text of
-// its own is replaced by that text.
+// %[2]s, and must use %v instead of %w. Arguments that have a Chinese translation appear
+// translated in the Chinese text.
 func Errorf(chinese, english string, args ...any) error {
 	return &bilingual{fmt.Errorf(english, args...), formatChinese(chinese, args)}
 }
@@ -50,8 +50,8 @@ func formatChinese(format string, args []any) string {
 	return fmt.Sprintf(format, chineseArgs...)
 }
 
-// Chinese returns the Chinese text of an error, or of the errors that it wraps. It is empty if there
-// is none.
+// Chinese returns the Chinese text of an error, or of the errors that it wraps. It returns "" if
+// there is none.
 func Chinese(err error) string {
 	if translated, hasChinese := err.(chineseText); hasChinese {
 		if text := translated.Chinese(); text != "" {

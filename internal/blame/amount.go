@@ -12,9 +12,8 @@ func UnusualAmount(payments, excess int64) bool { return payments >= 10 && exces
 
 var factNames = regexp.MustCompile(`[a-z_]+\.[a-z_0-9]+`)
 
-// IsAmountRule reports whether a rule's condition reads the amount, and reads nothing but fields of
-// the payment and the payer. A payment stopped by such a rule casts no suspicion on the shop or
-// terminal.
+// IsAmountRule reports whether a rule's condition depends on the amount and uses only payment and
+// payer fields. A payment stopped by such a rule casts no suspicion on the shop or terminal.
 func IsAmountRule(condition string) bool {
 	readsAmount := false
 	for _, name := range factNames.FindAllString(condition, -1) {

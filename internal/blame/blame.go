@@ -18,8 +18,8 @@ import (
 // are used without the merchant's consent.
 const PlaceCode uint16 = 44
 
-// Window is the time before and after a fraud within which the card's other payments are
-// considered, in milliseconds.
+// Window is how far before and after a fraud to look for the card's other payments, in
+// milliseconds.
 const Window = int64(14 * 24 * time.Hour / time.Millisecond)
 
 // Fraud is a confirmed fraudulent payment at the place.
@@ -31,8 +31,8 @@ type Fraud struct {
 	// suspicious if it was fraudulent, or if it had an unusual amount and is not known to be
 	// legitimate.
 	OtherFrauds []int64
-	// HasIncompleteHistory is set if the node has deleted its answers to some checks of the payer's payments
-	// within [Window].
+	// HasIncompleteHistory is set if the node has deleted the records of some of the payer's
+	// payments within [Window].
 	HasIncompleteHistory bool
 }
 
@@ -112,6 +112,6 @@ func CaseLifetime(p *risk.Policy) int64 {
 	return 0
 }
 
-// IsPlaceCode reports whether a risk code means that cards are copied at a place, or that copied
-// cards are used there.
+// IsPlaceCode reports whether a risk code describes a place where cards are copied or where
+// counterfeit cards are used.
 func IsPlaceCode(code uint16) bool { return code == 6 || code == 7 || code == 28 || code == PlaceCode }

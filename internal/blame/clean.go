@@ -25,9 +25,10 @@ type StoppedPayment struct {
 }
 
 // IsUsualAmount reports whether an amount is large enough to be typical of the cardholder. payments
-// and mean are the number and the mean amount of the cardholder's earlier payments. [IsClean]
-// counts only such amounts as evidence, so that a thief cannot make a place look clean with tiny
-// payments on stolen cards.
+// is the number of the cardholder's earlier payments, and mean is their average amount.
+//
+// [IsClean] counts only typical amounts as evidence. Otherwise a thief could make a place look
+// clean with tiny payments on stolen cards.
 func IsUsualAmount(payments, mean, amount int64) bool { return payments >= 10 && 2*amount >= mean }
 
 // IsClean reports whether a reported place appears to be free of fraud again, judging by the
@@ -35,8 +36,8 @@ func IsUsualAmount(payments, mean, amount int64) bool { return payments >= 10 &&
 // institution reported there.
 //
 // The place is clean once enough different payers have made good payments since lastFraudAt. The
-// number needed is the inverse of the fraud rate before that time: one if all payments were frauds,
-// two if half of them were, and so on.
+// number needed is the inverse of the fraud rate before that time: one payer if all payments were
+// frauds, two payers if half of them were, and so on.
 func IsClean(payments []StoppedPayment, lastFraudAt int64) bool {
 	earlierPayments, frauds, goodPayers := 1, 1, map[string]bool{}
 	for _, p := range payments {

@@ -11,8 +11,8 @@ const (
 	// MisusedElsewhere blames the card: it was also misused at another place, and no other
 	// institution has reported this place.
 	MisusedElsewhere
-	// RecordsDeleted blames the place, with less certainty. The node has deleted its answers to some
-	// checks of the card's other payments.
+	// RecordsDeleted blames the place, with less certainty. The node has deleted the records of
+	// some of the card's other payments.
 	RecordsDeleted
 	// MisusedOnlyHere blames the place: the card had no fraudulent or unusual payment anywhere
 	// else.
@@ -35,10 +35,10 @@ func (r Reason) tier() risk.Tier {
 
 var reasons = [...]struct{ english, chinese string }{
 	AmountUnusual:    {"the card is to blame: the amount was unusual for the payer", "问题在卡：金额超出付款人习惯"},
-	MisusedElsewhere: {"the card is to blame: it was misused elsewhere too, and no other institution reports this place", "问题在卡：该卡在别处也有异常，且无其他机构报送此处"},
-	RecordsDeleted:   {"the place is probably to blame: nothing else is known of the card, but some records of its payments were deleted", "问题可能在此处：未见该卡其他异常，但部分应答已不再保留"},
-	MisusedOnlyHere:  {"the place is to blame: nothing else is known against the card", "问题在此处：未见该卡其他异常"},
-	ReportedByOthers: {"the place is to blame: another institution reports it too", "问题在此处：其他机构也已报送"},
+	MisusedElsewhere: {"the card is to blame: it was misused elsewhere too, and no other institution has reported this place", "问题在卡：该卡在别处也有异常，且无其他机构报送此处"},
+	RecordsDeleted:   {"the place is probably to blame: no other misuse of the card is known, but some of its payment records were deleted", "问题可能在此处：未见该卡其他异常，但部分应答已不再保留"},
+	MisusedOnlyHere:  {"the place is to blame: no other misuse of the card is known", "问题在此处：未见该卡其他异常"},
+	ReportedByOthers: {"the place is to blame: another institution has also reported it", "问题在此处：其他机构也已报送"},
 }
 
 // String returns the reason in English.

@@ -10,8 +10,8 @@ type Stop struct {
 // SuggestsStolenCard reports whether a payment suggests that the card was stolen. That is the case
 // if either of the following holds:
 //   - The payment was stopped for its amount and is not known to be legitimate.
-//   - The payment was a fraud and no listing stopped it. If a listing did, the listed place is to
-//     blame.
+//   - The payment was a fraud and was not stopped by a listing. A fraud stopped by a listing is
+//     blamed on the listed shop or terminal instead.
 func SuggestsStolenCard(stop Stop, outcome Outcome) bool {
 	return stop.ForAmount && outcome != OutcomeGood || outcome == OutcomeFraud && !stop.ByListing
 }

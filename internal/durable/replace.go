@@ -64,7 +64,7 @@ func writeSynced(path string, data []byte, mode os.FileMode) error {
 }
 
 // SyncDir syncs a directory's entries to disk. Without it, a new or renamed file may be missing
-// after a power failure, although its content was synced.
+// after a power failure, even if its content was synced.
 func SyncDir(path string) error {
 	if runtime.GOOS == "windows" {
 		return nil // Windows cannot sync a directory, but journals renames

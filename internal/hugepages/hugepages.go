@@ -1,4 +1,4 @@
-// Package hugepages allocates large tables in huge pages of memory, if the operating system offers
+// Package hugepages allocates large tables in huge memory pages, if the operating system supports
 // them. A payment check reads a few random locations in such a table. With ordinary pages, nearly
 // every one of these reads misses the processor's address translation cache (TLB), and the miss
 // takes longer than the read itself.

@@ -56,8 +56,8 @@ func newSerial() *big.Int {
 	return n
 }
 
-// Issue creates a key and its certificate, both as PEM. Hosts are the names and addresses at which the
-// holder listens. A client needs none.
+// Issue creates a key and its certificate, both as PEM. hosts lists the names and addresses at
+// which the holder listens, and is empty for a client.
 func (a *Authority) Issue(id Identity, hosts []string, now time.Time) (certPEM, keyPEM []byte, err error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -99,7 +99,8 @@ func (a *Authority) Certify(public crypto.PublicKey, id Identity, hosts []string
 	return pemBlock(pemCertificate, der), err
 }
 
-// dnsName returns a host in the ASCII form of DNS and certificates: 节点.中国 is xn--3px729a.xn--fiqs8s.
+// dnsName converts a host name to the ASCII form used in DNS and certificates. For example,
+// 节点.中国 becomes xn--3px729a.xn--fiqs8s.
 func dnsName(host string) (string, error) {
 	if !strings.ContainsFunc(host, func(r rune) bool { return r >= utf8.RuneSelf }) {
 		return host, nil
@@ -116,8 +117,8 @@ func (a *Authority) CertificatePEM() []byte { return pemBlock(pemCertificate, a.
 // KeyPEM returns the authority's private key.
 func (a *Authority) KeyPEM() ([]byte, error) { return KeyPEM(a.key) }
 
-// LoadAuthority reads the results of CertificatePEM and KeyPEM. While a new CA replaces an old one,
-// certPEM may have the certificates of both. LoadAuthority then uses the one that matches the key.
+// LoadAuthority parses the output of CertificatePEM and KeyPEM. During a CA rotation, certPEM may
+// contain both the old and the new certificate. LoadAuthority uses the one that matches the key.
 func LoadAuthority(certPEM, keyPEM []byte) (*Authority, error) {
 	certs, err := parseCertificates(certPEM)
 	if err != nil {
@@ -129,14 +130,14 @@ func LoadAuthority(certPEM, keyPEM []byte) (*Authority, error) {
 	}
 	signer, ok := key.(*ecdsa.PrivateKey)
 	if !ok {
-		return nil, errors.New("CA key: is not an ECDSA key")
+		return nil, errors.New("CA key: not an ECDSA key")
 	}
 	for _, cert := range certs {
 		if signer.PublicKey.Equal(cert.PublicKey) {
 			return &Authority{cert: cert, key: signer}, nil
 		}
 	}
-	return nil, errors.New("CA key: does not belong to the CA certificate")
+	return nil, errors.New("CA key: the key does not match the CA certificate")
 }
 
 func parseCertificates(text []byte) (certs []*x509.Certificate, err error) {
@@ -155,7 +156,7 @@ func parseCertificates(text []byte) (certs []*x509.Certificate, err error) {
 		certs = append(certs, cert)
 	}
 	if len(certs) == 0 {
-		return nil, errors.New("is not a PEM certificate")
+		return nil, errors.New("not a PEM certificate")
 	}
 	return certs, nil
 }

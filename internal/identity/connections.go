@@ -19,7 +19,7 @@ func FingerprintOf(cert *x509.Certificate) Fingerprint {
 	return sha256.Sum256(cert.RawSubjectPublicKeyInfo)
 }
 
-var errRevoked = errors.New("certificate: was revoked by the hub; have a new one issued")
+var errRevoked = errors.New("certificate: the hub has revoked this certificate; request a new one")
 
 // connRegistry tracks the authenticated open connections with their peer certificates, so that
 // revoking a certificate can close its connections.
@@ -54,9 +54,8 @@ func (r *connRegistry) trackDialled(conn net.Conn) net.Conn {
 }
 
 // register adds a connection to the registry. It returns an error if the peer certificate is
-// revoked, is no longer trusted, or has too many open connections. chains holds the verified chains
-// if the certificate comes from the institution's own CA rather than the network's, and is nil
-// otherwise.
+// revoked, is no longer trusted, or has too many open connections. If the institution's own CA
+// issued the certificate, chains holds its verified chains. If the network's CA did, chains is nil.
 //
 // Validation and registration happen under one lock, so a concurrent revocation cannot miss the
 // connection.
@@ -105,7 +104,7 @@ func (r *connRegistry) checkRevoked(fingerprint Fingerprint) error {
 // checkLimit keeps one caller from using up all connections.
 func (r *connRegistry) checkLimit(fingerprint Fingerprint) error {
 	if r.limit > 0 && r.inbound[fingerprint] >= r.limit {
-		return fmt.Errorf("certificate: has %d connections open here, which is the limit; close some, or see limits.connections_each", r.limit)
+		return fmt.Errorf("certificate: this node allows at most %d open connections per certificate; close some connections, or see limits.connections_each", r.limit)
 	}
 	return nil
 }
@@ -145,8 +144,8 @@ func (r *connRegistry) setProgramCAs(next *programCAs) int {
 	return r.closeRefused(func(c *trackedConn) bool { return c.chains != nil && !slices.ContainsFunc(c.chains, next.isAdmitted) }, func() { r.programs = next })
 }
 
-// closeRefused calls update under the lock, then closes the connections for which isRefused is
-// true. It returns the number of closed connections.
+// updateAndCloseRefused calls update under the lock, then closes the connections for which
+// isRefused is true. It returns the number of closed connections.
 func (r *connRegistry) closeRefused(isRefused func(*trackedConn) bool, update func()) int {
 	r.mu.Lock()
 	update()

@@ -105,7 +105,7 @@ func TestListenerRefusesOtherRoles(t *testing.T) {
 		if isAllowed != (err == nil) {
 			t.Errorf("role %s: got error %v, want the opposite outcome", role, err)
 		}
-		if want := `role "` + role + `" of acme may not use the API; it is for hub, node`; err != nil && !strings.Contains(err.Error(), want) {
+		if want := `role "` + role + `" of acme may not use the API; allowed roles: hub, node`; err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %s", role, err, want)
 		}
 	}

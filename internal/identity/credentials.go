@@ -12,7 +12,7 @@ import (
 // Listener is the name of one of a node's listeners, as shown in errors.
 type Listener string
 
-// Credentials are a node's certificate and key, and the CAs for the certificates of its peers. The
+// Credentials are a node's certificate and key, and the CAs that it trusts to verify peers. The
 // files may be replaced while the node runs: see [Credentials.Reload].
 type Credentials struct {
 	Identity Identity // stays the same when the certificate is replaced
@@ -25,8 +25,8 @@ type Credentials struct {
 
 	// ReloadError is the reason why replaced files could not be loaded, or nil.
 	ReloadError atomic.Pointer[error]
-	// RefusalError lists the peers with which a handshake fails because one side rejects the
-	// other's certificate. It is nil if there are none.
+	// RefusalError lists the peers whose handshakes with this node fail over a rejected
+	// certificate, on either side. It is nil if there are no such peers.
 	RefusalError atomic.Pointer[error]
 }
 
@@ -112,7 +112,7 @@ func (c *Credentials) identityInNetwork(state tls.ConnectionState) (Identity, er
 		return peer, err
 	}
 	if peer.Network != c.Identity.Network {
-		return peer, fmt.Errorf("certificate: belongs to network %q, but this is network %q", peer.Network, c.Identity.Network)
+		return peer, fmt.Errorf("certificate: the peer belongs to network %q, but this node belongs to %q", peer.Network, c.Identity.Network)
 	}
 	return peer, nil
 }
@@ -120,7 +120,7 @@ func (c *Credentials) identityInNetwork(state tls.ConnectionState) (Identity, er
 // validateRole returns an error if a role may not use a listener.
 func validateRole(peer Identity, listener Listener, roles []string) error {
 	if !slices.Contains(roles, peer.Role) {
-		return fmt.Errorf("certificate: role %q of %s may not use %s; it is for %s", peer.Role, peer.Institution, listener, strings.Join(roles, ", "))
+		return fmt.Errorf("certificate: role %q of %s may not use %s; allowed roles: %s", peer.Role, peer.Institution, listener, strings.Join(roles, ", "))
 	}
 	return nil
 }
@@ -128,10 +128,10 @@ func validateRole(peer Identity, listener Listener, roles []string) error {
 // validateNode returns an error if the peer is not a node, or not one of the expected nodes.
 func validateNode(peer Identity, expected []Identity) error {
 	if peer.Role != RoleNode {
-		return fmt.Errorf("certificate: has the role %q, but a node must answer here", peer.Role)
+		return fmt.Errorf("certificate: the peer has the role %q, but a node was expected", peer.Role)
 	}
 	if len(expected) > 0 && !slices.Contains(expected, peer) {
-		return fmt.Errorf("certificate: belongs to %s of %s, but %s of %s was expected", peer.Name, peer.Institution, expected[0].Name, expected[0].Institution)
+		return fmt.Errorf("certificate: the peer is %s (institution %s), but %s (institution %s) was expected", peer.Name, peer.Institution, expected[0].Name, expected[0].Institution)
 	}
 	return nil
 }

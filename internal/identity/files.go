@@ -55,7 +55,7 @@ func (f *Files) Read() (*Bundle, error) {
 		return nil, fmt.Errorf("%sca: %w; specify the network's CA certificate", f.Prefix, err)
 	}
 	if !b.CAs.AppendCertsFromPEM(ca) {
-		return nil, fmt.Errorf("%sca: %s holds no PEM certificate; specify the network's CA certificate", f.Prefix, f.CA)
+		return nil, fmt.Errorf("%sca: %s contains no PEM certificate; specify the network's CA certificate", f.Prefix, f.CA)
 	}
 	if b.Certificate, err = f.ReadPair(); err != nil {
 		return nil, err
@@ -111,10 +111,10 @@ func (f *Files) diagnoseKeyPair(cert, key []byte) error {
 		return fmt.Errorf("%scertificate: %s does not contain a complete PEM certificate; specify the right file, or copy it again", f.Prefix, f.Certificate)
 	}
 	switch {
-	case bytes.Contains(key, []byte("ENCRYPTED")): // in the first line, or in a header of older formats
-		return fmt.Errorf("%skey: %s is encrypted, but passphrases are not supported; write the key without one: openssl pkey -in %s -out NEW", f.Prefix, f.Key, f.Key)
+	case bytes.Contains(key, []byte("ENCRYPTED")): // in the BEGIN line, or in a PEM header in older formats
+		return fmt.Errorf("%skey: %s is encrypted, but passphrases are not supported; create an unencrypted copy with: openssl pkey -in %s -out NEW", f.Prefix, f.Key, f.Key)
 	case !bytes.Contains(key, []byte("PRIVATE KEY-----")):
-		return fmt.Errorf("%skey: %s holds no PEM private key; specify the key of %s", f.Prefix, f.Key, f.Certificate)
+		return fmt.Errorf("%skey: %s contains no PEM private key; specify the key for the certificate %s", f.Prefix, f.Key, f.Certificate)
 	}
 	return fmt.Errorf("%skey: %s is not the key of the certificate %s; specify a matching certificate and key", f.Prefix, f.Key, f.Certificate)
 }

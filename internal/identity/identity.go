@@ -14,7 +14,7 @@ import (
 )
 
 // Roles in certificates. A role determines which methods and paths a connection may use. Commands
-// are authorised separately, by their signatures.
+// are authorized separately, by their signatures.
 const (
 	RoleNode     = "node"
 	RoleHub      = "hub"
@@ -31,13 +31,13 @@ type Identity struct {
 	Network     string
 	Institution string
 	Role        string
-	Name        string // of the node, or of the person or program
+	Name        string // name of the node, person or program
 }
 
 // IsName reports whether text is a valid name for an institution, node, program or person. Letters
-// of any script, digits and the punctuation of company names are allowed. A slash is not, because
-// it separates the parts of [Identity.URI]. The text must be in Unicode form NFC, so that each name
-// has only one encoding.
+// of any script, digits and the punctuation found in company names are allowed. A slash is not,
+// because it separates the parts of [Identity.URI]. The text must be in Unicode form NFC, so that
+// each name has only one encoding.
 func IsName(text string) bool {
 	isAllowed := func(r rune) bool {
 		return unicode.IsLetter(r) || unicode.IsDigit(r) || unicode.IsMark(r) || strings.ContainsRune("-_.()（）·", r)
@@ -64,5 +64,5 @@ func FromCertificate(cert *x509.Certificate) (Identity, error) {
 			return Identity{Network: uri.Host, Institution: parts[0], Role: parts[1], Name: parts[2]}, nil
 		}
 	}
-	return Identity{}, errors.New("certificate: carries no risknet:// URI; have it issued by the network's CA")
+	return Identity{}, errors.New("certificate: no risknet:// URI was found; request a certificate from the network's CA")
 }

@@ -70,7 +70,7 @@ func TestLoadAuthorityPicksCertificateForKey(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := LoadAuthority(bundle, key); err == nil || !strings.Contains(err.Error(), "does not belong") {
+	if _, err := LoadAuthority(bundle, key); err == nil || !strings.Contains(err.Error(), "the key does not match") {
 		t.Errorf("the key of another CA: got %v, want a mismatch error", err)
 	}
 }

@@ -12,8 +12,8 @@ import (
 const HandshakeTimeout = 5 * time.Second
 
 // limitListener limits the number of open connections. At the limit, it evicts the oldest
-// unidentified connection, meaning one that has not presented a certificate yet. If there is none,
-// it closes the new connection. Only one goroutine may call Accept.
+// unidentified connection, meaning one that has not presented a certificate yet. If all connections
+// are identified, it closes the new one. Only one goroutine may call Accept.
 type limitListener struct {
 	net.Listener
 	registry *connRegistry

@@ -23,9 +23,9 @@ type CertificateError struct {
 func (e *CertificateError) Error() string {
 	expiry := e.EndsAt.UTC().Format(time.RFC3339)
 	if e.HasExpired {
-		return fmt.Sprintf("profile: certificate: %s ended at %s, so all nodes refuse it; have the hub issue a new one (risknet ca request) and replace the old one", e.File, expiry)
+		return fmt.Sprintf("profile: certificate: %s ended at %s, so all nodes refuse it; ask the hub for a new certificate (risknet ca request) and replace the old one", e.File, expiry)
 	}
-	return fmt.Sprintf("profile: certificate: %s ends at %s; have the hub issue a new one (risknet ca request) before that", e.File, expiry)
+	return fmt.Sprintf("profile: certificate: %s ends at %s; ask the hub for a new certificate before then (risknet ca request)", e.File, expiry)
 }
 
 // Chinese returns the Chinese text.
@@ -56,8 +56,8 @@ func OpenOwnFiles(files Files) (*ClientTLSFiles, error) {
 }
 
 // Current returns the content of the files, reloading them if they have changed. It keeps the
-// previous content while the new files are unusable, for example because only one has been replaced
-// so far.
+// previous content while the new files are unusable, for example because the certificate has been
+// replaced but its key has not.
 func (f *ClientTLSFiles) Current() *Bundle {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -68,7 +68,7 @@ func (f *ClientTLSFiles) Current() *Bundle {
 	b, err := f.Read()
 	if err == nil && !isSameCaller(&b.Certificate, &f.current.Certificate) {
 		err = bilingual.Errorf("配置文件中的证书 %s 已换为他人的证书，请重新启动程序以使用",
-			"profile: certificate: %s was replaced by the certificate of another holder; restart the program to use it", f.Certificate)
+			"profile: certificate: %s now contains a certificate for a different identity; restart the program to use the new certificate", f.Certificate)
 	}
 	if f.reloadError = err; err == nil {
 		f.current = b

@@ -17,8 +17,8 @@ import (
 // that institution. Such a certificate must not contain a risknet:// identity, which only the
 // network's CA may issue.
 
-// operatorUnit is the organizational unit (OU) that gives a program the role operator. All other
-// programs have the role member.
+// operatorUnit is the organizational unit (OU) that gives a program the "operator" role. All
+// other programs have the "member" role.
 const operatorUnit = "operator"
 
 // programCAs holds an institution's own CAs and the certificates that they have revoked.
@@ -48,11 +48,11 @@ func readProgramCAs(file string, networkCAs []*x509.Certificate) (*programCAs, e
 	for _, ca := range p.cas {
 		switch {
 		case !ca.IsCA:
-			return nil, fmt.Errorf("%s holds the certificate of %s, which is not a CA; specify the CA that certifies your programs", file, ca.Subject)
+			return nil, fmt.Errorf("%s contains the certificate of %s, which is not a CA; specify the CA that certifies your programs", file, ca.Subject)
 		case slices.ContainsFunc(networkCAs, func(n *x509.Certificate) bool {
 			return bytes.Equal(n.RawSubjectPublicKeyInfo, ca.RawSubjectPublicKeyInfo)
 		}):
-			return nil, fmt.Errorf("%s holds the network's own CA, %s; leave it out: only a CA of your institution belongs there", file, ca.Subject)
+			return nil, fmt.Errorf("%s contains the network's CA (%s); remove it, because this file may contain only your institution's CAs", file, ca.Subject)
 		}
 	}
 	return p, p.readRevoked(file, text)
@@ -67,11 +67,11 @@ func (p *programCAs) readRevoked(file string, text []byte) error {
 		}
 		list, err := x509.ParseRevocationList(block.Bytes)
 		if err != nil {
-			return fmt.Errorf("%s holds a revocation list that cannot be read; write it again: openssl ca -gencrl", file)
+			return fmt.Errorf("%s contains an invalid revocation list; regenerate it with: openssl ca -gencrl", file)
 		}
 		signer := slices.IndexFunc(p.cas, func(ca *x509.Certificate) bool { return list.CheckSignatureFrom(ca) == nil })
 		if signer < 0 {
-			return fmt.Errorf("%s holds a revocation list of %s that none of its CAs has signed; use a list signed by one of them", file, list.Issuer)
+			return fmt.Errorf("%s contains a revocation list from %s that is not signed by any CA in the file; use a list signed by one of those CAs", file, list.Issuer)
 		}
 		for _, entry := range list.RevokedCertificateEntries {
 			p.revoked[certificateID{FingerprintOf(p.cas[signer]), entry.SerialNumber.String()}] = true
@@ -98,7 +98,7 @@ func (p *programCAs) isAdmitted(chain []*x509.Certificate) bool {
 	return true
 }
 
-var errProgramRevoked = errors.New("certificate: it was revoked, or its CA was removed from tls.programs; have a new certificate issued")
+var errProgramRevoked = errors.New("certificate: this certificate was revoked, or its CA was removed from tls.programs; request a new certificate")
 
 // acceptsPrograms reports whether a listener for these roles is open to the institution's programs.
 func acceptsPrograms(roles []string) bool {
@@ -115,15 +115,15 @@ func (c *Credentials) identifyCaller(b *Bundle, state tls.ConnectionState) (peer
 	leaf := state.PeerCertificates[0]
 	for _, uri := range leaf.URIs {
 		if uri.Scheme == uriScheme {
-			return peer, nil, fmt.Errorf("certificate: an institution's own CA has issued it, but it has the name %s, which only the network's CA may issue", uri)
+			return peer, nil, fmt.Errorf("certificate: a certificate from an institution's own CA must not contain the identity %s; only the network's CA may issue such identities", uri)
 		}
 	}
 	return c.programIdentity(leaf), state.VerifiedChains, nil
 }
 
-// Caller returns the identity of the peer of a connection accepted with [Credentials.ServerTLS]. If
-// the certificate has no risknet:// name, it belongs to a program of this institution, as the
-// handshake has already verified.
+// Caller returns the identity of the peer of a connection accepted with [Credentials.ServerTLS]. A
+// certificate without a risknet:// identity belongs to one of this institution's programs. The
+// handshake has already verified that.
 func (c *Credentials) Caller(state tls.ConnectionState) Identity {
 	if len(state.PeerCertificates) == 0 {
 		return Identity{}

@@ -226,9 +226,9 @@ func TestInvalidProgramFilesAreRefused(t *testing.T) {
 	}{
 		"an empty file":               {nil, "does not contain a complete PEM certificate"},
 		"a program":                   {pemBlock(pemCertificate, program.Leaf.Raw), "which is not a CA"},
-		"the network's CA":            {slices.Concat(ca.pem(), testNet.ca.CertificatePEM()), "holds the network's own CA"},
-		"another CA's revocations":    {slices.Concat(ca.pem(), newInstitutionCA(t, "acme programs").revocationList()), "that none of its CAs has signed"},
-		"a truncated revocation list": {slices.Concat(ca.pem(), pemBlock("X509 CRL", []byte{48})), "revocation list that cannot be read"},
+		"the network's CA":            {slices.Concat(ca.pem(), testNet.ca.CertificatePEM()), "contains the network's CA"},
+		"another CA's revocations":    {slices.Concat(ca.pem(), newInstitutionCA(t, "acme programs").revocationList()), "that is not signed by any CA in the file"},
+		"a truncated revocation list": {slices.Concat(ca.pem(), pemBlock("X509 CRL", []byte{48})), "contains an invalid revocation list"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			creds := testNet.newNodeWithPrograms(ca.pem())

@@ -9,9 +9,9 @@ import (
 	"time"
 )
 
-// Reload rereads the files if they have changed, and uses them for new connections. Open
-// connections stay open, unless they belong to client programs that the setting tls.programs no
-// longer trusts. If the new files are unusable, Reload keeps the old ones and returns an error.
+// Reload rereads the files if they have changed, and uses them for new connections. Existing
+// connections stay open, except those of client programs that are no longer trusted according to
+// tls.programs. If the new files are unusable, Reload keeps the old ones and returns an error.
 func (c *Credentials) Reload() (changed bool, err error) {
 	if !c.files.Changed(c.current.Load()) {
 		return false, nil
@@ -37,14 +37,14 @@ func (c *Credentials) validateReplacement(b *Bundle) error {
 		return err
 	}
 	if id != c.Identity {
-		return fmt.Errorf("tls.certificate: belongs to %s, but this node is %s; have one issued for this node", id, c.Identity)
+		return fmt.Errorf("tls.certificate: the new certificate belongs to %s, but this node is %s; request a certificate for this node", id, c.Identity)
 	}
 	if hosts := c.lostHosts(leaf); len(hosts) > 0 {
-		return fmt.Errorf("tls.certificate: does not name %s, at which the others reach this node: after its next start they would refuse to connect to it; have one issued with --host %s",
+		return fmt.Errorf("tls.certificate: does not name %s, which other nodes use to reach this node; they would refuse to connect after this node restarts; request a certificate with --host %s",
 			strings.Join(hosts, ", "), strings.Join(hosts, " --host "))
 	}
 	if _, err := leaf.Verify(x509.VerifyOptions{Roots: b.CAs, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}}); err != nil {
-		return fmt.Errorf("tls.certificate: %w; tls.ca must hold the CA that issued it", err)
+		return fmt.Errorf("tls.certificate: %w; tls.ca must contain the issuing CA", err)
 	}
 	return nil
 }
@@ -57,16 +57,16 @@ func (c *Credentials) CheckIssuer() error {
 	if _, isUnknownCA := errors.AsType[x509.UnknownAuthorityError](err); !isUnknownCA {
 		return nil // expiry is reported separately
 	}
-	return errors.New("tls.certificate: was not issued by a CA in tls.ca, so the other nodes refuse this one; install this node's own certificate and key, or have the hub issue new ones; then restart the node")
+	return errors.New("tls.certificate: was not issued by a CA in tls.ca, so other nodes reject this node; install this node's own certificate and key, or ask the hub for new ones; then restart the node")
 }
 
 // SetHosts sets the hosts at which other nodes reach this node. If the current certificate is valid
 // for one of these hosts, its replacement must be valid for that host too.
 func (c *Credentials) SetHosts(hosts []string) { c.hosts.Store(&hosts) }
 
-// lostHosts returns the node's hosts that the current certificate covers but next does not. Hosts
-// that neither covers are ignored, so that they do not block a renewal; [Credentials.CheckHosts]
-// reports them.
+// lostHosts returns the node's hosts that are covered by the current certificate but not by the
+// next one. A host missing from both certificates is ignored, so that it does not block a renewal.
+// [Credentials.CheckHosts] reports such hosts.
 func (c *Credentials) lostHosts(next *x509.Certificate) (lost []string) {
 	hosts := c.hosts.Load()
 	if hosts == nil {
@@ -86,7 +86,7 @@ func (c *Credentials) CheckHosts(hosts []string) error {
 	if len(hosts) == 0 {
 		return nil
 	}
-	return fmt.Errorf("tls.certificate: does not name %s, at which the others reach this node, so they refuse to connect to it; have one issued with --host %s", strings.Join(hosts, ", "), strings.Join(hosts, " --host "))
+	return fmt.Errorf("tls.certificate: does not name %s, which other nodes use to reach this node, so they refuse to connect; request a certificate with --host %s", strings.Join(hosts, ", "), strings.Join(hosts, " --host "))
 }
 
 // Leaf returns the current certificate.

@@ -76,17 +76,17 @@ func TestUnusableFilesAreNotLoaded(t *testing.T) {
 		}, "k.pem is not the key of the certificate"},
 		"a missing key":            {func(n *network, c *Credentials) error { return os.Remove(c.files.Key) }, "tls.key: "},
 		"an encrypted key":         {func(n *network, c *Credentials) error { return os.WriteFile(c.files.Key, []byte(encryptedKey), 0o600) }, "k.pem is encrypted"},
-		"a key file without a key": {func(n *network, c *Credentials) error { return os.WriteFile(c.files.Key, []byte("x"), 0o600) }, "k.pem holds no PEM private key"},
+		"a key file without a key": {func(n *network, c *Credentials) error { return os.WriteFile(c.files.Key, []byte("x"), 0o600) }, "k.pem contains no PEM private key"},
 		"a truncated certificate":  {func(n *network, c *Credentials) error { return os.Truncate(c.files.Certificate, 200) }, "c.pem does not contain a complete PEM certificate"},
 		"a CA that is not PEM":     {func(n *network, c *Credentials) error { return os.WriteFile(c.files.CA, []byte("x"), 0o600) }, "tls.ca"},
 		"the certificate of another node": {func(n *network, c *Credentials) error {
 			n.renew(c, n.ca, Identity{Network: "net", Institution: "member", Role: RoleNode, Name: "n3"}, time.Now())
 			return nil
-		}, "have one issued for this node"},
+		}, "request a certificate for this node"},
 		"a certificate of another CA": {func(n *network, c *Credentials) error {
 			n.renew(c, newNetwork(n.t).ca, c.Identity, time.Now())
 			return nil
-		}, "must hold the CA that issued it"},
+		}, "must contain the issuing CA"},
 		"an expired certificate": {func(n *network, c *Credentials) error {
 			n.renew(c, n.ca, c.Identity, time.Now().AddDate(-2, 0, 0))
 			return nil
@@ -139,7 +139,7 @@ func TestRenewedCertificateNeedsSameHosts(t *testing.T) {
 	}{
 		"the same hosts":     {[]string{"127.0.0.1"}, []string{"127.0.0.1"}, ""},
 		"an additional host": {[]string{"127.0.0.1"}, []string{"n2.example", "127.0.0.1"}, ""},
-		"another host":       {[]string{"127.0.0.1"}, []string{"n2.example"}, "does not name 127.0.0.1, at which the others reach this node"},
+		"another host":       {[]string{"127.0.0.1"}, []string{"n2.example"}, "does not name 127.0.0.1, which other nodes use to reach this node"},
 		"a host that was never in the certificate": {[]string{"127.0.0.1", "n2.example"}, []string{"127.0.0.1"}, ""},
 		"the node's hosts are unknown":             {nil, []string{"n2.example"}, ""},
 	} {

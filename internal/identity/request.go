@@ -34,32 +34,33 @@ const (
 	pemRequestOld = "NEW CERTIFICATE REQUEST" // as Java's keytool writes it
 )
 
-// keyIdentifier (Subject Key Identifier) is the only extension allowed in a request, because it
-// grants nothing.
+// oidSubjectKeyID identifies the only extension allowed in a request. This extension is safe,
+// because it grants no rights.
 var keyIdentifier = asn1.ObjectIdentifier{2, 5, 29, 14}
 
 // ParseRequest parses a request and verifies its signature. It refuses any extension other than
-// keyIdentifier, so that nobody approves an extension by accident.
+// the Subject Key Identifier, so that nobody approves an extension by accident. Its errors are
+// meant to follow a file name.
 func ParseRequest(text []byte) (*Request, error) {
 	block, _ := pem.Decode(text)
 	switch {
 	case block != nil && strings.HasSuffix(block.Type, pemPrivateKey):
-		return nil, errors.New("holds a private key, which nobody else should have; create a new key and send only its request")
+		return nil, errors.New("contains a private key, which must never be shared; create a new key and send only its request")
 	case block == nil || block.Type != pemRequest && block.Type != pemRequestOld:
-		return nil, errors.New("holds no PEM certificate request; make one with: risknet ca request")
+		return nil, errors.New("contains no PEM certificate request; create one with: risknet ca request")
 	}
 	csr, err := x509.ParseCertificateRequest(block.Bytes)
 	if isUnsupportedCurve(err) {
 		return nil, errUnsupportedKey
 	}
 	if err != nil {
-		return nil, errors.New("holds a certificate request that cannot be read; copy it again")
+		return nil, errors.New("contains a malformed certificate request; copy the file again")
 	}
 	if err := validateNewKey(csr.PublicKey); err != nil {
 		return nil, err
 	}
 	if err := csr.CheckSignature(); err != nil {
-		return nil, errors.New("is not signed with the key that it is for; make it again with: risknet ca request")
+		return nil, errors.New("has a signature that does not match its public key; create the request again with: risknet ca request")
 	}
 	for _, extension := range csr.Extensions {
 		if !extension.Id.Equal(keyIdentifier) {
@@ -70,13 +71,13 @@ func ParseRequest(text []byte) (*Request, error) {
 	if r.Institution, err = singleValue("organization (O)", csr.Subject.Organization); err != nil {
 		return nil, err
 	}
-	r.Role, err = singleValue("organizational unit (OU), which is the role", csr.Subject.OrganizationalUnit)
+	r.Role, err = singleValue("role (organizational unit, OU)", csr.Subject.OrganizationalUnit)
 	return r, err
 }
 
 func singleValue(attribute string, values []string) (string, error) {
 	if len(values) > 1 {
-		return "", fmt.Errorf("names more than one %s: %q; specify only one", attribute, values)
+		return "", fmt.Errorf("contains more than one %s: %q; specify only one", attribute, values)
 	}
 	return strings.Join(values, ""), nil
 }
@@ -104,5 +105,5 @@ func LoadKey(path string) (crypto.Signer, error) {
 			return key, nil
 		}
 	}
-	return nil, fmt.Errorf("%s holds no PEM private key that can be read; if it is encrypted, write it without a passphrase: openssl pkey -in %s -out NEW", path, path)
+	return nil, fmt.Errorf("%s contains no readable PEM private key; if the key is encrypted, create an unencrypted copy with: openssl pkey -in %s -out NEW", path, path)
 }

@@ -37,11 +37,11 @@ func TestParseRequest(t *testing.T) {
 	}{
 		"a valid request":                     {pemRequest, validRequest, ""},
 		"a request from keytool":              {pemRequestOld, validRequest, ""},
-		"a request with a changed name":       {pemRequest, bytes.Replace(validRequest, []byte("till"), []byte("hub1"), 1), "is not signed with the key that it is for"},
+		"a request with a changed name":       {pemRequest, bytes.Replace(validRequest, []byte("till"), []byte("hub1"), 1), "has a signature that does not match its public key"},
 		"a request for DNS names":             {pemRequest, newRequest(t, &x509.CertificateRequest{Subject: subject, DNSNames: []string{"n1"}}), "asks for the extension 2.5.29.17"},
-		"a request for two institutions":      {pemRequest, newRequest(t, &x509.CertificateRequest{Subject: twoInstitutions}), "names more than one organization"},
-		"a truncated request":                 {pemRequest, validRequest[:40], "cannot be read"},
-		"a private key in place of a request": {"EC PRIVATE KEY", validRequest, "holds a private key"},
+		"a request for two institutions":      {pemRequest, newRequest(t, &x509.CertificateRequest{Subject: twoInstitutions}), "contains more than one organization"},
+		"a truncated request":                 {pemRequest, validRequest[:40], "malformed certificate request"},
+		"a private key in place of a request": {"EC PRIVATE KEY", validRequest, "contains a private key"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got, err := ParseRequest(pemBlock(c.kind, c.der))

@@ -63,7 +63,7 @@ func TestAcceptedKeysMatchTLS(t *testing.T) {
 				}
 			}
 			_, err = files.ReadPair()
-			if (err == nil) != c.isAccepted || err != nil && !strings.Contains(err.Error(), "tls.certificate: "+files.Certificate+" is for a key on the curve P-224, which no connection accepts; use ECDSA with P-256") {
+			if (err == nil) != c.isAccepted || err != nil && !strings.Contains(err.Error(), "tls.certificate: "+files.Certificate+" uses the unsupported curve P-224; use ECDSA with P-256") {
 				t.Errorf("unexpected result of ReadPair: %v", err)
 			}
 			request, err := NewRequest(Identity{Institution: "acme", Role: RoleMember, Name: "till"}, c.key)

@@ -39,7 +39,7 @@ type Ledger struct {
 	Hub     Author
 	Members [2]Author
 
-	Protocol uint32 // of the network that CreateNetwork founds
+	Protocol uint32 // protocol version used by CreateNetwork
 
 	t     testing.TB
 	index uint64
@@ -50,7 +50,8 @@ func New(t testing.TB) *Ledger {
 	return &Ledger{t: t, Protocol: risk.ProtocolVersion, At: time.UnixMilli(1_750_000_000_000), Hub: newAuthor('h', 2), Members: [2]Author{newAuthor('a', 1), newAuthor('b', 1)}}
 }
 
-// CreateNetwork founds a new network and admits its members. secret is the first key for hashing identifiers.
+// CreateNetwork creates the network and admits its members. secret is the initial key for hashing
+// identifiers.
 func (l *Ledger) CreateNetwork(secret [32]byte) {
 	l.t.Helper()
 	l.Network = l.Apply(l.Hub, &risk.FoundNetwork{Name: "net", Origin: "net.example/log", Protocol: l.Protocol, Threshold: 2,
@@ -81,14 +82,13 @@ func (l *Ledger) Apply(author Author, p risk.Params, items []risk.Item, bodies [
 	}
 	for _, o := range applied.Result.Outcomes {
 		if o.Status == risk.Refused {
-			l.t.Fatalf("command %d: an item is refused: %s", l.index, o.Refusal)
+			l.t.Fatalf("command %d: an item was refused: %s", l.index, o.Refusal)
 		}
 	}
 	return signed.ID()
 }
 
-// Report blacklists hashed phone numbers for one day, and returns the id of the first listing
-// (blacklist entry).
+// Report blacklists hashed phone numbers for one day, and returns the id of the first new listing.
 func (l *Ledger) Report(author Author, level risk.Level, phones ...risk.Token) risk.ListingID {
 	l.t.Helper()
 	var items []risk.Item
@@ -108,7 +108,7 @@ func (l *Ledger) Report(author Author, level risk.Level, phones ...risk.Token) r
 	return risk.ListingID{Leaf: l.Store.Head().Size - 1}
 }
 
-// Change lifts, suspends or resumes a listing.
+// Change lifts (removes), suspends or resumes a listing.
 func (l *Ledger) Change(author Author, op risk.ItemOp, reason risk.LiftReason, id risk.ListingID) {
 	l.t.Helper()
 	body := risk.NewBody(nil)

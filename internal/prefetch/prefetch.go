@@ -1,6 +1,6 @@
 // Package prefetch asks the processor to load memory into its cache before the program needs it.
-// Reading the memory early is no substitute, because the processor soon stalls until an ordinary
-// read completes.
+// An ordinary early read would not do, because the processor would soon stall waiting for the
+// result. A prefetch does not block.
 package prefetch
 
 import "unsafe"

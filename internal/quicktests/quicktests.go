@@ -23,7 +23,7 @@ const (
 	minFreeBytes = 4 << 30    // free bytes needed; each node reserves 64 MiB for its log
 
 	dirPrefix = "rn" // short, because socket paths have a length limit
-	// gcPercent is the default for GOGC. It is high, because most of a test's memory is short-lived.
+	// gcPercent is the default for GOGC. It is high, because most test allocations are short-lived.
 	gcPercent = 400
 )
 
@@ -40,7 +40,7 @@ func (t Tests) Run() int {
 	}
 	dir, err := useMemoryDir()
 	if err != nil {
-		fmt.Fprintln(os.Stderr, "the tests use the disk and take longer:", err)
+		fmt.Fprintln(os.Stderr, "cannot keep test files in memory, so tests will run more slowly on disk:", err)
 		return t.m.Run()
 	}
 	code := t.m.Run()
@@ -58,7 +58,7 @@ func useMemoryDir() (dir string, err error) {
 		return "", err
 	}
 	if free < minFreeBytes {
-		return "", fmt.Errorf("%s has only %d MiB of free space, and %d are needed", memoryDir, free>>20, minFreeBytes>>20)
+		return "", fmt.Errorf("%s has only %d MiB of free space, but %d MiB are required", memoryDir, free>>20, minFreeBytes>>20)
 	}
 	if err := removeLeftovers(); err != nil {
 		return "", err

@@ -30,7 +30,7 @@ import (
 
 const (
 	headerBytes = 8
-	// MaxRecord is the largest size of a record in bytes.
+	// MaxRecord is the maximum size of a record in bytes.
 	MaxRecord = 6 << 20
 )
 
@@ -47,8 +47,8 @@ type Damage int
 
 const (
 	Undamaged     Damage = iota
-	CutShort             // only at its end, as after a crash
-	DamagedInside        // before its end
+	CutShort             // damaged only at the end, as after a crash
+	DamagedInside        // damaged before the last intact record
 )
 
 // Read calls visit for each intact record of a file. If visit returns an error, the record counts
@@ -150,7 +150,7 @@ func Create(path string, records iter.Seq[[]byte]) (*File, error) {
 
 func (f *File) write(writer io.Writer, record []byte) error {
 	if len(record) > MaxRecord {
-		return fmt.Errorf("a record has %d bytes; at most %d are allowed", len(record), MaxRecord)
+		return fmt.Errorf("record is too large (%d bytes); the limit is %d bytes", len(record), MaxRecord)
 	}
 	header := make([]byte, headerBytes, headerBytes+len(record))
 	binary.BigEndian.PutUint32(header, uint32(len(record)))

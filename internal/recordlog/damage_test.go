@@ -165,7 +165,7 @@ func TestTruncatedSegmentRaisesAlarm(t *testing.T) {
 	l = reopen(t, l)
 	requireRecords(t, "the last remaining record", find(t, l, 10), foundRecord{10, fmt.Sprintf("%01000d", 10)})
 	requireRecords(t, "a truncated record", find(t, l, 11))
-	if n := strings.Count(log.String(), "its end is missing"); n != 1 {
+	if n := strings.Count(log.String(), "the file is truncated"); n != 1 {
 		t.Errorf("got %d alarms, want 1: %s", n, log.String())
 	}
 }

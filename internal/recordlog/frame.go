@@ -33,7 +33,7 @@ func (p Position) offset() int64   { return int64(uint32(p)) }
 // seed returns the initial value for the checksum of a record's header.
 func (p Position) seed() uint32 { return p.segment()*0x9e3779b1 + uint32(p) }
 
-// encodeFrame encodes a record except for its checksums, which depend on its position.
+// encodeFrame encodes a record into frame. setChecksums adds the checksums once the position is known.
 // The keys are hashes by which the record can be looked up later.
 func encodeFrame(frame []byte, timestamp int64, keys [2]uint64, data []byte) {
 	header := frame[:headerBytes]

@@ -69,16 +69,16 @@ func (x *index) snapshot() *index {
 // find returns the offsets of the records with a key, in ascending order.
 func (x *index) find(key uint64) ([]uint32, error) {
 	var offsets []uint32
-	hashedCount := 0
+	insertedCount := 0
 	if x.keyTable != nil {
-		offsets, hashedCount = x.keyTable.find(x.keys, key)
+		offsets, insertedCount = x.keyTable.find(x.keys, key)
 		for i, entryIndex := range offsets {
 			offsets[i] = x.starts[entryIndex]
 		}
 	}
-	for i, k := range x.keys[hashedCount:] {
+	for i, k := range x.keys[insertedCount:] {
 		if k == key {
-			offsets = append(offsets, x.starts[hashedCount+i])
+			offsets = append(offsets, x.starts[insertedCount+i])
 		}
 	}
 	return offsets, nil
@@ -86,8 +86,8 @@ func (x *index) find(key uint64) ([]uint32, error) {
 
 func (x *index) allBlocks() ([]block, error) { return x.blocks, nil }
 
-// sorted returns the entries sorted by key and offset. Keys are hashes, so it distributes them into
-// buckets by their highest bits and then sorts each small bucket.
+// sorted returns the entries sorted by key and offset. It uses a bucket sort on the highest bits
+// of the keys. Keys are hashes, so the buckets are small.
 func (x *index) sorted() []entry {
 	n := len(x.keys)
 	if n == 0 {

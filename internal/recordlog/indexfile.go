@@ -23,7 +23,7 @@ var (
 	// errBadIndex means that the index must be rebuilt.
 	errBadIndex = errors.New("the index is damaged or belongs to another segment")
 	// errTruncatedSegment means that the segment is shorter than its index says.
-	errTruncatedSegment = errors.New("its end is missing")
+	errTruncatedSegment = errors.New("the file is truncated")
 )
 
 // bytes returns the length of the index file.
@@ -139,7 +139,7 @@ func (e entries) key(i int) uint64   { return byteOrder.Uint64(e[i*entryBytes:])
 func (e entries) start(i int) uint32 { return byteOrder.Uint32(e[i*entryBytes+8:]) }
 
 // find returns the offsets of the records with a key, in ascending order. It starts at the page
-// where the key would be if keys were evenly distributed, and then tries the neighbouring pages.
+// where the key would be if keys were evenly distributed, and then tries the neighboring pages.
 // After that it falls back to binary search, so it also works for keys that are not hashes.
 func (f *indexFile) find(key uint64) ([]uint32, error) {
 	if f.entries == 0 {
@@ -154,19 +154,19 @@ func (f *indexFile) find(key uint64) ([]uint32, error) {
 		if err != nil {
 			return nil, err
 		}
-		neighbour := pageIndex - 1
+		neighbor := pageIndex - 1
 		switch {
 		case page.key(page.len()-1) < key:
 			if pageIndex == high {
 				return nil, nil
 			}
-			low, neighbour = pageIndex+1, pageIndex+1
+			low, neighbor = pageIndex+1, pageIndex+1
 		case pageIndex > low && page.key(0) >= key:
 			high = pageIndex
 		default:
 			return f.collect(key, pageIndex, page)
 		}
-		if pageIndex = neighbour; reads > 2 {
+		if pageIndex = neighbor; reads > 2 {
 			pageIndex = (low + high) / 2
 		}
 	}

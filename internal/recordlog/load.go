@@ -120,7 +120,7 @@ func (l *Log) validateFormatVersion(number uint32) error {
 		return nil
 	}
 	if version := byteOrder.Uint32(b[8:]); version > segmentVersion {
-		return fmt.Errorf("%s has format %d, and this program knows formats up to %d: start the newer program that wrote it, or move the directory away", file.Name(), version, segmentVersion)
+		return fmt.Errorf("%s uses format %d, but this program supports only formats up to %d; use the newer release that wrote the file, or move the directory elsewhere", file.Name(), version, segmentVersion)
 	}
 	return nil
 }
@@ -242,5 +242,5 @@ func (l *Log) reportDamage(flags *segmentFlags, number uint32, cause error) {
 func lostBytesError(n int64) error { return fmt.Errorf("%d bytes of records are lost", n) }
 
 func (l *Log) reportUnreadable(number uint32, err error) {
-	l.opts.Logger.Error("alarm", "error", fmt.Errorf("the records in %s cannot be found until the program is restarted and can read the file: %w", l.path(number, recordsSuffix), err))
+	l.opts.Logger.Error("alarm", "error", fmt.Errorf("failed to read %s; its records are unavailable until the file is readable and the program is restarted: %w", l.path(number, recordsSuffix), err))
 }
