@@ -13,13 +13,12 @@ const (
 	maxOpenRequests = 8
 )
 
-// leaderPoller asks the leader for commit marks at a fixed rate, and reports when the view reaches
-// them.
+// leaderPoller asks the leader for its commit index at a fixed rate. Each response is a mark. The
+// poller reports when the view (the state that checks read) reaches a mark.
 //
-// It sends the next request even if the last one has no response yet. While badger merges tables on
-// a small machine, a response can take more than a second. With one request at a time, the view
-// would then look twice that old, and the leader would learn too late that this node needs a pause
-// in the import.
+// Requests may overlap, because a response can take more than a second while Badger compacts tables
+// on a small machine. With one request at a time, the view's measured age would be twice that delay.
+// The leader would also learn too late that it should pause an import to let this node catch up.
 type leaderPoller struct {
 	every     time.Duration
 	now       func() time.Time
@@ -31,12 +30,12 @@ type leaderPoller struct {
 	pending pendingMarks
 	sent    uint64 // number of requests so far
 	running int    // requests whose goroutine has not delivered a response
-	// awaited has the times of the latest requests, oldest first. A response removes its own request
+	// awaited has the send times of the latest requests, oldest first. A response removes its own request
 	// and all earlier ones, because their marks would add nothing.
 	awaited []time.Time
 	// roundTrip is the shortest time that the leader has taken to respond, or zero if unknown.
 	roundTrip time.Duration
-	sentLag   time.Duration // in the latest request
+	sentLag   time.Duration // the lag reported in the latest request
 }
 
 // markResponse is the result of one request. The first request has the number 1.
@@ -94,7 +93,7 @@ func (p *leaderPoller) startRequest(ctx context.Context, requests *sync.WaitGrou
 }
 
 // lag returns how long the node has been waiting for a response, or for its view to reach a mark.
-// It leaves out the round trip, because a pause in an import does not help a node that is merely
+// It excludes the round-trip time, because pausing an import does not help a node that is merely
 // far away.
 func (p *leaderPoller) lag(now time.Time) time.Duration {
 	wait := p.pending.lag(now)

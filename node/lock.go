@@ -9,8 +9,8 @@ import (
 	"github.com/risknet/risknet/internal/durable"
 )
 
-// lockPatience is how long lockData waits for a process that was just killed, because its files
-// stay locked until its threads have ended.
+// lockPatience is how long lockData waits for the lock. A process that was just killed still holds
+// the lock until all its threads have exited.
 const lockPatience = 2 * time.Second
 
 // lockData locks a data directory, so that no second process can use it.
@@ -19,7 +19,7 @@ func lockData(data string) (*os.File, error) { return lockWithin(lockPatience, d
 func lockWithin(patience time.Duration, data string) (*os.File, error) {
 	lock, err := durable.Lock(data, patience)
 	if errors.Is(err, durable.ErrLocked) {
-		return nil, fmt.Errorf("data: another process uses %s; stop it first, or name another directory", data)
+		return nil, fmt.Errorf("data: another process uses %s; stop that process first, or use a different directory", data)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("data: %w", err)

@@ -10,24 +10,27 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// nodeStatusTimeout is how long a node waits for the status of another node, such as its server id.
+// nodeStatusTimeout is how long a node waits for a peer to answer a status request.
 const nodeStatusTimeout = 500 * time.Millisecond
 
-// wantedServers returns the configuration that raft should have: a server for each node record, with the
-// node's current incarnation.
+// wantedServers returns the desired raft configuration, with one server per node record. A server id
+// includes the node's incarnation number, which increases whenever the node's data is reset.
 func (r *replication) wantedServers(ctx context.Context, nodes []*risk.NodeRecord) []consensus.Server {
 	want, clashes := serversFor(nodes, r.raft.Servers(), r.askServers(ctx, nodes))
 	for _, record := range clashes {
-		r.log.Error("alarm", "error", "a node record has the raft address of another node and is ignored; the hub has to correct it", "node", record.Name, "raft", record.Raft)
+		r.log.Error("alarm", "error", "a node record has the raft address of another node and is ignored; the hub must correct the record", "node", record.Name, "raft", record.Raft)
 	}
 	return want
 }
 
-// serversFor returns the servers for the node records. If a node does not answer, its last known server
-// is used. If none is known, the node is left out. The hub may by mistake give two nodes one address, and
-// raft would refuse the whole configuration. So the server that has the address keeps it, and the other
-// node keeps its old one, or is left out if it has none.
-func serversFor(nodes []*risk.NodeRecord, present []consensus.Server, numbers []uint64) (want []consensus.Server, clashes []*risk.NodeRecord) {
+// serversFor returns the servers for the node records. incarnations[i] is the incarnation that
+// nodes[i] reported, or 0 if it did not respond. In that case its last known incarnation is used. If
+// none is known, the node is omitted.
+//
+// The hub may assign the same address to two nodes by mistake, and raft would reject such a
+// configuration. So an address stays with its current owner. The other node is returned in clashes.
+// It keeps its previous address, or is omitted if it has none.
+func serversFor(nodes []*risk.NodeRecord, present []consensus.Server, incarnations []uint64) (want []consensus.Server, clashes []*risk.NodeRecord) {
 	known, addressByNode, owner := map[risk.ID]uint64{}, map[risk.ID]string{}, map[string]risk.ID{}
 	for _, server := range present {
 		if node, number, err := splitServer(server.ID); err == nil {
@@ -36,7 +39,7 @@ func serversFor(nodes []*risk.NodeRecord, present []consensus.Server, numbers []
 		}
 	}
 	for i, record := range nodes {
-		number := max(known[record.Node], numbers[i]) // a lower answer is of an older incarnation
+		number := max(known[record.Node], incarnations[i]) // ignore a reply from an older incarnation
 		if number == 0 {
 			continue
 		}
@@ -57,12 +60,12 @@ func serversFor(nodes []*risk.NodeRecord, present []consensus.Server, numbers []
 func (r *replication) askServers(ctx context.Context, nodes []*risk.NodeRecord) []uint64 {
 	ctx, cancel := context.WithTimeout(ctx, nodeStatusTimeout)
 	defer cancel()
-	numbers := make([]uint64, len(nodes))
+	incarnations := make([]uint64, len(nodes))
 	r.lastAlarms.RemoveOthers(nodes)
 	var wait sync.WaitGroup
 	for i, record := range nodes {
 		if record.Node == r.id {
-			numbers[i] = r.recovery.self.Number
+			incarnations[i] = r.recovery.self.Number
 			continue
 		}
 		wait.Go(func() {
@@ -76,10 +79,10 @@ func (r *replication) askServers(ctx context.Context, nodes []*risk.NodeRecord) 
 				return
 			}
 			if node, number, err := splitServer(status.Server); err == nil && node == record.Node {
-				numbers[i] = number
+				incarnations[i] = number
 			}
 		})
 	}
 	wait.Wait()
-	return numbers
+	return incarnations
 }

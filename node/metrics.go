@@ -14,21 +14,20 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// metrics are the node's metrics for Prometheus. Numbers of other packages are read when Prometheus asks
-// for them, and are not copied before.
+// metrics holds the node's Prometheus metrics. Values from other packages are read at scrape time.
 type metrics struct {
 	registry *prometheus.Registry
 	checks   *serving.Metrics
 	submits  *prometheus.CounterVec
 }
 
-// newMetrics is called when the node is open. The metrics of a node without parts serve only to list
-// their names.
+// newMetrics registers the metrics of an open node. It may also be called on an unopened node, but
+// only to list the metric names.
 func (n *Node) newMetrics() *metrics {
 	m := &metrics{registry: prometheus.NewRegistry()}
 	m.checks = serving.NewMetrics(m.registry)
 	m.submits = prometheus.NewCounterVec(prometheus.CounterOpts{
-		Name: "risknet_commands_total", Help: "Commands submitted to this node, by result: accepted, the reason of the refusal, or failed if there was no receipt.",
+		Name: "risknet_commands_total", Help: "Commands submitted to this node, by result: accepted, the rejection reason, or failed (no receipt).",
 	}, []string{"result"})
 	m.registry.MustRegister(m.submits, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
 		serving.RuleAnswers{Metrics: m.checks, View: func() *check.View { return n.checker.Load() }}, n.alarmMetrics())
@@ -40,14 +39,14 @@ func (n *Node) newMetrics() *metrics {
 	m.registerJournal(&n.features)
 	m.registerDecisions(&n.features)
 	m.registerPartners(&n.features)
-	m.gauge("risknet_stops_unusual", "1 while the nodes of this institution stop more payments than usual. The inbox says why.",
+	m.gauge("risknet_stops_unusual", "1 while this institution's nodes are stopping more payments than usual. See the inbox for the cause.",
 		func() float64 { return boolValue(n.features.paymentCounts.HasUnusualStops()) })
 	return m
 }
 
-// gauge adds a number that is read when Prometheus asks for it.
+// gauge registers a metric that is read at scrape time. A name ending in _total makes it a counter.
 func (m *metrics) gauge(name, help string, read func() float64) {
-	if strings.HasSuffix(name, "_total") { // it only rises
+	if strings.HasSuffix(name, "_total") {
 		m.registry.MustRegister(prometheus.NewCounterFunc(prometheus.CounterOpts{Name: name, Help: help}, read))
 		return
 	}
@@ -84,27 +83,27 @@ func (m *metrics) registerView(view *check.Checker, own *ownInstitution) {
 		func() float64 { return float64(view.Load().Head.Size) })
 	m.gauge("risknet_rules_version", "Version of the active rule set on this node.",
 		func() float64 { return float64(view.Load().ProgramVersion) })
-	m.gauge("risknet_rules_off", "Rules that the hub has turned off for some time. Checks ignore them.",
+	m.gauge("risknet_rules_off", "Rules that the hub has temporarily turned off. Checks ignore them.",
 		func() float64 { return float64(len(view.RulesOff())) })
-	m.gauge("risknet_rules_braked", "Rules that this node has put back to their previous version, because they stopped too many good payments.",
+	m.gauge("risknet_rules_braked", "Rules that this node has reverted to their previous version, because they stopped too many good payments.",
 		func() float64 { return float64(len(view.BrakedRules())) })
 	m.gauge("risknet_unenforced", "1 while this node's institution is not live: its answers must not be enforced.",
 		func() float64 { return boolValue(own.stage.IsAdvisoryOnly()) })
-	m.gauge("risknet_filter_listings", "Tokens in the filter in memory, which answers most checks.",
+	m.gauge("risknet_filter_listings", "Tokens in the in-memory filter, which answers most checks.",
 		func() float64 { return float64(view.Stats().Tokens) })
-	m.gauge("risknet_filter_bytes", "Memory of the filter and of its exact part, the fingerprints.",
+	m.gauge("risknet_filter_bytes", "Memory used by the filter and by the fingerprints that confirm its matches.",
 		func() float64 { return float64(view.Stats().Bytes) })
 	m.gauge("risknet_filter_false_positive_ratio", "Measured share of unlisted tokens that the filter mistakes for listed ones. The fingerprints catch these mistakes.",
 		func() float64 { return view.Stats().FalsePositiveRate })
-	m.gauge("risknet_filter_builds_total", "How often the filter was rebuilt.",
+	m.gauge("risknet_filter_builds_total", "Number of times the filter has been rebuilt.",
 		func() float64 { return float64(view.Stats().Builds) })
-	m.gauge("risknet_damage_total", "Look-ups that found a damaged record. Such a check is answered with deny.",
+	m.gauge("risknet_damage_total", "Lookups that found a damaged record. The affected checks are answered with deny.",
 		func() float64 { return float64(view.Stats().Damage) })
 }
 
-// registerRaft adds the metrics of the node's part in the network.
+// registerRaft adds metrics about raft, backups and the node's certificate.
 func (m *metrics) registerRaft(r *replication, f *features) {
-	m.gauge("risknet_applied_index", "Index of the last Raft entry that is part of the state.",
+	m.gauge("risknet_applied_index", "Index of the last Raft entry applied to the state.",
 		func() float64 { return float64(r.store.Position().Index) })
 	m.gauge("risknet_raft_leader", "1 if this node is the leader.",
 		func() float64 { return boolValue(r.raft.Stats().Role == "leader") })
@@ -132,7 +131,7 @@ func (m *metrics) registerDisk(d *disk) {
 		func() float64 { return float64(d.freeBytes.Load()) })
 	m.gauge("risknet_anchor_free_bytes", "Bytes free on the disk of the anchor directory.",
 		func() float64 { return float64(d.anchor.free.Load()) })
-	m.gauge("risknet_disk_held", "1 while the node accepts nothing new, because the disk of data or anchor is too full, or because the data directory is gone; see disk.reserve.",
+	m.gauge("risknet_disk_held", "1 while the node is read-only, because the data disk or anchor disk is too full, or the data directory is gone; see disk.reserve.",
 		func() float64 { return boolValue(d.readOnlyReason() != nil) })
 }
 
@@ -142,11 +141,11 @@ func (m *metrics) registerVelocity(view *check.Checker) {
 		func() float64 { return float64(view.Stats().Seen) })
 	m.gauge("risknet_dynamics_lost_total", "Payments missing from the velocity counters, because another payment of the same subject was being counted at the same time.",
 		func() float64 { return float64(view.Stats().Unlearnt) })
-	m.gauge("risknet_dynamics_reach_seconds", "Roughly how long the velocity counters remember a subject after its last payment. Until the number of subjects reaches dynamics.subjects, it is the time since the first payments.",
+	m.gauge("risknet_dynamics_reach_seconds", "Roughly how long the velocity counters remember a subject after its last payment. While there are fewer subjects than dynamics.subjects, the value is the time since counting began.",
 		func() float64 { return view.VelocityRetention().Seconds() })
 }
 
-// registerJournal adds the metrics of the journal, from which alerts are made.
+// registerJournal adds the metrics of the journal, which records checks for look-back alerts.
 func (m *metrics) registerJournal(f *features) {
 	m.gauge("risknet_journal_notes", "Answered checks in the journal.",
 		func() float64 { return float64(f.lookback.Stats().Notes) })
@@ -158,7 +157,7 @@ func (m *metrics) registerJournal(f *features) {
 		func() float64 { return float64(f.lookback.Dropped()) })
 	m.gauge("risknet_journal_behind", "Ledger entries that have not been compared with the checks in the journal yet.",
 		func() float64 { return f.lookback.UnsearchedLeaves() })
-	m.gauge("risknet_alerts", "Stored look-back alerts: messages that a later change affects an earlier payment.",
+	m.gauge("risknet_alerts", "Stored look-back alerts. Each alert reports a change that affects an earlier payment.",
 		func() float64 { return float64(f.lookback.Stats().Alerts) })
 }
 
@@ -166,26 +165,26 @@ func (m *metrics) registerJournal(f *features) {
 func (m *metrics) registerDecisions(f *features) {
 	m.gauge("risknet_decisions_bytes", "Disk space of the stored answers; see decisions.bytes.",
 		func() float64 { return float64(f.answers.Stats().Bytes) })
-	m.gauge("risknet_decisions_reach_seconds", "Age of the oldest stored answer other than allow.",
+	m.gauge("risknet_decisions_reach_seconds", "Age of the oldest stored non-allow answer.",
 		func() float64 { return f.answers.Stats().Advised.Current.Seconds() })
 	m.gauge("risknet_decisions_allowed_reach_seconds", "Age of the oldest stored allow answer.",
 		func() float64 { return f.answers.Stats().Allowed.Current.Seconds() })
-	m.gauge("risknet_decisions_expected_seconds", "How long answers other than allow are expected to be kept: decisions.keep, or less if they need more than decisions.bytes.",
+	m.gauge("risknet_decisions_expected_seconds", "Expected retention of non-allow answers: decisions.keep, or less if decisions.bytes is too small.",
 		func() float64 { return f.answers.Stats().Advised.Expected.Seconds() })
-	m.gauge("risknet_decisions_allowed_expected_seconds", "How long allow answers are expected to be kept: decisions.keep_allowed, or less if decisions.bytes is too small.",
+	m.gauge("risknet_decisions_allowed_expected_seconds", "Expected retention of allow answers: decisions.keep_allowed, or less if decisions.bytes is too small.",
 		func() float64 { return f.answers.Stats().Allowed.Expected.Seconds() })
 	m.gauge("risknet_decisions_left_out_total", "Allow answers that were not stored, because their rate exceeded decisions.allowed or the write failed.",
 		func() float64 { return float64(f.answers.Stats().LeftOut) })
-	m.gauge("risknet_decisions_lost_total", "Payment outcomes, and answers other than allow, that could not be stored, because the disk was slow, full or broken.",
+	m.gauge("risknet_decisions_lost_total", "Payment outcomes and non-allow answers that could not be stored because the disk was slow, full or broken.",
 		func() float64 { return float64(f.answers.Stats().Lost) })
 }
 
-// registerPartners adds how long holds and messages have waited for another institution.
+// registerPartners adds the waiting times of hold requests and of messages to other institutions.
 func (m *metrics) registerPartners(f *features) {
 	m.gauge("risknet_hold_request_age_seconds", "Age of the oldest unanswered hold request from a partner. A request lapses after two hours.",
-		func() float64 { asked, _ := f.partners.WaitingTimes(); return asked.Seconds() })
+		func() float64 { unanswered, _ := f.partners.WaitingTimes(); return unanswered.Seconds() })
 	m.gauge("risknet_undelivered_age_seconds", "Age of the oldest hold, warning or answer that has not reached the partner's node yet.",
-		func() float64 { _, unsaid := f.partners.WaitingTimes(); return unsaid.Seconds() })
+		func() float64 { _, undelivered := f.partners.WaitingTimes(); return undelivered.Seconds() })
 }
 
 func boolValue(b bool) float64 {

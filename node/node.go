@@ -41,7 +41,7 @@ type Node struct {
 		off      *rulesOff     // rules that are switched off
 		velocity *velocity.Log // payment counters; nil if they are not saved
 		memory   *paymentMemory
-		brake    *brake.Keeper // reverts too strict rules; nil until openState
+		brake    *brake.Keeper // reverts rules that are too strict; nil until openState
 	}
 
 	store   *store.Store
@@ -57,8 +57,8 @@ type Node struct {
 // New opens a node: it loads the certificates, opens the store and the Raft log, and starts to
 // listen. If it fails, nothing stays open.
 //
-// The node's data may be untrusted, because it is too old, damaged or another node's. In that case,
-// New waits until the other nodes can rebuild the data, or until ctx ends. It then returns an
+// The node's data is untrusted if it is outdated, is damaged, or belongs to another node. In that
+// case, New waits until the other nodes can rebuild the data, or until ctx ends. It then returns an
 // error, and the caller must call New again; see Serve.
 func New(ctx context.Context, cfg Config, env Environment, log *slog.Logger) (*Node, error) {
 	env = env.withDefaults()
@@ -93,10 +93,10 @@ func (n *Node) open(ctx context.Context) (err error) {
 		return err
 	}
 	if n.creds.Identity.Role != RoleNode {
-		return fmt.Errorf("tls.certificate: has the role %q; a node needs a certificate with the role node", n.creds.Identity.Role)
+		return fmt.Errorf("tls.certificate: the certificate has the role %q, but the role \"node\" is required", n.creds.Identity.Role)
 	}
 	if n.creds.Identity.Name != n.cfg.Name {
-		return fmt.Errorf("tls.certificate: belongs to node %q, but this is node %q; use this node's own certificate", n.creds.Identity.Name, n.cfg.Name)
+		return fmt.Errorf("tls.certificate: the certificate belongs to node %q, but this is node %q; use this node's own certificate", n.creds.Identity.Name, n.cfg.Name)
 	}
 	n.creds.LimitConnections(n.cfg.Limits.ConnectionsEach)
 	n.peers = newPeers(n.creds, n.gate.Dialer(n.env.Dial))
@@ -155,6 +155,8 @@ func (n *Node) openState() error {
 		return err
 	}
 	paymentCounters := n.openVelocity()
+	// Nobody detects placeholder identifiers. Room checks for free memory. Noted is called for each
+	// payment field whose value is unknown.
 	n.checker, err = check.New(check.Config{Self: n.institution.reporter, Now: n.now, MaxAge: n.cfg.Stale.MaxAge, StaleAdvice: staleAdvice,
 		Dynamics: paymentCounters, Members: n.cachedMembers(), Alarm: n.recovery.alarm, Nobody: n.keys.NonIdentifyingNote, Products: n.keys.Products, Known: n.cfg.Words.Contains,
 		Room:              system.NewMemoryCheck(n.env.Memory()),
@@ -299,7 +301,7 @@ func (n *Node) Head() risk.Head { return n.checker.Load().Head }
 func (n *Node) AwaitLedger(ctx context.Context) error {
 	for n.store.LedgerFrom() > 0 {
 		if !env.Pause(ctx, 20*time.Millisecond) {
-			return fmt.Errorf("this node has the ledger only from leaf %d on: %w", n.store.LedgerFrom(), context.Cause(ctx))
+			return fmt.Errorf("this node is still missing the ledger entries before leaf %d: %w", n.store.LedgerFrom(), context.Cause(ctx))
 		}
 	}
 	return nil

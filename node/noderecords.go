@@ -10,8 +10,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// nodeRecords indexes the network's membership records by certificate identity. A record has the
-// type of the command that stored it, risk.NodeRecord.
+// nodeRecords indexes the network's membership records by certificate identity.
 type nodeRecords struct {
 	nodes map[Identity][]risk.ID
 	self  *risk.NodeRecord // this node's record, or nil
@@ -59,7 +58,7 @@ func (a *access) lookupNodeIDs(nodeIdentity Identity) (ids []risk.ID, known bool
 // has no records yet accepts all callers, because it has no data to protect.
 func (a *access) requireRecord(caller Identity) error {
 	if ids, isKnown := a.lookupNodeIDs(caller); isKnown && len(ids) == 0 {
-		return fmt.Errorf("there is no node record of %s of %s", caller.Name, caller.Institution)
+		return fmt.Errorf("node %s (%s) has no membership record", caller.Name, caller.Institution)
 	}
 	return nil
 }
@@ -68,7 +67,7 @@ func (a *access) requireRecord(caller Identity) error {
 func (a *access) requireOwnID(caller Identity, nodeID string) error {
 	ids, known := a.lookupNodeIDs(caller)
 	if known && !slices.ContainsFunc(ids, func(id risk.ID) bool { return id.String() == nodeID }) {
-		return status.Errorf(codes.PermissionDenied, "node: %s is not the id of %s of %s; a node may ask only about itself", nodeID, caller.Name, caller.Institution)
+		return status.Errorf(codes.PermissionDenied, "node: id %s does not belong to node %s (%s); a node may ask only about itself", nodeID, caller.Name, caller.Institution)
 	}
 	return nil
 }

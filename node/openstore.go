@@ -12,9 +12,8 @@ import (
 // command and leaves the store empty. After an upgrade, openStore detects this and replaces the
 // store, so that the raft log is applied again from the beginning.
 func (n *Node) openStore() (err error) {
-	// The store calls OnCut after each transaction. It calls Lacks and Sum to save disk reads.
-	// Lacks reports whether an identifier is certainly absent, and Sum returns a checksum of its
-	// blacklist entries.
+	// The store calls OnCut after each transaction. It calls Lacks and Sum to avoid disk reads.
+	// Lacks reports whether a token is definitely unlisted. Sum returns a checksum of its listings.
 	dir, options := filepath.Join(n.cfg.Data, "state"), store.Options{
 		Network: n.network, Logger: n.log, OnCut: n.applyStoreChanges, Lacks: n.lacks, Sum: n.sum, OnRestore: n.reloadState, Room: n.disk.requireSpace}
 	if n.store, err = store.Open(dir, options); err != nil || !n.store.IgnoredAllCommands() {
@@ -28,7 +27,7 @@ func (n *Node) openStore() (err error) {
 		n.recovery.setWaitReason(fmt.Errorf("this node was first started with a program older than the network's protocol. That program ignored all log entries, and the oldest entries have since been deleted. Stop this node, delete only the directories state and raft in %s, and start it again. The other nodes then restore its data", n.cfg.Data))
 		return nil
 	}
-	n.log.Warn("an older version of this program could not apply any commands, so this node applies its log again from the start", "entries", raftLog.Last)
+	n.log.Warn("an older version of this program could not apply any commands, so this node is replaying its log from the start", "entries", raftLog.Last)
 	emptyStore := n.store
 	n.store = nil
 	if err := emptyStore.CloseAndDiscardEmpty(); err != nil {

@@ -22,8 +22,8 @@ import (
 
 var (
 	errTwoNetworks = errors.New("two networks run under one name")
-	// errLeaderUnconfirmed means that too few known voters confirm the other leader. Its text
-	// completes the message "NODE leads, and …".
+	// errLeaderUnconfirmed means that too few known voters confirm the other leader. Package alarms
+	// matches its exact text.
 	errLeaderUnconfirmed = errors.New("too few of the voters that this node knows confirm it")
 )
 
@@ -89,10 +89,10 @@ func (r *replication) compareLeaders(ctx context.Context) error {
 	case isConfirmed && isStillConfirmed:
 		names := []string{r.nodeName(before.leader), r.nodeName(otherLeader)}
 		slices.Sort(names)
-		return fmt.Errorf("%w: %s lead at the same time, each with a majority. Each network lacks the commands of the other, so every answer gives at least the advice set in stale.advice. Choose the network that continues. Stop all nodes of the other one, run `risknet node rejoin --config node.yaml --yes` on each of them, and start them",
+		return fmt.Errorf("%w: %s lead at the same time, each with a majority. Each network is missing the other's commands, so every answer is at least as strict as stale.advice. Choose which network to keep. Stop all nodes of the other network, run `risknet node rejoin --config node.yaml --yes` on each of them, and restart them",
 			errTwoNetworks, strings.Join(names, " and "))
 	case before.leader == "" && r.isLeftOut(otherLeader):
-		return fmt.Errorf("this node is not part of the network now: %s leads, and %w; %s",
+		return fmt.Errorf("this node is not part of the network now: %s is the leader, but %w; %s",
 			r.nodeName(otherLeader), errLeaderUnconfirmed, adviceForTooFewVoters(true))
 	}
 	return nil

@@ -55,7 +55,7 @@ func (m *paymentMemory) alarmIfTooSmall() {
 	if shortage.ReadsHabits {
 		setting = "dynamics.habits"
 	}
-	err := fmt.Errorf("the memory for payments is full: a subject is remembered for %s, so rules in force count too few payments; raise %s in node.yaml, or give the node more memory", shortage, setting)
+	err := fmt.Errorf("the memory for payments is full: each subject's payments are remembered for %s, so active rules undercount payments; raise %s in node.yaml, or give the node more memory", shortage, setting)
 	if m.tooSmall.Swap(&err) == nil {
 		m.log.Error("alarm", "error", err)
 	}

@@ -24,7 +24,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// peers keeps one connection to each other node that was called.
+// peers caches one gRPC connection per peer node.
 type peers struct {
 	creds *Credentials
 	reach consensus.Dialer
@@ -76,7 +76,7 @@ func (p *peers) closeAll() {
 	}
 }
 
-// nodeCredentials read the current certificate files for each connection.
+// nodeCredentials is a TransportCredentials that uses the latest certificate for each handshake.
 type nodeCredentials struct {
 	credentials.TransportCredentials // for everything except handshakes
 	own                              *Credentials
@@ -95,11 +95,11 @@ func (c *nodeCredentials) ClientHandshake(ctx context.Context, authority string,
 // Clone returns the same credentials, because they never change.
 func (c *nodeCredentials) Clone() credentials.TransportCredentials { return c }
 
-// leader returns a connection to the leader's node.
+// leader returns a connection to the leader.
 func (r *replication) leader() (apiv1.PeersClient, error) {
 	server, _ := r.raft.Leader()
 	if server == "" {
-		return nil, status.Error(codes.Unavailable, "no leader is known right now: one is being elected, or fewer than half of the voters are in touch; send the same bytes again in a moment")
+		return nil, status.Error(codes.Unavailable, "no leader is known right now: an election is in progress, or no majority of the voters is reachable; send the same bytes again in a moment")
 	}
 	id, _, err := splitServer(server)
 	if err != nil {
@@ -121,7 +121,7 @@ func (r *replication) leader() (apiv1.PeersClient, error) {
 			return apiv1.NewPeersClient(conn), nil
 		}
 	}
-	return nil, status.Error(codes.Unavailable, "the leader's record has not reached this node yet; send the same bytes again in a moment")
+	return nil, status.Error(codes.Unavailable, "this node has not received the leader's node record yet; send the same bytes again in a moment")
 }
 
 // peerService answers the calls of other nodes.
@@ -140,8 +140,8 @@ func (s *peerService) Forward(req *apiv1.SubmitRequest, stream grpc.ServerStream
 	if err := wire.KnownFieldsOnly(req); err != nil {
 		return status.Error(codes.InvalidArgument, err.Error())
 	}
-	receipt, err := s.replication.submit(stream.Context(), req, false, func(note []byte) {
-		_ = stream.Send(&apiv1.ForwardAnswer{Promise: note}) // the caller may have gone away
+	receipt, err := s.replication.submit(stream.Context(), req, false, func(promise []byte) {
+		_ = stream.Send(&apiv1.ForwardAnswer{Promise: promise}) // the caller may have gone away
 	})
 	if errors.Is(err, consensus.ErrNotLeader) {
 		return status.Error(codes.Unavailable, "leadership has moved; send the same bytes again in a moment")
@@ -165,7 +165,8 @@ func (s *peerService) Chunk(_ context.Context, req *apiv1.ChunkRequest) (*apiv1.
 }
 
 func (s *peerService) ReadIndex(ctx context.Context, req *apiv1.ReadIndexRequest) (*apiv1.ReadIndexResponse, error) {
-	// Slow the import down first. Under load, ReadIndex can take a second.
+	// Record the caller's lag first, so that imports slow down promptly. Under load, raft.ReadIndex
+	// can take a second.
 	caller := callerOf(ctx)
 	s.replication.importPace.recordLag(caller.Name, s.replication.now(), time.Duration(req.LagMs)*time.Millisecond, s.replication.cfg.Stale.MaxAge)
 	index, err := s.replication.raft.ReadIndex(ctx)
@@ -179,8 +180,9 @@ func (s *peerService) ReadIndex(ctx context.Context, req *apiv1.ReadIndexRequest
 	return &apiv1.ReadIndexResponse{Index: index, TimeMs: common.at.UnixMilli(), Clocks: uint32(common.clocks)}, nil
 }
 
-// readIndex returns the index that a majority has committed, and the nodes' common time. The time is zero
-// if the leader's version does not compare clocks. It also reports this node's lag to the leader; see importPace.
+// readIndex returns the commit index, and the time derived from the nodes' clocks. The time is zero if
+// the leader runs a release that does not compare clocks. readIndex also sends this node's lag to the
+// leader; see importPace.
 func (r *replication) readIndex(ctx context.Context, lag time.Duration) (index uint64, common commonTime, err error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()

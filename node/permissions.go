@@ -95,7 +95,7 @@ func Permissions() []Permission { return slices.Clone(permissions) }
 
 var permissions = []Permission{
 	//                                                                hub  member   auditor  operator node
-	// The scope is all, because package consensus verifies the sender of each Raft message itself.
+	// Any node may connect, because package consensus verifies the sender of each Raft message itself.
 	// See raftPeer.SpeaksFor, which also accepts some nodes that have no node record yet.
 	{doorRaft, no, no, no, no, all},
 	{"/risknet.v1.Peers/Chunk", no, no, no, no, recorded},
@@ -104,7 +104,7 @@ var permissions = []Permission{
 	{"/risknet.v1.Peers/Exceptions", no, no, no, no, own},
 	{"/risknet.v1.Peers/IdentityChecks", no, no, no, no, own},
 	{"/risknet.v1.SharedRecords/CopyRecords", no, no, no, no, own},
-	// A hint reports that a listing (blacklist entry) may be wrong, and contains no payment data.
+	// A hint reports that a listing may be wrong. It contains no payment data.
 	// The hub's nodes collect hints, and pass them on to the institution that made the listing.
 	{"/risknet.v1.Hints/ExchangeHints", no, no, no, no, recorded},
 	{"/risknet.v1.Peers/Forward", no, no, no, no, recorded},
@@ -136,8 +136,8 @@ var permissions = []Permission{
 	{"/risknet.v1.Registry/Revocations", all, all, all, all, no},
 	{"/risknet.v1.Registry/Protections", all, all, all, own, no},
 
-	// The texts of complaints are encrypted. So anybody with the receipt of a complaint may ask any
-	// node about it.
+	// Complaint texts are encrypted, so anyone who has a complaint's receipt may look it up on any
+	// node.
 	{"/risknet.v1.Complaints/GetComplaint", all, all, all, own, no},
 	{"/risknet.v1.Complaints/ListComplaints", all, all, all, own, no},
 	{"/risknet.v1.Complaints/SealingKeys", all, all, all, own, no},
@@ -157,8 +157,8 @@ var permissions = []Permission{
 	{"/risknet.v1.Inbox/WatchSubjects", own, own, no, own, no},
 
 	// A link connects a merchant to an earlier report about the same company. Only the merchant's
-	// institution may confirm a link. Its node passes the answer on, and only the hub's nodes
-	// accept it.
+	// institution may confirm a link. That institution's node forwards the answer, which only the
+	// hub's nodes accept.
 	{"/risknet.v1.Links/WatchMerchants", own, own, no, own, no},
 	{"/risknet.v1.Links/ListLinks", own, own, no, own, no},
 	{"/risknet.v1.Links/AnswerLink", own, own, no, no, no},
@@ -172,7 +172,7 @@ var permissions = []Permission{
 	{"/risknet.v1.Figures/ListCommitments", all, all, all, own, no},
 
 	// One institution can ask another to hold the money of an order, or warn it about an order.
-	// Operators may not hold money, because they only run the machines.
+	// Operators may not place or change holds, because they only run the machines.
 	{"/risknet.v1.Holds/AskHold", own, own, no, no, no},
 	{"/risknet.v1.Holds/AskHolds", own, own, no, no, no},
 	{"/risknet.v1.Holds/ChangeHold", own, own, no, no, no},
@@ -216,8 +216,7 @@ var permissions = []Permission{
 	{"/risknet.v1.Overrides/ExportOverrides", own, own, own, own, no},
 	{"/risknet.v1.Overrides/CopyOverrides", own, own, own, own, no},
 
-	// A program that may send checks for the institution may also report that it has verified a
-	// person's identity.
+	// An institution's payment systems use this method to report a verified identity.
 	{"/risknet.v1.Attestations/AddIdentityCheck", own, served, no, own, no},
 
 	// These methods concern the institution's own payments, so even the hub may not call them.
@@ -324,7 +323,7 @@ var byDoor = func() map[string]*Permission {
 func (a *access) mayUse(caller Identity, door string) error {
 	row := byDoor[door]
 	if row == nil {
-		return fmt.Errorf("role %q of %s may not use %s: nobody may", caller.Role, caller.Institution, door)
+		return fmt.Errorf("role %q of %s may not use %s: nobody may use it", caller.Role, caller.Institution, door)
 	}
 	var allowed bool
 	switch row.Extent(caller.Role) {
@@ -365,14 +364,14 @@ func (p *Permission) describe() string {
 		case own:
 			list = append(list, role+" of its own institution")
 		case served:
-			list = append(list, role+" of an institution that it serves")
+			list = append(list, role+" of an institution served by this node")
 		case all:
 			list = append(list, role)
 		case recorded:
-			list = append(list, role+" with a record")
+			list = append(list, role+" with a membership record")
 		}
 	}
-	return "it is for " + strings.Join(list, ", ")
+	return "allowed callers: " + strings.Join(list, ", ")
 }
 
 // authorizeUnary and authorizeStream are the interceptors that authorize every gRPC call.
@@ -394,7 +393,7 @@ func (a *access) authorizeStream(srv any, stream grpc.ServerStream, info *grpc.S
 func (a *access) authorize(ctx context.Context, method string) error {
 	caller := callerOf(ctx)
 	if caller.Role == RoleNode && a.gate.IsCut() {
-		return status.Error(codes.Unavailable, "this node is cut off from the network, on purpose")
+		return status.Error(codes.Unavailable, "this node has been deliberately cut off from the network")
 	}
 	if err := a.mayUse(caller, method); err != nil {
 		return status.Error(codes.PermissionDenied, err.Error())

@@ -50,7 +50,7 @@ func openProbes(address string, env Environment, log *slog.Logger) (*probes, err
 	go func() {
 		defer close(p.done)
 		if err := p.server.Serve(new(identity.Credentials).Listen(listener, maxProbes)); !errors.Is(err, http.ErrServerClosed) {
-			log.Error("probes are no longer answered", "error", err)
+			log.Error("the health probe server has stopped", "error", err)
 		}
 	}()
 	return p, nil

@@ -51,7 +51,7 @@ const processProtocol = "risknet-process/"
 
 func (p process) protocol() string { return processProtocol + p.String() }
 
-// acceptProcessIDs makes a raft listener accept the protocol name that contains the caller's process.
+// acceptProcessIDs makes a raft listener accept ALPN names that start with processProtocol.
 func acceptProcessIDs(config *tls.Config) *tls.Config {
 	getConfig := config.GetConfigForClient
 	config.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {

@@ -16,16 +16,21 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A leader promises a command when it is on its own disk, before other nodes have answered. The promise
-// says that the command will be a leaf within promiseWithin. So it can be proven if the command was
-// dropped. The leader keeps the promise even if it loses the leadership or crashes, because consensus
-// returns the entries that are removed from its log; see resubmit.go. It cannot keep the promise if there
-// is no majority for so long, if its disk is lost, or if a snapshot replaces its log.
+// promiseWithin is the time that a leader has to fulfill a promise.
+//
+// Once a command is on the leader's disk, the leader signs a promise that the command will appear in
+// the ledger. It does not wait for other nodes. With the promise, a client can prove that its command
+// was dropped.
+//
+// The node keeps its promise even after a crash or a leader change, by resubmitting entries that raft
+// removes from its log; see resubmit.go. The promise can still be broken if no majority is available
+// in time, if the node's disk is lost, or if a snapshot replaces the node's log.
 const promiseWithin = 30 * time.Second
 
-// promise signs the leader's promise. It returns nil if this node signs nothing, or if the command would
-// not become a leaf with this stamp. It also returns nil if the command expires before the promise is
-// due, because a change of leaders takes longer than some commands are valid.
+// promise signs a promise for a command that the leader has stamped with the time at. It returns nil
+// if this node cannot sign, or if that timestamp would keep the command out of the ledger. It also
+// returns nil if the command expires before the promise is due, because such a command might not
+// survive a leader change.
 func (r *replication) promise(signed *risk.Signed, at int64) []byte {
 	command, err := risk.DecodeCommand(signed.Header)
 	if err != nil || command.NotAfter < at+promiseWithin.Milliseconds() || command.Time > at+risk.MaxAheadMillis || command.Params.Kind() == risk.KindResetTime {
@@ -47,7 +52,8 @@ func (r *replication) promise(signed *risk.Signed, at int64) []byte {
 	return note
 }
 
-// promiseNotifier sends a promise once the entry is on disk, and never after the proposal has its result.
+// promiseNotifier sends a promise once the entry is on disk. Call end before returning the result of
+// the proposal, so that the promise never follows the result.
 type promiseNotifier struct {
 	entryStored  chan struct{}
 	proposalDone chan struct{}
@@ -71,7 +77,7 @@ func newPromiseNotifier(sendPromise func()) *promiseNotifier {
 	return w
 }
 
-// end returns when the promise was sent, or will never be sent.
+// end marks the proposal as done. If the entry was stored, end waits until the promise has been sent.
 func (w *promiseNotifier) end() {
 	close(w.proposalDone)
 	w.sending.Wait()
@@ -89,13 +95,15 @@ func withPromise(err error, promise []byte) error {
 	return detailed.Err()
 }
 
-// maxAbsenceAge is the maximum age of the view of a node that signs an absence.
+// maxAbsenceAge is how stale a node's data may be when the node signs that a command is absent.
 const maxAbsenceAge = 2 * time.Second
 
-// Absent signs that a promised command is not in this node's ledger. The node's view must be complete,
-// and the command so new that its outcome cannot have been forgotten. The promise says until when this is
-// the case. With only a command id, somebody could collect such statements about commands that were
-// forgotten.
+// Absent returns a signed statement that a promised command is not in this node's ledger. The node
+// must be up to date.
+//
+// Nodes eventually forget the outcomes of expired commands. The request must therefore contain the
+// promise, which includes the command's expiry time. If a command id were enough, a caller could
+// obtain false statements about forgotten commands.
 func (s *commandService) Absent(_ context.Context, req *apiv1.AbsentRequest) (*apiv1.AbsentResponse, error) {
 	if err := errors.Join(s.ready(), s.replication.requireFreshView()); err != nil {
 		return nil, status.Error(codes.Unavailable, err.Error())
@@ -130,8 +138,8 @@ func (r *replication) absent(req *apiv1.AbsentRequest) (*apiv1.AbsentResponse, e
 	return &apiv1.AbsentResponse{Absence: note}, nil
 }
 
-// readPromise does not verify the signature. The answer is true whoever has signed the promise, and the
-// signer may have another key by now, or may have left.
+// readPromise parses a promise without verifying its signature. Whether a command is absent does not
+// depend on the signer, who may since have changed keys or left the network.
 func (r *replication) readPromise(note []byte) (ledger.Promise, error) {
 	net, err := r.store.Network()
 	if err != nil || net == nil {
@@ -142,7 +150,7 @@ func (r *replication) readPromise(note []byte) (ledger.Promise, error) {
 
 func (r *replication) requireFreshView() error {
 	if r.checker.Age() > maxAbsenceAge {
-		return fmt.Errorf("this node's data may be more than %s old; ask again in a moment", maxAbsenceAge)
+		return fmt.Errorf("this node's data may be more than %s old; try again in a moment", maxAbsenceAge)
 	}
 	return nil
 }

@@ -45,7 +45,7 @@ func (r *replication) startRaft(listener net.Listener) error {
 		Hold:              r.readOnlyReason,
 		Room:              r.disk.requireSpaceForState,
 		Unfit:             r.unfitToLead,
-		Placed:            r.cloneError, // rejects a peer that may be a clone
+		Placed:            r.cloneError, // Placed rejects a peer that may be a clone
 	}
 	if err := os.MkdirAll(cfg.Dir, 0o700); err != nil {
 		return fmt.Errorf("data: %w", err)
@@ -119,11 +119,11 @@ func (r *replication) admitEntry(proposer string, payload []byte) error {
 	}
 	if proposer != "" {
 		if id, _, err := splitServer(proposer); err != nil || id != entry.Proposer {
-			return fmt.Errorf("the entry names node %s as its proposer, but %s leads", entry.Proposer, proposer)
+			return fmt.Errorf("the entry lists node %s as its proposer, but the leader is %s", entry.Proposer, proposer)
 		}
 	}
 	if ahead := time.UnixMilli(entry.At).Sub(r.now()); ahead > maxStampAhead {
-		return fmt.Errorf("the leader's timestamp is %s ahead of this node's clock; at most %s are allowed", ahead, maxStampAhead)
+		return fmt.Errorf("the leader's timestamp is %s ahead of this node's clock; the limit is %s", ahead, maxStampAhead)
 	}
 	return nil
 }
@@ -164,8 +164,8 @@ func (r *replication) syncMembers(ctx context.Context) error {
 	}
 }
 
-// fastPollPeriod is how long the leader polls every 100 ms for a node that was just invited. A script
-// may start the node right after the invitation.
+// fastPollPeriod is how long the leader polls at a higher rate after a node is invited, because a
+// script may start that node immediately.
 const fastPollPeriod = time.Second
 
 // hasNodeWithoutServer reports whether the ledger has more nodes than the raft configuration.

@@ -22,11 +22,11 @@ import (
 type raftPeer struct {
 	replication *replication
 	identity    Identity
-	isDuplicate bool // another process of that node has the recorded address
+	isDuplicate bool // a different process runs as that node at its recorded address
 }
 
-// peerOf finishes the handshake and reads the certificate. Consensus calls it for each connection, on
-// both sides.
+// peerOf finishes the handshake and reads the certificate. Package consensus calls it at both
+// ends of each connection.
 func (r *replication) peerOf(ctx context.Context, conn net.Conn) (consensus.Peer, error) {
 	startMoment := r.cloneDetector.nextMoment()
 	for {
@@ -40,14 +40,14 @@ func (r *replication) peerOf(ctx context.Context, conn net.Conn) (consensus.Peer
 				return nil, err
 			}
 			callerProcess := peerProcess(state)
-			if callerProcess == (process{}) || callerProcess == r.process { // an older program, or we have opened the connection
+			if callerProcess == (process{}) || callerProcess == r.process { // an older release, or an outgoing connection
 				return raftPeer{replication: r, identity: nodeIdentity}, nil
 			}
 			return raftPeer{r, nodeIdentity, r.isDuplicateCaller(ctx, nodeIdentity, callerProcess, startMoment, secure)}, nil
 		}
 		inner, ok := conn.(interface{ NetConn() net.Conn })
 		if !ok {
-			return nil, errors.New("raft: a connection without TLS")
+			return nil, errors.New("raft: the connection does not use TLS")
 		}
 		conn = inner.NetConn()
 	}
@@ -60,9 +60,9 @@ func (p raftPeer) Key() string {
 	return p.identity.URI().String()
 }
 
-// SpeaksFor returns an error if the node records do not let this peer use a server id. A node may use
-// only the ids of its own incarnations. A node without a state has no records yet, and verifies what it
-// gets by other means.
+// SpeaksFor returns an error unless the server id belongs to this peer, according to the node
+// records. If the local node has no records yet, it accepts any id and verifies the received data by
+// other means.
 func (p raftPeer) SpeaksFor(server string) error {
 	id, _, err := splitServer(server)
 	if err != nil {
@@ -79,23 +79,23 @@ func (p raftPeer) SpeaksFor(server string) error {
 		}
 		known = known || record.Node == id
 	}
-	// What others say counts only for a node without a record here. It must not give the server id of a
-	// recorded node to another one.
+	// Trust announcements from peers only for ids that have no local record. Otherwise a node could
+	// take over the server id of a recorded node.
 	if !known && (p.replication.recovery.initial.isRunning.Load() || p.replication.announcedNodes.has(newcomer{id, p.identity.Institution, p.identity.Name})) {
 		return nil
 	}
 	p.replication.learnNewcomersSoon()
-	return fmt.Errorf("raft: the certificate of %s of %s is not that of server %s", p.identity.Name, p.identity.Institution, server)
+	return fmt.Errorf("raft: the certificate of node %s (%s) does not match server %s", p.identity.Name, p.identity.Institution, server)
 }
 
-// newcomer is a node that the others have a record of, and this node does not yet.
+// newcomer is a node that peers have in their records. Its record may not have reached this node yet.
 type newcomer struct {
 	node              risk.ID
 	institution, name string
 }
 
-// announcedNodes holds the newcomers that other nodes have named to this one. Without it, a
-// newcomer that leads could not send this node the entry with its own record.
+// announcedNodes holds the newcomers reported by peers. It is needed when a newcomer becomes the
+// leader. This node must then accept the newcomer's messages in order to receive its record.
 type announcedNodes struct {
 	mu    sync.Mutex
 	nodes map[newcomer]bool
@@ -111,7 +111,7 @@ func (l *announcedNodes) has(k newcomer) bool {
 
 const learnInterval = 200 * time.Millisecond
 
-// learnNewcomersSoon asks the others for newcomers, at most once in learnInterval.
+// learnNewcomersSoon asks the voters for newcomers in the background, at most once per learnInterval.
 func (r *replication) learnNewcomersSoon() {
 	l := &r.announcedNodes
 	l.mu.Lock()
@@ -128,20 +128,20 @@ func (r *replication) learnNewcomersSoon() {
 	}()
 }
 
-// learnNewcomers returns the newcomers that at least half of the known voters name.
+// learnNewcomers returns the newcomers reported by at least half of the known voters.
 func (r *replication) learnNewcomers() map[newcomer]bool {
 	voters := r.knownVoters()
-	texts := make([][]*apiv1.Node, len(voters))
+	nodeLists := make([][]*apiv1.Node, len(voters))
 	r.askVoters(voters, func(ctx context.Context, i int, conn *grpc.ClientConn) error {
 		var peerInfo peer.Peer
 		answer, err := apiv1.NewRegistryClient(conn).Network(ctx, &apiv1.NetworkRequest{}, grpc.Peer(&peerInfo))
 		if err == nil && voters[i].hasIdentity(identityOf(&peerInfo)) {
-			texts[i] = answer.Nodes
+			nodeLists[i] = answer.Nodes
 		}
 		return err
 	})
 	count := map[newcomer]int{}
-	for _, nodes := range texts {
+	for _, nodes := range nodeLists {
 		uniqueNodes := map[newcomer]bool{} // each voter counts once
 		for _, node := range nodes {
 			if id, err := risk.ParseID(node.Id); err == nil {
@@ -161,7 +161,7 @@ func (r *replication) learnNewcomers() map[newcomer]bool {
 	return newcomers
 }
 
-// knownVoter is a voter of the configuration that this node knows, other than itself.
+// knownVoter is another voter in this node's raft configuration.
 type knownVoter struct {
 	server string
 	record *risk.NodeRecord
@@ -194,7 +194,7 @@ func (r *replication) knownVoters() (others []knownVoter) {
 	return others
 }
 
-// askVoters asks all voters at the same time. An answer that does not come in time does not count.
+// askVoters calls ask for all voters concurrently, with a timeout of nodeStatusTimeout.
 func (r *replication) askVoters(voters []knownVoter, ask func(ctx context.Context, i int, conn *grpc.ClientConn) error) {
 	ctx, cancel := context.WithTimeout(context.Background(), nodeStatusTimeout)
 	defer cancel()
@@ -209,8 +209,8 @@ func (r *replication) askVoters(voters []knownVoter, ask func(ctx context.Contex
 	wait.Wait()
 }
 
-// confirmLeader asks the other voters whether they follow a server in a term. A leader has the votes of
-// a majority, including its own. So the voters that confirm it must be a majority together with it.
+// confirmLeader reports whether a majority of the voters follow server in the given term. If server
+// is a voter, it counts toward that majority.
 func (r *replication) confirmLeader(ctx context.Context, server string, term uint64) bool {
 	select {
 	case <-r.raftReady:
@@ -221,18 +221,18 @@ func (r *replication) confirmLeader(ctx context.Context, server string, term uin
 		return err == nil // no voter is known, or nothing can be lost; see initialSync
 	}
 	voters, need := r.knownVoters(), r.majority()
-	candidates := slices.DeleteFunc(slices.Clone(voters), func(v knownVoter) bool { return v.server == server })
-	if len(candidates) < len(voters) {
-		need-- // its own
+	others := slices.DeleteFunc(slices.Clone(voters), func(v knownVoter) bool { return v.server == server })
+	if len(others) < len(voters) {
+		need-- // the leader votes for itself
 	}
 	if need <= 0 {
 		return true
 	}
-	follow := make([]bool, len(candidates))
-	r.askVoters(candidates, func(ctx context.Context, i int, conn *grpc.ClientConn) error {
+	follow := make([]bool, len(others))
+	r.askVoters(others, func(ctx context.Context, i int, conn *grpc.ClientConn) error {
 		var peerInfo peer.Peer
 		answer, err := apiv1.NewClusterClient(conn).NodeStatus(ctx, &apiv1.NodeStatusRequest{}, grpc.Peer(&peerInfo))
-		follow[i] = err == nil && candidates[i].hasIdentity(identityOf(&peerInfo)) && answer.Leader == server && answer.Term == term
+		follow[i] = err == nil && others[i].hasIdentity(identityOf(&peerInfo)) && answer.Leader == server && answer.Term == term
 		return err
 	})
 	count := 0
@@ -242,12 +242,12 @@ func (r *replication) confirmLeader(ctx context.Context, server string, term uin
 		}
 	}
 	if count < need {
-		r.log.Debug("a leader is not confirmed", "server", server, "term", term, "confirmed by", count, "of", need)
+		r.log.Debug("too few voters confirmed the leader", "server", server, "term", term, "confirmed by", count, "of", need)
 	}
 	return count >= need
 }
 
-// majority returns how many voters are a majority of the configuration that this node knows.
+// majority returns the size of a majority in this node's raft configuration.
 func (r *replication) majority() int {
 	voters := 0
 	for _, server := range r.raft.Servers() {

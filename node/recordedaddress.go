@@ -58,7 +58,7 @@ func (r *recovery) watchRecord(ctx context.Context, ownRecord func() *risk.NodeR
 	return nil
 }
 
-var errNoReporter = errors.New("reporter: is missing in node.yaml, so this node cannot tell whether its institution is live or still testing, and never marks its answers as unenforced; write the institution's reporting id there (risknet institution list) and restart the node")
+var errNoReporter = errors.New("reporter: is missing in node.yaml, so this node cannot tell whether its institution is live or still testing, and never marks its answers as unenforced; set reporter to the institution's reporting id (see `risknet institution list`) and restart the node")
 
 // compareAddresses returns an error if this node is unreachable at one of its recorded addresses.
 func (r *recovery) compareAddresses(ctx context.Context, record *risk.NodeRecord, uptime time.Duration, ready func() error) error {
@@ -70,7 +70,7 @@ func (r *recovery) compareAddresses(ctx context.Context, record *risk.NodeRecord
 		if port.listen == port.recorded || !sameHost(port.listen, port.recorded) && (uptime < natGracePeriod || ready() == nil) || r.isReachableAt(ctx, port.recorded) {
 			continue
 		}
-		mismatches = append(mismatches, fmt.Sprintf("listen.%s is %s, and the others look for this node at %s", port.key, port.listen, port.recorded))
+		mismatches = append(mismatches, fmt.Sprintf("listen.%s is %s, but other nodes expect this node at %s", port.key, port.listen, port.recorded))
 		moveCommand += " --" + port.key + " " + dialableAddress(port.listen)
 	}
 	if len(mismatches) == 0 {

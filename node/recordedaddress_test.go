@@ -44,7 +44,7 @@ func TestWrongRecordedAddressIsReported(t *testing.T) {
 			n.cfg.Listen = ListenConfig{Raft: tc.listen, API: "a:1", HTTP: "a:2"}
 			record := &risk.NodeRecord{Name: "n1", Institution: "member", Raft: tc.recorded, API: "a:1", HTTP: "a:2"}
 			err := n.recovery.compareAddresses(t.Context(), record, tc.uptime, n.ready)
-			if (err != nil) != tc.wantError || err != nil && !strings.Contains(err.Error(), "listen.raft is "+tc.listen+", and the others look for this node at "+tc.recorded) {
+			if (err != nil) != tc.wantError || err != nil && !strings.Contains(err.Error(), "listen.raft is "+tc.listen+", but other nodes expect this node at "+tc.recorded) {
 				t.Errorf("got %v, wantError=%v", err, tc.wantError)
 			}
 		})

@@ -14,9 +14,9 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// RecoverInfo describes the data with which a recovered node continues. If several nodes can be
-// recovered, choose the one whose Last has the highest term, and among equal terms the highest index. It
-// has everything that was ever acknowledged and still exists.
+// RecoverInfo describes the data that a node will have after recovery. If several nodes could be
+// recovered, compare their last log positions (Prospect.Last). Choose the node with the highest term,
+// and break ties by the highest index. That node has every acknowledged command that still exists.
 type RecoverInfo struct {
 	Server string
 	consensus.Prospect
@@ -24,24 +24,24 @@ type RecoverInfo struct {
 	Root        risk.Hash
 	Listings    uint64
 	Asked       PeerSurvey
-	MissingData MissingData // data that another node proves to have beyond this one's
-	ClaimedData MissingData // the same, but no node of another institution confirms it
-	Record      Addresses
-	Listen      Addresses // where the node will listen, by its settings
+	MissingData MissingData // additional data that another node has proven it holds
+	ClaimedData MissingData // like MissingData, but not cosigned by a second institution
+	Record      Addresses   // from the node record
+	Listen      Addresses   // from the configuration
 }
 
-// Addresses are the addresses of a node, by its record or by its settings.
+// Addresses holds a node's network addresses.
 type Addresses struct{ Raft, API, HTTP string }
 
-// PeerSurvey says how many other nodes are known, and what they answered.
+// PeerSurvey summarizes the responses of all known peers.
 type PeerSurvey struct {
 	Nodes, Answered int
-	Refused         int    // how many of these have no record of this node
-	Live            bool   // a majority follows a node that answered
-	Size            uint64 // leaves of the longest ledger of such a node
+	Refused         int    // responding peers that have no record of this node
+	Live            bool   // a responding peer is in contact with a majority
+	Size            uint64 // size of the longest ledger among such peers
 }
 
-// Inspect returns the data with which Recover would continue, and changes nothing.
+// Inspect is a dry run of Recover.
 func Inspect(ctx context.Context, cfg Config) (RecoverInfo, error) {
 	lock, err := lockData(cfg.Data)
 	if err != nil {
@@ -51,7 +51,7 @@ func Inspect(ctx context.Context, cfg Config) (RecoverInfo, error) {
 	return withState(&cfg, func(s *store.Store, info *RecoverInfo) error { return info.inspect(ctx, &cfg, s) })
 }
 
-// inspect reads the log and asks the others.
+// inspect reads the local raft log and queries the peers.
 func (info *RecoverInfo) inspect(ctx context.Context, cfg *Config, s *store.Store) (err error) {
 	if info.Prospect, err = consensus.PreviewRecovery(filepath.Join(cfg.Data, "raft"), statemachine.ToConsensusPosition(s.Position())); err != nil {
 		return fmt.Errorf("data: %w", err)
@@ -80,8 +80,8 @@ func recordedAddresses(cfg *Config, s *store.Store) (at Addresses, err error) {
 	return at, err
 }
 
-// askAllNodes asks all known nodes whether they have a majority. It finds their addresses in the state,
-// in the founding file and in the saved lists.
+// askAllNodes asks all known nodes whether they are in contact with a majority. It takes their
+// addresses from the store, the founding file and the saved peer lists.
 func askAllNodes(ctx context.Context, cfg *Config, creds *Credentials, s *store.Store) (asked PeerSurvey, err error) {
 	self, err := incarnationFromConfig(cfg)
 	if err != nil {
@@ -103,7 +103,7 @@ func askAllNodes(ctx context.Context, cfg *Config, creds *Credentials, s *store.
 	defer peers.closeAll()
 	answers, refused := gatherEvidence(ctx, peers, self.Node, addresses)
 	if ctx.Err() != nil {
-		return asked, ctx.Err() // a node that has not answered may lead the network
+		return asked, ctx.Err() // a node that has not responded yet might be the leader
 	}
 	asked = PeerSurvey{Nodes: len(addresses), Answered: len(answers) + refused, Refused: refused}
 	for _, seen := range answers {
@@ -114,22 +114,24 @@ func askAllNodes(ctx context.Context, cfg *Config, creds *Credentials, s *store.
 	return asked, nil
 }
 
-// Recover makes this node, which must not run, the only voter of its network. It is for a network that
-// has lost a majority for good. Data that only the lost nodes had is gone. If a majority comes back after
-// all, it is another network. All entries in this node's log count as committed. Recover refuses while
-// another node answers that a majority follows it, because there would be two networks. It also refuses
-// while another node proves that it has more data; see [RecoverWith].
+// Recover makes this node the only voter of its network. The node must be stopped. Use Recover when
+// a majority of the voters is permanently lost. All entries in this node's log are treated as
+// committed, and data that existed only on the lost nodes is gone. If the lost majority returns, it
+// forms a separate network.
+//
+// To avoid creating two networks, Recover fails if a peer is still in contact with a majority. It
+// also fails if a peer proves that it has more data; see [RecoverWith].
 func Recover(ctx context.Context, cfg Config, log *slog.Logger) (RecoverInfo, error) {
 	return RecoverWith(ctx, cfg, RecoverOptions{}, log)
 }
 
-// RecoverOptions says what to do if another node proves that it has more data.
+// RecoverOptions specifies what to do if another node proves that it has more data.
 type RecoverOptions struct {
-	FetchFrom  string // the name of the node whose state replaces this one's
+	FetchFrom  string // the name of the node from which to copy the state
 	AcceptLoss bool   // continue without that data
 }
 
-// RecoverWith is Recover with a decision about the data that another node has.
+// RecoverWith is like Recover, but o specifies what to do if a peer has more data.
 func RecoverWith(ctx context.Context, cfg Config, o RecoverOptions, log *slog.Logger) (RecoverInfo, error) {
 	lock, err := lockData(cfg.Data)
 	if err != nil {
@@ -167,25 +169,26 @@ func RecoverWith(ctx context.Context, cfg Config, o RecoverOptions, log *slog.Lo
 	return info, self.write(cfg.Anchor)
 }
 
-// refuseRecovery returns why this node must not continue alone, or nil.
+// refuseRecovery returns an error if this node must not become the only voter. The prefix "yes:"
+// refers to the flag --yes.
 func (a *PeerSurvey) refuseRecovery() error {
 	if a.Live {
-		return fmt.Errorf("yes: a node with %d leaves is up and in touch with a majority, so the network is still running; start this node instead. If it does not become ready, stop it, run `risknet node rejoin --config node.yaml --yes`, and start it", a.Size)
+		return fmt.Errorf("yes: a node with %d leaves is in contact with a majority, so the network is still running; start this node instead of recovering it. If this node does not become ready, stop it, run `risknet node rejoin --config node.yaml --yes`, and start it", a.Size)
 	}
 	if a.Refused > 0 {
-		return fmt.Errorf("yes: %d nodes of the network are up and have no record of this one, so it has left the network; ask the hub to invite a new node", a.Refused)
+		return fmt.Errorf("yes: this node has left the network: %d running nodes have no record of it; ask the hub to invite a new node", a.Refused)
 	}
 	return nil
 }
 
 func recoverAlone(cfg *Config, self incarnation, s *store.Store, log *slog.Logger) error {
-	// The data directory gets the new incarnation first. If we crash from here on, the anchor is older,
-	// and the node does not start until it is recovered again.
+	// Write the new incarnation number to the data directory now, and to the anchor directory last.
+	// After a crash in between, the numbers differ, so the node cannot start until recovery is rerun.
 	if err := self.write(cfg.Data); err != nil {
 		return err
 	}
 	raftDir := filepath.Join(cfg.Data, "raft")
-	if err := os.MkdirAll(raftDir, 0o700); err != nil { // a restored backup brings no log
+	if err := os.MkdirAll(raftDir, 0o700); err != nil { // a restored backup has no raft log
 		return fmt.Errorf("data: %w", err)
 	}
 	return consensus.Recover(consensus.RecoverConfig{
@@ -196,7 +199,7 @@ func recoverAlone(cfg *Config, self incarnation, s *store.Store, log *slog.Logge
 	}, statemachine.New(s, func() {}, nil))
 }
 
-// anchoredTerm returns the highest term in the anchor, or 0 if it cannot be read.
+// anchoredTerm returns the highest term saved in the anchor directory, or 0 if the anchor is unreadable.
 func anchoredTerm(cfg *Config, self incarnation) uint64 {
 	a, err := openAnchor(cfg.Anchor, self)
 	if err != nil {
@@ -205,11 +208,11 @@ func anchoredTerm(cfg *Config, self incarnation) uint64 {
 	return a.load().Term
 }
 
-// withState opens the state of a node that does not run, and calls use with it.
+// withState opens the store of a stopped node and passes it to the callback.
 func withState(cfg *Config, use func(*store.Store, *RecoverInfo) error) (info RecoverInfo, err error) {
 	hasData, err := dirHasData(cfg.Data)
 	if err != nil || !hasData {
-		return info, errors.Join(err, fmt.Errorf("data: %s has no state; restore a backup first", cfg.Data))
+		return info, errors.Join(err, fmt.Errorf("data: no node state was found in %s; restore a backup first", cfg.Data))
 	}
 	network, err := risk.ParseHash(cfg.Network)
 	if err != nil {

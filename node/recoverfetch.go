@@ -65,8 +65,6 @@ func fetchState(ctx context.Context, cfg *Config, name string) error {
 // findSource returns the named peer's ledger, or an error if the peer cannot prove that its ledger
 // extends the local ledger. It returns nil if the peer has nothing new, for example because an
 // earlier call already fetched its data.
-//
-// Each peer is described by its membership record, a risk.NodeRecord.
 func findSource(ctx context.Context, cfg *Config, creds *Credentials, s *store.Store, name string) (*peerledger.SignedLedger, error) {
 	network, err := s.Network()
 	if err != nil || network == nil {
@@ -78,7 +76,7 @@ func findSource(ctx context.Context, cfg *Config, creds *Credentials, s *store.S
 	}
 	index := slices.IndexFunc(nodes, func(r *risk.NodeRecord) bool { return r.Name == name && r.Node.String() != cfg.ID })
 	if index < 0 {
-		return nil, fmt.Errorf("fetch-from: the data here has no record of another node %q; choose one of %s, or restore a backup of that node", name, peerNames(nodes, cfg.ID))
+		return nil, fmt.Errorf("fetch-from: the local data has no record of a peer named %q; choose one of %s, or restore a backup of that node", name, peerNames(nodes, cfg.ID))
 	}
 	peerClient := peerledger.New(creds, Environment{}.withDefaults().Dial, nodes[index])
 	peerLedger, err := peerClient.Checkpoint(ctx, network.Origin, nodes)
@@ -89,7 +87,7 @@ func findSource(ctx context.Context, cfg *Config, creds *Credentials, s *store.S
 	if err != nil {
 		peerClient.Close()
 		if unreachable, ok := errors.AsType[*url.Error](err); ok {
-			err = fmt.Errorf("%s: cannot be reached (%w); start it, or choose another node that is up", name, unreachable.Err)
+			err = fmt.Errorf("%s cannot be reached (%w); start it, or choose another node that is up", name, unreachable.Err)
 		}
 		return nil, fmt.Errorf("fetch-from: %w", err)
 	}
@@ -115,16 +113,16 @@ func peerNames(nodes []*risk.NodeRecord, self string) string {
 // returns an error if no other institution has cosigned it, or if the ledgers have forked.
 func extendsLocalLedger(ctx context.Context, peerLedger *peerledger.SignedLedger, s *store.Store) (hasMore bool, err error) {
 	if !peerLedger.IsCosigned() {
-		return false, fmt.Errorf("no node of another institution confirms the ledger of %s. If you trust it, %s", peerLedger.Node.Name, manualRecoveryAdvice)
+		return false, fmt.Errorf("no node of another institution confirms the ledger of %s. If you trust that ledger, %s", peerLedger.Node.Name, manualRecoveryAdvice)
 	}
 	relation, err := peerLedger.Compare(ctx, s.Head(), s.Hashes)
 	if err == nil && relation == peerledger.Forked {
-		err = fmt.Errorf("the ledger of %s does not continue this node's, because the histories differ. If that ledger is the network's, %s", peerLedger.Node.Name, manualRecoveryAdvice)
+		err = fmt.Errorf("the ledger of %s conflicts with the local ledger: the histories differ. If that node's ledger is authoritative, %s", peerLedger.Node.Name, manualRecoveryAdvice)
 	}
 	return relation == peerledger.Longer, err
 }
 
-const manualRecoveryAdvice = "have its institution make a backup of it (risknet node backup), move the directories state and raft out of the data directory here, restore that backup (risknet node restore) and recover again"
+const manualRecoveryAdvice = "ask that node's institution for a backup (risknet node backup). Then move the state and raft directories out of the local data directory, restore the backup (risknet node restore), and run the recovery again"
 
 // copyState downloads a peer's backup to file, and unpacks it into the directory newState. It
 // returns an error if the result does not match the signed size and root hash in peerLedger.
@@ -152,13 +150,13 @@ func copyState(ctx context.Context, peerLedger *peerledger.SignedLedger, cfg *Co
 		return err
 	}
 	if info.Size != peerLedger.Size || info.Root != risk.Hash(peerLedger.Root) {
-		return fmt.Errorf("it sent a ledger of size %d with root %s, but other nodes have confirmed size %d with root %s; try again, and if the error persists, choose another node", info.Size, info.Root, peerLedger.Size, risk.Hash(peerLedger.Root))
+		return fmt.Errorf("that node sent a ledger of size %d with root %s, but other nodes have confirmed size %d with root %s; try again, and if the error persists, choose another node", info.Size, info.Root, peerLedger.Size, risk.Hash(peerLedger.Root))
 	}
 	return nil
 }
 
-// reservingFile is a file that keeps reserve bytes of the disk free. A write that would leave less
-// fails. It protects against a peer that sends too much data.
+// reservingFile rejects writes that would leave fewer than reserve bytes free on the disk. This
+// protects against a peer that sends too much data.
 type reservingFile struct {
 	*os.File
 	reserve uint64
@@ -170,7 +168,7 @@ func (f *reservingFile) Write(data []byte) (int, error) {
 		return 0, err
 	}
 	if free < f.reserve+uint64(len(data)) {
-		return 0, fmt.Errorf("%s: %d bytes are free there, and disk.reserve is %d; free some first", filepath.Dir(f.Name()), free, f.reserve)
+		return 0, fmt.Errorf("%s: not enough disk space (%d bytes free, disk.reserve is %d); free up space and try again", filepath.Dir(f.Name()), free, f.reserve)
 	}
 	return f.File.Write(data)
 }
@@ -192,7 +190,7 @@ func downloadState(ctx context.Context, record *risk.NodeRecord, creds *Credenti
 		case errors.Is(err, io.EOF):
 			return nil
 		case status.Code(err) == codes.PermissionDenied:
-			return fmt.Errorf("it runs an older release that does not send its state to other nodes; %s", manualRecoveryAdvice)
+			return fmt.Errorf("that node runs an older release that does not send its state to other nodes; %s", manualRecoveryAdvice)
 		case err != nil:
 			return fmt.Errorf("the transfer was interrupted (%s); try again", status.Convert(err).Message())
 		}

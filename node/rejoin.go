@@ -48,7 +48,7 @@ type RejoinInfo struct {
 	Server            string           // raft id for the next start; empty if nothing changed
 	SavedDir          string           // where the old data was moved
 	File              string           // file with OwnCommands, or ""; see ReadMissingCommands
-	EarlierFiles      []string         // the File of each earlier Rejoin
+	EarlierFiles      []string         // such files from earlier calls to Rejoin
 }
 
 // CompareWithNetwork is a dry run of Rejoin. If the node has not started since the last Rejoin, it
@@ -65,7 +65,7 @@ func CompareWithNetwork(ctx context.Context, cfg Config) (RejoinInfo, error) {
 	}
 	if lastRecord.isPending(&cfg) {
 		// The text begins with the name of the missing flag, --yes.
-		return RejoinInfo{}, errors.New("yes: an earlier `risknet node rejoin --yes` was interrupted; run it again with --yes to list the commands that your institution has to report again")
+		return RejoinInfo{}, errors.New("yes: an earlier `risknet node rejoin --yes` was interrupted; run it again with --yes to list the commands that your institution must resubmit")
 	}
 	if info, err := lastRejoinResult(&cfg, lastRecord); info != nil || err != nil {
 		return *cmp.Or(info, &RejoinInfo{}), err
@@ -112,8 +112,6 @@ func Rejoin(ctx context.Context, cfg Config) (RejoinInfo, error) {
 
 // lastRejoinResult returns the result of the last Rejoin if the node has not started since.
 // Otherwise it returns nil.
-//
-// Each time a node's data is reset, the node begins a new, numbered incarnation.
 func lastRejoinResult(cfg *Config, lastRecord *rejoinRecord) (*RejoinInfo, error) {
 	hasData, err := dirHasData(cfg.Data)
 	if err != nil || hasData || lastRecord == nil {
@@ -156,7 +154,7 @@ func commitRejoin(cfg *Config, info *RejoinInfo) (*rejoinRecord, error) {
 func compareWhileStopped(ctx context.Context, cfg *Config) (info RejoinInfo, err error) {
 	reporter, err := risk.ParseID(cfg.Reporter)
 	if err != nil {
-		return info, fmt.Errorf("reporter: is missing in node.yaml, so it is not known which commands are your institution's; write its reporting id there (risknet institution list): %w", err)
+		return info, fmt.Errorf("reporter: is missing in node.yaml, so your institution's commands cannot be identified; set reporter to your reporting id (see `risknet institution list`): %w", err)
 	}
 	creds, err := LoadCredentials(cfg.TLS.CA, cfg.TLS.Certificate, cfg.TLS.Key)
 	if err != nil {
@@ -180,7 +178,7 @@ func compareWhileStopped(ctx context.Context, cfg *Config) (info RejoinInfo, err
 func (info *RejoinInfo) compare(ctx context.Context, r *recovery, reporter risk.ID) error {
 	longest, err := r.longestLedger(ctx)
 	if err != nil {
-		return fmt.Errorf("the data cannot be compared with the network's, because %w; start the other nodes first", err)
+		return fmt.Errorf("cannot compare the local data with the network: %w; start the other nodes first", err)
 	}
 	defer longest.Close()
 	return visitMissingCommands(ctx, r.store, longest, func(index uint64, leaf *risk.Leaf) error {

@@ -18,7 +18,7 @@ import (
 // stored both in the data directory and in the anchor. The anchor is a separate directory that also
 // records the node's last log position.
 
-// rejoinRecord records the decision to make a node join the network again with empty data. Writing
+// rejoinRecord stores the decision to make a node join the network again with empty data. Writing
 // the record is the commit point: after a crash, the next node start or the next Rejoin completes
 // the remaining steps.
 type rejoinRecord struct {
@@ -165,7 +165,7 @@ func finishRejoin(cfg *Config, log *slog.Logger) error {
 	}
 	log.Warn("completed an interrupted `risknet node rejoin`", "data", info.SavedDir)
 	if info.File != "" {
-		log.Warn("your institution has commands to report again, with `risknet list republish`", "file", info.File)
+		log.Warn("your institution must resubmit some commands; use `risknet list republish`", "file", info.File)
 	}
 	return nil
 }

@@ -37,7 +37,7 @@ type replication struct {
 
 	clocks         *clocks
 	cloneDetector  cloneDetector
-	announcedNodes announcedNodes // new nodes that peers have named to this node
+	announcedNodes announcedNodes // new nodes reported by peers
 	importPace     importPace
 	lastAlarms     alarms.LastAlarms
 

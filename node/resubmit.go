@@ -39,7 +39,7 @@ func (r *replication) onDropped(payload []byte) {
 		return // this node made no promise for it
 	}
 	if err := r.queueResubmit(entry.Signed.ID(), payload); err != nil {
-		r.log.Error("alarm", "error", fmt.Errorf("a promise may be broken: command %s was removed from the log and could not be saved: %w", entry.Signed.ID(), err))
+		r.log.Error("alarm", "error", fmt.Errorf("this node may break its promise to a client: command %s was removed from the log and could not be saved: %w", entry.Signed.ID(), err))
 		return
 	}
 	select {
@@ -54,7 +54,7 @@ func (r *replication) queueResubmit(command risk.Hash, payload []byte) error {
 		return err
 	}
 	if names, err := r.pendingResubmits(); err != nil || len(names) >= maxResubmits {
-		return errors.Join(err, fmt.Errorf("%d commands are waiting already", len(names)))
+		return errors.Join(err, fmt.Errorf("%d commands are already queued for resubmission", len(names)))
 	}
 	return env.WriteFile(filepath.Join(r.resubmitDir(), command.String()), payload)
 }
@@ -80,7 +80,7 @@ func (r *replication) runResubmits(ctx context.Context) error {
 	defer tick.Stop()
 	for {
 		if err := r.resubmitAll(ctx); err != nil && ctx.Err() == nil {
-			r.log.Error("alarm", "error", fmt.Errorf("promised commands could not be proposed again yet: %w", err))
+			r.log.Error("alarm", "error", fmt.Errorf("failed to resubmit promised commands (will retry): %w", err))
 		}
 		select {
 		case <-r.dropped:
@@ -106,7 +106,7 @@ func (r *replication) resubmitAll(ctx context.Context) error {
 	return nil
 }
 
-var errLeaderUnavailable = errors.New("no leader accepts it now")
+var errLeaderUnavailable = errors.New("no leader is available to accept the command")
 
 // resubmit proposes the entry saved in file, and then deletes the file. If no leader is available,
 // it keeps the file and returns errLeaderUnavailable.
@@ -126,16 +126,15 @@ func (r *replication) resubmit(ctx context.Context, file string) error {
 	submitCtx, cancel := context.WithTimeout(ctx, r.cfg.Limits.SubmitWait)
 	defer cancel()
 	req := &apiv1.SubmitRequest{Signed: entry.Signed.Encode(), Promise: r.promise(entry.Signed, entry.At)}
-	// The request carries the original promise. No client is waiting for a new promise, so the
-	// callback for it is ignorePromise.
+	// The request carries the original promise. No client is waiting, so a new promise is ignored.
 	receipt, err := r.proposeOrForward(submitCtx, req, entry.Signed, ignorePromise)
 	switch code := status.Code(err); {
 	case err == nil:
-		r.log.Info("a promised command was removed from the log and has been proposed again", "command", entry.Signed.ID(), "leaf", receipt.Leaf)
+		r.log.Info("resubmitted a promised command that was dropped from the log", "command", entry.Signed.ID(), "leaf", receipt.Leaf)
 	case code == codes.Unavailable || code == codes.ResourceExhausted || code == codes.DeadlineExceeded || code == codes.Canceled:
 		return errLeaderUnavailable
 	default:
-		r.log.Warn("a promised command is no longer accepted", "command", entry.Signed.ID(), "error", err)
+		r.log.Warn("a promised command was rejected on resubmission", "command", entry.Signed.ID(), "error", err)
 	}
 	// After a crash here, the command is proposed again. That is harmless, because the ledger
 	// rejects duplicates.

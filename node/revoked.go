@@ -6,9 +6,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// loadRevoked applies the revocations of certificates in the ledger. It runs when the command is applied.
-// So when its receipt is given, this node refuses the certificate at all ports, and has ended its
-// connections.
+// loadRevoked enforces the certificate revocations in the ledger. It runs while a revocation command
+// is applied. By the time the client gets a receipt, this node rejects the certificate on all ports
+// and has closed the connections that used it.
 func (a *access) loadRevoked() error {
 	list, err := a.store.Revocations()
 	if err != nil {
@@ -18,20 +18,20 @@ func (a *access) loadRevoked() error {
 	for _, r := range list {
 		set[Fingerprint(r.Fingerprint)] = true
 	}
-	if ended := a.creds.Revoke(set); ended > 0 {
-		a.log.Warn("connections of revoked certificates were ended", "connections", ended)
+	if closed := a.creds.Revoke(set); closed > 0 {
+		a.log.Warn("closed connections that used revoked certificates", "connections", closed)
 	}
 	a.alarmIfRevoked(list)
 	return nil
 }
 
-// alarmIfRevoked raises an alarm if this node's certificate was revoked, because then no other node
-// answers it.
+// alarmIfRevoked raises an alarm if this node's certificate was revoked, because other nodes then
+// refuse its connections.
 func (a *access) alarmIfRevoked(list []*risk.Revocation) {
 	own := FingerprintOf(a.creds.Leaf())
 	for _, r := range list {
 		if Fingerprint(r.Fingerprint) == own {
-			a.log.Error("alarm", "error", errors.New("this node's certificate was revoked, so no other node answers it; get a new one, with a new key, and replace it"), "reason", r.Reason)
+			a.log.Error("alarm", "error", errors.New("this node's certificate was revoked, so other nodes refuse its connections; install a new certificate with a new key"), "reason", r.Reason)
 		}
 	}
 }

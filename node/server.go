@@ -23,16 +23,17 @@ import (
 	"github.com/risknet/risknet/node/serving"
 )
 
-// apiHandshake is longer than at the other ports. When a node comes back, gRPC for Python and other
-// languages opens a connection, but begins its handshake only seconds later. Waiting connections do not
-// keep others out; see identity.Listener.
+// apiHandshakeTimeout is longer than the handshake timeout on the other ports. After a node restarts,
+// some gRPC clients, such as Python's, reconnect but wait several seconds before the handshake. Such
+// idle connections do not block other clients; see identity.Listener.
 const apiHandshake = 20 * time.Second
 
-// minCallWorkers is the number of goroutines that wait for calls. If all of them are busy, gRPC starts a goroutine for
-// the call, and its stack must grow several times. With 50 callers, that took a tenth of the node's CPU time.
+// minCallWorkers is the minimum size of the gRPC worker pool. If all workers are busy, gRPC starts a
+// new goroutine per call, and each new stack must grow several times. With 50 callers, stack growth
+// took a tenth of the node's CPU time.
 const minCallWorkers = 64
 
-// newServer returns the gRPC server, with all limits that gRPC leaves open.
+// newServer returns the gRPC server. It sets the limits that gRPC leaves unbounded by default.
 func (n *Node) newServer(checks *serving.Service) *grpc.Server {
 	server := grpc.NewServer(append(checks.ServerOptions(),
 		grpc.Creds(&callerCredentials{credentials.NewTLS(n.creds.ServerTLS(apiListener)), n.creds}),
@@ -67,7 +68,7 @@ func (n *Node) newServer(checks *serving.Service) *grpc.Server {
 	return server
 }
 
-// callerCredentials read the identity of a caller once for each connection.
+// callerCredentials is a TransportCredentials that parses the caller's identity once per connection.
 type callerCredentials struct {
 	credentials.TransportCredentials
 	creds *Credentials
@@ -85,7 +86,7 @@ func (c *callerCredentials) Clone() credentials.TransportCredentials {
 	return &callerCredentials{c.TransportCredentials.Clone(), c.creds}
 }
 
-// callerInfo describes the connection of a call.
+// callerInfo holds a connection's TLS state and the caller's identity.
 type callerInfo struct {
 	credentials.TLSInfo
 	identity Identity
@@ -95,7 +96,8 @@ func newCallerInfo(creds *Credentials, state tls.ConnectionState) callerInfo {
 	return callerInfo{credentials.TLSInfo{State: state, CommonAuthInfo: credentials.CommonAuthInfo{SecurityLevel: credentials.PrivacyAndIntegrity}}, creds.Caller(state)}
 }
 
-// callerOf returns the identity of the caller. It is zero if there is none, which mutual TLS prevents.
+// callerOf returns the identity of the caller. Mutual TLS ensures that there is one;
+// otherwise the result is zero.
 func callerOf(ctx context.Context) Identity {
 	p, ok := peer.FromContext(ctx)
 	if !ok {
@@ -104,7 +106,7 @@ func callerOf(ctx context.Context) Identity {
 	return identityOf(p)
 }
 
-// identityOf returns the identity of the other end: of a caller, or of a node that was called.
+// identityOf returns the identity of the remote end of an incoming or outgoing connection.
 func identityOf(p *peer.Peer) Identity {
 	switch info := p.AuthInfo.(type) {
 	case callerInfo:
@@ -121,12 +123,12 @@ func identityOf(p *peer.Peer) Identity {
 // serveAPI answers gRPC calls until the context ends. Running calls then get two seconds to finish.
 func (n *Node) serveAPI(ctx context.Context) error {
 	server := n.newServer(n.features.checkService())
-	defer server.Stop() // its workers live until then, also where Serve ends by itself
+	defer server.Stop() // stops the workers even if Serve returns on its own
 	defer context.AfterFunc(ctx, func() {
 		close(n.closing)
 		n.health.Shutdown()
-		hard := time.AfterFunc(2*time.Second, server.Stop)
-		defer hard.Stop()
+		forceStop := time.AfterFunc(2*time.Second, server.Stop)
+		defer forceStop.Stop()
 		server.GracefulStop()
 	})()
 	if err := server.Serve(n.listeners.api); err != nil && ctx.Err() == nil {
@@ -135,41 +137,40 @@ func (n *Node) serveAPI(ctx context.Context) error {
 	return nil
 }
 
-// healthEvery is how often a node looks whether it is ready.
+// healthCheckInterval is how often a node checks its readiness.
 const healthEvery = 250 * time.Millisecond
 
 // watchHealth updates the gRPC health service when the node's readiness changes.
 func (n *Node) watchHealth(ctx context.Context) error {
-	served := false
+	wasReady := false
 	for {
-		state, unready := healthpb.HealthCheckResponse_SERVING, n.ready()
-		if unready != nil {
+		state, readyErr := healthpb.HealthCheckResponse_SERVING, n.ready()
+		if readyErr != nil {
 			state = healthpb.HealthCheckResponse_NOT_SERVING
 		}
 		setHealth(ctx, n.health, state)
 		switch {
-		case served && unready != nil:
-			n.log.Error("alarm", "error", unready)
-		case !served && unready == nil:
+		case wasReady && readyErr != nil:
+			n.log.Error("alarm", "error", readyErr)
+		case !wasReady && readyErr == nil:
 			n.log.Info("ready", "leaves", n.Head().Size)
 		}
-		served = unready == nil
+		wasReady = readyErr == nil
 		if !env.Pause(ctx, healthEvery) {
 			return nil
 		}
 	}
 }
 
-// setHealth sets the same state for the node, which is the service without a name, and for each of its
-// services.
-func setHealth(ctx context.Context, of *health.Server, state healthpb.HealthCheckResponse_ServingStatus) {
-	of.SetServingStatus("", state)
-	known, err := of.List(ctx, &healthpb.HealthListRequest{})
+// setHealth sets the state of every service. The empty service name stands for the whole node.
+func setHealth(ctx context.Context, server *health.Server, state healthpb.HealthCheckResponse_ServingStatus) {
+	server.SetServingStatus("", state)
+	known, err := server.List(ctx, &healthpb.HealthListRequest{})
 	if err != nil {
-		return // only if there are too many, which never happens
+		return // List fails only if there are too many services, which never happens
 	}
 	for service := range known.Statuses {
-		of.SetServingStatus(service, state)
+		server.SetServingStatus(service, state)
 	}
 }
 

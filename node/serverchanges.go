@@ -11,8 +11,6 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A risk.NodeRecord is the membership record of a node.
-
 // validateConfigChange validates one change of the raft configuration. It returns an error unless
 // the change is justified by the node records (the network's replicated membership list). It
 // evaluates the records as they will be once the pending entries are applied.
@@ -80,11 +78,11 @@ func verifyAgainstRecords(nodes []*risk.NodeRecord, before, after []consensus.Se
 		case isKnown && !s.Voter && previous.Voter && (index < 0 || nodes[index].Suffrage != risk.Voter):
 			continue
 		case index < 0:
-			return fmt.Errorf("server %s: there is no record of its node", s.ID)
+			return fmt.Errorf("server %s: no record of its node was found", s.ID)
 		case s.Voter != previous.Voter && s.Voter != (nodes[index].Suffrage == risk.Voter):
-			return fmt.Errorf("server %s: the record of node %s says that its suffrage is %s", s.ID, nodes[index].Name, nodes[index].Suffrage)
+			return fmt.Errorf("server %s: the change contradicts the record of node %s, whose suffrage is %s", s.ID, nodes[index].Name, nodes[index].Suffrage)
 		case s.Address != previous.Address && s.Address != nodes[index].Raft && !hasAddress(before, id, s.Address):
-			return fmt.Errorf("server %s: the record of node %s says that it is at %s, not at %s", s.ID, nodes[index].Name, nodes[index].Raft, s.Address)
+			return fmt.Errorf("server %s: the recorded address of node %s is %s, not %s", s.ID, nodes[index].Name, nodes[index].Raft, s.Address)
 		}
 	}
 	return nil
@@ -123,7 +121,7 @@ func (r *replication) validateSnapshotServers(position consensus.Position, nodes
 	case <-r.raftReady:
 		return verifyServers(nodes, r.raft.Servers(), servers)
 	default:
-		return errors.New("a snapshot has arrived before raft was started")
+		return errors.New("received a snapshot before raft was started")
 	}
 }
 
@@ -149,13 +147,13 @@ func verifyServers(nodes []*risk.NodeRecord, current, servers []consensus.Server
 		switch {
 		case !s.Voter || isKnown && record == nil:
 		case record == nil || !isKnown && s.Address != record.Raft:
-			return fmt.Errorf("configuration of a snapshot: %s at %s is listed as a voter, but no node record confirms this", s.ID, s.Address)
+			return fmt.Errorf("invalid raft configuration in snapshot: %s at %s is listed as a voter, but no node record confirms this", s.ID, s.Address)
 		default:
 			present[id] = true
 		}
 	}
 	if 2*len(present) <= len(recordedVoters) {
-		return fmt.Errorf("configuration of a snapshot: it has only %d of the %d recorded voters; remove the records of nodes that are gone for good", len(present), len(recordedVoters))
+		return fmt.Errorf("invalid raft configuration in snapshot: only %d of the %d recorded voters are included; remove the records of permanently lost nodes", len(present), len(recordedVoters))
 	}
 	return nil
 }

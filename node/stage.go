@@ -9,24 +9,24 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// ownInstitution has the network's data about the institution that runs this node:
+// ownInstitution tracks the status of the institution that runs this node. Its methods are in two files:
 //
-//   - stage.go: whether it is live, and what follows if it has left the network
-//   - ownreporter.go: its reporting id, if the configuration does not contain it
+//   - stage.go: whether the institution is live or has left the network
+//   - ownreporter.go: learning the reporting id if it is not configured
 type ownInstitution struct {
 	*base
-	reporter risk.ID // from the configuration; zero if it is not there
+	reporter risk.ID // from the configuration; zero if not configured
 	learned  learnedReporter
 
 	stage     serving.AnswerUsage
-	left      atomic.Pointer[error] // why it has no part in the network any more
-	leftStage atomic.Uint32         // its stage then; zero while it has not left
+	left      atomic.Pointer[error] // the alarm raised after the institution has left
+	leftStage atomic.Uint32         // StageSuspended or StageExited; zero if it has not left
 }
 
 // newOwnInstitution reads the reporting id from the configuration or the data directory.
 func newOwnInstitution(b *base) *ownInstitution {
 	o := &ownInstitution{base: b}
-	o.reporter, _ = risk.ParseID(b.cfg.Reporter) // the configuration was checked
+	o.reporter, _ = risk.ParseID(b.cfg.Reporter) // already validated
 	o.loadReporter()
 	return o
 }
@@ -46,8 +46,8 @@ func (o *ownInstitution) load(s *store.Store) error {
 	return nil
 }
 
-// setLeft records whether the institution has left the network. Its node then runs on until its record
-// is removed, but does not lead or return the list.
+// setLeft records whether the institution has left the network. If so, this node keeps running until
+// its node record is removed, but it no longer acts as leader or serves listings.
 func (o *ownInstitution) setLeft(inst *risk.Institution) {
 	if inst == nil || inst.Stage != risk.StageSuspended && inst.Stage != risk.StageExited {
 		o.left.Store(nil)
@@ -55,19 +55,19 @@ func (o *ownInstitution) setLeft(inst *risk.Institution) {
 		return
 	}
 	o.leftStage.Store(uint32(inst.Stage))
-	err := fmt.Errorf("the institution of this node is %s and no longer takes part in the network. The hub removes the node: risknet cluster remove --node %s", inst.Stage, o.cfg.Name)
+	err := fmt.Errorf("the institution of this node is %s and no longer takes part in the network. The hub should remove this node with: risknet cluster remove --node %s", inst.Stage, o.cfg.Name)
 	if inst.Stage == risk.StageSuspended {
-		err = fmt.Errorf("the institution of this node is %s and no longer takes part in the network. For a day, the hub can undo this. After that, it removes the node: risknet cluster remove --node %s", inst.Stage, o.cfg.Name)
+		err = fmt.Errorf("the institution of this node is %s and no longer takes part in the network. The hub can undo the suspension within one day. After that, the hub should remove this node with: risknet cluster remove --node %s", inst.Stage, o.cfg.Name)
 	}
 	if o.left.Swap(&err) == nil {
 		o.log.Error("alarm", "error", err)
 	}
 }
 
-// hasLeft returns why the institution is not part of the network any more, or nil.
+// membershipError returns an error if the institution has left the network.
 func (o *ownInstitution) hasLeft() error { return loadError(&o.left) }
 
-// departure returns suspended or exited if the institution is at one of these stages, and otherwise an empty text.
+// departure returns "suspended" or "exited" if the institution has left the network, and "" otherwise.
 func (o *ownInstitution) departure() string {
 	if stage := risk.Stage(o.leftStage.Load()); stage != 0 {
 		return stage.String()

@@ -17,7 +17,7 @@ import (
 
 // errReopen indicates that the node must be closed and reopened, for example because its data is
 // damaged.
-var errReopen = errors.New("the node is opened again")
+var errReopen = errors.New("the node must be reopened")
 
 // Serve opens a node and runs it until ctx is done or the node fails. It reopens the node after a
 // recoverable failure. If onOpen is not nil, Serve calls it each time the node has been opened.

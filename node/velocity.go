@@ -46,7 +46,7 @@ func (n *Node) openVelocity() *check.VelocityCounters {
 		Bytes: velocityBytes + int64(c.Subjects)*velocityBytesPerSubject + int64(c.Payments)*velocityBytesPerPayment + int64(habits)*velocityBytesPerHabit,
 	})
 	if err != nil {
-		n.log.Error("alarm", "error", fmt.Errorf("the velocity counters start at zero, and cannot be saved for the next start: %w", err))
+		n.log.Error("alarm", "error", fmt.Errorf("failed to open the saved velocity counters; counting starts from zero, and the counts will be lost on restart: %w", err))
 	}
 	return counters
 }

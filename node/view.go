@@ -9,65 +9,65 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// SourceOf returns a store in the form in which package check reads it.
+// SourceOf adapts a store reader for use by package check.
 func SourceOf(r *store.Reader) check.Source { return serving.Source(r) }
 
-// applyStoreChanges brings the view and other parts of the node up to date after a transaction of the store. It runs
-// on the goroutine that applies entries, after the commit and before the receipts. So when a caller gets
-// a receipt, the view has its command.
-func (n *Node) applyStoreChanges(cut store.TransactionChanges) {
-	if cut.ScopesChanged || cut.EpochsChanged {
-		// Before the view: see Service.answer in package serving.
+// applyStoreChanges updates the view (the state that checks read) and other components after a store
+// transaction. It runs on the goroutine that applies entries, after the commit and before receipts are
+// sent. So by the time a caller gets a receipt, the view reflects the caller's command.
+func (n *Node) applyStoreChanges(changes store.TransactionChanges) {
+	if changes.ScopesChanged || changes.EpochsChanged {
+		// Update the keys before the view; see Service.answer in package serving.
 		n.refreshKeys()
 	}
-	if cut.PermitsChanged { // before the view, as above
+	if changes.PermitsChanged { // permits are also updated before the view
 		if err := n.keys.Permits.Load(n.store); err != nil {
 			n.log.Error("alarm", "error", err)
 		}
 	}
-	batch := serving.BatchOf(cut)
-	if cut.RulesChanged {
+	batch := serving.BatchOf(changes)
+	if changes.RulesChanged {
 		err := serving.FillRules(&batch, n.store, n.creds.Identity.Institution)
 		if err := errors.Join(err, n.rules.brake.AdjustBaseline(&batch)); err != nil {
 			n.log.Error("alarm", "error", err)
 		}
 	}
-	if cut.PolicyChanged {
+	if changes.PolicyChanged {
 		policy, err := n.store.Policy()
 		if err != nil {
 			n.log.Error("alarm", "error", err)
 		}
 		batch.Policy = policy
 	}
-	if cut.ProtectionsChanged {
+	if changes.ProtectionsChanged {
 		list, err := serving.Protections(n.store)
 		if err != nil {
 			n.log.Error("alarm", "error", err)
 		}
 		batch.Protected = list
 	}
-	if cut.Time < n.checker.Load().Time {
-		n.replication.clockSetBack.Store(true) // by a quorum of hub keys
+	if changes.Time < n.checker.Load().Time {
+		n.replication.clockSetBack.Store(true) // a quorum of hub keys has set the ledger's time back
 	}
-	if cut.InstitutionsChanged { // before the view, so that no answer of that size knows less
+	if changes.InstitutionsChanged { // load first, so that answers from the new view use the new status
 		if err := n.institution.load(n.store); err != nil {
 			n.log.Error("alarm", "error", err)
 		}
 	}
 	n.checker.ApplyBatch(batch)
 	n.rules.brake.Follow(&batch)
-	n.features.lookback.HandleTransaction(&cut)
-	n.features.inbox.HandleTransaction(&cut)
-	n.features.links.HandleTransaction(&cut)
-	if cut.RulesChanged {
+	n.features.lookback.HandleTransaction(&changes)
+	n.features.inbox.HandleTransaction(&changes)
+	n.features.links.HandleTransaction(&changes)
+	if changes.RulesChanged {
 		n.rules.off.logChanges()
 	}
-	if cut.RevocationsChanged {
+	if changes.RevocationsChanged {
 		if err := n.access.loadRevoked(); err != nil {
 			n.log.Error("alarm", "error", err)
 		}
 	}
-	if cut.NodesChanged {
+	if changes.NodesChanged {
 		if err := errors.Join(n.access.loadRecords(), n.recovery.known.save()); err != nil {
 			n.log.Error("alarm", "error", err)
 		}
@@ -75,30 +75,30 @@ func (n *Node) applyStoreChanges(cut store.TransactionChanges) {
 	}
 }
 
-// lacks reports whether a token had no linked listing at a version. The filter has every linked token, so
-// a token that is not in it has none.
+// isUnlisted reports whether a token definitely has no listings at the given store version. It
+// consults the in-memory filter, which contains every listed token.
 func (n *Node) lacks(version uint64, k store.Key) bool {
 	return n.checker.IsUnlisted(version, check.Key{Kind: k.Kind, Token: k.Token})
 }
 
-// sum returns the filter's sum over a token's links at a version.
+// listingChecksum returns the filter's checksum of a token's listings at the given store version.
 func (n *Node) sum(version uint64, k store.Key) (uint16, bool) {
 	return n.checker.ListingChecksum(version, check.Key{Kind: k.Kind, Token: k.Token})
 }
 
-// BatchOf converts the changes of a transaction for package check, without rules and policy.
-func BatchOf(cut store.TransactionChanges) check.Batch { return serving.BatchOf(cut) }
+// BatchOf converts the changes of a transaction for package check. It omits rules and policy.
+func BatchOf(changes store.TransactionChanges) check.Batch { return serving.BatchOf(changes) }
 
 // refreshKeys loads the token keys. It stops the node if the key of an open epoch is missing, because
 // checks would miss the listings of this epoch. A node that is still catching up may continue without the
-// key, because the epoch may have been closed since. trackFreshness decides about it later.
+// key, because the epoch may have been closed since. trackFreshness rechecks the keys later.
 func (n *Node) refreshKeys() {
 	if err := n.keys.Refresh(n.store); err != nil && n.checker.Age() <= n.cfg.Stale.MaxAge {
 		n.stop(err)
 	}
 }
 
-// reloadState reads the whole state, at the start and after a snapshot has replaced it.
+// reloadState reads the whole state. It runs at startup and after a snapshot is installed.
 func (n *Node) reloadState() error {
 	if err := n.resetView(); err != nil {
 		return err
@@ -110,7 +110,7 @@ func (n *Node) reloadState() error {
 // resetView builds the view from the whole state.
 func (n *Node) resetView() error {
 	n.refreshKeys()
-	if n.keys.Current() == nil { // it has never had any
+	if n.keys.Current() == nil { // no keys have ever been loaded
 		return n.keys.Err()
 	}
 	view, err := serving.StateForInstitution(n.store, n.creds.Identity.Institution)

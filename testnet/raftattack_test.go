@@ -104,7 +104,7 @@ func TestForgedRaftMessagesChangeNothing(t *testing.T) {
 		t.Errorf("%d forged messages were accepted", accepted)
 	}
 	// These refusals show that the messages reached the validation under test.
-	for _, want := range []string{"is not that of server", "leads in term", "whether this server leads"} {
+	for _, want := range []string{"does not match server", "leads in term", "whether this server leads"} {
 		if !strings.Contains(refusals, want) {
 			t.Errorf("nothing was refused with %q:\n%s", want, refusals)
 		}

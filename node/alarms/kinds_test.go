@@ -42,7 +42,7 @@ func TestLoggedAlarmIsRaisedForAnHour(t *testing.T) {
 		}, []string{"disk_failing"}},
 		{"an alarm of an unknown kind", func(l *slog.Logger) { l.Error("alarm", "error", errors.New("a new kind of trouble")) }, []string{otherKind}},
 		{"an alarm with its own metric", func(l *slog.Logger) { l.Error("alarm", "error", errors.New("not ready: the view is 31s old")) }, []string{""}},
-		{"an error that is not an alarm", func(l *slog.Logger) { l.Error("probes are no longer answered", "error", errors.New("closed")) }, nil},
+		{"an error that is not an alarm", func(l *slog.Logger) { l.Error("the health probe server has stopped", "error", errors.New("closed")) }, nil},
 		{"an alarm's text in an info line", func(l *slog.Logger) { l.Info("alarm", "error", errors.New("the store is damaged")) }, nil},
 	} {
 		now := time.UnixMilli(1_750_000_000_000)

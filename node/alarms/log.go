@@ -69,7 +69,7 @@ func (h recordingHandler) WithGroup(name string) slog.Handler {
 	return recordingHandler{h.Handler.WithGroup(name), h.history}
 }
 
-// recordLine records the current time if r is an alarm.
+// recordLine updates loggedAt if r is an alarm.
 func (a *alarmHistory) recordLine(r *slog.Record) {
 	text := r.Message
 	r.Attrs(func(attr slog.Attr) bool {

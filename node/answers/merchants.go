@@ -10,7 +10,7 @@ import (
 )
 
 // AnswersAbout returns the institution's stored answers to payment checks, for each transaction id.
-// It searches this node and siblings, which are other nodes of the institution. Unreachable nodes
+// It searches this node and the given siblings (other nodes of the institution). Unreachable nodes
 // are skipped.
 func (s *Service) AnswersAbout(ctx context.Context, siblings []*risk.NodeRecord, transactions []string) (found [][]*apiv1.Decision, err error) {
 	for batch := range slices.Chunk(transactions, maxBatchSize) {

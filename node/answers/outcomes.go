@@ -20,9 +20,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Before a payment, an institution asks a node for advice. The node stores its answer, and the API
-// calls that record a decision. Later, the institution reports how the payment ended. That report
-// is called an outcome.
+// Before a payment, an institution asks a node for advice. The node stores its answer as a
+// "decision". Later, the institution reports the "outcome", which is how the payment ended.
 
 // maxBatchSize is the maximum number of outcomes or transaction ids in one message.
 const maxBatchSize = 1_000
@@ -88,7 +87,7 @@ func (s *Service) ReportOutcomes(ctx context.Context, req *apiv1.ReportOutcomesR
 
 func validateOutcomes(req *apiv1.ReportOutcomesRequest) error {
 	if len(req.Outcomes) > maxBatchSize {
-		return fmt.Errorf("outcomes: %d are given; at most %d are allowed in one message", len(req.Outcomes), maxBatchSize)
+		return fmt.Errorf("outcomes: the request has %d items; the limit is %d", len(req.Outcomes), maxBatchSize)
 	}
 	err := wire.KnownFieldsOnly(req)
 	for _, o := range req.Outcomes {
@@ -132,8 +131,7 @@ func (s *Service) recordLocally(ctx context.Context, outcomes []*apiv1.PaymentOu
 	return localResults, nil
 }
 
-// findPayments asks the other nodes for their answers that have the same transaction id as one of
-// the outcomes.
+// findPayments asks the other nodes for the answers that match the outcomes' transaction ids.
 func (s *Service) findPayments(ctx context.Context, siblings []*risk.NodeRecord, outcomes []*apiv1.PaymentOutcome, institution string) (peerAnswers decisions.PeerAnswers, unreachable []string, err error) {
 	request := &apiv1.FindPaymentsRequest{Institution: institution}
 	var outcomeIndexes []int // index of the outcome for each transaction id
@@ -174,7 +172,7 @@ func findPaymentsOneByOne(ctx context.Context, c apiv1.DecisionsClient, request 
 		group.Go(func() error {
 			page, err := c.ListDecisions(ctx, &apiv1.ListDecisionsRequest{TransactionId: transactionID, ThisNode: true, Institution: request.Institution})
 			if response.Found[i] = (&apiv1.FoundPayments{Answers: page.GetDecisions()}); page.GetNext() != "" {
-				response.Found[i].Error = fmt.Sprintf("transaction_id: too many answers are about %q; give the decision_id of the answer instead", transactionID)
+				response.Found[i].Error = fmt.Sprintf("transaction_id: too many answers match %q; specify decision_id instead", transactionID)
 			}
 			return err
 		})
@@ -230,7 +228,7 @@ func (s *Service) addUnreachableErrors(outcomes []*apiv1.PaymentOutcome, unreach
 		}
 		prefix := ""
 		if result.Decisions > 0 {
-			prefix = fmt.Sprintf("recorded for %d answers of this node; ", result.Decisions)
+			prefix = fmt.Sprintf("the outcome was recorded for %d answers; ", result.Decisions)
 		}
 		result.Error = cmp.Or(result.Error, prefix+names+" cannot be reached now and may have another answer about this payment; report the outcome again later")
 	}
@@ -244,7 +242,7 @@ func (s *Service) FindPayments(ctx context.Context, req *apiv1.FindPaymentsReque
 		return nil, err
 	}
 	if err = wire.KnownFieldsOnly(req); err == nil && len(req.TransactionIds) > maxBatchSize {
-		err = fmt.Errorf("transaction_ids: %d are given; at most %d are allowed in one message", len(req.TransactionIds), maxBatchSize)
+		err = fmt.Errorf("transaction_ids: the request has %d items; the limit is %d", len(req.TransactionIds), maxBatchSize)
 	}
 	if err != nil {
 		return nil, wire.Refuse(codes.InvalidArgument, err)

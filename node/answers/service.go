@@ -43,7 +43,7 @@ func (s *Service) IdentifyRequester(ctx context.Context, institution string, onl
 		return Requester{cmp.Or(institution, caller.Institution), true, true}, nil
 	}
 	if institution != "" && institution != caller.Institution {
-		return Requester{}, status.Errorf(codes.PermissionDenied, "institution: you can see only the decisions of %s; leave it out", caller.Institution)
+		return Requester{}, status.Errorf(codes.PermissionDenied, "institution: you can see only the decisions of %s; omit this field", caller.Institution)
 	}
 	return Requester{caller.Institution, onlyThisNode, false}, nil
 }
@@ -88,7 +88,7 @@ func (s *Service) GetDecision(ctx context.Context, req *apiv1.GetDecisionRequest
 		wire.AddChinese(responses[0].Answer) // older nodes do not send the Chinese texts
 		return responses[0], nil
 	case len(unreachable) > 0:
-		return nil, status.Errorf(codes.Unavailable, "this answer may be at %s, which cannot be reached now; ask again later", strings.Join(unreachable, ", "))
+		return nil, status.Errorf(codes.Unavailable, "this answer may be stored on %s, which cannot be reached now; try again later", strings.Join(unreachable, ", "))
 	}
 	if notFoundErr := notFound.Load(); notFoundErr != nil {
 		localErr = *notFoundErr
@@ -168,10 +168,10 @@ func (s *Service) replaceWithTokens(ctx context.Context, subject *apiv1.Subject)
 		return nil
 	}
 	if len(subject.Tokens) > 0 {
-		return status.Error(codes.InvalidArgument, "subject.value: give either the identifier or its tokens, not both")
+		return status.Error(codes.InvalidArgument, "subject.value: specify either the identifier or its tokens, not both")
 	}
 	if err := s.MayUse(s.Caller(ctx), env.RawIdentifiers); err != nil {
-		return status.Errorf(codes.PermissionDenied, "subject: %v; send tokens", err)
+		return status.Errorf(codes.PermissionDenied, "subject: %v; send tokens instead of raw identifiers", err)
 	}
 	kind, err := risk.ParseKind(subject.Kind)
 	if err != nil {

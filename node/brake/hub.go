@@ -98,7 +98,7 @@ func (k *Keeper) sendToHub(ctx context.Context, report *apiv1.NoteBrakedRequest)
 	if err != nil {
 		return err
 	}
-	err = status.Error(codes.Unavailable, "no node of the hub answers")
+	err = status.Error(codes.Unavailable, "no hub node is reachable")
 	for _, node := range nodes {
 		if err = k.sendToNode(ctx, node, report); err == nil || status.Code(err) == codes.InvalidArgument {
 			break
@@ -119,7 +119,7 @@ func (k *Keeper) sendToNode(ctx context.Context, node *risk.NodeRecord, report *
 }
 
 // hubNodes returns the reachable nodes of the hub. It finds them by sending an empty report, which
-// other nodes reject.
+// only hub nodes accept.
 func (k *Keeper) hubNodes(ctx context.Context) ([]*risk.NodeRecord, error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
@@ -160,7 +160,7 @@ func (k *Keeper) recordReport(institution string, report *apiv1.NoteBrakedReques
 		return env.InternalError(err)
 	}
 	if len(report.Rules) > len(parsed.Rules) { // bounds the size of the stored report
-		return status.Errorf(codes.InvalidArgument, "rules: rule set %d has %d rules, not %d; list each rule once", report.RulesVersion, len(parsed.Rules), len(report.Rules))
+		return status.Errorf(codes.InvalidArgument, "rules: rule set %d has only %d rules, but the report lists %d; list each rule once", report.RulesVersion, len(parsed.Rules), len(report.Rules))
 	}
 	for _, id := range report.Rules {
 		if !slices.ContainsFunc(parsed.Rules, func(r *rules.Rule) bool { return r.ID == id }) {

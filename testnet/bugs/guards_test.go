@@ -152,7 +152,7 @@ var guards = map[string]bug{
 	"a certificate request must be signed with its own key": {"internal/identity/request.go",
 		"if err := csr.CheckSignature(); err != nil {", "if err := error(nil); err != nil {", "internal/identity", "TestParseRequest"},
 	"a revocation takes effect as soon as it is applied": {"node/view.go",
-		"if cut.RevocationsChanged {", "if false {", "testnet", "Revoked"},
+		"if changes.RevocationsChanged {", "if false {", "testnet", "Revoked"},
 
 	"an entry must carry the id of the leader that proposed it": {"node/raft.go",
 		"id != entry.Proposer {", "false && id != entry.Proposer {", "node", "TestLeaderMustStamp"},
