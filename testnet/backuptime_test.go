@@ -48,7 +48,7 @@ func TestMetricShowsTimeOfLastVerifiedBackup(t *testing.T) {
 	n.must(err)
 	info, err := node.VerifyBackup(n.ctx, file, t.TempDir())
 	n.must(err)
-	if err := c.ConfirmBackup(n.ctx, info.Size+1, info.Root[:]); err == nil || !strings.Contains(err.Error(), fmt.Sprint("no backup of ledger size ", info.Size+1)) {
+	if err := c.ConfirmBackup(n.ctx, info.Size+1, info.Root[:]); err == nil || !strings.Contains(err.Error(), fmt.Sprint("no record of a backup with ledger size ", info.Size+1)) {
 		t.Errorf("confirming a nonexistent backup: got %v, want an error", err)
 	}
 	n.must(n.Kill("n1")) // the node may restart while a large backup is verified

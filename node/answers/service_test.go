@@ -124,7 +124,7 @@ func TestOutcomeWithAPlaceholderIDMatchesNoPayment(t *testing.T) {
 		t.Fatal(resp, err)
 	}
 	for _, result := range resp.Results[:3] {
-		if result.Decisions != 0 || !strings.Contains(result.Error, "give either the id of the decision or the transaction id") {
+		if result.Decisions != 0 || !strings.Contains(result.Error, "specify either the decision id or the transaction id") {
 			t.Error(result)
 		}
 	}

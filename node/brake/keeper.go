@@ -1,6 +1,6 @@
 // Package brake protects legitimate payments from mistakes in a new rule set. If a new or changed
-// rule stops too many of them, the node "brakes" the rule: it reverts the rule to its behavior in
-// the previous rule set.
+// rule stops too many such payments, the node "brakes" the rule: it reverts the rule to its
+// behavior in the previous rule set.
 //
 //   - keeper.go: counts payments under the active rule set, and brakes rules
 //   - watched.go: tracks the active rule set
@@ -82,8 +82,8 @@ func New(e *env.Env, records *shared.Store, checker *check.Checker, state State,
 	return k, nil
 }
 
-// Follow starts watching the active rule set if batch contains rule sets. It also reapplies the
-// brakes saved for that set, for example before a restart. Follow runs after the checker has
+// Follow starts watching the active rule set if batch contains rule sets. It also reapplies any
+// brakes saved for that set, so that they survive a restart. Follow runs after the checker has
 // processed the batch, on the goroutine that applies commands, so it must not block on disk I/O.
 func (k *Keeper) Follow(batch *check.Batch) {
 	if k == nil || len(batch.Rules) == 0 {
@@ -125,9 +125,8 @@ func (k *Keeper) CountPayment(payment *check.FirstDayPayment) {
 	}
 }
 
-// PrefetchPayer is called before a check. It starts loading into the CPU cache the memory that
-// CountPayment and RecordPayer need afterwards. Without it, waiting for that memory would take a
-// tenth of a check's time.
+// PrefetchPayer is called before a check. It warms the CPU cache for the later calls to
+// CountPayment and RecordPayer. Otherwise their cache misses would take a tenth of a check's time.
 func (k *Keeper) PrefetchPayer(q *check.Query) {
 	if k != nil {
 		k.payers.prefetch(q)
@@ -187,8 +186,9 @@ func (k *Keeper) update() error {
 	return errors.Join(k.saveRecord(), k.closeEntries())
 }
 
-// brakeRules applies the brake in the checker at once, and leaves saving it for later. It must not
-// wait for the disk, because the rules keep stopping legitimate payments until they are braked.
+// brakeRules brakes the rules in the checker immediately; saveRecord persists them later.
+// brakeRules must not wait for the disk, because the rules keep stopping legitimate payments until
+// they are braked.
 func (k *Keeper) brakeRules(req brakeRequest) {
 	watched := req.ruleSet
 	k.mu.Lock()

@@ -22,7 +22,8 @@ import (
 )
 
 const (
-	// maxPayers is the maximum number of payers that a node remembers. They take 4 MiB of memory.
+	// maxPayers is the maximum number of payers that a node remembers. The table takes 4 MiB of
+	// memory.
 	maxPayers = 1 << 20
 	// saveInterval is the time between periodic saves. A crash loses the payers learned since the
 	// last save. The first save happens firstSaveDelay after startup. The node also saves when a
@@ -31,8 +32,8 @@ const (
 	firstSaveDelay = time.Minute
 	// forgetCycleDays is how many days it takes to clear the whole table of payers, at one part per
 	// day. A payer may be remembered for at most check.IdleMillis after their last payment. The
-	// cycle is two days shorter than that. One day is needed because a new payer may wait up to a
-	// day before being added to the table. The other day is a safety margin.
+	// cycle is two days shorter: a new payer may enter the table up to a day late, and the second
+	// day is a safety margin.
 	forgetCycleDays = check.IdleMillis/dayMillis - 2
 	dayMillis       = int64(24 * time.Hour / time.Millisecond)
 )
@@ -56,7 +57,7 @@ type payers struct {
 
 	// The following fields are owned by the saving goroutine.
 	savedAt        time.Time
-	forgottenUntil int64 // the day up to which forget has run, in days since 1970
+	forgottenUntil int64 // how far p.forget has progressed, in days since 1970
 }
 
 // subjectKey returns the table key of a payer or payee. It is derived from the subject's first
@@ -69,8 +70,8 @@ func subjectKey(s *check.Subject) uint64 {
 	return brake.TokenKey(s.Asked[0].Kind, &s.Asked[0].Token)
 }
 
-// prefetch starts loading the payer's part of the table into the CPU cache, for the methods add and
-// has.
+// prefetch starts loading the payer's part of the table into the CPU cache, to speed up p.add and
+// p.has.
 func (p *payers) prefetch(q *check.Query) {
 	payer := q.PayerIndex()
 	if payer < 0 {
@@ -95,7 +96,7 @@ func (p *payers) add(q *check.Query) {
 		table = p.known.Load()
 	}
 	s := &q.Subjects[payer]
-	for i := range s.Asked { // several while the hash key is rotated
+	for i := range s.Asked { // a subject has several tokens during key rotation
 		if s.Asked[i].Kind == s.Kind {
 			table.Add(brake.TokenKey(s.Kind, &s.Asked[i].Token))
 		}
@@ -127,8 +128,8 @@ func (p *payers) has(s *check.Subject) bool {
 	return false
 }
 
-// startRuleSet is called when a rule set becomes active. If the first day of the previous set is
-// not over yet, the payers of that day become known now.
+// startRuleSet is called when a rule set becomes active. Any payers still pending from the previous
+// set's first day become known now.
 func (p *payers) startRuleSet(hash risk.Hash, isFirstDay bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -142,7 +143,7 @@ func (p *payers) startRuleSet(hash risk.Hash, isFirstDay bool) {
 	}
 }
 
-// endDay makes the payers of the rule set's first day known. It is called after that day has ended.
+// endDay is called after the rule set's first day has ended. That day's payers become known.
 func (p *payers) endDay() {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -16,15 +16,14 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Prefixes of record IDs. The comment on each gives the rest of the ID and what the record holds.
-// HASH and VERSION identify a rule set. A braked rule is a rule that the node has reverted to its
-// previous version. memberPrefix is used only on the hub's nodes. A report tells the hub which
-// rules were braked. Its type is NoteBrakedRequest.
+// Prefixes of record IDs. Each comment shows the rest of the ID, then the record's contents. HASH
+// and VERSION identify a rule set. A report (NoteBrakedRequest) tells the hub which rules a node
+// has braked, that is, reverted to their previous version.
 const (
 	brakedPrefix = "braked/"   // NODE/HASH: a BrakeRecord
 	offPrefix    = "off/"      // HASH: the brake is switched off for this set
 	unsentPrefix = "untold/"   // VERSION: a report queued for the hub
-	memberPrefix = "reported/" // VERSION/INSTITUTION: a received report
+	memberPrefix = "reported/" // VERSION/INSTITUTION: a report received by a hub node
 )
 
 // offRecordRetention is how long nodes remember that the brake was switched off. It exceeds the
@@ -51,8 +50,8 @@ func (k *Keeper) findRecord(hash risk.Hash) *apiv1.BrakeRecord {
 	return nil
 }
 
-// AdjustBaseline adjusts b.FormerSet, the baseline that the checker compares a new rule set with.
-// It must be called before the checker sees the batch.
+// AdjustBaseline adjusts b.FormerSet, the baseline against which the checker compares a new rule
+// set. It must be called before the checker sees the batch.
 //
 // If the node braked a rule of the former set, the new set may contain the same faulty rule, and
 // comparing the two sets would not reveal it. In that case the baseline remains the older set to
@@ -200,7 +199,7 @@ func (k *Keeper) findAllRecords(rulesHash []byte) (records []*apiv1.BrakeRecord)
 	return records
 }
 
-// union appends to list the elements of extra that it does not contain yet.
+// union appends the elements of extra to list, skipping duplicates.
 func union(list, extra []string) []string {
 	for _, id := range extra {
 		if !slices.Contains(list, id) {

@@ -24,8 +24,7 @@ func (k *Keeper) GetBrake(context.Context, *apiv1.GetBrakeRequest) (*apiv1.Brake
 		return resp, nil
 	}
 	figures := watched.counter.Figures()
-	// MayStop is the share of payments that the new set may stop beyond those that the old set
-	// stops.
+	// MayStop is how many more payments per million the new set may stop than the old set.
 	resp.SinceMs, resp.UntilMs, resp.FormerVersion, resp.MayStop = watched.activeSince, watched.firstDayEnd(), watched.formerVersion, watched.stopLimit
 	resp.Payments, resp.Stopped = figures.Payments, figures.Stopped
 	k.mu.Lock()
@@ -53,9 +52,9 @@ func (k *Keeper) SwitchBrake(ctx context.Context, req *apiv1.SwitchBrakeRequest)
 	case watched.version == 0:
 		return nil, status.Error(codes.FailedPrecondition, "rules_version: no rule set is active")
 	case req.RulesVersion != watched.version:
-		return nil, status.Errorf(codes.FailedPrecondition, "rules_version: rule set %d is active here, not %d; check the active set and try again", watched.version, req.RulesVersion)
+		return nil, status.Errorf(codes.FailedPrecondition, "rules_version: the active rule set on this node is %d, not %d; check the version and try again", watched.version, req.RulesVersion)
 	case watched.formerVersion == 0:
-		return nil, status.Errorf(codes.FailedPrecondition, "rules_version: the brake does not watch rule set %d, so it cannot be turned on or off", watched.version)
+		return nil, status.Errorf(codes.FailedPrecondition, "rules_version: the brake does not watch rule set %d, so there is nothing to turn on or off", watched.version)
 	}
 	record := shared.Record{ID: offPrefix + watched.hash.String(), IsRemoved: !req.Off}
 	if req.Off {
@@ -65,7 +64,7 @@ func (k *Keeper) SwitchBrake(ctx context.Context, req *apiv1.SwitchBrakeRequest)
 		return nil, err
 	}
 	k.applyRecords()
-	k.Log.Info("the brake was switched", "rules_version", watched.version, "off", req.Off, "by", k.Caller(ctx).Name)
+	k.Log.Info("the brake was switched on or off", "rules_version", watched.version, "off", req.Off, "by", k.Caller(ctx).Name)
 	return k.GetBrake(ctx, nil)
 }
 
@@ -84,6 +83,6 @@ func (k *Keeper) Alarm() error {
 
 func newAlarm(record *apiv1.BrakeRecord, formerVersion uint32) error {
 	last := record.Rules[len(record.Rules)-1]
-	return fmt.Errorf("rule set %d has stopped too many good payments here. Since %s these rules have been reverted to rule set %d: %s. See risknet rules brake",
+	return fmt.Errorf("rule set %d has stopped too many good payments here. As of %s, the following rules are reverted to rule set %d: %s. See risknet rules brake",
 		record.RulesVersion, time.UnixMilli(last.BrakedAtMs).UTC().Format(time.RFC3339), formerVersion, strings.Join(ruleIDs(record), ", "))
 }

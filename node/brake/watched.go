@@ -18,7 +18,7 @@ import (
 type watchedSet struct {
 	version       uint32    // 0 if no rule set is active
 	formerVersion uint32    // the set to compare with; 0 if none
-	hash          risk.Hash // zero until the state is open
+	hash          risk.Hash // zero until the node has loaded its state
 	activeSince   int64     // in Unix ms; 0 if there is no set to compare with
 	stopLimit     uint32    // tolerated additional stops per million payments
 	counter       *brake.DayCounter

@@ -16,8 +16,8 @@ import (
 // institution's nodes, and on the nodes of the hub, the network's clearing house.
 //
 // Each node periodically contacts every other node. If the peer stores this institution's days, the
-// node sends the days that the peer lacks. Once after each start, the node also fetches the days
-// that it lacks itself, for example after a disk replacement.
+// node sends any days that the peer is missing. Once after startup, the node also fetches its own
+// missing days, in case its disk was replaced.
 
 const (
 	retryInterval    = time.Minute // after a failed exchange
@@ -83,7 +83,7 @@ func (k *Keeper) exchangeAll(ctx context.Context) error {
 
 // exchangeWith exchanges days with one peer. It first sends an empty request to learn whether the
 // peer stores this institution's days. Sending the days right away would tell other members when
-// this institution closes them.
+// this institution closes its days.
 func (k *Keeper) exchangeWith(ctx context.Context, node *risk.NodeRecord, exchange *exchangeState) error {
 	conn, err := k.Dial(node)
 	if err != nil {
@@ -154,8 +154,8 @@ func (k *Keeper) fetchAll(ctx context.Context, client apiv1.FiguresClient, peerI
 	return nil
 }
 
-// fetch copies the missing days in a date range from a peer. From a peer of another institution, it
-// accepts only this institution's days.
+// fetch copies the missing days in a date range from a peer. If the peer belongs to another
+// institution, fetch accepts only this institution's days.
 func (k *Keeper) fetch(ctx context.Context, client apiv1.FiguresClient, peerInstitution, from, to string) error {
 	localInstitution := k.Institution()
 	for req := (&apiv1.ListDaysRequest{From: from, To: to}); ; {

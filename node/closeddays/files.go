@@ -63,7 +63,7 @@ func (f *dayFiles) put(day *apiv1.ClosedDay) (needsContent bool, err error) {
 		return false, env.InternalError(fmt.Errorf("figures: %w", err))
 	}
 	if files, err := os.ReadDir(dir); err == nil && len(files) >= maxDayFiles {
-		return false, status.Errorf(codes.ResourceExhausted, "days: %d versions of days are stored for this institution; no more are accepted", len(files))
+		return false, status.Errorf(codes.ResourceExhausted, "days: this institution has reached the storage limit, with %d closed days (counting every version)", len(files))
 	}
 	data, err := day.MarshalVT()
 	if err == nil {
@@ -75,16 +75,16 @@ func (f *dayFiles) put(day *apiv1.ClosedDay) (needsContent bool, err error) {
 	return false, nil
 }
 
-// validateNew rejects a day if another user has already closed the same version. It accepts a
-// retry, which has the same closing time, and a day with Again set, which was merely re-encrypted
-// for other readers.
+// validateNew rejects a day if another user has already closed the same version. There are two
+// exceptions: a retry, recognized by its identical closing time, and a day that was merely
+// re-encrypted for other readers (Again is set).
 func (f *dayFiles) validateNew(institution string, days []*apiv1.ClosedDay) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, d := range days {
 		file := dayFile{d.Date, folderName(institution), fmt.Sprintf("%s.%04d", d.Date, d.Version)}
 		if stored := f.read(file); stored != nil && !d.Again && stored.ClosedAtMs != d.ClosedAtMs {
-			return status.Errorf(codes.AlreadyExists, "date: a colleague has just closed %s, so your figures were not stored; close the day again to see whether they differ", d.Date)
+			return status.Errorf(codes.AlreadyExists, "date: a colleague has just closed %s, so your figures were not stored; close the day again to compare your figures with your colleague's", d.Date)
 		}
 	}
 	return nil
@@ -102,10 +102,10 @@ func (f *dayFiles) read(file dayFile) *apiv1.ClosedDay {
 		err = day.UnmarshalVT(data)
 	}
 	if err == nil && (day.Date != file.date || folderName(day.Institution) != file.folder) {
-		err = errors.New("it belongs to another day or institution")
+		err = errors.New("the file belongs to another day or institution")
 	}
 	if err != nil {
-		f.Log.Warn("a closed day cannot be read", "file", file.folder+"/"+file.name, "error", err)
+		f.Log.Warn("cannot read a closed day", "file", file.folder+"/"+file.name, "error", err)
 		return nil
 	}
 	return day

@@ -35,7 +35,7 @@ type Keeper struct {
 	*env.Env
 	state      State
 	days       *dayFiles
-	submitLock sync.Mutex    // serializes the days that users submit
+	submitLock sync.Mutex    // serializes submissions from users
 	wakeSignal chan struct{} // capacity 1; wakes Run
 	hasNewDays atomic.Bool   // days were closed here since the last exchange
 	exchanges  map[risk.ID]*exchangeState
@@ -64,10 +64,10 @@ const (
 func (k *Keeper) KeepDays(ctx context.Context, req *apiv1.KeepDaysRequest) (*apiv1.KeepDaysResponse, error) {
 	localInstitution, caller := k.Institution(), k.Caller(ctx)
 	if caller.Institution != localInstitution && !k.IsHubNode() {
-		return nil, status.Error(codes.FailedPrecondition, "this node stores only the days of its own institution")
+		return nil, status.Error(codes.FailedPrecondition, "this node stores only its own institution's closed days")
 	}
 	if len(req.Days) > maxDaysPerRequest {
-		return nil, status.Errorf(codes.InvalidArgument, "days: %d are given; at most %d are allowed at a time", len(req.Days), maxDaysPerRequest)
+		return nil, status.Errorf(codes.InvalidArgument, "days: the request contains %d days; at most %d are allowed at a time", len(req.Days), maxDaysPerRequest)
 	}
 	for i, day := range req.Days {
 		if err := k.validateDay(i, day); err != nil {
@@ -114,11 +114,11 @@ func (k *Keeper) validateDay(i int, day *apiv1.ClosedDay) error {
 	case day.Version == 0 || day.Version > maxDayVersion:
 		return status.Errorf(codes.InvalidArgument, "days[%d].version: must be from 1 to %d", i, maxDayVersion)
 	case day.ClosedAtMs <= 0 || day.ClosedAtMs > k.Now().UnixMilli()+risk.MaxAheadMillis:
-		return status.Errorf(codes.InvalidArgument, "days[%d].closed_at_ms: is missing or in the future; correct the clock of your computer or of this node", i)
+		return status.Errorf(codes.InvalidArgument, "days[%d].closed_at_ms: the time is missing or in the future; check the clocks on your computer and on this node", i)
 	case date.AddDate(0, 0, 1).Add(-maxUTCOffset).UnixMilli() > day.ClosedAtMs:
-		return status.Errorf(codes.InvalidArgument, "days[%d].date: %s was not over when it was closed; close it later", i, day.Date)
+		return status.Errorf(codes.InvalidArgument, "days[%d].date: %s was closed before the day ended; close it after it ends", i, day.Date)
 	case len(day.Sealed) > maxDayBytes:
-		return status.Errorf(codes.InvalidArgument, "days[%d].sealed: has %d bytes; at most %d are allowed", i, len(day.Sealed), maxDayBytes)
+		return status.Errorf(codes.InvalidArgument, "days[%d].sealed: the encrypted totals take %d bytes; at most %d are allowed", i, len(day.Sealed), maxDayBytes)
 	}
 	return nil
 }
@@ -133,7 +133,7 @@ func (k *Keeper) IsHubNode() bool {
 func (k *Keeper) ListCommitments(_ context.Context, req *apiv1.ListCommitmentsRequest) (*apiv1.ListCommitmentsResponse, error) {
 	from, to := risk.DayNumber(req.From), risk.DayNumber(req.To)
 	if from == 0 || to < from {
-		return nil, status.Errorf(codes.InvalidArgument, "from: %q and to: %q must be days like 2026-12-03, in order", req.From, req.To)
+		return nil, status.Errorf(codes.InvalidArgument, "from: invalid range %q to %q; use dates such as 2026-12-03, with the earlier date first", req.From, req.To)
 	}
 	resp := &apiv1.ListCommitmentsResponse{}
 	if err := k.state.DayCommitments(func(d *risk.ClosedDay) {
@@ -146,8 +146,9 @@ func (k *Keeper) ListCommitments(_ context.Context, req *apiv1.ListCommitmentsRe
 	return resp, nil
 }
 
-// ListDays returns the newest version of each day in a period. Unless req.Own is set, the hub,
-// auditors and the institution's other nodes get the days of all institutions.
+// ListDays returns the newest version of each day in a period. Most callers get only their own
+// institution's days. The hub, auditors and this institution's other nodes get all stored days,
+// unless req.Own is set.
 func (k *Keeper) ListDays(ctx context.Context, req *apiv1.ListDaysRequest) (*apiv1.ListDaysResponse, error) {
 	from, err := time.Parse(time.DateOnly, req.From)
 	if err != nil {
@@ -155,7 +156,7 @@ func (k *Keeper) ListDays(ctx context.Context, req *apiv1.ListDaysRequest) (*api
 	}
 	to, err := time.Parse(time.DateOnly, req.To)
 	if err != nil || to.Before(from) || to.Sub(from) > maxDaySpan*24*time.Hour {
-		return nil, status.Errorf(codes.InvalidArgument, "to: %q must be a day like 2026-12-03, at most %d days after from", req.To, maxDaySpan)
+		return nil, status.Errorf(codes.InvalidArgument, "to: invalid end date %q; use a date such as 2026-12-03, from 0 to %d days after the start date", req.To, maxDaySpan)
 	}
 	caller := k.Caller(ctx)
 	institution := caller.Institution
@@ -163,7 +164,7 @@ func (k *Keeper) ListDays(ctx context.Context, req *apiv1.ListDaysRequest) (*api
 		institution = ""
 	}
 	if caller.Role == identity.RoleAuditor && !k.IsHubNode() && caller.Institution != k.Institution() {
-		return nil, status.Error(codes.FailedPrecondition, "this node has only the days of its own institution; set the profile's endpoint to a node of the hub")
+		return nil, status.Error(codes.FailedPrecondition, "this node stores only its own institution's closed days; set the profile's endpoint to a hub node")
 	}
 	files, err := k.days.latestVersions(req.From, req.To, institution)
 	if err != nil {

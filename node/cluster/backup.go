@@ -14,7 +14,7 @@ import (
 // by other nodes during disaster recovery.
 func (s *Service) Backup(_ *apiv1.BackupRequest, stream grpc.ServerStreamingServer[apiv1.BackupPart]) error {
 	if !s.backupMu.TryLock() {
-		return status.Error(codes.ResourceExhausted, "backup: another backup is running, and each needs as much disk space as the state; wait until it has ended")
+		return status.Error(codes.ResourceExhausted, "backup: another backup is running; wait for it to finish, because each backup needs as much disk space as the node's state")
 	}
 	defer s.backupMu.Unlock()
 	now := s.Now().UnixMilli()

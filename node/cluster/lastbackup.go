@@ -54,14 +54,14 @@ func loadBackupTracker(e *env.Env) *backupTracker {
 		err = json.Unmarshal(data, &tracker.history)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		e.Log.Warn("this node does not know when its last backup was made; make a new one: risknet node backup", "error", err)
+		e.Log.Warn("cannot read the backup history, so the time of the last backup is unknown; make a new backup with risknet node backup", "error", err)
 		tracker.history = backupHistory{}
 	}
 	return tracker
 }
 
-// BackupVerifiedAt returns when the last verified backup was made, in Unix seconds. Zero means that there
-// was none.
+// BackupVerifiedAt returns the creation time of the last verified backup in Unix seconds, or zero
+// if there is none.
 func (s *Service) BackupVerifiedAt() float64 {
 	s.backups.mu.Lock()
 	defer s.backups.mu.Unlock()
@@ -96,7 +96,7 @@ func (tracker *backupTracker) confirm(size uint64, root string) (backupInfo, err
 		}
 		return sent, nil
 	}
-	return backupInfo{}, status.Errorf(codes.FailedPrecondition, "root: this node has recorded no backup of ledger size %d with this root; make a new one: risknet node backup", size)
+	return backupInfo{}, status.Errorf(codes.FailedPrecondition, "root: this node has no record of a backup with ledger size %d and this root hash; make a new backup with risknet node backup", size)
 }
 
 func (tracker *backupTracker) save() error {

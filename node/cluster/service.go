@@ -29,7 +29,7 @@ type Service struct {
 	localStatus   func(context.Context, *apiv1.NodeStatusRequest) *apiv1.NodeStatusResponse
 	backupMu      sync.Mutex // one backup at a time
 	backups       *backupTracker
-	departures    departureIndex // events that concern institutions that have left
+	departures    departureIndex // events relevant to departed institutions
 	countTimedOut atomic.Bool    // the last count of listings timed out
 }
 
@@ -46,13 +46,13 @@ func (s *Service) NodeStatus(ctx context.Context, req *apiv1.NodeStatusRequest) 
 }
 
 // countKey is a gRPC metadata key. If a status request has it, the response includes the number of
-// listings in force. Counting is opt-in because nodes poll each other often, and
-// a million listings take a second to count.
+// listings in force. Counting is opt-in because nodes poll each other often, and counting takes a
+// second per million listings.
 const countKey = "risknet-count"
 
-// countTimeout is how long a status request waits for the count, which takes 10 s for ten million
-// listings. After one request has timed out, later requests wait only a millisecond, until one of
-// them gets a count in time.
+// countTimeout is how long a status request waits for the listings to be counted. Counting ten
+// million listings takes 10 s. After a timeout, requests wait only a millisecond each until a count
+// is available again.
 const countTimeout = 300 * time.Millisecond
 
 // statusWithCount returns the status of this node. It includes the number of listings in force if the

@@ -22,8 +22,8 @@ func (s *Service) Warnings(ctx context.Context) []string {
 	return append(s.spareKeyWarning(institutions), s.departureWarnings(ctx, institutions)...)
 }
 
-// spareKeyWarning warns if the hub needs all of its keys to sign a command. If it lost one key, it
-// could never add another, because adding a key takes the same number of signatures.
+// spareKeyWarning warns if the hub needs all of its keys to sign a command. After losing one key,
+// the hub could never replace it, because adding a key is itself a signed command.
 func (s *Service) spareKeyWarning(institutions []*risk.Institution) []string {
 	network, err := s.state.Network()
 	if err != nil || network == nil {
@@ -31,7 +31,7 @@ func (s *Service) spareKeyWarning(institutions []*risk.Institution) []string {
 	}
 	for _, institution := range institutions {
 		if institution.Role == risk.RoleHub && institution.Keys <= network.Threshold {
-			return []string{fmt.Sprintf("the hub has %d keys, and %d must sign together. If one is lost, the hub can never again add a key, admit an institution or open an epoch. Add a spare key now: risknet key new, then risknet key add", institution.Keys, network.Threshold)}
+			return []string{fmt.Sprintf("the hub has %d keys, and %d must sign together. If one is lost, the hub can never again add a key, admit an institution or open an epoch. Add a spare key now: run risknet key new, then risknet key add", institution.Keys, network.Threshold)}
 		}
 	}
 	return nil
@@ -39,7 +39,7 @@ func (s *Service) spareKeyWarning(institutions []*risk.Institution) []string {
 
 // departureIndex records the order of the events that matter after an institution leaves, such as
 // its suspension and the last certificate revocation. The state does not preserve this order, so it
-// is read incrementally from the ledger. Positions are leaf (ledger entry) indexes.
+// is read incrementally from the ledger. Positions are leaf indexes in the ledger.
 type departureIndex struct {
 	mu             sync.Mutex
 	firstLeaf      uint64
@@ -47,7 +47,7 @@ type departureIndex struct {
 	suspendedAt    map[risk.ID]uint64    // by the institution's reporter ID
 	openedAt       map[risk.Epoch]uint64 // by epoch (one generation of the key that hashes identifiers)
 	lastRevocation uint64
-	lastExpiry     map[risk.ID]int64 // latest listing expiry per reporter, even if lifted
+	lastExpiry     map[risk.ID]int64 // latest expiry per reporter, including lifted listings
 }
 
 // ledgerScanTimeout limits how long one call scans the ledger. The next call resumes the scan.
@@ -96,7 +96,7 @@ func (d *departureIndex) remainingTasks(reporter risk.ID, openEpochs []risk.Open
 	}
 	switch {
 	case len(oldEpochs) == len(openEpochs):
-		tasks = append(tasks, "replace the token key, which it knows (risknet epoch new)")
+		tasks = append(tasks, "replace the token key, which the institution knows (risknet epoch new)")
 	case len(oldEpochs) > 0:
 		when := "Wait until all lists have been imported again"
 		if expiry := d.lastExpiry[reporter]; expiry > now.UnixMilli() {

@@ -24,8 +24,8 @@ import (
 
 // A node forwards two kinds of request to the hub, the institution that operates the network:
 // complaints, and applications for a payment product. Requests are sealed, that is, encrypted for
-// the hub's staff, so nodes cannot read them. Every hub node stores a request until the staff
-// decrypts it.
+// the hub's staff, so nodes cannot read them. Each request is stored on every hub node until the
+// staff decrypts it.
 //
 // The About field holds the topic of a request.
 
@@ -63,10 +63,10 @@ func (s *Service) openHubRequests(records *shared.Store) (err error) {
 // PassToHub hands a sealed request to a node of the hub.
 func (s *Service) PassToHub(ctx context.Context, req *apiv1.PassToHubRequest) (*apiv1.PassToHubResponse, error) {
 	if len(req.Sealed) == 0 || len(req.Sealed) > 2<<20 {
-		return nil, status.Error(codes.InvalidArgument, "sealed: must be a request that risknet complaint open or risknet permit ask has sealed, at most 2 MiB")
+		return nil, status.Error(codes.InvalidArgument, "sealed: the request is empty or larger than 2 MiB; create it with risknet complaint open or risknet permit ask")
 	}
 	if len(req.Complaints) != len(req.Listings) || len(req.Complaints) > risk.MaxItems {
-		return nil, status.Errorf(codes.InvalidArgument, "complaints: %d are given with %d listings; name one listing for each complaint, at most %d", len(req.Complaints), len(req.Listings), risk.MaxItems)
+		return nil, status.Errorf(codes.InvalidArgument, "complaints: the request has %d complaints and %d listings; specify one listing per complaint, and at most %d complaints", len(req.Complaints), len(req.Listings), risk.MaxItems)
 	}
 	for i := range req.Complaints {
 		if _, err := risk.ParseID(req.Complaints[i]); err != nil {
@@ -77,7 +77,7 @@ func (s *Service) PassToHub(ctx context.Context, req *apiv1.PassToHubRequest) (*
 		}
 	}
 	if len(req.Product) > risk.MaxProductIDBytes || len(req.Acquirer) > risk.MaxInstitutionNameBytes || (req.Product == "") != (req.Acquirer == "") {
-		return nil, status.Errorf(codes.InvalidArgument, "product: must come with the acquirer's code; a product has at most %d bytes, and a code at most %d", risk.MaxProductIDBytes, risk.MaxInstitutionNameBytes)
+		return nil, status.Errorf(codes.InvalidArgument, "product: specify the product (at most %d bytes) together with the acquirer's code (at most %d bytes)", risk.MaxProductIDBytes, risk.MaxInstitutionNameBytes)
 	}
 	resp, err := s.sendToHub(ctx, &apiv1.PassToHubRequest{Sealed: req.Sealed, About: req.About})
 	if err == nil && s.Caller(ctx).Institution == s.Institution() { // callers of other institutions have no inbox here
@@ -100,7 +100,6 @@ func (s *Service) sendToHub(ctx context.Context, req *apiv1.PassToHubRequest) (*
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
-	// A risk.NodeRecord is the membership record of a node.
 	type probeResult struct {
 		node *risk.NodeRecord
 		err  error
@@ -141,7 +140,7 @@ func (s *Service) sendToHub(ctx context.Context, req *apiv1.PassToHubRequest) (*
 		// FailedPrecondition stops the client from retrying at another node, which would not help.
 		return nil, status.Errorf(codes.FailedPrecondition, "no node of the hub could be reached (%q did not answer); try again later%s", unreachable, fileHint(req))
 	}
-	return nil, status.Error(codes.FailedPrecondition, "no node of the hub was found; ask the hub to set the key \"reporter\" in the node.yaml of its nodes"+fileHint(req))
+	return nil, status.Error(codes.FailedPrecondition, "no node of the hub was found; ask the hub to set \"reporter\" in node.yaml on its nodes"+fileHint(req))
 }
 
 // sendToNode sends a request to another node. Only hub nodes accept it.
@@ -161,7 +160,7 @@ func fileHint(req *apiv1.PassToHubRequest) string {
 	if req.About == topicPermit {
 		return ""
 	}
-	return ", or hand over a file with --request"
+	return ", or use --request to write a file and deliver it to the hub"
 }
 
 func (s *Service) isHubNode() bool {
@@ -178,10 +177,10 @@ func (s *Service) KeepForHub(ctx context.Context, req *apiv1.PassToHubRequest) (
 
 func (s *Service) storeRequest(req *apiv1.PassToHubRequest, institution string) (*apiv1.PassToHubResponse, error) {
 	if req.About != "" && req.About != topicPermit { // the hub never fetches requests with other topics
-		return nil, status.Errorf(codes.InvalidArgument, "about: %q is not known; leave it out, or use permit", req.About)
+		return nil, status.Errorf(codes.InvalidArgument, "about: the topic %q is not known; use permit, or omit the field", req.About)
 	}
 	if len(req.Sealed) == 0 {
-		return nil, status.Error(codes.InvalidArgument, "sealed: is missing")
+		return nil, status.Error(codes.InvalidArgument, "sealed: the encrypted request is missing")
 	}
 	sum := sha256.Sum256(req.Sealed)
 	request := &apiv1.PassedComplaints{Id: hex.EncodeToString(sum[:]), Institution: institution, AtMs: s.Now().UnixMilli(), Sealed: req.Sealed, About: req.About}
@@ -208,8 +207,8 @@ func (s *Service) storeRequest(req *apiv1.PassToHubRequest, institution string) 
 }
 
 // PassedToHub lets the hub's staff fetch the requests that other institutions have sent. It returns
-// the oldest pending requests whose topic is req.About. It also deletes from all hub nodes the
-// requests in req.Drop, which the caller has already decrypted.
+// the oldest pending requests whose topic is req.About. The caller lists already decrypted requests
+// in req.Drop, and they are deleted from all hub nodes.
 func (s *Service) PassedToHub(ctx context.Context, req *apiv1.PassedToHubRequest) (*apiv1.PassedToHubResponse, error) {
 	s.hubRequests.Refresh(ctx)
 	decryptedIDs := slices.DeleteFunc(req.Drop, func(id string) bool { _, err := risk.ParseHash(id); return err != nil })
@@ -246,7 +245,7 @@ func (s *Service) enforceLimits(request *apiv1.PassedComplaints) error {
 		}
 	}
 	if len(pending) >= maxRequests || size > maxTotalBytes || institutionCount >= maxRequestsPerInstitution {
-		return status.Errorf(codes.ResourceExhausted, "sealed: too many requests are waiting at the hub (%d of yours, %d in all); wait until the hub has opened some, or hand over a file with --request", institutionCount, len(pending))
+		return status.Errorf(codes.ResourceExhausted, "sealed: too many requests are waiting at the hub (%d from your institution, %d in total); wait until the hub has opened some, or use --request to write a file and deliver it to the hub", institutionCount, len(pending))
 	}
 	return nil
 }

@@ -145,7 +145,7 @@ func TestOnlyHubGetsRequest(t *testing.T) {
 func TestPassToHubFailsWithoutHubNode(t *testing.T) {
 	network := newTestNetwork(t, "member-1", "member-2")
 	_, err := network.nodes["member-1"].PassToHub(t.Context(), &apiv1.PassToHubRequest{Sealed: []byte("sealed")})
-	if status.Code(err) != codes.FailedPrecondition || !strings.Contains(err.Error(), `set the key "reporter" in the node.yaml`) || len(network.receivers) != 0 {
+	if status.Code(err) != codes.FailedPrecondition || !strings.Contains(err.Error(), `set "reporter" in node.yaml`) || len(network.receivers) != 0 {
 		t.Errorf("got error %v and receivers %q, want FailedPrecondition and no receivers", err, network.receivers)
 	}
 }

@@ -53,7 +53,7 @@ type Service struct {
 	state       State
 	checker     *check.Checker
 	inbox       Inbox
-	hubRequests *shared.Set // sealed requests that wait for the hub
+	hubRequests *shared.Set // encrypted requests waiting for the hub
 }
 
 // New returns the complaints service of a node. The state must already be open.
@@ -64,8 +64,8 @@ func New(e *env.Env, records *shared.Store, state State, checker *check.Checker,
 
 const maxPageSize = 1_000
 
-// currentTime returns the time in Unix milliseconds. It is never earlier than the last command in
-// the ledger.
+// currentTime returns the time in Unix milliseconds. The result is never earlier than the time of
+// the ledger's last command.
 func (s *Service) currentTime() int64 { return max(s.Now().UnixMilli(), s.checker.Load().Time) }
 
 func (s *Service) GetComplaint(ctx context.Context, req *apiv1.GetComplaintRequest) (*apiv1.Complaint, error) {
@@ -80,7 +80,7 @@ func (s *Service) GetComplaint(ctx context.Context, req *apiv1.GetComplaintReque
 	case err != nil:
 		return nil, status.Errorf(codes.InvalidArgument, "id: %v", err)
 	case (req.Id == "") == (req.Receipt == ""):
-		return nil, status.Error(codes.InvalidArgument, "id: give the complaint's id or its receipt, and not both")
+		return nil, status.Error(codes.InvalidArgument, "id: specify either the complaint's id or its receipt, but not both")
 	}
 	if err := serving.AwaitSize(ctx, s.checker, req.MinSize, s.Config.Limits.SizeWait); err != nil {
 		return nil, err
@@ -90,7 +90,7 @@ func (s *Service) GetComplaint(ctx context.Context, req *apiv1.GetComplaintReque
 	case err != nil:
 		return nil, env.InternalError(err)
 	case c == nil:
-		return nil, status.Error(codes.NotFound, "id: there is no such complaint; it may have ended more than half a year ago")
+		return nil, status.Error(codes.NotFound, "id: there is no such complaint; it may have been deleted because it ended more than six months ago")
 	}
 	live, err := s.findLiveReporters()
 	if err != nil {
@@ -99,7 +99,7 @@ func (s *Service) GetComplaint(ctx context.Context, req *apiv1.GetComplaintReque
 	resp := s.complaintMessage(ctx, c, live)
 	if req.Receipt == "" { // lookups by receipt return only state and deadlines
 		for i := range resp.Steps {
-			resp.Steps[i].Words = sealedTexts[i]
+			resp.Steps[i].Words = sealedTexts[i] // Words holds the step's encrypted text
 		}
 	}
 	return resp, nil
@@ -152,7 +152,7 @@ func (s *Service) complaintMessage(ctx context.Context, complaint *risk.Complain
 	}
 	// The hub always sees who filed the complaint. If the hub filed it, nobody else sees the filer.
 	// Any other filer is shown to everyone, because the ledger reveals it anyway. The reporter also
-	// needs the filer to encrypt its reply.
+	// needs to know the filer in order to encrypt a reply.
 	network, err := s.state.Network()
 	caller := s.Caller(ctx)
 	if caller.Role == identity.RoleHub || err == nil && network != nil && complaint.Filer != network.Hub {
@@ -205,6 +205,7 @@ func (s *Service) ListComplaints(ctx context.Context, req *apiv1.ListComplaintsR
 		return nil, env.InternalError(err)
 	}
 	forwarded := map[risk.ID]bool{}
+	// req.Passed adds the complaints that this institution forwarded to the hub.
 	if req.Passed && s.Caller(ctx).Institution == s.Institution() {
 		forwarded, _ = s.inbox.ForwardedComplaints()
 	}
@@ -225,7 +226,7 @@ func (s *Service) ListComplaints(ctx context.Context, req *apiv1.ListComplaintsR
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
-	for _, p := range holidays.Periods {
+	for _, p := range holidays.Periods { // resp.Closed lists holidays, not closed complaints
 		resp.Closed = append(resp.Closed, &apiv1.ClosedPeriod{FromMs: p.From, ToMs: p.To})
 	}
 	var page []*risk.Complaint
@@ -291,7 +292,7 @@ func (s *Service) SealingKeys(ctx context.Context, req *apiv1.SealingKeysRequest
 	}
 	resp := &apiv1.SealingKeysResponse{}
 	if len(req.Listings) > risk.MaxItems {
-		return nil, status.Errorf(codes.InvalidArgument, "listings: %d are given; at most %d are allowed", len(req.Listings), risk.MaxItems)
+		return nil, status.Errorf(codes.InvalidArgument, "listings: the request contains %d listings; at most %d are allowed", len(req.Listings), risk.MaxItems)
 	}
 	ownReporter, _ := env.ParseOptional(s.Config.Reporter, risk.ParseID) // already validated with the configuration
 	pendingListings := map[string]bool{}

@@ -31,14 +31,14 @@ type Config struct {
 	// write to it.
 	Data string `yaml:"data"`
 	// Directory in which the node records the size of its data. The node uses this record to detect
-	// an old or copied data directory. It must therefore be outside of `data`, and must never be in
-	// the same backup.
+	// an old or copied data directory. The anchor directory must therefore be outside `data`, and
+	// must never be backed up together with it.
 	Anchor string `yaml:"anchor"`
-	// File of the keys that hash identifiers into tokens. It must have mode 0600. Each line is
-	// "EPOCH HEX": the number of a key, then the key. The hub provides the keys.
+	// File containing the keys that hash identifiers into tokens. It must have mode 0600. Each line
+	// is "EPOCH HEX": the number of a key, then the key. The hub provides the keys.
 	TokenKeys string `yaml:"token_keys"`
-	// File of the Ed25519 key (PEM, PKCS#8) with which the node signs checkpoints: the size and
-	// hash of its ledger.
+	// File containing the Ed25519 key (PEM, PKCS#8) that signs the node's checkpoints. A checkpoint
+	// is the size and hash of the ledger.
 	LogKey string `yaml:"log_key"`
 	// File of signed commands that create a new network. Only the first node needs it. The node
 	// waits until all nodes listed in the commands have confirmed that they have no data. Then it
@@ -48,9 +48,9 @@ type Config struct {
 	// own institution and the hub.
 	Serves []string `yaml:"serves"`
 	// The reporting id, 32 hex digits, of the institution that runs this node. The node uses it to
-	// find out whether the institution is live, that is, fully admitted. Until it is live, answers
-	// contain `"unenforced": true`, and the command line prints `"enforced": false`. If the id is
-	// missing, the node raises an alarm. The node does not send the id to anybody.
+	// find out whether the institution is live, that is, fully admitted. Until the institution is
+	// live, answers contain `"unenforced": true`, and the command line prints `"enforced": false`.
+	// If the id is missing, the node raises an alarm. The node does not send the id to anybody.
 	Reporter string `yaml:"reporter"`
 	// Turns gRPC reflection on. Leave it off in production.
 	Development bool `yaml:"development"`
@@ -82,18 +82,18 @@ type Velocity struct {
 	// bytes of memory after its first payment. With 0, rules see all payment counts as zero.
 	Subjects int `yaml:"subjects"`
 	// Number of payments that the node remembers, so that a payment counts only once if it is
-	// checked again within a day. Each payment needs 8 bytes per counted subject. For example, set
-	// 26 million to cover a day of 100 payments a second with three counted subjects each. 0 means
-	// 32 times `dynamics.subjects`.
+	// checked again within a day. Each payment needs 8 bytes per counted subject. For example, a
+	// value of 26 million covers one day at 100 payments per second, with three counted subjects
+	// per payment. 0 means 32 times `dynamics.subjects`.
 	Payments int `yaml:"payments"`
 	// Number of customer identifiers whose usual amounts the node remembers for half a year, in
 	// addition to `dynamics.subjects`. Each needs up to 44 bytes of memory after its first payment.
 	// With 0, the node picks the number so that this setting, `dynamics.subjects` and
 	// `dynamics.payments` together use an eighth of its memory.
 	Habits int `yaml:"habits"`
-	// Saves subjects and payments in `data`, so that a restart loses at most the last minute of
-	// them. A subject needs about 150 to 900 bytes on disk. With `false`, all counts start at 0
-	// after each start.
+	// Saves subjects and payments in `data`, so that a restart loses at most one minute of history.
+	// A subject needs about 150 to 900 bytes on disk. With `false`, all counts start at 0 after
+	// each start.
 	Persist bool `yaml:"persist"`
 }
 
@@ -113,7 +113,7 @@ type Listen struct {
 	Probe string `yaml:"probe"`
 }
 
-// Redis: the listener for programs that query a Redis set, `listen.redis`.
+// Redis: settings for `listen.redis`, the listener for programs that query a Redis set.
 type Redis struct {
 	// Turns TLS off, so that every program on this machine can find out whether an identifier is
 	// listed. The address must then be a loopback address.
@@ -130,7 +130,7 @@ type TLS struct {
 	Key string `yaml:"key"`
 	// Certificates and revocation lists of the institution's own CAs, if it issues certificates to
 	// its programs itself. A program with a certificate from one of these CAs may use this node on
-	// behalf of the institution. Its role is operator if the organizational unit (OU) is
+	// behalf of the institution. The program's role is operator if the organizational unit (OU) is
 	// `operator`, and member otherwise. Other nodes do not accept these certificates. Leave this
 	// empty if the hub issues all certificates.
 	Programs string `yaml:"programs"`
@@ -145,8 +145,8 @@ type Stale struct {
 	// its advice is `stale.advice` or stricter. The value must be at least four times
 	// `stale.ask_every`.
 	MaxAge time.Duration `yaml:"max_age"`
-	// The mildest advice of a stale answer: observe, step_up, limit, delay_settlement, hold_funds
-	// or deny.
+	// The mildest advice that a stale node returns: observe, step_up, limit, delay_settlement,
+	// hold_funds or deny.
 	Advice string `yaml:"advice"`
 }
 
@@ -179,20 +179,20 @@ type Imports struct {
 
 // Raft: timing and log of Raft. The defaults suit nodes within one country. 0 means the default.
 type Raft struct {
-	// How long a follower waits for a message from the leader before it starts an election. If a
-	// leader fails, commands wait for about twice as long.
+	// How long a follower waits for a message from the leader before it starts an election. If the
+	// leader fails, commands are delayed by about twice this value.
 	Heartbeat time.Duration `yaml:"heartbeat"`
 	// How long a candidate waits for votes before it tries again. At least `raft.heartbeat`.
 	Election time.Duration `yaml:"election"`
-	// How long a leader may be without contact with a majority before it steps down. At most
+	// How long a leader may go without hearing from a majority before it steps down. At most
 	// `raft.heartbeat`.
 	Lease time.Duration `yaml:"lease"`
-	// Interval at which an idle leader tells the followers again which entries are committed, in
-	// case a message was lost. The actual interval can be up to twice as long. Shorter values cost
-	// CPU time on every node.
+	// How often an idle leader resends its commit index to the followers, in case a message was
+	// lost. The actual interval can be up to twice as long. Shorter values cost CPU time on every
+	// node.
 	CommitTimeout time.Duration `yaml:"commit_timeout"`
-	// Number of log entries that are kept for nodes that are behind. A node that lacks more entries
-	// gets a snapshot of the whole state.
+	// Number of log entries kept for lagging nodes. A node that falls further behind gets a
+	// snapshot of the whole state.
 	TrailingLogs uint64 `yaml:"trailing_logs"`
 	// Bytes of log that a leader keeps while no node is behind. Other nodes keep up to four times
 	// as much. The log is removed in files of 64 MiB.
@@ -282,7 +282,7 @@ func parse(path string, data []byte, environment []string) (Config, error) {
 		}
 		key, ok := keyByVariable[name]
 		if !ok {
-			return cfg, fmt.Errorf("environment: %s is not a setting; write a key of the configuration file in capitals after %s, with _ for each dot", name, envPrefix)
+			return cfg, fmt.Errorf("environment: %s is not a setting; use %s followed by a configuration key in uppercase, with each dot replaced by _", name, envPrefix)
 		}
 		if err := settings.Set(&cfg, key, value); err != nil {
 			return cfg, fmt.Errorf("environment: %s: %w", name, err)

@@ -21,8 +21,8 @@ const maxSubjects = 1 << 21
 // maxPayments is the maximum of dynamics.payments. It corresponds to 8 GiB of memory.
 const maxPayments = 1 << 30
 
-// maxHabits is the maximum of dynamics.habits. That setting is the number of customers whose usual
-// amounts the node remembers. The maximum corresponds to 5.9 GB of memory.
+// maxHabits is the maximum of dynamics.habits, the number of customers whose usual amounts the node
+// remembers. It corresponds to 5.9 GB of memory.
 const maxHabits = 1 << 27
 
 func (c *Config) resolvePaths(dir string) {
@@ -45,23 +45,23 @@ func (c *Config) validate() error {
 
 func (c *Config) validateIdentity() error {
 	if c.Name == "" {
-		return errors.New("name: is empty; give the node a name such as n1")
+		return errors.New("name: a node name is required, such as n1")
 	}
 	if _, err := risk.ParseID(c.ID); err != nil {
 		return fmt.Errorf("id: %w", err)
 	}
 	if c.Reporter != "" {
 		if _, err := risk.ParseID(c.Reporter); err != nil {
-			return fmt.Errorf("reporter: %w; give the reporting id that the hub has entered, or leave it out", err)
+			return fmt.Errorf("reporter: %w; use the reporting id that the hub registered, or omit this setting", err)
 		}
 	}
 	if _, err := risk.ParseHash(c.Network); err != nil {
-		return fmt.Errorf("network: %w; give the network's id, which is the hash of the command that created the network", err)
+		return fmt.Errorf("network: %w; use the network's id, which is the hash of the command that created the network", err)
 	}
 	for _, file := range []struct{ key, path string }{{"token_keys", c.TokenKeys}, {"log_key", c.LogKey},
 		{"tls.ca", c.TLS.CA}, {"tls.certificate", c.TLS.Certificate}, {"tls.key", c.TLS.Key}} {
 		if file.path == "" {
-			return fmt.Errorf("%s: is empty; give the path of the file", file.key)
+			return fmt.Errorf("%s: a file path is required", file.key)
 		}
 	}
 	return nil
@@ -75,15 +75,15 @@ func (c *Config) validateListen() error {
 	}
 	for _, listener := range []struct{ key, address string }{{"redis", c.Listen.Redis}, {"probe", c.Listen.Probe}} {
 		if _, _, err := net.SplitHostPort(listener.address); err != nil && listener.address != "" {
-			return fmt.Errorf("listen.%s: %q is not host:port; leave it out to close this listener", listener.key, listener.address)
+			return fmt.Errorf("listen.%s: %q is not host:port; omit this setting to disable the listener", listener.key, listener.address)
 		}
 	}
 	// A listener without TLS must be reachable only from this machine.
 	if host, ok := isLoopback(c.Listen.Redis); c.Redis.Plain && !ok {
-		return fmt.Errorf("redis.plain: %s is not a loopback address; use one such as 127.0.0.1, or leave plain out to use TLS", host)
+		return fmt.Errorf("redis.plain: %s is not a loopback address; set listen.redis to an address such as 127.0.0.1, or remove redis.plain to use TLS", host)
 	}
 	if host, ok := isLoopback(c.Listen.Probe); !ok {
-		return fmt.Errorf("listen.probe: %q is not a loopback address, and probes need no certificate; use an address such as 127.0.0.1, or query listen.http with a certificate", host)
+		return fmt.Errorf("listen.probe: %q is not a loopback address, which is required because probes are unauthenticated; use an address such as 127.0.0.1, or query listen.http with a certificate", host)
 	}
 	return nil
 }
@@ -129,13 +129,13 @@ func (c *Config) validateDurations() error {
 	for _, d := range c.durations() {
 		switch {
 		case d.value < d.min:
-			return fmt.Errorf("%s: %s is too short; give %s or more", d.key, shortDuration(d.value), shortDuration(d.min))
+			return fmt.Errorf("%s: %s is too short; use %s or more", d.key, shortDuration(d.value), shortDuration(d.min))
 		case d.value > d.max:
-			return fmt.Errorf("%s: %s is too long; give %s or less", d.key, shortDuration(d.value), shortDuration(d.max))
+			return fmt.Errorf("%s: %s is too long; use %s or less", d.key, shortDuration(d.value), shortDuration(d.max))
 		}
 	}
 	if keep := c.Journal.Keep; keep != 0 && (keep < minJournalKeep || keep > maxJournalKeep) {
-		return fmt.Errorf("journal.keep: %s; give 0 for no journal, or %s to %s, such as 720h", shortDuration(keep), shortDuration(minJournalKeep), shortDuration(maxJournalKeep))
+		return fmt.Errorf("journal.keep: %s is out of range; use %s to %s, such as 720h, or 0 to disable the journal", shortDuration(keep), shortDuration(minJournalKeep), shortDuration(maxJournalKeep))
 	}
 	return nil
 }
@@ -154,10 +154,10 @@ func shortDuration(d time.Duration) string {
 
 func (c *Config) validateStale() error {
 	if advice, err := risk.ParseAdvice(c.Stale.Advice); err != nil || advice == risk.Allow {
-		return fmt.Errorf("stale.advice: %q; use observe, step_up, limit, delay_settlement, hold_funds or deny", c.Stale.Advice)
+		return fmt.Errorf("stale.advice: %q is invalid; use observe, step_up, limit, delay_settlement, hold_funds or deny", c.Stale.Advice)
 	}
 	if lowerBound := 4 * c.Stale.AskEvery; c.Stale.MaxAge < lowerBound {
-		return fmt.Errorf("stale.max_age: %s is too short; give %s or more, four times stale.ask_every", shortDuration(c.Stale.MaxAge), shortDuration(lowerBound))
+		return fmt.Errorf("stale.max_age: %s is too short; use %s or more (four times stale.ask_every)", shortDuration(c.Stale.MaxAge), shortDuration(lowerBound))
 	}
 	return nil
 }
@@ -178,17 +178,17 @@ func (r *Raft) setDefaults() {
 func (r *Raft) validate() error {
 	switch {
 	case r.Lease > r.Heartbeat:
-		return fmt.Errorf("raft.lease: %s is longer than raft.heartbeat, %s; give half of that or less", r.Lease, r.Heartbeat)
+		return fmt.Errorf("raft.lease: %s is longer than raft.heartbeat (%s); use at most half of raft.heartbeat", r.Lease, r.Heartbeat)
 	case r.Election < r.Heartbeat:
-		return fmt.Errorf("raft.election: %s is shorter than raft.heartbeat, %s; make it at least as long", r.Election, r.Heartbeat)
+		return fmt.Errorf("raft.election: %s is shorter than raft.heartbeat (%s); make raft.election at least as long", r.Election, r.Heartbeat)
 	case r.TrailingBytes > maxTrailingBytes:
-		return fmt.Errorf("raft.trailing_bytes: %d is too large; give %d or less", r.TrailingBytes, uint64(maxTrailingBytes))
+		return fmt.Errorf("raft.trailing_bytes: %d is too large; use %d or less", r.TrailingBytes, uint64(maxTrailingBytes))
 	}
 	return nil
 }
 
 // maxTrailingBytes is the maximum of raft.trailing_bytes. A follower keeps up to four times that
-// many bytes of log, and the product must not overflow.
+// many bytes of log, and that multiplication must not overflow.
 const maxTrailingBytes = 1 << 60
 
 const (
@@ -199,28 +199,28 @@ const (
 
 func (c *Config) validateOtherSettings() error {
 	if err := new(slog.Level).UnmarshalText([]byte(c.Log.Level)); err != nil {
-		return fmt.Errorf("log.level: %q; use debug, info, warn or error", c.Log.Level)
+		return fmt.Errorf("log.level: %q is invalid; use debug, info, warn or error", c.Log.Level)
 	}
 	if c.Log.Format != "text" && c.Log.Format != "json" {
-		return fmt.Errorf("log.format: %q; use text or json", c.Log.Format)
+		return fmt.Errorf("log.format: %q is invalid; use text or json", c.Log.Format)
 	}
 	if c.Dynamics.Subjects < 0 || c.Dynamics.Subjects > maxSubjects {
-		return fmt.Errorf("dynamics.subjects: %d; give 0 to %d", c.Dynamics.Subjects, maxSubjects)
+		return fmt.Errorf("dynamics.subjects: %d is out of range; use 0 to %d", c.Dynamics.Subjects, maxSubjects)
 	}
 	if c.Dynamics.Payments < 0 || c.Dynamics.Payments > maxPayments {
-		return fmt.Errorf("dynamics.payments: %d; give 0 to %d", c.Dynamics.Payments, maxPayments)
+		return fmt.Errorf("dynamics.payments: %d is out of range; use 0 to %d", c.Dynamics.Payments, maxPayments)
 	}
 	if c.Dynamics.Habits < 0 || c.Dynamics.Habits > maxHabits {
-		return fmt.Errorf("dynamics.habits: %d; give 0 to %d", c.Dynamics.Habits, maxHabits)
+		return fmt.Errorf("dynamics.habits: %d is out of range; use 0 to %d", c.Dynamics.Habits, maxHabits)
 	}
 	if c.Disk.Reserve < 0 {
-		return fmt.Errorf("disk.reserve: %d; give the bytes to keep free, 0 or more", c.Disk.Reserve)
+		return fmt.Errorf("disk.reserve: %d is negative; specify the number of bytes to keep free", c.Disk.Reserve)
 	}
 	if c.Journal.Bytes != 0 && c.Journal.Bytes < minJournalBytes {
-		return fmt.Errorf("journal.bytes: %d is too little; give %d or more, or 0 for no journal", c.Journal.Bytes, minJournalBytes)
+		return fmt.Errorf("journal.bytes: %d is too small; use %d or more, or 0 to disable the journal", c.Journal.Bytes, minJournalBytes)
 	}
 	if relative, err := filepath.Rel(c.Data, c.Anchor); err == nil && filepath.IsLocal(relative) {
-		return fmt.Errorf("anchor: %s is inside the data directory; use a directory outside of it, because the node needs the anchor directory to detect an old copy of its data", c.Anchor)
+		return fmt.Errorf("anchor: %s is inside the data directory; choose a separate directory, so that the node can detect when its data is replaced by an old copy", c.Anchor)
 	}
 	return nil
 }
@@ -250,14 +250,14 @@ const minMessageBytes = risk.MaxEntryBytes + 1<<10
 func (l *Limits) validate() error {
 	for _, limit := range l.counts() {
 		if limit.value < limit.min || limit.value > limit.max {
-			return fmt.Errorf("limits.%s: %d is not a number from %d to %d; leave it out for the default", limit.key, limit.value, limit.min, limit.max)
+			return fmt.Errorf("limits.%s: %d is not a number from %d to %d; omit this setting to use the default", limit.key, limit.value, limit.min, limit.max)
 		}
 	}
 	if l.Message < minMessageBytes {
-		return fmt.Errorf("limits.message: %d bytes are too few for the largest command; use %d or more", l.Message, 2*risk.MaxEntryBytes)
+		return fmt.Errorf("limits.message: %d bytes is too small for the largest command; use %d or more", l.Message, 2*risk.MaxEntryBytes)
 	}
 	if l.Message > math.MaxInt32 {
-		return fmt.Errorf("limits.message: %d bytes exceed the limit of gRPC; use %d or less", l.Message, math.MaxInt32)
+		return fmt.Errorf("limits.message: %d bytes exceeds the gRPC limit; use %d or less", l.Message, math.MaxInt32)
 	}
 	return nil
 }

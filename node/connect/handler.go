@@ -86,12 +86,12 @@ func messageType(d protoreflect.MessageDescriptor) protoreflect.MessageType {
 func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	m := h.methods[r.URL.Path]
 	if m == nil {
-		writeError(w, http.StatusNotFound, status.New(codes.Unimplemented, fmt.Sprintf("%s: is not a method; see /openapi.json", r.URL.Path)))
+		writeError(w, http.StatusNotFound, status.New(codes.Unimplemented, fmt.Sprintf("%s: this path is not a method; see /openapi.json", r.URL.Path)))
 		return
 	}
 	if mediaType, _, err := mime.ParseMediaType(r.Header.Get("Content-Type")); err != nil || mediaType != "application/json" {
 		w.Header().Set("Accept-Post", "application/json")
-		writeError(w, http.StatusUnsupportedMediaType, status.New(codes.InvalidArgument, fmt.Sprintf("Content-Type: is %q; send application/json", r.Header.Get("Content-Type"))))
+		writeError(w, http.StatusUnsupportedMediaType, status.New(codes.InvalidArgument, fmt.Sprintf("Content-Type: %q is not supported; send application/json", r.Header.Get("Content-Type"))))
 		return
 	}
 	body, err := h.call(w, r, m)
@@ -134,10 +134,10 @@ func (h *Handler) newContext(r *http.Request) (context.Context, context.CancelFu
 	}
 	ctx := peer.NewContext(r.Context(), p)
 	if version := r.Header.Get("Connect-Protocol-Version"); version != "" && version != "1" {
-		return nil, nil, status.Errorf(codes.InvalidArgument, "Connect-Protocol-Version: is %q; this node supports 1", version)
+		return nil, nil, status.Errorf(codes.InvalidArgument, "Connect-Protocol-Version: %q is not supported; use version 1", version)
 	}
 	if r.Header.Get("Content-Encoding") != "" && r.Header.Get("Content-Encoding") != "identity" {
-		return nil, nil, status.Errorf(codes.Unimplemented, "Content-Encoding: is %q; send the request uncompressed", r.Header.Get("Content-Encoding"))
+		return nil, nil, status.Errorf(codes.Unimplemented, "Content-Encoding: %q is not supported; send the request uncompressed", r.Header.Get("Content-Encoding"))
 	}
 	timeoutHeader := r.Header.Get("Connect-Timeout-Ms")
 	if timeoutHeader == "" {
@@ -163,14 +163,14 @@ var _ net.Addr = address("")
 func (h *Handler) readRequest(w http.ResponseWriter, r *http.Request, m *method) (mem.BufferSlice, error) {
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, h.config.MaxBytes))
 	if _, isTooLong := errors.AsType[*http.MaxBytesError](err); isTooLong {
-		return nil, status.Errorf(codes.InvalidArgument, "request: is longer than %d bytes; send less at a time, or raise limits.message of the node", h.config.MaxBytes)
+		return nil, status.Errorf(codes.InvalidArgument, "request: the body is longer than %d bytes; send smaller requests, or raise the node's limits.message", h.config.MaxBytes)
 	}
 	if err != nil {
 		return nil, status.Errorf(codes.Canceled, "request: %v", err)
 	}
 	body = bytes.TrimPrefix(body, []byte("\xef\xbb\xbf")) // some editors add a byte order mark
 	if len(bytes.TrimSpace(body)) == 0 {
-		return nil, status.Error(codes.InvalidArgument, "request: is empty; send {} for a message without fields")
+		return nil, status.Error(codes.InvalidArgument, "request: the body is empty; send {} for a message without fields")
 	}
 	message := m.requestType.New().Interface()
 	if err := rejectMajorUnits(m.path, body, message.ProtoReflect().Descriptor()); err != nil {

@@ -91,8 +91,8 @@ func TestRequestValidation(t *testing.T) {
 		"a misspelt field":                   {"/risknet.v1.Checks/Check", "application/json", "{\"payment\":\n{\"amout\":5}}", 400, `{"code":"invalid_argument","message":"request: (line 2:2): unknown field \"amout\""}`},
 		"a byte order mark":                  {"/risknet.v1.Checks/Check", "application/json", "\ufeff{\"payment\":{\"amount\":5}}", 200, `"advice":"deny"`},
 		"a body that is not JSON":            {"/risknet.v1.Checks/Check", "application/json", `amount=5`, 400, `invalid_argument`},
-		"an empty body":                      {"/risknet.v1.Checks/Check", "application/json", ``, 400, `request: is empty; send {}`},
-		"a body that is too long":            {"/risknet.v1.Checks/Check", "application/json", `{"payment":{"currency":"` + strings.Repeat("C", 1000) + `"}}`, 400, `longer than 1000 bytes; send less at a time, or raise limits.message`},
+		"an empty body":                      {"/risknet.v1.Checks/Check", "application/json", ``, 400, `request: the body is empty; send {}`},
+		"a body that is too long":            {"/risknet.v1.Checks/Check", "application/json", `{"payment":{"currency":"` + strings.Repeat("C", 1000) + `"}}`, 400, `longer than 1000 bytes; send smaller requests, or raise the node's limits.message`},
 		"a form":                             {"/risknet.v1.Checks/Check", "application/x-www-form-urlencoded", `{}`, 415, `send application/json`},
 		"a forbidden method":                 {"/risknet.v1.Checks/CheckBatch", "application/json", `{}`, 403, `{"code":"permission_denied","message":"access denied"}`},
 		"a stream":                           {"/risknet.v1.Checks/CheckStream", "application/json", `{}`, 404, `is not a method`},
@@ -115,17 +115,17 @@ func TestRequestValidation(t *testing.T) {
 func TestTypeErrorIdentifiesField(t *testing.T) {
 	server := startServer(t, nil)
 	for name, c := range map[string]struct{ method, body, field, want string }{
-		"an amount with one decimal":    {"Check", `{"payment":{"amount":12.5}}`, "payment.amount", `12.5 is not a whole number; give minor units, or amount_decimal as text, such as "12.50"`},
-		"an amount in yuan":             {"Check", `{"payment":{"amount":60000.00}}`, "payment.amount", `60000.00 is not a whole number; give minor units, or amount_decimal as text, such as "12.50"`},
-		"an amount in yuan as text":     {"CheckBatch", `{"checks":[{"payment":{"amount":5}},{"payment":{"amount" : "60000.00" }}]}`, "checks[1].payment.amount", `"60000.00" is not a whole number; give minor units`},
-		"an amount in dinar":            {"Check", `{"payment":{"amount":1.000,"currency":"KWD"}}`, "payment.amount", `1.000 is not a whole number; give minor units`},
+		"an amount with one decimal":    {"Check", `{"payment":{"amount":12.5}}`, "payment.amount", `12.5 is not a whole number; use minor units, or set amount_decimal to a string, such as "12.50"`},
+		"an amount in yuan":             {"Check", `{"payment":{"amount":60000.00}}`, "payment.amount", `60000.00 is not a whole number; use minor units, or set amount_decimal to a string, such as "12.50"`},
+		"an amount in yuan as text":     {"CheckBatch", `{"checks":[{"payment":{"amount":5}},{"payment":{"amount" : "60000.00" }}]}`, "checks[1].payment.amount", `"60000.00" is not a whole number; use minor units`},
+		"an amount in dinar":            {"Check", `{"payment":{"amount":1.000,"currency":"KWD"}}`, "payment.amount", `1.000 is not a whole number; use minor units`},
 		"an amount with leading zeros":  {"Check", `{"payment":{"amount":"000000009900"}}`, "payment.amount", `"000000009900" has leading zeros; remove them`},
 		"a number that is too large":    {"Check", `{"payment":{"timeMs":99999999999999999999}}`, "payment.time_ms", "99999999999999999999 is too large"},
-		"a number instead of a string":  {"Check", `{"payment":{"currency":"CNY","mcc":5411}}`, "payment.mcc", "is not a string; write it in quotes"},
-		"a phone as a number":           {"Check", `{"subjects":[{"kind":"phone"},{"kind":"phone","value":13800138000}]}`, "subjects[1].value", "is not a string; write it in quotes"},
-		"a string instead of a boolean": {"Check", `{"no_subjects":"yes"}`, "no_subjects", "is not true or false; write one of them, without quotes"},
+		"a number instead of a string":  {"Check", `{"payment":{"currency":"CNY","mcc":5411}}`, "payment.mcc", "the value is not a string; write it in quotes"},
+		"a phone as a number":           {"Check", `{"subjects":[{"kind":"phone"},{"kind":"phone","value":13800138000}]}`, "subjects[1].value", "the value is not a string; write it in quotes"},
+		"a string instead of a boolean": {"Check", `{"no_subjects":"yes"}`, "no_subjects", "the value is not a boolean; write true or false, without quotes"},
 		"a wrong type in the second check": {"CheckBatch", "{\"checks\":[{\"subjects\":[{\"value\":\"é\"}],\"minSize\":\"1\"},\n {\"payment\":{\"channel\":\"二维码\",\"transaction_id\":12345}}]}",
-			"checks[1].payment.transaction_id", "is not a string; write it in quotes"},
+			"checks[1].payment.transaction_id", "the value is not a string; write it in quotes"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			resp, err := server.Client().Post(server.URL+"/risknet.v1.Checks/"+c.method, "application/json", strings.NewReader(c.body))

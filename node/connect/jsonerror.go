@@ -52,16 +52,16 @@ func newFieldError(path, problem string) error {
 func explainValue(field protoreflect.FieldDescriptor, jsonValue string) string {
 	switch field.Kind() {
 	case protoreflect.StringKind:
-		return "is not a string; write it in quotes"
+		return "the value is not a string; write it in quotes"
 	case protoreflect.BoolKind:
-		return "is not true or false; write one of them, without quotes"
+		return "the value is not a boolean; write true or false, without quotes"
 	case protoreflect.Int32Kind, protoreflect.Int64Kind, protoreflect.Uint32Kind, protoreflect.Uint64Kind:
 	default:
 		return ""
 	}
-	problem := "is not a whole number; give one"
+	problem := "is not a whole number"
 	if decimal := field.Name() + "_decimal"; field.ContainingMessage().Fields().ByName(decimal) != nil {
-		problem = fmt.Sprintf(`is not a whole number; give minor units, or %s as text, such as "12.50"`, decimal)
+		problem = fmt.Sprintf(`is not a whole number; use minor units, or set %s to a string, such as "12.50"`, decimal)
 	}
 	if digits := strings.Trim(jsonValue, `"`); digits != "" && strings.Trim(digits, "0123456789") == "" {
 		problem = "is too large"

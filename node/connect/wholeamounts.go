@@ -25,7 +25,7 @@ func rejectMajorUnits(path string, body []byte, message protoreflect.MessageDesc
 			continue
 		}
 		if match := amountWithPoint.FindSubmatch(body); match != nil {
-			return newFieldError(string(match[1]), string(match[2])+" has a decimal point; give minor units: write 5000 for 50 yuan")
+			return newFieldError(string(match[1]), string(match[2])+" has a decimal point; use minor units, such as 5000 for 50 yuan")
 		}
 	}
 	if !bytes.Contains(body, []byte(".")) { // fast path
@@ -44,8 +44,8 @@ func rejectMajorUnits(path string, body []byte, message protoreflect.MessageDesc
 // missingIDPattern matches a transaction ID of 0 or -1, which some clients send to mean "none".
 var missingIDPattern = regexp.MustCompile(`("transaction(?:Id|_id)"\s*:\s*)(?:-1|0+(?:\.0+)?)(\s*[,}])`)
 
-// clearPlaceholderTransactionIDs replaces such IDs with null. protojson would otherwise reject them, because the
-// field is a string.
+// clearPlaceholderTransactionIDs replaces transaction IDs of 0 or -1 with null. protojson would
+// otherwise reject them, because the field is a string.
 func clearPlaceholderTransactionIDs(body []byte) []byte {
 	return missingIDPattern.ReplaceAll(body, []byte("${1}null${2}"))
 }

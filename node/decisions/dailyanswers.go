@@ -13,7 +13,7 @@ import (
 //
 // The Questions log stores each question from the hub together with its reply, as an AskedQuestion.
 // Daily answers are stored there too. They have their own index key, so that they do not count
-// towards the hub's limit of questions.
+// toward the limit on how many questions the hub may ask.
 var dailyAnswerKey = hashKey('q', "daily answer")
 
 // RecordDailyAnswer stores a daily answer and reports whether it succeeded.

@@ -8,9 +8,9 @@
 //	allowed    "allow" answers, except those that resulted from an identity check
 //	advised    all other answers
 //	outcomes   how payments ended
-//	questions  queries about past answers from the network's operator (the hub)
+//	questions  the hub's queries about past answers; the hub operates the network
 //
-// A record is one byte for its kind, followed by its data. The first two logs also contain gap
+// A record consists of a one-byte kind followed by data. The first two logs also contain gap
 // records, which count the answers that could not be stored.
 //
 // The main files are:
@@ -21,7 +21,7 @@
 //	lookup.go, filter.go  find decisions by id, transaction, outcome or time
 //	outcomes.go           records how payments ended
 //	walk.go               reads all decisions in a time range, to try out rules
-//	refused.go            reads refusals, to count how they ended
+//	refused.go            reads refused payments, to count their outcomes
 //	advised.go            reads answers stricter than allow, to re-check them after a rule change
 //	questions.go          records the hub's questions
 //	merge.go              merges the result pages of several nodes

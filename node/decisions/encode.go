@@ -151,9 +151,9 @@ func (e *encoder) writeAnswer(answer *apiv1.CheckResponse) {
 	_, _ = answer.MarshalToSizedBufferVT(e.data[start:]) // the buffer is large enough, so this cannot fail
 }
 
-// writeFacts writes the facts that the rules saw about a payment's subjects. name is the role or
-// kind of those subjects. It writes nothing if they are not listed and their payment counters
-// (facts.Moves) are all zero.
+// writeFacts writes the facts that the rules saw about a payment's subjects. The name argument is
+// the role or kind of those subjects. Nothing is written if the subjects are not listed and their
+// payment counters (facts.Moves) are all zero.
 func (e *encoder) writeFacts(name string, facts *rules.SubjectFacts) {
 	if !facts.Listed && facts.Moves == (rules.Velocity{}) {
 		return

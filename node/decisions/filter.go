@@ -31,7 +31,7 @@ type Filter struct {
 	institution   string
 	transactionID string // transaction id, truncated like the stored ids
 	from, to      int64  // Unix ms: from <= time < to
-	belowID       string // only ids below this one; empty for all
+	belowID       string // exclusive upper bound on ids; empty if none
 	advice        risk.Advice
 	limit         int
 	requiredTexts [][]byte // substrings that every matching record contains
@@ -102,11 +102,11 @@ func validateSubject(subject *apiv1.Subject) error {
 		}
 	}
 	if len(subject.Tokens) == 0 {
-		return bilingual.Errorf("请填写主体标识", "subject.value: is empty; give the identifier or its tokens")
+		return bilingual.Errorf("请填写主体标识", "subject.value: an identifier or its tokens are required")
 	}
 	for i, t := range subject.Tokens {
 		if len(t.Token) != len(risk.Token{}) {
-			return fmt.Errorf("subject.tokens[%d].token: has %d bytes; a token has %d", i, len(t.Token), len(risk.Token{}))
+			return fmt.Errorf("subject.tokens[%d].token: the token has %d bytes, but must have %d", i, len(t.Token), len(risk.Token{}))
 		}
 	}
 	return nil
@@ -139,13 +139,13 @@ func (f *Filter) matchesAdvice(answer *apiv1.CheckResponse) bool {
 		return true
 	}
 	advice, err := risk.ParseAdvice(answer.GetAdvice())
-	// An answer can have a second advice, about paying out the money to the payee.
+	// An answer can carry separate advice on paying out the money to the payee.
 	payoutAdvice, _ := risk.ParseAdvice(answer.GetSettlement()) // zero if the answer has none
 	return err == nil && max(advice, payoutAdvice) >= f.advice
 }
 
-// matchesReason reports whether the answer's reasons include the rule and the listing (blacklist
-// entry) that the filter asks for. A reason can refer to further listings in its Matched field.
+// matchesReason reports whether the answer's reasons include the filter's rule and listing. A
+// reason can refer to further listings in its Matched field.
 func (f *Filter) matchesReason(answer *apiv1.CheckResponse) bool {
 	hasReason := func(matches func(*apiv1.Reason) bool) bool { return slices.ContainsFunc(answer.GetReasons(), matches) }
 	return (f.req.Rule == "" || hasReason(func(r *apiv1.Reason) bool { return r.Rule == f.req.Rule })) &&

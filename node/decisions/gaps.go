@@ -18,12 +18,12 @@ type gapRecorder struct {
 	log         *recordlog.Log
 	from        int64  // start of the next gap, in Unix ms
 	unrecorded  uint64 // missing answers not yet covered by a gap
-	countedLost uint64 // the log's Lost count at the last call of record
+	countedLost uint64 // the log's Lost count when r.record last ran
 }
 
-// record writes a gap that ends at time end, if any answers are missing. skipped is the number of
-// answers that were deliberately skipped since the last call. If the gap cannot be written, a later
-// call retries.
+// record writes a gap for the period up to end, if any answers are missing. The skipped argument is
+// the number of answers that were deliberately skipped since the last call. If the gap cannot be
+// written, a later call retries.
 func (r *gapRecorder) record(end int64, skipped uint64) {
 	lost := r.log.Stats().Lost
 	r.unrecorded += skipped + lost - r.countedLost
@@ -74,7 +74,8 @@ func newGapReader(since int64) gapReader {
 }
 
 // countMissing returns the number of answers missing from a log in the interval [from, to). A gap
-// that only partly overlaps the interval counts in full. from must not be before r.since.
+// that only partly overlaps the interval counts in full. The interval must not start before
+// r.since.
 func (r gapReader) countMissing(ctx context.Context, log *recordlog.Log, from, to int64) (count uint64, err error) {
 	gaps, isCached := r.byLog[log]
 	if !isCached {

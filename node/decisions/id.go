@@ -13,7 +13,7 @@ import (
 // in each process. The ids of one node increase over time.
 type ID [16]byte
 
-// NodeIDPrefix is the prefix of a node's id that an ID contains.
+// NodeIDPrefix is the first four bytes of a node's id, as embedded in an ID.
 type NodeIDPrefix [4]byte
 
 // NodeIDPrefixOf returns the NodeIDPrefix of a node.
@@ -33,10 +33,10 @@ func (id ID) Node() NodeIDPrefix { return NodeIDPrefix(id[6:10]) }
 // ParseID parses 32 hex digits.
 func ParseID(text string) (id ID, err error) {
 	if len(text) != 2*len(id) {
-		return id, bilingual.Errorf("%q 不是查询编号：应为 32 位十六进制数，请从查询结果中复制", "decision id: %q has %d characters; it is the decision_id of an answer, 32 hex digits", text, len(text))
+		return id, bilingual.Errorf("%q 不是查询编号：应为 32 位十六进制数，请从查询结果中复制", "decision id: %q has %d characters; use the 32 hex digits from the decision_id field of an answer", text, len(text))
 	}
 	if _, err := hex.Decode(id[:], []byte(text)); err != nil {
-		return id, bilingual.Errorf("%q 不是查询编号：应为 32 位十六进制数，请从查询结果中复制", "decision id: %q is not hexadecimal; it is the decision_id of an answer, 32 hex digits", text)
+		return id, bilingual.Errorf("%q 不是查询编号：应为 32 位十六进制数，请从查询结果中复制", "decision id: %q is not hexadecimal; use the 32 hex digits from the decision_id field of an answer", text)
 	}
 	return id, nil
 }

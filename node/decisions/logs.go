@@ -28,8 +28,8 @@ type Options struct {
 // Logs holds a node's four logs. Allowed stores the checks that were answered with "allow", and
 // Advised stores all stricter answers. There is one special case. If a payer proves their identity,
 // a stricter answer can become "allow". Such an answer is stored in Advised instead of Allowed.
-// Outcomes stores how payments ended. Questions stores queries about past payments from the hub,
-// which operates the network, together with the replies.
+// Outcomes stores how payments ended. Questions stores the hub's queries about past payments, and
+// the replies.
 type Logs struct {
 	Allowed, Advised, Outcomes, Questions *recordlog.Log
 
@@ -40,9 +40,9 @@ type Logs struct {
 // answers at 20,000 per second.
 const advisedQueueBytes = 64 << 20
 
-// minQuestionsBytes is the minimum disk quota of the Questions log. The node limits the hub's
-// questions per day by counting them in this log, so they must not be evicted early. The quota is
-// enough for two days of maximum-length questions.
+// minQuestionsBytes is the minimum disk quota of the Questions log. The node enforces a daily limit
+// on the hub's questions by counting them in this log, so they must not be evicted early. The quota
+// is enough for two days of maximum-length questions.
 const minQuestionsBytes = 32 << 20
 
 // Open opens the logs in a directory.

@@ -27,10 +27,10 @@ type Archive struct {
 	// containsPersonalData reports whether a text contains a phone number, a card number or the
 	// like.
 	containsPersonalData func(string) bool
-	// OnFinding, if not nil, is called when a finding is reported. A finding is a later judgement
-	// of a payment, such as confirmed_fraud, as opposed to approved or declined. d is the payment's
-	// last answer, and does not include the new finding yet. OnFinding is not called if d already
-	// has a more recent finding.
+	// OnFinding, if not nil, is called when a finding is reported. A finding is a later verdict on
+	// a payment, such as confirmed_fraud; approved and declined are not findings. The argument d is
+	// the payment's last answer, without the new finding. OnFinding is not called if d already has
+	// a more recent finding.
 	OnFinding func(d *apiv1.Decision, result string)
 
 	reportLock sync.Mutex    // prevents recording an outcome twice
@@ -41,7 +41,7 @@ type Archive struct {
 // NewArchive returns an archive for the logs of a node. now returns the time in Unix milliseconds.
 func NewArchive(logs *Logs, node string, now func() int64, containsPersonalData func(string) bool) *Archive {
 	return &Archive{logs: logs, node: node, now: now, containsPersonalData: containsPersonalData, walks: make(chan struct{}, 1),
-		searches: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))} // leaves processors for checks
+		searches: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))} // leave half of the CPUs free for checks
 }
 
 // NotFoundError reports that a decision was not found. Its text includes the likely reason.
@@ -50,8 +50,8 @@ type NotFoundError struct{ text string }
 func (e *NotFoundError) Error() string { return e.text }
 
 const (
-	// maxWork is the work budget of one List call, and amounts to some tens of milliseconds.
-	// Skipping a record that cannot match costs one unit.
+	// maxWork is the work budget of one List call. It corresponds to tens of milliseconds. Skipping
+	// a record that cannot match costs one unit.
 	maxWork = 100_000
 	// decodeCost is the cost of decoding a record.
 	decodeCost = 20
@@ -67,7 +67,7 @@ const (
 func (a *Archive) Get(ctx context.Context, id ID, institution string) (*apiv1.Decision, error) {
 	d, err := a.findByID(ctx, id, institution)
 	if err == nil && d == nil {
-		err = a.notFoundError(ctx, newGapReader(id.Time()), id.Time(), "id: no answer with this id is kept")
+		err = a.notFoundError(ctx, newGapReader(id.Time()), id.Time(), "id: no stored answer has this id")
 	}
 	if err != nil {
 		return nil, err
@@ -91,8 +91,8 @@ func (a *Archive) findByID(ctx context.Context, id ID, institution string) (foun
 	return nil, nil
 }
 
-// notFoundError returns the error for a missing answer that was given at answeredAt. Its text is
-// message, followed by the likely reason why the answer is missing.
+// notFoundError returns the error for a missing answer from time answeredAt. It appends the likely
+// reason to message.
 func (a *Archive) notFoundError(ctx context.Context, gaps gapReader, answeredAt int64, message string) error {
 	reason := ""
 	lost, err := gaps.countMissing(ctx, a.logs.Advised, answeredAt, answeredAt+1)
@@ -103,13 +103,13 @@ func (a *Archive) notFoundError(ctx context.Context, gaps gapReader, answeredAt 
 	case err != nil:
 		return err
 	case lost > 0:
-		reason = "; it may be lost: the disk of this node had no space then, or was too slow"
+		reason = "; the answer may have been lost because this node's disk was full or too slow at the time"
 	case skipped > 0:
-		reason = "; it may have been an \"allow\" answer: this node was too busy then to store all of them"
+		reason = "; this node was too busy at the time to store every \"allow\" answer, so it may have skipped this one"
 	default:
 		retention := &apiv1.ListDecisionsResponse{AllowedFromMs: retainedSince(a.logs.Allowed), AdvisedFromMs: retainedSince(a.logs.Advised)}
 		if answeredAt < a.CompleteSince() {
-			reason = "; it may be too old: " + retention.KeptSince(apiv1.FormatMillis)
+			reason = "; the answer may be too old: " + retention.KeptSince(apiv1.FormatMillis)
 		}
 	}
 	return &NotFoundError{message + reason}
@@ -203,7 +203,7 @@ type search struct {
 	err     error  // error from add
 }
 
-// add adds the decision in a record to s.found, if it matches the filter.
+// add appends the record's decision to s.found if the decision matches the filter.
 func (s *search) add(ctx context.Context, record []byte) {
 	s.budget--
 	if !s.mayMatch(record) {

@@ -264,7 +264,7 @@ func TestListCountsMissingAnswers(t *testing.T) {
 			t.Errorf("%s: got unexpected LeftOut %d", name, got)
 		}
 	}
-	for answeredAt, wantReason := range map[int64]string{startTime + 15_000: "too busy then", startTime + 25_000: "no answer with this id is kept"} {
+	for answeredAt, wantReason := range map[int64]string{startTime + 15_000: "too busy at the time", startTime + 25_000: "no stored answer has this id"} {
 		id, _ := ParseID(firstIDAt(answeredAt))
 		_, err := node.Get(t.Context(), id, "acme")
 		if _, isNotFound := errors.AsType[*NotFoundError](err); !isNotFound || !strings.HasSuffix(strings.Split(err.Error(), ": this node had ")[0], wantReason) && !strings.Contains(err.Error(), wantReason) {

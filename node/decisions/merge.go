@@ -22,9 +22,9 @@ func CutPage(page *apiv1.ListDecisionsResponse, limit int) {
 	}
 }
 
-// MergePages merges the pages that several nodes returned for the same request. Each node searched
-// only as far back as the cursor that it returned, so the results are complete only back to the
-// newest of these cursors. The merged page ends there, and older decisions are dropped.
+// MergePages merges the pages that several nodes returned for the same request. Each page's cursor
+// marks how far back its node searched. The merged page ends at the newest cursor, because older
+// results may be incomplete.
 func MergePages(pages []*apiv1.ListDecisionsResponse, limit int) *apiv1.ListDecisionsResponse {
 	merged := &apiv1.ListDecisionsResponse{}
 	for _, p := range pages {

@@ -78,8 +78,8 @@ func (a *Archive) addOutcomes(ctx context.Context, d *apiv1.Decision) error {
 	return err
 }
 
-// OutcomeResult is the result of recording an outcome. Decisions is the number of stored answers that
-// received the outcome. Err is set if some or all of them did not.
+// OutcomeResult is the result of recording an outcome. Decisions is the number of stored answers to
+// which the outcome was attached. Err is set if recording failed for any answer.
 type OutcomeResult struct {
 	Decisions uint32
 	Err       error // a [NotFoundError] if there is no matching answer
@@ -149,7 +149,7 @@ func (a *Archive) recordForAnswers(ctx context.Context, answers []*apiv1.Decisio
 			return count, err
 		}
 		if !a.recordOutcome(d, o) {
-			return count, errors.New("result: this node cannot store it now; make sure that its disk has space, and report the result again")
+			return count, errors.New("result: this node cannot store the result right now; check that its disk has free space, and report the result again")
 		}
 		count++
 	}
@@ -165,7 +165,7 @@ func (a *Archive) recordForAnswers(ctx context.Context, answers []*apiv1.Decisio
 	return count, nil
 }
 
-// preAuthorizationTime returns the time of an answer, or zero if the answer was given after the
+// preAuthorizationTime returns the time of an answer, or zero if the check was made after the
 // payment.
 func preAuthorizationTime(d *apiv1.Decision) int64 {
 	if d.Payment.GetPhase() == risk.PhasePost.String() {
@@ -181,13 +181,13 @@ func (a *Archive) validateOutcome(o *apiv1.PaymentOutcome) error {
 	}
 	switch {
 	case (o.DecisionId == "") == (o.TransactionId == ""):
-		return errors.New("decision_id: give either the id of the decision or the transaction id")
+		return errors.New("decision_id: specify either the decision id or the transaction id, but not both")
 	case o.AtMs != 0 && (o.AtMs < minTimeMillis || o.AtMs > a.now()+dayMillis):
-		return fmt.Errorf("at_ms: %d is not a time of the past in milliseconds since 1970; correct it, or leave it out to use the present time", o.AtMs)
+		return fmt.Errorf("at_ms: %d is not a time in the past (in milliseconds since 1970); correct it, or omit it to use the current time", o.AtMs)
 	case len(o.Note) > risk.MaxNameBytes:
-		return fmt.Errorf("note: has %d bytes; at most %d are allowed", len(o.Note), risk.MaxNameBytes)
+		return fmt.Errorf("note: the text has %d bytes; at most %d are allowed", len(o.Note), risk.MaxNameBytes)
 	case a.containsPersonalData(o.Note):
-		return errors.New("note: contains personal data, such as a card or phone number; remove it")
+		return errors.New("note: the text contains personal data, such as a card or phone number; remove that data")
 	case o.PaidToMs != 0 && o.PaidToMs <= o.PaidFromMs:
 		return errors.New("paid_to_ms: must be later than paid_from_ms")
 	}
@@ -219,7 +219,7 @@ func (a *Archive) findAnswers(ctx context.Context, gaps gapReader, o *apiv1.Paym
 	}
 	d, err := a.findByID(ctx, id, institution)
 	if d == nil && err == nil {
-		err = a.notFoundError(ctx, gaps, id.Time(), "decision_id: no answer with this id is kept")
+		err = a.notFoundError(ctx, gaps, id.Time(), "decision_id: no stored answer has this id")
 	}
 	return []*apiv1.Decision{d}, nil, err
 }
@@ -227,7 +227,7 @@ func (a *Archive) findAnswers(ctx context.Context, gaps gapReader, o *apiv1.Paym
 // findByTransaction returns the answers with a transaction id from the last maxPaymentAgeMillis.
 func (a *Archive) findByTransaction(ctx context.Context, transactionID, institution string) ([]*apiv1.Decision, error) {
 	if token.IsMissingNumber(transactionID) {
-		return nil, fmt.Errorf("transaction_id: %q is a placeholder, so it does not identify a payment; give the decision_id of the answer", transactionID)
+		return nil, fmt.Errorf("transaction_id: %q is a placeholder, so it does not identify a payment; specify the decision_id of the answer instead", transactionID)
 	}
 	f, err := ParseFilter(&apiv1.ListDecisionsRequest{TransactionId: transactionID, FromMs: a.now() - maxPaymentAgeMillis}, institution)
 	if err != nil {
@@ -236,7 +236,7 @@ func (a *Archive) findByTransaction(ctx context.Context, transactionID, institut
 	s := &search{Filter: f, archive: a, logs: []*recordlog.Log{a.logs.Advised, a.logs.Allowed}}
 	isComplete, err := s.findByKey(ctx, TransactionKey(f.transactionID), f.from, f.to)
 	if err == nil && !isComplete {
-		err = fmt.Errorf("transaction_id: at least %d answers are about %q, so it does not identify a payment; give the decision_id of the answer", maxRecordsPerKey, transactionID)
+		err = fmt.Errorf("transaction_id: at least %d answers have the transaction id %q, so it does not identify a payment; specify the decision_id of the answer instead", maxRecordsPerKey, transactionID)
 	}
 	return s.found, err
 }
@@ -245,7 +245,7 @@ func (a *Archive) findByTransaction(ctx context.Context, transactionID, institut
 func (a *Archive) noPaymentError(ctx context.Context, gaps gapReader, transactionID string) error {
 	since, reason := a.now()-maxPaymentAgeMillis, ""
 	if from := max(since, a.CompleteSince()); from > 0 {
-		reason = "; answers are kept since " + apiv1.FormatMillis(from)
+		reason = "; stored answers go back to " + apiv1.FormatMillis(from)
 	}
 	skipped, err := gaps.countMissing(ctx, a.logs.Allowed, since, a.now()+1)
 	if skipped > 0 {
@@ -262,8 +262,7 @@ func (a *Archive) recordOutcome(d *apiv1.Decision, reported *apiv1.PaymentOutcom
 	for _, existing := range d.Outcomes {
 		isLatest := existing == authorization || existing == finding
 		// Earlier releases may have attached an outcome to the wrong payment, so their outcomes do
-		// not count as duplicates. They can be recognised because they lack the payment's time,
-		// PaidFromMs.
+		// not count as duplicates. Those outcomes have no payment time (PaidFromMs is zero).
 		if identifiesPaymentExactly && existing.PaidFromMs == 0 {
 			continue
 		}

@@ -143,16 +143,16 @@ func TestInvalidOutcomeIsRefused(t *testing.T) {
 		isNotFound bool
 	}{
 		"an unknown result":         {&apiv1.PaymentOutcome{DecisionId: id, Result: "stolen"}, `result: "stolen" is not known; use approved, declined`, false},
-		"no id":                     {&apiv1.PaymentOutcome{Result: "approved"}, "decision_id: give either", false},
-		"two ids":                   {&apiv1.PaymentOutcome{DecisionId: id, TransactionId: "T-1", Result: "approved"}, "decision_id: give either", false},
+		"no id":                     {&apiv1.PaymentOutcome{Result: "approved"}, "decision_id: specify either", false},
+		"two ids":                   {&apiv1.PaymentOutcome{DecisionId: id, TransactionId: "T-1", Result: "approved"}, "decision_id: specify either", false},
 		"an incomplete decision id": {&apiv1.PaymentOutcome{DecisionId: id[:8], Result: "approved"}, "decision id: ", false},
 		"a time in seconds":         {&apiv1.PaymentOutcome{DecisionId: id, Result: "approved", AtMs: startTime / 1000}, "at_ms: ", false},
 		"a time in the future":      {&apiv1.PaymentOutcome{DecisionId: id, Result: "approved", AtMs: node.now + 2*dayMillis}, "at_ms: ", false},
-		"a phone in the note":       {&apiv1.PaymentOutcome{DecisionId: id, Result: "approved", Note: "call 13800138000"}, "note: contains personal data", false},
-		"a note of 256 bytes":       {&apiv1.PaymentOutcome{DecisionId: id, Result: "approved", Note: strings.Repeat("x", 256)}, "note: has 256 bytes", false},
+		"a phone in the note":       {&apiv1.PaymentOutcome{DecisionId: id, Result: "approved", Note: "call 13800138000"}, "note: the text contains personal data", false},
+		"a note of 256 bytes":       {&apiv1.PaymentOutcome{DecisionId: id, Result: "approved", Note: strings.Repeat("x", 256)}, "note: the text has 256 bytes", false},
 		"an unknown payment":        {&apiv1.PaymentOutcome{TransactionId: "T-9", Result: "approved"}, `transaction_id: no answer about "T-9" is kept`, true},
 		"a payment that is too old": {&apiv1.PaymentOutcome{TransactionId: "T-1", Result: "approved"}, `transaction_id: no answer about "T-1" is kept`, true},
-		"an unknown decision":       {&apiv1.PaymentOutcome{DecisionId: firstIDAt(startTime + 1000), Result: "approved"}, "decision_id: no answer with this id is kept", true},
+		"an unknown decision":       {&apiv1.PaymentOutcome{DecisionId: firstIDAt(startTime + 1000), Result: "approved"}, "decision_id: no stored answer has this id", true},
 	} {
 		n, err := node.report(t, c.outcome)
 		_, isNotFound := errors.AsType[*NotFoundError](err)

@@ -21,15 +21,15 @@ func identifiesPayment(o *apiv1.PaymentOutcome) bool {
 
 func hasPaymentTime(o *apiv1.PaymentOutcome) bool { return o.PaidFromMs != 0 || o.PaidToMs != 0 }
 
-// FindAnswersOf returns the answers for an outcome's payment. The given answers must all have the
-// outcome's transaction id. If several payments share that id, the outcome must specify the
-// payment's time or subjects.
+// FindAnswersOf selects the answers that belong to an outcome's payment. All answers passed in must
+// have the outcome's transaction id. If several payments share that id, the outcome must specify
+// the payment's time or subjects.
 func FindAnswersOf(o *apiv1.PaymentOutcome, answers []*apiv1.Decision) ([]*apiv1.Decision, error) {
 	isContradicted := func(d *apiv1.Decision) bool {
 		return slices.ContainsFunc(o.Subjects, func(s *apiv1.Subject) bool { _, hasOtherSubject := d.MatchSubject(s); return hasOtherSubject })
 	}
 	hasSubject := func(d *apiv1.Decision) bool {
-		return slices.ContainsFunc(o.Subjects, func(s *apiv1.Subject) bool { hasSubject, _ := d.MatchSubject(s); return hasSubject })
+		return slices.ContainsFunc(o.Subjects, func(s *apiv1.Subject) bool { isMatch, _ := d.MatchSubject(s); return isMatch })
 	}
 	candidates := filterAnswers(answers, func(d *apiv1.Decision) bool { return !isContradicted(d) })
 	switch {
@@ -44,11 +44,11 @@ func FindAnswersOf(o *apiv1.PaymentOutcome, answers []*apiv1.Decision) ([]*apiv1
 			selected = candidates
 		}
 		if selected = filterAnswers(selected, newTimeFilter(o)); len(selected) == 0 {
-			return nil, fmt.Errorf("paid_from_ms: no answer about %q is from the time given for the payment; correct the time, or specify the payer or payee", o.TransactionId)
+			return nil, fmt.Errorf("paid_from_ms: no answer for transaction %q matches the specified payment time; correct the time, or specify the payer or payee", o.TransactionId)
 		}
 	}
 	if len(selected) == 0 || !apiv1.AreOnePayment(selected) {
-		return nil, fmt.Errorf("transaction_id: several payments have the number %q, with different payers or payees; also give the payer or payee, such as payee.merchant, or the time of the payment", o.TransactionId)
+		return nil, fmt.Errorf("transaction_id: several payments have the number %q, but their payers or payees differ; also specify the payer or payee (such as payee.merchant) or the payment time", o.TransactionId)
 	}
 	return selected, nil
 }

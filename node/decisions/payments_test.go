@@ -40,7 +40,7 @@ func TestReportWithAmbiguousTransactionID(t *testing.T) {
 		"the payee of two payments, and the time": {&apiv1.PaymentOutcome{Subjects: []*apiv1.Subject{newSubject("payee", "merchant", 2)}, PaidFromMs: startTime + dayMillis}, []string{third}, ""},
 		"the time of one payment":                 {&apiv1.PaymentOutcome{PaidFromMs: startTime, PaidToMs: startTime + 1000}, []string{first}, ""},
 		"the time of two payments":                {&apiv1.PaymentOutcome{PaidFromMs: startTime, PaidToMs: startTime + dayMillis}, nil, "several payments have the number"},
-		"a time without payments":                 {&apiv1.PaymentOutcome{PaidToMs: startTime - 1000}, nil, `no answer about "42" is from the time given for the payment`},
+		"a time without payments":                 {&apiv1.PaymentOutcome{PaidToMs: startTime - 1000}, nil, `no answer for transaction "42" matches the specified payment time`},
 		"an unknown payee":                        {&apiv1.PaymentOutcome{Subjects: []*apiv1.Subject{newSubject("payee", "merchant", 3)}}, nil, "has a different payer or payee"},
 		"an account, although no payment has one": {&apiv1.PaymentOutcome{Subjects: []*apiv1.Subject{newSubject("payee", "account", 1)}}, nil, "several payments have the number"},
 		"a token made with an older key": {&apiv1.PaymentOutcome{Subjects: []*apiv1.Subject{{Kind: "merchant", Tokens: []*apiv1.AskedToken{{Epoch: 2, Token: newToken(1)}}}}},
@@ -90,7 +90,7 @@ func TestPlaceholderTransactionIDIsRefused(t *testing.T) {
 	node := newTestNode(t, "n1")
 	for _, transaction := range []string{"null", "0", "000000000000", "N/A"} {
 		id := node.storeDecision(t, startTime, "acme", transaction, "allow", withSubjects(newSubject("payee", "merchant", 1)))
-		if n, err := node.report(t, &apiv1.PaymentOutcome{TransactionId: transaction, Result: "confirmed_fraud"}); n != 0 || err == nil || !strings.Contains(err.Error(), "give the decision_id") {
+		if n, err := node.report(t, &apiv1.PaymentOutcome{TransactionId: transaction, Result: "confirmed_fraud"}); n != 0 || err == nil || !strings.Contains(err.Error(), "specify the decision_id") {
 			t.Errorf("%s: %d, %v", transaction, n, err)
 		}
 		if n, err := node.report(t, &apiv1.PaymentOutcome{DecisionId: id, Result: "confirmed_fraud"}); n != 1 || err != nil {

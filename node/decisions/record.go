@@ -24,9 +24,8 @@ const (
 // collide, so a lookup must compare the ids too.
 func TransactionKey(id string) uint64 { return hashKey('t', id) }
 
-// IdentifyingTransactionKey returns the index key for a transaction id, which is also called the payment's number.
-// Unlike [TransactionKey], it also returns zero if id is a placeholder such as "null", which does
-// not identify a payment.
+// IdentifyingTransactionKey returns the index key for a transaction id. Unlike [TransactionKey], it
+// returns zero for placeholders such as "null", which do not identify a payment.
 func IdentifyingTransactionKey(id string) uint64 {
 	if token.IsMissingNumber(id) {
 		return 0
@@ -68,7 +67,7 @@ func ReadDecision(record []byte) (*apiv1.Decision, error) {
 	}
 	d := &apiv1.Decision{}
 	if err := d.UnmarshalVT(record[1:]); err != nil {
-		return nil, fmt.Errorf("a stored decision cannot be read: %w", err)
+		return nil, fmt.Errorf("cannot decode a stored decision: %w", err)
 	}
 	return d, nil
 }
@@ -89,7 +88,7 @@ func ReadGap(record []byte) (gap RecordingGap, isGap bool, err error) {
 	for i := range numbers {
 		n, size := protowire.ConsumeVarint(rest)
 		if size < 0 {
-			return gap, true, errors.New("a stored gap cannot be read")
+			return gap, true, errors.New("cannot decode a stored gap record")
 		}
 		numbers[i], rest = n, rest[size:]
 	}

@@ -27,15 +27,14 @@ type Recorder struct {
 	lastCounter atomic.Uint64 // highest id counter value that a RequestState has reserved
 	// reservedUntil, a Unix time in nanoseconds, implements the rate limit for "allow" answers. A
 	// grant is permission to store grantSize such answers. Each grant advances reservedUntil by
-	// grantCostNanos, and is denied if the result would lie in the future.
+	// grantCostNanos. A grant is denied if it would push reservedUntil past the current time.
 	reservedUntil   atomic.Int64
-	skippedSinceGap atomic.Uint64 // skipped "allow" answers not yet noted in the log
+	skippedSinceGap atomic.Uint64 // skipped "allow" answers not yet counted in a gap record
 	skippedTotal    atomic.Uint64 // "allow" answers skipped in total
 }
 
-// NewRecorder returns a recorder for a node. If logs is nil, the recorder only assigns ids. It
-// stores at most allowAnswersPerSecond "allow" answers per second, because storing more would slow down
-// the checks.
+// NewRecorder returns a recorder for a node. If logs is nil, the recorder only assigns ids. The
+// rate limit allowAnswersPerSecond keeps the storing of "allow" answers from slowing down checks.
 func NewRecorder(node NodeIDPrefix, logs *Logs, allowAnswersPerSecond int) *Recorder {
 	r := &Recorder{node: node, logs: logs, grantCostNanos: int64(grantSize * time.Second / time.Duration(max(1, allowAnswersPerSecond)))}
 	r.lastCounter.Store(rand.Uint64())
@@ -59,11 +58,12 @@ type RequestState struct {
 	encoder     encoder
 }
 
-// grantSize is how many id counter values, or how many "allow" answers, a RequestState reserves at
-// once. Reserving in batches avoids contention on the shared atomics.
+// grantSize is the batch size in which a RequestState reserves id counter values and permission to
+// store "allow" answers. Batching avoids contention on the shared atomics.
 const grantSize = 64
 
-// Begin must be called before the first answer to a request. now is the time of all its answers.
+// Begin must be called before the first answer to a request. All answers to the request get the
+// timestamp now.
 func (req *RequestState) Begin(now time.Time) {
 	req.now, req.nowMillis, req.isOverLimit = now, 0, false
 }

@@ -11,9 +11,8 @@ import (
 )
 
 // WalkAdvised is like [Archive.Walk], but reads only the Advised log, which holds the answers
-// stricter than "allow". It calls the callback w.See for each answer. It never calls w.More, the
-// callback that can end a walk early. It returns the time of the oldest answer, or w.To if there
-// was none.
+// stricter than "allow". It passes each answer to the callback w.See, and ignores the callback
+// w.More. It returns the time of the oldest answer, or w.To if there was none.
 func (a *Archive) WalkAdvised(ctx context.Context, w *Walk) (since int64, err error) {
 	since = w.To
 	err = a.walkLog(ctx, w, a.logs.Advised, nil, func(d *apiv1.Decision) error {
@@ -23,8 +22,8 @@ func (a *Archive) WalkAdvised(ctx context.Context, w *Walk) (since int64, err er
 	return since, err
 }
 
-// WalkVerifiedPayers calls w.See for the answers to payers who had passed an identity check. It searches
-// both the Allowed and the Advised log, and does not call w.More.
+// WalkVerifiedPayers calls w.See for each answer whose payer had passed an identity check. It
+// searches the Allowed and Advised logs, and ignores w.More.
 func (a *Archive) WalkVerifiedPayers(ctx context.Context, w *Walk) error {
 	reason := []byte(risk.ReasonIdentity)
 	return cmp.Or(a.walkLog(ctx, w, a.logs.Allowed, reason, w.See), a.walkLog(ctx, w, a.logs.Advised, reason, w.See))

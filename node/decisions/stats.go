@@ -16,7 +16,7 @@ type Stats struct {
 
 	// Reach is the age of the oldest answer that is stricter than "allow".
 	//
-	// Deprecated: Reach is Advised.Current.
+	// Deprecated: Use Advised.Current, which has the same value.
 	Reach time.Duration
 }
 
@@ -32,7 +32,7 @@ type StoredAge struct {
 // out busy and quiet hours.
 const minTimeForEstimate = 24 * time.Hour
 
-// Stats returns the current numbers. It may be called at any time.
+// Stats returns the current statistics. It may be called at any time.
 func (r *Recorder) Stats(now time.Time) Stats {
 	s := Stats{LeftOut: r.skippedTotal.Load()}
 	if r.logs == nil {

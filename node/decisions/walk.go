@@ -18,8 +18,8 @@ type Walk struct {
 	// The callback See receives each decision, roughly newest first. The decisions' Outcomes are
 	// not filled in.
 	See func(*apiv1.Decision) error
-	// The callback More is called periodically. Its argument is the time back to which all answers
-	// have been read. If More returns false, the walk ends.
+	// The callback More is called periodically. Its argument reports progress: all answers since
+	// that time have been read. If More returns false, the walk ends.
 	More func(since int64) bool
 
 	sawOtherInstitution bool // set once the walk meets another institution's answer
@@ -35,7 +35,7 @@ const (
 	maxWindowRecords = 10_000
 )
 
-// LockWalk waits until no other walk is running. Walks are serialised to bound memory use, because
+// LockWalk waits until no other walk is running. Walks are serialized to bound memory use, because
 // each caller may collect data on a million payments. After releasing that data, the caller must
 // call unlock.
 func (a *Archive) LockWalk(ctx context.Context) (unlock func(), err error) {
@@ -47,9 +47,9 @@ func (a *Archive) LockWalk(ctx context.Context) (unlock func(), err error) {
 	}
 }
 
-// Walk calls w.See for the answers that w selects. It returns the time back to which it has read
-// every stored answer. After a complete walk, that time is w.From, or the time of the oldest answer
-// if w.From is zero. If w.More ended the walk early, the time is later.
+// Walk calls w.See for the answers that w selects. The result says how far back the walk got. After
+// a complete walk, the result is w.From, or the time of the oldest answer if w.From is zero. If
+// w.More ended the walk early, the result is a later time.
 func (a *Archive) Walk(ctx context.Context, w *Walk) (since int64, err error) {
 	oldest := a.oldestAnswerTime()
 	since = min(w.To, a.now()+dayMillis) // look a day ahead, in case the clock was set back
@@ -118,8 +118,8 @@ func (a *Archive) oldestAnswerTime() int64 {
 	return oldest
 }
 
-// CompleteSince returns the time since which all answers are stored, in Unix milliseconds. The time is
-// zero if no answer was removed.
+// CompleteSince returns the start of the period from which no answers have been removed, in Unix
+// milliseconds. It returns zero if no answer was ever removed.
 func (a *Archive) CompleteSince() int64 {
 	return max(retainedSince(a.logs.Allowed), retainedSince(a.logs.Advised))
 }
@@ -135,8 +135,8 @@ func (a *Archive) CountMissing(ctx context.Context, from, to int64) (uint64, err
 }
 
 // Outcomes calls visit for each outcome that isWanted accepts, most recently recorded first. It
-// stops when shouldContinue returns false. Call it after [Archive.Walk] with the same w. isWanted
-// must accept only outcomes of payments that the walk read.
+// stops when shouldContinue returns false. Call it after [Archive.Walk] with the same w. The
+// isWanted function must accept only outcomes of payments that the walk visited.
 func (a *Archive) Outcomes(ctx context.Context, w *Walk, shouldContinue func() bool, isWanted func(*apiv1.PaymentOutcome) bool, visit func(*apiv1.PaymentOutcome)) error {
 	var lookupErr error
 	err := a.logs.Outcomes.Scan(ctx, w.From-dayMillis, math.MaxInt64, 0, func(_ recordlog.Position, _ int64, record []byte) bool {

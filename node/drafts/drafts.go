@@ -1,5 +1,6 @@
-// Package drafts stores drafts, which are commands that still need more signatures. The hub, the
-// institution that administers the network, uses them to pass a command among its key holders.
+// Package drafts stores drafts, which are commands that still need more signatures. The hub is the
+// institution that administers the network. Its key holders use drafts to pass a command around for
+// signing.
 //
 // Drafts are replicated among the hub's nodes as opaque bytes. Each signer decodes and reviews a
 // draft on their own machine.
@@ -102,7 +103,7 @@ func (k *Keeper) newRecord(draft *apiv1.KeptDraft, removedID string) (shared.Rec
 		return shared.Record{}, status.Errorf(codes.InvalidArgument, "put.id: %v", err)
 	}
 	if draft.EndsAtMs <= now || draft.EndsAtMs > now+risk.MaxCommandValidityMillis+risk.MaxAheadMillis {
-		return shared.Record{}, status.Error(codes.InvalidArgument, "put.ends_at_ms: must be within the next day")
+		return shared.Record{}, status.Error(codes.InvalidArgument, "put.ends_at_ms: the draft must expire within the next day")
 	}
 	count, size := 1, len(draft.Text)
 	for r := range k.records.All() {
@@ -111,7 +112,7 @@ func (k *Keeper) newRecord(draft *apiv1.KeptDraft, removedID string) (shared.Rec
 		}
 	}
 	if count > maxDrafts || size > maxTotalBytes {
-		return shared.Record{}, status.Errorf(codes.ResourceExhausted, "put: there would be %d drafts with %d bytes; the limit is %d drafts and %d bytes. Remove some with risknet draft remove, or hand this one over as a file", count, size, maxDrafts, maxTotalBytes)
+		return shared.Record{}, status.Errorf(codes.ResourceExhausted, "put: adding this draft would bring the total to %d drafts and %d bytes; the limit is %d drafts and %d bytes. Remove other drafts with risknet draft remove, or share this draft as a file", count, size, maxDrafts, maxTotalBytes)
 	}
 	data, err := draft.MarshalVT()
 	if err != nil {

@@ -146,8 +146,8 @@ func TestInvalidDraftsAreRefused(t *testing.T) {
 		want   string
 	}{
 		"a draft that is too large":   {node.putDraft("a", time.Hour, maxTotalBytes+1), "the limit is 64 drafts and 8388608 bytes"}, // maxDrafts and maxTotalBytes
-		"a draft that lasts two days": {node.putDraft("a", 48*time.Hour, 1), "put.ends_at_ms: must be within the next day"},
-		"an expired draft":            {node.putDraft("a", -time.Second, 1), "put.ends_at_ms: must be within the next day"},
+		"a draft that lasts two days": {node.putDraft("a", 48*time.Hour, 1), "put.ends_at_ms: the draft must expire within the next day"},
+		"an expired draft":            {node.putDraft("a", -time.Second, 1), "put.ends_at_ms: the draft must expire within the next day"},
 		"a path as the id":            {func(c *apiv1.DraftsCall) { node.putDraft("a", time.Hour, 1)(c); c.Put.Id = "../../anchor" }, "put.id: "},
 	} {
 		if got, err := node.call(node.hubKey1, c.change); err == nil || !strings.Contains(err.Error(), c.want) {

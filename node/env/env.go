@@ -28,8 +28,7 @@ type Env struct {
 	Identity identity.Identity // from the node's certificate
 	Log      *slog.Logger
 	Now      func() time.Time
-	// Nodes returns the records of all nodes in the network, including this one. A record has the
-	// type of the command that stored it, risk.NodeRecord.
+	// Nodes returns the records of all nodes in the network, including this one.
 	Nodes func() ([]*risk.NodeRecord, error)
 	// Dial connects to a node. It fails if a different node answers at the address.
 	Dial func(*risk.NodeRecord) (grpc.ClientConnInterface, error)

@@ -10,12 +10,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A risk.NodeRecord is the membership record of a node.
-
 // FindHubNodes returns the reachable nodes of the hub, the institution that operates the network.
-// The ledger does not record which nodes these are, so FindHubNodes calls probe for the nodes of
-// all other institutions. probe must make a call that only a node of the hub accepts. If nodes of
-// two institutions accept it, FindHubNodes returns an error, so that the caller sends nothing to
+// The ledger does not record which nodes these are, so FindHubNodes probes the nodes of all other
+// institutions. The probe function must make a call that only hub nodes accept. If nodes from two
+// institutions accept the call, FindHubNodes returns an error, so that the caller sends nothing to
 // either.
 func FindHubNodes[Out any](e *Env, probe func(grpc.ClientConnInterface) (Out, error)) (hubNodes []*risk.NodeRecord, err error) {
 	nodes, err := e.OtherNodes()
@@ -29,7 +27,7 @@ func FindHubNodes[Out any](e *Env, probe func(grpc.ClientConnInterface) (Out, er
 			continue
 		}
 		if len(hubNodes) > 0 && hubNodes[0].Institution != node.Institution {
-			return nil, status.Errorf(codes.FailedPrecondition, "nodes of %s and of %s both claim to belong to the hub; ask the hub which claim is true", hubNodes[0].Institution, node.Institution)
+			return nil, status.Errorf(codes.FailedPrecondition, "both %s and %s have nodes that claim to belong to the hub; ask the hub which nodes are genuine", hubNodes[0].Institution, node.Institution)
 		}
 		hubNodes = append(hubNodes, node)
 	}

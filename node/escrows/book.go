@@ -19,22 +19,22 @@ import (
 
 // book is the in-memory state of escrows and their purchase orders. It is computed from the stored
 // events and from the holds, which are other institutions' requests not to pay out an order. The
-// states and views that it hands out are immutable, so a caller can keep using them after releasing
-// the lock.
+// states and views that the book returns are immutable, so a caller can keep using them after
+// releasing the lock.
 type book struct {
 	holds Holds
-	// Each change of an order gets a sequence number, called a cursor. The sequence starts at
-	// firstCursor, which is random so that a cursor from another node, or from before a restart,
-	// can be recognised as foreign.
+	// Each change to an order gets a sequence number, called a cursor. The sequence starts at
+	// firstCursor, which is random so that the book can detect cursors from another node or from
+	// before a restart.
 	firstCursor uint64
 
 	mu             sync.Mutex
 	byRecord       map[string]*escrow.Event
 	escrows        map[string]*storedEscrow // by id
-	orders         map[string]*storedOrder  // by number; an order is in one escrow at most
-	staleOrders    map[string]bool          // numbers of orders whose state must be computed again
+	orders         map[string]*storedOrder  // by order number; each order is in at most one escrow
+	staleOrders    map[string]bool          // orders whose state must be recomputed
 	unsaved        map[string]bool          // orders whose refunds saveRefundEvents must still store
-	lastHoldChange uint64                   // the last change of a hold that was processed
+	lastHoldChange uint64                   // most recently processed hold change
 	cursor         uint64
 	changed        chan struct{} // closed when an order next changes
 }
@@ -43,7 +43,7 @@ type storedEscrow struct {
 	events []*escrow.Event
 	state  *escrow.State            // nil until the start event has arrived from another node
 	orders map[string]*escrow.Order // by number
-	view   *apiv1.Escrow            // nil if it must be computed again
+	view   *apiv1.Escrow            // nil if it must be recomputed
 	lastAt int64                    // time of the last event of the escrow or one of its orders
 }
 
@@ -95,7 +95,7 @@ func (b *book) wakeReaders() {
 	b.changed = make(chan struct{})
 }
 
-// changeEvents applies change to the list of events to which e belongs.
+// changeEvents applies change to the event list of e's order or escrow.
 func (b *book) changeEvents(e *escrow.Event, change func([]*escrow.Event) []*escrow.Event) {
 	if e.Order != "" {
 		if b.orders[e.Order] == nil {
@@ -129,7 +129,7 @@ func (b *book) dropIfEmpty(id string) {
 	}
 }
 
-// lock locks the book, and brings it up to date.
+// lock acquires b.mu and brings the book up to date.
 func (b *book) lock() {
 	b.mu.Lock()
 	if len(b.orders) == 0 {
@@ -215,7 +215,7 @@ func (b *book) findEscrow(id string) (*storedEscrow, error) {
 	if stored := b.escrows[id]; stored != nil && stored.state != nil {
 		return stored, nil
 	}
-	return nil, wire.Refuse(codes.NotFound, bilingual.Errorf("没有编号为 %.40q 的资金监管；全部记录见 risknet escrow list", "id: there is no escrow %.40q here; see risknet escrow list", id))
+	return nil, wire.Refuse(codes.NotFound, bilingual.Errorf("没有编号为 %.40q 的资金监管；全部记录见 risknet escrow list", "id: escrow %.40q was not found on this node; see risknet escrow list", id))
 }
 
 // order returns an order, or nil if it is in no escrow.
@@ -227,7 +227,7 @@ func (b *book) order(number string) *escrow.Order {
 }
 
 func unknownOrderError(number string) error {
-	return wire.Refuse(codes.NotFound, bilingual.Errorf("订单 %s 不在资金监管中；全部订单见 risknet escrow orders", "orders: %s is not in any escrow here; see risknet escrow orders", number))
+	return wire.Refuse(codes.NotFound, bilingual.Errorf("订单 %s 不在资金监管中；全部订单见 risknet escrow orders", "orders: %s is not in any escrow on this node; see risknet escrow orders", number))
 }
 
 // list returns the escrows, the newest first.
