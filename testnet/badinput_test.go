@@ -471,7 +471,7 @@ func TestNodeWithTokenKeyOfOtherNetworkDoesNotStart(t *testing.T) {
 		text []byte
 		want string
 	}{
-		"another key":   {node.FormatTokenKeys([]node.TokenKey{{Epoch: 1, Secret: [32]byte{1}}}), "epoch 1 is not the network's; get it from the hub"},
+		"another key":   {node.FormatTokenKeys([]node.TokenKey{{Epoch: 1, Secret: [32]byte{1}}}), "epoch 1 is not the network's key; get the correct key from the hub"},
 		"another epoch": {node.FormatTokenKeys([]node.TokenKey{{Epoch: 2, Secret: [32]byte{1}}}), "epoch 1 is missing"},
 		"empty":         {nil, "contains no keys"},
 		"binary":        {[]byte{0, 1, 2, 0xff}, "token.keys:1: expected an epoch number"},

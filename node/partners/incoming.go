@@ -38,17 +38,17 @@ func tryLater(format string, args ...any) error { return tryLaterError{fmt.Error
 type delivery struct {
 	*Service
 	from                          string
-	newThreads                    map[string]bool      // ids of the holds and warnings that begin with this call
+	newThreads                    map[string]bool      // ids of the holds and warnings opened in this call
 	orders                        map[string]bool      // purchase orders with a hold request in this call
-	automaticApprovals            []*apiv1.KeptMessage // for the new holds that need no person's decision
+	automaticApprovals            []*apiv1.KeptMessage // approvals of new holds that need no manual review
 	holds, warnings, partnerBytes int                  // the partner's unanswered holds and warnings, and its stored bytes
 	allBytes                      int                  // stored bytes of all partners
 }
 
-// DeliverMessages stores messages of another institution, and returns signed receipts.
+// DeliverMessages stores messages from another institution and returns signed receipts.
 func (s *Service) DeliverMessages(ctx context.Context, req *apiv1.DeliverMessagesRequest) (*apiv1.DeliverMessagesResponse, error) {
 	if len(req.Messages) > maxMessagesPerCall {
-		return nil, status.Errorf(codes.InvalidArgument, "messages: %d are given; at most %d are allowed at a time", len(req.Messages), maxMessagesPerCall)
+		return nil, status.Errorf(codes.InvalidArgument, "messages: the request has %d messages; at most %d are allowed", len(req.Messages), maxMessagesPerCall)
 	}
 	copyCtx, cancel := context.WithTimeout(ctx, time.Second)
 	s.copyMessagesFromOwnNodes(copyCtx) // another node may have a newer limit for automatic holds
@@ -59,7 +59,7 @@ func (s *Service) DeliverMessages(ctx context.Context, req *apiv1.DeliverMessage
 	call.holds, call.warnings, call.partnerBytes, call.allBytes = s.messageStore.Usage(call.from, s.Institution())
 	response := &apiv1.DeliverMessagesResponse{}
 	var accepted []*apiv1.KeptMessage
-	var threadIDs []string // includes the threads of repeated messages, in case a crash interrupted their handling
+	var threadIDs []string // includes resent messages, in case a crash interrupted the first delivery
 	for _, signed := range req.Messages {
 		result := &apiv1.DeliveredMessage{}
 		m, receipt, err := call.accept(signed)
@@ -113,38 +113,38 @@ func (d *delivery) accept(signed *apiv1.SignedMessage) (*apiv1.PartnerMessage, *
 	return message, receipt, err
 }
 
-// validateStorable returns an error if m cannot be stored. A partner may begin new holds and warnings
-// only while its messages take up less space than remains free. That way, there is always some
-// space left for other partners.
+// validateStorable returns an error if m cannot be stored. A partner may open new holds and
+// warnings only while it uses fewer bytes than the store has free. This always leaves some space
+// for other partners.
 func (d *delivery) validateStorable(m *apiv1.PartnerMessage) error {
 	now, storedMessages := d.Now().UnixMilli(), d.messageStore.Thread(m.About, d.Institution()).Messages
 	switch {
 	case m.AtMs > now+risk.MaxAheadMillis:
-		return tryLater("the clock of one of the two nodes is wrong: the message is dated %s", time.UnixMilli(m.AtMs).UTC().Format(time.RFC3339))
+		return tryLater("the message is dated %s, which is in the future; the sender's or the recipient's clock is wrong", time.UnixMilli(m.AtMs).UTC().Format(time.RFC3339))
 	case d.partnerBytes >= messages.MaxBytes:
-		return tryLater("there is no space for more messages from %s", d.from)
+		return tryLater("the recipient has no space for more messages from %s", d.from)
 	case len(storedMessages) > 0 && !partner.HaveSameParties(storedMessages[0].PartnerMessage, m):
-		return errors.New("id: belongs to a hold or warning of other institutions")
+		return errors.New("id: this id belongs to a hold or warning between other institutions")
 	case !partner.CanAddMessage(m, len(storedMessages)):
-		return fmt.Errorf("id: its hold or warning has reached the limit of %d messages", partner.MaxMessages)
+		return fmt.Errorf("id: the hold or warning has reached the limit of %d messages", partner.MaxMessages)
 	case !partner.IsOpening(m):
 		if len(storedMessages) == 0 && !d.newThreads[m.About] { // another node has the request, or this node has lost it
-			return tryLater("its hold or warning is not known here yet")
+			return tryLater("the message refers to a hold or warning that the receiving node does not have yet")
 		}
 		return nil
 	case d.newThreads[m.About] || len(storedMessages) > 0 && partner.IsOpening(storedMessages[0].PartnerMessage):
-		return errors.New("id: belongs to another hold or warning")
+		return errors.New("id: this id belongs to another hold or warning")
 	case m.AtMs+partner.WarningAnswerPeriod.Milliseconds()+partner.Retention.Milliseconds() < now:
-		return errors.New("at_ms: is so far in the past that the message would be deleted immediately")
+		return errors.New("at_ms: the message is so old that it would be deleted immediately")
 	case d.partnerBytes >= messages.MaxBytes-d.allBytes:
-		return tryLater("there is no space for more holds and warnings from %s", d.from)
+		return tryLater("the recipient has no space for more holds and warnings from %s", d.from)
 	}
 	unanswered, kind := &d.holds, "holds"
 	if m.What == partner.Warn {
 		unanswered, kind = &d.warnings, "warnings"
 	}
 	if *unanswered >= maxUnanswered {
-		return tryLater("%d %s from %s already wait for an answer here; contact this institution", *unanswered, kind, d.from)
+		return tryLater("the recipient already has %d unanswered %s from %s; contact the recipient", *unanswered, kind, d.from)
 	}
 	d.newThreads[m.About] = true
 	*unanswered++
@@ -158,10 +158,10 @@ func (d *delivery) verify(signed *apiv1.SignedMessage) (*apiv1.PartnerMessage, e
 		return nil, err
 	}
 	if signer == nil {
-		return nil, tryLater("the record of node %s is not known here yet", signed.Node)
+		return nil, tryLater("the receiving node has no record of node %s yet", signed.Node)
 	}
 	if m.From != d.from || signer.Institution != d.from || m.To != d.Institution() || m.From == m.To {
-		return nil, fmt.Errorf("from: %s of %s has signed a message from %q to %q; a node may send only messages from its own institution to this one", signer.Name, signer.Institution, m.From, m.To)
+		return nil, fmt.Errorf("from: node %s (%s) signed a message from %q to %q; the message must be from the signer's institution to the receiving institution", signer.Name, signer.Institution, m.From, m.To)
 	}
 	return m, nil
 }
@@ -174,7 +174,7 @@ func (s *Service) openMessage(signed *apiv1.SignedMessage) (*apiv1.PartnerMessag
 		return nil, nil, err
 	}
 	if signed.SizeVT()-len(signed.Message) > maxSignatureBytes {
-		return nil, nil, fmt.Errorf("signature: has more than %d bytes", maxSignatureBytes)
+		return nil, nil, fmt.Errorf("signature: the signature is longer than %d bytes", maxSignatureBytes)
 	}
 	signer, err := s.findNode(signed.Node)
 	if err != nil {

@@ -15,8 +15,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A hold request asks a partner to stop the payout for an order. The request names the order's
-// merchant if it is known.
+// A hold request asks a partner to stop the payout for an order. The request includes the order's
+// merchant, if known.
 
 // Answers provides the institution's stored answers to checks. Package answers implements it.
 type Answers interface {
@@ -31,7 +31,7 @@ func (s *Service) requestedMerchant(ctx context.Context, req *apiv1.AskHoldReque
 		return partner.MerchantTokens(req.MerchantTokens), nil
 	}
 	if len(req.MerchantTokens) > 0 {
-		return nil, wire.Refuse(codes.InvalidArgument, bilingual.Errorf("商户号与商户令牌只能填写一项", "merchant: give either the identifier or its tokens, not both"))
+		return nil, wire.Refuse(codes.InvalidArgument, bilingual.Errorf("商户号与商户令牌只能填写一项", "merchant: specify either the identifier or its tokens, not both"))
 	}
 	if err := s.MayUse(s.Caller(ctx), env.RawIdentifiers); err != nil {
 		return nil, wire.Refuse(codes.PermissionDenied, fmt.Errorf("merchant: %w; send merchant_tokens", err))
@@ -58,14 +58,15 @@ func (s *Service) addStoredMerchants(ctx context.Context, requests ...*apiv1.Par
 	}
 	merchants, err := s.findMerchants(ctx, orders)
 	if err != nil {
-		s.Log.Warn("holds are sent without their merchants, because the stored answers cannot be read", "error", err)
+		s.Log.Warn("failed to look up merchants in the stored answers; sending the hold requests without merchants", "error", err)
 	}
 	for i := range merchants {
 		requests[i].MerchantTokens = merchants[i]
 	}
 }
 
-// findMerchants returns the tokens of the merchant of each order, or nil if the stored answers do not have it.
+// findMerchants returns the merchant tokens for each order. An element is nil if no stored answer
+// identifies that order's merchant.
 func (s *Service) findMerchants(ctx context.Context, orders []string) ([][]*apiv1.AskedToken, error) {
 	merchants := make([][]*apiv1.AskedToken, len(orders))
 	if s.Answers == nil || len(orders) == 0 {

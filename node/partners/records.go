@@ -19,8 +19,8 @@ import (
 // A hold stops the payout for a purchase order. A warning flags orders that look fraudulent. An
 // acceptance is a limit up to which a partner's holds are permitted automatically.
 
-// ListPartners returns all partners. For each partner, it counts the results of the holds and warnings from and to
-// that partner.
+// ListPartners returns all partners, with statistics on the holds and warnings exchanged with
+// each.
 func (s *Service) ListPartners(_ context.Context, req *apiv1.ListPartnersRequest) (*apiv1.ListPartnersResponse, error) {
 	if err := wire.KnownFieldsOnly(req); err != nil {
 		return nil, withInvalidArgument(err)
@@ -38,8 +38,8 @@ func (s *Service) partnerRecord(name string) *apiv1.Partner {
 	return s.partnerRecords([]string{name}, name)[0]
 }
 
-// partnerRecords returns the records of the partners with these names, and of all other partners in stored messages. If
-// onlyPartner is not empty, it reads only the messages of that partner.
+// partnerRecords returns a record for each partner that appears in names or in a stored message.
+// If onlyPartner is not empty, only that partner's messages are read.
 func (s *Service) partnerRecords(names []string, onlyPartner string) []*apiv1.Partner {
 	byName := map[string]*apiv1.Partner{}
 	findOrAdd := func(name string) *apiv1.Partner {
@@ -116,14 +116,15 @@ func (s *Service) acceptance(partnerName, currency string) *apiv1.PartnerMessage
 	return list[len(list)-1].PartnerMessage
 }
 
-// ListMessages returns the stored messages. The institution and auditors can call it.
+// ListMessages returns the stored messages. It is available to the node's own institution and to
+// auditors.
 func (s *Service) ListMessages(ctx context.Context, req *apiv1.ListMessagesRequest) (*apiv1.ListMessagesResponse, error) {
 	if err := wire.KnownFieldsOnly(req); err != nil {
 		return nil, withInvalidArgument(err)
 	}
 	list, next, hasMore := s.messageStore.MessagesAfter(req.After, maxCopiesPerCall, "", req.About)
 	if len(list) == 0 && req.About != "" && req.After == 0 {
-		return nil, status.Errorf(codes.NotFound, "about: there is no hold or warning %q here", req.About)
+		return nil, status.Errorf(codes.NotFound, "about: hold or warning %q was not found on this node", req.About)
 	}
 	response := &apiv1.ListMessagesResponse{Messages: list}
 	if hasMore {

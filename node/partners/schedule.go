@@ -9,14 +9,14 @@ import (
 )
 
 // holdSchedule tracks the holds (payout stops) that may need attention as time passes, so that the
-// node need not read all holds every second. It is only in memory. The node fills it from the
-// stored messages when it starts.
+// node need not read all holds every second. The schedule is not persisted; it is rebuilt from
+// the stored messages at startup.
 type holdSchedule struct {
 	mu         sync.Mutex
 	endNotices map[string]int64 // by hold id: when to announce the hold's end, in Unix ms
 	ownHolds   map[string]int64 // end times of the holds that this institution requested; 0 if open
-	// earliestAdded is the time of the earliest request that was added to ownHolds since pollOwnHolds was called.
-	// It is zero if none was added.
+	// earliestAdded is the earliest request time among the holds added to ownHolds since the last
+	// pollOwnHolds call, or zero if none were added.
 	earliestAdded int64
 }
 

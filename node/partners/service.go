@@ -1,15 +1,15 @@
 // Package partners exchanges holds and warnings with other institutions. A hold stops the payout
 // for a purchase order at a partner's request. A warning flags orders that look fraudulent.
 // Messages are signed with the node's log key, because the ledger links that key to the
-// institution's name. The keys that sign blacklist reports cannot be used, because they must not be
-// linked to a name.
+// institution's name. The keys that sign blacklist reports are unsuitable, because reporters must
+// remain pseudonymous.
 //
 // - service.go: signs and stores the institution's messages
 // - holds.go, warnings.go: the API for the institution's staff and programs
-// - groups.go: asks for and answers several holds at once
+// - groups.go: requests and answers several holds at once
 // - merchants.go: finds the merchant of an order
 // - complaintholds.go: finds the holds affected by the outcome of a complaint
-// - concessions.go: withdraws holds after a lost complaint
+// - concessions.go: withdraws holds after the institution loses a complaint
 // - orderholds.go: the holds on an order, for escrows
 // - schedule.go: tracks holds that may need attention as time passes
 // - duplicates.go: withdraws duplicate requests
@@ -17,10 +17,10 @@
 // - records.go: statistics on past requests, the limits for automatic holds, and messages for
 // auditors
 // - delivery.go: delivers messages to the partner's nodes
-// - incoming.go: accepts messages of partners
+// - incoming.go: accepts messages from partners
 // - copies.go: copies messages between the institution's nodes
 // - cursor.go: converts cursors for API clients
-// - entries.go: creates inbox entries for holds and warnings that wait for a person
+// - entries.go: creates inbox entries for holds and warnings that need staff attention
 // - groupentries.go: the entries for groups of holds, and for holds that end soon
 package partners
 
@@ -105,8 +105,8 @@ type Service struct {
 	schedule     holdSchedule
 	wakeSignal   chan struct{} // signals that there are messages to deliver
 	copies       copyProgress
-	// partnersToRecount holds the partners whose mistaken hold requests must be counted again; see
-	// updateMistakenRequestEntries.
+	// partnersToRecount is the set of partners whose count of mistaken hold requests is out of
+	// date; see updateMistakenRequestEntries.
 	partnersToRecount sync.Map
 	failures          failedAttempts
 	delivering        sync.Map // institutions with a delivery under way
@@ -127,18 +127,18 @@ func Open(e *env.Env, incarnation uint64, deps Dependencies) (*Service, error) {
 		s.Log.Error("alarm", "error", "holds and warnings were damaged on the disk")
 	}
 	if s.messageStore.HasDroppedAcceptances() {
-		s.Log.Warn("the data was old or damaged, so a person must decide about each hold. The limits for automatic holds will be copied from another node of this institution; if there is no other node, set them with risknet partner accept")
+		s.Log.Warn("the limits for automatic holds were discarded because the data was old or damaged, so every hold needs a manual decision. The limits will be copied from another node of this institution; if there is no other node, set them with risknet partner accept")
 	}
 	return s, nil
 }
 
-// Run delivers messages, copies messages of the institution's other nodes, and ends expired holds, until the
-// context ends.
+// Run delivers messages, copies messages from the institution's other nodes and ends expired holds.
+// It returns when ctx is done.
 func (s *Service) Run(ctx context.Context) error {
 	s.deliveries.Go(func() { s.repeat(ctx, nil, func() error { return s.copyAll(ctx) }) })
 	defer s.deliveries.Wait()
 	if err := s.updateOpenEntries(); err != nil {
-		s.Log.Warn("open holds and warnings may be missing in the inbox", "error", err)
+		s.Log.Warn("open holds and warnings may be missing from the inbox", "error", err)
 	}
 	s.deliveries.Go(func() {
 		s.repeat(ctx, nil, func() error {
@@ -161,7 +161,7 @@ func (s *Service) repeat(ctx context.Context, wake <-chan struct{}, task func() 
 	defer tick.Stop()
 	for ctx.Err() == nil {
 		if err := task(); err != nil && ctx.Err() == nil {
-			s.Log.Warn("cannot process holds and warnings now; the node tries again every second", "error", err)
+			s.Log.Warn("failed to process holds and warnings; retrying every second", "error", err)
 		}
 		select {
 		case <-wake:
@@ -178,7 +178,7 @@ func (s *Service) requireLiveInstitution() error {
 	}
 	if !s.IsLive() {
 		return wire.Refuse(codes.FailedPrecondition, bilingual.Errorf("本机构尚未正式上线，暂不能发出止付请求和风险交易通知",
-			"your institution is not live yet; it can request holds and send warnings as soon as the hub has made it live"))
+			"your institution is not live yet; it can request holds and send warnings once the hub admits it to live operation"))
 	}
 	return nil
 }
@@ -206,9 +206,9 @@ func (s *Service) partnerNames() ([]string, error) {
 		return nil, err
 	}
 	var names []string
-	for _, putNode := range nodes {
-		if putNode.Institution != s.Institution() {
-			names = append(names, putNode.Institution)
+	for _, record := range nodes {
+		if record.Institution != s.Institution() {
+			names = append(names, record.Institution)
 		}
 	}
 	slices.Sort(names)
@@ -237,7 +237,7 @@ func validateOrders(orders ...string) error {
 		matches := mask.Find(order)
 		if len(matches) == 1 && matches[0].From == 0 && matches[0].To == len(order) && slices.Contains([]risk.Kind{risk.KindPerson, risk.KindPhone, risk.KindEmail}, matches[0].Kind) {
 			return wire.Refuse(codes.InvalidArgument, bilingual.Errorf("订单号看起来是个人信息，不能发送给其他机构，请填写订单号",
-				"order: looks like a %s, which must not go to another institution; give the number of the order", matches[0].Kind))
+				"order: looks like personal data (%s), which must not be sent to another institution; specify the order number", matches[0].Kind))
 		}
 	}
 	return nil
@@ -335,9 +335,9 @@ func (s *Service) findNode(node string) (*risk.NodeRecord, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, putNode := range nodes {
-		if putNode.Node.String() == node {
-			return putNode, nil
+	for _, record := range nodes {
+		if record.Node.String() == node {
+			return record, nil
 		}
 	}
 	return nil, nil
@@ -353,11 +353,11 @@ func withStatus(err error) error {
 
 func notFoundError(kind, id string) error {
 	return wire.Refuse(codes.NotFound, bilingual.Errorf("未找到该记录；办结超过 %[3]d 天的记录已删除",
-		"id: there is no %s %q here; it is deleted %d days after its end", kind, id, int(partner.Retention.Hours()/24)))
+		"id: %s %q was not found on this node; records are deleted %d days after they are closed", kind, id, int(partner.Retention.Hours()/24)))
 }
 
-// WaitingTimes returns the age of the oldest hold request that this institution has not answered, and the age of its
-// oldest message without a receipt.
+// WaitingTimes returns the ages of the oldest unanswered incoming hold request and of the oldest
+// outgoing message without a receipt.
 func (s *Service) WaitingTimes() (asked, undelivered time.Duration) {
 	age := func(sinceMillis int64) time.Duration {
 		if sinceMillis == 0 {
@@ -369,7 +369,7 @@ func (s *Service) WaitingTimes() (asked, undelivered time.Duration) {
 	return age(oldestHold), age(oldestMessage)
 }
 
-// Close closes the file of messages. The service may be nil.
+// Close closes the message store. It does nothing if s is nil.
 func (s *Service) Close() error {
 	if s == nil {
 		return nil

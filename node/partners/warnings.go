@@ -138,8 +138,8 @@ func (s *Service) WatchWarnings(req *apiv1.ListWarningsRequest, stream grpc.Serv
 	}
 }
 
-// waitFor calls find once and after each change, until find returns true or waitMS milliseconds
-// have passed.
+// waitFor calls find immediately and again after each change, until find returns true or waitMS
+// milliseconds have passed.
 func (s *Service) waitFor(ctx context.Context, waitMS uint32, find func() (found bool)) error {
 	waitCtx, cancel := context.WithTimeout(ctx, min(time.Duration(waitMS)*time.Millisecond, MaxWait))
 	defer cancel()

@@ -92,7 +92,7 @@ func (c *Client) fetch(ctx context.Context, path string, limit int) ([]byte, err
 	case resp.StatusCode != http.StatusOK:
 		return nil, fmt.Errorf("%s: /%s: %s: %s", c.Node.Name, path, resp.Status, strings.TrimSpace(string(data[:min(len(data), 300)])))
 	case len(data) > limit:
-		return nil, fmt.Errorf("%s: /%s: has more than %d bytes", c.Node.Name, path, limit)
+		return nil, fmt.Errorf("%s: /%s: the response is longer than %d bytes", c.Node.Name, path, limit)
 	}
 	return data, nil
 }
@@ -109,7 +109,7 @@ type SignedLedger struct {
 // IsCosigned reports whether another institution has signed the checkpoint.
 func (l *SignedLedger) IsCosigned() bool { return len(l.Cosigners) > 0 }
 
-// Open verifies node's signature on a checkpoint, and collects the valid cosignatures of other
+// Open verifies that node signed the checkpoint, and collects the valid cosignatures of other
 // institutions.
 func Open(note []byte, ledgerName string, nodes []*risk.NodeRecord, node *risk.NodeRecord) (*SignedLedger, error) {
 	head, err := OpenSigned(note, ledgerName, node)
@@ -162,7 +162,7 @@ func compareRoot(size uint64, root ledger.Hash, longer ledger.HashReader, ifCons
 	}
 	earlierRoot, err := ledger.RootAt(size, longer)
 	if err != nil {
-		return Forked, fmt.Errorf("compare the ledgers at %d leaves: %w", size, err)
+		return Forked, fmt.Errorf("comparing the ledgers at size %d: %w", size, err)
 	}
 	if earlierRoot != root {
 		return Forked, nil
@@ -170,7 +170,8 @@ func compareRoot(size uint64, root ledger.Hash, longer ledger.HashReader, ifCons
 	return ifConsistent, nil
 }
 
-// Hashes returns a reader for the tree of the other node. It verifies each tile against the signed root.
+// Hashes returns a reader for the other node's tree. The reader verifies each tile against the
+// signed root.
 func (l *SignedLedger) Hashes(ctx context.Context) ledger.HashReader {
 	return ledger.TileHashes(l.Size, l.Root, func(t ledger.Tile) ([]byte, error) {
 		return l.fetch(ctx, t.Path(), ledger.TileWidth*len(ledger.Hash{}))
@@ -196,10 +197,10 @@ func (l *SignedLedger) Leaf(ctx context.Context, index uint64) (*risk.Leaf, erro
 	if raw := leaves[index-first]; ledger.LeafHash(raw) == want[0] {
 		return risk.DecodeLeaf(raw)
 	}
-	return nil, fmt.Errorf("%s: leaf %d does not match its checkpoint", l.Node.Name, index)
+	return nil, fmt.Errorf("%s: leaf %d does not match the node's checkpoint", l.Node.Name, index)
 }
 
-// OpenSigned parses a checkpoint and verifies node's signature on it.
+// OpenSigned parses a checkpoint and verifies that node signed it.
 func OpenSigned(note []byte, ledgerName string, node *risk.NodeRecord) (ledger.Checkpoint, error) {
 	verifier, err := ledger.NewVerifier(ledgerName, node.LogKey.Bytes[:])
 	if err != nil {

@@ -56,7 +56,7 @@ func (l *KnownLedger) CommandsFrom(ctx context.Context, from uint64) (map[risk.H
 		for _, raw := range leaves {
 			leaf, err := risk.DecodeLeaf(raw)
 			if err != nil {
-				return nil, fmt.Errorf("%s: leaves from %d on: %w", l.Node.Name, firstIndex, err)
+				return nil, fmt.Errorf("%s: decoding the tile that starts at leaf %d: %w", l.Node.Name, firstIndex, err)
 			}
 			commands[risk.CommandID(leaf.Header)] = true
 		}
@@ -73,7 +73,7 @@ func (l *KnownLedger) fetchLeaves(ctx context.Context, firstIndex uint64, width 
 	}
 	leaves, err := ledger.DecodeEntries(data, width)
 	if err != nil {
-		return nil, fmt.Errorf("%s: leaves from %d on: %w", l.Node.Name, firstIndex, err)
+		return nil, fmt.Errorf("%s: decoding the tile that starts at leaf %d: %w", l.Node.Name, firstIndex, err)
 	}
 	indexes, want := make([]uint64, width), make([]ledger.Hash, width)
 	for i := range indexes {
@@ -84,7 +84,7 @@ func (l *KnownLedger) fetchLeaves(ctx context.Context, firstIndex uint64, width 
 	}
 	for i, leaf := range leaves {
 		if ledger.LeafHash(leaf) != want[i] {
-			return nil, fmt.Errorf("%s: leaf %d does not match its tree", l.Node.Name, firstIndex+uint64(i))
+			return nil, fmt.Errorf("%s: leaf %d does not match its hash in the Merkle tree", l.Node.Name, firstIndex+uint64(i))
 		}
 	}
 	return leaves, nil

@@ -30,8 +30,8 @@ type State interface {
 
 // Checks looks up blacklist listings. [serving.Service] implements it.
 type Checks interface {
-	// StrictestListingAdvice returns the strictest advice that the listings of the request's subjects imply, and the
-	// ledger size at which they were read.
+	// StrictestListingAdvice returns the strictest advice among the listings for the request's
+	// subjects. size is the ledger size at which the listings were read.
 	StrictestListingAdvice(context.Context, *apiv1.CheckRequest, identity.Identity) (strictest risk.Advice, size uint64, err error)
 }
 
@@ -90,13 +90,14 @@ func unknownProductError(products *risk.Products, id string) error {
 	for _, entry := range products.All() {
 		ids = append(ids, entry.ID)
 	}
-	return wire.Refuse(codes.InvalidArgument, bilingual.Errorf("没有产品 %q；现有产品：%s", "product: there is no %q; use one of %s", id, strings.Join(ids, ", ")))
+	return wire.Refuse(codes.InvalidArgument, bilingual.Errorf("没有产品 %q；现有产品：%s", "product: unknown product %q; use one of %s", id, strings.Join(ids, ", ")))
 }
 
 func permitMessage(permit *risk.Permit, institutionCodes *risk.InstitutionCodes, now int64) *apiv1.Permit {
 	msg := &apiv1.Permit{Product: permit.Product, Acquirer: permit.Acquirer, State: permit.StateAt(now).String(), SinceMs: permit.Since, UntilMs: permit.Until}
 	if permit.Reason != 0 {
 		msg.Reason = permit.Reason.String()
+		// WayOut tells the acquirer what to do next.
 		msg.WayOut, msg.WayOutZh = permit.Reason.NextStep()
 	}
 	if i := institutionCodes.Find(1<<risk.KindMerchant, permit.Acquirer); i >= 0 {
@@ -111,9 +112,9 @@ func permitMessage(permit *risk.Permit, institutionCodes *risk.InstitutionCodes,
 // and the merchant's listings must not advise hold_funds or deny.
 func (s *Service) CheckPermit(ctx context.Context, req *apiv1.CheckPermitRequest) (*apiv1.CheckPermitResponse, error) {
 	subject := req.Subject
-	// A caller sets Unread to say why it could not read the merchant's identifier.
+	// A caller sets Unread to explain why it could not parse the merchant's identifier.
 	if subject == nil || subject.Kind != risk.KindMerchant.String() || subject.Unread != "" {
-		return nil, status.Error(codes.InvalidArgument, "subject: must be one merchant, such as {\"kind\": \"merchant\", \"value\": \"0102/4711\"}")
+		return nil, status.Error(codes.InvalidArgument, "subject: the subject must be a merchant, such as {\"kind\": \"merchant\", \"value\": \"0102/4711\"}")
 	}
 	// Look up the listings first. That call waits until the ledger reaches req.MinSize, so the
 	// permit read below is equally fresh.
@@ -154,14 +155,14 @@ func (s *Service) fillResponse(b *responseBuilder, acquirer string) error {
 	switch b.resp.Acquirer = code; {
 	case acquirer == "":
 		b.refuse("no_acquirer", "the merchant has no acquirer code", "商户标识中没有收单机构代码",
-			"give the code of its acquirer along with the merchant's tokens, in the field acquirer", "请在商户令牌旁的 acquirer 字段中填写收单机构代码")
+			"send the acquirer's code in the acquirer field, along with the merchant's tokens", "请在商户令牌旁的 acquirer 字段中填写收单机构代码")
 		return nil
 	case code == "":
 		b.refuse("unknown_acquirer", fmt.Sprintf("no acquirer has the code %q", acquirer), fmt.Sprintf("机构代码表中没有收单机构代码“%s”", acquirer),
 			"correct the code, or ask the hub to add it; see risknet institution code list", "请核对代码，或请清算机构登记")
 		return nil
 	case retired:
-		b.refuse("retired_acquirer", "the code "+code+" was retired", "收单机构代码 "+code+" 已停用", "use the code that took its place", "请使用新的代码")
+		b.refuse("retired_acquirer", "the code "+code+" was retired", "收单机构代码 "+code+" 已停用", "use the replacement code", "请使用新的代码")
 		return nil
 	}
 	permit, err := s.state.Permit(b.product.ID, code)
@@ -185,14 +186,14 @@ func (b *responseBuilder) refuse(reason, text, textZH, nextStep, nextStepZH stri
 func (b *responseBuilder) fillDecision(permit *risk.Permit, now int64) {
 	state := permit.StateAt(now)
 	nextStep, nextStepZH := permit.Reason.NextStep()
-	askHub, askHubZH := "the acquirer asks the hub: risknet permit ask", "由收单机构向清算机构申请（risknet permit ask）"
+	askHub, askHubZH := "the acquirer can apply to the hub with risknet permit ask", "由收单机构向清算机构申请（risknet permit ask）"
 	switch b.resp.UntilMs = permit.Until; state {
 	case risk.PermitGranted:
 		b.resp.Allowed, b.resp.Reason = true, state.String()
 		b.resp.Text = fmt.Sprintf("%s is open to acquirer %s until %s", b.product.Name, permit.Acquirer, apiv1.FormatMillis(permit.Until))
 		b.resp.TextZh = fmt.Sprintf("%s已向收单机构 %s 开放，有效期至 %s", b.product.Chinese, permit.Acquirer, apiv1.FormatMillis(permit.Until))
 	case risk.PermitRefused:
-		b.refuse(state.String(), b.product.Name+" was refused to acquirer "+permit.Acquirer, b.product.Chinese+"未向收单机构 "+permit.Acquirer+" 开放", nextStep, nextStepZH)
+		b.refuse(state.String(), b.product.Name+" was refused for acquirer "+permit.Acquirer, b.product.Chinese+"未向收单机构 "+permit.Acquirer+" 开放", nextStep, nextStepZH)
 	case risk.PermitRevoked:
 		b.refuse(state.String(), b.product.Name+" was revoked for acquirer "+permit.Acquirer, "收单机构 "+permit.Acquirer+" 的"+b.product.Chinese+"已收回", nextStep, nextStepZH)
 	case risk.PermitExpired:

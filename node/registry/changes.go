@@ -42,8 +42,8 @@ func (s *Service) ListChanges(req *apiv1.ListChangesRequest, stream grpc.ServerS
 		return env.InternalError(err)
 	}
 	reader.reputationAfterUndo = reader.reputation
-	// With Again, the caller also wants to know which of these listings were later reported again.
-	// So read on to the end of the ledger.
+	// req.Again also asks which of these listings were re-reported later, so continue to the end of
+	// the ledger.
 	if req.Again {
 		to = max(to, s.store.Head().Size)
 	}
@@ -75,7 +75,7 @@ type changeReader struct {
 	req          *apiv1.ListChangesRequest
 	reporter     risk.ID
 	hub          risk.ID
-	sources      []risk.Origin      // the imported lists from which the first relevant command took its listings
+	sources      []risk.Origin      // source lists of the reporter's first changes in the range
 	skippedCount uint64             // changes skipped because of req.OneSource
 	authorByLeaf map[uint64]risk.ID // cache for endCause
 	undoPreview
@@ -88,11 +88,11 @@ func (reader *changeReader) findRange(stream grpc.ServerStream) (from, to uint64
 		return 0, 0, env.InternalError(err)
 	}
 	if network == nil {
-		return 0, 0, status.Error(codes.Unavailable, "no network has been founded or joined here yet")
+		return 0, 0, status.Error(codes.Unavailable, "this node has not founded or joined a network yet")
 	}
 	reader.hub = network.Hub
 	if err := reader.awaitSize(stream.Context(), reader.req.To); err != nil {
-		return 0, 0, status.Errorf(codes.OutOfRange, "to: the ledger of this node has %d entries, and the range ends at %d; check that the range is the one that the import printed", reader.store.Head().Size, reader.req.To)
+		return 0, 0, status.Errorf(codes.OutOfRange, "to: this node's ledger has only %d entries, but the range ends at %d; use the range printed by the import", reader.store.Head().Size, reader.req.To)
 	}
 	if from, to = reader.req.From, cmp.Or(reader.req.To, reader.store.Head().Size); reader.req.SinceMs != 0 {
 		if from, err = reader.firstLeafSince(to); err != nil {
@@ -100,7 +100,7 @@ func (reader *changeReader) findRange(stream grpc.ServerStream) (from, to uint64
 		}
 	}
 	if firstLeaf := reader.store.LedgerFrom(); from < firstLeaf {
-		return 0, 0, status.Errorf(codes.Unavailable, "from: this node has the ledger from entry %d on and is still fetching the rest; ask again later, or ask another node", firstLeaf)
+		return 0, 0, status.Errorf(codes.Unavailable, "from: this node is still fetching the ledger entries before entry %d; retry later or use another node", firstLeaf)
 	}
 	return from, to, nil
 }
@@ -190,9 +190,9 @@ func (reader *changeReader) findChanges(index uint64, leaf *risk.Leaf, command *
 	return reader.describeListings(command, ids, statuses, listings)
 }
 
-// describeListings returns the details of changed listings. It skips listings of other reporters.
-// These occur if the command's author is the hub, which may lift anyone's listings. If
-// req.OneSource is set, it also skips listings from other sources.
+// describeListings returns the details of changed listings. It skips other reporters' listings,
+// which can appear because the hub may lift anyone's listings. If req.OneSource is set, it also
+// skips listings from other sources.
 func (reader *changeReader) describeListings(command *risk.Command, ids []risk.ListingID, statuses []risk.Status, listings []*risk.Listing) (changes []*apiv1.ListingChange, err error) {
 	isFirstCommand := reader.sources == nil
 	for i, listing := range listings {
@@ -243,7 +243,7 @@ func (reader *changeReader) describeState(change *apiv1.ListingChange, listing *
 	if item := listing.ContentItem(); item != (risk.ItemID{}) {
 		contentItem = item
 	}
-	change.State, change.WordsLeaf = state.String(), contentItem.Leaf // the leaf with the listing's current content
+	change.State, change.WordsLeaf = state.String(), contentItem.Leaf // WordsLeaf is the leaf with the current content
 	if listing.Case != nil && len(listing.Case.Members) > 0 {
 		change.CaseId = listing.Case.ID().String()
 	}

@@ -49,7 +49,7 @@ func (s *Service) findPage(ctx context.Context, req *apiv1.FindListingsRequest, 
 		return nil, err
 	}
 	if err := s.awaitSize(ctx, f.after.ledgerSize); err != nil {
-		return nil, status.Errorf(codes.Unavailable, "after: the last page was read at ledger size %d, and this node has size %d; try again, ask another node, or start again without a cursor", f.after.ledgerSize, s.checker.Load().Head.Size)
+		return nil, status.Errorf(codes.Unavailable, "after: the previous page was read at ledger size %d, but this node is only at size %d; retry, use another node, or start over without a cursor", f.after.ledgerSize, s.checker.Load().Head.Size)
 	}
 	for {
 		view := s.checker.Load()
@@ -95,7 +95,7 @@ func parseFilter(req *apiv1.FindListingsRequest) (listingFilter, error) {
 		filter.states, errs[4] = append(filter.states, state), cmp.Or(errs[4], err)
 	}
 	if cursorKind := filter.after.key.Kind; filter.kind != 0 && cursorKind != 0 && cursorKind != filter.kind {
-		errs[0] = fmt.Errorf("after: this cursor belongs to a search for a kind other than %s; use the filter of the last page, or leave out the cursor", filter.kind)
+		errs[0] = fmt.Errorf("after: this cursor belongs to a search for a kind other than %s; reuse the previous page's filter, or omit the cursor", filter.kind)
 	}
 	if err := cmp.Or(errs[:]...); err != nil {
 		return filter, status.Error(codes.InvalidArgument, err.Error())
@@ -188,7 +188,7 @@ func (p *pageBuilder) add(pos *store.ListingCursor) (isFull bool, err error) {
 }
 
 // listingState computes a listing's state the same way as [Service.Listings], taking the subject's
-// other listings into account. Their weight says how many independent sources report the subject.
+// other listings into account. Their weight reflects how many independent sources report the subject.
 // With only one source, a listing may have to wait for a second report.
 func (p *pageBuilder) listingState(pos *store.ListingCursor, record *risk.ListingDetail) (risk.ListingState, error) {
 	subject := store.Key{Kind: pos.Key.Kind, Token: pos.Key.Token}

@@ -60,7 +60,7 @@ func (s *Service) Network(context.Context, *apiv1.NetworkRequest) (*apiv1.Networ
 		return nil, env.InternalError(err)
 	}
 	if network == nil {
-		return nil, status.Error(codes.Unavailable, "no network has been founded or joined here yet")
+		return nil, status.Error(codes.Unavailable, "this node has not founded or joined a network yet")
 	}
 	nodes, err := st.Nodes()
 	if err != nil {
@@ -91,7 +91,7 @@ func (s *Service) Listings(ctx context.Context, req *apiv1.ListingsRequest) (*ap
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
 	if len(req.Tokens) > risk.MaxLiveEpochs {
-		return nil, status.Errorf(codes.InvalidArgument, "tokens: %d are given; give one for each open epoch, at most %d", len(req.Tokens), risk.MaxLiveEpochs)
+		return nil, status.Errorf(codes.InvalidArgument, "tokens: the request has %d tokens; send one per open epoch, at most %d", len(req.Tokens), risk.MaxLiveEpochs)
 	}
 	if err := s.awaitSize(ctx, req.MinSize); err != nil {
 		return nil, err
@@ -105,7 +105,7 @@ func (s *Service) Listings(ctx context.Context, req *apiv1.ListingsRequest) (*ap
 	reader := s.store.Reader()
 	for _, wantedToken := range req.Tokens {
 		if len(wantedToken.Token) != len(risk.Token{}) {
-			return nil, status.Error(codes.InvalidArgument, "tokens: a token has 16 bytes")
+			return nil, status.Error(codes.InvalidArgument, "tokens: each token must be 16 bytes long")
 		}
 		// Read the token's listings, including ended ones.
 		records, _, err := reader.StandingAt(view.Version, kind, risk.Token(wantedToken.Token), now)
@@ -183,7 +183,7 @@ func (s *Service) export(ctx context.Context, includeEnded bool, isWanted func(*
 	defer timeout.Stop()
 	isExported := func(l *risk.Listing) bool { return isWanted(l) && (includeEnded || l.ActiveAt(now)) }
 	return s.store.Export(ctx, isExported, func(detail *risk.ListingDetail) error {
-		if !includeEnded && !detail.ActiveAt(now) { // the listing takes effect at a later date, which only its body records
+		if !includeEnded && !detail.ActiveAt(now) { // not yet in effect; isExported cannot see the start date
 			return nil
 		}
 		timeout.Reset(exportTimeout)
@@ -191,7 +191,7 @@ func (s *Service) export(ctx context.Context, includeEnded bool, isWanted func(*
 		case out <- wire.Listing(detail, now):
 			return nil
 		case <-timeout.C:
-			return status.Errorf(codes.DeadlineExceeded, "export: the client has read nothing for %s; write the export to a file first", exportTimeout)
+			return status.Errorf(codes.DeadlineExceeded, "export: timed out because the client read nothing for %s; save the export to a file before processing it", exportTimeout)
 		case <-ctx.Done():
 			return ctx.Err()
 		}
@@ -216,8 +216,8 @@ func (s *Service) RuleSets(context.Context, *apiv1.RuleSetsRequest) (*apiv1.Rule
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
-	// TookBack is the version that was rolled back in favor of the active set, or zero. MayStop is
-	// how many more payments a set may stop than its predecessor, per million payments.
+	// TookBack is the version that was rolled back in favor of the active set, or zero. MayStop
+	// limits the additional payments, per million, that a set may stop compared with its predecessor.
 	response := &apiv1.RuleSetsResponse{Active: head.Active, Running: s.checker.Load().ProgramVersion, ActiveSinceMs: activation.Since, TookBack: activation.TookBack, MayStop: staged.ActiveStopLimit}
 	if staged.Version != 0 {
 		response.Staged = &apiv1.StagedRules{Version: staged.Version, Stage: staged.Stage.String(), MayStop: staged.StopLimitPPM, SinceMs: staged.Since, Institutions: staged.Institutions}
@@ -243,7 +243,7 @@ func (s *Service) RuleSource(_ context.Context, req *apiv1.RuleSourceRequest) (*
 		return nil, env.InternalError(err)
 	}
 	if set == nil {
-		return nil, status.Errorf(codes.NotFound, "version: no rule set %d; see `risknet rules history`", req.Version)
+		return nil, status.Errorf(codes.NotFound, "version: rule set %d was not found; see `risknet rules history`", req.Version)
 	}
 	return &apiv1.RuleSourceResponse{Source: source, RuleSet: ruleSetMessage(set)}, nil
 }

@@ -32,8 +32,8 @@ func (reader *changeReader) repeatedListings(outcomes []risk.Outcome) (changes [
 }
 
 // readExtension is like repeatedListings for a command that extends listings. It returns nil if
-// there are no such listings. The command does not record which source list it was imported from,
-// so the source is taken from its first listing.
+// none of those listings were created or changed in the range. The command does not record its
+// source list, so the first listing's source is used.
 func (reader *changeReader) readExtension(index uint64, leaf *risk.Leaf, extend *risk.Extend) (*apiv1.ListChangesResponse, error) {
 	msg := &apiv1.ListChangesResponse{Leaf: index, AtMs: leaf.At, Changes: reader.repeatedListings(risk.AllOutcomes(extend, leaf.Outcomes))}
 	if len(msg.Changes) == 0 {
@@ -71,7 +71,7 @@ func (reader *changeReader) summary() (*apiv1.ListChangesResponse, error) {
 	if !reader.otherReporter.IsZero() {
 		resp.OtherReporter = reader.otherReporter.String()
 	}
-	// A reporter's precision is the share of its reports that are right, per mille.
+	// A reporter's precision is the number of correct reports per thousand.
 	if precision, precisionAfterUndo := policy.Precision(reader.reputation), policy.Precision(reader.reputationAfterUndo); precision != precisionAfterUndo {
 		resp.Precision, resp.PrecisionAfter = uint32(precision), uint32(precisionAfterUndo)
 	}

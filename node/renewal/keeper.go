@@ -20,7 +20,7 @@ import (
 // because a remounted volume or a swapped symlink can replace the files without any event.
 const reloadInterval = 2 * time.Second
 
-// Within expiryWarningPeriod of the certificate's expiry, the node logs an alarm every
+// If the certificate expires within expiryWarningPeriod, the node logs an alarm every
 // alarmInterval.
 const (
 	expiryWarningPeriod = 30 * 24 * time.Hour
@@ -73,7 +73,7 @@ func (r *reloader) reload(k *Keeper) (changed bool) {
 	switch {
 	case changed:
 		k.creds.ReloadError.Store(nil)
-		k.Log.Info("the certificate files were read again", "serial", k.creds.Leaf().SerialNumber.Text(16), "expires", k.creds.Expires())
+		k.Log.Info("reloaded the certificate files", "serial", k.creds.Leaf().SerialNumber.Text(16), "expires", k.creds.Expires())
 		*r = reloader{}
 	case err == nil:
 		k.creds.ReloadError.Store(nil)
@@ -85,7 +85,7 @@ func (r *reloader) reload(k *Keeper) (changed bool) {
 		*r = reloader{lastError: err.Error()}
 	case !r.isReported:
 		r.isReported = true
-		alarm := fmt.Errorf("the certificate files were changed and cannot be used, the old certificate stays in use until this node restarts: %w", err)
+		alarm := fmt.Errorf("the certificate files were changed and cannot be used; the old certificate stays in use until this node restarts: %w", err)
 		k.creds.ReloadError.Store(&alarm)
 		k.Log.Error("alarm", "error", alarm)
 	}
@@ -110,5 +110,5 @@ func ExpiryWarning(creds *identity.Credentials, now time.Time) error {
 	if expiresAt.Sub(now) > expiryWarningPeriod {
 		return nil
 	}
-	return fmt.Errorf("this node's certificate ends at %s; get a new one and replace it", expiresAt.UTC().Format(time.RFC3339))
+	return fmt.Errorf("this node's certificate ends at %s; replace it with a new certificate", expiresAt.UTC().Format(time.RFC3339))
 }

@@ -60,7 +60,7 @@ func TestUnusableFilesAreReportedOnce(t *testing.T) {
 	if alarm := k.creds.ReloadError.Load(); alarm != nil {
 		t.Errorf("got ReloadError %v after the repair, want nil", *alarm)
 	}
-	if !strings.Contains(log.String(), "were read again") {
+	if !strings.Contains(log.String(), "reloaded the certificate files") {
 		t.Errorf("repaired files are not in use:\n%s", log)
 	}
 }

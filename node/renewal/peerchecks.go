@@ -32,7 +32,7 @@ type peerChecks struct {
 	*Keeper
 
 	restarted chan struct{}           // signaled when certificates are reloaded
-	accepted  map[nodeAddress]bool    // verified since the last reload; nil until there was a reload
+	accepted  map[nodeAddress]bool    // verified since the last reload; nil before the first reload
 	refused   map[nodeAddress]refusal // result of the last round
 }
 
@@ -128,7 +128,7 @@ func (pc *peerChecks) updateAlarm(refused map[nodeAddress]refusal) {
 	if len(messages) == 0 {
 		if previous != nil {
 			pc.creds.RefusalError.Store(nil)
-			pc.Log.Info("the other nodes and this one accept each other's certificates again")
+			pc.Log.Info("this node and its peers accept each other's certificates again")
 		}
 		return
 	}
@@ -143,9 +143,9 @@ func (pc *peerChecks) updateAlarm(refused map[nodeAddress]refusal) {
 func (r *refusal) describe(address nodeAddress) string {
 	const consequence = "open connections go on until one of the two restarts"
 	if r.isLocalCertificate {
-		return fmt.Sprintf("%s (%s) refuses this node's certificate, and %s (TLS error: %s): add the CA of this certificate to tls.ca there, or get another certificate for this node", address.name, address.institution, consequence, r.err)
+		return fmt.Sprintf("%s (%s) refuses this node's certificate, and %s (TLS error: %s): add the certificate's CA to tls.ca on the refusing node, or get another certificate for this node", address.name, address.institution, consequence, r.err)
 	}
-	return fmt.Sprintf("this node refuses the certificate of %s (%s), and %s (TLS error: %s): get a new certificate for that node, and replace the old one there", address.name, address.institution, consequence, r.err)
+	return fmt.Sprintf("this node refuses the certificate of %s (%s), and %s (TLS error: %s): install a new certificate on that node", address.name, address.institution, consequence, r.err)
 }
 
 // connect tests a TLS connection to a peer. It returns (nil, false) if the connection failed for a

@@ -74,8 +74,8 @@ func (s *Service) answer(ctx context.Context, scratch *checkScratch, request []b
 		// Listings are looked up by tokens, which are keyed hashes of identifiers. An IP address or
 		// a domain needs one token for each scope in use (a prefix length or a parent domain
 		// level). A listing that arrived during the check may have introduced a key or a scope.
-		// s.keys is updated before s.checker, so test it again: fail if a key is missing, and retry
-		// if the scopes changed.
+		// s.keys is updated before s.checker, so any such change is visible by now. Fail if a key is
+		// missing, and retry if the scopes changed.
 		if err := s.keys.Err(); err != nil {
 			return status.Error(codes.Unavailable, err.Error())
 		}
@@ -137,7 +137,7 @@ func (s *Service) fillQuery(scratch *checkScratch, keys *KeyState) error {
 	return s.handleNoSubjects(q, &unread, decoded.noSubjects)
 }
 
-var errEmptySubject = bilingual.Errorf("标识为空，请填写", "value: is empty; give the identifier or its tokens")
+var errEmptySubject = bilingual.Errorf("标识为空，请填写", "value: is empty; specify the identifier or its tokens")
 
 // subjectTokens returns a subject's tokens, either from the request or computed from its
 // identifier. An error without a gRPC status means that the identifier is invalid, but the rest of
@@ -162,7 +162,7 @@ func (s *Service) subjectTokens(scratch *checkScratch, subject *requestSubject, 
 		scratch.tokens, err = keys.Ring.AppendLookups(scratch.tokens, subject.kind, subject.value, keys.Scopes)
 		return scratch.tokens[start:len(scratch.tokens):len(scratch.tokens)], err
 	case decoded.scopesVersion != keys.ScopesVersion && !keys.covers(decoded.scopesVersion, scratch.caller.Institution == s.config.Institution):
-		return nil, status.Errorf(codes.FailedPrecondition, "scopes_version: the tokens were made with version %d of the keyring, but version %d is in use; get the keyring again", decoded.scopesVersion, keys.ScopesVersion)
+		return nil, status.Errorf(codes.FailedPrecondition, "scopes_version: the tokens were computed with keyring version %d, but version %d is in use; fetch the keyring again", decoded.scopesVersion, keys.ScopesVersion)
 	default:
 		return decoded.tokens[subject.from:subject.to:subject.to], nil
 	}
@@ -205,7 +205,7 @@ func AwaitSize(ctx context.Context, checker *check.Checker, size uint64, maxWait
 	ctx, cancel := context.WithTimeout(ctx, maxWait)
 	defer cancel()
 	if _, err := checker.Wait(ctx, size); err != nil {
-		return status.Errorf(codes.Unavailable, "min_size: this node has not reached size %d in time, it is at %d; ask again or ask another node", size, checker.Load().Head.Size)
+		return status.Errorf(codes.Unavailable, "min_size: timed out waiting for ledger size %d; this node is at size %d; retry or use another node", size, checker.Load().Head.Size)
 	}
 	return nil
 }

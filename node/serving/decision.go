@@ -40,7 +40,7 @@ func (s *Service) recordDecision(scratch *checkScratch, response *reply) {
 }
 
 // isStepUpWaived reports whether the advice step_up was waived because the payer's identity had been
-// verified. Such an answer is always stored. Other answers with the advice allow may be skipped to save
+// verified. Such an answer is always stored, whereas other "allow" answers may be skipped to save
 // capacity.
 func isStepUpWaived(v *risk.Verdict) bool {
 	return len(v.Reasons) > 0 && v.Reasons[len(v.Reasons)-1].Rule == risk.ReasonIdentity

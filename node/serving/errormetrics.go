@@ -17,8 +17,8 @@ func (m *Metrics) countError(err error) error {
 }
 
 // fieldInError returns the request field at the start of an error message, such as payment.currency
-// or subjects.kind. It returns "" if the message starts with anything else, so that callers cannot
-// create an unbounded number of label values.
+// or subjects.kind. It returns "" if the message starts with anything else, so that clients cannot
+// create an unbounded number of metric label values.
 func fieldInError(message string) string {
 	name, _, _ := strings.Cut(message, ": ")
 	if parts := strings.Split(name, "["); len(parts) > 1 { // such as subjects[12].kind

@@ -20,7 +20,7 @@ type fieldReader struct {
 	value    []byte // value of a length-delimited field
 }
 
-var errIncomplete = errors.New("is not a complete protobuf message; encode it as the .proto files define")
+var errIncomplete = errors.New("is not a complete protobuf message; encode it according to the .proto files")
 
 // start prepares an unused reader for a message. It is faster than a struct literal, which the
 // compiler would build elsewhere and then copy.
@@ -68,7 +68,7 @@ func (f *fieldReader) failIncomplete() bool {
 }
 
 func (f *fieldReader) failUnknownField() {
-	f.setError(fmt.Errorf("request: %s has field %d, which this node does not know; use the .proto files of its version", f.messageName, f.number))
+	f.setError(fmt.Errorf("request: %s has field %d, which this node does not know; use the .proto files for this node's version", f.messageName, f.number))
 }
 
 // setError records err, unless an earlier error was recorded.

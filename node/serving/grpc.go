@@ -84,12 +84,12 @@ func (s *Service) checkBatch(ctx context.Context, request []byte) (any, error) {
 	return response, err
 }
 
-// CheckStream answers the messages of a stream.
+// CheckStream answers each batch of checks that arrives on the stream.
 func (s *Service) CheckStream(stream grpc.BidiStreamingServer[apiv1.CheckBatchRequest, apiv1.CheckBatchResponse]) error {
 	return s.serve(stream)
 }
 
-// Batch answers the checks of a CheckBatchRequest and returns their number. An invalid or forbidden
+// Batch answers the checks of a CheckBatchRequest and returns the count. An invalid or forbidden
 // check gets an error as its answer, without affecting the others. The whole batch fails if ctx is
 // done or if the node cannot answer, for example because its ledger is shorter than a check's
 // min_size.

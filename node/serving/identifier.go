@@ -16,7 +16,7 @@ func (k *Keys) ExactTokens(kind risk.Kind, value string) ([]risk.TokenLookup, er
 	if err != nil {
 		return nil, err
 	}
-	var codes *token.Codes // maps an institution's names to its one code
+	var codes *token.Codes // maps an institution's aliases to its canonical code
 	if state := k.Current(); state != nil {
 		codes = state.codes
 	}

@@ -18,17 +18,17 @@ type TokenKey struct {
 }
 
 // Keys holds everything needed to turn identifiers into tokens: the token keys, the institution codes and
-// the scopes. A listing (blacklist entry) can cover an IP range or a parent domain. Its scope is the size
-// of that range, or the level of that domain.
+// the scopes. A listing can cover an IP range or a parent domain. The listing's scope is the size
+// of that range or the level of that domain.
 type Keys struct {
-	// Permits records which payment products, such as App payment, each acquirer may offer to its
+	// Permits records which payment products, such as in-app payment, each acquirer may offer to its
 	// merchants.
 	Permits Permits
 
 	secrets   []TokenKey
 	ownScopes func() []risk.Scope
 
-	mu      sync.Mutex // serialises Refresh
+	mu      sync.Mutex // serializes Refresh
 	current atomic.Pointer[KeyState]
 	missing atomic.Pointer[error] // see Err
 }
@@ -43,7 +43,7 @@ type KeyState struct {
 	codes                *token.Codes // built from directory; nil if directory is empty
 	directory            *risk.InstitutionCodes
 	ownScopes            []risk.Scope          // scopes used by the institution's local overrides
-	nonIdentifyingTokens *nonIdentifyingTokens // of values such as "unknown"
+	nonIdentifyingTokens *nonIdentifyingTokens // tokens of values such as "unknown"
 }
 
 // KeyState.ScopesVersion combines two numbers. The lower ownScopesShift bits hold the ledger size
@@ -68,7 +68,7 @@ func (k *Keys) Secrets() []TokenKey { return k.secrets }
 func (k *Keys) Current() *KeyState { return k.current.Load() }
 
 // Err returns an error if the node lacks a token key that is in use. The node must then refuse
-// checks, because it could not find the listings made with that key.
+// checks, because it would miss the listings made with that key.
 func (k *Keys) Err() error {
 	if err := k.missing.Load(); err != nil {
 		return *err
@@ -134,10 +134,10 @@ func (k *Keys) keysInUse(epochs []risk.OpenEpoch) (keys []TokenKey, err error) {
 	for _, e := range epochs {
 		key, ok := secrets[e.Epoch]
 		if !ok {
-			return nil, fmt.Errorf("token_keys: the key of epoch %d is missing, which is in use; get it from the hub", e.Epoch)
+			return nil, fmt.Errorf("token_keys: the key of epoch %d is missing, but that epoch is in use; get the key from the hub", e.Epoch)
 		}
 		if risk.CommitEpochKey(key.Secret) != e.Commitment {
-			return nil, fmt.Errorf("token_keys: the key of epoch %d is not the network's; get it from the hub", e.Epoch)
+			return nil, fmt.Errorf("token_keys: the key of epoch %d is not the network's key; get the correct key from the hub", e.Epoch)
 		}
 		keys = append(keys, key)
 	}
@@ -147,8 +147,8 @@ func (k *Keys) keysInUse(epochs []risk.OpenEpoch) (keys []TokenKey, err error) {
 	return keys, nil
 }
 
-// loadCodes loads the directory of institution codes. It reuses the directory of previous if that
-// is still current, because Refresh runs often during large imports.
+// loadCodes loads the directory of institution codes. It reuses the previous directory if the
+// version is unchanged, because Refresh runs often during large imports.
 func (s *KeyState) loadCodes(st *store.Store, previous *KeyState) error {
 	version, err := st.InstitutionCodesVersion()
 	if err != nil {

@@ -11,9 +11,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// StrictestListingAdvice returns the strictest advice that follows from the blacklist entries for
-// the request's subjects, ignoring rules. It also returns the ledger size on which the result is
-// based. It neither records the answer nor counts a payment.
+// StrictestListingAdvice returns the strictest advice among the listings for the request's
+// subjects, ignoring rules. It also returns the ledger size at which the listings were read.
+// It neither records the answer nor counts a payment.
 func (s *Service) StrictestListingAdvice(ctx context.Context, req *apiv1.CheckRequest, caller identity.Identity) (advice risk.Advice, size uint64, err error) {
 	request, err := req.MarshalVT()
 	if err != nil {
@@ -42,13 +42,13 @@ func (s *Service) StrictestListingAdvice(ctx context.Context, req *apiv1.CheckRe
 		if err := s.checker.Review(&scratch.query, &scratch.verdict); err != nil {
 			return 0, 0, status.Error(codes.InvalidArgument, err.Error())
 		}
-		// ScopesVersion changes whenever an identifier may need other tokens than before.
+		// ScopesVersion changes whenever an identifier may need different tokens.
 		if s.keys.Current().ScopesVersion == keys.ScopesVersion {
 			break // the tokens are still complete
 		}
 	}
 	if v := &scratch.verdict; v.Stale {
-		return 0, 0, status.Error(codes.Unavailable, "this node is out of touch with the network, so its data may be old; ask again, or ask another node")
+		return 0, 0, status.Error(codes.Unavailable, "this node has lost contact with the network, so its data may be stale; retry or use another node")
 	}
 	return scratch.verdict.Advice, scratch.verdict.Head.Size, nil
 }

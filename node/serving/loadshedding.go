@@ -52,18 +52,17 @@ const (
 	minQueueToShed = 64
 	// A refused caller is told to retry after retryDelayFactor * maxWait.
 	retryDelayFactor = 5
-	// If a call has more than maxTimeLeftForEarlyRefusal left until its deadline, it is not refused on arrival,
-	// but when it is dequeued. That is slower. But for a call refused on arrival, gRPC keeps a 300-byte
-	// timer until the deadline passes.
+	// When a call is refused on arrival, gRPC retains a 300-byte timer until the call's deadline.
+	// To save that memory, a call whose deadline is more than maxTimeLeftForEarlyRefusal away is
+	// refused later, when it is dequeued.
 	maxTimeLeftForEarlyRefusal = 5 * time.Second
-	// callerCheckInterval is the number of checks after which a batch tests whether its caller has
-	// given up.
+	// callerCheckInterval is the number of checks in a batch between tests for cancellation.
 	callerCheckInterval = 8
 )
 
 func newLoadShedder(maxWait time.Duration, clock func() int64, counters *prometheus.CounterVec) *loadShedder {
 	retryDelay := retryDelayFactor * maxWait
-	text := fmt.Sprintf("checks: this node is overloaded: a check would wait longer than limits.check_wait, %s. Ask again after %s, or ask another node. If this happens often, give this node more cores", maxWait, retryDelay)
+	text := fmt.Sprintf("checks: this node is overloaded: a check would wait longer than limits.check_wait (%s). Retry after %s, or use another node. If this happens often, add CPU cores to this node", maxWait, retryDelay)
 	refusal, err := status.New(codes.ResourceExhausted, text).WithDetails(&errdetails.RetryInfo{RetryDelay: durationpb.New(retryDelay)})
 	if err != nil {
 		refusal = status.New(codes.ResourceExhausted, text)
@@ -180,4 +179,4 @@ func (l *loadShedder) refuse(request []byte, response *wire.RawResponse) error {
 	return nil
 }
 
-var errTooManyChecks = status.Errorf(codes.InvalidArgument, "checks: more than %d in one message; at most %d are allowed", maxBatch, maxBatch)
+var errTooManyChecks = status.Errorf(codes.InvalidArgument, "checks: the message has more than %d checks; at most %d are allowed", maxBatch, maxBatch)

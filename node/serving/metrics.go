@@ -44,11 +44,11 @@ func NewMetrics(registry prometheus.Registerer) *Metrics {
 	}
 	m.registerAnswers(newCounter)
 	m.failed = newCounter("risknet_checks_failed_total", "Checks that got no answer: the input was invalid, or the ledger did not reach the requested min_size in time.").WithLabelValues()
-	m.errors = newCounter("risknet_check_errors_total", "Checks that got no answer, by gRPC code and by the field that the error names. The field is empty if the error names none.", "code", "field")
-	m.badFields = newCounter("risknet_check_notes_total", "Unreadable or ignored fields in checks, by field name. The answers also name these fields.", "field")
+	m.errors = newCounter("risknet_check_errors_total", "Checks that got no answer, by gRPC code and by invalid field. The field label is empty if the error is not about a field.", "code", "field")
+	m.badFields = newCounter("risknet_check_notes_total", "Unreadable or ignored fields in checks, by field name. These fields are also reported in the answers.", "field")
 	m.refused = newCounter("risknet_checks_refused_total", "Calls and stream messages refused under load. The label gives the cause: door (the queue was full), late (the call had waited too long) or expired (the caller had stopped waiting).", "why")
 	m.latency = prometheus.NewHistogram(prometheus.HistogramOpts{
-		Name: "risknet_check_seconds", Help: "Time inside the node for one check; for a batch, its time divided by its checks.",
+		Name: "risknet_check_seconds", Help: "Processing time per check inside the node. For a batch, this is the average per check.",
 		Buckets: latencyBuckets,
 	})
 	redis := newCounter("risknet_redis_answers_total", "Answers to Redis clients: listed values (listed), values that are not listed (clear), and errors (error). RISK.CHECK counts as a check.", "answer")
@@ -56,7 +56,7 @@ func NewMetrics(registry prometheus.Registerer) *Metrics {
 		m.redis[i] = redis.WithLabelValues(answer)
 	}
 	m.redisLatency = prometheus.NewHistogram(prometheus.HistogramOpts{
-		Name: "risknet_redis_seconds", Help: "Time inside the node for one answer to a Redis client; for a pipeline, its time divided by its answers.",
+		Name: "risknet_redis_seconds", Help: "Processing time per Redis answer inside the node. For a pipeline, this is the average per answer.",
 		Buckets: latencyBuckets,
 	})
 	registry.MustRegister(m.latency, m.redisLatency)
@@ -79,7 +79,7 @@ func (m *Metrics) registerAnswers(newCounter func(name, help string, labels ...s
 	for i, name := range causeNames {
 		m.answersByCause[i] = byCause.WithLabelValues(name)
 	}
-	m.stale = newCounter("risknet_answers_stale_total", "Answers from data older than stale.max_age. They advise at least stale.advice.").WithLabelValues()
+	m.stale = newCounter("risknet_answers_stale_total", "Answers from data older than stale.max_age. Their advice is at least as strict as stale.advice.").WithLabelValues()
 }
 
 // CountBadField counts a request field that was unreadable or ignored.

@@ -41,7 +41,7 @@ func (s *Service) decodeRequest(req *decodedRequest, request []byte) error {
 		return nil
 	}
 	if fieldErr := (*fieldError)(nil); errors.As(err, &fieldErr) {
-		s.metrics.CountBadField(fieldErr.field) // counts the invalid field
+		s.metrics.CountBadField(fieldErr.field)
 	}
 	return wire.Refuse(codes.InvalidArgument, err)
 }
@@ -61,13 +61,13 @@ func (s *Service) validatePayment(req *decodedRequest) error {
 	switch {
 	case !isKnownCode(p.Currency, risk.Currencies, customWords.Currency):
 		return newFieldError("payment.currency", "币种 %q 不在 ISO 4217 中，请填写标准代码（如 CNY），或在 node.yaml 的 words.currency 中登记",
-			"%q is not a currency of ISO 4217; use its code, or add it to words.currency of node.yaml", p.Currency)
+			"%q is not an ISO 4217 currency code; use a standard code, or add this value to words.currency in node.yaml", p.Currency)
 	case !isKnownCode(p.Country, risk.Countries, customWords.Country):
 		return newFieldError("payment.country", "国家或地区 %q 不在 ISO 3166 中，请填写标准代码（如 CN），或在 node.yaml 的 words.country 中登记",
-			"%q is not a country of ISO 3166; use its code, or add it to words.country of node.yaml", p.Country)
+			"%q is not an ISO 3166 country code; use a standard code, or add this value to words.country in node.yaml", p.Country)
 	case !isKnownCode(p.PayerCountry, risk.Countries, customWords.Country):
 		return newFieldError("payment.payer_country", "付款方国家或地区 %q 不在 ISO 3166 中，请填写标准代码（如 CN），或在 node.yaml 的 words.country 中登记",
-			"%q is not a country of ISO 3166; use its code, or add it to words.country of node.yaml", p.PayerCountry)
+			"%q is not an ISO 3166 country code; use a standard code, or add this value to words.country in node.yaml", p.PayerCountry)
 	}
 	req.lastValidCodes.Set(p)
 	return nil
@@ -91,7 +91,7 @@ const maxPaymentAhead = 24 * time.Hour
 func (s *Service) validateTime(millis int64) error {
 	if millis < minPaymentMillis {
 		return newFieldError("payment.time_ms", "交易时间 %d 对应 %d 年，请填写自 1970 年起的毫秒数，而不是秒数",
-			"%d is in the year %d; give milliseconds since 1970, not seconds", millis, time.UnixMilli(millis).UTC().Year())
+			"%d is in the year %d; use milliseconds since 1970, not seconds", millis, time.UnixMilli(millis).UTC().Year())
 	}
 	maxAhead := maxPaymentAhead.Milliseconds()
 	if millis <= s.checker.Load().Time+maxAhead { // fast path that avoids reading the clock
@@ -99,7 +99,7 @@ func (s *Service) validateTime(millis int64) error {
 	}
 	if now := s.config.Now(); millis > now.UnixMilli()+maxAhead {
 		return newFieldError("payment.time_ms", "交易时间 %s 比节点时钟（%s）晚一天以上，请核对时间和时区",
-			"%s is more than a day ahead of this node's clock, which says %s; give milliseconds since 1970, in UTC",
+			"%s is more than a day ahead of this node's clock (%s); use milliseconds since 1970, in UTC",
 			time.UnixMilli(millis).UTC().Format(time.RFC3339), now.UTC().Format(time.RFC3339))
 	}
 	return nil
@@ -109,7 +109,7 @@ func (s *Service) validateTime(millis int64) error {
 func (req *decodedRequest) readAmount() error {
 	p := &req.payment
 	if p.Currency == "" {
-		return newFieldError("payment.currency", "填写金额时必须填写币种，如 CNY", "is empty; an amount needs its ISO 4217 currency")
+		return newFieldError("payment.currency", "填写金额时必须填写币种，如 CNY", "an ISO 4217 currency code is required with an amount")
 	}
 	amount, err := risk.ParseAmount(req.amountText, p.Currency)
 	switch {
@@ -117,7 +117,7 @@ func (req *decodedRequest) readAmount() error {
 		return newFieldError("payment.amount_decimal", "%v", "%w", err)
 	case p.Amount != 0 && p.Amount != amount:
 		return newFieldError("payment.amount_decimal", "两处金额不一致：%q 折合 %d 分，而 amount 为 %d，请只填写一项",
-			"%q is %d in minor units, but amount says %d; give one of them", req.amountText, amount, p.Amount)
+			"%q is %d in minor units, but the amount field is %d; set only one of the two fields", req.amountText, amount, p.Amount)
 	}
 	p.Amount = amount
 	return nil
@@ -130,11 +130,11 @@ func (req *decodedRequest) readAmount() error {
 func validateCodes(p *risk.Payment, matchesLastValidCodes bool) error {
 	switch {
 	case p.Amount < 0:
-		return newFieldError("payment.amount", "金额 %d 为负数，请填写 0 或正数（以分等最小货币单位计）", "%d is negative; give minor units, 0 or more", p.Amount)
+		return newFieldError("payment.amount", "金额 %d 为负数，请填写 0 或正数（以分等最小货币单位计）", "%d is negative; specify 0 or more, in minor units", p.Amount)
 	case !matchesLastValidCodes && !normaliseCode(&p.Currency, risk.IsCurrency):
 		return newFieldError("payment.currency", "币种 %q 不正确，请填写三位代码，如 CNY", "%q is not three capital letters (ISO 4217)", p.Currency)
 	case p.Amount != 0 && p.Currency == "":
-		return newFieldError("payment.currency", "填写金额时必须填写币种，如 CNY", "is empty; an amount needs its ISO 4217 currency")
+		return newFieldError("payment.currency", "填写金额时必须填写币种，如 CNY", "an ISO 4217 currency code is required with an amount")
 	case p.MCC != "" && !risk.IsMCC(p.MCC):
 		return newFieldError("payment.mcc", "商户类别码 %q 不正确，请填写四位数字，如 5411", "%q is not four digits (ISO 18245)", p.MCC)
 	case matchesLastValidCodes:

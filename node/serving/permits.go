@@ -13,7 +13,7 @@ import (
 )
 
 // Permits records which products, such as in-app payment, each acquirer (a merchant's bank) may
-// offer to its merchants. Lookups run during checks, so they neither lock, allocate nor read from
+// offer to its merchants. Lookups run during checks, so they do not lock, allocate or read from
 // disk.
 type Permits struct {
 	acquirers atomic.Pointer[map[string]*acquirer] // keyed by every name and code
@@ -116,8 +116,8 @@ func (p *Permits) ProductsOf(name string, now int64) string {
 }
 
 // Products returns the products that the payee's acquirer may use. The acquirer's code is the
-// prefix of the merchant's identifier. A client that sends only hashes of the identifier sends the
-// code in a separate field.
+// prefix of the merchant's identifier. If a client sends tokens instead of the identifier, the
+// code is in a separate field.
 func (k *Keys) Products(q *check.Query, now int64) check.Products {
 	scratch, ok := q.Origin.(*checkScratch)
 	if !ok || !k.Permits.hasPermitAt(now) {
@@ -140,7 +140,7 @@ func (k *Keys) Products(q *check.Query, now int64) check.Products {
 	}
 	if k.Permits.find(acquirer) == nil {
 		products.Note = &check.Note{Subject: index,
-			Text:   "rules need the products of the merchant's acquirer, but the merchant has no known acquirer code; write the code before the slash, as in 0102/4711",
+			Text:   "the rules depend on which products the merchant's acquirer may offer, but the merchant has no known acquirer code; put the code before a slash, as in 0102/4711",
 			TextZH: "规则需要查询商户的收单机构可使用的产品，但商户标识中没有已登记的收单机构代码；请写成 0102/4711 的形式"}
 		return products
 	}

@@ -107,7 +107,7 @@ func TestStrictestListingAdviceIgnoresRules(t *testing.T) {
 		}
 	}
 	f.At = f.At.Add(time.Hour)
-	if _, _, err := f.StrictestListingAdvice(t.Context(), &apiv1.CheckRequest{Subjects: []*apiv1.Subject{{Kind: "merchant", Value: "0102/2"}}}, nodeCaller); err == nil || !strings.Contains(err.Error(), "out of touch") {
+	if _, _, err := f.StrictestListingAdvice(t.Context(), &apiv1.CheckRequest{Subjects: []*apiv1.Subject{{Kind: "merchant", Value: "0102/2"}}}, nodeCaller); err == nil || !strings.Contains(err.Error(), "lost contact with the network") {
 		t.Errorf("stale node: got %v, want an out of touch error", err)
 	}
 }

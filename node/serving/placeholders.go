@@ -27,10 +27,11 @@ func (k *Keys) NonIdentifyingNote(q *check.Query, subject int, lookup *risk.Toke
 	return nonIdentifyingValueNote(subject, reason), true
 }
 
-// For a value that identifies nobody, only the hub's listings count, and not those of member institutions.
+// nonIdentifyingValueNote explains that members' listings are ignored for a non-identifying value.
+// Only the hub's listings count for such a value.
 func nonIdentifyingValueNote(subject int, reason token.NonIdentifyingReason) check.Note {
 	return check.Note{Subject: subject,
-		Text:   "the value " + reason.String() + ", so the listings of members do not count",
+		Text:   "the value " + reason.String() + ", so listings reported by members are ignored",
 		TextZH: "该值" + reason.Chinese() + "，成员机构对其的报送不计入"}
 }
 
@@ -53,7 +54,7 @@ func (k *KeyState) whyNonIdentifying(kind risk.Kind, value string, lookup *risk.
 	return reason
 }
 
-// quickWhyNonIdentifying is a fast path for whyNonIdentifying that avoids normalising the identifier.
+// quickWhyNonIdentifying is a fast path for whyNonIdentifying that avoids normalizing the identifier.
 // isKnown is false if it cannot decide.
 func (k *KeyState) quickWhyNonIdentifying(kind risk.Kind, value string, lookup *risk.TokenLookup) (reason token.NonIdentifyingReason, isKnown bool) {
 	switch kind {
@@ -90,7 +91,7 @@ func (s *Service) notePayeeMissing(q *check.Query, decoded *decodedRequest, keys
 	if firstMissing >= 0 {
 		// Fails raises the advice to at least the rule set's advice for errors.
 		s.addNote(q, "subjects.value", check.Note{Subject: firstMissing, Fails: true,
-			Text:   fmt.Sprintf("subjects[%d].value: is a placeholder, and the payee has no other identifier, so no listing was looked up; give the payee's account, merchant or phone", firstMissing),
+			Text:   fmt.Sprintf("subjects[%d].value: this value is a placeholder, and the payee has no other identifier, so no listing was looked up; specify the payee's account, merchant or phone", firstMissing),
 			TextZH: fmt.Sprintf("第%d个主体的标识为占位符，且收款方没有其他标识，未查询名单；请提供收款方的账户、商户号或手机号", firstMissing+1)})
 	}
 }
@@ -142,8 +143,8 @@ func (set *nonIdentifyingTokens) isValueMissing(lookup *risk.TokenLookup) bool {
 	return set.missing[bit/64]>>(bit%64)&1 == 1 && countsAsMissing(set.reasons[*lookup])
 }
 
-// loadNonIdentifyingTokens computes the tokens of all known non-identifying values. It reuses the tokens of
-// previous if the keys are unchanged, because it runs often during large imports.
+// loadNonIdentifyingTokens computes the tokens of all known non-identifying values. It runs often
+// during large imports, so it reuses the previous tokens if the keys are unchanged.
 func loadNonIdentifyingTokens(ring *token.Keyring, previous *KeyState) *nonIdentifyingTokens {
 	if previous != nil && slices.Equal(previous.Ring.Epochs(), ring.Epochs()) {
 		return previous.nonIdentifyingTokens

@@ -19,7 +19,7 @@ type decodedRequest struct {
 	requestContent
 	lastValidCodes        risk.ValidPaymentCache // currency and country codes of the last valid payment
 	matchesLastValidCodes bool
-	layouts               [maxLayouts]subjectLayout // earlier subjects, by position
+	layouts               [maxLayouts]subjectLayout // layouts of subjects in earlier requests, by position
 }
 
 // requestContent holds the fields that are reset for each request.
@@ -32,7 +32,7 @@ type requestContent struct {
 	tokens        []risk.TokenLookup
 	minSize       uint64
 	maxAgeMillis  int64
-	scopesVersion uint64 // version of the keyring that made the client's tokens
+	scopesVersion uint64 // version of the keyring used for the client's tokens
 	explain       bool
 	hasPayment    bool // the payment is not empty
 	noSubjects    bool // the caller omitted the subjects on purpose
@@ -74,7 +74,7 @@ func (q *decodedRequest) decode(data []byte) error {
 			fields.setError(q.readPayment(payment))
 		case 2:
 			if len(q.subjects) >= risk.MaxSubjects {
-				return bilingual.Errorf("主体过多，每次查询最多 %[2]d 个", "subjects: more than %d are given; at most %d are allowed", len(q.subjects), risk.MaxSubjects)
+				return bilingual.Errorf("主体过多，每次查询最多 %[2]d 个", "subjects: the check has more than %d subjects; at most %d are allowed", len(q.subjects), risk.MaxSubjects)
 			}
 			if err := q.addSubject(fields.bytes()); err != nil {
 				return fmt.Errorf("subjects[%d].%w", len(q.subjects), err)
@@ -229,7 +229,7 @@ func (q *decodedRequest) readSubject(data []byte) error {
 			t.Kind = subject.kind
 		}
 		if !t.Scope.FitsKind(t.Kind) {
-			return fmt.Errorf("tokens[%d].scope: %s does not fit kind %s", i-subject.from, t.Scope, t.Kind)
+			return fmt.Errorf("tokens[%d].scope: %s is not valid for kind %s", i-subject.from, t.Scope, t.Kind)
 		}
 	}
 	q.subjects = append(q.subjects, subject)
@@ -242,15 +242,15 @@ func (s *requestSubject) validate(unreadReason string) error {
 	hasTokens := s.to > s.from
 	switch {
 	case s.acquirer != "" && (s.kind != risk.KindMerchant || len(s.acquirer) > risk.MaxInstitutionNameBytes):
-		return bilingual.Errorf("acquirer 仅用于商户，请填写商户号中斜杠前的收单机构代码", "acquirer: only for merchants; give the code before the slash, such as 0102 in 0102/4711")
+		return bilingual.Errorf("acquirer 仅用于商户，请填写商户号中斜杠前的收单机构代码", "acquirer: this field is only for merchants; specify the code before the slash, such as 0102 in 0102/4711")
 	case s.value != "" && hasTokens:
-		return bilingual.Errorf("标识和令牌只能二选一，请去掉其中一项", "value: give either the identifier or its tokens, not both")
+		return bilingual.Errorf("标识和令牌只能二选一，请去掉其中一项", "value: specify either the identifier or its tokens, not both")
 	case unreadReason == "":
 		return nil
 	case s.value != "" || hasTokens:
-		return bilingual.Errorf("已提供标识，请去掉 unread", "unread: the identifier is given too; leave out one of them")
+		return bilingual.Errorf("已提供标识，请去掉 unread", "unread: specify either unread or the identifier, not both")
 	case len(unreadReason) > maxUnreadBytes:
-		return bilingual.Errorf("unread 过长：共 %d 字节，最多 %d 字节", "unread: has %d bytes; at most %d are allowed", len(unreadReason), maxUnreadBytes)
+		return bilingual.Errorf("unread 过长：共 %d 字节，最多 %d 字节", "unread: the text has %d bytes; at most %d are allowed", len(unreadReason), maxUnreadBytes)
 	}
 	s.unreadable, s.value = true, unreadReason
 	return nil
@@ -283,9 +283,9 @@ func (q *decodedRequest) readToken(data []byte) error {
 	case fields.err != nil:
 		return fields.err
 	case len(token) != len(lookup.Token):
-		return bilingual.Errorf("令牌长度不正确：共 %d 字节，应为 %d 字节", "token: has %d bytes; a token has %d", len(token), len(lookup.Token))
+		return bilingual.Errorf("令牌长度不正确：共 %d 字节，应为 %d 字节", "token: the token has %d bytes; expected %d", len(token), len(lookup.Token))
 	case scope[0] > 255 || scope[1] > 255:
-		return fmt.Errorf("scope: family %d and length %d are not known", scope[0], scope[1])
+		return fmt.Errorf("scope: family %d with length %d is not a valid scope", scope[0], scope[1])
 	}
 	if kind != "" {
 		var err error
@@ -347,7 +347,7 @@ func readShortToken(data []byte, lookup *risk.TokenLookup) (token []byte, ok boo
 
 func (q *decodedRequest) addToken(lookup risk.TokenLookup, token []byte) error {
 	if len(q.tokens) >= risk.MaxTokenLookups {
-		return bilingual.Errorf("每次查询最多 %d 个令牌，请减少主体", "token: more than %d are given in one check; name fewer subjects", risk.MaxTokenLookups)
+		return bilingual.Errorf("每次查询最多 %d 个令牌，请减少主体", "token: the check has more than %d tokens; send fewer subjects", risk.MaxTokenLookups)
 	}
 	copy(lookup.Token[:], token)
 	q.tokens = append(q.tokens, lookup)

@@ -89,12 +89,12 @@ func TestErrorOfAnInvalidRequestNamesTheField(t *testing.T) {
 		"payment.currency: \"yuan\" is not three": func(m *apiv1.CheckRequest) { m.Payment.Currency = "yuan" },
 		`subjects[2].kind: "shoe" is not known`:   func(m *apiv1.CheckRequest) { m.Subjects[2].Kind = "shoe" },
 		`subjects[2].role: "witness" is not`:      func(m *apiv1.CheckRequest) { m.Subjects[2].Role = "witness" },
-		"subjects[1].tokens[0].token: has 15":     editToken(func(t *apiv1.AskedToken) { t.Token = t.Token[1:] }),
+		"subjects[1].tokens[0].token: the token has 15":     editToken(func(t *apiv1.AskedToken) { t.Token = t.Token[1:] }),
 		"subjects[1].tokens[0].scope: family 256": editToken(func(t *apiv1.AskedToken) { t.Scope.Family = 256 }),
 		"subjects[1].tokens[0].scope: ":           editToken(func(t *apiv1.AskedToken) { t.Scope.Family = 1 }),
 		`subjects[1].tokens[0].kind: "x" is not`:  editToken(func(t *apiv1.AskedToken) { t.Kind = "x" }),
-		"subjects: more than 16 are given":        func(m *apiv1.CheckRequest) { m.Subjects = slices.Repeat(m.Subjects, 22) },
-		"token: more than": func(m *apiv1.CheckRequest) {
+		"subjects: the check has more than 16 subjects":        func(m *apiv1.CheckRequest) { m.Subjects = slices.Repeat(m.Subjects, 22) },
+		"token: the check has more than": func(m *apiv1.CheckRequest) {
 			m.Subjects[1].Tokens = slices.Repeat(m.Subjects[1].Tokens, risk.MaxTokenLookups)
 		},
 		"CheckRequest has field 999": func(m *apiv1.CheckRequest) { m.ProtoReflect().SetUnknown(unknown) },

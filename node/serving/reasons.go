@@ -5,7 +5,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A case is the group of listings (blacklist entries) created by one report, such as those for a
+// A case is the group of listings created by one report, such as the listings for a
 // merchant and for its phone number. If a check matches several listings of a case, the answer
 // contains a single reason that mentions all matched subjects.
 

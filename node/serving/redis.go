@@ -126,7 +126,7 @@ func (r *Redis) answerQuery(c *respConn, name string, args [][]byte) {
 	case name == "SISMEMBER" && len(args) == 2, name == "SMISMEMBER" && len(args) >= 2 && len(args) <= 1+maxRedisBatchSize:
 		kind, ok := r.kinds[string(args[0])]
 		if !ok {
-			c.appendError(fmt.Sprintf("ERR key: %q is not risk:KIND with a kind such as ip, phone or account", args[0]))
+			c.appendError(fmt.Sprintf("ERR key: %q is not risk:KIND, where KIND is a subject kind such as ip, phone or account", args[0]))
 			return
 		}
 		for _, value := range args[1:] {
@@ -141,7 +141,7 @@ func (r *Redis) answerQuery(c *respConn, name string, args [][]byte) {
 		r.check(c, args)
 	default:
 		c.appendError("ERR wrong number of arguments; use SISMEMBER risk:KIND VALUE, SMISMEMBER risk:KIND VALUE … (up to " +
-			strconv.Itoa(maxRedisBatchSize) + "), RISK.CHECK [ROLE.]KIND=VALUE … [FIELD=VALUE …]")
+			strconv.Itoa(maxRedisBatchSize) + " values) or RISK.CHECK [ROLE.]KIND=VALUE … [FIELD=VALUE …]")
 	}
 }
 
@@ -220,7 +220,7 @@ func (r *Redis) lookupMembers(lookups []memberLookup) {
 	}
 	scratch.tokenStates = slices.Grow(scratch.tokenStates[:0], len(scratch.tokens))[:len(scratch.tokens)]
 	stale, err := r.checks.checker.LookupTokens(scratch.tokens, scratch.tokenStates)
-	// ScopesVersion changes whenever an identifier may need other tokens. scratch.tokens may then be
+	// ScopesVersion changes whenever an identifier may need different tokens. scratch.tokens may then be
 	// incomplete; see Service.answer.
 	isCurrent := err == nil && r.checks.keys.Err() == nil && r.checks.keys.Current().ScopesVersion == keys.ScopesVersion
 	for i := range lookups {
@@ -230,7 +230,7 @@ func (r *Redis) lookupMembers(lookups []memberLookup) {
 			if tokenState == check.Listed && keys.whyNonIdentifying(lookup.kind, unsafeString(lookup.value), &scratch.tokens[firstToken+j]) != token.Identifying {
 				// The value is a placeholder or similar. Only some of its listings count, so leave
 				// the decision to isListed.
-				tokenState = check.Undetermined // undecided until the listings are read
+				tokenState = check.Undetermined
 			}
 			state = max(state, tokenState)
 		}
@@ -306,11 +306,11 @@ func parseRedisCheck(args [][]byte) (*apiv1.CheckRequest, error) {
 	for _, arg := range args {
 		name, value, ok := strings.Cut(string(arg), "=")
 		if !ok {
-			return nil, fmt.Errorf("argument %q: is not NAME=VALUE", name)
+			return nil, fmt.Errorf("argument %q: expected NAME=VALUE", name)
 		}
 		name = strings.ReplaceAll(name, "-", "_") // also accept the command-line spelling
 		if seen[name] && (fields[name] != nil || name == "amount" || name == "time" || name == "no_subjects") {
-			return nil, fmt.Errorf("%s: is given twice; give it once", name)
+			return nil, fmt.Errorf("%s: this field may be specified only once", name)
 		}
 		seen[name] = true
 		if field := fields[name]; field != nil {
@@ -328,7 +328,7 @@ func parseRedisCheck(args [][]byte) (*apiv1.CheckRequest, error) {
 		case "time":
 			paymentTime, err := time.Parse(time.RFC3339, value)
 			if err != nil {
-				return nil, fmt.Errorf("time: %q is not a time; write 2026-01-31T12:00:00+08:00", value)
+				return nil, fmt.Errorf("time: %q is not a time; use the format 2026-01-31T12:00:00+08:00", value)
 			}
 			req.Payment.TimeMs = paymentTime.UnixMilli()
 			continue
@@ -349,7 +349,7 @@ func parseRedisCheck(args [][]byte) (*apiv1.CheckRequest, error) {
 	return req, nil
 }
 
-// singleLine replaces line breaks in an error by spaces, because an error in RESP ends at a line
+// singleLine replaces line breaks in an error with spaces, because an error in RESP ends at a line
 // break.
 func singleLine(err error) string {
 	return strings.Join(strings.FieldsFunc(err.Error(), func(r rune) bool { return r == '\r' || r == '\n' }), " ")

@@ -107,8 +107,8 @@ func (c *respConn) answerClient(args [][]byte) {
 		c.appendString("OK")
 	case "TRACKING":
 		// If this succeeded, the client would cache "not listed" and miss a later listing.
-		c.appendError("ERR CLIENT TRACKING is not supported, because clients are not told when a listing changes; turn off client-side caching")
-	default: // clients try newer features, and continue without them
+		c.appendError("ERR CLIENT TRACKING is not supported, because clients are not notified when a listing changes; turn off client-side caching")
+	default: // clients probe for newer features and tolerate this error
 		c.appendError(fmt.Sprintf("ERR unknown subcommand %q of CLIENT", subcommand))
 	}
 }
@@ -167,7 +167,7 @@ func (c *respConn) queue(txn *transaction, name string, args [][]byte) {
 	for _, arg := range args {
 		copied, txn.bytes = append(copied, append([]byte(nil), arg...)), txn.bytes+len(arg)
 	}
-	// A transaction may have as many commands as one SMISMEMBER may have values.
+	// The limit on values in one SMISMEMBER also applies to commands in one transaction.
 	if txn.bytes > maxRedisCommandBytes || len(txn.queued) >= maxRedisBatchSize {
 		txn.failed = true
 		c.appendError(fmt.Sprintf("ERR the transaction is longer than %d commands or %d bytes", maxRedisBatchSize, maxRedisCommandBytes))

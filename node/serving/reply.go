@@ -15,7 +15,7 @@ type reply struct {
 	id              decisions.IDText
 }
 
-// fill copies a verdict into the answer. If isSeparate is true, each blacklist entry gets its own
+// fill copies a verdict into the answer. If isSeparate is true, each listing gets its own
 // reason; see reasonMessages.
 func (r *reply) fill(v *risk.Verdict, isSeparate bool) {
 	m := &r.message
@@ -71,7 +71,7 @@ func reasonMessage(r *risk.Reason, isForeign bool) *apiv1.Reason {
 	if r.Rule == "" {
 		m.Listing, m.List, m.Role = r.Listing.String(), r.List.String(), r.Part.String()
 		m.Reporter, m.ReportedAtMs, m.State = r.Reporter.String(), r.ReportedAt, r.State.String()
-		m.Taken = wire.CountsByMeasure(&r.Taken) // actions that institutions took because of the listing
+		m.Taken = wire.CountsByMeasure(&r.Taken) // Taken counts the actions that institutions took because of the listing
 	}
 	return m
 }

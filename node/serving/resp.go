@@ -201,7 +201,7 @@ func (c *respConn) appendMember(listed bool) {
 	}
 }
 
-// These errors use the exact texts of Redis, because clients recognise them.
+// These errors use the exact texts of Redis, because clients recognize them.
 //
 //nolint:staticcheck // the texts begin with a capital letter
 var (

@@ -243,7 +243,7 @@ func TestSessionCommandsAndTransactionsAreAnswered(t *testing.T) {
 		"an unknown version of the protocol":    {"HELLO 4\r\n", "-NOPROTO unsupported protocol version; this server supports 2 and 3\r\n"},
 		"a password and the name of the client": {encodeCommand("AUTH", "secret") + encodeCommand("CLIENT", "SETINFO", "LIB-NAME", "x") + encodeCommand("client", "id"), "+OK\r\n+OK\r\n:1\r\n"},
 		"a client that wants to cache answers": {encodeCommand("CLIENT", "TRACKING", "ON"),
-			"-ERR CLIENT TRACKING is not supported, because clients are not told when a listing changes; turn off client-side caching\r\n"},
+			"-ERR CLIENT TRACKING is not supported, because clients are not notified when a listing changes; turn off client-side caching\r\n"},
 		"a command of newer servers": {encodeCommand("CLIENT", "MAINT_NOTIFICATIONS", "ON"), "-ERR unknown subcommand \"MAINT_NOTIFICATIONS\" of CLIENT\r\n"},
 		"a transaction":              {encodeCommand("MULTI") + listed + unlisted + encodeCommand("EXEC") + unlisted, "+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n:1\r\n:0\r\n:0\r\n"},
 		"an echo":                    {encodeCommand("ECHO", "ready?") + encodeCommand("echo"), "$6\r\nready?\r\n-ERR wrong number of arguments for ECHO\r\n"},

@@ -228,13 +228,13 @@ func TestRedisNeverAllowsAnIncompleteCheck(t *testing.T) {
 		{args: "payer.phone=" + damagedPhone + " payee.phone=" + listedPhone, advice: "limit", wantReason: "subjects[0].value: ", listed: true},
 		{args: "payer.phone= payee.phone=" + listedPhone, advice: "limit", wantReason: "subjects[0].value: ", listed: true},
 		{args: "payee.phone=" + cleanPhone, advice: "allow"},
-		{args: "payee.device=NULL amount=100 currency=CNY", advice: "limit", wantReason: "subjects[0].value: is a placeholder"},
+		{args: "payee.device=NULL amount=100 currency=CNY", advice: "limit", wantReason: "subjects[0].value: this value is a placeholder"},
 		{args: "payer.device=NULL amount=100 currency=CNY", advice: "allow"},
 		{args: "payee.phone=" + damagedPhone}, // no advice means that an error is expected
 		{args: "payee.phone="},
 		{args: "no_subjects=true"},
 		{args: "amount=1000 no_subjects=perhaps"},
-		{args: "amount=1250 amount=99 currency=CNY no_subjects=true", wantReason: "amount: is given twice"},
+		{args: "amount=1250 amount=99 currency=CNY no_subjects=true", wantReason: "amount: this field may be specified only once"},
 	} {
 		answer := server.sendInPieces(t, encodeCommand(append([]string{"RISK.CHECK"}, strings.Fields(c.args)...)...)+encodeCommand("QUIT"), 1<<20)
 		if c.advice == "" {
