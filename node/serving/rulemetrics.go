@@ -27,7 +27,7 @@ func (m *Metrics) currentRuleCounts(view *check.View) *ruleCounts {
 	for {
 		current := m.rules.Load()
 		if view.Program == nil {
-			return current // nil if there was no rule set yet
+			return current // nil if no rule set has been active yet
 		}
 		if current != nil && current.setHash == view.Program.Hash() {
 			return current
@@ -53,7 +53,7 @@ type RuleAnswers struct {
 }
 
 var ruleAnswersDesc = prometheus.NewDesc("risknet_rule_answers_total",
-	"Answers to checks, by the id of a rule of the active set. With mode=on, it counts the answers that the rule decided. With mode=shadow, it counts the matches of a rule that is only observed.",
+	"Answers to checks, per rule in the active set. mode=on counts the answers that the rule decided. mode=shadow counts matches that did not affect the answer.",
 	[]string{"rule", "mode"}, nil)
 
 // Describe implements [prometheus.Collector].

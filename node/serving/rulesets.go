@@ -55,8 +55,8 @@ func FillRules(b *check.Batch, st *store.Store, institution string) error {
 		return err
 	}
 	b.Rules, b.StopLimitPPM = sets, staged.ActiveStopLimit
-	// TookBack is the version that a rollback replaced, or zero. A set restored by a rollback is never
-	// reverted.
+	// TookBack is nonzero if a rollback restored the active set. Such a set is never reverted
+	// automatically, so it needs no previous set.
 	if activation.Since != 0 && activation.TookBack == 0 {
 		setPreviousSet(b, activation.Since)
 	}
@@ -90,8 +90,8 @@ func fillStaged(b *check.Batch, st *store.Store, staged *risk.StagedRules, insti
 	return nil
 }
 
-// setPreviousSet sets b.FormerSet to the newest set whose text differs from the active set's.
-// Versions can share a text, because the same rules can be published twice.
+// setPreviousSet sets b.FormerSet to the newest set whose text differs from the active set's. Two
+// versions have the same text if the same rules were published twice.
 func setPreviousSet(b *check.Batch, since int64) {
 	b.FormerSet, b.ActiveSince = check.RuleSet{}, 0
 	for _, set := range b.Rules {
@@ -102,7 +102,7 @@ func setPreviousSet(b *check.Batch, since int64) {
 	}
 }
 
-// rulesOff returns the rules of a set that are turned off at the time now.
+// rulesOff returns the set's rules that are disabled at the given time.
 func rulesOff(activation *risk.RulesActivation, set check.RuleSet, now int64) []check.RuleOff {
 	off := []check.RuleOff{}
 	for _, rule := range activation.RulesOffAt(sha256.Sum256(set.Text), now) {
@@ -111,7 +111,7 @@ func rulesOff(activation *risk.RulesActivation, set check.RuleSet, now int64) []
 	return off
 }
 
-// RulesOff returns the rules of the active set that are turned off at the network's time.
+// RulesOff returns the active set's disabled rules, as of the replicated network clock.
 func RulesOff(st *store.Store) ([]check.RuleOff, error) {
 	list, err := st.RulesOff()
 	off := make([]check.RuleOff, len(list))

@@ -17,8 +17,8 @@ import (
 type Config struct {
 	Institution string        // the institution that runs the node
 	Words       config.Words  // the institution's custom values for payment fields
-	CheckWait   time.Duration // a check that waits longer is refused; zero means no limit
-	SizeWait    time.Duration // maximum time that a check waits for its min_size
+	CheckWait   time.Duration // maximum queueing time before a check is refused; zero means no limit
+	SizeWait    time.Duration // maximum wait for the ledger to reach a check's min_size
 	Now         func() time.Time
 
 	Checker *check.Checker
@@ -36,7 +36,7 @@ type Config struct {
 	// blacklisted later. It returns true if the answer could not be recorded. It must not retain
 	// its arguments.
 	Record func(*identity.Identity, *check.Query, *risk.Verdict) (dropped bool)
-	// Prefetch is called before a check. It can start to load memory that Record will need. It may be nil.
+	// Prefetch is called before a check. It warms the CPU cache for Record. It may be nil.
 	Prefetch func(*check.Query)
 	// Unrecorded is called after a request with the number of answers that Record dropped, if any.
 	Unrecorded func(uint64)
@@ -57,7 +57,7 @@ type Service struct {
 	metrics         *Metrics
 	shedder         *loadShedder
 	scratch         sync.Pool // of *checkScratch
-	isReplayingPast bool      // answers past requests again; see [Historical]
+	isReplayingPast bool      // true when replaying past requests; see [Historical]
 }
 
 // checkScratch is the reusable working memory for the checks of one request.
@@ -65,8 +65,8 @@ type checkScratch struct {
 	// These fields are the same for all checks of a request:
 	caller         identity.Identity
 	isServedCaller bool // result of Config.IsServed
-	mayUseRaw      bool // Config.MaySendRaw already succeeded
-	// stream is nil for a single call. A stream's finished responses must be sent before a check waits.
+	mayUseRaw      bool // the caller may send raw identifiers; see Config.MaySendRaw
+	// stream is nil for a unary call. Before a check blocks, it must flush the stream's responses.
 	stream *streamHandler
 
 	decoded       decodedRequest
@@ -102,7 +102,7 @@ func (s *Service) takeScratch(caller identity.Identity) *checkScratch {
 	return scratch
 }
 
-// setTime sets the time of all following checks, and of their stored answers.
+// setTime sets the timestamp for subsequent checks and their stored answers.
 func (scratch *checkScratch) setTime(now time.Time) {
 	scratch.query.Now = now
 	scratch.recorderState.Begin(now)
@@ -119,7 +119,7 @@ func (s *Service) releaseScratch(scratch *checkScratch) {
 	if s.config.Decisions != nil {
 		s.config.Decisions.End(&scratch.recorderState)
 	}
-	scratch.query.Now = time.Time{} // Redis commands share the pool, and do not set it
+	scratch.query.Now = time.Time{} // Redis commands use the same pool and do not set Now
 	scratch.stream = nil
 	s.scratch.Put(scratch)
 }

@@ -10,9 +10,10 @@ import (
 )
 
 // answerShortener omits the hashes from an answer if they equal those of the previous answer on the
-// same stream. The ledger's root hash and the hash of the rules make up half of an ordinary answer.
+// same stream. The ledger's root hash and the rule set's hash account for half the size of a typical
+// answer.
 type answerShortener struct {
-	root, rulesHash risk.Hash // of the last answer that was sent with its hashes
+	root, rulesHash risk.Hash // the hashes most recently sent
 }
 
 // newAnswerShortener returns nil unless the caller has sent [apiv1.ShortAnswersHeader].

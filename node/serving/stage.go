@@ -7,10 +7,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// AnswerUsage holds the permissions that follow from an institution's stage of admission. They say how the
-// institution that runs this node may use answers. An institution may be on trial (生产验证), be suspended, or
-// have left the network. It then gets normal answers, but must not act on them. The zero value permits
-// enforcement and all purposes.
+// AnswerUsage describes how this node's institution may use answers, which depends on its admission
+// stage. An institution that is in its trial period (生产验证), is suspended, or has left the network
+// gets normal answers but must not act on them. The zero value permits enforcement and all purposes.
 type AnswerUsage struct {
 	unenforced atomic.Bool
 	purposes   atomic.Uint32 // the allowed purposes; 0 means all

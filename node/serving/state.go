@@ -14,8 +14,8 @@ func Source(r *store.Reader) check.Source { return &source{r} }
 
 type source struct{ *store.Reader }
 
-// Standing returns a token's listings, including ended ones, and a checksum by which the checker
-// detects changes to them.
+// Standing returns a token's listings, including ended ones, and their checksum. The checker uses the
+// checksum to detect changes.
 func (s *source) Standing(version uint64, kind risk.Kind, token risk.Token) ([]risk.ListingDetail, check.ListingChecksum, error) {
 	return s.StandingAt(version, kind, token, 0)
 }
@@ -54,9 +54,8 @@ func toKeySums(list []store.TokenChange) []check.KeySum {
 	return keys
 }
 
-// WholeState returns a batch that initialises a checker from the store. If a rule set is being
-// rolled out and is active at only some institutions, the batch includes it in shadow mode, where
-// it does not affect answers.
+// WholeState returns a batch that initialises a checker from the store. A partially rolled out rule
+// set is included in shadow mode, so it does not affect answers.
 func WholeState(st *store.Store) (check.Batch, error) { return StateForInstitution(st, "") }
 
 // StateForInstitution returns the state as it applies at the given institution. It differs from WholeState only in the

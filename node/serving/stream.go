@@ -98,8 +98,8 @@ func (q *streamQueue) read(stream receiver) {
 	}
 }
 
-// reserveBytes accounts for a message's size, and returns false if that would exceed a limit. It
-// always succeeds if no other message of the stream is queued.
+// reserveBytes reserves queue space for m. It returns false if a limit would be exceeded. It always
+// succeeds if no other message of the stream is queued.
 func (q *streamQueue) reserveBytes(m *queuedMessage) bool {
 	size := int64(cap(m.Data))
 	streamBytes, allBytes := q.streamBytes.Add(size), q.queuedBytes.Add(size)
@@ -133,8 +133,8 @@ func (q *streamQueue) next() (*queuedMessage, error) {
 
 // isTooLate reports whether m has waited too long and must be refused. checksPerMessage is the
 // estimated number of checks in each queued message. A short queue never causes a refusal, because
-// the machine may only have stalled briefly. A single message behind m is also normal, because
-// clients send one message ahead.
+// the machine may only have stalled briefly. One message waiting behind m is also normal, because
+// clients send their next message before they receive a response.
 func (q *streamQueue) isTooLate(m *queuedMessage, checksPerMessage int) bool {
 	queuedBehind := q.waiting.Load()
 	return q.maxWait > 0 && queuedBehind > 1 && queuedBehind*int64(checksPerMessage) >= minQueueToShed && q.clock()-m.arrivedAt > int64(q.maxWait)

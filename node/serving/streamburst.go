@@ -11,11 +11,11 @@ import (
 )
 
 // A burst is a run of messages that are already queued on a stream. The node answers all of them
-// before it sends the first response. They share the setup of a request, and the code of the checks
-// stays in the CPU cache. A burst never waits for more messages.
+// before it sends the first response. This amortizes the per-request setup and keeps the checking
+// code in the CPU cache. A burst never waits for more messages.
 const (
 	maxBurstMessages = 16
-	maxBurstChecks   = 64 // a burst takes no further message once it has this many checks
+	maxBurstChecks   = 64 // a burst ends once it has at least this many checks
 )
 
 // checkStream is the part of a gRPC stream that serve needs.
@@ -35,7 +35,7 @@ type streamHandler struct {
 	lastCheckCount int              // checks in the last message that was answered
 	response       wire.RawResponse // the response that is being built
 	unsent         []byte           // finished responses, one after the other
-	unsentEnds     []int            // the offset at which each of them ends
+	unsentEnds     []int            // end offset of each response in unsent
 	outgoing       wire.RawResponse // the response that is being sent
 }
 
@@ -99,7 +99,7 @@ func (h *streamHandler) answerBurst(ctx context.Context, m *queuedMessage) (err 
 
 // holdResponse adds h.response to the unsent responses.
 func (h *streamHandler) holdResponse() {
-	if len(h.unsent) == 0 { // swap the buffers, to save copying a large batch
+	if len(h.unsent) == 0 { // swap the buffers, to avoid copying a large batch
 		h.unsent, h.response.Data = h.response.Data, h.unsent
 	} else {
 		h.unsent = append(h.unsent, h.response.Data...)

@@ -65,9 +65,9 @@ func (l *subjectLayout) matches(data []byte) bool {
 	return true
 }
 
-// set caches a valid subject if its encoding has only a kind, a role and tokens that
-// readShortToken accepts. Otherwise it leaves the cache unchanged. So a raw identifier is never
-// cached.
+// set caches a valid subject if its encoding consists only of a kind, a role and tokens. The tokens
+// must be in the form that readShortToken accepts. Other subjects, including all those with a raw
+// identifier, are not cached.
 func (l *subjectLayout) set(data []byte, subject *requestSubject, lookups []risk.TokenLookup) {
 	if len(data) > maxLayoutBytes || len(lookups) == 0 || len(lookups) > maxLayoutTokens {
 		return

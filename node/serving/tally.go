@@ -14,7 +14,7 @@ type tally struct {
 	rules   map[string]uint32 // answers per rule id
 }
 
-// causeNames lists the possible causes of an answer that is stricter than allow.
+// causeNames lists the possible causes of any advice stricter than "allow".
 var causeNames = [...]string{"listing", "rule", risk.ReasonOverride, risk.ReasonStale, risk.ReasonDamage, risk.ReasonError, risk.ReasonInput}
 
 const (
@@ -35,7 +35,7 @@ func (t *tally) add(phase risk.Phase, v *risk.Verdict) {
 	if v.Advice > risk.Allow {
 		t.countCause(v)
 	}
-	for _, id := range v.Shadow { // rules that matched, but are only being observed
+	for _, id := range v.Shadow { // rules that matched without affecting the answer
 		t.countRule(id)
 	}
 }

@@ -9,13 +9,13 @@ import (
 )
 
 // CoversAllListings reports whether the tokens (keyed hashes) of an old query can still find all
-// listings (blacklist entries) for its subjects. ledgerSize is the size of the ledger when the
-// tokens were computed. It returns false if a newer listing might need a token that the query
-// lacks: one for another key, institution name, address prefix length or parent domain level.
+// listings for its subjects. ledgerSize is the size of the ledger when the tokens were computed. It
+// returns false if the query might be missing a token for a newer listing. Such a listing could use a
+// different key, institution name, address prefix length or parent domain level.
 func (k *Keys) CoversAllListings(subjects []check.Subject, ledgerSize uint64) bool {
 	state := k.Current()
-	// The bits of ScopesVersion below ownScopesShift hold a ledger size. At that size, the way of
-	// computing tokens last changed.
+	// The low bits of ScopesVersion hold the ledger size as of the last change to how tokens are
+	// computed.
 	return ledgerSize >= state.ScopesVersion&(1<<ownScopesShift-1) || !slices.ContainsFunc(subjects, state.mayNeedMoreTokens)
 }
 

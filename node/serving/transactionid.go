@@ -19,7 +19,7 @@ func UsableTransactionID(id string) string {
 // 000000000000 or -1.
 func IsMissingTransactionID(id string) bool {
 	for i := range len(id) {
-		if c := id[i]; '1' <= c && c <= '9' { // true for nearly all ids
+		if c := id[i]; '1' <= c && c <= '9' { // fast path: nearly all ids have a nonzero digit
 			return id == "-1"
 		}
 	}
@@ -30,8 +30,8 @@ const (
 	// maxExactDigits is the maximum number of digits that survive when a program stores an id as a
 	// floating-point number. A spreadsheet keeps 15.
 	maxExactDigits = 17
-	// minRoundedZeros is the number of trailing zeros that indicates rounding. Fewer can occur
-	// naturally.
+	// minRoundedZeros is the number of trailing zeros that indicates rounding. A real id can end in
+	// fewer zeros by chance.
 	minRoundedZeros = 8
 )
 

@@ -23,7 +23,7 @@ import (
 // to the field names in check.proto, because some libraries silently drop a field whose name is
 // misspelt.
 var errEmptyRequest = wire.Refuse(codes.InvalidArgument, bilingual.Errorf("查询中既没有交易信息也没有主体，请至少填写一项",
-	"request: has neither a payment nor subjects; fill in payment and subjects, with the field names of check.proto"))
+	"request: the request has neither a payment nor subjects; set payment and subjects, using the field names in check.proto"))
 
 // unreadableSubjects counts the subjects of a query whose identifier cannot be read.
 type unreadableSubjects struct {
@@ -36,7 +36,7 @@ func (s *Service) noteUnreadable(q *check.Query, unread *unreadableSubjects, sub
 	if unread.count++; unread.firstErr == nil {
 		unread.firstErr = unreadableError(subjectIndex, kind, err)
 	}
-	// Fails raises the advice to at least the rule set's advice for errors.
+	// Setting Fails makes the answer at least as strict as the rule set's advice for errors.
 	s.addNote(q, "subjects.value", check.Note{Subject: subjectIndex, Fails: true,
 		Text:   fmt.Sprintf("subjects[%d].value: this %s was not looked up: it %s", subjectIndex, kind, describeProblem(err)),
 		TextZH: fmt.Sprintf("第%d个主体的标识（%s）无法识别，未查询名单：%s", subjectIndex+1, kind.Chinese(), describeProblemInChinese(err))})
@@ -56,8 +56,8 @@ func describeProblem(err error) string {
 	return strings.TrimPrefix(err.Error(), "value: ")
 }
 
-// describeProblemInChinese is like describeProblem. If the error has no Chinese text, for example
-// because it came from the caller, it returns a generic text.
+// describeProblemInChinese is like describeProblem. It returns a generic message if the error has no
+// Chinese text.
 func describeProblemInChinese(err error) string {
 	if refusal, ok := errors.AsType[*risk.Error](err); ok && refusal.InChinese != "" {
 		return refusal.InChinese
@@ -65,15 +65,15 @@ func describeProblemInChinese(err error) string {
 	return cmp.Or(bilingual.Chinese(err), "请更正后重新查询")
 }
 
-// handleNoSubjects refuses a query if none of its subjects is readable. If the query has no
-// subjects at all, it adds a note, because the caller probably forgot them. The note is omitted if
-// isConfirmed is true, meaning that the caller has confirmed that there are no subjects.
-func (s *Service) handleNoSubjects(q *check.Query, unread *unreadableSubjects, isConfirmed bool) error {
+// handleNoSubjects refuses a query if none of its subjects is readable. If the query has no subjects
+// at all, it adds a note, because the caller probably forgot them. The note is omitted if the caller
+// set no_subjects.
+func (s *Service) handleNoSubjects(q *check.Query, unread *unreadableSubjects, allowNoSubjects bool) error {
 	switch {
-	case unread.count < len(q.Subjects) || len(q.Subjects) == 0 && isConfirmed:
+	case unread.count < len(q.Subjects) || len(q.Subjects) == 0 && allowNoSubjects:
 		return nil
 	case len(q.Subjects) > 0:
-		if s.isReplayingPast { // nodes used to answer such requests
+		if s.isReplayingPast { // older releases answered such requests
 			return nil
 		}
 		return wire.Refuse(codes.InvalidArgument, unread.firstErr)
@@ -92,7 +92,7 @@ func (s *Service) addNote(q *check.Query, field string, n check.Note) {
 }
 
 // noteUnknownCode adds a note if an identifier's institution code is not in the directory. The node
-// then cannot find blacklist entries made under other codes of the same institution.
+// then cannot find listings reported under other codes of the same institution.
 func (s *Service) noteUnknownCode(q *check.Query, subjectIndex int, subject *requestSubject, codes *token.Codes) {
 	if subject.value == "" || subject.unreadable || !risk.KindsWithCodes.Has(subject.kind) && (subject.kind != risk.KindWallet || token.IsKnownWallet(subject.value)) {
 		return

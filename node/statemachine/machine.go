@@ -1,6 +1,6 @@
-// Package statemachine adapts package store to package consensus, so that neither imports the
-// other. It applies Raft log entries to the store, and sends and receives snapshots. Both packages
-// call a snapshot an image.
+// Package statemachine adapts package store to package consensus, so that neither imports the other.
+// It applies Raft log entries to the store, and sends and receives snapshots. Both packages use the
+// term "image" for a snapshot.
 package statemachine
 
 import (
@@ -75,10 +75,10 @@ func ToConsensusPosition(p store.Position) consensus.Position {
 	return consensus.Position{Index: p.Index, Term: p.Term, Configuration: p.Configuration, ConfigurationIndex: p.ConfigurationIndex}
 }
 
-// OpenImage creates a snapshot for another node. It calls checkNeeded after each megabyte, and
-// aborts if that returns an error.
-func (m *Machine) OpenImage(checkNeeded func() error) (consensus.Image, error) {
-	image, err := m.store.OpenImage(checkNeeded)
+// OpenImage creates a snapshot for another node. After each megabyte it calls checkStillNeeded, and
+// aborts on an error.
+func (m *Machine) OpenImage(checkStillNeeded func() error) (consensus.Image, error) {
+	image, err := m.store.OpenImage(checkStillNeeded)
 	if err != nil {
 		return nil, err
 	}

@@ -10,5 +10,5 @@ import (
 // FreeBytes always fails, because nodes are not supported on this operating system. A node calls it
 // at startup and exits with this error.
 func FreeBytes(string) (uint64, error) {
-	return 0, fmt.Errorf("nodes do not run on %s; run them on Linux, and connect to them from here with a profile", runtime.GOOS)
+	return 0, fmt.Errorf("nodes do not run on %s; run the node on Linux and use a client profile to connect from this machine", runtime.GOOS)
 }

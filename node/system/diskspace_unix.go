@@ -11,7 +11,7 @@ import (
 func FreeBytes(dir string) (uint64, error) {
 	var s syscall.Statfs_t
 	if err := syscall.Statfs(dir, &s); err != nil {
-		return 0, fmt.Errorf("free space of %s: %w", dir, err)
+		return 0, fmt.Errorf("cannot determine the free space in %s: %w", dir, err)
 	}
 	return s.Bavail * uint64(s.Bsize), nil
 }

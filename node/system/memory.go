@@ -66,6 +66,6 @@ type MemoryError struct {
 }
 
 func (e *MemoryError) Error() string {
-	return fmt.Sprintf("the state lists more than %d identifiers, which need more than %d MB of memory, but this node may use only %d MB; raise the limit (the machine's memory, the container's limit, or MemoryMax= of the service)",
+	return fmt.Sprintf("more than %d identifiers are listed, which requires more than %d MB of memory, but this node may use only %d MB; raise the limit (the machine's memory, the container's limit, or the service's MemoryMax= setting)",
 		e.keys, e.needed>>20, e.limit>>20)
 }

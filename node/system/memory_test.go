@@ -34,7 +34,7 @@ func TestStateLargerThanTheMemoryIsRefused(t *testing.T) {
 	if err := checkMemory(90_000_000); err != nil {
 		t.Errorf("90 million identifiers in 2 GB: got %v, want nil", err)
 	}
-	if err := checkMemory(100_000_000); err == nil || !strings.Contains(err.Error(), "need more than 2162 MB of memory, but this node may use only 2048 MB") {
+	if err := checkMemory(100_000_000); err == nil || !strings.Contains(err.Error(), "requires more than 2162 MB of memory, but this node may use only 2048 MB") {
 		t.Errorf("100 million identifiers in 2 GB: got %v, want a memory error", err)
 	}
 	if err := NewMemoryCheck(0)(100_000_000); err != nil {

@@ -12,15 +12,16 @@ import (
 )
 
 // This file limits what another institution can learn about individual payees from a payment count.
-// The requester chooses the rules to count, so it could target a single merchant, or ask twice with
-// rules that differ in one payment. There are three defenses.
+// The requester chooses the rules to count, so it could target a single merchant, or compare two
+// rules whose matches differ by one payment. There are three defenses.
 //
 // First, small counts are reported as "few", even if they are zero. Otherwise a rule that matches
 // only one payment would reveal whether that payment was made.
 //
-// Second, all other counts get noise, about as large as the number of payments to the busiest
-// payee. The difference between two counts then does not reveal whether a payee is included. The
-// noise is derived from the payments and a secret, so repeating a question returns the same result.
+// Second, noise is added to all other counts. Its magnitude is roughly the number of payments to the
+// busiest payee. The difference between two counts then does not reveal whether a payee is included.
+// The noise is derived from the payments and a secret, so repeating a question returns the same
+// result.
 //
 // Third, averaging hundreds of similar questions could still reveal a count. So only the largest
 // rows are reported, a node answers at most [MaxAnswersPerDay] questions a day, and the
@@ -31,15 +32,15 @@ const (
 	minPayees   = 5
 	// roundTo is the unit to which counts are rounded.
 	roundTo = 10
-	// maxRows is the maximum number of rows with a numeric count in one breakdown. The remaining
-	// rows are reported as "few".
+	// maxRows limits how many rows of a breakdown show a number. The remaining rows are reported as
+	// "few".
 	maxRows = 30
 	// MaxAnswersPerDay is the maximum number of questions from the hub that a node answers in 24 hours.
 	MaxAnswersPerDay = 48
 )
 
-// Anonymizer anonymizes results for another institution, so that they reveal no individual payment or
-// payee. Secret seeds the noise and never leaves the institution.
+// Anonymizer blurs results before they are sent to another institution, so that they reveal no
+// individual payment or payee. Secret seeds the noise and never leaves the institution.
 type Anonymizer struct{ Secret []byte }
 
 // AnonymizeTrial removes the examples from result and blurs all its counts. fromMillis is the start of the
@@ -69,7 +70,7 @@ func (a Anonymizer) AnonymizeHits(result *apiv1.HitsResult, fromMillis int64) {
 func (a Anonymizer) blurReach(reach *apiv1.Reach, fromMillis int64) {
 	a.blurCount(reach.Payments)
 	reach.LeftOut = reach.LeftOut / roundTo * roundTo
-	if reach.Cut == "" { // the result covers the whole requested period
+	if reach.Cut == "" { // the requested period was not cut short
 		reach.FromMs = fromMillis
 	}
 	reach.FromMs = (reach.FromMs + minuteMillis - 1) / minuteMillis * minuteMillis

@@ -30,8 +30,7 @@ const hubDomain = "risknet/v1 trials\x00"
 // question. The hub is the institution that publishes the rules.
 func (s *Service) verifyHubQuestion(question *apiv1.HubQuestion) (*apiv1.HubCall, error) {
 	call := &apiv1.HubCall{}
-	// The text starts an error message that continues "only for holders of a current signing key of
-	// the hub".
+	// On failure, the error reads "questions to members are only for holders of …".
 	if err := hubcall.Read(s.state, s.Now(), hubDomain, "questions to members are", question, call); err != nil {
 		return nil, err
 	}
@@ -39,7 +38,7 @@ func (s *Service) verifyHubQuestion(question *apiv1.HubQuestion) (*apiv1.HubCall
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
 	if (call.Try == nil) == (call.Hits == nil) {
-		return nil, status.Error(codes.InvalidArgument, "call: must have exactly one question that this node knows")
+		return nil, status.Error(codes.InvalidArgument, "call: exactly one question of a supported type is required")
 	}
 	return call, nil
 }
@@ -48,25 +47,26 @@ func (s *Service) verifyHubQuestion(question *apiv1.HubQuestion) (*apiv1.HubCall
 const dayMillis = int64(24 * 60 * 60 * 1000)
 
 // AnswerHub answers a question from the hub with noisy counts of this institution's payments. It
-// records both the question and the answer before responding.
+// records both the question and the answer before responding. The hub displays errors after the
+// member's name, so some messages omit their subject.
 func (s *Service) AnswerHub(ctx context.Context, question *apiv1.HubQuestion) (*apiv1.MembersAnswer, error) {
 	call, err := s.verifyHubQuestion(question)
 	if err != nil {
 		return nil, err
 	}
 	if caller := s.Caller(ctx); caller.Institution != call.Institution {
-		return nil, status.Errorf(codes.PermissionDenied, "institution: %s of %s has sent a question that was signed for nodes of %s", caller.Name, caller.Institution, call.Institution)
+		return nil, status.Errorf(codes.PermissionDenied, "institution: node %s belongs to %s, but the question was signed for nodes of %s", caller.Name, caller.Institution, call.Institution)
 	}
 	archive, now := s.answers.Archive, s.Now().UnixMilli()
 	if archive == nil {
-		return nil, status.Error(codes.FailedPrecondition, "keeps no decisions")
+		return nil, status.Error(codes.FailedPrecondition, "does not record decisions")
 	}
 	recentAnswers, err := archive.Questions(ctx, now-dayMillis, MaxAnswersPerDay)
 	if err != nil {
 		return nil, answers.LookupError(err)
 	}
 	if len(recentAnswers) >= MaxAnswersPerDay {
-		return nil, status.Errorf(codes.ResourceExhausted, "has answered the hub %d times in 24 hours, which is the limit; ask again at %s", MaxAnswersPerDay, apiv1.FormatMillis(recentAnswers[len(recentAnswers)-1].AtMs+dayMillis))
+		return nil, status.Errorf(codes.ResourceExhausted, "has reached the limit of %d answers to the hub in 24 hours; try again at %s", MaxAnswersPerDay, apiv1.FormatMillis(recentAnswers[len(recentAnswers)-1].AtMs+dayMillis))
 	}
 	secret, err := s.loadNoiseSecret()
 	if err != nil {
@@ -89,7 +89,7 @@ func (s *Service) AnswerHub(ctx context.Context, question *apiv1.HubQuestion) (*
 		anonymizer.AnonymizeHits(record.Answer.Hits, call.Hits.FromMs)
 	}
 	if !archive.RecordQuestion(record) {
-		return nil, status.Error(codes.FailedPrecondition, "cannot record the question now, so it does not answer; see its log")
+		return nil, status.Error(codes.FailedPrecondition, "did not answer because the question could not be recorded; see the node's log")
 	}
 	return record.Answer, nil
 }
@@ -113,7 +113,7 @@ func (s *Service) loadNoiseSecret() ([]byte, error) {
 // maxQuestions is the maximum page size of ListQuestions.
 const maxQuestions = 100
 
-var errNoQuestions = status.Error(codes.FailedPrecondition, "this node keeps no decisions, so it does not answer the hub; to read earlier questions, set decisions.keep and decisions.bytes in node.yaml above 0")
+var errNoQuestions = status.Error(codes.FailedPrecondition, "this node keeps no decisions, so it does not answer the hub's questions; to read earlier questions, set decisions.keep and decisions.bytes to positive values in node.yaml")
 
 func (s *Service) ListQuestions(ctx context.Context, req *apiv1.ListQuestionsRequest) (*apiv1.ListQuestionsResponse, error) {
 	if err := wire.KnownFieldsOnly(req); err != nil {

@@ -25,28 +25,29 @@ const (
 
 // AnswerHubDaily tells the hub how many payments each active rule has refused at this institution.
 // The hub is the institution that publishes the rules. The counts are anonymized by [Anonymizer], and
-// the answer is recorded before it is sent.
+// the answer is recorded before it is sent. The hub displays errors after the member's name, so some
+// messages omit their subject.
 func (s *Service) AnswerHubDaily(ctx context.Context, question *apiv1.HubQuestion) (*apiv1.RefusalsResult, error) {
 	call := &apiv1.HubCall{}
-	// Verify the hub's signature on the earlier question. The text starts an error message that
-	// continues "only for holders of a current signing key of the hub".
-	if err := hubcall.ReadAsCredential(s.state, s.Now(), maxProofAge, hubDomain, "counts of members are", question, call); err != nil {
+	// Verify the hub's signature on the earlier question. On failure, the error reads "members'
+	// refusal counts are only for holders of …".
+	if err := hubcall.ReadAsCredential(s.state, s.Now(), maxProofAge, hubDomain, "members' refusal counts are", question, call); err != nil {
 		return nil, err
 	}
 	caller := s.Caller(ctx)
 	if caller.Institution != call.Institution {
-		return nil, status.Errorf(codes.PermissionDenied, "institution: %s of %s has sent a question that was signed for nodes of %s", caller.Name, caller.Institution, call.Institution)
+		return nil, status.Errorf(codes.PermissionDenied, "institution: node %s belongs to %s, but the question was signed for nodes of %s", caller.Name, caller.Institution, call.Institution)
 	}
 	archive, now := s.answers.Archive, s.Now().UnixMilli()
 	if archive == nil {
-		return nil, status.Error(codes.FailedPrecondition, "keeps no decisions")
+		return nil, status.Error(codes.FailedPrecondition, "does not record decisions")
 	}
 	recentAnswers, err := archive.DailyAnswers(ctx, now-dayMillis, maxDailyAnswers)
 	if err != nil {
 		return nil, answers.LookupError(err)
 	}
 	if len(recentAnswers) >= maxDailyAnswers {
-		return nil, status.Errorf(codes.ResourceExhausted, "has sent its refusals to the hub %d times in 24 hours, which is the limit", maxDailyAnswers)
+		return nil, status.Errorf(codes.ResourceExhausted, "has reached the limit of %d refusal reports to the hub in 24 hours", maxDailyAnswers)
 	}
 	secret, err := s.loadNoiseSecret()
 	if err != nil {
@@ -61,12 +62,12 @@ func (s *Service) AnswerHubDaily(ctx context.Context, question *apiv1.HubQuestio
 	Anonymizer{Secret: secret}.blurRefusals(result)
 	// result.Reach describes the period that the counts cover.
 	if !archive.RecordDailyAnswer(&apiv1.AskedQuestion{AtMs: now, Key: question.Key, Node: caller.Name, FromMs: result.Reach.FromMs, ToMs: result.Reach.ToMs, Answer: &apiv1.MembersAnswer{Refusals: result}}) {
-		return nil, status.Error(codes.FailedPrecondition, "cannot record the answer now, so it sends none; see its log")
+		return nil, status.Error(codes.FailedPrecondition, "did not send its counts because they could not be recorded; see the node's log")
 	}
 	return result, nil
 }
 
-// addEmptyRows adds a zero row for each active rule that could refuse payments but has not.
+// addEmptyRows adds a zero row for each active rule that can refuse payments but has refused none.
 // Anonymization reports any small count as "few", and a missing row would reveal that the count is
 // zero.
 func (s *Service) addEmptyRows(result *apiv1.RefusalsResult) {
@@ -102,8 +103,8 @@ func (a Anonymizer) blurRefusals(result *apiv1.RefusalsResult) {
 // blurOutcomes blurs a row's counts of fraudulent and legitimate payments. It removes both counts
 // if both are "few".
 //
-// A large count also becomes "few" if one payee dominates it. Both counts are then removed too,
-// because the hub reads "few" as at most 19 and would compute a wrong fraud rate.
+// It also removes both counts if a large count became "few", for example because one payee dominates
+// it. The hub interprets "few" as at most 19, and would otherwise compute a wrong fraud rate.
 func (a Anonymizer) blurOutcomes(row *apiv1.Refusals) {
 	hasNumericCount := false
 	for _, outcomeCount := range []*apiv1.Count{row.Fraud, row.Good} {

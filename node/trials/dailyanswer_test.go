@@ -34,7 +34,7 @@ func TestDailyCountsAreHubOnlyAndRateLimited(t *testing.T) {
 	if _, err := node.service.AnswerHubDaily(otherCtx, signedQuestion(node.hubKey1)); err == nil || !strings.Contains(err.Error(), "signed for nodes of hub") {
 		t.Error("question replayed by another member: got", err)
 	}
-	if _, err := node.service.AnswerHubDaily(hubCtx, signedQuestion(node.memberKey)); err == nil || !strings.Contains(err.Error(), "counts of members are only") {
+	if _, err := node.service.AnswerHubDaily(hubCtx, signedQuestion(node.memberKey)); err == nil || !strings.Contains(err.Error(), "members' refusal counts are only") {
 		t.Error("question signed by a member: got", err)
 	}
 	for range maxDailyAnswers {
@@ -42,7 +42,7 @@ func TestDailyCountsAreHubOnlyAndRateLimited(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if _, err := node.service.AnswerHubDaily(hubCtx, signedQuestion(node.hubKey1)); err == nil || !strings.Contains(err.Error(), "which is the limit") {
+	if _, err := node.service.AnswerHubDaily(hubCtx, signedQuestion(node.hubKey1)); err == nil || !strings.Contains(err.Error(), "has reached the limit") {
 		t.Error("request over the limit: got", err)
 	}
 	if questions, err := node.service.answers.Archive.Questions(t.Context(), 0, MaxAnswersPerDay); len(questions) > 0 || err != nil {

@@ -8,10 +8,10 @@
 //   - facts.go: restores the rule inputs of a recorded decision
 //   - payments.go: merges multiple answers to one payment
 //   - trial.go: counts the payments that another rule set would have stopped
-//   - policy.go: counts the payments that would be stopped if blacklist entries were trusted more or less
+//   - policy.go: counts the payments that would be stopped if listings were weighted differently
 //   - rechecker.go: re-evaluates payments against the current state
 //   - hits.go: counts the payments that each active rule matched
-//   - refusals.go: counts refused payments by deciding reason and outcome
+//   - refusals.go: counts refused payments per reason and outcome
 //   - refusalcounts.go: sums refusals across the institution's nodes
 //   - dailyanswer.go: sends a member's refusal counts to the hub
 //   - networkrefusals.go: sums the members' refusal counts at the hub

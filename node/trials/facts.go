@@ -8,8 +8,8 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// readFacts fills facts with the inputs that rules saw when decision was made. Facts added in newer
-// releases are ignored, because this release's rules cannot refer to them.
+// readFacts fills facts with the rule inputs of a recorded decision. Facts added in newer releases
+// are ignored, because this release's rules cannot refer to them.
 func readFacts(decision *apiv1.Decision, facts *rules.Facts) {
 	facts.Reset()
 	facts.Payment = readPayment(decision.Payment)
@@ -76,8 +76,7 @@ func decodeFacts(msg *apiv1.Facts, facts *rules.SubjectFacts) {
 	for _, code := range msg.Codes[:min(len(msg.Codes), rules.MaxCodes)] {
 		facts.Codes = append(facts.Codes, uint16(code))
 	}
-	// Moves holds the subject's payment counters and usual amounts. Signs counts the recent
-	// payments that suggest a stolen card.
+	// facts.Moves holds the subject's payment counters and statistics on its usual amounts.
 	copy(facts.Moves.Count[:], msg.Count)
 	copy(facts.Moves.Amount[:], msg.Amount)
 	copy(facts.Moves.Parties[:], msg.Parties)
@@ -105,11 +104,11 @@ func listingsAdvice(answer *apiv1.CheckResponse) risk.Advice {
 	return strictestAdvice(answer, "", risk.ReasonListing, risk.ReasonProtected, risk.ReasonOverride)
 }
 
-// strictestAdvice returns the strictest advice among the given reasons of answer.
-func strictestAdvice(answer *apiv1.CheckResponse, reasons ...string) risk.Advice {
+// strictestAdvice returns the strictest advice among answer's reasons whose Rule is in ruleNames.
+func strictestAdvice(answer *apiv1.CheckResponse, ruleNames ...string) risk.Advice {
 	advice := risk.Allow
 	for _, r := range answer.GetReasons() {
-		if slices.Contains(reasons, r.Rule) {
+		if slices.Contains(ruleNames, r.Rule) {
 			advice = max(advice, parseAdvice(r.Advice))
 		}
 	}

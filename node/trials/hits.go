@@ -16,12 +16,12 @@ type RuleHitCounter struct {
 	program            *rules.Program
 	unchangedRules     func(version uint32) map[string]bool // see NewHits
 	unchangedByVersion map[uint32]map[string]bool           // cached results of unchangedRules
-	ruleIndex          map[string]uint16                    // index in rules, by rule ID
+	ruleIndex          map[string]uint16                    // maps a rule ID to its index in the rules field
 	rules              []countedRule
 	hitCodes           []uint16 // scratch space for Add; see hitCodesPerRule
 
 	stagedVersion   uint32            // the set being rolled out to some institutions
-	stagedRuleIndex map[string]uint16 // index in rules, by rule ID and by ID@VERSION
+	stagedRuleIndex map[string]uint16 // like ruleIndex, but keyed by both ID and ID@VERSION
 }
 
 // countedRule is a row of the result.
@@ -30,9 +30,9 @@ type countedRule struct {
 	mode rules.Mode
 }
 
-// NewHits returns a counter for the rules of program. unchanged(version) returns the IDs of the
-// rules whose condition is the same in that earlier version as in program. Answers given under an
-// earlier version count only for unchanged rules.
+// NewHits returns a counter for the rules of program. An answer from an earlier rule set version is
+// counted only for rules whose condition has not changed since. unchanged returns the IDs of those
+// rules for a given version.
 func NewHits(program *rules.Program, unchanged func(version uint32) map[string]bool) *RuleHitCounter {
 	h := &RuleHitCounter{payments: newPayments(), program: program, unchangedRules: unchanged, unchangedByVersion: map[uint32]map[string]bool{}, ruleIndex: map[string]uint16{}}
 	for i, r := range program.Rules() {
@@ -57,7 +57,7 @@ func (h *RuleHitCounter) Add(decision *apiv1.Decision) error {
 	h.hitCodes = h.hitCodes[:0]
 	for _, r := range decision.Answer.GetReasons() {
 		if slices.Contains(decision.Answer.BrakedRules, r.Rule) {
-			continue // the node's emergency brake had reverted this rule
+			continue // the node had reverted this rule for stopping too many payments
 		}
 		if index, ok := h.ruleIndex[r.Rule]; ok && unchanged[r.Rule] {
 			h.hitCodes = append(h.hitCodes, index*hitCodesPerRule+uint16(parseAdvice(r.Advice)))

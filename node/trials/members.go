@@ -69,9 +69,9 @@ func (s *Service) AskMembers(ctx context.Context, question *apiv1.HubQuestion) (
 	return result, nil
 }
 
-// addMember adds a member's answer to result. A member with hardly any payments, such as an
-// auditor, reports every count as "few" to keep it anonymous. Such counts add nothing useful, so
-// result records only the number of these members and their missing nodes.
+// addMember adds a member's answer to result. A member with hardly any payments reports every count
+// as "few" to protect its payees. Such a member is only counted in Quiet, and any of its nodes that
+// did not respond are listed in Missing.
 func addMember(result, answer *apiv1.MembersAnswer, name string) {
 	coverage := coverageOf(answer)
 	for _, missing := range coverage.GetMissing() {

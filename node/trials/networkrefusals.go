@@ -55,7 +55,7 @@ const (
 	memberRetryDelay = time.Hour
 	// memberRetention is how long a member's latest answer stays in the sum.
 	memberRetention = 7 * 24 * time.Hour
-	// networkInterval is how often a hub node looks for members that are due to be polled.
+	// pollCheckInterval is how often a hub node looks for members that are due to be polled.
 	networkInterval = 10 * time.Minute
 	// maxUpdateWait is how long networkSum waits for an update to finish.
 	maxUpdateWait = 10 * time.Second
@@ -64,7 +64,7 @@ const (
 	maxSavedQuestionBytes = 256 << 10
 )
 
-// OpenMemberRefusals opens the records of the refusal counts of the network's members. The records are
+// OpenMemberRefusals opens the shared records that store the members' refusal counts. The records are
 // empty except on hub nodes. Call it before [Service.Run].
 func (s *Service) OpenMemberRefusals(records *shared.Store, inbox Inbox) (err error) {
 	network := &networkRefusals{inbox: inbox, requests: make(chan chan struct{}), failures: map[string]memberFailure{}}
@@ -107,20 +107,20 @@ func (s *Service) pollMembers(ctx context.Context) {
 	}
 	tick := time.NewTicker(networkInterval)
 	defer tick.Stop()
-	var waitingCall chan struct{}
+	var updateDone chan struct{}
 	lastError := ""
 	for {
 		if err := s.updateNetwork(ctx); err != nil && ctx.Err() == nil && err.Error() != lastError {
 			lastError = err.Error()
-			s.Log.Warn("cannot add up the refusals of the members", "error", err)
+			s.Log.Warn("failed to sum the members' refusal counts", "error", err)
 		}
-		if waitingCall != nil {
-			close(waitingCall)
-			waitingCall = nil
+		if updateDone != nil {
+			close(updateDone)
+			updateDone = nil
 		}
 		select {
 		case <-tick.C:
-		case waitingCall = <-s.memberRefusals.requests:
+		case updateDone = <-s.memberRefusals.requests:
 			s.memberRefusals.retryUnreachable()
 		case <-ctx.Done():
 			return
@@ -140,7 +140,7 @@ func (network *networkRefusals) retryUnreachable() {
 	}
 }
 
-// updateNetwork polls the members that are due and updates the inbox.
+// pollDueMembers polls the members that are due and updates the inbox.
 func (s *Service) updateNetwork(ctx context.Context) error {
 	question := s.savedQuestion()
 	if question == nil {
@@ -222,7 +222,7 @@ func (s *Service) networkSum(ctx context.Context) (*apiv1.RefusalsResult, error)
 // sumMembers sums the members' latest answers, omitting rules that are no longer active.
 func (s *Service) sumMembers(members [][]*risk.NodeRecord) *apiv1.RefusalsResult {
 	sum := &apiv1.RefusalsResult{Reach: &apiv1.Reach{}}
-	membersByCode := map[uint32]uint32{} // members that reported each listing code
+	membersByCode := map[uint32]uint32{} // number of members that reported each risk code
 	for _, nodes := range members {
 		name, memberResult := nodes[0].Institution, &apiv1.RefusalsResult{}
 		r, ok := s.memberRefusals.records.Get(memberPrefix + name)
@@ -236,7 +236,7 @@ func (s *Service) sumMembers(members [][]*risk.NodeRecord) *apiv1.RefusalsResult
 		for _, missing := range memberResult.Reach.GetMissing() {
 			missing.Name += " of " + name
 		}
-		if memberResult.Reach.GetPayments().GetPayments() == 0 { // see addMember
+		if memberResult.Reach.GetPayments().GetPayments() == 0 { // the member has hardly any payments; see addMember
 			sum.Reach.Quiet++
 			sum.Reach.Missing = append(sum.Reach.Missing, memberResult.Reach.GetMissing()...)
 			continue
@@ -249,7 +249,7 @@ func (s *Service) sumMembers(members [][]*risk.NodeRecord) *apiv1.RefusalsResult
 		mergeRefusals(sum, memberResult)
 	}
 	for _, row := range sum.Refusals {
-		if row.Rule == "" { // count each member without this row as having reported "few"
+		if row.Rule == "" { // members omit a row if its count is "few"
 			row.Payments.Few += sum.Reach.Institutions - membersByCode[row.Code]
 		}
 	}
@@ -258,10 +258,10 @@ func (s *Service) sumMembers(members [][]*risk.NodeRecord) *apiv1.RefusalsResult
 	return sum
 }
 
-// refusesGoodKind is the inbox entry kind for a rule that mostly refuses legitimate customers.
+// refusesGoodCustomersKind is the inbox entry kind for a rule that mostly refuses legitimate customers.
 const refusesGoodKind = "rule_refuses_good_customers"
 
-// updateEntries creates an inbox entry for each rule that mostly refuses legitimate customers, and
+// updateInbox creates an inbox entry for each rule that mostly refuses legitimate customers, and
 // closes the entries that no longer apply.
 func (s *Service) updateEntries(sum *apiv1.RefusalsResult) error {
 	prefix, flaggedIDs := strings.ReplaceAll(refusesGoodKind, "_", "-")+"-", map[string]bool{}
@@ -296,7 +296,7 @@ func (s *Service) updateEntries(sum *apiv1.RefusalsResult) error {
 const (
 	// endedOutcome marks an entry whose rule has been changed or has become accurate again.
 	endedOutcome = "ended"
-	// maxEntries exceeds the size of any inbox.
+	// maxEntries is a page size large enough to list the whole inbox.
 	maxEntries = 1 << 20
 )
 

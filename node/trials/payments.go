@@ -8,16 +8,16 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A trial replays recorded payments against a candidate rule set. MaxPayments is the maximum number
-// of payments in a trial. It limits memory use to about 100 MiB.
+// MaxPayments is the maximum number of recorded payments that one trial replays. It limits memory use
+// to about 100 MiB.
 const MaxPayments = 1 << 20
 
 // payments is a set of payments built from recorded answers. A payment that was answered several
 // times counts once.
 type payments struct {
 	// positions maps a payment's key to its index in entries. To save memory, payments that need no
-	// details get no entry. For such a payment, the map holds ^payeeGroup instead, which is
-	// negative.
+	// details get no entry. Their value is negative: it is the bitwise complement of their
+	// payeeGroup.
 	positions map[uint64]int32
 	entries   []payment
 	// keysByDecision maps decision IDs to payment keys, for payments whose transaction ID collides
@@ -33,7 +33,7 @@ type payment struct {
 	key                           uint64
 	payee                         uint8       // see payeeGroup
 	activeAdvice, candidateAdvice risk.Advice // strictest advice under the active and the candidate rule set
-	ruleListIndex                 uint32      // index in ruleLists: the active rules that stop it
+	ruleListIndex                 uint32      // index in ruleLists: the active rules that stop the payment
 	candidateRuleListIndex        uint32      // the same for the candidate rules
 	channel                       uint8       // index in channelNames
 	amount                        uint8       // index in amountBands
@@ -53,9 +53,9 @@ func newPayments() payments {
 	return payments{positions: map[uint64]int32{}, keysByDecision: map[uint64]uint64{}, total: &apiv1.Count{}, ruleLists: [][]uint16{nil}, ruleListIndexes: map[string]uint32{"": 0}}
 }
 
-// paymentKey returns the key of a payment. It hashes the transaction ID or, failing that, the
-// decision ID. If the transaction ID was already seen with a different payee, the payee is mixed
-// into the key.
+// paymentKey returns the key of a payment. The key is a hash of the transaction ID, or of the
+// decision ID if the payment has no usable transaction ID. If the transaction ID was already seen
+// with a different payee, the payee is mixed into the key.
 func (p *payments) paymentKey(d *apiv1.Decision) uint64 {
 	key := decisions.IdentifyingTransactionKey(d.Payment.GetTransactionId()) // a hash of the transaction ID
 	if key == 0 {
@@ -77,8 +77,7 @@ func (p *payments) paymentKey(d *apiv1.Decision) uint64 {
 }
 
 // countPayment counts the payment of a decision, unless it was counted before. It returns the
-// payment's entry. If there is no entry yet, it creates one if needsEntry is set, and otherwise
-// returns nil.
+// payment's entry. A missing entry is created only if needsEntry is set; otherwise entry is nil.
 func (p *payments) countPayment(decision *apiv1.Decision, needsEntry bool) (entry *payment, isFirst bool) {
 	key := p.paymentKey(decision)
 	index, ok := p.positions[key]
@@ -96,7 +95,7 @@ func (p *payments) countPayment(decision *apiv1.Decision, needsEntry bool) (entr
 		return nil, !ok
 	}
 	entry = &p.entries[index]
-	if entry.amount == 0 { // a pre-payment check may lack the amount
+	if entry.amount == 0 { // an earlier check of this payment may have had no amount
 		entry.amount = amountBand(decision.Payment)
 	}
 	if entry.channel == 0 {
@@ -107,13 +106,13 @@ func (p *payments) countPayment(decision *apiv1.Decision, needsEntry bool) (entr
 
 func (p *payments) isFull() bool { return len(p.positions) >= MaxPayments }
 
-// addRules adds the rule indexes in extra to the set p.ruleLists[combination], and returns the
+// addRules adds the rule indexes in extra to the set p.ruleLists[listIndex], and returns the
 // index of the resulting set.
-func (p *payments) addRules(combination uint32, extra []uint16) uint32 {
+func (p *payments) addRules(listIndex uint32, extra []uint16) uint32 {
 	if len(extra) == 0 {
-		return combination
+		return listIndex
 	}
-	rules := slices.Concat(p.ruleLists[combination], extra)
+	rules := slices.Concat(p.ruleLists[listIndex], extra)
 	slices.Sort(rules)
 	rules = slices.Compact(rules)
 	key := make([]byte, 0, 2*len(rules))

@@ -12,11 +12,11 @@ import (
 )
 
 // policyComparison computes the advice for earlier payments under the active policy and under a
-// candidate policy. A policy determines how much weight each blacklist listing carries.
+// candidate policy. A policy determines how much weight each listing carries.
 //
-// A recorded answer contains only the total weight, so the individual listings must be read from
-// the current state. They may have changed since the answer was given. As a safeguard, they are
-// used only if weighing them under the original policy reproduces the recorded answer.
+// A recorded answer contains only the total weight, so the individual listings must be read from the
+// current state. They may have changed since the answer was given. As a safeguard, the listings are
+// used only if they reproduce the recorded answer under the original policy.
 type policyComparison struct {
 	past      *check.PastListings
 	byVersion map[uint32]*risk.Policy // policies that earlier answers may have used
@@ -121,11 +121,10 @@ func AppendSubjects(subjects []check.Subject, decision *apiv1.Decision) ([]check
 func (p *policyComparison) apply(policy *risk.Policy, answer *apiv1.CheckResponse, facts *rules.Facts) risk.Advice {
 	verdict, weighedFacts := p.past.Weigh(policy)
 	zipFacts(weighedFacts, facts, func(src, dst *rules.SubjectFacts) bool {
-		// Moves holds the subject's payment counters. They do not depend on the policy, so keep
-		// them.
-		codes, velocity, present := append(dst.Codes[:0], src.Codes...), dst.Moves, dst.Present
+		// Preserve the subject's payment counters (Moves), which do not depend on the policy.
+		codes, counters, present := append(dst.Codes[:0], src.Codes...), dst.Moves, dst.Present
 		*dst = *src
-		dst.Codes, dst.Moves, dst.Present = codes, velocity, present
+		dst.Codes, dst.Moves, dst.Present = codes, counters, present
 		return true
 	})
 	return max(p.verdictAdvice(verdict), strictestAdvice(answer, risk.ReasonStale, risk.ReasonDamage, risk.ReasonInput))

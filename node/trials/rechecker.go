@@ -18,15 +18,15 @@ type Rechecker struct {
 	// suffice to find all current listings of its subjects. size is the ledger size at the time of
 	// the query.
 	coversAllListings func(subjects []check.Subject, size uint64) bool
-	// lookupCountedFacts returns the counters, such as payee.count_1h, that a rule set reads. Only
-	// these counters were recorded while the set was active. It returns nil if the set is no longer
-	// stored.
+	// lookupCountedFacts returns the counters used by a rule set, or nil if the set is no longer
+	// stored. An example is payee.count_1h. No other counters were recorded while that set was
+	// active.
 	lookupCountedFacts func(version uint32) *rules.NeededFacts
 
 	facts            rules.Facts
 	query            check.Query
 	verdict          risk.Verdict
-	programs         [2]*rules.Program                         // used for the last payment: the active rules, and older versions of reverted rules
+	programs         [2]*rules.Program                         // the last check's active rules and its fallbacks for reverted rules
 	missingFactRules map[uint32][]*rules.RulesWithMissingFacts // by the rule set version of the original answer
 
 	// An exception is the institution's own advice for an identifier. It can allow or stop
@@ -58,7 +58,8 @@ func (r *Rechecker) PaymentKey(decision *apiv1.Decision) uint64 {
 // Answer re-evaluates an earlier payment. The verdict and query are valid until the next call.
 //
 // Answer returns false if the result would be unreliable: the node's data is stale, the original
-// query was partly unreadable, or the stored decision lacks tokens or facts that a check needs now.
+// query was partly unreadable, or the stored decision is missing tokens or facts that are now
+// required.
 func (r *Rechecker) Answer(decision *apiv1.Decision) (*risk.Verdict, *check.Query, bool) {
 	readFacts(decision, &r.facts)
 	if !restoreQuery(decision, &r.facts, &r.query) || !wasQueryReadable(decision.Answer) || !r.coversAllListings(r.query.Subjects, decision.Answer.Size) || r.mayHaveNewException(decision.AtMs) {

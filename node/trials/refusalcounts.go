@@ -23,8 +23,8 @@ import (
 
 // A result's Reach describes the period, the payments and the nodes that the result covers.
 
-// CountRefusals counts the institution's refused payments, by deciding reason and by outcome. At
-// the hub, it also returns the sum over all member institutions.
+// CountRefusals counts the institution's refused payments, grouped by outcome and by the reason that
+// decided the answer. At the hub, it also returns the sum over all member institutions.
 func (s *Service) CountRefusals(ctx context.Context, req *apiv1.CountRefusalsRequest) (*apiv1.RefusalsResult, error) {
 	asker, err := s.answers.IdentifyRequester(ctx, req.Institution, req.ThisNode)
 	if err != nil {
@@ -58,7 +58,7 @@ func (s *Service) CountRefusals(ctx context.Context, req *apiv1.CountRefusalsReq
 	return result, nil
 }
 
-// countSimilarRefusals counts the refusals with the same deciding reason as req.DecisionId.
+// countSimilarRefusals counts the payments that were refused for the same reason as req.DecisionId.
 func (s *Service) countSimilarRefusals(ctx context.Context, asker answers.Requester, req *apiv1.CountRefusalsRequest) (*apiv1.RefusalsResult, error) {
 	d, err := s.answers.GetDecision(ctx, &apiv1.GetDecisionRequest{Id: req.DecisionId, ThisNode: req.ThisNode, Institution: req.Institution})
 	if err != nil {
@@ -162,7 +162,7 @@ type refusalCounter struct {
 	queue  chan string            // institutions waiting to be counted
 }
 
-// refusalJob is one run of the count for an institution.
+// refusalJob is a background job that counts one institution's refusals.
 type refusalJob struct {
 	done       chan struct{} // closed once the other fields are set
 	result     *apiv1.RefusalsResult
@@ -172,9 +172,9 @@ type refusalJob struct {
 }
 
 const (
-	// A count's result is cached only if computing it took longer than minCachedDuration.
+	// slowCountThreshold is the running time above which a job's result is cached.
 	minCachedDuration = time.Second
-	// cacheFactor is how long a result is cached, as a multiple of the time it took.
+	// cacheFactor is how long a result is cached, as a multiple of the job's running time.
 	cacheFactor = 20
 )
 
@@ -271,8 +271,8 @@ func (s *Service) countLocalRefusals(ctx context.Context, institution string) (*
 	}
 	walk.From = reach.FromMs
 	if err == nil {
-		// A second pass finds the refused payments that passed after the payer's identity was
-		// verified. They count as legitimate.
+		// A second pass finds payments that were refused at first but allowed once the payer's
+		// identity was verified. They count as legitimate.
 		walk.See = func(d *apiv1.Decision) error { return errors.Join(throttle.step(), counter.addIdentified(d)) }
 		err = archive.WalkVerifiedPayers(ctx, walk)
 	}

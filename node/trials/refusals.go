@@ -12,9 +12,9 @@ import (
 // refusalGroup identifies refusals that have the same deciding reason.
 //
 // A refusal is an answer with the advice step_up or stricter. An answer lists several reasons, and
-// the first one with the same advice as the answer is the deciding reason. Refusals decided by a
-// rule are grouped by rule and condition, and refusals decided by a blacklist listing are grouped
-// by risk code. Other reasons, such as stale data, belong to no group.
+// the first one with the same advice as the answer is the deciding reason. Refusals decided by a rule
+// are grouped by rule and condition, and refusals decided by a listing are grouped by risk code.
+// Other reasons, such as stale data, belong to no group.
 type refusalGroup struct {
 	rule      string // empty for listings
 	condition string // see hashCondition
@@ -44,7 +44,7 @@ func classifyRefusal(answer *apiv1.CheckResponse, conditions ruleConditions) (gr
 	case r.Rule == "":
 		return refusalGroup{code: r.Code}, r.Listing != ""
 	case slices.Contains(answer.BrakedRules, r.Rule):
-		return group, false // the node's emergency brake had reverted this rule
+		return group, false // the node had reverted this rule for stopping too many payments
 	default:
 		condition, exists := conditions(answer.RulesVersion)[r.Rule]
 		return refusalGroup{rule: r.Rule, condition: condition}, exists
@@ -57,7 +57,7 @@ type refusals struct {
 	conditions ruleConditions
 	groups     []refusalGroup
 	groupIndex map[refusalGroup]uint16
-	identified map[uint64]bool // refused payments that passed after identity verification
+	identified map[uint64]bool // payments refused at first, then allowed after identity verification
 }
 
 func newRefusals(conditions ruleConditions) *refusals {
@@ -67,7 +67,7 @@ func newRefusals(conditions ruleConditions) *refusals {
 // maxRefusalGroups is limited by the uint16 indexes in groupIndex.
 const maxRefusalGroups = 1 << 16
 
-// See counts an answer, if it is a refusal.
+// See counts an answer if it is a refusal.
 func (r *refusals) See(d *apiv1.Decision) error {
 	group, ok := classifyRefusal(d.Answer, r.conditions)
 	if !ok {
@@ -87,7 +87,7 @@ func (r *refusals) See(d *apiv1.Decision) error {
 	return nil
 }
 
-// addIdentified processes an answer given after the payer's identity was verified. If the payment
+// addVerifiedAnswer processes an answer given after the payer's identity was verified. If the payment
 // was refused earlier and passes now, it counts as legitimate.
 func (r *refusals) addIdentified(d *apiv1.Decision) error {
 	key := decisions.IdentifyingTransactionKey(d.Payment.GetTransactionId())

@@ -55,7 +55,8 @@ const (
 	maxExamples     = 100
 	// resultDeliveryTime is the extra time allowed for other nodes' results to arrive.
 	resultDeliveryTime = 5 * time.Second
-	// A trial pauses for trialRest after each trialWork, to leave CPU time for checks.
+	// A trial alternates between running for trialWork and pausing for trialRest, to leave CPU time
+	// for checks.
 	trialWork = 5 * time.Millisecond
 	trialRest = trialWork
 )
@@ -89,7 +90,7 @@ func validateTimeRange(req timeRangeRequest, now time.Time) error {
 	case req.GetToMs() != 0 && req.GetFromMs() >= req.GetToMs():
 		return status.Error(codes.InvalidArgument, "to_ms: must be later than from_ms")
 	case from.After(now):
-		return status.Errorf(codes.InvalidArgument, "from_ms: %s is in the future, because it is %s now; give an earlier time", from.UTC().Format(time.RFC3339), now.UTC().Format(time.RFC3339))
+		return status.Errorf(codes.InvalidArgument, "from_ms: %s is in the future (the current time is %s); specify an earlier time", from.UTC().Format(time.RFC3339), now.UTC().Format(time.RFC3339))
 	}
 	return nil
 }
@@ -102,7 +103,7 @@ func requestTimeLimit(req timeRangeRequest) time.Duration {
 }
 
 // processAnswers feeds the answers that this node recorded for an institution to processor. It
-// fills in reach to say which part of the requested range was covered.
+// records in reach which part of the requested range was covered.
 func (s *Service) processAnswers(ctx context.Context, institution string, req timeRangeRequest, processor answerProcessor, reach *apiv1.Reach) error {
 	archive, started := s.answers.Archive, s.Now()
 	reach.ToMs = cmp.Or(req.GetToMs(), started.UnixMilli()+1)
@@ -207,10 +208,10 @@ type candidate struct {
 func (s *Service) parseRulesOrPolicy(req *apiv1.TryRulesRequest) (c candidate, err error) {
 	err = wire.KnownFieldsOnly(req)
 	if err == nil && len(req.Source) > risk.MaxRuleSetBytes {
-		err = fmt.Errorf("source: has %d bytes; a rule set has at most %d", len(req.Source), risk.MaxRuleSetBytes)
+		err = fmt.Errorf("source: the rule set has %d bytes; at most %d are allowed", len(req.Source), risk.MaxRuleSetBytes)
 	}
 	if err == nil && len(req.Source) > 0 && len(req.Policy) > 0 {
-		err = errors.New("policy: a trial tests either a rule set or a policy; give only one of them")
+		err = errors.New("policy: a trial tests either a rule set or a policy; specify only one of them")
 	}
 	if err == nil {
 		err = validateTimeRange(req, s.Now())
@@ -426,7 +427,7 @@ func noResultError(missing []*apiv1.Missing) error {
 	return answers.ErrDecisionsOff
 }
 
-var errBusy = status.Error(codes.FailedPrecondition, "this node is busy with another trial; try again when it is finished")
+var errBusy = status.Error(codes.FailedPrecondition, "this node is busy with another trial; try again when that trial has finished")
 
 // runLocally waits until no other trial is running on this node, and then calls runLocal.
 func runLocally[Out any](ctx context.Context, s *Service, runLocal func(context.Context) (Out, error)) (result Out, err error) {
@@ -448,15 +449,16 @@ func runLocally[Out any](ctx context.Context, s *Service, runLocal func(context.
 // unreachableReason is reported for a node or a member that cannot be reached.
 const unreachableReason = "cannot be reached"
 
-// missingReason returns a short, user-facing explanation of why a node returned no result.
+// missingReason explains to the user why a node returned no result. The text is displayed after the
+// name of the node or member.
 func missingReason(err error) string {
 	st := status.Convert(err)
 	if st.Code() == codes.InvalidArgument && strings.Contains(st.Message(), wire.UnknownFields) {
-		return "runs an older program"
+		return "runs an older release"
 	}
 	switch st.Code() {
 	case codes.Unimplemented:
-		return "runs an older program"
+		return "runs an older release"
 	case codes.FailedPrecondition, codes.ResourceExhausted, codes.PermissionDenied, codes.InvalidArgument, codes.Unauthenticated:
 		return st.Message()
 	case codes.DeadlineExceeded, codes.Canceled:
@@ -464,5 +466,5 @@ func missingReason(err error) string {
 	case codes.Unavailable:
 		return unreachableReason
 	}
-	return "could not answer; see its log"
+	return "failed to answer; see the node's log"
 }

@@ -18,7 +18,7 @@ func (s *Service) activeAndStagedRules() (active, staged *rules.Program, err err
 	if staged = s.compileVersion(stage.Version); !stage.IsInForceAt(s.Institution()) {
 		return active, staged, nil
 	}
-	head, err := s.state.RulesHead() // the checker runs the staged set, so look up the active set
+	head, err := s.state.RulesHead() // this node runs the staged set, so read the network's active set from the state
 	return s.compileVersion(head.Active), staged, err
 }
 
@@ -36,20 +36,20 @@ func (s *Service) compileVersion(version uint32) *rules.Program {
 	return program
 }
 
-// stagedID returns the name that answers use for a rule of a staged set, such as large@3.
+// stagedID returns the name under which a staged rule appears in answers: ID@VERSION.
 func stagedID(id string, version uint32) string { return fmt.Sprintf("%s@%d", id, version) }
 
-// AddStaged adds rows for the rules of a staged set that differ from the active rules. The rows are
-// named like large@3. A row's Live field counts the payments at nodes that already run the staged
-// set.
+// AddStaged adds a row for each staged rule that is new or differs from the active rule. Row names
+// have the form ID@VERSION. A row's Live field counts the payments at nodes that already run the
+// staged set.
 func (h *RuleHitCounter) AddStaged(staged *rules.Program) {
-	ruleListIndex := map[string]*rules.Rule{}
+	activeByID := map[string]*rules.Rule{}
 	for _, r := range h.program.Rules() {
-		ruleListIndex[r.ID] = r
+		activeByID[r.ID] = r
 	}
 	h.stagedVersion, h.stagedRuleIndex = staged.Version, map[string]uint16{}
 	for _, r := range staged.Rules() {
-		if active := ruleListIndex[r.ID]; active != nil && sameRule(active, r) {
+		if active := activeByID[r.ID]; active != nil && sameRule(active, r) {
 			continue
 		}
 		name, index := stagedID(r.ID, staged.Version), uint16(len(h.rules))

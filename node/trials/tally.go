@@ -6,9 +6,9 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// payeeGroups is the number of buckets over which a count spreads its payments, by the hash of
-// their payee. The number of non-empty buckets is a lower bound on the number of payees. The
-// largest bucket is an upper bound on the payments to any one payee.
+// payeeGroups is the number of buckets in a Count. Each payment is assigned to a bucket by the hash
+// of its payee. The number of non-empty buckets is a lower bound on the number of payees. The largest
+// bucket is an upper bound on the payments to any one payee.
 const payeeGroups = 256
 
 func addPayment(c *apiv1.Count, key uint64, payee uint8) {
@@ -17,7 +17,7 @@ func addPayment(c *apiv1.Count, key uint64, payee uint8) {
 	}
 	c.Payments++
 	c.Payees[payee]++
-	c.Sum += key // a checksum of the counted payments, which seeds the noise
+	c.Sum += key // a checksum of the counted payments, which seeds the Anonymizer's noise
 }
 
 // subtractCount subtracts other, which must be a subset of c.
@@ -131,7 +131,7 @@ func mergeReach(dst **apiv1.Reach, src *apiv1.Reach) {
 	}
 	r := *dst
 	if src.FromMs > r.FromMs {
-		r.FromMs, r.Cut = src.FromMs, src.Cut // Cut says why the range starts later than requested
+		r.FromMs, r.Cut = src.FromMs, src.Cut // Cut explains why the range starts later than requested
 	}
 	r.ToMs = max(r.ToMs, src.ToMs)
 	mergeCount(&r.Payments, src.Payments)

@@ -13,8 +13,7 @@ import (
 // Advice from listings or exceptions (local overrides) is kept as recorded. A Trial is not safe for
 // concurrent use.
 //
-// A Trial can also compare two policies. A policy determines how much each blacklist listing
-// counts.
+// A Trial can also compare two policies. A policy determines how much weight each listing carries.
 type Trial struct {
 	payments
 	active, candidate  evaluator
@@ -34,8 +33,8 @@ type evaluator struct {
 	stoppedBy []uint16 // the rules that stopped the last payment
 }
 
-// untestableRules lists the rules that need counters which were not recorded, and counts the
-// payments affected.
+// untestableRules lists the rules that depend on unrecorded counters. It also counts the affected
+// payments.
 type untestableRules struct {
 	rules    []*rules.Rule
 	payments *apiv1.Count
@@ -48,8 +47,7 @@ type example struct {
 }
 
 // New returns a trial of a candidate rule set. active may be nil. lookupCountedFacts returns the
-// counters, such as payee.count_1h, that a given rule set version reads, or nil if that version is
-// no longer stored.
+// counters used by a rule set version, or nil if that version is no longer stored.
 func New(active, candidate *rules.Program, examples int, lookupCountedFacts func(version uint32) *rules.NeededFacts) *Trial {
 	return &Trial{payments: newPayments(), active: newEvaluator(active), candidate: newEvaluator(candidate), lookupCountedFacts: lookupCountedFacts, untestable: map[uint32]*untestableRules{}, maxExamples: examples}
 }
@@ -64,8 +62,8 @@ func newEvaluator(p *rules.Program) evaluator {
 	return e
 }
 
-// isStopping reports whether an advice stops a payment. Other packages, such as check, use the same
-// threshold, and it must stay in sync with theirs.
+// isStopping reports whether an advice stops a payment. Keep this threshold in sync with the one in
+// package check and elsewhere.
 func isStopping(advice risk.Advice) bool { return advice > risk.Observe }
 
 // decide evaluates the rules and returns the stricter of their advice and baseAdvice.
@@ -92,7 +90,7 @@ func (e *evaluator) decide(f *rules.Facts, baseAdvice risk.Advice) risk.Advice {
 	return max(baseAdvice, d.Advice)
 }
 
-// adviceForIdentified adjusts advice for a payer whose identity is already verified. step_up only
+// adviceForVerifiedPayer adjusts advice for a payer whose identity is already verified. step_up only
 // requests verification, so it becomes allow.
 func (e *evaluator) adviceForIdentified(advice risk.Advice) risk.Advice {
 	if advice != risk.StepUp {
@@ -138,15 +136,15 @@ func (t *Trial) Add(decision *apiv1.Decision) error {
 	return nil
 }
 
-// maxExampleCandidates is the number of payments from which examples are chosen. They are the
-// newest payments.
+// maxExampleCandidates limits the pool from which examples are chosen. The pool holds the newest
+// payments.
 const maxExampleCandidates = 1_000
 
 // Full reports whether the memory limit has been reached. The caller should then stop calling Add.
 func (t *Trial) Full() bool { return t.isFull() }
 
-// recordUntestable counts a payment if some rules of the candidate set need counters that were not
-// recorded with it.
+// recordUntestable counts a payment as untestable if a candidate rule needs a counter that was not
+// recorded for that payment.
 func (t *Trial) recordUntestable(d *apiv1.Decision, key uint64, payee uint8) {
 	version := d.Answer.GetRulesVersion()
 	untestable := t.untestable[version]

@@ -18,12 +18,12 @@ const (
 	causeUnknown        = "nothing"
 )
 
-// maxSearchedCommands limits how far back from the end of the ledger a search goes. A leaf is the
-// ledger's entry for one command.
+// maxSearchedCommands limits a search to the newest leaves of the ledger. Each leaf records one
+// command.
 const maxSearchedCommands = 20_000
 
 // ledgerChanges holds the ledger changes that can make checks stricter. An import is a series of
-// commands with which one institution, the reporter, added blacklist listings.
+// commands that add listings, all from the same reporting institution.
 type ledgerChanges struct {
 	imports          []*importrun.Import
 	latestByReporter map[risk.ID]*importrun.Import
@@ -31,8 +31,9 @@ type ledgerChanges struct {
 	hasNewRules      bool
 }
 
-// readChanges scans the leaves [from, to), but only the newest maxSearchedCommands. For each listing that is
-// a key in imports, it sets the value to the import that last reported the listing.
+// readChanges scans the leaves [from, to), but only the newest maxSearchedCommands. The keys of
+// imports are the listings of interest. readChanges maps each key to the import that last reported
+// it.
 func readChanges(ledger importrun.Leaves, from, to uint64, imports map[risk.ListingID]*importrun.Import) (*ledgerChanges, error) {
 	changes := &ledgerChanges{importByListing: imports, latestByReporter: map[risk.ID]*importrun.Import{}}
 	for index := max(from, to-min(to, maxSearchedCommands)); index < to; index++ {
@@ -131,8 +132,8 @@ func (c *cause) shouldReplace(period *unusualPeriod, share float64) bool {
 	switch {
 	case c.reason == period.Reason && firstLeaf(c.importRun) == period.Import:
 		return false
-	// The period began without an import, and the share has since grown by less than half. So the
-	// import probably just blacklists payees whose payments were already being stopped.
+	// The recorded cause is not an import, and the share has since grown by less than 50%. The new
+	// import probably just lists payees whose payments were already being stopped.
 	case c.importRun != nil && period.Import == 0 && 2*share < 3*period.Share:
 		return false
 	case firstLeaf(c.importRun) > period.Import:
@@ -141,7 +142,7 @@ func (c *cause) shouldReplace(period *unusualPeriod, share float64) bool {
 	return c.tenths >= 9
 }
 
-// firstLeaf returns the index of the first leaf of run, or 0 if run is nil.
+// firstLeaf returns the ledger index at which an import starts, or 0 if run is nil.
 func firstLeaf(run *importrun.Import) uint64 {
 	if run == nil {
 		return 0

@@ -21,7 +21,7 @@ type answerCounts [2 * firstUncertain]uint64
 
 const firstUncertain = risk.Deny + 1
 
-// stopped returns the number of certain answers that were stricter than "observe".
+// stopped returns the number of answers stricter than "observe", excluding uncertain answers.
 func (a *answerCounts) stopped() (n uint64) {
 	for _, count := range a[risk.Observe+1 : firstUncertain] {
 		n += count
@@ -128,9 +128,8 @@ func payeeKey(q *check.Query) uint64 {
 	return binary.LittleEndian.Uint64(token[:])
 }
 
-// lookupCounter returns the institution's counter. A [Keeper] watches the share of stopped
-// payments, with one counter per institution. lookupCounter returns nil if k is nil or the node
-// does not serve the institution.
+// lookupCounter returns the institution's counter. It returns nil if k is nil or the node does not
+// serve the institution.
 func (k *Keeper) lookupCounter(institution string) *counter {
 	if k == nil {
 		return nil
@@ -138,8 +137,8 @@ func (k *Keeper) lookupCounter(institution string) *counter {
 	return k.counters[institution]
 }
 
-// Count records how many answers with each advice one request received. Uncertain answers are
-// ignored when looking for an unusual share of stopped payments.
+// Count adds one request's answer counts, which are indexed by advice. Uncertain answers are ignored
+// when looking for an unusual share of stopped payments.
 func (k *Keeper) Count(institution string, certain, uncertain *[risk.Deny + 1]uint32) {
 	c := k.lookupCounter(institution)
 	if c == nil {
@@ -155,8 +154,8 @@ func (k *Keeper) Count(institution string, certain, uncertain *[risk.Deny + 1]ui
 	}
 }
 
-// RecordStoppedPayment adds a stopped payment to the sample that is used to find out why more
-// payments than usual are stopped.
+// RecordStoppedPayment adds a stopped payment to the sample. If unusually many payments are stopped,
+// the sample is used to find the cause.
 func (k *Keeper) RecordStoppedPayment(q *check.Query, v *risk.Verdict) {
 	if c := k.lookupCounter(q.Institution); c != nil {
 		c.addStop(payeeKey(q), v)

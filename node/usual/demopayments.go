@@ -15,8 +15,8 @@ import (
 // demoNode is the node name used in the record IDs of demo counts.
 const demoNode = "practice"
 
-// AddDemoPayments writes synthetic hourly payment counts to the records of a stopped node. Once the
-// node is running, it reports the sum of these counts and its real counts.
+// AddDemoPayments writes synthetic hourly payment counts to a node's records. The node must not be
+// running. Once started, it reports the sum of these counts and its real counts.
 func AddDemoPayments(e *env.Env, institution string, payments []*apiv1.PaymentHour) error {
 	store := shared.New(e)
 	dayRecords, err := store.Open(dayRecordsKind)

@@ -8,8 +8,8 @@ import (
 // IDs of inbox entries.
 const (
 	stoppedEntryID = "payments-stopped"
-	// suspectEntryID is for a suspect blacklist import. The hub, which runs the network, has one
-	// such entry per importing institution. It appends that institution's ID.
+	// suspectEntryID identifies the entry about a suspect import of listings. The hub has one such
+	// entry per importing institution, so it appends the institution's ID.
 	suspectEntryID = "listings-doubted"
 )
 
@@ -17,9 +17,9 @@ const (
 // unusual share of stopped payments.
 const causeSearchInterval = 15
 
-// updatePeriod extends the current period of unusually many stopped payments if their share is
-// still high, and checks whether the cause has changed. The cause can change without a gap, for
-// example when one faulty blacklist import is undone and another follows.
+// updatePeriod extends the current unusual period if the share of stopped payments is still high. It
+// also checks whether the cause has changed. This can happen within one period, for example when one
+// faulty import is undone and another follows.
 func (k *Keeper) updatePeriod(institution string, now int64, hist *history) error {
 	period := hist.newestPeriod()
 	if institution == k.Institution() {
@@ -126,8 +126,8 @@ func (k *Keeper) reportRise(institution string, spike rise, mainCause *cause) er
 	return k.inbox.Put(stoppedEntryID, func(e *apiv1.InboxEntry) bool { return k.fillEntry(e, spike, mainCause, head.Active) })
 }
 
-// fillEntry fills in the inbox entry and reports whether it should be marked as new. If the entry
-// is open and the cause is unchanged, the entry keeps its state and its assignee.
+// fillEntry fills in the inbox entry and reports whether it should be marked as new. An open entry
+// keeps its state and assignee as long as the cause is unchanged.
 func (k *Keeper) fillEntry(e *apiv1.InboxEntry, spike rise, mainCause *cause, rulesVersion uint32) (needsAction bool) {
 	causeFields := func() any { return [...]any{e.Reason, e.Reporter, e.UndoFrom, e.RulesVersion} }
 	oldFields := causeFields()

@@ -19,10 +19,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// A hint is a notice that a bulk import of blacklist listings is stopping unusually many payments.
-// The importing institution, called the reporter, should be warned. But other members know the
-// reporter only by a pseudonymous ID and cannot contact its nodes. So each node sends its hints to
-// the hub, the network's central institution, and polls the hub for hints about its own imports.
+// A hint is a notice that a bulk import of listings is stopping unusually many payments. The
+// importing institution, called the reporter, should be warned. But other members know the reporter
+// only by a pseudonymous ID and cannot contact its nodes. So each node sends its hints to the hub,
+// the network's central institution, and polls the hub for hints about its own imports.
 //
 // A hint contains only a reporter ID and a time, both of which are already in the ledger. It
 // contains no payment data.
@@ -65,7 +65,7 @@ func (h *hints) open(records *shared.Store) (err error) {
 const (
 	unsentPrefix   = "noticed/"  // + REPORTER/TIME; a hint not yet sent to the hub
 	hintPrefix     = "hint/"     // + REPORTER/TIME/SENDER; the value is the import's start time
-	reporterPrefix = "reporter/" // + INSTITUTION; the value is the reporter ID that it claims
+	reporterPrefix = "reporter/" // + INSTITUTION; the value is the institution's claimed reporter ID
 )
 
 // recordHint queues a hint about an import. The queue is shared, so any node of the institution may
@@ -184,8 +184,8 @@ func (k *Keeper) refreshSuspectEntry(reporter risk.ID, unixMillis int64, reporte
 	if err != nil {
 		return err
 	}
-	// run is nil if the import has not been replicated to this node yet. Keep trying for an hour.
-	// MaxPauseBeforeRemovals is the longest pause after which an import can still continue.
+	// run is nil if the import has not been replicated to this node yet. Keep trying for an hour. An
+	// import is finished once it has been idle for longer than MaxPauseBeforeRemovals.
 	k.hints.finishedImports[importKey] = run != nil && now-run.End > importrun.MaxPauseBeforeRemovals || now-unixMillis > time.Hour.Milliseconds()
 	return nil
 }
@@ -233,8 +233,8 @@ func (k *Keeper) hubNodes(ctx context.Context) (nodesOfHub []*risk.NodeRecord, e
 	for i, node := range nodesToProbe {
 		switch peer := k.hints.peers[node.Node]; status.Code(errs[i]) {
 		case codes.OK, codes.FailedPrecondition, codes.Unimplemented, codes.PermissionDenied:
-			// A hub node answers OK. The three errors come from other nodes or from old releases.
-			// After any other error, the node is probed again.
+			// Only a hub node returns OK. The three error codes come from non-hub nodes or old
+			// releases. After any other error, the node is probed again.
 			peer.belongsToHub, peer.nextCheck = errs[i] == nil, k.Now().Add(hubCheckInterval)
 		}
 	}
@@ -266,7 +266,7 @@ func (k *Keeper) ExchangeHints(ctx context.Context, req *apiv1.ExchangeHintsRequ
 
 func (k *Keeper) receiveHints(member string, req *apiv1.ExchangeHintsRequest) (*apiv1.ExchangeHintsResponse, error) {
 	if len(req.Noticed) > maxHintsPerDay {
-		return nil, status.Errorf(codes.InvalidArgument, "noticed: %d hints are given; at most %d are allowed", len(req.Noticed), maxHintsPerDay)
+		return nil, status.Errorf(codes.InvalidArgument, "noticed: the request has %d hints; at most %d are allowed", len(req.Noticed), maxHintsPerDay)
 	}
 	var firstErr error
 	for _, hint := range req.Noticed {
@@ -288,7 +288,7 @@ func (k *Keeper) receiveHints(member string, req *apiv1.ExchangeHintsRequest) (*
 	resp, seen := &apiv1.ExchangeHintsResponse{}, map[int64]bool{}
 	for r := range k.hints.records.All() {
 		if strings.HasPrefix(r.ID, reporterPrefix) && r.ID != reporterPrefix+member && r.Value == claimedReporter.String() {
-			k.Log.Warn("two institutions claim the same reporting id, so neither gets hints about its listings", "reporter", claimedReporter.String(), "institutions", member+", "+strings.TrimPrefix(r.ID, reporterPrefix))
+			k.Log.Warn("two institutions claim the same reporting id, so neither will receive hints about imports under that id", "reporter", claimedReporter.String(), "institutions", member+", "+strings.TrimPrefix(r.ID, reporterPrefix))
 			return &apiv1.ExchangeHintsResponse{}, nil
 		}
 		if importStart, _ := strconv.ParseInt(r.Value, 10, 64); strings.HasPrefix(r.ID, hintPrefix+claimedReporter.String()+"/") && !seen[importStart] {
@@ -317,19 +317,19 @@ func (k *Keeper) receiveHint(member string, hint *apiv1.ListingHint) error {
 		}
 	}
 	if hintsToday >= maxHintsPerDay {
-		return status.Errorf(codes.ResourceExhausted, "noticed: the hub has accepted %d hints from this institution today, which is the limit; contact the hub", hintsToday)
+		return status.Errorf(codes.ResourceExhausted, "noticed: this institution has reached the limit of %d hints in 24 hours; contact the hub", hintsToday)
 	}
 	run, err := findImport(k.state, k.ledgerSize(), reporter, hint.SinceMs)
 	if err != nil {
 		return env.InternalError(err)
 	}
 	if newest, _, _ := importrun.Read(k.state, k.ledgerSize()-1); run == nil && newest != nil && newest.At < hint.SinceMs {
-		return status.Error(codes.Unavailable, "noticed: this node does not have the listings yet; try again")
+		return status.Error(codes.Unavailable, "noticed: the listings have not been replicated to this node yet; try again")
 	}
 	if run == nil {
 		return status.Errorf(codes.InvalidArgument, "noticed: %s reported no listings at %s", reporter, time.UnixMilli(hint.SinceMs).UTC().Format(time.RFC3339))
 	}
-	k.Log.Info("a member says that new listings stop unusually many payments; nobody has verified it", "reporter", reporter.String(), "member", member, "leaves", strconv.FormatUint(run.From, 10)+"-"+strconv.FormatUint(run.To-1, 10))
+	k.Log.Info("unverified report from a member: new listings are stopping an unusually high share of payments", "reporter", reporter.String(), "member", member, "leaves", strconv.FormatUint(run.From, 10)+"-"+strconv.FormatUint(run.To-1, 10))
 	if err := k.hints.records.Put(shared.Record{ID: id, Value: strconv.FormatInt(run.At, 10), EndsAt: k.Now().Add(hintRetention).UnixMilli()}); err != nil {
 		return err
 	}
@@ -337,7 +337,8 @@ func (k *Keeper) receiveHint(member string, hint *apiv1.ListingHint) error {
 }
 
 // putSuspectEntry creates the inbox entry about a suspect import, or updates it if the import has
-// grown. Hints from several members share one entry. reporter is empty except at the hub.
+// grown. Hints from several members share one entry. The reporter argument is empty except at the
+// hub.
 func (k *Keeper) putSuspectEntry(run *importrun.Import, reporter string) error {
 	if run.Reporter == k.reporterID() { // the hub's own import
 		reporter = ""

@@ -11,8 +11,8 @@ import (
 	"github.com/risknet/risknet/node/shared"
 )
 
-// Record ID prefixes. The prefix is followed by the institution and, except for periodsPrefix, by
-// the node.
+// Record ID prefixes. An ID has the form PREFIX/INSTITUTION/NODE. IDs with periodsPrefix omit the
+// node.
 const (
 	recentPrefix  = "recent/" // holds a lastHour
 	hourPrefix    = "hour/"   // holds answerCounts; the ID ends with the start of the hour
@@ -35,8 +35,8 @@ func decode(r *shared.Record, dst any) error {
 	return nil
 }
 
-// encodeRecord returns a JSON record that expires retention seconds after the end of the current
-// hour.
+// encodeRecord returns a JSON record. Its expiry time is the end of the current hour plus retention,
+// which is in seconds.
 func encodeRecord(id string, value any, now, retention int64) shared.Record {
 	data, err := json.Marshal(value)
 	if err != nil {
@@ -95,9 +95,9 @@ func (hist *history) addHour(hourStart int64, a *answerCounts) {
 }
 
 // lastUsualTime returns a time before riseStart at which the share of stopped payments was still
-// usual. It picks the latest hour that had payments and started at least an hour before riseStart.
-// That hour can be long before riseStart: after a faulty blacklist import at night, the share rises
-// only once payments resume.
+// usual. It picks the most recent hourly bucket that has payments and starts at least an hour before
+// riseStart. The gap can be long. For example, a faulty import at night has no effect until payments
+// resume in the morning.
 func (hist *history) lastUsualTime(riseStart int64) int64 {
 	cutoff := riseStart - hourSeconds
 	for _, h := range slices.Backward(hist.hours) {
