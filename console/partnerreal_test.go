@@ -61,7 +61,7 @@ func TestHoldLifecycle(t *testing.T) {
 func TestWarningLifecycle(t *testing.T) {
 	network := newComplaintNetwork(t)
 	wallet, acquirer := openLink(t, network.startConsole("member-1"), ""), openLink(t, network.startConsole("member-2"), "")
-	wantTexts(t, wallet.post(400, "warnings/send", "partner", "member-2", "orders", "B-1\nB-1", "code", "12"), "named twice")
+	wantTexts(t, wallet.post(400, "warnings/send", "partner", "member-2", "orders", "B-1\nB-1", "code", "12"), "appears twice")
 	page := wallet.post(200, "warnings/send", "partner", "member-2", "orders", "B-1\nB-2", "code", "12", "words", "one device paid both")
 	warningURL := "warnings/" + findID(t, page, "<code>")
 	wantTexts(t, acquirer.waitForText("warnings", "B-2"), "wait for your answer: 1")

@@ -25,7 +25,7 @@ const (
 	// MaxOfficialHoldDuration is the maximum duration of a hold that cites a police or court order. It matches
 	// the period for which bank deposits can be frozen. The hold can be extended later.
 	MaxOfficialHoldDuration = 366 * 24 * time.Hour
-	// WarningAnswerPeriod is how long a warning can be answered.
+	// WarningAnswerPeriod is how long the receiver has to answer a warning.
 	WarningAnswerPeriod = 30 * 24 * time.Hour
 	// Retention is how long messages are kept after the end of their hold or warning.
 	Retention = 180 * 24 * time.Hour
@@ -33,8 +33,8 @@ const (
 	MaxMessages = 100
 	// MaxOrders is the largest number of orders in one warning.
 	MaxOrders = 10
-	// MaxNoteBytes, MaxOrderNumberBytes and MaxBytes are the maximum sizes, in bytes, of a note, an order number and an encoded
-	// message.
+	// MaxNoteBytes, MaxOrderNumberBytes and MaxBytes limit the sizes of a note, an order number and
+	// an encoded message, respectively.
 	MaxNoteBytes, MaxOrderNumberBytes, MaxBytes = 500, 64, 4 << 10
 )
 
@@ -48,7 +48,7 @@ const (
 	Held     = "held"     // holder: the money is held
 	Refused  = "refused"  // holder: the hold, or its extension, is refused
 	Released = "released" // holder: the merchant gets the money
-	Returned = "returned" // holder: the payer gets the money back, even after the hold ended
+	Returned = "returned" // holder: the payer gets the money back; also valid after the hold ends
 )
 
 // Messages about a warning.
@@ -76,7 +76,7 @@ const (
 
 // Tasks for the settlement system of the holder; see apiv1.Hold.ToDo.
 const (
-	ToLookUpOrder = "look_up" // find the order, and refuse if it cannot be held
+	ToLookUpOrder = "look_up" // find the order; refuse if its money cannot be held
 	ToHold        = "hold"
 	ToExtend      = "extend"
 	ToRelease     = "release"
@@ -105,7 +105,7 @@ type Message struct {
 func Sort(messages []Message) { slices.SortStableFunc(messages, Compare) }
 
 // Compare compares messages by the order in which they are applied. The request or warning comes
-// first, even if the clock of its sender was ahead. The others follow in the order of their times.
+// first, even if the clock of its sender was ahead. The others follow in timestamp order.
 func Compare(a, b Message) int {
 	switch {
 	case IsOpening(a.PartnerMessage) && !IsOpening(b.PartnerMessage):
@@ -131,8 +131,8 @@ func CanAddMessage(m *apiv1.PartnerMessage, count int) bool {
 	return count < MaxMessages || IsClosing(m) && count < 2*MaxMessages
 }
 
-// WaitsForAnswer reports whether an inbox entry is about a hold or warning that the partner expects
-// an answer to. Only sending that answer closes the entry.
+// WaitsForAnswer reports whether an inbox entry is about a hold or warning for which the partner
+// expects an answer. The entry can be closed only by answering.
 func WaitsForAnswer(e *apiv1.InboxEntry) bool {
 	return slices.Contains([]string{"hold_asked", "hold_allowed", "hold_longer", "hold_withdrawn", "warning_received"}, e.GetWhat())
 }

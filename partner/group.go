@@ -11,8 +11,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// A group is a set of holds that an institution requested together, each to withhold the payment
-// for one purchase order of the same merchant. Each hold keeps its own messages and state, so a
+// A group is a set of holds that an institution requested together. Each hold covers one purchase
+// order, and all orders belong to the same merchant. Each hold has its own messages and state, so a
 // node that does not support groups handles the holds one by one.
 
 // MaxGroup is the largest number of holds that an institution can ask for in one request.
@@ -32,17 +32,17 @@ func GroupOf(request *apiv1.PartnerMessage) string {
 	return hex.EncodeToString(sum[:IDBytes])
 }
 
-// Answerable returns the holds of a group to which answer applies. answer is [Allow] or [Refused].
-// Allow only approves a request, and the money is withheld later. Until then, the request can still
-// be refused.
+// Answerable returns the holds in a group that can still receive the given answer, which is [Allow]
+// or [Refused]. A request that was allowed can still be refused until the money is actually held.
 func Answerable(group []*apiv1.Hold, answer string) []*apiv1.Hold {
 	return slices.DeleteFunc(slices.Clone(group), func(h *apiv1.Hold) bool {
 		return !h.Received || h.State != Asked || answer == Allow && h.AllowedBy != ""
 	})
 }
 
-// Sum returns the sum of holds in minor units. Each hold contributes the amount held, or the amount
-// requested if no money was held. The sum is zero if the holds have different currencies.
+// Sum returns the total amount of the holds, in minor currency units. Each hold contributes the
+// amount held, or the amount requested if no money was held. The total is zero if the holds have
+// different currencies.
 func Sum(holds []*apiv1.Hold) (minor int64, currency string) {
 	for _, h := range holds {
 		if h.Currency != holds[0].Currency {

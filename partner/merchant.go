@@ -59,9 +59,9 @@ func PaidMerchant(decision *apiv1.Decision) (tokens []*apiv1.AskedToken) {
 	return tokens
 }
 
-// MerchantOfOrder returns the tokens of the merchant in the stored checks of one purchase order. It
-// returns nil if the checks identify different merchants, which can happen because unrelated
-// payments may share an order number.
+// MerchantOfOrder returns the merchant's tokens, given the stored payment checks for one purchase
+// order. It returns nil if the checks identify different merchants, which can happen because
+// unrelated payments may share an order number.
 func MerchantOfOrder(decisions []*apiv1.Decision) (tokens []*apiv1.AskedToken) {
 	for _, decision := range decisions {
 		paid := PaidMerchant(decision)
@@ -75,7 +75,7 @@ func MerchantOfOrder(decisions []*apiv1.Decision) (tokens []*apiv1.AskedToken) {
 
 func validateMerchant(tokens []*apiv1.AskedToken) error {
 	if len(tokens) > MaxMerchantTokens || slices.ContainsFunc(tokens, func(t *apiv1.AskedToken) bool { return len(t.GetToken()) != len(risk.Token{}) }) {
-		return bilingual.Errorf("商户令牌无效：最多 %d 个，每个 %d 字节", "merchant_tokens: give at most %d tokens of %d bytes each", MaxMerchantTokens, len(risk.Token{}))
+		return bilingual.Errorf("商户令牌无效：最多 %d 个，每个 %d 字节", "merchant_tokens: specify at most %d tokens of %d bytes each", MaxMerchantTokens, len(risk.Token{}))
 	}
 	return nil
 }

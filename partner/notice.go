@@ -30,9 +30,9 @@ func Notice(state *HoldState, holder, contact string, now time.Time, chinese boo
 	}
 	switch {
 	case !h.Received:
-		return "", bilingual.Errorf("由持有资金的机构通知商户", "id: only the institution that has the money writes the notice to the merchant")
+		return "", bilingual.Errorf("由持有资金的机构通知商户", "id: only the institution that has the money can notify the merchant")
 	case h.State != Held && h.State != PartlyHeld:
-		return "", bilingual.Errorf("只有在资金止付期间才有商户通知（当前状态：%s）", "id: the hold is %s; there is a notice only while money is held", StateLabel(h.State))
+		return "", bilingual.Errorf("只有在资金止付期间才有商户通知（当前状态：%s）", "id: the hold is %s; a notice is available only while money is held", StateLabel(h.State))
 	}
 	kind, isKnown := risk.RiskTypeOf(uint16(h.Code))
 	texts, end := englishNotice, time.UnixMilli(h.HeldUntilMs).In(now.Location()).Format("2 January 2006, 15:04 MST")
@@ -61,12 +61,12 @@ func Notice(state *HoldState, holder, contact string, now time.Time, chinese boo
 type noticeTemplates struct{ held, why, kind, reference, objection, contact string }
 
 var englishNotice = noticeTemplates{
-	held: "Money of one order is held\n\nTo the merchant of order %[1]s:\n\n%[2]s of this order are held until %[3]s.\n",
-	why:  "Why: the payer's institution considers the order a risk.\n", kind: "Reported as: %s. This has not been proven.\n",
-	reference: "The hold is based on a document of the police or a court: %s.\n",
-	objection: "%s has decided this under its contract with you. Your other orders are settled as usual.\n\n" +
-		"To object, send proof that the goods were sent and received, or that the payer got the money back. A person looks at it, and releases the money at once if you are right.\n",
-	contact: "Where: %s\n",
+	held: "Notice of a hold on funds\n\nTo the merchant for order %[1]s:\n\n%[2]s from this order is on hold until %[3]s.\n",
+	why:  "Reason: the payer's institution considers the order risky.\n", kind: "Reported as: %s. This has not been proven.\n",
+	reference: "The hold is based on a police or court document: %s.\n",
+	objection: "%s made this decision under its contract with you. Your other orders are settled as usual.\n\n" +
+		"To object, send proof that the goods were shipped and received, or that the payer was refunded. A staff member will review your proof. If it is valid, the money will be released immediately.\n",
+	contact: "Contact: %s\n",
 }
 
 var chineseNotice = noticeTemplates{

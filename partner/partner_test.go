@@ -162,13 +162,13 @@ func TestInvalidAnswersDoNotChangeHold(t *testing.T) {
 		"a refusal after it is held":                  {held, acquirerMessage(2, Refused, "no_balance"), "id: the money is held until "},
 		"a release without a reason":                  {held, acquirerMessage(2, Released, ""), "reason: "},
 		"a court order with an earlier end":           {held, extendMessage(2, 72), "until: the money is already held "},
-		"a release after a return":                    {append(held, acquirerMessage(2, Returned, "")), acquirerMessage(3, Released, "cleared"), "id: the hold is returned since "},
-		"a release after the last day":                {held, acquirerMessage(73, Released, "cleared"), "id: the hold is expired since "},
+		"a release after a return":                    {append(held, acquirerMessage(2, Returned, "")), acquirerMessage(3, Released, "cleared"), "id: the hold has already ended (returned at "},
+		"a release after the last day":                {held, acquirerMessage(73, Released, "cleared"), "id: the hold has already ended (expired at "},
 		"an extension after a withdrawal":             {append(held, walletMessage(2, Withdraw)), extendMessage(3, 200), "id: the hold was withdrawn"},
-		"an answer after a withdrawal":                {[]*message{walletMessage(1, Withdraw)}, heldMessage(1.5, 500, 73), "id: Wallet has withdrawn the request "},
+		"an answer after a withdrawal":                {[]*message{walletMessage(1, Withdraw)}, heldMessage(1.5, 500, 73), "id: Wallet withdrew the request "},
 		"a larger amount after a court order":         {append(held, extendMessage(2, 200)), heldMessage(3, 501, 200), "amount: 5.01 CNY "},
 		"a later end than the court has ordered":      {append(held, extendMessage(2, 200)), heldMessage(3, 500, 201), "until: "},
-		"permission after the deadline for an answer": {[]*message{acquirerMessage(1, Refused, "no_balance")}, allowMessage(2, "Li"), "id: the hold is refused "},
+		"permission after the deadline for an answer": {[]*message{acquirerMessage(1, Refused, "no_balance")}, allowMessage(2, "Li"), "id: the hold has already ended (refused at "},
 	} {
 		t.Run(name, func(t *testing.T) {
 			h := HoldOf(encodeSorted(t, append(slices.Clone(c.messages), askMessage())...), c.next.AtMs)

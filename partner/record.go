@@ -7,9 +7,9 @@ import apiv1 "github.com/risknet/risknet/api/v1"
 // message.
 func AcceptanceID(partner, currency string) string { return partner + " " + currency }
 
-// Accepts reports whether a hold is approved automatically. A hold is a request to withhold the
-// money for an order. An [AllowInAdvance] message approves such requests in advance, from its own time on.
-// The caller must limit the hold to accepted.Hours.
+// Accepts reports whether a hold is approved automatically. accepted is an [AllowInAdvance]
+// message, which applies to requests made at or after its timestamp. The caller must limit the hold
+// to accepted.Hours.
 func Accepts(accepted *apiv1.PartnerMessage, h *HoldState) bool {
 	return accepted != nil && accepted.AtMs <= h.AskedAtMs && h.State == Asked && h.Reference == "" && accepted.Currency == h.Currency && h.Amount <= accepted.Amount
 }

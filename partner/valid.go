@@ -21,21 +21,21 @@ const maxTimeMs = 253_402_300_799_999
 // Read decodes and validates a message that another institution has signed.
 func Read(encoded []byte) (*apiv1.PartnerMessage, error) {
 	if len(encoded) > MaxBytes {
-		return nil, bilingual.Errorf("消息过长：共 %d 字节，最多 %d 字节", "message: has %d bytes; at most %d are allowed", len(encoded), MaxBytes)
+		return nil, bilingual.Errorf("消息过长：共 %d 字节，最多 %d 字节", "message: the message has %d bytes; at most %d are allowed", len(encoded), MaxBytes)
 	}
 	m := &apiv1.PartnerMessage{}
 	if err := m.UnmarshalVT(encoded); err != nil {
-		return nil, bilingual.Errorf("消息无法读取，双方程序版本可能不一致", "message: cannot be read; both institutions should use the same version of the program")
+		return nil, bilingual.Errorf("消息无法读取，双方程序版本可能不一致", "message: the message cannot be decoded; both institutions should use the same version of the program")
 	}
 	return m, Validate(m)
 }
 
-// Validate returns an error if a message is malformed. Whether the message fits the state of its
-// hold or warning is checked by [HoldState.Apply] and [WarningState.Apply].
+// Validate returns an error if a message is malformed. [HoldState.Apply] and [WarningState.Apply]
+// check whether the message is valid in the current state.
 func Validate(m *apiv1.PartnerMessage) error {
 	// About is the id of the hold or warning.
 	if id, err := hex.DecodeString(m.About); m.What != AllowInAdvance && (err != nil || len(id) != IDBytes || m.About != strings.ToLower(m.About)) {
-		return bilingual.Errorf("编号无效", "id: %q is not %d hex digits in small letters", m.About, 2*IDBytes)
+		return bilingual.Errorf("编号无效", "id: %q is not %d lowercase hex digits", m.About, 2*IDBytes)
 	}
 	if m.AtMs <= 0 || m.AtMs > maxTimeMs {
 		return bilingual.Errorf("时间无效", "at_ms: %d is not a time in milliseconds since 1970", m.AtMs)
@@ -50,7 +50,7 @@ func Validate(m *apiv1.PartnerMessage) error {
 		{"paid_by", m.PaidBy, risk.MaxNameBytes}, {"by", m.By, risk.MaxNameBytes}, {"partner", m.Partner, risk.MaxNameBytes}, {"group", m.Group, 2 * IDBytes}} {
 		if len(field.text) > field.maxBytes || !utf8.ValidString(field.text) {
 			return bilingual.Errorf("内容过长：共 %[2]d 字节，最多 %[3]d 字节（一个汉字为 3 字节）",
-				"%s: has %d bytes; at most %d are allowed, in UTF-8", field.name, len(field.text), field.maxBytes)
+				"%s: the text has %d bytes; it must be valid UTF-8 of at most %d bytes", field.name, len(field.text), field.maxBytes)
 		}
 	}
 	switch m.What {
@@ -71,7 +71,7 @@ func Validate(m *apiv1.PartnerMessage) error {
 
 func validateAsk(m *apiv1.PartnerMessage) error {
 	if len(m.Orders) != 1 {
-		return bilingual.Errorf("每个止付请求只能针对一笔订单", "order: %d are given; a hold is for one order", len(m.Orders))
+		return bilingual.Errorf("每个止付请求只能针对一笔订单", "order: %d orders were specified; a hold covers exactly one order", len(m.Orders))
 	}
 	if err := validateOrder(m.Orders[0]); err != nil {
 		return err
@@ -90,7 +90,7 @@ func validateAsk(m *apiv1.PartnerMessage) error {
 	}
 	if m.Hours == 0 || m.Hours > MaxHoldHours {
 		return bilingual.Errorf("止付时长须为 1 至 %[2]d 小时；如需更长，请填写公安机关或法院的文书编号及截止日期",
-			"hours: %d must be from 1 to %d; for a longer hold, give the reference and the end date of a police or court order", m.Hours, MaxHoldHours)
+			"hours: %d must be from 1 to %d; for a longer hold, specify the reference and end date of a police or court order", m.Hours, MaxHoldHours)
 	}
 	return nil
 }
@@ -101,24 +101,24 @@ func validateReference(m *apiv1.PartnerMessage) error {
 		return bilingual.Errorf("止付超过 %d 小时须填写公安机关或法院的文书编号",
 			"reference: is missing; a hold of more than %d hours needs the reference of a police or court order", MaxHoldHours)
 	case m.UntilMs <= m.AtMs:
-		return bilingual.Errorf("请填写文书载明的截止日期，且不得早于今天", "until: is missing or has passed; give the end date of the police or court order")
+		return bilingual.Errorf("请填写文书载明的截止日期，且不得早于今天", "until: is missing or has passed; specify the end date of the police or court order")
 	case m.UntilMs > m.AtMs+MaxOfficialHoldDuration.Milliseconds():
 		return bilingual.Errorf("%s 距今超过 %d 天；届时请由公安机关或法院续期",
-			"until: %s is more than %d days ahead; give an earlier date, and have the order extended later", formatTime(m.UntilMs), int(MaxOfficialHoldDuration.Hours()/24))
+			"until: %s is more than %d days ahead; specify an earlier date, and ask the police or court for an extension later", formatTime(m.UntilMs), int(MaxOfficialHoldDuration.Hours()/24))
 	}
 	return nil
 }
 
 func validateWarning(m *apiv1.PartnerMessage) error {
 	if len(m.Orders) == 0 || len(m.Orders) > MaxOrders {
-		return bilingual.Errorf("每次通知须包含 1 至 %[2]d 笔订单，现有 %[1]d 笔", "orders: %d are given; a warning names from 1 to %d", len(m.Orders), MaxOrders)
+		return bilingual.Errorf("每次通知须包含 1 至 %[2]d 笔订单，现有 %[1]d 笔", "orders: %d orders were specified; a warning must cover 1 to %d orders", len(m.Orders), MaxOrders)
 	}
 	for i, order := range m.Orders {
 		if err := validateOrder(order); err != nil {
 			return err
 		}
 		if slices.Contains(m.Orders[:i], order) {
-			return bilingual.Errorf("订单 %q 重复", "orders: %q is named twice", order)
+			return bilingual.Errorf("订单 %q 重复", "orders: %q appears twice", order)
 		}
 	}
 	return validateCode(m.Code)
@@ -131,7 +131,7 @@ func validateOrder(order string) error {
 	isInvalid := func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune(`,;"'`, r) }
 	if order == "" || len(order) > MaxOrderNumberBytes || strings.ContainsFunc(order, isInvalid) {
 		return bilingual.Errorf("%q 不是单笔订单的有效订单号（仅限字母、数字和符号，不含空格，最多 %d 字节）",
-			"order: %q must be the number of one order: letters, digits and signs without blanks, at most %d bytes", order, MaxOrderNumberBytes)
+			"order: %q must be a single order number: letters, digits and symbols without spaces, at most %d bytes", order, MaxOrderNumberBytes)
 	}
 	if roundedNumber.MatchString(order) {
 		return bilingual.Errorf("订单号 %q 已被电子表格四舍五入，请从原始交易记录复制完整订单号",
@@ -142,7 +142,7 @@ func validateOrder(order string) error {
 
 func validateAmount(m *apiv1.PartnerMessage) error {
 	if !risk.Currencies.Has(m.Currency) {
-		return bilingual.Errorf("%q 不是 ISO 4217 币种代码，例如 CNY", "currency: %q is not a currency of ISO 4217, such as CNY", m.Currency)
+		return bilingual.Errorf("%q 不是 ISO 4217 币种代码，例如 CNY", "currency: %q is not an ISO 4217 currency code, such as CNY", m.Currency)
 	}
 	if m.Amount <= 0 {
 		return bilingual.Errorf("金额须大于 0", "amount: %d must be more than 0, in minor units of the currency", m.Amount)
@@ -152,10 +152,10 @@ func validateAmount(m *apiv1.PartnerMessage) error {
 
 func validateCode(code uint32) error {
 	if code == 0 || code > 0xffff {
-		return bilingual.Errorf("请选择风险类型", "code: %d must be the number of a risk type (risknet codes)", code)
+		return bilingual.Errorf("请选择风险类型", "code: %d must be the number of a risk type (see risknet codes)", code)
 	}
 	if risk.IsVictimType(uint16(code)) {
-		return bilingual.Errorf("%d 为受害人的风险类型，请选择嫌疑人或商户的风险类型", "code: %d is the risk type of a victim; give the risk type of the suspect or of the merchant", code)
+		return bilingual.Errorf("%d 为受害人的风险类型，请选择嫌疑人或商户的风险类型", "code: %d is a risk type for victims; specify the risk type of the suspect or merchant", code)
 	}
 	return nil
 }
@@ -164,13 +164,13 @@ func validateCode(code uint32) error {
 func validateAcceptance(m *apiv1.PartnerMessage) error {
 	switch {
 	case m.Partner == "":
-		return bilingual.Errorf("请选择合作机构", "partner: is missing; name an institution")
+		return bilingual.Errorf("请选择合作机构", "partner: is missing; specify an institution")
 	case m.About != AcceptanceID(m.Partner, m.Currency):
-		return bilingual.Errorf("编号与合作机构和币种不符", "id: %q is not the id of the advance approval for holds of %s in %s", m.About, m.Partner, m.Currency)
+		return bilingual.Errorf("编号与合作机构和币种不符", "id: %q is not the id of the advance approval for partner %s and currency %s", m.About, m.Partner, m.Currency)
 	case !risk.Currencies.Has(m.Currency):
-		return bilingual.Errorf("%q 不是 ISO 4217 币种代码，例如 CNY", "currency: %q is not a currency of ISO 4217, such as CNY", m.Currency)
+		return bilingual.Errorf("%q 不是 ISO 4217 币种代码，例如 CNY", "currency: %q is not an ISO 4217 currency code, such as CNY", m.Currency)
 	case m.Amount < 0:
-		return bilingual.Errorf("金额不得小于 0", "amount: %d must be 0 (none) or more, in minor units of the currency", m.Amount)
+		return bilingual.Errorf("金额不得小于 0", "amount: %d must not be negative; use minor units of the currency, or 0 for no advance approval", m.Amount)
 	case m.Amount > 0 && (m.Hours == 0 || m.Hours > MaxHoldHours):
 		return bilingual.Errorf("时长须为 1 至 %[2]d 小时", "hours: %d must be from 1 to %d", m.Hours, MaxHoldHours)
 	}

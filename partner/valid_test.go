@@ -80,9 +80,9 @@ func TestNoticeContent(t *testing.T) {
 		change                   func(*apiv1.Hold)
 		wantedParts, absentParts string
 	}{
-		{"the held amount", false, withCode(12, ""), "order A-1:|0.80 CNY of this order are held until|Reported as: |400-1|" + acquirer, wallet + "|police"},
+		{"the held amount", false, withCode(12, ""), "order A-1:|0.80 CNY from this order is on hold until|Reported as: |400-1|" + acquirer, wallet + "|police"},
 		{"the held amount", true, withCode(12, ""), "订单 A-1 的资金 0.80 CNY|风险类型：|北京时间|400-1|" + acquirer, wallet + "|公安"},
-		{"the reference of a court", false, withCode(12, "court 7"), "police or a court: court 7", wallet},
+		{"the reference of a court", false, withCode(12, "court 7"), "police or court document: court 7", wallet},
 		{"the reference of a court", true, withCode(12, "court 7"), "法院文书：court 7", wallet},
 		// Longer is the state of a request to extend the hold.
 		{"a court order that was not accepted yet", true, func(h *apiv1.Hold) { h.Reference, h.Longer = "court 7", Asked }, "止付", "court 7"},

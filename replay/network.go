@@ -55,10 +55,10 @@ const day = int64(24 * time.Hour / time.Millisecond)
 // currency is the currency of all payments.
 const currency = "EUR"
 
-// newNetwork creates a network with the given institutions and rule set. Its clock starts at the
-// time at, in Unix milliseconds. The hub is the institution that operates the network.
-func newNetwork(at int64, institutions []uint32, rules []byte, customers int) (n *network, err error) {
-	n = &network{now: at, customers: customers, members: map[uint32]*member{}, tokens: map[identifier]risk.TokenLookup{}}
+// newNetwork creates a network with the given institutions and rule set. Its clock starts at
+// startMs, in Unix milliseconds.
+func newNetwork(startMs int64, institutions []uint32, rules []byte, customers int) (n *network, err error) {
+	n = &network{now: startMs, customers: customers, members: map[uint32]*member{}, tokens: map[identifier]risk.TokenLookup{}}
 	if n.dir, err = os.MkdirTemp("", "risknet-replay-"); err != nil {
 		return nil, err
 	}
@@ -81,7 +81,7 @@ func newNetwork(at int64, institutions []uint32, rules []byte, customers int) (n
 	if n.keyring, err = token.NewKeyring(token.NewKey(1, secret)); err != nil {
 		return n, err
 	}
-	n.hub = newMember("hub", 0, 2) // network-wide changes need two keys
+	n.hub = newMember("hub", 0, 2) // the hub signs network-wide changes with two keys
 	err = n.send(&n.hub, &risk.FoundNetwork{Name: "replay", Origin: "replay.example/log", Protocol: risk.ProtocolVersion, Threshold: 2,
 		HubKeys: n.hub.publicKeys(), EpochKey: risk.CommitEpochKey(secret)}, nil, nil)
 	if err != nil {
@@ -172,7 +172,7 @@ func publicKeyOf(key ed25519.PrivateKey) risk.PublicKey {
 	return risk.PublicKey{Algorithm: risk.Ed25519, Bytes: [32]byte(key.Public().(ed25519.PublicKey))}
 }
 
-// send signs a command as m and applies it at the simulated time. It returns an error if the
+// send signs a command with m's keys and applies it at the simulated time. It returns an error if the
 // command or one of its items is refused.
 func (n *network) send(m *member, params risk.Params, items []risk.Item, bodies []risk.Body) error {
 	command := &risk.Command{Network: n.id, Author: m.reporter, Time: n.now, NotAfter: n.now + 15*60_000, Params: params, Items: items}
@@ -203,7 +203,7 @@ func (n *network) send(m *member, params risk.Params, items []risk.Item, bodies 
 	return nil
 }
 
-// publish reports a terminal to the blacklist as member m.
+// publish adds a terminal to the blacklist on behalf of member m.
 func (n *network) publish(m *member, terminal uint32, item risk.Item, body risk.ListingBody) error {
 	lookup, err := n.token(risk.KindTerminal, terminal)
 	if err != nil {
@@ -248,8 +248,8 @@ func (n *network) recordOutcome(m *member, l loss) error {
 		return err
 	}
 	payer := &check.Subject{Kind: risk.KindAccount, Role: risk.RolePayer, Asked: []risk.TokenLookup{customer}}
-	if isSign := blame.SuggestsStolenCard(l.stop, outcome); isSign != blame.SuggestsStolenCard(l.stop, blame.OutcomeUnknown) {
-		m.checker.VelocityCounters().SetStolenCardSign(payer, l.At, isSign)
+	if looksStolen := blame.SuggestsStolenCard(l.stop, outcome); looksStolen != blame.SuggestsStolenCard(l.stop, blame.OutcomeUnknown) {
+		m.checker.VelocityCounters().SetStolenCardSign(payer, l.At, looksStolen)
 	}
 	if l.Fraud && l.hasPassed {
 		m.checker.VelocityCounters().SetFraud(payer, check.PassedPayment{At: l.At, Amount: l.Amount, Currency: currency}, true)

@@ -10,7 +10,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// stoppedAtPlace is a payment that was stopped because its terminal was reported as a place where
+// stoppedAtTerminal is a payment that was stopped because its terminal was reported as a place where
 // stolen cards are used.
 type stoppedAtPlace struct {
 	blame.StoppedPayment // Outcome is not set
@@ -19,7 +19,7 @@ type stoppedAtPlace struct {
 }
 
 // setRestThreshold sets how many institutions must find a reported terminal free of fraud before
-// its listings (blacklist entries) stop blocking payments. Such listings are said to be "at rest".
+// its listings stop blocking payments. Such listings are said to be "at rest".
 func (n *network) setRestThreshold(institutions uint16) error {
 	policy := *risk.PolicyOf(risk.ProtocolVersion)
 	policy.Version, policy.RestThreshold = 1, institutions
@@ -28,7 +28,6 @@ func (n *network) setRestThreshold(institutions uint16) error {
 
 // recordStopped records a payment that was stopped because its terminal is blacklisted. It ignores
 // other payments.
-// A reportingDesk simulates how the institutions report frauds every night.
 func (d *reportingDesk) recordStopped(m *member, p *Payment, verdict *risk.Verdict, outcomeKnownAt int64) {
 	isStoppedForPlace := slices.ContainsFunc(verdict.Reasons, func(r risk.Reason) bool {
 		return r.Rule == "" && r.Code == blame.PlaceCode && r.Advice > risk.Observe
@@ -88,7 +87,7 @@ func (d *reportingDesk) reportCleanPlaces(n *network) error {
 }
 
 // reportAllClean simulates a lying institution. It replaces m's findings with the claim that every
-// place is clean.
+// reported terminal is free of fraud.
 func (d *reportingDesk) reportAllClean(n *network, m *member, findings map[risk.ID][]risk.Finding) error {
 	terminals := map[uint32]bool{}
 	for place, f := range d.reported {
@@ -125,8 +124,8 @@ func (n *network) placeListings(terminal uint32) ([]*risk.ListingDetail, error) 
 	return places, err
 }
 
-// paymentsAt returns one institution's stopped payments at a place. A payment's Outcome is set only
-// if the institution knows it by now.
+// paymentsAt returns one institution's stopped payments at a terminal. A payment's Outcome is set
+// only if the institution has already learned it.
 func (d *reportingDesk) paymentsAt(place reportedPlace, now int64) []blame.StoppedPayment {
 	var payments []blame.StoppedPayment
 	for _, s := range d.stopped[place] {

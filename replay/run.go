@@ -23,8 +23,8 @@ type Options struct {
 	Delay         time.Duration // time from a fraud until it is reported
 	Life          time.Duration // lifetime of a report under the baseline policies
 	NoAmountRule  bool          // leave out the rule for large amounts
-	RestThreshold uint16        // all-clear reporters needed to pause a listing; 0 for never
-	WatchPayers   bool          // turn on the rule that watches payers after a suspicious payment
+	RestThreshold uint16        // institutions that must find no fraud to pause a listing; 0 disables
+	WatchPayers   bool          // enable the rule that monitors a payer after a suspicious payment
 	Progress      func(payments int)
 
 	customers int // capacity of each institution's payment counters
@@ -33,19 +33,19 @@ type Options struct {
 // The policies that a replay compares. A policy decides which payments are stopped. The first three
 // are the baseline policies, which use a plain blacklist of terminals.
 const (
-	Alone           = "alone"            // one report of the own institution is enough
-	SharedOne       = "shared_one"       // one report of any institution is enough
+	Alone           = "alone"            // one report by the payer's own institution is enough
+	SharedOne       = "shared_one"       // one report by any institution is enough
 	SharedTwo       = "shared_two"       // two institutions must have reported
 	Default         = "default"          // the network's default policy and rules
-	DefaultUnshared = "default_unshared" // like Default, but with own reports only
+	DefaultUnshared = "default_unshared" // like Default, but institutions do not share reports
 )
 
 // Policies returns the names of the policies in display order.
 func Policies() []string { return []string{Alone, SharedOne, SharedTwo, Default, DefaultUnshared} }
 
 // baselineRules expresses the three baseline policies as rules. The rules are in shadow mode, so a
-// verdict names the ones that match but does not follow their advice. This lets one pass evaluate
-// all three, based on the reports alone.
+// verdict lists the matching rules but ignores their advice. One pass can therefore evaluate all
+// three policies.
 const baselineRules = `
 name: policies-of-old
 on_error: {pre: step_up, in: step_up, post: observe}
@@ -86,13 +86,13 @@ func defaultRules(o *Options) []byte {
 // by time.
 func Run(ctx context.Context, payments []Payment, o Options) (*Result, error) {
 	if o.Institutions == 0 {
-		return nil, fmt.Errorf("institutions: must be 1 or more")
+		return nil, fmt.Errorf("institutions: at least 1 institution is required")
 	}
 	if o.Delay < 0 || o.Life <= 0 {
-		return nil, fmt.Errorf("delay: must not be negative, and life must be more than 0")
+		return nil, fmt.Errorf("delay: the delay must not be negative, and the report lifetime (life) must be positive")
 	}
 	if len(payments) == 0 {
-		return nil, fmt.Errorf("file: holds no payment")
+		return nil, fmt.Errorf("file: the file contains no payments")
 	}
 	o.customers = 4 * countCustomers(payments) / int(o.Institutions)
 	allInstitutions := make([]uint32, o.Institutions)
@@ -162,7 +162,7 @@ func stopByAdvice(v *risk.Verdict, stopped map[string]bool) {
 	}
 }
 
-// cancelCheckInterval is the number of payments between two tests of the context.
+// cancelCheckInterval is the number of payments between checks for cancellation.
 const cancelCheckInterval = 256
 
 func (sim *simulation) run(ctx context.Context, payments []Payment, institutions []uint32) error {
@@ -240,7 +240,8 @@ func (sim *simulation) replayPayments(ctx context.Context, n *network, payments 
 }
 
 // endDay makes the institutions report the listed terminals at which they have found no more fraud.
-// It acts only before the first payment of each day, and only with a desk and a RestThreshold.
+// It runs once per day, before the first payment. It does nothing unless sim.desk and RestThreshold
+// are set.
 func (sim *simulation) endDay(n *network, at int64) error {
 	if sim.desk == nil || sim.options.RestThreshold == 0 || at/day == sim.today {
 		return nil
@@ -251,7 +252,7 @@ func (sim *simulation) endDay(n *network, at int64) error {
 
 // recordOutcome passes a verdict to the reporting desk, if there is one. known is true if the
 // institution learns at once whether the payment is a fraud. In that case a fraud is reported here.
-// Otherwise the caller must report it after the delay, using l.
+// Otherwise the caller must report the returned loss after the delay.
 func (sim *simulation) recordOutcome(n *network, m *member, p *Payment, v *risk.Verdict) (l loss, known bool, err error) {
 	l.Payment, l.hasPassed = p, v.Advice <= risk.Observe
 	if sim.desk == nil {
@@ -274,7 +275,7 @@ func (sim *simulation) recordOutcome(n *network, m *member, p *Payment, v *risk.
 	return l, known, err
 }
 
-// stopOf returns the reasons for which a verdict has stopped its payment.
+// stopOf returns why the verdict stopped the payment.
 func stopOf(checker *check.Checker, v *risk.Verdict) (stop blame.Stop) {
 	for i := range v.Reasons {
 		if r := &v.Reasons[i]; r.Advice > risk.Observe {

@@ -78,9 +78,9 @@ func (p *RevokeCertificate) read(r *reader) { p.Fingerprint, p.Reason = r.hash()
 // nextStages maps each stage to the stages to which an institution can move next. StageExited is
 // final. A suspended institution can also be reinstated; see validateReinstatement.
 //
-// An exit does not retire the institution's keys, because that would need a search for them.
-// Instead, the network refuses the institution's commands because of its stage. The institution
-// also still knows the token key, with which identifiers are hashed. [OpenEpoch] replaces that key.
+// When an institution exits, its signing keys are not retired, because finding them would require a
+// search. Its stage is enough to make the network refuse its commands. The institution still knows
+// the token key, which is used to hash identifiers; use [OpenEpoch] to replace that key.
 var nextStages = map[Stage][]Stage{
 	StageApplied:     {StageVetted, StageSuspended},
 	StageVetted:      {StageSandbox, StageSuspended},
@@ -92,9 +92,9 @@ var nextStages = map[Stage][]Stage{
 	StageSuspended:   {StageExited},
 }
 
-// needsThreshold is the set of stages that an institution can enter only if [Network.Threshold] hub
-// keys sign the move. So one stolen key is not enough. One key is enough for the other steps of an
-// admission. One key can also start a quarantine, because a quarantine can be undone. The return to
+// needsThreshold is the set of stages that an institution can enter only with signatures from
+// [Network.Threshold] hub keys. This protects against a single stolen key. The other admission
+// steps need only one key. So does a quarantine, because it can be undone, but the return to
 // StageLive needs the threshold again.
 var needsThreshold = map[Stage]bool{StageSigned: true, StageLive: true, StageSuspended: true, StageExited: true}
 
@@ -144,9 +144,9 @@ func (p *ChangeStage) apply(s *stateMachine) error {
 	case raw == nil:
 		return refuse(NotFound, "reporter", "no institution %s", p.Reporter)
 	case inst.Role == RoleHub:
-		return refuse(NotPermitted, "reporter", "the hub has no stages")
+		return refuse(NotPermitted, "reporter", "admission stages do not apply to the hub")
 	case inst.Stage == p.To:
-		return refuse(NothingToDo, "to", "the institution is %s already", p.To)
+		return refuse(NothingToDo, "to", "the institution is already %s", p.To)
 	case inst.Stage == StageExited:
 		return refuse(Ended, "to", "the institution has left the network and cannot come back")
 	case inst.Stage == StageSuspended && p.To != StageExited:
@@ -175,13 +175,13 @@ func (p *ChangeStage) validateFields() error {
 	hasSizeAndRoot := p.Size > 0 && !p.Root.IsZero()
 	switch {
 	case (p.To == StageShadow) == p.Proof.IsZero():
-		return refuse(BadField, "proof", "give the hash of the conformance report for the move to shadow, and for no other move")
+		return refuse(BadField, "proof", "the hash of the conformance report is required for stage shadow, and not allowed for other stages")
 	case (p.To == StageSigned) != hasSizeAndRoot || !hasSizeAndRoot && (p.Size > 0 || !p.Root.IsZero()):
-		return refuse(BadField, "size", "give the size and the root that were compared for the move to signed, and for no other move")
+		return refuse(BadField, "size", "the ledger size and root that were compared are required for stage signed, and not allowed for other stages")
 	case (p.To == StageSigned) != (p.Purposes != 0) || p.Purposes&^AllPurposes != 0:
-		return refuse(BadField, "purposes", "give the permitted purposes for the move to signed, and for no other move")
+		return refuse(BadField, "purposes", "valid purposes are required for stage signed, and not allowed for other stages")
 	case hasControlCharacter(p.Comment):
-		return refuse(BadField, "comment", "must be text on one line")
+		return refuse(BadField, "comment", "the comment must be text on one line")
 	}
 	return nil
 }
@@ -197,11 +197,11 @@ func (p *RevokeCertificate) apply(s *stateMachine) error {
 	case err != nil:
 		return err
 	case existing != nil:
-		return refuse(NothingToDo, "fingerprint", "this certificate is revoked already")
+		return refuse(NothingToDo, "fingerprint", "this certificate is already revoked")
 	case p.Fingerprint.IsZero():
 		return refuse(BadField, "fingerprint", "must be the SHA-256 of the certificate's public key")
 	case hasControlCharacter(p.Reason):
-		return refuse(BadField, "reason", "must be text on one line")
+		return refuse(BadField, "reason", "the reason must be text on one line")
 	}
 	return s.save(nil, r)
 }

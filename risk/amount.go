@@ -33,16 +33,16 @@ func ParseAmount(text, currency string) (int64, error) {
 	decimals, known := Decimals(currency)
 	if !known {
 		return 0, bilingual.Errorf("金额 %.40q 无法识别：ISO 4217 未规定 %.40q 的小数位数，请以最小货币单位填写 amount",
-			"%.40q cannot be read, because ISO 4217 does not say how many decimals %.40q has; give amount, in minor units", text, currency)
+			"%.40q cannot be converted, because ISO 4217 defines no decimal places for %.40q; use the amount field, in minor units", text, currency)
 	}
 	whole, fraction, hasPoint := strings.Cut(text, ".")
 	switch {
 	case !isDigits(whole) || hasPoint && !isDigits(fraction):
 		return 0, bilingual.Errorf("%.40q 不是有效金额，请填写数字，小数点用“.”，如 12.50",
-			"%.40q is not an amount; write digits, and a point before the decimals, as in 12.50", text)
+			"%.40q is not an amount; use digits and an optional decimal point, as in 12.50", text)
 	case len(fraction) > decimals:
 		return 0, bilingual.Errorf("金额 %.40q 有 %d 位小数，而 %s 只有 %d 位，请按实际支付金额填写",
-			"%.40q has %d decimals, but %s has %d; give the amount as it is paid", text, len(fraction), currency, decimals)
+			"%.40q has %d decimals, but %s has %d; specify the amount actually paid", text, len(fraction), currency, decimals)
 	}
 	minor, err := appendDigits(0, whole)
 	if err == nil {
@@ -68,7 +68,7 @@ func isDigits(text string) bool {
 	return text != ""
 }
 
-var errAmountTooLarge = bilingual.Errorf("过大，最多为 %d 个最小货币单位", "is too large; an amount has at most %d minor units", int64(math.MaxInt64))
+var errAmountTooLarge = bilingual.Errorf("过大，最多为 %d 个最小货币单位", "is too large; the maximum amount is %d minor units", int64(math.MaxInt64))
 
 func appendDigits(n int64, digits string) (int64, error) {
 	for i := range len(digits) {

@@ -2,13 +2,13 @@ package risk
 
 import "slices"
 
-// Authorship says which institutions may send one kind of command.
+// Authorship describes which institutions may send one kind of command.
 type Authorship struct {
 	Kind   CommandKind
 	Roles  []InstitutionRole
-	Quorum bool    // needs the founding threshold of hub keys
-	To     []Stage // only these stages need it; only for [KindChangeStage]
-	Least  int     // needs at least so many keys, if the threshold is lower
+	Quorum bool    // whether [Network.Threshold] hub keys must sign
+	To     []Stage // for [KindChangeStage], the target stages that need the quorum
+	Least  int     // minimum number of signing keys, even if the threshold is lower
 }
 
 // CommandPermissions returns a table of the permissions for all kinds of commands, for display.
@@ -36,12 +36,12 @@ func thresholdStages() (stages []Stage) {
 	return stages
 }
 
-// StageRights has the commands that an institution may send in a stage, and the stages that can
+// StageRights lists the commands that an institution may send in a stage, and the stages that can
 // follow. It does not apply to the hub.
 type StageRights struct {
 	Stage Stage
-	May   []CommandKind // if its role also permits them
-	Ways  []Stage
+	May   []CommandKind // allowed commands; the institution's role must also permit them
+	Ways  []Stage       // possible next stages
 }
 
 // Stages returns a table of all stages, for display.

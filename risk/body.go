@@ -17,8 +17,8 @@ type Evidence struct {
 	Holder ID // pseudonymous id of the institution with the document
 }
 
-// AppealInstructions explains how a listed person or merchant can appeal against the listing. It is
-// a legal requirement to name the remedy and the necessary papers.
+// AppealInstructions explains how a listed person or merchant can appeal against the listing. The
+// law requires stating the procedure and the necessary documents.
 type AppealInstructions struct {
 	How    string
 	Papers string
@@ -104,8 +104,8 @@ func (b *ListingBody) Encode() ([]byte, error) {
 }
 
 // isKnownValid is a fast test that lets Encode skip decoding its own output. True means that all
-// fields are valid. False means that they may be invalid: for example, the result is false for
-// every body with evidence, because evidence takes longer to validate.
+// fields are valid. False is inconclusive. For example, it is returned for every body with
+// evidence, which is slower to validate.
 func (b *ListingBody) isKnownValid() bool {
 	for _, name := range [...]string{b.Category, b.Channel, b.Reference} {
 		if len(name) > MaxNameBytes || !utf8.ValidString(name) {
@@ -169,7 +169,7 @@ func (b *ListingBody) validate() error {
 	case !b.Part.Valid():
 		return refuse(BadField, "role", "must be suspect, victim or linked")
 	case !b.Action.Valid():
-		return refuse(BadField, "advice", "must be one of allow … deny")
+		return refuse(BadField, "advice", "must be allow, observe, step_up, limit, delay_settlement, hold_funds or deny")
 	case b.Phases&^(1<<PhasePre|1<<PhaseIn|1<<PhasePost) != 0:
 		return refuse(BadField, "phase", "must be pre, in or post")
 	case !b.Purposes.Valid():
@@ -177,7 +177,7 @@ func (b *ListingBody) validate() error {
 	case b.Tier > MaxTier:
 		return refuse(BadField, "tier", "must be 0 to %d", MaxTier)
 	case b.OccurredTo != 0 && b.OccurredTo < b.OccurredFrom:
-		return refuse(BadField, "occurred", "ends before it begins")
+		return refuse(BadField, "occurred", "the period ends before it begins")
 	}
 	return nil
 }

@@ -20,9 +20,9 @@ type CaseMember struct {
 // Case links a listing to the other listings of its case.
 //
 // In the listing's stored record, the case follows the [CountsByMeasure] counters. If there is a
-// case, the counters are written even if they are all zero. Three other optional values are stored
-// with the case. One of them is the cause, which is the ID of a text that says why the listing was
-// ended, suspended or resumed. The layout is:
+// case, the counters are written even if they are all zero. The listing's cause, dispute and
+// version history are stored with the case. The cause is the ID of a text that explains why the
+// listing was ended, suspended or resumed. The layout is:
 //
 //	u8 flags; flag 1 marks a parallel listing (the field Beside)
 //	with flag 2, the ID of the overriding report (the field Says): u64 leaf | u16 item
@@ -37,9 +37,9 @@ type Case struct {
 	// Members holds all listings of the case, including this listing. It is empty if there is no
 	// case.
 	Members []CaseMember
-	// Says is set if a later report revised the case but omitted this listing's identifier. It is
-	// the ID of that report. The listing keeps its token and takes all other fields from the body
-	// of that report.
+	// The Says field is the ID of a later report that revised the case but omitted this listing's
+	// identifier, or zero if there is none. The listing keeps its token and takes all other fields
+	// from that report's body.
 	Says ItemID
 	// Beside is set if this is a parallel listing: when it was created, the reporter already had a
 	// current listing with the same [ListingKey]. For example, two merchants with the same owner
@@ -114,7 +114,7 @@ func readCase(r *reader) (result *Case, cause ItemID, dispute Dispute, history V
 	n := int(r.u8())
 	isEmpty := n == 0 && (flags == 0 || flags&caseSays != 0)
 	if flags >= firstUnknownCaseFlag || n == 1 || n > MaxCaseIdentifiers || isEmpty || flags&caseSays != 0 && c.Says == (ItemID{}) || flags&caseCause != 0 && cause == (ItemID{}) {
-		r.fail("has a case of %d members with flags %d, which this protocol does not know", n, flags)
+		r.fail("the record has an invalid case (%d members, flags %d)", n, flags)
 		return nil, cause, dispute, history
 	}
 	if n > 0 {
@@ -128,7 +128,7 @@ func readCase(r *reader) (result *Case, cause ItemID, dispute Dispute, history V
 	}
 	if flags&caseHistory != 0 {
 		if history = (VersionHistory{Leaf: r.u64(), Count: r.u8()}); history == (VersionHistory{}) {
-			r.fail("has an empty version history")
+			r.fail("the record has an empty version history")
 		}
 	}
 	if n == 0 && !c.Beside {
@@ -180,9 +180,9 @@ func (l *Listing) copyShared(source *Listing) {
 // ForIdentifier returns a copy of b adapted to another listing of the same case. The token is taken from
 // target, which is the body of that listing.
 //
-// If the identifier of target is a person's name, the advice is capped at [StepUp] (extra
-// authentication), because many people share a name. If the identifier of b is a name and that of
-// target is not, Category and Action are taken from target too.
+// If target's identifier is a person's name, the advice is capped at [StepUp] (extra
+// authentication), because many people share a name. If only b's identifier is a name, Category and
+// Action are also taken from target.
 func (b *ListingBody) ForIdentifier(target *ListingBody) *ListingBody {
 	result := *b
 	result.Token, result.Epoch = target.Token, target.Epoch
@@ -212,7 +212,7 @@ func (r *Reason) SameCase(listing ListingID) bool {
 	return r.Listing == listing || r.Case != nil && slices.ContainsFunc(r.Case.Members, func(m CaseMember) bool { return m.Listing == listing })
 }
 
-// compareIDs orders listings by their age. The older listing comes first.
+// compareIDs orders listings from oldest to newest.
 func compareIDs(a, b ListingID) int {
 	return cmp.Or(cmp.Compare(a.Leaf, b.Leaf), cmp.Compare(a.Item, b.Item))
 }

@@ -12,9 +12,8 @@ package risk
 const firstProtocolWithCauses = 3
 
 // TextRecord holds the hash and the retention time of a text that is stored separately. The text is
-// either a cause or the encrypted text of a complaint, with which a listed subject objects to a
-// listing. A cause is kept at least as long as the listings that refer to it, unless [Erase]
-// destroys it.
+// either a cause or an encrypted complaint about a listing. A cause is kept at least as long as the
+// listings that refer to it, unless [Erase] destroys it.
 //
 // The record's key consists of:
 //
@@ -66,8 +65,8 @@ func (s *stateMachine) applyWithCause(id ItemID, item *Item, body Body, apply fu
 // keepCauseUntil retains the command's cause at least until the given time, and returns the cause's
 // id. It returns zero if the change has no cause, for example if a complaint ends a listing.
 //
-// The call makes the command's cause final, and a refused item must not provide the cause. So call
-// keepCauseUntil only after the item has passed all validation.
+// Call it only after the item has passed all validation. The first call fixes the command's cause,
+// which must not come from a refused item.
 func (s *stateMachine) keepCauseUntil(until int64) ItemID {
 	if !s.itemHasCause {
 		return ItemID{}

@@ -5,7 +5,7 @@ import "strconv"
 var advicesInChinese = [adviceCount]string{
 	Allow: "放行", Observe: "观察", StepUp: "远程核身", Limit: "限额", DelaySettlement: "延迟结算", HoldFunds: "冻结资金", Deny: "拒绝"}
 
-// Chinese returns the advice in Chinese. It is empty for an advice that is not valid.
+// Chinese returns the advice in Chinese. It returns "" if the advice is invalid.
 func (a Advice) Chinese() string {
 	if !a.Valid() {
 		return ""
@@ -33,7 +33,7 @@ func (w *Weight) Chinese() string {
 	return string(append(text, "）"...))
 }
 
-// The default appeal instructions (an [AppealInstructions]), used if the reporter of a listing provides none.
+// The default appeal instructions, used if a listing's reporter provides none.
 var (
 	defaultExit = AppealInstructions{
 		How:    "Ask for the report to be looked at again, and say what is wrong with it.",

@@ -2,10 +2,10 @@ package risk
 
 import "time"
 
-// From protocol 6 on, a listing is cleared if it is lifted as a false report or
-// ended by a complaint. Clearing has two phases. First the listing's text is destroyed. The text is
-// everything in the body except the token, which is the hashed identifier. After [ClearedTokenRetentionDays], the
-// token is destroyed too.
+// From protocol 6 on, a listing is cleared if it is lifted as a false report or ended by a
+// complaint. Clearing has two phases. First the listing's text is destroyed, that is, everything in
+// the body except the token (the hashed identifier). After [ClearedTokenRetentionDays], the token
+// is destroyed too.
 //
 // Three values, called the remains, are kept so that a repetition of the false report can be
 // recognised:
@@ -136,8 +136,8 @@ func (s *stateMachine) destroyCaseText(id ListingID) (allRemains string, err err
 }
 
 // destroyText reduces the body of one listing to its token, and returns the listing's remains. In a
-// replay the body may be missing, so the remains are copied from the recorded outcome. That outcome
-// has remains for each listing of the case, and position is the index of l among them.
+// ledger replay the body may be missing. The remains are then copied from the recorded outcome,
+// which covers every listing in the case. position is l's index in the case.
 func (s *stateMachine) destroyText(l *Listing, raw []byte, position int) (remains [remainsLength]byte, err error) {
 	body, err := s.Body(l.Rev)
 	if err != nil {
@@ -208,7 +208,7 @@ func (s *stateMachine) refuseRepeatedFalseReport(key ListingKey, item *Item, bod
 	if s.net.Protocol < firstProtocolWithComplaints {
 		return nil
 	}
-	if s.authorHasFalseReports == nil { // most reporters have none, which saves a lookup
+	if s.authorHasFalseReports == nil { // most reporters have no false reports, so the lookup can be skipped
 		r, err := LoadReputation(s, s.cmd.Author)
 		if err != nil {
 			return err
@@ -269,7 +269,7 @@ func (p *Erase) read(r *reader) {
 
 func (p *Erase) apply(s *stateMachine) error {
 	if len(p.Listings)+len(p.Complaints) == 0 {
-		return refuse(BadField, "listings", "the command names neither a listing nor a complaint")
+		return refuse(BadField, "listings", "no listing or complaint was specified")
 	}
 	s.outcomes = make([]Outcome, len(p.Listings)+len(p.Complaints))
 	for i := range s.outcomes {
@@ -300,7 +300,7 @@ func (s *stateMachine) eraseListing(id ListingID) (Outcome, error) {
 	case !l.StateAt(s.now).Terminal():
 		return Outcome{}, refuse(BadField, "listings", "listing %s has not ended; lift it first", id)
 	case l.erasurePhase() == phaseOnlyMark:
-		return Outcome{}, refuse(NothingToDo, "listings", "listing %s is erased already", id)
+		return Outcome{}, refuse(NothingToDo, "listings", "listing %s is already erased", id)
 	}
 	if err := s.reserveChanges(l); err != nil {
 		return Outcome{}, err
@@ -326,8 +326,8 @@ func (s *stateMachine) eraseListing(id ListingID) (Outcome, error) {
 	return Outcome{Status: Erased, Target: id, Left: remains}, s.dropCause(l.Cause)
 }
 
-// dropCause destroys a stored text and removes its [TextRecord] record. The text is either the reason
-// for a change to a listing, or a text of a complaint.
+// dropCause destroys a stored text and removes its [TextRecord]. The text either explains a change
+// to a listing or belongs to a complaint.
 func (s *stateMachine) dropCause(id ItemID) error {
 	c := &TextRecord{ID: id}
 	raw, err := s.load(c.key(), c.read)

@@ -1,13 +1,13 @@
 package risk
 
-// The index of tokens has one listing for each key. Suppose that a bank lists a phone, withdraws
-// the listing, and later lists the phone again. The index then leads to the second listing. If the
-// hub now erases the first one, the index must keep the second, or checks would not find it.
+// The token index maps each key to one listing. Suppose that a bank lists a phone number, withdraws
+// the listing, and later lists the number again. The index then points to the second listing. If
+// the hub now erases the first one, the index must keep the second, or checks would not find it.
 
 // firstProtocolKeepingIndexedListings is the first protocol in which an erasure leaves other
-// listings in the index. Protocols 6 and 7 drop them. That cannot be corrected within these
-// protocols, because old and new nodes must compute the same outcomes. Instead, nodes refuse to
-// accept such an erasure; see [Erase.FindHidden].
+// listings in the index. In protocols 6 and 7, an erasure can drop another listing from the index.
+// This bug must stay, because old and new nodes must compute the same outcomes. Instead, nodes
+// reject such an erasure before it enters the ledger; see [Erase.FindHidden].
 const firstProtocolKeepingIndexedListings = 8
 
 // linkCleared adds a cleared listing to the index, unless it would hide another listing there.
@@ -20,8 +20,8 @@ func (s *stateMachine) linkCleared(l *Listing, token Token) error {
 	return s.Link(l.indexKey(token), l.ID)
 }
 
-// findHiddenBy returns the listing that has the place of l in the index, and reports whether it
-// must keep that place. It must if it is newer than l, or has not ended.
+// findHiddenBy returns the listing that currently occupies l's index key. mustStay is true if that
+// listing is newer than l or has not ended.
 func (s *stateMachine) findHiddenBy(l *Listing, token Token) (other ListingID, mustStay bool, err error) {
 	other, isIndexed, err := s.Find(l.indexKey(token))
 	if err != nil || !isIndexed || other == l.ID {
@@ -34,11 +34,11 @@ func (s *stateMachine) findHiddenBy(l *Listing, token Token) (other ListingID, m
 	return other, isCurrent, err
 }
 
-// HiddenListing says that erasing one listing would drop another from the index of tokens.
+// HiddenListing describes a conflict: erasing one listing would drop another from the token index.
 type HiddenListing struct{ Erased, Hidden ListingID }
 
 // FindHidden returns a listing that the command would drop from the index if it were applied to st
-// at the time now. It returns nil if there is none, which is always so from protocol 8 on.
+// at the time now. It returns nil if there is none. From protocol 8 on, it always returns nil.
 func (p *Erase) FindHidden(st State, now int64) (*HiddenListing, error) {
 	s := &stateMachine{State: st}
 	if err := s.loadTime(now); err != nil || s.net == nil || s.net.Protocol >= firstProtocolKeepingIndexedListings {
@@ -65,8 +65,8 @@ func (p *Erase) FindHidden(st State, now int64) (*HiddenListing, error) {
 	return nil, nil
 }
 
-// findHiddenByErasure looks at both places that a listing takes in the index while it is erased:
-// first under its token, and then under its mark.
+// findHiddenByErasure looks for a listing that erasing id would hide. It checks both index keys
+// that an erasure writes: first the token, then the mark (the hash that replaces the token).
 func (s *stateMachine) findHiddenByErasure(id ListingID) (hidden ListingID, isFound bool, err error) {
 	l, _, err := s.loadMember(id)
 	if err != nil || l.erasurePhase() == phaseOnlyMark {
@@ -88,9 +88,9 @@ func (s *stateMachine) findHiddenByErasure(id ListingID) (hidden ListingID, isFo
 	return s.findHiddenBy(l, computeMark(content.Token, l.Reporter, l.Item.Origin))
 }
 
-// wasHidden is called if a report finds a listing to update. It reports whether this is a replay,
-// and the nodes did not find that listing at the time, because an erasure had dropped it from their
-// index. A replay lacks the erased token, so it cannot repeat that mistake by itself.
+// wasHidden is called when a report matches an existing listing. During a ledger replay, it reports
+// whether the nodes originally missed that listing because an erasure had dropped it from the
+// index. A replay does not have the erased token, so it relies on the recorded outcome instead.
 func (s *stateMachine) wasHidden() bool {
 	return s.recordedStatus == Created && s.net.Protocol >= firstProtocolWithComplaints && s.net.Protocol < firstProtocolKeepingIndexedListings
 }

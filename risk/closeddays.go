@@ -22,7 +22,7 @@ type CloseDays struct{ Days []DayCommitment }
 
 const (
 	dayCommitmentBytes = 4 + 2 + 32
-	// MaxDaysAtOnce is the maximum number of days that one command can close: a leap year.
+	// MaxDaysAtOnce is the maximum number of days that one command can close. It covers a leap year.
 	MaxDaysAtOnce = 366
 	// MaxDayAgeDays is the maximum age of a day that can still be closed or corrected.
 	MaxDayAgeDays = 800
@@ -30,7 +30,7 @@ const (
 
 const (
 	// FirstProtocolWithWalletNames is the first protocol version in which a day's totals include
-	// the names of foreign wallets. Older programs cannot verify the hash of such totals.
+	// the names of foreign wallets. Older releases cannot verify the hash of such totals.
 	FirstProtocolWithWalletNames = 8
 	// FirstProtocolWithEarlierTotals is the first protocol in which the hub can close
 	// EarlierTotalsDay.
@@ -121,13 +121,13 @@ func (d *DayCommitment) start() (int64, bool) {
 // apply saves all days, or none if one of them is refused.
 func (p *CloseDays) apply(s *stateMachine) error {
 	if len(p.Days) == 0 {
-		return refuse(NothingToDo, "days", "the command names no day")
+		return refuse(NothingToDo, "days", "no day was specified")
 	}
 	records, previous := make([]*ClosedDay, len(p.Days)), make([][]byte, len(p.Days))
 	for i := range p.Days {
 		d := &p.Days[i]
 		if i > 0 && d.Day <= p.Days[i-1].Day {
-			return refuse(BadField, "days", "must be in order, each once")
+			return refuse(BadField, "days", "the days must be in ascending order, without duplicates")
 		}
 		if err := d.validate(s); err != nil {
 			return err
@@ -138,7 +138,7 @@ func (p *CloseDays) apply(s *stateMachine) error {
 			return err
 		}
 		if previous[i] != nil && d.Version <= records[i].Version {
-			return refuse(AlreadyExists, "days", "%d is closed already, with version %d; a correction needs a higher version", d.Day, records[i].Version)
+			return refuse(AlreadyExists, "days", "%d is already closed, with version %d; a correction needs a higher version", d.Day, records[i].Version)
 		}
 		records[i].DayCommitment, records[i].At = *d, s.now
 	}
@@ -155,13 +155,13 @@ func (d *DayCommitment) validate(s *stateMachine) error {
 	isEarlierTotals := d.Day == EarlierTotalsDay && s.net.Protocol >= FirstProtocolWithEarlierTotals
 	switch {
 	case isEarlierTotals && !s.isHub():
-		return refuse(NotPermitted, "days", "only the hub enters the totals from before the first closed day")
+		return refuse(NotPermitted, "days", "only the hub may submit the totals from before the first closed day")
 	case !isEarlierTotals && !isValidDate:
-		return refuse(BadField, "days", "%d is not a date; write it as 20261203", d.Day)
+		return refuse(BadField, "days", "%d is not a date; use the form 20261203", d.Day)
 	case !isEarlierTotals && (start > s.now+dayMillis || start < s.now-MaxDayAgeDays*dayMillis):
 		return refuse(BadField, "days", "%d is in the future, or more than %d days old", d.Day, MaxDayAgeDays)
 	case d.Version == 0 || d.Hash == (Hash{}):
-		return refuse(BadField, "days", "%d lacks its version or its hash", d.Day)
+		return refuse(BadField, "days", "the version or hash for %d is missing", d.Day)
 	}
 	return nil
 }

@@ -33,7 +33,7 @@ func RiskTypeOf(code uint16) (CodeName, bool) {
 	return types[i], true
 }
 
-// IsSecretRisk reports whether the law forbids telling a subject that it is listed with this risk
+// IsSecretRisk reports whether the law forbids telling a subject about a listing of this risk
 // type. China's Anti-Money Laundering Law (反洗钱法) keeps reports of suspicious transactions
 // confidential.
 func IsSecretRisk(code uint32) bool { return code == 29 || code == 41 }
@@ -97,15 +97,15 @@ var riskTypes = []CodeName{
 
 var handlingResults = []CodeName{
 	{1, "Contract with the merchant ended", "终止合作"},
-	{2, "Merchant not taken on", "拒绝拓展"},
+	{2, "Merchant onboarding refused", "拒绝拓展"},
 	{3, "Settlement suspended", "暂停办理资金结算"},
 	{4, "Account frozen", "冻结账户"},
 	{5, "Settlement cycle changed", "调整结算周期"},
 	{6, "Settlement delayed", "延迟资金结算"},
 	{7, "Limit set on incoming payments", "设置收款限额"},
 	{8, "Bank card payments suspended", "暂停银行卡交易"},
-	{9, "Terminal taken back, or online payment interface closed", "收回受理终端（关闭网络支付接口）"},
-	{10, "No measure yet; the customer is watched", "暂未采取控制措施，持续关注客户"},
+	{9, "Terminal withdrawn, or online payment interface closed", "收回受理终端（关闭网络支付接口）"},
+	{10, "No action yet; the customer is being monitored", "暂未采取控制措施，持续关注客户"},
 	{11, "Reported as a suspicious transaction (anti-money-laundering)", "报送反洗钱可疑交易"},
 	{99, "Other", "其他"},
 }
@@ -115,7 +115,7 @@ var sourceChannels = []ChannelName{
 	{"RH", "The People's Bank of China and other regulators", "人民银行等监管机构"},
 	{"HY", "A member of the association", "会员机构"},
 	{"QS", "A clearing institution", "清算机构"},
-	{"XH", "A warning of the association's risk model", "协会风险模型预警"},
+	{"XH", "An alert from the association's risk model", "协会风险模型预警"},
 	{"LHG", "The United Nations", "联合国"},
 	{"OFAC", "The US Treasury's Office of Foreign Assets Control", "美国财政部海外资产控制办公室"},
 	{"QT", "Other", "其他"},

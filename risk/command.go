@@ -10,7 +10,7 @@ type Signer struct {
 }
 
 // Command is a request to change the replicated state. Its encoding is called the header, and the
-// author signs these bytes. The header holds the fields that must stay readable for ever. Data that
+// author signs these bytes. The header holds the fields that must stay readable forever. Data that
 // may have to be erased is sent separately, in one [Body] for each item. The header contains only a
 // salted hash of each body. The byte layout is:
 //
@@ -77,7 +77,7 @@ func (c *Command) appendTo(dst []byte) []byte {
 // limits and trailing bytes.
 func DecodeCommand(header []byte) (*Command, error) {
 	if len(header) > MaxHeaderBytes {
-		return nil, refuse(Malformed, "command", "has %d bytes; at most %d are allowed, so send fewer items", len(header), MaxHeaderBytes)
+		return nil, refuse(Malformed, "command", "the command has %d bytes; at most %d are allowed, so send fewer items", len(header), MaxHeaderBytes)
 	}
 	r := readerOf("command", header)
 	r.version()
@@ -102,7 +102,7 @@ func DecodeCommand(header []byte) (*Command, error) {
 func readParams(r *reader, kind CommandKind) Params {
 	spec := kind.spec()
 	if spec.params == nil {
-		r.fail("is of kind %d, which this protocol does not know", kind)
+		r.fail("this protocol does not support command kind %d", kind)
 		return nil
 	}
 	p := spec.params()
@@ -117,26 +117,26 @@ func readParams(r *reader, kind CommandKind) Params {
 func readSigners(r *reader) []Signer {
 	n := int(r.u8())
 	if n == 0 || n > MaxSigners {
-		r.fail("names %d signers; 1 to %d are allowed", n, MaxSigners)
+		r.fail("the command has %d signers; 1 to %d are allowed", n, MaxSigners)
 		return nil
 	}
 	signers := make([]Signer, n)
 	for i := range signers {
 		signers[i] = Signer{Reporter: r.id(), Key: r.id(), Algorithm: Algorithm(r.u8())}
 		if signers[i].Algorithm != Ed25519 {
-			r.fail("is signed under algorithm %d; this protocol knows 1 (Ed25519)", signers[i].Algorithm)
+			r.fail("unsupported signature algorithm %d; this protocol supports only 1 (Ed25519)", signers[i].Algorithm)
 		}
 	}
 	return signers
 }
 
-// validate runs the tests on a command that do not need the replicated state.
+// validate performs the validation that does not need the replicated state.
 func (c *Command) validate() error {
 	if c.Time <= 0 || c.Time > MaxTimeMillis {
 		return refuse(BadLifetime, "time", "must be in milliseconds since 1970, up to the year 9999")
 	}
 	if c.NotAfter < c.Time || c.NotAfter-c.Time > MaxCommandValidityMillis {
-		return refuse(BadLifetime, "not_after", "must be at the command's time or up to 24 hours later")
+		return refuse(BadLifetime, "not_after", "the expiry must be 0 to 24 hours after the command's time")
 	}
 	if c.Signers[0].Reporter != c.Author {
 		return refuse(Malformed, "signers", "the first signer must be the author")
@@ -144,7 +144,7 @@ func (c *Command) validate() error {
 	for i, s := range c.Signers {
 		for _, other := range c.Signers[:i] {
 			if s.Key == other.Key && s.Reporter == other.Reporter {
-				return refuse(Malformed, "signers", "key %s is named twice", s.Key)
+				return refuse(Malformed, "signers", "key %s appears twice", s.Key)
 			}
 		}
 	}
@@ -156,11 +156,11 @@ func (c *Command) validate() error {
 	}
 	switch {
 	case mainOp == 0 && len(c.Items) > 0:
-		return refuse(Malformed, "items", "a %s command has no items", c.Params.Kind())
+		return refuse(Malformed, "items", "a %s command must not have items", c.Params.Kind())
 	case mainOp == ItemDocument && len(c.Items) != 1:
-		return refuse(Malformed, "items", "a %s command has exactly one item", c.Params.Kind())
+		return refuse(Malformed, "items", "a %s command must have exactly one item", c.Params.Kind())
 	case mainOp != 0 && len(c.Items) == 0:
-		return refuse(Malformed, "items", "a %s command has at least one item", c.Params.Kind())
+		return refuse(Malformed, "items", "a %s command must have at least one item", c.Params.Kind())
 	}
 	return nil
 }

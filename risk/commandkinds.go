@@ -32,7 +32,7 @@ const (
 	KindSetPolicy         CommandKind = 18 // set how much weight reports carry
 	KindSetMaxLifetimes   CommandKind = 19 // set the maximum lifetime of listings per risk code
 	KindFeedback          CommandKind = 20 // report measures taken because of listings
-	KindProtect           CommandKind = 21 // shield subjects from reports, or stop doing so
+	KindProtect           CommandKind = 21 // add or remove protection of subjects against reports
 
 	// From protocol 3 on:
 	KindSetInstitutionCodes CommandKind = 22 // change the directory of institution codes
@@ -99,47 +99,47 @@ var commands = [...]commandSpec{
 	KindAdmit:         {name: "admit", purpose: "admit institutions", chinese: "接入机构", params: newParams[Admit], protocol: 1, authors: hubOnly},
 	KindAddKey:        {name: "add_key", purpose: "add keys", chinese: "登记密钥", params: newParams[AddKey], protocol: 1, authors: allRoles},
 	KindRetireKey:     {name: "retire_key", purpose: "retire keys", chinese: "停用密钥", params: newParams[RetireKey], protocol: 1, authors: allRoles},
-	KindPutNode:       {name: "put_node", purpose: "enter nodes", chinese: "登记节点", params: newParams[NodeRecord], protocol: 1, authors: hubOnly},
+	KindPutNode:       {name: "put_node", purpose: "register nodes", chinese: "登记节点", params: newParams[NodeRecord], protocol: 1, authors: hubOnly},
 	KindRemoveNode:    {name: "remove_node", purpose: "remove nodes", chinese: "移除节点", params: newParams[RemoveNode], protocol: 1, authors: hubOnly},
 	KindListings:      {name: "listings", purpose: "report or end listings", chinese: "报送或解除名单记录", params: newParams[Listings], protocol: 1, authors: hubAndMembers, mainItemOp: ItemPublish},
 	KindPublishRules:  {name: "publish_rules", purpose: "publish rule sets", chinese: "发布规则集", params: newParams[PublishRules], protocol: 1, authors: hubOnly, mainItemOp: ItemDocument},
 	KindActivateRules: {name: "activate_rules", purpose: "activate rule sets", chinese: "启用规则集", params: newParams[ActivateRules], protocol: 1, authors: hubOnly},
-	KindRollbackRules: {name: "rollback_rules", purpose: "roll rule sets back", chinese: "回退规则集", params: newParams[RollbackRules], protocol: 1, authors: hubOnly},
+	KindRollbackRules: {name: "rollback_rules", purpose: "roll back rule sets", chinese: "回退规则集", params: newParams[RollbackRules], protocol: 1, authors: hubOnly},
 	KindOpenEpoch:     {name: "open_epoch", purpose: "open token epochs", chinese: "启用令牌密钥", params: newParams[OpenEpoch], protocol: 1, authors: hubOnly, quorum: true},
 	KindCloseEpoch:    {name: "close_epoch", purpose: "close token epochs", chinese: "停用令牌密钥", params: newParams[CloseEpoch], protocol: 1, authors: hubOnly, quorum: true},
-	KindRaiseProtocol: {name: "raise_protocol", purpose: "raise the protocol", chinese: "升级协议", params: newParams[RaiseProtocol], protocol: 1, authors: hubOnly, quorum: true},
+	KindRaiseProtocol: {name: "raise_protocol", purpose: "raise the protocol version", chinese: "升级协议", params: newParams[RaiseProtocol], protocol: 1, authors: hubOnly, quorum: true},
 	KindResetTime:     {name: "reset_time", purpose: "reset the network's time", chinese: "重设网络时间", params: newParams[ResetTime], protocol: 1, authors: hubOnly, quorum: true},
 
-	KindRecordApplication: {name: "apply", purpose: "enter applications", chinese: "提交接入申请", params: newParams[RecordApplication], protocol: 2, authors: hubOnly},
+	KindRecordApplication: {name: "apply", purpose: "record applications", chinese: "提交接入申请", params: newParams[RecordApplication], protocol: 2, authors: hubOnly},
 	KindChangeStage:       {name: "advance", purpose: "change an institution's stage", chinese: "变更机构准入阶段", params: newParams[ChangeStage], protocol: 2, authors: hubOnly},
 	KindRevokeCertificate: {name: "revoke_certificate", purpose: "revoke certificates", chinese: "吊销证书", params: newParams[RevokeCertificate], protocol: 2, authors: hubOnly},
 	KindSetPolicy:         {name: "set_policy", purpose: "set the policy", chinese: "设定共享策略", params: newParams[SetPolicy], protocol: 2, authors: hubOnly, quorum: true},
-	KindSetMaxLifetimes:   {name: "set_lives", purpose: "set how long listings live", chinese: "设定名单记录有效期", params: newParams[SetMaxLifetimes], protocol: 2, authors: hubOnly, quorum: true},
+	KindSetMaxLifetimes:   {name: "set_lives", purpose: "set maximum listing lifetimes", chinese: "设定名单记录有效期", params: newParams[SetMaxLifetimes], protocol: 2, authors: hubOnly, quorum: true},
 	KindFeedback:          {name: "feedback", purpose: "report measures taken because of listings", chinese: "提交处置反馈", params: newParams[Feedback], protocol: 2, authors: hubAndMembers},
 	KindProtect:           {name: "protect", purpose: "protect subjects", chinese: "设定保护名单", params: newParams[Protect], protocol: 2, authors: hubOnly, quorum: true, mainItemOp: ItemProtect},
 
 	KindSetInstitutionCodes: {name: "set_institution_codes", purpose: "change the directory of institution codes", chinese: "变更机构代码目录", params: newParams[SetInstitutionCodes], protocol: 3, authors: hubOnly, quorum: true},
 
-	KindReplaceHubKeys: {name: "replace_hub_keys", purpose: "replace its lost keys", chinese: "更换清算机构遗失的密钥", params: newParams[ReplaceHubKeys], protocol: 4, authors: hubOnly, quorum: true},
+	KindReplaceHubKeys: {name: "replace_hub_keys", purpose: "replace lost hub keys", chinese: "更换清算机构遗失的密钥", params: newParams[ReplaceHubKeys], protocol: 4, authors: hubOnly, quorum: true},
 
-	KindRestoreRules: {name: "restore_rules", purpose: "bring earlier rule sets back", chinese: "恢复历史规则集", params: newParams[RestoreRules], protocol: 5, authors: hubOnly},
-	KindSwitchRule:   {name: "switch_rule", purpose: "turn single rules off and on", chinese: "停用或恢复单条规则", params: newParams[SwitchRule], protocol: 5, authors: hubOnly},
+	KindRestoreRules: {name: "restore_rules", purpose: "restore earlier rule sets", chinese: "恢复历史规则集", params: newParams[RestoreRules], protocol: 5, authors: hubOnly},
+	KindSwitchRule:   {name: "switch_rule", purpose: "turn individual rules off and on", chinese: "停用或恢复单条规则", params: newParams[SwitchRule], protocol: 5, authors: hubOnly},
 
 	KindComplain:         {name: "complain", purpose: "open complaints", chinese: "提出异议申诉", params: newParams[Complain], protocol: 6, authors: hubAndMembers, mainItemOp: ItemSealedText},
 	KindAnswerComplaints: {name: "answer_complaints", purpose: "answer complaints", chinese: "答复异议申诉", params: newParams[AnswerComplaints], protocol: 6, authors: hubAndMembers, mainItemOp: ItemSealedText},
-	KindSetHolidays:      {name: "set_closed_days", purpose: "set the days on which no deadline runs", chinese: "设定不计期限的日期", params: newParams[SetHolidays], protocol: 6, authors: hubOnly, quorum: true},
-	KindSetSealingKey:    {name: "set_sealing_key", purpose: "set their sealing key", chinese: "登记加密密钥", params: newParams[SetSealingKey], protocol: 6, authors: allRoles},
+	KindSetHolidays:      {name: "set_closed_days", purpose: "set the holidays that do not count toward deadlines", chinese: "设定不计期限的日期", params: newParams[SetHolidays], protocol: 6, authors: hubOnly, quorum: true},
+	KindSetSealingKey:    {name: "set_sealing_key", purpose: "set sealing keys", chinese: "登记加密密钥", params: newParams[SetSealingKey], protocol: 6, authors: allRoles},
 	KindErase:            {name: "erase", purpose: "destroy the content of listings", chinese: "销毁内容", params: newParams[Erase], protocol: 6, authors: hubOnly, quorum: true},
 	KindFindings:         {name: "findings", purpose: "report findings about listings", chinese: "提交核查结果", params: newParams[Findings], protocol: 6, authors: hubAndMembers},
 
-	KindSetProducts: {name: "set_products", purpose: "enter products", chinese: "登记产品", params: newParams[SetProducts], protocol: 7, authors: hubOnly, quorum: true},
-	KindPermits:     {name: "permits", purpose: "open products to acquirers", chinese: "向收单机构开放产品", params: newParams[Permits], protocol: 7, authors: hubOnly},
+	KindSetProducts: {name: "set_products", purpose: "register products", chinese: "登记产品", params: newParams[SetProducts], protocol: 7, authors: hubOnly, quorum: true},
+	KindPermits:     {name: "permits", purpose: "grant acquirers access to products", chinese: "向收单机构开放产品", params: newParams[Permits], protocol: 7, authors: hubOnly},
 	KindCloseDays:   {name: "close_days", purpose: "submit daily payment totals", chinese: "报送日结数据", params: newParams[CloseDays], protocol: 7, authors: hubAndMembers},
 
-	KindUndo: {name: "undo", purpose: "take back changes of listings", chinese: "撤回名单变更", params: newParams[Undo], protocol: 8, authors: hubAndMembers},
+	KindUndo: {name: "undo", purpose: "undo changes to listings", chinese: "撤回名单变更", params: newParams[Undo], protocol: 8, authors: hubAndMembers},
 
-	KindSetRulesStage:  {name: "stage_rules", purpose: "move rule sets from stage to stage", chinese: "分阶段启用规则集", params: newParams[SetRulesStage], protocol: 8, authors: hubOnly},
-	KindRollbackPolicy: {name: "rollback_policy", purpose: "bring back the previous policy", chinese: "回退共享策略", params: newParams[RollbackPolicy], protocol: 8, authors: hubOnly},
+	KindSetRulesStage:  {name: "stage_rules", purpose: "roll out rule sets in stages", chinese: "分阶段启用规则集", params: newParams[SetRulesStage], protocol: 8, authors: hubOnly},
+	KindRollbackPolicy: {name: "rollback_policy", purpose: "restore the previous policy", chinese: "回退共享策略", params: newParams[RollbackPolicy], protocol: 8, authors: hubOnly},
 	KindSetPurposes:    {name: "set_purposes", purpose: "change an institution's purposes", chinese: "变更机构的数据用途", params: newParams[SetPurposes], protocol: 8, authors: hubOnly, quorum: true},
 
 	KindExtend: {name: "extend", purpose: "extend listings", chinese: "延长名单记录有效期", params: newParams[Extend], protocol: 8, authors: hubAndMembers},

@@ -20,7 +20,7 @@ type Comparison struct {
 type Match struct {
 	Index   int       // index in Items of the report's first item
 	Listing ListingID // the existing listing that this item matches
-	Extends bool      // the report's dates would extend the listing
+	Extends bool      // whether the report's dates would extend the listing
 }
 
 // ComparisonResult is the result of a [Comparison]. Size and Time identify the state that was
@@ -44,7 +44,8 @@ func (c *Comparison) Encode() []byte {
 	return dst
 }
 
-// DecodeComparison decodes a comparison strictly. The bodies point into data.
+// DecodeComparison decodes a comparison and rejects malformed input. The returned bodies share
+// memory with data.
 func DecodeComparison(data []byte) (*Comparison, error) {
 	r := readerOf("comparison", data)
 	c := &Comparison{Reporter: r.id()}

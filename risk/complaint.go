@@ -2,12 +2,12 @@ package risk
 
 import "slices"
 
-// A complaint is an objection to a listing and to the other listings from the
-// same report. The institution that opens it is the filer. The listing's reporter must answer. If
-// the reporter insists on the listing, the network's operator (the hub) decides. The hub also
-// decides if the reporter is no longer live, for example because it is suspended.
+// A complaint is an objection to a listing and to the other listings from the same report. The
+// institution that opens it is the filer. The listing's reporter must answer. The network's
+// operator (the hub) makes the decision when the reporter insists on the listing, or when the
+// reporter is no longer live (for example, it is suspended).
 //
-// If the reporter or the hub misses a deadline, the action that the listing advises becomes milder.
+// If the reporter or the hub misses a deadline, the listing's advice becomes less strict.
 // No timer is involved. Instead, the deadlines are saved in the listing's record, and payment
 // checks compare them with the current time; see [Dispute].
 
@@ -89,10 +89,10 @@ func ParseBasis(name string) (Basis, error) {
 // ComplaintState is the state of a complaint.
 type ComplaintState uint8
 
-// The states. In [Conceded] and all states listed after it, the complaint is closed.
+// The states. [Conceded] and all later states mean that the complaint is closed.
 const (
 	Open              ComplaintState = 1  // the reporter has to answer
-	AwaitingDocuments ComplaintState = 2  // the reporter waits for papers
+	AwaitingDocuments ComplaintState = 2  // the reporter is waiting for documents
 	Confirmed         ComplaintState = 3  // the reporter insists on the listing; the hub decides
 	Referred          ComplaintState = 4  // the reporter is not live, so the hub decides
 	Conceded          ComplaintState = 5  // the reporter agrees that the listing is wrong
@@ -219,7 +219,7 @@ func (c *Complaint) read(r *reader) {
 	c.Seen = r.u16()
 	n := int(r.u8())
 	if n == 0 || n > maxComplaintSteps {
-		r.fail("has %d steps; 1 to %d are possible", n, maxComplaintSteps)
+		r.fail("the complaint has %d steps; 1 to %d are allowed", n, maxComplaintSteps)
 		return
 	}
 	c.Steps = make([]ComplaintStep, n)
@@ -378,7 +378,7 @@ func (p *AnswerComplaints) read(r *reader) {
 // and To are Unix milliseconds, and To is exclusive.
 type Holiday struct{ From, To int64 }
 
-// Holidays lists the closed periods in chronological order. The hub sets them. The byte layout is:
+// Holidays lists the holidays ("closed periods") in time order. The hub sets them. The byte layout is:
 //
 //	key:   'D'
 //	value: u8 n { i64 from | i64 to }
@@ -411,7 +411,7 @@ func appendPeriods(dst []byte, periods []Holiday) []byte {
 func readPeriods(r *reader) []Holiday {
 	n := int(r.u8())
 	if n > MaxHolidays {
-		r.fail("has %d closed periods; at most %d are allowed", n, MaxHolidays)
+		r.fail("the list has %d closed periods; at most %d are allowed", n, MaxHolidays)
 		return nil
 	}
 	periods := make([]Holiday, n)
@@ -451,7 +451,7 @@ func (p *SetHolidays) apply(s *stateMachine) error {
 		case period.From < 0 || period.To > MaxTimeMillis || period.To <= period.From:
 			return refuse(BadField, "periods", "a period must end after it begins")
 		case period.To-period.From > MaxClosedMillis:
-			return refuse(BadField, "periods", "a period has at most %d days, because people who are listed by mistake would wait too long", MaxClosedMillis/dayMillis)
+			return refuse(BadField, "periods", "a period may last at most %d days, so that people listed by mistake do not wait too long", MaxClosedMillis/dayMillis)
 		case i > 0 && period.From < p.Periods[i-1].To+ClosedApartMillis:
 			return refuse(BadField, "periods", "periods must be in order, with at least %d days between them", ClosedApartMillis/dayMillis)
 		}
@@ -462,7 +462,7 @@ func (p *SetHolidays) apply(s *stateMachine) error {
 		return err
 	}
 	if slices.Equal(holidays.Periods, p.Periods) {
-		return refuse(NothingToDo, "periods", "these periods are set already")
+		return refuse(NothingToDo, "periods", "these periods are already set")
 	}
 	holidays.Periods = p.Periods
 	return s.save(raw, holidays)

@@ -130,7 +130,7 @@ func TestDecimalAmountsAreAcceptedOrRefused(t *testing.T) {
 		"two different amounts":    {&apiv1.Payment{AmountDecimal: "1.50", Amount: 1, Currency: "CNY"}, `payment.amount_decimal: "1.50" is 150 in minor units, but the amount field is 1;`},
 		"no currency":              {&apiv1.Payment{AmountDecimal: "0.00"}, "payment.currency: an ISO 4217 currency code is required with an amount"},
 		"an unknown currency":      {&apiv1.Payment{AmountDecimal: "1.50", Currency: "YUA"}, `payment.currency: "YUA" is not an ISO 4217 currency`},
-		"a currency that the institution has defined": {&apiv1.Payment{AmountDecimal: "1.50", Currency: "PTS"}, `payment.amount_decimal: "1.50" cannot be read`},
+		"a currency that the institution has defined": {&apiv1.Payment{AmountDecimal: "1.50", Currency: "PTS"}, `payment.amount_decimal: "1.50" cannot be converted`},
 		"too many decimals":                           {&apiv1.Payment{AmountDecimal: "1.505", Currency: "CNY"}, `payment.amount_decimal: "1.505" has 3 decimals, but CNY has 2`},
 		"a refund":                                    {&apiv1.Payment{AmountDecimal: "-1.50", Currency: "CNY"}, `payment.amount_decimal: "-1.50" is not an amount`},
 	} {

@@ -44,7 +44,7 @@ type Inbox interface {
 	Put(id string, change func(*apiv1.InboxEntry) (needsAction bool)) error
 }
 
-// Keeper compares the share of stopped payments with the share during the last week.
+// Keeper compares the last hour's share of stopped payments with that of the preceding week.
 type Keeper struct {
 	apiv1.UnimplementedHintsServer
 	apiv1.UnimplementedCountsServer
@@ -127,8 +127,8 @@ func (k *Keeper) Run(ctx context.Context) error {
 		if k.collectCounts(); n%countsPerComparison != 0 {
 			continue
 		}
-		k.compareErrors.logOnce(k.Log, "cannot compare the stopped payments with usual hours", k.saveAndCompare())
-		k.yearErrors.logOnce(k.Log, "cannot save the counts of payments for the year", k.updateYear(k.Now().Unix()))
+		k.compareErrors.logOnce(k.Log, "failed to compare the share of stopped payments with its usual level", k.saveAndCompare())
+		k.yearErrors.logOnce(k.Log, "failed to save the long-term payment counts", k.updateYear(k.Now().Unix()))
 	}
 	return nil
 }
@@ -139,8 +139,8 @@ func (k *Keeper) Flush() error {
 	return k.saveAll()
 }
 
-// HasUnusualStops reports whether an unusually high share of the local institution's payments is
-// being stopped.
+// HasUnusualStops reports whether the local institution has an unusually high share of stopped
+// payments.
 func (k *Keeper) HasUnusualStops() bool { return k.hasUnusualStops.Load() }
 
 // collectCounts moves the values of the counters into lastHourByInstitution and unsaved.
@@ -155,7 +155,7 @@ func (k *Keeper) collectCounts() {
 			continue
 		}
 		recent, unsaved := k.lastHourByInstitution[institution], k.unsaved[institution]
-		// Leave out the answers that were strict only because of stale or unreadable data.
+		// Exclude payments that were stopped only because of stale or unreadable data.
 		recent.add(now, counts{newCounts.reliableTotal(), newCounts.stopped()})
 		for advice, n := range newCounts {
 			unsaved[advice] += n
@@ -173,7 +173,7 @@ func (k *Keeper) saveAll() error {
 	return nil
 }
 
-// saveAndCompare saves the counts, and compares the last hour with the week.
+// saveAndCompare saves the counts, and compares the last hour with the preceding week.
 func (k *Keeper) saveAndCompare() error {
 	now := k.Now().Unix()
 	if err := k.saveAll(); err != nil {

@@ -26,7 +26,7 @@ const (
 	// minPayments is the minimum sample size for computing a share. Quiet hours are combined until
 	// they reach it.
 	minPayments = 100
-	// minShare is the lowest unusual share, even if nothing was stopped before.
+	// minShare is the floor for the threshold. It applies even if nothing was stopped before.
 	minShare = 0.001
 	// minFirstDayShare replaces minShare during a node's first day, when it has not yet seen a full
 	// daily cycle.
@@ -106,7 +106,7 @@ type hour struct {
 type unusualPeriod struct {
 	From  int64   `json:"from"`
 	To    int64   `json:"to"`
-	Limit float64 `json:"limit"` // the lowest unusual share
+	Limit float64 `json:"limit"` // threshold at which a share is unusual
 
 	// CountsBefore and UsualShare are the baseline that this period was compared with. The search
 	// for the next rise reuses them if too few payments were made outside unusual periods.
@@ -114,8 +114,8 @@ type unusualPeriod struct {
 	UsualShare   float64 `json:"usual,omitempty"`
 
 	// Reason and Import identify the cause. If the cause is a bulk import into the blacklist,
-	// Import is the ledger index at which it starts. Share is the share when the cause was found,
-	// and is reset to zero if the share drops below Limit for a while.
+	// Import is the ledger index at which it starts. Share is the fraction of payments being
+	// stopped when the cause was found. It is reset to zero after a sustained drop below Limit.
 	Reason string  `json:"reason,omitempty"`
 	Import uint64  `json:"import,omitempty"`
 	Share  float64 `json:"share,omitempty"`
@@ -167,7 +167,7 @@ type rise struct {
 	counts
 	baseline   counts  // usual payments before the rise
 	usualShare float64 // highest hourly share before the rise
-	limit      float64 // the lowest unusual share
+	limit      float64 // threshold at which a share is unusual
 }
 
 // findRise looks for a point in the last hour after which the share is unusual. If there are

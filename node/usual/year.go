@@ -26,8 +26,8 @@ import (
 // day last year.
 const yearSeconds = 366 * daySeconds
 
-// dayRecordsKind describes the day records. Their IDs are INSTITUTION/NODE/DAY, where DAY is the start of
-// the day in Unix seconds. TombstoneRetention is how long nodes remember that a record was removed.
+// dayRecordsKind describes the day records. Their IDs are INSTITUTION/NODE/DAY, where DAY is the
+// start of the day in Unix seconds.
 var dayRecordsKind = shared.Kind{Name: "payments", MaxRecords: 200_000, MaxBytes: 128 << 20, TombstoneRetention: 366 * 24 * time.Hour}
 
 type dayHours [24]answerCounts
@@ -176,7 +176,7 @@ func (k *Keeper) readHours(institution string) (map[int64]*answerCounts, error) 
 func (k *Keeper) CountPayments(ctx context.Context, req *apiv1.CountPaymentsRequest) (*apiv1.CountPaymentsResponse, error) {
 	err := wire.KnownFieldsOnly(req)
 	if err == nil && req.ToMs != 0 && req.ToMs <= req.FromMs {
-		err = bilingual.Errorf("结束时间应晚于开始时间，请更正", "to_ms: %d is not after from_ms, %d; give a later time, or leave it out", req.ToMs, req.FromMs)
+		err = bilingual.Errorf("结束时间应晚于开始时间，请更正", "to_ms: %d is not after from_ms (%d); specify a later time or omit to_ms", req.ToMs, req.FromMs)
 	}
 	if err != nil {
 		return nil, wire.Refuse(codes.InvalidArgument, err)

@@ -1,11 +1,11 @@
 // Package velocity persists a node's payment counters ([check.VelocityCounters]). After a restart or a
 // crash, at most the last minute of counts is lost.
 //
-// Counters are kept per subject, such as a payer or payee. Checks only mark the subjects that they
-// change, and never wait for the disk. At least every 30 seconds, the changed subjects are written
-// out. Each record holds all data of one subject, in a compact encoding. Two other kinds of data
-// are saved too: recent payments, so that a repeated check counts only once, and each customer's
-// usual amounts.
+// Counters are kept per subject, such as a payer or payee. A payment check never waits for the
+// disk: it only marks its subjects as changed. The changed subjects are written out at least every
+// 30 seconds. Each record holds all of one subject's data, in a compact encoding. The files also
+// store each customer's usual amounts, and the recent payments, so that a payment that is checked
+// twice is counted once.
 //
 // A memory-mapped file would be simpler, but has three drawbacks. A busy node would rewrite nearly
 // all pages every 30 seconds, a crash could leave a subject half written, and a full disk would
@@ -23,8 +23,8 @@
 // counters to the new token.
 //
 // At startup, the node answers checks while the files are still loading, newest records first.
-// Until loading completes, any answer that depends on a counter carries a note that payments may be
-// missing. Data is skipped, with a single warning, if it is damaged, comes from another node or a
+// Until loading completes, any answer that depends on a counter warns that the counts may be too
+// low. Data is skipped, with a single log message, if it is damaged, comes from another node or a
 // newer release, or is dated in the future. All counts are timestamped, so restoring an old backup
 // cannot add payments to a rule's current window.
 //

@@ -11,9 +11,9 @@ import (
 	"github.com/risknet/risknet/check"
 )
 
-// Load reads the saved counters into memory, newest records first. The files also record which
-// recent payments have been counted already. Load reads those first, so that a payment that is
-// retried during loading is not counted twice. Load blocks until it finishes or ctx is done.
+// Load reads the saved counters into memory, newest records first. It begins with the list of
+// recently counted payments, so that a payment retried during loading is not counted twice. Load
+// blocks until it finishes or ctx is done.
 func (l *Log) Load(ctx context.Context) {
 	if l.restoring == nil {
 		return
@@ -82,19 +82,19 @@ func (l *Log) logResult(restorer *check.Restorer, skipped skippedPages, totalByt
 		count  int
 		format string
 	}{
-		{skipped.damaged, "%d pages are damaged"}, {skipped.foreign, "%d pages belong to another node"}, {skipped.newer, "%d pages were written by a newer program"},
-		{restorer.Ahead, "%d records have a time in the future"},
+		{skipped.damaged, "%d pages are damaged"}, {skipped.foreign, "%d pages belong to another node"}, {skipped.newer, "%d pages were written by a newer release"},
+		{restorer.Ahead, "%d records are dated in the future"},
 	} {
 		if loss.count > 0 {
 			reasons = append(reasons, fmt.Sprintf(loss.format, loss.count))
 		}
 	}
 	if restorer.Resized {
-		reasons = append(reasons, "dynamics.payments or dynamics.subjects has changed, so an earlier payment that is checked again counts twice")
+		reasons = append(reasons, "dynamics.payments or dynamics.subjects has changed, so a payment from before the restart will be counted twice if it is checked again")
 	}
 	if len(reasons) == 0 {
-		log.Info("the saved velocity counters are loaded")
+		log.Info("loaded the saved velocity counters")
 		return
 	}
-	log.Warn("some velocity counters are lost, so rules may count too few payments for up to 30 days", "because", strings.Join(reasons, "; "), "directory", l.dir)
+	log.Warn("some velocity counters were lost, so rules may undercount payments for up to 30 days", "because", strings.Join(reasons, "; "), "directory", l.dir)
 }

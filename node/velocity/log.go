@@ -33,15 +33,14 @@ type Options struct {
 const (
 	fileSuffix = ".velocity"
 
-	// The pause between saves grows with the size of the last save, from minSavePause up to
-	// maxSavePause at largeSaveBytes. maxSavePause leaves 30 seconds for the write itself, so a
-	// crash loses at most a minute.
+	// The pause between saves is at least minSavePause. It grows with the size of the last save,
+	// and reaches maxSavePause after a save of largeSaveBytes. Even if the write takes another 30
+	// seconds, a crash loses at most a minute of counts.
 	maxSavePause   = 30 * time.Second
 	largeSaveBytes = 1 << 20
 	minSavePause   = 2 * time.Second
-	// maxSaveGap is the longest gap between saves that an incremental save can cover. After a
-	// longer gap everything is written, because only the last two minutes of payments are tracked
-	// as changes.
+	// maxSaveGap is the longest interval that an incremental save can cover. After a longer
+	// interval everything is written, because changes to payments are tracked for only two minutes.
 	maxSaveGap = 90 * time.Second
 	// syncBytes limits the bytes written between syncs, because a large sync would stall Raft's
 	// writes.
@@ -207,8 +206,8 @@ func (l *Log) write(now int64, continuePass, writeAll bool) (written int64, err 
 	return written, l.rotateIfDue(groups)
 }
 
-// rotateIfDue removes the older files once the current file contains a full pass. It starts a new
-// file when the current file has since doubled in size or has reached maxFileAge.
+// rotateIfDue removes the older files once the current file contains a full pass. After that, it
+// starts a new file when the current one reaches rotateAtSize or maxFileAge.
 func (l *Log) rotateIfDue(groups int) error {
 	if l.nextGroup < groups {
 		return nil

@@ -236,8 +236,8 @@ func TestUnusableFilesAreIgnored(t *testing.T) {
 		"a file written by another node": {func(node *testNode) { node.origin = 2 }, 0, "belong to another node"},
 		"a file written by a newer program": {func(node *testNode) {
 			node.changeFiles(func(b []byte) { b[7]++; byteOrder.PutUint32(b[44:], crc32.Checksum(b[:44], castagnoli)) })
-		}, 0, "by a newer program"},
-		"a file written in the future":                    {func(node *testNode) { node.now = node.now.Add(-24 * time.Hour) }, 0, "a time in the future"},
+		}, 0, "by a newer release"},
+		"a file written in the future":                    {func(node *testNode) { node.now = node.now.Add(-24 * time.Hour) }, 0, "dated in the future"},
 		"a renamed file":                                  {func(node *testNode) { node.renameFile("0000000007.velocity") }, 0, "damaged"},
 		"a day-old file adds nothing to the hourly count": {func(node *testNode) { node.now = node.now.Add(24 * time.Hour) }, 0, ""},
 		"a file written a minute ago":                     {func(node *testNode) { node.now = node.now.Add(time.Minute) }, 1, ""},

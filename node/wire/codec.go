@@ -9,7 +9,7 @@ import (
 	protobuf "google.golang.org/protobuf/proto"
 )
 
-// vtMessage is a message with generated methods for encoding. They are about three times faster
+// vtMessage is a message with generated encoding methods. These are about three times faster
 // than reflection, and write the same bytes.
 type vtMessage interface {
 	MarshalToSizedBufferVT(data []byte) (int, error)
@@ -21,8 +21,8 @@ type vtMessage interface {
 // and reflection for other messages, such as health checks.
 type codec struct{ fallback encoding.CodecV2 }
 
-// NewCodec returns the codec for a server or a connection. It is not registered, because that would
-// change the codec of the whole process.
+// NewCodec returns the codec for a server or a connection. The codec is not registered with gRPC,
+// because registration would affect the whole process.
 func NewCodec() encoding.CodecV2 {
 	return codec{fallback: encoding.GetCodecV2(proto.Name)}
 }
@@ -80,7 +80,7 @@ const UnknownFields = "fields that this node does not know"
 func KnownFieldsOnly(messages ...protobuf.Message) error {
 	for _, m := range messages {
 		if unknown := m.ProtoReflect().GetUnknown(); len(unknown) > 0 {
-			return fmt.Errorf("request: %s has %d bytes of "+UnknownFields+"; use the .proto files of its version", m.ProtoReflect().Descriptor().Name(), len(unknown))
+			return fmt.Errorf("request: %s has %d bytes of "+UnknownFields+"; use the .proto files for the node's version", m.ProtoReflect().Descriptor().Name(), len(unknown))
 		}
 	}
 	return nil

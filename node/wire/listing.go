@@ -5,7 +5,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Listing returns the message for a listing, with its state at the time now.
+// Listing converts a listing to its API message. The state is evaluated at now.
 func Listing(detail *risk.ListingDetail, now int64) *apiv1.Listing {
 	listing, body := &detail.Listing, &detail.Body
 	message := &apiv1.Listing{
@@ -18,12 +18,12 @@ func Listing(detail *risk.ListingDetail, now int64) *apiv1.Listing {
 		Category: body.Category, Purposes: body.Purposes.String(), LegalBasis: body.LegalBasis,
 		OccurredFromMs: body.OccurredFrom, OccurredToMs: body.OccurredTo, FoundMs: body.Found,
 		EffectiveMs: body.Effective, ReviewMs: body.Review, Channel: body.Channel, Reference: body.Reference,
-		Tier: uint32(body.Tier), Handling: uint32(body.Handling), Exit: AppealInstructions(&body.Exit), // Exit says how to appeal
+		Tier: uint32(body.Tier), Handling: uint32(body.Handling), Exit: AppealInstructions(&body.Exit), // Exit holds the appeal instructions
 		Note: body.Note, NoteZh: body.NoteZH, Revisions: uint32(listing.Revisions), EndedAtMs: listing.EndedAt,
 	}
 	if !listing.Dispute.Complaint.IsZero() {
-		// If the complaint is still open at this time, the listing advises at most identity
-		// verification from then on.
+		// VerifiesFromMs is when the advice is capped at identity verification, if the complaint
+		// is still open by then.
 		message.Complaint, message.VerifiesFromMs = listing.Dispute.Complaint.String(), listing.Dispute.Late
 	}
 	if !listing.Item.Origin.Ref.IsZero() {
@@ -43,8 +43,8 @@ func Listing(detail *risk.ListingDetail, now int64) *apiv1.Listing {
 	return message
 }
 
-// Outcomes returns the messages for the results of a command's items. leaf is the index of the
-// command in the ledger.
+// Outcomes converts the results of a command's items to API messages. leaf is the command's index
+// in the ledger.
 func Outcomes(outcomes []risk.Outcome, leaf uint64) []*apiv1.Outcome {
 	messages := make([]*apiv1.Outcome, len(outcomes))
 	for i, o := range outcomes {

@@ -14,8 +14,8 @@ func Millis(ms int64) time.Duration {
 	return time.Duration(min(max(ms, -limit), limit)) * time.Millisecond
 }
 
-// Scope returns the message for a scope, which is the length of an address prefix or the number of
-// labels in a parent domain.
+// Scope converts a scope to its API message. A scope is the length of an IP address prefix or the
+// number of labels in a parent domain.
 func Scope(s risk.Scope) *apiv1.Scope {
 	return &apiv1.Scope{Family: uint32(s.Family), Length: uint32(s.Length)}
 }
@@ -25,8 +25,8 @@ func ScopeOf(m *apiv1.Scope) risk.Scope {
 	return risk.Scope{Family: risk.Family(m.GetFamily()), Length: uint8(m.GetLength())}
 }
 
-// AppealInstructions returns the message that tells a blacklisted subject how to appeal, or nil if there are no
-// such instructions.
+// AppealInstructions converts appeal instructions to their API message, which is called Exit. It
+// returns nil if e is nil or empty.
 func AppealInstructions(e *risk.AppealInstructions) *apiv1.Exit {
 	if e == nil || *e == (risk.AppealInstructions{}) {
 		return nil
@@ -34,13 +34,13 @@ func AppealInstructions(e *risk.AppealInstructions) *apiv1.Exit {
 	return &apiv1.Exit{How: e.How, Papers: e.Papers, Whom: e.Whom, Days: uint32(e.Days)}
 }
 
-// Head returns the message with the size and the root of the ledger.
+// Head converts the ledger's size and Merkle root to an API message.
 func Head(h risk.Head) *apiv1.Head {
 	return &apiv1.Head{Size: h.Size, Root: h.Root[:]}
 }
 
-// CountsByMeasure returns, for each action taken because of a listing, the number of institutions that took
-// it.
+// CountsByMeasure returns one message per action taken in response to a listing. Each message
+// contains the number of institutions that took the action.
 func CountsByMeasure(taken *risk.CountsByMeasure) []*apiv1.Taken {
 	var messages []*apiv1.Taken
 	for action, n := range taken {
@@ -51,7 +51,7 @@ func CountsByMeasure(taken *risk.CountsByMeasure) []*apiv1.Taken {
 	return messages
 }
 
-// InstitutionCodes returns the message for the directory of institution codes.
+// InstitutionCodes converts the directory of institution codes to its API message.
 func InstitutionCodes(codes *risk.InstitutionCodes) *apiv1.InstitutionCodes {
 	m := &apiv1.InstitutionCodes{Version: codes.Version, Closed: codes.Closed}
 	for i := range codes.List {

@@ -16,7 +16,7 @@ type RawRequest struct {
 	buffer mem.Buffer
 }
 
-// pooledBytes is the second largest buffer size in gRPC's pool. Larger requests bypass the pool,
+// maxPooledBytes is the second largest buffer size in gRPC's pool. Larger requests bypass the pool,
 // because the pool's next size is a megabyte, which would waste memory.
 const pooledBytes = 32 << 10
 
@@ -55,7 +55,7 @@ func (r *RawResponse) Add(m *apiv1.CheckResponse) {
 	_, _ = m.MarshalToSizedBufferVT(r.Data[from:]) // the buffer is large enough, so this cannot fail
 }
 
-// addPlain appends a plain answer. It writes the answer first, and then the length before it.
+// addPlain appends a plain answer. It fills in the length prefix after encoding the answer.
 func (r *RawResponse) addPlain(m *apiv1.CheckResponse) {
 	data := append(r.Data, 1<<3|byte(protowire.BytesType), 0)
 	start := len(data)
