@@ -61,12 +61,17 @@ func (s *Service) AnswerHub(ctx context.Context, question *apiv1.HubQuestion) (*
 	if archive == nil {
 		return nil, status.Error(codes.FailedPrecondition, "does not record decisions")
 	}
+	running := int(s.runningQuestions.Add(1))
+	defer s.runningQuestions.Add(-1)
 	recentAnswers, err := archive.Questions(ctx, now-dayMillis, MaxAnswersPerDay)
 	if err != nil {
 		return nil, answers.LookupError(err)
 	}
 	if len(recentAnswers) >= MaxAnswersPerDay {
 		return nil, status.Errorf(codes.ResourceExhausted, "has reached the limit of %d answers to the hub in 24 hours; try again at %s", MaxAnswersPerDay, apiv1.FormatMillis(recentAnswers[len(recentAnswers)-1].AtMs+dayMillis))
+	}
+	if len(recentAnswers)+running > MaxAnswersPerDay {
+		return nil, status.Errorf(codes.ResourceExhausted, "is answering other questions that will reach the limit of %d answers to the hub in 24 hours; try again later", MaxAnswersPerDay)
 	}
 	secret, err := s.loadNoiseSecret()
 	if err != nil {

@@ -42,11 +42,13 @@ func (s *Service) AnswerHubDaily(ctx context.Context, question *apiv1.HubQuestio
 	if archive == nil {
 		return nil, status.Error(codes.FailedPrecondition, "does not record decisions")
 	}
+	running := int(s.runningDailyRequests.Add(1))
+	defer s.runningDailyRequests.Add(-1)
 	recentAnswers, err := archive.DailyAnswers(ctx, now-dayMillis, maxDailyAnswers)
 	if err != nil {
 		return nil, answers.LookupError(err)
 	}
-	if len(recentAnswers) >= maxDailyAnswers {
+	if len(recentAnswers)+running > maxDailyAnswers {
 		return nil, status.Errorf(codes.ResourceExhausted, "has reached the limit of %d refusal reports to the hub in 24 hours", maxDailyAnswers)
 	}
 	secret, err := s.loadNoiseSecret()

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc"
@@ -42,6 +43,10 @@ type Service struct {
 
 	refusals       *refusalCounter
 	memberRefusals *networkRefusals // nil until OpenMemberRefusals
+
+	// These count the hub's requests that are being answered. They count toward the daily limits,
+	// because an answer is recorded only when it is complete.
+	runningQuestions, runningDailyRequests atomic.Int32
 }
 
 // NewService returns a Service that reads recorded answers from answerService.

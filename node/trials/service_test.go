@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"path/filepath"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -188,6 +190,28 @@ func TestMemberLimitsAnswersPerDay(t *testing.T) {
 	node.now = node.now.Add(25 * time.Hour)
 	if _, err := node.askAsHub(node.hubKey2, nil); err != nil {
 		t.Error("after a day:", err)
+	}
+}
+
+func TestConcurrentQuestionsDoNotExceedDailyLimit(t *testing.T) {
+	node := newMemberNode(t)
+	for range MaxAnswersPerDay - 1 {
+		if _, err := node.askAsHub(node.hubKey1, nil); err != nil {
+			t.Fatal(err)
+		}
+	}
+	var answered atomic.Int32
+	var questions sync.WaitGroup
+	for range 16 {
+		questions.Go(func() {
+			if _, err := node.askAsHub(node.hubKey1, nil); err == nil {
+				answered.Add(1)
+			}
+		})
+	}
+	questions.Wait()
+	if got := answered.Load(); got != 1 {
+		t.Errorf("%d questions were answered, but the limit left room for one", got)
 	}
 }
 
