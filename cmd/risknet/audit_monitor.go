@@ -53,7 +53,7 @@ deceive the monitor, so protect it. The directory takes as much disk space as th
 
 Each alarm is printed once. If the problem can be proven to a third party, the monitor also writes an
 evidence file of up to 10 KiB. Anybody can verify that file offline with "risknet audit evidence".
-The exit code is 1 if there was an alarm.`,
+The exit code is 1 if there was an alarm, or if no check could be completed.`,
 		Example: "  risknet --profile acme.yaml audit monitor --keep /var/lib/audit --evidence evidence\n  risknet --profile acme.yaml audit monitor --once -o ndjson",
 		Args:    cobra.NoArgs}
 	flags := cmd.Flags()
@@ -132,7 +132,7 @@ func (a *auditor) watch(cmd *cobra.Command, m *audit.Monitor, o monitorOptions) 
 	}
 	out, format := newRowWriter(cmd), ""
 	format, _ = formatOf(cmd)
-	total, failed := 0, error(nil)
+	total, failed, hasSucceeded := 0, error(nil), false
 	tick := time.NewTicker(time.Duration(o.every))
 	defer tick.Stop()
 	for isOver := false; !isOver; {
@@ -148,7 +148,7 @@ func (a *auditor) watch(cmd *cobra.Command, m *audit.Monitor, o monitorOptions) 
 		if err != nil && !reported && !o.once && ctx.Err() == nil && (failed == nil || err.Error() != failed.Error()) {
 			note(cmd, "the check failed: %v", err)
 		}
-		if failed = err; o.once {
+		if failed, hasSucceeded = err, hasSucceeded || err == nil; o.once {
 			break
 		}
 		select {
@@ -167,11 +167,14 @@ func (a *auditor) watch(cmd *cobra.Command, m *audit.Monitor, o monitorOptions) 
 	switch {
 	case total > 0:
 		return fmt.Errorf("audit: %s", countText(total, "alarm"))
-	case o.once && failed != nil:
+	case !hasSucceeded:
 		if kept, ok := errors.AsType[*audit.SavedStateError](failed); ok {
 			return fmt.Errorf("keep: %w; remove the --keep directory, so that the monitor reads the ledger from the start", kept)
 		}
 		return failed
+	case failed != nil && ctx.Err() == nil:
+		note(cmd, "read %s ledger entries and found no problems in them, but the last check failed", formatCount(int(m.Size())))
+		return nil
 	}
 	note(cmd, "read %s ledger entries; no problems found", formatCount(int(m.Size())))
 	return nil
