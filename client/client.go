@@ -27,7 +27,8 @@ type Client struct {
 	tls     *tls.Config       // built from the files at the time of Dial
 	caller  identity.Identity // from the client certificate
 	reach   Reach
-	pinned  bool // the caller specified an endpoint, so queries do not fail over
+	address string // of the node that is asked first
+	pinned  bool   // the caller specified an endpoint, so queries do not fail over
 
 	mu    sync.Mutex
 	sent  *Outbox // opened lazily by the outbox method
@@ -95,7 +96,7 @@ func (c *Client) Profile() *Profile { return c.profile }
 func (c *Client) TLSConfig() *tls.Config { return c.tls }
 
 // Endpoint returns the address that is asked first.
-func (c *Client) Endpoint() string { return c.all.nodes[0] }
+func (c *Client) Endpoint() string { return c.address }
 
 // Conn returns the connection to an address.
 func (c *Client) Conn(address string) (*grpc.ClientConn, error) {

@@ -22,6 +22,7 @@ type ring struct {
 
 // useOnlyNode restricts the client to one node, until addNodes adds more.
 func (c *Client) useOnlyNode(address string) {
+	c.address = address
 	c.own, c.all = ring{nodes: []string{address}}, ring{nodes: []string{address}}
 }
 
