@@ -305,7 +305,7 @@ func ourTurnRank(r complaintRow) int {
 }
 
 func (h *complaintHandlers) complaintsCSV(pc *pageContext) error {
-	rows, _, err := h.readComplaints(pc)
+	rows, isPartial, err := h.readComplaints(pc)
 	if err != nil {
 		return err
 	}
@@ -317,7 +317,7 @@ func (h *complaintHandlers) complaintsCSV(pc *pageContext) error {
 		}
 		table = append(table, []string{r.ID, idCell(r.Listing), r.Ground, r.State, r.WaitingFor, r.Due, lateText, r.Reporter})
 	}
-	return pc.sendCSV("complaints", table)
+	return pc.sendCSV(csvName("complaints", isPartial), table)
 }
 
 // findByReceipt looks up a complaint by its receipt and redirects to the complaint's page. A receipt

@@ -21,6 +21,14 @@ func idCell(id string) string {
 	return "'" + id
 }
 
+// csvName returns the file name of a download. The name shows if rows are missing.
+func csvName(name string, isPartial bool) string {
+	if isPartial {
+		return name + "-incomplete"
+	}
+	return name
+}
+
 // sendCSV serves rows as a UTF-8 CSV download. Cells that a spreadsheet would evaluate or alter,
 // such as formulas and long numbers, are marked as text.
 func (pc *pageContext) sendCSV(name string, rows [][]string) error {

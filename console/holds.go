@@ -257,13 +257,13 @@ func (c *Console) selectedHoldView(pc *pageContext, id string, holds []*apiv1.Ho
 }
 
 func (c *Console) holdsCSV(pc *pageContext) error {
-	holds, _, err := c.findHolds(pc)
+	holds, isPartial, err := c.findHolds(pc)
 	if err == nil {
 		_, holds, err = pc.filterHolds(holds)
 	}
 	if err != nil {
 		return err
 	}
-	return pc.sendCSV("holds", fields.Hold.Sheet(holds, pc.format, "id", "asked_at", "direction", "partner", "order", "currency", "amount", "held", "state", "reason", "next", "by_when", "code", "words",
+	return pc.sendCSV(csvName("holds", isPartial), fields.Hold.Sheet(holds, pc.format, "id", "asked_at", "direction", "partner", "order", "currency", "amount", "held", "state", "reason", "next", "by_when", "code", "words",
 		"reference", "answer_words", "ended_at", "waits", "returned_at"))
 }

@@ -104,11 +104,11 @@ func (c *Console) warningsPage(pc *pageContext) error {
 }
 
 func (c *Console) warningsCSV(pc *pageContext) error {
-	warnings, _, err := c.findWarnings(pc)
+	warnings, isPartial, err := c.findWarnings(pc)
 	if err != nil {
 		return err
 	}
-	return pc.sendCSV("warnings", fields.Warning.Sheet(warnings, pc.format, "id", "sent_at", "direction", "partner", "orders", "state", "code", "words", "result", "answer_words", "ended_at", "waits"))
+	return pc.sendCSV(csvName("warnings", isPartial), fields.Warning.Sheet(warnings, pc.format, "id", "sent_at", "direction", "partner", "orders", "state", "code", "words", "result", "answer_words", "ended_at", "waits"))
 }
 
 // sendWarningView is the form for a new warning.
