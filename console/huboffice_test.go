@@ -71,7 +71,7 @@ func TestRuleActivationWithTwoSigners(t *testing.T) {
 	wantTexts(t, bea.post(200, "drafts/"+id, "do", "both", "read", textBetween(t, page, `name="read" value="`, `"`)), "Sent: it is in the ledger")
 	wantTexts(t, ann.get(200, "rules"), "Rule set 2, in force", "large-today")
 	wantTexts(t, ann.get(200, "rules/compare"), "1 rule is new: large-today")
-	wantTexts(t, ann.get(200, "rules/change?do=restore&version=1"), "brings rule set 1 back", "large-today</td><td>ends")
+	wantTexts(t, ann.get(200, "rules/change?do=restore&version=1"), "restores rule set 1", "large-today</td><td>ends")
 
 	switchOffForm := []string{"do", "off", "active", "2", "rule", "large-today", "hours", "2"}
 	shownHash := shownValuesHash(t, bea.post(200, "rules/change", switchOffForm...))

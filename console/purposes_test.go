@@ -50,11 +50,11 @@ func TestRevokedPurposeAffectsOpenStream(t *testing.T) {
 		t.Errorf("want the current purposes ticked and no sign button, got: %s", page)
 	}
 	wantTexts(t, ann.post(400, institutionPath+"/purposes", "comment", ""), "at least one must remain")
-	wantTexts(t, ann.get(200, institutionPath+"/purposes?purposes=aml"), "its payment systems get no more answers")
+	wantTexts(t, ann.get(200, institutionPath+"/purposes?purposes=aml"), "payment systems will get no more answers")
 	wantTexts(t, signHubCommand(t, ann, institutionPath+"/purposes", "purposes", "transaction_screening", "purposes", "onboarding", "comment", "contract 2026/17"), "Still to sign")
 	draft := "drafts/" + textBetween(t, bea.get(200, "drafts"), `/drafts/`, `"`)
 	page := bea.get(200, draft)
-	wantTexts(t, page, "lets member-1", "taken away: aml, investigation", "contract 2026/17")
+	wantTexts(t, page, "lets member-1", "removed: aml, investigation", "contract 2026/17")
 	// The action "both" signs and sends. The field "read" holds a hash of the commands that were
 	// shown.
 	wantTexts(t, bea.post(200, draft, "do", "both", "read", textBetween(t, page, `name="read" value="`, `"`)), "Sent: it is in the ledger")

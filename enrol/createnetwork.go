@@ -55,14 +55,14 @@ func (o *CreateNetworkOptions) validate() error {
 	case !networkName.MatchString(o.Institution) || !networkName.MatchString(o.Node):
 		return errors.New("institution, node: must be lowercase letters, digits and hyphens, such as hub and n1")
 	case o.Threshold < 1 || o.Keys < o.Threshold || o.Keys > risk.MaxSigners:
-		return fmt.Errorf("keys: %d with a threshold of %d; the threshold must be at least 1, and the number of keys between the threshold and %d", o.Keys, o.Threshold, risk.MaxSigners)
+		return fmt.Errorf("keys: cannot use %d with a threshold of %d; the threshold must be at least 1, and the number of keys must be between the threshold and %d", o.Keys, o.Threshold, risk.MaxSigners)
 	}
 	if err := checkAddresses(o.Raft, o.API, o.HTTP); err != nil {
 		return err
 	}
 	err := refuseExisting(o.Dir)
 	if _, occupied := errors.AsType[*occupiedError](err); occupied {
-		return fmt.Errorf("dir: %s exists; specify a new directory. If a network was founded there, keep the directory: it contains the keys of the CA and of the hub", o.Dir)
+		return fmt.Errorf("dir: %s exists; specify a new directory. If a network was founded there, keep the directory: it contains the CA key and the hub's keys", o.Dir)
 	}
 	return err
 }
@@ -74,7 +74,7 @@ type founder struct {
 	ca            *node.Authority
 	reporter      risk.ID // the hub's id
 	salt          [16]byte
-	node          risk.ID
+	node          risk.ID // the first node's id
 	keys          []ed25519.PrivateKey
 	checkpointKey ed25519.PrivateKey // signs checkpoints of the ledger
 	tokenKey      [32]byte           // hashes identifiers, such as card numbers, into tokens
@@ -140,7 +140,7 @@ func (f *founder) writeAuthority() error {
 
 func (f *founder) origin() string { return "risknet/" + f.Name }
 
-// writeFirstNode writes only the files that the first node's machine needs.
+// writeFirstNode writes the first node's directory. It contains only what that node needs.
 func (f *founder) writeFirstNode() error {
 	var err error
 	if f.founding, err = f.commands(); err != nil {

@@ -19,7 +19,7 @@ const (
 // refuseExisting returns an error if dir exists, so that a node's keys are never overwritten.
 func refuseExisting(dir string) error {
 	if dir == "" {
-		return errors.New("dir: is missing; name a directory that does not exist yet")
+		return errors.New("dir: is missing; specify a directory that does not exist yet")
 	}
 	if _, err := os.Lstat(dir); err == nil {
 		return &occupiedError{dir}
@@ -34,13 +34,14 @@ type occupiedError struct{ dir string }
 
 func (e *occupiedError) Error() string {
 	if _, err := os.Lstat(filepath.Join(e.dir, caKeyFile)); err == nil {
-		return fmt.Sprintf("dir: %s exists, and has the key of a network's CA: keep it, and name a directory that does not exist yet", e.dir)
+		return fmt.Sprintf("dir: %s exists and contains a network's CA key; do not delete it, and specify a new directory instead", e.dir)
 	}
-	return fmt.Sprintf("dir: %s exists; name a new directory, or remove this one if its node no longer exists", e.dir)
+	return fmt.Sprintf("dir: %s exists; specify a new directory, or remove this one if its node no longer exists", e.dir)
 }
 
 // stagedDir is a directory that is being written. It is created under a temporary name next to its
-// final path, and is then renamed or removed. So the final path never has an incomplete directory.
+// final path, and is then renamed or removed. An incomplete directory therefore never appears
+// at the final path.
 type stagedDir struct {
 	finalPath string
 	tempPath  string
@@ -54,7 +55,7 @@ func newStagedDir(path string) (*stagedDir, error) {
 	}
 	temp, err := os.MkdirTemp(parent, "."+filepath.Base(path)+".joining-*")
 	if err != nil {
-		return nil, fmt.Errorf("dir: %w; name a place where this user may write", err)
+		return nil, fmt.Errorf("dir: %w; specify a location that you can write to", err)
 	}
 	return &stagedDir{finalPath: path, tempPath: temp}, nil
 }

@@ -19,7 +19,7 @@ type Hub struct {
 	Client *client.Client
 	Author *client.Author
 	// Replace allows the new node to use the name of an existing node, which is then removed from
-	// the network. Use it if that node is lost, or if its join failed after it was registered.
+	// the network. Set Replace if the existing node is lost, or was registered but failed to join.
 	//
 	// The new node still gets a new id. Raft tracks by id which entries a voter has acknowledged,
 	// and the new node has none of these entries.
@@ -49,7 +49,7 @@ func (h *Hub) Check(ctx context.Context, name string) (string, error) {
 		return "", err
 	}
 	if network.Hub != h.Author.Reporter.String() {
-		return "", errors.New("profile: is not the hub's; only the hub can invite nodes")
+		return "", errors.New("profile: this is not the hub's profile; only the hub can invite nodes")
 	}
 	if _, err := h.nodesNamed(network, name); err != nil {
 		return network.Name, err
@@ -69,7 +69,7 @@ func (h *Hub) nodesNamed(network *apiv1.NetworkResponse, name string) ([]*apiv1.
 		}
 	}
 	if len(nodes) > 0 && !h.Replace {
-		return nil, fmt.Errorf("name: the network has a node %s, at %s; use another name, or --replace if that node is lost or its join broke off", name, nodes[0].Raft)
+		return nil, fmt.Errorf("name: the network already has a node %s, at %s; choose another name, or use --replace if that node is lost or did not finish joining", name, nodes[0].Raft)
 	}
 	return nodes, nil
 }
@@ -130,12 +130,12 @@ func (h *Hub) tokenKeys(ctx context.Context) ([]node.TokenKey, error) {
 	}
 	ring, err := apiv1.NewTokensClient(conn).Keyring(ctx, &apiv1.KeyringRequest{})
 	if err != nil {
-		return nil, fmt.Errorf("token keys: %w; see that the node at %s runs, or ask another with --endpoint", err, endpoint)
+		return nil, fmt.Errorf("token keys: %w; check that the node at %s is running, or ask another with --endpoint", err, endpoint)
 	}
 	var keys []node.TokenKey
 	for _, k := range ring.Keys {
 		if len(k.Secret) != 32 {
-			return nil, fmt.Errorf("token keys: the key of epoch %d has %d bytes and not 32; see token_keys of the node at %s", k.Epoch, len(k.Secret), endpoint)
+			return nil, fmt.Errorf("token keys: the key of epoch %d has %d bytes instead of 32; check the token_keys setting of the node at %s", k.Epoch, len(k.Secret), endpoint)
 		}
 		keys = append(keys, node.TokenKey{Epoch: risk.Epoch(k.Epoch), Secret: [32]byte(k.Secret)})
 	}

@@ -18,40 +18,40 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Terms are the parts of an invitation that the joiner cannot change.
+// Terms are the parts of an invitation that the joining node (the joiner) cannot change.
 type Terms struct {
-	Name        string // of the node
-	Institution string // whose node it is
+	Name        string // the node's name
+	Institution string // the institution that owns the node
 	Suffrage    risk.Suffrage
 }
 
-// Request is the request of a joiner, as the operator sees it.
+// Request is a joiner's request, as shown to the hub's operator for approval.
 type Request struct {
-	From            string // address of the connection
+	From            string // remote address of the connection
 	LogKey          risk.PublicKey
 	Raft, API, HTTP string
 }
 
-// Membership has the data that a node gets when it is registered.
+// Membership is the data that a node receives when it is registered.
 type Membership struct {
-	Origin    string // of the network's ledger
+	Origin    string // the name of the network's ledger
 	Network   risk.Hash
 	Node      risk.ID
-	TokenKeys []node.TokenKey // of the live epochs
+	TokenKeys []node.TokenKey // keys for hashing identifiers, one per open epoch
 	Reporter  risk.ID         // the reporting id of the node's institution; zero if unknown
 }
 
-// Registrar registers a node. If it returns no error, the node's record is in the ledger. After an error, the record
-// may be there too. It is called once for an invitation.
+// Registrar adds a node's record to the ledger. The record may have been added even if Register returns an error.
+// Register is called at most once per invitation.
 type Registrar interface {
 	Register(context.Context, Terms, Request) (Membership, error)
 }
 
-// Offer is an invitation before it is open.
+// Offer holds the settings from which [Open] creates an invitation.
 type Offer struct {
 	Terms
 	Network   string // the network's name, as in certificates
-	Inviter   string // institution that invites
+	Inviter   string // the inviting institution
 	Authority *node.Authority
 	Registrar Registrar
 	// Listener accepts the joiner's connection. The invitation closes it.
@@ -59,30 +59,30 @@ type Offer struct {
 	// Advertise is the address at which the joiner reaches the listener.
 	Advertise string
 	TTL       time.Duration
-	// Approve asks the operator. If it is nil, each joiner with the token is accepted. If it returns an error, the
-	// invitation ends, and the joiner is told that it was refused.
+	// Approve asks the operator to approve a request. If Approve is nil, any joiner with the token is accepted. If it
+	// returns an error, the joiner is refused and the invitation ends.
 	Approve func(context.Context, Request) error
-	// Issued, if set, is called with the node's certificate (PEM) before the node gets it.
+	// Issued, if set, is called with the node's certificate (PEM) before it is sent to the node.
 	Issued func(certificate []byte)
-	// Notice, if set, is called for each failed attempt. For connections without a valid message, such as those of a
-	// port scanner, it is called at most once in noticeInterval.
+	// Notice, if set, is called for each failed attempt. Connections that send no valid message, such as port
+	// scans, are reported at most once per noticeInterval.
 	Notice func(error)
 }
 
-// RoleInviter is the role in the certificate of an invitation. No other certificate has it.
+// RoleInviter is the certificate role reserved for an invitation's listener.
 const RoleInviter = "inviter"
 
 // MaxTTL is the longest time that an invitation can be open.
 const MaxTTL = 24 * time.Hour
 
-// Deadlines of a connection: for the proof of the secret, for each further message, and for writing the node's record.
+// Timeouts for proving knowledge of the token's secret, for each later message, and for registering the node.
 const (
 	proofTimeout    = 10 * time.Second
 	messageTimeout  = 30 * time.Second
 	registerTimeout = 2 * time.Minute
 )
 
-// Invitation waits for one node. One goroutine uses it.
+// Invitation lets one node join the network. It is not safe for concurrent use.
 type Invitation struct {
 	offer Offer
 	token Token
@@ -90,7 +90,7 @@ type Invitation struct {
 	tls   *tls.Config
 }
 
-// Open issues the listener's certificate and makes the token. If it returns an error, the caller has to close the
+// Open issues the listener's certificate and generates the token. If it returns an error, the caller must close the
 // listener.
 func Open(o Offer) (*Invitation, error) {
 	if err := o.check(); err != nil {
@@ -106,7 +106,7 @@ func Open(o Offer) (*Invitation, error) {
 	id := node.Identity{Network: o.Network, Institution: o.Inviter, Role: RoleInviter, Name: o.Name}
 	cert, key, err := o.Authority.Issue(id, []string{host}, now)
 	if err != nil {
-		return nil, fmt.Errorf("ca-key: %w; name the key of the CA certificate", err)
+		return nil, fmt.Errorf("ca-key: %w; specify the private key that matches the CA certificate", err)
 	}
 	// The chain includes the CA, because the joiner knows only its hash.
 	pair, err := tls.X509KeyPair(append(cert, ca...), key)
@@ -117,31 +117,31 @@ func Open(o Offer) (*Invitation, error) {
 		tls: &tls.Config{MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{pair}, SessionTicketsDisabled: true, NextProtos: []string{reporterProtocol}}}, nil
 }
 
-// maxNameRunes is the largest length of a name in a certificate's subject (RFC 5280,
-// ub-common-name), less one. In UTF-8, such a name also fits into a node's record.
+// maxNameRunes is one less than the limit for a certificate's common name (RFC 5280,
+// ub-common-name). A name of this length also fits in a node's record when encoded as UTF-8.
 const maxNameRunes = 63
 
-// isName reports whether a text can be the name of a node or an institution. Names are written into
-// the URI of a certificate, between slashes.
+// isName reports whether text is a valid node or institution name. Names become path segments of
+// the URI in a certificate.
 func isName(text string) bool {
 	first, _ := utf8.DecodeRuneInString(text)
 	return node.IsName(text) && (unicode.IsLetter(first) || unicode.IsDigit(first)) && utf8.RuneCountInString(text) <= maxNameRunes
 }
 
-const nameForm = "use 1 to 63 letters of any script, digits, dots, dashes, underscores and brackets, a letter or digit first"
+const nameForm = "use 1 to 63 characters (letters of any script, digits, dots, dashes, underscores or brackets), starting with a letter or digit"
 
 func (o *Offer) check() error {
 	switch {
 	case !isName(o.Name):
-		return fmt.Errorf("name: %q; %s", o.Name, nameForm)
+		return fmt.Errorf("name: %q is invalid; %s", o.Name, nameForm)
 	case !isName(o.Institution):
-		return fmt.Errorf("institution: %q; %s", o.Institution, nameForm)
+		return fmt.Errorf("institution: %q is invalid; %s", o.Institution, nameForm)
 	case !isName(o.Inviter):
-		return fmt.Errorf("profile: institution: %q; the hub's profile names the hub", o.Inviter)
+		return fmt.Errorf("profile: institution: %q is invalid; set it to the hub's name", o.Inviter)
 	case !o.Suffrage.Valid():
 		return errors.New("suffrage: must be voter or nonvoter")
 	case o.TTL < time.Second || o.TTL > MaxTTL:
-		return fmt.Errorf("ttl: %s; an invitation is open for 1s to %s", o.TTL, MaxTTL)
+		return fmt.Errorf("ttl: %s is out of range; it must be between 1s and %s", o.TTL, MaxTTL)
 	}
 	return checkAddress("advertise", o.Advertise)
 }
@@ -149,7 +149,7 @@ func (o *Offer) check() error {
 func hashCA(text []byte) ([sha256.Size]byte, error) {
 	block, _ := pem.Decode(text)
 	if block == nil {
-		return [sha256.Size]byte{}, errors.New("ca: is not a PEM certificate; name the network's CA certificate")
+		return [sha256.Size]byte{}, errors.New("ca: the file is not a PEM certificate; specify the network's CA certificate")
 	}
 	return sha256.Sum256(block.Bytes), nil
 }
@@ -159,27 +159,27 @@ func (i *Invitation) Token() Token { return i.token }
 
 // Reasons why an invitation ended without a new node.
 var (
-	ErrExpired  = errors.New("the invitation has expired, and no node has joined; invite again")
-	ErrAttempts = fmt.Errorf("the invitation has ended after %d failed attempts, and no node has joined; find out who tried, and invite again", maxWrongAttempts)
+	ErrExpired  = errors.New("the invitation has expired, and no node has joined; create a new invitation")
+	ErrAttempts = fmt.Errorf("the invitation has ended after %d failed attempts, and no node has joined; find out who made the attempts, then create a new invitation", maxWrongAttempts)
 )
 
-// Joined is a node that has joined.
+// Joined describes the node that an invitation admitted.
 type Joined struct {
 	Request
 	Membership
-	// Confirmed is set if the joiner has reported that its files are written. Otherwise it may have crashed; see the
+	// Confirmed is set if the joiner has reported that its files are written. Otherwise the joiner may have crashed; see the
 	// package comment.
 	Confirmed bool
 }
 
-// session is the connection of a joiner.
+// session is the inviter's side of one connection.
 type session struct {
 	*Invitation
 	conn           *tls.Conn
 	address        string
-	stop           func() bool // keeps the end of the invitation from closing conn
-	isAttempt      bool        // an error now counts as a wrong attempt
-	endsInvitation bool        // an error now ends the invitation
+	stop           func() bool // after this call, conn stays open when the invitation ends
+	isAttempt      bool        // whether an error counts toward maxWrongAttempts
+	endsInvitation bool        // whether an error ends the invitation
 	joinRequest    Request
 	keyToCertify   any // public key of the node's certificate
 }
@@ -200,27 +200,27 @@ func (s *session) receiveRequest(ctx context.Context) error {
 	return nil
 }
 
-// finish asks the operator, and admits the node. Limited ends with the invitation. After the operator's approval, only
-// the end of ctx stops the admission.
-func (s *session) finish(ctx, limited context.Context) (*Joined, error) {
+// finish asks the operator for approval and admits the node. invitationCtx is canceled when the invitation ends. Once
+// the operator has approved, only canceling ctx stops the admission.
+func (s *session) finish(ctx, invitationCtx context.Context) (*Joined, error) {
 	defer s.close()
-	if err := s.approve(limited); err != nil {
+	if err := s.approve(invitationCtx); err != nil {
 		return nil, err
 	}
 	if !s.stop() {
-		return nil, context.Cause(limited)
+		return nil, context.Cause(invitationCtx)
 	}
 	defer context.AfterFunc(ctx, func() { s.conn.NetConn().Close() })()
 	s.endsInvitation = true
 	return s.admit(ctx)
 }
 
-// exchangeProofs verifies that the other side has the token, within proofTimeout. A connection without a valid message,
-// such as that of a port scanner, does not count as an attempt.
+// exchangeProofs verifies that the peer has the token, and sends the inviter's own proof. The peer must respond within
+// proofTimeout. A connection that sends no valid message, such as a port scan, does not count as an attempt.
 func (s *session) exchangeProofs(ctx context.Context) error {
 	_ = s.conn.SetDeadline(time.Now().Add(proofTimeout))
 	if err := s.conn.HandshakeContext(ctx); err != nil {
-		return fmt.Errorf("is no joiner, because its TLS handshake failed: %w", err)
+		return fmt.Errorf("not a joining node, because the TLS handshake failed: %w", err)
 	}
 	var h hello
 	err := receive(s.conn, &h)
@@ -233,7 +233,7 @@ func (s *session) exchangeProofs(ctx context.Context) error {
 		return err
 	}
 	if !ok {
-		return s.sendError(errors.New("token: belongs to another invitation; use the one that this invitation printed"))
+		return s.sendError(errors.New("token: this token belongs to another invitation; use the token printed for the current invitation"))
 	}
 	ownProof, err := newProof(s.conn, s.token.Secret, sideInviter)
 	if err != nil {
@@ -246,13 +246,13 @@ func (s *session) exchangeProofs(ctx context.Context) error {
 
 func (s *session) setTimeout(d time.Duration) { _ = s.conn.SetDeadline(time.Now().Add(d)) }
 
-// sendError sends the error to the joiner if the connection still works, and returns it.
+// sendError tries to send err to the joiner, and returns err.
 func (s *session) sendError(err error) error {
 	_ = send(s.conn, &statusMessage{Error: err.Error()})
 	return err
 }
 
-// request reads the joiner's request, and validates all that needs no operator.
+// readRequest reads and validates the joiner's request.
 func (s *session) request() error {
 	var r request
 	if err := receive(s.conn, &r); err != nil {
@@ -260,13 +260,13 @@ func (s *session) request() error {
 	}
 	csr, err := x509.ParseCertificateRequest(r.CSR)
 	if err != nil || csr.CheckSignature() != nil {
-		return errors.New("csr: is not a certificate request signed by its own key")
+		return errors.New("csr: the certificate request is malformed or has an invalid signature")
 	}
 	if csr.Subject.CommonName != s.offer.Name || len(csr.URIs)+len(csr.DNSNames)+len(csr.IPAddresses)+len(csr.EmailAddresses) > 0 {
-		return fmt.Errorf("csr: asks for more than the name %q, which is in the invitation", s.offer.Name)
+		return fmt.Errorf("csr: the certificate request must contain only the invited name, %q", s.offer.Name)
 	}
 	if len(r.LogKey) != ed25519.PublicKeySize || !ed25519.Verify(r.LogKey, signedByLog(r.CSR), r.LogSignature) {
-		return errors.New("log_key: has not signed this request; send the Ed25519 key of the node")
+		return errors.New("log_key: the request is not signed with this key; send the node's Ed25519 key")
 	}
 	s.keyToCertify = csr.PublicKey
 	s.joinRequest = Request{From: s.address, LogKey: risk.PublicKey{Algorithm: risk.Ed25519, Bytes: [32]byte(r.LogKey)},
@@ -274,17 +274,17 @@ func (s *session) request() error {
 	return checkAddresses(r.Raft, r.API, r.HTTP)
 }
 
-// signedByLog returns the text that the joiner signs with its log key, to prove that it has the key.
+// logKeyProofText returns the text that the joiner signs with its log key, to prove that it has the key.
 func signedByLog(csr []byte) []byte { return append([]byte("risknet join log key\n"), csr...) }
 
-// approve asks the operator. Then it asks the joiner whether it is still connected, because the operator may have taken
-// long.
+// approve asks the operator for approval. That can take a long time, so approve then checks that the joiner is still
+// connected.
 func (s *session) approve(ctx context.Context) error {
 	_ = s.conn.SetDeadline(s.token.Expires)
 	if s.offer.Approve != nil {
 		if err := s.offer.Approve(ctx, s.joinRequest); err != nil {
 			s.endsInvitation = ctx.Err() == nil
-			_ = s.sendError(errors.New("the hub's operator did not let this node in"))
+			_ = s.sendError(errors.New("the hub's operator did not approve this node"))
 			return err
 		}
 	}
@@ -298,7 +298,7 @@ func (s *session) approve(ctx context.Context) error {
 	return nil
 }
 
-// admit issues the certificate, registers the node and sends both to the joiner.
+// admit issues the certificate, registers the node, and sends the certificate and membership to the joiner.
 func (s *session) admit(ctx context.Context) (*Joined, error) {
 	id := node.Identity{Network: s.offer.Network, Institution: s.offer.Institution, Role: node.RoleNode, Name: s.offer.Name}
 	cert, err := s.offer.Authority.Certify(s.keyToCertify, id, hostsOf(s.joinRequest), time.Now())
@@ -309,15 +309,15 @@ func (s *session) admit(ctx context.Context) (*Joined, error) {
 		s.offer.Issued(cert)
 	}
 	s.setTimeout(registerTimeout + messageTimeout)
-	writing, cancel := context.WithTimeout(ctx, registerTimeout)
+	registerCtx, cancel := context.WithTimeout(ctx, registerTimeout)
 	defer cancel()
-	// After a crash here, the certificate is lost, and nothing else has happened.
-	member, err := s.offer.Registrar.Register(writing, s.offer.Terms, s.joinRequest)
+	// A crash here loses only the unsent certificate.
+	member, err := s.offer.Registrar.Register(registerCtx, s.offer.Terms, s.joinRequest)
 	if err != nil {
 		return nil, s.sendError(fmt.Errorf("register %s: %w", s.offer.Name, err))
 	}
-	// After a crash here, the network has the record of a node without a certificate. The next invitation for this name
-	// removes the record.
+	// A crash here leaves the node registered but without a certificate. Inviting it again with Hub.Replace removes
+	// the stale record.
 	joined := &Joined{Request: s.joinRequest, Membership: member}
 	answer := &admission{CA: s.ca, Certificate: cert, Network: member.Network.String(), Origin: member.Origin, Node: member.Node.String()}
 	for _, k := range member.TokenKeys {

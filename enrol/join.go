@@ -21,35 +21,34 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// JoinOptions are the settings of a node that joins.
+// JoinOptions configure [Join].
 type JoinOptions struct {
 	Token Token
-	// Dir is the directory to make. `risknet node run --config DIR/node.yaml` then runs the node.
+	// Dir is the directory to create. `risknet node run --config DIR/node.yaml` then runs the node.
 	Dir string
-	// The addresses at which the node listens and others reach it, as host:port.
+	// Raft, API and HTTP are the host:port addresses where the node listens and where others reach it.
 	Raft, API, HTTP string
 	// Tune may change the configuration before it is written.
 	Tune func(*node.Config)
-	// Dial opens the connection. If it is nil, the machine's own network is used.
+	// Dial opens the connection. If it is nil, a net.Dialer is used.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
-	// Waiting, if set, is called with the terms and the node's log key when the hub's operator is asked.
+	// Waiting, if set, is called with the terms and the node's log key once the request is awaiting approval.
 	Waiting func(Terms, risk.PublicKey)
 }
 
-// JoinedNode is a node that has joined, and has not run yet.
+// JoinedNode describes a node that has joined but has not been started yet.
 type JoinedNode struct {
 	Terms
 	Network string // the network's name
 	Node    risk.ID
 	Config  string // path of its configuration file
-	// LogKey is the note verifier key of its checkpoints, for profiles.
+	// LogKey is the public key that verifies the node's ledger checkpoints, in the format used in client profiles.
 	LogKey string
-	// Reporter is the reporting id in the node's settings. It is zero if the settings have none
-	// yet.
+	// Reporter is the id under which the node's institution reports, or zero if none is configured yet.
 	Reporter risk.ID
 }
 
-// Join makes the node's keys, gets a certificate for them, and writes the node's directory. After an error, the
+// Join generates the node's keys, obtains a certificate, and writes the node's directory. After an error, the
 // directory does not exist, and the node needs a new invitation.
 func Join(ctx context.Context, o JoinOptions) (*JoinedNode, error) {
 	if err := o.check(); err != nil {
@@ -66,11 +65,11 @@ func Join(ctx context.Context, o JoinOptions) (*JoinedNode, error) {
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { conn.NetConn().Close() })()
 	j := &joiner{options: o, keys: keys, conn: conn}
-	entered, err := j.run()
+	joined, err := j.run()
 	if ctx.Err() != nil && err != nil {
 		return nil, fmt.Errorf("join: interrupted: %w", context.Cause(ctx))
 	}
-	return entered, err
+	return joined, err
 }
 
 func (o *JoinOptions) check() error {
@@ -83,8 +82,8 @@ func (o *JoinOptions) check() error {
 	return refuseExisting(o.Dir)
 }
 
-// connect connects to the inviter, and verifies its certificate. It waits longer than proofTimeout. So if all
-// connections of the inviter are in use, one of them ends in time.
+// connect dials the inviter and verifies its certificate. The inviter limits its connections and drops silent ones
+// after proofTimeout, so connect waits longer than that for a free slot.
 func (o *JoinOptions) connect(ctx context.Context) (*tls.Conn, error) {
 	dial := o.Dial
 	if dial == nil {
@@ -96,33 +95,33 @@ func (o *JoinOptions) connect(ctx context.Context) (*tls.Conn, error) {
 	defer cancel()
 	raw, err := dial(ctx, o.Token.Address)
 	if err != nil {
-		return nil, fmt.Errorf("token: nobody listens at %s (%w); the invitation was used, has ended or cannot be reached. Ask the hub's operator whether it still runs, or for a new one", o.Token.Address, err)
+		return nil, fmt.Errorf("token: cannot connect to %s (%w); the invitation was used, has ended or is unreachable. Ask the hub's operator to check that it is still open, or to create a new one", o.Token.Address, err)
 	}
 	conn := tls.Client(raw, inviterTLS(o.Token.CA))
 	err = conn.HandshakeContext(ctx)
 	if errors.Is(err, context.DeadlineExceeded) {
-		return nil, errors.Join(fmt.Errorf("token: %s did not answer within %s; it may be busy with other connections. Try again; if that does not help, ask the hub's operator who else connects", o.Token.Address, messageTimeout), conn.Close())
+		return nil, errors.Join(fmt.Errorf("token: %s did not answer within %s; it may be busy with other connections. Try again; if that does not help, ask the hub's operator to check who else is connecting", o.Token.Address, messageTimeout), conn.Close())
 	}
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("token: %s does not prove to be the inviter: %w; ask the hub's operator for a new invitation", o.Token.Address, err), conn.Close())
+		return nil, errors.Join(fmt.Errorf("token: %s could not be verified as the inviter: %w; ask the hub's operator for a new invitation", o.Token.Address, err), conn.Close())
 	}
 	return conn, nil
 }
 
-// inviterTLS accepts only the certificate of an inviter from the CA with this hash. Go's own verification is off,
-// because the CA's certificate comes with the inviter's. The function verifies the whole chain instead.
+// inviterTLS returns a configuration that accepts only an inviter's certificate issued by the CA with the given hash.
+// The CA certificate is unknown until the inviter sends it, so VerifyConnection replaces the standard verification.
 func inviterTLS(ca [sha256.Size]byte) *tls.Config {
 	return &tls.Config{MinVersion: tls.VersionTLS13, InsecureSkipVerify: true, NextProtos: []string{reporterProtocol}, VerifyConnection: func(state tls.ConnectionState) error {
 		chain := state.PeerCertificates
 		if len(chain) != 2 || sha256.Sum256(chain[1].Raw) != ca {
-			return errors.New("its CA is not the one that the token names")
+			return errors.New("its CA does not match the token")
 		}
 		if err := verify(chain[0], chain[1], x509.ExtKeyUsageServerAuth); err != nil {
 			return err
 		}
 		id, err := node.IdentityOf(chain[0])
 		if err == nil && id.Role != RoleInviter {
-			err = fmt.Errorf("its certificate is of role %q and not of an inviter", id.Role)
+			err = fmt.Errorf("its certificate has the role %q instead of the inviter role", id.Role)
 		}
 		return err
 	}}
@@ -169,14 +168,14 @@ func (j *joiner) run() (*JoinedNode, error) {
 	if err := j.requestAdmission(); err != nil {
 		return nil, err
 	}
-	// A crash here has no effect, and the invitation still waits.
+	// A crash here is harmless: the invitation stays open.
 	_ = j.conn.SetDeadline(time.Now().Add(registerTimeout + 2*messageTimeout))
-	folder, err := newStagedDir(j.options.Dir)
+	dir, err := newStagedDir(j.options.Dir)
 	if err != nil {
 		return nil, err
 	}
-	defer folder.discard()
-	if err := j.writeKeys(folder); err != nil {
+	defer dir.discard()
+	if err := j.writeKeys(dir); err != nil {
 		return nil, err
 	}
 	if err := send(j.conn, &statusMessage{Word: statusReady}); err != nil {
@@ -184,20 +183,20 @@ func (j *joiner) run() (*JoinedNode, error) {
 	}
 	var a admission
 	if err := receiveOrError(j.conn, &a); err != nil {
-		return nil, fmt.Errorf("%w; the network may have a record of this node already: ask the hub's operator to invite it again with --replace", err)
+		return nil, fmt.Errorf("%w; this node may already be registered, so ask the hub's operator to invite it again with --replace", err)
 	}
-	// After a crash here, the network has the node's record, and a directory with useless keys stays beside DIR. The
-	// node has to be invited again.
-	entered, err := j.completeDirectory(folder, &a)
+	// A crash here leaves the node registered, and leaves a temporary directory with unused keys next to options.Dir.
+	// The node must then be invited again.
+	joined, err := j.completeDirectory(dir, &a)
 	if err != nil {
-		return nil, fmt.Errorf("%w; then ask the hub's operator to invite this node again with --replace", err)
+		return nil, fmt.Errorf("%w; fix this, then ask the hub's operator to invite this node again with --replace", err)
 	}
-	// After a crash here, the node has joined, and the hub's operator sees that it did not confirm this.
+	// The node has now joined. After a crash here, the hub's operator merely sees no confirmation.
 	_ = send(j.conn, &statusMessage{Word: statusWritten})
-	return entered, nil
+	return joined, nil
 }
 
-// exchangeProofs proves the secret, verifies the inviter's proof, and reads the terms.
+// exchangeProofs proves that the joiner knows the token's secret, verifies the inviter's proof, and reads the terms.
 func (j *joiner) exchangeProofs() error {
 	_ = j.conn.SetDeadline(time.Now().Add(proofTimeout))
 	ownProof, err := newProof(j.conn, j.options.Token.Secret, sideJoiner)
@@ -217,14 +216,14 @@ func (j *joiner) exchangeProofs() error {
 	}
 	suffrage, suffrageErr := risk.ParseSuffrage(w.Suffrage)
 	if !ok || suffrageErr != nil || !isName(w.Name) || !isName(w.Institution) {
-		return errors.New("token: the other side does not have its secret; ask the hub's operator for a new invitation")
+		return errors.New("token: the inviter does not know this token's secret, or sent invalid terms; ask the hub's operator for a new invitation")
 	}
 	j.terms, j.network = Terms{Name: w.Name, Institution: w.Institution, Suffrage: suffrage}, w.Network
 	return nil
 }
 
 func connectionError(err error) error {
-	return fmt.Errorf("join: the connection to the inviter broke off: %w; try again, with a new invitation if this one has ended", err)
+	return fmt.Errorf("join: the exchange with the inviter failed: %w; try again, or ask for a new invitation if this one has ended", err)
 }
 
 // requestAdmission sends the request, and waits for the operator's approval.
@@ -248,8 +247,8 @@ func (j *joiner) requestAdmission() error {
 	return nil
 }
 
-// completeDirectory verifies the answer, and writes the remaining files of the directory.
-func (j *joiner) completeDirectory(f *stagedDir, a *admission) (*JoinedNode, error) {
+// completeDirectory verifies the admission message and writes the remaining files of the directory.
+func (j *joiner) completeDirectory(dir *stagedDir, a *admission) (*JoinedNode, error) {
 	if err := j.checkAdmission(a); err != nil {
 		return nil, fmt.Errorf("admission: %w", err)
 	}
@@ -264,18 +263,18 @@ func (j *joiner) completeDirectory(f *stagedDir, a *admission) (*JoinedNode, err
 	if err != nil {
 		return nil, err
 	}
-	var tokens []node.TokenKey
+	var tokenKeys []node.TokenKey
 	for _, k := range a.TokenKeys {
 		if len(k.Secret) != 32 {
-			return nil, fmt.Errorf("admission: the token key of epoch %d has %d bytes and not 32", k.Epoch, len(k.Secret))
+			return nil, fmt.Errorf("admission: the token key of epoch %d has %d bytes instead of 32", k.Epoch, len(k.Secret))
 		}
-		tokens = append(tokens, node.TokenKey{Epoch: risk.Epoch(k.Epoch), Secret: [32]byte(k.Secret)})
+		tokenKeys = append(tokenKeys, node.TokenKey{Epoch: risk.Epoch(k.Epoch), Secret: [32]byte(k.Secret)})
 	}
-	if len(tokens) == 0 {
-		return nil, errors.New("admission: has no token key")
+	if len(tokenKeys) == 0 {
+		return nil, errors.New("admission: the inviter sent no token key")
 	}
-	path, err := f.complete(map[string][]byte{"ca.pem": a.CA, "tls.pem": a.Certificate,
-		"token.keys": node.FormatTokenKeys(tokens), configFile: config})
+	path, err := dir.complete(map[string][]byte{"ca.pem": a.CA, "tls.pem": a.Certificate,
+		"token.keys": node.FormatTokenKeys(tokenKeys), configFile: config})
 	if err != nil {
 		return nil, err
 	}
@@ -283,16 +282,16 @@ func (j *joiner) completeDirectory(f *stagedDir, a *admission) (*JoinedNode, err
 		LogKey: node.LogVerifier(a.Origin, j.keys.log), Reporter: j.reporter}, nil
 }
 
-// checkAdmission verifies that the CA is the one in the token, and that the certificate is from this CA, for the
-// joiner's key and for the invited name and institution.
+// checkAdmission verifies that the CA matches the token and issued the certificate. The certificate must match the
+// joiner's key, and the name and institution in the invitation.
 func (j *joiner) checkAdmission(a *admission) error {
 	caBlock, rest := pem.Decode(a.CA)
 	block, _ := pem.Decode(a.Certificate)
 	if caBlock == nil || block == nil || len(bytes.TrimSpace(rest)) > 0 {
-		return errors.New("has no PEM certificates")
+		return errors.New("the inviter did not send valid PEM certificates")
 	}
 	if sha256.Sum256(caBlock.Bytes) != j.options.Token.CA {
-		return errors.New("its CA is not the one that the token names")
+		return errors.New("the CA does not match the token")
 	}
 	ca, err := x509.ParseCertificate(caBlock.Bytes)
 	if err != nil {
@@ -303,7 +302,7 @@ func (j *joiner) checkAdmission(a *admission) error {
 		return fmt.Errorf("certificate: %w", err)
 	}
 	if !j.keys.tls.PublicKey.Equal(leaf.PublicKey) {
-		return errors.New("certificate: is for another key")
+		return errors.New("certificate: it was issued for another key")
 	}
 	for _, usage := range []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth} {
 		if err := verify(leaf, ca, usage); err != nil {
@@ -317,7 +316,7 @@ func (j *joiner) checkAdmission(a *admission) error {
 	}
 	id, err := node.IdentityOf(leaf)
 	if want := (node.Identity{Network: j.network, Institution: j.terms.Institution, Role: node.RoleNode, Name: j.terms.Name}); err != nil || id != want {
-		return fmt.Errorf("certificate: is for %s and not for %s", id, want)
+		return fmt.Errorf("certificate: it was issued for %s instead of %s", id, want)
 	}
 	return nil
 }

@@ -176,7 +176,7 @@ func TestInvitationExpires(t *testing.T) {
 		o.Dial = listener.dial
 		if _, err := Join(t.Context(), o); err == nil || !strings.Contains(err.Error(), "expired") {
 			// At this moment, the token may still be valid by the joiner's clock. Then nobody listens.
-			if err == nil || !strings.Contains(err.Error(), "nobody listens") {
+			if err == nil || !strings.Contains(err.Error(), "cannot connect to") {
 				t.Errorf("joined afterwards: %v", err)
 			}
 		}
@@ -235,10 +235,10 @@ func TestJoinerTrustsOnlyAnInviterOfTheRightCA(t *testing.T) {
 		cert tls.Certificate
 		want string
 	}{
-		"another authority":                     {certificate(newAuthority(t), RoleInviter), "its CA is not the one"},
-		"the right authority, but not its leaf": {borrowed, "does not prove to be the inviter"},
-		"a node of the network":                 {certificate(d.authority, node.RoleNode), `of role "node"`},
-		"an inviter without the secret":         {certificate(d.authority, RoleInviter), "does not have its secret"},
+		"another authority":                     {certificate(newAuthority(t), RoleInviter), "its CA does not match the token"},
+		"the right authority, but not its leaf": {borrowed, "could not be verified as the inviter"},
+		"a node of the network":                 {certificate(d.authority, node.RoleNode), `has the role "node"`},
+		"an inviter without the secret":         {certificate(d.authority, RoleInviter), "does not know this token's secret"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := d.joinOptions()
@@ -257,7 +257,7 @@ func TestOversizedMessageIsRefused(t *testing.T) {
 	if _, err := s.conn.Write([]byte{0xff, 0xff, 0xff, 0xff, '{'}); err != nil {
 		t.Fatal(err)
 	}
-	if got := s.receiveError(); !strings.Contains(got, "at most 32768 are taken") {
+	if got := s.receiveError(); !strings.Contains(got, "the limit is 32768") {
 		t.Errorf("heard %q", got)
 	}
 	if _, err := Join(t.Context(), d.joinOptions()); err != nil {
@@ -293,11 +293,11 @@ func TestRequestBeyondTheInvitationIsRefused(t *testing.T) {
 		change func(*request)
 		want   string
 	}{
-		"another name":             {csrFor("n1"), nil, "csr: asks for more"},
-		"a host":                   {withHost, nil, "csr: asks for more"},
-		"an identity":              {withURI, nil, "csr: asks for more"},
-		"a spoiled request":        {csrFor("n6"), func(r *request) { r.CSR[len(r.CSR)-1] ^= 1 }, "csr: is not"},
-		"somebody else's log key":  {csrFor("n6"), func(r *request) { r.LogKey = make([]byte, 32) }, "log_key: has not signed"},
+		"another name":             {csrFor("n1"), nil, "csr: the certificate request must contain only"},
+		"a host":                   {withHost, nil, "csr: the certificate request must contain only"},
+		"an identity":              {withURI, nil, "csr: the certificate request must contain only"},
+		"a spoiled request":        {csrFor("n6"), func(r *request) { r.CSR[len(r.CSR)-1] ^= 1 }, "csr: the certificate request is malformed"},
+		"somebody else's log key":  {csrFor("n6"), func(r *request) { r.LogKey = make([]byte, 32) }, "log_key: the request is not signed"},
 		"an address of everywhere": {csrFor("n6"), func(r *request) { r.Raft = "0.0.0.0:7001" }, "raft: "},
 		"one address twice":        {csrFor("n6"), func(r *request) { r.HTTP = r.API }, "three different addresses"},
 	} {
@@ -334,7 +334,7 @@ func TestRefusalByTheOperatorEndsTheInvitation(t *testing.T) {
 	refusal := errors.New("given up")
 	d := openInvitation(t, func(o *Offer) { o.Approve = func(context.Context, Request) error { return refusal } })
 	o := d.joinOptions()
-	if _, err := Join(t.Context(), o); err == nil || !strings.Contains(err.Error(), "did not let this node in") {
+	if _, err := Join(t.Context(), o); err == nil || !strings.Contains(err.Error(), "did not approve this node") {
 		t.Errorf("the joiner: %v", err)
 	}
 	if _, err := d.waitForEnd(); !errors.Is(err, refusal) || d.registry.count() != 0 {
@@ -412,13 +412,13 @@ func TestAdmissionOfAnotherNodeIsRefused(t *testing.T) {
 		answer admission
 		want   string
 	}{
-		"another CA":          {admission{CA: other.CertificatePEM(), Certificate: certify(other, right, "127.0.0.1", "n6.example")}, "its CA is not"},
+		"another CA":          {admission{CA: other.CertificatePEM(), Certificate: certify(other, right, "127.0.0.1", "n6.example")}, "the CA does not match the token"},
 		"another's signature": {admission{CA: ca, Certificate: certify(other, right, "127.0.0.1", "n6.example")}, "signed by unknown authority"},
 		"another key":         {admission{CA: ca, Certificate: stolen}, "for another key"},
 		"another institution": {admission{CA: ca, Certificate: certify(d.authority, wrong, "127.0.0.1", "n6.example")}, "member-1"},
 		"a host is missing":   {admission{CA: ca, Certificate: certify(d.authority, right, "127.0.0.1")}, "n6.example"},
-		"no certificate":      {admission{CA: ca}, "no PEM"},
-		"a second CA":         {admission{CA: slices.Concat(ca, other.CertificatePEM()), Certificate: certify(d.authority, right, "127.0.0.1", "n6.example")}, "no PEM"},
+		"no certificate":      {admission{CA: ca}, "did not send valid PEM"},
+		"a second CA":         {admission{CA: slices.Concat(ca, other.CertificatePEM()), Certificate: certify(d.authority, right, "127.0.0.1", "n6.example")}, "did not send valid PEM"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if err := s.checkAdmission(&c.answer); err == nil || !strings.Contains(err.Error(), c.want) {

@@ -97,14 +97,14 @@ func send(w io.Writer, message any) error {
 		return err
 	}
 	if len(text) > maxMessage {
-		return fmt.Errorf("message: has %d bytes; at most %d are taken", len(text), maxMessage)
+		return fmt.Errorf("message: %d bytes is too long; the limit is %d", len(text), maxMessage)
 	}
 	_, err = w.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(text))), text...))
 	return err
 }
 
 // errProtocol is the error for an invalid message. It is not used for connection errors.
-var errProtocol = errors.New("message: is not of this protocol; use the same version of risknet on both sides")
+var errProtocol = errors.New("message: the message does not follow the join protocol; use the same version of risknet on both sides")
 
 // receive reads one message and rejects unknown fields.
 func receive(r io.Reader, into any) error {
@@ -114,7 +114,7 @@ func receive(r io.Reader, into any) error {
 	}
 	size := binary.BigEndian.Uint32(length[:])
 	if size > maxMessage {
-		return fmt.Errorf("%w (it announces %d bytes, at most %d are taken)", errProtocol, size, maxMessage)
+		return fmt.Errorf("%w (declared length is %d bytes; the limit is %d)", errProtocol, size, maxMessage)
 	}
 	text := make([]byte, size)
 	if _, err := io.ReadFull(r, text); err != nil {
@@ -129,7 +129,7 @@ func receive(r io.Reader, into any) error {
 }
 
 // receiveOrError reads a message. If the other side has sent an error instead, it returns that
-// error. The text is quoted so that it cannot send control characters to the user's terminal.
+// error. The text is quoted so that control characters cannot reach the user's terminal.
 func receiveOrError(r io.Reader, into interface{ errorText() string }) error {
 	if err := receive(r, into); err != nil {
 		return err
@@ -152,8 +152,8 @@ func expectStatus(r io.Reader, want string) error {
 }
 
 // newProof returns a MAC that proves that one side of the connection knows the secret. The MAC
-// covers key material of this TLS connection, so it is invalid on any other. It also covers side,
-// so the peer cannot send it back as its own proof.
+// covers key material of this TLS connection, so it is invalid on any other. It also covers the side
+// argument, so the peer cannot send the MAC back as its own proof.
 func newProof(conn *tls.Conn, secret [32]byte, side string) ([]byte, error) {
 	state := conn.ConnectionState()
 	exported, err := state.ExportKeyingMaterial("EXPORTER-risknet-join", nil, 32)

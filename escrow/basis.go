@@ -12,14 +12,14 @@ import (
 type Listings struct {
 	All         []*risk.ListingDetail // listings under any of the merchant's tokens, in any state
 	Policy      *risk.Policy
-	IsProtected bool  // the network's operator (the hub) shields the merchant from members' reports
+	IsProtected bool  // whether the hub (the network's operator) shields the merchant from members' reports
 	Now         int64 // Unix milliseconds
 }
 
 // canJustifyEscrow reports whether a listing can justify an escrow. The reported risk must endanger
 // prepaid money. The listing must also accuse its subject (not mark it as a victim), apply to
-// payment screening, and advise at least extra verification (step-up). Finally, a complaint against
-// the listing may forbid delaying the merchant's money.
+// payment screening, and advise at least extra verification (step-up). Finally, the listing must not be
+// restricted by a complaint in a way that rules out delaying the merchant's money.
 func canJustifyEscrow(detail *risk.ListingDetail, now int64) bool {
 	return risk.EndangersPrepayments(detail.Listing.Item.Code) && detail.Body.Part != risk.CaseRoleVictim && detail.Body.Purposes&risk.PurposeScreening != 0 &&
 		detail.Body.Action >= risk.StepUp && detail.Listing.MayDelayMoneyAt(now)
@@ -100,23 +100,23 @@ func (l *Listings) ValidateForEscrow() error {
 		return nil
 	case l.AreSuspended():
 		return bilingual.Errorf("清算机构已暂停该商户的名单记录；记录恢复后方可启动资金监管",
-			"merchant: the hub has suspended one of its listings; an escrow can start when that listing is in force again")
+			"merchant: the hub has suspended one of this merchant's listings; an escrow can start when that listing is in force again")
 	case weight.Origins == 0:
 		return bilingual.Errorf("该商户没有风险类型为 09、13 或 14 的有效报送；资金监管需要两个独立来源或有权机关的报送，请核对商户号",
-			"merchant: no report in force with risk type 09, 13 or 14 advises a measure against it; an escrow needs two independent origins or an authority, so check the merchant's number")
+			"merchant: no report in force advises action against this merchant for risk type 09, 13 or 14; an escrow needs two independent origins or an authority; check the merchant number")
 	case weight.Origins == 1 && !weight.Authority:
 		return bilingual.Errorf("仅有一个来源报送该商户（风险类型 09、13 或 14）；资金监管还需要第二个独立来源或有权机关的报送",
-			"merchant: only one origin reports it with risk type 09, 13 or 14; an escrow needs a second independent origin, or an authority")
+			"merchant: only one origin reports this merchant with risk type 09, 13 or 14; an escrow needs a second independent origin, or an authority")
 	case l.IsProtected && !weight.Authority:
 		return bilingual.Errorf("该商户受清算机构保护，只有有权机关的报送才能启动资金监管",
-			"merchant: the hub protects it against reports of members; an escrow needs the report of an authority")
+			"merchant: the hub protects this merchant against members' reports; an escrow needs a report from an authority")
 	}
 	return bilingual.Errorf("现有报送的权重不足（置信度 %d/1000），或仅有名称；资金监管需要更可靠的报送或有权机关的报送",
-		"merchant: its reports are too weak (confidence %d of 1000), or identify it only by name; an escrow needs a stronger report, or an authority", weight.Confidence)
+		"merchant: the reports are too weak (confidence %d of 1000), or identify the merchant only by name; an escrow needs a stronger report or a report from an authority", weight.Confidence)
 }
 
 // EndReason returns why the listings no longer permit an escrow that started at startedAt. If
-// several listings have ended since then, it returns the reason why the last of them ended.
+// several listings have ended since then, the most recent one determines the reason.
 func (l *Listings) EndReason(startedAt int64) string {
 	reason, lastEndedAt := TooFewSources, startedAt
 	for _, detail := range l.All {
@@ -131,7 +131,7 @@ func (l *Listings) EndReason(startedAt int64) string {
 }
 
 // listingEnd returns why and when a listing stopped justifying an escrow. The reason is empty if
-// the listing has not stopped.
+// that has not happened.
 func listingEnd(detail *risk.ListingDetail, now int64) (reason string, endedAt int64) {
 	l := &detail.Listing
 	switch state := l.StateAt(now); {

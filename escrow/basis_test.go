@@ -46,7 +46,7 @@ func TestEscrowNeedsTwoOriginsOrAnAuthority(t *testing.T) {
 		"second report only advises observing": {listingsOf(newListing(1, 9), newListing(2, 9, func(detail *risk.ListingDetail) { detail.Body.Action = risk.Observe })), "only one origin"},
 		"other types":                          {listingsOf(newListing(1, 12), newListing(2, 12)), "no report in force"},
 		"a suspended second origin":            {listingsOf(newListing(1, 9), newListing(2, 9, inState(risk.Suspended))), "has suspended"},
-		"a protected merchant":                 {protected(listingsOf(newListing(1, 9), newListing(2, 9))), "the hub protects it"},
+		"a protected merchant":                 {protected(listingsOf(newListing(1, 9), newListing(2, 9))), "the hub protects this merchant"},
 	} {
 		if err := c.listings.ValidateForEscrow(); (err == nil) != (c.wantError == "") || c.listings.JustifiesEscrow() != (err == nil) || err != nil && !strings.Contains(err.Error(), c.wantError) {
 			t.Errorf("%s: got error %v, want %q", name, err, c.wantError)

@@ -5,10 +5,9 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// Admit validates a new event for a purchase order in escrow. An order starts in the state Withheld, in
-// which its money is withheld from the merchant. If the event would change nothing, Admit returns
-// false and no error, because a caller that got no response will retry its call. If the event moves
-// money but has no amount, Admit sets e.Amount to the order's remaining amount.
+// Admit validates a new event for a purchase order in escrow. If the event would change nothing,
+// Admit returns false and no error, so that retries are safe. If the event moves money but has no
+// amount, Admit sets e.Amount to the order's remaining (open) amount.
 func (o *Order) Admit(e *Event) (isNew bool, err error) {
 	switch e.What {
 	case Confirmed, Delivered, Pay:
@@ -27,7 +26,7 @@ func (o *Order) Admit(e *Event) (isNew bool, err error) {
 		}
 		return true, nil
 	}
-	return false, bilingual.Errorf("没有 %q 这种操作", "change: %q is not known", e.What)
+	return false, bilingual.Errorf("没有 %q 这种操作", "change: unknown change %q", e.What)
 }
 
 // admitRelease validates an event that moves an order from the state Withheld to nextState. The event
@@ -47,7 +46,7 @@ func (o *Order) admitPayment(e *Event, requiredState string) (bool, error) {
 	case o.State != requiredState:
 		return false, o.wrongStateError()
 	case o.Hold != "":
-		return false, bilingual.Errorf("订单 %s 处于止付中（%s），止付结束前不得划转资金", "orders: %s is under the hold %s; do not move the money until that hold ends (risknet hold list)", o.Order, o.Hold)
+		return false, bilingual.Errorf("订单 %s 处于止付中（%s），止付结束前不得划转资金", "orders: %s is blocked by hold %s; do not move the money until that hold ends (risknet hold list)", o.Order, o.Hold)
 	case e.Amount != 0 && e.Amount != o.Open:
 		return false, bilingual.Errorf("订单 %s 的未结金额为 %s，而不是 %s", "amount: order %s has %s open, not %s; transfer exactly the open amount", o.Order, o.formatAmount(o.Open), o.formatAmount(e.Amount))
 	}
@@ -66,13 +65,13 @@ func (o *Order) admitRefund(e *Event) (bool, error) {
 		return false, nil
 	case earlier != nil:
 		return false, bilingual.Errorf("订单 %s 已登记编号为 %q 的退款 %s；另一笔退款请使用其自己的编号",
-			"reference: order %s has the refund %q of %s already; give each refund its own number", o.Order, e.Reference, o.formatAmount(earlier.Amount))
+			"reference: order %s already has a refund %q for %s; use a different reference for each refund", o.Order, e.Reference, o.formatAmount(earlier.Amount))
 	case o.Open == 0 && o.State != Refunded:
 		return false, o.wrongStateError()
 	case e.Amount > refundable:
 		return false, bilingual.Errorf("订单 %s 的未结金额仅为 %s，不足 %s", "amount: order %s has only %s open, not %s", o.Order, o.formatAmount(o.Open), o.formatAmount(e.Amount))
 	case e.Amount != 0 && e.Amount < refundable && o.events >= maxOrderEvents:
-		return false, bilingual.Errorf("订单 %s 的记录已达 %d 条上限，只能登记全部剩余金额的退款", "amount: order %s has %d records, which is the limit; you can now only refund the whole remainder", o.Order, maxOrderEvents)
+		return false, bilingual.Errorf("订单 %s 的记录已达 %d 条上限，只能登记全部剩余金额的退款", "amount: order %s has reached the limit of %d records; a further refund must cover the whole remaining amount", o.Order, maxOrderEvents)
 	}
 	if e.Amount == 0 {
 		e.Amount = refundable
@@ -87,11 +86,11 @@ func (o *Order) wrongStateError() error {
 	switch o.State {
 	case Withheld:
 		return bilingual.Errorf("订单 %s 仍在监管中：付款人机构或承运方尚未确认送达，也无人作出决定；请勿划转资金",
-			"orders: %s is still kept, because neither the buyer's institution nor the carrier has confirmed its delivery, and no person has decided; move no money", o.Order)
+			"orders: %s is still kept in escrow, because neither the buyer's institution nor the carrier has confirmed delivery, and no manual decision was made; do not move the money", o.Order)
 	case Due:
 		return bilingual.Errorf("订单 %s 应结算给商户；结算后请用 risknet escrow paid 登记", "orders: %s is due to the merchant; pay it out (risknet escrow paid)", o.Order)
 	case ToReturn:
-		return bilingual.Errorf("已决定将订单 %s 退回付款人；退回后请用 risknet escrow returned 登记", "orders: %s goes back to the buyer, as a person has decided; return it (risknet escrow returned)", o.Order)
+		return bilingual.Errorf("已决定将订单 %s 退回付款人；退回后请用 risknet escrow returned 登记", "orders: %s must go back to the buyer after a manual decision; return the money (risknet escrow returned)", o.Order)
 	case PaidOut:
 		return bilingual.Errorf("订单 %s 已结算给商户（%s），监管中已无其资金", "orders: %s was paid out to the merchant (%s), so none of its money is left in the escrow", o.Order, o.formatAmount(o.PaidOut))
 	case Returned:

@@ -1,6 +1,6 @@
-// Package escrow computes the state of an escrow (资金监管): if a merchant is reported as a risk to
-// prepaid money, its acquirer withholds the payment for each purchase order until the order is
-// delivered.
+// Package escrow computes the state of an escrow (资金监管): if reports show that buyers'
+// prepayments to a merchant are at risk, the merchant's acquirer withholds the payment for each
+// purchase order until the order is delivered.
 //
 // Events are immutable. The state is computed from the events after sorting them with [Compare], so
 // nodes with the same events have the same state, regardless of arrival order. The package never
@@ -24,7 +24,7 @@ import (
 // Event is one fact about an escrow or an order.
 type Event = apiv1.EscrowEvent
 
-// The kinds of events about a whole escrow. They are stored, so they never change.
+// The kinds of events about a whole escrow. These values are stored and must not change.
 const (
 	Start    = "start"
 	Rekey    = "rekey" // adds new tokens (keyed hashes) that identify the merchant
@@ -70,8 +70,8 @@ const (
 	ToDoReturn = "return"
 )
 
-// The reasons why an order's money is no longer kept. ByManualDecision is also a reason for the end of an
-// escrow.
+// The reasons why an order's money is no longer withheld. ByManualDecision can also be the reason
+// why an escrow ended.
 const (
 	ByBuyer          = "buyer"
 	ByCarrier        = "carrier"
@@ -79,7 +79,7 @@ const (
 	ByEnd            = "escrow_ended"
 )
 
-// The reasons why the listings of a merchant do not permit an escrow any more.
+// The reasons why a merchant's listings no longer justify an escrow.
 const (
 	ListingWithdrawn = "listing_withdrawn"
 	ListingExpired   = "listing_expired"
@@ -104,7 +104,8 @@ const OtherInstitution = "other"
 const day = 24 * time.Hour
 
 const (
-	// DecideAfter is the time from the start of an escrow until a person has to decide about its orders.
+	// DecideAfter is the time from the start of an escrow until a person must decide whether to pay
+	// the merchant or return the money.
 	DecideAfter = 30 * day
 	// DecisionReminderLead is how long before that deadline the acquirer is reminded to decide.
 	DecisionReminderLead = 3 * day
@@ -113,10 +114,10 @@ const (
 	// MaxPostponement is how far into the future a person can postpone the decision.
 	MaxPostponement = 90 * day
 	// MaxSuspension is how long the money stays in escrow while one of the required listings is
-	// suspended. A payout cannot be reversed, so the network's operator gets this time to review
-	// the listing. It equals the maximum duration of a hold that no police or court has ordered.
+	// suspended. A payout cannot be reversed, so the network's operator needs time to review
+	// the listing first. The same limit applies to a hold without a police or court order.
 	MaxSuspension = 72 * time.Hour
-	// Retention is how long an escrow is stored after its last event, if it has ended and has no open money.
+	// Retention is how long an ended escrow with no open money is stored after its last event.
 	Retention = 180 * day
 )
 
@@ -132,7 +133,7 @@ const (
 	maxOrderEvents = 50
 )
 
-// Compare orders events by time. Events of the same time are ordered by their content.
+// Compare orders events by time. Events with equal times are ordered by their content.
 func Compare(a, b *Event) int {
 	return cmp.Or(cmp.Compare(a.AtMs, b.AtMs), cmp.Compare(a.What, b.What), cmp.Compare(a.Escrow, b.Escrow), cmp.Compare(a.Reference, b.Reference),
 		cmp.Compare(a.Amount, b.Amount), cmp.Compare(a.Currency, b.Currency), cmp.Compare(a.PaidBy, b.PaidBy), cmp.Compare(a.UntilMs, b.UntilMs),

@@ -15,12 +15,12 @@ import (
 type State struct {
 	Start *Event
 	End   *Event // nil until it has ended
-	// Tokens are all known tokens (keyed hashes) of the merchant. Acquirer is the acquirer code
-	// from which the newest tokens were computed.
+	// Tokens are all known tokens (keyed hashes) of the merchant. Acquirer is the institution code
+	// that was used to compute the newest tokens.
 	Tokens   []*apiv1.AskedToken
 	Acquirer string
 	// DecideBy is the time by which a person has to decide whether the kept money goes to the
-	// merchant or back to the buyers. If a person chose that time, PostponeReason is the reason they gave.
+	// merchant or back to the buyers. If the deadline was postponed, PostponeReason explains why.
 	DecideBy       int64
 	PostponeReason string
 	// SuspendedUntil is zero unless the escrow is suspended.
@@ -63,7 +63,7 @@ func StateOf(events []*Event) *State {
 	return s
 }
 
-// NewTokens returns the given tokens that the escrow does not know.
+// NewTokens returns the elements of tokens that are not yet in s.Tokens.
 func (s *State) NewTokens(tokens []*apiv1.AskedToken) []*apiv1.AskedToken {
 	return slices.DeleteFunc(slices.Clone(tokens), func(t *apiv1.AskedToken) bool {
 		return slices.ContainsFunc(s.Tokens, func(known *apiv1.AskedToken) bool { return bytes.Equal(known.Token, t.Token) })
@@ -75,7 +75,7 @@ func (s *State) IsAbout(tokens []*apiv1.AskedToken) bool {
 	return len(s.NewTokens(tokens)) < len(tokens)
 }
 
-// HasEpoch reports whether the escrow knows a token that was made with the key of the given epoch.
+// HasEpoch reports whether any of s.Tokens was computed with the given epoch's key.
 func (s *State) HasEpoch(epoch uint32) bool {
 	return slices.ContainsFunc(s.Tokens, func(t *apiv1.AskedToken) bool { return t.Epoch == epoch })
 }
@@ -90,8 +90,8 @@ func NewestToken(tokens []*apiv1.AskedToken) (newest *apiv1.AskedToken) {
 	return newest
 }
 
-// View returns the escrow with the sums of its orders. The field Words of an event holds its free
-// text. That is the contract's clause for Start, and the reason for End.
+// View returns the escrow with the sums of its orders. An event's Words field is free text: the
+// contract clause in a Start event, and the reason in an End event.
 func (s *State) View(orders []*Order) *apiv1.Escrow {
 	view := &apiv1.Escrow{Id: s.Start.Escrow, State: Running, Token: NewestToken(s.Tokens), Code: s.Start.Code, Clause: s.Start.Words, StartedBy: s.Start.By, StartedAtMs: s.Start.AtMs,
 		DecideByMs: s.DecideBy, Words: s.PostponeReason, SuspendedUntilMs: s.SuspendedUntil, Orders: uint32(len(orders))}
@@ -124,8 +124,8 @@ func (s *State) View(orders []*Order) *apiv1.Escrow {
 	return view
 }
 
-// NeedsDecision reports whether a person has to decide about the kept orders of an escrow now. That
-// is so from three days (DecisionReminderLead) before the deadline.
+// NeedsDecision reports whether a person must now decide what to do with an escrow's kept orders.
+// This period starts DecisionReminderLead before the deadline.
 func NeedsDecision(v *apiv1.Escrow, now int64) bool {
 	return v.State != Ended && v.KeptOrders > 0 && now >= v.DecideByMs-DecisionReminderLead.Milliseconds()
 }
@@ -148,7 +148,7 @@ func (s *State) ValidateNotEnded() error {
 func (s *State) ValidateTakesOrders() error {
 	if s.SuspendedUntil != 0 {
 		return bilingual.Errorf("清算机构已暂停该商户的名单记录，资金监管暂不接收新订单；新订单请照常结算",
-			"id: the escrow takes no new orders while the hub has suspended a listing of the merchant; settle them as usual")
+			"id: the escrow accepts no new orders, because the hub has suspended one of the merchant's listings; settle new orders as usual")
 	}
 	return s.ValidateNotEnded()
 }
@@ -156,7 +156,7 @@ func (s *State) ValidateTakesOrders() error {
 // ValidateDecision returns an error if it is too early for a person to decide about the orders, or
 // if the escrow has ended. The merchant must first have time to deliver. expiresAt is when the
 // escrow's listings expire, or zero. Expiry releases all the money to the merchant, so a decision
-// is also allowed from ExpiryAhead before it.
+// is also allowed once the expiry is at most ExpiryAhead away.
 func (s *State) ValidateDecision(now, expiresAt int64) error {
 	earliest := min(s.Start.AtMs+DecideAfter.Milliseconds(), s.DecideBy) - DecisionReminderLead.Milliseconds()
 	if expiresAt != 0 {
@@ -164,15 +164,15 @@ func (s *State) ValidateDecision(now, expiresAt int64) error {
 	}
 	if s.End == nil && now < earliest {
 		return bilingual.Errorf("%s 起方可作出决定；在此之前，订单须经付款人机构或承运方确认送达后才能结算。如需提前结束整个资金监管，请用 risknet escrow end",
-			"id: a person can decide from %s on; until then an order is paid out when the buyer's institution or the carrier confirms its delivery. risknet escrow end ends the whole escrow", formatTime(earliest))
+			"id: a manual decision is not allowed before %s; until then, an order is paid out when the buyer's institution or the carrier confirms delivery. To end the whole escrow, use risknet escrow end", formatTime(earliest))
 	}
 	return s.ValidateNotEnded()
 }
 
-// ValidateUntil validates the time of the next decision.
+// ValidateUntil validates the new deadline of a postponed decision.
 func ValidateUntil(until, now int64) error {
 	if until <= now+DecisionReminderLead.Milliseconds() || until > now+(MaxPostponement+day).Milliseconds() { // one extra day, because a date means the end of that day
-		return bilingual.Errorf("请填写下次决定的日期：须在 %d 天之后、%d 天之内", "until: give the date of the next decision, more than %d and at most %d days ahead", int(DecisionReminderLead/day), int(MaxPostponement/day))
+		return bilingual.Errorf("请填写下次决定的日期：须在 %d 天之后、%d 天之内", "until: the next decision date must be more than %d and at most %d days ahead", int(DecisionReminderLead/day), int(MaxPostponement/day))
 	}
 	return nil
 }

@@ -15,8 +15,8 @@ var beijing = time.FixedZone("北京时间", 8*60*60)
 
 // Notice returns the letter that an acquirer sends to its merchant about an escrow: why the money
 // is kept, until when, and how to get it released. The letter does not reveal who reported the
-// merchant. It omits notes written by staff for the same reason. Times are in now's time zone in
-// English, and in Beijing time in Chinese.
+// merchant. It also omits staff notes, which could reveal the reporter. The English letter uses the
+// time zone of now, and the Chinese letter uses Beijing time.
 func Notice(v *apiv1.Escrow, acquirer, contact string, now time.Time, chinese bool) string {
 	riskType, isKnown := risk.RiskTypeOf(uint16(v.Code))
 	texts, riskName, zone := englishNotice, riskType.English, now.Location()
@@ -60,16 +60,16 @@ type noticeTemplates struct {
 
 var englishNotice = noticeTemplates{
 	started: "Payment for your orders is withheld until the orders are delivered\n\nTo the merchant:\n\n" +
-		"Since %[2]s, %[1]s pays an order out only after its delivery. It has decided this under its contract with you: %[3]s\n" +
-		"Why: two independent sources, or an authority, report that money which buyers have prepaid to you is at risk.\n",
+		"As of %[2]s, %[1]s pays you for an order only after delivery. This decision is based on your contract with us: %[3]s\n" +
+		"Why: two independent sources, or an authority, report that your buyers' prepayments are at risk.\n",
 	kind:      "Reported as: %s. This has not been proven.\n",
-	ended:     "The money of your orders is not kept any more\n\nTo the merchant:\n\nThe escrow has ended on %s. The remaining money is paid out to you. This excludes money that is under a separate hold, or that we had already decided to return to the buyer. New orders are settled as usual.\n",
-	sum:       "Taken in: %s. Paid out to you: %s. Gone back to buyers: %s. Open: %s.\n",
-	suspended: "A report has been suspended while it is examined. New orders are settled as usual. Unless the report is reinstated by %s, the escrow ends then.\n",
-	until:     "Until when: by %s a person decides whether the open money is paid out to you, returned to the buyers, or kept until a new date. If the reports end earlier, so does the escrow.\n",
-	remedies: "\nThe way out:\n" +
-		"1. Deliver. An order is paid out when the buyer's payment institution or the carrier confirms its delivery. Send us the tracking number, and we ask the carrier.\n" +
-		"2. If you cannot deliver, refund the buyer. That ends the order.\n" +
+	ended:     "Payment for your orders is no longer withheld\n\nTo the merchant:\n\nThe escrow ended on %s. The remaining money will be paid out to you. This excludes money that is under a separate hold, or that we had already decided to return to the buyer. New orders are settled as usual.\n",
+	sum:       "Taken into escrow: %s. Paid out to you: %s. Refunded or returned to buyers: %s. Open: %s.\n",
+	suspended: "A report has been suspended pending review. New orders are settled as usual. Unless the report is reinstated by %s, the escrow will end at that time.\n",
+	until:     "Deadline: by %s, our staff will decide whether to pay the open money out to you, return it to the buyers, or withhold it until a new date. The escrow ends earlier if the reports no longer apply.\n",
+	remedies: "\nWhat you can do:\n" +
+		"1. Deliver. An order is paid out when the buyer's payment institution or the carrier confirms its delivery. Send us the tracking number, and we will check with the carrier.\n" +
+		"2. If you cannot deliver, refund the buyer. That closes the order.\n" +
 		"3. If the reports are wrong, file a complaint with %s. If it succeeds, the escrow ends and the open money is paid out to you.\n",
 	contact:    "Contact: %s\n",
 	timeLayout: "2 January 2006, 15:04 MST", dateLayout: "2 January 2006",

@@ -8,8 +8,9 @@ import (
 )
 
 // Order is the state of a purchase order in escrow. Its amount is always the sum of Open, PaidOut,
-// Refunded and Returned. The merchant makes a refund, and the acquirer makes a return. Both go to
-// the buyer. Excess is money that may have been paid twice, for example to both merchant and buyer.
+// Refunded and Returned. Money sent back to the buyer is a "refund" if the merchant sends it, and a
+// "return" if the acquirer does. Excess is money that may have been paid twice, for example to both
+// merchant and buyer.
 type Order struct {
 	*apiv1.EscrowOrder
 	// Release is the event that released the order's money from the escrow, or nil.
@@ -18,24 +19,24 @@ type Order struct {
 	// Unsaved lists events derived from holds. A hold is another institution's request to withhold
 	// the order's money, and may end with the money going back to the buyer. The events are
 	// included in the sums, but have no timestamp yet. The caller must store them, because the hold
-	// may be deleted first.
+	// may be deleted before the order is.
 	Unsaved []*Event
 
 	applied       []*Event // events that have moved money since the order was added
-	events        int
-	escrowRefunds int64 // sum of the refunds that were recorded in the escrow
-	// holdRefunds is the sum of the holds that were released because of a refund. The same refund
+	events        int      // number of events, including those that moved no money
+	escrowRefunds int64    // sum of the refunds that were recorded in the escrow
+	// holdRefunds is the total amount of the holds that were released because of a refund. The same refund
 	// is usually recorded in the escrow too, so only the larger of holdRefunds and escrowRefunds
 	// counts.
 	holdRefunds int64
-	// lateReturns is the sum of the holds that were marked as returned after they had ended. That
-	// money went back outside the hold, so it is treated like holdRefunds.
+	// lateReturns is the total amount of the holds that were marked as returned after they had
+	// ended. That money may also be recorded as a refund, so it is treated like holdRefunds.
 	lateReturns   int64
 	lateSurplus   int64 // the part of lateReturns that exceeded the order's open amount
 	escrowReturns int64 // sum of the returns that were recorded in the escrow
 }
 
-// FindAddEvent returns the event with which an order was added, and the events after it. It returns nil if the order was
+// FindAddEvent returns the event that added an order, and the events after it. It returns nil if the order was
 // not added, or was removed. The events must be sorted.
 func FindAddEvent(events []*Event) (add *Event, rest []*Event) {
 	isUntouched := true
@@ -52,7 +53,7 @@ func FindAddEvent(events []*Event) (add *Event, rest []*Event) {
 	return add, rest
 }
 
-// nextAdd returns the index of the first event after index i that adds the order, or the number of events.
+// nextAdd returns the index of the first Add event after index i, or len(events) if there is none.
 func nextAdd(events []*Event, i int) int {
 	if n := slices.IndexFunc(events[i+1:], func(e *Event) bool { return e.What == Add }); n >= 0 {
 		return i + 1 + n
@@ -92,8 +93,8 @@ func OrderOf(events []*Event, end *Event, holds []*apiv1.Hold) *Order {
 }
 
 // lateExcess returns how much of the late returns may have been paid twice. It is zero if the
-// refunds and returns recorded in the escrow cover the late returns. If they do not, the buyer may
-// have received both, so the recorded refunds count as excess.
+// refunds and returns recorded in the escrow cover the late returns. Otherwise the buyer may have
+// received both a refund and a late return, so the recorded refunds count as excess.
 func (o *Order) lateExcess() int64 {
 	refunds, returns := max(0, o.escrowRefunds-o.holdRefunds), min(o.lateSurplus, o.escrowReturns)
 	if refunds+returns >= o.lateReturns {
@@ -105,11 +106,11 @@ func (o *Order) lateExcess() int64 {
 // refundTotal returns the sum of all refunds. A refund that is recorded in both the escrow and a hold counts once.
 func (o *Order) refundTotal() int64 { return max(o.escrowRefunds, o.holdRefunds+o.lateReturns) }
 
-// isLateReturn reports whether e is the return of a hold that had already ended. In such an event,
-// Words records how the hold ended.
+// isLateReturn reports whether e records money returned under a hold that had already ended. In
+// such an event, Words records how the hold ended.
 func isLateReturn(e *Event) bool { return e.What == HoldReturned && e.Words != "" }
 
-// release records that the order's money is no longer kept. Only the first release takes effect, so
+// release records that the order's money is no longer withheld. Only the first release takes effect, so
 // that ToDo does not change while the settlement system is acting on it.
 func (o *Order) release(e *Event) {
 	if o.Release != nil || o.Open == 0 {

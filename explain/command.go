@@ -20,8 +20,8 @@ type Node interface {
 	Institutions(ctx context.Context) ([]*apiv1.Institution, error)
 	Status(ctx context.Context) ([]*apiv1.StatusRow, error)
 	Policy(ctx context.Context) (*risk.Policy, error)
-	// Lives returns the maximum lifetime in days of listings, by risk code, and
-	// the default for all other codes.
+	// Lives returns the maximum listing lifetimes for specific risk codes, and
+	// the default for all other codes. Lifetimes are in days.
 	Lives(ctx context.Context) (lives []risk.MaxLifetime, defaultDays uint32, err error)
 	InstitutionCodes(ctx context.Context) (*risk.InstitutionCodes, error)
 	Protections(ctx context.Context) ([]*apiv1.Protection, error)
@@ -35,7 +35,7 @@ type Node interface {
 type Effect struct {
 	ID       string // command id; empty until the command is signed
 	Kind     string
-	Does     []Text // the effect, then its details
+	Does     []Text // a summary of what the command does, followed by details
 	Warnings []Text
 	// Set is the version of the rule set that the command activates, or 0. It is also 0 if the
 	// command only restores an earlier set.
@@ -54,9 +54,9 @@ func (effect *Effect) addEffect(english, chinese string, args ...any) {
 // error.
 var overrideHintPattern = regexp.MustCompile(`[,;] or say --(anyway|without \S+( --without \S+)*)`)
 
-// addWarning adds err as a warning, unless err is nil. The Chinese warning consists of the chinese
-// argument followed by the English error message.
-func (effect *Effect) addWarning(chinese string, err error) {
+// addWarning adds err as a warning, unless err is nil. The error is not translated, so the Chinese
+// warning prefixes it with chineseSummary.
+func (effect *Effect) addWarning(chineseSummary string, err error) {
 	if err == nil {
 		return
 	}
@@ -65,7 +65,7 @@ func (effect *Effect) addWarning(chinese string, err error) {
 		text = rest
 	}
 	text = overrideHintPattern.ReplaceAllString(text, "")
-	effect.Warnings = append(effect.Warnings, Textf("%s", chinese+"：%s", text))
+	effect.Warnings = append(effect.Warnings, Textf("%s", chineseSummary+"：%s", text))
 }
 
 // Explainer describes what commands would do to the network in its current state.
@@ -138,7 +138,7 @@ func (e *Explainer) Draft(ctx context.Context, draft *client.CommandDraft) ([]Ef
 func (e *Explainer) VerifyExpectedSubjects() error {
 	for _, s := range e.subjects {
 		if !s.isFound {
-			return fmt.Errorf("subject: the draft is not about %s; do not sign it, and ask its author", s.Text)
+			return fmt.Errorf("subject: the draft is not about %s; do not sign it; check with its author", s.Text)
 		}
 	}
 	return nil
@@ -149,7 +149,7 @@ func (e *Explainer) VerifyExpectedSubjects() error {
 func (e *Explainer) describeSubject(kind risk.Kind, scope risk.Scope, token risk.Token) Text {
 	description := kindText(kind)
 	if scope != (risk.Scope{}) {
-		description = Textf("%s of scope %s", "%s（范围 %s）", description, scope)
+		description = Textf("%s in scope %s", "%s（范围 %s）", description, scope)
 	}
 	for _, s := range e.subjects {
 		if s.Asked.Kind == kind && s.Asked.Scope == scope && s.Asked.Token == token {
@@ -161,7 +161,8 @@ func (e *Explainer) describeSubject(kind risk.Kind, scope risk.Scope, token risk
 }
 
 // Command explains a command. It returns an error if it cannot explain every part, because nobody
-// should sign a command that is only partly explained.
+// should sign a command that is only partly explained. Error texts such as "has a report that ..."
+// are meant to follow the name of the draft file.
 func (e *Explainer) Command(ctx context.Context, command *risk.Command, bodies []risk.Body) (Effect, error) {
 	effect := Effect{Kind: command.Params.Kind().String()}
 	var err error
@@ -224,22 +225,22 @@ func InstitutionText(name, reporter string) Text {
 func (e *Explainer) explainInstitutions(effect *Effect, params risk.Params) {
 	switch p := params.(type) {
 	case *risk.AddKey:
-		effect.addEffect("adds key %s to %s: its holder can sign for that institution", "将密钥 %s 登记到%s名下：持有该密钥者可以该机构名义签名", p.Key.ID(), e.NameInstitution(p.Reporter))
+		effect.addEffect("adds key %s to %s: the key's holder can sign for that institution", "将密钥 %s 登记到%s名下：持有该密钥者可以该机构名义签名", p.Key.ID(), e.NameInstitution(p.Reporter))
 	case *risk.RetireKey:
 		end := Textf("at once", "立即")
 		if p.At != 0 {
 			end = Textf("at %s", "于 %s ", formatUTC(p.At))
 		}
-		effect.addEffect("ends key %s of %s %s: its later signatures are refused", "%[3]s停用%[2]s的密钥 %[1]s：此后该密钥的签名一律无效", p.Key, e.NameInstitution(p.Reporter), end)
+		effect.addEffect("retires key %s of %s %s: later signatures with this key are refused", "%[3]s停用%[2]s的密钥 %[1]s：此后该密钥的签名一律无效", p.Key, e.NameInstitution(p.Reporter), end)
 	case *risk.ReplaceHubKeys:
 		effect.addEffect("gives the hub %d new keys and retires its %d current keys, with the consent of %d nodes", "为清算机构登记 %d 把新密钥，停用现有的全部 %d 把；已有 %d 个节点同意", len(p.Keys), len(p.Ended), len(p.Consent))
 		for _, key := range p.Keys {
 			effect.addEffect("new key %s", "新密钥 %s", key.ID())
 		}
 	case *risk.Admit:
-		effect.addEffect("admits %s as %s, live at once, with the reporting id %s", "接入%s，角色为%s，立即正式上线，报送机构编号 %s", e.admittedName(p), Keyword(p.Role.String()), p.Reporter)
+		effect.addEffect("admits %s as %s, live immediately, with the reporting id %s", "接入%s，角色为%s，立即正式上线，报送机构编号 %s", e.admittedName(p), Keyword(p.Role.String()), p.Reporter)
 		for _, key := range p.Keys {
-			effect.addEffect("key %s signs for it", "由密钥 %s 代表该机构签名", key.ID())
+			effect.addEffect("key %s signs for this institution", "由密钥 %s 代表该机构签名", key.ID())
 		}
 	case *risk.ChangeStage:
 		e.explainAdvance(effect, p)
@@ -254,20 +255,20 @@ func (e *Explainer) admittedName(p *risk.Admit) Text {
 			return Textf("%s", " %s ", o.Name)
 		}
 	}
-	return Textf("an institution that is not in openings.txt of this profile", "一家机构（本机 openings.txt 中没有其名称）")
+	return Textf("an institution that is not in this profile's openings.txt", "一家机构（本机 openings.txt 中没有其名称）")
 }
 
 func (e *Explainer) explainAdvance(effect *Effect, p *risk.ChangeStage) {
-	stage := Textf("its stage", "当前阶段")
+	stage := Textf("its current stage", "当前阶段")
 	if institution := e.institution(p.Reporter); institution != nil {
 		stage = Textf("%s", "“%s”", Keyword(institution.Stage))
 	}
 	effect.addEffect("moves %s from %s to %s", "将%s由%s变更为“%s”", e.NameInstitution(p.Reporter), stage, Keyword(p.To.String()))
 	switch p.To {
 	case risk.StageLive:
-		effect.addEffect("its reports count, and its systems act on answers", "其报送开始生效，其系统可依据应答处置交易")
+		effect.addEffect("its reports take effect, and its systems act on the results of checks", "其报送开始生效，其系统可依据应答处置交易")
 	case risk.StageSuspended:
-		effect.addEffect("it can send nothing then; from protocol 4 on, this can be undone within a day", "此后该机构不能提交任何内容；协议 4 及以上版本可在一天内撤销")
+		effect.addEffect("it can no longer submit anything; with protocol 4 or later, the suspension can be undone within a day", "此后该机构不能提交任何内容；协议 4 及以上版本可在一天内撤销")
 	case risk.StageExited:
 		effect.addEffect("an institution that has left cannot come back", "退出后不能恢复")
 	}

@@ -21,7 +21,7 @@ type complaintNode interface {
 func (e *Explainer) explainComplaints(ctx context.Context, effect *Effect, params risk.Params, bodies []risk.Body) error {
 	switch p := params.(type) {
 	case *risk.SetHolidays:
-		effect.addEffect("replaces the periods during which complaint deadlines are paused; the new list has %d", "取代原有设定，申诉期限在以下时段内不计：%d 个", len(p.Periods))
+		effect.addEffect("replaces the periods during which complaint deadlines are paused; number of periods: %d", "取代原有设定，申诉期限在以下时段内不计：%d 个", len(p.Periods))
 		for _, period := range p.Periods {
 			effect.addEffect("from %s until %s", "%s 至 %s", formatUTC(period.From), formatUTC(period.To-time.Second.Milliseconds()))
 		}
@@ -34,10 +34,10 @@ func (e *Explainer) explainComplaints(ctx context.Context, effect *Effect, param
 			effect.addEffect("complaint %s", "申诉 %s", id)
 		}
 	case *risk.Undo:
-		effect.addEffect("undoes the changes that %[1]s has made to listings in the leaves %[2]d to %[3]d: new listings end, and others get their previous version; listings in this command: %[4]d",
+		effect.addEffect("undoes the changes that %[1]s made to listings in ledger leaves %[2]d to %[3]d: new listings end, and changed listings revert to their previous version; listings in this command: %[4]d",
 			"撤回%[1]s在账本第 %[2]d 至 %[3]d 条中对名单所做的变更：新增的记录终止，其余恢复原状；本命令涉及名单记录 %[4]d 条", e.NameInstitution(p.Reporter), p.From, p.To-1, len(p.Listings))
 		if p.IsAbuse {
-			effect.addEffect("marks them as abuse: each of these reports counts as an error, and is refused if it is sent again", "认定为滥用：每条报送均计为误报，再次报送将被拒绝")
+			effect.addEffect("marks these reports as abuse: each one counts as an error, and is refused if it is sent again", "认定为滥用：每条报送均计为误报，再次报送将被拒绝")
 		}
 	case *risk.AnswerComplaints:
 		effect.addEffect("answers complaints: %d", "答复申诉：%d 件", len(p.Answers))
@@ -64,7 +64,7 @@ func (e *Explainer) explainAnswer(ctx context.Context, effect *Effect, answer ri
 		if err != nil {
 			return err
 		}
-		complaint = Textf("complaint %s about listing %s of %s, ground %s", "申诉 %s，名单记录 %s（报送机构：%s），理由：%s", answer.Complaint, c.Listing, e.NameInstitution(reporter), Keyword(c.Ground))
+		complaint = Textf("complaint %s about listing %s reported by %s, on the ground %s", "申诉 %s，名单记录 %s（报送机构：%s），理由：%s", answer.Complaint, c.Listing, e.NameInstitution(reporter), Keyword(c.Ground))
 		if err := e.markSubjectsFound(ctx, node, c.Listing); err != nil {
 			return err
 		}
@@ -88,7 +88,7 @@ func (e *Explainer) explainAnswerText(effect *Effect, sealed []byte) {
 	}
 	content, err := e.ReaderProfile.DecryptContent(sealed)
 	if err != nil {
-		effect.Warnings = append(effect.Warnings, Textf("it contains text that your profile's keys cannot decrypt", "附有说明，但本机构的密钥无法查看"))
+		effect.Warnings = append(effect.Warnings, Textf("the answer contains text that your profile's keys cannot decrypt", "附有说明，但本机构的密钥无法查看"))
 		return
 	}
 	if content.Text != "" {

@@ -31,7 +31,7 @@ func VerifyNodesHaveKey(nodes []*apiv1.StatusRow, epoch risk.Epoch, commitment r
 	}
 	var reasons []string
 	if len(withOtherKey) > 0 {
-		reasons = append(reasons, fmt.Sprintf("%s would stop, because its key of epoch %d differs from the one in this file; one operator makes the key, and all others must use a copy of it", strings.Join(withOtherKey, ", "), epoch))
+		reasons = append(reasons, fmt.Sprintf("%s would stop, because its key of epoch %d differs from the one in this file; one operator generates the key, and all others must use a copy", strings.Join(withOtherKey, ", "), epoch))
 	}
 	if len(withoutKey) > 0 {
 		reasons = append(reasons, fmt.Sprintf("%s would stop, because it lacks the key of epoch %d", strings.Join(withoutKey, ", "), epoch))
@@ -39,7 +39,7 @@ func VerifyNodesHaveKey(nodes []*apiv1.StatusRow, epoch risk.Epoch, commitment r
 	if len(reasons) == 0 {
 		return nil
 	}
-	return fmt.Errorf("token-keys: %s; copy the key there, restart, and then open the epoch", strings.Join(reasons, "; "))
+	return fmt.Errorf("token-keys: %s; copy the key to each of these nodes, restart them, and then open the epoch", strings.Join(reasons, "; "))
 }
 
 // EpochCommitment returns a node's commitment to the token key of an epoch. It returns false if the
@@ -80,22 +80,23 @@ func VerifyNodesSupportProtocol(ctx context.Context, node Node, version uint32) 
 		switch maxProtocol := max(n.AppliesProtocol, firstReleaseProtocol); {
 		case version <= firstReleaseProtocol:
 		case n.Role == "down":
-			stoppingNodes = append(stoppingNodes, n.Name+" (is down, so its version is unknown)")
+			stoppingNodes = append(stoppingNodes, n.Name+" (down, version unknown)")
 		case maxProtocol < version:
-			stoppingNodes = append(stoppingNodes, fmt.Sprintf("%s (applies protocols up to %d)", n.Name, maxProtocol))
+			stoppingNodes = append(stoppingNodes, fmt.Sprintf("%s (supports protocols up to %d)", n.Name, maxProtocol))
 		}
 	}
 	if len(stoppingNodes) == 0 {
 		return nil
 	}
 	if voterCounts[true] <= voterCounts[false] {
-		return fmt.Errorf("raise: protocol %d would stop %s, and with them the whole network, because no majority would be left; upgrade and start them first", version, strings.Join(stoppingNodes, ", "))
+		return fmt.Errorf("raise: protocol %d would stop %s; the whole network would then stop for lack of a majority; upgrade and start these nodes first", version, strings.Join(stoppingNodes, ", "))
 	}
 	return fmt.Errorf("raise: protocol %d would stop %s; upgrade and start them first, or say --anyway", version, strings.Join(stoppingNodes, ", "))
 }
 
 // lostListings counts the listings that would be lost if their epoch were
-// closed. Each reporter gets its own counter, and so does the conformance test.
+// closed. There is one for each reporter, and one for the test listings that
+// institutions use to check their integration (the conformance test).
 type lostListings struct {
 	count      int
 	examples   []string // the first maxExampleListings listings
@@ -150,7 +151,7 @@ func VerifyNoListingInEpoch(ctx context.Context, node Node, institutionNames []c
 	}
 	var parts []string
 	if testListings.count > 0 {
-		parts = append(parts, fmt.Sprintf("%s of the conformance test: run risknet institution conformance --publish again, which moves them", &testListings))
+		parts = append(parts, fmt.Sprintf("%s of the conformance test: run risknet institution conformance --publish again to move them to the newer epoch", &testListings))
 	}
 	for _, reporter := range slices.Sorted(maps.Keys(byReporter)) {
 		parts = append(parts, byReporter[reporter].describe(reporter, institutions, institutionNames))
@@ -167,7 +168,7 @@ func (l *lostListings) describe(reporter string, institutions []*apiv1.Instituti
 		institution, stage = InstitutionText(client.InstitutionName(institutionNames, institutions[index]), reporter), institutions[index].Stage
 	}
 	if stageText := map[string]string{risk.StageSuspended.String(): "is suspended", risk.StageExited.String(): "has left"}[stage]; stageText != "" {
-		return fmt.Sprintf("%s of %s, which %s, so they cannot be imported again; the last one ends at %s, so close the epoch after that", l, institution, stageText, formatUTC(l.lastExpiry))
+		return fmt.Sprintf("%s of %s, which %s and cannot import its lists again; the last listing expires at %s, so close the epoch after that", l, institution, stageText, formatUTC(l.lastExpiry))
 	}
-	return fmt.Sprintf("%s of %s: ask it to import its lists again, which moves them", l, institution)
+	return fmt.Sprintf("%s of %s: ask it to import its lists again, which moves the listings to the newer epoch", l, institution)
 }

@@ -13,7 +13,7 @@ import (
 
 // NodeDownWarningSuffix is appended to a node's name to warn that the node was down when an epoch
 // was closed.
-const NodeDownWarningSuffix = " is down and could not be asked; exceptions that it keeps under the old epoch alone end with it"
+const NodeDownWarningSuffix = " is down and could not be asked; any exceptions that it stores only under the old epoch end when that epoch closes"
 
 // VerifyExceptionsSurvive returns an error if closing the older epoch would end any exceptions. An
 // exception is an institution's local override of the risk advice for an identifier. It is stored
@@ -40,8 +40,8 @@ func VerifyExceptionsSurvive(ctx context.Context, node Node) (downNodes []string
 }
 
 // VerifyNoExceptionIsLost returns an error if closing the older epoch would end any exceptions, or
-// if a node does not report how many of its exceptions would end. The nodes in exemptNodes need not
-// report. needlessExemptions lists those that reported anyway.
+// if a node does not report how many of its exceptions would end. The nodes in exemptNodes do not
+// have to report a count. needlessExemptions lists the exempt nodes that reported one anyway.
 func VerifyNoExceptionIsLost(ctx context.Context, node Node, exemptNodes []string) (needlessExemptions []string, err error) {
 	nodes, laggingNodes, err := waitForStatus(ctx, node)
 	if err != nil {
@@ -53,14 +53,14 @@ func VerifyNoExceptionIsLost(ctx context.Context, node Node, exemptNodes []strin
 		case n.Role == "down":
 			reasons[n.Name] = "does not answer"
 		case n.AppliesProtocol == 0: // only the first release does not report its protocol
-			reasons[n.Name] = "runs an old program that does not report this"
+			reasons[n.Name] = "runs an old version that does not report affected exceptions"
 		case slices.Contains(laggingNodes, n.Name):
 			reasons[n.Name] = "has not caught up with the others"
 		}
 	}
 	for _, name := range exemptNodes {
 		if !slices.ContainsFunc(nodes, func(n *apiv1.StatusRow) bool { return n.Name == name }) {
-			return nil, fmt.Errorf("without: no node is called %q; there are %s", name, strings.Join(nodeNames(nodes), ", "))
+			return nil, fmt.Errorf("without: no node is called %q; the nodes are %s", name, strings.Join(nodeNames(nodes), ", "))
 		}
 		if reasons[name] == "" {
 			needlessExemptions = append(needlessExemptions, name)
@@ -92,7 +92,7 @@ func describeLostExceptions(nodes []*apiv1.StatusRow) string {
 	if len(affectedNodes) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("exceptions of institutions would end: %s; ask for them to be added again with override put, or say --anyway", strings.Join(affectedNodes, ", "))
+	return fmt.Sprintf("exceptions of institutions would end: %s; ask these institutions to add them again with risknet override put, or say --anyway", strings.Join(affectedNodes, ", "))
 }
 
 // describeMissingReports lists the nodes that did not report a count, each with the reason.
@@ -103,7 +103,7 @@ func describeMissingReports(nodes []*apiv1.StatusRow, reasons map[string]string)
 			parts = append(parts, fmt.Sprintf("%s (%s) %s", n.Name, n.Institution, reason))
 		}
 	}
-	return fmt.Sprintf("exceptions of an institution may end unnoticed: %s; start or upgrade each and try again, or say --without %s",
+	return fmt.Sprintf("an institution's exceptions may end unnoticed: %s; start or upgrade each node and try again, or say --without %s",
 		strings.Join(parts, ", "), strings.Join(slices.Sorted(maps.Keys(reasons)), " --without "))
 }
 

@@ -32,7 +32,7 @@ func (e *Explainer) explainItems(ctx context.Context, effect *Effect, items []ri
 			if err != nil {
 				return fmt.Errorf("has a protection that the network would refuse: %w", err)
 			}
-			effect.addEffect("protects %s until %s: reports alone stop none of its payments. It covers %q; comment: %q",
+			effect.addEffect("protects %s until %s: reports alone cannot stop its payments. The protection covers %q; comment: %q",
 				"将%s列入保护名单，至 %s 止：仅凭报送信息不会拦截其交易。保护范围：%q；备注：%q",
 				e.describeSubject(item.Kind, item.Scope, content.Token), formatUTC(item.Expiry), content.Covers, content.Comment)
 		case risk.ItemUnprotect:
@@ -53,7 +53,7 @@ func (e *Explainer) explainItems(ctx context.Context, effect *Effect, items []ri
 func describeProtection(protections []*apiv1.Protection, id risk.ItemID) Text {
 	index := slices.IndexFunc(protections, func(p *apiv1.Protection) bool { return p.Id == id.String() })
 	if index < 0 {
-		return Textf(", which the network does not know", "（网络中没有该保护记录）")
+		return Textf(", which does not exist in the network", "（网络中没有该保护记录）")
 	}
 	kind, _ := risk.ParseKind(protections[index].Kind)
 	return Textf(" of a %[1]s, which covers %[3]q", "（%[2]s，保护范围：%[3]q）", protections[index].Kind, kindText(kind), protections[index].Covers)
@@ -66,7 +66,7 @@ func (e *Explainer) explainReport(effect *Effect, item *risk.Item, data []byte) 
 	}
 	subject := e.describeSubject(item.Kind, item.Scope, body.Token)
 	if item.Op == risk.ItemAddIdentifier {
-		effect.addEffect("and, in the same case, %s", "同一案件中还有%s", subject)
+		effect.addEffect("also lists %s as part of the same case", "同一案件中还有%s", subject)
 		return nil
 	}
 	note := Textf("", "")
@@ -75,7 +75,7 @@ func (e *Explainer) explainReport(effect *Effect, item *risk.Item, data []byte) 
 	}
 	victimNote := Textf("", "")
 	if body.Part == risk.CaseRoleVictim {
-		victimNote = Textf("; it is a victim, who is warned and never refused", "；该主体为受害人，只作提醒，不予拒绝")
+		victimNote = Textf("; the subject is a victim, who is warned but never refused", "；该主体为受害人，只作提醒，不予拒绝")
 	}
 	effect.addEffect("lists %s on the %s list until %s: code %02d, level %d, advice %s, origin %s%s%s",
 		"将%s列入%s名单，至 %s 止：风险类型代码 %02d，等级 %d，建议措施 %s，信息来源 %s%s%s",

@@ -20,9 +20,9 @@ func VerifyEpochCanOpen(network *apiv1.NetworkResponse, epoch risk.Epoch) error 
 	case slices.Contains(openEpochs, uint32(epoch)):
 		return fmt.Errorf("number: epoch %d is open already; see epoch list", epoch)
 	case len(openEpochs) >= risk.MaxLiveEpochs:
-		return fmt.Errorf("number: epochs %d and %d are open, and a third cannot be; once every institution has reimported its lists with the newer key, run risknet epoch close --number %d", oldest, next-1, oldest)
+		return fmt.Errorf("number: epochs %d and %d are open, and at most two can be open at a time; once every institution has reimported its lists with the newer key, run risknet epoch close --number %d", oldest, next-1, oldest)
 	case uint32(epoch) != next:
-		return fmt.Errorf("number: the next epoch is %d, and not %d", next, epoch)
+		return fmt.Errorf("number: the next epoch is %d, not %d", next, epoch)
 	}
 	return nil
 }
@@ -37,7 +37,7 @@ func VerifyEpochCanClose(network *apiv1.NetworkResponse, epoch risk.Epoch) error
 	case !slices.Contains(openEpochs, uint32(epoch)):
 		return fmt.Errorf("number: epoch %d is not open; see epoch list", epoch)
 	case len(openEpochs) == 1:
-		return fmt.Errorf("number: epoch %d is the only one, and no identifier could be found without it; open epoch %d first (risknet epoch new, then epoch open)", epoch, epoch+1)
+		return fmt.Errorf("number: epoch %d is the only open epoch, and checks need it to find identifiers; open epoch %d first (risknet epoch new, then epoch open)", epoch, epoch+1)
 	case uint32(epoch) != oldest:
 		return fmt.Errorf("number: only the older of the two open epochs can be closed; that is epoch %d", oldest)
 	}

@@ -23,7 +23,7 @@ func PaidSubjects(paid, subjects uint64, kind risk.Kind, since, now time.Time) T
 	if english == "" {
 		english, chinese = "subjects", "主体"
 	}
-	auxiliary, predicate := "were", "in payments"
+	auxiliary, predicate := "were", "involved in payments"
 	if paid == 1 {
 		auxiliary = "was"
 	}

@@ -10,12 +10,12 @@ import (
 func (e *Explainer) explainProducts(effect *Effect, params risk.Params) {
 	switch p := params.(type) {
 	case *risk.SetProducts:
-		effect.addEffect("adds %d products, which the hub can then open to acquirers; they cannot be removed again", "登记 %d 个产品，之后清算机构可向收单机构开放；登记后不能删除", len(p.Products))
+		effect.addEffect("adds %d products, which the hub can then open to acquirers; products cannot be removed later", "登记 %d 个产品，之后清算机构可向收单机构开放；登记后不能删除", len(p.Products))
 		for _, product := range p.Products {
 			effect.addEffect("%[1]s: %[2]s", "%[1]s：%[3]s", product.ID, product.Name, product.Chinese)
 		}
 	case *risk.Permits:
-		effect.addEffect("changes which acquirers may use a product for their merchants; everybody can read it", "变更收单机构可为其商户使用的产品；所有机构均可查看")
+		effect.addEffect("changes which acquirers may use a product for their merchants; the change is visible to every institution", "变更收单机构可为其商户使用的产品；所有机构均可查看")
 		for i := range p.Changes {
 			effect.Does = append(effect.Does, PermitChange(&p.Changes[i]))
 		}
@@ -31,6 +31,6 @@ func PermitChange(c *risk.PermitChange) Text {
 	case risk.RefusePermit:
 		return Textf("refuses %[1]s to acquirer %[2]s; any existing permit stays valid until it expires. Next step: %[3]s", "不向收单机构 %[2]s 开放 %[1]s；已开放的到期前仍有效。解决办法：%[4]s", c.Product, c.Acquirer, english, chinese)
 	default:
-		return Textf("takes %[1]s from acquirer %[2]s at once. Next step: %[3]s", "立即收回收单机构 %[2]s 的 %[1]s。解决办法：%[4]s", c.Product, c.Acquirer, english, chinese)
+		return Textf("revokes %[1]s from acquirer %[2]s immediately. Next step: %[3]s", "立即收回收单机构 %[2]s 的 %[1]s。解决办法：%[4]s", c.Product, c.Acquirer, english, chinese)
 	}
 }

@@ -19,13 +19,13 @@ func (e *Explainer) explainPurposes(effect *Effect, p *risk.SetPurposes) {
 		effect.addEffect("new: %s", "新增用途：%s", purposeList(added))
 	}
 	if removed := p.From &^ p.To; removed != 0 {
-		effect.addEffect("taken away: %s; its nodes refuse such checks at once", "取消用途：%s；其节点将立即拒绝此类查询", purposeList(removed))
+		effect.addEffect("removed: %s; the institution's nodes immediately refuse checks for any removed purpose", "取消用途：%s；其节点将立即拒绝此类查询", purposeList(removed))
 	}
 	if p.Comment != "" {
 		effect.addEffect("comment for the ledger: %q", "写入账本的备注：%q", p.Comment)
 	}
 	if p.From&^p.To&risk.PurposeScreening != 0 {
-		effect.Warnings = append(effect.Warnings, Textf("its payment systems get no more answers, because they check for transaction_screening", "其支付系统以“交易筛查”为用途查询，此后将无法获得应答"))
+		effect.Warnings = append(effect.Warnings, Textf("the institution's payment systems will get no more answers, because their checks use the purpose transaction_screening", "其支付系统以“交易筛查”为用途查询，此后将无法获得应答"))
 	}
 	if institution := e.institution(p.Reporter); institution != nil {
 		effect.addWarning("网络将拒绝该指令", client.ValidatePurposes(p, institution))

@@ -5,7 +5,7 @@ import apiv1 "github.com/risknet/risknet/api/v1"
 // Refusals describes the outcomes of a group of refused payments. All payments in a group were
 // refused by the same rule, or by listings with the same risk code. For
 // privacy, an institution reports a small count only as "few". GetFew returns the number of such
-// reports. Their payments are not included in GetPayments.
+// counts, which GetPayments does not include.
 func Refusals(r *apiv1.Refusals) Text {
 	total := Textf("%[1]s refusals like this", "同类拦截 %[1]s 笔", Payments(r.GetPayments()))
 	if r.GetPayments().GetPayments() == 1 && r.GetPayments().GetFew() == 0 {
@@ -52,8 +52,8 @@ func NetworkRefusals(r *apiv1.RefusalsResult) []Text {
 	if r == nil {
 		return nil
 	}
-	// Reach describes which payments were counted. TrialCoverage formats it for any kind of count.
-	lines := append([]Text{Textf("refused at the members: %[1]s", "各成员机构的拦截：%[1]s", TrialCoverage(r.Reach))}, Gaps(r.Reach)...)
+	// r.Reach describes which payments were counted. TrialCoverage can format it, although this is not a trial.
+	lines := append([]Text{Textf("refused by members: %[1]s", "各成员机构的拦截：%[1]s", TrialCoverage(r.Reach))}, Gaps(r.Reach)...)
 	return append(lines, RefusalLines(r.Refusals)...)
 }
 

@@ -41,7 +41,7 @@ func TestNetworkRefusalsGroupRarelyHitRules(t *testing.T) {
 	}
 	want := []string{
 		// "1 more" is a third institution, which had too few payments to disclose.
-		"refused at the members: 170 payments at 2 institutions (few or none at 1 more), 2027-01-15 08:00:00 +00:00 to 2027-01-15 09:00:00 +00:00",
+		"refused by members: 170 payments at 2 institutions (few or none at 1 more), 2027-01-15 08:00:00 +00:00 to 2027-01-15 09:00:00 +00:00",
 		"missing: acme (cannot be reached)",
 		"rule large: 170 refusals like this; the outcome is known for 120; 0 to 4% of them were fraud",
 		"2 rules: few refusals or none",

@@ -16,12 +16,12 @@ var causeTexts = map[string]Text{
 
 // ReleasedPayment lists the rules that stopped a payment and explains why it may now proceed.
 func ReleasedPayment(a *apiv1.Alert) Text {
-	return Textf("%[3]s %[1]s had stopped it, and %[2]s", "当时由规则 %[1]s 拦截，%[2]s", strings.Join(a.Rules, ", "), causeText(a.Cause), pluralize(len(a.Rules), "rule", "rules"))
+	return Textf("%[3]s %[1]s had stopped the payment, but %[2]s", "当时由规则 %[1]s 拦截，%[2]s", strings.Join(a.Rules, ", "), causeText(a.Cause), pluralize(len(a.Rules), "rule", "rules"))
 }
 
 // ReleasedPayments explains which rule change released a group of payments, and what to do next.
 func ReleasedPayments(cause string) Text {
-	return Textf("%[1]s, and nothing else stops these payments; check each of them again, then release the held ones, and let the payers of the refused ones pay again",
+	return Textf("%[1]s, and nothing else stops these payments; check each payment again, then release it if it was held, or let the payer retry if it was refused",
 		"%[1]s，且这些交易已不受其他拦截；请逐笔重新查询，再放行已冻结的交易，并请被拒交易的付款方重新支付", causeText(cause))
 }
 

@@ -97,7 +97,7 @@ func Summary(before, after *rules.Set) (texts []Text) {
 		}
 	}
 	if before.UTCOffset != after.UTCOffset {
-		add("hours and weekdays are counted at UTC%s instead of UTC%s", "小时与星期按 UTC%s 计算，原为 UTC%s", formatOffset(after.UTCOffset), formatOffset(before.UTCOffset))
+		add("hours and weekdays use the time zone UTC%s instead of UTC%s", "小时与星期按 UTC%s 计算，原为 UTC%s", formatOffset(after.UTCOffset), formatOffset(before.UTCOffset))
 	}
 	if before.Name != after.Name {
 		add("the set is named %s instead of %s", "规则集名称为 %s，原为 %s", after.Name, before.Name)
@@ -137,8 +137,8 @@ func ruleChanges(before, after *rules.Rule) (changes commaList) {
 // payments.
 const NotTried = "not tried"
 
-// trialResult returns the result of replaying past payments against program, as attached to the
-// draft command. It returns [NotTried] if the draft has no such result.
+// trialResult returns the trial result attached to the draft. A trial replays past payments against
+// a rule set. trialResult returns [NotTried] if the draft has no result for program.
 func (e *Explainer) trialResult(program *rules.Program) string {
 	if e.trial != nil && e.trial.Set == program.Hash().String() {
 		return oneLine(e.trial.Text)
@@ -164,6 +164,7 @@ func (e *Explainer) explainActivation(ctx context.Context, effect *Effect, sets 
 	}
 	program, err := rules.Compile(source)
 	if err != nil {
+		// The caller prefixes this error with the name of the draft.
 		return fmt.Errorf("puts rule set %d in force, which this program cannot read (%w); sign with a newer version", version, err)
 	}
 	effect.Set, effect.Trial = version, e.trialResult(program)
@@ -248,7 +249,7 @@ func RuleInForce(ctx context.Context, node Node, version uint32, id string) (*ru
 	}
 	set, err := rules.Parse(source)
 	if err != nil {
-		return nil, fmt.Errorf("rules: rule set %d is written for a newer program; update risknet", version)
+		return nil, fmt.Errorf("rules: rule set %d requires a newer version; update risknet", version)
 	}
 	var ids []string
 	for _, rule := range set.Rules {
@@ -267,7 +268,7 @@ func (e *Explainer) explainRules(ctx context.Context, effect *Effect, params ris
 		return e.explainStage(ctx, effect, p)
 	}
 	if p, ok := params.(*risk.RestoreRules); ok {
-		effect.addEffect("brings rule set %d back on every node, in place of %d", "在所有节点恢复规则集 %d，取代规则集 %d", p.To, p.From)
+		effect.addEffect("restores rule set %d on every node, in place of %d", "在所有节点恢复规则集 %d，取代规则集 %d", p.To, p.From)
 		return nil
 	}
 	p, ok := params.(*risk.SwitchRule)
@@ -275,7 +276,7 @@ func (e *Explainer) explainRules(ctx context.Context, effect *Effect, params ris
 		effect.addEffect("turns rule %s of rule set %d on again, on every node", "在所有节点恢复规则 %s（规则集 %d）", p.Rule, p.Version)
 		return nil
 	}
-	effect.addEffect("turns rule %s of rule set %d off for %gh, from when it is sent: every node skips it", "停用规则 %s（规则集 %d）%g 小时，自提交时起算：所有节点跳过该规则", p.Rule, p.Version,
+	effect.addEffect("turns rule %s of rule set %d off for %gh, starting when this command is sent: every node skips the rule", "停用规则 %s（规则集 %d）%g 小时，自提交时起算：所有节点跳过该规则", p.Rule, p.Version,
 		time.Duration(p.Millis*int64(time.Millisecond)).Hours())
 	rule, err := RuleInForce(ctx, e.node, p.Version, p.Rule)
 	if err == nil {

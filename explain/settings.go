@@ -18,19 +18,19 @@ import (
 func (e *Explainer) explainSettings(ctx context.Context, effect *Effect, params risk.Params) error {
 	switch p := params.(type) {
 	case *risk.OpenEpoch:
-		effect.addEffect("puts token key %d in use on every node, beside the older one: a node without exactly this key stops", "在所有节点启用第 %d 号令牌密钥，与旧密钥并用：没有该密钥的节点将停止运行", p.Epoch)
+		effect.addEffect("puts token key %d in use on every node, alongside the older key: any node that lacks this exact key will stop", "在所有节点启用第 %d 号令牌密钥，与旧密钥并用：没有该密钥的节点将停止运行", p.Epoch)
 		nodes, err := e.node.Status(ctx)
 		if err != nil {
 			return err
 		}
 		effect.addWarning("部分节点会停止运行", VerifyNodesHaveKey(nodes, p.Epoch, p.Commitment))
 	case *risk.CloseEpoch:
-		effect.addEffect("ends the use of token key %d: listings that were made only with it are no longer found", "停用第 %d 号令牌密钥：仅以该密钥登记的名单记录将无法再查到", p.Epoch)
+		effect.addEffect("ends the use of token key %d: checks will no longer find listings that exist only under this key", "停用第 %d 号令牌密钥：仅以该密钥登记的名单记录将无法再查到", p.Epoch)
 		_, err := VerifyNoExceptionIsLost(ctx, e.node, nil)
 		effect.addWarning("部分机构的自定义例外会失效", err)
-		effect.addWarning("部分名单记录将无法再查到", VerifyNoListingInEpoch(ctx, e.node, e.openings, uint32(p.Epoch))) // openings: the institutions' names
+		effect.addWarning("部分名单记录将无法再查到", VerifyNoListingInEpoch(ctx, e.node, e.openings, uint32(p.Epoch))) // e.openings supplies the institutions' names
 	case *risk.RaiseProtocol:
-		effect.addEffect("raises the network from protocol %d to %d: nodes with an older program stop, and there is no way back", "将网络协议由 %d 升级到 %d：程序版本过旧的节点将停止运行，且不能回退", e.network.Protocol, p.Version)
+		effect.addEffect("raises the network from protocol %d to %d: nodes that do not support the new protocol will stop, and the change cannot be undone", "将网络协议由 %d 升级到 %d：程序版本过旧的节点将停止运行，且不能回退", e.network.Protocol, p.Version)
 		effect.addWarning("部分节点会停止运行", VerifyNodesSupportProtocol(ctx, e.node, p.Version))
 	case *risk.SetPolicy:
 		return e.explainPolicy(ctx, effect, &p.Policy)
@@ -47,13 +47,13 @@ func (e *Explainer) explainPolicy(ctx context.Context, effect *Effect, after *ri
 	if err != nil {
 		return err
 	}
-	effect.addEffect("puts policy %d in force in place of %d: every answer in the network follows it", "启用第 %d 版共享策略，取代第 %d 版：全网所有应答都按其计算", after.Version, before.Version)
+	effect.addEffect("puts policy %d in force in place of %d: the new policy applies to every check in the network", "启用第 %d 版共享策略，取代第 %d 版：全网所有应答都按其计算", after.Version, before.Version)
 	effect.Does = append(effect.Does, PolicyChanges(before, after)...)
 	if effect.Trial = NotTried; e.trial != nil && e.trial.Set == PolicyHash(after).String() { // Set: the hash of the tested policy
 		effect.Trial = oneLine(e.trial.Text)
 	}
 	if after.Version != before.Version+1 {
-		effect.Warnings = append(effect.Warnings, Textf("the network will refuse it, because policy %d has come into force since it was written; ask its author to write it again",
+		effect.Warnings = append(effect.Warnings, Textf("the network will refuse this draft, because policy %d has come into force since the draft was written; ask the author for a new draft",
 			"网络将拒绝该命令：起草之后第 %d 版共享策略已生效，请重新起草", before.Version))
 	}
 	return nil
@@ -102,7 +102,7 @@ func (e *Explainer) explainLifetimes(ctx context.Context, effect *Effect, after 
 	if err != nil {
 		return err
 	}
-	effect.addEffect("sets how long listings may live; new reports that would live longer are refused on every node", "设定名单记录的最长有效期；超过期限的新报送在所有节点都会被拒绝")
+	effect.addEffect("sets the maximum lifetimes of listings; every node refuses new reports that exceed them", "设定名单记录的最长有效期；超过期限的新报送在所有节点都会被拒绝")
 	maxDays := func(limits []risk.MaxLifetime, code uint16) uint32 {
 		if index := slices.IndexFunc(limits, func(l risk.MaxLifetime) bool { return l.Code == code }); index >= 0 {
 			return uint32(limits[index].Days)
@@ -124,7 +124,7 @@ func (e *Explainer) explainLifetimes(ctx context.Context, effect *Effect, after 
 
 func (e *Explainer) explainCodes(ctx context.Context, effect *Effect, p *risk.SetInstitutionCodes) error {
 	if p.StopsOlderPrograms() {
-		effect.addEffect("makes programs that know only protocols 1 and 2 refuse the network's data: it stores an empty directory of institution codes, which those programs cannot read",
+		effect.addEffect("locks out programs that support only protocols 1 and 2: the command stores an empty directory of institution codes, so those programs can no longer read the network's data",
 			"使只支持协议 1 和 2 的旧程序拒绝读取本网络的数据：仅在机构代码目录中写入一条空记录，不增加任何代码")
 		return nil
 	}
@@ -133,7 +133,7 @@ func (e *Explainer) explainCodes(ctx context.Context, effect *Effect, p *risk.Se
 	if err != nil {
 		return err
 	}
-	effect.addEffect("changes %s of the directory of institution codes", "变更机构代码目录中的 %s", countText(len(change.List), "institution", "家机构"))
+	effect.addEffect("changes %s in the directory of institution codes", "变更机构代码目录中的 %s", countText(len(change.List), "institution", "家机构"))
 	for i := range change.List {
 		code := &change.List[i]
 		if code.Kinds == 0 {
@@ -143,7 +143,7 @@ func (e *Explainer) explainCodes(ctx context.Context, effect *Effect, p *risk.Se
 		index := slices.IndexFunc(before.List, func(o risk.InstitutionCodeEntry) bool { return o.Code() == code.Code() })
 		previous := Textf("; it is new", "；为新增")
 		if index >= 0 {
-			previous = Textf("; before, %s", "；原为 %s", codeText(&before.List[index]))
+			previous = Textf("; previously %s", "；原为 %s", codeText(&before.List[index]))
 		}
 		effect.addEffect("%s is %s%s", "%s 为 %s%s", code.Code(), codeText(code), previous)
 	}

@@ -14,7 +14,7 @@ func Settlement(settlement, until string) Text {
 	case settlement != risk.DelaySettlement.String(): // unknown advice from a newer node
 		return Textf("the advice for the payee's money is %[1]s", "对收款方资金的建议：%[1]s", Keyword(settlement))
 	case until == "":
-		return Textf("settle with the payee later", "请延迟向收款方结算")
+		return Textf("delay settlement with the payee", "请延迟向收款方结算")
 	}
 	return Textf("do not settle with the payee before %[1]s; the delay ends then, unless a second independent source confirms the report",
 		"请延迟向收款方结算至 %[1]s；届时若无第二个独立来源证实，即恢复结算", until)

@@ -14,9 +14,9 @@ func FormatMillionths(millionths uint32) string {
 	return strconv.FormatFloat(float64(millionths)/10_000, 'f', -1, 64) + "%"
 }
 
-// StoppedShare returns the fraction of all payments, in millionths, that the new rules would stop
-// and the current rules allow. The figures come from a trial, which replays past payments against a
-// rule set.
+// StoppedShare returns the share of all payments that pass today but would be stopped by the new
+// rules, in millionths. The figures come from a trial, which replays past payments against a rule
+// set.
 //
 // It returns false if the trial covered no payments, or if members reported the stopped payments
 // only as "few".
@@ -48,10 +48,10 @@ func institutionList(names []string) (list commaList) {
 func (e *Explainer) explainStage(ctx context.Context, effect *Effect, p *risk.SetRulesStage) error {
 	switch p.Stage {
 	case risk.RulesNotStaged:
-		effect.addEffect("ends the rollout of rule set %d on every node: it is in force nowhere, and does not run in shadow", "在所有节点结束规则集 %d 的分阶段启用：不再生效，也不再影子运行", p.Version)
+		effect.addEffect("ends the rollout of rule set %d on every node: the set is no longer in force or running in shadow anywhere", "在所有节点结束规则集 %d 的分阶段启用：不再生效，也不再影子运行", p.Version)
 		return nil
 	case risk.RulesInShadow:
-		effect.addEffect("runs rule set %d in shadow on every node: answers list its matching rules, but their advice does not change", "在所有节点影子运行规则集 %d：应答列出其命中的规则，但不改变建议措施", p.Version)
+		effect.addEffect("runs rule set %d in shadow on every node: answers show which of its rules match, but the advice does not change", "在所有节点影子运行规则集 %d：应答列出其命中的规则，但不改变建议措施", p.Version)
 		return nil
 	}
 	sets, err := e.node.RuleSets(ctx)
@@ -88,7 +88,7 @@ func InstitutionsWithoutNodes(ctx context.Context, node Node, names []string) (m
 
 // addStopLimit explains how many more payments a rule set may stop than its predecessor.
 func (effect *Effect) addStopLimit(p *risk.SetRulesStage, previousVersion uint32) {
-	effect.addEffect("the new set may stop an extra %s of all payments, compared with rule set %d; if it stops more at a node, this node goes back to the previous version of the rules that cause it",
+	effect.addEffect("the new set may stop an extra %s of all payments, compared with rule set %d; a node that exceeds this limit reverts the responsible rules to their previous version",
 		"允许比规则集 %[2]d 多拦截全部交易的 %[1]s；某节点超出时，造成超限的规则在该节点恢复原状", FormatMillionths(p.StopLimitPPM), previousVersion)
 }
 

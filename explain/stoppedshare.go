@@ -33,7 +33,7 @@ func explainStoppedShare(entry *apiv1.InboxEntry) []Text {
 	case "exceptions":
 		return append(texts, Textf("%[1]s of these payments were stopped by your own exceptions", "其中%[1]s源于本机构的例外设置", fraction))
 	}
-	return append(texts, Textf("no change of lists or rules explains it, so it is probably an attack", "没有名单或规则变更能够解释，很可能是攻击"))
+	return append(texts, Textf("no change of lists or rules explains the increase, so it is probably an attack", "没有名单或规则变更能够解释，很可能是攻击"))
 }
 
 // explainDoubtedListings explains a member's claim that some listings stop too many payments. The claim
@@ -41,7 +41,7 @@ func explainStoppedShare(entry *apiv1.InboxEntry) []Text {
 func explainDoubtedListings(e *apiv1.InboxEntry) Text {
 	listings := countText(int(e.Count), "new listing", "条新增名单记录")
 	if e.Reporter == "" {
-		return Textf("your %[1]s may be stopping unusually many payments at other institutions; this is not verified, so check whether the list is right", "据反映，贵机构的 %[1]s 拦截了其他机构异常多的交易；该情况尚未核实，请检查名单是否有误", listings)
+		return Textf("your %[1]s may be stopping unusually many payments at other institutions; this is not verified, so check that your list is correct", "据反映，贵机构的 %[1]s 拦截了其他机构异常多的交易；该情况尚未核实，请检查名单是否有误", listings)
 	}
-	return Textf("%[1]s of this reporter stop unusually many payments; members have reported this, and it is not verified", "成员机构反映，该报送机构的 %[1]s 拦截了异常多的交易；该情况尚未核实", listings)
+	return Textf("according to members, %[1]s from this reporter may be stopping unusually many payments; this is not verified", "成员机构反映，该报送机构的 %[1]s 拦截了异常多的交易；该情况尚未核实", listings)
 }

@@ -1,5 +1,5 @@
-// Package explain describes administrative commands, rule set changes and the results of rule
-// trials in English and Chinese. The command line and the web console share it, so a person who
+// Package explain produces English and Chinese descriptions of administrative commands, rule set
+// changes and trial results. The command line and the web console share it, so a person who
 // signs a command sees the same description in both. Descriptions are derived from the signed bytes
 // and the current state of the network.
 package explain
@@ -103,6 +103,6 @@ func countText(n int, english, chinese string) Text {
 	return Textf("%[1]s", "%[2]s", FormatCount(n, english), FormatNumber(n)+" "+chinese)
 }
 
-// oneLine removes line breaks from untrusted text, so that no part of the text can pass for a
+// oneLine removes line breaks from untrusted text, so that no part of the text can be mistaken for a
 // separate line of this program's output.
 func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }

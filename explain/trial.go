@@ -20,8 +20,8 @@ func Payments(c *apiv1.Count) Text {
 	return Textf("%s+few", "%s+少量", total)
 }
 
-// TrialCoverage describes the reach of a trial, which is the data that it covered: the number of
-// payments, the institutions and the period. A trial replays past payments against a rule set or
+// TrialCoverage describes the data that a trial covered (its reach): the number of payments, the
+// institutions and the period. A trial replays past payments against a rule set or
 // policy. Institutions with few or no payments ("quiet" ones) are counted separately.
 func TrialCoverage(reach *apiv1.Reach) Text {
 	institutionsText := Textf("", "")
@@ -53,8 +53,8 @@ func coverageText(r *apiv1.Reach) Text {
 
 // truncationReasons explains why a result covers a shorter period than requested.
 var truncationReasons = map[string]Text{
-	"kept": Textf("older answers are not kept any more", "更早的应答已不再保存"),
-	"time": Textf("time ran out before older answers were read; allow more with --within", "时间不足，未统计更早的应答"),
+	"kept": Textf("older answers are no longer stored", "更早的应答已不再保存"),
+	"time": Textf("time ran out before older answers were read; allow more time with --within", "时间不足，未统计更早的应答"),
 	"room": Textf("the trial has reached its payment limit; select older payments with --since and --until", "试算的交易笔数已达上限，未包含更早的交易"),
 }
 
@@ -64,7 +64,7 @@ func Gaps(r *apiv1.Reach) (gaps []Text) {
 		gaps = append(gaps, reason)
 	}
 	if r.GetOutcomesCut() {
-		gaps = append(gaps, Textf("time ran out before all payment outcomes were read; allow more with --within", "时间不足，未能读取全部交易结果"))
+		gaps = append(gaps, Textf("time ran out before all payment outcomes were read; allow more time with --within", "时间不足，未能读取全部交易结果"))
 	}
 	for _, m := range r.GetMissing() {
 		gaps = append(gaps, Textf("missing: %s (%s)", "缺少：%s（%s）", oneLine(m.Name), oneLine(m.Why)))
@@ -80,7 +80,7 @@ func PaymentOutcomes(t *apiv1.Tally) Text {
 // ExplanationOfFew explains the word "few". A member says "few" for fewer than 20 payments, including none,
 // or for fewer than 5 payees. Even a large count is reported as "few" if it would expose a single
 // merchant.
-var ExplanationOfFew = Textf("few: under 20 payments or 5 payees at a member, or one payee has more than half of the payments; it can also mean none",
+var ExplanationOfFew = Textf("few: a member had under 20 payments (possibly none) or under 5 payees, or one payee received more than half of the payments",
 	"少量：某成员机构的交易不足 20 笔或收款方不足 5 个，或超过半数属于同一收款方；也可能没有")
 
 // currentlyAllowed returns the number of payments that the current rules allow, capped at the total
@@ -120,7 +120,7 @@ func UnknownPayments(result *apiv1.TrialResult) Text {
 	if result.GetUnknown().GetPayments() == 0 {
 		return Textf("", "")
 	}
-	return Textf("not known for %s payments, because their listings, the precision of the reporters or the policy have changed since",
+	return Textf("the effect is not known for %s payments, because their listings, the reporters' precision or the policy changed after they were checked",
 		"%s 笔交易无法判断，因为相关名单记录、报送机构的准确率或共享策略此后已变化", Payments(result.GetUnknown()))
 }
 

@@ -21,7 +21,7 @@ func explainUndone(entry *apiv1.InboxEntry) Text {
 	case entry.UndoneBy == "reporter" && entry.Reporter == "":
 		text = Textf("you have undone this %[1]s as a mistake", "贵机构已将该%[1]s作为误报撤回", noun)
 	case entry.UndoneBy == "reporter":
-		text = Textf("its reporter has undone this %[1]s as a mistake", "报送机构已将该%[1]s作为误报撤回", noun)
+		text = Textf("the reporter has undone this %[1]s as a mistake", "报送机构已将该%[1]s作为误报撤回", noun)
 	}
 	isStillListed := entry.What == "subject_listed" || entry.What == "payments_passed"
 	switch measure := Keyword(entry.Action); { // Keyword marks the action for translation
@@ -45,8 +45,8 @@ func explainImport(e *apiv1.InboxEntry) Text {
 		english, chinese = "customers", "客户"
 	}
 	if e.Reporter == "" {
-		return Textf("%[1]s %[2]s of yours, all listed by one import of your own", "本机构自行批量导入的名单涉及本机构 %[1]s 个%[3]s", FormatNumber(uint64(e.Count)), english, chinese)
+		return Textf("%[1]s %[2]s of yours, all listed by one of your own imports", "本机构自行批量导入的名单涉及本机构 %[1]s 个%[3]s", FormatNumber(uint64(e.Count)), english, chinese)
 	}
-	return Textf("%[1]s %[2]s of yours, all listed by one import of %[4]s, which may be a mistake; ask that institution before you act",
+	return Textf("%[1]s %[2]s of yours, all listed by one import from %[4]s; the import may be a mistake, so ask that institution before you act",
 		"涉及本机构 %[1]s 个%[3]s，均来自 %[4]s 的同一次批量导入，可能有误；采取措施前请先向该机构核实", FormatNumber(uint64(e.Count)), english, chinese, e.Reporter)
 }

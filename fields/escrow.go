@@ -23,10 +23,10 @@ var (
 	OrderStates = EnumValues{{escrow.Withheld, "kept", "监管中"}, {escrow.Due, "due to the merchant", "应结算给商户"}, {escrow.ToReturn, "to be returned to the buyer", "应退回付款人"},
 		{escrow.PaidOut, "paid out", "已结算"}, {escrow.Refunded, "refunded", "已退款"}, {escrow.Returned, "returned to the buyer", "已退回付款人"}}
 	OrderReasons = EnumValues{{escrow.ByBuyer, "the buyer's institution has confirmed the delivery", "付款人机构已确认送达"}, {escrow.ByCarrier, "the carrier has confirmed the delivery", "承运方已确认送达"},
-		{escrow.ByManualDecision, "a person has decided", "人工决定"}, {escrow.ByEnd, "the escrow has ended", "资金监管已结束"}}
-	ConfirmationStates = EnumValues{{escrow.Waiting, "the acquirer does not have it yet; your node keeps trying", "收单机构尚未收到，节点将继续发送"}, {escrow.Accepted, "accepted", "已接受"},
+		{escrow.ByManualDecision, "manual decision", "人工决定"}, {escrow.ByEnd, "the escrow has ended", "资金监管已结束"}}
+	ConfirmationStates = EnumValues{{escrow.Waiting, "not yet received by the acquirer; your node keeps trying", "收单机构尚未收到，节点将继续发送"}, {escrow.Accepted, "accepted", "已接受"},
 		{escrow.UnknownOrder, "refused: the acquirer has no such order from your customers in escrow", "未接受：对方的资金监管中没有本机构客户的该笔订单"},
-		{escrow.TooLate, "refused: the money goes or went back to the buyer", "未接受：资金已退回或将退回付款人"}}
+		{escrow.TooLate, "refused: the money has gone or will go back to the buyer", "未接受：资金已退回或将退回付款人"}}
 )
 
 // wordValue returns the Value function for a field that contains a protocol keyword, such as a state.
@@ -40,16 +40,16 @@ var Escrow = Table[escrowView]{
 	{"id", Always, "Id", "编号", plainValue(escrowView.GetId)},
 	{"state", Always, "State", "状态", wordValue(EscrowStates, escrowView.GetState)},
 	{"code", Always, "Risk type", "风险类型", riskTypeValue(escrowView.GetCode)},
-	{"clause", Always, "Clause of the contract", "协议条款", plainValue(escrowView.GetClause)},
+	{"clause", Always, "Contract clause", "协议条款", plainValue(escrowView.GetClause)},
 	{"started_by", Always, "Started by", "启动人", plainValue(escrowView.GetStartedBy)},
 	{"started_at", Always, "Started at", "启动时间", timeValue(escrowView.GetStartedAtMs)},
 	{"decide_by", IfSet, "Deadline for deciding on kept orders", "人工决定期限", timeValue(escrowView.GetDecideByMs)},
 	{"expires_at", IfSet, "The merchant's listings expire at", "名单记录到期时间", timeValue(escrowView.GetExpiresAtMs)},
-	{"words", IfSet, "Reason of the decision", "决定理由", plainValue(escrowView.GetWords)},
+	{"words", IfSet, "Reason for the decision", "决定理由", plainValue(escrowView.GetWords)},
 	{"suspended_until", IfSet, "Suspended until", "暂停至", timeValue(escrowView.GetSuspendedUntilMs)},
 	{"ended_at", IfSet, "Ended at", "结束时间", timeValue(escrowView.GetEndedAtMs)},
-	{"end_reason", IfSet, "Why it has ended", "结束原因", func(v escrowView) Value { return Value{v.EndReason, explain.EscrowEnd(v.EndReason)} }},
-	// Set if the merchant must be identified again, because its hashed identifier has changed.
+	{"end_reason", IfSet, "Why it ended", "结束原因", func(v escrowView) Value { return Value{v.EndReason, explain.EscrowEnd(v.EndReason)} }},
+	// Set if the user must enter the merchant again, because the key for hashing identifiers has changed.
 	{"needs_merchant", IfSet, "", "", plainValue(escrowView.GetNeedsMerchant)},
 	{"orders", Always, "Orders", "订单笔数", plainValue(escrowView.GetOrders)},
 	{"kept_orders", Always, "", "", plainValue(escrowView.GetKeptOrders)},
@@ -60,7 +60,9 @@ var Escrow = Table[escrowView]{
 // EscrowSum describes the sums of an escrow in one currency.
 var EscrowSum = Table[escrowSum]{
 	{"currency", Always, "Currency", "币种", plainValue(escrowSum.GetCurrency)},
+	// The total amount of all orders added to the escrow.
 	{"taken_in", Always, "Taken in", "纳入监管", amountValue(escrowSum.GetTakenIn, escrowSum.GetCurrency)},
+	// The amount not yet paid out, refunded or returned.
 	{"open", Always, "Open", "未结", amountValue(escrowSum.GetOpen, escrowSum.GetCurrency)},
 	{"paid_out", Always, "Paid out", "已结算", amountValue(escrowSum.GetPaidOut, escrowSum.GetCurrency)},
 	{"refunded", Always, "Refunded", "已退款", amountValue(escrowSum.GetRefunded, escrowSum.GetCurrency)},
@@ -94,8 +96,7 @@ var EscrowOrder = Table[escrowOrder]{
 // CustomerOrder describes the fields that the buyer's institution sees: the first six of EscrowOrder.
 var CustomerOrder = EscrowOrder[:6:6]
 
-// Confirmation describes the fields of the message with which a buyer's institution confirms that
-// an order was delivered.
+// Confirmation describes the fields of a delivery confirmation from the buyer's institution.
 var Confirmation = Table[confirmation]{
 	{"partner", Always, "Partner", "合作机构", plainValue(confirmation.GetPartner)},
 	{"order", Always, "Order", "订单号", plainValue(confirmation.GetOrder)},
@@ -104,14 +105,14 @@ var Confirmation = Table[confirmation]{
 	{"at", Always, "Confirmed at", "确认时间", timeValue(confirmation.GetAtMs)},
 }
 
-// EscrowOrderForm has the fields of an order that is added to an escrow. The order number accepts the same column
-// titles as in a hold request, because both refer to the same order.
+// EscrowOrderForm is the form for adding an order to an escrow. It shares the order number field with HoldRequestForm,
+// so imported files can use the same column titles for that field.
 var EscrowOrderForm = Form[newOrder]{
-	{Field: HoldRequestForm[0].Field, EnglishLabel: "Order", ChineseLabel: "订单号", Advice: "give the number of the order",
+	{Field: HoldRequestForm[0].Field, EnglishLabel: "Order", ChineseLabel: "订单号", Advice: "specify the order number",
 		Set: func(order newOrder, text string) (err error) { order.Order, err = client.OrderNumber(text); return err }},
-	{Field: listfile.Field{Name: "paid_by", Required: true, Hint: "or give --paid-by for all lines", Titles: "buyer_institution payer_institution 付款机构 付款人机构 付款方机构 买家机构", FallbackTitles: "institution 机构"},
-		EnglishLabel: "Buyer's institution", ChineseLabel: "付款机构", Advice: "name the institution whose customer paid, or write other if it has no node", Set: setText(func(order newOrder) *string { return &order.PaidBy })},
-	{Field: listfile.Field{Name: "currency", Required: true, Hint: "or give --currency for all lines"},
+	{Field: listfile.Field{Name: "paid_by", Required: true, Hint: "or use --paid-by for all lines", Titles: "buyer_institution payer_institution 付款机构 付款人机构 付款方机构 买家机构", FallbackTitles: "institution 机构"},
+		EnglishLabel: "Buyer's institution", ChineseLabel: "付款机构", Advice: "specify the buyer's institution, or \"other\" if that institution has no node", Set: setText(func(order newOrder) *string { return &order.PaidBy })},
+	{Field: listfile.Field{Name: "currency", Required: true, Hint: "or use --currency for all lines"},
 		EnglishLabel: "Currency", ChineseLabel: "币种", Default: "CNY", Set: setCurrency(func(order newOrder) *string { return &order.Currency })},
 	{Field: listfile.Field{Name: "amount", Required: true, Titles: "amount_decimal 订单金额 支付金额"},
 		EnglishLabel: "Amount", ChineseLabel: "金额", Example: "12.50", Set: setAmount(func(order newOrder) *int64 { return &order.Amount }, newOrder.GetCurrency)},

@@ -80,8 +80,8 @@ func isEmpty(value any) bool {
 	return value == "" || value == false || value == int64(0) || value == uint32(0)
 }
 
-// Text returns the named field of m for display. The text is empty if the field's Presence is IfSet
-// and it has no value.
+// Text returns the named field of m for display. The text is empty for an IfSet field that has no
+// value.
 func (t Table[M]) Text(m M, name string) explain.Text {
 	for _, f := range t {
 		if f.Name == name {

@@ -15,7 +15,7 @@ import (
 // deadline is how long an authorization can wait for risknet.
 const deadline = time.Second
 
-// maxLimitedAmount is the largest amount, in fen, that is authorized if risknet advises a limit.
+// maxLimitedAmount is the largest amount to authorize if risknet advises a limit, in fen (0.01 CNY).
 const maxLimitedAmount = 100_000
 
 // Response codes (DE 39), as UnionPay uses them. Only "00" approves a payment.
@@ -39,8 +39,9 @@ type host struct {
 // handleMessage responds to an incoming message.
 func (h *host) handleMessage(conn *connection.Connection, request *iso8583.Message) {
 	messageType, err := request.GetMTI()
+	// An odd third digit marks a response.
 	if err != nil || len(messageType) != 4 || (messageType[2]-'0')%2 == 1 {
-		log.Printf("message type %q: not a request, so it is not answered", messageType)
+		log.Printf("ignoring message type %q, which is not a request", messageType)
 		return
 	}
 	p, err := readPayment(request)
@@ -59,7 +60,7 @@ func (h *host) handleMessage(conn *connection.Connection, request *iso8583.Messa
 		err = conn.Reply(response)
 	}
 	if err != nil {
-		log.Printf("%q: the answer %s could not be sent: %v", p.Reference, v.Code, err)
+		log.Printf("%q: failed to send response code %s: %v", p.Reference, v.Code, err)
 	}
 }
 
@@ -105,7 +106,7 @@ func (h *host) authorize(p *payment, answer ask.Answer) verdict {
 	// Notify the settlement system before authorizing. In the opposite order, a crash between the
 	// two steps could let the merchant be paid.
 	if err := h.systems.withhold(p, settlement, answer.SettlementUntilMillis); err != nil {
-		log.Printf("%q: the settlement system could not be notified: %v", p.Reference, err)
+		log.Printf("%q: failed to notify the settlement system: %v", p.Reference, err)
 		return verdict{Code: verifyPayer}
 	}
 	return h.systems.authorize(p)
@@ -118,7 +119,7 @@ type backend struct {
 }
 
 // authorize is the institution's usual authorization. In this example, every card has a balance of
-// 5,000 yuan and no other currency.
+// 5,000 yuan, and payments in other currencies are declined.
 func (b *backend) authorize(p *payment) verdict {
 	if p.Currency != "156" || p.Amount > 500_000 {
 		return verdict{Code: noFunds}

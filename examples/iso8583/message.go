@@ -18,7 +18,8 @@ import (
 )
 
 // spec is the message format: ISO 8583:1987 in ASCII. The library's default expects a secondary
-// bitmap in every message. Real messages include it only if they use data element 65 or higher.
+// bitmap in every message. This spec does not, because real messages include that bitmap only if
+// they use data element 65 or higher.
 var spec = func() *iso8583.MessageSpec {
 	fields := maps.Clone(specs.Spec87ASCII.Fields)
 	fields[1] = field.NewBitmap(&field.Spec{Description: "Bitmap", Enc: encoding.BytesToASCIIHex, Pref: prefix.Hex.Fixed})
@@ -73,7 +74,8 @@ func (p *payment) isPurchase() bool {
 // currencies maps the numeric ISO 4217 codes that this host supports to alphabetic codes.
 var currencies = map[string]string{"156": "CNY", "344": "HKD", "446": "MOP", "840": "USD"}
 
-// nodeRequest converts the payment to a risknet request. It leaves the time unset, which means now.
+// nodeRequest converts the payment to a risknet request. It leaves the time unset, so the node uses
+// the current time.
 func (p *payment) nodeRequest() ask.Payment {
 	acquirer := p.Acquirer
 	if len(acquirer) == 11 { // some hosts zero-pad UnionPay's 8-digit codes

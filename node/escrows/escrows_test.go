@@ -214,7 +214,7 @@ func TestDecisionIsAllowedAfterExpiryWarning(t *testing.T) {
 	decision := &apiv1.ChangeEscrowRequest{Id: n.id, Change: escrow.Return, Words: "closed", Orders: []string{"T-1"}}
 	n.advanceAndExpect(12*day, "running 2000")
 	_, err := n.ChangeEscrow(t.Context(), decision)
-	n.wantError(err, "can decide from 2027-01-14")
+	n.wantError(err, "decision is not allowed before 2027-01-14")
 	n.advanceAndExpect(day, "running 2000 escrow_expiring")
 	_, err = n.ChangeEscrow(t.Context(), decision)
 	n.must(err)
@@ -245,7 +245,7 @@ func TestSuspensionKeepsOrdersFor72Hours(t *testing.T) {
 	n := newTestNode(t)
 	n.states[1] = risk.Suspended
 	n.advanceAndExpect(0, "suspended 2000 escrow_suspended")
-	n.wantError(n.addOrders("T-3"), "takes no new orders")
+	n.wantError(n.addOrders("T-3"), "accepts no new orders")
 	n.must(n.addOrders("T-1"))
 	n.states[1] = risk.Active
 	n.advanceAndExpect(71*time.Hour, "running 2000")
@@ -297,7 +297,7 @@ func TestRefusedCallChangesNothing(t *testing.T) {
 	n.wantError(n.addOrders("T-3", "13800138000"), "looks like a phone number")
 	n.wantError(n.addOrders("T-3", "T-3"), "appears more than once")
 	n.wantError(n.changeOrders(escrow.Refunded, "", "T-1", "T-9"), "T-9 is not in any escrow")
-	n.wantError(n.changeOrders(escrow.Delivered, " ", "T-1"), "the merchant's word does not count")
+	n.wantError(n.changeOrders(escrow.Delivered, " ", "T-1"), "the merchant's own claim is not proof")
 	n.advanceAndExpect(0, "running 2000")
 	for range 2 {
 		n.must(n.changeOrders(escrow.Remove, "another merchant's", "T-2"))
