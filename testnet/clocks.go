@@ -36,7 +36,7 @@ func (p *Processes) AdvanceClocks(ctx context.Context, duration time.Duration) e
 	return errors.Join(errs...)
 }
 
-// ProfileDir returns the directory with the network's client configurations (profiles).
+// ProfileDir returns the directory that contains the network's client profiles.
 func (p *Processes) ProfileDir() string { return filepath.Join(p.Dir, "profiles") }
 
 // faultControl returns the path of the node's socket for injecting faults.

@@ -29,10 +29,10 @@ type Demo struct {
 	// Chinese selects Chinese output.
 	Chinese bool
 	// Stay keeps the network running after the last step, until the context ends. Meanwhile the
-	// demo simulates payments, listings and failures of a node.
+	// demo simulates payments, listings and node failures.
 	Stay bool
-	// Open is optional, and is called after the last step if Stay is set. It serves users until the
-	// context ends. The map has the path of each institution's client profile.
+	// Open, if not nil, is called after the last step when Stay is set. It should serve the user
+	// interface until the context ends. profiles maps each institution to its client profile's path.
 	Open func(ctx context.Context, profiles map[string]string) error
 
 	net           *Local
@@ -40,9 +40,9 @@ type Demo struct {
 	title         explain.Text // of the current step
 	begin         time.Time
 	lastMessageAt time.Time     // time of the latest output
-	startDuration time.Duration // time to make the nodes' keys on this machine
+	startDuration time.Duration // time taken to generate the nodes' keys
 	listedDomains []string
-	eventTimes    eventTimes // timing of the events that Stay simulates; zero means defaultEventTimes
+	eventTimes    eventTimes // intervals of the simulated events; zero means defaultEventTimes
 	pastResults
 }
 
@@ -61,7 +61,7 @@ func (d *Demo) Run(ctx context.Context) (err error) {
 	}
 	defer func() {
 		if stopErr := d.net.Stop(); err == nil {
-			err = stopErr // otherwise err already says why a node died
+			err = stopErr // keep an earlier error, which is the root cause
 		}
 	}()
 	if err := d.runSteps(ctx); err != nil {
@@ -134,7 +134,7 @@ func (d *Demo) start(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := d.await(ctx, explain.Textf("every voter to get its vote", "各投票节点获得投票权"), d.net.awaitPlannedVoters); err != nil {
+	if err := d.await(ctx, explain.Textf("all planned voters to become voters", "各投票节点获得投票权"), d.net.awaitPlannedVoters); err != nil {
 		return err
 	}
 	leader, err := d.awaitLeader(ctx)
@@ -160,7 +160,7 @@ func (d *Demo) awaitReady(ctx context.Context, name string) error {
 
 // awaitLeader returns the name of the leader. On a busy machine there may be none for a moment.
 func (d *Demo) awaitLeader(ctx context.Context) (leader string, err error) {
-	err = d.await(ctx, explain.Textf("a node to lead", "选出主节点"), func(ctx context.Context) error {
+	err = d.await(ctx, explain.Textf("a leader to be elected", "选出主节点"), func(ctx context.Context) error {
 		return d.net.until(ctx, func() bool { leader = d.net.Leader(); return leader != "" })
 	})
 	return leader, err
@@ -183,10 +183,10 @@ func (d *Demo) importList(ctx context.Context) error {
 	return d.report(ctx, d.member(1), d.listedDomains)
 }
 
-// addSecondReport shows that a second, independent report makes the advice stricter. The report
-// comes from the hub, the institution that operates the network.
+// addSecondReport shows that a second, independent report makes the advice stricter. That report
+// comes from the hub, which operates the network.
 func (d *Demo) addSecondReport(ctx context.Context) error {
-	d.printStep("the hub has a case of its own about one of these shops, and reports it too", "清算机构自己的案件也涉及其中一家网店，同样报送")
+	d.printStep("the hub has its own fraud case involving one of these shops, and also reports that shop", "清算机构自己的案件也涉及其中一家网店，同样报送")
 	if err := d.report(ctx, hubName, d.listedDomains[7:8]); err != nil {
 		return err
 	}
@@ -201,15 +201,15 @@ func (d *Demo) addSecondReport(ctx context.Context) error {
 			return err
 		}
 	}
-	d.printLine("deny: refuse the payment, because two institutions have reported the shop independently of each other",
+	d.printLine("deny: refuse the payment, because two institutions have independently reported the shop",
 		"deny（拒绝）：两家机构各自独立报送了这家网店，应拒绝交易")
 	return nil
 }
 
-// report reports domains to an institution's own node, and waits until every node has the listings.
+// report submits domains to an institution's own node, and waits until every node has the listings.
 func (d *Demo) report(ctx context.Context, institution string, domains []string) error {
 	var result client.ImportResult
-	err := d.await(ctx, explain.Textf("the report to be taken", "报送被受理"), func(ctx context.Context) (err error) {
+	err := d.await(ctx, explain.Textf("the report to be accepted", "报送被受理"), func(ctx context.Context) (err error) {
 		result, err = d.importDomains(ctx, institution, domains)
 		return err
 	})
@@ -219,7 +219,7 @@ func (d *Demo) report(ctx context.Context, institution string, domains []string)
 	if err := d.awaitSize(ctx, result.Size); err != nil {
 		return err
 	}
-	d.printLine("every node has %[1]s now", "每个节点都已有这 %[2]s 条新的名单记录", explain.FormatCount(int(result.Accepted), "new listing"), explain.FormatNumber(result.Accepted))
+	d.printLine("every node now has %[1]s", "每个节点都已有这 %[2]s 条新的名单记录", explain.FormatCount(int(result.Accepted), "new listing"), explain.FormatNumber(result.Accepted))
 	return nil
 }
 
@@ -245,23 +245,23 @@ func (d *Demo) importValues(ctx context.Context, institution string, template cl
 	return r.report(ctx, template, values...)
 }
 
-// member returns the name of the i-th member institution, or of the last member if there are fewer.
+// member returns the name of the i-th member institution, or the last one if i is too large.
 func (d *Demo) member(i int) string { return institutionOf(min(i, max(1, d.Nodes-1))) }
 
 // awaitSize waits until the ledger of every running node has at least size entries.
 func (d *Demo) awaitSize(ctx context.Context, size uint64) error {
-	return d.await(ctx, explain.Textf("every node to reach size %d", "每个节点的账本达到 %d 条", size), func(ctx context.Context) error {
+	return d.await(ctx, explain.Textf("every node's ledger to reach %d entries", "每个节点的账本达到 %d 条", size), func(ctx context.Context) error {
 		return d.net.awaitSize(ctx, size)
 	})
 }
 
 func (d *Demo) checkEverywhere(ctx context.Context) error {
-	d.printStep("may a payment to such a shop go on? Every node answers from its own copy of the blacklist", "向这样的网店付款，能不能放行？每个节点都凭自己的黑名单副本回答")
+	d.printStep("should a payment to one of these shops be allowed? Every node answers from its own copy of the blacklist", "向这样的网店付款，能不能放行？每个节点都凭自己的黑名单副本回答")
 	if err := d.checkAll(ctx, "pay."+d.listedDomains[7], "shop.example.org"); err != nil {
 		return err
 	}
-	d.printLine("allow: the payment may go on", "allow（放行）：交易可以继续")
-	d.printLine("step_up: verify the payer first; one institution alone has reported the shop, so the advice goes no further",
+	d.printLine("allow: the payment may proceed", "allow（放行）：交易可以继续")
+	d.printLine("step_up: verify the payer first; this is the strictest advice when only one institution has reported the shop",
 		"step_up（远程核身）：先核验付款人身份；只有一家机构报送时，最严只建议到这一级")
 	return nil
 }
@@ -307,7 +307,7 @@ func (d *Demo) checkDomain(ctx context.Context, c *client.Client, name, domain s
 	const columns = "%s: %-28s %-8s %s"
 	d.printLine(columns, columns, name, domain, answer.Advice, reason)
 	if answer.Listed != wantListed {
-		return fmt.Errorf("%s: %s: listed is %v, expected %v", name, domain, answer.Listed, wantListed)
+		return fmt.Errorf("%s: %s: got listed=%v, want %v", name, domain, answer.Listed, wantListed)
 	}
 	return nil
 }
@@ -324,7 +324,7 @@ const demoRule = `
 `
 
 func (d *Demo) publishRule(ctx context.Context) error {
-	d.printStep("the hub publishes a rule: from midnight to six, verify the payer of 50,000 yuan or more",
+	d.printStep("the hub publishes a rule: between midnight and 6 a.m., verify the payer if the amount is 50,000 yuan or more",
 		"清算机构发布一条规则：零点至六点，单笔 50,000 元及以上的交易须先核验付款人")
 	version, err := d.publishRuleSet(ctx, append(slices.Clone(industry.Source), demoRule...))
 	if err != nil {
@@ -367,7 +367,7 @@ func (d *Demo) publishRuleSet(ctx context.Context, source []byte) (version uint3
 // sendHubCommand sends a command signed by the hub, and waits until every node has applied it.
 func (d *Demo) sendHubCommand(ctx context.Context, params risk.Params, items []risk.Item, bodies []risk.Body) error {
 	var receipt *apiv1.Receipt
-	err := d.withHubClient(ctx, explain.Textf("a leader to take the hub's command", "主节点受理清算机构的命令"), func(ctx context.Context, c *client.Client) error {
+	err := d.withHubClient(ctx, explain.Textf("a leader to accept the hub's command", "主节点受理清算机构的命令"), func(ctx context.Context, c *client.Client) error {
 		hub, err := d.reporter(ctx, c)
 		if err != nil {
 			return err
@@ -394,15 +394,15 @@ func (d *Demo) withHubClient(ctx context.Context, description explain.Text, work
 
 func (d *Demo) killLeader(ctx context.Context) error {
 	if d.Nodes < 3 {
-		d.printStep("with fewer than three nodes there is no majority without the leader, so none is killed", "节点少于三个时，停掉主节点就没有多数，因此不演示故障")
+		d.printStep("skip killing the leader: with fewer than three nodes, no majority would remain", "节点少于三个时，停掉主节点就没有多数，因此不演示故障")
 		return nil
 	}
 	leader, err := d.awaitLeader(ctx)
 	if err != nil {
 		return err
 	}
-	d.printStep("kill the leader %s; the other nodes go on answering, and elect another", "主节点 %s 突然停机；其他节点照常应答，并选出新的主节点", leader)
-	if err := d.awaitLocal(ctx, explain.Textf("%s to end", "%s 停止", leader), func(context.Context) error { return d.net.Kill(leader) }); err != nil {
+	d.printStep("kill the leader %s; the other nodes keep answering checks and elect a new leader", "主节点 %s 突然停机；其他节点照常应答，并选出新的主节点", leader)
+	if err := d.awaitLocal(ctx, explain.Textf("%s to stop", "%s 停止", leader), func(context.Context) error { return d.net.Kill(leader) }); err != nil {
 		return err
 	}
 	if err := d.checkAll(ctx, d.listedDomains[42], "shop.example.org"); err != nil {
@@ -416,9 +416,9 @@ func (d *Demo) killLeader(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	d.printLine("%s leads now, and the network takes changes as before: the hub has published the starter rules again, as rule set %d",
+	d.printLine("%s is the new leader, and the network still accepts changes: the hub has published the starter rules again, as rule set %d",
 		"%s 成为主节点，网络照常接受变更：清算机构重新发布了初始规则，即规则集 %d", next, version)
-	d.printStep("start %s again; it catches up", "重新启动 %s；它会补齐数据", leader)
+	d.printStep("restart %s; it catches up with the other nodes", "重新启动 %s；它会补齐数据", leader)
 	if err := d.startNode(ctx, leader); err != nil {
 		return err
 	}
@@ -429,9 +429,9 @@ func (d *Demo) killLeader(ctx context.Context) error {
 }
 
 func (d *Demo) compareRoots(ctx context.Context) error {
-	d.printStep("all nodes have the same ledger: one hash over all of it, the root, shows that", "所有节点的账本完全一致：对整个账本计算的根哈希可以证明")
+	d.printStep("all nodes have the same ledger, as their matching root hashes show", "所有节点的账本完全一致：对整个账本计算的根哈希可以证明")
 	var heads []risk.Head
-	err := d.await(ctx, explain.Textf("all nodes to be at one size", "所有节点的账本条数一致"), func(ctx context.Context) error {
+	err := d.await(ctx, explain.Textf("all ledgers to reach the same size", "所有节点的账本条数一致"), func(ctx context.Context) error {
 		return d.net.until(ctx, func() bool {
 			heads = d.net.heads()
 			return !slices.ContainsFunc(heads, func(h risk.Head) bool { return h.Size != heads[0].Size })

@@ -19,19 +19,19 @@ import (
 	"github.com/risknet/risknet/replay"
 )
 
-const figuresInEnglish = `   Each row decides the same payments in a different way. An institution learns of a fraud a week later.
-   Stopped means that the payer had to be verified, or that the advice was stricter.
+const figuresInEnglish = `   Each row applies a different policy to the same payments. An institution learns of a fraud a week later.
+   A payment counts as stopped if the advice was to verify the payer, or anything stricter.
 
    frauds stopped, of 1,900  good payments stopped, of 20,914
                       1,300                             1,800  each institution knows only its own reports
-                      1,200                             1,400  reports are shared, and one is enough
+                      1,200                             1,400  reports are shared, and one report is enough
                       1,100                             1,000  reports are shared, and two institutions must agree
-                      1,000                               600  risknet: reports are shared and weighed, with the starter rules
+                      1,000                               600  risknet: reports are shared and weighted by credibility, with the starter rules
                         900                               200  the same rules as risknet, but nothing is shared
 
    risknet stops 1,000 frauds. Institutions on their own stop 1,300, but they also stop 1,800 good payments, where risknet stops 600.
    With the same rules, sharing stops 1,000 frauds instead of 900, and 600 good payments instead of 200.
-   ` + "`risknet replay`" + ` does this with your own payments.
+   ` + "`risknet replay`" + ` runs this comparison on your own payments.
 `
 
 const figuresInChinese = `   每一行用一种办法判断同一批交易。机构在欺诈发生一周后才得知。

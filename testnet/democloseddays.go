@@ -26,9 +26,10 @@ func (sim *simulation) closePastDays(ctx context.Context) error {
 }
 
 // closeDaysBefore closes an institution's days from the start of last month until the day before
-// end. It backdates each closing to the following day, so that the report does not flag it as late.
+// end. Each submission is dated the day after the day it covers, so that the monthly report does
+// not flag it as late.
 func (sim *simulation) closeDaysBefore(ctx context.Context, institution string, end time.Time, paymentsPerDay int64) error {
-	c, err := sim.net.Client(institution, "") // a new client, to pick up the new encryption key
+	c, err := sim.net.Client(institution, "") // a fresh client loads the newly added sealing key
 	if err != nil {
 		return err
 	}

@@ -15,9 +15,8 @@ import (
 )
 
 const (
-	// firstHoldAge is the age of the first hold request when the demo is ready. A hold asks an
-	// acquirer to withhold the payment for a purchase order, and lapses after two hours without an
-	// answer.
+	// firstHoldAge is how old the first hold request is when the demo becomes ready. An unanswered
+	// hold request lapses after two hours.
 	firstHoldAge = 80 * time.Minute
 	// ruleTrialPayments is the number of past payments against which a new rule set can be tested.
 	// It must be large, because institutions do not disclose small counts.
@@ -39,7 +38,7 @@ func (sim *simulation) createConsoleTasks(ctx context.Context) error {
 		}
 	}
 	for _, step := range []func(context.Context) error{sim.watchMerchants, sim.makePayment, sim.reportMerchant, sim.assignHold, sim.setClocksToPresent, sim.makePayment, sim.reportMerchant} {
-		if err := sim.await(ctx, explain.Textf("the nodes to take the first payments", "节点受理首批交易"), step); err != nil {
+		if err := sim.await(ctx, explain.Textf("the nodes to accept the first payments", "节点受理首批交易"), step); err != nil {
 			return err
 		}
 	}
@@ -49,7 +48,7 @@ func (sim *simulation) createConsoleTasks(ctx context.Context) error {
 		}
 	}
 	if sim.refusedOrder.number != "" {
-		sim.printLine("for the search field: order %s, merchant %s, listing %s, receipt of a complaint %s", "可在搜索框中试查：订单 %s、商户 %s、名单记录 %s、申诉回执 %s", sim.refusedOrder.number, sim.refusedOrder.merchant, sim.refusedMerchantListing, sim.receipt)
+		sim.printLine("try these in the search field: order %s, merchant %s, listing %s, complaint receipt %s", "可在搜索框中试查：订单 %s、商户 %s、名单记录 %s、申诉回执 %s", sim.refusedOrder.number, sim.refusedOrder.merchant, sim.refusedMerchantListing, sim.receipt)
 	}
 	return nil
 }
@@ -77,8 +76,8 @@ func (sim *simulation) assignHold(ctx context.Context) error {
 
 func (sim *simulation) setClocksToPresent(ctx context.Context) error { return sim.moveClocks(ctx, 0) }
 
-// admitInstitution advances a new institution to the sandbox stage of admission. It has no node
-// yet.
+// admitInstitution advances a new institution to the sandbox stage of admission. The institution
+// has no node yet.
 func (sim *simulation) admitInstitution(ctx context.Context) error {
 	c, author, err := sim.connectHub(ctx)
 	if err != nil {
@@ -142,14 +141,14 @@ func (sim *simulation) proposeRules(ctx context.Context) error {
 	_, err = colleagueAuthor.Drafting(author.KeyIDs()[0]).Do(ctx, &risk.ActivateRules{Version: version}, nil, nil)
 	drafted, isDraft := errors.AsType[*client.AddedToDraftError](err)
 	if !isDraft {
-		return errors.Join(errors.New("the rule set does not wait for a second signature"), err)
+		return errors.Join(errors.New("expected the rule set's activation to require a second signature"), err)
 	}
 	drafted.Draft.Comment = "Many complaints about printed codes this month."
 	return c.PutDraft(ctx, drafted.Draft)
 }
 
-// makeManyPayments makes a batch of payments and reports the outcomes of most. Some payments are
-// chosen to trigger two of the rules, often enough for the counts to be disclosed.
+// makeManyPayments makes a batch of payments and reports the outcomes of most. Two of the rules
+// are deliberately triggered many times, because institutions do not disclose small counts.
 func (sim *simulation) makeManyPayments(ctx context.Context) error {
 	orders, outcomes := make([]order, ruleTrialPayments), []*apiv1.PaymentOutcome{}
 	for i := range orders {
@@ -173,8 +172,8 @@ func (sim *simulation) makeManyPayments(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// answerHolds plays the acquirer's settlement system. It carries out approved hold requests and
-// releases the money of withdrawn ones.
+// answerHolds simulates the acquirer's settlement system. It holds the money when a hold request is
+// approved, and releases the money when the request is withdrawn.
 func (sim *simulation) answerHolds(ctx context.Context) error {
 	c := sim.clients[sim.acquirer]
 	return c.FollowHolds(ctx, &apiv1.ListHoldsRequest{Direction: "received", ToDo: true}, func(h *apiv1.Hold) error {

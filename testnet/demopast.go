@@ -31,8 +31,8 @@ const (
 	nightPayments = 400
 	// maxFreshAge is how old a node's data may be and still count as fresh.
 	maxFreshAge = 5 * time.Second
-	// maxTimestampAttempts limits the attempts to send a command that is refused for its timestamp.
-	// This happens after the clocks jump, until the nodes have compared their clocks again.
+	// maxTimestampAttempts limits the attempts to send a command whose timestamp is rejected.
+	// After a clock jump, nodes may reject timestamps until they have compared their clocks again.
 	maxTimestampAttempts = 50
 	// paymentsPerHour is the simulated payment rate of one institution.
 	paymentsPerHour = 9000
@@ -43,7 +43,7 @@ var pastEvents = map[int]func(*pastSimulation, context.Context) error{
 	29: func(p *pastSimulation, ctx context.Context) error {
 		return p.complain(ctx, p.wallet, risk.WrongFacts, "The goods were delivered, and the payer has confirmed it.")
 	},
-	27: func(p *pastSimulation, ctx context.Context) error { return p.rejectComplaint(ctx, p.wallet) }, // the hub then misses its two-week deadline
+	27: func(p *pastSimulation, ctx context.Context) error { return p.rejectComplaint(ctx, p.wallet) }, // the hub never decides, and misses its two-week deadline
 	24: (*pastSimulation).retractFalseReport,
 	17: (*pastSimulation).retractFalseReport,
 	10: (*pastSimulation).retractFalseReport,
@@ -54,7 +54,6 @@ var pastEvents = map[int]func(*pastSimulation, context.Context) error{
 	4: func(p *pastSimulation, ctx context.Context) error { return p.rejectComplaint(ctx, p.acquirer) },
 	3: (*pastSimulation).retractFalseReport,
 	2: func(p *pastSimulation, ctx context.Context) error {
-		// The ground NoLongerApplies means that the report was true, but no longer applies.
 		return p.complain(ctx, p.acquirer, risk.NoLongerApplies, "The false offers were removed, and all payers have their money back.")
 	},
 }
@@ -105,7 +104,7 @@ func (d *Demo) reporter(ctx context.Context, c *client.Client) (r *reporter, err
 	return r, err
 }
 
-// Do is [client.Author.Do] with the time of the nodes' clocks.
+// Do is like [client.Author.Do], but takes the timestamp from the nodes' clocks.
 func (r *reporter) Do(ctx context.Context, params risk.Params, items []risk.Item, bodies []risk.Body) (*apiv1.Receipt, error) {
 	now := r.now().UnixMilli()
 	c := &risk.Command{Network: r.author.Network, Author: r.author.Reporter, Time: now, NotAfter: now + risk.MaxCommandValidityMillis, Params: params, Items: items}
@@ -129,7 +128,7 @@ func (r *reporter) Do(ctx context.Context, params risk.Params, items []risk.Item
 	}
 }
 
-// report reports identifiers of one kind. All other fields come from the template.
+// report submits identifiers of one kind. All other fields come from the template.
 func (r *reporter) report(ctx context.Context, template client.Report, values ...string) (result client.ImportResult, err error) {
 	if r.keys == nil {
 		if r.keys, err = r.Keyring(ctx); err != nil {
@@ -202,14 +201,14 @@ func (d *Demo) simulatePast(ctx context.Context) error {
 	}
 	for daysAgo := pastDays; daysAgo > 0; daysAgo-- {
 		d.setClockDelay(time.Duration(daysAgo) * 24 * time.Hour)
-		if err := d.await(ctx, explain.Textf("the reports of an earlier day", "此前各日的报送"), func(ctx context.Context) error { return p.simulateDay(ctx, daysAgo) }); err != nil {
+		if err := d.await(ctx, explain.Textf("a past day's reports to be accepted", "此前各日的报送"), func(ctx context.Context) error { return p.simulateDay(ctx, daysAgo) }); err != nil {
 			return err
 		}
 	}
-	if err := d.await(ctx, explain.Textf("the payments of the last night", "昨夜的交易"), p.makeNightPayments); err != nil {
+	if err := d.await(ctx, explain.Textf("last night's payments to be checked", "昨夜的交易"), p.makeNightPayments); err != nil {
 		return err
 	}
-	d.printLine("the network has eight weeks of history to browse in the web console later; its reports and payments are made up",
+	d.printLine("the network has eight weeks of history to browse in the web console later; these reports and payments are simulated",
 		"为便于体验最后的页面，网络已有八周的历史；其中的报送和交易均为虚构")
 	return nil
 }
@@ -261,8 +260,8 @@ func (p *pastSimulation) complain(ctx context.Context, institution string, groun
 	return errors.Join(err, refusalError(receipt))
 }
 
-// rejectComplaint has an institution reject the complaint about its listing (blacklist entry). The hub must
-// then decide.
+// rejectComplaint has an institution reject the complaint about its listing. The complaint then
+// goes to the hub for a decision.
 func (p *pastSimulation) rejectComplaint(ctx context.Context, institution string) error {
 	answer := risk.ComplaintAnswer{Complaint: p.complaints[institution], Act: risk.ConfirmListing, Basis: risk.FactsChecked}
 	receipt, err := client.AnswerComplaints(ctx, p.reporters[institution], []client.PreparedAct{{ComplaintAnswer: answer, Words: risk.NewBody(nil)}})
@@ -272,7 +271,7 @@ func (p *pastSimulation) rejectComplaint(ctx context.Context, institution string
 func refusalError(receipt *apiv1.Receipt) error {
 	for _, o := range receipt.GetOutcomes() {
 		if o.Refusal != "" {
-			return fmt.Errorf("the network has refused it: %s", o.Refusal)
+			return fmt.Errorf("the network refused the command: %s", o.Refusal)
 		}
 	}
 	return nil
@@ -284,17 +283,17 @@ func (p *pastSimulation) retractFalseReport(ctx context.Context) error {
 	return err
 }
 
-// sendRefusedCommand sends a command of the hub that the network refuses.
+// sendRefusedCommand has the hub send an invalid command, which the network must refuse.
 func (p *pastSimulation) sendRefusedCommand(ctx context.Context) error {
 	_, err := p.reporters[hubName].Do(ctx, &risk.ActivateRules{Version: 99}, nil, nil)
 	if _, isRefused := errors.AsType[*client.RefusedError](err); isRefused {
 		return nil
 	}
-	return errors.Join(errors.New("the network has put a rule set in force that nobody has published"), err)
+	return errors.Join(errors.New("expected the network to refuse to activate an unpublished rule set"), err)
 }
 
-// makeNightPayments has two institutions report a merchant, and then makes many payments to it. It
-// starts early in an hour, so that all payments fall into that hour.
+// makeNightPayments has two institutions report a merchant, and then makes many payments to that
+// merchant. The payments start at ten past the hour, so that they all fall within the same hour.
 func (p *pastSimulation) makeNightPayments(ctx context.Context) error {
 	if err := p.moveClocks(ctx, time.Since(time.Now().Add(-nightBurstAge).Truncate(time.Hour).Add(10*time.Minute))); err != nil {
 		return err

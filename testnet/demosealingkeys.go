@@ -8,7 +8,7 @@ import (
 	"github.com/risknet/risknet/explain"
 )
 
-// addSealingKeys adds an encryption (sealing) key to each profile, for the texts of complaints.
+// addSealingKeys adds a sealing key to each profile. These keys encrypt the texts of complaints.
 func (d *Demo) addSealingKeys(ctx context.Context) error {
 	ledgerSize := uint64(0)
 	for _, name := range slices.Sorted(maps.Keys(d.net.Plan.Profiles)) {

@@ -44,7 +44,8 @@ const (
 // space.
 func (d *Demo) tune(cfg *node.Config) {
 	d.setTimeouts(cfg)
-	// Dynamics sizes the in-memory tables of payment counters (Subjects) and of usual amounts (Habits).
+	// Subjects is the size of the table of payment counters. Habits is the size of the table of
+	// typical amounts.
 	cfg.Decisions.Bytes, cfg.Journal.Bytes, cfg.Dynamics.Subjects, cfg.Dynamics.Habits = 64<<20, 16<<20, 8192, 131_072
 }
 
@@ -87,8 +88,8 @@ type simulation struct {
 // order is a purchase order and its payment.
 type order struct {
 	number, merchant  string
-	amount            int64  // fen
-	channel, category string // empty means a random one
+	amount            int64  // in fen (0.01 yuan)
+	channel, category string // chosen at random if empty
 }
 
 // partners returns the names of the acquirer and the wallet provider.
@@ -185,7 +186,7 @@ func (sim *simulation) makePayment(ctx context.Context) error {
 
 // payAll checks the payments concurrently, at both the acquirer's and the wallet's node.
 func (sim *simulation) payAll(ctx context.Context, orders []order) error {
-	var checks errgroup.Group // no context, so that one error cancels nothing
+	var checks errgroup.Group // no context: a failed check must not cancel the others
 	checks.SetLimit(maxChecks)
 	for _, payment := range orders {
 		q, err := sim.newCheckRequest(payment)
@@ -207,7 +208,7 @@ func (sim *simulation) payAll(ctx context.Context, orders []order) error {
 	return checks.Wait()
 }
 
-// newCheckRequest returns the check for an order, with a random customer as the payer.
+// newCheckRequest returns the check request for an order, with a random customer as the payer.
 func (sim *simulation) newCheckRequest(payment order) (*client.Question, error) {
 	payer := sim.random.IntN(demoPayers)
 	q := &client.Question{}

@@ -16,8 +16,8 @@ import (
 // long as the network makes progress.
 const (
 	checkInterval = time.Second
-	// maxChecksWithoutChange is the number of polls without progress after which a wait fails. It is
-	// a count rather than a duration, so that time in which the process is suspended does not count.
+	// maxChecksWithoutChange is the number of polls without progress after which a wait fails. Unlike
+	// a timeout, a number of polls is unaffected by suspending the process.
 	maxChecksWithoutChange = 300
 	// firstMessageAfter is the delay before a wait prints its first message. The delay doubles with
 	// each message, up to maxMessageInterval.
@@ -96,7 +96,7 @@ func (d *Demo) runWithProgress(ctx context.Context, description explain.Text, pr
 	case waitErr != nil:
 		return waitErr
 	}
-	return bilingual.Errorf("等待“%s”时出错：%v", "waited for %s: %w", description, err)
+	return bilingual.Errorf("等待“%s”时出错：%v", "while waiting for %s: %w", description, err)
 }
 
 // watchProgress periodically prints what the demo is waiting for. It returns nil when ctx is done,
@@ -125,7 +125,7 @@ func (d *Demo) watchProgress(ctx context.Context, description explain.Text, prog
 		}
 		if unchangedChecks == maxChecksWithoutChange {
 			return bilingual.Errorf("放弃等待“%s”：%s 内没有任何变化%s；请关闭占用本机的程序，用 --nodes 减少节点，或加 --verbose 查看节点日志",
-				"gave up waiting for %s: nothing has changed for %s%s; stop other programs that keep this machine busy, try fewer nodes with --nodes, or use --verbose to see their logs",
+				"gave up waiting for %s: nothing has changed for %s%s; stop other programs that keep this machine busy, try fewer nodes with --nodes, or use --verbose to see the nodes' logs",
 				description, maxChecksWithoutChange*checkInterval, statusText)
 		}
 		if time.Since(d.lastMessageAt) >= messageInterval {

@@ -15,7 +15,7 @@ func TestInstitutionCanRunSeveralNodes(t *testing.T) {
 		t.Errorf("got plan %+v (error: %v), want two nodes for member-1", p, err)
 	}
 	for want, institutions := range map[string][]string{
-		"one for each of the 3 nodes, the hub first": {"hub", "member-1"},
+		"one institution for each of the 3 nodes, with the hub first": {"hub", "member-1"},
 		"the hub first":               {"member-1", "hub", "member-2"},
 		`"acme" is not in a test net`: {"hub", "member-1", "acme"},
 	} {

@@ -36,8 +36,8 @@ type runningNode struct {
 }
 
 // localSubjects is the number of subjects (such as cards or merchants) for which a node counts
-// payments. It is small, because several nodes share one process, and each node allocates the
-// memory for all of its subjects when it starts.
+// payments. It is small because several nodes share one process, and each allocates all of its
+// counters at startup.
 const localSubjects = 2048
 
 // NewLocal writes the files of a network, starts its nodes, and returns when all are ready. If the
@@ -46,14 +46,14 @@ const localSubjects = 2048
 // The timeouts are long, so that a busy machine causes no elections and no failed calls. A test
 // that waits for an election or a timeout can set shorter ones with Options.Tune.
 func NewLocal(ctx context.Context, o Options, log *slog.Logger) (*Local, error) {
-	tune, speedMeter := o.Tune, &Demo{begin: time.Now()}
+	tune, setupTimer := o.Tune, &Demo{begin: time.Now()}
 	o.Tune = func(cfg *node.Config) {
 		setElectionTimeout(cfg, maxElectionTimeout)
 		cfg.Limits.SubmitWait, cfg.Limits.SizeWait, cfg.Limits.CheckWait = time.Minute, time.Minute, time.Minute
 		cfg.Dynamics.Subjects, cfg.Dynamics.Habits = localSubjects, 16*localSubjects
 		if tune != nil {
 			tune(cfg)
-			speedMeter.setTimeouts(cfg)
+			setupTimer.setTimeouts(cfg)
 		}
 	}
 	l, err := planLocal(o, log)
@@ -128,21 +128,21 @@ func awaitVoters(ctx context.Context, c *client.Client, want int) error {
 type fewVotersError struct {
 	have      []string // names of the voters
 	want      int
-	statusErr error // why no node could report the voters
+	statusErr error // error from the status request, if any
 }
 
 func (e *fewVotersError) Error() string {
 	if e.statusErr != nil {
-		return fmt.Sprintf("nobody says which nodes have a vote: %v", e.statusErr)
+		return fmt.Sprintf("failed to get the list of voters: %v", e.statusErr)
 	}
-	return fmt.Sprintf("%d of %d voters are in the network", len(e.have), e.want)
+	return fmt.Sprintf("%d of %d voters have joined", len(e.have), e.want)
 }
 
 // Start starts a node of the plan.
 func (l *Local) Start(name string) error { return l.start(context.Background(), name) }
 
-// start starts a node, and waits until the node is open. The context limits only the wait. The wait
-// may be long, because a node with damaged or outdated data must first be rebuilt from other nodes.
+// start starts a node, and waits until it has opened its data. The context applies only to startup.
+// Startup can be slow, because damaged or outdated data must first be rebuilt from other nodes.
 func (l *Local) start(ctx context.Context, name string) error {
 	planned, err := l.planned(name)
 	if err != nil {
@@ -187,7 +187,7 @@ func (l *Local) planned(name string) (*PlannedNode, error) {
 			return &l.Plan.Nodes[i], nil
 		}
 	}
-	return nil, fmt.Errorf("no node %q", name)
+	return nil, fmt.Errorf("node %q not found", name)
 }
 
 // AwaitReady waits until a node has caught up and can answer checks.
@@ -206,7 +206,7 @@ func (l *Local) AwaitReady(ctx context.Context, name string) error {
 			return fmt.Errorf("%s is not ready: %w", name, err)
 		case serveErr := <-r.done:
 			r.done <- serveErr
-			return fmt.Errorf("%s ended: %w", name, serveErr)
+			return fmt.Errorf("%s stopped: %w", name, serveErr)
 		case <-time.After(20 * time.Millisecond):
 		}
 	}
@@ -237,12 +237,12 @@ func (l *Local) progress() progressCheck {
 	nodes := maps.Clone(l.running)
 	names := slices.Sorted(maps.Keys(nodes))
 	return func() (state string, statusText explain.Text, err error) {
-		leaderText, notReadyText := explain.Textf("no node leads", "尚无主节点"), explain.Text{}
+		leaderText, notReadyText := explain.Textf("no leader yet", "尚无主节点"), explain.Text{}
 		for _, name := range names {
 			select {
 			case serveErr := <-nodes[name].done:
 				nodes[name].done <- serveErr // Stop needs the error too
-				return "", statusText, bilingual.Errorf("%s 已停止：%v", "%s has ended: %w", name, serveErr)
+				return "", statusText, bilingual.Errorf("%s 已停止：%v", "%s has stopped: %w", name, serveErr)
 			default:
 			}
 			n := nodes[name].current.Load()
@@ -252,10 +252,10 @@ func (l *Local) progress() progressCheck {
 				notReadyText = explain.Textf("%s is %v, ", "%s 尚未就绪（%v），", name, readyErr)
 			}
 			if readyErr != nil && size == 0 {
-				state += readyErr.Error() // names the nodes that a new network still waits for
+				state += readyErr.Error() // the error lists the nodes that a new network is still waiting for
 			}
 			if n.Leads() {
-				leaderText = explain.Textf("%s leads", "主节点是 %s", name)
+				leaderText = explain.Textf("%s is the leader", "主节点是 %s", name)
 			}
 		}
 		return state, explain.Textf("%s%s", "%s%s", notReadyText, leaderText), nil

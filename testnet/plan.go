@@ -23,7 +23,7 @@ type Plan struct {
 	Network string // the network's name
 	ID      risk.Hash
 	Nodes   []PlannedNode
-	// Profiles has the path of each institution's client profile, by the institution's name.
+	// Profiles maps each institution's name to the path of its client profile.
 	Profiles map[string]string
 }
 
@@ -46,10 +46,10 @@ type Options struct {
 	Dir    string
 	Nodes  int
 	Voters int // 0 means 3, or all nodes if there are fewer
-	// Institutions has the institution that runs each node, in the order of the nodes. The names
+	// Institutions lists the institution that runs each node, in node order. The names
 	// are hub (the network's operator), member-1, member-2 and so on. An institution may run
-	// several nodes. If Institutions is nil, the hub runs the first node, and each further node has
-	// its own member.
+	// several nodes. If Institutions is nil, the hub runs the first node, and a different member runs
+	// each of the others.
 	Institutions []string
 	// Rules is the source of the rule set to publish and activate; nil for none.
 	Rules []byte
@@ -73,19 +73,19 @@ const MaxNodes = 25
 
 func (o *Options) validate() error {
 	if o.Nodes < 1 || o.Nodes > MaxNodes {
-		return fmt.Errorf("--nodes: %d; 1 to %d are possible", o.Nodes, MaxNodes)
+		return fmt.Errorf("--nodes: %d is out of range; use 1 to %d", o.Nodes, MaxNodes)
 	}
 	if o.Voters == 0 {
 		o.Voters = min(3, o.Nodes)
 	}
 	if o.Voters < 1 || o.Voters > o.Nodes {
-		return fmt.Errorf("--voters: %d; 1 to the number of nodes, %d, are possible", o.Voters, o.Nodes)
+		return fmt.Errorf("--voters: %d is out of range; use 1 to %d (the number of nodes)", o.Voters, o.Nodes)
 	}
 	if err := o.validateInstitutions(); err != nil {
 		return err
 	}
 	if _, err := os.Stat(filepath.Join(o.Dir, stateFile)); err == nil {
-		return fmt.Errorf("--dir: %s holds a test network; end it with `risknet testnet down --dir %s` and remove the directory, or name another", o.Dir, o.Dir)
+		return fmt.Errorf("--dir: %s already contains a test network; stop it with `risknet testnet down --dir %s` and remove the directory, or use a different directory", o.Dir, o.Dir)
 	}
 	return nil
 }
@@ -101,11 +101,11 @@ func (o *Options) validateInstitutions() error {
 		o.Institutions = defaults[:o.Nodes]
 	}
 	if len(o.Institutions) != o.Nodes || o.Institutions[0] != hubName {
-		return fmt.Errorf("--institutions: %s; name one for each of the %d nodes, the hub first", strings.Join(o.Institutions, ","), o.Nodes)
+		return fmt.Errorf("--institutions: invalid list %s; specify one institution for each of the %d nodes, with the hub first", strings.Join(o.Institutions, ","), o.Nodes)
 	}
 	for _, name := range o.Institutions {
 		if !slices.Contains(defaults, name) {
-			return fmt.Errorf("--institutions: %q is not in a test network of %d nodes; there are %s", name, o.Nodes, strings.Join(defaults, ", "))
+			return fmt.Errorf("--institutions: %q is not in a test network of %d nodes; choose from %s", name, o.Nodes, strings.Join(defaults, ", "))
 		}
 	}
 	return nil
@@ -165,7 +165,7 @@ func (p *Plan) addNodes(o Options) error {
 	for i := range o.Nodes {
 		n := PlannedNode{Name: fmt.Sprintf("n%d", i+1), Institution: o.Institutions[i], Voter: i < o.Voters,
 			Raft: o.withHostOf(i, addresses[4*i]), API: o.withHostOf(i, addresses[4*i+1]), HTTP: o.withHostOf(i, addresses[4*i+2])}
-		if len(o.Hosts) == 0 { // the Redis port has no TLS, so it is only for loopback
+		if len(o.Hosts) == 0 { // the Redis port has no TLS, so enable it only on loopback
 			n.Redis = addresses[4*i+3]
 		}
 		_, _ = rand.Read(n.ID[:])
@@ -204,7 +204,7 @@ type institution struct {
 	name     string
 	role     risk.InstitutionRole
 	reporter risk.ID  // pseudonym under which it reports
-	salt     [16]byte // hides the name in the commitment
+	salt     [16]byte // prevents guessing the name from its hash
 	keys     []ed25519.PrivateKey
 }
 

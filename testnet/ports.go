@@ -27,8 +27,8 @@ var (
 // first port. The reservation is a listener on that port. Without it, two processes could choose
 // the same free port before either has started its nodes.
 //
-// It prefers a window without any listener. A listener may belong to a network that outlived its parent
-// process. Nodes of that network that are temporarily down still need their ports.
+// It prefers a window in which no port is in use. A busy port may belong to a test network that
+// outlived its parent process, and that network's stopped nodes will need their ports again.
 //
 // The listener is returned only to keep the garbage collector from closing it.
 var reserveWindow = sync.OnceValues(func() (int, net.Listener) {
@@ -79,7 +79,7 @@ func freeAddresses(n int) ([]string, error) {
 		defer listener.Close() // keep it open, so that no port is returned twice
 		addresses = append(addresses, listener.Addr().String())
 	}
-	return nil, fmt.Errorf("find %d free ports from %d to %d on 127.0.0.1: too many are taken; stop the programs that use them", n, window, window+windowSize)
+	return nil, fmt.Errorf("failed to find %d free ports between %d and %d on 127.0.0.1; stop the programs that use ports in this range", n, window, window+windowSize)
 }
 
 func listenOn(port int) (net.Listener, error) {

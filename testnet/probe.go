@@ -21,7 +21,7 @@ const (
 	// statusProbeTimeout is how long Status waits for a node's response.
 	statusProbeTimeout = 2 * time.Second
 	// startProbeTimeout is the timeout of one request while we wait for a node to become ready. It
-	// is longer, because on a busy machine a new connection would be no faster.
+	// is generous because, on a busy machine, a retry would be just as slow.
 	startProbeTimeout = 15 * time.Second
 )
 
@@ -44,10 +44,10 @@ func (p *probe) ready(ctx context.Context, address string) error {
 	}
 	resp, err := p.http.Do(req)
 	if netErr, ok := errors.AsType[net.Error](err); ok && netErr.Timeout() {
-		return fmt.Errorf("it did not answer at %s within %s", address, p.http.Timeout)
+		return fmt.Errorf("no response from %s within %s", address, p.http.Timeout)
 	}
 	if errors.Is(err, syscall.ECONNREFUSED) {
-		return fmt.Errorf("it does not listen at %s yet", address)
+		return fmt.Errorf("not listening on %s yet", address)
 	}
 	if err != nil {
 		return err

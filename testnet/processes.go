@@ -67,7 +67,7 @@ func Up(ctx context.Context, o Options) (*Processes, error) {
 	err = p.startAll(ctx, o.Voters)
 	if err != nil {
 		if notReady, ok := errors.AsType[*notReadyError](err); ok {
-			err = fmt.Errorf("%s is not ready: %w; what was started is ended again, and %s says what it did: remove %s, or start the nodes with `risknet testnet restart --dir %s`",
+			err = fmt.Errorf("%s is not ready: %w; all nodes were stopped; see %s for details, then either remove %s or start the nodes with `risknet testnet restart --dir %s`",
 				notReady.node, notReady.lastErr, notReady.logFile, p.Dir, p.Dir)
 		}
 		return nil, errors.Join(err, p.Down())
@@ -102,13 +102,13 @@ func (p *Processes) startAll(ctx context.Context, voters int) error {
 	return err
 }
 
-// missingVoterError returns an error about the first node that should be a voter and is not. It
-// relies on the voters being the first nodes of the plan.
+// missingVoterError returns an error about the first planned voter that is not a voter yet. It
+// assumes that the plan lists the voters first.
 func (p *Processes) missingVoterError(fewVoters *fewVotersError) error {
 	n, lastErr := &p.Nodes[0], error(fewVoters)
 	isNotVoter := func(n ProcessNode) bool { return !slices.Contains(fewVoters.have, n.Name) }
 	if i := slices.IndexFunc(p.Nodes, isNotVoter); i >= 0 && fewVoters.statusErr == nil {
-		n, lastErr = &p.Nodes[i], fmt.Errorf("it has no vote yet, %w", fewVoters)
+		n, lastErr = &p.Nodes[i], fmt.Errorf("it is not a voter yet; %w", fewVoters)
 	}
 	return &notReadyError{node: n.Name, dir: p.Dir, logFile: n.logFile(), lastErr: lastErr}
 }
@@ -125,7 +125,7 @@ func Load(dir string) (*Processes, error) {
 	}
 	p := &Processes{}
 	if err := json.Unmarshal(text, p); err != nil || len(p.Nodes) == 0 || p.Profiles[hubName] == "" {
-		return nil, fmt.Errorf("--dir: %s does not say which nodes there are: it is empty or damaged; end what still runs (`pgrep -f %s` finds it), remove the directory and start again with `risknet testnet up`", file, filepath.Join(dir, "nodes"))
+		return nil, fmt.Errorf("--dir: %s is empty or damaged; stop any running nodes (find them with `pgrep -f %s`), remove the directory and start again with `risknet testnet up`", file, filepath.Join(dir, "nodes"))
 	}
 	p.Dir, err = filepath.Abs(dir)
 	return p, err
@@ -152,7 +152,7 @@ func (p *Processes) Node(name string) (*ProcessNode, error) {
 		}
 		names = append(names, p.Nodes[i].Name)
 	}
-	return nil, fmt.Errorf("--node: no node %q; there are %s", name, strings.Join(names, ", "))
+	return nil, fmt.Errorf("--node: node %q not found; choose from %s", name, strings.Join(names, ", "))
 }
 
 // start runs `risknet node run` in a new session, so that the node outlives this process and its
@@ -178,7 +178,7 @@ func (p *Processes) start(n *ProcessNode) error {
 	}
 	n.PID = cmd.Process.Pid
 	go func() { // logs the exit status, if the node exits before we do
-		_ = cmd.Wait() // ProcessState has more detail
+		_ = cmd.Wait() // the status is read from ProcessState below
 		fmt.Fprintf(log, "%s%d ended: %s\n", exitLinePrefix, cmd.ProcessState.Pid(), cmd.ProcessState)
 		_ = log.Close() // an error would lose only that line
 	}()
@@ -189,8 +189,8 @@ func (p *Processes) start(n *ProcessNode) error {
 const portWaitTimeout = time.Minute
 
 // awaitPorts waits until the node's ports are free. While the node was down, another test network
-// may have taken one of them, and test networks usually end soon. If a port stays in use, the node
-// itself reports the error.
+// may have taken one of them. Such networks are usually short-lived. If a port stays in use, the
+// node itself reports the error.
 func (n *ProcessNode) awaitPorts() {
 	for deadline := time.Now().Add(portWaitTimeout); time.Now().Before(deadline); time.Sleep(100 * time.Millisecond) {
 		taken := slices.ContainsFunc([]string{n.Raft, n.API, n.HTTP, n.Resp}, func(address string) bool {
@@ -219,7 +219,7 @@ func (p *Processes) awaitReady(ctx context.Context, n *ProcessNode) error {
 	if err != nil {
 		return err
 	}
-	lastErr := errors.New("it has not answered yet")
+	lastErr := errors.New("no response yet")
 	for {
 		err := probe.ready(ctx, n.HTTP)
 		if err == nil {
@@ -229,10 +229,10 @@ func (p *Processes) awaitReady(ctx context.Context, n *ProcessNode) error {
 			lastErr = err
 		}
 		if _, isOtherCA := errors.AsType[x509.UnknownAuthorityError](err); isOtherCA {
-			return fmt.Errorf("%s has a certificate that this network's CA has not issued, so no other node talks to it; put its own certificate and key back, which %s names, and then: risknet testnet restart --dir %s --node %s", n.Name, n.Config, p.Dir, n.Name)
+			return fmt.Errorf("%s has a certificate that was not issued by this network's CA, so the other nodes reject it; restore its original certificate and key at the paths set in %s, then run: risknet testnet restart --dir %s --node %s", n.Name, n.Config, p.Dir, n.Name)
 		}
 		if !isAlive(n.PID) {
-			return fmt.Errorf("%s ended: %s; %s holds all that it said", n.Name, lastLine(n.logFile()), n.logFile())
+			return fmt.Errorf("%s exited: %s; the full log is in %s", n.Name, lastLine(n.logFile()), n.logFile())
 		}
 		select {
 		case <-ctx.Done():
@@ -249,7 +249,7 @@ type notReadyError struct {
 }
 
 func (e *notReadyError) Error() string {
-	return fmt.Sprintf("%s is not ready: %v; it goes on by itself: `risknet testnet status --dir %s` says when it is, and %s what it does", e.node, e.lastErr, e.dir, e.logFile)
+	return fmt.Sprintf("%s is not ready: %v; the node is still running; check its state with `risknet testnet status --dir %s`, or see its log in %s", e.node, e.lastErr, e.dir, e.logFile)
 }
 
 func (e *notReadyError) Unwrap() error { return e.lastErr }
@@ -286,8 +286,8 @@ func processState(pid int) string {
 }
 
 // isRunning reports whether the node's process is alive. It compares the command line, because
-// another process may have reused the PID. During exec the command line is empty for a moment, and
-// then the PID alone decides.
+// another process may have reused the PID. If the command line is empty, as it briefly is during
+// exec, only the PID is checked.
 func (n *ProcessNode) isRunning() bool {
 	if !isAlive(n.PID) {
 		return false
@@ -320,7 +320,7 @@ func (p *Processes) terminate(n *ProcessNode, timeout time.Duration) error {
 	}
 	_ = kill(n.PID, syscall.SIGKILL)
 	if !waitForExit(n.PID, 5*time.Second) {
-		return fmt.Errorf("%s (process %d) does not end", n.Name, n.PID)
+		return fmt.Errorf("%s (process %d) did not exit after SIGKILL", n.Name, n.PID)
 	}
 	return nil
 }
@@ -338,7 +338,7 @@ func waitForExit(pid int, timeout time.Duration) bool {
 func (p *Processes) Kill(name string) error {
 	n, err := p.signal(name, syscall.SIGKILL)
 	if err == nil && !waitForExit(n.PID, 5*time.Second) {
-		err = fmt.Errorf("%s (process %d) does not end", name, n.PID)
+		err = fmt.Errorf("%s (process %d) did not exit after SIGKILL", name, n.PID)
 	}
 	return err
 }
@@ -373,7 +373,7 @@ func (p *Processes) Start(name string) error {
 		return err
 	}
 	if n.isRunning() {
-		return fmt.Errorf("%s runs already, as process %d", name, n.PID)
+		return fmt.Errorf("%s is already running as process %d", name, n.PID)
 	}
 	return p.start(n)
 }
@@ -427,7 +427,7 @@ func (p *Processes) Cut(name string) error { return p.fault(name, "cut") }
 func (p *Processes) Heal(name string) error { return p.fault(name, "heal") }
 
 // CrashAt makes a node kill itself when it reaches the named crash point for the n-th time from
-// now. Only builds with the tag faults have crash points.
+// now. Only builds with the "faults" tag have crash points.
 func (p *Processes) CrashAt(name, point string, n int) error {
 	return p.fault(name, fmt.Sprintf("crash %s %d", point, n))
 }
@@ -457,7 +457,7 @@ func (n *ProcessNode) sendFault(command string) error {
 	answer := make([]byte, 64)
 	count, err := conn.Read(answer)
 	if err != nil || strings.TrimSpace(string(answer[:count])) != "ok" {
-		return fmt.Errorf("%s %s: the node answered %q, %v", command, n.Name, answer[:count], err)
+		return fmt.Errorf("%s %s: unexpected reply %q from the node (read error: %v)", command, n.Name, answer[:count], err)
 	}
 	return nil
 }

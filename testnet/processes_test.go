@@ -64,9 +64,9 @@ func TestTimeoutErrorNamesLogFile(t *testing.T) {
 	}{
 		"timeout while a node joins": {addErr, []string{"the new node does not run yet", "testnet add --dir", "n1/node.log"}},
 		"node is not ready":          {p.awaitReady(expiredContext(t), &p.Nodes[0]), []string{"n1 is not ready", "n1/node.log"}},
-		"node is not a voter yet":    {twoNodes.missingVoterError(fewVoters), []string{"n2 is not ready: it has no vote yet, 1 of 2", "n2/node.log"}},
-		"status request fails":       {twoNodes.missingVoterError(silent), []string{"n1 is not ready: nobody says", "no answer", "n1/node.log"}},
-		"timeout before any status":  {awaitVoters(expiredContext(t), net.client(hubName, ""), 2), []string{"which nodes have a vote", "no node has answered yet"}},
+		"node is not a voter yet":    {twoNodes.missingVoterError(fewVoters), []string{"n2 is not ready: it is not a voter yet; 1 of 2", "n2/node.log"}},
+		"status request fails":       {twoNodes.missingVoterError(silent), []string{"n1 is not ready: failed to get", "no answer", "n1/node.log"}},
+		"timeout before any status":  {awaitVoters(expiredContext(t), net.client(hubName, ""), 2), []string{"the list of voters", "no node has answered yet"}},
 	} {
 		for _, want := range test.want {
 			if test.err == nil || !strings.Contains(test.err.Error(), want) || strings.Contains(test.err.Error(), "context deadline") {
@@ -85,7 +85,7 @@ func TestErrorSaysThatNodeDoesNotAnswer(t *testing.T) {
 	defer silent.Close()
 	address := silent.Addr().String()
 	p := &probe{http: &http.Client{Timeout: time.Millisecond}}
-	if err := p.ready(t.Context(), address); err == nil || err.Error() != "it did not answer at "+address+" within 1ms" {
+	if err := p.ready(t.Context(), address); err == nil || err.Error() != "no response from "+address+" within 1ms" {
 		t.Error(err)
 	}
 }

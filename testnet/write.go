@@ -20,7 +20,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// planWriter writes a plan's files. Only their owner can read them.
+// planWriter writes a plan's files and makes them readable only by their owner.
 type planWriter struct {
 	plan         *Plan
 	ca           *node.Authority
@@ -45,8 +45,8 @@ func (w *planWriter) writeAuthority() error {
 
 func (w *planWriter) caFile() string { return filepath.Join(w.plan.Dir, "ca.pem") }
 
-// createInstitutions creates the hub (the network's operator), an auditor and the members. There is
-// one member for each node after the first, but at least one.
+// createInstitutions creates the hub (the network's operator), an auditor and the members. It
+// creates one member for each node after the first, and always at least one member.
 func (w *planWriter) createInstitutions() {
 	hub := newInstitution(hubName, risk.RoleHub, 3) // two signing keys and a spare
 	client.SortKeys(hub.keys)
@@ -205,9 +205,9 @@ func (w *planWriter) writeNodeConfig(i int, tune func(*node.Config)) error {
 	return write(n.Config, text)
 }
 
-// writeFounding signs the first commands of the network, which found it and add the nodes, the
-// institutions and the rules. It writes them to the hub's outbox and to founding.bin. The first
-// node submits the commands from founding.bin.
+// writeFounding signs the commands that create the network and add its nodes, institutions and
+// rules. It writes them to the hub's outbox and to founding.bin. The first node submits the
+// commands from founding.bin.
 func (w *planWriter) writeFounding(o Options) error {
 	hub := w.institutions[hubName]
 	first := &risk.FoundNetwork{Name: w.plan.Network, Origin: w.plan.origin(),

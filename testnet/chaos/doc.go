@@ -16,15 +16,15 @@
 //	RISKNET_CHAOS_ROWS      names of the rows to measure, separated by commas (all)
 //	RISKNET_CHAOS_RUNS      number of runs of each row (20)
 //	RISKNET_CHAOS_RESULTS   results file (docs/results/reliability.jsonl)
-//	RISKNET_CHAOS_POINTS    crash points to hit, by their prefix before ":", with commas (all)
-//	RISKNET_CHAOS_HITS      hits wanted for each crash point, counting earlier results (50)
+//	RISKNET_CHAOS_POINTS    comma-separated crash point prefixes, the part before ":" (all)
+//	RISKNET_CHAOS_HITS      target number of crashes per crash point, including earlier results (50)
 //	RISKNET_CHAOS_PAGE      results page (docs/results/reliability.md)
 //	RISKNET_CHAOS_DIR       directory for the networks' files (the temporary directory)
-//	RISKNET_CHAOS_SEED      seed, to repeat the random choices of a test run (the time)
-//	RISKNET_CHAOS_RELEASES  directory with programs of earlier releases, built from the
+//	RISKNET_CHAOS_SEED      random seed, for repeating a test run (the current time)
+//	RISKNET_CHAOS_RELEASES  directory with binaries of earlier releases, built from the
 //	                        repository's history and named by their commits
 //
-// Without the build tag, the package contains only code that starts no processes and has its own
+// Without the "chaos" tag, the package contains only code that starts no processes and has its own
 // unit tests. [Witness] compares the acknowledgements that clients received with the answers of the
 // nodes. [Linearizable] verifies a history of reads and writes. [Page] renders the results.
 package chaos

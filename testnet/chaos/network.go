@@ -43,8 +43,8 @@ type network struct {
 	history        *History // reads and writes of the current run
 	keyring        *token.Keyring
 	clientsByNode  map[string]*client.Client // clients with the hub operator's identity
-	nextCrashPoint map[string]string         // by node: the crash point of its next start
-	programs       map[string]string         // by node: overrides the program of its next start
+	nextCrashPoint map[string]string         // by node: the crash point to enable at its next start
+	programs       map[string]string         // by node: a different binary to use at its next start
 	authors        []*client.Author
 	httpClient     *http.Client
 	runs           int
@@ -55,7 +55,7 @@ type network struct {
 	pids            map[string]int
 	logs            map[string]*nodeLog
 	peaks           Peaks
-	toleratedCrash  string // prefix of a crash log line that is no violation
+	toleratedCrash  string // crash log lines with this prefix are not violations
 
 	stop    context.CancelFunc
 	pollers sync.WaitGroup
@@ -197,8 +197,8 @@ func (n *network) shutDown() error {
 	return n.Down()
 }
 
-// expectFailures marks nodes as targets of a fault. From now on, it is no violation if they fail to
-// answer.
+// expectFailures marks nodes as targets of a fault. From now on, their failure to answer is not a
+// violation.
 func (n *network) expectFailures(names ...string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -231,8 +231,8 @@ func (n *network) isToleratedCrash(line string) bool {
 	return n.toleratedCrash != "" && strings.HasPrefix(line, n.toleratedCrash)
 }
 
-// faultState reports whether a node may fail now, and how often this mark was set or cleared. A
-// caller compares two counts to find out whether a fault began or ended between two calls.
+// faultState reports whether a node may fail now, and how often that has changed. If the count
+// differs between two calls, a fault began or ended in between.
 func (n *network) faultState(name string) (count int, failureExpected bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -275,14 +275,14 @@ func (n *network) startProcess(name string) error {
 	defer cancel()
 	_ = retryUntilOK(ctx, 5*time.Millisecond, func() error {
 		if syscall.Kill(oldPID, 0) == nil {
-			return fmt.Errorf("process %d is there", oldPID)
+			return fmt.Errorf("process %d is still running", oldPID)
 		}
 		return nil
 	})
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	err := n.Start(name)
-	if p, found := n.Node(name); found == nil {
+	if p, lookupErr := n.Node(name); lookupErr == nil {
 		n.pids[name] = p.PID
 	}
 	return err
@@ -305,11 +305,11 @@ func (n *network) awaitReady(ctx context.Context, name string) error {
 		status, err := n.nodeStatus(ctx, name)
 		switch {
 		case err != nil && !n.Runs(name):
-			return fmt.Errorf("ended: %s", n.logs[name].lastLines())
+			return fmt.Errorf("exited: %s", n.logs[name].lastLines())
 		case err != nil:
 			return err
 		case !status.Ready:
-			return errors.New("is not ready")
+			return errors.New("not ready")
 		}
 		return nil
 	})
@@ -347,7 +347,7 @@ func (n *network) leader(ctx context.Context) (string, error) {
 				return nil
 			}
 		}
-		return errors.New("no node leads")
+		return errors.New("no node is the leader")
 	})
 	return leader, err
 }
@@ -369,8 +369,8 @@ func retryUntilOK(ctx context.Context, interval time.Duration, try func() error)
 	}
 }
 
-// nodeLog reads a node's log file. Only the node's poller may call newLines and use reopens. The
-// other methods read the whole file, so any goroutine may call them.
+// nodeLog reads a node's log file. Only the node's poller may call newLines or access the reopens
+// field. The other methods keep no state, so any goroutine may call them.
 type nodeLog struct {
 	path        string
 	offset      int64

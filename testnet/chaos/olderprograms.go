@@ -86,8 +86,8 @@ func startOlderProgram(ctx context.Context, r *rig) error {
 }
 
 // raiseProtocol raises the network's protocol version to 7, or sometimes from 7 to 8, and returns
-// the new version. The version cannot be lowered, so at version 8 it sometimes sets
-// r.replaceNetwork to get a fresh network for the next run.
+// the new version. A network's version cannot be lowered. So once version 8 is reached,
+// raiseProtocol sometimes requests a fresh network for the next run.
 func (r *rig) raiseProtocol(ctx context.Context) (uint32, error) {
 	hub := r.clientsByNode["n1"]
 	network, err := hub.Network(ctx)
@@ -103,7 +103,7 @@ func (r *rig) raiseProtocol(ctx context.Context) (uint32, error) {
 		_, err = client.RaiseProtocol(ctx, hub, author, protocol+1)
 	}
 	if err != nil {
-		return 0, fmt.Errorf("raise protocol %d: %w", protocol, err)
+		return 0, fmt.Errorf("raise the protocol version to %d: %w", protocol, err)
 	}
 	r.replaceNetwork = protocol == 8 && r.random.IntN(3) == 0
 	return protocol, nil

@@ -12,32 +12,32 @@ import (
 // pageHead is the introduction of the results page.
 const pageHead = `# Reliability
 
-One command runs networks of real processes, injects faults, checks the promises below all the time, and writes this page:
+One command runs networks of real processes, injects faults, continuously verifies the invariants below, and writes this page:
 
     go test -tags chaos -timeout 6h ./testnet/chaos -run TestMatrix
 
-In every run, writers on several nodes publish and lift listings, and a reader on each node sends checks, with and without a minimum size. The fault begins and ends, and the network must be healthy within 30 s. Then every node is compared with every acknowledgement and with every other node. [DESIGN.md](../../DESIGN.md#how-a-node-survives) says how nodes survive the faults.
+In every run, writers on several nodes publish and lift listings, and a reader on each node sends checks, with and without a minimum size. A fault is injected and then removed, and the network must recover within 30 s. Then every node is compared with every acknowledgement and with every other node. [DESIGN.md](../../DESIGN.md#how-a-node-survives) explains how nodes survive the faults.
 
-The aim is 20 runs of each fault, 50 hits of each crash point, 10 simulated cluster-days and 1,000 damaged files, without a violation. Results add up over several runs of the command. A fault that is missing, or has fewer runs, is not measured completely yet.
+The aim is 20 runs of each fault, 50 hits of each crash point, 10 simulated cluster-days and 1,000 damaged files, without a violation. Results accumulate each time the command is run. A fault that is missing from the table, or has fewer runs, has not been fully measured yet.
 
-| | promise |
+| | invariant |
 |---|---|
 | I1 | an acknowledged command is never lost, reordered or applied twice |
-| I2 | the applied index never goes back within one life of the state |
+| I2 | the applied index never decreases until the node is restarted or its state is reopened |
 | I3 | the same size means the same root and digest |
-| I4 | data and applied index agree after every crash: what catches up has the others' root, digest and listings |
-| I5 | an answer is never older than the size it was asked for |
-| I6 | each answer has a head and an age that is true; past the limit it is called stale and carries the stale policy |
-| I7 | what is listed at size N is never answered clear at N or later until it is lifted; what is lifted never returns |
+| I4 | data and applied index agree after every crash: a node that has caught up has the same root, digest and listings as the others |
+| I5 | an answer is never based on a ledger smaller than the requested minimum size |
+| I6 | each answer reports its true head and age; an answer past the age limit is marked stale and carries the stale policy |
+| I7 | a subject listed at size N is never reported as clear at size N or later, until its listing is lifted; a lifted listing never returns |
 | I8 | memory, disk, goroutines and descriptors are bounded |
 | I9 | healthy within 30 s after the fault ends |
 | I10 | heads only grow, and there are never two roots at one size |
 | LIN | per subject, writes and reads at the newest size are linearizable (porcupine) |
-| AVA | a node that was not struck answers every check |
-| UP | no process ends by itself |
+| AVA | a node that the fault did not target answers every check |
+| UP | no process exits unexpectedly |
 `
 
-// Page renders the results as Markdown. points has the names of all crash points, the places in the
+// Page renders the results as Markdown. points lists all crash points, the places in the
 // source where a test can make a process kill itself.
 func Page(all []Result, points []string) string {
 	var rows, externalRows []Result
@@ -88,7 +88,7 @@ func writeFaultTable(page *strings.Builder, rows []Result) {
 
 // writeMeasurementTable writes the amount of load, the recovery times and the peak resource use.
 func writeMeasurementTable(page *strings.Builder, rows []Result) {
-	page.WriteString("\n## What was seen on the way\n\n| fault | acknowledged changes | answers judged | porcupine | healthy after p50 / max | resident MiB | goroutines | descriptors | disk MiB |\n|---|---|---|---|---|---|---|---|---|\n")
+	page.WriteString("\n## Load, recovery time and resource use\n\n| fault | acknowledged changes | answers verified | porcupine | healthy after p50 / max | resident MiB | goroutines | descriptors | disk MiB |\n|---|---|---|---|---|---|---|---|---|\n")
 	for i := range rows {
 		r := &rows[i]
 		if r.Skipped != "" {
@@ -97,7 +97,7 @@ func writeMeasurementTable(page *strings.Builder, rows []Result) {
 		fmt.Fprintf(page, "| %s | %d | %d | %d | %s / %s | %d | %d | %d | %d |\n", r.What, r.Acked, r.Answers, r.Operations,
 			formatMillis(Percentile(r.HealMillis, 0.5)), formatMillis(Percentile(r.HealMillis, 1)), r.Peaks.ResidentMiB, r.Peaks.Goroutines, r.Peaks.Descriptors, r.Peaks.DiskMiB)
 	}
-	page.WriteString("\nMemory, goroutines, descriptors and disk are the largest of any process at any time.\n")
+	page.WriteString("\nMemory, goroutines, descriptors and disk are the peak values across all processes.\n")
 }
 
 func formatMillis(millis int64) string {
@@ -113,7 +113,7 @@ func writeFailoverTimes(page *strings.Builder, rows []Result) {
 	if len(list) == 0 {
 		return
 	}
-	fmt.Fprintf(page, "\n## A leader is killed under load\n\nFrom the kill to the next acknowledged write that was begun after it, over %d kills: p50 %s, p99 %s, longest %s (the aim is p99 ≤ 3 s). Checks on the other nodes went on meanwhile (AVA).\n",
+	fmt.Fprintf(page, "\n## A leader is killed under load\n\nTime from the kill until a newly started write is acknowledged, over %d kills: p50 %s, p99 %s, longest %s (the aim is p99 ≤ 3 s). The other nodes kept answering checks (AVA).\n",
 		len(list), formatMillis(Percentile(list, 0.5)), formatMillis(Percentile(list, 0.99)), formatMillis(Percentile(list, 1)))
 }
 
@@ -123,7 +123,7 @@ func writeCrashPointTable(page *strings.Builder, rows []Result, points []string)
 		hits = addCounts(hits, rows[i].Hits)
 		maps.Copy(unreachedReasons, rows[i].Unreached)
 	}
-	page.WriteString("\n## Crash points\n\nEach name stands once in the source, at one side of a durable step. A hit is a process that ended itself there with SIGKILL; the run around it is judged like every other.\n\n| crash point | hits | |\n|---|---|---|\n")
+	page.WriteString("\n## Crash points\n\nEach crash point appears once in the source, just before or after a durable step. A hit means that a process killed itself there with SIGKILL. Runs with hits are verified like all other runs.\n\n| crash point | hits | |\n|---|---|---|\n")
 	for _, point := range points {
 		note := unreachedReasons[point]
 		if hits[point] > 0 {
@@ -150,7 +150,7 @@ func writeNotes(page *strings.Builder, rows []Result) {
 			fmt.Fprintf(page, "- **%s**: violation of %s on %s: %s.\n", r.What, v.Invariant, v.Node, v.Text)
 		}
 	}
-	fmt.Fprintf(page, "- Linux, all processes on one machine with %d cores; the seeds stand in the results file.\n", runtime.NumCPU())
+	fmt.Fprintf(page, "- Linux, all processes on one machine with %d cores; the seeds are in the results file.\n", runtime.NumCPU())
 }
 
 // firstPerInvariant returns the first violation of each invariant. The page shows only these. The

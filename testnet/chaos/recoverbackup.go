@@ -40,7 +40,7 @@ func recoverOldBackup(ctx context.Context, r *rig) error {
 	}
 	output, err := r.runRisknet("cluster", "recover", "--config", firstNode.Config, "--yes")
 	if err == nil || !strings.Contains(output, "--fetch-from") {
-		return fmt.Errorf("the recovery from an old backup did not suggest --fetch-from with a more recent node: %v: %s", err, output)
+		return fmt.Errorf("expected recovery from an old backup to fail and suggest --fetch-from: %v: %s", err, output)
 	}
 	_, rest, _ := strings.Cut(output, "--fetch-from ")
 	source, _, _ := strings.Cut(rest, " ")

@@ -13,9 +13,8 @@ import (
 // rows returns one row for each kind of fault, in the order of the results page.
 func rows() []row {
 	threeVoters, fiveVoters := networkOptions{nodes: 3, voters: 3}, networkOptions{nodes: 5, voters: 5}
-	// With a short Raft log, the writers must be slow. If more commands arrived during the
-	// installation of a snapshot than the log keeps, the node would need one snapshot after
-	// another.
+	// With a short Raft log, the writers must be slow. Otherwise the log would be truncated again
+	// while a node installs a snapshot, and the node would never catch up.
 	shortLog := networkOptions{nodes: 3, voters: 3, tune: truncateLogOften, writePause: 200 * time.Millisecond}
 	return []row{
 		{name: "kill", description: "SIGKILL of a random node", options: threeVoters, fault: killOne},
@@ -41,7 +40,7 @@ func rows() []row {
 	}
 }
 
-// truncateLogOften makes a node truncate its Raft log all the time. A node that was down for a few
+// truncateLogOften makes a node truncate its Raft log frequently. A node that was down for a few
 // seconds then needs a snapshot to catch up.
 func truncateLogOften(c *node.Config) {
 	c.Raft.TrailingLogs, c.Raft.SnapshotThreshold, c.Raft.SnapshotInterval = 64, 64, 500*time.Millisecond

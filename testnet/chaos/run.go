@@ -14,7 +14,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// loadSubjectKind is the kind of identifier that the load puts on the blacklist and checks.
+// loadSubjectKind is the kind of identifier that the load generator reports and checks.
 const loadSubjectKind = risk.KindDevice
 
 // row describes one kind of fault and how to inject it. It is one row of the results page. A run
@@ -52,10 +52,10 @@ type rig struct {
 	abandoned      bool           // the network needs manual repair, so it is discarded
 	replaceNetwork bool           // the next run starts a new network
 	points         []string       // names of the crash points to hit
-	hitGoal        int            // hits wanted for each crash point
+	hitGoal        int            // target number of hits per crash point
 	attempts       map[string]int // by crash point: attempts to hit it
 	hitCounts      map[string]int // by crash point: hits, including earlier results
-	wayByPoint     map[string]int // by crash point: the index in ways that hit it
+	wayByPoint     map[string]int // by crash point: index into ways of the method that hit it
 	toolHits       map[string]int // by crash point: hits in programs other than nodes
 	flips          []string       // descriptions of the bits flipped in files
 }
@@ -107,7 +107,7 @@ func (m *matrix) measure(ctx context.Context, faultRow *row) (*Result, error) {
 	return result, m.closeNetwork(r, false /* keepFiles */)
 }
 
-// runOnce performs one run, and starts a network if there is none. After an error or a violated
+// runOnce performs one run, first starting a network if needed. After an error or a violated
 // invariant, it stops the network and keeps its files. The next run then starts a new network.
 func (m *matrix) runOnce(ctx context.Context, faultRow *row, r *rig, opts networkOptions) error {
 	if r.network == nil {
@@ -139,7 +139,7 @@ func describeFirstFailure(failures []string) string {
 	if len(failures) == 0 {
 		return ""
 	}
-	return ", first with: " + failures[0]
+	return ", first error: " + failures[0]
 }
 
 // injectAndVerify injects the fault under load, waits for the network to recover, and verifies the
@@ -151,7 +151,7 @@ func (m *matrix) injectAndVerify(ctx context.Context, faultRow *row, r *rig) err
 		return fmt.Errorf("before the fault: %w", err)
 	}
 	if err := faultRow.fault(ctx, r); err != nil && ctx.Err() != nil {
-		return fmt.Errorf("the fault: %w", err)
+		return fmt.Errorf("during the fault: %w", err)
 	} else if err != nil {
 		r.witness.Violate(Heals, "", "the fault could not be made, or did not end: %v", err)
 		return nil
@@ -204,7 +204,7 @@ func (m *matrix) closeNetwork(r *rig, keepFiles bool) error {
 		m.logf("VIOLATION %s %s at %s: %s", v.Invariant, v.Node, v.At.Format(time.StampMilli), v.Text)
 	}
 	if keepFiles {
-		m.logf("the files of the network are kept in %s", n.dir)
+		m.logf("the network's files were kept in %s", n.dir)
 		return err
 	}
 	if removeErr := os.RemoveAll(n.dir); err == nil {

@@ -6,15 +6,13 @@ import (
 )
 
 // addSealingKey creates an encryption (sealing) key for an institution and adds it to the profile.
-// A fixtureBuilder runs commands of a released program to create test data.
 func (s *fixtureBuilder) addSealingKey(profile string) {
 	s.run(profile, "", "key", "seal", "--out", s.networkPath("profiles", profile+".seal"))
 	file := s.networkPath("profiles", profile+".yaml")
 	s.editYAML(file, file, func(fields map[string]any) { fields["sealing_keys"] = []string{profile + ".seal"} })
 }
 
-// fileComplaints files complaints about blacklist entries (listings) and leaves them in different
-// states.
+// fileComplaints files complaints about listings and leaves the complaints in various states.
 func (s *fixtureBuilder) fileComplaints() {
 	attachment := s.writeFile("paper.txt", "fixture")
 	openComplaint := func(ground string) string {

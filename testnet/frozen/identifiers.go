@@ -19,11 +19,10 @@ type CheckedIdentifier struct {
 	IsRefused bool   `json:"refused,omitempty"`
 	Advice    string `json:"advice,omitempty"`
 	Listed    bool   `json:"listed,omitempty"`
-	// ReasonListings contains the ids of the listings (blacklist entries) that the check cited as
-	// reasons.
+	// ReasonListings contains the ids of the listings that the check cited as reasons.
 	ReasonListings []string `json:"named,omitempty"`
 	// OwnListings contains the ids of all listings of the identifier itself, in any state.
-	// RelatedListings contains those of enclosing IP ranges and domains.
+	// RelatedListings contains the ids of the listings of enclosing IP ranges and domains.
 	OwnListings     []string `json:"own,omitempty"`
 	RelatedListings []string `json:"around,omitempty"`
 }

@@ -49,13 +49,13 @@ func (s *fixtureBuilder) recordFindings() {
 		s.run("member-1", "", "attest", "add", "--inspection", "failed", "--subject", "merchant="+merchant, "--next", nextInspection, "--note", "fixture")
 	}
 	s.run("member-1", "", "attest", "add", "--inspection", "passed", "--subject", "merchant=0188/4714")
-	// These two payments were checked earlier, in the step that provokes alerts. Record how they ended.
+	// Record the outcomes of the two payments that makeAlerts checked.
 	s.run(hubTellerProfile, "", "decision", "outcome", "charged_back", "--transaction", alertedTransaction(0), "--note", "fixture 示例")
 	s.run(hubTellerProfile, "", "decision", "outcome", "confirmed_good", "--transaction", alertedTransaction(1))
 }
 
 // fillInbox creates inbox entries for the hub: two about blacklisted merchants, and two that a
-// person has handled.
+// staff member has handled.
 func (s *fixtureBuilder) fillInbox() {
 	s.run(hubTellerProfile, "0188/4715\n0188/4716\n", "inbox", "watch", "--kind", "merchant", "-")
 	s.run("member-1", "0188/4715\n0188/4716\n", "list", "import", "--kind", "merchant", "--code", "12", "-")

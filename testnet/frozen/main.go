@@ -12,9 +12,9 @@ import (
 )
 
 func main() {
-	program := flag.String("program", "", "the released `program` (required)")
+	program := flag.String("program", "", "path to the released `program` (required)")
 	release := flag.String("release", "", "`name` of the release, such as its commit (required)")
-	outDir := flag.String("out", filepath.Join("testnet", "frozen", "testdata"), "`directory` that holds the releases")
+	outDir := flag.String("out", filepath.Join("testnet", "frozen", "testdata"), "`directory` in which to store the frozen release")
 	flag.Parse()
 	if *program == "" || *release == "" || flag.NArg() > 0 {
 		flag.Usage()
@@ -46,7 +46,7 @@ type Release struct {
 // freeze runs a network with a released program and saves its data in outDir.
 func freeze(ctx context.Context, program, outDir string) (err error) {
 	if _, err := os.Stat(outDir); err == nil {
-		return fmt.Errorf("release: %s already exists, and a release is frozen only once; remove it if it was never committed", outDir)
+		return fmt.Errorf("release: %s already exists, and a release is frozen only once; remove the directory if it was never committed", outDir)
 	}
 	if program, err = filepath.Abs(program); err != nil {
 		return err
@@ -81,7 +81,7 @@ func freeze(ctx context.Context, program, outDir string) (err error) {
 }
 
 // save records the node's state, and saves its data three times: as a backup, after a clean
-// shutdown, and after a kill.
+// shutdown, and after SIGKILL.
 func (s *fixtureBuilder) save(outDir string) error {
 	var release Release
 	facts, err := readStateAsFacts(s.ctx, s.networkPath("profiles", "hub.yaml"), s.networkPath("profiles", hubTellerProfile+".yaml"))

@@ -12,9 +12,9 @@ import (
 // runs its own node.
 const neighbourName = "example"
 
-// addSecondInstitution admits the second institution and has it exchange requests with the hub. It then
-// stops that institution's node and registers it again with unreachable ports, so that tests can
-// later run the hub's node on its own.
+// addSecondInstitution admits the second institution and has it exchange requests with the hub.
+// It then stops that institution's node and registers the node again with unreachable ports, so
+// that tests can later run the hub's node on its own.
 func (s *fixtureBuilder) addSecondInstitution() {
 	dir := s.networkPath("nodes", neighbourName)
 	addresses := s.freeAddresses(3)
@@ -46,7 +46,7 @@ func (s *fixtureBuilder) addSecondInstitution() {
 	s.copyProfile("member-1", neighbourName, map[string]string{"certificate": neighbourName + "/tls.pem", "key": neighbourName + "/tls.key",
 		"endpoint": addresses[1], "http": addresses[2], "institution": neighbourName, "signing_key": neighbourName + ".key", "reporter": application.Reporter, "outbox": ""})
 	s.addSealingKey(neighbourName)
-	s.exchangeHoldRequests() // requests to withhold the money of an order
+	s.exchangeHoldRequests() // requests to withhold an order's payment
 	s.sendRequestsToHub()
 	_ = nodeCmd.Process.Signal(syscall.SIGTERM)
 	_ = nodeCmd.Wait() // its exit status does not matter

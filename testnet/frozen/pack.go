@@ -19,15 +19,15 @@ import (
 const (
 	releaseFile = "release.json"
 	answersFile = "asked.ndjson"
-	factsFile   = "survey.ndjson.gz" // the node's readable state, one fact a line
+	factsFile   = "survey.ndjson.gz" // the node's readable state, one fact per line
 	networkFile = "network.tar.gz"
 	stoppedFile = "stopped.tar.gz"
 	killedFile  = "killed.tar.gz"
 	backupFile  = "backup.gz"
 )
 
-// fileSizeRecord is a PAX record with the original length of a file whose trailing zeros were
-// dropped. Such files are common, because nodes preallocate their logs.
+// fileSizeRecord is the key of the PAX record that stores a file's original length. packTree strips
+// trailing zeros, which are common because nodes preallocate their logs.
 const fileSizeRecord = "RISKNET.size"
 
 // pack archives the network's files and directories that match the patterns.

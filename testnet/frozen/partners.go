@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// exchangeHoldRequests has the hub and the second institution send each other warnings about purchase
-// orders, and requests to withhold (hold) their payment. Some requests stay unanswered. The second
-// institution's node must be running.
+// exchangeHoldRequests has the hub and the second institution send each other hold requests and
+// warnings about orders. Some requests stay unanswered. The second institution's node must be
+// running.
 func (s *fixtureBuilder) exchangeHoldRequests() {
 	s.run(hubTellerProfile, "", "partner", "accept", neighbourName, "--amount", "10000", "--currency", "CNY", "--hours", "24")
 	for _, order := range heldOrders {
@@ -55,8 +55,8 @@ func (s *fixtureBuilder) sendRequestsToHub() {
 	s.awaitOutput(neighbourName, "hub", "report", "month", closedDay()[:7])
 }
 
-// retry repeats a command until it succeeds, because it may depend on data that has not arrived
-// from another node yet.
+// retry repeats a command until it succeeds. Use it for commands that depend on data that may not
+// have arrived from another node yet.
 func (s *fixtureBuilder) retry(profile string, args ...string) {
 	s.repeat(func() error {
 		_, err := s.tryRun(profile, "", args...)
@@ -69,7 +69,7 @@ func (s *fixtureBuilder) awaitOutput(want, profile string, args ...string) {
 	s.repeat(func() error {
 		output, err := s.tryRun(profile, "", args...)
 		if err == nil && !bytes.Contains(output, []byte(want)) {
-			err = errors.New(args[0] + " " + args[1] + " does not say " + want + ": " + string(output))
+			err = errors.New(args[0] + " " + args[1] + ": output does not contain " + want + ": " + string(output))
 		}
 		return err
 	})

@@ -35,8 +35,8 @@ rules:
     mode: shadow
 `
 
-// settings contains the configuration options that a test network would leave at their defaults. This way,
-// tests of later versions verify that every option is still accepted.
+// settings sets the configuration options that a test network normally leaves at their defaults,
+// so that tests can verify that later versions still accept every option.
 const settings = `development: true
 stale: {ask_every: 200ms, max_age: 40s, advice: step_up}
 disk: {reserve: 268435456, verify_every: 2h}
@@ -57,7 +57,7 @@ func (s *fixtureBuilder) runAll() {
 	for _, name := range []string{"hub", "member-1", "third"} {
 		s.addSealingKey(name)
 	}
-	s.addSecondInstitution() // the listings below must not exist yet
+	s.addSecondInstitution() // must run before the steps below create listings
 	s.addQuarantinedInstitution()
 	s.reportAll("hub", "own", 1)
 	s.newEpoch()
@@ -118,7 +118,7 @@ func (s *fixtureBuilder) editYAML(src, dst string, change func(fields map[string
 	}
 }
 
-// admitInstitutions creates the hub's client program, admits an institution with a Chinese name,
+// admitInstitutions creates hubTellerProfile, admits an institution with a Chinese name,
 // and leaves four applicants in different admission stages.
 func (s *fixtureBuilder) admitInstitutions() {
 	s.run("", "", "ca", "issue", "--ca", s.networkPath("ca.pem"), "--ca-key", s.networkPath("ca.key"), "--role", "member",
@@ -154,8 +154,8 @@ func (s *fixtureBuilder) copyProfile(from, to string, changes map[string]string)
 	})
 }
 
-// reportAll blacklists every n-th identifier of spellings.tsv in all its spellings. Spellings that
-// the program considers distinct get separate listings (blacklist entries).
+// reportAll reports every n-th identifier of spellings.tsv in all its spellings. Spellings that
+// the program considers distinct get separate listings.
 func (s *fixtureBuilder) reportAll(profile, origin string, n int) {
 	subjects, err := readSubjects()
 	if err != nil {
@@ -182,11 +182,11 @@ func (s *fixtureBuilder) reportAll(profile, origin string, n int) {
 		args = append(args, "--column", kind+"="+kind)
 	}
 	if result := s.parseReply(s.run(profile, lines.String(), append(args, "-")...)); s.err == nil && result.Accepted == 0 {
-		s.err = fmt.Errorf("%s reported nothing", profile)
+		s.err = fmt.Errorf("no reports from %s were accepted", profile)
 	}
 }
 
-// newEpoch adds a second key for hashing identifiers, so that two are in use.
+// newEpoch adds a second key for hashing identifiers. The first key stays in use.
 func (s *fixtureBuilder) newEpoch() {
 	keys := s.networkPath("nodes", "n1", "token.keys")
 	s.run("", "", "epoch", "new", "--number", "2", "--append", keys)
@@ -258,8 +258,8 @@ func (s *fixtureBuilder) makeExceptions() {
 	}
 }
 
-// makeAlerts checks payments to two payees, and then blacklists and clears the first. The second is
-// blacklisted later, by the test that opens the saved data.
+// makeAlerts checks payments to two payees, then blacklists the first payee and lifts that listing.
+// The second payee is blacklisted later, by the test that opens the saved data.
 func (s *fixtureBuilder) makeAlerts() {
 	for i, device := range alertedDevices {
 		s.run(hubTellerProfile, "", "check", "--subject", "payee.device="+device, "--transaction-id", alertedTransaction(i),

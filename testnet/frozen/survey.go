@@ -16,7 +16,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Fact is one part of a node's state, such as a blacklist entry (listing), a rule set or an alert.
+// Fact is one part of a node's state, such as a listing, a rule set or an alert.
 type Fact struct {
 	ID    string          `json:"what"` // its type and its id
 	Value json.RawMessage `json:"is"`
@@ -28,7 +28,7 @@ const (
 	factAlert = "alert"
 )
 
-// readStateAsFacts calls survey with the clients of two profiles.
+// readStateAsFacts creates a client from each of the two profile files, and calls survey.
 func readStateAsFacts(ctx context.Context, hub, localClient string) ([]Fact, error) {
 	var clients []*client.Client
 	for _, file := range []string{hub, localClient} {
@@ -123,7 +123,7 @@ func (s *surveyor) readInstitutions() {
 	}
 }
 
-// readNetwork records the rule sets, the generations (epochs) of the hash key, and the size and
+// readNetwork records the rule sets, the epochs of the token key, and the size and
 // root hash of each node's ledger.
 func (s *surveyor) readNetwork() {
 	sets, err := s.hub.RuleSets(s.ctx)

@@ -86,7 +86,7 @@ func (s *surveyor) readDailyTotals(now time.Time) {
 	closedDays, unreadDays, err := client.DecryptDays(s.hub.Profile(), days)
 	s.addError(err)
 	for _, remark := range unreadDays {
-		s.addError(fmt.Errorf("a closed day cannot be read: %+v", remark))
+		s.addError(fmt.Errorf("failed to read a day's submitted totals: %+v", remark))
 	}
 	committed, err := s.hub.DayCommitments(s.ctx, from, to)
 	s.addError(err)
@@ -128,7 +128,7 @@ func (s *surveyor) readInstitutionData(localClient *client.Client) {
 }
 
 // readDrafts records the commands that await a signature. It cannot use client.Drafts, because that
-// timestamps its request with the real time rather than the node's.
+// method timestamps its request with the real time rather than the node's time.
 func (s *surveyor) readDrafts(now time.Time) {
 	network, err := s.hub.Network(s.ctx)
 	s.addError(err)

@@ -65,7 +65,7 @@ func (r Run) Play() (result *Result, err error) {
 
 func (w *World) runScenario(s *Scenario) error {
 	if err := w.await(time.Minute, func() error { return cmp.Or(w.checkHealthy(), w.checkVoters()) }); err != nil {
-		return fmt.Errorf("the network was never well: %w", err)
+		return fmt.Errorf("the network never became healthy: %w", err)
 	}
 	w.scenarioStart = w.now()
 	var err error
@@ -95,7 +95,7 @@ func (w *World) healAndVerify(stopLoad func()) error {
 	w.eventLog.add(w.now(), "heal")
 	w.heal()
 	if err := w.await(healLimit, w.checkHealthy); err != nil {
-		w.monitor.report("I9", "%s after all faults ended: %v", healLimit, err)
+		w.monitor.report("I9", "still unhealthy %s after all faults ended: %v", healLimit, err)
 		return nil
 	}
 	stopLoad()
@@ -104,7 +104,7 @@ func (w *World) healAndVerify(stopLoad func()) error {
 	size := w.history.largestSize()
 	for _, m := range w.machines {
 		if err := m.running().AwaitSize(ctx, size); err != nil {
-			w.monitor.report("I1", "%s never came to size %d, which a client was told of", m.Name, size)
+			w.monitor.report("I1", "%s never reached ledger size %d, which was reported to a client", m.Name, size)
 		}
 	}
 	return w.verifyListings(ctx)
@@ -146,7 +146,7 @@ func (w *World) runCommand(verb, name string) error {
 		select {
 		case <-ended:
 			if s.outcomeUnknown {
-				return errors.New("nobody said what became of it")
+				return errors.New("the command's outcome is unknown")
 			}
 			return nil
 		case <-time.After(time.Second):
@@ -156,7 +156,7 @@ func (w *World) runCommand(verb, name string) error {
 	}
 }
 
-// expect verifies an "expect" line of the scenario. words are the words after "expect". An unmet
+// expect verifies an "expect" line of the scenario. words holds the arguments after "expect". An unmet
 // expectation is recorded as a violation. An error means that the line could not be evaluated.
 func (w *World) expect(words []string) error {
 	switch words[0] {
@@ -168,18 +168,18 @@ func (w *World) expect(words []string) error {
 	case "leader":
 		err := w.await(healLimit, func() error { _, err := w.find("leader"); return err })
 		if err != nil {
-			w.monitor.report("I9", "nobody leads: %v", err)
+			w.monitor.report("I9", "no leader was elected: %v", err)
 		}
 		return nil
 	case "no":
 		if m, err := w.find("leader"); err == nil {
-			w.monitor.report("expect", "%s leads", m.Name)
+			w.monitor.report("expect", "expected no leader, but %s is the leader", m.Name)
 		}
 		return nil
 	}
 	m, err := w.find(words[0])
 	if err != nil || len(words) < 2 {
-		return errors.Join(err, errors.New("expect healthy, leader, no leader, or NODE and what"))
+		return errors.Join(err, errors.New("usage: expect healthy | leader | no leader | NODE STATE"))
 	}
 	return w.expectNodeState(m, words[1:])
 }
@@ -205,7 +205,7 @@ func (w *World) expectNodeState(m *machine, words []string) error {
 		}
 		return w.expectAnswer(m, s, words[0] == "listed")
 	}
-	return fmt.Errorf("%s: expect stale, ready, listed or clear of a node", words[0])
+	return fmt.Errorf("%s: unknown node state; use stale, ready, listed or clear", words[0])
 }
 
 func (w *World) expectAnswer(m *machine, s *subject, listed bool) error {
@@ -219,9 +219,9 @@ func (w *World) expectAnswer(m *machine, s *subject, listed bool) error {
 	answer, err := ask(ctx, c, s.value, 0 /* minSize */)
 	switch {
 	case err != nil:
-		w.monitor.report("expect", "%s does not answer: %v", m.Name, err)
+		w.monitor.report("expect", "%s did not answer the check: %v", m.Name, err)
 	case answer.Listed != listed:
-		w.monitor.report("expect", "%s at size %d says that listed is %v", m.Name, answer.Size, answer.Listed)
+		w.monitor.report("expect", "%s at ledger size %d unexpectedly answered listed=%v", m.Name, answer.Size, answer.Listed)
 	}
 	return nil
 }

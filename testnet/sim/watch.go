@@ -13,7 +13,7 @@ import (
 // violations. docs/results/reliability.md explains their labels, such as "I9".
 type monitor struct {
 	world *World
-	// heads has the hashes that were first seen at each ledger size. The ledger is the replicated
+	// heads maps each ledger size to the hashes first seen at it. The ledger is the replicated
 	// log of commands, and its size is the number of commands.
 	heads map[uint64]headHashes
 	nodes map[string]*nodeProgress
@@ -32,14 +32,14 @@ type Violation struct {
 
 func (v Violation) String() string { return fmt.Sprintf("%s at %s: %s", v.Invariant, v.At, v.Text) }
 
-// headHashes has the Merkle root of a ledger, the digest of the state, and the node that had them.
+// headHashes holds a ledger's Merkle root, the state digest, and the node that reported them.
 type headHashes struct {
 	root, digest risk.Hash
 	nodeName     string
 }
 
 // nodeProgress is the last observed position of a node. generation changes whenever the node is
-// restarted or reopened. Only then may the position go back.
+// restarted or reopened. Only then may the position decrease.
 type nodeProgress struct {
 	generation    int
 	applied, size uint64
@@ -63,7 +63,7 @@ const maxGoroutines = 1000
 func (mon *monitor) checkNodes() {
 	for _, m := range mon.world.machines {
 		if err := m.ended(); err != nil {
-			mon.report("I9", "%s ended by itself: %v", m.Name, err)
+			mon.report("I9", "%s stopped unexpectedly: %v", m.Name, err)
 		}
 		if n := m.running(); n != nil {
 			status := n.Status()
@@ -71,14 +71,14 @@ func (mon *monitor) checkNodes() {
 			generation := 1000*m.life.number + int(m.life.opens.Load())
 			mon.checkProgress(m.Name, generation, status.Size, status.Applied)
 			if alarms := strings.Join(status.Alarms, "; "); strings.Contains(alarms, "two networks run under one name") {
-				mon.report("two networks", "%s says: %s", m.Name, alarms)
+				mon.report("two networks", "%s raised alarms: %s", m.Name, alarms)
 			}
 			mon.checkHashes(m.Name, status.Size, headHashes{root: risk.Hash(status.Root), digest: risk.Hash(status.Digest), nodeName: m.Name})
 		}
 	}
 	if n := runtime.NumGoroutine(); n > mon.goroutines {
 		if mon.goroutines = n; n > maxGoroutines*len(mon.world.machines) {
-			mon.report("I8", "%d goroutines", n)
+			mon.report("I8", "too many goroutines: %d", n)
 		}
 	}
 }
@@ -91,7 +91,7 @@ func (mon *monitor) checkProgress(name string, generation int, size, applied uin
 			mon.report("I2", "%s: the applied index went from %d back to %d", name, before.applied, applied)
 		}
 		if size < before.size {
-			mon.report("I10", "%s: the head went from %d back to %d", name, before.size, size)
+			mon.report("I10", "%s: the ledger size went from %d back to %d", name, before.size, size)
 		}
 	}
 	mon.nodes[name] = &nodeProgress{generation: generation, applied: applied, size: size}
@@ -111,6 +111,6 @@ func (mon *monitor) checkHashes(name string, size uint64, current headHashes) {
 }
 
 // recordClockSetBack records that a node's clock was set back. Simulated nodes have no separate
-// monotonic clock. So the node underestimates the age of its data until its next contact with the
-// leader, and the verification of answers must allow for that.
+// monotonic clock. The node therefore underestimates the age of its data until its next contact
+// with the leader. Answers are verified with a matching tolerance.
 func (mon *monitor) recordClockSetBack(back time.Duration) { mon.clockSetBack += back }

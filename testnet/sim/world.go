@@ -52,7 +52,7 @@ type settings struct {
 	dir    string
 	nodes  int
 	voters int
-	// institutions names the operator of each node. If it is nil, each node has its own
+	// institutions lists the operator of each node. If it is nil, each node has its own
 	// institution.
 	institutions []string
 	log          *slog.Logger
@@ -70,8 +70,8 @@ func newWorld(s settings) (*World, error) {
 		Now: w.createdAt, Tune: func(c *node.Config) {
 			c.FaultControl = "" // a real socket would block the fake clock
 			c.Listen.Redis = "" // no simulated client uses the Redis port
-			// Keep the tables of payment counters small. All nodes share one process, and each
-			// start of a node clears its whole tables.
+			// Keep the tables of payment counters small. All nodes share one process, and a
+			// node clears its tables each time it starts.
 			c.Dynamics.Subjects, c.Dynamics.Habits = 2048, 32_768
 			c.Raft.CommitTimeout = 100 * time.Millisecond
 			c.Raft.SnapshotThreshold, c.Raft.TrailingLogs = 64, 64
@@ -116,7 +116,7 @@ func (w *World) stop() error {
 	}
 	for _, m := range w.machines {
 		if err := m.end(); err != nil {
-			errs = append(errs, fmt.Errorf("%s ended: %w", m.Name, err))
+			errs = append(errs, fmt.Errorf("%s stopped with an error: %w", m.Name, err))
 		}
 	}
 	return errors.Join(errs...)
@@ -133,7 +133,7 @@ func (w *World) find(name string) (*machine, error) {
 	switch name {
 	case "it":
 		if w.lastTarget == nil {
-			return nil, errors.New("it: no fault has met a node before")
+			return nil, errors.New("it: no earlier fault has targeted a node")
 		}
 		return w.lastTarget, nil
 	case "leader":
@@ -145,7 +145,7 @@ func (w *World) find(name string) (*machine, error) {
 	}
 	i := slices.IndexFunc(w.machines, matches)
 	if i < 0 {
-		return nil, fmt.Errorf("%s: there is none", name)
+		return nil, fmt.Errorf("%s: no matching node", name)
 	}
 	return w.machines[i], nil
 }
@@ -186,10 +186,10 @@ func (w *World) checkHealthy() error {
 		sizes = append(sizes, n.Head().Size)
 	}
 	if leaders != 1 {
-		problems = append(problems, fmt.Sprintf("%d nodes lead", leaders))
+		problems = append(problems, fmt.Sprintf("found %d leaders, want 1", leaders))
 	}
 	if len(sizes) > 0 && slices.Min(sizes)+20 < slices.Max(sizes) {
-		problems = append(problems, fmt.Sprintf("sizes are %v", sizes))
+		problems = append(problems, fmt.Sprintf("ledger sizes differ too much: %v", sizes))
 	}
 	if problems != nil {
 		return errors.New(strings.Join(problems, "; "))
@@ -197,12 +197,12 @@ func (w *World) checkHealthy() error {
 	return nil
 }
 
-// checkVoters returns an error if a planned voter has no vote yet. A new network begins with one
-// voter. While it has two, it needs both of them.
+// checkVoters returns an error if a planned voter is not a voter yet. A new network begins with one
+// voter, and cannot survive the loss of a voter until it has three.
 func (w *World) checkVoters() error {
 	for _, m := range w.machines {
 		if n := m.running(); n != nil && m.Voter && n.Status().Role == "follower" {
-			return fmt.Errorf("%s has no vote yet", m.Name)
+			return fmt.Errorf("%s is not a voter yet", m.Name)
 		}
 	}
 	return nil
@@ -210,7 +210,7 @@ func (w *World) checkVoters() error {
 
 // dial returns a client that runs on the simulated host and has the institution's identity. If
 // target is not nil, the client sends its requests there. Commands may still fail over to other
-// nodes. Checks fail over only if target is nil or the node of the institution's profile.
+// nodes. Checks fail over only if target is nil or is the node in the institution's profile.
 func (w *World) dial(host, institution string, target *machine) (*client.Client, error) {
 	profile, err := client.LoadProfile(w.Plan.Profiles[institution])
 	if err != nil {
