@@ -31,7 +31,7 @@ func TestProfilesThatAreRefused(t *testing.T) {
 		{"a bad reporter", goodProfile + "reporter: abc\n", "reporter: "},
 		{"a key without a reporter", goodProfile + "signing_key: k.pem\n", "reporter: this setting is missing"},
 		{"cosigners without a key", goodProfile + "cosigning_keys: [k.pem]\n", "signing_key: this setting is missing"},
-		{"no YAML", "endpoint: [\n", "write it as YAML"},
+		{"no YAML", "endpoint: [\n", "use YAML, with one"},
 		{"a list where a text belongs", strings.Replace(goodProfile, "ca.pem", "[a, b]", 1), "ca"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Trace is the result of one rule when a payment is explained.
+// Trace is the result of evaluating one rule in [Program.Explain].
 type Trace struct {
 	Rule  *Rule
 	Fired bool
@@ -17,22 +17,22 @@ type Trace struct {
 }
 
 // Explain evaluates every rule of the payment's phase in cel-go, and returns the results. A rule
-// fails if it costs more than [risk.MaxRuleCost]. Explain uses neither the index nor guards, so
-// tests compare Decide with it.
+// fails if it costs more than [risk.MaxRuleCost]. Explain uses none of the optimizations in Decide,
+// so tests use it as a reference.
 func (p *Program) Explain(f *Facts) ([]Trace, error) {
 	programs, err := p.celPrograms()
 	if err != nil {
 		return nil, err
 	}
 	phase := phaseOf(f.Payment.Phase)
-	spelt, _ := p.findSpellings(&f.Payment, nil)
+	paymentWords, _ := p.findSpellings(&f.Payment, nil)
 	var traces []Trace
 	for i, r := range p.rules {
 		if !r.In(phase) {
 			continue
 		}
 		trace := Trace{Rule: r.Rule}
-		spellings := spelt.variants(r)
+		spellings := paymentWords.variants(r)
 		spellings.forEach(&f.Payment, func() bool {
 			value, details, err := programs[i].Eval(activation{p.table, f})
 			if trace.Fired = err == nil && value.Value() == true; trace.Fired {
@@ -55,7 +55,7 @@ func planMetered(environment *cel.Env, rules []*compiled) ([]cel.Program, error)
 	for i, r := range rules {
 		program, err := environment.Program(r.ast, cel.CostLimit(risk.MaxRuleCost))
 		if err != nil {
-			return nil, fmt.Errorf("plan rule %q: %w", r.ID, err)
+			return nil, fmt.Errorf("prepare rule %q for evaluation: %w", r.ID, err)
 		}
 		programs[i] = program
 	}

@@ -8,9 +8,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// FactGroup documents a fact, which is a value that a rule can read. Many facts describe a subject,
-// such as the payer or the payee. Their group covers all subjects: payee.level and payer.level form
-// the group "level". A fact of the payment, or a constant, forms a group by itself.
+// FactGroup documents a group of facts. A fact is a value that a rule can read. Facts that differ
+// only in their subject share a group: payee.level and payer.level both belong to "level". Each
+// payment fact and each constant has its own group.
 //
 // In a group's name, WINDOW stands for any of [WindowNames], so payee.count_1h belongs to
 // "count_WINDOW".

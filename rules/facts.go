@@ -10,33 +10,34 @@ import (
 // it, so code that fills the facts must respect it.
 const MaxCodes = 64
 
-// Facts has everything that rules can know about a payment. Only one goroutine may use it, because
-// Decide stores the position of a loop in it.
+// Facts holds everything that rules can read about a payment. It is not safe for concurrent use,
+// because Decide stores its loop variable here.
 //
 // [Facts.Reset] and the index of a [Program] rely on these conditions:
 //
-//   - A SubjectFacts that is not Present and not Listed is empty.
+//   - A SubjectFacts that is neither Present nor Listed is empty.
 //   - A SubjectFacts that is not Listed has only zeros, except for Present and Moves.
-//   - Any is Listed if another SubjectFacts is.
+//   - Any.Listed is true if any element of ByRole or ByKind is Listed.
 type Facts struct {
 	Payment risk.Payment
-	Any     SubjectFacts             // over all subjects of the check
+	Any     SubjectFacts             // all subjects of the check combined
 	ByRole  [risk.Roles]SubjectFacts // the payer, the payee, others
 	ByKind  [risk.Kinds]SubjectFacts // the merchant, the address, …
 
-	item int64 // the current code of an exists or all loop
+	item int64 // current risk code in a CEL exists() or all() loop
 }
 
-// SubjectFacts has the facts about some subjects of a check. Most of them are about the listings in force.
+// SubjectFacts holds the combined facts about a group of subjects in a check, such as all subjects
+// with one role. Most fields describe the listings in force.
 type SubjectFacts struct {
-	Present   bool        // the check names such a subject
+	Present   bool        // the check includes such a subject
 	Listed    bool        // a listing is in force
-	Suspect   bool        // a listing is not for the protection of a victim
+	Suspect   bool        // it has a listing other than a victim protection
 	Victim    bool        // a listing protects it as a victim
 	Black     bool        // it is on a black list
 	Hint      bool        // it is on a hint list
 	Watch     bool        // it is on a watch list
-	Level     uint8       // the gravest level: 1 is gravest, 3 mildest, 0 none
+	Level     uint8       // most serious level: 1 (worst) to 3; 0 if none
 	Advice    risk.Advice // strictest advice of the listings; 0 if there is none
 	Codes     []uint16    // risk codes of the listings, at most MaxCodes
 	Reporters int         // number of reporters
@@ -46,13 +47,13 @@ type SubjectFacts struct {
 	Confidence int // 0 to 1000
 	Origins    int // number of independent origins
 	Authority  bool
-	Moves      Velocity    // velocity, also of subjects without listings
-	AtMost     risk.Advice // strictest advice of a rule that needs them; 0: no limit
+	Moves      Velocity    // payment counters; also set for unlisted subjects
+	AtMost     risk.Advice // cap on the advice of rules that rely on these listings; 0: no cap
 }
 
 // Reset empties the facts for the next check, but keeps the memory of the code lists. It skips
-// subjects that are neither Present nor Listed, because they are empty already. A check names about
-// six of more than twenty possible subjects, and a SubjectFacts is large.
+// subjects that are neither Present nor Listed, because they are empty already. A typical check
+// uses about six of the more than twenty roles and kinds, and a SubjectFacts is large.
 func (f *Facts) Reset() {
 	f.Payment = risk.Payment{}
 	f.Any.reset()
@@ -68,27 +69,28 @@ func (f *Facts) Reset() {
 	}
 }
 
-// FilledSubjects has the roles and kinds that were filled in, as bits. Moves is true if velocity was filled
-// in.
+// FilledSubjects records which parts of a [Facts] were filled in. Roles and Kinds are bit sets.
+// Moves is true if the payment counters were filled in.
 type FilledSubjects struct {
 	Roles, Kinds uint32
 	Moves        bool
 }
 
-// ResetOnly does the same as Reset for facts of which only the named subjects were filled in. That
-// is faster, because looking at all subjects takes longer than emptying a few.
-func (f *Facts) ResetOnly(n FilledSubjects) {
+// ResetOnly is a faster Reset that does not inspect every subject. The argument must include all
+// subjects that were filled in.
+func (f *Facts) ResetOnly(filled FilledSubjects) {
 	f.Payment = risk.Payment{}
-	f.Any.resetOnly(n.Moves)
-	for ; n.Roles != 0; n.Roles &= n.Roles - 1 {
-		f.ByRole[bits.TrailingZeros32(n.Roles)].resetOnly(n.Moves)
+	f.Any.resetOnly(filled.Moves)
+	for ; filled.Roles != 0; filled.Roles &= filled.Roles - 1 {
+		f.ByRole[bits.TrailingZeros32(filled.Roles)].resetOnly(filled.Moves)
 	}
-	for ; n.Kinds != 0; n.Kinds &= n.Kinds - 1 {
-		f.ByKind[bits.TrailingZeros32(n.Kinds)].resetOnly(n.Moves)
+	for ; filled.Kinds != 0; filled.Kinds &= filled.Kinds - 1 {
+		f.ByKind[bits.TrailingZeros32(filled.Kinds)].resetOnly(filled.Moves)
 	}
 }
 
-// resetOnly writes only one of about 300 bytes for most subjects, because most are not listed.
+// resetOnly empties a. Most subjects are not listed, so it usually clears a single byte rather than
+// the whole struct of about 300 bytes.
 func (a *SubjectFacts) resetOnly(velocity bool) {
 	switch {
 	case a.Listed:
@@ -100,15 +102,15 @@ func (a *SubjectFacts) resetOnly(velocity bool) {
 	}
 }
 
-// reset skips a SubjectFacts that is empty, because emptying all of them would take about a tenth of a
-// check.
+// reset empties a unless it is already empty. Clearing every SubjectFacts unconditionally would
+// take about a tenth of a check's time.
 func (a *SubjectFacts) reset() {
 	if a.Present || a.Listed {
 		*a = SubjectFacts{Codes: a.Codes[:0]}
 	}
 }
 
-// subjects is a set of subjects, with a bit for any, for each role and for each kind.
+// subjects is a bit set with one bit for Facts.Any, one per role and one per kind.
 type subjects uint32
 
 const (
@@ -117,27 +119,27 @@ const (
 	subjectKinds          = subjectRoles + int(risk.Roles)
 )
 
-// bears returns the strictest advice that the policy allows for the listings of some subjects. Zero
-// means no limit.
+// adviceCap returns the strictest advice that the policy allows for the listings of the given
+// subjects. Zero means no limit.
 func (f *Facts) bears(set subjects) risk.Advice {
-	most := risk.Advice(0)
+	strictest := risk.Advice(0)
 	bounded := true
-	each := func(bit subjects, a *SubjectFacts) {
+	include := func(bit subjects, a *SubjectFacts) {
 		if set&bit != 0 {
-			most, bounded = max(most, a.AtMost), bounded && a.AtMost != 0
+			strictest, bounded = max(strictest, a.AtMost), bounded && a.AtMost != 0
 		}
 	}
-	each(subjectAny, &f.Any)
+	include(subjectAny, &f.Any)
 	for r := risk.Role(1); r < risk.Roles; r++ {
-		each(roleBit(r), &f.ByRole[r])
+		include(roleBit(r), &f.ByRole[r])
 	}
 	for k := risk.Kind(1); k < risk.Kinds; k++ {
-		each(kindBit(k), &f.ByKind[k])
+		include(kindBit(k), &f.ByKind[k])
 	}
 	if !bounded {
 		return 0
 	}
-	return most
+	return strictest
 }
 
 func roleBit(r risk.Role) subjects { return 1 << (subjectRoles + int(r)) }

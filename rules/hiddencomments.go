@@ -15,8 +15,8 @@ import (
 // of the line. If YAML folds a condition into one line, the comment swallows all following lines.
 //
 // Older releases accepted such rules, so the network may already be running one. Compile must
-// therefore still accept them. CompileNew accepts such a rule only if it already occurs in known,
-// the sources of existing rule sets.
+// therefore still accept them. CompileNew accepts such a rule only if it already occurs in one of
+// the known rule sets.
 func CompileNew(source []byte, known ...[]byte) (*Program, error) {
 	set := parse(source)
 	set.reader.isNewSource = true
@@ -29,11 +29,11 @@ func CompileNew(source []byte, known ...[]byte) (*Program, error) {
 }
 
 // useBlockScalarHint is appended to error messages about conditions that YAML has altered.
-const useBlockScalarHint = `; write "when: |" and put the condition on the next line, with more spaces before it`
+const useBlockScalarHint = `; write "when: |" and put the condition on the next line, indented further`
 
 // findYAMLChange returns an error message if YAML has silently removed or hidden part of a rule's
-// condition. compiles says whether the condition still compiles. If it does, the problem is
-// reported only for a new rule; see [CompileNew].
+// condition. If the condition still compiles, the problem is reported only for a new rule; see
+// [CompileNew].
 func (reader *yamlReader) findYAMLChange(r *Rule, compiles bool) (offset int, message string) {
 	isKnown := func(knownRule *Rule) bool { return knownRule.ID == r.ID && knownRule.When == r.When }
 	if compiles && (!reader.isNewSource || slices.ContainsFunc(reader.knownRules, isKnown)) {
@@ -78,8 +78,8 @@ func (reader *yamlReader) findHidingComment(n *yaml.Node) (offset int, found boo
 // commentSpan is the range of a comment in a condition, in runes.
 type commentSpan struct{ from, to int }
 
-// findComments returns the comments in a condition. The result hasOpenString is true if a string literal
-// is unterminated.
+// findComments returns the comments in a condition. It also reports whether a string literal is
+// unterminated.
 func findComments(value []rune) (spans []commentSpan, hasOpenString bool) {
 	for i := 0; i < len(value); i++ {
 		switch {
@@ -103,7 +103,7 @@ func findComments(value []rune) (spans []commentSpan, hasOpenString bool) {
 	return spans, hasOpenString
 }
 
-// lineNumbers returns the line in the file of each rune in the value of a YAML node.
+// lineNumbers returns the source line number of each rune in a YAML node's value.
 func (reader *yamlReader) lineNumbers(n *yaml.Node, value []rune) []int {
 	c, lines := reader.cursorAt(n), make([]int, len(value))
 	for i, want := range value {

@@ -11,76 +11,78 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// words is the number of 64-bit words for one bit of each rule of a set.
+// bitsetWords is the number of 64-bit words needed to store one bit per rule.
 const words = (risk.MaxRules + 63) / 64
 
-// bitset is a set of rules. The numbers are indexes in [index.rules].
+// bitset is a set of rules. Bit i stands for element i of [index.rules].
 type bitset [words]uint64
 
 func (b *bitset) add(i int) { b[i/64] |= 1 << (i % 64) }
 
-// index quickly excludes rules of one phase that cannot fire, without evaluating them. It excludes
-// a rule if a fact has another value than the rule wants, if no subject is listed whose listing the
-// rule needs, or if a condition is false that the rule shares with others.
+// index covers the rules of one phase. It quickly excludes those that cannot fire, without
+// evaluating them. A rule is excluded if:
+//
+//   - a fact does not have the value that the rule requires
+//   - the rule requires a listed subject, and no such subject is listed
+//   - a condition shared with other rules is false
 type index struct {
 	rules  []*compiled
 	words  int
-	open   bitset       // rules that are not in spoken or keys
+	open   bitset       // rules that are not indexed by any value
 	clean  bitset       // rules that can fire even if nothing is listed
-	spoken []valueIndex // by words, which are often the same in the next payment
+	spoken []valueIndex // by the values of wordFields, which often repeat between payments
 	keys   []valueIndex // by the values of all other facts
 	needs  []needIndex
 	gates  []gateIndex
-	reads  [len(wordFields)]bitset // rules that read a word of the payment
+	reads  [len(wordFields)]bitset // for each of wordFields, the rules that read it
 }
 
-// valueIndex finds rules by the value of one fact, which is a text or a number.
+// valueIndex finds rules by the value of one fact, which is a string or a number.
 type valueIndex struct {
 	fact  *fact
 	texts map[string]*bitset
 	nums  map[int64]*bitset
 }
 
-// needIndex has the rules that fire only if one of these subjects is listed.
+// needIndex holds the rules that fire only if one of these subjects is listed.
 type needIndex struct {
 	needs subjects
 	rules bitset
 }
 
-// gateIndex has the rules that share a condition.
+// gateIndex holds the rules that share a condition.
 type gateIndex struct {
 	test  flagFunc
 	rules bitset
 }
 
-// keyed is a part of a rule's condition that compares a fact with constant values. It is true if
-// the fact has one of them.
+// valueTest is a part of a rule's condition that compares a fact with constant values. It is true
+// if the fact equals one of the values.
 type keyed struct {
 	fact  *fact
 	texts []string
 	nums  []int64
 }
 
-// key has the part of its condition by which the index finds a rule. chosen is one of the
-// candidates, or nil.
+// key holds the comparisons under which a rule could be indexed. chosen is the candidate that the
+// index uses, or nil.
 type key struct {
 	candidates []keyed
 	chosen     *keyed
 }
 
-// leastKeyed is the number of rules from which the index looks up the value of a fact. Below it,
-// evaluating the rules is cheaper: a look-up costs about as much as two rules.
+// minRulesPerKey is the number of rules that must test a fact before the fact is indexed. With
+// fewer rules, evaluating them is cheaper: a lookup costs about as much as two rules.
 const leastKeyed = 2
 
-// chooseKeys chooses for each rule the part of its condition whose values occur in the fewest
-// rules.
+// chooseKeys selects each rule's index key: the comparison whose values occur in the fewest rules.
 func (p *Program) chooseKeys() {
 	type pair struct {
 		fact string
 		text string
 		num  int64
 	}
-	shared, asked := map[pair]int{}, map[string]int{}
+	usesByValue, usesByFact := map[pair]int{}, map[string]int{}
 	each := func(k *keyed, do func(pair)) {
 		for _, v := range k.texts {
 			do(pair{fact: k.fact.name, text: v})
@@ -91,28 +93,28 @@ func (p *Program) chooseKeys() {
 	}
 	for _, r := range p.rules {
 		for i := range r.key.candidates {
-			asked[r.key.candidates[i].fact.name]++
-			each(&r.key.candidates[i], func(v pair) { shared[v]++ })
+			usesByFact[r.key.candidates[i].fact.name]++
+			each(&r.key.candidates[i], func(v pair) { usesByValue[v]++ })
 		}
 	}
 	for _, r := range p.rules {
 		fewest := len(p.rules) + 1
 		for i := range r.key.candidates {
-			k, most := &r.key.candidates[i], 0
-			each(k, func(v pair) { most = max(most, shared[v]) })
-			if most < fewest && asked[k.fact.name] >= leastKeyed {
-				fewest, r.key.chosen = most, k
+			k, maxUses := &r.key.candidates[i], 0
+			each(k, func(v pair) { maxUses = max(maxUses, usesByValue[v]) })
+			if maxUses < fewest && usesByFact[k.fact.name] >= leastKeyed {
+				fewest, r.key.chosen = maxUses, k
 			}
 		}
 	}
 }
 
-// leastGated is the number of rules from which a shared condition is evaluated once for all of
-// them.
+// minRulesPerGate is the number of rules that must share a condition before the index evaluates it
+// once for all of them.
 const leastGated = 4
 
-// openGates removes the conditions that many rules share from these rules, because the index
-// evaluates them once for all. It returns these conditions by their text.
+// extractGates removes widely shared conditions from the rules, so that the index can evaluate each
+// of them just once. It returns the conditions, keyed by their text.
 func (p *Program) openGates() map[string]*gate {
 	gates := map[string]*gate{}
 	for _, r := range p.rules {
@@ -144,7 +146,7 @@ func (p *Program) openGates() map[string]*gate {
 // gate is a condition that several rules share.
 type gate struct {
 	test   flagFunc
-	first  int // makes the order of the gates the same each time
+	first  int // order of first appearance, for deterministic sorting
 	behind map[*compiled]bool
 }
 
@@ -197,7 +199,7 @@ func newIndex(rules []*compiled, phase risk.Phase, gates map[string]*gate) index
 	return x
 }
 
-// in returns the set of a value, and creates it if there is none.
+// bitsetFor returns sets[value], creating it if necessary.
 func in[T comparable](sets map[T]*bitset, value T) *bitset {
 	if sets[value] == nil {
 		sets[value] = &bitset{}
@@ -227,7 +229,7 @@ func (x *index) valuesOf(f *fact) *valueIndex {
 	return &(*keys)[at]
 }
 
-// of returns the rules that want the value of the fact in f, or nil if there are none.
+// lookup returns the rules that match the fact's value in f, or nil if there are none.
 func (k *valueIndex) of(f *Facts) *bitset {
 	if k.fact.text != nil {
 		return k.texts[k.fact.text(f)]
@@ -235,19 +237,19 @@ func (k *valueIndex) of(f *Facts) *bitset {
 	return k.nums[k.fact.num(f)]
 }
 
-// mark adds the rules that want a value which a fact has.
+// mark looks up f in each of keys, and adds the matching rules to marked.
 func (x *index) mark(keys []valueIndex, f *Facts, marked *bitset) {
 	for i := range keys {
-		if with := keys[i].of(f); with != nil {
+		if matching := keys[i].of(f); matching != nil {
 			for w := range x.words {
-				marked[w] |= with[w]
+				marked[w] |= matching[w]
 			}
 		}
 	}
 }
 
-// candidates leaves only rules that can fire. At first, marked must have the rules that the
-// payment's words do not exclude.
+// candidates updates marked to hold only the rules that might fire. On entry, marked must hold the
+// rules that the payment's words do not exclude.
 func (x *index) candidates(f *Facts, listed subjects, marked *bitset) {
 	n := x.words
 	x.mark(x.keys, f, marked)
@@ -269,8 +271,8 @@ func (x *index) candidates(f *Facts, listed subjects, marked *bitset) {
 	}
 }
 
-// readers marks the rules that read one of the given fields. They cannot be excluded, because the
-// index compares only the given words and not their other spellings.
+// markReaders marks the rules that read one of the given fields. They cannot be excluded, because
+// the index matches the payment's words only in their exact spelling.
 func (x *index) readers(fields wordSet, marked *bitset) {
 	for i := range x.reads {
 		for w := 0; fields&(1<<i) != 0 && w < x.words; w++ {
@@ -305,30 +307,30 @@ func conjuncts(e ast.Expr, list []ast.Expr) []ast.Expr {
 	return append(list, e)
 }
 
-// needs returns the subjects of which one must be listed so that a part of a condition can be true.
-// It returns zero if there is no proof: the part reads a fact of the payment or the presence of a
-// subject, or it can be true if nothing is listed.
+// needs returns a set of subjects such that e can be true only if one of them is listed. It returns
+// zero if it cannot prove this: either e reads a fact that does not depend on listings, or e is
+// true when nothing is listed.
 func (c *closureCompiler) needs(e ast.Expr, guard flagFunc) subjects {
 	var about subjects
-	proof := true
+	isProvable := true
 	ast.PreOrderVisit(e, ast.NewExprVisitor(func(e ast.Expr) {
 		f := c.fact(e)
 		switch {
 		case f == nil:
 		case f.subjectSet == 0 || f.isKnownIfUnlisted:
-			proof = false
+			isProvable = false
 		default:
 			about |= f.subjectSet
 		}
 	}))
-	if !proof || guard(&Facts{}) {
+	if !isProvable || guard(&Facts{}) {
 		return 0
 	}
 	return about
 }
 
-// equality reads `fact == value`, `fact in [value, …]`, and several of them about the same fact
-// that are joined with `||`. The result has no fact if the expression has another form.
+// equality recognizes `fact == value`, `fact in [value, …]`, and `||` chains of such tests on the
+// same fact. For any other expression, it returns the zero value.
 func (c *closureCompiler) equality(e ast.Expr) (k keyed) {
 	if e.Kind() != ast.CallKind {
 		return keyed{}
@@ -370,9 +372,9 @@ func (c *closureCompiler) equality(e ast.Expr) (k keyed) {
 }
 
 // textOf returns a part of a condition as text, so that the same part can be found in other rules.
-// The text is empty if it cannot be written.
-func textOf(e ast.Expr, of *cel.Ast) string {
-	text, err := cel.ExprToString(e, of.NativeRep().SourceInfo())
+// It returns "" if the part cannot be printed.
+func textOf(e ast.Expr, tree *cel.Ast) string {
+	text, err := cel.ExprToString(e, tree.NativeRep().SourceInfo())
 	if err != nil {
 		return ""
 	}

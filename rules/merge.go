@@ -26,7 +26,7 @@ type Merged struct {
 func Merge(set, addition []byte) (*Merged, error) {
 	target, err := Compile(set)
 	if err != nil {
-		return nil, fmt.Errorf("the set to add to does not compile: %v", err)
+		return nil, fmt.Errorf("the existing rule set does not compile: %v", err)
 	}
 	addedSet, nodes := readAddition(addition, target.set)
 	if _, err := compileSet(addedSet, addition); err != nil {
@@ -54,7 +54,7 @@ func Merge(set, addition []byte) (*Merged, error) {
 	// Prefer addByLines, which leaves the other lines untouched. If the layout does not allow that,
 	// addByNodes re-encodes the whole set. A result is used only if it compiles to the expected
 	// rules.
-	failure := "it cannot be written"
+	failure := "failed to produce valid YAML"
 	for _, write := range []func([]byte, []string, map[string]*yaml.Node) ([]byte, error){addByLines, addByNodes} {
 		source, err := write(set, slices.Concat(m.Replaced, m.Added), newNodes)
 		if err != nil {
@@ -68,7 +68,7 @@ func Merge(set, addition []byte) (*Merged, error) {
 			return m, nil
 		}
 	}
-	return nil, fmt.Errorf("the rules cannot be added to this text: %s; change the file by hand and publish all of it", failure)
+	return nil, fmt.Errorf("cannot add the rules to the existing set: %s; edit the rule set by hand and publish the whole file", failure)
 }
 
 // isEqual reports whether two rules are equal, ignoring their positions in the file.
@@ -86,9 +86,9 @@ func (s *Set) hasSettingsAndRules(other *Set, rules []*Rule) bool {
 
 // readAddition parses the rules to add to target, and returns them with their YAML nodes.
 func readAddition(source []byte, target *Set) (*Set, []*yaml.Node) {
-	s, root := newYAMLReader(source)
-	s.isNewSource, s.knownRules = true, target.Rules // apply the stricter checks of CompileNew
-	set := &Set{Name: target.Name, UTCOffset: target.UTCOffset, OnError: target.OnError, reader: s}
+	reader, root := newYAMLReader(source)
+	reader.isNewSource, reader.knownRules = true, target.Rules // apply the stricter checks of CompileNew
+	set := &Set{Name: target.Name, UTCOffset: target.UTCOffset, OnError: target.OnError, reader: reader}
 	if root == nil {
 		return set, nil
 	}
@@ -97,15 +97,15 @@ func readAddition(source []byte, target *Set) (*Set, []*yaml.Node) {
 	case root.Kind == yaml.MappingNode && valueOf(root, "id") != "":
 		list = &yaml.Node{Kind: yaml.SequenceNode, Line: root.Line, Column: root.Column, Content: []*yaml.Node{root}}
 	case root.Kind == yaml.MappingNode:
-		top := s.fields(root, "the file", "name", "utc_offset", "on_error", "rules")
-		if list = s.requiredField(top, root, "rules", "give at least one rule"); list == nil {
+		top := reader.fields(root, "the file", "name", "utc_offset", "on_error", "rules")
+		if list = reader.requiredField(top, root, "rules", "add at least one rule"); list == nil {
 			return set, nil
 		}
-		set.Rules = s.rules(list)
-		s.checkUTCOffset(root, top["utc_offset"], set)
+		set.Rules = reader.rules(list)
+		reader.checkUTCOffset(root, top["utc_offset"], set)
 		return set, list.Content
 	}
-	set.Rules = s.rules(list)
+	set.Rules = reader.rules(list)
 	return set, list.Content
 }
 
@@ -124,7 +124,7 @@ func (reader *yamlReader) checkUTCOffset(root, n *yaml.Node, set *Set) {
 		formatOffset := func(offset time.Duration) string {
 			return time.Unix(0, 0).In(time.FixedZone("", int(offset.Seconds()))).Format("-07:00")
 		}
-		reader.errorAt(errorNode, "utc_offset is %s here and %s in the existing set; use the offset of the existing set, and change the hours in your rules", formatOffset(offset), formatOffset(set.UTCOffset))
+		reader.errorAt(errorNode, "utc_offset is %s here and %s in the existing set; use the offset of the existing set, and adjust the hours in your rules to match", formatOffset(offset), formatOffset(set.UTCOffset))
 	}
 }
 
@@ -222,8 +222,8 @@ func ruleLineRange(lines []string, list *yaml.Node, id string) (from, to int) {
 			to++
 		}
 	}
-	// Blank lines and comments above the next rule or field belong to that rule or field, so keep
-	// them. At the end of the file, a new rule goes after the trailing comments.
+	// Exclude trailing blank lines and comments, which belong to the next rule or field. At the end
+	// of the file, a new rule goes after the trailing comments.
 	isAtFileEnd := to == len(lines) && index < 0
 	for to > list.Line && (strings.TrimSpace(lines[to-1]) == "" || !isAtFileEnd && isBlankOrComment(strings.TrimSpace(lines[to-1]))) {
 		to--

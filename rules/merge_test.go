@@ -110,7 +110,7 @@ func TestMergeErrorsHaveLineAndCause(t *testing.T) {
 		strings.Replace(nightRuleSet, `"+08:00"`, `"+00:00"`, 1):         "2:13: utc_offset is +00:00 here and +08:00 in the existing set",
 		"name: a\n":         "rules is missing",
 		"[]":                "rules is empty",
-		"- id: a\n- id: a":  "id is given twice",
+		"- id: a\n- id: a":  "duplicate id",
 		"":                  "the file is empty",
 		"just words":        "rules must be a list",
 		"rule: [{id: a}]\n": `unknown field "rule" in the file`,

@@ -8,9 +8,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// RulesWithMissingFacts holds the rules that cannot be evaluated for a past payment. Rules read
-// values called facts. A node collects some facts, such as payment counters, only if an active rule
-// needs them. So the facts recorded for a past payment can lack values that a newer rule reads.
+// RulesWithMissingFacts holds the rules that cannot be evaluated for a past payment. A node
+// collects some facts (rule inputs), such as payment counters, only if an active rule needs them.
+// So the facts recorded for a past payment can lack values that a newer rule reads.
 type RulesWithMissingFacts struct{ rules []ruleWithMissingFacts }
 
 // ruleWithMissingFacts pairs a rule with the parts of its condition that can still be evaluated.
@@ -52,7 +52,7 @@ func (c *closureCompiler) readsOnDemandFacts(e ast.Expr) (reads bool) {
 }
 
 // MayHaveStopped reports whether any of the rules might have stopped the payment with the facts f.
-// A rule is ruled out if one of its conditions on known facts is false.
+// A rule is excluded if one of its conditions on known facts is false.
 func (m *RulesWithMissingFacts) MayHaveStopped(f *Facts) bool {
 	phase := phaseOf(f.Payment.Phase)
 	return slices.ContainsFunc(m.rules, func(r ruleWithMissingFacts) bool {

@@ -33,7 +33,7 @@ func TestDamageByOtherProgramsIsExplained(t *testing.T) {
 		"a Markdown code fence":          {"```yaml\n" + plainSet + "```\n", "1:1: not YAML: the line marks a code block"},
 		"a Chinese colon":                {replace("name: ", "name："), "1:1: not YAML: the colon is a full-width character"},
 		"a non-breaking space":           {replace("name: ", "name:\u00a0"), "1:1: not YAML: the field is followed by a non-breaking space"},
-		"curly quotes":                   {replace(`"10,000 yuan or more."`, "“10,000 yuan or more.”"), `reason has quotes that YAML does not know: write " in place of “ and ”`},
+		"curly quotes":                   {replace(`"10,000 yuan or more."`, "“10,000 yuan or more.”"), `reason contains curly quotes, which YAML does not recognize: write " in place of “ and ”`},
 		"curly quotes in a condition":    {replace(`"CNY"`, "“CNY”"), `6:60: rule "large": “ has no meaning here; write "`},
 		"an assignment":                  {replace("==", "="), `rule "large": = has no meaning here; write ==`},
 		"a reversed >=":                  {replace(">=", "=>"), `rule "large": => has no meaning here; write >=`},

@@ -47,7 +47,7 @@ func (c *compiler) suggestValue(factExpr, value ast.Expr) string {
 			return name + " is a whole number, in minor units of the currency: 1 yuan is 100"
 		}
 		if f.num != nil {
-			return name + " is a whole number; write one without a decimal point"
+			return name + " is a whole number; write the value without a decimal point"
 		}
 	case types.Int:
 		if f.text != nil {

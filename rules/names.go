@@ -7,8 +7,8 @@ import (
 	"cel.dev/cel-go/common/ast"
 )
 
-// checkNames reports all names that are not facts. It runs before cel-go's type checker, which
-// would only report the first part of a name with dots.
+// checkNames records a problem for each undeclared name, and returns true if there are none. It
+// runs before cel-go's type checker, which would report only the first part of a dotted name.
 func (c *compiler) checkNames(r *Rule, parsed *cel.Ast) bool {
 	n := &namer{compiler: c, rule: r, info: parsed.NativeRep().SourceInfo(), bound: map[string]int{}, ok: true}
 	n.walk(parsed.NativeRep().Expr())
@@ -60,7 +60,7 @@ func (n *namer) walkLoop(e ast.Expr) {
 	n.walk(loop.IterRange())
 	for _, name := range []string{loop.IterVar(), loop.IterVar2()} {
 		if n.hides(name) {
-			n.report(e, "loop variable %q hides a fact: give it another name", name)
+			n.report(e, "loop variable %q hides a fact; rename the variable", name)
 		}
 		n.bound[name]++
 		defer func() { n.bound[name]-- }()
@@ -70,8 +70,8 @@ func (n *namer) walkLoop(e ast.Expr) {
 	n.walkAll([]ast.Expr{loop.AccuInit(), loop.LoopCondition(), loop.LoopStep(), loop.Result()})
 }
 
-// hides reports whether a loop variable has the name of a constant, of a fact, or of the first part
-// of a fact.
+// hides reports whether a loop variable would shadow a constant, or the first part of a fact's
+// name.
 func (n *namer) hides(name string) bool {
 	for _, known := range n.table.names {
 		if first, _, _ := strings.Cut(known, "."); first == name {
@@ -81,8 +81,8 @@ func (n *namer) hides(name string) bool {
 	return false
 }
 
-// check reports a name that is neither a loop variable nor declared. If a declared name is followed
-// by more parts, the type checker reports that.
+// check reports a name that is neither a loop variable nor declared. Extra parts after a declared
+// name, as in payee.level.x, are left to the type checker.
 func (n *namer) check(name string, root ast.Expr) {
 	name = strings.TrimPrefix(name, ".")
 	first, _, _ := strings.Cut(name, ".")

@@ -31,8 +31,8 @@ func (r *compiled) grounds(listed subjects) Grounds {
 func (g Grounds) UseOnlyPaymentFields() bool { return g == Grounds{} }
 
 // AreAbout reports whether the rule fired because of party. listedPart holds the subjects of party
-// that are listed. If the rule fired on listings, one of them must be the party's. If it fired
-// on payment counters alone, all counters that it reads must be the party's.
+// that are listed. If the rule fired on listings, at least one must be about the party. If it fired
+// on payment counters alone, all of those counters must belong to the party.
 func (g Grounds) AreAbout(party, listedPart Party) bool {
 	return g.listed&listedPart.set != 0 || g.listed == 0 && g.velocity != 0 && g.velocity&^party.set == 0
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// The most common messages of cel-go, and clearer ones for them.
+// messageRewrites maps cel-go's most common error messages to clearer ones.
 var messages = []struct {
 	theirs *regexp.Regexp
 	ours   string
@@ -18,7 +18,8 @@ var messages = []struct {
 	{regexp.MustCompile(`^found no matching overload for '(.*?)' applied to '(.*)'$`), "%s cannot be applied to %s"},
 }
 
-// plain returns a clearer message, or cel-go's own if there is none.
+// clarifyMessage returns a clearer version of a cel-go error message, or the original if none is
+// known.
 func plain(message string) string {
 	if text := suggestOperator(message); text != "" {
 		return text

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Problem is an error in a rule set or a test file. Lines and columns begin with 1. Columns count
+// Problem is an error in a rule set or a test file. Lines and columns start at 1. Columns count
 // characters.
 type Problem struct {
 	File   string // set by [InFile]
@@ -32,7 +32,7 @@ func (p *Problem) Error() string {
 	return at + p.Text
 }
 
-// Problems has all errors of one file, sorted by line.
+// Problems lists all errors in one file, sorted by line.
 type Problems []*Problem
 
 func (ps Problems) Error() string {
@@ -43,7 +43,7 @@ func (ps Problems) Error() string {
 	return strings.Join(lines, "\n")
 }
 
-// Unwrap returns the single errors, as for [errors.Join].
+// Unwrap returns the individual errors, like the result of [errors.Join].
 func (ps Problems) Unwrap() []error {
 	parts := make([]error, len(ps))
 	for i, p := range ps {
@@ -52,7 +52,7 @@ func (ps Problems) Unwrap() []error {
 	return parts
 }
 
-// InFile sets the file of all problems in err, and returns err.
+// InFile sets the File field of all problems in err, and returns err.
 func InFile(err error, file string) error {
 	var problems Problems
 	if errors.As(err, &problems) {
@@ -63,7 +63,7 @@ func InFile(err error, file string) error {
 	return err
 }
 
-// asError sorts the problems. It returns nil if there are none.
+// asError sorts the problems and returns them as an error, or nil if there are none.
 func (ps Problems) asError() error {
 	if len(ps) == 0 {
 		return nil
@@ -77,8 +77,7 @@ func (ps Problems) asError() error {
 	return ps
 }
 
-// Suggest returns `; did you mean "x"?` for a misspelt name, or an empty text if no known name is
-// similar.
+// Suggest returns `; did you mean "x"?` for a misspelled name, or "" if no known name is similar.
 func Suggest(name string, known []string) string {
 	best, nearest := "", max(2, len(name)/4)+1
 	for _, candidate := range known {

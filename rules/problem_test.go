@@ -66,7 +66,7 @@ func TestLimitsOfASet(t *testing.T) {
 		"bytes of a rule":    {newRuleSet(long), "when has"},
 		"nodes of a rule":    {newRuleSet(wide), "nodes; at most 256 are allowed"},
 		"depth of a rule":    {newRuleSet(deep), "brackets deep; at most 32 are allowed"},
-		"rules of a set":     {newRuleSet(make([]string, risk.MaxRules+1)...), "rules has 2001 rules; at most 2000 are allowed"},
+		"rules of a set":     {newRuleSet(make([]string, risk.MaxRules+1)...), "the set has 2001 rules; at most 2000 are allowed"},
 		"no text at all":     {nil, "the file is empty"},
 		"not UTF-8":          {[]byte("name: \xff"), "not UTF-8"},
 		"two documents":      {[]byte("name: a\n---\nname: b\n"), "only one YAML document"},

@@ -87,8 +87,8 @@ func (p *prover) isPossible(goals []goal, values *possibleValues) bool {
 	return false
 }
 
-// split breaks a goal down. It returns either goals that are all required, or alternative lists of
-// goals of which one list must be met. Both results are nil if the goal cannot be split.
+// split breaks a goal down. To meet g, either all required goals must be met, or all goals in one
+// of the alternatives. Both results are nil if the goal cannot be split.
 func (g goal) split() (required []goal, alternatives [][]goal) {
 	if g.e.Kind() != ast.CallKind {
 		return nil, nil
@@ -150,9 +150,8 @@ func (v *possibleValues) restrict(g goal) bool {
 		return name == "" || len(v.nums[name]) > 0
 	}
 	if operand, texts := g.textComparison(g.e); operand != nil {
-		// texts holds the strings for which the comparison is true. If isComplement is set, these
-		// are all strings except texts.words. If the goal wants false, the next line inverts the
-		// set.
+		// texts is the set of strings for which the comparison is true. Invert the set if the
+		// comparison must be false.
 		texts.isComplement = texts.isComplement == g.want
 		name := g.partText(operand)
 		if possible, seen := v.texts[name]; seen {

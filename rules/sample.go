@@ -21,9 +21,8 @@ const (
 	// tried on at least minSamplePayments.
 	maxSampleRuns     = 1_000_000
 	minSamplePayments = 400
-	// Two kinds of trial are slow: running a rule in the cel-go interpreter, and repeating a
-	// payment with each optional field blank. They use only one in slowCaseRatio of the sample
-	// payments.
+	// Slow trials use only 1/slowCaseRatio of the sample payments. These trials run a rule in the
+	// cel-go interpreter, or repeat a payment with each optional field blank.
 	slowCaseRatio = 8
 )
 
@@ -107,7 +106,7 @@ func (r *reviewedRule) count(t *tally, factTable *table, f *Facts) {
 
 // adviceVerbs contains the verb that warnings use for each advice.
 var adviceVerbs = [...]string{
-	risk.Observe: "observe", risk.StepUp: "ask for step_up in", risk.Limit: "limit", risk.DelaySettlement: "delay the settlement of",
+	risk.Observe: "observe", risk.StepUp: "require step_up for", risk.Limit: "limit", risk.DelaySettlement: "delay the settlement of",
 	risk.HoldFunds: "hold the funds of", risk.Deny: "deny",
 }
 
@@ -125,7 +124,7 @@ func (v *review) reportStopRate(r *reviewedRule) {
 	}
 	if share := r.ordinary.percent(r.ordinary.failed); share >= warnPercent {
 		phase, _ := risk.ParsePhase(r.PhaseNames()[0])
-		v.warn(r, "cannot be computed for %d%% of ordinary payments in which no party is listed, and on_error then advises %s; %s", share, v.program.OnError(phase), r.suggest())
+		v.warn(r, "fails to evaluate for %d%% of ordinary payments in which no party is listed, so on_error advises %s; %s", share, v.program.OnError(phase), r.suggest())
 		return
 	}
 	for fieldIndex := range r.blank {
@@ -135,15 +134,15 @@ func (v *review) reportStopRate(r *reviewedRule) {
 			if !r.readsAny([]string{name}) {
 				name = blankFields[fieldIndex].facts[1]
 			}
-			v.warn(r, "would %s %d%% of the payments whose caller leaves %s out; add the condition %s", adviceVerbs[r.Advice], share, name,
+			v.warn(r, "would %s %d%% of the payments that omit %s; add the condition %s", adviceVerbs[r.Advice], share, name,
 				strings.Replace(blankFields[fieldIndex].condition, blankFields[fieldIndex].facts[0], name, 1))
 			return
 		}
 	}
 }
 
-// suggest returns a hint on correcting the rule. If the rule reads a value about listings, such
-// as payee.level, the hint says what that value is for a subject that is not listed.
+// suggest returns a hint on correcting the rule. If the rule reads a listing fact, such as
+// payee.level, the hint includes the fact's value for an unlisted subject.
 func (r *reviewedRule) suggest() string {
 	for _, f := range r.reads {
 		subject, attribute, _ := strings.Cut(f.name, ".")

@@ -29,7 +29,7 @@ func (m Mode) String() string {
 // Rule is one rule of a set.
 type Rule struct {
 	ID       string
-	Phases   uint8 // a bit for each phase, 1<<phase
+	Phases   uint8 // bit set; bit 1<<phase is set if the rule runs in that phase
 	When     string
 	Advice   risk.Advice
 	Code     uint16 // risk code of the rule; 0 if it has none
@@ -44,11 +44,11 @@ type Rule struct {
 // In reports whether the rule runs in a phase.
 func (r *Rule) In(phase risk.Phase) bool { return r.Phases&(1<<phase) != 0 }
 
-// Set is a rule set as in its file.
+// Set is a parsed rule set whose conditions have not been compiled.
 type Set struct {
 	Name      string
 	UTCOffset time.Duration
-	OnError   [risk.Phases]risk.Advice // advice of a failing rule, by phase
+	OnError   [risk.Phases]risk.Advice // advice to use if a rule fails, by phase
 	Rules     []*Rule
 
 	reader *yamlReader
@@ -61,7 +61,7 @@ var ruleID = regexp.MustCompile(`^[a-z][a-z0-9]*(-[a-z0-9]+)*$`)
 
 const maxRuleID = 64
 
-// Parse reads a rule set without compiling the conditions. The error is [Problems].
+// Parse reads a rule set without compiling the conditions. Any error is of type [Problems].
 func Parse(source []byte) (*Set, error) {
 	set := parse(source)
 	if err := set.reader.problems.asError(); err != nil {
@@ -70,23 +70,23 @@ func Parse(source []byte) (*Set, error) {
 	return set, nil
 }
 
-// parse returns everything that can be read. The set's reader holds the problems.
+// parse reads as much of the source as it can, and records errors in set.reader.problems.
 func parse(source []byte) *Set {
-	s, root := newYAMLReader(source)
-	set := &Set{UTCOffset: defaultOffset, reader: s}
+	reader, root := newYAMLReader(source)
+	set := &Set{UTCOffset: defaultOffset, reader: reader}
 	if root == nil {
 		return set
 	}
-	top := s.fields(root, "the rule set", "name", "utc_offset", "on_error", "rules")
-	set.Name = s.text(s.requiredField(top, root, "name", "name the set"), "name", risk.MaxNameBytes)
+	top := reader.fields(root, "the rule set", "name", "utc_offset", "on_error", "rules")
+	set.Name = reader.text(reader.requiredField(top, root, "name", "add a name for the rule set"), "name", risk.MaxNameBytes)
 	if n := top["utc_offset"]; n != nil {
-		set.UTCOffset = s.offset(n)
+		set.UTCOffset = reader.offset(n)
 	}
-	if n := s.requiredField(top, root, "on_error", "say what a failing rule advises, as {pre: step_up, in: step_up, post: observe}"); n != nil {
-		set.OnError = s.onError(n)
+	if n := reader.requiredField(top, root, "on_error", "specify the advice to use if a rule fails, such as {pre: step_up, in: step_up, post: observe}"); n != nil {
+		set.OnError = reader.onError(n)
 	}
-	if n := s.requiredField(top, root, "rules", "give at least one rule"); n != nil {
-		set.Rules = s.rules(n)
+	if n := reader.requiredField(top, root, "rules", "add at least one rule"); n != nil {
+		set.Rules = reader.rules(n)
 	}
 	return set
 }
@@ -94,12 +94,12 @@ func parse(source []byte) *Set {
 func (reader *yamlReader) offset(n *yaml.Node) time.Duration {
 	at, err := time.Parse("-07:00", n.Value)
 	if n.Kind != yaml.ScalarNode || err != nil {
-		reader.errorAt(n, `utc_offset must be an offset from UTC, as "+08:00"`)
+		reader.errorAt(n, `utc_offset must be an offset from UTC, such as "+08:00"`)
 		return 0
 	}
 	_, seconds := at.Zone()
 	if seconds < -12*3600 || seconds > 14*3600 {
-		reader.errorAt(n, "utc_offset must lie between -12:00 and +14:00")
+		reader.errorAt(n, "utc_offset must be between -12:00 and +14:00")
 	}
 	return time.Duration(seconds) * time.Second
 }
@@ -107,7 +107,7 @@ func (reader *yamlReader) offset(n *yaml.Node) time.Duration {
 func (reader *yamlReader) onError(n *yaml.Node) (advice [risk.Phases]risk.Advice) {
 	fields := reader.fields(n, "on_error", "pre", "in", "post")
 	for phase := risk.PhasePre; phase < risk.Phases; phase++ {
-		value := reader.requiredField(fields, n, phase.String(), "each phase needs the advice of a failing rule")
+		value := reader.requiredField(fields, n, phase.String(), "on_error must specify advice for every phase")
 		if value != nil {
 			advice[phase] = reader.advice(value, "on_error."+phase.String())
 		}
@@ -116,19 +116,19 @@ func (reader *yamlReader) onError(n *yaml.Node) (advice [risk.Phases]risk.Advice
 }
 
 // advice reads an advice that is stricter than allow.
-func (reader *yamlReader) advice(n *yaml.Node, what string) risk.Advice {
+func (reader *yamlReader) advice(n *yaml.Node, label string) risk.Advice {
 	advice, err := risk.ParseAdvice(n.Value)
 	switch {
 	case n.Kind != yaml.ScalarNode || err != nil:
-		cure := Suggest(n.Value, adviceNames())
-		if cure == "" {
-			cure = "; use one of " + strings.Join(adviceNames(), ", ")
+		hint := Suggest(n.Value, adviceNames())
+		if hint == "" {
+			hint = "; use one of " + strings.Join(adviceNames(), ", ")
 		}
-		reader.errorAt(n, "%s: %q is not advice%s", what, n.Value, cure)
-	case advice == risk.Allow && strings.HasPrefix(what, "on_error"):
-		reader.errorAt(n, "%s must not be allow: a rule that fails must not let a payment through unnoticed", what)
+		reader.errorAt(n, "%s: %q is not a valid advice value%s", label, n.Value, hint)
+	case advice == risk.Allow && strings.HasPrefix(label, "on_error"):
+		reader.errorAt(n, "%s must not be allow: a rule that fails must not let a payment through unnoticed", label)
 	case advice == risk.Allow:
-		reader.errorAt(n, "%s must be stricter than allow: a rule can only raise the advice", what)
+		reader.errorAt(n, "%s must be stricter than allow: a rule can only raise the advice", label)
 	}
 	return advice
 }
@@ -146,9 +146,9 @@ func (reader *yamlReader) rules(n *yaml.Node) []*Rule {
 	list := reader.list(n, "rules")
 	switch {
 	case n.Kind == yaml.SequenceNode && len(list) == 0:
-		reader.errorAt(n, "rules is empty: an empty set would let everything through; give at least one rule")
+		reader.errorAt(n, "rules is empty: an empty set would let everything through; add at least one rule")
 	case len(list) > risk.MaxRules:
-		reader.errorAt(n, "rules has %d rules; at most %d are allowed", len(list), risk.MaxRules)
+		reader.errorAt(n, "the set has %d rules; at most %d are allowed", len(list), risk.MaxRules)
 		return nil
 	}
 	rules, lines := make([]*Rule, 0, len(list)), map[string]int{}
@@ -156,7 +156,7 @@ func (reader *yamlReader) rules(n *yaml.Node) []*Rule {
 		r := reader.readRule(item)
 		reader.ruleID = r.ID
 		if first := lines[r.ID]; r.ID != "" && first > 0 {
-			reader.errorAt(item, "id is given twice; it is first used in line %d", first)
+			reader.errorAt(item, "duplicate id; first used on line %d", first)
 		} else {
 			lines[r.ID] = item.Line
 		}
@@ -171,30 +171,30 @@ func (reader *yamlReader) readRule(n *yaml.Node) *Rule {
 	defer func() { reader.ruleID = "" }()
 	reader.ruleID = valueOf(n, "id")
 	if n.Kind != yaml.MappingNode {
-		reader.errorAt(n, "a rule must be a mapping of id, phase, when, advice, reason")
+		reader.errorAt(n, "a rule must be a mapping with the keys id, phase, when, advice and reason")
 		return r
 	}
 	fields := reader.fields(n, "the rule", "id", "phase", "when", "advice", "code", "reason", "mode")
-	if v := reader.requiredField(fields, n, "id", "name the rule"); v != nil {
+	if v := reader.requiredField(fields, n, "id", "add a unique id for the rule"); v != nil {
 		r.ID = v.Value
 		if v.Kind != yaml.ScalarNode || len(r.ID) > maxRuleID || !ruleID.MatchString(r.ID) {
-			reader.errorAt(v, "id must be lower-case words joined by hyphens, as night-large, at most %d characters", maxRuleID)
+			reader.errorAt(v, "id must be lower-case words joined by hyphens, such as night-large, and have at most %d characters", maxRuleID)
 		}
 	}
 	if v := reader.requiredField(fields, n, "phase", "use pre, in, post or a list of them"); v != nil {
 		r.Phases = reader.phases(v)
 	}
-	if v := reader.requiredField(fields, n, "when", "give the condition as a CEL expression"); v != nil {
+	if v := reader.requiredField(fields, n, "when", "write the condition as a CEL expression"); v != nil {
 		r.when, r.When = v, reader.condition(v)
 	}
 	if v := reader.requiredField(fields, n, "advice", "use one of "+strings.Join(adviceNames(), ", ")); v != nil {
 		r.Advice = reader.advice(v, "advice")
 	}
 	r.Code = uint16(reader.number(fields["code"], "code", 1, 1<<16-1))
-	if v := reader.requiredField(fields, n, "reason", "say why in both languages, as {en: …, zh: …}"); v != nil {
+	if v := reader.requiredField(fields, n, "reason", "write a reason in English and Chinese, in the form {en: …, zh: …}"); v != nil {
 		reason := reader.fields(v, "reason", "en", "zh")
-		r.ReasonEN = reader.text(reader.requiredField(reason, v, "en", "give the reason in English"), "reason.en", risk.MaxTextBytes)
-		r.ReasonZH = reader.text(reader.requiredField(reason, v, "zh", "give the reason in Chinese"), "reason.zh", risk.MaxTextBytes)
+		r.ReasonEN = reader.text(reader.requiredField(reason, v, "en", "write the reason in English"), "reason.en", risk.MaxTextBytes)
+		r.ReasonZH = reader.text(reader.requiredField(reason, v, "zh", "write the reason in Chinese"), "reason.zh", risk.MaxTextBytes)
 	}
 	if v := fields["mode"]; v != nil {
 		r.Mode = reader.mode(v)
@@ -213,8 +213,8 @@ func (reader *yamlReader) condition(n *yaml.Node) string {
 	return reader.text(n, "when", risk.MaxRuleBytes)
 }
 
-// valueOf returns the value of a key, such as the name of a rule or a test, before the mapping is
-// read.
+// valueOf returns the value of a key in a mapping, or "" if the key is absent. It does not validate
+// the mapping.
 func valueOf(n *yaml.Node, key string) string {
 	for i := 0; n.Kind == yaml.MappingNode && i+1 < len(n.Content); i += 2 {
 		if n.Content[i].Value == key {

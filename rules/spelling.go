@@ -6,8 +6,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// UnknownWord is a payment's word that is neither documented nor mentioned in any rule. A word is
-// the value of an enumerated field, such as the payment's channel or currency.
+// UnknownWord is an unrecognized value (word) in an enumerated payment field, such as the channel.
+// The word is neither documented nor mentioned in any rule.
 type UnknownWord struct {
 	Field string // as in check.proto, for example payment.channel
 	Word  string
@@ -98,24 +98,24 @@ func (s *spelling) variants(rule *compiled) (v variants) {
 	return v
 }
 
-// forEach writes each combination of the words into the payment and calls stop, until stop returns
-// true. It then restores the payment, and reports whether stop returned true.
-func (v *variants) forEach(pay *risk.Payment, stop func() bool) bool {
-	return v.forEachFrom(0, pay, stop)
+// forEach writes each combination of the words into the payment and calls try. It stops as soon as
+// try returns true, and reports whether that happened. The payment is restored afterward.
+func (v *variants) forEach(pay *risk.Payment, try func() bool) bool {
+	return v.forEachFrom(0, pay, try)
 }
 
-func (v *variants) forEachFrom(i int, pay *risk.Payment, stop func() bool) bool {
+func (v *variants) forEachFrom(i int, pay *risk.Payment, try func() bool) bool {
 	for i < len(v) && v[i] == nil {
 		i++
 	}
 	if i == len(v) {
-		return stop()
+		return try()
 	}
 	value := wordFields[i].value(pay)
 	original := *value
 	defer func() { *value = original }()
 	for _, word := range v[i] {
-		if *value = word; v.forEachFrom(i+1, pay, stop) {
+		if *value = word; v.forEachFrom(i+1, pay, try) {
 			return true
 		}
 	}

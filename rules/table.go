@@ -12,8 +12,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// fact is a name that a rule may use. Exactly one of the functions is set, and determines the type
-// of the fact.
+// fact is a named value that a rule can read. Exactly one of flag, num, text and codes is set,
+// depending on the fact's type.
 type fact struct {
 	name, doc, zh string
 
@@ -22,17 +22,17 @@ type fact struct {
 	text  func(*Facts) string
 	codes func(*Facts) []uint16
 
-	subjectSet        subjects // its subjects; 0 for a fact of the payment
-	velocity          bool     // it is velocity, which this node counts itself
+	subjectSet        subjects // subjects that it describes; 0 for a payment fact
+	velocity          bool     // it is a payment counter maintained by this node
 	products          bool     // it is about the products of the payee's acquirer
 	stolenCardSigns   bool     // it is about signs that the payer's card is stolen
-	windows           uint8    // bit of its velocity window; 0 for a habit
+	windows           uint8    // bit for its time window; 0 if it has none
 	isKnownIfUnlisted bool     // it is known even if the subject is not listed
-	size              uint64   // maximum number of characters or codes, for the cost
+	size              uint64   // maximum number of characters or codes, for cost estimates
 	protocol          uint32   // first protocol in which rule sets may read it; 0 for any
 }
 
-// table has all facts, in the order of the documentation and by name.
+// table holds all facts in documentation order, and indexes them by name.
 type table struct {
 	facts  []*fact
 	byName map[string]*fact
@@ -111,17 +111,17 @@ func (t *table) addPayment(offset time.Duration) {
 	text("currency", "ISO 4217 alphabetic code", "币种", 3, func(f *Facts) string { return f.Payment.Currency })
 	text("mcc", "ISO 18245 merchant category code, four digits", "商户类别码", 4, func(f *Facts) string { return f.Payment.MCC })
 	text("channel", "how the payer pays: "+strings.Join(risk.Channels.Words(), ", "), "渠道", risk.MaxNameBytes, func(f *Facts) string { return f.Payment.Channel })
-	text("scene", "where wallet and merchant belong: "+strings.Join(risk.Scenes.Words(), ", "), "场景", risk.MaxNameBytes, func(f *Facts) string { return f.Payment.Scene })
+	text("scene", "whether the payment is domestic or cross-border: "+strings.Join(risk.Scenes.Words(), ", "), "场景", risk.MaxNameBytes, func(f *Facts) string { return f.Payment.Scene })
 	text("country", "where the payment is accepted, ISO 3166 alpha-2", "受理国家或地区", 2, func(f *Facts) string { return f.Payment.Country })
 	text("payer_country", "where the payer's account is held, ISO 3166 alpha-2", "付款账户所在国家或地区", 2, func(f *Facts) string { return f.Payment.PayerCountry })
-	text("purpose", "what the answer is used for", "数据用途", risk.MaxNameBytes, func(f *Facts) string { return purposeNames[f.Payment.Purpose&risk.AllPurposes] })
+	text("purpose", "purpose of the check", "数据用途", risk.MaxNameBytes, func(f *Facts) string { return purposeNames[f.Payment.Purpose&risk.AllPurposes] })
 	t.addProducts()
 	num("hour", "hour of the day at the set's utc_offset, 0 to 23; -1 when the time is not known", "小时", func(f *Facts) int64 { return hourOf(f.Payment.Time, offset) })
-	num("weekday", "1 Monday to 7 Sunday at the set's utc_offset; -1 when the time is not known", "星期", func(f *Facts) int64 { return weekdayOf(f.Payment.Time, offset) })
+	num("weekday", "1 (Monday) to 7 (Sunday) at the set's utc_offset; -1 when the time is not known", "星期", func(f *Facts) int64 { return weekdayOf(f.Payment.Time, offset) })
 }
 
-// addProducts adds the facts about the products of the payee's acquirer. No product id is a part of
-// another one, so a rule can find a product with contains.
+// addProducts adds the facts about the products of the payee's acquirer. No product id is a
+// substring of another, so a rule can safely test for a product with contains().
 func (t *table) addProducts() {
 	t.add(&fact{name: "payment.products", products: true, size: risk.MaxProducts * (risk.MaxProductIDBytes + 1),
 		doc: "ids of the products that the payee's acquirer may use, separated by spaces. Test for one with payment.products.contains(\"app\"). Empty if the acquirer is unknown",
@@ -143,19 +143,19 @@ func (t *table) addSubjectFacts(prefix, who, zh string, bit subjects, at func(*F
 	flag("present", "takes part in the payment", "出现在交易中", func(a *SubjectFacts) bool { return a.Present })
 	t.byName[prefix+".present"].isKnownIfUnlisted = true
 	flag("listed", "has a listing in force, other than one that protects it as a victim", "有生效名单", func(a *SubjectFacts) bool { return a.Suspect })
-	num("level", "gravest level (1 is the worst, 3 the mildest, 0 none) among the listings about ", "最高风险等级", func(a *SubjectFacts) int64 { return int64(a.Level) })
+	num("level", "most serious level (1 is the worst, 3 the mildest, 0 if none) among the listings about ", "最高风险等级", func(a *SubjectFacts) int64 { return int64(a.Level) })
 	t.add(&fact{name: prefix + ".codes", doc: "risk codes of the listings about " + who, zh: zh + "风险类型代码", subjectSet: bit, size: MaxCodes,
 		codes: func(f *Facts) []uint16 { return at(f).Codes }})
 	num("reporters", "number of institutions that report ", "报送机构数", func(a *SubjectFacts) int64 { return int64(a.Reporters) })
 	num("origins", "number of independent origins among the reports about ", "独立来源数", func(a *SubjectFacts) int64 { return int64(a.Origins) })
-	num("confidence", "confidence, 0 to 1000, that the policy gives to the listings about ", "可信度", func(a *SubjectFacts) int64 { return int64(a.Confidence) })
+	num("confidence", "the policy's confidence (0 to 1000) in the listings about ", "可信度", func(a *SubjectFacts) int64 { return int64(a.Confidence) })
 	flag("authority", "is listed by an authority, such as a court or a regulator", "由有权机构列入", func(a *SubjectFacts) bool { return a.Authority })
 	flag("own", "is reported by this node's own institution", "由本机构报送", func(a *SubjectFacts) bool { return a.Own })
 	flag("black", "is on a black list", "在黑名单", func(a *SubjectFacts) bool { return a.Black })
 	flag("hint", "is on a hint list", "有风险提示信息", func(a *SubjectFacts) bool { return a.Hint })
 	flag("watch", "is on a watch list", "在观察名单", func(a *SubjectFacts) bool { return a.Watch })
 	flag("victim", "is protected as a victim", "是受害人", func(a *SubjectFacts) bool { return a.Victim })
-	num("advice", "strictest advice, 0 for none, of the listings about ", "名单建议措施", func(a *SubjectFacts) int64 { return int64(a.Advice) })
+	num("advice", "strictest advice (0 if none) among the listings about ", "名单建议措施", func(a *SubjectFacts) int64 { return int64(a.Advice) })
 }
 
 var purposeNames = func() (names [risk.AllPurposes + 1]string) {

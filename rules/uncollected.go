@@ -4,8 +4,8 @@ import "github.com/risknet/risknet/risk"
 
 // RulesWithUncollectedFacts returns the rules that read data which the node did not collect in the
 // past. A node collects some data, such as payment counters, only if an active rule needs it.
-// earlier describes what was collected. For payments from that time, the returned rules read zeros,
-// so their results may be wrong.
+// The argument describes what was collected. For payments from that time, the returned rules read
+// zeros, so their results may be wrong.
 func (p *Program) RulesWithUncollectedFacts(earlier *NeededFacts) (list []*Rule) {
 	for _, r := range p.rules {
 		if r.readsUncollectedFacts(earlier) {

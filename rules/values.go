@@ -120,7 +120,7 @@ func (c *valueReview) reviewNumbers(e, operand ast.Expr, spans []span) {
 	possible := possibleNumbers(f)
 	for _, v := range comparedValues(e, spans) {
 		if !containsNumber(possible, v) {
-			c.report("%s is compared with %d, but it is %s; correct the number", f.name, v, rangeText(f))
+			c.report("%s is compared with %d, but its value is always %s; correct the number", f.name, v, rangeText(f))
 			return
 		}
 	}
@@ -175,7 +175,7 @@ func rangeText(f *fact) string {
 
 func (c *valueReview) reviewCode(codes string, code int64) {
 	if isRiskCode(code) && risk.IsVictimType(uint16(code)) {
-		c.report("%s never has %d, which is the risk type of a victim; use %s.victim", codes, code, strings.TrimSuffix(codes, ".codes"))
+		c.report("%s never contains %d, which is a risk type for victims; use %s.victim", codes, code, strings.TrimSuffix(codes, ".codes"))
 	}
 	if !isRiskCode(code) {
 		c.report("%s is compared with %d, which is not a PCAC merchant risk type; the nearest is %d", codes, code, NearestRiskCode(code))

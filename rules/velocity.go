@@ -10,7 +10,7 @@ import (
 // Windows is the number of time windows in which a node counts the payments of a subject.
 const Windows = 6
 
-// WindowNames are the names of the windows in facts.
+// WindowNames are the window suffixes of fact names, such as 1h in payer.count_1h.
 var WindowNames = [Windows]string{"1m", "10m", "1h", "24h", "7d", "30d"}
 
 var windowZH = [Windows]string{"1分钟", "10分钟", "1小时", "24小时", "7天", "30天"}
@@ -56,14 +56,14 @@ func (t *table) addVelocityFacts(prefix, who, zh string, bit subjects, at func(*
 	num("excess", "how unusual this amount is: 300 means 3 standard deviations above the usual amount of ", "金额超出习惯的程度（百分之一标准差）", func(m *Velocity) int64 { return m.Excess })
 }
 
-// firstWithSigns is the first protocol in which a rule set may read payer.signs_7d. Nodes that apply only older
-// protocols do not know this fact, and could not run the set.
+// stolenCardSignsProtocol is the first protocol version in which a rule set may read
+// payer.signs_7d. Older nodes do not know this fact, and could not run the set.
 const firstWithSigns = 8
 
 // addStolenCardFacts adds the fact about signs that the payer's card is stolen.
 func (t *table) addStolenCardFacts(prefix string) {
 	t.add(&fact{name: prefix + ".signs_7d", subjectSet: roleBit(risk.RolePayer), isKnownIfUnlisted: true, velocity: true, stolenCardSigns: true, protocol: firstWithSigns,
-		doc: "number of suspicious payments in the last 7 days, counting at most two per day. Two sorts count: payments stopped for their amount, until they prove genuine; and confirmed frauds that no listing had stopped",
+		doc: "number of suspicious payments in the last 7 days, counting at most two per day. A payment is suspicious if it was stopped for its amount and has not proved genuine, or if it is a confirmed fraud that no listing stopped",
 		zh:  "近7天内的可疑交易笔数（因金额异常被拦截且未澄清，或非因名单被拦截而确认为欺诈），每天最多计两笔", num: func(f *Facts) int64 { return f.ByRole[risk.RolePayer].Moves.StolenCardSigns }})
 }
 
@@ -73,7 +73,7 @@ func (t *table) addStolenCardFacts(prefix string) {
 type NeededFacts struct {
 	Roles [risk.Roles]bool
 	Kinds [risk.Kinds]bool
-	Any   bool // they read the velocity of at least one subject
+	Any   bool // a rule reads the velocity of at least one subject
 	// Windows has a bit for each window that a rule reads.
 	Windows uint8
 	// Habits is true if a rule reads usual amounts.
@@ -109,7 +109,7 @@ func (w *NeededFacts) Merge(o *NeededFacts) {
 // NeededFacts returns the facts that the node has to count or look up for this program.
 func (p *Program) NeededFacts() *NeededFacts { return &p.wants }
 
-// velocity returns the subjects whose velocity an expression reads, and the windows of it.
+// velocity returns the subjects and time windows of the payment counters that the expression reads.
 func (c *closureCompiler) velocity() (set subjects, windows uint8) {
 	ast.PreOrderVisit(c.ast.Expr(), ast.NewExprVisitor(func(e ast.Expr) {
 		if f := c.fact(e); f != nil && f.velocity {
@@ -120,7 +120,7 @@ func (c *closureCompiler) velocity() (set subjects, windows uint8) {
 	return set, windows
 }
 
-// reads reports whether an expression reads a fact that passes a test.
+// readsFact reports whether the expression uses a fact for which test returns true.
 func (c *closureCompiler) reads(test func(*fact) bool) (reads bool) {
 	ast.PreOrderVisit(c.ast.Expr(), ast.NewExprVisitor(func(e ast.Expr) {
 		if f := c.fact(e); f != nil && test(f) {
@@ -130,8 +130,8 @@ func (c *closureCompiler) reads(test func(*fact) bool) (reads bool) {
 	return reads
 }
 
-// NeededProtocol returns the first protocol under which the network may publish the rule set. If that is not 0, it also
-// returns a fact that needs this protocol, because nodes of earlier releases do not know the fact.
+// NeededProtocol returns the minimum protocol version required to publish the rule set. If the
+// version is not 0, it also returns the name of a fact that requires it.
 func (p *Program) NeededProtocol() (protocol uint32, fact string) {
 	for _, r := range p.rules {
 		c := &closureCompiler{ast: r.ast.NativeRep(), table: p.table}
@@ -175,33 +175,33 @@ func (m *Velocity) field(name string) *int64 {
 // readTestVelocity reads the payment counters from the key "seen" of a test case.
 func (reader *yamlReader) readTestVelocity(n *yaml.Node, f *Facts) {
 	if n.Kind != yaml.MappingNode {
-		reader.errorAt(n, "seen must be a mapping from a role or a kind to what this node has seen of it")
+		reader.errorAt(n, "seen must be a mapping from a role or kind to its payment counters")
 		return
 	}
 	reader.once(n, "seen")
 	for i := 0; i+1 < len(n.Content); i += 2 {
-		about, facts := reader.subject(f, n.Content[i]), n.Content[i+1]
-		if about == nil {
+		subjectFacts, facts := reader.subject(f, n.Content[i]), n.Content[i+1]
+		if subjectFacts == nil {
 			continue
 		}
-		about.Present, f.Any.Present = true, true
+		subjectFacts.Present, f.Any.Present = true, true
 		if facts.Kind != yaml.MappingNode {
-			reader.errorAt(facts, "what was seen of %s must be a mapping, as {count_1h: 3}", n.Content[i].Value)
+			reader.errorAt(facts, "seen.%s must be a mapping, such as {count_1h: 3}", n.Content[i].Value)
 			continue
 		}
-		reader.once(facts, "what was seen of "+n.Content[i].Value)
+		reader.once(facts, "seen."+n.Content[i].Value)
 		for j := 0; j+1 < len(facts.Content); j += 2 {
-			into := about.Moves.field(facts.Content[j].Value)
-			if into == nil {
+			counter := subjectFacts.Moves.field(facts.Content[j].Value)
+			if counter == nil {
 				reader.errorAt(facts.Content[j], "%q is not a known counter; use count, amount or parties with a window, such as count_1h, or one of habit_payments, habit_mean, habit_spread, excess and signs_7d", facts.Content[j].Value)
 				continue
 			}
-			*into = reader.number(facts.Content[j+1], facts.Content[j].Value, 0, 1<<62)
+			*counter = reader.number(facts.Content[j+1], facts.Content[j].Value, 0, 1<<62)
 		}
 	}
 }
 
-// once reports keys that occur twice in a mapping.
+// checkDuplicateKeys records a problem for each repeated key in a mapping.
 func (reader *yamlReader) once(n *yaml.Node, what string) {
 	lines := map[string]int{}
 	for i := 0; i+1 < len(n.Content); i += 2 {

@@ -10,7 +10,7 @@ import (
 
 // vocabulary describes the valid values (words) of a string field, such as payment.currency.
 type vocabulary struct {
-	name        string            // such as "channel of a payment", for messages
+	name        string            // such as "payment channel", for messages
 	words       []string          // the most common first
 	corrections map[string]string // maps common mistakes to the right word
 	isValid     func(string) bool // validates a word; used if there are too many to list
@@ -22,28 +22,28 @@ var vocabularies = map[string]*vocabulary{
 	"payment.currency":      &currencies,
 	"payment.country":       &countries,
 	"payment.payer_country": &countries,
-	"payment.mcc": {name: "merchant category code", description: `four digits, as "5411"`,
+	"payment.mcc": {name: "merchant category code", description: `four digits, such as "5411"`,
 		isValid: func(s string) bool { return len(s) == 4 && strings.Trim(s, "0123456789") == "" }},
-	"payment.channel": {name: "channel of a payment",
+	"payment.channel": {name: "payment channel",
 		words: risk.Channels.Words(),
 		corrections: map[string]string{"h5": "web", "online": "web", "website": "web", "browser": "web", "applet": "mini_program", "static": "qr_static",
 			"dynamic": "qr_dynamic", "terminal": "pos", "dcep": "ecny", "digital yuan": "ecny", "bank transfer": "transfer", "小程序": "mini_program", "转账": "transfer"}},
 	// The scene says whether a payment is domestic or crosses the border, and in which direction.
-	"payment.scene": {name: "scene of a payment", words: risk.Scenes.Words(),
+	"payment.scene": {name: "payment scene", words: risk.Scenes.Words(),
 		corrections: map[string]string{"外包内用": "inbound", "内包外用": "outbound", "境内": "domestic", "local": "domestic"}},
-	"payment.purpose": {name: "purpose of a check", words: []string{"onboarding", "transaction_screening", "aml", "investigation"},
+	"payment.purpose": {name: "check purpose", words: []string{"onboarding", "transaction_screening", "aml", "investigation"},
 		corrections: map[string]string{"screening": "transaction_screening", "transaction": "transaction_screening"}},
 }
 
 // currencies are the alphabetic codes of ISO 4217.
-var currencies = vocabulary{name: "currency of ISO 4217", description: `three capital letters, as "CNY"`,
+var currencies = vocabulary{name: "valid ISO 4217 currency code", description: `three capital letters, such as "CNY"`,
 	corrections: map[string]string{"rmb": "CNY", "cnh": "CNY", "yuan": "CNY", "renminbi": "CNY", "156": "CNY", "¥": "CNY", "人民币": "CNY", "元": "CNY",
 		"840": "USD", "us$": "USD", "$": "USD", "dollar": "USD", "978": "EUR", "€": "EUR", "euro": "EUR", "344": "HKD", "hk$": "HKD",
 		"392": "JPY", "yen": "JPY", "826": "GBP", "ukp": "GBP", "stg": "GBP", "£": "GBP", "ntd": "TWD", "nt$": "TWD", "rur": "RUB"},
 	words: risk.Currencies.Words()}
 
 // countries are the alpha-2 codes of ISO 3166-1.
-var countries = vocabulary{name: "country of ISO 3166", description: `two capital letters, as "CN"`,
+var countries = vocabulary{name: "valid ISO 3166 country code", description: `two capital letters, such as "CN"`,
 	corrections: map[string]string{"uk": "GB", "chn": "CN", "china": "CN", "prc": "CN", "156": "CN", "中国": "CN", "usa": "US", "840": "US", "gbr": "GB",
 		"hkg": "HK", "hong kong": "HK", "mac": "MO", "macau": "MO", "macao": "MO", "twn": "TW", "taiwan": "TW", "jpn": "JP", "japan": "JP",
 		"kor": "KR", "tha": "TH", "thailand": "TH", "sgp": "SG", "singapore": "SG", "mys": "MY", "el": "GR", "vnm": "VN", "khm": "KH", "mmr": "MM",

@@ -26,7 +26,7 @@ func (w Warning) String() string { return fmt.Sprintf("rule %q: %s", w.Rule, w.T
 //   - stop many payments in which nobody is listed
 //   - can never be true
 //   - are redundant, because another rule always gives the same or stricter advice
-//   - compare a field with an impossible value, or an amount in fen (1/100 yuan) with one in yuan
+//   - compare a field with an impossible value, or use yuan where fen (1/100 yuan) are expected
 //   - read payment counters but run only in the phase "post", in which payments are not counted
 func (p *Program) Warnings() []Warning {
 	v := newReview(p)
@@ -34,7 +34,7 @@ func (p *Program) Warnings() []Warning {
 	for _, r := range v.rules {
 		v.reportImpossibleValues(r)
 		if !r.warned && v.isImpossible(r) {
-			v.warn(r, "can never be true: its conditions exclude each other; correct one of them")
+			v.warn(r, "can never be true: its conditions contradict each other; correct one of them")
 			continue
 		}
 		v.reportStopRate(r)
@@ -139,7 +139,7 @@ func (v *review) reportRedundant(r *reviewedRule) {
 		}
 	}
 	r.isRedundant = true
-	v.warn(r, "changes no advice: whenever it is true, %s gives the same or stricter advice; remove it or give it stricter advice", strings.Join(coveringRules, " or "))
+	v.warn(r, "changes no advice: whenever it is true, %s gives the same or stricter advice; remove this rule or make its advice stricter", strings.Join(coveringRules, " or "))
 }
 
 // makesRedundant reports whether other is true whenever r is, with advice at least as strict. It
@@ -149,8 +149,7 @@ func (v *review) makesRedundant(other, r *reviewedRule) bool {
 	return other != r && other.Mode != Shadow && !other.stopsMany && !other.isRedundant && other.test != nil && other.Advice >= r.Advice && canAdviseAsMuch(other, r) && v.implies(r, other)
 }
 
-// canAdviseAsMuch reports whether the cap on the advice of the rule other is at least as high as
-// the cap on the advice of r.
+// canAdviseAsMuch reports whether other's advice cap is at least as high as r's.
 //
 // A rule's advice is capped by the listings of the subjects that it tests; see
 // [Program.Decide]. listingGroups holds one group of such subjects per condition. A larger group
@@ -188,9 +187,8 @@ func (v *review) implies(r, other *reviewedRule) bool {
 	return holds
 }
 
-// allowsMore reports whether k accepts a value of some input that o rejects. A key holds the
-// constants with which a rule compares its inputs. If allowsMore returns true, k's rule does not
-// imply o's rule. This shortcut avoids a proof for most pairs in a large set.
+// allowsMore reports whether, for some fact, k accepts a value that o rejects. In that case, k's
+// rule does not imply o's rule. This shortcut avoids a proof for most pairs in a large set.
 func (k *key) allowsMore(o *key) bool {
 	for i := range k.candidates {
 		candidate := &k.candidates[i]

@@ -36,7 +36,7 @@ var wordFields = [...]wordField{
 // wordSet is a bit set of indexes into wordFields.
 type wordSet uint8
 
-// lexicon holds the words that a program's rules compare with one field.
+// lexicon holds the words that a program's rules mention for one field.
 type lexicon struct {
 	exactWords     map[string]bool // the words as the rules spell them
 	foldedWords    map[string]bool // the same words, normalised with [risk.FoldWord]
@@ -103,8 +103,7 @@ func (c *closureCompiler) wordFieldsIn(e ast.Expr) (set wordSet) {
 	return set
 }
 
-// wordField returns the index in wordFields of the field that e refers to, or -1. A fact is any
-// named value that a rule can read.
+// wordField returns the index in wordFields of the field that e refers to, or -1.
 func (c *closureCompiler) wordField(e ast.Expr) int {
 	f := c.fact(e)
 	return slices.IndexFunc(wordFields[:], func(w wordField) bool { return f != nil && f.name == w.name })

@@ -16,7 +16,7 @@ import (
 
 // yamlReader reads one YAML document, which is a rule set or a file of tests for rules. Its methods
 // do not return errors. They add to problems and continue, so the user sees all mistakes at once.
-// The parameter label of a method names the value in the messages.
+// The label parameter of a method identifies the value in error messages.
 type yamlReader struct {
 	lines       [][]rune
 	ruleID      string // rule being read; problems are marked with it
@@ -95,14 +95,14 @@ func (reader *yamlReader) errorAt(n *yaml.Node, format string, args ...any) {
 func (reader *yamlReader) fields(n *yaml.Node, label string, known ...string) map[string]*yaml.Node {
 	values := map[string]*yaml.Node{}
 	if n.Kind != yaml.MappingNode {
-		reader.errorAt(n, "%s must be a mapping of %s", label, strings.Join(known, ", "))
+		reader.errorAt(n, "%s must be a mapping; its valid keys are %s", label, strings.Join(known, ", "))
 		return values
 	}
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		key, value := n.Content[i], n.Content[i+1]
 		switch {
 		case strings.ContainsAny(key.Value, curlyQuotes):
-			reader.errorAt(key, "%s has quotes that YAML does not know: write \" in place of “ and ”", label)
+			reader.errorAt(key, "%s contains curly quotes, which YAML does not recognize: write \" in place of “ and ”", label)
 		case n.Style&yaml.FlowStyle != 0 && value.ShortTag() == "!!null" && value.Value == "" && !contains(known, key.Value):
 			reader.errorAt(key, "within {…}, a comma ends an unquoted value; put the value in quotes")
 		case key.Kind != yaml.ScalarNode || !contains(known, key.Value):
@@ -135,7 +135,7 @@ func (reader *yamlReader) list(n *yaml.Node, label string) []*yaml.Node {
 }
 
 // requiredField returns the named field. If the field is missing, it returns nil and records a
-// problem with the hint at the position of parent.
+// problem at parent's position. The message includes the hint.
 func (reader *yamlReader) requiredField(values map[string]*yaml.Node, parent *yaml.Node, name, hint string) *yaml.Node {
 	if values[name] == nil {
 		reader.errorAt(parent, "%s is missing: %s", name, hint)

@@ -33,15 +33,15 @@ func explainYAMLSyntax(condition string) string {
 		return ""
 	}
 	if first := condition[:1]; strings.Contains(yamlIndicators, first) {
-		return fmt.Sprintf("the condition begins with %s, which has another meaning in YAML%s", first, useBlockScalarHint)
+		return fmt.Sprintf("the condition begins with %s, which has a special meaning in YAML%s", first, useBlockScalarHint)
 	}
 	switch delimiter := yamlDelimiter.FindString(condition); {
 	case delimiter == "":
 		return ""
 	case delimiter[0] == ':':
-		return `the condition has ": ", which has another meaning in YAML` + useBlockScalarHint
+		return `the condition contains ": ", which has a special meaning in YAML` + useBlockScalarHint
 	default:
-		return `the condition has " #", which begins a comment in YAML` + useBlockScalarHint + ", and begin comments with //"
+		return `the condition contains " #", which begins a comment in YAML` + useBlockScalarHint + ", and begin comments with //"
 	}
 }
 
@@ -50,7 +50,7 @@ func explainYAMLSyntax(condition string) string {
 func (reader *yamlReader) findBrokenCondition() (line, column int, message string) {
 	for i, text := range reader.lines {
 		if inlineMatch := inlineCondition.FindStringSubmatch(string(text)); inlineMatch != nil {
-			return i + 1, 1, fmt.Sprintf("the condition begins with %s, which has another meaning in YAML; put the whole condition in quotes", inlineMatch[1])
+			return i + 1, 1, fmt.Sprintf("the condition begins with %s, which has a special meaning in YAML; put the whole condition in quotes", inlineMatch[1])
 		}
 		match := conditionLine.FindStringSubmatch(string(text))
 		if match == nil {

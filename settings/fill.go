@@ -43,22 +43,22 @@ func eachEntry(n *yaml.Node, path string, allowedKeys []string, visit func(name 
 	case isNull(n):
 		return nil
 	case n.Kind != yaml.MappingNode && path == "":
-		return errorAt(n, "there are no settings here; write one key: value per line")
+		return errorAt(n, "expected settings; write one `key: value` pair per line")
 	case n.Kind != yaml.MappingNode:
-		return errorAt(n, "%s: is a section; write its keys below it, one key: value per line", path)
+		return errorAt(n, "%s: must be a section, not a value; write its settings below it, one `key: value` pair per line", path)
 	}
 	lineByKey := map[string]int{}
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		name, value := resolve(n.Content[i]), n.Content[i+1]
 		switch {
 		case name.Kind != yaml.ScalarNode || name.ShortTag() == "!!merge":
-			return errorAt(n.Content[i], "a key must be a word, not << or a list; write each setting as key: value, one per line")
+			return errorAt(n.Content[i], "a key must be a word, not << or a list; write one `key: value` pair per line")
 		case allowedKeys != nil && strings.Contains(name.Value, ".") && slices.Contains(allowedKeys, firstPart(name.Value)):
-			return errorAt(name, "%s: a name with a dot is not a key; write %s: and the rest on the next line, indented", joinKey(path, quoteShort(name.Value)), firstPart(name.Value))
+			return errorAt(name, "%s: keys cannot contain dots; write `%s:` on its own line and indent the rest below it", joinKey(path, quoteShort(name.Value)), firstPart(name.Value))
 		case allowedKeys != nil && !slices.Contains(allowedKeys, name.Value):
 			return errorAt(name, "%s is not a key; use %s", joinKey(path, describeUnknownKey(name, value)), strings.Join(allowedKeys, ", "))
 		case lineByKey[name.Value] > 0:
-			return errorAt(name, "%s: is set twice, first in line %d; remove one of the two", joinKey(path, quoteShort(name.Value)), lineByKey[name.Value])
+			return errorAt(name, "%s: this key is set twice, first on line %d; remove one of the two", joinKey(path, quoteShort(name.Value)), lineByKey[name.Value])
 		}
 		lineByKey[name.Value] = name.Line
 		if err := visit(name.Value, value); err != nil {
@@ -102,7 +102,7 @@ func fillList(v reflect.Value, n *yaml.Node, key string) error {
 			return err
 		}
 		if item.Kind() == reflect.String && item.Len() == 0 {
-			return errorAt(node, "%s: is empty; fill it in or remove it", name)
+			return errorAt(node, "%s: this list item is empty; fill it in or remove it", name)
 		}
 		filled = reflect.Append(filled, item)
 	}

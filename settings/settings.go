@@ -40,7 +40,7 @@ func ReadFile(path string, limit int) ([]byte, error) {
 	return Read(file, limit)
 }
 
-// Read reads a text and converts it to UTF-8. It refuses a text longer than limit bytes.
+// Read reads all of its input and converts it to UTF-8. It rejects input longer than limit bytes.
 func Read(in io.Reader, limit int) ([]byte, error) {
 	text, err := io.ReadAll(io.LimitReader(in, int64(limit)+1))
 	if err != nil {
@@ -160,11 +160,11 @@ func parse(text []byte) (*yaml.Node, error) {
 		case errors.Is(err, io.EOF):
 			return root, nil
 		case err != nil:
-			return nil, fmt.Errorf("%s; write it as YAML, one key: value per line", strings.TrimPrefix(oneLine(err), "yaml: "))
+			return nil, fmt.Errorf("%s; use YAML, with one `key: value` pair per line", strings.TrimPrefix(oneLine(err), "yaml: "))
 		case root == nil || isNull(root):
 			root = document.Content[0]
 		case !isNull(document.Content[0]):
-			return nil, fmt.Errorf("line %d: a second document begins; put all settings in one document", document.Content[0].Line)
+			return nil, fmt.Errorf("line %d: found a second YAML document; put all settings in one document", document.Content[0].Line)
 		}
 	}
 }

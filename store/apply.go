@@ -19,8 +19,8 @@ type Kind uint8
 // The kinds of entry.
 const (
 	Command       Kind = 1
-	Configuration Kind = 2 // stored as it is, and returned in Position
-	Other         Kind = 3 // changes only the position
+	Configuration Kind = 2 // a Raft configuration; stored unchanged and returned in Position
+	Other         Kind = 3 // only advances the log position
 )
 
 // Entry is one entry of the log.
@@ -30,13 +30,13 @@ type Entry struct {
 	Data        []byte
 }
 
-// Applied is the result of an entry.
+// Applied is the result of applying an entry.
 type Applied struct {
 	Result  risk.Result
-	Leaf    uint64    // leaf of the command, also if it was applied earlier
-	Head    risk.Head // after the entry
+	Leaf    uint64    // the command's ledger leaf; for a repeated command, the original leaf
+	Head    risk.Head // ledger head after the entry
 	At      int64     // the leader's time stamp
-	Skipped bool      // the state already had the entry
+	Skipped bool      // the entry had already been applied
 	Err     error     // the store has failed; nothing was applied
 }
 
@@ -46,8 +46,8 @@ type Key struct {
 	Token risk.Token
 }
 
-// TokenChange is a token of which a listing has changed. Delta is the change of the sum over its links;
-// see linkSum.
+// TokenChange identifies a token whose listings have changed. Delta is the change in the checksum
+// of the token's links; see linkSum.
 type TokenChange struct {
 	Key
 	Delta uint16
@@ -55,26 +55,26 @@ type TokenChange struct {
 
 // TransactionChanges describes the changes of one transaction.
 type TransactionChanges struct {
-	Version uint64 // version of the state after it, for readers
+	Version uint64 // state version after the transaction
 	Head    risk.Head
 	Time    int64 // the network's time
 
 	Protocol uint32 // the protocol in force; zero unless the network's record has changed
 
 	Linked   []TokenChange // tokens with a new or changed listing
-	Unlinked []TokenChange // tokens that have lost a listing, perhaps not the last
+	Unlinked []TokenChange // tokens that have lost a listing; they may still have others
 
 	ScopesChanged, EpochsChanged, RulesChanged, NodesChanged, RevocationsChanged, InstitutionsChanged, PolicyChanged, ProtectionsChanged bool
-	PermitsChanged                                                                                                                       bool // or products, or institution codes
+	PermitsChanged                                                                                                                       bool // also set if products or institution codes changed
 }
 
-// Apply applies entries in order, and returns a result for each. It skips entries that the state
-// already has. If an entry fails, the entries before it are in the state, and the store never
-// applies another one. [Store.Err] returns the error. Apply waits for [Store.WaitForChecksums].
+// Apply applies entries in order, and returns a result for each. It skips entries that were already
+// applied. If an entry fails, the earlier entries remain applied, the store stops applying entries,
+// and [Store.Err] returns the error. Apply blocks until [Store.WaitForChecksums] returns.
 func (s *Store) Apply(entries []Entry) []Applied {
 	results := make([]Applied, len(entries))
 	if err := s.WaitForChecksums(context.Background()); err != nil {
-		s.opts.Logger.Error("the state cannot go on", "error", s.fail(err))
+		s.opts.Logger.Error("the store has failed and cannot apply further entries", "error", s.fail(err))
 	}
 	for from := 0; from < len(entries); {
 		if err := s.Err(); err != nil {
@@ -85,14 +85,14 @@ func (s *Store) Apply(entries []Entry) []Applied {
 		}
 		done, err := s.applyCut(entries[from:], results[from:])
 		if err != nil {
-			s.opts.Logger.Error("the state cannot go on", "error", s.fail(err))
+			s.opts.Logger.Error("the store has failed and cannot apply further entries", "error", s.fail(err))
 		}
 		from += done
 	}
 	return results
 }
 
-// applyCut applies as many entries as fit into one transaction, commits them, and returns their
+// applyBatch applies as many entries as fit into one transaction, commits them, and returns their
 // number. If an entry fails, the transaction is discarded, and the entries before it are applied
 // again in a new one.
 func (s *Store) applyCut(entries []Entry, results []Applied) (done int, err error) {
@@ -106,8 +106,8 @@ func (s *Store) applyCut(entries []Entry, results []Applied) (done int, err erro
 			if n == 0 {
 				return 0, err
 			}
-			done, again := s.applyCut(entries[:n], results)
-			return done, errors.Join(err, again)
+			done, retryErr := s.applyCut(entries[:n], results)
+			return done, errors.Join(err, retryErr)
 		}
 		n++
 	}
@@ -117,15 +117,15 @@ func (s *Store) applyCut(entries []Entry, results []Applied) (done int, err erro
 	return n, nil
 }
 
-// roomBytes and roomWrites are upper limits for the changes of one command, besides the command's
-// own size.
+// roomBytes and roomWrites are upper bounds on the bytes and keys that one command writes.
+// roomBytes excludes the size of the command itself.
 const (
 	roomBytes  = 3 << 19
 	roomWrites = 14_336
 )
 
 // hasRoom reports whether a command of the given size in bytes still fits into the transaction. It
-// uses only four fifths of the largest transaction.
+// allows only 80% of badger's maximum transaction size.
 func (c *stateTxn) hasRoom(command int) bool {
 	db := c.meta.gen.db
 	return c.bytes+roomBytes+int64(command) < db.MaxBatchSize()*8/10 && c.writes+roomWrites < db.MaxBatchCount()*8/10
@@ -148,8 +148,8 @@ func (c *stateTxn) apply(e *Entry, out *Applied) error {
 }
 
 // command applies a command, and appends its leaf to the ledger. An entry that cannot be decoded
-// has no effect. Such an entry is never from a newer program, because the command that raised the
-// protocol has stopped this one.
+// has no effect. Such an entry cannot come from a newer protocol, because this program would
+// already have stopped at the command that raised the protocol version.
 func (c *stateTxn) command(e *Entry, out *Applied) error {
 	entry, err := risk.DecodeEntry(e.Data)
 	if err != nil {
@@ -184,7 +184,7 @@ func (c *stateTxn) command(e *Entry, out *Applied) error {
 	return nil
 }
 
-// resetOf returns the time to which a command has reset the network's time.
+// resetOf returns the new network time if the command was a successful ResetTime.
 func resetOf(res *risk.Result) (int64, bool) {
 	if !res.Leaf || res.Refusal != nil {
 		return 0, false
@@ -206,7 +206,7 @@ func (c *stateTxn) lastLeaf(entry *risk.Entry, res *risk.Result) []byte {
 	return l.Encode()
 }
 
-// grow appends the leaf of a command to the ledger.
+// appendLeaf appends the leaf of a command to the ledger.
 func (c *stateTxn) grow(entry *risk.Entry, res *risk.Result) error {
 	size := c.meta.edge.Size()
 	encoded := c.lastLeaf(entry, res)
@@ -229,8 +229,9 @@ func (c *stateTxn) grow(entry *risk.Entry, res *risk.Result) error {
 	return nil
 }
 
-// commit commits the transaction, and reports it to OnCut. The position is written in the same
-// transaction as the data. So after a crash, either both are there or neither.
+// commit commits the transaction, and passes its changes to the OnCut callback. The position is
+// written in the same transaction as the data. So after a crash, either both are on disk or neither
+// is.
 func (c *stateTxn) commit() error {
 	s, m := c.store, c.meta
 	if m.position.Index == s.committed.Load().position.Index {
@@ -279,7 +280,8 @@ func (c *stateTxn) commit() error {
 	return nil
 }
 
-// mark writes the position and the mark of this transaction; see checkCuts.
+// writeMeta writes the encoded metadata, and replaces the marker that identifies the latest
+// transaction; see checkCuts.
 func (c *stateTxn) mark(encoded []byte) error {
 	if err := c.set([]byte(keyMeta), encoded); err != nil {
 		return err
@@ -290,8 +292,8 @@ func (c *stateTxn) mark(encoded []byte) error {
 	return c.set(numberedKey(prefixLastTxn, c.meta.version()), nil)
 }
 
-// Verify verifies a command before a node proposes it, so that a wrong one is refused early; see
-// [risk.Verify].
+// Verify verifies a command before a node proposes it, so that an invalid command is refused early;
+// see [risk.Verify].
 func (s *Store) Verify(signed *risk.Signed, at int64) (command *risk.Command, err error) {
 	err = s.newest(func(m *meta, txn *badger.Txn) error {
 		command, err = risk.Verify(&reader{meta: m, txn: txn}, signed, at)
@@ -300,7 +302,7 @@ func (s *Store) Verify(signed *risk.Signed, at int64) (command *risk.Command, er
 	return command, err
 }
 
-// LookupOutcome returns what the state remembers of a command, and the head of this state; see
+// LookupOutcome returns a command's recorded outcome and the current ledger head; see
 // [risk.LookupOutcome].
 func (s *Store) LookupOutcome(id risk.Hash, notAfter int64) (found *risk.CommandOutcome, head risk.Head, err error) {
 	err = s.newest(func(m *meta, txn *badger.Txn) error {

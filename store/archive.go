@@ -18,8 +18,8 @@ import (
 	"github.com/risknet/risknet/store/lthash"
 )
 
-// An archive is a backup of a replica. It has an image, and the ledger before it
-// in chunks, from the newest to the oldest.
+// An archive is a backup of a replica. It contains an image (a snapshot of the state), followed by
+// the earlier ledger leaves in chunks, newest first.
 //
 //	"risknet archive 1\n" | u64 image | { u8 1 | u32 chunk } | u8 0 | u32 chunks |
 //	SHA-256 of all this
@@ -51,8 +51,8 @@ func infoOf(m *meta) (ArchiveInfo, error) {
 	return info, err
 }
 
-// WriteArchive writes the newest state and its ledger. Commands can be applied meanwhile. It needs
-// space for an image in the state's directory. Any goroutine can call it.
+// WriteArchive writes the newest state and its ledger. It needs disk space for an image in the
+// state's directory. It may be called from any goroutine, even while commands are being applied.
 func (s *Store) WriteArchive(ctx context.Context, w io.Writer) (ArchiveInfo, error) {
 	image, m, err := s.openImage(ctx.Err, false)
 	if err != nil {
@@ -81,7 +81,7 @@ func (s *Store) WriteArchive(ctx context.Context, w io.Writer) (ArchiveInfo, err
 	return info, nil
 }
 
-// copy writes everything that it reads, unless the context ends.
+// copy copies the reader to w until EOF, an error or cancellation.
 func (w *imageWriter) copy(ctx context.Context, from io.Reader) {
 	part := make([]byte, 1<<20)
 	for w.err == nil {
@@ -96,18 +96,18 @@ func (w *imageWriter) copy(ctx context.Context, from io.Reader) {
 	}
 }
 
-var errReplaced = errors.New("the state was replaced by an image in the meantime; try again")
+var errReplaced = errors.New("the state was replaced by a snapshot while the archive was being written; try again")
 
-// chunks writes the ledger before the last leaf of the image, and the end mark. It returns the
-// first leaf.
-func (w *imageWriter) chunks(ctx context.Context, s *Store, of *meta) (from uint64, err error) {
+// chunks writes the leaves that precede the image's last leaf, followed by the end marker. It
+// returns the number of the oldest leaf in the archive.
+func (w *imageWriter) chunks(ctx context.Context, s *Store, state *meta) (from uint64, err error) {
 	n := uint32(0)
-	for from = max(of.head.Size, 1) - 1; from > of.gen.from.Load() && w.err == nil; n++ {
+	for from = max(state.head.Size, 1) - 1; from > state.gen.from.Load() && w.err == nil; n++ {
 		if err := ctx.Err(); err != nil {
 			return from, err
 		}
 		c, err := s.ReadChunk(from)
-		if s.committed.Load().gen != of.gen { // the new state may have fewer leaves
+		if s.committed.Load().gen != state.gen { // the new state may have fewer leaves
 			return from, errReplaced
 		}
 		if err != nil {
@@ -121,8 +121,8 @@ func (w *imageWriter) chunks(ctx context.Context, s *Store, of *meta) (from uint
 	return from, w.err
 }
 
-// ReadArchive makes a state from an archive in an empty directory, for [Open]. It verifies
-// everything. After an error, it leaves nothing in the directory.
+// ReadArchive verifies an archive and restores it into an empty directory, which can then be passed
+// to [Open]. After an error, it leaves nothing in the directory.
 func ReadArchive(dir string, r io.Reader, o Options) (info ArchiveInfo, err error) {
 	if err := o.complete(); err != nil {
 		return info, err
@@ -130,8 +130,8 @@ func ReadArchive(dir string, r io.Reader, o Options) (info ArchiveInfo, err erro
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return info, err
 	}
-	if there, err := os.ReadDir(dir); err != nil || len(there) > 0 {
-		return info, errors.Join(err, fmt.Errorf("%s is not empty; name an empty or a new directory", dir))
+	if entries, err := os.ReadDir(dir); err != nil || len(entries) > 0 {
+		return info, errors.Join(err, fmt.Errorf("%s is not empty; specify a new or empty directory", dir))
 	}
 	const name = "state-1"
 	s := &Store{dir: dir, opts: o, hasher: lthash.NewHasher()}
@@ -143,7 +143,7 @@ func ReadArchive(dir string, r io.Reader, o Options) (info ArchiveInfo, err erro
 	return info, s.setCurrent(name)
 }
 
-// unpack makes the state of an archive, closes it and syncs it to disk.
+// unpack restores the archived state into dir, syncs it to disk and closes it.
 func (s *Store) unpack(dir string, in io.Reader) (info ArchiveInfo, err error) {
 	r := &archiveReader{in: bufio.NewReaderSize(in, 1<<20), hash: sha256.New()}
 	size, err := r.begin()
@@ -171,7 +171,7 @@ func (s *Store) unpack(dir string, in io.Reader) (info ArchiveInfo, err error) {
 	return info, err
 }
 
-// VerifyArchive does the same as ReadArchive, in a directory that it removes afterwards.
+// VerifyArchive runs ReadArchive in a temporary directory, which it then removes.
 func VerifyArchive(r io.Reader, o Options) (info ArchiveInfo, err error) {
 	dir, err := os.MkdirTemp("", "risknet-archive-*")
 	if err != nil {
@@ -194,7 +194,7 @@ func (r *archiveReader) take(n int) ([]byte, error) {
 	part := make([]byte, n)
 	_, err := io.ReadFull(r.in, part)
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		return nil, fmt.Errorf("%w: it is cut short", ErrArchive)
+		return nil, fmt.Errorf("%w: it is truncated", ErrArchive)
 	}
 	if err != nil {
 		return nil, err
@@ -212,12 +212,12 @@ func (r *archiveReader) begin() (int64, error) {
 	}
 	size, ok := readNumber(head[len(archiveMagic):])
 	if string(head[:len(archiveMagic)]) != archiveMagic || !ok || int64(size) < 0 {
-		return 0, fmt.Errorf("%w: it does not begin as an archive of format 1", ErrArchive)
+		return 0, fmt.Errorf("%w: it does not start with a format 1 archive header", ErrArchive)
 	}
 	return int64(size), nil
 }
 
-// hashedReader returns the bytes of the image, and adds them to the archive's hash and size.
+// hashedReader reads the image, and adds its bytes to the archive's hash and size.
 type hashedReader struct {
 	from   io.Reader
 	reader *archiveReader
@@ -230,7 +230,7 @@ func (h *hashedReader) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// chunks adds the ledger to the state, and verifies the end mark.
+// chunks adds the ledger to the state, and verifies the end marker.
 func (r *archiveReader) chunks(m *meta) error {
 	for n := uint32(0); ; n++ {
 		kind, err := r.take(1)
@@ -246,7 +246,7 @@ func (r *archiveReader) chunks(m *meta) error {
 		}
 		size := binary.BigEndian.Uint32(length)
 		if kind[0] != 1 || size > MaxChunkBytes {
-			return fmt.Errorf("%w: it has a part that is not a valid chunk", ErrArchive)
+			return fmt.Errorf("%w: it contains an invalid chunk", ErrArchive)
 		}
 		data, err := r.take(int(size))
 		if err != nil {
@@ -268,7 +268,7 @@ func (r *archiveReader) end(chunks uint32) error {
 		return err
 	}
 	if n := binary.BigEndian.Uint32(count); n != chunks {
-		return fmt.Errorf("%w: it has %d chunks and says %d", ErrArchive, chunks, n)
+		return fmt.Errorf("%w: it contains %d chunks but declares %d", ErrArchive, chunks, n)
 	}
 	want := r.hash.Sum(nil)
 	sum, err := r.take(len(want))

@@ -9,14 +9,14 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// The first body of a listing is stored with its record, under the record's key, if it is short, as
-// most are. A separate key for it was a third of what an import still writes. It also cost a check
-// a second look-up. The place of a body makes no difference to replicated data.
+// A listing consists of a record and a body. If the listing's first body is short, as most are, it
+// is stored inline, under the record's key. This reduces the writes of an import by about a third,
+// and saves a lookup in each check. Where a body is stored does not affect the replicated data.
 //
-//	u16 record | record | salt | body, or nothing where the body stands elsewhere
+//	u16 record | record | salt | body (salt and body are omitted if stored separately)
 
-// maxInlineBodyBytes is the maximum length of such a body. The body is written again with each change of
-// its listing, and a command may change 512 listings; see roomBytes.
+// maxInlineBodyBytes is the maximum length of an inline body. The body is rewritten whenever its
+// listing changes, and a command may change 512 listings; see roomBytes.
 const maxInlineBodyBytes = 512
 
 func joinListing(record, body []byte) []byte {
@@ -31,7 +31,7 @@ func appendRecord(dst, record []byte) []byte {
 // splitListing returns the record, and the body if it is stored with the record.
 func splitListing(raw []byte) (record, body []byte, err error) {
 	if len(raw) < 2 || len(raw)-2 < int(binary.BigEndian.Uint16(raw)) {
-		return nil, nil, damage("a listing of %d bytes is cut short", len(raw))
+		return nil, nil, damage("a stored listing is cut short: it has only %d bytes", len(raw))
 	}
 	n := 2 + int(binary.BigEndian.Uint16(raw))
 	if len(raw) > n {
@@ -60,7 +60,7 @@ func eachRecord(item *badger.Item, visit func(key, record []byte) error) error {
 	})
 }
 
-// record reads a record. It returns nil if there is none.
+// record returns the record stored under key, without a body, or nil if the key is not found.
 func record(txn *badger.Txn, key []byte) ([]byte, error) {
 	raw, err := get(txn, key)
 	if err != nil || raw == nil {
@@ -90,8 +90,8 @@ func bodyBeside(txn *badger.Txn, id risk.ItemID) ([]byte, error) {
 // walkBodies visits all bodies, as if each were stored under its own key, and in the order of these
 // keys.
 func walkBodies(txn *badger.Txn, visit func(key, body []byte) error) error {
-	apart := cursorAt(txn, []byte{prefixBody})
-	defer apart.close()
+	separateBodies := cursorAt(txn, []byte{prefixBody})
+	defer separateBodies.close()
 	err := walk(txn, []byte{risk.TableListings}, func(item *badger.Item) error {
 		return item.Value(func(raw []byte) error {
 			_, body, err := splitListing(raw)
@@ -99,7 +99,7 @@ func walkBodies(txn *badger.Txn, visit func(key, body []byte) error) error {
 				return err
 			}
 			key := bodyKey(risk.ParseListingRecordKey(item.Key()))
-			if err := apart.before(key, visit); err != nil {
+			if err := separateBodies.before(key, visit); err != nil {
 				return err
 			}
 			return visit(key, body)
@@ -108,10 +108,10 @@ func walkBodies(txn *badger.Txn, visit func(key, body []byte) error) error {
 	if err != nil {
 		return err
 	}
-	return apart.before([]byte{prefixBody + 1}, visit)
+	return separateBodies.before([]byte{prefixBody + 1}, visit)
 }
 
-// before visits all values before a key.
+// visitBefore advances the cursor up to key, visiting each value on the way.
 func (c *cursor) before(key []byte, visit func(key, value []byte) error) error {
 	for ; c.it.Valid() && slices.Compare(c.it.Item().Key(), key) < 0; c.next() {
 		item := c.it.Item()
@@ -122,11 +122,11 @@ func (c *cursor) before(key []byte, visit func(key, value []byte) error) error {
 	return nil
 }
 
-// created is a new listing that was not written yet, because its body comes next.
+// pendingListing is a new listing whose write is deferred until its body arrives.
 type created struct{ key, record []byte }
 
-// putListing writes a listing. A new one waits for its body. A changed one keeps the body that is
-// stored with it.
+// putListing writes a listing. For a new listing, the write is deferred until KeepBody supplies the
+// body. An existing listing keeps its inline body.
 func (c *stateTxn) putListing(ch *risk.Change) error {
 	if ch.Old == nil {
 		c.created = created{ch.Key, ch.New}
@@ -159,29 +159,30 @@ func (c *stateTxn) listing(key []byte) (record, body []byte, err error) {
 	return splitListing(raw)
 }
 
-// writeCreated writes the waiting listing without a body. It must be called before anything that
-// may read the listing.
+// writeCreated writes the pending listing, if any, without a body. It must be called before
+// anything that may read the listing.
 func (c *stateTxn) writeCreated() error {
-	last := c.created
-	if last.key == nil {
+	pending := c.created
+	if pending.key == nil {
 		return nil
 	}
 	c.created = created{}
-	return c.set(last.key, joinListing(last.record, nil))
+	return c.set(pending.key, joinListing(pending.record, nil))
 }
 
 // KeepBody stores a body outside of the ledger.
 func (c *stateTxn) KeepBody(id risk.ItemID, b risk.Body) error {
-	last, room := c.created, len(b.Salt)+len(b.Data)
-	if len(b.Data) > maxInlineBodyBytes || last.key == nil || risk.ParseListingRecordKey(last.key) != id {
-		return c.set(bodyKey(id), b.AppendTo(make([]byte, 0, room)))
+	pending, size := c.created, len(b.Salt)+len(b.Data)
+	if len(b.Data) > maxInlineBodyBytes || pending.key == nil || risk.ParseListingRecordKey(pending.key) != id {
+		return c.set(bodyKey(id), b.AppendTo(make([]byte, 0, size)))
 	}
 	c.created = created{}
-	return c.set(last.key, b.AppendTo(appendRecord(c.slab.room(2+len(last.record)+room), last.record)))
+	return c.set(pending.key, b.AppendTo(appendRecord(c.slab.room(2+len(pending.record)+size), pending.record)))
 }
 
 // DropBody destroys a body. If the body is stored with a record, the record is written again
-// without it. Package risk then changes this record, so its link gets the same version again.
+// without it. The caller in package risk then updates the record, which brings the version of the
+// listing's link back in sync.
 func (c *stateTxn) DropBody(id risk.ItemID) error {
 	if err := c.writeCreated(); err != nil {
 		return err
@@ -198,8 +199,8 @@ func (c *stateTxn) DropBody(id risk.ItemID) error {
 }
 
 // Body returns the body of an item. Package risk asks only for bodies of records that it has read,
-// and these bodies still exist. So a missing body is damage, except in a replay, which may lack
-// bodies.
+// and these bodies still exist. A missing body therefore indicates damage, except during a replay,
+// when bodies may be absent.
 func (c *stateTxn) Body(id risk.ItemID) (risk.Body, error) {
 	if err := c.writeCreated(); err != nil {
 		return risk.Body{}, err

@@ -8,8 +8,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// ChangeReason returns the reason given when the listing (a blacklist entry) was last lifted,
-// suspended or resumed. It returns "" if no reason was given or the text has been deleted.
+// ChangeReason returns the reason given when the listing was last lifted, suspended or resumed. It
+// returns "" if no reason was given or the text has been deleted.
 func (r *Reader) ChangeReason(version uint64, l *risk.Listing) (text string, err error) {
 	if l.Cause == (risk.ItemID{}) {
 		return "", nil
@@ -22,14 +22,14 @@ func (r *Reader) ChangeReason(version uint64, l *risk.Listing) (text string, err
 	return text, err
 }
 
-// verifyCauses verifies that each [risk.TextRecord] (a change reason or the text of a complaint)
-// matches its recorded hash.
+// verifyTextRecords verifies that each [risk.TextRecord] (a change reason or the text of a
+// complaint) matches its recorded hash.
 func verifyCauses(txn *badger.Txn) error {
 	return walk(txn, []byte{risk.TableTextRecords}, func(item *badger.Item) error {
 		return item.Value(func(raw []byte) error {
 			c, err := risk.ReadTextRecord(item.Key(), raw)
 			if err != nil {
-				return fmt.Errorf("a cause: %w", err)
+				return fmt.Errorf("read a text record: %w", err)
 			}
 			return verifyBody(txn, c.ID, c.Commitment)
 		})

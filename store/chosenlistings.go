@@ -13,11 +13,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// An institution can have many listings (blacklist entries) about one subject, because it may
-// report the subject once for each combination of list and risk code. Ended listings also stay
-// in the state for half a year. A payment check uses at most risk.MaxListingsPerReporter listings
-// per reporting institution. It prefers listings that are in force, and among these the most
-// serious.
+// An institution can have many listings about one subject, because it may report the subject once
+// for each combination of list and risk code. Ended listings also stay in the state for half a
+// year. A payment check uses at most risk.MaxListingsPerReporter listings per reporting
+// institution. It prefers listings that are in force, and among these the most serious.
 //
 // Making this choice requires reading all of the subject's listings. The choice is therefore cached
 // until one of the listings changes, takes effect or ends.
@@ -165,9 +164,9 @@ func mostSerious(list []risk.ListingDetail, now int64) []int {
 	return indexes
 }
 
-// firstDelay returns the index of the listing that was first to delay the settlement of the
-// subject's funds, or -1. That listing is always chosen. Otherwise its reporter could hide it
-// behind other listings and so restart the delay.
+// firstDelay returns the index of the listing with the earliest settlement delay, or -1. That
+// listing is always chosen. Otherwise its reporter could hide it behind other listings and so
+// restart the delay.
 func firstDelay(list []risk.ListingDetail) int {
 	first := -1
 	for i := range list {

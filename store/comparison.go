@@ -2,8 +2,8 @@ package store
 
 import "github.com/risknet/risknet/risk"
 
-// FindHidden returns a listing that an erasure would hide from checks, or nil if there is none. It
-// may be called concurrently with Apply.
+// FindHidden returns a listing that checks would no longer find after the given erasure, or nil if
+// there is none. It may be called concurrently with Apply.
 func (s *Store) FindHidden(erase *risk.Erase, now int64) (hidden *risk.HiddenListing, err error) {
 	err = s.preview(func(txn *stateTxn, _ *meta) error {
 		hidden, err = erase.FindHidden(txn, now)

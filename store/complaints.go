@@ -36,7 +36,7 @@ func (s *Store) Complaints(ctx context.Context, visit func(*risk.Complaint)) err
 			return item.Value(func(raw []byte) error {
 				c, err := risk.ReadComplaint(item.Key(), raw)
 				if err != nil {
-					return damage("a complaint: %w", err)
+					return damage("read a complaint: %w", err)
 				}
 				visit(c)
 				return ctx.Err()
@@ -72,7 +72,7 @@ func (s *Store) SealingKeys() (keys []*risk.SealingKey, err error) {
 	for key, raw := range m.smallTables[risk.TableSealingKeys] {
 		sealingKey, err := risk.ReadSealingKey([]byte(key), raw)
 		if err != nil {
-			return nil, damage("a sealing key: %w", err)
+			return nil, damage("read a sealing key: %w", err)
 		}
 		keys = append(keys, sealingKey)
 	}

@@ -19,11 +19,11 @@ import (
 // this error, a check must not answer that a subject is not listed.
 var ErrDamaged = errors.New("the store is damaged")
 
-// cure is the last part of messages about damage.
-const cure = "remove state and raft from the node's data directory so that it joins again, or restore a backup"
+// damageRemedy is appended to error messages about damage.
+const cure = "remove the state and raft subdirectories from the node's data directory so that the node rejoins the network, or restore a backup"
 
-// caught turns a panic of badger, which damaged data can cause, into an error. Panics of our own
-// code continue, because otherwise the node would seem to have a damaged disk.
+// recoverBadgerPanic converts a panic in badger into an error, because damaged data can cause such
+// panics. Panics in our own code propagate, so that a bug is not mistaken for a damaged disk.
 func (g *generation) caught(err *error) {
 	p := recover()
 	if p == nil {
@@ -33,13 +33,13 @@ func (g *generation) caught(err *error) {
 		panic(p)
 	}
 	g.log.Error("badger has panicked", "panic", p, "dir", g.dir)
-	*err = fmt.Errorf("%w: badger cannot read what it wrote: %v", ErrDamaged, p)
+	*err = fmt.Errorf("%w: the database (badger) cannot read its own data: %v", ErrDamaged, p)
 }
 
 // panickedInBadger reports whether the panic comes from badger's code, and not from ours.
 func panickedInBadger() bool {
 	var pcs [128]uintptr
-	frames := runtime.CallersFrames(pcs[:runtime.Callers(3, pcs[:])]) // without the functions that handle the panic
+	frames := runtime.CallersFrames(pcs[:runtime.Callers(3, pcs[:])]) // skip the frames that handle the panic
 	for {
 		frame, more := frames.Next()
 		switch {
@@ -54,23 +54,23 @@ func panickedInBadger() bool {
 }
 
 // openError distinguishes damage from other reasons why badger cannot open a directory: a full
-// disk, another process, or missing rights.
+// disk, another process, or missing permissions.
 func openError(dir string, err error) error {
-	what := fmt.Errorf("open the state in %s: %w", dir, err)
+	wrapped := fmt.Errorf("open the state in %s: %w", dir, err)
 	if errors.Is(err, fs.ErrPermission) || strings.Contains(err.Error(), "Another process is using") {
-		return what
+		return wrapped
 	}
 	for _, cause := range []error{syscall.ENOSPC, syscall.EMFILE, syscall.ENFILE, syscall.ENOMEM, syscall.EROFS, syscall.EAGAIN, syscall.EWOULDBLOCK} {
 		if errors.Is(err, cause) {
-			return what
+			return wrapped
 		}
 	}
-	return fmt.Errorf("%w: %w; %s", ErrDamaged, what, cure)
+	return fmt.Errorf("%w: %w; %s", ErrDamaged, wrapped, cure)
 }
 
 // checkFiles verifies every table of an open state. Badger itself verifies a block only when it
-// first reads it. Tables that are not in the manifest are ignored: a crash has left them, or they
-// were merged meanwhile.
+// first reads it. Tables that are not in the manifest are ignored: they were left over from a crash
+// or have since been merged.
 func checkFiles(dir string, options badger.Options) error {
 	manifest, err := readManifest(dir, options)
 	if err != nil {
@@ -78,8 +78,8 @@ func checkFiles(dir string, options badger.Options) error {
 	}
 	return checkTables(dir, manifest, func(id uint64) bool {
 		manifest, err := readManifest(dir, options)
-		_, named := manifest.Tables[id]
-		return err != nil || named
+		_, inManifest := manifest.Tables[id]
+		return err != nil || inManifest
 	})
 }
 
@@ -96,23 +96,24 @@ func readManifest(dir string, options badger.Options) (badger.Manifest, error) {
 	return manifest, nil
 }
 
-// checkTables skips a table that is no longer in the manifest. Badger has merged it into others,
-// and truncates its file before it removes it.
-func checkTables(dir string, manifest badger.Manifest, named func(id uint64) bool) error {
+// checkTables verifies the tables in the manifest. It ignores errors in a table that has since left
+// the manifest, because badger truncates the file of a merged table before removing it.
+func checkTables(dir string, manifest badger.Manifest, inManifest func(id uint64) bool) error {
 	return inParallel(refsOf(dir, manifest), func(t *sst.Checker, ref tableRef) error {
-		if err := t.CheckAll(ref.path, ref.compression); err != nil && named(ref.id) {
+		if err := t.CheckAll(ref.path, ref.compression); err != nil && inManifest(ref.id) {
 			return ref.damaged(err)
 		}
 		return nil
 	})
 }
 
-// checkNew returns an error if there are tables without a manifest. The manifest is the first file
-// of a state. If it was lost, badger would remove all tables.
+// checkNew verifies that a directory without a manifest contains no database files. Badger creates
+// the manifest first, so such files mean that it was lost. Opening the directory would then delete
+// all tables.
 func checkNew(dir string) error {
 	for _, pattern := range []string{"*.sst", "*.mem", "KEYREGISTRY"} {
-		if there, _ := filepath.Glob(filepath.Join(dir, pattern)); len(there) > 0 {
-			return fmt.Errorf("%w: %s holds a state and no file %s; %s", ErrDamaged, dir, badger.ManifestFilename, cure)
+		if matches, _ := filepath.Glob(filepath.Join(dir, pattern)); len(matches) > 0 {
+			return fmt.Errorf("%w: %s contains state data but no %s file; %s", ErrDamaged, dir, badger.ManifestFilename, cure)
 		}
 	}
 	return nil

@@ -14,9 +14,9 @@ import (
 )
 
 // The index of due times says when each record may be deleted. A report of 512 subjects makes 512
-// listings that end at the same time. So listings of one leaf with the same due time are stored
-// together, up to 64 under one key, as bits. An entry for each listing was a quarter of everything
-// that an import wrote.
+// listings that end at the same time. Listings with the same ledger leaf and due time therefore
+// share a key, whose value is a bitmap of up to 64 listings. One key per listing would account for
+// a quarter of an import's writes.
 
 // dueEntry is one record in the index.
 type dueEntry struct {
@@ -24,8 +24,8 @@ type dueEntry struct {
 	key []byte
 }
 
-// dueKey returns the key of an entry that is not a listing. The keys are in the order of the due
-// times, and then of the records' keys. Listings are sorted by it, too, but are stored in groups.
+// dueKey returns the index key for a record other than a listing. Within a table, the keys sort by
+// due time, then by record key. Listings follow the same order, but use dueGroupKey.
 func dueKey(due int64, key []byte) []byte {
 	dst := append(make([]byte, 0, dueHead+len(key)), prefixDue, key[0])
 	dst = binary.BigEndian.AppendUint64(dst, uint64(due))
@@ -36,14 +36,15 @@ const (
 	dueHead       = 1 + 1 + 8 // length of the part before the record's key
 	dueGroupItems = 64
 	dueGroupBytes = dueHead + 1 + 8 + 1
-	itemAt        = 1 + 8 // offset of the item in the key of a listing
+	itemAt        = 1 + 8 // offset of the item number in a listing's key
 )
 
-// dueGroupAt is the key of a group of listings in the index.
+// dueGroupID is the key of a group of listings in the index.
 type dueGroupAt [dueGroupBytes]byte
 
-// dueGroupKey returns the key of a listing's group, and the bit of the listing. The key has the
-// leaf of the listing, and its item without the last six bits, which fits into a byte.
+// dueGroupKey returns the key of a listing's group, and the listing's bit in the group's bitmap.
+// The key ends with the listing's leaf number, followed by one byte for its item number divided by
+// 64.
 func dueGroupKey(due int64, listing []byte) (key dueGroupAt, bit uint64) {
 	item := binary.BigEndian.Uint16(listing[itemAt:])
 	key[0], key[1] = prefixDue, listing[0]
@@ -53,8 +54,8 @@ func dueGroupKey(due int64, listing []byte) (key dueGroupAt, bit uint64) {
 	return key, 1 << (item % dueGroupItems)
 }
 
-// eachDue visits the entries that are stored under one key, in order. The key that visit gets is
-// valid until the next call.
+// eachDue visits the entries that are stored under one key, in order. The key passed to visit is
+// valid only until the next call.
 func eachDue(key, value []byte, visit func(due int64, key []byte) error) error {
 	if len(key) <= dueHead {
 		return damage("entry %x of the index of due times names no record", key)
@@ -68,8 +69,8 @@ func eachDue(key, value []byte, visit func(due int64, key []byte) error) error {
 	}
 	record := append(make([]byte, 0, itemAt+2), key[dueHead:dueHead+itemAt]...)
 	first := uint16(key[dueGroupBytes-1]) * dueGroupItems
-	for left := binary.BigEndian.Uint64(value); left != 0; left &= left - 1 {
-		item := first + uint16(bits.TrailingZeros64(left))
+	for remaining := binary.BigEndian.Uint64(value); remaining != 0; remaining &= remaining - 1 {
+		item := first + uint16(bits.TrailingZeros64(remaining))
 		if err := visit(due, binary.BigEndian.AppendUint16(record, item)); err != nil {
 			return err
 		}
@@ -94,11 +95,12 @@ func isDueAt(txn *badger.Txn, due int64, key []byte) (bool, error) {
 	return err == nil && len(raw) == 8 && binary.BigEndian.Uint64(raw)&bit != 0, err
 }
 
-// dueGroup is a group of listings that a transaction has read or changed. It is written at the end.
+// dueGroup is a group of listings that a transaction has read or changed. It is written when the
+// transaction commits.
 type dueGroup struct{ bits uint64 }
 
-// dueGroup returns the group of a listing, with the changes of this transaction. A new leaf has no
-// group on disk, so none is read for it.
+// dueGroup returns a listing's group, including this transaction's changes. It skips the disk read
+// for a new leaf, which cannot have a stored group.
 func (c *stateTxn) dueGroup(due int64, listing []byte) (g *dueGroup, bit uint64, err error) {
 	key, bit := dueGroupKey(due, listing)
 	if g = c.dueGroups[key]; g != nil {
@@ -174,7 +176,7 @@ func (c *stateTxn) dropDue(due int64, key []byte) error {
 	if err != nil {
 		return err
 	}
-	if g.bits&bit == 0 { // writing the incomplete group would lose the others
+	if g.bits&bit == 0 { // writing back an incomplete group would lose its other listings
 		return damage("record %x is due at %d but is missing from the index of due times", key, due)
 	}
 	g.bits &^= bit
@@ -191,10 +193,12 @@ func (c *stateTxn) isDropped(due int64, key []byte) bool {
 	return g != nil && g.bits&bit == 0
 }
 
-// Due returns the keys of records that may be deleted, in the order of (due time, key). Most
-// commands find none. The lower bound shows that without reading the index. Afterwards, the bound
-// is the time of the first entry that was found, because package risk need not delete all of them.
-// The result includes entries that this transaction has added.
+// Due returns the keys of records that may be deleted, sorted by due time and then by key. The
+// result includes entries that this transaction has added.
+//
+// c.soonest is a lower bound on the due times, so most calls return without reading the index. After
+// a read, Due sets the bound to the earliest due time found, because the caller may not delete all
+// of the returned records.
 func (c *stateTxn) Due(table byte, now int64, limit int) ([][]byte, error) {
 	slot := dueSlot(table)
 	if now < c.soonest[slot] {
@@ -229,15 +233,15 @@ func (c *stateTxn) Due(table byte, now int64, limit int) ([][]byte, error) {
 }
 
 // committedDue reads the index as it was before this transaction, up to and including the first
-// entry that is not due yet. It begins at the lower bound, because before that there are thousands
-// of deleted keys, which badger would skip one by one.
+// entry that is not due yet. It starts at c.soonest to avoid the thousands of deleted keys before
+// that time, which badger would skip one by one.
 func (c *stateTxn) committedDue(table byte, now int64, limit int) (found []dueEntry, err error) {
 	txn := c.meta.gen.db.NewTransactionAt(c.store.committed.Load().version(), false)
 	defer txn.Discard()
 	it := txn.NewIterator(badger.IteratorOptions{Prefix: []byte{prefixDue, table}})
 	defer it.Close()
 	enough := false
-	take := func(due int64, key []byte) error {
+	collect := func(due int64, key []byte) error {
 		if !enough && !c.isDropped(due, key) {
 			found = append(found, dueEntry{due, bytes.Clone(key)})
 			enough = due > now || len(found) == limit
@@ -246,7 +250,7 @@ func (c *stateTxn) committedDue(table byte, now int64, limit int) (found []dueEn
 	}
 	for it.Seek(dueKey(c.soonest[dueSlot(table)], []byte{table})); it.Valid() && !enough && err == nil; it.Next() {
 		key := it.Item().Key()
-		err = it.Item().Value(func(value []byte) error { return eachDue(key, value, take) })
+		err = it.Item().Value(func(value []byte) error { return eachDue(key, value, collect) })
 	}
 	return found, err
 }

@@ -24,7 +24,7 @@ func verifyEarlierVersions(txn *badger.Txn) error {
 func verifyEarlierVersion(txn *badger.Txn, key, value []byte) (bodies uint64, err error) {
 	version, err := risk.ReadEarlierVersion(key, value)
 	if err != nil {
-		return 0, fmt.Errorf("an earlier listing: %w", err)
+		return 0, fmt.Errorf("read an earlier version of a listing: %w", err)
 	}
 	if !version.ReplacedBody { // the command did not replace the body
 		return 0, nil

@@ -15,8 +15,8 @@ import (
 // All other listings, including invalid ones, are postponed until the state has been opened.
 type earlyScan struct {
 	scan      listingScan
-	state     *meta    // as the head of the snapshot describes it
-	postponed []uint64 // listings that have not been verified; see place
+	state     *meta    // from the snapshot header
+	postponed []uint64 // ids of unverified listings, encoded by the function place
 
 	hasMalformedLink bool
 }
@@ -48,7 +48,7 @@ func (e *earlyScan) fork() *earlyScan {
 	return &earlyScan{scan: listingScan{keyed: e.scan.keyed.Clone(), linked: e.scan.linked}, state: e.state}
 }
 
-// addListing verifies a listing, or postpones it. The ids of the calls must increase.
+// addListing verifies a listing, or postpones it. It must be called in increasing order of id.
 func (e *earlyScan) addListing(id risk.ListingID, record, rawBody []byte) {
 	if id.Leaf >= e.state.edge.Size() {
 		return // no ledger entry has this number; isComplete will return false
@@ -67,7 +67,8 @@ func (e *earlyScan) addListing(id risk.ListingID, record, rawBody []byte) {
 	e.postponed = append(e.postponed, place(id))
 }
 
-// selfContainedKey returns the key of a listing if rawBody is its valid body and it needs no other.
+// selfContainedKey returns the key of a listing if rawBody is valid and is the only body that the
+// listing refers to.
 func selfContainedKey(id risk.ListingID, record, rawBody []byte) (key risk.ListingKey, ok bool) {
 	if rawBody == nil {
 		return key, false

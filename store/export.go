@@ -112,7 +112,7 @@ func (e *exporter) compareLinks() error {
 		return e.ctx.Err()
 	})
 	if err == nil && sum != e.linkedSum {
-		err = damage("its links do not lead to the listings that can be read")
+		err = damage("the index links do not match the readable listings")
 	}
 	return err
 }
@@ -125,8 +125,8 @@ func hashLinkTarget(id risk.ListingID, version uint64) uint64 {
 }
 
 // exportLinked exports the listing that a link points to. Export uses it instead of exportRecord in
-// two cases: after the network's clock was reset, when a replaced listing may appear not to have
-// ended, and after the state was replayed from the ledger, when bodies may be missing.
+// two cases. After a reset of the network's clock, a replaced listing may appear not to have ended.
+// After a replay from the ledger, bodies may be missing.
 func (e *exporter) exportLinked(item *badger.Item) error {
 	detail, err := readListingOfLinkItem(e.txn, item)
 	if err != nil {

@@ -70,9 +70,9 @@ func (c *ListingCursor) Listing() (*risk.ListingDetail, error) {
 	return readListingOfLinkItem(c.txn, c.item)
 }
 
-// SubjectListings returns all listings of this listing's subject that a payment check would use. The argument
-// detail must be the result of [ListingCursor.Listing]. [Reader.StandingAt] returns the same result at
-// three times the cost.
+// SubjectListings returns the listings that a payment check would use for the current subject. The
+// argument detail must be the result of [ListingCursor.Listing]. [Reader.StandingAt] returns the
+// same result at three times the cost.
 func (c *ListingCursor) SubjectListings(detail *risk.ListingDetail, now int64) (list []risk.ListingDetail, err error) {
 	prefix := subjectPrefix(c.Key.Kind, c.Key.Token)
 	if c.subjectLinks == nil {
