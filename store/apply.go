@@ -281,7 +281,7 @@ func (c *stateTxn) commit() error {
 }
 
 // writeMeta writes the encoded metadata, and replaces the marker that identifies the latest
-// transaction; see checkCuts.
+// transaction; see checkNoLostTxn.
 func (c *stateTxn) mark(encoded []byte) error {
 	if err := c.set([]byte(keyMeta), encoded); err != nil {
 		return err

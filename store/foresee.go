@@ -10,12 +10,12 @@ import (
 	"github.com/risknet/risknet/store/lthash"
 )
 
-// errFar is returned if the entries do not fit into one transaction.
-var errFar = errors.New("the state is too far behind to predict the result; try again when it has caught up")
+// errPreviewTooLarge is returned if the entries do not fit in one transaction.
+var errFar = errors.New("this node's state is too far behind the log to predict the result; try again when it has caught up")
 
 // preview calls use with a write transaction that is never committed. Unlike a plain reader, a
-// transaction can search the index for all listings of a key. It also prefetches listings, which is
-// faster if the same reports were submitted before.
+// transaction can search the index for all listings of a key. It also prefetches listings, which
+// speeds up reading them in storage order.
 func (s *Store) preview(use func(*stateTxn, *meta) error) error {
 	return s.newest(func(m *meta, _ *badger.Txn) error {
 		scratch := &Store{opts: s.opts, hasher: lthash.NewHasher()} // shares no mutable state with Apply
@@ -26,14 +26,14 @@ func (s *Store) preview(use func(*stateTxn, *meta) error) error {
 	})
 }
 
-// PreviewNodes returns the node records as they will be after some entries. It does not change the
-// state, and may run at the same time as Apply. Entries that the state already has are skipped.
+// PreviewNodes returns the node records as they would be after applying entries. It does not change
+// the state, and may run concurrently with Apply. Entries that were already applied are skipped.
 func (s *Store) PreviewNodes(entries []Entry) (nodes []*risk.NodeRecord, err error) {
 	err = s.preview(func(c *stateTxn, _ *meta) error {
 		applied := 0
 		for i := range entries {
 			if !touchesNodes(&entries[i]) {
-				continue // reports are large and would not fit
+				continue // leave room in the transaction for relevant entries
 			}
 			if applied++; applied > 1 && !c.hasRoom(len(entries[i].Data)) {
 				return errFar
@@ -48,15 +48,15 @@ func (s *Store) PreviewNodes(entries []Entry) (nodes []*risk.NodeRecord, err err
 	return nodes, err
 }
 
-// touchesNodes reports whether an entry can change node records. Commands with reports or texts
-// cannot.
+// touchesNodes reports whether an entry can change node records. Bulky commands, such as those that
+// publish listings or rules, cannot.
 func touchesNodes(e *Entry) bool {
 	if e.Kind != Command {
 		return true
 	}
 	entry, err := risk.DecodeEntry(e.Data)
 	if err != nil {
-		return true // package risk decides about it
+		return true // let apply handle the malformed entry
 	}
 	command, err := risk.DecodeCommand(entry.Signed.Header)
 	if err != nil {

@@ -18,25 +18,26 @@ import (
 
 // ErrVersionGone is returned if a version of the state is no longer kept. The caller should use a
 // newer one.
-var ErrVersionGone = errors.New("this version of the state is not kept any more")
+var ErrVersionGone = errors.New("this version of the state is no longer available")
 
-// generation is one badger directory. Each image that is installed begins a new one.
+// generation is one badger database directory. Installing an image (a Raft snapshot) creates a new
+// generation.
 type generation struct {
 	db  *badger.DB
 	dir string
 
-	// use is locked for reading during a query, so that the directory is not closed meanwhile. A
-	// query that comes while the directory is being closed fails at once and does not wait.
+	// use is read-locked during a query, so that the database stays open. A query that arrives
+	// while the database is closing fails immediately.
 	use    sync.RWMutex
 	closed bool
 	log    *slog.Logger
 
-	base uint64        // the version at the start of this process
+	base uint64        // the state's version when it was opened
 	past sync.Mutex    // held while a chunk is added
 	from atomic.Uint64 // the first leaf that this replica has
 
 	mark   sync.Mutex // held while syncedFile is written
-	synced Position   // the position in this file
+	synced Position   // the position saved in syncedFile
 
 	versions versions
 
@@ -47,34 +48,34 @@ type generation struct {
 	choices   choiceCache
 }
 
-// compactors is the lowest number that badger accepts, because each needs much memory. A compactor
-// has up to 13 tables in the works. It builds a table in a buffer that has the table twice, plain
-// and compressed, and a leaf even four times. Eight buffers are kept as long as there is work. They
-// are used for tables of every level in turn, so each grows to the size that the largest table
-// needs. For the same reason, tables are as large in the deepest level as in the first.
+// compactors is the minimum that badger accepts, because compactors use a lot of memory. Each one
+// builds up to 13 tables at a time. A table's buffer contains its data twice, plain and compressed,
+// and four copies of a ledger leaf. Eight buffers stay allocated while there is work. All levels
+// share these buffers, so each grows to fit the largest table. That is also why tables have the
+// same size at every level.
 const compactors = 2
 
-// tableBytes is the size of a table. Each table needs a file, a descriptor and a mapping, so
-// smaller ones would cost more. With tables of twice the size, their buffer would be larger than
-// that of a table in memory. With 24 MiB, badger would merge them in fewer goroutines and disturb
-// the node less, but an import of ten million took a node to 2.3 GB. Tests use smaller tables.
+// tableBytes is the size of a table. Smaller tables would need more files, descriptors and memory
+// mappings. Tables twice as large would need a bigger buffer than a memtable does. With 24 MiB
+// tables, compaction would use fewer goroutines and slow the node less, but importing ten million
+// listings used 2.3 GB of memory. Tests use smaller tables.
 var tableBytes int64 = 4 << 20
 
-// badgerOptions returns the options for a state that raft's log can complete after a crash. So
-// writes are not synced one by one. A block is verified each time it is read. Badger answers "not
-// found" for a damaged block, so a missing record is damage if it must exist.
+// badgerOptions returns the database options. Writes are not synced individually, because the Raft
+// log can restore them after a crash. A block is verified each time it is read. Badger reports "not
+// found" for a damaged block, so the absence of a required record indicates damage.
 //
-// Two defaults of badger are kept on purpose. Compression stays on, because in an uncompressed
-// block badger reads the end before it verifies the checksum, and panics if the end is damaged. The
-// first level has five tables. With eight, an import would be cheaper, but the check of a listed
-// token after an import would cost twice as much.
+// Two of badger's defaults are kept on purpose. First, compression stays on. Without it, badger
+// parses the end of a block before verifying the checksum, and panics if that part is damaged.
+// Second, level 0 has five tables. Eight would make an import cheaper, but would double the cost of
+// checking a listed token afterward.
 //
-// The next level is larger than badger's 10 MiB. A list that is renewed changes keys all over the
-// state, and badger merges them once more for each level. One level more took a fifth of the cost
-// of a renewal.
+// The base level is larger than badger's default of 10 MiB, which reduces the number of levels.
+// Renewing a list changes keys throughout the state, and badger rewrites them once per level. One
+// extra level accounted for a fifth of the cost of a renewal.
 func badgerOptions(dir string, memTable int64, log *slog.Logger) badger.Options {
 	o := badger.DefaultOptions(dir)
-	o.TableSizeMultiplier = 1 // badger has no function for it
+	o.TableSizeMultiplier = 1 // this option has no setter
 	o.BaseTableSize = tableBytes
 	return o.
 		WithSyncWrites(false).
@@ -92,13 +93,13 @@ func badgerOptions(dir string, memTable int64, log *slog.Logger) badger.Options 
 		WithLogger(badgerLog{log.With("room", "store")})
 }
 
-// openGeneration opens a directory after the first step of its verification. sound waits for the
-// second; see soundness.
+// openGeneration opens a database directory after verifying its critical tables. The other tables
+// are verified in the background; see verification.
 func openGeneration(dir string, o Options) (g *generation, err error) {
 	g = &generation{dir: dir, log: o.Logger}
 	defer g.caught(&err)
-	// After SIGKILL, an empty file can stop badger (badger#2207). Badger then makes the file
-	// longer, so empty files have to be found before.
+	// An empty file left by SIGKILL can prevent badger from opening (badger#2207). The failed
+	// attempt extends the file, so look for empty files first.
 	empty := emptyFiles(dir)
 	options := badgerOptions(dir, o.MemTableBytes, o.Logger)
 	rest, err := prepare(dir, options, o.StateOnly)
@@ -111,7 +112,7 @@ func openGeneration(dir string, o Options) (g *generation, err error) {
 	}
 	db, err := badger.OpenManaged(options)
 	if err != nil && len(empty) > 0 {
-		o.Logger.Warn("removed empty files that a crash left", "files", len(empty), "dir", dir)
+		o.Logger.Warn("removed empty files left by a crash", "files", len(empty), "dir", dir)
 		for _, file := range empty {
 			_ = os.Remove(file) // the second attempt to open reports errors
 		}
@@ -152,12 +153,12 @@ func (g *generation) view(version uint64, answer func(txn *badger.Txn) error) (e
 	defer txn.Discard()
 	err = answer(txn)
 	if version < g.versions.oldest.Load() {
-		return ErrVersionGone // the version was given up during the query
+		return ErrVersionGone // the version was discarded during the query
 	}
 	return err
 }
 
-// scan runs a query that takes long. The version is kept until the query ends.
+// scan runs a long query. The version is kept until the query ends.
 func (g *generation) scan(version uint64, answer func(txn *badger.Txn) error) error {
 	release, err := g.versions.pin(version)
 	if err != nil {
@@ -175,9 +176,8 @@ func (g *generation) keep(version uint64, writes int64) {
 	}
 }
 
-// sync returns when everything that was committed before is on disk, and saves the position. Badger
-// syncs only the table to which it writes, and not older ones that are still being written to files
-// of their own.
+// sync flushes all committed data to disk, and saves the position. Badger syncs only its active
+// memtable, so older memtables are synced separately.
 func (g *generation) sync(at Position) (err error) {
 	if !g.use.TryRLock() {
 		return ErrVersionGone
@@ -187,7 +187,7 @@ func (g *generation) sync(at Position) (err error) {
 		return ErrVersionGone
 	}
 	defer g.caught(&err)
-	// If we crash here, raft still has all of it.
+	// If we crash here, the Raft log still has the unsynced data.
 	fault.Point("store: before sync")
 	if err := errors.Join(syncTables(g.dir), g.db.Sync()); err != nil {
 		return err
@@ -197,8 +197,8 @@ func (g *generation) sync(at Position) (err error) {
 	return g.note(at)
 }
 
-// close waits until the running queries have ended. Badger then writes its data in memory to a
-// table and syncs it.
+// close waits for running queries, and then closes the database. Closing flushes badger's memtables
+// to disk.
 func (g *generation) close() (err error) {
 	g.soundness.end()
 	g.use.Lock()
@@ -231,10 +231,10 @@ func get(txn *badger.Txn, key []byte) ([]byte, error) {
 	return item.ValueCopy(nil)
 }
 
-// walk visits all keys with a prefix in order. An item is valid until the next one. If a block is
-// damaged, badger's iterators end there without an error, so callers that need every key must count
-// them; see walkLinks. Values are not prefetched, because that costs a goroutine for each value,
-// and all values are stored with their keys.
+// walk visits all keys with a prefix, in order. An item is valid only during its visit. Badger's
+// iterators stop silently at a damaged block, so callers that need every key must count the keys;
+// see walkLinks. Values are not prefetched, because that costs a goroutine per value, and all
+// values are stored with their keys.
 func walk(txn *badger.Txn, prefix []byte, visit func(item *badger.Item) error) error {
 	it := txn.NewIterator(badger.IteratorOptions{Prefix: prefix})
 	defer it.Close()
@@ -246,7 +246,7 @@ func walk(txn *badger.Txn, prefix []byte, visit func(item *badger.Item) error) e
 	return nil
 }
 
-// badgerLog passes badger's messages on to our log.
+// badgerLog forwards badger's messages to our logger.
 type badgerLog struct{ log *slog.Logger }
 
 func (l badgerLog) Errorf(format string, args ...any)   { l.log.Error(sentence(format, args)) }

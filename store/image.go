@@ -33,9 +33,9 @@ import (
 // The parts are sorted by key. They hold the records, the links (the index from a hashed identifier
 // to its listings), and the bodies (the contents of listings) that the records need.
 //
-// Up to state format 5, each body is a separate part. From format 6 on, a listing is sent as it is
-// stored, which usually includes its body; see beside.go. So the sender reads each listing only
-// once, and the receiver writes a third fewer keys.
+// Up to state format 5, each body is a separate part. From format 6 on, a listing is sent in its
+// stored form, which usually includes its body; see beside.go. The sender then reads each listing
+// only once, and the receiver writes one-third fewer keys.
 const imageMagic = "risknet image 1\n"
 
 const imagesDir = "images"
@@ -128,7 +128,7 @@ func (w *imageWriter) writePart(key, value []byte) {
 	w.writeWithLength(value)
 }
 
-// imageOrder lists the key prefixes in the order in which an image has them. It must include
+// imageOrder lists the key prefixes in the order in which they appear in an image. It must include
 // bodies, links and all record tables, or the receiver could not install the image.
 var imageOrder = slices.Sorted(slices.Values(append([]byte{prefixBody, prefixLink}, tables...)))
 

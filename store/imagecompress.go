@@ -15,7 +15,7 @@ import (
 // compressedMagic is the start of every S2 stream.
 const compressedMagic = "\xff\x06\x00\x00S2sTwO"
 
-// writeCompressed compresses everything that write writes.
+// writeCompressed compresses the output of the write function into dst.
 func writeCompressed(dst io.Writer, write func(io.Writer) error) error {
 	compressor := s2.NewWriter(dst, s2.WriterConcurrency(1), s2.WriterBlockSize(imageChunkBytes))
 	if err := write(compressor); err != nil {

@@ -20,7 +20,7 @@ func badImage(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrDamagedImage, fmt.Sprintf(format, args...))
 }
 
-// imageHead has the data before the parts.
+// imageHead is the header of an image. It precedes the parts (key-value pairs).
 type imageHead struct {
 	network risk.Hash
 	meta    *meta
@@ -30,8 +30,8 @@ type imageHead struct {
 	early *earlyScan // set by load if most listings are already verified
 }
 
-// imageReader reads the parts of an image, and verifies all data. The returned slices belong to the
-// chunks that it reads. These are not reused.
+// imageReader reads and verifies an image. The slices that it returns point into its read buffers
+// (chunks), which are never reused.
 type imageReader struct {
 	in     io.Reader
 	hash   hash.Hash
@@ -48,7 +48,7 @@ func newImageReader(in io.Reader) *imageReader {
 	return &imageReader{in: in, hash: sha256.New()}
 }
 
-// take returns the next bytes.
+// take returns the next n bytes.
 func (r *imageReader) take(n int) ([]byte, error) {
 	if len(r.chunk)-r.at < n {
 		if err := r.more(n); err != nil {
@@ -59,7 +59,7 @@ func (r *imageReader) take(n int) ([]byte, error) {
 	return r.chunk[r.at-n : r.at : r.at], nil
 }
 
-// more reads until there are at least so many bytes that were not returned.
+// fill reads until at least n unconsumed bytes are buffered.
 func (r *imageReader) more(n int) error {
 	if cap(r.chunk)-r.at < n {
 		r.sum()
@@ -73,22 +73,23 @@ func (r *imageReader) more(n int) error {
 	return cutShort(err)
 }
 
-// sum hashes the bytes that were returned.
+// hashConsumed adds the bytes consumed so far to the hash.
 func (r *imageReader) sum() {
 	r.hash.Write(r.chunk[r.summed:r.at])
 	r.summed = r.at
 }
 
-// cutShort returns another error if the image has ended too early than if it cannot be read.
+// eofAsDamage converts an end-of-file error into ErrDamagedImage. It returns other errors
+// unchanged.
 func cutShort(err error) error {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		return badImage("it is cut short")
+		return badImage("it is truncated")
 	}
 	return err
 }
 
-// long reads a part with a maximum length, so that a wrong length does not cause a large
-// allocation.
+// readWithLength reads a length-prefixed field. The limit prevents a corrupt length from causing a
+// large allocation.
 func (r *imageReader) long(limit uint32) ([]byte, error) {
 	head, err := r.take(4)
 	if err != nil {
@@ -96,7 +97,7 @@ func (r *imageReader) long(limit uint32) ([]byte, error) {
 	}
 	n := binary.BigEndian.Uint32(head)
 	if n > limit {
-		return nil, badImage("a part of %d bytes; at most %d are possible", n, limit)
+		return nil, badImage("a field has %d bytes; the maximum is %d", n, limit)
 	}
 	return r.take(int(n))
 }
@@ -112,7 +113,7 @@ func (r *imageReader) head() (*imageHead, error) {
 		return nil, err
 	}
 	if string(magic) != imageMagic {
-		return nil, badImage("it does not begin as an image of format 1")
+		return nil, badImage("it does not start with the header of image format 1")
 	}
 	network, err := r.take(len(risk.Hash{}))
 	if err != nil {
@@ -124,7 +125,7 @@ func (r *imageReader) head() (*imageHead, error) {
 		return nil, err
 	}
 	if h.meta, err = decodeMeta(encoded); err != nil {
-		return nil, badImage("its position: %v", err)
+		return nil, badImage("invalid metadata: %v", err)
 	}
 	if h.leaf, err = r.long(risk.MaxLeafBytes); err != nil {
 		return nil, err
@@ -134,32 +135,32 @@ func (r *imageReader) head() (*imageHead, error) {
 		return nil, err
 	}
 	if h.before, err = ledger.ParseEdge(edge); err != nil {
-		return nil, badImage("its edge: %v", err)
+		return nil, badImage("invalid Merkle tree edge: %v", err)
 	}
 	return h, h.check()
 }
 
-// check verifies that the parts of the head agree: the last leaf leads from the edge before it to
-// the edge of the image, and has the digest of the lanes.
+// check verifies that the header is consistent. Appending the last leaf to h.before must produce
+// the image's tree edge, and that leaf must contain the digest of the image's state.
 func (h *imageHead) check() error {
 	if len(h.leaf) == 0 {
 		var none Lanes
 		if h.meta.edge.Size() != 0 || h.meta.lanes != none {
-			return badImage("it has no last leaf and is not empty")
+			return badImage("its state is not empty, but the last ledger leaf is missing")
 		}
 		return nil
 	}
 	leaf, err := risk.DecodeLeaf(h.leaf)
 	if err != nil {
-		return badImage("its last leaf: %v", err)
+		return badImage("invalid last leaf: %v", err)
 	}
 	edge := h.before
 	edge.Append(nil, ledger.LeafHash(h.leaf))
 	if edge != h.meta.edge {
-		return badImage("its last leaf does not lead to its root")
+		return badImage("its last leaf does not match its Merkle root")
 	}
 	if leaf.State != h.meta.lanes.Digest() {
-		return badImage("its last leaf commits to another state")
+		return badImage("the state digest in its last leaf does not match its state")
 	}
 	return nil
 }
@@ -181,10 +182,10 @@ func (r *imageReader) next() (key, value []byte, err error) {
 		return nil, nil, err
 	}
 	if len(key) == 0 || key[0] != kind || !wellFormed(key) {
-		return nil, nil, badImage("it has a part of a kind that is not known")
+		return nil, nil, badImage("it contains an unknown or malformed key")
 	}
 	if bytes.Compare(key, r.last) <= 0 {
-		return nil, nil, badImage("its parts are not in order")
+		return nil, nil, badImage("its keys are not in order")
 	}
 	r.last = key
 	return key, value, nil
@@ -212,7 +213,7 @@ func (r *imageReader) end() error {
 	return badImage("it has extra data after its end")
 }
 
-// wellFormed verifies the lengths of keys that other functions split.
+// wellFormed reports whether a key has a known prefix and a length that is safe to parse.
 func wellFormed(key []byte) bool {
 	switch key[0] {
 	case prefixLink:

@@ -9,7 +9,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// inForce counts the listings (blacklist entries) that are in force. Each applied command updates
+// inForce counts the listings that are in force. Each applied command updates
 // the count, but listings also expire as time passes. Finding expired listings requires a full
 // scan, which takes about a second per million listings. So a recount runs only on demand, and for
 // no more than about 1% of the time.
@@ -69,7 +69,7 @@ func (f *inForce) reset() {
 // later are included.
 //
 // If a recount is due, CountInForce waits until the recount finishes or ctx is done, and then returns
-// the latest count. The result known is false until the first count completes.
+// the latest count. Until the first count completes, known is false.
 //
 // The count may include recently expired listings. It lags by at most 0.1 ms per listing in the
 // state, or 100 seconds for a million listings.
@@ -141,7 +141,7 @@ func (s *Store) countAt(m *meta, at int64) (n int64, err error) {
 		})
 	})
 	if err == nil && numRead != m.listings {
-		err = damage("%d of %d listings can be read", numRead, m.listings)
+		err = damage("only %d of %d listings can be read", numRead, m.listings)
 	}
 	return n, err
 }

@@ -13,19 +13,20 @@ import (
 	"github.com/dgraph-io/badger/v4"
 )
 
-// Journal has the payments and subjects that one node has checked, and what the node has told its
-// institution about them since. It belongs only to this node, and is not part of the replicated
-// state, an image or a backup. It has a badger directory of its own:
+// Journal records the payments and subjects that one node has checked, and the alerts that the node
+// has sent to its institution since then. The record of one check is called a note. The journal is
+// local: it is not part of the replicated state, an image or a backup. It has its own badger
+// directory, with these keys:
 //
 //	n | u64 note              -> the note
-//	t | kind | token 16 | u64 note -> nothing: the note is about a check of this token
+//	t | kind | token 16 | u64 note -> empty; indexes the note by token
 //	p | payment 16            -> u64 note | u64 time of the first check; see payments.go
 //	a | u64 alert             -> the alert
 //	z                         -> journalCounts
 //
-// Writes are not synced one by one. If the machine crashes, the notes of the last moments are lost.
-// If only the process crashes, notes are lost that were not written yet. Alerts are synced before
-// anybody sees them, because an alert's number must never be used twice.
+// Writes are not synced individually, so a machine crash loses the most recent notes. A process
+// crash loses only the notes that were not yet written. Alerts are synced before they become
+// visible, because an alert's number must never be reused.
 type Journal struct {
 	gen  *generation
 	opts JournalOptions
@@ -40,25 +41,25 @@ type Journal struct {
 	changed chan struct{} // closed when there are new alerts
 }
 
-// JournalOptions limit a journal.
+// JournalOptions configures a journal.
 type JournalOptions struct {
 	Logger *slog.Logger
 	Keep   int64 // milliseconds for which notes and alerts are kept
 	Bytes  int64 // maximum size of the notes, roughly as on disk
 	Alerts int   // maximum number of alerts
-	// First is the number of the first alert in a new journal. It must be higher than all numbers
-	// of a lost journal, because none may be used twice.
+	// First is the number of the first alert in a new journal. If an earlier journal was lost,
+	// First must exceed all its alert numbers, so that none is reused.
 	First uint64
 }
 
-// journalCounts are stored in the record that each transaction writes.
+// journalCounts holds the journal's counters. Every transaction saves them.
 type journalCounts struct {
 	FirstNote, NextNote   uint64 // the journal has the notes in [first, next)
-	Joined                uint64 // notes among these that newer ones have replaced
+	Joined                uint64 // notes in that range that were merged into newer ones
 	FirstAlert, NextAlert uint64
-	Begin                 uint64 // number of the first alert that ever was
+	Begin                 uint64 // number of this journal's very first alert
 	Bytes                 int64
-	Cursor                uint64 // ledger size up to which changes were searched for
+	Cursor                uint64 // see Journal.Cursor
 	Rules                 string `json:",omitempty"` // see SetRules
 }
 
@@ -69,8 +70,8 @@ const (
 	prefixAlert   = 'a'
 )
 
-// OpenJournal opens the journal in a directory, or creates an empty one. A damaged journal is
-// removed with an alarm in the log, because the network does not need its data.
+// OpenJournal opens the journal in a directory, or creates an empty one. If the journal is damaged,
+// OpenJournal logs an alarm and starts a new one, because the network does not depend on its data.
 func OpenJournal(dir string, o JournalOptions) (*Journal, error) {
 	j, err := openJournal(dir, o)
 	if errors.Is(err, ErrDamaged) {
@@ -96,7 +97,7 @@ func openJournal(dir string, o JournalOptions) (j *Journal, err error) {
 	}
 	j = &Journal{gen: gen, opts: o, changed: make(chan struct{})}
 	if err = gen.sound(context.Background()); err == nil || errors.Is(err, errMerged) {
-		err = j.load() // only alerts can be missing, and they are counted as lost
+		err = j.load() // tolerate missing data; missing alerts are counted as lost
 	}
 	if err == nil {
 		gen.allRead()
@@ -120,7 +121,7 @@ func (j *Journal) load() (err error) {
 	}
 	if raw != nil {
 		if err := json.Unmarshal(raw, counts); err != nil {
-			return fmt.Errorf("%w: what the journal counts: %w", ErrDamaged, err)
+			return fmt.Errorf("%w: invalid journal counters: %w", ErrDamaged, err)
 		}
 	}
 	j.counts.Store(counts)
@@ -153,11 +154,11 @@ func (j *Journal) Stats() JournalStats {
 		Oldest: j.oldest, Cursor: c.Cursor}
 }
 
-// Cursor returns the size of the ledger up to which the notes were searched for payments that each
-// change affects.
+// Cursor returns the ledger size up to which changes have been matched against the notes.
 func (j *Journal) Cursor() uint64 { return j.counts.Load().Cursor }
 
-// SetCursor records that the notes were searched for all changes up to a size of the ledger.
+// SetCursor records that all changes up to the given ledger size have been matched against the
+// notes.
 func (j *Journal) SetCursor(size uint64) error {
 	if j.Cursor() == size {
 		return nil
@@ -168,9 +169,9 @@ func (j *Journal) SetCursor(size uint64) error {
 	})
 }
 
-// Write adds notes and sets their ids. It removes notes that are too old or exceed the limits, and
-// old alerts. The cursor goes back to the oldest state that one of the new notes is based on, because
-// later changes were searched for without this note.
+// Write adds notes and sets their ids. It removes old alerts, and notes that are too old or exceed
+// the limits. It rewinds the cursor to the smallest Size of any new note, because later ledger
+// changes have not been matched against that note.
 func (j *Journal) Write(notes []*PaymentNote, now int64) error {
 	for again := true; again; again = len(notes) > 0 {
 		if len(notes) == 0 && !j.due(now) {
@@ -192,7 +193,7 @@ func (j *Journal) Write(notes []*PaymentNote, now int64) error {
 	return nil
 }
 
-// due reports whether notes have to be removed.
+// needsExpiry reports whether notes must be removed.
 func (j *Journal) due(now int64) bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -200,8 +201,8 @@ func (j *Journal) due(now int64) bool {
 	return c.Bytes > j.opts.Bytes || c.FirstNote < c.NextNote && j.oldest < now-j.opts.Keep
 }
 
-// maxWrites is the number of records that a transaction adds before the next one begins. It may
-// remove as many. Together they stay below badger's limit for a transaction.
+// maxWrites limits the records that one transaction writes, and separately those that it removes.
+// Together they stay below badger's limit for a transaction.
 const maxWrites = 2048
 
 // journalTxn is one transaction that changes the journal.
@@ -302,7 +303,7 @@ func (t *journalTxn) expire(now int64) error {
 	return t.expireAlerts(now - o.Keep)
 }
 
-// forget removes a note and its tokens. n is nil if the note is already gone or cannot be read.
+// removeNote removes a note and its tokens. n is nil if the note is already gone or cannot be read.
 func (t *journalTxn) forget(id uint64, n *PaymentNote) error {
 	if n != nil {
 		t.counts.Bytes -= n.cost()
@@ -326,7 +327,7 @@ func (t *journalTxn) note(id uint64) (*PaymentNote, error) {
 	}
 	n, err := decodeNote(raw)
 	if err != nil {
-		t.journal.opts.Logger.Error("alarm", "error", fmt.Errorf("note %d of the journal: %w", id, err))
+		t.journal.opts.Logger.Error("alarm", "error", fmt.Errorf("journal note %d: %w", id, err))
 		return nil, nil
 	}
 	n.ID = id

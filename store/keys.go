@@ -6,16 +6,16 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// The first byte of a key in badger says what the key holds. Records, which are the replicated
-// state, have keys from package risk. The first byte of such a key is its table; see the variable
-// tables.
+// The first byte of a badger key identifies the kind of data. The replicated state consists of
+// records, whose keys are defined by package risk. Their first byte identifies their table; see the
+// variable tables.
 //
-// The other keys are listed below, with sizes in bytes. A listing is a blacklist entry, and its
-// body holds its contents. A link is an index entry that leads from a hashed identifier (token) to
-// a listing. A leaf is an entry of the ledger, which is a Merkle tree.
+// The other keys are listed below, with sizes in bytes. A listing's body holds its contents. A link
+// is an index entry that points from a hashed identifier (token) to a listing. A leaf is an entry
+// of the ledger, which is a Merkle tree.
 //
 //	f | listing key (36)            -> link: id of the newest listing with this key
-//	f | listing key (36) | id (10)  -> link: that id, for an additional listing with this key;
+//	f | listing key (36) | id (10)  -> link: id of an additional listing with this key;
 //	                                   see risk.Case
 //	b | u64 leaf | u16 item         -> salt | body, unless the body is stored in the listing's
 //	                                   record; see beside.go
@@ -25,8 +25,8 @@ import (
 //	m | u64 stored index            -> hash in the tree, numbered as in package tlog
 //	P | u64 tile                    -> pack of old leaves, which replaces their keys a and m;
 //	                                   see pack.go
-//	g | u64 end                     -> u64 start: the earlier leaves from start to before end
-//	                                   were added later; see past.go
+//	g | u64 end                     -> u64 start: the leaves in [start, end)
+//	                                   were fetched from another node; see past.go
 //	q | u64 version                 -> empty: marks the newest transaction
 //	z                               -> meta: data about this replica; see meta.go
 //

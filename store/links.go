@@ -13,10 +13,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// link leads from the key of a listing to the newest listing with this key. If that one is undone,
-// the link may lead to an older one again. The link is written again whenever the record of the
-// listing changes, so both have the same version. If a block is damaged, badger may return an older
-// version of one of them. The reader notices that, because the versions differ.
+// link is an index entry that points from a listing key to the newest listing with that key. If
+// that listing is undone, the link may point back to an older one. A link is rewritten whenever its
+// listing's record changes, so both have the same badger version. If a block is damaged, badger may
+// return an outdated link or record, which the reader detects because the versions differ.
 type link struct {
 	key     risk.ListingKey
 	to      risk.ListingID
@@ -28,8 +28,8 @@ type link struct {
 // linkHashSeed is the seed of linkSum. It is different in each process, so these sums are never stored.
 var linkHashSeed = maphash.MakeSeed()
 
-// linkSum returns the number that a link adds to the sum over all links of its token. A reader that
-// knows the sum notices if badger returns too few or older links.
+// linkSum returns a link's contribution to the checksum of all links of its token. A reader that
+// knows the checksum can detect missing or outdated links.
 func linkSum(key []byte, version uint64) uint16 {
 	var whole [risk.ListingKeyBytes + risk.ItemIDBytes + 8]byte
 	return uint16(maphash.Bytes(linkHashSeed, binary.BigEndian.AppendUint64(append(whole[:0], key...), version)))
@@ -50,7 +50,7 @@ func readLink(item *badger.Item) (link, error) {
 	l := link{version: item.Version(), exists: true}
 	err := item.Value(func(raw []byte) error {
 		if len(raw) != risk.ItemIDBytes {
-			return fmt.Errorf("%w: a link of %d bytes", ErrDamaged, len(raw))
+			return fmt.Errorf("%w: a link has an invalid length of %d bytes", ErrDamaged, len(raw))
 		}
 		l.to = risk.ReadItemID(raw)
 		return nil
@@ -58,7 +58,7 @@ func readLink(item *badger.Item) (link, error) {
 	return l, err
 }
 
-// link returns the link of a key, with the changes of this transaction.
+// link returns the link for a key, including changes made by this transaction.
 func (c *stateTxn) link(k risk.ListingKey) (*link, error) {
 	if l := c.links[k]; l != nil {
 		return l, nil
@@ -85,8 +85,8 @@ func (c *stateTxn) link(k risk.ListingKey) (*link, error) {
 	return at, nil
 }
 
-// Beside returns the listings that the index has in addition to the one of a key, in the order of
-// their ids. They include the listings that this transaction has added.
+// Beside returns the ids of the additional listings that share key k, in ascending order; see
+// risk.Case. The result includes listings added by this transaction.
 func (c *stateTxn) Beside(k risk.ListingKey) ([]risk.ListingID, error) {
 	version := c.store.committed.Load().version()
 	if none := c.store.opts.Lacks(version, Key{k.Kind, k.Token}); !none {
@@ -166,7 +166,7 @@ func (c *stateTxn) Link(k risk.ListingKey, id risk.ListingID) error {
 	return c.set(appendLinkKey(c.slab.room(linkKeyBytes), &k), id.AppendTo(c.slab.room(risk.ItemIDBytes)))
 }
 
-// Unlink removes the link to a listing, unless the link already leads to another one.
+// Unlink removes the link to a listing, unless it already points to another listing.
 func (c *stateTxn) Unlink(k risk.ListingKey, id risk.ListingID) error {
 	l, err := c.link(k)
 	if err != nil || !l.exists || l.to != id {
@@ -178,8 +178,8 @@ func (c *stateTxn) Unlink(k risk.ListingKey, id risk.ListingID) error {
 	return c.delete(linkKey(k))
 }
 
-// relink writes the link of a listing again after its record has changed. In a replay, the body may
-// be missing. Then the key is unknown, and there is no link.
+// relink rewrites a listing's link after its record has changed. During a replay, the body may be
+// missing. In that case the key is unknown, and there is no link to rewrite.
 func (c *stateTxn) relink(ch *risk.Change) error {
 	if id := risk.ParseListingRecordKey(ch.Key); c.recent.id == id && c.recent.isCurrentAt(c.meta.lastAt) {
 		return c.linkAgain(c.recent.key, id)
@@ -199,7 +199,7 @@ func (c *stateTxn) relink(ch *risk.Change) error {
 	return c.linkAgain((&risk.ListingDetail{Listing: *listing, Body: *content}).Key(), listing.ID)
 }
 
-// linkAgain writes a link again if it leads to the given listing.
+// linkAgain rewrites a link if it points to the given listing.
 func (c *stateTxn) linkAgain(k risk.ListingKey, id risk.ListingID) error {
 	if l, err := c.link(k); err != nil || !l.exists || l.to != id {
 		return err
@@ -207,7 +207,7 @@ func (c *stateTxn) linkAgain(k risk.ListingKey, id risk.ListingID) error {
 	return c.Link(k, id)
 }
 
-// touched returns the tokens of the links that this transaction has changed.
+// changedTokens returns the tokens of the links that this transaction has changed.
 func (c *stateTxn) touched() (linked, unlinked []TokenChange) {
 	linked = make([]TokenChange, 0, len(c.moved))
 	var room [risk.ListingKeyBytes + risk.ItemIDBytes]byte

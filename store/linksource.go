@@ -10,7 +10,7 @@ import (
 
 // errNoBody reports that a listing's content (its body) is missing. That indicates damage, except
 // in a state that was rebuilt by replaying the ledger.
-var errNoBody = errors.New("has no body")
+var errNoBody = errors.New("its body is missing")
 
 // addSource attaches the source listing to detail, which must be a derived listing. When a listed merchant
 // gets a new number, the hub lists that number too. The new listing is derived, and the original listing

@@ -13,10 +13,10 @@ import (
 	"github.com/risknet/risknet/store/lthash"
 )
 
-// listingScan verifies the body of each listing, and that the link of each key leads to the newest
-// listing with this key. It reads listings, bodies and links in the order in which they are stored.
-// It looks up only data that is elsewhere: the body of a revised listing, and the link of a listing
-// that was replaced. It takes eight bytes of memory for each link.
+// listingScan verifies the body of each listing. It also verifies that each link (index entry)
+// points to the newest listing with its key. It reads listings, bodies and links in storage order.
+// Only two cases need a lookup: the body of a revised listing, and the link of a replaced listing.
+// The scan uses eight bytes of memory per link.
 type listingScan struct {
 	txn    *badger.Txn
 	strict bool // each listing must be linked or replaced by a newer one
@@ -24,7 +24,7 @@ type listingScan struct {
 	bodies *cursor
 	beside uint64 // number of bodies that are stored with their records
 
-	linked  []uint64 // places of the linked listings that are still to come
+	linked  []uint64 // linked listings not yet scanned; see place
 	keyed   *lthash.KeyedHasher
 	element []byte          // reused buffer
 	links   lthash.Multiset // sum over the links: key, listing, version of its record
@@ -58,7 +58,7 @@ func scanListings(ctx context.Context, m *meta, txn *badger.Txn) (*listingScan, 
 func (s *listingScan) attach(m *meta, txn *badger.Txn) error {
 	net, err := risk.LoadNetwork(&reader{meta: m})
 	if err != nil {
-		return damage("its network: %w", err)
+		return damage("invalid network record: %w", err)
 	}
 	// After a reset of the network's time, a newer listing and its link may be deleted before an
 	// older listing with the same key.
@@ -68,9 +68,9 @@ func (s *listingScan) attach(m *meta, txn *badger.Txn) error {
 
 func (s *listingScan) close() { s.bodies.close() }
 
-// place returns a number for a listing. The numbers have the same order as the keys of the
-// listings. They are unique, because there are less than 2^48 leaves. If a damaged link names a
-// higher one, the sum over the links differs.
+// place packs a listing id into a number that sorts like the listing's record key. The numbers are
+// unique, because there are fewer than 2^48 leaves. A damaged link with a higher leaf number is
+// detected when the sums are compared.
 func place(id risk.ListingID) uint64 { return id.Leaf<<16 | uint64(id.Item) }
 
 // idAtPlace is the inverse of place.
@@ -83,7 +83,7 @@ func (s *listingScan) add(m *lthash.Multiset, key []byte, to risk.ListingID, ver
 	m.Add(s.keyed, s.element)
 }
 
-// hold verifies the next listing.
+// verifyNext verifies the next listing.
 func (s *listingScan) hold(id risk.ListingID, version uint64, raw []byte) error {
 	record, beside, err := splitListing(raw)
 	if err != nil {
@@ -101,9 +101,9 @@ func (s *listingScan) hold(id risk.ListingID, version uint64, raw []byte) error 
 	if err != nil {
 		return fmt.Errorf("listing %s: %w", id, err)
 	}
-	if speaker := l.ContentItem(); speaker != (risk.ItemID{}) {
-		if said, err := readBody(s.txn, speaker); err != nil || said.Erased() {
-			return fmt.Errorf("listing %s: the body %s with its current content is missing: %v", id, speaker, err)
+	if contentID := l.ContentItem(); contentID != (risk.ItemID{}) {
+		if override, err := readBody(s.txn, contentID); err != nil || override.Erased() {
+			return fmt.Errorf("listing %s: its current content (body %s) is missing: %v", id, contentID, err)
 		}
 	}
 	key := (&risk.ListingDetail{Listing: *l, Body: *content}).Key()
@@ -140,8 +140,7 @@ func (s *listingScan) body(l *risk.Listing, beside []byte) (body risk.Body, err 
 	return body, nil
 }
 
-// isLinked reports whether a link leads to a listing. It must be called in the order of the
-// listings.
+// isLinked reports whether a link points to the listing. Calls must be in ascending order of id.
 func (s *listingScan) isLinked(id risk.ListingID) bool {
 	for len(s.linked) > 0 && s.linked[0] < place(id) {
 		s.linked = s.linked[1:]
@@ -149,10 +148,10 @@ func (s *listingScan) isLinked(id risk.ListingID) bool {
 	return len(s.linked) > 0 && s.linked[0] == place(id)
 }
 
-// replaced verifies a listing to which no link leads: the link of its key has to lead to a newer
-// listing. There are two exceptions. If the listing has ended, the link may be missing, because the
-// newer listing has lost its token since. If the listing was taken back, the link may lead to an
-// older listing, which was restored.
+// verifyReplaced verifies a listing that no link points to. The link for its key must point to a
+// newer listing, with two exceptions. If the listing has ended, the link may be missing, because
+// the newer listing's token may have been erased. If the listing was undone or lifted as an error,
+// the link may point to an older listing that was restored.
 func (s *listingScan) replaced(l *risk.Listing, key risk.ListingKey) error {
 	if !s.strict {
 		return nil
@@ -161,16 +160,16 @@ func (s *listingScan) replaced(l *risk.Listing, key risk.ListingKey) error {
 	if err != nil {
 		return err
 	}
-	gaveBack := l.State == risk.Undone || l.State == risk.LiftedError
-	if !link.exists && !l.StateAt(s.now).Terminal() || link.exists && place(link.to) <= place(l.ID) && !gaveBack {
-		return fmt.Errorf("no link leads to listing %s", l.ID)
+	isRetracted := l.State == risk.Undone || l.State == risk.LiftedError
+	if !link.exists && !l.StateAt(s.now).Terminal() || link.exists && place(link.to) <= place(l.ID) && !isRetracted {
+		return fmt.Errorf("no link points to listing %s", l.ID)
 	}
 	return nil
 }
 
-// agree ends a scan. It verifies that each link has led to a listing with the same key and version.
-// To do so, it compares two sums. Only if they differ, it follows each link to find the wrong one,
-// which costs two look-ups for each.
+// compareSums finishes a scan. It verifies that each link points to a listing with the same key and
+// version, by comparing two sums. If they differ, it follows each link to find the wrong one, at a
+// cost of two lookups per link.
 func (s *listingScan) agree() error {
 	if s.links == s.led {
 		return nil
@@ -178,19 +177,19 @@ func (s *listingScan) agree() error {
 	if err := verifyLinks(s.txn); err != nil {
 		return err
 	}
-	return errors.New("its links do not lead to its listings")
+	return errors.New("its links do not match its listings")
 }
 
-// verifyLinks verifies that each link leads to a listing with the same key.
+// verifyLinks verifies that each link points to a listing with the same key.
 func verifyLinks(txn *badger.Txn) error {
 	return walkLinks(txn, func(item *badger.Item) error {
 		key := risk.ParseListingKey(item.Key()[1:])
-		one, err := readListingOfLinkItem(txn, item)
+		detail, err := readListingOfLinkItem(txn, item)
 		if err != nil {
 			return err
 		}
-		if one.Key() != key {
-			return fmt.Errorf("a link leads to listing %s, which is about something else", one.Listing.ID)
+		if detail.Key() != key {
+			return fmt.Errorf("a link points to listing %s, which has a different key", detail.Listing.ID)
 		}
 		return nil
 	})

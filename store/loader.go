@@ -18,10 +18,10 @@ import (
 	"github.com/risknet/risknet/store/sst"
 )
 
-// loader writes the parts of an image as badger tables. The parts come in the order of their keys,
-// so badger need not sort and merge them. Some data is derived from the parts: due times, the last
-// leaf, the hashes of the tree's edge, and the position. It is inserted where its keys belong.
-// Meanwhile, workers on all processors compute the lanes and the counts again.
+// loader writes the parts (key-value pairs) of an image as badger tables. The parts arrive in key
+// order, so badger need not sort or merge them. The loader also inserts derived data in key order:
+// due times (when records may be deleted), the last leaf, the hashes of the tree's edge, and the
+// position. Meanwhile, one worker per processor recomputes the state's hash (lanes) and counts.
 type loader struct {
 	to     *sst.Writer
 	joined []byte // reused buffer for a listing
@@ -33,13 +33,13 @@ type loader struct {
 	ctx     context.Context
 	group   *errgroup.Group
 	workers []census
-	work    chan loadBatch // closed and nil after the last record with a due time
+	work    chan loadBatch // closed and set to nil after the last record with a due time
 	batch   loadBatch
-	bytes   int // of the batch
+	bytes   int // size of batch
 
 	lanes  Lanes
-	counts [256]uint64 // parts by the first byte of their keys
-	kept   uint64      // bodies that are kept for earlier listings
+	counts [256]uint64 // number of parts, by first key byte
+	kept   uint64      // number of bodies of earlier listing versions
 }
 
 type pair struct{ key, value []byte }
@@ -51,7 +51,7 @@ type loadBatch struct {
 	early   *earlyScan // for these listings; nil if there are none, or the loader has no scan
 }
 
-// A batch for a worker ends after this number of parts, or of bytes, because some records are long.
+// A batch is limited in both count and size, because some records are long.
 const (
 	loadedBatch      = 1024
 	loadedBatchBytes = 1 << 20
@@ -79,8 +79,8 @@ func (l *loader) all(r *imageReader, head *imageHead) (err error) {
 	}
 	l.begin()
 	err = l.parts(r)
-	if settled := l.settle(); err == nil || settled != nil && l.ctx.Err() == nil {
-		err = settled
+	if workerErr := l.settle(); err == nil || workerErr != nil && l.ctx.Err() == nil {
+		err = workerErr
 	}
 	if err == nil {
 		err = l.check(head.meta)
@@ -91,7 +91,7 @@ func (l *loader) all(r *imageReader, head *imageHead) (err error) {
 	return err
 }
 
-// begin starts the workers; settle waits for them.
+// begin starts the workers; finishWorkers waits for them.
 func (l *loader) begin() {
 	l.workers, l.work = make([]census, runtime.GOMAXPROCS(0)), make(chan loadBatch, 4)
 	l.group, l.ctx = errgroup.WithContext(context.Background())
@@ -101,7 +101,7 @@ func (l *loader) begin() {
 	}
 }
 
-// parts reads the image to its end.
+// readParts reads the image to its end.
 func (l *loader) parts(r *imageReader) error {
 	for {
 		key, value, err := r.next()
@@ -146,8 +146,8 @@ func (l *loader) part(key, value []byte) error {
 	return l.to.Add(key, value)
 }
 
-// readListing returns the record in the part of a listing, and the value to store. The value is
-// valid until the next call. If the part includes the body, readListing counts the body.
+// readListing returns the record contained in a listing's part, and the value to store. The value
+// is valid until the next call. If the part includes the body, readListing counts the body.
 func (l *loader) readListing(part []byte) (record, value []byte, err error) {
 	if l.early == nil { // the part is a record without its body
 		l.joined = appendRecord(l.joined[:0], part)
@@ -155,7 +155,7 @@ func (l *loader) readListing(part []byte) (record, value []byte, err error) {
 	}
 	record, body, err := splitListing(part)
 	if err != nil || len(body) > len(risk.Body{}.Salt)+maxInlineBodyBytes {
-		return nil, nil, badImage("a listing of %d bytes is cut short, or its body is too long", len(part))
+		return nil, nil, badImage("a listing of %d bytes is truncated, or its body is too long", len(part))
 	}
 	if body != nil {
 		l.counts[prefixBody]++
@@ -170,7 +170,7 @@ func (l *loader) readListing(part []byte) (record, value []byte, err error) {
 	return record, part, nil
 }
 
-// hand passes a batch to the workers.
+// sendBatch passes the current batch to the workers.
 func (l *loader) hand() error {
 	batch := l.batch
 	l.batch, l.bytes = loadBatch{records: make([]pair, 0, len(batch.records))}, 0
@@ -184,14 +184,14 @@ func (l *loader) hand() error {
 	select {
 	case l.work <- batch:
 		return nil
-	case <-l.ctx.Done(): // a worker has failed; the others end with the channel
+	case <-l.ctx.Done(): // a worker has failed; closing the channel stops the others
 		close(l.work)
 		l.work = nil
 		return l.group.Wait()
 	}
 }
 
-// settle waits for the workers, and combines their results.
+// finishWorkers waits for the workers, and combines their results.
 func (l *loader) settle() error {
 	err := l.hand()
 	if l.work == nil {
@@ -199,8 +199,8 @@ func (l *loader) settle() error {
 	}
 	close(l.work)
 	l.work = nil
-	if counted := l.group.Wait(); counted != nil {
-		return counted
+	if workerErr := l.group.Wait(); workerErr != nil {
+		return workerErr
 	}
 	if err != nil {
 		return err
@@ -208,7 +208,7 @@ func (l *loader) settle() error {
 	return l.dues()
 }
 
-// dues writes the index of due times in the order of its keys.
+// writeDueIndex writes the index of due times in the order of its keys.
 func (l *loader) dues() error {
 	var listings mergedDues
 	var others [][]byte
@@ -249,8 +249,8 @@ func (l *loader) dues() error {
 	return nil
 }
 
-// follow writes the derived data whose keys come before the given one. If key is nil, it writes the
-// rest.
+// writeDerivedBefore writes the derived data that sorts before key. If key is nil, it writes all
+// that remains.
 func (l *loader) follow(key []byte) error {
 	for len(l.extra) > 0 && (key == nil || bytes.Compare(l.extra[0].key, key) < 0) {
 		if err := l.to.Add(l.extra[0].key, l.extra[0].value); err != nil {
@@ -261,7 +261,7 @@ func (l *loader) follow(key []byte) error {
 	return nil
 }
 
-// census has the results of one worker: the lanes of its records, and their due times.
+// workerResult holds the results of one worker: the lanes of its records, and their due times.
 type census struct {
 	lanes    Lanes
 	kept     uint64    // see loader
@@ -282,16 +282,16 @@ func (d shortDue) compare(e shortDue) int {
 	return cmp.Or(cmp.Compare(uint64(d.due), uint64(e.due)), cmp.Compare(d.leaf, e.leaf), cmp.Compare(d.item, e.item))
 }
 
-// standsWith reports whether two listings are stored under the same key of the index.
+// sharesKeyWith reports whether two listings are stored under the same key of the index.
 func (d shortDue) standsWith(e shortDue) bool {
 	return d.due == e.due && d.leaf == e.leaf && d.item/dueGroupItems == e.item/dueGroupItems
 }
 
-// mergedDues are sorted lists. They are merged while they are read, because together they take most
-// of the memory that loading an image needs.
+// mergedDues is a set of sorted lists. They are merged lazily to avoid a copy, because they account
+// for most of the memory needed to load an image.
 type mergedDues [][]shortDue
 
-// next removes and returns the first element of all lists. It returns nil at the end.
+// next removes and returns the smallest element, or nil if all lists are empty.
 func (m mergedDues) next() (first *shortDue) {
 	from := 0
 	for i, list := range m {
@@ -305,7 +305,7 @@ func (m mergedDues) next() (first *shortDue) {
 	return first
 }
 
-// group returns the key under which the index has the listing, and the listing's bit.
+// group returns the index key of the listing's group, and the listing's bit in that group.
 func (d shortDue) group() (key []byte, bit uint64) {
 	at, bit := dueGroupKey(d.due, risk.ListingRecordKey(risk.ListingID{Leaf: d.leaf, Item: d.item}))
 	return at[:], bit
@@ -338,12 +338,12 @@ func (w *census) batch(batch loadBatch, e *lthash.Hasher) error {
 		due, err := risk.DueOf(p.key, p.value)
 		switch {
 		case err != nil:
-			return badImage("a record: %v", err)
+			return badImage("invalid record: %v", err)
 		case due == 0:
 		case p.key[0] == risk.TableListings:
 			id := risk.ParseListingRecordKey(p.key)
 			if id.Item >= risk.MaxItems { // the index could not store it
-				return badImage("listing %s is of no command", id)
+				return badImage("listing %s has an item number that is out of range", id)
 			}
 			w.listings = append(w.listings, shortDue{due, id.Leaf, id.Item})
 		default:
@@ -353,8 +353,8 @@ func (w *census) batch(batch loadBatch, e *lthash.Hasher) error {
 	return nil
 }
 
-// check compares the parts with the head of the image. It does not look at the content of links and
-// bodies, which verify does.
+// check compares the parts with the image's header. The contents of links and bodies are checked
+// later, by verify.
 func (l *loader) check(m *meta) error {
 	smallTableRecords := uint64(0)
 	for _, table := range tables {
@@ -364,16 +364,16 @@ func (l *loader) check(m *meta) error {
 	}
 	switch n := &l.counts; {
 	case l.lanes != m.lanes || n[risk.TableListings] != m.listings || smallTableRecords != m.smallTableRecords:
-		return badImage("its records do not give the state that its last leaf commits to")
+		return badImage("its records do not match the state digest or record counts in its header")
 	case n[prefixBody] != m.listings+n[risk.TableRuleSets]+n[risk.TableProtections]+n[risk.TableTextRecords]+l.kept:
-		return badImage("it has %d bodies for %d listings, %d earlier ones, %d rule sets, %d protections and %d causes",
+		return badImage("it has %d bodies for %d listings, %d earlier versions, %d rule sets, %d protections and %d text records",
 			n[prefixBody], m.listings, l.kept, n[risk.TableRuleSets], n[risk.TableProtections], n[risk.TableTextRecords])
 	}
 	return nil
 }
 
-// following returns the derived data: the last leaf of the ledger, the hashes that the tree needs
-// to grow, and the position.
+// derivedPairs returns the derived data: the last leaf of the ledger, the hashes needed to extend
+// the tree, and the position.
 func following(head *imageHead) ([]pair, error) {
 	m, list := *head.meta, []pair(nil)
 	if size := m.edge.Size(); size > 0 {

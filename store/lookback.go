@@ -10,20 +10,21 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Change says what has happened to a listing since a payment was checked.
+// Change describes what has happened to a listing since a payment was checked.
 type Change string
 
 // The changes that an alert can report.
 const (
 	Listed    Change = "listed" // it is new, or had no effect before
-	Escalated Change = "risen"  // its advice is stricter, or its level is graver
-	Lifted    Change = "lifted" // it has no effect any more, before its time was over
+	Escalated Change = "risen"  // its advice is stricter, or its level is higher
+	Lifted    Change = "lifted" // it stopped having an effect before its expiry
 
-	// PaymentCanGoOn is not about a listing. Rules had stopped the payment, and a new check lets it pass.
+	// PaymentCanGoOn means that rules had stopped the payment, but a new check allows it. No
+	// listing is involved.
 	PaymentCanGoOn Change = "can_go_on"
 )
 
-// Cause says why a listing has no effect any more, or why a payment can go on.
+// Cause explains why a listing no longer has an effect, or why a payment can proceed.
 type Cause string
 
 // The causes of Lifted. If the listing has ended or is suspended, the cause is its state.
@@ -32,14 +33,14 @@ const (
 	Withdrawn   Cause = "withdrawn"
 	LiftedError Cause = "lifted_error"
 	Undone      Cause = "undone"     // its report was undone
-	Expired     Cause = "expired"    // its reporter has shortened its time
-	Outweighed  Cause = "outweighed" // it is current, but something else weighs more
+	Expired     Cause = "expired"    // its reporter moved its expiry date earlier
+	Outweighed  Cause = "outweighed" // it is in force, but other information takes precedence
 )
 
-// The causes of ReleasedPayment.
+// The causes of PaymentCanGoOn.
 const (
-	RuleOff       Cause = "rule_off"       // the hub has turned off a rule that had stopped it
-	RuleBraked    Cause = "rule_braked"    // this node uses the previous version of such a rule
+	RuleOff       Cause = "rule_off"       // the hub has turned off a rule that stopped the payment
+	RuleBraked    Cause = "rule_braked"    // this node has reverted such a rule to its previous version
 	RulesReplaced Cause = "rules_replaced" // another rule set is active
 )
 
@@ -67,27 +68,28 @@ type Alert struct {
 	CheckedAt   int64
 	Amount      int64
 	Currency    string
-	Then        risk.Advice // advice of the verdict
-	Now         risk.Advice // advice because of this listing now
-	Size        uint64      // size of the ledger that has the change
+	Then        risk.Advice // advice returned by the check
+	Now         risk.Advice // current advice for this listing
+	Size        uint64      // ledger size that includes the change
 
-	// Alerts of older programs on disk lack the following fields.
-	Cause Cause      `json:",omitempty"` // for Lifted and ReleasedPayment
+	// Alerts stored by older releases lack the following fields.
+	Cause Cause      `json:",omitempty"` // for Lifted and PaymentCanGoOn
 	Epoch risk.Epoch `json:",omitempty"`
 	Token risk.Token `json:",omitzero"` // token under which the subject is listed
 
-	// The following fields are for ReleasedPayment.
-	RulesChange  string `json:",omitempty"` // identifies the change of rules, the same at all nodes
-	Rules        string `json:",omitempty"` // ids of the rules that had stopped it, space-separated
+	// The following fields are for PaymentCanGoOn.
+	RulesChange  string `json:",omitempty"` // id of the rule change; the same on all nodes
+	Rules        string `json:",omitempty"` // ids of the rules that stopped the payment, space-separated
 	RulesVersion uint32 `json:",omitempty"` // version of the active rule set
 	Decision     string `json:",omitempty"` // id of the answer that had stopped the payment
 }
 
-// Examine compares a note with the current state. It returns the resulting alerts, and updates what
-// the institution was told according to the note. moved is false if nothing has changed.
-type Examine func(n *PaymentNote) (alerts []Alert, moved bool)
+// Examine compares a note (the record of a check) with the current state. It returns the resulting
+// alerts, and records in the note what the institution has been told. changed reports whether the
+// note was modified.
+type Examine func(n *PaymentNote) (alerts []Alert, changed bool)
 
-// searchedAtOnce is the number of notes that are examined before other writers get their turn.
+// searchBatchSize is the number of notes examined before yielding to other writers.
 const searchedAtOnce = 256
 
 // SearchToken examines the notes about checks of a token.
@@ -107,12 +109,12 @@ func (j *Journal) SearchAll(ctx context.Context, examine Examine) error {
 	return j.inParts(ctx, []byte{prefixNote}, numberedKey(prefixNote, 0), examine)
 }
 
-// inParts examines notes in several transactions. It finds them by keys that have the prefix, begin
-// at from, and end with the id of a note.
+// searchInBatches examines notes in several transactions. It scans the keys with the given prefix,
+// starting at from. Each key ends with the id of a note.
 func (j *Journal) inParts(ctx context.Context, prefix, from []byte, examine Examine) error {
 	for ctx.Err() == nil {
 		if c := j.counts.Load(); c.FirstNote == c.NextNote {
-			return nil // an import need not search for each of its tokens
+			return nil // no notes; this saves a search per token during an import
 		}
 		ids, err := j.idsFrom(prefix, from)
 		if err != nil {
@@ -143,9 +145,9 @@ func (j *Journal) idsFrom(prefix, from []byte) (ids []uint64, err error) {
 	return ids, err
 }
 
-// SearchNotes examines notes by their ids. A changed note and its alerts are written in one
-// transaction. So if a search is repeated, after a crash or for another token of the same note, it
-// finds nothing new.
+// SearchNotes examines the notes with the given ids. A changed note and its alerts are written in
+// one transaction, so repeating a search creates no duplicate alerts. A search may be repeated
+// after a crash, or for another token of the same note.
 func (j *Journal) SearchNotes(ids []uint64, examine Examine) error {
 	for len(ids) > 0 {
 		err := j.update(func(t *journalTxn) error {
@@ -172,8 +174,8 @@ func (t *journalTxn) examine(id uint64, examine Examine) error {
 	if err != nil || n == nil {
 		return err
 	}
-	alerts, moved := examine(n)
-	if !moved {
+	alerts, changed := examine(n)
+	if !changed {
 		return nil
 	}
 	for i := range alerts {
@@ -233,9 +235,9 @@ func (j *Journal) readAlert(txn *badger.Txn, cursor uint64) (*Alert, error) {
 	return a, nil
 }
 
-// show syncs the new alerts, and then makes them visible to readers.
+// publishAlerts syncs the new alerts, and then makes them visible to readers.
 func (j *Journal) show() error {
-	// If we crash here, either the alerts are there, or their notes are unchanged.
+	// If we crash here, the alerts and their note updates are saved or lost together.
 	next := j.counts.Load().NextAlert
 	if err := j.sync(); err != nil {
 		return fmt.Errorf("sync the journal: %w", err)
@@ -255,8 +257,8 @@ func (j *Journal) Changed() <-chan struct{} {
 	return j.changed
 }
 
-// Alerts returns up to limit alerts after a cursor, in order. It also returns how many alerts in
-// between were removed before anybody read them.
+// Alerts returns up to limit alerts that follow the cursor, in order. lost counts the alerts that
+// were skipped because they had been removed or could not be read.
 func (j *Journal) Alerts(after uint64, limit int) (list []Alert, lost uint64, err error) {
 	c, end := j.counts.Load(), j.shown.Load()
 	from := max(after+1, c.Begin)

@@ -6,9 +6,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// LatestAction returns the last action that the given institution says it took because of the
-// listing, or zero if there is none.
-// Such an action is called a measure, and uses the same values as an advice.
+// LatestAction returns the last action that an institution reported taking because of the listing,
+// or zero if there is none. Actions, also called measures, use the same values as advice.
 func (r *Reader) LatestAction(version uint64, id risk.ListingID, reporter risk.ID) (action risk.Advice, err error) {
 	err = r.gen.view(version, func(txn *badger.Txn) error {
 		key := append(id.AppendTo([]byte{risk.TableActs}), reporter[:]...)
@@ -18,7 +17,7 @@ func (r *Reader) LatestAction(version uint64, id risk.ListingID, reporter risk.I
 		}
 		record, err := risk.ReadMeasureRecord(key, raw)
 		if err != nil {
-			return damage("the record of an action taken because of listing %s: %w", id, err)
+			return damage("invalid action record for listing %s: %w", id, err)
 		}
 		action = record.Action
 		return nil

@@ -24,8 +24,8 @@ type Position struct {
 type meta struct {
 	position          Position
 	lastAt            int64       // latest time stamp of an entry, in Unix milliseconds
-	from              uint64      // oldest leaf before chunks added earlier ones; see past.go
-	listings          uint64      // number of listings (blacklist entries)
+	from              uint64      // first leaf, not counting those fetched later; see past.go
+	listings          uint64      // number of listings
 	links             uint64      // number of entries in the index of listings
 	smallTableRecords uint64      // number of records in the tables cached in memory
 	lanes             Lanes       // multiset hash of all records
@@ -101,14 +101,14 @@ func (m *meta) encode() ([]byte, error) {
 	return append(binary.BigEndian.AppendUint32(dst, uint32(len(m.position.Configuration))), m.position.Configuration...), nil
 }
 
-var errMeta = fmt.Errorf("%w: its own position cannot be read", ErrDamaged)
+var errMeta = fmt.Errorf("%w: its metadata cannot be decoded", ErrDamaged)
 
 func decodeMeta(b []byte) (*meta, error) {
 	if len(b) < metaFixed {
 		return nil, errMeta
 	}
 	if b[0] != metaFormat && b[0] != metaFormatProtocol8 {
-		return nil, fmt.Errorf("the state is kept in format %d and this program reads %d and %d: start the program that wrote it, or remove state and raft from the node's data directory so that it joins again", b[0], metaFormat, metaFormatProtocol8)
+		return nil, fmt.Errorf("the state is stored in format %d, but this release supports only formats %d and %d; start the program that wrote it, or remove the state and raft directories from the data directory so that the node rejoins", b[0], metaFormat, metaFormatProtocol8)
 	}
 	var numbers [metaNumbers]uint64
 	for i := range numbers {

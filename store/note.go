@@ -8,29 +8,29 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// PaymentNote is the journal's record of an answered check. It has tokens and never identifiers, and of
-// the payment only the data that an alert needs.
+// PaymentNote is the journal's record of an answered check. It contains tokens, never plain
+// identifiers, and only the payment details that an alert needs.
 type PaymentNote struct {
 	ID          uint64 // number in the journal
 	At          int64  // time of the answer, in milliseconds since 1970
-	Transaction string // transaction id of the institution
+	Transaction string // the institution's transaction id
 	Amount      int64
 	Currency    string
 	Phase       risk.Phase
 	Purpose     risk.Purpose
-	Advice      risk.Advice // advice of the verdict
+	Advice      risk.Advice // advice returned by the check
 
 	Subjects []NoteSubject
 	Asked    []risk.TokenLookup // tokens of all subjects, in the order of the subjects
 
-	// Told has the listings about this payment that the institution has been told of: those
-	// of the verdict, and later those of alerts. Size is the size of the ledger at that time.
-	// An older state has nothing new.
+	// Told holds the listings that the institution has been notified of for this payment, in the
+	// check's answer or in later alerts. Size is the ledger size at that time, so only later
+	// changes can cause an alert.
 	Told []NotifiedListing
 	Size uint64
 
-	// Since is set when the note is written: the oldest size of the ledger with which one of
-	// its subjects was looked up. The institution may not know of later changes. It is not stored.
+	// Since is the smallest ledger size at which any of the subjects was looked up. The institution
+	// may be unaware of later changes. Since is set when the note is written, but is not stored.
 	Since uint64
 }
 
@@ -41,7 +41,7 @@ type NoteSubject struct {
 	Asked int
 }
 
-// NotifiedListing is a listing as the institution was told of it.
+// NotifiedListing holds the details of a listing that were last sent to the institution.
 type NotifiedListing struct {
 	Listing risk.ListingID
 	Subject uint8
@@ -52,7 +52,7 @@ type NotifiedListing struct {
 	Expires int64
 }
 
-// keys returns the tokens of the check, each of them once.
+// keys returns the distinct tokens of the check.
 func (n *PaymentNote) keys() iter.Seq[Key] {
 	return func(yield func(Key) bool) {
 		for i := range n.Asked {
@@ -73,14 +73,15 @@ func (n *PaymentNote) asksBefore(i int, k Key) bool {
 	return false
 }
 
-// cost returns the size for which a note counts. It does not change with Told.
+// cost returns the number of bytes that a note counts toward the size limit. It does not depend on
+// Told.
 func (n *PaymentNote) cost() int64 {
 	return int64(96 + len(n.Transaction) + 4*len(n.Subjects) + (26+24+20)*len(n.Asked))
 }
 
 const noteVersion = 1
 
-// encode encodes a note without its id. The fields are in order.
+// encode encodes a note without its id.
 func (n *PaymentNote) encode() []byte {
 	dst := append(make([]byte, 0, 64+len(n.Transaction)+24*len(n.Asked)+32*len(n.Told)), noteVersion)
 	dst = binary.AppendVarint(dst, n.At)
@@ -110,7 +111,7 @@ func appendShort(dst []byte, text string) []byte {
 	return append(binary.AppendUvarint(dst, uint64(len(text))), text...)
 }
 
-var errNote = errors.New("is not in its encoding")
+var errNote = errors.New("invalid encoding")
 
 func decodeNote(raw []byte) (*PaymentNote, error) {
 	r := &noteReader{rest: raw}
@@ -174,7 +175,7 @@ func (r *noteReader) signed() int64 {
 	return v
 }
 
-// length records an error for a varint that cannot be decoded.
+// length returns n, the length of a varint. If n <= 0, it records an error and returns 0.
 func (r *noteReader) length(n int) int {
 	if n <= 0 {
 		r.bad, r.rest = true, nil

@@ -12,7 +12,7 @@ import (
 )
 
 // The ledger is a Merkle tree whose leaves are commands. Leaves are never deleted, and most are
-// small and similar. For example, a signed command that imports one blacklist entry takes 300
+// small and similar. For example, a signed command that imports a single listing takes 300
 // bytes, half of which are the same in every such command.
 //
 // A tile is a group of 256 consecutive leaves. Once two complete tiles follow it, a tile is
@@ -69,8 +69,7 @@ var zstdCodec = sync.OnceValue(func() (p struct {
 // packLeaves packs up to maxPacksAtOnce tiles that are old enough. It does nothing while the ledger
 // is still being copied from other nodes.
 func (c *stateTxn) packLeaves() error {
-	// A generation is one database directory. Its field from is the first leaf that it has, which is above
-	// 0 while older leaves are still being fetched.
+	// gen.from is the first leaf on disk. It is above 0 while older leaves are still being fetched.
 	gen, current := c.meta.gen, c.store.committed.Load()
 	if c.store.opts.StateOnly || gen.from.Load() > 0 || !gen.packing.isDue(current.head.Size) {
 		return nil
@@ -181,7 +180,7 @@ func unpack(txn *badger.Txn, tile uint64) (*unpacked, error) {
 		decoded.leaves, err = ledger.DecodeEntries(bundle, ledger.TileWidth)
 	}
 	if err != nil {
-		return nil, damage("the packed leaves from %d on: %w", tile*ledger.TileWidth, err)
+		return nil, damage("cannot decode the pack that starts at leaf %d: %w", tile*ledger.TileWidth, err)
 	}
 	var edge ledger.Edge // hash the tile as a separate tree
 	for _, leaf := range decoded.leaves {

@@ -11,13 +11,13 @@ import (
 	"github.com/risknet/risknet/ledger"
 )
 
-// ErrNotHeld means that this replica does not have the requested leaves. Ask another one, or use a
-// smaller size.
-var ErrNotHeld = errors.New("these leaves of the ledger are not held here")
+// ErrNotHeld means that this replica does not have the requested leaves. Ask another replica, or
+// request a smaller ledger size.
+var ErrNotHeld = errors.New("this node does not have the requested ledger leaves")
 
-// ReadChunk returns the leaves before a size of the ledger, back to the beginning of their tile.
-// There are fewer if this replica does not have all of them, or if they are large. Any goroutine
-// can call it.
+// ReadChunk returns the leaves that precede the index before, back to the start of their tile (a
+// group of 256 leaves). It returns fewer if this replica lacks some, or if they are large. It is
+// safe for concurrent use.
 func (s *Store) ReadChunk(before uint64) (*Chunk, error) {
 	var c *Chunk
 	err := s.newest(func(m *meta, txn *badger.Txn) (err error) {
@@ -30,7 +30,7 @@ func (s *Store) ReadChunk(before uint64) (*Chunk, error) {
 func readChunk(m *meta, txn *badger.Txn, before uint64) (*Chunk, error) {
 	held := m.gen.from.Load()
 	if before <= held || before > m.head.Size {
-		return nil, fmt.Errorf("%w: before %d of [%d, %d)", ErrNotHeld, before, held, m.head.Size)
+		return nil, fmt.Errorf("%w: leaves before %d were requested, but the available range is [%d, %d)", ErrNotHeld, before, held, m.head.Size)
 	}
 	from, size := before, 0
 	var leaves [][]byte // from the last to the first
@@ -59,10 +59,10 @@ func readChunk(m *meta, txn *badger.Txn, before uint64) (*Chunk, error) {
 	return c, err
 }
 
-// AddChunk verifies a chunk and stores its leaves. The ledger then begins at c.From. If the chunk
-// is wrong, the error is [ErrChunk], and nothing changes. If the chunk does not end where the
-// ledger begins here, the error is [ErrNotHeld]. Any goroutine can call it, also at the same time
-// as Apply.
+// AddChunk verifies a chunk and stores its leaves, so that the local ledger begins at c.From. If
+// the chunk is invalid, AddChunk returns [ErrChunk] and changes nothing. If the chunk does not end
+// where the local ledger begins, it returns [ErrNotHeld]. It is safe for concurrent use, even
+// during Apply.
 func (s *Store) AddChunk(before uint64, c *Chunk) error {
 	if err := s.WaitForChecksums(context.Background()); err != nil {
 		return err
@@ -70,8 +70,8 @@ func (s *Store) AddChunk(before uint64, c *Chunk) error {
 	return s.committed.Load().gen.addChunk(before, c)
 }
 
-// addChunk writes with the version with which this process has begun. All readers use later ones.
-// None of these keys ever had another value, so the order of the versions does not matter.
+// addChunk writes at g.base, the version at which the state was opened, so that all readers see the
+// chunk. Writing at an old version is safe, because these keys never had another value.
 func (g *generation) addChunk(before uint64, c *Chunk) (err error) {
 	g.past.Lock()
 	defer g.past.Unlock()
@@ -82,7 +82,7 @@ func (g *generation) addChunk(before uint64, c *Chunk) (err error) {
 	}
 	defer g.caught(&err)
 	if from := g.from.Load(); before != from {
-		return fmt.Errorf("%w: the ledger begins at %d here, the chunk ends at %d", ErrNotHeld, from, before)
+		return fmt.Errorf("%w: the local ledger begins at %d, but the chunk ends at %d", ErrNotHeld, from, before)
 	}
 	txn := g.db.NewTransactionAt(g.base, true)
 	defer txn.Discard()
@@ -129,9 +129,9 @@ func putChunk(txn *badger.Txn, before uint64, c *Chunk, first *ledger.Edge, hash
 	return txn.Set(numberedKey(prefixChunk, before), numberedKey(prefixChunk, c.From)[1:])
 }
 
-// ledgerFrom returns the first leaf. It starts where the image has begun, and follows the chunks,
-// each of which names its own beginning. If one was lost, the search ends there, and the older ones
-// are fetched again.
+// ledgerFrom returns the index of the first leaf on disk. It starts at the installed image's leaf
+// and follows the chunks backward, using the start index that each one records. If a chunk was
+// lost, the search ends there, and the older chunks are fetched again.
 func ledgerFrom(m *meta, txn *badger.Txn) (uint64, error) {
 	for from := m.from; ; {
 		raw, err := get(txn, numberedKey(prefixChunk, from))

@@ -12,7 +12,7 @@ import (
 // An institution may check one payment several times: before authorization, during it, and again
 // after a timeout. Each check writes a note to the journal, which records the payment and the
 // answer. The older note for the same payment is merged into the new one, so that the institution
-// receives only one alert if a party to the payment is blacklisted later.
+// receives only one alert if a party to the payment is listed later.
 
 // Checks with the same key belong to the same payment if they occur within maxPaymentAge
 // milliseconds of the first check.
@@ -34,7 +34,7 @@ func (n *PaymentNote) paymentKey() []byte {
 }
 
 // payee returns the payee's identifier, or zero if there is no payee. If there are several, it
-// picks the one with the lowest risk.Kind, like package check.
+// picks the one with the lowest risk.Kind, as package check does.
 func (n *PaymentNote) payee() Key {
 	var payee Key
 	start := 0

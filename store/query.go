@@ -21,28 +21,29 @@ type Reader struct{ gen *generation }
 // Reader returns a reader of the current state.
 func (s *Store) Reader() *Reader { return &Reader{s.committed.Load().gen} }
 
-// Standing does the same as [Reader.StandingAt] at the network's time.
+// Standing is like [Reader.StandingAt], but uses the network's time.
 func (r *Reader) Standing(version uint64, kind risk.Kind, token risk.Token) (list []risk.ListingDetail, sum uint16, err error) {
 	return r.StandingAt(version, kind, token, 0)
 }
 
-// StandingAt returns the newest listing of each key of a token, including ended ones. It returns no
-// listing if the token has none. It returns at most risk.MaxListingsPerReporter listings of each reporter. If
-// there are more, it prefers listings that are in force at the given time. The time is in
-// milliseconds; if the network's time is later, that counts.
+// StandingAt returns a token's listings: the newest one for each listing key, even if it has ended.
+// It returns at most risk.MaxListingsPerReporter listings per reporter, preferring those in force
+// at the given time. The time is in Unix milliseconds. If the network's time is later, that is used
+// instead.
 //
-// sum is the sum over the links that were read. It differs from the token's sum if a link could not
-// be read. If a linked listing is missing or older than its link, the error is ErrDamaged.
+// sum is the checksum of the links (index entries) that were read; see linkSum. It differs from the
+// token's expected checksum if a link could not be read. If a linked listing is missing or older
+// than its link, the error is ErrDamaged.
 func (r *Reader) StandingAt(version uint64, kind risk.Kind, token risk.Token, now int64) (list []risk.ListingDetail, sum uint16, err error) {
 	err = r.gen.view(version, func(txn *badger.Txn) error {
 		var reporter risk.ID
-		voices, tooMany := 0, false
+		count, tooMany := 0, false
 		err := walk(txn, subjectPrefix(kind, token), func(item *badger.Item) error {
 			sum += linkSum(item.Key()[1:], item.Version())
 			if by := risk.ParseListingKey(item.Key()[1:]).Reporter; by != reporter {
-				reporter, voices = by, 0
+				reporter, count = by, 0
 			}
-			if voices++; voices > risk.MaxListingsPerReporter {
+			if count++; count > risk.MaxListingsPerReporter {
 				tooMany = true
 				return nil
 			}
@@ -64,8 +65,7 @@ func (r *Reader) StandingAt(version uint64, kind risk.Kind, token risk.Token, no
 	return list, sum, err
 }
 
-// ByID returns a listing, even if it has ended. It returns nil if the state does not have it any
-// more.
+// ByID returns a listing, even if it has ended. It returns nil if the listing is no longer stored.
 func (r *Reader) ByID(version uint64, id risk.ListingID) (one *risk.ListingDetail, err error) {
 	err = r.gen.view(version, func(txn *badger.Txn) error {
 		raw, err := get(txn, risk.ListingRecordKey(id))
@@ -78,7 +78,7 @@ func (r *Reader) ByID(version uint64, id risk.ListingID) (one *risk.ListingDetai
 	return one, err
 }
 
-// vouch adds to each listing the reputation of its reporter, and whether the hub has reported it.
+// addReporterInfo sets each listing's Reputation and ByHub fields.
 func vouch(txn *badger.Txn, list []risk.ListingDetail) error {
 	return addReputations(&direct{reader{txn: txn}}, list)
 }
@@ -89,10 +89,10 @@ func addReputations(state risk.State, list []risk.ListingDetail) error {
 		return err
 	}
 	if net == nil {
-		return fmt.Errorf("%w: somebody is listed and the network is not founded", ErrDamaged)
+		return fmt.Errorf("%w: it contains listings but no network record", ErrDamaged)
 	}
 	for i := range list {
-		s := list[i].Report() // a link weighs as its source
+		s := list[i].Report() // a derived listing has the weight of its source
 		list[i].ByHub = list[i].Listing.Reporter == net.Hub
 		s.ByHub = s.Listing.Reporter == net.Hub
 		if s.Reputation, err = risk.LoadReputation(state, s.Listing.Reporter); err != nil {
@@ -107,8 +107,8 @@ type direct struct{ reader }
 
 func (d *direct) Record(key []byte) ([]byte, error) { return record(d.txn, key) }
 
-// walkLinks visits every link. It fails if a link cannot be read, because a filter with fewer links
-// would let listed subjects pass.
+// walkLinks visits every link. It fails if a link cannot be read, because a filter built from
+// incomplete links would miss listed subjects.
 func walkLinks(txn *badger.Txn, visit func(item *badger.Item) error) error {
 	want, err := linksOf(txn)
 	if err != nil {
@@ -125,7 +125,7 @@ func walkLinks(txn *badger.Txn, visit func(item *badger.Item) error) error {
 	return err
 }
 
-// linksOf returns the number of links.
+// storedLinkCount returns the number of links.
 func linksOf(txn *badger.Txn) (uint64, error) {
 	raw, err := get(txn, []byte(keyMeta))
 	if err != nil || raw == nil {
@@ -155,11 +155,11 @@ func readLinkedListing(txn *badger.Txn, l *link) (*risk.ListingDetail, error) {
 	record, err := txn.Get(risk.ListingRecordKey(l.to))
 	switch {
 	case errors.Is(err, badger.ErrKeyNotFound):
-		return nil, fmt.Errorf("%w: listing %s is linked and has no record", ErrDamaged, l.to)
+		return nil, fmt.Errorf("%w: listing %s has a link but no record", ErrDamaged, l.to)
 	case err != nil:
 		return nil, err
 	case record.Version() != l.version:
-		return nil, fmt.Errorf("%w: the record of listing %s is of version %d, its link of %d", ErrDamaged, l.to, record.Version(), l.version)
+		return nil, fmt.Errorf("%w: the record of listing %s has version %d, but its link has version %d", ErrDamaged, l.to, record.Version(), l.version)
 	}
 	raw, err := record.ValueCopy(nil)
 	if err != nil {
@@ -198,34 +198,35 @@ func decodeListingDetail(txn *badger.Txn, id risk.ListingID, raw []byte) (*risk.
 		return nil, fmt.Errorf("%w: listing %s: %w", ErrDamaged, id, err)
 	}
 	l.Amend(content)
-	standing := &risk.ListingDetail{Listing: *l, Body: *content}
+	detail := &risk.ListingDetail{Listing: *l, Body: *content}
 	if l.IsMerchantLink() {
-		err = addSource(txn, standing)
+		err = addSource(txn, detail)
 	}
-	return standing, err
+	return detail, err
 }
 
-// saidFor returns the content of a listing whose own body is out of date, because a later report
-// has revised its case and named only other subjects of it.
-func saidFor(txn *badger.Txn, speaker risk.ItemID, own *risk.ListingBody) (*risk.ListingBody, error) {
-	body, err := readBody(txn, speaker)
+// overriddenContent returns the current content of a listing whose own body is outdated. This
+// happens when a later report revises the listing's case but mentions only the case's other
+// subjects.
+func saidFor(txn *badger.Txn, contentID risk.ItemID, own *risk.ListingBody) (*risk.ListingBody, error) {
+	body, err := readBody(txn, contentID)
 	if err == nil && body.Erased() {
-		err = fmt.Errorf("the report %s, which has revised it, %w", speaker, errNoBody)
+		err = fmt.Errorf("revised by report %s: %w", contentID, errNoBody)
 	}
 	if err != nil {
 		return nil, err
 	}
-	said, err := risk.DecodeListingBody(body.Data)
+	override, err := risk.DecodeListingBody(body.Data)
 	if err != nil {
 		return nil, err
 	}
-	return said.ForIdentifier(own), nil
+	return override.ForIdentifier(own), nil
 }
 
-// state returns the state for the functions of package risk that read small tables.
+// state returns a view of the tables that are cached in memory, for use by package risk.
 func (s *Store) state() risk.State { return &reader{meta: s.committed.Load()} }
 
-// Network returns the record of the network. It is nil before the founding.
+// Network returns the record of the network. It is nil until the network is founded.
 func (s *Store) Network() (*risk.Network, error) { return risk.LoadNetwork(s.state()) }
 
 // Clock returns the network's time.
@@ -237,10 +238,10 @@ func (s *Store) Epochs() (risk.Epochs, error) { return risk.LoadEpochs(s.state()
 // Policy returns the active sharing policy.
 func (s *Store) Policy() (*risk.Policy, error) { return risk.LoadPolicy(s.state()) }
 
-// FormerPolicy returns the policy that was active before. It is nil if the state does not have it.
+// FormerPolicy returns the previously active policy, or nil if none is stored.
 func (s *Store) FormerPolicy() (*risk.FormerPolicy, error) { return risk.LoadFormerPolicy(s.state()) }
 
-// Reputations returns the counts of reports and errors of all reporters.
+// Reputations returns the report and error counts of every reporter.
 func (s *Store) Reputations() ([]*risk.Reputation, error) {
 	return collect(s, risk.TableReputations, risk.ReadReputation)
 }
@@ -255,22 +256,22 @@ func (s *Store) InstitutionCodes() (*risk.InstitutionCodes, error) {
 	return risk.LoadInstitutionCodes(s.state())
 }
 
-// InstitutionCodesVersion returns the version of this directory.
+// InstitutionCodesVersion returns the version of the institution code directory.
 func (s *Store) InstitutionCodesVersion() (uint32, error) {
 	return risk.LoadInstitutionCodesVersion(s.state())
 }
 
-// Permits returns which acquirer may use which product, sorted by product and code.
+// Permits returns all product permits, sorted by product and acquirer code.
 func (s *Store) Permits() ([]*risk.Permit, error) {
 	return collect(s, risk.TablePermits, risk.ReadPermit)
 }
 
-// Permit returns whether an acquirer may use a product.
+// Permit returns an acquirer's permit for a product.
 func (s *Store) Permit(product, acquirer string) (*risk.Permit, error) {
 	return risk.LoadPermit(s.state(), product, acquirer)
 }
 
-// Products returns the products that can be opened to acquirers.
+// Products returns the products for which acquirers can get a permit.
 func (s *Store) Products() (*risk.Products, error) { return risk.LoadProducts(s.state()) }
 
 // Scopes returns the scopes in use.
@@ -279,13 +280,13 @@ func (s *Store) Scopes() (risk.Scopes, error) { return risk.LoadScopes(s.state()
 // RulesHead returns the versions of the newest and of the active rule set.
 func (s *Store) RulesHead() (risk.RulesHead, error) { return risk.LoadRulesHead(s.state()) }
 
-// RulesActivation returns since when a rule set is active, and which of its rules are off.
+// RulesActivation returns when the active rule set was activated, and which rules are off.
 func (s *Store) RulesActivation() (risk.RulesActivation, error) {
 	return risk.LoadRulesActivation(s.state())
 }
 
-// StagedRules returns the rule set that is in a stage, and how many more payments the active one
-// may stop.
+// StagedRules returns the state of the current staged rollout, and the active rule set's limit on
+// stopped payments.
 func (s *Store) StagedRules() (risk.StagedRules, error) { return risk.LoadStagedRules(s.state()) }
 
 // RulesOff returns the rules of the active set that are off at the network's time.
@@ -299,12 +300,12 @@ func (s *Store) RulesOff() ([]risk.RuleOff, error) {
 	if err != nil || set == nil {
 		return nil, err
 	}
-	force, err := risk.LoadRulesActivation(st)
+	activation, err := risk.LoadRulesActivation(st)
 	if err != nil {
 		return nil, err
 	}
 	clock, err := risk.LoadClock(st)
-	return force.RulesOffAt(set.Hash, clock.Time), err
+	return activation.RulesOffAt(set.Hash, clock.Time), err
 }
 
 // Nodes returns the node records, sorted by name.
@@ -380,7 +381,7 @@ func (s *Store) RuleSource(version uint32) ([]byte, *risk.RuleSet, error) {
 		return nil, nil, err
 	}
 	if body.Commit() != set.Commitment {
-		err = fmt.Errorf("%w: rule set %d is not what was published", ErrDamaged, version)
+		err = fmt.Errorf("%w: the text of rule set %d does not match its published hash", ErrDamaged, version)
 	}
 	return body.Data, set, err
 }
@@ -407,7 +408,7 @@ func (s *Store) Hashes(indexes []uint64, into []ledger.Hash) error {
 				return err
 			}
 			if len(raw) != len(into[i]) {
-				return fmt.Errorf("hash %d of the tree is not here", index)
+				return fmt.Errorf("hash %d of the ledger's tree is not stored on this node", index)
 			}
 			copy(into[i][:], raw)
 		}

@@ -8,7 +8,7 @@ import (
 
 // readAheadState speeds up transactions that change listings in storage order. This is typical when
 // an institution reports the same list every night. Reading the next record from an iterator costs
-// a fifth as much as a lookup in badger's tables.
+// one-fifth as much as a lookup in badger's tables.
 //
 // When a transaction reads two nearby listings, a sequential run begins, and the following listing
 // is prefetched. The prefetched listing is used only if it is the one requested next. Any other
@@ -18,7 +18,7 @@ type readAheadState struct {
 	lastListing risk.ListingID // the last listing of the run
 	skipped     int            // reads outside the run since lastListing
 	nextListing cachedListing  // the prefetched listing, if any
-	txn         *badger.Txn    // reads the state as of before this transaction
+	txn         *badger.Txn    // reads the state as it was before this transaction
 	it          *badger.Iterator
 	changed     map[risk.ListingID]bool // listings changed by this transaction
 }
@@ -85,7 +85,7 @@ func (a *readAheadState) close() {
 // guessLink tries to derive the link for k from c.recent or from the prefetched listing, which
 // saves a lookup. A link is the index entry that points from a key to its newest listing.
 func (c *stateTxn) guessLink(k risk.ListingKey) (link, bool) {
-	// Beside is set for a listing that exists in parallel with another one of the same key.
+	// Beside is set for an additional listing that shares its key with another.
 	if !c.canGuess || c.replaying || c.changed[risk.TableNetwork] || k.Beside != (risk.ListingID{}) {
 		return link{}, false
 	}

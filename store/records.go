@@ -10,10 +10,10 @@ import (
 	"github.com/risknet/risknet/store/lthash"
 )
 
-// Records visits every replicated record of the newest version, as it is on disk, in the order of
-// the keys. Before that, it calls begin with the head of the ledger. The last leaf has the digest of
-// these records. So a caller can verify them, and need not trust this replica. If a record cannot be
-// read, the error is ErrDamaged.
+// Records calls begin with the head of the ledger, and then calls visit for every replicated record
+// of the newest state on disk, in key order. The last leaf contains the digest of these records, so
+// a caller can verify them without trusting this replica. If a record cannot be read, the error is
+// ErrDamaged.
 func (s *Store) Records(ctx context.Context, begin func(risk.Head) error, visit func(key, value []byte) error) error {
 	return s.scanNewest(func(m *meta, txn *badger.Txn) error {
 		if err := begin(m.head); err != nil {
@@ -42,7 +42,7 @@ func (s *Store) Records(ctx context.Context, begin func(risk.Head) error, visit 
 	})
 }
 
-// Bodies returns the bodies of a leaf's items, in order. A body that is no longer kept is erased.
+// Bodies returns the bodies of a leaf's items, in order. Deleted bodies are returned as erased.
 func (s *Store) Bodies(leaf uint64) ([]risk.Body, error) {
 	encoded, err := s.Leaf(leaf)
 	if err != nil {
@@ -72,7 +72,7 @@ func (s *Store) Bodies(leaf uint64) ([]risk.Body, error) {
 	return bodies, err
 }
 
-// Lanes are the multiset hash of the state.
+// Lanes is the multiset hash of the state.
 type Lanes = lthash.Lanes
 
 // Sum computes the digest of a state from its records, in any order.
@@ -81,7 +81,7 @@ type Sum struct {
 	hasher *lthash.Hasher
 }
 
-// NewSum returns a sum without records.
+// NewSum returns an empty Sum.
 func NewSum() *Sum { return &Sum{hasher: lthash.NewHasher()} }
 
 // Add adds a record.

@@ -8,8 +8,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Replayed is a leaf of the ledger with the bodies of its items. Bodies that are no longer kept are
-// erased. If Bodies is nil, all are erased.
+// Replayed is a ledger leaf to replay, with the bodies of its items. Deleted bodies are marked as
+// erased. If Bodies is nil, all bodies count as erased.
 type Replayed struct {
 	Leaf   []byte
 	Bodies []risk.Body
@@ -24,7 +24,7 @@ func (r *Replayed) size() int {
 	return n
 }
 
-// ReplayError says which leaf is not the result of its command, and why.
+// ReplayError describes a leaf that does not match the result of replaying its command.
 type ReplayError struct {
 	Leaf   uint64
 	Reason string
@@ -32,10 +32,10 @@ type ReplayError struct {
 
 func (e *ReplayError) Error() string { return fmt.Sprintf("leaf %d: %s", e.Leaf, e.Reason) }
 
-// Replay applies the leaves after those that this store has, as every replica once did. It verifies
-// that each leaf is the result of its command: its signatures, refusal, outcomes, and the digest of
-// the whole state. The error for the first wrong leaf is a [*ReplayError]. The store must be used
-// only for replays, because its state has no position in the log.
+// Replay applies leaves, which must continue this store's ledger. It verifies each leaf's
+// signatures, and compares its refusal, outcomes and state digest with the result of its command.
+// It returns a [*ReplayError] for the first invalid leaf. The store must be used only for replays,
+// because its state does not correspond to a position in the Raft log.
 func (s *Store) Replay(leaves []Replayed) error {
 	if err := s.WaitForChecksums(context.Background()); err != nil {
 		return err
@@ -78,11 +78,11 @@ func (c *stateTxn) replay(r Replayed) error {
 	}
 	leaf, err := risk.DecodeLeaf(r.Leaf)
 	if err != nil {
-		return wrong("is not one: %v", err)
+		return wrong("the leaf cannot be decoded: %v", err)
 	}
 	command, err := risk.DecodeCommand(leaf.Header)
 	if err != nil {
-		return wrong("holds no command: %v", err)
+		return wrong("its command cannot be decoded: %v", err)
 	}
 	entry := &risk.Entry{At: leaf.At, Proposer: leaf.Proposer,
 		Signed: &risk.Signed{Header: leaf.Header, Signatures: leaf.Signatures, Bodies: r.Bodies}}
@@ -97,20 +97,20 @@ func (c *stateTxn) replay(r Replayed) error {
 	case err != nil:
 		return fmt.Errorf("leaf %d: %w", index, err)
 	case res.First != nil:
-		return wrong("the command was applied as leaf %d already", res.First.Leaf)
+		return wrong("the command was already applied as leaf %d", res.First.Leaf)
 	case !res.Leaf:
-		return wrong("the command leaves nothing: %v", res.Refusal)
+		return wrong("the command should not have produced a leaf: %v", res.Refusal)
 	}
 	if difference := differs(leaf, &res, c.meta.lanes.Digest()); difference != "" {
 		return wrong("%s", difference)
 	}
 	if !bytes.Equal(c.lastLeaf(entry, &res), r.Leaf) {
-		return wrong("is not in its one encoding")
+		return wrong("its encoding is not canonical")
 	}
 	return c.grow(entry, &res)
 }
 
-// differs describes the first difference between a leaf and the result of its command. It returns
+// leafMismatch describes the first difference between a leaf and the result of its command. It returns
 // an empty string if there is none.
 func differs(leaf *risk.Leaf, res *risk.Result, digest risk.Hash) string {
 	refusal := risk.Accepted
@@ -121,7 +121,7 @@ func differs(leaf *risk.Leaf, res *risk.Result, digest risk.Hash) string {
 		return fmt.Sprintf("its outcome is %s, but replaying it gives %s", leaf.Refusal, refusal)
 	}
 	if len(res.Outcomes) != len(leaf.Outcomes) {
-		return fmt.Sprintf("has %d outcomes, but replaying it gives %d", len(leaf.Outcomes), len(res.Outcomes))
+		return fmt.Sprintf("it has %d outcomes, but replaying it gives %d", len(leaf.Outcomes), len(res.Outcomes))
 	}
 	for i, o := range res.Outcomes {
 		if o != leaf.Outcomes[i] {
@@ -129,7 +129,7 @@ func differs(leaf *risk.Leaf, res *risk.Result, digest risk.Hash) string {
 		}
 	}
 	if digest != leaf.State {
-		return fmt.Sprintf("has state digest %s, but replaying it gives %s", leaf.State, digest)
+		return fmt.Sprintf("it has state digest %s, but replaying it gives %s", leaf.State, digest)
 	}
 	return ""
 }

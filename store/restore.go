@@ -28,19 +28,19 @@ func (m *meta) acceptable(accept func(nodes []*risk.NodeRecord) error) error {
 	return accept(nodes)
 }
 
-// leave removes a state that was replaced, after all its queries have ended. It runs in the
-// background, because a query may take long.
+// removeOldState removes a replaced state once all its queries have ended. It runs in the
+// background, because queries may be slow.
 func (s *Store) leave(old *generation) {
 	err := old.close()
 	// If we crash here, the next start removes the old state.
 	fault.Point("store: restore before the old state is removed")
 	if err := errors.Join(err, os.RemoveAll(old.dir)); err != nil {
-		s.opts.Logger.Warn("the old state was not removed after an image arrived; the next start removes it", "dir", old.dir, "error", err)
+		s.opts.Logger.Warn("failed to remove the old state after installing an image; it will be removed at the next start", "dir", old.dir, "error", err)
 	}
 }
 
-// nextName returns the name of the next state's directory, and removes a directory that already has
-// this name.
+// nextName returns the directory name for the next state, and removes any existing directory with
+// that name.
 func (s *Store) nextName() (string, error) {
 	name, err := nameAfter(filepath.Base(s.committed.Load().gen.dir))
 	if err != nil {
@@ -57,7 +57,7 @@ func nameAfter(name string) (string, error) {
 	return fmt.Sprintf("state-%d", n+1), nil
 }
 
-// receive makes a state from an image, in a new directory. openBuilt verifies it.
+// receive builds a state from an image, in a new directory. openReceived verifies it.
 func (s *Store) receive(dir string, image io.Reader) (*imageHead, error) {
 	r := newImageReader(image)
 	head, err := r.head()
@@ -68,7 +68,7 @@ func (s *Store) receive(dir string, image io.Reader) (*imageHead, error) {
 		return nil, err
 	}
 	if !s.opts.Network.IsZero() && head.network != s.opts.Network && len(head.leaf) > 0 {
-		return nil, badImage("it is of network %s, not %s", head.network, s.opts.Network)
+		return nil, badImage("it belongs to network %s, not %s", head.network, s.opts.Network)
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
@@ -76,20 +76,20 @@ func (s *Store) receive(dir string, image io.Reader) (*imageHead, error) {
 	return head, load(dir, badgerOptions(dir, s.opts.MemTableBytes, s.opts.Logger), r, head)
 }
 
-// isAt returns an error if the image is not at the wanted position. If want is nil, any position
-// after 0 is right.
+// checkPosition returns an error if the image is not at the wanted position. If want is nil, any
+// nonzero position is accepted.
 func (h *imageHead) isAt(want *Position) error {
 	at := h.meta.position
 	if at.Index == 0 {
 		return badImage("it contains no log entries")
 	}
 	if want != nil && (at.Index != want.Index || at.Term != want.Term || !bytes.Equal(at.Configuration, want.Configuration)) {
-		return badImage("its position (index %d, term %d) or its configuration differs from the announced one", at.Index, at.Term)
+		return badImage("its position (index %d, term %d) or its configuration differs from what the sender announced", at.Index, at.Term)
 	}
 	return nil
 }
 
-// openBuilt opens a state that receive has made, verifies it and syncs it to disk.
+// openReceived opens, verifies and syncs a state built by receive.
 func (s *Store) openBuilt(dir string, early *earlyScan) (m *meta, err error) {
 	gen, err := openGeneration(dir, s.opts)
 	if err != nil {
@@ -104,7 +104,7 @@ func (s *Store) openBuilt(dir string, early *earlyScan) (m *meta, err error) {
 	if m, err = loadMeta(gen); err != nil {
 		return nil, err
 	}
-	if err := s.checkNetwork(m); err != nil { // first, because a newer program may have written it
+	if err := s.checkNetwork(m); err != nil { // check this first: a newer release may have written the state
 		return nil, err
 	}
 	if err := verify(m, early); err != nil {
@@ -115,8 +115,8 @@ func (s *Store) openBuilt(dir string, early *earlyScan) (m *meta, err error) {
 	return m, gen.sync(m.position)
 }
 
-// verify verifies the links and bodies of the new state. The digest does not cover them, and if a
-// link were missing, a listed subject would pass. early may be nil.
+// verify checks the links (index entries) and bodies of the new state, because the digest does not
+// cover them. A missing link would let a listed subject pass a check. early may be nil.
 func verify(m *meta, early *earlyScan) error {
 	txn := m.gen.db.NewTransactionAt(m.version(), false)
 	defer txn.Discard()
@@ -126,8 +126,9 @@ func verify(m *meta, early *earlyScan) error {
 	return nil
 }
 
-// verifyListings reads the links, and then the listings in parallel, in one part for each
-// processor. If early is not nil, it reads only the listings that early has postponed.
+// verifyListings reads the links, and then verifies the listings in parallel, one range per
+// processor. If early is not nil, most listings were verified on arrival, and only the rest are
+// read.
 func verifyListings(m *meta, txn *badger.Txn, early *earlyScan) error {
 	if early != nil {
 		return early.finish(m, txn)
@@ -160,7 +161,7 @@ func verifyListings(m *meta, txn *badger.Txn, early *earlyScan) error {
 	return scan.agree()
 }
 
-// listingPart has the listings of a range of leaves.
+// listingPart verifies the listings in a range of leaves.
 type listingPart struct {
 	from, to uint64 // leaves
 	scan     listingScan
@@ -195,7 +196,7 @@ func verifyRuleSets(txn *badger.Txn) error {
 		return item.Value(func(raw []byte) error {
 			set, err := risk.ReadRuleSet(item.Key(), raw)
 			if err != nil {
-				return fmt.Errorf("a rule set: %w", err)
+				return fmt.Errorf("invalid rule set: %w", err)
 			}
 			return verifyBody(txn, risk.ItemID{Leaf: set.Leaf}, set.Commitment)
 		})
@@ -207,7 +208,7 @@ func verifyProtections(txn *badger.Txn) error {
 		return item.Value(func(raw []byte) error {
 			p, err := risk.ReadProtection(item.Key(), raw)
 			if err != nil {
-				return fmt.Errorf("a protection: %w", err)
+				return fmt.Errorf("invalid protection: %w", err)
 			}
 			return verifyBody(txn, p.ID, p.Commitment)
 		})
@@ -230,5 +231,5 @@ func holdBody(body *risk.Body, id risk.ItemID, commitment risk.Hash) error {
 }
 
 func errOtherBody(id risk.ItemID) error {
-	return fmt.Errorf("body %s is not the one that was committed to", id)
+	return fmt.Errorf("body %s is missing or does not match its recorded hash", id)
 }

@@ -21,27 +21,27 @@ import (
 	"github.com/risknet/risknet/store/sst"
 )
 
-// soundness is the state of the verification at a start. The checksums of all tables are verified
-// once at each start, and nothing is applied before that. The reason is that badger answers "not
-// found" for a damaged block, and a command would rely on this answer. But reading a large state
-// takes seconds, and checks need not wait so long. So there are two steps.
+// verification tracks the verification of table checksums at startup. No entry is applied until all
+// tables are verified, because badger reports "not found" for a damaged block, and a command would
+// trust that result. However, reading a large state takes seconds, and payment checks should not
+// wait that long. Verification therefore has two steps.
 //
-// The first step comes before badger opens the tables. It verifies the parts that badger reads when
-// it opens a table, because badger panics on its own goroutines if they are damaged. It also
-// verifies the first block of each table, where a merge begins. And it verifies the whole table if
-// the table has a link, a record of a small table, a position or a mark. If one of these were
-// missing, nobody would notice.
+// The first step runs before badger opens the tables. It verifies the parts that badger reads on
+// opening, because damage there causes a panic on badger's own goroutines. It also verifies the
+// first block of each table, where a merge begins. Finally, it verifies in full any table that may
+// contain data whose loss would go unnoticed: links, records of small tables, the position, or
+// markers.
 //
-// The second step runs after badger has opened the tables. It verifies the rest, which has only
-// bulk data. A check knows from the link that this data must exist. So it reports damage if badger
-// does not find it.
+// The second step runs after badger has opened the tables. It verifies the remaining tables, which
+// contain only bulk data. Payment checks can run meanwhile: they reach this data through links, so
+// they detect if it is missing.
 //
-// Badger may merge a table before it was verified. The old table is deleted when the process ends,
-// and the new one has right checksums, even if data is missing. So there is a file in the directory
-// as long as there are unverified tables. If a start finds this file, it relies only on the digest
-// of the state.
+// Badger may merge a table before it is verified. The old table is deleted when the process ends,
+// and the new one has valid checksums even if data is missing. A marker file therefore exists while
+// any table is unverified. If the file is found at startup, the state is verified against its
+// digest.
 type soundness struct {
-	ctx  context.Context // ends with the generation
+	ctx  context.Context // canceled when the database closes
 	stop context.CancelFunc
 	done chan struct{}
 	err  error // valid after done is closed
@@ -50,11 +50,11 @@ type soundness struct {
 	proved error
 }
 
-// unreadFile is in the directory of a state as long as there are tables that were not verified.
+// unverifiedFile exists in a state's directory while any table is unverified.
 const unreadFile = "UNREAD"
 
-// markUnread creates unreadFile if there are unverified tables. It returns true if the file already
-// existed, because an earlier process has not verified all tables.
+// markUnverified creates unverifiedFile if there are unverified tables. It returns true if the file
+// already existed, which means that an earlier process did not finish verifying.
 func markUnread(dir string, unread int) (before bool, err error) {
 	path := filepath.Join(dir, unreadFile)
 	if _, err := os.Stat(path); err == nil {
@@ -69,10 +69,10 @@ func markUnread(dir string, unread int) (before bool, err error) {
 	return false, durable.SyncDir(dir)
 }
 
-// allRead removes unreadFile. If we crash before that, the next start verifies the digest.
+// markVerified removes unverifiedFile. If we crash before that, the next start verifies the digest.
 func (g *generation) allRead() { _ = os.Remove(filepath.Join(g.dir, unreadFile)) }
 
-// tableRef is a table that is named in badger's manifest.
+// tableRef is a table that is listed in badger's manifest.
 type tableRef struct {
 	id          uint64
 	path        string
@@ -82,7 +82,7 @@ type tableRef struct {
 var (
 	// errMerged means that badger has merged a table before it was verified.
 	errMerged = errors.New("a table was merged into others before its checksums were verified")
-	errEnded  = errors.New("the state was closed before all of it was verified")
+	errEnded  = errors.New("the state was closed before it was fully verified")
 )
 
 // inParallel calls do for each table, on several processors.
@@ -116,10 +116,10 @@ func (r *tableRef) damaged(err error) error {
 	return fmt.Errorf("%w: table %s: %w; %s", ErrDamaged, r.path, err, cure)
 }
 
-// prepare does the first step. It returns the tables for the second one. If endsAlone is true, the
-// state is compared with a ledger anyway. Then prepare verifies only the parts that badger needs to
-// open the tables, and there is no second step.
-func prepare(dir string, options badger.Options, endsAlone bool) (rest []tableRef, err error) {
+// verifyBeforeOpen performs the first step, and returns the tables left for the second. If endsOnly
+// is true, it verifies only the parts that badger needs to open the tables, and leaves no second
+// step. That is enough for a state that will be compared with a ledger.
+func prepare(dir string, options badger.Options, endsOnly bool) (rest []tableRef, err error) {
 	manifest, err := readManifest(dir, options)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, checkNew(dir)
@@ -130,14 +130,14 @@ func prepare(dir string, options badger.Options, endsAlone bool) (rest []tableRe
 	var mu sync.Mutex
 	err = inParallel(refsOf(dir, manifest), func(t *sst.Checker, ref tableRef) error {
 		first, last, err := t.CheckEnds(ref.path, ref.compression)
-		later := endsAlone || isBulk(first, last)
+		later := endsOnly || isBulk(first, last)
 		if err == nil && !later {
 			err = t.CheckAll(ref.path, ref.compression)
 		}
 		if err != nil {
 			return ref.damaged(err)
 		}
-		if later && !endsAlone {
+		if later && !endsOnly {
 			mu.Lock()
 			rest = append(rest, ref)
 			mu.Unlock()
@@ -147,9 +147,9 @@ func prepare(dir string, options badger.Options, endsAlone bool) (rest []tableRe
 	return rest, err
 }
 
-// examine starts the second step. Badger may merge and delete a table at any time, even if it is
-// damaged. So all tables are kept on disk until they were verified. If a table is already gone,
-// only the digest can show whether the state is valid.
+// startVerification starts the second step. Badger may merge and delete a table at any time, even a
+// damaged one, so all tables are pinned on disk until they are verified. If a table is already
+// gone, only the digest can show whether the state is valid.
 func (g *generation) examine(rest []tableRef, unread bool) {
 	s := &soundness{done: make(chan struct{})}
 	s.ctx, s.stop = context.WithCancel(context.Background())
@@ -162,9 +162,9 @@ func (g *generation) examine(rest []tableRef, unread bool) {
 		return
 	}
 	release := g.hold()
-	there := map[uint64]bool{}
+	exists := map[uint64]bool{}
 	for _, t := range g.db.Tables() {
-		there[t.ID] = true
+		exists[t.ID] = true
 	}
 	go func() {
 		defer close(s.done)
@@ -173,7 +173,7 @@ func (g *generation) examine(rest []tableRef, unread bool) {
 			switch {
 			case s.ctx.Err() != nil:
 				return errEnded
-			case !there[ref.id]:
+			case !exists[ref.id]:
 				return errMerged
 			}
 			if err := t.CheckAll(ref.path, ref.compression); err != nil {
@@ -190,15 +190,14 @@ func (g *generation) examine(rest []tableRef, unread bool) {
 	}()
 }
 
-// hold keeps all current tables on disk, even after a merge. An open iterator has this effect.
+// pinTables keeps all current tables on disk, even after a merge, by holding an iterator open.
 func (g *generation) hold() (release func()) {
 	txn := g.db.NewTransactionAt(math.MaxUint64, false)
 	held := txn.NewIterator(badger.IteratorOptions{})
 	return func() { held.Close(); txn.Discard() }
 }
 
-// sound waits until all tables of the start were verified, and returns the error if one was
-// damaged.
+// waitVerified waits for the second step to finish, and returns its error.
 func (g *generation) sound(ctx context.Context) error {
 	select {
 	case <-g.soundness.done:
@@ -216,8 +215,9 @@ func (s *soundness) end() {
 	}
 }
 
-// WaitForChecksums waits until the checksums of all tables of the start were verified. Nothing is applied
-// before. The error is ErrDamaged, or says that the context or the store has ended meanwhile.
+// WaitForChecksums waits until all tables that existed at startup have been verified. No entry is
+// applied until then. It returns ErrDamaged if it finds damage, or another error if ctx is done or
+// the store is closed first.
 func (s *Store) WaitForChecksums(ctx context.Context) error {
 	for {
 		gen := s.committed.Load().gen
@@ -231,25 +231,26 @@ func (s *Store) WaitForChecksums(ctx context.Context) error {
 	}
 }
 
-// prove verifies the newest state with its digest, if the checksums cannot show that the state of
-// the start was valid. If an image replaces the state meanwhile, there is nothing more to verify.
+// verifyByDigest verifies the newest state against its digest. It is used when the checksums cannot
+// show that the state was valid at startup. If an image replaces the state meanwhile, there is
+// nothing more to verify.
 func (s *Store) prove(gen *generation) error {
-	of := gen.soundness
-	of.once.Do(func() {
-		_, of.proved = s.VerifyAll(of.ctx)
+	v := gen.soundness
+	v.once.Do(func() {
+		_, v.proved = s.VerifyAll(v.ctx)
 		switch {
-		case of.proved == nil:
+		case v.proved == nil:
 			gen.allRead()
-		case of.ctx.Err() != nil && !errors.Is(of.proved, ErrDamaged):
-			of.proved = errEnded
+		case v.ctx.Err() != nil && !errors.Is(v.proved, ErrDamaged):
+			v.proved = errEnded
 		}
 	})
-	return of.proved
+	return v.proved
 }
 
-// bulk has the prefixes of data that checks do not read, or whose absence they notice, because a
-// link or the size of the ledger says that it must exist: listings, their bodies and due times,
-// leaves, and hashes. This is nearly all of a large state.
+// bulk holds the key prefixes of listings, bodies, due times, leaves and hashes, which make up
+// nearly all of a large state. Payment checks either do not read this data, or can tell from a link
+// or the ledger's size that it is missing.
 var bulk = map[byte]bool{risk.TableListings: true, prefixBody: true, prefixDue: true, prefixLeaf: true, prefixHash: true, prefixPack: true}
 
 // isBulk reports whether all keys between two keys have a prefix in bulk.

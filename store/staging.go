@@ -14,13 +14,13 @@ import (
 
 const stagingDir = "staging"
 
-// Staging receives an image while the old state is in use. It makes a state from the image as it
-// arrives, and does not store the image itself.
+// Staging receives an image (a Raft snapshot) while the old state is in use. It builds a new state
+// as the image arrives, and does not store the image itself.
 type Staging struct {
 	store *Store
 	dir   string // directory of the new state
 	in    *intake
-	into  roomy // asks for disk space, and then writes to in
+	into  roomy // wraps in with a check for free disk space
 	end   sync.Once
 
 	head *imageHead // valid after in.done is closed
@@ -46,24 +46,24 @@ func (s *Store) Stage() (*Staging, error) {
 	return st, nil
 }
 
-// Write takes the next bytes of the image. It fails if there is no disk space. If the image is
+// Write consumes the next bytes of the image. It fails if there is no disk space. If the image is
 // invalid, [Staging.Install] reports that.
 func (st *Staging) Write(p []byte) (int, error) { return st.into.Write(p) }
 
-// Discard removes the received data. If the data has become the state, it stays.
+// Discard removes the received data. It does not affect a state that was installed.
 func (st *Staging) Discard() error {
 	st.end.Do(func() { close(st.in.broken) })
 	<-st.in.done
 	return os.RemoveAll(st.dir)
 }
 
-// Head returns the head of the image's ledger. It is known when Install calls accept.
+// Head returns the head of the image's ledger. It is valid once Install calls accept.
 func (st *Staging) Head() risk.Head { return st.head.meta.head }
 
-// Install verifies the received image, and replaces the state by it. It refuses an image that is
-// not at the wanted position, or whose node records accept refuses. When it returns, the new state
-// is on disk and in use. After an error, the old state is still in use, or the store has stopped;
-// see [Store.Err].
+// Install verifies the received image, and replaces the state with it. It fails if the image is not
+// at the wanted position, or if accept returns an error for the image's node records. On success,
+// the new state is on disk and in use. After an error, either the old state is still in use or the
+// store has stopped; see [Store.Err].
 func (st *Staging) Install(want Position, accept func(nodes []*risk.NodeRecord) error) error {
 	st.end.Do(st.in.close)
 	<-st.in.done
@@ -97,14 +97,14 @@ func (st *Staging) Install(want Position, accept func(nodes []*risk.NodeRecord) 
 	return s.goOver(name, m)
 }
 
-// goOver switches to a new state, which must be complete and on disk.
+// switchTo switches to a new state, which must be complete and on disk.
 func (s *Store) goOver(name string, m *meta) error {
 	// If we crash here, the next start removes the new directory.
 	fault.Point("store: restore before CURRENT")
 	if err := s.setCurrent(name); err != nil {
-		if now, unread := s.current(); unread != nil || now == name {
-			// It is unknown which name is on disk. So both states stay for the next start.
-			return s.fail(errors.Join(fmt.Errorf("take over a restored state: %w", err), m.gen.close()))
+		if now, readErr := s.current(); readErr != nil || now == name {
+			// CURRENT may point to either state, so keep both for the next start.
+			return s.fail(errors.Join(fmt.Errorf("switch to the restored state: %w", err), m.gen.close()))
 		}
 		return errors.Join(err, m.gen.close(), os.RemoveAll(m.gen.dir))
 	}
@@ -114,7 +114,7 @@ func (s *Store) goOver(name string, m *meta) error {
 	s.become(m)
 	defer s.backgroundTasks.Go(func() { s.leave(old) })
 	if err := s.opts.OnRestore(); err != nil {
-		return s.fail(fmt.Errorf("take over a restored state: %w", err))
+		return s.fail(fmt.Errorf("switch to the restored state: %w", err))
 	}
 	return nil
 }
@@ -124,8 +124,8 @@ const (
 	intakeChunks = 4
 )
 
-// intake passes an image on in large pieces, so that the receiver and the goroutine that makes the
-// state seldom wait for each other.
+// intake is a pipe that transfers an image in large pieces, so that the receiver and the goroutine
+// that builds the state rarely wait for each other.
 type intake struct {
 	chunk  []byte        // the piece that is being filled
 	full   chan []byte   // closed after the last piece
@@ -164,7 +164,7 @@ func (q *intake) close() {
 	close(q.full)
 }
 
-var errBrokenOff = errors.New("the image has broken off")
+var errBrokenOff = errors.New("the image transfer was interrupted")
 
 func (q *intake) Read(p []byte) (int, error) {
 	for len(q.rest) == 0 {

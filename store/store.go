@@ -20,55 +20,54 @@ import (
 
 // Options configure a store.
 type Options struct {
-	// Network is the id of the network whose state this is. The state of another network is
-	// refused. Zero accepts any network.
+	// Network is the id of the expected network. A state that belongs to another network is
+	// rejected. Zero accepts any network.
 	Network risk.Hash
 	Logger  *slog.Logger
 	// OnCut is called after the commit of each transaction, on the goroutine that applies entries.
 	// It may be nil.
 	OnCut func(TransactionChanges)
-	// Lacks reports whether a token had no linked listing at a version. It knows that from OnCut
-	// and OnRestore. It must return true only if this is certain, because package risk then treats
-	// the subject as new. It saves a read from disk for each new subject. Any goroutine may call
-	// it. It may be nil.
+	// Lacks reports whether a token had no indexed listing at a version, which saves a disk read
+	// for each new subject. An implementation can track this through OnCut and OnRestore. It must
+	// return true only if it is certain, because package risk then treats the subject as new. Lacks
+	// must be safe for concurrent use. It may be nil.
 	Lacks func(version uint64, k Key) bool
-	// Sum returns the sum over a token's links at a version, which it computes from the deltas in
-	// [TransactionChanges]. It returns false if it does not know the sum. It saves a read from disk for each
-	// subject of a list that is reported again. It may be nil.
+	// Sum returns the checksum of a token's links (index entries) at a version, or false if it is
+	// unknown. An implementation computes it from the deltas in [TransactionChanges]. Sum saves a
+	// disk read per subject when a list is resubmitted. It may be nil.
 	Sum func(version uint64, k Key) (sum uint16, known bool)
 	// OnRestore is called after an image has replaced the state, before Install returns. Readers of
 	// the old state still work at that time. It may be nil.
 	OnRestore func() error
 
-	// MemTableBytes is how much badger collects in memory before it writes a table. Zero means 24
-	// MiB. This is the largest value for which the buffer of that table, which grows by doubling,
-	// stays at 60 MiB. With less, down to 18 MiB, a small node starts faster and its state is
-	// copied faster. Values below MinMemTableBytes are refused.
+	// MemTableBytes is how much data badger collects in memory before it writes a table. Zero means
+	// 24 MiB, the largest value that keeps the table's write buffer at 60 MiB. With a smaller
+	// value, down to 18 MiB, a small node starts faster and its state is copied faster. Values
+	// below MinMemTableBytes are rejected.
 	MemTableBytes int64
 
 	// StateOnly is for an auditor who replays the ledger day by day. The store then keeps only the
-	// right edge of the ledger's tree. So its size does not grow with the age of the network, and
-	// opening it does not read everything. Damage cannot go unnoticed, because [Store.Replay]
-	// compares the digest of the state with each leaf. Such a store has no leaves, hashes, images
-	// and archives.
+	// right edge of the ledger's tree, so it does not grow with the age of the network. Open does
+	// not verify all data, but [Store.Replay] detects damage by comparing the state's digest with
+	// each leaf. Such a store cannot provide leaves, hashes, images or archives.
 	StateOnly bool
 
-	// Room returns an error if there is no disk space for a number of bytes. It is called before
-	// and while an image is written, received or made a state. Nil means that there is always
-	// enough.
+	// Room returns an error if the disk lacks space for the given number of bytes. It is called
+	// before and during the writing, receiving and loading of an image. If Room is nil, disk space
+	// is not checked.
 	Room func(bytes uint64) error
 
 	alter func(key, record []byte) []byte // lets tests change a record before it is written
 }
 
-// Store has the state of one replica.
+// Store holds the state of one replica.
 type Store struct {
 	dir       string
 	opts      Options
 	committed atomic.Pointer[meta] // the committed state
 	err       atomic.Pointer[error]
 
-	replayed atomic.Bool // made by a replay, so bodies may be missing
+	replayed atomic.Bool // built by a replay, so bodies may be missing
 
 	backgroundTasks sync.WaitGroup // background goroutines, for which Close waits
 	ending          chan struct{}  // closed when the store closes
@@ -112,8 +111,8 @@ func Open(dir string, o Options) (*Store, error) {
 	return s, nil
 }
 
-// load reads the state in a directory. It fails if the state lacks data that was already on disk,
-// or belongs to another network.
+// load reads the state from a database. It fails if the state has lost synced data, or belongs to
+// another network.
 func (s *Store) load(gen *generation) (m *meta, err error) {
 	defer gen.caught(&err)
 	if m, err = loadMeta(gen); err != nil {
@@ -125,7 +124,7 @@ func (s *Store) load(gen *generation) (m *meta, err error) {
 	return m, s.checkNetwork(m)
 }
 
-// complete sets the defaults of missing options, and validates the rest.
+// setDefaults fills in unset options, and validates the rest.
 func (o *Options) complete() error {
 	if o.Logger == nil {
 		o.Logger = slog.Default()
@@ -146,23 +145,23 @@ func (o *Options) complete() error {
 		o.MemTableBytes = 24 << 20
 	}
 	if o.MemTableBytes < MinMemTableBytes {
-		return fmt.Errorf("a table in memory of %d bytes is too small for a large command; give at least %d", o.MemTableBytes, MinMemTableBytes)
+		return fmt.Errorf("a memtable size of %d bytes is too small for a large command; use at least %d", o.MemTableBytes, MinMemTableBytes)
 	}
 	o.MemTableBytes = max(o.MemTableBytes, leastMemTableBytes)
 	return nil
 }
 
-// MinMemTableBytes is the smallest value that [Options.MemTableBytes] accepts. A value below
-// leastMemTableBytes is raised to leastMemTableBytes.
+// MinMemTableBytes is the smallest value that [Options.MemTableBytes] accepts. Accepted values
+// below memTableFloor are raised to that size.
 const MinMemTableBytes = 10 << 20
 
-// leastMemTableBytes is enough for a chunk of the ledger, and for a command that revises 512
-// listings. These may have the largest bodies that fit into one entry, and all earlier bodies are
-// kept.
+// memTableFloor is enough for a chunk of the ledger. It is also enough for the worst-case command,
+// which revises 512 listings with the largest bodies that fit in one entry, and keeps all their
+// earlier bodies.
 const leastMemTableBytes = 18 << 20
 
-// current returns the name of the directory that has the state. It creates the first one if there
-// is none.
+// current returns the name of the directory that contains the state. It creates the first such
+// directory if there is none.
 func (s *Store) current() (string, error) {
 	text, err := os.ReadFile(filepath.Join(s.dir, currentFile))
 	if errors.Is(err, os.ErrNotExist) {
@@ -173,29 +172,29 @@ func (s *Store) current() (string, error) {
 	}
 	name := strings.TrimSpace(string(text))
 	if !strings.HasPrefix(name, "state-") || filepath.Base(name) != name {
-		return "", fmt.Errorf("%w: %s in %s names %q; %s", ErrDamaged, currentFile, s.dir, name, cure)
+		return "", fmt.Errorf("%w: file %s in %s contains the invalid name %q; %s", ErrDamaged, currentFile, s.dir, name, cure)
 	}
 	if _, err := os.Stat(filepath.Join(s.dir, name)); err != nil {
-		return "", fmt.Errorf("%w: %s in %s names %s, which is not there; %s", ErrDamaged, currentFile, s.dir, name, cure)
+		return "", fmt.Errorf("%w: file %s in %s refers to %s, which is missing; %s", ErrDamaged, currentFile, s.dir, name, cure)
 	}
 	return name, nil
 }
 
-// first creates the first state. It fails if there is already a state without a file CURRENT. Then
-// it is unknown which of several states is the right one, and the others would be removed.
+// createFirstState creates the first state, for use when the CURRENT file is missing. It fails if a
+// state already exists, because guessing the current one could delete the right data.
 func (s *Store) first() (string, error) {
 	const name = "state-1"
-	there, err := filepath.Glob(filepath.Join(s.dir, "state-*", "*"))
+	existing, err := filepath.Glob(filepath.Join(s.dir, "state-*", "*"))
 	if err != nil {
 		return "", err
 	}
-	if len(there) > 0 {
-		return "", fmt.Errorf("%w: %s holds a state and no file %s; %s", ErrDamaged, s.dir, currentFile, cure)
+	if len(existing) > 0 {
+		return "", fmt.Errorf("%w: %s contains a state, but the file %s is missing; %s", ErrDamaged, s.dir, currentFile, cure)
 	}
 	if err := os.MkdirAll(filepath.Join(s.dir, name), 0o700); err != nil {
 		return "", err
 	}
-	// If we crash here, the next start finds an empty directory and goes on.
+	// If we crash here, the next start finds an empty directory and reuses it.
 	return name, s.setCurrent(name)
 }
 
@@ -208,8 +207,8 @@ func (s *Store) setCurrent(name string) error {
 	return current.Write(filepath.Join(s.dir, currentFile), []byte(name+"\n"))
 }
 
-// Sweep removes the unfinished files of a process that has ended: images that were sent or
-// received, and all states except the current one. The state must not be open.
+// Sweep removes files left by an earlier process: outgoing and incoming images, and all states
+// except the current one. The state must not be open.
 func Sweep(dir string) error {
 	s := &Store{dir: dir}
 	if _, err := os.Stat(filepath.Join(dir, currentFile)); err == nil {
@@ -217,7 +216,7 @@ func Sweep(dir string) error {
 			return s.removeAllStatesExcept(name)
 		}
 	}
-	// It is unknown which directory has the state. The next Open reports that.
+	// The current state is unknown, so keep all states. The next Open reports the problem.
 	return errors.Join(os.RemoveAll(filepath.Join(dir, imagesDir)), os.RemoveAll(filepath.Join(dir, stagingDir)))
 }
 
@@ -291,18 +290,18 @@ func (m *meta) loadSmall(txn *badger.Txn) error {
 func (s *Store) checkNetwork(m *meta) error {
 	net, err := risk.LoadNetwork(&reader{meta: m})
 	if err != nil {
-		return fmt.Errorf("%w: the network's record: %w", ErrDamaged, err)
+		return fmt.Errorf("%w: invalid network record: %w", ErrDamaged, err)
 	}
 	if net != nil && net.Protocol > risk.ProtocolVersion {
 		return &risk.TooOldError{Version: net.Protocol}
 	}
 	if net != nil && !s.opts.Network.IsZero() && net.ID != s.opts.Network {
-		return fmt.Errorf("%s holds the state of network %s, not %s; name another data directory, or the right network", s.dir, net.ID, s.opts.Network)
+		return fmt.Errorf("%s contains the state of network %s, not %s; specify another data directory or the correct network", s.dir, net.ID, s.opts.Network)
 	}
 	return nil
 }
 
-// become replaces the state.
+// setState makes m the current state.
 func (s *Store) become(m *meta) {
 	m.gen.versions.begin(m.version())
 	s.soonest = [dueSlots]int64{}
@@ -318,8 +317,8 @@ func (s *Store) newest(answer func(m *meta, txn *badger.Txn) error) error {
 	})
 }
 
-// scanNewest does the same as newest for a query that takes long. The version is kept until the
-// query ends, so the query never runs twice.
+// scanNewest is like newest, but for a long query. The version is kept until the query ends, so the
+// query never runs twice.
 func (s *Store) scanNewest(answer func(m *meta, txn *badger.Txn) error) error {
 	return s.onNewest(func(m *meta) error {
 		return m.gen.scan(m.version(), func(txn *badger.Txn) error { return answer(m, txn) })
@@ -335,8 +334,7 @@ func (s *Store) onNewest(ask func(m *meta) error) error {
 	}
 }
 
-// Err returns the error because of which the store has stopped applying entries. It returns nil if
-// the store has not stopped.
+// Err returns the error that stopped the store from applying entries, or nil if it has not stopped.
 func (s *Store) Err() error {
 	if err := s.err.Load(); err != nil {
 		return *err
@@ -349,7 +347,7 @@ func (s *Store) fail(err error) error {
 	return s.Err()
 }
 
-// Sync returns when everything that was applied before is on disk.
+// Sync flushes all applied entries to disk.
 func (s *Store) Sync() error {
 	return s.onNewest(func(m *meta) error { return m.gen.sync(m.position) })
 }

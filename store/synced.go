@@ -14,12 +14,12 @@ import (
 	"github.com/risknet/risknet/internal/durable"
 )
 
-// syncedFile has the position of the state at the last sync. If the end of badger's log is damaged,
-// badger assumes that a crash has interrupted a write, and continues after the last valid entry.
-// For data after this position that is right, because raft delivers its entries again. If older
-// data is missing, it is lost.
+// syncedFile records the position of the state at the last sync. If the end of badger's log is
+// damaged, badger assumes that a crash interrupted a write, and silently drops the damaged part.
+// That is harmless for data after the recorded position, because Raft delivers those entries again.
+// If earlier data is missing, the state is damaged.
 //
-//	u8 version=1 | u64 index | u64 term | u32 CRC-32C of all before
+//	u8 version=1 | u64 index | u64 term | u32 CRC-32C of the preceding bytes
 const syncedFile = "SYNCED"
 
 const (
@@ -35,7 +35,7 @@ func encodeSynced(at Position) []byte {
 
 func decodeSynced(b []byte) (Position, error) {
 	if len(b) != syncedBytes || b[0] != syncedVersion {
-		return Position{}, fmt.Errorf("%w: %s is not of version %d", ErrDamaged, syncedFile, syncedVersion)
+		return Position{}, fmt.Errorf("%w: %s is not a valid version %d file", ErrDamaged, syncedFile, syncedVersion)
 	}
 	at := Position{Index: binary.BigEndian.Uint64(b[1:]), Term: binary.BigEndian.Uint64(b[9:])}
 	if !bytes.Equal(encodeSynced(at), b) {
@@ -44,7 +44,7 @@ func decodeSynced(b []byte) (Position, error) {
 	return at, nil
 }
 
-// note writes the file, unless it already has this position or a later one.
+// saveSynced writes the position to syncedFile, unless the file is already at or past it.
 func (g *generation) note(at Position) error {
 	g.mark.Lock()
 	defer g.mark.Unlock()
@@ -74,20 +74,20 @@ func checkSynced(m *meta) error {
 	}
 	m.gen.synced = at
 	if m.version() < at.Index {
-		return fmt.Errorf("%w: the state was on disk up to entry %d and ends at %d; %s", ErrDamaged, at.Index, m.position.Index, cure)
+		return fmt.Errorf("%w: the state was synced up to entry %d but now ends at entry %d; %s", ErrDamaged, at.Index, m.position.Index, cure)
 	}
 	return nil
 }
 
-// checkCuts fails if a transaction was lost. Each transaction writes a key for its own version, and
-// removes the key of the one before it. So there is one such key, for the newest version. If a
-// transaction in between is lost, there are two.
+// checkNoLostTxn fails if a transaction was lost. Each transaction writes a marker key for its own
+// version, and deletes the previous marker. Normally only the newest marker exists. A lost
+// transaction leaves an older marker behind.
 func checkCuts(m *meta, txn *badger.Txn) error {
 	n := 0
 	err := walk(txn, []byte{prefixLastTxn}, func(item *badger.Item) error {
 		n++
 		if version, ok := readNumber(item.Key()[1:]); !ok || version != m.version() {
-			return fmt.Errorf("%w: what was written after entry %d is lost, and the state ends at %d; %s", ErrDamaged, version, m.version(), cure)
+			return fmt.Errorf("%w: a transaction after entry %d is lost, although the state ends at entry %d; %s", ErrDamaged, version, m.version(), cure)
 		}
 		return nil
 	})
@@ -104,8 +104,8 @@ func readNumber(b []byte) (uint64, bool) {
 	return binary.BigEndian.Uint64(b), true
 }
 
-// syncTables syncs the logs of the tables in memory to which badger does not write any more. If a
-// log has disappeared meanwhile, its table is already on disk.
+// syncTables syncs the write-ahead logs of badger's memtables, including the inactive ones. If a
+// log has disappeared meanwhile, its memtable is already on disk.
 func syncTables(dir string) error {
 	logs, err := filepath.Glob(filepath.Join(dir, "*.mem"))
 	if err != nil {

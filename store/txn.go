@@ -46,9 +46,9 @@ type stateTxn struct {
 	bytes        int64
 	writes       int64
 	changed      map[byte]bool   // small tables that were changed
-	forceChanges []inForceChange // changes of listings, for the number in force
+	forceChanges []inForceChange // listing changes, for the count of listings in force
 
-	replaying bool // it replays leaves whose bodies may be missing
+	replaying bool // set during a replay, when bodies may be missing
 
 	soonest [dueSlots]int64
 	added   [dueSlots][]dueEntry // due times that this transaction has added
@@ -57,20 +57,20 @@ type stateTxn struct {
 	recent    cachedListing            // the listing that was read or written last
 	ahead     readAheadState           // the listing that may be read next
 	canGuess  bool                     // links need not always be read; see guessLink
-	created   created                  // a new listing that waits for its body
+	created   created                  // a new listing whose body has not been stored yet
 	dueGroups map[dueGroupAt]*dueGroup // groups of due times that were read or changed
 
 	slab   slab                                // memory for keys and values
 	links  map[risk.ListingKey]*link           // links that were read or changed
 	fresh  []link                              // memory for more links
 	moved  []*link                             // links that this transaction has written or removed
-	beside map[risk.ListingKey][]*link         // links beside other listings, by their common key
-	acts   map[risk.ListingID]map[risk.ID]bool // acts on a listing: true if added, false if removed
+	beside map[risk.ListingKey][]*link         // links of additional listings, by shared key
+	acts   map[risk.ListingID]map[risk.ID]bool // measures per listing: true if added, false if removed
 	led    map[string]uint64                   // records that must exist, with their version or 0
 }
 
-// dueSlot returns the index of a table in soonest and added. These arrays have one element for each
-// table whose records are deleted at some time.
+// dueSlot returns a table's index in the arrays soonest and added. They have one element for each
+// table whose records have a due time, after which they may be deleted.
 func dueSlot(table byte) int {
 	switch table {
 	case risk.TableListings:
@@ -109,7 +109,7 @@ func (c *stateTxn) end() {
 	c.txn.Discard()
 }
 
-// entryOverhead is the size that badger adds for each entry to the size of key and value.
+// entryOverhead is badger's overhead per entry in bytes, beyond the key and value.
 const entryOverhead = 32
 
 func (c *stateTxn) set(key, value []byte) error {
@@ -135,17 +135,17 @@ func (c *stateTxn) Record(key []byte) ([]byte, error) {
 	if err := c.writeCreated(); err != nil {
 		return nil, err
 	}
-	want, led := c.led[string(key)]
+	want, mustExist := c.led[string(key)]
 	raw, version, err := c.read(key)
 	switch {
 	case err != nil:
 		return nil, err
-	case raw == nil && !led:
+	case raw == nil && !mustExist:
 		return nil, nil
 	case raw == nil:
-		return nil, fmt.Errorf("%w: an index leads to record %x, which is missing", ErrDamaged, key)
-	case led && want != 0 && version != want:
-		return nil, fmt.Errorf("%w: record %x is of version %d, its link of %d", ErrDamaged, key, version, want)
+		return nil, fmt.Errorf("%w: an index points to record %x, which is missing", ErrDamaged, key)
+	case mustExist && want != 0 && version != want:
+		return nil, fmt.Errorf("%w: record %x has version %d, but its link has version %d", ErrDamaged, key, version, want)
 	}
 	return recordIn(key, raw)
 }
@@ -178,7 +178,7 @@ func (c *stateTxn) Put(ch risk.Change) error {
 		delete(c.led, string(ch.Key))
 		return c.delete(ch.Key)
 	}
-	if _, led := c.led[string(ch.Key)]; led {
+	if _, ok := c.led[string(ch.Key)]; ok {
 		c.led[string(ch.Key)] = 0 // this transaction has changed the record
 	}
 	if ch.Key[0] != risk.TableListings {
@@ -195,7 +195,7 @@ func (c *stateTxn) Put(ch risk.Change) error {
 func (c *stateTxn) putSmall(ch *risk.Change) {
 	table := ch.Key[0]
 	records := c.meta.smallTables[table]
-	if !c.changed[table] { // the table still belongs to the published state
+	if !c.changed[table] { // the table is still shared with readers, so copy it
 		c.changed[table] = true
 		if records = maps.Clone(records); records == nil {
 			records = map[string][]byte{}

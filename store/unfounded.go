@@ -28,7 +28,7 @@ func (s *Store) IgnoredAllCommands() bool {
 // and returns an error.
 func (s *Store) CloseAndDiscardEmpty() error {
 	if !s.IgnoredAllCommands() {
-		return errors.Join(fmt.Errorf("%s has a ledger, so it is kept", s.dir), s.Close())
+		return errors.Join(fmt.Errorf("the state in %s was not discarded, because it has a ledger or has not read any commands", s.dir), s.Close())
 	}
 	name, err := s.nextName()
 	if err = errors.Join(err, s.Close()); err != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/risknet/risknet/store/lthash"
 )
 
-// Verified says what VerifyAll has read.
+// Verified summarizes what VerifyAll has read.
 type Verified struct {
 	Head       risk.Head
 	Index      uint64
@@ -25,11 +25,10 @@ type Verified struct {
 	LedgerFrom uint64
 }
 
-// VerifyAll reads the whole newest state and verifies that all its parts agree: the checksums of
-// the tables, the digest of the records, links, bodies, due times, the leaves and the hashes of the
-// tree up to the root, and the digest in the last leaf. The error is ErrDamaged, and names the
-// first fault. VerifyAll takes long. Commands can be applied meanwhile, and any goroutine may call
-// it.
+// VerifyAll reads the entire newest state and verifies that it is consistent. It covers the table
+// checksums, the digest of the records, the links, bodies and due times, the ledger's leaves and
+// hashes, and the digest in the last leaf. It reports the first inconsistency as ErrDamaged.
+// VerifyAll is slow, but it is safe for concurrent use, even while commands are applied.
 func (s *Store) VerifyAll(ctx context.Context) (Verified, error) {
 	var seen Verified
 	err := s.scanNewest(func(m *meta, txn *badger.Txn) error {
@@ -41,7 +40,7 @@ func (s *Store) VerifyAll(ctx context.Context) (Verified, error) {
 	return seen, err
 }
 
-// verifier verifies one version. Every error in the data that it reads is damage.
+// verifier checks one version of the state. It reports any invalid data as damage.
 type verifier struct {
 	ctx               context.Context
 	meta              *meta
@@ -74,7 +73,7 @@ func (v *verifier) all() error {
 	return nil
 }
 
-// tables verifies the tables that are on disk now, whatever badger has in memory.
+// tables verifies the tables on disk, bypassing badger's caches.
 func (v *verifier) tables() error {
 	g := v.meta.gen
 	return checkFiles(g.dir, g.db.Opts())
@@ -91,12 +90,12 @@ func (v *verifier) position() error {
 		return err
 	}
 	if v.meta.version() > 0 && string(raw) != string(want) {
-		return damage("the position on disk is not the one in memory")
+		return damage("the position on disk differs from the position in memory")
 	}
 	return checkCuts(v.meta, v.txn)
 }
 
-// begin reads the links. The listings to which they lead are verified with the other records.
+// begin reads the links. The listings that they point to are verified with the other records.
 func (v *verifier) begin() (err error) {
 	v.scan, err = scanListings(v.ctx, v.meta, v.txn)
 	return err
@@ -161,7 +160,7 @@ func (v *verifier) record(item *badger.Item, raw []byte) error {
 	return nil
 }
 
-// bodyOf verifies the bodies of listings, earlier listings, rule sets, protections and causes.
+// checkBody verifies the body of a listing, earlier version, rule set, protection or text record.
 func (v *verifier) bodyOf(item *badger.Item, value []byte) error {
 	switch key := item.Key(); key[0] {
 	case risk.TableListings:
@@ -198,8 +197,8 @@ func (v *verifier) bodyOf(item *badger.Item, value []byte) error {
 	}
 }
 
-// numbers verifies the digest and the number of records. They would be wrong if a damaged block had
-// ended a scan too early.
+// checkTotals verifies the digest and the record counts. This detects a scan that stopped early at
+// a damaged block.
 func (v *verifier) numbers() error {
 	m := v.meta
 	switch {
@@ -208,10 +207,10 @@ func (v *verifier) numbers() error {
 	case v.smallTableRecords != m.smallTableRecords:
 		return damage("%d of %d records of the small tables can be read", v.smallTableRecords, m.smallTableRecords)
 	case v.lanes != m.lanes:
-		return damage("its %d records do not give the digest %s", v.seen.Records, m.lanes.Digest())
+		return damage("its %d records do not match the digest %s", v.seen.Records, m.lanes.Digest())
 	}
 	if bodies := v.scan.bodies.count() + v.scan.beside; bodies != v.seen.Bodies {
-		return damage("there are %d bodies for %d records that have one", bodies, v.seen.Bodies)
+		return damage("there are %d bodies for %d records that need a body", bodies, v.seen.Bodies)
 	}
 	return v.ctx.Err()
 }
@@ -224,8 +223,8 @@ func (v *verifier) links() error {
 	return nil
 }
 
-// dues verifies that the index has the due times of all records. It compares two sums. Only if they
-// differ, it looks up each entry to find the wrong one.
+// checkDueIndex verifies that the index contains the due time (deletion time) of every record. It
+// compares two sums. If they differ, it looks up each entry to find the wrong one.
 func (v *verifier) dues() error {
 	var index lthash.Multiset
 	err := walkDue(v.txn, func(due int64, key []byte) error {
@@ -246,7 +245,7 @@ func (v *verifier) dues() error {
 	return damage("the index of due times has %d entries for %d records", index.Count, v.due.Count)
 }
 
-// isIndexed verifies that the index has the due time of a record.
+// checkIndexed verifies that the index contains the due time of a record.
 func (v *verifier) isIndexed(key, value []byte) error {
 	due, err := risk.DueOf(key, value)
 	if err != nil || due == 0 {
@@ -258,7 +257,7 @@ func (v *verifier) isIndexed(key, value []byte) error {
 	return nil
 }
 
-// isDue verifies that a record has the due time that the index has for it.
+// checkDueEntry verifies that an index entry matches its record's due time.
 func (v *verifier) isDue(at int64, key []byte) error {
 	if !wellFormed(key) {
 		return damage("entry %x of the index of due times names no record", dueKey(at, key))
@@ -274,8 +273,8 @@ func (v *verifier) isDue(at int64, key []byte) error {
 	return nil
 }
 
-// leaves verifies the leaves of this replica. It appends each of them to the edge of the tree
-// before it, and compares the hashes and, at the end, the root.
+// leaves verifies this replica's leaves by rebuilding the tree from them. It compares each computed
+// hash with the stored one, and finally compares the root.
 func (v *verifier) leaves() error {
 	edge, err := ledger.EdgeAt(v.seen.LedgerFrom, v.meta.gen.hashes(v.txn))
 	if err != nil {
@@ -313,7 +312,7 @@ func (v *verifier) leaves() error {
 			case err != nil:
 				return damage("hash %d of the tree: %w", index, err)
 			case !bytes.Equal(stored, hash[:]):
-				return damage("leaf %d does not give hash %d of the tree", i, index)
+				return damage("leaf %d does not match hash %d of the tree", i, index)
 			}
 		}
 		v.seen.Leaves++
@@ -322,7 +321,7 @@ func (v *verifier) leaves() error {
 		}
 	}
 	if edge != v.meta.edge {
-		return damage("the leaves from %d on do not lead to the root at %d", v.seen.LedgerFrom, v.meta.head.Size)
+		return damage("the leaves starting at %d do not match the root at ledger size %d", v.seen.LedgerFrom, v.meta.head.Size)
 	}
 	return nil
 }
@@ -337,10 +336,10 @@ func (v *verifier) lastLeaf() error {
 	}
 	leaf, err := risk.DecodeLeaf(raw)
 	if err != nil {
-		return damage("the last leaf: %w", err)
+		return damage("invalid last leaf: %w", err)
 	}
 	if leaf.State != v.lanes.Digest() {
-		return damage("the last leaf commits to another state")
+		return damage("the state digest in the last leaf does not match the records")
 	}
 	return nil
 }

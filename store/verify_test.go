@@ -26,7 +26,7 @@ func TestVerifyAllNamesAWrongRecord(t *testing.T) {
 	}{
 		"a listing is lost":       {risk.ListingRecordKey(id), nil, "1 of 2 listings"},
 		"an institution is lost":  {append([]byte{risk.TableInstitutions}, log.acquirer.id[:]...), nil, "small tables"},
-		"an outcome is forgotten": {append([]byte{risk.TableCommandOutcomes}, command[:]...), nil, "do not give the digest"},
+		"an outcome is forgotten": {append([]byte{risk.TableCommandOutcomes}, command[:]...), nil, "do not match the digest"},
 		"a link is lost":          {log.linkOf(1), nil, "1 of 2 links"},
 		"a link leads elsewhere":  {log.linkOf(1), risk.ItemID{Leaf: 6}.AppendTo(nil), "listing 6.0"},
 		"a link leads nowhere":    {log.linkOf(1), listingAt(1<<48+3, 0).AppendTo(nil), "listing 281474976710659.0"},

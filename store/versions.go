@@ -7,13 +7,13 @@ import (
 )
 
 // A reader may use the last keptVersions versions, or fewer if their transactions were large. The
-// reason for a limit is that badger merges replaced values again and again, as long as a reader may
-// need them. The limit is high enough, because an import makes a few dozen transactions a second,
-// and a check takes microseconds.
+// number is limited because badger must rewrite old values in every compaction while a reader may
+// need them. The limit is ample: an import commits a few dozen transactions per second, and a check
+// takes microseconds.
 const (
 	keptVersions  = 1024
 	leastVersions = 64
-	keptWrites    = 1 << 16 // of all kept versions, if more than leastVersions
+	keptWrites    = 1 << 16 // limit on total writes; leastVersions versions are always kept
 )
 
 // keptVersion is a version that readers may still use.
@@ -22,8 +22,8 @@ type keptVersion struct {
 	writes  int64
 }
 
-// versions has the versions of a generation that readers may still use: the newest ones, and all
-// from the oldest pinned version on.
+// versions tracks the versions of a database that readers may still use. These are the recent
+// versions, extended back to the oldest pinned one.
 type versions struct {
 	oldest atomic.Uint64 // older versions are gone
 
@@ -41,7 +41,7 @@ func (v *versions) begin(version uint64) {
 	v.oldest.Store(version)
 }
 
-// keep adds a new version with its number of writes, gives up the oldest ones, and returns the
+// keep adds a new version with its number of writes, drops the oldest ones, and returns the
 // oldest version that is left.
 func (v *versions) keep(version uint64, writes int64) uint64 {
 	v.mu.Lock()
@@ -62,7 +62,7 @@ func (v *versions) keep(version uint64, writes int64) uint64 {
 	return v.oldest.Load()
 }
 
-// pin keeps a version for a query that takes long, until release is called.
+// pin keeps a version for a long query, until release is called.
 func (v *versions) pin(version uint64) (release func(), err error) {
 	v.mu.Lock()
 	defer v.mu.Unlock()

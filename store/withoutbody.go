@@ -65,7 +65,7 @@ func earlierBody(txn *badger.Txn, id risk.ListingID) (body risk.Body, err error)
 		return item.Value(func(raw []byte) error {
 			e, err := risk.ReadEarlierVersion(item.Key(), raw)
 			if err != nil {
-				return damage("an earlier listing %s: %w", id, err)
+				return damage("earlier version of listing %s: %w", id, err)
 			}
 			if body.Erased() {
 				body, err = readBody(txn, e.Listing.Rev)
@@ -77,7 +77,7 @@ func earlierBody(txn *badger.Txn, id risk.ListingID) (body risk.Body, err error)
 }
 
 // ProtectionsWithoutBody returns the protections that are in force at the given time but whose
-// bodies were destroyed. A protection prevents reports alone from blocking a subject. Only the
+// bodies were destroyed. A protected subject cannot be blocked on reports alone. Only the
 // protection's body identifies that subject. Such bodies are missing only after a replay of the
 // ledger.
 func (s *Store) ProtectionsWithoutBody(now int64) (list []*risk.Protection, err error) {

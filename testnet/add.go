@@ -23,7 +23,7 @@ import (
 type Added struct {
 	Node    PlannedNode
 	Profile string // path of its institution's client profile
-	Token   string // invitation token; the join has used it up
+	Token   string // invitation token; already used by the new node
 }
 
 // inviteTTL is how long an invitation is valid. If the caller's context has a deadline, inviteTTL
@@ -33,13 +33,13 @@ const inviteTTL = time.Minute
 // Add adds a node without data to the network, and returns when the node is ready. It performs the
 // steps of both operators: the hub (the institution that operates the network) creates an
 // invitation, and the new node joins with the invitation's token and starts. After an error,
-// another call of Add resumes the work.
+// calling Add again resumes the work.
 func (p *Processes) Add(ctx context.Context, voter bool) (*Added, error) {
 	plan := p.plan()
 	adder := &nodeAdder{plan: plan, voter: voter, baseConfig: p.Nodes[0].Config}
 	added, err := adder.prepare(ctx)
 	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		return nil, fmt.Errorf("%s does not run yet: the time was over while %s; `risknet testnet add --dir %s` goes on where this broke off, and %s says what %s did",
+		return nil, fmt.Errorf("%s is not running yet: timed out while %s; run `risknet testnet add --dir %s` to resume, or see %s for the log of %s",
 			adder.name, adder.currentStep, p.Dir, p.Nodes[0].logFile(), p.Nodes[0].Name)
 	}
 	if err != nil {
@@ -56,7 +56,7 @@ func (p *Processes) Add(ctx context.Context, voter bool) (*Added, error) {
 		return nil, err
 	}
 	if err := p.awaitReady(ctx, n); err != nil {
-		return nil, fmt.Errorf("%s has joined and is part of this network: %w", n.Name, err)
+		return nil, fmt.Errorf("%s has joined the network, but its startup did not complete: %w", n.Name, err)
 	}
 	return added, nil
 }
@@ -101,9 +101,9 @@ type nodeAdder struct {
 // earlier attempt has left the node's directory or its institution's profile, prepare reuses them.
 func (a *nodeAdder) prepare(ctx context.Context) (_ *Added, err error) {
 	if nodeCount := len(a.plan.Nodes); nodeCount >= MaxNodes {
-		return nil, fmt.Errorf("--dir: the network has %d nodes, and one machine is asked to carry at most %d", nodeCount, MaxNodes)
+		return nil, fmt.Errorf("--dir: the network has %d nodes, and the limit for one machine is %d", nodeCount, MaxNodes)
 	}
-	a.name, a.currentStep = "the new node", "the network was asked who is in it"
+	a.name, a.currentStep = "the new node", "querying the network's members"
 	hub, err := client.LoadProfile(a.plan.Profiles[hubName])
 	if err != nil {
 		return nil, err
@@ -120,7 +120,7 @@ func (a *nodeAdder) prepare(ctx context.Context) (_ *Added, err error) {
 		return nil, err
 	}
 	name := nodeName(index)
-	a.name, a.currentStep = name, "it joined"
+	a.name, a.currentStep = name, "joining the network"
 	dir := filepath.Join(a.plan.Dir, "nodes", name)
 	added := &Added{Node: PlannedNode{Name: name, Institution: institutionOf(index), Voter: a.voter,
 		Dir: dir, Config: filepath.Join(dir, "node.yaml")}}
@@ -129,7 +129,7 @@ func (a *nodeAdder) prepare(ctx context.Context) (_ *Added, err error) {
 			return nil, err
 		}
 	}
-	a.currentStep = institutionOf(index) + " was admitted"
+	a.currentStep = institutionOf(index) + " was being admitted"
 	// If we crash here, the next Add finds the node's directory and skips the join.
 	return added, a.finishSetup(ctx, added)
 }
@@ -188,7 +188,7 @@ func (a *nodeAdder) join(ctx context.Context, added *Added) error {
 	go func() {
 		joined, err := invitation.Wait(ctx)
 		if err == nil && !joined.Confirmed {
-			err = errors.New("the newcomer did not confirm")
+			err = errors.New("the new node did not confirm that it had joined")
 		}
 		waitResult <- err
 	}()

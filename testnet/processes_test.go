@@ -62,7 +62,7 @@ func TestTimeoutErrorNamesLogFile(t *testing.T) {
 		err  error
 		want []string
 	}{
-		"timeout while a node joins": {addErr, []string{"the new node does not run yet", "testnet add --dir", "n1/node.log"}},
+		"timeout while a node joins": {addErr, []string{"the new node is not running yet", "testnet add --dir", "n1/node.log"}},
 		"node is not ready":          {p.awaitReady(expiredContext(t), &p.Nodes[0]), []string{"n1 is not ready", "n1/node.log"}},
 		"node is not a voter yet":    {twoNodes.missingVoterError(fewVoters), []string{"n2 is not ready: it is not a voter yet; 1 of 2", "n2/node.log"}},
 		"status request fails":       {twoNodes.missingVoterError(silent), []string{"n1 is not ready: failed to get", "no answer", "n1/node.log"}},

@@ -2,7 +2,7 @@ package lthash
 
 import "encoding/binary"
 
-// The portable arithmetic works on words of four lanes, and masks out carries between the lanes.
+// The portable code packs four 16-bit lanes into a word. These masks stop carries between lanes.
 const (
 	lowBits  = 0x7fff_7fff_7fff_7fff
 	highBits = 0x8000_8000_8000_8000

@@ -49,7 +49,7 @@ func (c *Checker) open(path string) error {
 
 func (c *Checker) read(from, to int) error {
 	if from < 0 || to > len(c.data) || from > to {
-		return errors.New("the lengths of its parts are wrong")
+		return errors.New("its section lengths are invalid")
 	}
 	_, err := io.ReadFull(io.NewSectionReader(c.f, int64(from), int64(to-from)), c.data[from:to])
 	return err
@@ -142,11 +142,11 @@ func findIndex(data []byte, tailOffset int) (start, length int, err error) {
 	offset := len(data)
 	for _, sectionSize := range []*int{new(int), &length} { // skip the checksum, then find the index
 		if offset -= 4; offset < tailOffset {
-			return 0, 0, errors.New("it is cut short")
+			return 0, 0, errors.New("it is truncated")
 		}
 		size := binary.BigEndian.Uint32(data[offset:])
 		if uint64(size) > uint64(offset) {
-			return 0, 0, errors.New("it is cut short")
+			return 0, 0, errors.New("it is truncated")
 		}
 		*sectionSize = int(size)
 		offset -= *sectionSize
@@ -158,11 +158,11 @@ func findIndex(data []byte, tailOffset int) (start, length int, err error) {
 func checkFooter(data []byte) error {
 	rest, sum, ok := cutTail(data)
 	if !ok {
-		return errors.New("it is cut short")
+		return errors.New("it is truncated")
 	}
 	index, ok := []byte(nil), false
 	if rest, index, ok = cutTail(rest); !ok || len(rest) == 0 {
-		return errors.New("it is cut short")
+		return errors.New("it is truncated")
 	}
 	var want pb.Checksum
 	if err := proto.Unmarshal(sum, &want); err != nil {

@@ -21,10 +21,10 @@ import (
 	"github.com/risknet/risknet/internal/durable"
 )
 
-// Writer writes a directory that badger can open: tables in badger's last level, and the manifest
-// that names them. The keys must be added in order. Badger's own stream writer encodes a message
-// for each key and decodes it again, which took a quarter of the time for an image. It also ends
-// the process if the keys are not in order.
+// Writer creates a directory that badger can open, with a manifest and with all tables in the last
+// level. Keys must be added in order. Badger's own stream writer is not used, because it encodes
+// and decodes a message for each key, which took a quarter of the time needed to load a snapshot.
+// It also terminates the process if keys are out of order.
 type Writer struct {
 	dir     string
 	options table.Options
@@ -38,15 +38,15 @@ type Writer struct {
 	buffers sync.Pool      // buffers for the tables that are being written
 }
 
-// Up to atOnce full tables are written to disk while the next one is filled. Each takes twice its
-// size in memory.
+// Up to maxConcurrentWrites full tables are written to disk while the next one is filled. Each uses
+// twice its size in memory.
 const (
 	tableBytes = 8 << 20
 	atOnce     = 2
 )
 
-// NewWriter returns a writer. It needs the options with which badger will open the directory, and
-// the version for all keys.
+// NewWriter returns a writer that stores every key with the given version. o must be the options
+// that badger will use to open the directory.
 func NewWriter(dir string, o badger.Options, version uint64) *Writer {
 	w := &Writer{dir: dir, level: uint32(o.MaxLevels - 1), version: version, options: table.Options{
 		TableSize: tableBytes, BlockSize: o.BlockSize, BloomFalsePositive: o.BloomFalsePositive,
@@ -58,7 +58,7 @@ func NewWriter(dir string, o badger.Options, version uint64) *Writer {
 
 var errNotInOrder = errors.New("its keys are not in order")
 
-// Add adds a key to the current table. It does not keep the slices.
+// Add adds a key to the current table. It does not retain the slices.
 func (w *Writer) Add(key, value []byte) error {
 	if last := len(w.key) - 8; last >= 0 && bytes.Compare(key, w.key[:last]) <= 0 {
 		return errNotInOrder
@@ -74,7 +74,7 @@ func (w *Writer) Add(key, value []byte) error {
 	return nil
 }
 
-// full starts to write the current table to disk. If too many tables are being written, it waits.
+// flushTable starts writing the current table. It blocks while too many writes are in progress.
 func (w *Writer) full() {
 	builder, id := w.builder, uint64(len(w.changes)+1)
 	w.builder = nil
@@ -96,8 +96,8 @@ func (w *Writer) full() {
 	})
 }
 
-// Close waits for the tables that are being written, and returns their error. Without a manifest,
-// the tables are useless.
+// Close waits for pending table writes, and returns the first error. Unlike Finish, it does not
+// write the manifest that makes the tables usable.
 func (w *Writer) Close() error {
 	if w.builder != nil {
 		w.builder.Finish() // ends its goroutines
@@ -109,7 +109,7 @@ func (w *Writer) Close() error {
 	return err
 }
 
-// Finish writes the rest to disk, and the manifest last.
+// Finish writes the remaining data to disk, followed by the manifest.
 func (w *Writer) Finish() error {
 	if w.builder != nil {
 		w.full()
@@ -121,12 +121,12 @@ func (w *Writer) Finish() error {
 	if err != nil {
 		return err
 	}
-	// "Bdgr" | u16 of ours, 0 | u16 version 8 | u32 length | CRC-32C | changes
+	// "Bdgr" | u16 external magic 0 | u16 version 8 | u32 length | CRC-32C | changes
 	manifest := append([]byte("Bdgr"), 0, 0, 0, 8)
 	manifest = binary.BigEndian.AppendUint32(manifest, uint32(len(set)))
 	manifest = binary.BigEndian.AppendUint32(manifest, crc32.Checksum(set, y.CastagnoliCrcTable))
 	if err := durable.ReplaceFile(filepath.Join(w.dir, badger.ManifestFilename), append(manifest, set...)); err != nil {
-		return fmt.Errorf("name the tables: %w", err)
+		return fmt.Errorf("write the table manifest: %w", err)
 	}
 	return nil
 }

@@ -188,7 +188,7 @@ var guards = map[string]bug{
 	"weighing: a listing counts only for the purposes it was shared for": {"check/weigh.go",
 		" || detail.Body.Purposes&purpose == 0 {", " {", "check", "TestTranscripts"},
 	"weighing: the listings read for each reporter are limited": {"store/query.go",
-		"if voices++; voices > risk.MaxListingsPerReporter {", "if voices++; voices > 1<<30 {", "replay", "TestHeaping"},
+		"if count++; count > risk.MaxListingsPerReporter {", "if count++; count > 1<<30 {", "replay", "TestHeaping"},
 
 	// Audits of the ledger, dishonest nodes, and resource limits.
 	"a node cosigns only a checkpoint that matches its own ledger": {"node/checkpoint.go",
