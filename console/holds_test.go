@@ -1,6 +1,7 @@
 package console_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -30,6 +31,20 @@ func acquirerNode() *fakeNode {
 		{Id: "a3", Cursor: 3, Partner: "wallet", Received: true, State: "refused", Reason: "no_balance", Order: "A-3", Amount: 5, Currency: "CNY", Code: 12, EndedAtMs: now}}
 	node.warnings = []*apiv1.OrderWarning{{Id: warningID, Cursor: 1, Partner: "wallet", Received: true, State: "delivered", Orders: []string{"B-1", "B-2"}, Code: 12, Words: "ten alike", SentAtMs: now}}
 	return node
+}
+
+func TestNameOfTruncatedHoldsFileShowsIt(t *testing.T) {
+	const maxRows = 5000
+	for count, wantName := range map[int]string{maxRows: `"holds.csv"`, maxRows + 1: `"holds-incomplete.csv"`} {
+		node := acquirerNode()
+		node.holds = slices.Repeat(node.holds[:1], count)
+		web := openConsole(t, node, "holds")
+		response, err := web.client.Get(web.baseURL + "holds.csv")
+		web.readBody(200, response, err)
+		if header := response.Header.Get("Content-Disposition"); !strings.HasSuffix(header, wantName) {
+			t.Errorf("%d holds: got %s, want the name %s", count, header, wantName)
+		}
+	}
 }
 
 func TestHoldsThatWaitForDecisionComeFirst(t *testing.T) {

@@ -190,8 +190,10 @@ func peerRows(o options, c *check.Checker) (rows []row, err error) {
 		for i, peer := range []engine{celRun, exprRun, opaRun} {
 			// No rule may match, so that both sides have the same result. checkSide verifies this
 			// for risknet.
-			if matches, err := peer.countMatches(); err != nil || matches != 0 {
-				return nil, fmt.Errorf("%s: expected no matches, but got %d in rule set %q (%w)", peer.name, matches, set.name, err)
+			if matches, err := peer.countMatches(); err != nil {
+				return nil, fmt.Errorf("%s: rule set %q: %w", peer.name, set.name, err)
+			} else if matches != 0 {
+				return nil, fmt.Errorf("%s: expected no matches, but got %d in rule set %q", peer.name, matches, set.name)
 			}
 			name := []string{"cel-go", "expr", "opa"}[i] + "-" + setSuffix
 			theirs := func() (float64, error) {

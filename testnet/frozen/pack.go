@@ -39,8 +39,11 @@ func (s *fixtureBuilder) pack(file string, patterns ...string) {
 		archive := tar.NewWriter(out)
 		for _, pattern := range patterns {
 			roots, err := filepath.Glob(s.networkPath(pattern))
-			if err != nil || len(roots) == 0 {
-				return fmt.Errorf("pack: no file matches %s: %w", pattern, err)
+			if err != nil {
+				return fmt.Errorf("pack: %s: %w", pattern, err)
+			}
+			if len(roots) == 0 {
+				return fmt.Errorf("pack: no file matches %s", pattern)
 			}
 			for _, root := range roots {
 				if err := packTree(archive, s.networkPath(), root); err != nil {
