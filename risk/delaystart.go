@@ -3,9 +3,8 @@ package risk
 import "cmp"
 
 // If a merchant is reported for putting customers' prepayments at risk, its settlement is delayed
-// for [MaxUnconfirmedDelayMillis]. The reporter must not be able to restart this delay by reporting again. A
-// new report overwrites the dates of the listing, so the delay cannot be
-// computed from them.
+// for [MaxUnconfirmedDelayMillis]. Reporting the merchant again must not restart this delay. A new
+// report overwrites the listing's dates, so the delay cannot be computed from them.
 //
 // Instead, from protocol 8 on, a listing stores the start of its delay in [Listing.DelayFrom]. The
 // start never moves to a later time, and a new listing inherits it from the listing that it
@@ -41,7 +40,7 @@ func readDelayStart(r *reader) int64 {
 func readDelayTime(r *reader) int64 {
 	from := r.i64()
 	if r.err == nil && (from <= 0 || from > MaxTimeMillis) {
-		r.fail("has a delay that starts at the impossible time %d", from)
+		r.fail("invalid delay start time %d", from)
 	}
 	return from
 }
@@ -98,8 +97,8 @@ func (s *stateMachine) findDelayStart(report *Item, kind Kind, body Body) (int64
 	return earlierStart(from, previous.DelayFrom), nil
 }
 
-// mayBeCredible reports whether a report is strong enough to lead to [StepUp] by itself. A weaker
-// report starts no delay, because the delay might be over before a report with evidence arrives.
+// mayBeCredible reports whether b is strong enough to lead to [StepUp] by itself. A weaker report
+// starts no delay, because the delay might be over before a report with evidence arrives.
 // The replicated state depends on the result, so this function must stay the same even if
 // [Policy.Weigh] changes.
 func (p *Policy) mayBeCredible(b *ListingBody) bool {

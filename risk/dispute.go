@@ -1,14 +1,13 @@
 package risk
 
-// Dispute holds the effect of complaints on a listing. It is stored in the
-// listing's record, so a payment check needs no extra read. All listings of a [Case] have the same
-// Dispute. Times are in Unix milliseconds. From the time Late on, the listing advises at most
-// step_up. The byte layout is:
+// Dispute holds the effect of complaints on a listing. It is stored in the listing's record, so a
+// payment check needs no extra read. All listings of a [Case] have the same Dispute. Times are in
+// Unix milliseconds. The byte layout is:
 //
 //	complaint 16 | i64 late | i64 ends | i64 expiry | u8 at_most | u8 flags (1 victim, 2 freed)
 type Dispute struct {
 	Complaint ID    // the newest complaint; zero if there was none
-	Late      int64 // when the advice becomes milder; zero if no complaint is open
+	Late      int64 // when the advice is capped at step_up; zero if no complaint is open
 	Ends      int64 // when the listing ends if the reporter does not answer, or zero
 	Expiry    int64 // the expiry that the reporter set; zero if Ends is zero
 
@@ -39,7 +38,7 @@ func readDispute(r *reader) Dispute {
 	d := Dispute{Complaint: r.id(), Late: r.i64(), Ends: r.i64(), Expiry: r.i64(), AtMost: Advice(r.u8())}
 	flags := r.u8()
 	if r.err == nil && (flags >= firstUnknownDisputeFlag || d.Complaint.IsZero()) {
-		r.fail("has a dispute with flags %d, which this protocol does not know", flags)
+		r.fail("a dispute has unknown flags (%d) or no complaint id", flags)
 	}
 	d.Victim, d.Freed = flags&disputeVictim != 0, flags&disputeFreed != 0
 	return d

@@ -2,9 +2,9 @@ package risk
 
 import "encoding/binary"
 
-// DueOf returns the due time of a state record, in Unix milliseconds. From that time on, the record
-// may be removed. A complaint is instead due at [Complaint.Next]. Zero means that the record is
-// never due. A store calls DueOf to rebuild its index of due times.
+// DueOf returns the time at which a state record may be removed, in Unix milliseconds, or zero for
+// never. For a complaint, it returns the time of the next sweep, [Complaint.Next]. A store calls
+// DueOf to rebuild its index of due times.
 func DueOf(key, value []byte) (int64, error) {
 	switch key[0] {
 	case tableListing:

@@ -2,21 +2,20 @@ package risk
 
 import "slices"
 
-// [Undo] lets a reporter restore the listings that it changed by mistake. To
-// support this, a command that revises, renews or withdraws its author's listings saves the earlier
-// version of each. A change of the dates alone saves no version, because nightly imports make that
-// change to most listings.
+// [Undo] lets a reporter restore the listings that it changed by mistake. To support this, a command
+// that revises, renews or withdraws its author's listings saves the earlier version of each. No
+// version is saved if only the dates change, because nightly imports update most listings' dates.
 
 const firstProtocolWithEarlierVersions = 8
 
-// EarlierVersionMillis is the time for which an earlier version is kept.
+// EarlierVersionMillis is how long an earlier version is kept.
 const EarlierVersionMillis = 7 * dayMillis
 
 // EarlierVersion is a listing as it was before a command changed it. Leaf is the index of that
 // command in the ledger. The byte layout is:
 //
 //	key:   'B' | u64 leaf | u16 item (of the listing) | u64 leaf (of the command)
-//	value: i64 until | u8 has_words | the listing's record
+//	value: i64 until | u8 replaced_body | the listing's record
 //
 // The listing's body holds its hashed identifier and the details of the report. The body is stored
 // separately, under the ID [Listing.Rev].
@@ -62,8 +61,8 @@ func ReadEarlierVersion(key, value []byte) (*EarlierVersion, error) {
 // EarlierVersionKeyBytes is the length of the key of an [EarlierVersion].
 const EarlierVersionKeyBytes = 1 + ItemIDBytes + 8
 
-// EarlierVersionHasWords decodes only [EarlierVersion.ReplacedBody] from a record. It is used to count
-// stored bodies.
+// EarlierVersionHasWords reports whether an encoded version owns a body; see
+// [EarlierVersion.ReplacedBody]. It is used to count stored bodies.
 func EarlierVersionHasWords(value []byte) bool { return len(value) > 8 && value[8] != 0 }
 
 // startSavingVersions makes [stateMachine.saveListing] save the earlier version of each listing
@@ -187,8 +186,8 @@ func (s *stateMachine) destroyEarlierVersions(l *Listing) error {
 	return nil
 }
 
-// dropEarlierVersion removes a version and destroys the body it owns. If the body's id is
-// restoredRev, an undo has made that body current again, and the body is kept.
+// dropEarlierVersion removes a version and destroys the body it owns. It keeps the body with the ID
+// restoredRev, which an undo has made current again.
 func (s *stateMachine) dropEarlierVersion(version *EarlierVersion, restoredRev ItemID) error {
 	if version.ReplacedBody && version.Listing.Rev != restoredRev {
 		if err := s.DropBody(version.Listing.Rev); err != nil {

@@ -1,9 +1,9 @@
 package risk
 
-// Extend is a command that sets new dates on the author's listings and leaves
-// their content unchanged. It has the same effect as publishing the listings again, but takes only
-// about one bit of the ledger per listing. The author finds the unchanged listings with a
-// [Comparison]. The byte layout is:
+// Extend is a command that sets new dates on the author's listings and leaves their content
+// unchanged. It has the same effect as publishing the listings again, but adds only about one bit
+// per listing to the ledger. The author first uses a [Comparison] to find out which listings are
+// unchanged. The byte layout is:
 //
 //	u64 size | i64 time | i64 expiry | i64 source_date | u16 leaves { u64 leaf | u16 n | n bytes }
 //
@@ -11,8 +11,8 @@ package risk
 // leaf's items, most significant bit first. Leaves are in ascending order, and no bitmap ends with
 // a zero byte.
 //
-// The outcome for a listing is [Extended], [Unchanged] or [Refused]. If the last outcomes are all
-// the same, the ledger records only the first of them; see [AllOutcomes].
+// The outcome for a listing is [Extended], [Unchanged] or [Refused]. The ledger omits trailing
+// outcomes that repeat the previous outcome; see [AllOutcomes].
 type Extend struct {
 	// Size and Time are the size of the ledger and the network's time when the author compared the
 	// listings. A listing is refused if its content may have changed since.
@@ -56,7 +56,7 @@ func (p *Extend) read(r *reader) {
 		leaf := r.u64()
 		bits := r.take(r.count(MaxItems/8, 1))
 		if n := len(p.Listings); len(bits) == 0 || bits[len(bits)-1] == 0 || n > 0 && leaf <= p.Listings[n-1].Leaf {
-			r.fail("has listings that are not in rising order, or bytes without a listing")
+			r.fail("the listings are not in ascending order, or a bitmap is empty or ends with a zero byte")
 			return
 		}
 		for item := range uint16(len(bits) * 8) {
@@ -65,7 +65,7 @@ func (p *Extend) read(r *reader) {
 			}
 		}
 		if len(p.Listings) > MaxItems {
-			r.fail("names more than %d listings; send fewer in one command", MaxItems)
+			r.fail("more than %d listings were specified; send fewer in one command", MaxItems)
 			return
 		}
 	}
@@ -74,7 +74,7 @@ func (p *Extend) read(r *reader) {
 func (p *Extend) apply(s *stateMachine) error {
 	switch {
 	case len(p.Listings) == 0:
-		return refuse(BadField, "listings", "the command names no listing; specify the listings to extend")
+		return refuse(BadField, "listings", "no listings were specified; add the listings to extend")
 	case p.Size > s.leaf || p.Time > s.now:
 		return refuse(BadField, "size", "the comparison is newer than the network's state; compare the listings again")
 	}
@@ -108,7 +108,7 @@ func (p *Extend) extendListing(s *stateMachine, i int, wasEpochClosed bool) (Out
 	case err != nil:
 		return Outcome{}, err
 	case l.Reporter != s.cmd.Author:
-		return Outcome{}, refuse(NotPermitted, "listings", "only its reporter can extend a listing")
+		return Outcome{}, refuse(NotPermitted, "listings", "a listing can be extended only by its reporter")
 	case l.StateAt(s.now).Terminal():
 		return Outcome{}, ended(l.ID)
 	case p.mayHaveChanged(l):

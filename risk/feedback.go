@@ -13,9 +13,9 @@ type Act struct {
 }
 
 // Feedback is the command with which an institution reports the measures that it has taken because
-// of listings. A new measure replaces the institution's earlier measure for the same listing. The
-// acts are part of the signed header and not of items, because they contain nothing that must ever
-// be erased. The byte layout is:
+// of listings. A new measure replaces the institution's earlier measure for the same listing. Acts
+// never need to be erased, so they are stored in the signed header rather than in items. The byte
+// layout is:
 //
 //	u16 n { u64 leaf | u16 item | u8 action }
 type Feedback struct{ Acts []Act }
@@ -41,7 +41,7 @@ func (p *Feedback) read(r *reader) {
 }
 
 // CountsByMeasure holds, for one listing, the number of institutions that have taken each measure.
-// The index is an [Advice]. The institutions are not named.
+// The index is an [Advice]. The counts are anonymous.
 type CountsByMeasure [adviceCount]uint16
 
 // Total returns the number of institutions that have taken any measure.
@@ -60,7 +60,7 @@ func (c *CountsByMeasure) Total() int {
 //
 //   - A payment check needs no extra read.
 //   - The checksum over a subject's listings covers the counts.
-//   - The removal of a listing knows how many [MeasureRecord] records it must find.
+//   - When a listing is removed, the counts show how many [MeasureRecord] entries to delete.
 func (c *CountsByMeasure) appendTo(dst []byte) []byte {
 	if *c == (CountsByMeasure{}) {
 		return dst
@@ -83,11 +83,11 @@ func (c *CountsByMeasure) read(r *reader) {
 		c[1+i] = r.u16()
 	}
 	if *c == (CountsByMeasure{}) && len(r.rest) == 0 {
-		r.fail("has counts of measures, and all are zero")
+		r.fail("the measure counts are present but all zero")
 	}
 }
 
-// MeasureRecord is the record of a measure that one institution has taken because of one listing.
+// MeasureRecord stores the measure that one institution has taken because of one listing.
 // It is counted in [Listing.Taken], and is removed together with the listing. The byte layout is:
 //
 //	key:   'y' | u64 leaf | u16 item | reporter 16
@@ -110,7 +110,7 @@ func (m *MeasureRecord) appendTo(dst []byte) []byte {
 func (m *MeasureRecord) read(r *reader) {
 	m.Action, m.At = Advice(r.u8()), r.i64()
 	if !m.Action.Valid() {
-		r.fail("has action %d, which this protocol does not know", m.Action)
+		r.fail("unknown action %d", m.Action)
 	}
 }
 
@@ -131,7 +131,7 @@ func ParseMeasureRecordKey(key []byte) (ListingID, ID) {
 // apply applies each act separately, so a refused act does not stop the others.
 func (p *Feedback) apply(s *stateMachine) error {
 	if len(p.Acts) == 0 {
-		return refuse(BadField, "acts", "the command names no listing; give the listings and the measures")
+		return refuse(BadField, "acts", "no listings were specified; add the listings and the measures taken")
 	}
 	s.outcomes = make([]Outcome, len(p.Acts))
 	for i, act := range p.Acts {
@@ -151,7 +151,7 @@ func (p *Feedback) apply(s *stateMachine) error {
 // report. It skips any of these other listings whose counter is full.
 func (s *stateMachine) applyAct(act Act) (Outcome, error) {
 	if !act.Action.Valid() {
-		return Outcome{}, refuse(BadField, "action", "must be one of allow … deny")
+		return Outcome{}, refuse(BadField, "action", "must be a valid advice value, such as allow or deny")
 	}
 	listing, raw, err := s.loadTarget(act.Target)
 	if err != nil {
@@ -192,7 +192,7 @@ func (s *stateMachine) recordMeasure(listing *Listing, raw []byte, action Advice
 	case previous != nil && measure.Action == action:
 		return Outcome{Status: Unchanged, Target: listing.ID}, nil
 	case listing.Taken[action] == math.MaxUint16:
-		return Outcome{}, refuse(TooMany, "action", "%d institutions did the same; no more are counted", math.MaxUint16)
+		return Outcome{}, refuse(TooMany, "action", "%d institutions have already reported this measure; the counter is full", math.MaxUint16)
 	}
 	if previous != nil {
 		listing.Taken[measure.Action]--
@@ -205,8 +205,8 @@ func (s *stateMachine) recordMeasure(listing *Listing, raw []byte, action Advice
 	return Outcome{Status: Noted, Target: listing.ID}, s.saveWithSamePurgeTime(listing, raw)
 }
 
-// removeMeasureRecords removes the [MeasureRecord] records of a listing that is about to be
-// removed. It removes at most *removalsLeft records, and subtracts their number from *removalsLeft.
+// removeMeasureRecords deletes a listing's [MeasureRecord] entries before the listing is removed.
+// It deletes at most *removalsLeft entries, and subtracts their number from *removalsLeft.
 // raw is the listing's stored record, and the result is that record with the updated counts.
 func (s *stateMachine) removeMeasureRecords(listing *Listing, raw []byte, removalsLeft *int) ([]byte, error) {
 	n := min(listing.Taken.Total(), *removalsLeft)

@@ -5,10 +5,9 @@ import (
 	"strconv"
 )
 
-// An institution that encounters a listing can investigate and report its
-// finding. Other institutions see only anonymous counts of the findings. The counts show the
-// listing's reporter whether it was right, and show the network's operator which listings to
-// review.
+// An institution that encounters a listing can investigate it and submit a finding. Other
+// institutions see only anonymous counts of the findings. The counts tell the reporter whether the
+// listing was correct, and help the network's operator choose listings to review.
 //
 // A finding does not count as more evidence against the subject, because it is often based on the
 // listing alone. It does affect the reporter's reputation, which grows only if others confirm some
@@ -24,8 +23,8 @@ type FindingResult uint16
 const (
 	FoundCorrect FindingResult = 1001
 	FoundWrong   FindingResult = 1002
-	// FoundClean applies to a merchant or terminal where stolen cards were used. It means that its
-	// payments are legitimate again; see [Policy.RestThreshold]. It requires protocol 8.
+	// FoundClean applies to a merchant or terminal where stolen cards were used. It means that
+	// payments there are legitimate again; see [Policy.RestThreshold]. It requires protocol 8.
 	FoundClean FindingResult = 1003
 
 	maxHandlingResult FindingResult = 99
@@ -68,7 +67,7 @@ func ParseFindingResult(text string) (FindingResult, error) {
 	if f := FindingResult(n); err == nil && f < FoundCorrect && f.Valid() {
 		return f, nil
 	}
-	return 0, fmt.Errorf("result: %q must be confirmed, wrong, clean or the number of a handling result; see risknet codes", text)
+	return 0, fmt.Errorf("result: %q is invalid; use confirmed, wrong, clean or the number of a handling result (see risknet codes)", text)
 }
 
 // Finding is an institution's finding about one listing. It replaces any earlier finding of that
@@ -78,7 +77,7 @@ type Finding struct {
 	Result FindingResult
 }
 
-// Findings reports its author's findings about listings. Its byte layout is:
+// Findings is the command that submits an institution's findings. The byte layout is:
 //
 //	u16 n { u64 leaf | u16 item | u16 result }
 type Findings struct{ List []Finding }
@@ -136,7 +135,7 @@ func ReadFinding(key, value []byte) (*FindingRecord, error) {
 
 func (p *Findings) apply(s *stateMachine) error {
 	if len(p.List) == 0 {
-		return refuse(BadField, "findings", "the command names no listing; give the listings and the findings")
+		return refuse(BadField, "findings", "no listings were specified; add the listings and your findings")
 	}
 	s.outcomes = make([]Outcome, len(p.List))
 	for i, f := range p.List {
@@ -158,7 +157,7 @@ func (s *stateMachine) applyFinding(f Finding) (Outcome, error) {
 	case err != nil:
 		return Outcome{}, err
 	case !f.Result.Valid():
-		return Outcome{}, refuse(BadField, "result", "must be confirmed, wrong, clean or the number of a handling result")
+		return Outcome{}, refuse(BadField, "result", "invalid value; use confirmed, wrong, clean or the number of a handling result")
 	case l.Reporter == s.cmd.Author:
 		return Outcome{}, refuse(NotPermitted, "listing", "listing %s is your own; revise or lift it", l.ID)
 	}

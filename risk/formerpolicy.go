@@ -8,13 +8,13 @@ const firstProtocolWithFormerPolicy = 8
 //	key:   'W'
 //	value: u8 rolled_back | the policy, as in [SetPolicy]
 type FormerPolicy struct {
-	RolledBack bool // ended by a rollback rather than by [SetPolicy]
+	RolledBack bool // Policy was replaced by a rollback rather than by [SetPolicy]
 	Policy     Policy
 }
 
 // RollbackPolicy swaps the active policy with the [FormerPolicy]. The restored policy gets a new
-// version number, so that a version always identifies the same parameters. A single signature of
-// the network's operator is enough, because both policies were approved before. The byte layout is:
+// version number, so version numbers are never reused. One signature from the network's operator is
+// enough, because both policies were already approved. The byte layout is:
 //
 //	u32 from
 type RollbackPolicy struct {
@@ -78,9 +78,9 @@ func (p *RollbackPolicy) apply(s *stateMachine) error {
 	case p.From != active.Version:
 		return refuse(NothingToDo, "from", "policy %d is in force, not %d", active.Version, p.From)
 	case activeRaw == nil:
-		return refuse(NothingToDo, "from", "policy 0, which is built in, is in force, and there was none before it")
+		return refuse(NothingToDo, "from", "the built-in policy 0 is in force; there is no earlier policy to restore")
 	case former == nil:
-		return refuse(NotFound, "from", "the policy before %d was not kept, because %d came into force under a protocol older than 8; set its parameters again with risknet policy set", active.Version, active.Version)
+		return refuse(NotFound, "from", "the predecessor of policy %d was not kept, because policy %d was activated before protocol 8; restore the old parameters with risknet policy set", active.Version, active.Version)
 	}
 	next := former.Policy
 	next.Version = active.Version + 1

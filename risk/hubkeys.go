@@ -7,8 +7,8 @@ import (
 
 // ReplaceHubKeys installs new keys for the hub, the institution that runs the network, after it has
 // lost too many keys to sign commands. The operator of every voting node must consent, by signing
-// with the node's log key. As an exception, the nodes of a single institution, normally the hub,
-// may be listed as absent, as long as the consenting nodes are a majority.
+// with the node's log key. As an exception, one institution's nodes (normally the hub's) may be
+// listed as absent, as long as a majority of the voting nodes consent.
 //
 // The command itself is signed with the new keys. It needs as many signatures as other important
 // commands of the hub. The byte layout is:
@@ -31,9 +31,9 @@ type Consent struct {
 
 // Limits of [ReplaceHubKeys].
 const (
-	// MaxConsentMillis is the longest time for which the consent can be valid.
+	// MaxConsentMillis is the maximum lifetime of the nodes' consent.
 	MaxConsentMillis = 7 * MaxCommandValidityMillis // seven days
-	// MaxConsents is the largest number of nodes that can agree.
+	// MaxConsents is the largest number of nodes that can consent.
 	MaxConsents = 64
 )
 
@@ -64,7 +64,7 @@ func (p *ReplaceHubKeys) read(r *reader) {
 	p.Until, p.Keys, p.Ended, p.Absent = r.i64(), r.keys(), r.ids(MaxConsents), r.ids(MaxConsents)
 	n := int(r.u8())
 	if n > MaxConsents {
-		r.fail("has the consent of %d nodes; at most %d are allowed", n, MaxConsents)
+		r.fail("found consent from %d nodes; at most %d are allowed", n, MaxConsents)
 		return
 	}
 	p.Consent = make([]Consent, n)
@@ -77,7 +77,7 @@ func (p *ReplaceHubKeys) read(r *reader) {
 func (r *reader) ids(limit int) []ID {
 	n := int(r.u8())
 	if n > limit {
-		r.fail("has a list of %d ids; at most %d are allowed", n, limit)
+		r.fail("a list has %d ids; at most %d are allowed", n, limit)
 		return nil
 	}
 	ids := make([]ID, n)
@@ -95,8 +95,8 @@ func (p *ReplaceHubKeys) ConsentBytes(network Hash) []byte {
 
 // verifyConsent verifies the nodes' consent. It must run together with the verification of the
 // command's signatures. Those signatures alone prove nothing, because the command supplies its own
-// keys. If the consent were verified later, anybody could have a refused command recorded in the
-// ledger under the hub's name.
+// keys. Refused commands are recorded in the ledger, so verifying the consent later would let
+// anybody add entries under the hub's name.
 func (s *stateMachine) verifyConsent(p *ReplaceHubKeys) error {
 	message := p.ConsentBytes(s.net.ID)
 	var seen []ID
@@ -107,7 +107,7 @@ func (s *stateMachine) verifyConsent(p *ReplaceHubKeys) error {
 			return err
 		}
 		if len(seen) > 0 && node.Institution != absentInstitution {
-			return refuse(BadField, "absent", "only the nodes of one institution may be missing, but nodes of %s and %s are", absentInstitution, node.Institution)
+			return refuse(BadField, "absent", "the absent nodes must all belong to one institution, but they belong to %s and %s", absentInstitution, node.Institution)
 		}
 		seen, absentInstitution = append(seen, id), node.Institution
 	}
@@ -123,9 +123,9 @@ func (s *stateMachine) verifyConsent(p *ReplaceHubKeys) error {
 	}
 	switch {
 	case len(seen) < int(s.net.Voters):
-		return refuse(NeedsCosigner, "consent", "%d nodes have a vote, and %d are named; all must agree, except the hub's own nodes", s.net.Voters, len(seen))
+		return refuse(NeedsCosigner, "consent", "the network has %d voting nodes, but the command lists only %d; all must agree, except the hub's own nodes", s.net.Voters, len(seen))
 	case 2*len(p.Consent) <= int(s.net.Voters):
-		return refuse(NeedsCosigner, "consent", "%d of %d nodes with a vote agree; a majority must agree, so the hub's own nodes must sign too", len(p.Consent), s.net.Voters)
+		return refuse(NeedsCosigner, "consent", "only %d of %d voting nodes agree; a majority is required, so the hub's own nodes must sign too", len(p.Consent), s.net.Voters)
 	}
 	return nil
 }
@@ -144,9 +144,9 @@ func (s *stateMachine) loadVoter(id ID, seen []ID) (*NodeRecord, error) {
 	case err != nil:
 		return nil, err
 	case node.Suffrage != Voter:
-		return nil, refuse(BadField, "node", "%s has no vote; leave it out", node.Name)
+		return nil, refuse(BadField, "node", "%s is not a voting node; leave it out", node.Name)
 	case slices.Contains(seen, id):
-		return nil, refuse(BadField, "node", "%s is named twice", node.Name)
+		return nil, refuse(BadField, "node", "%s is specified twice", node.Name)
 	}
 	return node, nil
 }
@@ -173,13 +173,13 @@ func (p *ReplaceHubKeys) apply(s *stateMachine) error {
 	}
 	switch {
 	case p.Until < s.now:
-		return refuse(TooOld, "until", "the consent of the nodes ended %d s ago; ask them again", (s.now-p.Until)/1000)
+		return refuse(TooOld, "until", "the nodes' consent expired %d s ago; request it again", (s.now-p.Until)/1000)
 	case p.Until > s.now+MaxConsentMillis:
 		return refuse(BadField, "until", "must be within 7 days")
 	}
 	for _, signer := range s.cmd.Signers {
 		if !slices.ContainsFunc(p.Keys, func(key PublicKey) bool { return key.ID() == signer.Key }) {
-			return refuse(BadField, "signers", "key %s is not one of the new keys; only they can sign this command", signer.Key)
+			return refuse(BadField, "signers", "key %s is not one of the new keys; sign this command with new keys only", signer.Key)
 		}
 	}
 	if err := s.refuseKnownKeys(p.Keys); err != nil {
@@ -212,7 +212,7 @@ func (s *stateMachine) refuseKnownKeys(keys []PublicKey) error {
 			return err
 		}
 		if existing != nil {
-			return refuse(AlreadyExists, "keys", "key %s is or was in use; make a new one", key.ID())
+			return refuse(AlreadyExists, "keys", "key %s has already been used; generate a new key", key.ID())
 		}
 	}
 	return refuseDuplicates(keys)
@@ -229,14 +229,14 @@ func (s *stateMachine) loadKeysToRetire(hub *Institution, ids []ID) ([]*AuthorKe
 		case err != nil:
 			return nil, err
 		case key == nil || !key.InUse(s.now) || slices.Contains(ids[:i], id):
-			return nil, refuse(BadField, "ended", "the hub does not have key %s now; make the request again", id)
+			return nil, refuse(BadField, "ended", "key %s is not a current hub key, or is listed twice; create a new request", id)
 		case key.RetiredAt == 0:
 			activeCount++
 		}
 		keys = append(keys, key)
 	}
 	if activeCount != int(hub.Keys) {
-		return nil, refuse(BadField, "ended", "the hub has %d keys, and %d of them are named; make the request again", hub.Keys, activeCount)
+		return nil, refuse(BadField, "ended", "the hub has %d keys, but the request lists %d of them; create a new request", hub.Keys, activeCount)
 	}
 	return keys, nil
 }

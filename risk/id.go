@@ -66,9 +66,9 @@ const (
 	domainHubKeys     = "risknet/v1 hub keys\x00"
 )
 
-// hashWithDomain returns the SHA-256 hash of the domain prefix followed by the parts. It joins a
-// short input in a buffer on the stack, to avoid an allocation. This matters because every node
-// computes several such hashes for each listing.
+// hashWithDomain returns the SHA-256 hash of the domain prefix followed by the parts. Short inputs
+// are concatenated on the stack to avoid an allocation. This matters because every node computes
+// several such hashes for each listing.
 func hashWithDomain(domain string, parts ...[]byte) Hash {
 	n := len(domain)
 	for _, part := range parts {

@@ -3,6 +3,6 @@ package risk
 import "time"
 
 // ImportPause is the maximum gap between two commands of the same import. The ledger does not mark
-// the end of an import, so a longer gap is taken to start a new import. The gap is short so that an
-// [Undo] of a bad import does not also revert the reporter's next import.
+// the end of an import, so a command after a longer gap counts as a new import. The limit is short
+// so that an [Undo] of a bad import does not also revert the reporter's next import.
 const ImportPause = 2 * time.Second

@@ -11,9 +11,8 @@ const (
 )
 
 // InForceUntil returns the Unix time in milliseconds at which a listing stops affecting payment
-// checks. It returns 0 if the listing's state already keeps it from affecting them; see
-// [Listing.ActiveAt]. It decodes only two fields of the record, so that callers can scan millions
-// of listings.
+// checks. It returns 0 if the listing is already suspended or ended; see [Listing.ActiveAt]. It
+// decodes only two fields of the record, so that callers can scan millions of listings.
 func InForceUntil(record []byte) int64 {
 	if len(record) < listingBytes {
 		return 0

@@ -86,7 +86,7 @@ func (c *InstitutionCodes) read(r *reader) {
 		entry.Kinds = KindSet(r.u32())
 		n := int(r.u8())
 		if n == 0 || n > MaxInstitutionNames {
-			r.fail("has an institution with %d names; 1 to %d are allowed", n, MaxInstitutionNames)
+			r.fail("an institution has %d names; 1 to %d are allowed", n, MaxInstitutionNames)
 			return
 		}
 		entry.Names = make([]InstitutionName, n)
@@ -122,7 +122,7 @@ func (c *InstitutionCodes) Check() error {
 	for i := range c.List {
 		entry := &c.List[i]
 		if entry.Kinds == 0 || entry.Kinds&^KindsWithCodes != 0 {
-			return refuse(BadField, "kinds", "of %s must be some of merchant, terminal, store and account", entry.Code())
+			return refuse(BadField, "kinds", "institution %s must have one or more of the kinds merchant, terminal, store and account, and no others", entry.Code())
 		}
 		for _, name := range entry.Names {
 			if problem := name.describeProblem(); problem != "" {
@@ -130,7 +130,7 @@ func (c *InstitutionCodes) Check() error {
 			}
 			for _, other := range owners[name.Name] {
 				if other == entry {
-					return refuse(BadField, "name", "%q is given twice", name.Name)
+					return refuse(BadField, "name", "%q is specified twice", name.Name)
 				}
 				if other.Kinds&entry.Kinds != 0 {
 					return refuse(AlreadyExists, "name", "%q belongs to %s and to %s; remove it from one of them first", name.Name, other.Code(), entry.Code())
@@ -146,11 +146,11 @@ func (c *InstitutionCodes) Check() error {
 func (n *InstitutionName) describeProblem() string {
 	switch {
 	case n.Name == "" || n.Name != strings.Trim(n.Name, " "):
-		return "is empty, or has space around it; give a code or a name"
+		return "is empty, or has leading or trailing spaces; specify a code or a name"
 	case strings.ContainsFunc(n.Name, func(r rune) bool { return r == '/' || unicode.IsControl(r) }):
-		return "has a slash or a control character; give only the part before the slash of an identifier"
+		return "has a slash or a control character; use only the part of the identifier before the slash"
 	case n.RetiredAt < 0 || n.RetiredAt > MaxTimeMillis:
-		return "has no valid time of retirement; give milliseconds since 1970"
+		return "has an invalid retirement time; use milliseconds since 1970"
 	}
 	return ""
 }
@@ -198,9 +198,9 @@ func (p *SetInstitutionCodes) apply(s *stateMachine) error {
 	case err != nil:
 		return err
 	case p.Change.Version != previous.Version+1:
-		return refuse(BadField, "version", "the next version is %d; somebody may have changed the directory meanwhile, so do it again", previous.Version+1)
+		return refuse(BadField, "version", "the next version is %d; somebody else may have changed the directory, so try again", previous.Version+1)
 	case len(p.Change.List) == 0 && p.Change.Closed == previous.Closed:
-		return refuse(NothingToDo, "codes", "the directory has these codes already")
+		return refuse(NothingToDo, "codes", "the directory already has these codes")
 	}
 	next, err := previous.applyChange(&p.Change)
 	if err == nil {

@@ -26,13 +26,13 @@ const (
 	ItemAddIdentifier ItemOp = 8 // add an identifier to the preceding report; see [Case]
 
 	// From protocol 6 on:
-	ItemSealedText ItemOp = 9 // encrypted text of a complaint or of a step in it
+	ItemSealedText ItemOp = 9 // encrypted text of a complaint or of a response to it
 )
 
 // itemOperations describes each operation. It is indexed by [ItemOp].
 var itemOperations = [...]struct {
 	protocol   uint32 // the first protocol version with the operation
-	mainItemOp ItemOp // allowed only in commands with this mainItemOp
+	mainItemOp ItemOp // the main operation of the commands that may contain this operation
 }{
 	ItemPublish: {1, ItemPublish}, ItemLift: {1, ItemPublish}, ItemSuspend: {2, ItemPublish}, ItemResume: {2, ItemPublish}, ItemAddIdentifier: {3, ItemPublish},
 	ItemProtect: {2, ItemProtect}, ItemUnprotect: {2, ItemProtect},
@@ -63,7 +63,7 @@ const (
 	OriginOwn       OriginKind = 1 // the reporter's own investigation
 	OriginAuthority OriginKind = 2 // a court, a regulator, a sanctions list
 	OriginCopy      OriginKind = 3 // a copy of another party's list
-	OriginLink      OriginKind = 4 // a merchant's case under another number; see [LinkOrigin]
+	OriginLink      OriginKind = 4 // a listed merchant's other merchant number; see [LinkOrigin]
 )
 
 var originNames = [...]string{OriginOwn: "own", OriginAuthority: "authority", OriginCopy: "copy", OriginLink: "link"}
@@ -80,7 +80,7 @@ func ParseOriginKind(name string) (OriginKind, error) {
 }
 
 // Origin is the source of a report. Reports that cite the same authority count as one report, even
-// if different institutions have sent them. Copies of lists also count as one; see [Policy.Weigh].
+// if different institutions sent them. The same is true of copied lists; see [Policy.Weigh].
 type Origin struct {
 	Kind OriginKind
 	Ref  ID // first 16 bytes of the hash of the source's name, or zero
@@ -143,7 +143,7 @@ func ParseItemID(text string) (ItemID, error) {
 }
 
 // Item is one operation in a command, such as the report of a listing. It holds the fields that
-// must stay readable for ever. Data that may have to be erased is in the item's [Body], and
+// must stay readable forever. Data that may have to be erased is in the item's [Body], and
 // Commitment is the salted hash of that body. The encoding is a u8 operation, followed by:
 //
 //	publish:  u8 kind | u8 family | u8 length | u16 code | u8 level | u8 list |
@@ -199,7 +199,7 @@ func (item *Item) appendTo(dst []byte) []byte {
 	return append(dst, item.Commitment[:]...)
 }
 
-// appendContent appends the fields of the item that decide whether two reports are equal.
+// appendContent appends the fields of the item that determine whether two reports are equal.
 func (item *Item) appendContent(dst []byte) []byte {
 	dst = append(dst, uint8(item.Kind), uint8(item.Scope.Family), item.Scope.Length)
 	dst = putU16(dst, item.Code)
@@ -222,7 +222,7 @@ func readItem(r *reader) Item {
 	case ItemAddIdentifier:
 		item.Kind, item.Scope = Kind(r.u8()), r.scope()
 	default:
-		r.fail("has an item of operation %d, which this protocol does not know", item.Op)
+		r.fail("an item has unknown operation %d", item.Op)
 	}
 	item.Commitment = r.hash()
 	return item
@@ -263,7 +263,7 @@ func (b *Body) AppendTo(dst []byte) []byte {
 // ReadBody decodes a body that [Body.AppendTo] wrote.
 func ReadBody(raw []byte) (Body, error) {
 	if len(raw) < len(Body{}.Salt) {
-		return Body{}, refuse(Malformed, "body", "has %d bytes, fewer than its salt", len(raw))
+		return Body{}, refuse(Malformed, "body", "%d bytes is too short to contain the salt", len(raw))
 	}
 	b := Body{Data: raw[16:]}
 	copy(b.Salt[:], raw)

@@ -18,19 +18,19 @@ func (s *stateMachine) authorize() error {
 	}
 	allowed := author != nil && slices.Contains(kind.spec().authors, author.Role)
 	if !allowed {
-		return refuse(NotPermitted, "author", "%s; use a profile of such an institution", kind.roleErrorText())
+		return refuse(NotPermitted, "author", "%s; use a profile with the required role", kind.roleErrorText())
 	}
 	if allows := stageAllows[author.Stage]; author.Role != RoleHub && (allows == nil || !allows(kind)) {
-		return refuse(NotPermitted, "author", "an institution that is %s may not send a %s command", author.Stage, kind)
+		return refuse(NotPermitted, "author", "an institution in stage %s may not send a %s command", author.Stage, kind)
 	}
 	if want := s.hubKeysNeeded(); s.needsQuorum() && s.hubSigners() < want {
-		return refuse(NeedsCosigner, "signers", "this %s command needs %d hub keys, %d signed; name another of them in cosigning_keys of the profile, or, if too few are left, see risknet key rescue", kind, want, s.hubSigners())
+		return refuse(NeedsCosigner, "signers", "this %s command needs %d hub keys, %d signed; add another hub key to the profile's cosigning_keys (if too many keys are lost, see risknet key rescue)", kind, want, s.hubSigners())
 	}
 	return nil
 }
 
-// needsQuorum reports whether the command needs the founding threshold of hub keys. This includes
-// changes of the hub's own keys, because a thief with one key could otherwise add more until they
+// needsQuorum reports whether the command must be signed by [Network.Threshold] hub keys. Changes
+// to the hub's own keys need this quorum. Otherwise a thief with one key could add enough keys to
 // reach the threshold.
 func (s *stateMachine) needsQuorum() bool {
 	switch p := s.cmd.Params.(type) {
@@ -47,8 +47,8 @@ func (s *stateMachine) needsQuorum() bool {
 	}
 }
 
-// hubKeysNeeded returns the founding threshold of hub keys. A protection needs at least
-// [ProtectionSigners].
+// hubKeysNeeded returns the number of hub keys in a quorum. This is the threshold set when the
+// network was founded, but at least [ProtectionSigners] for a command that protects a subject.
 func (s *stateMachine) hubKeysNeeded() int {
 	if s.cmd.Params.Kind() == KindProtect {
 		return max(int(s.net.Threshold), ProtectionSigners)
@@ -71,23 +71,23 @@ func (s *stateMachine) hubSigners() int {
 func (p *FoundNetwork) apply(s *stateMachine) error {
 	switch {
 	case s.net != nil:
-		return refuse(AlreadyExists, "network", "this network has been founded")
+		return refuse(AlreadyExists, "network", "this network has already been founded")
 	case s.cmd.Author.IsZero():
 		return refuse(BadField, "author", "must be 16 random bytes")
 	case p.Name == "" || strings.ContainsFunc(p.Name, unicode.IsControl):
-		return refuse(BadField, "name", "must be text on one line")
+		return refuse(BadField, "name", "must be a single, non-empty line of text")
 	case p.Origin == "" || strings.ContainsFunc(p.Origin, notInOrigin):
-		return refuse(BadField, "origin", "must be like example.org/log, without space or plus sign")
+		return refuse(BadField, "origin", "must look like example.org/log, with no spaces or plus signs")
 	case p.Protocol == 0 || p.Protocol > ProtocolVersion:
-		return refuse(Unsupported, "protocol", "version %d; this program applies 1 to %d", p.Protocol, ProtocolVersion)
+		return refuse(Unsupported, "protocol", "version %d is not supported; this program supports versions 1 to %d", p.Protocol, ProtocolVersion)
 	case p.Threshold == 0 || int(p.Threshold) > len(p.HubKeys):
-		return refuse(BadField, "threshold", "must be 1 to the number of hub keys, %d", len(p.HubKeys))
+		return refuse(BadField, "threshold", "must be between 1 and the number of hub keys (%d)", len(p.HubKeys))
 	case len(s.cmd.Signers) < int(p.Threshold):
-		return refuse(NeedsCosigner, "signers", "the founding needs %d hub keys, %d signed", p.Threshold, len(s.cmd.Signers))
+		return refuse(NeedsCosigner, "signers", "founding the network needs %d hub keys, but only %d signed", p.Threshold, len(s.cmd.Signers))
 	}
 	for _, signer := range s.cmd.Signers {
 		if signer.Reporter != s.cmd.Author {
-			return refuse(BadField, "signers", "all founding keys sign under the hub's reporting id")
+			return refuse(BadField, "signers", "all founding keys must sign under the hub's reporting id")
 		}
 	}
 	if err := refuseDuplicates(p.HubKeys); err != nil {
@@ -106,15 +106,16 @@ func (p *FoundNetwork) apply(s *stateMachine) error {
 		Stage: StageLive, Purposes: AllPurposes}, p.HubKeys)
 }
 
-// notInOrigin reports whether C2SP signed-note forbids a character in the name of a key. With a
-// line break, the origin could add lines to a checkpoint.
+// isForbiddenInOrigin reports whether r may not appear in the ledger's origin. The origin serves as
+// a key name in the C2SP signed-note format, which forbids these characters. A line break, for
+// example, could add lines to a checkpoint.
 func notInOrigin(r rune) bool {
 	return r == '+' || unicode.IsSpace(r) || unicode.IsControl(r)
 }
 
-// apply admits an institution without the stages of [RecordApplication] and [ChangeStage], for example when a
-// network is founded. Protocol 1 has no other way. From protocol 2 on, this needs the founding
-// threshold of hub keys.
+// apply admits an institution immediately, for example when a network is founded. It skips the
+// stages of [RecordApplication] and [ChangeStage], which protocol 1 does not have. From protocol 2
+// on, it needs a quorum of hub keys.
 func (p *Admit) apply(s *stateMachine) error {
 	if err := s.validateNew(p.Reporter, p.Role, p.Keys); err != nil {
 		return err
@@ -123,14 +124,14 @@ func (p *Admit) apply(s *stateMachine) error {
 		Stage: StageLive, Purposes: AllPurposes}, p.Keys)
 }
 
-// validateNew validates a new institution.
+// validateNewInstitution checks the id, role and keys of an institution that is about to be added.
 func (s *stateMachine) validateNew(reporter ID, role InstitutionRole, keys []PublicKey) error {
 	known, err := LoadInstitution(s, reporter)
 	switch {
 	case err != nil:
 		return err
 	case known != nil:
-		return refuse(AlreadyExists, "reporter", "%s was admitted before; add a key to it instead", reporter)
+		return refuse(AlreadyExists, "reporter", "%s has already been admitted; add a key to it instead", reporter)
 	case !role.Valid() || role == RoleHub:
 		return refuse(BadField, "role", "must be member or auditor")
 	case reporter.IsZero():
@@ -142,7 +143,7 @@ func (s *stateMachine) validateNew(reporter ID, role InstitutionRole, keys []Pub
 func refuseDuplicates(keys []PublicKey) error {
 	for i, key := range keys {
 		if slices.Contains(keys[:i], key) {
-			return refuse(BadField, "keys", "key %s is given twice", key.ID())
+			return refuse(BadField, "keys", "key %s is specified twice", key.ID())
 		}
 	}
 	return nil
@@ -158,11 +159,11 @@ func (s *stateMachine) newInstitution(inst *Institution, keys []PublicKey) error
 	return s.save(nil, inst)
 }
 
-// loadKeyOwner reads an institution whose keys the author may change: itself, or any institution if
-// the author is the hub.
+// loadKeyOwner reads the institution whose keys are being changed. An author may change only its
+// own keys, unless it is the hub.
 func (s *stateMachine) loadKeyOwner(reporter ID) (*Institution, []byte, error) {
 	if reporter != s.cmd.Author && !s.isHub() {
-		return nil, nil, refuse(NotPermitted, "reporter", "only the institution itself and the hub change its keys")
+		return nil, nil, refuse(NotPermitted, "reporter", "an institution's keys can be changed only by that institution or the hub")
 	}
 	inst := &Institution{Reporter: reporter}
 	raw, err := s.load(inst.key(), inst.read)
@@ -175,11 +176,11 @@ func (s *stateMachine) loadKeyOwner(reporter ID) (*Institution, []byte, error) {
 	return inst, raw, err
 }
 
-// apply asks for the threshold of hub keys if the hub adds a key to another institution, because
-// the holder of that key can sign as the institution. To retire a stolen key one hub key is enough.
+// apply requires a quorum of hub keys if the hub adds a key to another institution, because the new
+// key can sign as that institution. By contrast, one hub key is enough to retire a stolen key.
 func (p *AddKey) apply(s *stateMachine) error {
 	if p.Reporter != s.cmd.Author && s.isHub() && s.hubSigners() < int(s.net.Threshold) {
-		return refuse(NeedsCosigner, "signers", "to add a key of another institution takes %d hub keys, %d signed", s.net.Threshold, s.hubSigners())
+		return refuse(NeedsCosigner, "signers", "adding a key to another institution needs %d hub keys, but only %d signed", s.net.Threshold, s.hubSigners())
 	}
 	inst, raw, err := s.loadKeyOwner(p.Reporter)
 	if err != nil {
@@ -190,7 +191,7 @@ func (p *AddKey) apply(s *stateMachine) error {
 	case err != nil:
 		return err
 	case known != nil:
-		return refuse(AlreadyExists, "key", "key %s is or was in use; make a new one", p.Key.ID())
+		return refuse(AlreadyExists, "key", "key %s has already been used; generate a new key", p.Key.ID())
 	case inst.Keys >= MaxKeys:
 		return refuse(TooMany, "key", "%d keys are in use; retire one first", inst.Keys)
 	}
@@ -207,21 +208,21 @@ func (p *RetireKey) apply(s *stateMachine) error {
 		return err
 	}
 	key, keyRaw, err := s.authorKey(p.Reporter, p.Key)
-	least := uint8(0)
+	minKeys := uint8(0)
 	if p.Reporter == s.net.Hub {
-		least = s.net.Threshold
+		minKeys = s.net.Threshold
 	}
 	switch {
 	case err != nil:
 		return err
 	case key == nil:
-		return refuse(NotFound, "key", "no key %s of %s", p.Key, p.Reporter)
+		return refuse(NotFound, "key", "key %s not found for institution %s", p.Key, p.Reporter)
 	case p.At < 0 || p.At > s.now+MaxRetireAheadMillis:
-		return refuse(BadField, "at", "must be zero for at once, or a time within a year")
+		return refuse(BadField, "at", "must be a time within a year, or zero to retire the key immediately")
 	case key.RetiredAt != 0 && key.RetiredAt <= max(p.At, s.now):
-		return refuse(NothingToDo, "key", "key %s is retired by then", p.Key)
-	case key.RetiredAt == 0 && inst.Keys <= least:
-		return refuse(NotPermitted, "key", "the hub must keep %d keys; add one first", least)
+		return refuse(NothingToDo, "key", "key %s is already retired, or will be by that time", p.Key)
+	case key.RetiredAt == 0 && inst.Keys <= minKeys:
+		return refuse(NotPermitted, "key", "the hub must keep %d keys; add one first", minKeys)
 	}
 	if key.RetiredAt == 0 {
 		inst.Keys--
@@ -236,9 +237,9 @@ func (p *RetireKey) apply(s *stateMachine) error {
 func (p *NodeRecord) apply(s *stateMachine) error {
 	switch {
 	case p.Node.IsZero() || p.Name == "" || p.Institution == "":
-		return refuse(BadField, "node", "a node has an id, a name and an institution")
+		return refuse(BadField, "node", "an id, a name and an institution are required")
 	case p.Raft == "" || p.API == "" || p.HTTP == "":
-		return refuse(BadField, "address", "a node has a raft, an api and an http address")
+		return refuse(BadField, "address", "the raft, api and http addresses are all required")
 	case !p.Suffrage.Valid():
 		return refuse(BadField, "suffrage", "must be voter or nonvoter")
 	}
@@ -268,7 +269,7 @@ func (p *RemoveNode) apply(s *stateMachine) error {
 }
 
 // changeVoters updates the number of voters, and refuses to remove the last one.
-func (s *stateMachine) changeVoters(previous []byte, now Suffrage) error {
+func (s *stateMachine) changeVoters(previous []byte, after Suffrage) error {
 	before := NonVoter
 	if previous != nil {
 		node, err := ReadNode(previous)
@@ -277,11 +278,11 @@ func (s *stateMachine) changeVoters(previous []byte, now Suffrage) error {
 		}
 		before = node.Suffrage
 	}
-	if before == now {
+	if before == after {
 		return nil
 	}
 	old := s.net.appendTo(nil)
-	if now == Voter {
+	if after == Voter {
 		s.net.Voters++
 	} else {
 		if s.net.Voters == 1 {
@@ -326,10 +327,10 @@ func (p *CloseEpoch) apply(s *stateMachine) error {
 
 func (p *RaiseProtocol) apply(s *stateMachine) error {
 	if p.Version <= s.net.Protocol {
-		return refuse(NothingToDo, "version", "protocol %d is in force", s.net.Protocol)
+		return refuse(NothingToDo, "version", "protocol %d is already in force", s.net.Protocol)
 	}
 	if p.Version != s.net.Protocol+1 {
-		return refuse(BadField, "version", "protocols are raised one at a time; the next is %d", s.net.Protocol+1)
+		return refuse(BadField, "version", "the protocol is raised one version at a time; the next is %d", s.net.Protocol+1)
 	}
 	if p.Version > ProtocolVersion {
 		return &TooOldError{Version: p.Version}
@@ -342,11 +343,11 @@ func (p *RaiseProtocol) apply(s *stateMachine) error {
 func (p *ResetTime) apply(s *stateMachine) error {
 	switch {
 	case p.Count != s.net.Resets:
-		return refuse(NothingToDo, "count", "there were %d resets before, not %d", s.net.Resets, p.Count)
+		return refuse(NothingToDo, "count", "the number of earlier resets is %d, not %d", s.net.Resets, p.Count)
 	case p.Time <= 0:
 		return refuse(BadField, "time", "must be in milliseconds since 1970")
 	case p.Time >= s.clock.Time:
-		return refuse(BadField, "time", "a reset only goes back; the network's time moves ahead by itself")
+		return refuse(BadField, "time", "a reset can only set the network's time back; the time moves ahead by itself")
 	case p.Time < s.cmd.Time-MaxAheadMillis || p.Time > s.cmd.Time+MaxAheadMillis:
 		return refuse(BadField, "time", "must be within 5 minutes of the command's own time")
 	}

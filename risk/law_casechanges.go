@@ -52,7 +52,7 @@ func (s *stateMachine) reserveCaseChanges(n int, members []CaseMember) error {
 
 func (s *stateMachine) reserveChangesFor(n int) error {
 	if s.indirectChanges+n > MaxIndirectChanges {
-		return refuse(TooMany, "items", "the cases of these listings have more than %d further identifiers; send fewer items in one command", MaxIndirectChanges)
+		return refuse(TooMany, "items", "the command would also change more than %d related listings; send fewer items in one command", MaxIndirectChanges)
 	}
 	s.indirectChanges += n
 	return nil
@@ -106,7 +106,7 @@ func (s *stateMachine) leaveCase(l *Listing, raw []byte) error {
 }
 
 // effectiveBody returns the listing's body, merged with the overriding body if there is one; see
-// [Listing.ContentItem]. If either body has been erased, so is the result.
+// [Listing.ContentItem]. If either body has been erased, it returns an erased body.
 func (s *stateMachine) effectiveBody(l *Listing) (Body, error) {
 	ownBody, err := s.Body(l.Rev)
 	overrideID := l.ContentItem()
@@ -132,9 +132,9 @@ func (s *stateMachine) effectiveBody(l *Listing) (Body, error) {
 // removeCase removes a listing whose retention period is over. It also removes the other listings
 // of the case, because they may share a body.
 //
-// Institutions report the measures that they took because of a listing. Each has a [MeasureRecord],
-// and Listing.Taken counts them. removeCase removes these records first, but at most *removalsLeft
-// of them. If any remain, it returns false and a later command continues the work.
+// Each measure that an institution took because of a listing is stored in a [MeasureRecord] and
+// counted in Listing.Taken. removeCase first deletes up to *removalsLeft of these records. If any
+// remain, it returns false and a later command continues the work.
 func (s *stateMachine) removeCase(l *Listing, raw []byte, removalsLeft *int) (bool, error) {
 	listings := []storedListing{{l, raw}}
 	for _, m := range l.others() {

@@ -3,9 +3,9 @@ package risk
 import "slices"
 
 // A report can contain several identifiers, such as a merchant and its owner's phone. Their
-// listings form a case. Each identifier is an item of the command: the first is
-// an [ItemPublish], and the rest are [ItemAddIdentifier]. The items are accepted or refused
-// together, and count as one report.
+// listings form a case. Each identifier is an item of the command: the first is an [ItemPublish],
+// and the rest are [ItemAddIdentifier]. The items are accepted or refused together, and count as
+// one report.
 //
 // A report continues a current case if its identifiers are a subset or a superset of the case's.
 // Then:
@@ -90,7 +90,7 @@ func (s *stateMachine) applyReport(firstID ItemID, n int) ([]Outcome, error) {
 // into one case.
 func (s *stateMachine) readParts(firstID ItemID, n int) ([]reportPart, error) {
 	if n > MaxCaseIdentifiers {
-		return nil, refuse(TooMany, "items", "the report names %d identifiers; at most %d are one case", n, MaxCaseIdentifiers)
+		return nil, refuse(TooMany, "items", "the report has %d identifiers; a case can have at most %d", n, MaxCaseIdentifiers)
 	}
 	parts := make([]reportPart, n)
 	for i := range parts {
@@ -99,7 +99,7 @@ func (s *stateMachine) readParts(firstID ItemID, n int) ([]reportPart, error) {
 		p.item, p.body = s.cmd.Items[firstID.Item], s.entry.Signed.Bodies[p.id.Item]
 		item := &s.cmd.Items[p.id.Item]
 		if slices.ContainsFunc(parts[:i], func(o reportPart) bool { return o.item.Kind == item.Kind }) {
-			return nil, refuse(BadField, "items", "the report names two of kind %s; a case has one identifier of each kind", item.Kind)
+			return nil, refuse(BadField, "items", "the report has two identifiers of kind %s; a case can have only one of each kind", item.Kind)
 		}
 		p.item.Kind, p.item.Scope, p.item.Commitment = item.Kind, item.Scope, item.Commitment
 		if err := s.validatePublication(&p.item); err != nil {
@@ -120,7 +120,7 @@ func (s *stateMachine) readParts(firstID ItemID, n int) ([]reportPart, error) {
 }
 
 // createCase saves the listings of a new case. It increments the reporter's report count, unless
-// the reporter only passes on information from another source.
+// the report only relays information from another source.
 func (s *stateMachine) createCase(parts []reportPart) error {
 	members := partsToMembers(parts)
 	for i := range parts {
@@ -262,8 +262,8 @@ func (s *stateMachine) renewsCase(base *reportPart, isReplay bool) (bool, error)
 	return s.renews(base.current, &base.item, previous)
 }
 
-// applyRepeatedReport handles a report that leaves the content of a case unchanged. Such a report can still
-// extend the expiry.
+// applyRepeatedReport handles a report that leaves the content of a case unchanged. Such a report
+// can still extend the expiry.
 func (s *stateMachine) applyRepeatedReport(parts []reportPart, base *reportPart, isReplay bool) error {
 	status := Unchanged
 	if base.current.extendedBy(&base.item) {
@@ -272,7 +272,7 @@ func (s *stateMachine) applyRepeatedReport(parts []reportPart, base *reportPart,
 	for i := range parts {
 		outcome := Outcome{Status: status, Target: parts[i].current.ID}
 		if isReplay && parts[i].outcome != outcome {
-			return refuse(BadField, "outcome", "the recorded outcome of listing %s is %s, but the item does not have this outcome", parts[i].current.ID, parts[i].outcome.Status)
+			return refuse(BadField, "outcome", "the recorded outcome of listing %s is %s, but the item produces a different outcome", parts[i].current.ID, parts[i].outcome.Status)
 		}
 		parts[i].outcome = outcome
 	}
@@ -335,8 +335,8 @@ func (s *stateMachine) restoreIndexEntry(l *Listing, token Token) error {
 	return s.Link(key, l.ID)
 }
 
-// saveOmitted updates those listings of the case whose identifiers the report omits. If withdraw is
-// true, they end. Otherwise they stay, and the body of overrideID overrides their content; see
+// saveOmitted updates the case's listings that the report omits. If withdraw is true, they end.
+// Otherwise they stay, and take their content from the body with the ID overrideID; see
 // [Case.Says].
 func (s *stateMachine) saveOmitted(omitted []CaseMember, shared *Listing, members []CaseMember, withdraw bool, overrideID ItemID) error {
 	for _, m := range omitted {

@@ -1,8 +1,7 @@
 package risk
 
-// This file closes a complaint if the disputed listing ends before the
-// complaint is decided. That happens if the listing is lifted, is undone or expires, or if its reporter does
-// not answer in time.
+// This file closes complaints whose listing ends before a decision is made. A listing can be
+// lifted or undone, or it can expire. It also ends if its reporter does not answer in time.
 
 // closeListingComplaint closes the open complaint about a listing that is being undone or lifted,
 // and returns the updated listing. An undo, or a lift by the listing's reporter, counts
@@ -103,7 +102,7 @@ func (s *stateMachine) closeIfListingEnded(c *Complaint, complaintRaw []byte, no
 	switch {
 	case l == nil || l.Dispute.Complaint != c.ID || l.State.Terminal():
 		return s.closeComplaint(c, complaintRaw, Void, now, ItemID{})
-	case c.Ends != 0 && l.endsByComplaint(): // Ends is when the listing ends without an answer
+	case c.Ends != 0 && l.endsByComplaint(): // the reporter did not answer by c.Ends
 		canAnswer, err := s.canAnswer(l.Reporter)
 		if canAnswer {
 			s.countLostComplaint(l, complaintPenalty(Lapsed, c.Ground, true))

@@ -29,10 +29,10 @@ var complaintTransitions = map[ComplaintAct]struct {
 	Overturn:       {byHub, []ComplaintState{Confirmed, Referred}, Overturned},
 }
 
-// complaintPenalty returns the number of errors (penalty points) charged to the reporter when a
-// complaint ends in the given state. Conceding in time costs less than ignoring a complaint or
-// being overturned. The penalty is one lower if the ground is [NoLongerApplies], which means that the report
-// was true but the subject has since fixed the problem.
+// complaintPenalty returns the penalty points charged to the reporter when a complaint ends in the
+// given state. Conceding on time costs less than ignoring a complaint or being overturned. The
+// ground [NoLongerApplies] costs one point less, because the report was true and the subject has
+// since fixed the problem.
 func complaintPenalty(endState ComplaintState, ground Ground, isLate bool) uint64 {
 	penalty := map[ComplaintState]uint64{Conceded: 1, Lapsed: 2, Mitigated: 1, Overturned: 3}[endState]
 	if endState == Conceded && isLate {
@@ -46,10 +46,10 @@ func complaintPenalty(endState ComplaintState, ground Ground, isLate bool) uint6
 
 // applyWithTexts applies a command that covers n complaints and carries one encrypted text for
 // each. Because the texts are encrypted, only their length can be validated.
-// A [TextRecord] record tracks where each text is stored and when it is destroyed.
+// A [TextRecord] tracks where each text is stored and when it is destroyed.
 func (s *stateMachine) applyWithTexts(n int, apply func(i int, text *TextRecord) (Outcome, error)) error {
 	if n != len(s.cmd.Items) {
-		return refuse(BadField, "items", "%d items came with %d complaints; send a text for each, even if it is empty", len(s.cmd.Items), n)
+		return refuse(BadField, "items", "received %d texts for %d complaints; send one text per complaint, even if the text is empty", len(s.cmd.Items), n)
 	}
 	return s.applyItems(func(id ItemID, item *Item, body Body) (Outcome, error) {
 		if s.recorded != nil {
@@ -61,7 +61,7 @@ func (s *stateMachine) applyWithTexts(n int, apply func(i int, text *TextRecord)
 			}
 		}
 		if len(body.Data) > MaxSealedTextBytes {
-			return Outcome{}, refuse(BadField, "words", "have %d bytes; at most %d are allowed", len(body.Data), MaxSealedTextBytes)
+			return Outcome{}, refuse(BadField, "words", "the text has %d bytes; at most %d are allowed", len(body.Data), MaxSealedTextBytes)
 		}
 		text := &TextRecord{ID: id, Commitment: item.Commitment, Until: MaxTimeMillis}
 		out, err := apply(int(id.Item), text)
@@ -115,7 +115,7 @@ func (s *stateMachine) validateFiling(l *Listing, f *Filing) error {
 	case err != nil:
 		return err
 	case f.Complaint.IsZero() || existing != nil:
-		return refuse(AlreadyExists, "complaint", "its id is already in use; file the complaint again with a new id")
+		return refuse(AlreadyExists, "complaint", "the id is zero or already in use; file the complaint again with a new id")
 	case !f.Ground.Valid():
 		return refuse(BadField, "ground", "must be one of not_me, identity_stolen, wrong_facts, cured and no_reason_given")
 	case l.StateAt(s.now).Terminal():
@@ -123,7 +123,7 @@ func (s *stateMachine) validateFiling(l *Listing, f *Filing) error {
 	case l.Reporter == s.cmd.Author && !s.isHub():
 		return refuse(NotPermitted, "listing", "listing %s is your own; lift it", l.ID)
 	case l.Reporter == s.net.Hub && l.Item.Origin.Kind == OriginAuthority:
-		return refuse(NotPermitted, "listing", "listing %s repeats the list of an authority; only this authority can change it", l.ID)
+		return refuse(NotPermitted, "listing", "listing %s comes from an authority's list; only that authority can change it", l.ID)
 	case l.Disputed():
 		return refuse(AlreadyExists, "listing", "a complaint about listing %s is open", l.ID)
 	case l.Dispute.Complaint.IsZero():
@@ -134,7 +134,7 @@ func (s *stateMachine) validateFiling(l *Listing, f *Filing) error {
 		return err
 	}
 	if allowedFrom := lastComplaint.StateSince() + RepeatComplaintDays*dayMillis; s.now < allowedFrom {
-		return refuse(TooMany, "listing", "a complaint about listing %s has ended less than %d days ago, and its reporter has not revised the listing since", l.ID, RepeatComplaintDays)
+		return refuse(TooMany, "listing", "a complaint about listing %s ended less than %d days ago, and the listing has not been revised since", l.ID, RepeatComplaintDays)
 	}
 	return nil
 }
@@ -169,7 +169,7 @@ func (s *stateMachine) addOpenComplaints(filer ID, delta int) error {
 		return err
 	}
 	if delta > 0 && f.Open >= MaxOpenComplaints {
-		return refuse(TooMany, "complaint", "%d complaints of your institution are open; wait for their end, or pass this one to the hub", f.Open)
+		return refuse(TooMany, "complaint", "your institution has %d open complaints; wait until one is closed, or pass this complaint to the hub", f.Open)
 	}
 	f.Open = uint16(max(0, int(f.Open)+delta))
 	return s.save(raw, f)
@@ -184,8 +184,8 @@ func (s *stateMachine) canAnswer(reporter ID) (bool, error) {
 // enterState computes the deadlines for the complaint's new state. It saves the complaint, the
 // listing, and the listing's case, which is the group of listings from the same report.
 //
-// It sets three times. By is the deadline for the next answer. Ends is when the listing
-// ends if the reporter does not answer. Next is when sweepComplaints looks at the complaint again.
+// c.By is the deadline for the next answer. c.Ends is when the listing ends if the reporter does
+// not answer. c.Next is when sweepComplaints looks at the complaint again.
 func (s *stateMachine) enterState(c *Complaint, complaintRaw []byte, l *Listing, raw []byte) error {
 	holidays, err := LoadHolidays(s)
 	if err != nil {
@@ -240,7 +240,7 @@ func (s *stateMachine) answerComplaint(a *ComplaintAnswer, text *TextRecord) (Ou
 	}
 	l, raw, err := s.loadTarget(c.Listing)
 	if refusal, isRefusal := err.(*Error); isRefusal && refusal.Kind == NotFound || err == nil && (l.StateAt(s.now).Terminal() || l.Dispute.Complaint != c.ID) {
-		return Outcome{}, refuse(Ended, "complaint", "its listing %s has ended", c.Listing)
+		return Outcome{}, refuse(Ended, "complaint", "the disputed listing %s has ended", c.Listing)
 	}
 	if err == nil {
 		err = s.validateAnswer(a, c, l)
@@ -289,13 +289,13 @@ func (s *stateMachine) shareTexts(a *ComplaintAnswer, c *Complaint, complaintRaw
 	}
 	switch {
 	case a.Basis != 0 || a.AtMost != 0:
-		return Outcome{}, refuse(BadField, "act", "share has neither a basis nor advice")
+		return Outcome{}, refuse(BadField, "act", "a basis or advice cannot be specified when sharing a complaint's texts")
 	case s.cmd.Author != c.Reporter && s.cmd.Author != c.Filer && !s.isHub():
 		return Outcome{}, refuse(NotPermitted, "act", "only the reporter, the hub and the institution that opened the complaint can share its texts")
 	case closed && s.now >= text.Until:
-		return Outcome{}, refuse(Ended, "complaint", "it has ended more than %d days ago, and its texts are destroyed", SealedTextDays)
+		return Outcome{}, refuse(Ended, "complaint", "the complaint ended more than %d days ago, and its texts are destroyed", SealedTextDays)
 	case shares >= MaxKeyShares || shares >= MaxKeyShares-KeySharesReservedForHub && !s.isHub():
-		return Outcome{}, refuse(TooMany, "complaint", "its texts were shared %d times already; ask the hub", shares)
+		return Outcome{}, refuse(TooMany, "complaint", "the texts have already been shared %d times; ask the hub", shares)
 	}
 	c.Steps = append(c.Steps, ComplaintStep{Words: text.ID, Act: ShareKeys, At: s.now})
 	return Outcome{Status: Noted, Target: c.Listing}, s.Put(Change{Key: c.key(), Old: complaintRaw, New: c.appendTo(nil), OldDue: c.Next, NewDue: c.Next})
@@ -314,7 +314,7 @@ func (s *stateMachine) validateAnswer(a *ComplaintAnswer, c *Complaint, l *Listi
 	}
 	switch {
 	case !known:
-		return refuse(BadField, "act", "must be one of concede … overturn")
+		return refuse(BadField, "act", "must be a valid act, such as concede or overturn")
 	case transition.allowedParty == byReporter && s.cmd.Author != l.Reporter:
 		return refuse(NotPermitted, "act", "only the reporter of listing %s can %s", l.ID, a.Act)
 	case transition.allowedParty == byFiler && s.cmd.Author != c.Filer:
@@ -322,15 +322,15 @@ func (s *stateMachine) validateAnswer(a *ComplaintAnswer, c *Complaint, l *Listi
 	case transition.allowedParty == byHub && !s.isHub():
 		return refuse(NotPermitted, "act", "only the hub can %s", a.Act)
 	case state.Closed():
-		return refuse(Ended, "complaint", "it is %s", state)
+		return refuse(Ended, "complaint", "the complaint is already closed (%s)", state)
 	case !slices.Contains(transition.fromStates, state):
 		return refuse(BadField, "act", "this act is not possible while a complaint is %s; see risknet complaint show", state)
 	case a.Act == AskPapers && (c.Papers != 0 || s.now >= c.By):
 		return refuse(TooMany, "act", "papers can be requested only once, and only before the answer is late")
 	case (a.Act == ConfirmListing) != a.Basis.Valid():
-		return refuse(BadField, "basis", "must be given to confirm a listing, and for no other act")
+		return refuse(BadField, "basis", "a basis is required to confirm a listing, and is not allowed with any other act")
 	case a.Act != Amend && a.AtMost != 0 || a.AtMost != 0 && (!a.AtMost.Valid() || a.AtMost == Deny):
-		return refuse(BadField, "at_most", "can be given only to amend a listing, and must be milder than deny")
+		return refuse(BadField, "at_most", "this limit is allowed only when amending a listing, and must be milder than deny")
 	}
 	if transition.allowedParty != byHub || l.Reporter != s.net.Hub {
 		return nil
@@ -338,8 +338,8 @@ func (s *stateMachine) validateAnswer(a *ComplaintAnswer, c *Complaint, l *Listi
 	return s.requireAuditor()
 }
 
-// requireAuditor refuses the command unless a live auditor signed it. The hub needs that signature
-// to rule on its own listing.
+// requireAuditor refuses the command unless an auditor in [StageLive] signed it. The hub needs that
+// signature to rule on its own listing.
 func (s *stateMachine) requireAuditor() error {
 	for _, signer := range s.cmd.Signers {
 		inst, err := LoadInstitution(s, signer.Reporter)
@@ -459,8 +459,8 @@ func (s *stateMachine) endDisputed(c *Complaint, id ListingID) error {
 	return s.saveCase(l, raw, oldPurgeAt)
 }
 
-// clearFreed resets [Dispute.Freed], the flag that says that a complaint ended the listing. It is
-// called for a listing that stays while another listing of its case ends.
+// clearFreed resets [Dispute.Freed], which marks a listing as ended by a complaint. It is called
+// for the listings that remain when a complaint ends only one listing of a case.
 func (s *stateMachine) clearFreed(id ListingID) error {
 	l, raw, err := s.loadMember(id)
 	if err != nil {

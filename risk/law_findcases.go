@@ -2,10 +2,10 @@ package risk
 
 import "slices"
 
-// parallelFinder is a [State] that can find all listings under a key. A
-// reporter can list one subject several times, for different cases or sources. [State.Find] returns
-// only the primary listing. The others are called parallel listings. This is a separate interface
-// so that older implementations of State still compile.
+// parallelFinder is a [State] that can find all listings under a key. A reporter can list one
+// subject several times, for different cases or sources. [State.Find] returns only the primary
+// listing. The others are called parallel listings. This is a separate interface so that older
+// implementations of State still compile.
 type parallelFinder interface {
 	// Beside returns the parallel listings under the key, sorted by id.
 	Beside(ListingKey) ([]ListingID, error)
@@ -25,13 +25,13 @@ func (s *stateMachine) loadCurrent(id ListingID) (storedListing, bool, error) {
 }
 
 // findCases finds the cases that a report updates. A case is the group of listings from one earlier
-// report. findCases stores their listings in parts, which has one element per identifier. For an
-// identifier without such a listing, it sets the outcome. The outcome [TooManyListings] means that the
-// identifier has too many listings already, so no new one is created.
+// report. parts has one element per identifier. findCases sets each part's current field to the
+// listing to update. If there is none, it sets the part's outcome to [Created],
+// [CreatedAdditional] or [TooManyListings].
 //
 // The local slices are indexed like parts. candidates holds the current listings of a part,
-// isIndexed says whether the index has any listing for it, and refusals holds an error if it
-// repeats a false report.
+// isIndexed is true if the index has any listing for the part, and refusals holds an error if the
+// part repeats a false report.
 func (s *stateMachine) findCases(parts []reportPart) error {
 	candidates, isIndexed, refusals := make([][]storedListing, len(parts)), make([]bool, len(parts)), make([]*Error, len(parts))
 	for i := range parts {
@@ -58,8 +58,8 @@ func (s *stateMachine) findCases(parts []reportPart) error {
 		}
 	}
 	// The first identifier is the subject of the case. If it repeats a false report, the whole
-	// report is refused. Any other identifier can belong to several cases, of which only one may
-	// have been false.
+	// report is refused. The other identifiers are not decisive on their own, because they can
+	// also belong to cases that were correct.
 	if refusals[0] != nil || !slices.Contains(refusals, nil) {
 		return refusals[0]
 	}
@@ -180,7 +180,7 @@ func assignCaseListings(parts []reportPart, candidates [][]storedListing, member
 	}
 }
 
-// readRecordedParts replaces findCases when the ledger is replayed. During a replay, the index
+// readRecordedParts is used instead of findCases in a ledger replay. During a replay, the index
 // lacks the listings whose body was destroyed, so readRecordedParts takes the listings from the
 // recorded outcomes. It still verifies that they match the items.
 func (s *stateMachine) readRecordedParts(parts []reportPart) error {
@@ -201,7 +201,7 @@ func (s *stateMachine) readRecordedParts(parts []reportPart) error {
 			return err
 		}
 		if !isCurrent || !l.mayHaveSameKey(&p.item, s.cmd.Author) || p.outcome.Status != TooManyListings && !s.sameSource(l.Listing, &p.item) {
-			return refuse(BadField, "target", "listing %s has ended, or is about something else", p.outcome.Target)
+			return refuse(BadField, "target", "listing %s has ended, or does not match the item", p.outcome.Target)
 		}
 		if p.outcome.Status != TooManyListings {
 			p.current, p.record = l.Listing, l.record

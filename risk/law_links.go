@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// A link is a listing that follows another listing, its source; see link.go.
+// A link is a listing that mirrors the state of another listing, called its source; see link.go.
 // The source lists a company by its registration number, which is called a credit code.
 //
 // Many commands can change a source. To avoid handling links in each of them, [stateMachine.Put]
@@ -13,9 +13,9 @@ import (
 // the end of the command.
 //
 // A listing's content is stored separately in its body, which can be erased. Erasure has two
-// phases. In phaseOnlyToken, only the hashed identifier is left. In phaseOnlyMark, that is
-// destroyed too. Phase zero means that the body is intact. updateLinks reads no bodies, so a replay
-// of the ledger gives the same result after an erasure.
+// phases. In phaseOnlyToken, only the token (the hashed identifier) is left. In phaseOnlyMark, the
+// token is destroyed too. Phase zero means that the body is intact. updateLinks reads no bodies, so
+// a replay of the ledger gives the same result after an erasure.
 
 // Offsets of further fields in a listing's record; see [Listing].
 const (
@@ -29,7 +29,8 @@ type sourceChange struct {
 	newLinks     []ListingID
 }
 
-// Put writes a change to the state, and records it if it concerns links.
+// Put writes a change to the state. It also remembers changes to links and their sources, for
+// updateLinks.
 func (s *stateMachine) Put(change Change) error {
 	if change.Key[0] == tableListing && s.net.Protocol >= LinkProtocol {
 		if err := s.recordLinkChange(&change); err != nil {
@@ -97,7 +98,7 @@ func (s *stateMachine) countLinks(members []CaseMember) (n int, err error) {
 // as older programs do for an unknown origin.
 func (s *stateMachine) validateLink(item *Item) error {
 	if s.net.Protocol < LinkProtocol {
-		return refuse(BadField, "origin", "a link needs protocol %d, and the network uses protocol %d; the hub raises it", LinkProtocol, s.net.Protocol)
+		return refuse(BadField, "origin", "a link needs protocol %d, and the network uses protocol %d; the hub must raise the protocol first", LinkProtocol, s.net.Protocol)
 	}
 	if err := CheckPublish(item, s.now); err != nil {
 		return err
@@ -114,7 +115,7 @@ func (s *stateMachine) validateLink(item *Item) error {
 	case err != nil:
 		return err
 	case source.Item.Kind != KindCompany || source.Item.Code != item.Code || source.Item.List != item.List:
-		return refuse(BadField, "origin", "listing %s is not about a credit code, or has another code or list than the link", id)
+		return refuse(BadField, "origin", "listing %s is not about a credit code, or its risk code or list differs from the link's", id)
 	case !source.ActiveAt(s.now):
 		return refuse(Ended, "origin", "listing %s is not in force, so nothing can be linked to it", id)
 	}
@@ -123,7 +124,7 @@ func (s *stateMachine) validateLink(item *Item) error {
 		list.links = append(list.links, changed.newLinks...)
 	}
 	if err == nil && len(list.links) >= MaxLinks {
-		return refuse(TooMany, "origin", "listing %s has %d links already; report further numbers as cases of their own", id, MaxLinks)
+		return refuse(TooMany, "origin", "listing %s already has %d links; report further merchant numbers as separate cases", id, MaxLinks)
 	}
 	return err
 }

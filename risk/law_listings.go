@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// apply handles each item by itself, so a refused item does not stop the others. The items of a
+// apply handles each item separately, so a refused item does not stop the others. The items of a
 // report about several identifiers are handled together.
 func (*Listings) apply(s *stateMachine) error {
 	if err := s.loadReportingState(s.cmd.Author); err != nil {
@@ -67,7 +67,7 @@ func (s *stateMachine) applyItem(id ItemID, item *Item, body Body) (Outcome, err
 	case ItemSuspend, ItemResume:
 		return s.applyWithCause(id, item, body, s.suspend)
 	case ItemAddIdentifier:
-		return Outcome{}, refuse(BadField, "items", "an item adds an identifier to the report before it, but there is no such report; put the item behind its report")
+		return Outcome{}, refuse(BadField, "items", "an item that adds an identifier must follow a report; move the item directly after its report")
 	default:
 		return s.publish(id, item, body)
 	}
@@ -96,28 +96,28 @@ func asRefusal(err error) (Refusal, bool) {
 	return Accepted, false
 }
 
-// CheckPublish validates a publication as far as this is possible without the state. It accepts
-// broad scopes, which may need more signatures.
+// CheckPublish runs the checks on an [ItemPublish] that need no stored state. It does not check
+// for the extra signatures that a broad scope requires.
 func CheckPublish(item *Item, now int64) error {
 	switch {
 	case !item.Kind.Valid():
-		return refuse(BadField, "kind", "is not one that this protocol knows")
+		return refuse(BadField, "kind", "unknown kind of identifier")
 	case !item.Scope.FitsKind(item.Kind):
 		return refuse(BadField, "scope", "%s does not fit a listing of kind %s", item.Scope, item.Kind)
 	case item.Level < 1 || item.Level > 3:
-		return refuse(BadField, "level", "must be 1 (gravest), 2 or 3")
+		return refuse(BadField, "level", "must be 1 (most severe), 2 or 3")
 	case !item.List.Valid():
 		return refuse(BadField, "list", "must be black, hint or watch")
 	case !item.Origin.Kind.Valid() || item.Origin.Kind != OriginOwn && item.Origin.Ref.IsZero():
-		return refuse(BadField, "origin", "must be own, or authority or copy with the name of the source")
+		return refuse(BadField, "origin", "must be own, authority or copy; authority and copy require the name of the source")
 	case item.Expiry == 0:
-		return refuse(BadExpiry, "expiry", "is missing; every listing needs an end")
+		return refuse(BadExpiry, "expiry", "is missing; every listing needs an expiry time")
 	case item.Expiry <= now:
-		return refuse(BadExpiry, "expiry", "has passed; give a time in the future")
+		return refuse(BadExpiry, "expiry", "has passed; specify a time in the future")
 	case item.Expiry > now+MaxListingMillis:
 		return refuse(BadExpiry, "expiry", "is more than five years away")
 	case item.SourceDate > now+MaxAheadMillis:
-		return refuse(BadField, "source_date", "is in the future; give the date of the source")
+		return refuse(BadField, "source_date", "is in the future; specify the date of the source data")
 	}
 	return nil
 }
@@ -148,7 +148,7 @@ func (s *stateMachine) publish(id ItemID, item *Item, body Body) (Outcome, error
 	return out, s.create(id, item, body, &key, out.Status == CreatedAdditional)
 }
 
-// validatePublication validates the clear part of a publication.
+// validatePublication validates an [ItemPublish], except for its body.
 func (s *stateMachine) validatePublication(item *Item) error {
 	if s.quarantined {
 		return refuse(NotPermitted, "author", "a quarantined institution can lift listings, but cannot report any")
@@ -163,7 +163,7 @@ func (s *stateMachine) validatePublication(item *Item) error {
 		return err
 	}
 	if s.net.Protocol < firstProtocolWithSources && item.Origin.Kind == OriginOwn && !item.Origin.Ref.IsZero() {
-		return refuse(BadField, "origin", "is an own case with a name, which protocol %d does not know; use own without a name", s.net.Protocol)
+		return refuse(BadField, "origin", "protocol %d does not support a source name with the origin own; omit the name", s.net.Protocol)
 	}
 	if err := validateCode(item.Code, s.net.Protocol); err != nil {
 		return err
@@ -189,11 +189,11 @@ func (s *stateMachine) readKey(item *Item, body Body) (ListingKey, error) {
 	return ListingKey{Kind: item.Kind, Token: content.Token, Reporter: s.cmd.Author, List: item.List, Code: item.Code}, nil
 }
 
-// create saves a new listing. Beside is true if another listing of the same key is current. Key is
-// nil if a replay lacks the body.
-func (s *stateMachine) create(id ItemID, item *Item, body Body, key *ListingKey, beside bool) error {
+// create saves a new listing. isParallel is true if a current listing already has the same key. key
+// is nil if the body is missing during a ledger replay.
+func (s *stateMachine) create(id ItemID, item *Item, body Body, key *ListingKey, isParallel bool) error {
 	l := &Listing{ID: id, Reporter: s.cmd.Author, Item: *item, Rev: id, State: Active, ReportedAt: s.now, ChangedAt: s.now}
-	if beside {
+	if isParallel {
 		l.Case = &Case{Beside: true}
 	}
 	s.startSettlementDelay(l, id)
@@ -213,7 +213,7 @@ func (s *stateMachine) create(id ItemID, item *Item, body Body, key *ListingKey,
 	return s.Link(l.indexKey(key.Token), id)
 }
 
-// republish applies a publication to the current listing that it continues.
+// republish applies a new report to the existing listing l.
 func (s *stateMachine) republish(l *Listing, raw []byte, id ItemID, item *Item, body Body) (Outcome, error) {
 	s.recordIfSuspended(l, id)
 	previous, err := s.effectiveBody(l)
@@ -237,7 +237,7 @@ func (s *stateMachine) republish(l *Listing, raw []byte, id ItemID, item *Item, 
 	return Outcome{Status: status, Target: l.ID}, s.revise(l, raw, id, item, body, renewed)
 }
 
-// recordIfSuspended records that an item reports a listing which the hub has suspended.
+// recordIfSuspended adds the item's index to s.suspended if the hub has suspended l.
 func (s *stateMachine) recordIfSuspended(l *Listing, id ItemID) {
 	if l.State == Suspended {
 		s.suspended = append(s.suspended, id.Item)
@@ -266,9 +266,9 @@ func (s *stateMachine) extend(l *Listing, raw []byte, item *Item) error {
 	return s.updateOthers(l, ItemID{})
 }
 
-// revise replaces the content of a listing. A later expiry needs a newer source date, and an
-// earlier one is always accepted. Renewed is true if the report brings new evidence after the
-// review was due.
+// revise replaces the content of a listing. The expiry can always be shortened, but extending it
+// requires a newer source date. renewed is true if the report brings new evidence for a listing
+// that is due for review.
 func (s *stateMachine) revise(l *Listing, raw []byte, id ItemID, item *Item, body Body, renewed bool) error {
 	if err := s.reserveChanges(l); err != nil {
 		return err
@@ -310,9 +310,9 @@ func (l *Listing) revise(item *Item, id ItemID, renewed bool, now int64) {
 	l.Item.SourceDate = max(item.SourceDate, before.SourceDate)
 }
 
-// replaceBody replaces the body of a listing by the one of a revision. It destroys the old body, unless
-// the command saves the earlier version. If a replay lacks the new body, the listing leaves the index
-// until another revision comes.
+// replaceBody stores the new body of a revised listing. It destroys the old body, unless the
+// command saves the earlier version. If the new body is missing during a ledger replay, the listing
+// is removed from the index until its next revision.
 func (s *stateMachine) replaceBody(l *Listing, id ItemID, body Body) error {
 	if body.Erased() {
 		if err := s.unlink(l); err != nil {
@@ -336,14 +336,14 @@ func (s *stateMachine) lift(item *Item, body Body) (Outcome, error) {
 	}
 	onlyOne := item.Reason == LiftKeepingCase && s.net.Protocol >= ItemAddIdentifier.Protocol()
 	if item.Reason != LiftWithdrawn && item.Reason != LiftWrongReport && !onlyOne {
-		return Outcome{}, refuse(BadField, "reason", "must be withdrawn or error, or alone from protocol 3 on")
+		return Outcome{}, refuse(BadField, "reason", "must be \"withdrawn\" or \"error\"; protocol 3 and later also allow \"alone\"")
 	}
 	l, raw, err := s.loadTarget(item.Target)
 	switch {
 	case err != nil:
 		return Outcome{}, err
 	case l.Reporter != s.cmd.Author && !s.isHub():
-		return Outcome{}, refuse(NotPermitted, "target", "only its reporter and the hub can lift a listing")
+		return Outcome{}, refuse(NotPermitted, "target", "a listing can be lifted only by its reporter or the hub")
 	case l.StateAt(s.now).Terminal():
 		return Outcome{}, ended(item.Target)
 	}
@@ -370,8 +370,8 @@ func (s *stateMachine) lift(item *Item, body Body) (Outcome, error) {
 	if item.Reason != LiftWrongReport || s.net.Protocol < firstProtocolWithComplaints {
 		return Outcome{Status: Lifted, Target: l.ID}, nil
 	}
-	left, err := s.destroyCaseText(l.ID)
-	return Outcome{Status: Erased, Target: l.ID, Left: left}, err
+	remains, err := s.destroyCaseText(l.ID)
+	return Outcome{Status: Erased, Target: l.ID, Left: remains}, err
 }
 
 func (s *stateMachine) endListing(l *Listing, raw []byte, reason LiftReason) error {
@@ -391,16 +391,16 @@ func (s *stateMachine) endListing(l *Listing, raw []byte, reason LiftReason) err
 	return s.updateOthers(l, ItemID{})
 }
 
-// countScope records a change in the number of listings with a scope. saveScopes saves the sums of the
-// whole command.
-func (s *stateMachine) countScope(scope Scope, by int64) {
+// countScope adds delta to the number of listings with the given scope. saveScopes writes the
+// totals at the end of the command.
+func (s *stateMachine) countScope(scope Scope, delta int64) {
 	if scope.Family == FamilyNone {
 		return
 	}
 	if s.scopes == nil {
 		s.scopes = map[Scope]int64{}
 	}
-	s.scopes[scope] += by
+	s.scopes[scope] += delta
 }
 
 func (s *stateMachine) saveScopes() error {

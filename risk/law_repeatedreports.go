@@ -1,18 +1,17 @@
 package risk
 
-// From this protocol version on, a listing that was lifted as a false report
-// can be reported again only with new evidence. Otherwise the next import of the same faulty list
-// would bring it back.
+// Since protocol 3, a listing that was lifted as a false report can be reported again only with new
+// evidence. Otherwise the next import of the same faulty list would bring it back.
 
 const firstProtocolNeedingNewEvidence = 3
 
 // refuseWithoutNewEvidence refuses a report that repeats l, if l was lifted as a false report or
-// ended by a complaint. The report is accepted if the body of l or of the report is missing, so
-// that they cannot be compared.
+// ended by a complaint. If either body is missing, the two cannot be compared and the report is
+// accepted.
 //
 // A replay of the ledger never refuses a report that was originally accepted. s.recordedStatus
-// holds the original result. The replay cannot repeat the comparison, because it cannot look up
-// listings whose body has since been erased, and so may find a different l.
+// holds the original result. A replay cannot look up listings whose body has since been erased. It
+// may therefore find a different l, so it cannot repeat the comparison.
 func (s *stateMachine) refuseWithoutNewEvidence(l *Listing, item *Item, body Body) error {
 	bothOwn := l.Item.Origin.Kind == OriginOwn && item.Origin.Kind == OriginOwn // all of the reporter's own lists count as one source
 	if s.recordedStatus != 0 && s.recordedStatus != Refused || s.net.Protocol < firstProtocolNeedingNewEvidence || l.State != LiftedError && !l.endsByComplaint() || l.Item.Origin != item.Origin && !bothOwn || body.Erased() {
@@ -41,12 +40,12 @@ func (s *stateMachine) refuseWithoutNewEvidence(l *Listing, item *Item, body Bod
 }
 
 func repeatedReportError(l *Listing) error {
-	return refuse(Cleared, "reference", "listing %s with the same content was lifted as an error; give the reference or the date of new evidence", l.ID)
+	return refuse(Cleared, "reference", "listing %s with the same content was lifted as an error; provide the reference or the date of new evidence", l.ID)
 }
 
-// refuseRepeatOfFalseParallelListing calls refuseWithoutNewEvidence for each ended parallel listing under key.
-// A reporter can list one subject several times. All of these listings except the first are called
-// parallel, and the method Beside returns them.
+// refuseRepeatInParallel calls refuseWithoutNewEvidence for each ended parallel listing under key.
+// If a reporter lists one subject several times, every listing after the first is a parallel
+// listing. The index's Beside method returns the parallel listings.
 func (s *stateMachine) refuseRepeatOfFalseParallelListing(key ListingKey, item *Item, body Body) error {
 	index, ok := s.State.(parallelFinder)
 	if !ok || s.net.Protocol < firstProtocolNeedingNewEvidence {
@@ -70,8 +69,8 @@ func splitRefusal(err error) (*Error, error) {
 	return nil, err
 }
 
-// hasNewEvidence reports whether b, compared with the earlier body, has a different reference
-// number or a later fraud date.
+// hasNewEvidence reports whether b has a new reference number or a later fraud date than the
+// earlier body.
 func (b *ListingBody) hasNewEvidence(earlier *ListingBody) bool {
 	return b.Reference != "" && b.Reference != earlier.Reference || max(b.OccurredFrom, b.OccurredTo) > max(earlier.OccurredFrom, earlier.OccurredTo)
 }

@@ -2,14 +2,14 @@ package risk
 
 import "slices"
 
-// A replay applies the commands of a ledger again. By then, some bodies are missing. They were
-// destroyed because the law demanded it, or nobody keeps them because their listing was revised,
-// extended, lifted or removed.
+// A replay applies the commands of a ledger again. By then, some bodies (the erasable parts of
+// items) are missing. They were either erased for legal reasons, or discarded when their listing
+// was revised, extended, lifted or removed.
 //
-// If an item has its body, and the listing that it meets has one too, the outcome is computed as it
-// was the first time. If one of them is missing, the outcome in the leaf says what can no longer be
-// computed, such as which listing the item met and whether the content was the same. The clear
-// parts are still validated, and the state digest in the leaf shows whether the rest was true.
+// If both the item and its target listing still have their bodies, the outcome is computed as
+// usual. Otherwise the replay relies on the outcome recorded in the leaf (the ledger entry). That
+// outcome shows which listing the item matched and whether the content changed. The fields outside
+// the body are still validated, and the leaf's state digest verifies the resulting state.
 
 // recordedOutcome returns the recorded outcome of item i. If the leaf has too few outcomes, the
 // item is refused.
@@ -26,19 +26,19 @@ func (s *stateMachine) replay(id ItemID, item *Item, body Body, recorded Outcome
 	case body.Erased() && recorded.Status == Refused:
 		return recorded, nil
 	case item.Op != ItemPublish:
-		return s.applyItem(id, item, body) // its body only has to be text
+		return s.applyItem(id, item, body) // its body is only a note, so a missing body is harmless
 	case recorded.Status == TooManyListings:
 		return s.replayTooManyListings(item, recorded)
 	case body.Erased():
 		return s.replayErased(id, item, recorded)
 	}
 	if recorded.Status == Unchanged || recorded.Status == Extended || hasReplacedBody(recorded.Status) {
-		blind, err := s.replayWithoutBody(id, item, body, recorded)
-		if err != nil || blind {
+		applied, err := s.replayWithoutBody(id, item, body, recorded)
+		if err != nil || applied {
 			return recorded, err
 		}
 	}
-	if recorded.Status == CreatedAdditional && s.net.Protocol >= firstProtocolWithSources { // the index may lack the other listing
+	if recorded.Status == CreatedAdditional && s.net.Protocol >= firstProtocolWithSources { // the primary listing may be missing from the index
 		if err := s.validatePublication(item); err != nil {
 			return Outcome{}, err
 		}
@@ -51,17 +51,17 @@ func (s *stateMachine) replay(id ItemID, item *Item, body Body, recorded Outcome
 	return s.publish(id, item, body)
 }
 
-// replayWithoutBody applies the recorded outcome of an item that met a listing whose body is missing, and
-// reports whether it did. If the item has replaced this body, the listing is added to the index
-// again.
+// replayWithoutBody applies the recorded outcome if the target listing has no body, or is a
+// parallel listing (see [parallelFinder]). It reports whether it applied the outcome. If the item
+// supplies a new body, the listing is added back to the index.
 func (s *stateMachine) replayWithoutBody(id ItemID, item *Item, body Body, recorded Outcome) (bool, error) {
 	l, err := LoadListing(s, recorded.Target)
 	if err != nil || l == nil {
 		return false, err
 	}
-	kept, err := s.effectiveBody(l)
-	beside := l.Case != nil && l.Case.Beside // the index may lack the first listing of its key
-	if err != nil || !kept.Erased() && !beside {
+	storedBody, err := s.effectiveBody(l)
+	isParallel := l.Case != nil && l.Case.Beside // the primary listing may be missing from the index
+	if err != nil || !storedBody.Erased() && !isParallel {
 		return false, err
 	}
 	key, err := s.readKey(item, body)
@@ -78,23 +78,24 @@ func (s *stateMachine) replayWithoutBody(id ItemID, item *Item, body Body, recor
 }
 
 func (s *stateMachine) replayErased(id ItemID, item *Item, recorded Outcome) (Outcome, error) {
-	switch beside := recorded.Status == CreatedAdditional && s.net.Protocol >= firstProtocolWithSources; {
-	case recorded.Status == Created || beside:
+	switch isParallel := recorded.Status == CreatedAdditional && s.net.Protocol >= firstProtocolWithSources; {
+	case recorded.Status == Created || isParallel:
 		if err := s.validatePublication(item); err != nil {
 			return Outcome{}, err
 		}
-		return recorded, s.create(id, item, Body{}, nil, beside)
+		return recorded, s.create(id, item, Body{}, nil, isParallel)
 	case recorded.Status == Unchanged || recorded.Status == Extended || hasReplacedBody(recorded.Status):
 		return s.applyRecorded(id, item, Body{}, recorded)
 	default:
-		return Outcome{}, refuse(BadField, "outcome", "no publication is %s", recorded.Status)
+		return Outcome{}, refuse(BadField, "outcome", "a report cannot have the outcome %s", recorded.Status)
 	}
 }
 
 // hasReplacedBody reports whether an item with this status has replaced the body of a listing.
 func hasReplacedBody(status Status) bool { return status == Revised || status == WasRenewed }
 
-// applyRecorded applies a recorded outcome to its listing, if the clear part of the item allows this.
+// applyRecorded applies a recorded outcome to its listing. It first checks that the outcome is
+// consistent with the item's fields outside the body.
 func (s *stateMachine) applyRecorded(id ItemID, item *Item, body Body, recorded Outcome) (Outcome, error) {
 	if err := s.validatePublication(item); err != nil {
 		return Outcome{}, err
@@ -107,7 +108,7 @@ func (s *stateMachine) applyRecorded(id ItemID, item *Item, body Body, recorded 
 	case raw == nil:
 		return Outcome{}, refuse(NotFound, "target", "no listing %s", recorded.Target)
 	case !l.mayHaveSameKey(item, s.cmd.Author) || !s.sameSource(l, item) && !s.canAssignSource(l, item):
-		return Outcome{}, refuse(BadField, "target", "listing %s is about something else", recorded.Target)
+		return Outcome{}, refuse(BadField, "target", "listing %s does not match the item", recorded.Target)
 	case l.StateAt(s.now).Terminal():
 		return Outcome{}, refuse(Ended, "target", "listing %s has ended", recorded.Target)
 	}
@@ -118,7 +119,7 @@ func (s *stateMachine) applyRecorded(id ItemID, item *Item, body Body, recorded 
 	case hasReplacedBody(recorded.Status):
 		return recorded, s.revise(l, raw, id, item, body, recorded.Status == WasRenewed)
 	case !same || (recorded.Status == Extended) != l.extendedBy(item):
-		return Outcome{}, refuse(BadField, "outcome", "the recorded outcome of listing %s is %s, but the item does not have this outcome", recorded.Target, recorded.Status)
+		return Outcome{}, refuse(BadField, "outcome", "the recorded outcome of listing %s is %s, but the item produces a different outcome", recorded.Target, recorded.Status)
 	case recorded.Status == Extended:
 		return recorded, s.extend(l, raw, item)
 	default:
@@ -126,8 +127,8 @@ func (s *stateMachine) applyRecorded(id ItemID, item *Item, body Body, recorded 
 	}
 }
 
-// mayHaveSameKey reports whether an item can have the same [ListingKey] as a listing, as far as the clear
-// parts show.
+// mayHaveSameKey reports whether the item and the listing have the same [ListingKey], ignoring the
+// token, which is in the body.
 func (l *Listing) mayHaveSameKey(item *Item, author ID) bool {
 	return l.Item.Kind == item.Kind && l.Reporter == author && l.Item.List == item.List && l.Item.Code == item.Code
 }

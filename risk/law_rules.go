@@ -5,22 +5,22 @@ import (
 	"fmt"
 )
 
-// TooOldError stops a node. The network has raised its protocol to a version that this program does
-// not know, so the state of this node would differ from the others if it went on.
+// TooOldError means that the network has raised its protocol to a version that this program does
+// not support. The node must stop, or its state would diverge from that of the other nodes.
 type TooOldError struct{ Version uint32 }
 
 func (e *TooOldError) Error() string {
-	return fmt.Sprintf("the network has raised its protocol to version %d, and this program applies only up to %d; install a newer risknet, then start it on the same data", e.Version, ProtocolVersion)
+	return fmt.Sprintf("the network has raised its protocol to version %d, and this program supports only up to %d; install a newer risknet, then start it on the same data", e.Version, ProtocolVersion)
 }
 
 func (p *PublishRules) apply(s *stateMachine) error {
 	body := s.entry.Signed.Bodies[0]
 	matches := Hash(sha256.Sum256(body.Data)) == p.Hash
 	if body.Erased() {
-		matches = len(s.recorded) == 1 // the leaf shows whether the source was accepted
+		matches = len(s.recorded) == 1 // in a replay, a recorded outcome means that the hash matched
 	}
 	if !matches {
-		return refuse(BadField, "hash", "is not the SHA-256 of the rule set that came with it")
+		return refuse(BadField, "hash", "does not match the SHA-256 of the submitted rule set")
 	}
 	head, err := LoadRulesHead(s)
 	if err != nil {
@@ -55,15 +55,15 @@ func (p *ActivateRules) apply(s *stateMachine) error {
 	case set == nil:
 		return refuse(NotFound, "version", "no rule set %d; the newest is %d", p.Version, head.Last)
 	case head.Active == p.Version:
-		return refuse(NothingToDo, "version", "rule set %d is in force", p.Version)
+		return refuse(NothingToDo, "version", "rule set %d is already in force", p.Version)
 	}
-	if err := s.requireApproval(set, fmt.Sprintf("write it for the holder of another key to sign: risknet rules activate %d --draft FILE", set.Version)); err != nil {
+	if err := s.requireApproval(set, fmt.Sprintf("create a draft for the holder of another key to sign: risknet rules activate %d --draft FILE", set.Version)); err != nil {
 		return err
 	}
 	return s.putInForce(&head, set, DefaultStopLimit)
 }
 
-// putInForce activates a rule set in place of the present one.
+// putInForce activates a rule set in place of the currently active set.
 func (s *stateMachine) putInForce(head *RulesHead, set *RuleSet, stopLimit uint32) error {
 	if err := s.setRuleSetState(head.Active, RulesSuperseded, 0); err != nil {
 		return err
@@ -100,8 +100,8 @@ func (p *RollbackRules) apply(s *stateMachine) error {
 	return s.activateEarlier(&head, before)
 }
 
-// setRuleSetState changes the state of a rule set. If previous is not zero, it is recorded as the set
-// before this one.
+// setRuleSetState changes the state of a rule set. A nonzero previous is stored as the version of
+// the set's predecessor.
 func (s *stateMachine) setRuleSetState(version uint32, to RuleSetState, previous uint32) error {
 	if version == 0 {
 		return nil

@@ -5,18 +5,18 @@ import (
 	"unicode/utf8"
 )
 
-// ReviewAt returns the time at which the listing needs a review. This is the date in its body, if
-// there is one. Otherwise it is half way between the report, or the source date if that is later,
-// and the expiry. A newer source date moves it.
+// ReviewAt returns the time at which the listing needs a review. The listing's body may specify
+// this time. The default is the midpoint of the listing's lifetime, measured from the report time
+// or the source date, whichever is later.
 func (s *ListingDetail) ReviewAt() int64 { return s.Listing.reviewAt(&s.Body) }
 
 func (l *Listing) reviewAt(body *ListingBody) int64 {
-	said := max(l.ReportedAt, l.Item.SourceDate)
-	return cmp.Or(body.Review, said+(l.Item.Expiry-said)/2)
+	start := max(l.ReportedAt, l.Item.SourceDate)
+	return cmp.Or(body.Review, start+(l.Item.Expiry-start)/2)
 }
 
-// StateAt returns the state at a time. After its review date, a listing is [ReviewDue] and still in
-// force, until new evidence renews it or it expires.
+// StateAt returns the listing's state at time t. After its review date, a listing is [ReviewDue].
+// It stays in that state, and in force, until it is renewed with new evidence or expires.
 func (s *ListingDetail) StateAt(t int64) ListingState {
 	state := s.Listing.StateAt(t)
 	if (state == Active || state == Renewed) && t >= s.ReviewAt() {
@@ -25,13 +25,14 @@ func (s *ListingDetail) StateAt(t int64) ListingState {
 	return state
 }
 
-// renewable reports whether an item can renew a listing, as far as the clear parts show. It needs a
-// newer source date. A suspended listing cannot be renewed, because only the hub can resume it.
+// renewable reports whether an item may renew a listing, without looking at their bodies. The item
+// needs a newer source date. A suspended listing cannot be renewed, because only the hub can resume
+// it.
 func (s *stateMachine) renewable(l *Listing, item *Item) bool {
 	return s.net.Protocol >= 2 && (l.State == Active || l.State == Renewed) && item.SourceDate > l.Item.SourceDate
 }
 
-// renews reports whether an item with other content renews the listing, and does not just revise
+// renews reports whether an item with changed content renews the listing rather than just revising
 // it.
 func (s *stateMachine) renews(l *Listing, item *Item, previous Body) (bool, error) {
 	if !s.renewable(l, item) {
@@ -78,16 +79,18 @@ func (s *stateMachine) suspend(item *Item, body Body) (Outcome, error) {
 
 func validateNote(body Body) error {
 	if len(body.Data) > MaxTextBytes || !utf8.Valid(body.Data) {
-		return refuse(BadField, "note", "must be UTF-8 of at most %d bytes", MaxTextBytes)
+		return refuse(BadField, "note", "must be UTF-8 text of at most %d bytes", MaxTextBytes)
 	}
 	return nil
 }
 
+// endedError returns the refusal for a listing that has already ended.
 func ended(id ItemID) error {
 	return refuse(Ended, "target", "listing %s has ended", id)
 }
 
-// loadTarget reads the listing that an item names. It refuses the item if there is none.
+// loadTarget reads the listing that an item refers to. It refuses the item if the listing does not
+// exist.
 func (s *stateMachine) loadTarget(id ListingID) (*Listing, []byte, error) {
 	l := &Listing{ID: id}
 	raw, err := s.load(l.key(), l.read)
@@ -97,7 +100,7 @@ func (s *stateMachine) loadTarget(id ListingID) (*Listing, []byte, error) {
 	return l, raw, err
 }
 
-// saveWithSamePurgeTime saves a listing whose due time has not changed.
+// saveWithSamePurgeTime saves a changed listing. The change must not affect [Listing.purgeAt].
 func (s *stateMachine) saveWithSamePurgeTime(l *Listing, raw []byte) error {
 	due := l.purgeAt()
 	return s.Put(Change{Key: l.key(), Old: raw, New: l.appendTo(nil), OldDue: due, NewDue: due})

@@ -60,9 +60,9 @@ func (s Status) hasRemains() bool { return s == Erased || s == StatusUndone || s
 
 // Outcome is the result of one item, or of one act of a [Feedback] command.
 //
-// Left holds the remains of each ended listing of the target's [Case]. The remains of a listing are
-// 22 bytes that are kept after its text is erased, to recognise a repetition of the report; see
-// cleared.go.
+// When a listing's text is erased, 22 bytes are kept so that a repeat of the report can be
+// recognised. These bytes are called the remains; see cleared.go. The field Left holds the remains
+// of each ended listing in the target's [Case].
 //
 // The encoding starts with a u8 status. If DelayFrom is set, 0x80 is added to the status, and i64
 // DelayFrom follows. The rest depends on the status:
@@ -108,7 +108,7 @@ func readOutcome(r *reader) Outcome {
 		o.Target = r.listing()
 		n := int(r.u8())
 		if n > MaxCaseIdentifiers {
-			r.fail("has the remains of %d listings of a case; a case has at most %d", n, MaxCaseIdentifiers)
+			r.fail("an outcome has the remains of %d listings; a case has at most %d", n, MaxCaseIdentifiers)
 			n = 0
 		}
 		o.Left = string(r.take(n * remainsLength))
@@ -117,11 +117,11 @@ func readOutcome(r *reader) Outcome {
 	case o.Status == Refused:
 		o.Refusal = Refusal(r.u8())
 		if !o.Refusal.Valid() || o.Refusal == Accepted {
-			r.fail("has an item refused for reason %d, which this protocol does not know", o.Refusal)
+			r.fail("an item has unknown refusal reason %d", o.Refusal)
 		}
 	case o.Status == Created || o.Status == Kept || o.Status == CreatedAdditional:
 	default:
-		r.fail("has an item of status %d, which this protocol does not know", o.Status)
+		r.fail("an item has unknown status %d", o.Status)
 	}
 	return o
 }
@@ -186,14 +186,14 @@ func DecodeLeaf(data []byte) (*Leaf, error) {
 	l.Header, l.Signatures = readSignedHeader(r)
 	l.At, l.Proposer, l.Refusal = r.i64(), r.id(), Refusal(r.u8())
 	if !l.Refusal.Valid() {
-		r.fail("is refused for reason %d, which this protocol does not know", l.Refusal)
+		r.fail("unknown refusal reason %d", l.Refusal)
 	}
 	l.Outcomes, l.State = r.outcomes(), r.hash()
 	if l.Outcomes == nil {
 		l.Outcomes = []Outcome{} // for Step, nil would mean a new leaf and not a replay
 	}
 	if l.Refusal != Accepted && len(l.Outcomes) > 0 {
-		r.fail("is refused and has outcomes of items")
+		r.fail("a refused command must not have item outcomes")
 	}
 	if err := r.done(); err != nil {
 		return nil, err

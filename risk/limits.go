@@ -33,7 +33,7 @@ const (
 	// MaxRemovals is the largest number of expired records that one command removes from one table.
 	// For [EarlierVersion] records, the limit grows by the number of versions that the command saves.
 	MaxRemovals = 64
-	// MaxActRemovals is the largest number of [MeasureRecord] records that one command removes
+	// MaxActRemovals is the largest number of [MeasureRecord] entries that one command removes
 	// together with expired listings.
 	MaxActRemovals = 256
 	// MaxNameBytes is the maximum length of a name or an address.
@@ -43,16 +43,16 @@ const (
 	// MaxLifetimeCodes is the largest number of risk codes in [MaxLifetimes].
 	MaxLifetimeCodes = 256
 	// MaxProtections is the largest number of [Protection] records, including ended protections
-	// that have not been removed yet. Every node keeps all of them in memory. So a check does not
-	// read them from disk, and the state needs no index of them.
+	// that have not been removed yet. Every node keeps all protections in memory, so checks need no
+	// disk read or index for them.
 	MaxProtections = 4_096
-	// MaxCode is the largest risk code for merchants, from protocol 2 on. A listing is filed under
-	// its code and one of three lists. So MaxCode and [MaxPersonCode] also limit the number of
-	// listings that one reporter can make about one subject.
+	// MaxCode is the largest risk code for merchants, from protocol 2 on. Listings are keyed by
+	// code and list, so MaxCode and [MaxPersonCode] also limit the number of listings that one
+	// reporter can create for one subject.
 	MaxCode = 999
 	// MaxListingsPerReporter is the largest number of listings that a check reads for one reporter
-	// and one subject. The check reads them sorted by list and code. A reporter counts only once,
-	// however many listings it has.
+	// and one subject. The check reads them sorted by list and code. Each reporter counts only
+	// once, regardless of how many listings it has.
 	MaxListingsPerReporter = 32
 	// MaxOpenComplaints is the largest number of open complaints that an institution may have filed
 	// under its own reporter id.
@@ -74,8 +74,8 @@ const (
 	// MaxHolidays is the largest number of holiday periods; see [Holidays].
 	MaxHolidays = 8
 	// MaxProducts is the largest number of payment products, including the built-in products.
-	// MaxProductIDBytes is the maximum length of a product id. It is needed because rules get the
-	// ids of all products of an acquirer in one string.
+	// MaxProductIDBytes is the maximum length of a product id. It is needed because rules receive
+	// all of an acquirer's product ids in one string.
 	MaxProducts       = 32
 	MaxProductIDBytes = 32
 	// MaxPermits is the largest number of permissions for acquirers to use products. Every node
@@ -100,18 +100,18 @@ const (
 	MaxParallelListings = 7
 	// MaxLinks is the largest number of merchant numbers that the hub can link to one case.
 	MaxLinks = 16
-	// MaxEarlierVersions is the largest number of earlier versions that are kept of a listing. It
-	// allows for one change every night for a week, and two more. See [EarlierVersion].
+	// MaxEarlierVersions is the largest number of earlier versions kept per listing. It allows
+	// for a week of nightly changes, plus two other changes. See [EarlierVersion].
 	MaxEarlierVersions = 9
 	// MaxRemovedVersions is the largest number of earlier versions that one command may erase when
 	// it ends listings permanently.
 	MaxRemovedVersions = MaxItems * MaxEarlierVersions
-	// MaxIndirectChanges is the largest number of listings that one command can change without
-	// naming them. Such a listing changes because the command names another listing of its case.
+	// MaxIndirectChanges is the largest number of listings that one command can change
+	// indirectly, because they share a case with a target of the command or are linked to that case.
 	MaxIndirectChanges = 384
 )
 
-// An IP prefix with fewer bits, or a domain with fewer labels, than these limits is broad; see
+// An IP prefix or a domain is broad if it is shorter than these limits, in bits or labels; see
 // [Scope.Broad].
 const (
 	BroadIPv4Bits = 16
@@ -141,9 +141,9 @@ const (
 	// [Network.Threshold] hub keys sign the command, the time counts from when the rule was first
 	// turned off. Turning the rule on in between does not restart this time.
 	MaxRuleOffMillis = int64(24 * time.Hour / time.Millisecond)
-	// RuleOffAgainMillis is the waiting time until fewer than [Network.Threshold] hub keys can turn
-	// the same rule off for another MaxRuleOffMillis. It also counts from when the rule was first
-	// turned off.
+	// RuleOffAgainMillis is a cooldown that starts when a rule is first turned off. During the
+	// cooldown, turning the rule off for another MaxRuleOffMillis requires [Network.Threshold] hub
+	// keys.
 	RuleOffAgainMillis = int64(7 * 24 * time.Hour / time.Millisecond)
 	// MaxClosedMillis is the maximum length of a holiday period. ClosedApartMillis is the minimum
 	// gap between two holiday periods.

@@ -1,9 +1,9 @@
 package risk
 
 // A merchant that moves to another acquirer gets a new merchant number, but keeps its credit code
-// (its company registration number). If the credit code is listed, a link extends that listing
-// to the new number. The listing of the credit code is the link's source.
-// A link is itself a listing, and its [Origin] refers to the source.
+// (its company registration number). If the credit code is listed, a link applies that listing to
+// the new number. The listing of the credit code is the link's source. A link is itself a listing,
+// and its [Origin] refers to the source.
 //
 // Only the network's operator, the hub, reports links. Acquirers report under pseudonyms, and a
 // merchant number includes the acquirer's code. If an acquirer reported the link itself, the number
@@ -28,8 +28,8 @@ func (l *Listing) IsMerchantLink() bool { return l.Item.Origin.Kind == OriginLin
 // LinkSource returns the id of a link's source. o must be the origin of a link.
 func (o Origin) LinkSource() ListingID { return ReadItemID(o.Ref[:ItemIDBytes]) }
 
-// SetSource attaches the source to a link. The link's advice is then no stronger than the source's
-// advice or [StepUp]. The link may be used only for the purposes of its source.
+// SetSource attaches the source to a link. It caps the link's advice at the source's advice or
+// [StepUp], whichever is milder. The link also inherits the source's permitted purposes.
 func (s *ListingDetail) SetSource(source *ListingDetail) {
 	s.Source = source
 	s.Body.Action = min(s.Body.Action, source.Body.Action, StepUp)

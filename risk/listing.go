@@ -22,7 +22,7 @@ const (
 	Expired           ListingState = 9
 	Withdrawn         ListingState = 10
 	LiftedError       ListingState = 11
-	Undone            ListingState = 12 // its report was taken back; from protocol 8 on
+	Undone            ListingState = 12 // its report was reverted by an [Undo]; from protocol 8 on
 	listingStateCount ListingState = 13
 )
 
@@ -35,26 +35,32 @@ var listingStateNames = [listingStateCount]string{
 
 func (s ListingState) String() string { return nameOf(listingStateNames[:], uint8(s), "state") }
 
-// ParseListingState reads a state's name.
+// ParseListingState parses the name of a state, such as "active".
 func ParseListingState(name string) (ListingState, error) {
 	n, err := parseName(listingStateNames[:], name, "state")
 	return ListingState(n), err
 }
 
-// Terminal reports whether the listing has ended. Only an [Undo] changes such a state.
+// Terminal reports whether the listing has ended. Only an [Undo] can restore an ended listing.
 func (s ListingState) Terminal() bool {
 	return s == Expired || s == Withdrawn || s == LiftedError || s == Undone
 }
 
 // Listing is the record of one listing. Its content comes from the item that published or last
-// revised it. The clear part of this item is here, and its body is stored under Rev. The state
-// digest covers only the commitment to the body, so that the body can be destroyed.
+// revised it. The record contains that item, but the item's body is stored separately, under the ID
+// Rev. The state digest covers only a salted hash of the body, so that the body can be destroyed.
+// The byte layout is:
 //
-//	key l u64 leaf u16 item | reporter 16 | clear part as in an item, without
-//	operation | u64 leaf u16 item of rev | u16 revisions | u8 state |
-//	i64 reported | i64 changed | i64 ended | taken, if any; see [CountsByMeasure] | clean,
-//	if any; see [CleanCount] | u8 0x81 and i64 start of the delay, if any |
-//	case, cause, dispute and past, if any; see [Case]
+//	key:   'l' | u64 leaf | u16 item
+//	value: reporter 16 | the item, without its operation | u64 leaf | u16 item (of Rev) |
+//	       u16 revisions | u8 state | i64 reported | i64 changed | i64 ended
+//
+// These optional parts follow, in order:
+//
+//   - Taken; see [CountsByMeasure].
+//   - Clean; see [CleanCount].
+//   - DelayFrom, as u8 0x81 | i64 time.
+//   - Case, Cause, Dispute and VersionHistory; see [Case].
 type Listing struct {
 	ID       ListingID
 	Reporter ID
@@ -67,21 +73,22 @@ type Listing struct {
 	ChangedAt  int64
 	EndedAt    int64 // zero until it is lifted
 
-	Taken CountsByMeasure // the measures of institutions because of the listing
+	Taken CountsByMeasure // measures that institutions took because of the listing
 	Case  *Case           // from protocol 3 on; nil if the listing has none
-	Cause ItemID          // last reason to lift, suspend or resume it; see [TextRecord]
+	Cause ItemID          // ID of the note on the last lift, suspension or resumption; see [TextRecord]
 
 	Dispute        Dispute        // from protocol 6 on; zero if there was never a complaint
 	VersionHistory VersionHistory // from protocol 8 on; see [EarlierVersion]
 	Clean          CleanCount
 
-	// DelayFrom is the time from which the listing can delay a settlement without a second origin. It is
-	// zero if the listing cannot. From protocol 8 on; see delaystart.go.
+	// DelayFrom is the start of the settlement delay that the listing can cause without
+	// confirmation from a second source, or zero if there is none. It requires protocol 8; see
+	// delaystart.go.
 	DelayFrom int64
 }
 
-// StateAt returns the state at a time. It compares the expiry, so no command is needed to end a
-// listing that has expired.
+// StateAt returns the listing's state at time t. It checks the expiry, so a listing expires without
+// any command.
 func (l *Listing) StateAt(t int64) ListingState {
 	if !l.State.Terminal() && t >= l.Item.Expiry {
 		return Expired
@@ -92,8 +99,8 @@ func (l *Listing) StateAt(t int64) ListingState {
 	return l.State
 }
 
-// ActiveAt reports whether the listing is in force at a time. It does not compare the effective
-// date, which is in the body.
+// ActiveAt reports whether the listing is in force at time t. It ignores the effective date, which
+// is in the body.
 func (l *Listing) ActiveAt(t int64) bool {
 	switch l.StateAt(t) {
 	case Active, PendingSecond, Submitted, Disputed, ReviewDue, Renewed, Amended:
@@ -103,13 +110,13 @@ func (l *Listing) ActiveAt(t int64) bool {
 	}
 }
 
-// purgeAt returns the time from which the record may be removed. For phaseOnlyToken, only the token
-// is destroyed then, unless the listing was undone.
+// purgeAt returns the earliest time at which the record may be removed. An erased listing that
+// still has its token (phaseOnlyToken) loses only the token at that time, unless it was undone.
 func (l *Listing) purgeAt() int64 {
 	switch l.erasurePhase() {
-	case phaseOnlyToken: // then only the mark remains
+	case phaseOnlyToken: // the token is then replaced by its hash, a [Mark]
 		return l.EndedAt + tokenMillis
-	case phaseOnlyMark: // until then, the same mistake is recognised
+	case phaseOnlyMark: // the mark is kept to detect repeats of the false report
 		if l.State == Undone { // the same report is allowed again, so no mark is needed
 			return l.EndedAt + tokenMillis
 		}
@@ -134,9 +141,9 @@ const listingBytes = 16 + maxItemBytes - 1 + ItemIDBytes + 2 + 1 + 3*8
 func (l *Listing) appendTo(dst []byte) []byte {
 	dst = append(slices.Grow(dst, listingBytes), l.Reporter[:]...)
 	l.Item.Op = ItemPublish
-	at := len(dst)
+	opIndex := len(dst)
 	dst = l.Item.appendTo(dst)
-	dst = append(dst[:at], dst[at+1:]...) // the operation is always the same
+	dst = append(dst[:opIndex], dst[opIndex+1:]...) // drop the operation, which is always the same
 	dst = putU16(putU64(dst, l.Rev.Leaf), l.Rev.Item)
 	dst = append(putU16(dst, l.Revisions), uint8(l.State))
 	dst = putI64(putI64(putI64(dst, l.ReportedAt), l.ChangedAt), l.EndedAt)
@@ -177,21 +184,21 @@ func ParseListingRecordKey(key []byte) ListingID {
 	return ListingID{Leaf: binary.BigEndian.Uint64(key[1:]), Item: binary.BigEndian.Uint16(key[9:])}
 }
 
-// ListingKey is the key of a listing in the index. A publication can continue a listing with the
-// same key.
+// ListingKey is the key of a listing in the index. A new report can update an existing listing
+// that has the same key.
 type ListingKey struct {
 	Kind     Kind
 	Token    Token
 	Reporter ID
 	List     List
 	Code     uint16
-	// Beside is the id of the listing itself if another listing of the same key was current when it
-	// was made. Otherwise it is zero. See [Case].
+	// Beside distinguishes listings whose keys are otherwise equal. It is zero for the primary
+	// listing. For a listing created alongside the primary, it is the listing's own id. See [Case].
 	Beside ListingID
 }
 
-// ListingKeyBytes is the length of an encoded [ListingKey] without Beside. With it, the length is
-// [ItemIDBytes] more.
+// ListingKeyBytes is the length of an encoded [ListingKey] whose Beside field is zero. A nonzero
+// Beside adds [ItemIDBytes].
 const ListingKeyBytes = 36
 
 // AppendTo appends kind | token | reporter | list | code, and Beside if it is set. In this order,
@@ -221,12 +228,12 @@ type ListingDetail struct {
 	Listing Listing
 	Body    ListingBody
 
-	Reputation Reputation     // of its reporter
+	Reputation Reputation     // the reporter's reputation
 	ByHub      bool           // the hub is the reporter
-	Source     *ListingDetail // of a link, else nil; see [ListingDetail.SetSource]
+	Source     *ListingDetail // nil unless the listing is a link; see [ListingDetail.SetSource]
 }
 
-// ActiveAt reports whether the listing is in force at a time and its effective date has come.
+// ActiveAt reports whether the listing is in force at time t and has reached its effective date.
 func (s *ListingDetail) ActiveAt(t int64) bool {
 	return s.Listing.ActiveAt(t) && t >= s.Body.Effective
 }
@@ -234,8 +241,8 @@ func (s *ListingDetail) ActiveAt(t int64) bool {
 // Key returns the key of the listing in the index.
 func (s *ListingDetail) Key() ListingKey { return s.Listing.indexKey(s.Body.Token) }
 
-// KeyWith returns the key of a listing with an encoded body, of which it decodes only the token. It
-// returns false if there is no token.
+// KeyWith returns the listing's index key, using the token from the given encoded body. It returns
+// false if the body has no token.
 func (l *Listing) KeyWith(body []byte) (ListingKey, bool) {
 	if len(body) < 1+len(Token{}) || body[0] != codecVersion {
 		return ListingKey{}, false

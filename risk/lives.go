@@ -59,12 +59,12 @@ func validateLifetimes(lifetimes []MaxLifetime, protocol uint32) error {
 	for i, l := range lifetimes {
 		switch {
 		case i > 0 && l.Code <= lifetimes[i-1].Code:
-			return refuse(BadField, "lives", "the codes must rise; code %d comes after %d", l.Code, lifetimes[i-1].Code)
+			return refuse(BadField, "lives", "the codes must be in ascending order, but code %d comes after %d", l.Code, lifetimes[i-1].Code)
 		case !isValidCode(l.Code, protocol):
-			return refuse(BadField, "lives", "%d is not a code; codes are 0 to %d, and from protocol %d on also %d to %d, for persons",
+			return refuse(BadField, "lives", "%d is not a code; codes are 0 to %d (protocol %d and later also allow %d to %d for persons)",
 				l.Code, MaxCode, ProtocolOfPersonTypes, PersonCodeOffset+1, MaxPersonCode)
 		case l.Days == 0 || int64(l.Days)*dayMillis > MaxListingMillis:
-			return refuse(BadField, "lives", "code %d has %d days; 1 to %d are allowed", l.Code, l.Days, MaxListingMillis/dayMillis)
+			return refuse(BadField, "lives", "code %d has a lifetime of %d days; 1 to %d are allowed", l.Code, l.Days, MaxListingMillis/dayMillis)
 		}
 	}
 	return nil
@@ -84,7 +84,7 @@ func (l *MaxLifetimes) Of(code uint16) int64 {
 func (l *MaxLifetimes) Check(item *Item, now int64) error {
 	longest := l.Of(item.Code)
 	if item.Expiry > now+longest {
-		return refuse(BadExpiry, "expiry", "is too far away; a listing of code %d lives %d days at most", item.Code, longest/dayMillis)
+		return refuse(BadExpiry, "expiry", "is too far away; a listing with code %d can last at most %d days", item.Code, longest/dayMillis)
 	}
 	return nil
 }
@@ -106,7 +106,7 @@ func (p *SetMaxLifetimes) apply(s *stateMachine) error {
 	case err != nil:
 		return err
 	case slices.Equal(previous.Longest, p.Lives):
-		return refuse(NothingToDo, "lives", "these longest lives are set already")
+		return refuse(NothingToDo, "lives", "these maximum lifetimes are already set")
 	}
 	return s.save(old, &MaxLifetimes{Longest: p.Lives})
 }

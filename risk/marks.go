@@ -1,9 +1,8 @@
 package risk
 
-// Mark is a hash of three parts of a listing: its hashed identifier (the
-// token), its reporter and its source. The mark stays in the ledger after the listing's content is
-// destroyed; see cleared.go. Anybody who knows a token can compute its mark, and so find out
-// whether the listing was about that token.
+// Mark is a hash of a listing's token (hashed identifier), reporter and source. The mark stays in
+// the ledger after the listing's content is destroyed; see cleared.go. Anybody who knows a token
+// can compute its mark, and so find out whether the listing was about that token.
 type Mark [16]byte
 
 // MarkOf returns the mark for a token, reporter and source.
@@ -11,8 +10,8 @@ func MarkOf(token Token, reporter ID, origin Origin) Mark {
 	return Mark(computeMark(token, reporter, origin))
 }
 
-// Marks returns the marks of the listings whose content was destroyed by the operation with this
-// outcome. If there are several marks, their listings belong to the same [Case]. Except after an
+// Marks returns the marks of the listings that were erased by the operation that produced
+// o. If there are several marks, their listings belong to the same [Case]. Except after an
 // [Undo], the marks are in the order of [Case.Members].
 func (o *Outcome) Marks() []Mark {
 	// o.Left holds one block of remainsLength bytes per listing. Each block begins with the mark.

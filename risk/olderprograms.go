@@ -10,8 +10,8 @@ const stopOlderProgramsCode = "programs older than protocol 3 stop"
 // adding a code and removing it again. It is valid only in a network that has no directory yet.
 //
 // Programs that support only protocol versions 1 and 2 do not know the directory, so they refuse
-// any state, snapshot or backup that contains it. That keeps them from checking payments against
-// listings that they cannot read.
+// any state, snapshot or backup that contains it. This prevents such programs from checking
+// payments against listings that they cannot read.
 func StopOlderPrograms() *SetInstitutionCodes {
 	names := []InstitutionName{{Name: stopOlderProgramsCode}}
 	return &SetInstitutionCodes{Change: InstitutionCodes{Version: 1, List: []InstitutionCodeEntry{{Kinds: 1 << KindMerchant, Names: names}, {Names: names}}}}

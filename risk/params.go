@@ -17,7 +17,7 @@ type PublicKey struct {
 	Bytes     [ed25519.PublicKeySize]byte
 }
 
-// ID returns the first 16 bytes of the hash of algorithm and key.
+// ID returns the first 16 bytes of the hash of the algorithm and the key.
 func (k PublicKey) ID() ID {
 	sum := hashWithDomain(domainKey, []byte{uint8(k.Algorithm)}, k.Bytes[:])
 	return ID(sum[:16])
@@ -31,7 +31,7 @@ func (r *reader) publicKey() PublicKey {
 	k := PublicKey{Algorithm: Algorithm(r.u8())}
 	r.fill(k.Bytes[:])
 	if r.err == nil && k.Algorithm != Ed25519 {
-		r.fail("has a key of algorithm %d; this protocol knows 1 (Ed25519)", k.Algorithm)
+		r.fail("a key uses algorithm %d; only algorithm 1 (Ed25519) is supported", k.Algorithm)
 	}
 	return k
 }
@@ -47,7 +47,7 @@ func appendKeys(dst []byte, keys []PublicKey) []byte {
 func (r *reader) keys() []PublicKey {
 	n := int(r.u8())
 	if n == 0 || n > MaxKeys {
-		r.fail("has %d keys; 1 to %d are allowed", n, MaxKeys)
+		r.fail("found %d keys; 1 to %d are allowed", n, MaxKeys)
 		return nil
 	}
 	keys := make([]PublicKey, n)
@@ -93,7 +93,7 @@ const (
 	StageApplied     Stage = 1
 	StageVetted      Stage = 2 // the hub has vetted the application (机构准入)
 	StageSandbox     Stage = 3 // integration testing (联调测试)
-	StageShadow      Stage = 4 // runs a node, but does not act on its answers (生产验证)
+	StageShadow      Stage = 4 // runs a node, but does not act on the results (生产验证)
 	StageSigned      Stage = 5 // the agreement is signed (协议签约)
 	StageLive        Stage = 6
 	StageQuarantined Stage = 7
@@ -113,7 +113,7 @@ func ParseStage(name string) (Stage, error) {
 	return Stage(n), err
 }
 
-// Suffrage is whether a node counts in Raft's quorum.
+// Suffrage specifies whether a node counts toward the Raft quorum.
 type Suffrage uint8
 
 // The values of Suffrage.
@@ -248,9 +248,9 @@ type CloseEpoch struct{ Epoch Epoch }
 type RaiseProtocol struct{ Version uint32 }
 
 // ResetTime is the command that sets the network's time back after a wrong clock has moved it
-// ahead. Afterwards, the network refuses commands that were signed at or before the new time. The
-// reason is that nodes recognise a repeated command by its stored outcome. These outcomes may have
-// expired while the time was ahead, so an old command could be applied twice. The byte layout is:
+// ahead. Afterwards, the network refuses commands that were signed at or before the new time. Such
+// a command could otherwise be applied twice: nodes detect duplicates by their stored outcomes,
+// which may have expired while the time was ahead. The byte layout is:
 //
 //	i64 time | u32 count
 type ResetTime struct {

@@ -47,7 +47,7 @@ type Head struct {
 // Reason is one reason for a [Verdict]. It is a listing (an entry on a [List]), a rule, or a
 // condition of the node, such as stale data.
 type Reason struct {
-	Rule    string    // rule id or a Reason… constant; empty for a listing
+	Rule    string    // rule id or a constant such as ReasonStale; empty for a listing
 	Listing ListingID // zero unless the reason is a listing
 	Code    uint16
 	Level   Level
@@ -58,12 +58,12 @@ type Reason struct {
 
 	Subject    int // index of the listed subject in the check; -1 for none
 	List       List
-	Part       CaseRole
+	Part       CaseRole // the subject's role in the fraud, such as suspect or victim
 	Reporter   ID
 	ReportedAt int64
 	Expires    int64
 	Taken      CountsByMeasure // measures taken because of the listing
-	State      ListingState    // the listing's state, given the subject's other listings
+	State      ListingState    // the listing's state; may depend on the subject's other listings
 	Kind       Kind            // kind of the identifier that matched the listing
 	Role       Role            // the subject's role in the payment
 	Case       *Case           // the listings from the same report; may be nil
@@ -93,13 +93,13 @@ const (
 	ReasonListing   = "listing"
 )
 
-// Verdict is the complete answer to one check, which asks whether a payment may go on.
+// Verdict is the complete answer to one check, which asks whether a payment may proceed.
 type Verdict struct {
 	Advice    Advice
 	Listed    bool
 	Reasons   []Reason
 	Weights   []SubjectWeight
-	Shadow    []string // ids of matching shadow rules; id@version if staged
+	Shadow    []string // ids of shadow rules that matched; id@version for a staged rule set
 	Reporters int      // number of independent reporters with listings in force
 
 	Settlement      Advice // for the payee's money: DelaySettlement, HoldFunds or zero
@@ -108,7 +108,7 @@ type Verdict struct {
 
 	RulesVersion uint32
 	RulesHash    Hash
-	BrakedRules  []string // ids of rules reverted to the previous set; read-only
+	BrakedRules  []string // ids of rules rolled back to the previous rule set; do not modify
 	Head         Head
 	AgeMillis    int64 // time since the node was last known to be up to date
 	Stale        bool

@@ -24,12 +24,12 @@ func (w *ValidPaymentCache) Matches(p *Payment) bool {
 // Set caches the values of a valid payment. If they do not fit, the cache is emptied.
 func (w *ValidPaymentCache) Set(p *Payment) {
 	end := 0
-	for i, word := range paymentWords(p) {
-		if end+len(word) > len(w.text) {
+	for i, value := range paymentWords(p) {
+		if end+len(value) > len(w.text) {
 			w.valid = false
 			return
 		}
-		end += copy(w.text[end:], word)
+		end += copy(w.text[end:], value)
 		w.wordEnds[i] = uint8(end)
 	}
 	w.valid = true
