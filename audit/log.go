@@ -26,12 +26,12 @@ import (
 // Log reads the ledger from one node, using the c2sp.org/tlog-tiles protocol. The node is not
 // trusted, so callers must verify the data that they read.
 type Log struct {
-	address  string
-	origin   string
-	verifier ledger.Verifier
-	http     *http.Client
-	tls      *tls.Config
-	profiled bool // the key comes from a profile's log_key
+	address        string
+	origin         string
+	verifier       ledger.Verifier
+	http           *http.Client
+	tls            *tls.Config
+	keyFromProfile bool // the key comes from a profile's log_key
 
 	noBodies  atomic.Bool // this caller may not read item bodies
 	decrypter *complaintDecrypter
@@ -54,7 +54,7 @@ func OpenLog(address, logKey string, config *tls.Config) (*Log, error) {
 		return nil, err
 	}
 	l := newLog(address, verifier, config)
-	l.profiled = true
+	l.keyFromProfile = true
 	return l, nil
 }
 
@@ -105,7 +105,7 @@ func (l *Log) Checkpoint(ctx context.Context) (*SignedCheckpoint, error) {
 // explain adds context to a checkpoint error. If the profile's log_key does not match the
 // signature, it lists the likely causes.
 func (l *Log) explain(err error) error {
-	if l.profiled && errors.Is(err, ledger.ErrOtherKeys) {
+	if l.keyFromProfile && errors.Is(err, ledger.ErrOtherKeys) {
 		return fmt.Errorf("profile: log_key: the node at %s signs with a different key. Either log_key belongs to another node, or this node has been replaced; `risknet cluster status -o json` shows the log_key of each node", l.address)
 	}
 	return fmt.Errorf("%s: %w", l.address, err)
@@ -134,7 +134,7 @@ func (l *Log) Tile(ctx context.Context, t ledger.Tile) ([]byte, error) {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if len(l.tiles) >= keptTiles {
+	if len(l.tiles) >= maxCachedTiles {
 		clear(l.tiles)
 	}
 	l.tiles[t] = data
@@ -144,12 +144,12 @@ func (l *Log) Tile(ctx context.Context, t ledger.Tile) ([]byte, error) {
 // Hashes returns a reader for the tree of a checkpoint. The reader verifies every hash against the
 // root.
 func (l *Log) Hashes(ctx context.Context, c ledger.Checkpoint) ledger.HashReader {
-	return l.retryFresh(ledger.TileHashes(c.Size, c.Root, func(t ledger.Tile) ([]byte, error) { return l.Tile(ctx, t) }))
+	return l.retryUncached(ledger.TileHashes(c.Size, c.Root, func(t ledger.Tile) ([]byte, error) { return l.Tile(ctx, t) }))
 }
 
 // retryUncached wraps read so that it clears the tile cache and retries after an error. If the node
 // has changed its history, the cached tiles belong to a different tree.
-func (l *Log) retryFresh(read ledger.HashReader) ledger.HashReader {
+func (l *Log) retryUncached(read ledger.HashReader) ledger.HashReader {
 	return func(indexes []uint64, into []ledger.Hash) error {
 		err := read(indexes, into)
 		if err == nil {
@@ -167,7 +167,7 @@ func (l *Log) retryFresh(read ledger.HashReader) ledger.HashReader {
 }
 
 // maxCachedTiles limits the number of tiles that a Log caches. A tile is 8 KiB.
-const keptTiles = 4096
+const maxCachedTiles = 4096
 
 // leafHashes returns the hashes of a tile of leaves, verified against the root.
 func (l *Log) leafHashes(ctx context.Context, c ledger.Checkpoint, t ledger.Tile) ([]ledger.Hash, error) {
@@ -176,7 +176,7 @@ func (l *Log) leafHashes(ctx context.Context, c ledger.Checkpoint, t ledger.Tile
 		indexes[i] = ledger.StoredIndex(0, t.Index*ledger.TileWidth+uint64(i))
 	}
 	var fetchErr error // a failed fetch is returned as is, not as a verification failure
-	tiles := l.retryFresh(ledger.TileHashes(c.Size, c.Root, func(t ledger.Tile) (data []byte, err error) {
+	tiles := l.retryUncached(ledger.TileHashes(c.Size, c.Root, func(t ledger.Tile) (data []byte, err error) {
 		data, fetchErr = l.Tile(ctx, t)
 		return data, fetchErr
 	}))
@@ -214,7 +214,7 @@ type bundle struct {
 	first  uint64
 	leaves [][]byte
 	err    error
-	share  int64 // fetch slots occupied; see bundleWeight
+	weight int64 // fetch slots occupied; see bundleWeight
 }
 
 // bundleWeight returns the number of fetch slots that a bundle of the given size occupies. There
@@ -241,8 +241,8 @@ func (l *Log) Leaves(ctx context.Context, from, size uint64, visit func(first ui
 			queue <- result // does not block: the queue has room for all bundles
 			go func() {
 				b := l.bundle(ctx, n, size)
-				lastWeight.Store(b.share)
-				b.share = reserved
+				lastWeight.Store(b.weight)
+				b.weight = reserved
 				result <- b
 			}()
 		}
@@ -259,7 +259,7 @@ func (l *Log) Leaves(ctx context.Context, from, size uint64, visit func(first ui
 		if err := visit(b.first+skip, b.leaves[skip:]); err != nil {
 			return err
 		}
-		slots.Release(b.share)
+		slots.Release(b.weight)
 	}
 	return ctx.Err()
 }
@@ -269,7 +269,7 @@ func (l *Log) bundle(ctx context.Context, n, size uint64) bundle {
 	t := ledger.Tile{Level: ledger.Entries, Index: n, Width: int(min(ledger.TileWidth, size-first))}
 	data, err := l.get(ctx, t.Path(), ledger.TileWidth*(2+ledger.MaxEntry))
 	if err != nil {
-		return bundle{err: err, share: maxParallelFetches}
+		return bundle{err: err, weight: maxParallelFetches}
 	}
 	leaves, err := ledger.DecodeEntries(data, t.Width)
 	if err != nil {
@@ -291,7 +291,7 @@ func (l *Log) Bodies(ctx context.Context, leaf uint64) ([]risk.Body, error) {
 // Records calls visit for every record of the node's state, in key order. It first calls begin with
 // the ledger's size and root for that state.
 func (l *Log) Records(ctx context.Context, begin func(risk.Head) error, visit func(key, value []byte) error) error {
-	body, err := l.ask(ctx, "state/records")
+	body, err := l.fetchWithRetry(ctx, "state/records")
 	if err != nil {
 		return err
 	}
@@ -323,12 +323,12 @@ func (l *Log) Records(ctx context.Context, begin func(risk.Head) error, visit fu
 func readRecord(in *bufio.Reader, received uint64) (key, value []byte, err error) {
 	var number [8]byte
 	if _, err := io.ReadFull(in, number[:2]); err != nil {
-		return nil, nil, brokenOff(err)
+		return nil, nil, wrapEOF(err)
 	}
 	switch n := binary.BigEndian.Uint16(number[:]); n {
 	case 0: // end marker, followed by the number of records sent
 		if _, err := io.ReadFull(in, number[:]); err != nil {
-			return nil, nil, brokenOff(err)
+			return nil, nil, wrapEOF(err)
 		}
 		if sent := binary.BigEndian.Uint64(number[:]); sent != received {
 			return nil, nil, fmt.Errorf("received %d records, but the node reports sending %d", received, sent)
@@ -341,10 +341,10 @@ func readRecord(in *bufio.Reader, received uint64) (key, value []byte, err error
 		key = make([]byte, n)
 	}
 	if _, err := io.ReadFull(in, key); err != nil {
-		return nil, nil, brokenOff(err)
+		return nil, nil, wrapEOF(err)
 	}
 	if _, err := io.ReadFull(in, number[:4]); err != nil {
-		return nil, nil, brokenOff(err)
+		return nil, nil, wrapEOF(err)
 	}
 	size := binary.BigEndian.Uint32(number[:])
 	if size > risk.MaxEntryBytes {
@@ -352,12 +352,12 @@ func readRecord(in *bufio.Reader, received uint64) (key, value []byte, err error
 	}
 	value = make([]byte, size)
 	if _, err := io.ReadFull(in, value); err != nil {
-		return nil, nil, brokenOff(err)
+		return nil, nil, wrapEOF(err)
 	}
 	return key, value, nil
 }
 
-func brokenOff(err error) error {
+func wrapEOF(err error) error {
 	if errors.Is(err, io.EOF) {
 		return errors.New("the stream ended unexpectedly")
 	}
@@ -373,13 +373,13 @@ func (l *Log) VerifyItself(ctx context.Context) error {
 	}
 	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
 	if last := lines[len(lines)-1]; !strings.HasPrefix(last, "ok") {
-		return wrongState{fmt.Errorf("%s failed its self-check: %q", l.address, last)}
+		return wrongStateError{fmt.Errorf("%s failed its self-check: %q", l.address, last)}
 	}
 	return nil
 }
 
 func (l *Log) get(ctx context.Context, path string, limit int64) ([]byte, error) {
-	body, err := l.ask(ctx, path)
+	body, err := l.fetchWithRetry(ctx, path)
 	if err != nil {
 		return nil, err
 	}
@@ -395,14 +395,14 @@ func (l *Log) get(ctx context.Context, path string, limit int64) ([]byte, error)
 }
 
 // maxRetryWait limits the total time spent waiting between retries of one request.
-const askPatience = 30 * time.Second
+const maxRetryWait = 30 * time.Second
 
 // fetchWithRetry requests a path, and retries if the node responds with Retry-After. For example, a
 // node that was started from an image does so while it downloads the older leaves.
-func (l *Log) ask(ctx context.Context, path string) (io.ReadCloser, error) {
+func (l *Log) fetchWithRetry(ctx context.Context, path string) (io.ReadCloser, error) {
 	for waited := time.Duration(0); ; {
-		body, retryAfter, err := l.askOnce(ctx, path)
-		if waited += retryAfter; retryAfter == 0 || waited > askPatience {
+		body, retryAfter, err := l.fetchOnce(ctx, path)
+		if waited += retryAfter; retryAfter == 0 || waited > maxRetryWait {
 			return body, err
 		}
 		select {
@@ -415,7 +415,7 @@ func (l *Log) ask(ctx context.Context, path string) (io.ReadCloser, error) {
 
 // fetchOnce requests a path once. On error, retryAfter is the delay before the next attempt, or
 // zero if the request should not be retried.
-func (l *Log) askOnce(ctx context.Context, path string) (body io.ReadCloser, retryAfter time.Duration, err error) {
+func (l *Log) fetchOnce(ctx context.Context, path string) (body io.ReadCloser, retryAfter time.Duration, err error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+l.address+"/"+path, nil)
 	if err != nil {
 		return nil, 0, err
@@ -433,7 +433,7 @@ func (l *Log) askOnce(ctx context.Context, path string) (body io.ReadCloser, ret
 	text = bytes.TrimSpace(text)
 	switch {
 	case resp.Header.Get("Risknet-Diverged") != "":
-		return nil, 0, &silentError{string(text)}
+		return nil, 0, &notSigningError{string(text)}
 	case resp.StatusCode == http.StatusForbidden:
 		return nil, 0, &ForbiddenError{string(text)}
 	case resp.StatusCode == http.StatusServiceUnavailable:
@@ -449,6 +449,6 @@ type ForbiddenError struct{ Text string }
 func (e *ForbiddenError) Error() string { return e.Text }
 
 // notSigningError means that a node has stopped signing checkpoints. text is the node's message.
-type silentError struct{ text string }
+type notSigningError struct{ text string }
 
-func (e *silentError) Error() string { return e.text }
+func (e *notSigningError) Error() string { return e.text }

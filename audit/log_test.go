@@ -48,7 +48,7 @@ func TestBusyNodeIsAskedAgain(t *testing.T) {
 	}{
 		"not busy":             {"", 0, 0, 1, false},
 		"busy for a while":     {"1", 3500 * time.Millisecond, 4 * time.Second, 5, false},
-		"busy for too long":    {"5", time.Hour, askPatience, 7, true},
+		"busy for too long":    {"5", time.Hour, maxRetryWait, 7, true},
 		"Retry-After too long": {"3600", time.Hour, 0, 1, true},
 		"no Retry-After":       {"", time.Hour, 0, 1, true},
 		"invalid Retry-After":  {"soon", time.Hour, 0, 1, true},

@@ -93,10 +93,10 @@ func (m *Monitor) Poll(ctx context.Context) ([]Alarm, error) {
 }
 
 func (m *Monitor) poll(ctx context.Context) error {
-	if err := m.begin(); err != nil {
+	if err := m.ensureReplica(); err != nil {
 		return err
 	}
-	if err := m.own(ctx); err != nil {
+	if err := m.followOwnNode(ctx); err != nil {
 		return err
 	}
 	nodes, err := m.replica.store.Nodes()
@@ -109,19 +109,19 @@ func (m *Monitor) poll(ctx context.Context) error {
 			faults = append(faults, fmt.Errorf("%s: %w", n.Name, err))
 		}
 	}
-	return errors.Join(append(faults, m.promises(ctx, nodes))...)
+	return errors.Join(append(faults, m.checkOutbox(ctx, nodes))...)
 }
 
 // compareTimeout is the time limit for the comparison with one node.
-const nodePatience = time.Minute
+const compareTimeout = time.Minute
 
 func (m *Monitor) compareWithTimeout(ctx context.Context, n *risk.NodeRecord) error {
-	ctx, cancel := context.WithTimeout(ctx, nodePatience)
+	ctx, cancel := context.WithTimeout(ctx, compareTimeout)
 	defer cancel()
 	return m.compare(ctx, n)
 }
 
-func (m *Monitor) begin() (err error) {
+func (m *Monitor) ensureReplica() (err error) {
 	if m.replica != nil {
 		return nil
 	}
@@ -173,7 +173,7 @@ func (m *Monitor) accuse(text string, e *Evidence, leaf []byte) {
 }
 
 // followOwnNode reads the new leaves from our own node.
-func (m *Monitor) own(ctx context.Context) error {
+func (m *Monitor) followOwnNode(ctx context.Context) error {
 	signed, err := m.Log.Checkpoint(ctx)
 	if err != nil {
 		return err
@@ -220,7 +220,7 @@ func (m *Monitor) compare(ctx context.Context, n *risk.NodeRecord) error {
 	defer log.Close()
 	signed, err := log.Checkpoint(ctx)
 	if err != nil {
-		if _, notSigning := errors.AsType[*silentError](err); notSigning {
+		if _, notSigning := errors.AsType[*notSigningError](err); notSigning {
 			m.alarm(Alarm{Text: fmt.Sprintf("%s has stopped signing: %v", n.Name, err), Accused: []string{n.Name}})
 		}
 		return ctx.Err() // a node that is down or slow is not accused
@@ -305,7 +305,7 @@ func (m *Monitor) twoHistories(ctx context.Context, size uint64, signed *SignedC
 }
 
 // checkOutbox compares the outbox with the ledger to detect forged commands and broken promises.
-func (m *Monitor) promises(ctx context.Context, nodes []*risk.NodeRecord) error {
+func (m *Monitor) checkOutbox(ctx context.Context, nodes []*risk.NodeRecord) error {
 	if m.Outbox == nil {
 		return nil
 	}
@@ -318,13 +318,13 @@ func (m *Monitor) promises(ctx context.Context, nodes []*risk.NodeRecord) error 
 	case err != nil:
 		return err
 	}
-	m.inOurName(sent)
+	m.checkAuthorship(sent)
 	for id, command := range sent {
 		if _, inLedger := m.ownCommands[id]; inLedger || m.settled[id] {
 			continue
 		}
 		for _, promise := range command.Promises {
-			if err := m.promised(ctx, id, promise, nodes); err != nil {
+			if err := m.checkPromise(ctx, id, promise, nodes); err != nil {
 				return err
 			}
 		}
@@ -333,7 +333,7 @@ func (m *Monitor) promises(ctx context.Context, nodes []*risk.NodeRecord) error 
 }
 
 // checkAuthorship raises alarms for commands that are in our name but that we did not send.
-func (m *Monitor) inOurName(sent map[risk.Hash]*client.Sent) {
+func (m *Monitor) checkAuthorship(sent map[risk.Hash]*client.Sent) {
 	var foreign []risk.Hash
 	own := 0
 	for id := range m.ownCommands {
@@ -356,7 +356,7 @@ func (m *Monitor) inOurName(sent map[risk.Hash]*client.Sent) {
 }
 
 // checkPromise asks the nodes about a promised command that we have not seen in the ledger.
-func (m *Monitor) promised(ctx context.Context, id risk.Hash, note string, nodes []*risk.NodeRecord) error {
+func (m *Monitor) checkPromise(ctx context.Context, id risk.Hash, note string, nodes []*risk.NodeRecord) error {
 	promise, leader := openPromise(note, m.Log.origin, m.chain.nodes())
 	if leader == nil || risk.Hash(promise.Command) != id {
 		m.alarm(Alarm{Text: fmt.Sprintf("the promise for command %s is not signed by a node of the network, or refers to a different command", id)})
@@ -367,7 +367,7 @@ func (m *Monitor) promised(ctx context.Context, id risk.Hash, note string, nodes
 		return nil
 	}
 	text := fmt.Sprintf("command %s was promised but is not in the ledger", id)
-	denials, enough, err := m.denials(ctx, note, promise, leader, nodes)
+	denials, enough, err := m.collectDenials(ctx, note, promise, leader, nodes)
 	switch {
 	case err != nil || len(denials) == 0:
 		return err // we have not read the command's leaf yet, or no node answered
@@ -383,7 +383,7 @@ func (m *Monitor) promised(ctx context.Context, id risk.Hash, note string, nodes
 // collectDenials collects signed notes stating that a promised command is not in the ledger. One
 // note is enough if it comes from the leader that made the promise. Otherwise, notes from two other
 // institutions are required. Invalid notes are ignored, because they would invalidate the evidence.
-func (m *Monitor) denials(ctx context.Context, note string, promise ledger.Promise, leader *risk.NodeRecord, nodes []*risk.NodeRecord) (denials []string, enough bool, err error) {
+func (m *Monitor) collectDenials(ctx context.Context, note string, promise ledger.Promise, leader *risk.NodeRecord, nodes []*risk.NodeRecord) (denials []string, enough bool, err error) {
 	var others []*risk.NodeRecord
 	for _, n := range nodes {
 		absence, err := m.Nodes.Absent(ctx, n, note)

@@ -17,13 +17,13 @@ import (
 
 // walkAt returns an iterator over the records of the state after the first size ledger entries
 // (leaves). It uses only the replica's own data and contacts no node.
-func (r *Replica) walkAt(ctx context.Context, size uint64) (*walk, error) {
+func (r *Replica) walkAt(ctx context.Context, size uint64) (*recordIterator, error) {
 	st, remove, err := r.storeAt(size)
 	if err != nil {
 		return nil, err
 	}
 	ctx, stop := context.WithCancel(ctx)
-	w := &walk{records: make(chan [2][]byte, 256), failed: make(chan error, 1), stop: stop, remove: remove}
+	w := &recordIterator{records: make(chan [2][]byte, 256), failed: make(chan error, 1), stop: stop, remove: remove}
 	go func() {
 		defer close(w.records)
 		w.failed <- st.Records(ctx, func(risk.Head) error { return nil }, func(key, value []byte) error {

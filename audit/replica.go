@@ -48,7 +48,7 @@ type Replica struct {
 	log                *Log
 	dir                string
 	store              *store.Store
-	one                sync.Mutex
+	storeMu            sync.Mutex
 	startSize          uint64            // number of leaves applied by earlier audits
 	verifiedCheckpoint ledger.Checkpoint // the last checkpoint that leaves were verified against
 	signed             *SignedCheckpoint // the same checkpoint, if a node has signed it
@@ -126,10 +126,10 @@ func (r *Replica) Extend(ctx context.Context, c ledger.Checkpoint, size uint64) 
 	if err != nil {
 		return err
 	}
-	if err := r.founded(); err != nil {
+	if err := r.verifyFounding(); err != nil {
 		return err
 	}
-	return r.lead(ctx, c)
+	return r.verifyRoot(ctx, c)
 }
 
 func (r *Replica) apply(ctx context.Context, first uint64, leaves [][]byte) error {
@@ -154,7 +154,7 @@ func (r *Replica) apply(ctx context.Context, first uint64, leaves [][]byte) erro
 }
 
 // verifyFounding verifies that the first leaf creates the expected network.
-func (r *Replica) founded() error {
+func (r *Replica) verifyFounding() error {
 	net, err := r.store.Network()
 	if err != nil {
 		return err
@@ -172,7 +172,7 @@ func (r *Replica) founded() error {
 }
 
 // verifyRoot verifies that the replica's root matches the checkpoint's tree at the same size.
-func (r *Replica) lead(ctx context.Context, c ledger.Checkpoint) error {
+func (r *Replica) verifyRoot(ctx context.Context, c ledger.Checkpoint) error {
 	head := r.Head()
 	root := c.Root
 	if head.Size < c.Size {

@@ -85,11 +85,11 @@ func (r *Replica) verify(ctx context.Context, signed *SignedCheckpoint, size uin
 	head := r.Head()
 	report := &Report{Network: net.ID, Origin: net.Origin, Size: head.Size, Root: ledger.Hash(head.Root), Entries: head.Size - r.startSize, Before: r.startSize,
 		Time: time.UnixMilli(clock.Time), Missing: r.Missing}
-	return report, r.signers(signed, report)
+	return report, r.verifySigners(signed, report)
 }
 
 // verifySigners verifies the checkpoint's signatures with the keys in the node records.
-func (r *Replica) signers(signed *SignedCheckpoint, report *Report) error {
+func (r *Replica) verifySigners(signed *SignedCheckpoint, report *Report) error {
 	nodes, err := r.store.Nodes()
 	if err != nil {
 		return err
@@ -128,12 +128,12 @@ type NodeReport struct {
 }
 
 // wrongStateError means that a node's data is incorrect, as opposed to unavailable.
-type wrongState struct{ error }
+type wrongStateError struct{ error }
 
-func (e wrongState) Unwrap() error { return e.error }
+func (e wrongStateError) Unwrap() error { return e.error }
 
 func isWrong(err error) bool {
-	_, isWrongState := errors.AsType[wrongState](err)
+	_, isWrongState := errors.AsType[wrongStateError](err)
 	_, isBadRecord := errors.AsType[*BadRecord](err)
 	return isWrongState || isBadRecord
 }
@@ -159,7 +159,7 @@ func (r *Replica) States(ctx context.Context, config *tls.Config) ([]NodeReport,
 		group.Go(func() {
 			log := newLog(n.HTTP, verifier, config)
 			defer log.Close()
-			if report.Err = r.state(ctx, log, report); report.Err == nil {
+			if report.Err = r.verifyState(ctx, log, report); report.Err == nil {
 				report.Err = log.VerifyItself(ctx)
 			}
 			report.Wrong = isWrong(report.Err)
@@ -182,7 +182,7 @@ func (e *BadRecord) Error() string { return fmt.Sprintf("record %x: %s", e.Key, 
 
 // verifyState reads one node's records and compares their digest with the digest in the ledger. If
 // the digests differ, it rereads the records to find the first incorrect one.
-func (r *Replica) state(ctx context.Context, log *Log, report *NodeReport) error {
+func (r *Replica) verifyState(ctx context.Context, log *Log, report *NodeReport) error {
 	sum := store.NewSum()
 	var head risk.Head
 	err := log.Records(ctx, func(h risk.Head) error { head = h; return nil }, func(key, value []byte) error {
@@ -194,8 +194,8 @@ func (r *Replica) state(ctx context.Context, log *Log, report *NodeReport) error
 		return err
 	}
 	report.Size = head.Size
-	r.one.Lock() // one node at a time uses the replica
-	defer r.one.Unlock()
+	r.storeMu.Lock() // one node at a time uses the replica
+	defer r.storeMu.Unlock()
 	want, err := r.digestAt(ctx, head)
 	if err != nil {
 		return err
@@ -203,7 +203,7 @@ func (r *Replica) state(ctx context.Context, log *Log, report *NodeReport) error
 	if want == sum.Digest() {
 		return nil
 	}
-	wrong := error(wrongState{fmt.Errorf("at ledger size %d, the node's %d records have digest %s, but leaf %d specifies %s", head.Size, report.Records, sum.Digest(), head.Size-1, want)})
+	wrong := error(wrongStateError{fmt.Errorf("at ledger size %d, the node's %d records have digest %s, but leaf %d specifies %s", head.Size, report.Records, sum.Digest(), head.Size-1, want)})
 	if r.isStateOnly() {
 		return fmt.Errorf("%w; to find the incorrect record, run an audit that does not keep its state on disk", wrong) // the search needs stored leaves
 	}
@@ -216,7 +216,7 @@ func (r *Replica) digestAt(ctx context.Context, head risk.Head) (risk.Hash, erro
 	if head.Size == 0 {
 		return risk.Hash{}, errors.New("the node has no state yet")
 	}
-	if err := r.reach(ctx, head.Size); err != nil {
+	if err := r.extendTo(ctx, head.Size); err != nil {
 		return risk.Hash{}, err
 	}
 	root, err := ledger.RootAt(head.Size, r.tree(ctx))
@@ -224,7 +224,7 @@ func (r *Replica) digestAt(ctx context.Context, head risk.Head) (risk.Hash, erro
 		return risk.Hash{}, err
 	}
 	if root != ledger.Hash(head.Root) {
-		return risk.Hash{}, wrongState{fmt.Errorf("at ledger size %d, this node has root %x, but %s has root %x: one of the two ledgers has diverged or is forged", head.Size, head.Root, r.log.address, root)}
+		return risk.Hash{}, wrongStateError{fmt.Errorf("at ledger size %d, this node has root %x, but %s has root %x: one of the two ledgers has diverged or is forged", head.Size, head.Root, r.log.address, root)}
 	}
 	leaf, err := r.leafAt(ctx, head.Size-1)
 	if err != nil {
@@ -255,7 +255,7 @@ func (r *Replica) leafAt(ctx context.Context, index uint64) (*risk.Leaf, error) 
 
 // extendTo extends the replica to at least the given size. If necessary, it waits until our own
 // node has a checkpoint that large.
-func (r *Replica) reach(ctx context.Context, size uint64) error {
+func (r *Replica) extendTo(ctx context.Context, size uint64) error {
 	for r.Head().Size < size {
 		signed, err := r.log.Checkpoint(ctx)
 		if err != nil {
@@ -288,7 +288,7 @@ func wait(ctx context.Context, d time.Duration) error {
 // firstBadRecord reads a node's records again, and compares them one by one with the state
 // rebuilt from the ledger.
 func (r *Replica) firstBadRecord(ctx context.Context, log *Log) error {
-	var own *walk
+	var own *recordIterator
 	defer func() {
 		if own != nil {
 			own.close()
@@ -305,18 +305,18 @@ func (r *Replica) firstBadRecord(ctx context.Context, log *Log) error {
 	if err != nil {
 		return err
 	}
-	return own.rest()
+	return own.checkExhausted()
 }
 
 // recordIterator iterates over the records of a state rebuilt from the ledger.
-type walk struct {
+type recordIterator struct {
 	records chan [2][]byte
 	failed  chan error
 	stop    context.CancelFunc
 	remove  func()
 }
 
-func (w *walk) close() {
+func (w *recordIterator) close() {
 	w.stop()
 	for range w.records { // drain until the producer exits
 	}
@@ -324,7 +324,7 @@ func (w *walk) close() {
 }
 
 // compare compares the node's next record with ours.
-func (w *walk) compare(key, value []byte) error {
+func (w *recordIterator) compare(key, value []byte) error {
 	own, more := <-w.records
 	switch {
 	case !more:
@@ -340,7 +340,7 @@ func (w *walk) compare(key, value []byte) error {
 }
 
 // checkExhausted returns an error if we have records beyond the node's last one.
-func (w *walk) rest() error {
+func (w *recordIterator) checkExhausted() error {
 	own, more := <-w.records
 	if !more {
 		return <-w.failed

@@ -154,7 +154,7 @@ func (network *testNetwork) rewritingLog(edit func(path string, data []byte) []b
 	network.t.Helper()
 	upstream := network.log()
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
-		body, err := upstream.ask(r.Context(), strings.TrimPrefix(r.URL.Path, "/"))
+		body, err := upstream.fetchWithRetry(r.Context(), strings.TrimPrefix(r.URL.Path, "/"))
 		if err != nil {
 			http.Error(out, err.Error(), http.StatusNotFound)
 			return

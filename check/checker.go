@@ -25,7 +25,7 @@ type Checker struct {
 // New returns a checker without a state. Its checks return [ErrEmpty] until [Checker.Begin] or
 // [Checker.Reset] is called.
 func New(config Config) (*Checker, error) {
-	if err := config.complete(); err != nil {
+	if err := config.applyDefaultsAndValidate(); err != nil {
 		return nil, err
 	}
 	c := &Checker{config: config, hasher: newHasher(config.Seed), members: newMembers(config.Members), buildSignal: make(chan struct{}, 1)}

@@ -81,7 +81,7 @@ type Config struct {
 
 const minRecentKeys = 65_536
 
-func (c *Config) complete() error {
+func (c *Config) applyDefaultsAndValidate() error {
 	if c.Seed == (maphash.Seed{}) {
 		c.Seed = maphash.MakeSeed()
 	}

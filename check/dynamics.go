@@ -83,7 +83,7 @@ const BytesPerSubject = 56 + 8 + rules.Windows*bucketsPerWindow*32
 // paymentsPerSubject sizes the table that detects repeated queries about a payment. All subjects
 // share the table, so frequent payers use most of it. A payment that was evicted from the table is
 // counted again if it is queried again.
-const paymentsEach = 32
+const paymentsPerSubject = 32
 
 // NewVelocityCounters allocates memory for a number of subjects, rounded up to a multiple of four.
 func NewVelocityCounters(subjects int) *VelocityCounters {
@@ -94,7 +94,7 @@ func NewVelocityCounters(subjects int) *VelocityCounters {
 // entry per counted subject. Zero means 32 entries per subject.
 func NewVelocityCountersWithPayments(subjects, payments int) *VelocityCounters {
 	sets := max(1, (subjects+slotsPerSet-1)/slotsPerSet)
-	return &VelocityCounters{slots: hugepages.Make[slot](sets * slotsPerSet), sets: uint64(sets), payments: newPaymentTable(cmp.Or(payments, sets*slotsPerSet*paymentsEach))}
+	return &VelocityCounters{slots: hugepages.Make[slot](sets * slotsPerSet), sets: uint64(sets), payments: newPaymentTable(cmp.Or(payments, sets*slotsPerSet*paymentsPerSubject))}
 }
 
 // UncountedPayments returns the number of payments that were not counted, because other checks were using the

@@ -74,4 +74,4 @@ func (x *index) fold(added *index) *index {
 
 // baseBlocks returns the number of blocks of the bloom filter for a base with n keys, without
 // reserve.
-func baseBlocks(n int) uint64 { return 1 + uint64(n)*keyBits/blockBits }
+func baseBlocks(n int) uint64 { return 1 + uint64(n)*bloomBitsPerKey/blockBits }

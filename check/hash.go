@@ -17,7 +17,7 @@ import (
 // coefficients collide with probability 2^-64 (Lemire and Kaser, Strongly Universal String Hashing
 // is Fast, The Computer Journal 57(11), 2014). A final, reversible mixing step spreads similar keys
 // over the buckets. For a 17-byte key, this method is five times as fast as maphash.
-type hasher struct{ kind, left, right, plus uint128 }
+type hasher struct{ kind, left, right, offset uint128 }
 
 type uint128 struct{ high, low uint64 }
 
@@ -47,7 +47,7 @@ func (h *hasher) fingerprint(k Key) uint64 { return h.fingerprintOf(k.Kind, &k.T
 func (h *hasher) fingerprintOf(kind risk.Kind, token *risk.Token) uint64 {
 	sum := h.left.times(binary.LittleEndian.Uint64(token[:8])).
 		add(h.right.times(binary.LittleEndian.Uint64(token[8:]))).
-		add(h.kind.times(uint64(kind))).add(h.plus)
+		add(h.kind.times(uint64(kind))).add(h.offset)
 	p := sum.high
 	p = (p ^ p>>32) * 0x9e3779b97f4a7c15
 	return p ^ p>>29

@@ -14,9 +14,9 @@ import (
 // of 13.8 (measured with 200,000 keys). A false positive costs only a search of the sorted
 // fingerprints. The whole index uses 12 bytes per key.
 const (
-	blockBits  = 512
-	keyBits    = 15
-	bitsPerKey = 7 // bits set per key; each position uses 9 bits of a 64-bit hash
+	blockBits       = 512
+	bloomBitsPerKey = 15
+	probesPerKey    = 7 // bits set per key; each position uses 9 bits of a 64-bit hash
 )
 
 // entry is a listed key in an index.
@@ -66,7 +66,7 @@ func unknownIndex() *index {
 // bloomBlocks returns the number of Bloom filter blocks for n keys. It rounds n up to a power of
 // two, so that a growing set can often copy the bits of the previous filter.
 func bloomBlocks(n int) uint64 {
-	return max(1, uint64(1)<<bits.Len64(uint64(max(0, n-1)))*keyBits/blockBits)
+	return max(1, uint64(1)<<bits.Len64(uint64(max(0, n-1)))*bloomBitsPerKey/blockBits)
 }
 
 // newIndex returns an index of sorted entries.
@@ -79,7 +79,7 @@ func newIndex(list []entry, blocks uint64) *index {
 }
 
 func emptyIndex(blocks uint64) *index {
-	return &index{blocks: blocks, bloom: bloom.New(uint(blocks*blockBits), bitsPerKey)}
+	return &index{blocks: blocks, bloom: bloom.New(uint(blocks*blockBits), probesPerKey)}
 }
 
 // appendEntries adds sorted entries, which must all sort after the existing entries.
@@ -138,7 +138,7 @@ func (x *index) entries() []entry {
 
 // locations computes a fingerprint's bit positions in the Bloom filter. The fingerprint's highest
 // bits select the block, and a second hash selects the positions within the block.
-func (x *index) locations(p uint64, at *[bitsPerKey]uint64) {
+func (x *index) locations(p uint64, at *[probesPerKey]uint64) {
 	block, _ := bits.Mul64(p, x.blocks)
 	h := (p ^ p>>32) * 0x9e3779b97f4a7c15
 	h ^= h >> 29
@@ -150,14 +150,14 @@ func (x *index) locations(p uint64, at *[bitsPerKey]uint64) {
 
 // markAll rebuilds the Bloom filter from the given fingerprints.
 func (x *index) markAll(fingerprints []uint64) {
-	x.bloom = bloom.New(uint(x.blocks*blockBits), bitsPerKey)
+	x.bloom = bloom.New(uint(x.blocks*blockBits), probesPerKey)
 	for _, p := range fingerprints {
 		x.mark(p)
 	}
 }
 
 func (x *index) mark(p uint64) {
-	var at [bitsPerKey]uint64
+	var at [probesPerKey]uint64
 	x.locations(p, &at)
 	set := x.bloom.BitSet()
 	for _, bit := range at {
@@ -208,7 +208,7 @@ func (x *index) prefetch(fingerprints []uint64) (sum uint64) {
 
 // bloomMayContain is mayContain for a set that is not empty.
 func (x *index) bloomMayContain(p uint64) bool {
-	var at [bitsPerKey]uint64
+	var at [probesPerKey]uint64
 	x.locations(p, &at)
 	return x.bloom.TestLocations(at[:])
 }

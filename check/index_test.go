@@ -105,7 +105,7 @@ func TestFalsePositiveRateIsBelowTwoInAThousand(t *testing.T) {
 	for i := range fingerprints {
 		fingerprints[i] = rand.Uint64()
 	}
-	x := newIndex(entriesFor(fingerprints, 1), 1+n*keyBits/blockBits)
+	x := newIndex(entriesFor(fingerprints, 1), 1+n*bloomBitsPerKey/blockBits)
 	rate := measureFalsePositives(x)
 	if rate > 0.0025 || rate == 0 {
 		t.Errorf("the false-positive rate is %.5f, want about 0.0014", rate)

@@ -62,9 +62,9 @@ func (m *members) allocate() {
 
 func tagOf(fingerprint, entry uint64) uint64 { return fingerprint ^ entry*0x9e3779b97f4a7c15 }
 
-// at returns the two pairs where a token may be. With only one candidate pair, a tenth of the
+// candidatePairs returns the two pairs where a token may be. With only one candidate pair, a tenth of the
 // tokens would evict each other even in a half-empty cache. With two, evictions are rare.
-func (m *members) at(fingerprint uint64) [2]*pair {
+func (m *members) candidatePairs(fingerprint uint64) [2]*pair {
 	last := uint64(len(m.pairs) - 1)
 	return [2]*pair{&m.pairs[fingerprint&last], &m.pairs[fingerprint>>32&last]}
 }
@@ -74,7 +74,7 @@ func (m *members) has(fingerprint uint64, now int64) bool {
 	if len(m.pairs) == 0 {
 		return false
 	}
-	for _, p := range m.at(fingerprint) {
+	for _, p := range m.candidatePairs(fingerprint) {
 		since := max(p.touched.Load(), m.minStep.Load())
 		for i := range p.ways {
 			entry := p.ways[i].entry.Load()
@@ -92,7 +92,7 @@ func (m *members) add(fingerprint uint64, step uint64, until int64) {
 		return
 	}
 	entry := min(uint64(until/unitMillis), 1<<(64-stepBits)-1)<<stepBits | step
-	places := m.at(fingerprint)
+	places := m.candidatePairs(fingerprint)
 	way := &places[0].ways[fingerprint>>63]
 	for free, i := false, 0; i < 4; i++ {
 		at := &places[i/2].ways[i%2]
@@ -123,7 +123,7 @@ func (m *members) invalidate(h hasher, b *Batch) (step uint64) {
 	if len(m.pairs) > 0 {
 		for _, list := range [][]KeySum{b.Linked, b.Unlinked} {
 			for _, t := range list {
-				for _, p := range m.at(h.fingerprint(t.Key)) {
+				for _, p := range m.candidatePairs(h.fingerprint(t.Key)) {
 					p.touched.Store(step)
 				}
 			}
@@ -187,7 +187,7 @@ const (
 
 // lookupBatchSize is the number of tokens looked up together, so that their CPU cache misses
 // overlap. One miss costs as much as the rest of a lookup.
-const recalledAtOnce = 32
+const lookupBatchSize = 32
 
 // LookupTokens looks up many tokens in one view, without reading listings. It stores the status of
 // asked[i] in known[i]. If the view is stale, Unlisted is unreliable.
@@ -198,9 +198,9 @@ func (c *Checker) LookupTokens(asked []risk.TokenLookup, known []TokenStatus) (s
 	}
 	c.members.allocate()
 	at := max(now.UnixMilli(), view.Time)
-	var fingerprints [recalledAtOnce]uint64
+	var fingerprints [lookupBatchSize]uint64
 	for len(asked) > 0 {
-		n := min(len(asked), recalledAtOnce)
+		n := min(len(asked), lookupBatchSize)
 		for i := range n {
 			fingerprints[i] = c.hasher.fingerprint(Key{asked[i].Kind, asked[i].Token})
 		}
@@ -255,8 +255,8 @@ func isMember(v *risk.Verdict) bool {
 
 const (
 	// Warm processes at most warmBatchSize tokens per warmPause, to leave CPU time for checks.
-	warmAtOnce = 256
-	warmPause  = 15 * time.Millisecond
+	warmBatchSize = 256
+	warmPause     = 15 * time.Millisecond
 	// warmEvery is how often Warm polls for work.
 	warmEvery = time.Second
 )
@@ -295,7 +295,7 @@ func (c *Checker) warm(ctx context.Context) error {
 		if c.members.has(c.hasher.fingerprint(t.Key), c.config.Now().UnixMilli()) || int(c.members.count.Load()) > len(c.members.pairs)*3/2 {
 			return nil
 		}
-		if lookups++; lookups%warmAtOnce == 0 {
+		if lookups++; lookups%warmBatchSize == 0 {
 			select {
 			case <-pause.C:
 			case <-ctx.Done():

@@ -28,7 +28,7 @@ func (w *workspace) setVelocity(q *Query) {
 	currency, _ := risk.Currencies.Canonical(q.Payment.Currency) // RMB and CNY are the same currency
 	w.payment = subjectPayment{now: w.now, amount: q.Payment.Amount, currency: encodeCurrency(cmp.Or(currency, q.Payment.Currency)), unreadWindows: ^wants.Windows}
 	w.partyHashes[risk.RolePayer], w.partyHashes[risk.RolePayee] = partyHash(q, risk.RolePayer), partyHash(q, risk.RolePayee)
-	w.findCounted(q, wants)
+	w.findCountedSubjects(q, wants)
 	w.filledFacts.Moves = len(w.countedSubjects) > 0
 	if len(w.countedSubjects) > 0 && w.checker.config.Dynamics.isRestoring.Load() {
 		w.addNote(&restoringNote)
@@ -61,7 +61,7 @@ var restoringNote = Note{Subject: noSubject, Text: "this node has just started a
 
 // findCountedSubjects collects the subjects whose payments are counted. It also prefetches their
 // entries in the payment table, so that the cache misses overlap.
-func (w *workspace) findCounted(q *Query, wants *rules.NeededFacts) {
+func (w *workspace) findCountedSubjects(q *Query, wants *rules.NeededFacts) {
 	payment := uint64(0)
 	if w.isPayment(&q.Payment) {
 		payment = w.hashPayment(&q.Payment)

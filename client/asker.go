@@ -164,8 +164,8 @@ func (c AskerConfig) withDefaults() (AskerConfig, error) {
 	c.Timeout, c.AnswerWithin = cmp.Or(c.Timeout, defaultTimeout), cmp.Or(c.AnswerWithin, defaultAnswerWithin)
 	c.Hedge.Share = cmp.Or(c.Hedge.Share, defaultHedgeShare)
 	switch {
-	case c.MostNodes < 1 || c.MostNodes > maxTried || c.Streams < 1 || c.Window < 1 || c.Queue < 1 || c.Timeout < 0 || c.AnswerWithin < 0 || c.MaxAge < 0 || c.Hedge.After < 0:
-		return c, fmt.Errorf("asker: a limit or duration is negative, or MostNodes is more than %d; correct the value, or use zero for the default", maxTried)
+	case c.MostNodes < 1 || c.MostNodes > maxAskerNodes || c.Streams < 1 || c.Window < 1 || c.Queue < 1 || c.Timeout < 0 || c.AnswerWithin < 0 || c.MaxAge < 0 || c.Hedge.After < 0:
+		return c, fmt.Errorf("asker: a limit or duration is negative, or MostNodes is more than %d; correct the value, or use zero for the default", maxAskerNodes)
 	case c.Batch < 1 || c.Batch > maxMessageChecks:
 		return c, fmt.Errorf("asker: batch: %d is out of range; use 1 to %d checks per message", c.Batch, maxMessageChecks)
 	case c.NoAnswer == risk.Allow || c.NoAnswer != 0 && !c.NoAnswer.Valid():

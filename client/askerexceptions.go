@@ -26,7 +26,7 @@ const maxClockSkewMillis = int64(time.Hour / time.Millisecond)
 // by the node's certificate or by answer.OtherInstitution. connection is the stream that delivered
 // the answer.
 func (s *pendingCheck) applyOwnExceptions(answer *apiv1.CheckResponse, connection *lane) error {
-	institution := connection.foreign.Load()
+	institution := connection.otherInstitution.Load()
 	name := ""
 	switch {
 	case institution != nil:

@@ -17,14 +17,14 @@ type fetch struct {
 
 // minRenewInterval is the minimum time between two keyring requests. Without it, a node that is ahead of the
 // client's own node would trigger useless requests until the client's node caught up.
-const renewEvery = 50 * time.Millisecond
+const minRenewInterval = 50 * time.Millisecond
 
 // renewKeys fetches a new keyring in the background, unless old has already been replaced or a fetch is in
 // progress. It is safe for concurrent use.
 func (a *Asker) renewKeys(old *Keyring) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.closed || a.keyringFetch.Load() != nil || a.keys.Load() != old || time.Since(a.keysFetchedAt) < renewEvery {
+	if a.closed || a.keyringFetch.Load() != nil || a.keys.Load() != old || time.Since(a.keysFetchedAt) < minRenewInterval {
 		return
 	}
 	f := &fetch{old: old, done: make(chan struct{})}
@@ -70,7 +70,7 @@ func (a *Asker) hedgeAfter() time.Duration {
 }
 
 // timeUntilLaneReady returns how long it will be until any lane (a stream to a node) is usable again.
-func (a *Asker) timeToFirstLane() time.Duration {
+func (a *Asker) timeUntilLaneReady() time.Duration {
 	now, shortest := a.sinceBegun(), maxRetry
 	for _, node := range a.nodes {
 		for _, l := range node.lanes {
@@ -95,6 +95,6 @@ func (a *Asker) isShedding() bool {
 
 var errShedding = status.Error(codes.ResourceExhausted, "asker: the nodes are overloaded and will not accept this check before its deadline; try again later, or use more nodes")
 
-func (a *Asker) errFull() error {
+func (a *Asker) queueFullError() error {
 	return status.Errorf(codes.ResourceExhausted, "asker: queue: all queues are full, with %d checks waiting for each stream; send fewer checks at a time, or use more nodes or a longer queue", a.cfg.Queue)
 }

@@ -82,7 +82,7 @@ func (a *Asker) callOwnNodes(ctx context.Context, call func(context.Context, grp
 			return nil
 		}
 		if firstErr == nil {
-			firstErr = addWhyNoFailover(explain(address, err))
+			firstErr = explainNoFailover(explain(address, err))
 		}
 		if !isUnanswered(err) {
 			break
@@ -125,7 +125,7 @@ func (a *Asker) dial(addresses, allowedInstitutions []string) (nodes []*askedNod
 			switch {
 			case i == 0: // the configured node is trusted
 			case a.cfg.OtherInstitutions:
-				config = acceptAndRecordOthers(config, allowedInstitutions, &l.foreign)
+				config = acceptAndRecordOthers(config, allowedInstitutions, &l.otherInstitution)
 			default:
 				config = acceptInstitutions(config, allowedInstitutions)
 			}

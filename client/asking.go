@@ -16,19 +16,19 @@ import (
 
 const (
 	// maxOpenLanes is the maximum number of lanes (streams to nodes) on which a check may be pending at once.
-	mostOpen = 2
+	maxOpenLanes = 2
 	// maxRefusals is how many times overloaded nodes may refuse a check before the check fails. More attempts would
 	// only add to their load.
-	mostRefusals = 3
+	maxRefusals = 3
 	// minRoundPause and maxRoundPause bound the pause before all nodes are tried again.
-	firstPause, lastPause = 5 * time.Millisecond, 250 * time.Millisecond
+	minRoundPause, maxRoundPause = 5 * time.Millisecond, 250 * time.Millisecond
 	// maxAskerNodes is the maximum number of nodes that an Asker can use.
-	maxTried = 64
+	maxAskerNodes = 64
 )
 
 // unknownAgeThreshold identifies an answer from a node that has just started. Such a node does not know yet whether
 // its data is complete, so it reports an age that is greater than this.
-const neverCompared = 100 * 365 * 24 * time.Hour
+const unknownAgeThreshold = 100 * 365 * 24 * time.Hour
 
 // ErrStale is returned under [StaleRefuse] if no node has sufficiently recent data.
 var ErrStale = errors.New("asker: max_age: every node that answered has data older than MaxAge or its own stale.max_age; check the status of the nodes, or increase the smaller of these two limits")
@@ -45,7 +45,7 @@ type call struct {
 func newCall() *call {
 	timer := time.NewTimer(time.Hour)
 	timer.Stop()
-	return &call{outcomes: make(chan outcome, mostOpen), timer: timer}
+	return &call{outcomes: make(chan outcome, maxOpenLanes), timer: timer}
 }
 
 // outcome is the encoded answer to a check, or the error.
@@ -54,7 +54,7 @@ type outcome struct {
 	answer []byte
 	err    error
 	// retryAlone is set if another check in the same message may have caused the error.
-	alone bool
+	retryAlone bool
 }
 
 // pendingCheck is a check that is awaiting an answer. It is owned by the goroutine that called [Asker.Check].
@@ -156,18 +156,18 @@ func (s *pendingCheck) send(ctx context.Context) (sent bool, err error) {
 	case a.ctx.Err() != nil:
 		return false, ErrAskerClosed
 	case full:
-		return false, a.errFull()
-	case s.stale != nil, s.refusals >= mostRefusals: // no other node is left to ask
+		return false, a.queueFullError()
+	case s.stale != nil, s.refusals >= maxRefusals: // no other node is left to ask
 		return false, s.lastError
 	}
-	laneDelay := a.timeToFirstLane()
+	laneDelay := a.timeUntilLaneReady()
 	if laneDelay > s.timeLeft() && (s.refusals > 0 || a.isShedding()) {
 		return false, cmp.Or(s.lastError, errShedding)
 	}
 	if s.refusals == 0 {
 		laneDelay = 0
 	}
-	s.tried, s.pause = 0, min(max(2*s.pause, firstPause), lastPause)
+	s.tried, s.pause = 0, min(max(2*s.pause, minRoundPause), maxRoundPause)
 	return false, s.wait(ctx, changed, min(s.timeLeft(), max(laneDelay, s.pause)))
 }
 
@@ -202,7 +202,7 @@ func (s *pendingCheck) enqueue() (full, ok bool) {
 			l := node.lane(now, avoidLate, hedgeDelay)
 			switch {
 			case l == nil:
-			case s.stale != nil && s.asker.cfg.Stale == StaleTake && l.foreign.Load() != nil:
+			case s.stale != nil && s.asker.cfg.Stale == StaleTake && l.otherInstitution.Load() != nil:
 				// Another institution's answer would be no better than the stale answer that we already have.
 			case l.enqueue(entry, s.isAlone):
 				s.tried |= 1 << node.index
@@ -245,7 +245,7 @@ func (s *pendingCheck) handleOutcome(o outcome) (*apiv1.CheckResponse, error) {
 		s.refusals++
 	case retryable(o.err):
 		s.lastError = err
-	case o.alone && !s.isAlone:
+	case o.retryAlone && !s.isAlone:
 		s.isAlone = true
 		s.tried &^= 1 << o.lane.node.index
 	default:
@@ -278,7 +278,7 @@ func (s *pendingCheck) decodeAnswer(o outcome) (*apiv1.CheckResponse, error) {
 			return nil, fmt.Errorf("answer from %s: %w", o.lane.node.address, err)
 		}
 	}
-	if !answer.Stale || s.asker.cfg.Stale == StaleTake && answer.AgeMs < neverCompared.Milliseconds() {
+	if !answer.Stale || s.asker.cfg.Stale == StaleTake && answer.AgeMs < unknownAgeThreshold.Milliseconds() {
 		if s.asker.cfg.Hedge.On {
 			s.asker.recentLatencies.record(s.asker.sinceBegun() - s.began)
 			s.asker.hedges.earn()
@@ -343,19 +343,19 @@ func (s *pendingCheck) giveUp(err error) (*apiv1.CheckResponse, error) {
 		s.lastError = s.asker.firstError()
 	}
 	if s.lastError != nil && !isCanceled && !errors.Is(err, s.lastError) {
-		return nil, &lateError{err: err, why: s.lastError}
+		return nil, &unansweredError{err: err, why: s.lastError}
 	}
 	return nil, err
 }
 
 // unansweredError combines the error that ended a check with the reason that no node answered. Its gRPC code comes
 // from the former.
-type lateError struct{ err, why error }
+type unansweredError struct{ err, why error }
 
-func (e *lateError) Error() string {
+func (e *unansweredError) Error() string {
 	return status.Convert(e.err).Message() + "; " + e.why.Error()
 }
 
-func (e *lateError) GRPCStatus() *status.Status { return status.Convert(e.err) }
+func (e *unansweredError) GRPCStatus() *status.Status { return status.Convert(e.err) }
 
-func (e *lateError) Unwrap() error { return e.why }
+func (e *unansweredError) Unwrap() error { return e.why }

@@ -82,7 +82,7 @@ func (c *Client) AuthorKeys(ctx context.Context, reporter risk.ID) ([]*apiv1.Aut
 	return nil, fmt.Errorf("reporter: no institution %s was admitted; see institution list", reporter)
 }
 
-var sortedSince = time.Date(2026, 12, 23, 0, 0, 0, 0, time.UTC)
+var sortedKeysSince = time.Date(2026, 12, 23, 0, 0, 0, 0, time.UTC)
 
 // FirstSigners returns the keys that co-sign with ownKeys by default. The default signers are the hub's first
 // threshold keys, ordered by start time and then by id; see [SortKeys]. FirstSigners returns nil if any of ownKeys
@@ -92,7 +92,7 @@ func FirstSigners(known []*apiv1.AuthorKey, ownKeys []risk.ID, threshold int, no
 	sorted := slices.SortedFunc(slices.Values(known), func(a, b *apiv1.AuthorKey) int {
 		return cmp.Or(cmp.Compare(a.FromMs, b.FromMs), cmp.Compare(a.Id, b.Id))
 	})
-	if len(sorted) == 0 || sorted[0].FromMs < sortedSince.UnixMilli() {
+	if len(sorted) == 0 || sorted[0].FromMs < sortedKeysSince.UnixMilli() {
 		return nil
 	}
 	found := 0

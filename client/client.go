@@ -30,12 +30,12 @@ type Client struct {
 	address string // of the node that is asked first
 	pinned  bool   // the caller specified an endpoint, so queries do not fail over
 
-	mu    sync.Mutex
-	sent  *Outbox // opened lazily by the outbox method
-	conns map[string]*grpc.ClientConn
-	own   ring // nodes of the client's institution
-	all   ring // the same nodes, followed by other institutions' nodes
-	keys  *Keyring
+	mu           sync.Mutex
+	openedOutbox *Outbox // opened lazily by the outbox method
+	conns        map[string]*grpc.ClientConn
+	own          ring // nodes of the client's institution
+	all          ring // the same nodes, followed by other institutions' nodes
+	keys         *Keyring
 }
 
 // Dial returns a client. It opens no connection before the first call. An empty endpoint means the profile's own node.
@@ -50,7 +50,7 @@ func DialVia(reach Reach, p *Profile, endpoint string) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Client{profile: p, files: files, tls: configOf(files), reach: reach, conns: map[string]*grpc.ClientConn{}}
+	c := &Client{profile: p, files: files, tls: newTLSConfig(files), reach: reach, conns: map[string]*grpc.ClientConn{}}
 	c.caller, _ = identity.FromCertificate(c.tls.Certificates[0].Leaf)
 	c.pinned = endpoint != "" && endpoint != p.Endpoint
 	if !c.pinned {
@@ -71,9 +71,9 @@ func (c *Client) Close() {
 		_ = conn.Close()
 	}
 	clear(c.conns)
-	if c.sent != nil {
-		_ = c.sent.Close()
-		c.sent = nil
+	if c.openedOutbox != nil {
+		_ = c.openedOutbox.Close()
+		c.openedOutbox = nil
 	}
 }
 
@@ -81,12 +81,12 @@ func (c *Client) Close() {
 func (c *Client) outbox() (*Outbox, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.profile.Outbox == "" || c.sent != nil {
-		return c.sent, nil
+	if c.profile.Outbox == "" || c.openedOutbox != nil {
+		return c.openedOutbox, nil
 	}
 	var err error
-	c.sent, err = OpenOutbox(c.profile.Outbox)
-	return c.sent, err
+	c.openedOutbox, err = OpenOutbox(c.profile.Outbox)
+	return c.openedOutbox, err
 }
 
 // Profile returns the profile of the client.
@@ -178,10 +178,10 @@ func (c *Client) Submit(ctx context.Context, request *apiv1.SubmitRequest) (*api
 
 const (
 	minRetryPause = 50 * time.Millisecond
-	lastWait      = time.Second
+	maxRetryPause = time.Second
 )
 
-func nextWait(wait time.Duration) time.Duration { return min(wait*2, lastWait) }
+func nextWait(wait time.Duration) time.Duration { return min(wait*2, maxRetryPause) }
 
 // pause sleeps for the given duration. It returns false if ctx is done first.
 func pause(ctx context.Context, wait time.Duration) bool {

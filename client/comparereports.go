@@ -148,7 +148,7 @@ func (run *importRun) finishComparisons(maxPending int) error {
 		if err := run.waiting.addCommand(command.pendingCommand, matches); err != nil {
 			return temporaryFileError(err)
 		}
-		run.sendCompactExtensionsEarly(run.waiting)
+		run.sendDenseExtensions(run.waiting)
 	}
 	return run.ctx.Err()
 }

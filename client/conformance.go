@@ -42,7 +42,7 @@ type checkVector struct {
 	Refused []string `json:"refused"` // not valid identifiers
 }
 
-func vectors() (*conformanceSet, error) {
+func loadConformanceSet() (*conformanceSet, error) {
 	set := &conformanceSet{}
 	return set, json.Unmarshal(conformanceVectors, set)
 }
@@ -51,7 +51,7 @@ func vectors() (*conformanceSet, error) {
 func VectorsHash() string { return fmt.Sprintf("%x", sha256.Sum256(conformanceVectors)) }
 
 // conformanceLifetime is how long the test identifiers stay listed, and how long a report is valid.
-const conformanceLife = 30 * 24 * time.Hour
+const conformanceLifetime = 30 * 24 * time.Hour
 
 const conformanceNote = "conformance vectors; nobody has this identifier"
 
@@ -63,14 +63,14 @@ func IsConformance(l *apiv1.Listing) bool {
 // PublishConformance puts the vectors' identifiers on the watch list. If author.To is an [Exporter],
 // such as a [Client], it also replaces listings that were hashed with an older token key.
 func PublishConformance(ctx context.Context, author *Author, keys *Keyring) (listed int, err error) {
-	set, err := vectors()
+	set, err := loadConformanceSet()
 	if err != nil {
 		return 0, err
 	}
 	template := NewReport(0, wallclock.Now())
-	template.Item.List, template.Item.Level, template.Item.Expiry = risk.ListWatch, 3, wallclock.Now().Add(conformanceLife).UnixMilli()
+	template.Item.List, template.Item.Level, template.Item.Expiry = risk.ListWatch, 3, wallclock.Now().Add(conformanceLifetime).UnixMilli()
 	template.Body.Action, template.Body.Note = risk.Observe, conformanceNote
-	lines, err := template.OpenRows(set.listed(), wallclock.Now(), RowOptions{Format: FormatNDJSON})
+	lines, err := template.OpenRows(set.listedAsNDJSON(), wallclock.Now(), RowOptions{Format: FormatNDJSON})
 	if err != nil {
 		return 0, err
 	}
@@ -84,7 +84,7 @@ func PublishConformance(ctx context.Context, author *Author, keys *Keyring) (lis
 }
 
 // listedAsNDJSON returns the identifiers that the hub lists, one per line.
-func (s *conformanceSet) listed() io.Reader {
+func (s *conformanceSet) listedAsNDJSON() io.Reader {
 	var list bytes.Buffer
 	for _, v := range s.Checks {
 		fmt.Fprintf(&list, "{%q: %q}\n", v.Kind, v.Listed)
@@ -113,12 +113,12 @@ func ProveConformance(text, network []byte, node string, now time.Time) (risk.Ha
 	if err := json.Unmarshal(text, &report); err != nil || report.Network == "" {
 		return risk.Hash{}, errors.New("the file is not a report from `institution conformance`")
 	}
-	set, err := vectors()
+	set, err := loadConformanceSet()
 	if err != nil {
 		return risk.Hash{}, err
 	}
 	switch at, err := time.Parse(time.RFC3339, report.Time); {
-	case err != nil || at.After(now.Add(time.Hour)) || at.Before(now.Add(-conformanceLife)):
+	case err != nil || at.After(now.Add(time.Hour)) || at.Before(now.Add(-conformanceLifetime)):
 		return risk.Hash{}, fmt.Errorf("the report is dated %q, which is not within the last 30 days; run the conformance test again", report.Time)
 	case report.Node != node:
 		return risk.Hash{}, fmt.Errorf("the report is for node %s, but the applicant's node is %s; run the conformance test on the applicant's node", report.Node, node)
@@ -145,7 +145,7 @@ func RunConformance(ctx context.Context, c *Client) (*Conformance, error) {
 // unenforced.
 func RunConformanceOf(ctx context.Context, c *Client, reporter string) (*Conformance, error) {
 	c.pinned = true
-	set, err := vectors()
+	set, err := loadConformanceSet()
 	if err != nil {
 		return nil, err
 	}

@@ -14,7 +14,7 @@ import (
 
 // The vectors cover every kind of identifier, and agree with this program's normal forms.
 func TestConformanceVectors(t *testing.T) {
-	set, err := vectors()
+	set, err := loadConformanceSet()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -61,7 +61,7 @@ func TestConformanceCommandsAreTheFrozenOnes(t *testing.T) {
 	if err := json.Unmarshal(text, &frozen); err != nil {
 		t.Fatal(err)
 	}
-	set, err := vectors()
+	set, err := loadConformanceSet()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -104,7 +104,7 @@ func TestVectorsOfTheNormalFormsHold(t *testing.T) {
 }
 
 func TestVectorsThatDoNotHoldAreSeen(t *testing.T) {
-	set, err := vectors()
+	set, err := loadConformanceSet()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -126,7 +126,7 @@ func TestVectorsThatDoNotHoldAreSeen(t *testing.T) {
 }
 
 func TestOnlyAReportThatPassedProves(t *testing.T) {
-	set, err := vectors()
+	set, err := loadConformanceSet()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -31,10 +31,10 @@ func (p *Profile) TLS() (*tls.Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	return configOf(files), nil
+	return newTLSConfig(files), nil
 }
 
-func configOf(f *identity.ClientTLSFiles) *tls.Config {
+func newTLSConfig(f *identity.ClientTLSFiles) *tls.Config {
 	b := f.Current()
 	return &tls.Config{MinVersion: tls.VersionTLS13, RootCAs: b.CAs, Certificates: []tls.Certificate{b.Certificate}, GetClientCertificate: f.GetCertificate}
 }
@@ -122,7 +122,7 @@ func dialNode(address string, config *tls.Config, files *identity.ClientTLSFiles
 
 // codec encodes api/v1 messages with generated code, which produces the same bytes as reflection in about a third of
 // the time.
-type codec struct{ other encoding.CodecV2 }
+type codec struct{ fallback encoding.CodecV2 }
 
 type fastMessage interface {
 	MarshalVT() ([]byte, error)
@@ -136,7 +136,7 @@ func (c codec) Name() string { return proto.Name }
 func (c codec) Marshal(v any) (mem.BufferSlice, error) {
 	m, ok := v.(fastMessage)
 	if !ok {
-		return c.other.Marshal(v)
+		return c.fallback.Marshal(v)
 	}
 	data, err := m.MarshalVT()
 	return mem.BufferSlice{mem.SliceBuffer(data)}, err
@@ -145,7 +145,7 @@ func (c codec) Marshal(v any) (mem.BufferSlice, error) {
 func (c codec) Unmarshal(data mem.BufferSlice, v any) error {
 	m, ok := v.(fastMessage)
 	if !ok {
-		return c.other.Unmarshal(data, v)
+		return c.fallback.Unmarshal(data, v)
 	}
 	buf := data.MaterializeToBuffer(mem.DefaultBufferPool())
 	defer buf.Free()

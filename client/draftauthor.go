@@ -160,7 +160,7 @@ func (d *CommandDraft) VerifyAllowingAuditors(network risk.Hash, institutions []
 		if index < 0 {
 			return nil
 		}
-		if isAuditor := institutions[index].Role == risk.RoleAuditor.String() && d.isDecision(); reporter != d.Author() && !isAuditor {
+		if isAuditor := institutions[index].Role == risk.RoleAuditor.String() && d.hasOnlyComplaintActs(); reporter != d.Author() && !isAuditor {
 			return nil
 		}
 		return institutions[index].AuthorKeys
@@ -168,7 +168,7 @@ func (d *CommandDraft) VerifyAllowingAuditors(network risk.Hash, institutions []
 }
 
 // hasOnlyComplaintActs reports whether every command in the draft acts on complaints.
-func (d *CommandDraft) isDecision() bool {
+func (d *CommandDraft) hasOnlyComplaintActs() bool {
 	return !slices.ContainsFunc(d.commands, func(c *risk.Command) bool { return c.Params.Kind() != risk.KindAnswerComplaints })
 }
 

@@ -17,9 +17,9 @@ func GiveUpAfter(t *testing.T, after time.Duration) {
 
 // GoHomeAfter sets for a test how long a node that did not answer is not asked again.
 func GoHomeAfter(t *testing.T, after time.Duration) {
-	before := returnAfter
-	returnAfter = after
-	t.Cleanup(func() { returnAfter = before })
+	before := failbackDelay
+	failbackDelay = after
+	t.Cleanup(func() { failbackDelay = before })
 }
 
 // Encode returns a question as bytes, as an asker sends it, and as a message.

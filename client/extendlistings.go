@@ -18,7 +18,7 @@ type extension struct {
 	expiry, sourceDate int64
 
 	listings []matchedListing // not sent yet
-	searched int              // how many of them sendDenseExtensions has examined
+	examined int              // how many of them sendDenseExtensions has examined
 }
 
 // matchedListing is an existing listing that matches an imported record. It is packed into 16
@@ -46,7 +46,7 @@ func (run *importRun) sendWaiting(isLast bool) error {
 	if err := run.sendExtensions(waiting, isLast); err != nil {
 		return err
 	}
-	if err := run.setExceptionsOfExtended(waiting); err != nil {
+	if err := run.setExceptionsForExtended(waiting); err != nil {
 		return err
 	}
 	if slices.Contains(waiting.needsReport, true) {
@@ -85,14 +85,14 @@ const (
 // sendDenseExtensions sends dense Extend commands early, so that the nodes can work while the file
 // is still being read. A command is dense if it is full and refers to few ledger entries. Such
 // commands occur when the records are in the same order as in the previous import.
-func (run *importRun) sendCompactExtensionsEarly(waiting *importBuffer) {
+func (run *importRun) sendDenseExtensions(waiting *importBuffer) {
 	for i := range waiting.extensions {
 		e := &waiting.extensions[i]
-		if len(e.listings)-e.searched < denseCheckInterval {
+		if len(e.listings)-e.examined < denseCheckInterval {
 			continue
 		}
-		rest := sortListings(slices.Clone(e.listings[e.searched:]))
-		e.listings = e.listings[:e.searched]
+		rest := sortListings(slices.Clone(e.listings[e.examined:]))
+		e.listings = e.listings[:e.examined]
 		for len(rest) > 0 {
 			ids, n, isFull := nextExtendBatch(rest)
 			if isFull && countLeaves(ids) <= maxDenseLeaves {
@@ -102,7 +102,7 @@ func (run *importRun) sendCompactExtensionsEarly(waiting *importBuffer) {
 			}
 			rest = rest[n:]
 		}
-		e.searched = len(e.listings)
+		e.examined = len(e.listings)
 	}
 }
 
@@ -235,7 +235,7 @@ func (run *importRun) recordNotExtended(waiting *importBuffer, listings []matche
 
 // setExceptionsForExtended creates our institution's exceptions (advice overrides) for the records
 // that were extended rather than reported.
-func (run *importRun) setExceptionsOfExtended(waiting *importBuffer) error {
+func (run *importRun) setExceptionsForExtended(waiting *importBuffer) error {
 	if run.Own == nil { // the import creates no exceptions
 		return nil
 	}

@@ -296,19 +296,19 @@ func payerOf(d *apiv1.Decision) (payer *apiv1.Subject) {
 
 func samePayer(payer *apiv1.Subject, d *apiv1.Decision) bool {
 	return slices.ContainsFunc(d.Subjects, func(s *apiv1.Subject) bool {
-		return s.Role == payer.Role && s.Kind == payer.Kind && shareToken(s, payer)
+		return s.Role == payer.Role && s.Kind == payer.Kind && haveCommonToken(s, payer)
 	})
 }
 
 func samePayee(a, b *apiv1.Decision) bool {
 	return slices.ContainsFunc(a.Subjects, func(s *apiv1.Subject) bool {
 		return s.Role == risk.RolePayee.String() && slices.ContainsFunc(b.Subjects, func(other *apiv1.Subject) bool {
-			return other.Role == s.Role && other.Kind == s.Kind && shareToken(s, other)
+			return other.Role == s.Role && other.Kind == s.Kind && haveCommonToken(s, other)
 		})
 	})
 }
 
-func shareToken(a, b *apiv1.Subject) bool {
+func haveCommonToken(a, b *apiv1.Subject) bool {
 	return slices.ContainsFunc(a.Tokens, func(t *apiv1.AskedToken) bool {
 		return slices.ContainsFunc(b.Tokens, func(other *apiv1.AskedToken) bool { return bytes.Equal(t.Token, other.Token) })
 	})

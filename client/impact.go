@@ -45,9 +45,9 @@ type ImportForecast struct {
 }
 
 var (
-	errHubHasNoPayments     = errors.New("the hub's nodes do not check payments")
-	errCannotCompare        = errors.New("this node cannot compare a list with past payments; upgrade the node, or use one of your institution's nodes")
-	errNoRememberedPayments = errors.New("your nodes have recorded no payments yet")
+	errHubHasNoPayments = errors.New("the hub's nodes do not check payments")
+	errCannotCompare    = errors.New("this node cannot compare a list with past payments; upgrade the node, or use one of your institution's nodes")
+	errNoPaymentHistory = errors.New("your nodes have recorded no payments yet")
 )
 
 // ForecastImport reads a list as the import would, and looks up the hashes of its subjects in our
@@ -69,7 +69,7 @@ func (c *Client) ForecastImport(ctx context.Context, im *Importer, open func() (
 		if len(s.forecast.NodesWithoutJournal) > 0 {
 			return nil, fmt.Errorf("%s: the journal is disabled; set journal.keep and journal.bytes", strings.Join(s.forecast.NodesWithoutJournal, ", "))
 		}
-		return nil, errNoRememberedPayments
+		return nil, errNoPaymentHistory
 	}
 	rows, err := open()
 	if err != nil {
@@ -168,7 +168,7 @@ func (s *forecastSearch) readList(ctx context.Context, im *Importer, rows *RowRe
 	}
 	dryRun := *im
 	dryRun.To, dryRun.Standing, dryRun.Sync, dryRun.Own, dryRun.Reject, dryRun.Progress, dryRun.Stage = nil, nil, false, nil, nil, nil, nil
-	dryRun.each = func(report *Report, subjects []token.Subject) error {
+	dryRun.onRecord = func(report *Report, subjects []token.Subject) error {
 		if !report.canStopPayments() {
 			return nil
 		}

@@ -91,11 +91,11 @@ type Importer struct {
 	// bare numbers. If it is nil, the merchant table is used, and ImportResult.AmbiguousCodes counts those records.
 	AskCodeTable func(*AmbiguousTypeError) (risk.CodeTable, error)
 
-	types   typeCheck
+	types   codeTableState
 	anyCode bool // institution codes need not be in the directory
 	// onRecord, if set, is called in a dry run with the identifiers of each valid record, including duplicates. Such a
 	// run builds no listings.
-	each func(*Report, []token.Subject) error
+	onRecord func(*Report, []token.Subject) error
 }
 
 // Reject describes a rejected record.
@@ -222,7 +222,7 @@ func (im *Importer) Run(ctx context.Context, rows *RowReader) (ImportResult, err
 	run.markSource()
 	run.Template.isDryRun = run.To == nil
 	run.isPublicList = rows.Format() == FormatIPsum && im.Template.Item.Origin.Kind == risk.OriginCopy
-	if im.To == nil && im.each == nil || im.Standing != nil || rows.IgnoresDuplicates() {
+	if im.To == nil && im.onRecord == nil || im.Standing != nil || rows.IgnoresDuplicates() {
 		run.subjects = newFileSubjects(&im.Template, rows.Kinds(im.Template.Kind))
 	}
 	run.setRemovableSanctions(rows)
@@ -256,7 +256,7 @@ func (im *Importer) Run(ctx context.Context, rows *RowReader) (ImportResult, err
 		err = run.liftMoved(ctx)
 	}
 	if err == nil {
-		err = run.liftTakenBack(ctx)
+		err = run.liftRemoved(ctx)
 	}
 	return run.finalResult(), err
 }
@@ -343,16 +343,16 @@ func (run *importRun) addRow(rows *RowReader, row Row) error {
 // countDryRun counts a record in a dry run, and passes its identifiers to run.onRecord.
 func (run *importRun) countDryRun(report *Report, subjects ...token.Subject) error {
 	run.count(&run.result.Accepted)
-	if run.each == nil {
+	if run.onRecord == nil {
 		return nil
 	}
-	return run.each(report, subjects)
+	return run.onRecord(report, subjects)
 }
 
 // makeListing builds a listing's item and body. In a dry run it also applies the network's rule that a broad IP
 // prefix or a top-level domain requires several hub signatures.
 func (run *importRun) makeListing(report *Report, s token.Subject, lookup risk.TokenLookup) (risk.Item, risk.Body, error) {
-	if run.each != nil {
+	if run.onRecord != nil {
 		return report.Item, risk.Body{}, nil // the body is not needed
 	}
 	before := report.maskedField

@@ -21,9 +21,9 @@ type inspectedRow struct {
 // latestRow identifies the line with a merchant's latest result. If two results conflict, line and
 // conflictingLine are their line numbers.
 type latestRow struct {
-	line, contradicting int
-	hasTime             bool // the line includes an inspection time
-	merchant            token.Subject
+	line, conflictingLine int
+	hasTime               bool // the line includes an inspection time
+	merchant              token.Subject
 }
 
 // ScanLatestInspections scans a file of inspections before the import to find each merchant's
@@ -90,7 +90,7 @@ func findLatest(list []inspectedRow) latestRow {
 	}
 	for _, inspected := range list {
 		if inspected.result != latest.result && (!allHaveTimes || inspected.time == latest.time) {
-			return latestRow{line: min(inspected.line, latest.line), contradicting: max(inspected.line, latest.line)}
+			return latestRow{line: min(inspected.line, latest.line), conflictingLine: max(inspected.line, latest.line)}
 		}
 	}
 	return latestRow{line: latest.line, hasTime: latest.time != 0}

@@ -112,7 +112,7 @@ func (r *Report) setResult(text string) error {
 // setNextInspection parses the date of the next inspection, which also becomes the listing's review
 // date.
 func (r *Report) setNextInspection(text string) error {
-	dayStart, err := r.parseBegin(text)
+	dayStart, err := r.parseStart(text)
 	if err != nil {
 		return err
 	}
@@ -147,9 +147,9 @@ func (i *inspections) addResult(r *Report, s token.Subject, line int) error {
 	previous, hasResult := i.results[s.Value]
 	hasPassed := r.isDelisted() // a pass delists the merchant
 	switch latest := i.latest[s.Value]; {
-	case latest.contradicting != 0:
+	case latest.conflictingLine != 0:
 		return bilingual.Errorf("巡检结果：同一商户的巡检结果互相矛盾（第 %d 行和第 %d 行），请增加“巡检日期”列，或删除较早的一条",
-			"result: lines %d and %d contradict each other; add a \"time\" column with the inspection dates, or remove the older line", latest.line, latest.contradicting)
+			"result: lines %d and %d contradict each other; add a \"time\" column with the inspection dates, or remove the older line", latest.line, latest.conflictingLine)
 	case latest.line != 0 && latest.line != line:
 		return bilingual.Errorf("商户：同一商户另有更晚的巡检结果（第 %d 行），以该结果为准",
 			"merchant: line %d has a later result for the same merchant, which takes precedence", latest.line)

@@ -23,14 +23,14 @@ type Keyring struct {
 	version uint64
 
 	// sendsAcquirer is set if the network supports product permits. Rules may then refer to a merchant's acquirer.
-	acquirers bool
+	sendsAcquirer bool
 	// payerFirst is set if advice about the payer overrides advice to delay or hold the money; see [risk.Measures].
 	payerFirst bool
 }
 
 // NewKeyring builds a keyring from a node's response.
 func NewKeyring(in *apiv1.KeyringResponse) (*Keyring, error) {
-	k := &Keyring{version: in.ScopesVersion, acquirers: in.Protocol >= PermitsProtocol, payerFirst: in.Protocol >= risk.FirstProtocolWithSettlement}
+	k := &Keyring{version: in.ScopesVersion, sendsAcquirer: in.Protocol >= PermitsProtocol, payerFirst: in.Protocol >= risk.FirstProtocolWithSettlement}
 	var keys []token.Key
 	for _, key := range in.Keys {
 		if len(key.Secret) != 32 {
@@ -78,7 +78,7 @@ func (c *Client) FreshKeyring(ctx context.Context) (*Keyring, error) {
 		}
 	}
 	if err != nil {
-		return nil, addWhyNoFailover(err)
+		return nil, explainNoFailover(err)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -106,7 +106,7 @@ func fetchKeyring(ctx context.Context, conn grpc.ClientConnInterface) (*Keyring,
 
 // explainNoFailover wraps a failure to fetch the token keys with the reason why no other node was tried.
 // Certificate errors are returned unchanged, because other nodes would fail in the same way.
-func addWhyNoFailover(err error) error {
+func explainNoFailover(err error) error {
 	callErr, ok := errors.AsType[*CallError](err)
 	if !ok || handshakeMessage(callErr.Status.Message()) != "" {
 		return err
@@ -184,18 +184,18 @@ func toRequestTokens(lookups []risk.TokenLookup) (tokens []*apiv1.AskedListing) 
 // asFieldError formats a local validation error as "field: text", without the refusal kind.
 func asFieldError(err error) error {
 	if refusal, ok := errors.AsType[*risk.Error](err); ok && refusal.Field != "" {
-		return &wrongField{refusal}
+		return &invalidFieldError{refusal}
 	}
 	return err
 }
 
 // invalidFieldError is a validation error found before the request was sent.
-type wrongField struct{ refusal *risk.Error }
+type invalidFieldError struct{ refusal *risk.Error }
 
-func (e *wrongField) Error() string { return e.refusal.Field + ": " + e.refusal.Text }
+func (e *invalidFieldError) Error() string { return e.refusal.Field + ": " + e.refusal.Text }
 
 // Chinese returns the refusal's Chinese text, or else the generic text for that kind of refusal.
-func (e *wrongField) Chinese() string {
+func (e *invalidFieldError) Chinese() string {
 	return cmp.Or(e.refusal.Chinese(), refusalsInChinese[e.refusal.Kind])
 }
 

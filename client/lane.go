@@ -25,7 +25,7 @@ type lane struct {
 	conn  *grpc.ClientConn
 	queue chan attempt
 	// otherInstitution is the name of the node's institution, or nil if the node is ours.
-	foreign atomic.Pointer[string]
+	otherInstitution atomic.Pointer[string]
 
 	// The three times below are durations since asker.began.
 	state        atomic.Int32
@@ -51,8 +51,8 @@ type attempt struct {
 var (
 	// errNotRead means that the node did not read a message, for example because it rejected an earlier one.
 	// The message can be resent.
-	errNotRead = errors.New("asker: the node did not read the message")
-	errSilent  = status.Error(codes.Unavailable, "no answer came in time")
+	errNotRead       = errors.New("asker: the node did not read the message")
+	errAnswerTimeout = status.Error(codes.Unavailable, "no answer came in time")
 )
 
 func newLane(a *Asker, node *askedNode) *lane {
@@ -108,7 +108,7 @@ func (l *lane) run() {
 		delay, err := l.session()
 		if delay > 0 {
 			timer := time.NewTimer(delay)
-			l.refuseQueued(timer.C, err)
+			l.failQueued(timer.C, err)
 			timer.Stop()
 		}
 	}
@@ -164,7 +164,7 @@ func retryAfter(err error) time.Duration {
 }
 
 // failQueued fails each queued attempt with err until the pause ends.
-func (l *lane) refuseQueued(until <-chan time.Time, err error) {
+func (l *lane) failQueued(until <-chan time.Time, err error) {
 	for {
 		select {
 		case check := <-l.queue:
@@ -178,7 +178,7 @@ func (l *lane) refuseQueued(until <-chan time.Time, err error) {
 }
 
 // markUsable marks the lane as usable, and wakes any checks waiting for a lane.
-func (l *lane) comeUp() {
+func (l *lane) markUsable() {
 	l.pausedUntil.Store(0)
 	if l.failures.Load() > 0 {
 		l.state.Store(laneProbed)

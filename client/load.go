@@ -73,7 +73,7 @@ const (
 	defaultLoadStreams  = 4
 	defaultUnaryCallers = 50
 	drainTime           = 5 * time.Second // wait for outstanding answers after the test ends
-	benchListed         = 512             // number of devices in BenchListed
+	benchListedCount    = 512             // number of devices in BenchListed
 )
 
 // LoadModes are the valid values of Load.Mode.
@@ -296,7 +296,7 @@ func runLoadStream(ctx context.Context, p *pace, c *loadCaller) error {
 // BenchListed returns the device ids that must be listed before a benchmark, one per line.
 func BenchListed() string {
 	var text strings.Builder
-	for i := range benchListed {
+	for i := range benchListedCount {
 		fmt.Fprintf(&text, "risknet-bench-listed-%d\n", i)
 	}
 	return text.String()
@@ -371,7 +371,7 @@ func loadSubject(random *rand.Rand, index int, hits float64) (field, value strin
 	roles := []string{"payer.", "payee.", ""}
 	role := roles[index%len(roles)]
 	if random.Float64() < hits {
-		return role + "device", fmt.Sprintf("risknet-bench-listed-%d", random.IntN(benchListed))
+		return role + "device", fmt.Sprintf("risknet-bench-listed-%d", random.IntN(benchListedCount))
 	}
 	name := fmt.Sprintf("%012x", random.Uint64()>>16)
 	switch index % 6 {

@@ -46,12 +46,12 @@ func (r *ring) useNext(failedIndex int) {
 }
 
 // failbackDelay is how long to avoid the first node after it fails. Tests override it.
-var returnAfter = 20 * time.Second
+var failbackDelay = 20 * time.Second
 
 // returnToFirst switches back to the first node once failbackDelay has passed and that node has
 // reconnected.
 func (r *ring) returnToFirst(firstConn *grpc.ClientConn) {
-	if r.current == 0 || firstConn == nil || time.Since(r.leftFirstAt) < returnAfter {
+	if r.current == 0 || firstConn == nil || time.Since(r.leftFirstAt) < failbackDelay {
 		return
 	}
 	if firstConn.GetState() == connectivity.Ready {

@@ -43,7 +43,7 @@ type OutboxLine struct {
 func OpenOutbox(path string) (*Outbox, error) {
 	file, err := os.OpenFile(path, os.O_CREATE|os.O_APPEND|os.O_RDWR, 0o600)
 	if err == nil {
-		if err = endLine(file); err != nil {
+		if err = terminateLastLine(file); err != nil {
 			_ = file.Close() // nothing was written
 		}
 	}
@@ -55,7 +55,7 @@ func OpenOutbox(path string) (*Outbox, error) {
 
 // terminateLastLine appends a newline if a crash has left the last line incomplete, so that the
 // next record starts on its own line.
-func endLine(file *os.File) error {
+func terminateLastLine(file *os.File) error {
 	last := []byte{'\n'}
 	end, err := file.Seek(0, io.SeekEnd)
 	if err == nil && end > 0 {

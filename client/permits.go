@@ -62,7 +62,7 @@ func (c *Client) CheckPermit(ctx context.Context, product, merchant string, minL
 // acquirerToSend returns the acquirer code to send along with a merchant's hashes. It returns "" if the
 // merchant is the payer or the node is too old for the field.
 func (k *Keyring) acquirerToSend(role string, s token.Subject) string {
-	if !k.acquirers || s.Kind != risk.KindMerchant || role == risk.RolePayer.String() {
+	if !k.sendsAcquirer || s.Kind != risk.KindMerchant || role == risk.RolePayer.String() {
 		return ""
 	}
 	return acquirerPrefix(s)

@@ -99,14 +99,14 @@ func ReadPolicy(in io.Reader) (*risk.Policy, error) {
 	}
 	for _, name := range policyFields {
 		if !slices.Contains(given, name) {
-			return nil, missingInPolicy(name)
+			return nil, missingPolicyKeyError(name)
 		}
 	}
 	var t PolicyText
 	if err := settings.Decode(text, &t); err != nil {
 		return nil, fmt.Errorf("policy: %w; start from the output of policy show", err)
 	}
-	if err := settings.EachEmptyKey(text, refuseEmpty); err != nil {
+	if err := settings.EachEmptyKey(text, rejectEmptyKey); err != nil {
 		return nil, err
 	}
 	if len(t.Tiers) != len(risk.Policy{}.Tiers) {
@@ -123,7 +123,7 @@ func ReadPolicy(in io.Reader) (*risk.Policy, error) {
 	}
 	for _, kind := range risk.AllKinds() {
 		if _, given := t.Kinds[kind.String()]; !given {
-			return nil, missingInPolicy("kinds." + kind.String())
+			return nil, missingPolicyKeyError("kinds." + kind.String())
 		}
 	}
 	for _, c := range t.Cases {
@@ -134,14 +134,14 @@ func ReadPolicy(in io.Reader) (*risk.Policy, error) {
 
 // rejectEmptyKey returns an error for a key without a value. It permits null for the key "cases",
 // because `risknet policy show -o json` writes null if there are no cases.
-func refuseEmpty(key, written string) error {
+func rejectEmptyKey(key, written string) error {
 	if key == "cases" && written != "" {
 		return nil
 	}
-	return missingInPolicy(key)
+	return missingPolicyKeyError(key)
 }
 
-func missingInPolicy(key string) error {
+func missingPolicyKeyError(key string) error {
 	return bilingual.Errorf("共享策略文件缺少 %s 的值，该项会按 0 计算；请以 risknet policy show 的输出为基础修改",
 		"%s: the value is missing and would count as 0; start from the output of policy show", key)
 }

@@ -30,8 +30,8 @@ type Report struct {
 	// no table was chosen and the merchant table is used.
 	CodeTable risk.CodeTable
 
-	unsureType string // the risk type as entered, if its meaning depends on CodeTable
-	hasRole    bool
+	ambiguousTypeText string // the risk type as entered, if its meaning depends on CodeTable
+	hasRole           bool
 
 	others         []identifier // additional identifiers in the same case
 	acceptsSeveral bool         // the network accepts several identifiers per report
@@ -106,7 +106,7 @@ var reportFields = func() map[string]func(*Report, string) error {
 	fields := map[string]func(*Report, string) error{
 		"value":         func(r *Report, v string) error { return r.addIdentifier(r.Kind, v) },
 		"code":          (*Report).setRiskType,
-		"level":         (*Report).level,
+		"level":         (*Report).setLevel,
 		"list":          func(r *Report, v string) error { return parseInto(&r.Item.List, v, risk.ParseList) },
 		"expires":       func(r *Report, v string) error { return parseInto(&r.Item.Expiry, v, r.parseUntil) },
 		"source_date":   (*Report).setSourceDate,
@@ -118,10 +118,10 @@ var reportFields = func() map[string]func(*Report, string) error {
 		"purposes":      func(r *Report, v string) error { return parseInto(&r.Body.Purposes, v, parsePurposes) },
 		"handling":      func(r *Report, v string) error { return setNumber(&r.Body.Handling, v, 0, 65535) },
 		"exit_days":     func(r *Report, v string) error { return setNumber(&r.Body.Exit.Days, v, 0, 65535) },
-		"effective":     func(r *Report, v string) error { return parseInto(&r.Body.Effective, v, r.parseBegin) },
-		"found":         func(r *Report, v string) error { return parseInto(&r.Body.Found, v, r.parseBegin) },
+		"effective":     func(r *Report, v string) error { return parseInto(&r.Body.Effective, v, r.parseStart) },
+		"found":         func(r *Report, v string) error { return parseInto(&r.Body.Found, v, r.parseStart) },
 		"occurred_to":   func(r *Report, v string) error { return parseInto(&r.Body.OccurredTo, v, r.parseEnd) },
-		"review":        func(r *Report, v string) error { return parseInto(&r.Body.Review, v, r.parseBegin) },
+		"review":        func(r *Report, v string) error { return parseInto(&r.Body.Review, v, r.parseStart) },
 		"category":      func(r *Report, v string) error { return setText(&r.Body.Category, v, risk.MaxNameBytes) },
 		"channel":       func(r *Report, v string) error { return setText(&r.Body.Channel, v, risk.MaxNameBytes) },
 		"reference":     func(r *Report, v string) error { return setText(&r.Body.Reference, v, risk.MaxNameBytes) },
@@ -131,7 +131,7 @@ var reportFields = func() map[string]func(*Report, string) error {
 		"exit_how":      func(r *Report, v string) error { return setText(&r.Body.Exit.How, v, risk.MaxTextBytes) },
 		"exit_papers":   func(r *Report, v string) error { return setText(&r.Body.Exit.Papers, v, risk.MaxTextBytes) },
 		"exit_whom":     func(r *Report, v string) error { return setText(&r.Body.Exit.Whom, v, risk.MaxTextBytes) },
-		"occurred_from": func(r *Report, v string) error { return parseInto(&r.Body.OccurredFrom, v, r.parseBegin) },
+		"occurred_from": func(r *Report, v string) error { return parseInto(&r.Body.OccurredFrom, v, r.parseStart) },
 		"listed":        (*Report).setListed,
 		"delisted":      func(r *Report, v string) error { return parseInto(&r.Delisted, v, r.parseDelisted) },
 		"chain":         func(r *Report, v string) error { return setText(&r.chain, v, risk.MaxNameBytes) },
@@ -158,7 +158,7 @@ func (r *Report) addIdentifier(kind risk.Kind, value string) error {
 
 // parseStart parses a start time. A bare date means the start of that day in the report's time
 // zone.
-func (r *Report) parseBegin(text string) (int64, error) {
+func (r *Report) parseStart(text string) (int64, error) {
 	s, err := parseSpan(text, r.now.Location())
 	r.hasDays = r.hasDays || s.day
 	return s.first, err
@@ -195,7 +195,7 @@ func (r *Report) parseUntil(text string) (int64, error) {
 // event date and the listing's effective date. It may be up to a day in the future, because the
 // source may be in another time zone. In that case the listing takes effect when it is reported.
 func (r *Report) setListed(text string) error {
-	at, err := r.parseBegin(text)
+	at, err := r.parseStart(text)
 	switch {
 	case err != nil:
 		return err
@@ -210,7 +210,7 @@ func (r *Report) setListed(text string) error {
 // setSourceDate parses an explicit source date.
 func (r *Report) setSourceDate(text string) error {
 	r.isUndated = false
-	return parseInto(&r.Item.SourceDate, text, r.parseBegin)
+	return parseInto(&r.Item.SourceDate, text, r.parseStart)
 }
 
 // parseDelisted parses the time at which the source ended its listing. The prefix "after " is
@@ -223,7 +223,7 @@ func (r *Report) parseDelisted(text string) (int64, error) {
 func (r *Report) isDelisted() bool { return r.Delisted != 0 && r.Delisted <= r.now.UnixMilli() }
 
 // setLevel parses a risk level, written as a number or as a word such as "high".
-func (r *Report) level(text string) error {
+func (r *Report) setLevel(text string) error {
 	if err := setNumber(&r.Item.Level, listfile.NormaliseLevel(text), 1, 3); err != nil {
 		return bilingual.Errorf("%v：1 为高，2 为中，3 为低", "%w; write 1 for high (高), 2 for medium (中) or 3 for low (低)", err)
 	}

@@ -52,8 +52,8 @@ func (r *Report) setRiskType(text string) error {
 	if err != nil {
 		return err
 	}
-	if r.Item.Code, r.unsureType = parsed.Code, ""; parsed.IsAmbiguous {
-		r.unsureType = text
+	if r.Item.Code, r.ambiguousTypeText = parsed.Code, ""; parsed.IsAmbiguous {
+		r.ambiguousTypeText = text
 	}
 	return nil
 }
@@ -75,7 +75,7 @@ func (r *Report) AmbiguousType(kinds ...risk.Kind) *AmbiguousTypeError {
 			kinds = append(kinds, other.kind)
 		}
 	}
-	if r.unsureType != "" && r.CodeTable == 0 && AreKindsOfPersons(kinds...) {
+	if r.ambiguousTypeText != "" && r.CodeTable == 0 && AreKindsOfPersons(kinds...) {
 		return &AmbiguousTypeError{Code: r.Item.Code}
 	}
 	return nil
@@ -98,7 +98,7 @@ func (r *Report) protectVictim(body *risk.ListingBody) error {
 }
 
 // codeTableState holds the state needed to choose an import's risk type table.
-type typeCheck struct {
+type codeTableState struct {
 	protocol uint32 // the network's protocol; zero if unknown
 	kinds    []risk.Kind
 	// askError is the error that AskCodeTable returned, if any.
@@ -145,10 +145,10 @@ func (run *importRun) askForTable(r *Report) error {
 
 // useTable selects a table and reparses the report's risk type with it.
 func (r *Report) useTable(table risk.CodeTable) error {
-	if r.CodeTable = table; r.unsureType == "" {
+	if r.CodeTable = table; r.ambiguousTypeText == "" {
 		return nil
 	}
-	return r.setRiskType(r.unsureType)
+	return r.setRiskType(r.ambiguousTypeText)
 }
 
 // validateType rejects a risk type that the network does not support yet. It also counts the

@@ -37,20 +37,20 @@ func (l *lane) session() (rest time.Duration, err error) {
 	ctx, cancel := context.WithCancelCause(l.asker.ctx)
 	defer cancel(nil)
 	s := &session{lane: l}
-	s.answerTimer = time.AfterFunc(l.asker.cfg.AnswerWithin, func() { cancel(errSilent) })
+	s.answerTimer = time.AfterFunc(l.asker.cfg.AnswerWithin, func() { cancel(errAnswerTimeout) })
 	defer s.answerTimer.Stop()
 	ready := make(chan time.Time)
 	go func() {
 		defer close(ready)
 		err = s.open(ctx)
 	}()
-	l.refuseQueued(ready, errNotRead)
+	l.failQueued(ready, errNotRead)
 	<-ready
 	if err != nil {
 		err = streamError(ctx, err)
 		return l.startPause(false, err), err
 	}
-	l.comeUp()
+	l.markUsable()
 	err = s.serve(ctx, cancel)
 	l.state.Store(laneDown)
 	l.oldestSentAt.Store(0)
@@ -65,8 +65,8 @@ func (l *lane) session() (rest time.Duration, err error) {
 // streamError returns the cause if this program has ended the stream.
 func streamError(ctx context.Context, err error) error {
 	switch {
-	case errors.Is(context.Cause(ctx), errSilent):
-		return errSilent
+	case errors.Is(context.Cause(ctx), errAnswerTimeout):
+		return errAnswerTimeout
 	case ctx.Err() == nil && status.Code(err) == codes.Canceled:
 		return status.Error(codes.Unavailable, "the node abandoned the stream")
 	}
@@ -217,6 +217,6 @@ func (s *session) fail(err error) {
 
 func (f *message) fail(l *lane, err error) {
 	for _, c := range f.calls {
-		c.outcomes <- outcome{lane: l, err: err, alone: len(f.calls) > 1}
+		c.outcomes <- outcome{lane: l, err: err, retryAlone: len(f.calls) > 1}
 	}
 }

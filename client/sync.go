@@ -50,7 +50,7 @@ func (e *ShrunkError) Error() string {
 
 // minDroppedForOtherList is how many listings must be missing before a file can be treated as a
 // different list rather than a newer version.
-const manyOthers = 5
+const minDroppedForOtherList = 5
 
 // comparison is the result of comparing the current listings with the file.
 type comparison struct {
@@ -66,11 +66,11 @@ type comparison struct {
 // isDifferentList reports whether every listing in the file was reported later than every missing
 // listing. If so, the file is a different list with the same name, not a newer version of the old
 // list. Report times never change, so a repeated import gives the same result.
-func (c *comparison) isAnother() bool { return c.newestDropped < c.oldestKept }
+func (c *comparison) isDifferentList() bool { return c.newestDropped < c.oldestKept }
 
 // liftRemoved lifts the listings that the source has removed. It runs after the new listings have
 // been sent. If the program is interrupted in between, repeating the import completes the work.
-func (run *importRun) liftTakenBack(ctx context.Context) error {
+func (run *importRun) liftRemoved(ctx context.Context) error {
 	if run.Standing == nil || !run.Sync && run.result.Ended == 0 {
 		return nil
 	}
@@ -120,7 +120,7 @@ func (run *importRun) findShrinkage(found *comparison) *ShrunkError {
 	if isOwn && remaining > 0 {
 		remaining = earlier - dropped
 	}
-	isOtherList := isOwn && run.subjects.count > 0 && dropped >= manyOthers && (dropped == earlier || found.isAnother())
+	isOtherList := isOwn && run.subjects.count > 0 && dropped >= minDroppedForOtherList && (dropped == earlier || found.isDifferentList())
 	if dropped > 0 && (isOtherList || remaining*2 < earlier && !run.Anyway) {
 		return &ShrunkError{Held: run.subjects.count, Stood: earlier, Dropped: dropped, Other: isOtherList}
 	}

@@ -375,7 +375,7 @@ func TestServerWithoutAVoteCannotKeepEndingTerms(t *testing.T) {
 		ended := 0
 		for range 3600 { // an hour
 			time.Sleep(time.Second)
-			if tr.mayUnseat("w", 5, 6) == nil {
+			if tr.limitStepDowns("w", 5, 6) == nil {
 				ended++
 			}
 		}
@@ -385,10 +385,10 @@ func TestServerWithoutAVoteCannotKeepEndingTerms(t *testing.T) {
 		if ended == 0 {
 			t.Error("it was never heard")
 		}
-		if err := tr.mayUnseat("a", 5, 6); err != nil {
+		if err := tr.limitStepDowns("a", 5, 6); err != nil {
 			t.Errorf("a voter: %v", err)
 		}
-		if err := tr.mayUnseat("w", 5, 5); err != nil {
+		if err := tr.limitStepDowns("w", 5, 5); err != nil {
 			t.Errorf("in the leader's own term: %v", err)
 		}
 	})

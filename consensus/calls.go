@@ -21,33 +21,33 @@ func (t *transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, a
 			return err
 		}
 	}
-	sent := contact{asked: time.Now(), number: t.peers.next(), term: args.Term}
+	sent := contact{sentAt: time.Now(), number: t.peers.next(), term: args.Term}
 	*resp = raft.AppendEntriesResponse{} // raft reuses this value, so clear the previous response
 	kind := entriesCall
 	if len(args.Entries) == 0 {
 		kind = heartbeatCall
 	}
 	err := t.peers.faults.record(t.log, kind, id, target, t.NetworkTransport.AppendEntries(id, meantFor(id, target), args, resp))
-	err = cmp.Or(err, t.terms.within(resp.Term), t.mayUnseat(string(id), args.Term, resp.Term))
+	err = cmp.Or(err, t.terms.within(resp.Term), t.limitStepDowns(string(id), args.Term, resp.Term))
 	if err == nil && resp.Term == args.Term {
 		sent.last, sent.agreed = resp.LastLog, resp.Success
-		if sent.matched = matched(args, resp); sent.matched > 0 {
+		if sent.matched = matchedIndex(args, resp); sent.matched > 0 {
 			t.hints.recordConfirmed(id, args, sent.matched)
 		}
-		t.peers.note(string(id), sent)
+		t.peers.recordContact(string(id), sent)
 	}
 	if isHeartbeat(args) {
 		t.outages.record(id, args.Term, err)
 	}
 	if err != nil && strings.Contains(err.Error(), notAdmitted) {
-		t.peers.refuse(string(id))
+		t.peers.recordRefusal(string(id))
 	}
 	return err
 }
 
 // matchedIndex returns the index up to which the response confirms that the follower's log matches
 // ours. It returns 0 if the response confirms no entries, as with a heartbeat.
-func matched(req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) uint64 {
+func matchedIndex(req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) uint64 {
 	if !resp.Success || resp.Term != req.Term {
 		return 0
 	}
@@ -61,11 +61,11 @@ func (t *transport) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAd
 	}
 	p := t.newPipeline(inner, func(answer raft.AppendFuture) {
 		args, resp := answer.Request(), answer.Response()
-		if t.mayUnseat(string(id), args.Term, resp.Term) != nil {
+		if t.limitStepDowns(string(id), args.Term, resp.Term) != nil {
 			resp.Term = args.Term // hide the higher term; raft retries, and AppendEntries returns the error
 		}
-		if n := matched(args, resp); n > 0 {
-			t.peers.note(string(id), contact{term: args.Term, matched: n})
+		if n := matchedIndex(args, resp); n > 0 {
+			t.peers.recordContact(string(id), contact{term: args.Term, matched: n})
 		}
 	})
 	p.begin(id)
@@ -84,7 +84,7 @@ func (t *transport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, 
 
 func (t *transport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
 	err := t.peers.faults.record(t.log, snapshotCall, id, target, t.NetworkTransport.InstallSnapshot(id, meantFor(id, target), args, resp, data))
-	return cmp.Or(err, t.terms.within(resp.Term), t.mayUnseat(string(id), args.Term, resp.Term))
+	return cmp.Or(err, t.terms.within(resp.Term), t.limitStepDowns(string(id), args.Term, resp.Term))
 }
 
 func (t *transport) TimeoutNow(id raft.ServerID, target raft.ServerAddress, args *raft.TimeoutNowRequest, resp *raft.TimeoutNowResponse) error {
@@ -92,32 +92,32 @@ func (t *transport) TimeoutNow(id raft.ServerID, target raft.ServerAddress, args
 }
 
 // stepDownInterval limits how often each nonvoter can force the leader to step down.
-const unseatEvery = 10 * time.Minute
+const stepDownInterval = 10 * time.Minute
 
 // limitStepDowns returns an error if a response has a higher term but must be ignored. A raft
 // leader steps down when it sees a higher term, so a faulty nonvoter could depose every leader
 // within one round trip. Each nonvoter may therefore do so only once per stepDownInterval. Ignoring
 // such responses altogether would not work: a nonvoter with a higher term rejects every leader
 // until the other servers reach that term.
-func (t *transport) mayUnseat(server string, requestTerm, responseTerm uint64) error {
+func (t *transport) limitStepDowns(server string, requestTerm, responseTerm uint64) error {
 	if responseTerm <= requestTerm || t.checkCandidate(server) == nil {
 		return nil
 	}
-	t.unseated.mu.Lock()
-	defer t.unseated.mu.Unlock()
-	if last, known := t.unseated.at[server]; known && time.Since(last) < unseatEvery {
+	t.stepDowns.mu.Lock()
+	defer t.stepDowns.mu.Unlock()
+	if last, known := t.stepDowns.at[server]; known && time.Since(last) < stepDownInterval {
 		return fmt.Errorf("ignoring a response from nonvoter %s: its term %d is higher than the leader's term %d", server, responseTerm, requestTerm)
 	}
-	if t.unseated.at == nil {
-		t.unseated.at = map[string]time.Time{}
+	if t.stepDowns.at == nil {
+		t.stepDowns.at = map[string]time.Time{}
 	}
-	t.unseated.at[server] = time.Now()
+	t.stepDowns.at[server] = time.Now()
 	return nil
 }
 
 // stepDowns records when each nonvoter last forced the leader to step down. It contains only
 // servers that this server sends messages to.
-type unseated struct {
+type stepDowns struct {
 	mu sync.Mutex
 	at map[string]time.Time
 }

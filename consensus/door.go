@@ -187,7 +187,7 @@ func newDoor(t *transport, peer Peer) *door {
 	d.raft = raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Stream: d, Timeout: t.ioTimeout, Logger: t.log, MsgpackUseNewTimeFormat: true})
 	d.raft.SetHeartbeatHandler(func(rpc raft.RPC) { t.heartbeat(d, rpc) })
-	t.work.Go(func() { t.guard(d) })
+	t.work.Go(func() { t.receiveLoop(d) })
 	return d
 }
 

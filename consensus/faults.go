@@ -135,7 +135,7 @@ func (f *faultLog) recordFailure(log *raftLogger, key faultKey, address raft.Ser
 	if fault.lastMessage == message {
 		attrs = append(attrs, "failures", fault.count, "for", now.Sub(fault.since).Round(time.Second).String())
 	}
-	log.to.Error(message, attrs...)
+	log.output.Error(message, attrs...)
 	fault.lastMessage, fault.count = message, 0
 }
 
@@ -159,7 +159,7 @@ func (f *faultLog) recordSuccess(log *raftLogger, key faultKey, address raft.Ser
 	if key.kind != anyCall {
 		message = "another node accepts this node's messages again"
 	}
-	log.to.Info(message, "peer", string(address), "after", now.Sub(fault.since).Round(time.Second).String())
+	log.output.Info(message, "peer", string(address), "after", now.Sub(fault.since).Round(time.Second).String())
 	*fault = callFault{pacing: fault.pacing}
 }
 

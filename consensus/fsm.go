@@ -93,7 +93,7 @@ func (d *delivery) apply(entries []Entry) ([]any, error) {
 		return nil, d.fail(fmt.Errorf("apply entries %d to %d: %w", entries[0].Index, last, err))
 	}
 	d.applied.Store(last)
-	d.counts.continued()
+	d.counts.recordProgress()
 	return results, nil
 }
 
@@ -173,7 +173,7 @@ func (d *delivery) Restore(rc io.ReadCloser) error {
 		return errors.New("restore: only images received from another server can be installed")
 	}
 	err := d.install(staged)
-	if stuckErr := d.counts.attempted(err); stuckErr != nil {
+	if stuckErr := d.counts.recordInstall(err); stuckErr != nil {
 		return errors.Join(err, d.fail(stuckErr))
 	}
 	return err

@@ -56,13 +56,13 @@ func TestMessagesThatWouldStopRaftAreRefused(t *testing.T) {
 				}
 				return nil
 			}
-			tr := &transport{terms: new(terms), held: func() error { return nil }, room: room, admit: func(_ string, payload []byte) error {
+			tr := &transport{terms: new(terms), held: func() error { return nil }, checkSpace: room, admit: func(_ string, payload []byte) error {
 				if string(payload) == "future" {
 					return errors.New("the stamp is too far ahead")
 				}
 				return nil
 			}}
-			err := tr.check(test.message)
+			err := tr.checkContent(test.message)
 			if (err != nil) != (test.says != "") || err != nil && !strings.Contains(err.Error(), test.says) {
 				t.Fatalf("the answer is %v, want %q in it", err, test.says)
 			}

@@ -58,7 +58,7 @@ func inspect(dir string, verify func(raft.LogStore) error, read func(logStore) e
 	if err != nil {
 		return fmt.Errorf("consensus: inspect the log: %w", err)
 	}
-	log, err := openLogUpTo(filepath.Clean(dir), newRaftLogger(slog.New(slog.DiscardHandler)), verify)
+	log, err := openLogWith(filepath.Clean(dir), newRaftLogger(slog.New(slog.DiscardHandler)), verify)
 	if err != nil {
 		return fmt.Errorf("consensus: %w", err)
 	}
@@ -122,6 +122,6 @@ type PeerProgress struct {
 
 // LastSeen also returns data from earlier terms of this process.
 func (r *Replica) LastSeen(server string) (PeerProgress, bool) {
-	c, ok := r.peers.ever(server)
+	c, ok := r.peers.lastSeenInAnyTerm(server)
 	return PeerProgress{Term: c.term, Last: c.matched}, ok
 }

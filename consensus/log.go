@@ -46,12 +46,12 @@ var logFS types.VFS = walfs.New()
 
 // openLog opens the log in dir, or creates an empty log. It verifies every entry.
 func openLog(dir string, logger *raftLogger) (logStore, error) {
-	return openLogUpTo(dir, logger, verifyLog)
+	return openLogWith(dir, logger, verifyLog)
 }
 
 // openLogWith opens a log and checks it with verify. It never panics, even if the files are
 // damaged.
-func openLogUpTo(dir string, logger *raftLogger, verify func(raft.LogStore) error) (store logStore, err error) {
+func openLogWith(dir string, logger *raftLogger, verify func(raft.LogStore) error) (store logStore, err error) {
 	defer func() {
 		if r := recover(); r != nil {
 			err = fmt.Errorf("%w: %v", ErrDamaged, r)

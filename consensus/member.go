@@ -54,7 +54,7 @@ func (r *Replica) Reconcile(ctx context.Context, want []Server) error {
 		if err := r.cfg.held(); err != nil {
 			return fmt.Errorf("reconcile: %w", err)
 		}
-		step, waiting := nextChange(r.Servers(), want, r.condition(term))
+		step, waiting := nextChange(r.Servers(), want, r.currentHealth(term))
 		if step == nil && len(waiting) > 0 {
 			return fmt.Errorf("reconcile: not yet done: %s", strings.Join(waiting, "; "))
 		}
@@ -95,9 +95,9 @@ func checkWanted(want []Server) error {
 
 // change submits one step to raft, and waits until it is committed and applied.
 func (r *Replica) change(ctx context.Context, c change) error {
-	return r.runAlone(ctx, func() error {
+	return r.runExclusive(ctx, func() error {
 		if r.cfg.Permit != nil {
-			if err := r.cfg.Permit(r.Servers(), c.of(r.Servers()), nil); err != nil {
+			if err := r.cfg.Permit(r.Servers(), c.applyTo(r.Servers()), nil); err != nil {
 				return err
 			}
 		}
@@ -106,7 +106,7 @@ func (r *Replica) change(ctx context.Context, c change) error {
 }
 
 // applyTo returns the configuration after the step.
-func (c change) of(before []Server) []Server {
+func (c change) applyTo(before []Server) []Server {
 	after := slices.DeleteFunc(slices.Clone(before), func(s Server) bool { return s.ID == c.to.ID })
 	to := c.to
 	switch c.verb {
@@ -143,7 +143,7 @@ func (r *Replica) awaitVoters(ctx context.Context, term uint64) {
 	defer timer.Stop()
 	for {
 		changed := r.peers.watch()
-		inTouch, lagging := r.condition(term).inTouch, 0
+		inTouch, lagging := r.currentHealth(term).inTouch, 0
 		for _, id := range r.otherVoters() {
 			if seen, _ := r.peers.lastSeen(id, term); inTouch(id) && seen.last < index {
 				lagging++
@@ -165,19 +165,19 @@ func (r *Replica) awaitVoters(ctx context.Context, term uint64) {
 }
 
 // serverHealth is the leader's view of which servers are reachable and up to date.
-type condition struct {
+type serverHealth struct {
 	self     string
 	inTouch  func(id string) bool // whether the server responded recently
 	caughtUp func(id string) bool // whether the server has confirmed nearly all committed entries
 }
 
-func (r *Replica) condition(term uint64) condition {
+func (r *Replica) currentHealth(term uint64) serverHealth {
 	now, committed := time.Now(), r.raft.CommitIndex()
 	inTouch := func(id string) bool {
 		seen, ok := r.peers.lastSeen(id, term)
-		return ok && now.Sub(seen.asked) <= 2*r.cfg.Heartbeat
+		return ok && now.Sub(seen.sentAt) <= 2*r.cfg.Heartbeat
 	}
-	return condition{
+	return serverHealth{
 		self:    r.cfg.ID,
 		inTouch: func(id string) bool { return id == r.cfg.ID || inTouch(id) },
 		caughtUp: func(id string) bool {
@@ -189,9 +189,9 @@ func (r *Replica) condition(term uint64) condition {
 
 // nextChange returns the next step. If no step is possible, it returns nil and the reasons why any
 // remaining steps must wait.
-func nextChange(have, want []Server, c condition) (*change, []string) {
-	plan := &planner{have: have, want: want, condition: c}
-	for _, decide := range []func() *change{plan.move, plan.add, plan.raise, plan.lower, plan.drop} {
+func nextChange(have, want []Server, c serverHealth) (*change, []string) {
+	plan := &planner{have: have, want: want, serverHealth: c}
+	for _, decide := range []func() *change{plan.move, plan.add, plan.promoteNext, plan.demoteNext, plan.drop} {
 		if step := decide(); step != nil {
 			return step, nil
 		}
@@ -201,7 +201,7 @@ func nextChange(have, want []Server, c condition) (*change, []string) {
 
 type planner struct {
 	have, want []Server
-	condition
+	serverHealth
 	waiting []string
 }
 
@@ -260,7 +260,7 @@ func (p *planner) vacate(to Server) (*change, bool) {
 			continue
 		}
 		if _, wanted := find(p.want, h.ID); !wanted {
-			return p.safely(change{remove, h}), false
+			return p.ifSafe(change{remove, h}), false
 		}
 		p.wait(fmt.Sprintf("%s needs the address %s, which %s still uses", to.ID, to.Address, h.ID))
 		return nil, false
@@ -269,7 +269,7 @@ func (p *planner) vacate(to Server) (*change, bool) {
 }
 
 // promoteNext returns a step that promotes a caught-up server to voter, or nil.
-func (p *planner) raise() *change {
+func (p *planner) promoteNext() *change {
 	for _, w := range p.want {
 		h, ok := find(p.have, w.ID)
 		if !ok || h.Voter || !w.Voter {
@@ -279,7 +279,7 @@ func (p *planner) raise() *change {
 			p.wait(fmt.Sprintf("%s has not caught up and has no vote yet", h.ID))
 			continue
 		}
-		if step := p.safely(change{promote, Server{ID: h.ID, Address: h.Address, Voter: true}}); step != nil {
+		if step := p.ifSafe(change{promote, Server{ID: h.ID, Address: h.Address, Voter: true}}); step != nil {
 			return step
 		}
 	}
@@ -287,13 +287,13 @@ func (p *planner) raise() *change {
 }
 
 // demoteNext returns a step that demotes a voter other than this server, or nil.
-func (p *planner) lower() *change {
+func (p *planner) demoteNext() *change {
 	for _, h := range p.have {
 		w, ok := find(p.want, h.ID)
 		if !ok || w.Voter || !h.Voter || h.ID == p.self {
 			continue
 		}
-		if step := p.safely(change{demote, h}); step != nil {
+		if step := p.ifSafe(change{demote, h}); step != nil {
 			return step
 		}
 	}
@@ -307,7 +307,7 @@ func (p *planner) drop() *change {
 		if _, ok := find(p.want, h.ID); ok || h.ID == p.self {
 			continue
 		}
-		if step := p.safely(change{remove, h}); step != nil {
+		if step := p.ifSafe(change{remove, h}); step != nil {
 			return step
 		}
 	}
@@ -320,16 +320,16 @@ func (p *planner) drop() *change {
 		p.wait(p.self + " is the leader and is changed last")
 		return nil
 	case wanted:
-		return p.safely(change{demote, own})
+		return p.ifSafe(change{demote, own})
 	}
-	return p.safely(change{remove, own})
+	return p.ifSafe(change{remove, own})
 }
 
 func (p *planner) wait(reason string) { p.waiting = append(p.waiting, reason) }
 
 // ifSafe returns the step, or nil if it would leave no reachable majority of voters. Such a step
 // could be neither committed nor undone.
-func (p *planner) safely(c change) *change {
+func (p *planner) ifSafe(c change) *change {
 	voters, reached := 0, 0
 	count := func(id string) {
 		voters++

@@ -56,7 +56,7 @@ func TestNextChange(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			answers := func(id string) bool { return !strings.Contains(test.dead, id) }
-			step, waiting := nextChange(parseServers(test.have), parseServers(test.want), condition{"a", answers, answers})
+			step, waiting := nextChange(parseServers(test.have), parseServers(test.want), serverHealth{"a", answers, answers})
 			got := ""
 			if step != nil {
 				got = step.String()
@@ -83,7 +83,7 @@ func TestChangesLeadToTheWantedConfiguration(t *testing.T) {
 		self := have[0].ID
 		yes := func(string) bool { return true }
 		for range 30 {
-			step, waiting := nextChange(have, want, condition{self, yes, yes})
+			step, waiting := nextChange(have, want, serverHealth{self, yes, yes})
 			if step == nil {
 				if len(waiting) > 0 {
 					t.Fatalf("waits for %v", waiting)
@@ -233,14 +233,14 @@ func TestAServerWithALongerLogOfItsOwnGetsNoVote(t *testing.T) {
 		leader := n.leader()
 		n.publish(leader, "x")
 		term := leader.raft.CurrentTerm()
-		said := contact{asked: time.Now(), number: leader.peers.next(), term: term, last: 1000}
-		leader.peers.note("other", said)
-		if leader.condition(term).caughtUp("other") {
+		said := contact{sentAt: time.Now(), number: leader.peers.next(), term: term, last: 1000}
+		leader.peers.recordContact("other", said)
+		if leader.currentHealth(term).caughtUp("other") {
 			t.Error("it has agreed to nothing, and counts as caught up")
 		}
 		said.number, said.matched = leader.peers.next(), leader.raft.CommitIndex()
-		leader.peers.note("other", said)
-		if !leader.condition(term).caughtUp("other") {
+		leader.peers.recordContact("other", said)
+		if !leader.currentHealth(term).caughtUp("other") {
 			t.Error("it has agreed to everything, and does not count as caught up")
 		}
 	})

@@ -35,8 +35,8 @@ type metaStore struct {
 	acknowledged uint64    // the log must extend at least to this index; see markedLog
 	dir          string
 
-	mu   sync.Mutex
-	held metaContent
+	mu            sync.Mutex
+	cachedContent metaContent
 }
 
 type metaContent struct {
@@ -54,23 +54,23 @@ func (m *metaStore) Load(dir string) (types.PersistentState, error) {
 	m.dir = dir
 	raw, err := os.ReadFile(filepath.Join(dir, metaName))
 	if errors.Is(err, fs.ErrNotExist) {
-		return types.PersistentState{}, m.noFiles()
+		return types.PersistentState{}, m.requireNoSegments()
 	}
 	if err != nil {
 		return types.PersistentState{}, err
 	}
-	if m.held, err = decodeMeta(raw); err != nil {
+	if m.cachedContent, err = decodeMeta(raw); err != nil {
 		return types.PersistentState{}, err
 	}
 	if err := m.repair(); err != nil {
 		return types.PersistentState{}, err
 	}
-	return m.held.Log, nil
+	return m.cachedContent.Log, nil
 }
 
 // requireNoSegments returns an error if segment files exist. It is called when the meta file is
 // missing.
-func (m *metaStore) noFiles() error {
+func (m *metaStore) requireNoSegments() error {
 	files, err := filepath.Glob(filepath.Join(m.dir, "*.wal"))
 	if err == nil && len(files) > 0 {
 		err = fmt.Errorf("%w: %s is missing", ErrDamaged, metaName)
@@ -95,16 +95,16 @@ func decodeMeta(raw []byte) (content metaContent, err error) {
 // repair finishes any writes to the last two segments that a crash interrupted. It runs before
 // raft-wal opens them.
 func (m *metaStore) repair() error {
-	last := len(m.held.Log.Segments) - 1
+	last := len(m.cachedContent.Log.Segments) - 1
 	if last > 0 {
-		if err := m.repairFull(m.held.Log.Segments[last-1]); err != nil {
+		if err := m.repairFull(m.cachedContent.Log.Segments[last-1]); err != nil {
 			return err
 		}
 	}
-	if last < 0 || !m.held.Log.Segments[last].SealTime.IsZero() {
+	if last < 0 || !m.cachedContent.Log.Segments[last].SealTime.IsZero() {
 		return nil
 	}
-	tail := m.held.Log.Segments[last]
+	tail := m.cachedContent.Log.Segments[last]
 	file, err := m.files.OpenWriter(m.dir, segment.FileName(tail))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil // listed, but not yet created; raft-wal creates it
@@ -135,11 +135,11 @@ func (m *metaStore) repairTail(tail types.SegmentInfo, file types.WritableFile) 
 		return nil, fmt.Errorf("%w: the checksum of the batch ending at entry %d does not match", ErrDamaged, end)
 	}
 	// If we crash here, the next start repeats the repair.
-	if err := clearAfter(file, scan.end); err != nil || scan.index == 0 {
+	if err := clearAfter(file, scan.end); err != nil || scan.indexOffset == 0 {
 		return nil, err
 	}
-	tail.IndexStart, tail.MaxIndex, tail.SealTime = uint64(scan.index), end, time.Now()
-	return &tail, repairIndex(file, scan.index, scan.offsets)
+	tail.IndexStart, tail.MaxIndex, tail.SealTime = uint64(scan.indexOffset), end, time.Now()
+	return &tail, repairIndex(file, scan.indexOffset, scan.offsets)
 }
 
 // repairFull rebuilds a full segment's index if it is missing. The first release and earlier
@@ -154,7 +154,7 @@ func (m *metaStore) repairFull(full types.SegmentInfo) error {
 		return err
 	}
 	entries := full.MaxIndex + 1 - full.BaseIndex
-	found, err := isIndex(file, int64(full.IndexStart), entries)
+	found, err := hasPlausibleIndex(file, int64(full.IndexStart), entries)
 	if err == nil && !found {
 		var scan segmentScan
 		scan, err = scanSegment(file)
@@ -169,7 +169,7 @@ func (m *metaStore) repairFull(full types.SegmentInfo) error {
 // append that fills a segment. If a crash prevents that, raft-wal would reopen the full segment for
 // writing and reject every entry.
 func (m *metaStore) rotate(full types.SegmentInfo) error {
-	state := m.held.Log
+	state := m.cachedContent.Log
 	state.Segments = slices.Clone(state.Segments)
 	state.Segments[len(state.Segments)-1] = full
 	state.Segments = append(state.Segments, types.SegmentInfo{
@@ -177,7 +177,7 @@ func (m *metaStore) rotate(full types.SegmentInfo) error {
 		SizeLimit: full.SizeLimit, Codec: codecID, CreateTime: time.Now(),
 	})
 	state.NextSegmentID++
-	return m.write(metaContent{Log: state, Stable: m.held.Stable})
+	return m.write(metaContent{Log: state, Stable: m.cachedContent.Stable})
 }
 
 // CommitState stores the list of segments, and sets each segment's codec to codecID. See the
@@ -189,7 +189,7 @@ func (m *metaStore) CommitState(state types.PersistentState) error {
 	for i := range state.Segments {
 		state.Segments[i].Codec = codecID
 	}
-	return m.write(metaContent{Log: state, Stable: m.held.Stable})
+	return m.write(metaContent{Log: state, Stable: m.cachedContent.Stable})
 }
 
 // newest implements logStore.Newest. In a full segment, the index follows the entries, so
@@ -197,7 +197,7 @@ func (m *metaStore) CommitState(state types.PersistentState) error {
 func (m *metaStore) newest(bytes uint64) (first uint64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	files, total := m.held.Log.Segments, uint64(0)
+	files, total := m.cachedContent.Log.Segments, uint64(0)
 	for i := len(files) - 1; i >= 0; i-- {
 		if total += files[i].IndexStart; total >= bytes {
 			return files[i].MinIndex
@@ -209,7 +209,7 @@ func (m *metaStore) newest(bytes uint64) (first uint64) {
 func (m *metaStore) GetStable(key []byte) ([]byte, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return slices.Clone(m.held.Stable[string(key)]), nil
+	return slices.Clone(m.cachedContent.Stable[string(key)]), nil
 }
 
 // SetStable stores a value. Raft records a vote in two writes: first the term, then the candidate.
@@ -219,7 +219,7 @@ func (m *metaStore) GetStable(key []byte) ([]byte, error) {
 func (m *metaStore) SetStable(key, value []byte) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	stable := maps.Clone(m.held.Stable)
+	stable := maps.Clone(m.cachedContent.Stable)
 	if stable == nil {
 		stable = make(map[string][]byte)
 	}
@@ -227,7 +227,7 @@ func (m *metaStore) SetStable(key, value []byte) error {
 	if string(key) == keyVoteTerm {
 		delete(stable, keyVoteCandidate)
 	}
-	return m.write(metaContent{Log: m.held.Log, Stable: stable})
+	return m.write(metaContent{Log: m.cachedContent.Log, Stable: stable})
 }
 
 // write replaces the file. If we crash before the rename, the old file is still complete. The
@@ -241,7 +241,7 @@ func (m *metaStore) write(next metaContent) error {
 	if err := replacement.Write(filepath.Join(m.dir, metaName), append(raw, body...)); err != nil {
 		return err
 	}
-	m.held = next
+	m.cachedContent = next
 	return nil
 }
 

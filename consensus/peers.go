@@ -8,7 +8,7 @@ import (
 
 // contact describes the last response that this server, as leader, received from a peer.
 type contact struct {
-	asked  time.Time // when the request was sent
+	sentAt time.Time // when the request was sent
 	number uint64    // sequence number of the request
 	term   uint64
 	last   uint64 // last index of the other server's log
@@ -22,12 +22,12 @@ type contact struct {
 // peers records the last contact with each server. Raft tracks this too, but does not expose it.
 // Raft's own leadership check is also unsuitable, because it counts nonvoters.
 type peers struct {
-	asked   atomic.Uint64
-	mu      sync.Mutex
-	seen    map[string]contact
-	refused map[string]time.Time // time of each server's last refusal; cleared when it accepts entries again
-	changed chan struct{}        // closed at the next change
-	faults  faultLog
+	lastSequence atomic.Uint64
+	mu           sync.Mutex
+	seen         map[string]contact
+	refused      map[string]time.Time // time of each server's last refusal; cleared when it accepts entries again
+	changed      chan struct{}        // closed at the next change
+	faults       faultLog
 }
 
 func newPeers() *peers {
@@ -36,9 +36,9 @@ func newPeers() *peers {
 
 // next returns a new sequence number. Requests are ordered by these numbers, because the clock is
 // not precise enough.
-func (p *peers) next() uint64 { return p.asked.Add(1) }
+func (p *peers) next() uint64 { return p.lastSequence.Add(1) }
 
-func (p *peers) note(id string, c contact) {
+func (p *peers) recordContact(id string, c contact) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	before := p.seen[id]
@@ -61,14 +61,14 @@ func (p *peers) note(id string, c contact) {
 }
 
 // recordRefusal records that a server refused one of our entries.
-func (p *peers) refuse(id string) {
+func (p *peers) recordRefusal(id string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.refused[id] = time.Now()
 }
 
 // countRefusing returns how many of the given servers recently refused entries, within window.
-func (p *peers) refusing(ids []string, window time.Duration) (count int) {
+func (p *peers) countRefusing(ids []string, window time.Duration) (count int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, id := range ids {
@@ -88,7 +88,7 @@ func (p *peers) lastSeen(id string, term uint64) (contact, bool) {
 }
 
 // lastSeenInAnyTerm returns the last contact with a server, regardless of the term.
-func (p *peers) ever(id string) (contact, bool) {
+func (p *peers) lastSeenInAnyTerm(id string) (contact, bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	c, ok := p.seen[id]
@@ -105,7 +105,7 @@ func (p *peers) watch() <-chan struct{} {
 // countAgreed returns how many of the given servers have confirmed this leader in term. It counts
 // only responses to requests with a sequence number above since. The returned channel is closed
 // when the count may have increased.
-func (p *peers) agreed(ids []string, term uint64, since uint64) (int, <-chan struct{}) {
+func (p *peers) countAgreed(ids []string, term uint64, since uint64) (int, <-chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	count := 0

@@ -77,7 +77,7 @@ func (r *Replica) confirm() error {
 	defer patience.Stop()
 	for {
 		others := r.otherVoters()
-		count, changed := r.peers.agreed(others, term, start)
+		count, changed := r.peers.countAgreed(others, term, start)
 		if count >= (len(others)+1)/2 { // with our own vote, these are more than half
 			break
 		}

@@ -92,12 +92,12 @@ func VisitUnapplied(dir string, at Position, visit func(Entry) error) error {
 		if err != nil || superseded {
 			return err
 		}
-		return visitBehind(log, at.Index, visit)
+		return visitAfter(log, at.Index, visit)
 	})
 }
 
 // visitAfter calls visit for each command and configuration entry with an index greater than after.
-func visitBehind(log logStore, after uint64, visit func(Entry) error) error {
+func visitAfter(log logStore, after uint64, visit func(Entry) error) error {
 	last, err := log.LastIndex()
 	if err != nil {
 		return err
@@ -129,7 +129,7 @@ func applyRest(log logStore, machine Machine) error {
 		batch = batch[:0]
 		return nil
 	}
-	err := visitBehind(log, machine.Position().Index, func(e Entry) error {
+	err := visitAfter(log, machine.Position().Index, func(e Entry) error {
 		if batch = append(batch, e); len(batch) == recoverBatch {
 			return flush()
 		}
@@ -148,7 +148,7 @@ func applyRest(log logStore, machine Machine) error {
 // entries than this log, and raft considers entries identical if their index and term match. The
 // new terms must therefore not overlap the old ones. This jump covers 18 hours of one election per
 // second, yet is small enough that 16 recoveries stay within maxTermsAhead.
-const termsApart = 1 << 16
+const recoveryTermJump = 1 << 16
 
 // soleVoter returns a configuration entry with cfg.Server as the only member. The entry's index and
 // term are higher than any in the log or the state.
@@ -163,7 +163,7 @@ func soleVoter(log logStore, cfg *RecoverConfig, at Position) (Entry, error) {
 	voter := raft.Server{Suffrage: raft.Voter, ID: raft.ServerID(cfg.Server.ID), Address: raft.ServerAddress(cfg.Server.Address)}
 	return Entry{
 		Index: max(stored.Last, at.Index) + 1,
-		Term:  max(cfg.Term, stored.Term, stored.LastTerm, at.Term) + termsApart,
+		Term:  max(cfg.Term, stored.Term, stored.LastTerm, at.Term) + recoveryTermJump,
 		Kind:  Configuration,
 		Data:  raft.EncodeConfiguration(raft.Configuration{Servers: []raft.Server{voter}}),
 	}, nil

@@ -198,7 +198,7 @@ func TestRecoverOnDisk(t *testing.T) {
 	if err := Recover(next, s.machine); err != nil {
 		t.Fatal(err)
 	}
-	if held, err := Inspect(s.dir); err != nil || held != (LogSummary{Term: 40 + termsApart}) {
+	if held, err := Inspect(s.dir); err != nil || held != (LogSummary{Term: 40 + recoveryTermJump}) {
 		t.Fatalf("the log holds %+v (%v) afterwards", held, err)
 	}
 	s.ID = "s1+2"

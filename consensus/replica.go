@@ -206,10 +206,10 @@ type Replica struct {
 
 	// When raft shuts down, it leaves queued calls unanswered. Stop therefore first closes the
 	// stopping channel and waits for the pending calls.
-	stopping chan struct{}
-	landing  sync.Mutex
-	stopped  bool
-	flights  sync.WaitGroup
+	stopping     chan struct{}
+	stopMu       sync.Mutex
+	stopped      bool
+	pendingCalls sync.WaitGroup
 
 	quit chan struct{} // closed when raft has shut down
 	work sync.WaitGroup
@@ -230,7 +230,7 @@ func Start(cfg Config, machine Machine) (*Replica, error) {
 	at := machine.Position()
 	store := cfg.store
 	if store == nil {
-		if store, err = openLogUpTo(cfg.Dir, logger, verifyBehind(max(at.Index, 1)-1)); err != nil {
+		if store, err = openLogWith(cfg.Dir, logger, verifyBehind(max(at.Index, 1)-1)); err != nil {
 			return nil, err
 		}
 	}
@@ -272,10 +272,10 @@ func Start(cfg Config, machine Machine) (*Replica, error) {
 	}
 	r.watch(notify)
 	r.work.Go(r.campaign)
-	r.work.Go(r.yield)
+	r.work.Go(r.handOverLoop)
 	r.work.Go(func() { r.verifyOld(at.Index) })
 	r.work.Go(r.cutLong)
-	r.flights.Go(r.verifyReads)
+	r.pendingCalls.Go(r.verifyReads)
 	return r, nil
 }
 
@@ -340,7 +340,7 @@ func (r *Replica) campaign() {
 		return
 	}
 	request := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(r.cfg.ID)}}
-	if r.trans.check(request) == nil {
+	if r.trans.checkContent(request) == nil {
 		r.firstElection.Do(func() { r.trans.deliver(raft.RPC{Command: request, RespChan: make(chan raft.RPCResponse, 1)}) })
 	}
 }

@@ -24,7 +24,7 @@ func (t *transport) checkSender(peer Peer, command any) error {
 	if err := t.checkRole(server, command); err != nil {
 		return err
 	}
-	return t.checkPlace(peer, server, string(header.Addr))
+	return t.checkAddress(peer, server, string(header.Addr))
 }
 
 func (t *transport) checkRole(server string, command any) error {
@@ -43,7 +43,7 @@ func (t *transport) checkRole(server string, command any) error {
 // would adopt the higher term, which makes the leader step down. If this server has no
 // configuration yet, it accepts all requests.
 func (t *transport) checkCandidate(server string) error {
-	servers := t.known()
+	servers := t.knownServers()
 	if len(servers) == 0 {
 		return nil
 	}
@@ -58,20 +58,20 @@ func (t *transport) checkCandidate(server string) error {
 // checkAddress verifies that the sender is at its configured address. Other servers can reach it
 // only at that address. A sender elsewhere may be a duplicate of the real server and must not
 // become the leader.
-func (t *transport) checkPlace(peer Peer, server, address string) error {
-	if t.placed == nil || address == "" {
+func (t *transport) checkAddress(peer Peer, server, address string) error {
+	if t.verifyAddress == nil || address == "" {
 		return nil
 	}
-	for _, s := range t.known() {
+	for _, s := range t.knownServers() {
 		if s.ID == server {
-			return t.placed(peer, s, address)
+			return t.verifyAddress(peer, s, address)
 		}
 	}
 	return nil
 }
 
 // knownServers returns the servers in the latest configuration.
-func (t *transport) known() []Server {
+func (t *transport) knownServers() []Server {
 	if servers := t.servers.Load(); servers != nil {
 		return (*servers)()
 	}
@@ -82,7 +82,7 @@ func (t *transport) known() []Server {
 // server has no configuration yet, it accepts any leader, because it has no peers to ask and no
 // data to lose. The application still verifies the data.
 func (t *transport) checkLeader(server string, term uint64) error {
-	if len(t.known()) == 0 {
+	if len(t.knownServers()) == 0 {
 		t.claims.found(server, term)
 		return nil
 	}

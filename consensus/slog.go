@@ -28,28 +28,28 @@ var slogLevels = map[hclog.Level]slog.Level{
 
 // raftLogger passes raft's log lines to our logger.
 type raftLogger struct {
-	to      *slog.Logger
-	name    string
-	with    []any
-	repeats *repeatFilter
+	output      *slog.Logger
+	name        string
+	impliedArgs []any
+	repeats     *repeatFilter
 }
 
 var _ hclog.Logger = (*raftLogger)(nil)
 
 func newRaftLogger(out *slog.Logger) *raftLogger {
-	return &raftLogger{to: out, repeats: &repeatFilter{}}
+	return &raftLogger{output: out, repeats: &repeatFilter{}}
 }
 
 func (l *raftLogger) Log(level hclog.Level, msg string, args ...any) {
 	ctx := context.Background()
 	slogLevel := slogLevels[level]
-	if connectionErrors[msg] && isClosed(args) || isLogged(msg, args) {
+	if connectionErrors[msg] && isClosed(args) || isAlreadyLogged(msg, args) {
 		slogLevel = min(slogLevel, slog.LevelDebug)
 	}
-	if !l.to.Enabled(ctx, slogLevel) {
+	if !l.output.Enabled(ctx, slogLevel) {
 		return
 	}
-	args = readable(args)
+	args = expandFormats(args)
 	if slogLevel > slog.LevelDebug {
 		allowed, skipped := l.repeats.allow(msg, args)
 		if !allowed {
@@ -59,7 +59,7 @@ func (l *raftLogger) Log(level hclog.Level, msg string, args ...any) {
 			args = append(args, "repeated", skipped)
 		}
 	}
-	l.to.Log(ctx, slogLevel, msg, args...)
+	l.output.Log(ctx, slogLevel, msg, args...)
 }
 
 // connectionErrors holds raft's log messages about failed incoming connections. A peer closes
@@ -73,7 +73,7 @@ var connectionErrors = map[string]bool{
 // isAlreadyLogged reports whether a raft log line repeats a failure that faultLog has already
 // logged. The message "failed to contact" always counts as a repeat, because it is only a
 // consequence of such failures.
-func isLogged(msg string, args []any) bool {
+func isAlreadyLogged(msg string, args []any) bool {
 	for _, arg := range args {
 		err, ok := arg.(error)
 		if ok && errors.As(err, &quietError{}) {
@@ -96,7 +96,7 @@ func isClosed(args []any) bool {
 }
 
 // expandFormats returns a copy of args with each hclog.Format value rendered as a string.
-func readable(args []any) []any {
+func expandFormats(args []any) []any {
 	out := make([]any, len(args))
 	for i, arg := range args {
 		if f, ok := arg.(hclog.Format); ok && len(f) > 0 {
@@ -114,7 +114,7 @@ func (l *raftLogger) Warn(msg string, args ...any)  { l.Log(hclog.Warn, msg, arg
 func (l *raftLogger) Error(msg string, args ...any) { l.Log(hclog.Error, msg, args...) }
 
 func (l *raftLogger) enabled(level hclog.Level) bool {
-	return l.to.Enabled(context.Background(), slogLevels[level])
+	return l.output.Enabled(context.Background(), slogLevels[level])
 }
 
 func (l *raftLogger) IsTrace() bool { return l.enabled(hclog.Trace) }
@@ -123,12 +123,12 @@ func (l *raftLogger) IsInfo() bool  { return l.enabled(hclog.Info) }
 func (l *raftLogger) IsWarn() bool  { return l.enabled(hclog.Warn) }
 func (l *raftLogger) IsError() bool { return l.enabled(hclog.Error) }
 
-func (l *raftLogger) ImpliedArgs() []any { return l.with }
+func (l *raftLogger) ImpliedArgs() []any { return l.impliedArgs }
 func (l *raftLogger) Name() string       { return l.name }
 
 func (l *raftLogger) With(args ...any) hclog.Logger {
-	with := append(append([]any{}, l.with...), args...)
-	return &raftLogger{to: l.to.With(readable(args)...), name: l.name, with: with, repeats: l.repeats}
+	with := append(append([]any{}, l.impliedArgs...), args...)
+	return &raftLogger{output: l.output.With(expandFormats(args)...), name: l.name, impliedArgs: with, repeats: l.repeats}
 }
 
 func (l *raftLogger) Named(name string) hclog.Logger {
@@ -139,7 +139,7 @@ func (l *raftLogger) Named(name string) hclog.Logger {
 }
 
 func (l *raftLogger) ResetNamed(name string) hclog.Logger {
-	return &raftLogger{to: l.to, name: name, with: l.with, repeats: l.repeats}
+	return &raftLogger{output: l.output, name: name, impliedArgs: l.impliedArgs, repeats: l.repeats}
 }
 
 // SetLevel does nothing, because the slog handler controls the level.
@@ -155,7 +155,7 @@ func (l *raftLogger) GetLevel() hclog.Level {
 }
 
 func (l *raftLogger) StandardLogger(*hclog.StandardLoggerOptions) *log.Logger {
-	return slog.NewLogLogger(l.to.Handler(), slog.LevelInfo)
+	return slog.NewLogLogger(l.output.Handler(), slog.LevelInfo)
 }
 
 func (l *raftLogger) StandardWriter(opts *hclog.StandardLoggerOptions) io.Writer {

@@ -175,16 +175,16 @@ func TestDamagedImageLeavesTheOldState(t *testing.T) {
 func TestRepeatedImagesWithoutProgressNeedARestart(t *testing.T) {
 	var counts imageCounts
 	for round := range 2 {
-		for range fruitlessLimit - 1 {
-			if err := counts.attempted(nil); err != nil {
+		for range maxImagesWithoutProgress - 1 {
+			if err := counts.recordInstall(nil); err != nil {
 				t.Fatal(err)
 			}
 		}
 		if round == 0 {
-			counts.continued() // applying entries resets the count of images in a row
+			counts.recordProgress() // applying entries resets the count of images in a row
 		}
 	}
-	if err := counts.attempted(errors.New("refused")); !errors.Is(err, ErrRestart) {
+	if err := counts.recordInstall(errors.New("refused")); !errors.Is(err, ErrRestart) {
 		t.Fatalf("the third image in a row returned %v, want ErrRestart", err)
 	}
 	if counts.installed.Load() != 4 || counts.refused.Load() != 1 {

@@ -62,7 +62,7 @@ func (r *Replica) checkSteps(c *raft.AppendEntriesRequest) (gap bool, err error)
 		if entry.Type != raft.LogConfiguration {
 			continue
 		}
-		if err := r.checkOneStep(c, i); err != nil {
+		if err := r.checkStepAt(c, i); err != nil {
 			return false, err
 		}
 	}
@@ -96,12 +96,12 @@ func (r *Replica) isGap(c *raft.AppendEntriesRequest) (bool, error) {
 	return entry.Term != c.PrevLogTerm, err
 }
 
-func (r *Replica) checkOneStep(c *raft.AppendEntriesRequest, i int) error {
+func (r *Replica) checkStepAt(c *raft.AppendEntriesRequest, i int) error {
 	applied, entry := r.delivery.machine.Position(), c.Entries[i]
 	if applied.Index >= entry.Index {
 		return nil // already applied; the log rejects any conflicting entry
 	}
-	before, pending, err := r.leadingTo(applied, c, i)
+	before, pending, err := r.configBefore(applied, c, i)
 	if err != nil {
 		return err
 	}
@@ -122,7 +122,7 @@ func (r *Replica) checkOneStep(c *raft.AppendEntriesRequest, i int) error {
 // configBefore returns the configuration in effect just before c.Entries[i]. It also returns the
 // pending entries, which come after the applied position and before c.Entries[i]. They are read
 // from the local log and from the message.
-func (r *Replica) leadingTo(applied Position, c *raft.AppendEntriesRequest, i int) (before []Server, pending []Entry, err error) {
+func (r *Replica) configBefore(applied Position, c *raft.AppendEntriesRequest, i int) (before []Server, pending []Entry, err error) {
 	if before, err = applied.Servers(); err != nil {
 		return nil, nil, err
 	}
@@ -150,7 +150,7 @@ func (r *Replica) leadingTo(applied Position, c *raft.AppendEntriesRequest, i in
 // forwardSteps checks a message that contains configurations and passes it to raft. It waits for
 // the response, because the configuration in the next message must be compared with the result of
 // this one. It returns false if the transport is closed.
-func (t *transport) takeSteps(rpc raft.RPC, c *raft.AppendEntriesRequest) bool {
+func (t *transport) forwardSteps(rpc raft.RPC, c *raft.AppendEntriesRequest) bool {
 	r := t.replica.Load()
 	if r == nil {
 		rpc.Respond(nil, errors.New("this server is still starting"))
@@ -188,7 +188,7 @@ func hasStep(c *raft.AppendEntriesRequest) bool {
 // runExclusive waits until all proposals are applied, then calls step to change the configuration.
 // It blocks new proposals meanwhile, because the other servers check the change against the state
 // just before it.
-func (r *Replica) runAlone(ctx context.Context, step func() error) error {
+func (r *Replica) runExclusive(ctx context.Context, step func() error) error {
 	taken := 0
 	defer func() {
 		for range taken {

@@ -15,16 +15,16 @@ const stopPatience = 10 * time.Second
 // enter counts a caller that waits for an answer of raft. It returns false if the replica is
 // stopping. leave ends the wait.
 func (r *Replica) enter() bool {
-	r.landing.Lock()
-	defer r.landing.Unlock()
+	r.stopMu.Lock()
+	defer r.stopMu.Unlock()
 	if r.stopped {
 		return false
 	}
-	r.flights.Add(1)
+	r.pendingCalls.Add(1)
 	return true
 }
 
-func (r *Replica) leave() { r.flights.Done() }
+func (r *Replica) leave() { r.pendingCalls.Done() }
 
 // await sends a question to raft. If the caller's context ends first, the question continues
 // without the caller.
@@ -55,7 +55,7 @@ func (r *Replica) await(ctx context.Context, ask func() error) error {
 func (r *Replica) awaitAnswers() {
 	landed := make(chan struct{})
 	go func() {
-		r.flights.Wait()
+		r.pendingCalls.Wait()
 		close(landed)
 	}()
 	select {
@@ -79,9 +79,9 @@ func (r *Replica) Stop() error {
 }
 
 func (r *Replica) stop() error {
-	r.landing.Lock()
+	r.stopMu.Lock()
 	r.stopped = true
-	r.landing.Unlock()
+	r.stopMu.Unlock()
 	close(r.stopping)
 
 	r.handOverOnStop()

@@ -32,9 +32,9 @@ const (
 type segmentScan struct {
 	offsets []uint32 // offset of each entry's frame
 	end     int64    // end of the last complete append
-	// index is the file offset of the index frame's payload, or zero if the file has no index.
-	index   int64
-	isValid bool // whether the checksum of the last complete append matches
+	// indexOffset is the file offset of the index frame's payload, or zero if the file has no index.
+	indexOffset int64
+	isValid     bool // whether the checksum of the last complete append matches
 }
 
 // lastIndex returns the raft index of the file's last entry, given that its first entry has index
@@ -67,7 +67,7 @@ func scanSegment(file io.ReaderAt) (complete segmentScan, err error) {
 			isValid := lengthOrCRC == in.checksum
 			err = in.skip(frameHeadSize)
 			in.checksum = 0
-			newest = segmentScan{offsets: offsets, end: in.offset, index: indexOffset, isValid: isValid}
+			newest = segmentScan{offsets: offsets, end: in.offset, indexOffset: indexOffset, isValid: isValid}
 			continue
 		}
 		if kind == frameEntry {
@@ -164,7 +164,7 @@ func repairIndex(file types.WritableFile, indexOffset int64, offsets []uint32) e
 // hasPlausibleIndex reports whether the data at indexOffset looks like an index. The index must
 // have one offset per entry. The first offset must point just past the file header, and the offsets
 // must increase and stay below indexOffset.
-func isIndex(file io.ReaderAt, indexOffset int64, entryCount uint64) (bool, error) {
+func hasPlausibleIndex(file io.ReaderAt, indexOffset int64, entryCount uint64) (bool, error) {
 	in := bufio.NewReaderSize(io.NewSectionReader(file, indexOffset, 4*int64(entryCount)), 1<<16)
 	previous := uint32(0)
 	for i := range entryCount {

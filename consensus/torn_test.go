@@ -309,7 +309,7 @@ func recordFullFile(t *testing.T, dir string, last, indexStart uint64) {
 	}
 	full := content.Log.Segments[0]
 	full.MaxIndex, full.IndexStart, full.SealTime = last, indexStart, time.Now()
-	if err := (&metaStore{dir: dir, held: content}).rotate(full); err != nil {
+	if err := (&metaStore{dir: dir, cachedContent: content}).rotate(full); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -426,7 +426,7 @@ func FuzzScanSegment(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if scan.end > int64(len(raw)) || scan.index > scan.end || len(scan.offsets) > len(raw)/frameHeadSize {
+		if scan.end > int64(len(raw)) || scan.indexOffset > scan.end || len(scan.offsets) > len(raw)/frameHeadSize {
 			t.Fatalf("scan %+v exceeds the file's %d bytes", scan, len(raw))
 		}
 		for _, offset := range scan.offsets {

@@ -104,7 +104,7 @@ func (r *Replica) late() (needed uint64, known bool) {
 	needed = math.MaxUint64
 	for _, s := range running.Servers() {
 		if s.ID != r.cfg.ID {
-			c, _ := r.peers.ever(s.ID)
+			c, _ := r.peers.lastSeenInAnyTerm(s.ID)
 			needed = min(needed, max(c.matched, 1)-1)
 		}
 	}

@@ -70,35 +70,35 @@ func (a address) String() string { return string(a) }
 // otherwise raft would not use pre-votes.
 type transport struct {
 	*raft.NetworkTransport
-	id       string
-	log      *raftLogger
-	peers    *peers
-	outages  outages
-	terms    *terms
-	unseated unseated
-	hints    hints
-	admit    func(proposer string, payload []byte) error
-	held     func() error // returns why this server accepts no new entries; nil if it does
-	unfit    func() error // returns why this server should not lead; nil if it may
-	placed   func(peer Peer, server Server, address string) error
-	room     func(bytes uint64) error
-	checked  chan raft.RPC
-	done     chan struct{}
-	once     sync.Once
-	closing  sync.Mutex // serializes closing done with goUnlessClosed
-	conns    *Gate      // tracks all connections, so that Close can close them
-	aside    Gate       // disconnects this server during standAside
-	work     sync.WaitGroup
-	refused  atomic.Uint64 // number of connections that were meant for another server
+	id            string
+	log           *raftLogger
+	peers         *peers
+	outages       outages
+	terms         *terms
+	stepDowns     stepDowns
+	hints         hints
+	admit         func(proposer string, payload []byte) error
+	held          func() error // returns why this server accepts no new entries; nil if it does
+	unfit         func() error // returns why this server should not lead; nil if it may
+	verifyAddress func(peer Peer, server Server, address string) error
+	checkSpace    func(bytes uint64) error
+	checked       chan raft.RPC
+	done          chan struct{}
+	once          sync.Once
+	closing       sync.Mutex // serializes closing done with goUnlessClosed
+	conns         *Gate      // tracks all connections, so that Close can close them
+	aside         Gate       // disconnects this server during standAside
+	work          sync.WaitGroup
+	refused       atomic.Uint64 // number of connections that were meant for another server
 
-	misdirected func(id string)
+	onMisdirected func(id string)
 
-	doors     *doors
-	beat      atomic.Pointer[func(raft.RPC)] // raft's heartbeat handler; bypasses its queue
-	claims    *claims
-	servers   atomic.Pointer[func() []Server] // the newest configuration that raft knows
-	replica   atomic.Pointer[Replica]         // nil until raft has started
-	ioTimeout time.Duration
+	doors            *doors
+	heartbeatHandler atomic.Pointer[func(raft.RPC)] // raft's heartbeat handler; bypasses its queue
+	claims           *claims
+	servers          atomic.Pointer[func() []Server] // the newest configuration that raft knows
+	replica          atomic.Pointer[Replica]         // nil until raft has started
+	ioTimeout        time.Duration
 }
 
 var _ raft.WithPreVote = (*transport)(nil)
@@ -108,20 +108,20 @@ var _ raft.WithPreVote = (*transport)(nil)
 func newTransport(r *Replica, logger *raftLogger) *transport {
 	cfg, diskGate, conns := &r.cfg, &r.disk.gate, new(Gate)
 	t := &transport{
-		id:          cfg.ID,
-		log:         logger,
-		peers:       r.peers,
-		terms:       r.terms,
-		admit:       cfg.Admit,
-		held:        cfg.held,
-		unfit:       cfg.unfit,
-		placed:      cfg.Placed,
-		room:        cfg.Room,
-		misdirected: cfg.OnMisdirected,
-		checked:     make(chan raft.RPC),
-		done:        make(chan struct{}),
-		conns:       conns,
-		ioTimeout:   cfg.IOTimeout,
+		id:            cfg.ID,
+		log:           logger,
+		peers:         r.peers,
+		terms:         r.terms,
+		admit:         cfg.Admit,
+		held:          cfg.held,
+		unfit:         cfg.unfit,
+		verifyAddress: cfg.Placed,
+		checkSpace:    cfg.Room,
+		onMisdirected: cfg.OnMisdirected,
+		checked:       make(chan raft.RPC),
+		done:          make(chan struct{}),
+		conns:         conns,
+		ioTimeout:     cfg.IOTimeout,
 	}
 	t.claims = &claims{vouch: cfg.Vouch, mine: t.terms.known.Load, quit: t.done, work: &t.work, asking: map[string]bool{}, asked: map[string]time.Time{}}
 	stream := streamLayer{
@@ -152,8 +152,8 @@ func (t *transport) checkAddressee(id string) error {
 		return nil
 	}
 	t.refused.Add(1)
-	if t.misdirected != nil {
-		t.misdirected(id)
+	if t.onMisdirected != nil {
+		t.onMisdirected(id)
 	}
 	t.log.Warn("refused a connection meant for another server", "meant", id)
 	return errMisdirected
@@ -164,7 +164,7 @@ func (t *transport) Consumer() <-chan raft.RPC { return t.checked }
 
 // SetHeartbeatHandler stores raft's heartbeat handler, which is called only for heartbeats that
 // pass validation.
-func (t *transport) SetHeartbeatHandler(handle func(raft.RPC)) { t.beat.Store(&handle) }
+func (t *transport) SetHeartbeatHandler(handle func(raft.RPC)) { t.heartbeatHandler.Store(&handle) }
 
 // heartbeat validates a heartbeat and passes it directly to raft, bypassing raft's queue.
 // Heartbeats are therefore handled even while this server is busy writing.
@@ -173,7 +173,7 @@ func (t *transport) heartbeat(from *door, rpc raft.RPC) {
 		rpc.Respond(nil, err)
 		return
 	}
-	if handle := t.beat.Load(); handle != nil && *handle != nil {
+	if handle := t.heartbeatHandler.Load(); handle != nil && *handle != nil {
 		(*handle)(rpc)
 		return
 	}
@@ -181,7 +181,7 @@ func (t *transport) heartbeat(from *door, rpc raft.RPC) {
 }
 
 // receiveLoop validates and forwards the messages from one peer.
-func (t *transport) guard(from *door) {
+func (t *transport) receiveLoop(from *door) {
 	incoming := from.raft.Consumer()
 	for {
 		select {
@@ -205,10 +205,10 @@ func (t *transport) guard(from *door) {
 func (t *transport) forward(rpc raft.RPC) bool {
 	switch c := rpc.Command.(type) {
 	case *raft.RequestVoteRequest:
-		rpc = t.noteVote(c, rpc)
+		rpc = t.watchVote(c, rpc)
 	case *raft.AppendEntriesRequest:
 		if hasStep(c) {
-			return t.takeSteps(rpc, c)
+			return t.forwardSteps(rpc, c)
 		}
 	}
 	return t.deliver(rpc)
@@ -227,7 +227,7 @@ func (t *transport) deliver(rpc raft.RPC) bool {
 
 // watchVote returns a copy of rpc that intercepts raft's response and records the vote if it was
 // granted.
-func (t *transport) noteVote(c *raft.RequestVoteRequest, rpc raft.RPC) raft.RPC {
+func (t *transport) watchVote(c *raft.RequestVoteRequest, rpc raft.RPC) raft.RPC {
 	replies := make(chan raft.RPCResponse, 1)
 	intercepted := rpc
 	intercepted.RespChan = replies
@@ -249,7 +249,7 @@ func (t *transport) checkMessage(from *door, command any) error {
 	if err := t.checkSender(from.peer, command); err != nil {
 		return err
 	}
-	return t.check(command)
+	return t.checkContent(command)
 }
 
 // refuse responds with an error. If the request carries an image (a snapshot), refuse first drains
@@ -268,7 +268,7 @@ func (t *transport) refuse(rpc raft.RPC, err error) {
 
 // checkContent rejects messages that would make raft panic, and entries that Config.Admit rejects.
 // Raft itself accepts any message that it can decode.
-func (t *transport) check(command any) error {
+func (t *transport) checkContent(command any) error {
 	if err := t.terms.within(termOf(command)); err != nil {
 		return err
 	}
@@ -302,7 +302,7 @@ func (t *transport) check(command any) error {
 		if _, err := decodeConfiguration(c.Configuration); err != nil {
 			return fmt.Errorf("image: %w", err)
 		}
-		if err := t.room(uint64(c.Size)); err != nil {
+		if err := t.checkSpace(uint64(c.Size)); err != nil {
 			return fmt.Errorf("image of %d bytes: %w", c.Size, err)
 		}
 	}

@@ -12,7 +12,7 @@ import (
 )
 
 // handOverInterval is how often an unfit leader tries to transfer leadership.
-const handOverEvery = time.Second
+const handOverInterval = time.Second
 
 var errSlowDisk = errors.New("the disk is slow")
 
@@ -41,14 +41,14 @@ func (c *Config) unfit() error {
 
 // handOverLoop transfers leadership whenever this server is the leader and is unfit or has a slow
 // disk. It tries each voter in turn, because the most up-to-date voter may be unfit too.
-func (r *Replica) yield() {
-	ticker := time.NewTicker(handOverEvery)
+func (r *Replica) handOverLoop() {
+	ticker := time.NewTicker(handOverInterval)
 	defer ticker.Stop()
 	for turn := 0; ; turn++ {
 		reason := error(nil)
 		select {
 		case <-ticker.C:
-			if r.isRefused() {
+			if r.isRejectedByVoters() {
 				r.standAside()
 			}
 			reason = r.cfg.unfit()
@@ -73,7 +73,7 @@ func (r *Replica) yield() {
 // isRejectedByVoters reports whether this server is the leader and so many voters reject its
 // entries that nothing can be committed. This can happen if the leader's clock was briefly ahead.
 // The voters still receive heartbeats, so they would never elect a new leader on their own.
-func (r *Replica) isRefused() bool {
+func (r *Replica) isRejectedByVoters() bool {
 	if r.raft.State() != raft.Leader {
 		return false
 	}
@@ -87,13 +87,13 @@ func (r *Replica) isRefused() bool {
 			others = append(others, s.ID)
 		}
 	}
-	return voters-r.peers.refusing(others, refusalsCount) < voters/2+1
+	return voters-r.peers.countRefusing(others, rejectionWindow) < voters/2+1
 }
 
 // rejectionWindow is how long a voter is considered to be rejecting entries after its last
 // rejection. Raft resends rejected entries several times a second at first, and later every few
 // seconds.
-const refusalsCount = 5 * time.Second
+const rejectionWindow = 5 * time.Second
 
 // standAside disconnects this server long enough for the other voters to elect a new leader. A
 // normal leadership transfer is impossible, because those voters have rejected this server's last
@@ -109,7 +109,7 @@ func (r *Replica) standAside() {
 }
 
 func (r *Replica) handOver(turn int) error {
-	candidates := r.heirs()
+	candidates := r.successors()
 	if len(candidates) == 0 {
 		return errors.New("no other voter is reachable")
 	}
@@ -122,9 +122,9 @@ func (r *Replica) handOver(turn int) error {
 }
 
 // successors returns the other reachable voters, sorted by log length, longest first.
-func (r *Replica) heirs() []Server {
+func (r *Replica) successors() []Server {
 	term := r.raft.CurrentTerm()
-	inTouch := r.condition(term).inTouch
+	inTouch := r.currentHealth(term).inTouch
 	candidates := slices.DeleteFunc(r.Servers(), func(s Server) bool {
 		return !s.Voter || s.ID == r.cfg.ID || !inTouch(s.ID)
 	})

@@ -160,6 +160,6 @@ func (h *complaintHandlers) submitForwardedRequests(pc *pageContext) error {
 		return err
 	})
 	results.Error = pc.explainError(err)
-	resultsURL := h.objections.addReport(results)
+	resultsURL := h.objections.addForwardingResults(results)
 	return pc.redirect(resultsURL)
 }

@@ -62,16 +62,16 @@ func (s *objectionStore) get(numberText string) (*objection, error) {
 var errObjectionExpired = newPageError("控制台已不再保留该异议页面，请在“异议申诉”中凭受理编号查找", "path: this objection is no longer stored in the console; search for its receipt on the Complaints page")
 
 // addForwardingResults stores r and returns the URL of its page.
-func (s *objectionStore) addReport(r *forwardingResults) string {
+func (s *objectionStore) addForwardingResults(r *forwardingResults) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.reports = append(s.reports, r)
 	return "complaints/passed/" + strconv.Itoa(len(s.reports)-1)
 }
 
-func (h *complaintHandlers) forwardedPage(pc *pageContext) error {
+func (h *complaintHandlers) forwardingResultsPage(pc *pageContext) error {
 	number, err := strconv.Atoi(pc.PathValue("number"))
-	results := h.objections.findReport(number)
+	results := h.objections.findForwardingResults(number)
 	if err != nil || results == nil {
 		return errPageNotFound
 	}
@@ -79,7 +79,7 @@ func (h *complaintHandlers) forwardedPage(pc *pageContext) error {
 }
 
 // findForwardingResults returns the results with the given number, or nil.
-func (s *objectionStore) findReport(number int) *forwardingResults {
+func (s *objectionStore) findForwardingResults(number int) *forwardingResults {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if number < 0 || number >= len(s.reports) {

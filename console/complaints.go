@@ -47,7 +47,7 @@ func (c *Console) complaintPages() routeTable {
 		"GET /complaints/objected/{number}":  h.sentObjectionPage,
 		"POST /complaints/objected/{number}": h.sendObjection,
 		"POST /complaints/passed":            h.submitForwardedRequests,
-		"GET /complaints/passed/{number}":    h.forwardedPage,
+		"GET /complaints/passed/{number}":    h.forwardingResultsPage,
 		"POST /complaints/key":               h.createKey,
 		"GET /complaints/sign":               h.countersignPage,
 		"POST /complaints/sign":              h.countersign,

@@ -40,7 +40,7 @@ type Console struct {
 	// names. It is empty for members, which are not allowed to see the names.
 	openingsPath string
 	profilePath  string      // path of the profile; empty if unknown
-	isPractice   bool        // see [Console.MarkDemo]
+	isDemo       bool        // see [Console.MarkDemo]
 	role         string      // role in the user's certificate
 	menu         []menuEntry // menu for this role
 	hasSearch    bool        // whether this role has a search page
@@ -122,4 +122,4 @@ func (c *Console) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 // MarkDemo labels every page as showing sample data.
-func (c *Console) MarkDemo() { c.isPractice = true }
+func (c *Console) MarkDemo() { c.isDemo = true }

@@ -104,7 +104,7 @@ func (l locale) requesterForms(hold *apiv1.Hold, values url.Values) (forms []hol
 }
 
 func (l locale) reasonField(reasons fields.EnumValues) field {
-	return field{Name: "reason", Label: "The reason", Options: l.wordOptions(reasons, option{"", l.translate("Choose one")})}
+	return field{Name: "reason", Label: "The reason", Options: l.enumOptions(reasons, option{"", l.translate("Choose one")})}
 }
 
 // prefixFields prefixes the field names with act and fills in the submitted values.

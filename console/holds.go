@@ -64,14 +64,14 @@ func (c *Console) partnerFilter(pc *pageContext, states fields.EnumValues) ([]fi
 	query := pc.URL.Query()
 	partners, err := pc.partnerChoices(query.Get("partner"))
 	return []field{
-		{Name: "state", Label: "State", Value: query.Get("state"), Options: pc.wordOptions(states, option{"", pc.translate("Open")}, option{"all", pc.translate("All")})},
+		{Name: "state", Label: "State", Value: query.Get("state"), Options: pc.enumOptions(states, option{"", pc.translate("Open")}, option{"all", pc.translate("All")})},
 		{Name: "partner", Label: "Partner", Value: query.Get("partner"), Example: pc.translate("All"), Institutions: partners},
-		{Name: "direction", Label: "Direction", Value: query.Get("direction"), Options: pc.wordOptions(fields.Directions, option{"", pc.translate("All")})},
+		{Name: "direction", Label: "Direction", Value: query.Get("direction"), Options: pc.enumOptions(fields.Directions, option{"", pc.translate("All")})},
 		{Name: "order", Label: "Order", Value: query.Get("order")}}, err
 }
 
 // enumOptions appends one option per enum value to options.
-func (l locale) wordOptions(values fields.EnumValues, options ...option) []option {
+func (l locale) enumOptions(values fields.EnumValues, options ...option) []option {
 	for _, v := range values {
 		options = append(options, option{v.Name, l.localize(v.English, v.Chinese)})
 	}

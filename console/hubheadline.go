@@ -31,7 +31,7 @@ func (pc *pageContext) outageParts(nodes []nodeView, since int64) (parts []headl
 
 // startReadingLastDay starts reading the ledger entries of the last 24 hours in the background.
 func (c *Console) startReadingLastDay() func(time.Duration) (*newestEntries, int64) {
-	return c.lastDayCache.refresh(newestMaxAge, c.tasks.running.Go, func() (*newestEntries, error) {
+	return c.lastDayCache.refresh(newestEntriesMaxAge, c.tasks.running.Go, func() (*newestEntries, error) {
 		ctx, cancel := context.WithTimeout(c.tasks.context, requestTimeout)
 		defer cancel()
 		return (&auditHandlers{Console: c}).readNewestEntries(ctx, 0), nil

@@ -44,7 +44,7 @@ type ledgerCounter struct {
 	isComplete               bool   // the backward scan has reached the start time
 	counts                   ledgerCounts
 	err                      error         // result of the last read
-	reading                  chan struct{} // closed when the current read ends; nil if idle
+	readDone                 chan struct{} // closed when the current read ends; nil if idle
 }
 
 // ledgerCounts summarizes a range of leaves.
@@ -216,17 +216,17 @@ type counterState struct {
 func (c *ledgerCounter) startReading(ctx context.Context, spawn func(func()), since int64, open func() (leafReader, error)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.sinceMs != since && c.reading == nil {
+	if c.sinceMs != since && c.readDone == nil {
 		c.sinceMs, c.firstCounted, c.endCounted, c.isComplete, c.counts, c.err = since, 0, 0, false, ledgerCounts{}, nil
 	}
-	if c.reading == nil {
+	if c.readDone == nil {
 		done := make(chan struct{})
-		c.reading, c.size = done, 0
+		c.readDone, c.size = done, 0
 		spawn(func() {
 			err := c.read(ctx, open)
 			c.mu.Lock()
 			defer c.mu.Unlock()
-			c.err, c.reading = err, nil
+			c.err, c.readDone = err, nil
 			close(done)
 		})
 	}
@@ -236,7 +236,7 @@ func (c *ledgerCounter) startReading(ctx context.Context, spawn func(func()), si
 // time.
 func (c *ledgerCounter) waitForCounts(since int64, timeout time.Duration) counterState {
 	c.mu.Lock()
-	reading := c.reading
+	reading := c.readDone
 	c.mu.Unlock()
 	if reading != nil {
 		select {

@@ -16,7 +16,7 @@ const (
 	// maxNewestEntries limits how many recent entries are read in total.
 	maxNewestEntries = 4 * entriesPerRead
 	// newestEntriesMaxAge is how long cached entries may be shown while fresh ones are loading.
-	newestMaxAge = time.Minute
+	newestEntriesMaxAge = time.Minute
 )
 
 // newestEntries holds the ledger entries of the last 24 hours. If the auditor's last successful
@@ -55,7 +55,7 @@ func (h *auditHandlers) getNewestEntries(lastReport *verificationReport, size ui
 	verifiedCount, _ := lastReport.lastVerifiedBeforeSession(wallclock.Now())
 	verifiedCount = min(verifiedCount, size)
 	isUsable := func(n *newestEntries) bool {
-		return n != nil && n.verifiedCount == verifiedCount && time.Since(n.readAt) < newestMaxAge
+		return n != nil && n.verifiedCount == verifiedCount && time.Since(n.readAt) < newestEntriesMaxAge
 	}
 	newest := h.newestCache.value()
 	if !isUsable(newest) || newest.size != size {

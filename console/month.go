@@ -24,7 +24,7 @@ const maxSelectableMonths = 24
 
 var errNoDecryptionKey = newPageError("配置文件未包含加密密钥，无法查看已加密的报送数据。请在“异议申诉”页面生成密钥，或使用 risknet key seal", "profile: your profile has no sealing key to decrypt the daily figures; create one on the Complaints page or run `risknet key seal`")
 
-var errSealedForOthers = newPageError("该月已有报送数据，但未使用本机构现有密钥加密，无法查看。请在配置文件中补充旧密钥，或请报送机构使用 risknet report close --correct 重新加密", "month: none of your keys can decrypt this month's figures; add your older keys to the profile, or ask the institutions to re-encrypt the figures with `risknet report close --correct`")
+var errFiguresUndecryptable = newPageError("该月已有报送数据，但未使用本机构现有密钥加密，无法查看。请在配置文件中补充旧密钥，或请报送机构使用 risknet report close --correct 重新加密", "month: none of your keys can decrypt this month's figures; add your older keys to the profile, or ask the institutions to re-encrypt the figures with `risknet report close --correct`")
 
 type monthView struct {
 	Month     string
@@ -147,7 +147,7 @@ func (c *Console) monthPage(pc *pageContext) error {
 			m.Known, page.IsLoading = counts, countedMS == 0
 		}
 		if m.IsUnreadable() {
-			page.Error = pc.explainError(errSealedForOthers)
+			page.Error = pc.explainError(errFiguresUndecryptable)
 		}
 		page.IsEmpty, page.Charts, page.Tables, page.Remarks = m.Closed == 0 && page.Error == nil, m.Charts(lang), m.Tables(lang), m.Remarks(lang)
 	}

@@ -25,32 +25,32 @@ type outage struct {
 // outageTracker tracks each node's latest outage and latest status, by node name. It covers only
 // the time since the console started.
 type outageTracker struct {
-	mu         sync.Mutex
-	latest     map[string]outage
-	lastStatus map[string]*apiv1.StatusRow
+	mu           sync.Mutex
+	latestOutage map[string]outage
+	lastStatus   map[string]*apiv1.StatusRow
 }
 
 func (t *outageTracker) record(rows []*apiv1.StatusRow, now time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.latest == nil {
-		t.latest, t.lastStatus = map[string]outage{}, map[string]*apiv1.StatusRow{}
+	if t.latestOutage == nil {
+		t.latestOutage, t.lastStatus = map[string]outage{}, map[string]*apiv1.StatusRow{}
 	}
 	for _, row := range rows {
-		latest, ok := t.latest[row.Name]
+		latest, ok := t.latestOutage[row.Name]
 		switch {
 		case row.Role != "down":
 			t.lastStatus[row.Name] = row
 			if ok && latest.recoveredMs == 0 {
 				latest.recoveredMs = now.UnixMilli()
-				t.latest[row.Name] = latest
+				t.latestOutage[row.Name] = latest
 			}
 			continue
 		case !ok || latest.recoveredMs != 0:
 			latest = outage{firstFailureMs: now.UnixMilli(), beganEarlier: t.lastStatus[row.Name] == nil}
 		}
 		latest.lastFailureMs = now.UnixMilli()
-		t.latest[row.Name] = latest
+		t.latestOutage[row.Name] = latest
 	}
 }
 
@@ -60,7 +60,7 @@ func (t *outageTracker) recoveredSince(since int64, nodes []nodeView) (recovered
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, n := range nodes {
-		if failedMs := t.latest[n.Name].lastFailureMs; failedMs >= since && failedMs != 0 && !n.IsDown {
+		if failedMs := t.latestOutage[n.Name].lastFailureMs; failedMs >= since && failedMs != 0 && !n.IsDown {
 			recovered, lastMs = append(recovered, n), max(lastMs, failedMs)
 		}
 	}
@@ -76,7 +76,7 @@ func (t *outageTracker) annotate(nodes []nodeView) {
 		if !n.IsDown {
 			continue
 		}
-		latest := t.latest[n.Name]
+		latest := t.latestOutage[n.Name]
 		n.DownSinceMS, n.MayBeDownLonger = latest.firstFailureMs, latest.beganEarlier
 		if lastStatus := t.lastStatus[n.Name]; lastStatus != nil {
 			status := proto.CloneOf(lastStatus)
@@ -104,7 +104,7 @@ func (t *outageTracker) describePastOutages(l locale, nodes []nodeView) (sentenc
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, n := range nodes {
-		latest := t.latest[n.Name]
+		latest := t.latestOutage[n.Name]
 		if latest.recoveredMs == 0 {
 			continue
 		}

@@ -128,7 +128,7 @@ func (pc *pageContext) redirect(page string) error {
 func (pc *pageContext) render(status int, name, title, sharedURL string, page any) error {
 	c := pc.console
 	pageFrame := frame{Root: "/" + c.guard.secret, Language: pc.languageTag(), Title: pc.translate(title), SharedURL: sharedURL,
-		Institution: cmp.Or(c.node.Profile().Institution, c.role), IsDemo: c.isPractice, Node: nodeLabel(c.node), Menu: c.menu, Counts: c.menuBadges(pc.Context()), Headline: pc.headline, Page: page,
+		Institution: cmp.Or(c.node.Profile().Institution, c.role), IsDemo: c.isDemo, Node: nodeLabel(c.node), Menu: c.menu, Counts: c.menuBadges(pc.Context()), Headline: pc.headline, Page: page,
 		path: strings.TrimPrefix(pc.URL.Path, "/"), query: pc.URL.Query()}
 	pageFrame.ActiveEntry, pageFrame.ActiveTab = c.findMenuEntry(pageFrame.path)
 	pageFrame.RelatedEntry = c.findRelatedEntry(pc, pageFrame.path)

@@ -18,12 +18,12 @@ var pageTopics = []struct {
 
 // minASCIIQueryLength applies to queries that are all ASCII. Others need only two characters,
 // because Chinese words are shorter.
-const minWordLength = 3
+const minASCIIQueryLength = 3
 
 // findPages searches pageTopics and the titles of the pages in the user's menu.
 func (h *searchHandlers) findPages(pc *pageContext, s *client.SearchText) (hits []searchHit, err error) {
 	query := strings.ToLower(s.Text)
-	if n := utf8.RuneCountInString(query); n < minWordLength && n == len(query) || n < 2 {
+	if n := utf8.RuneCountInString(query); n < minASCIIQueryLength && n == len(query) || n < 2 {
 		return nil, nil
 	}
 	add := func(keywords, text, page string) {

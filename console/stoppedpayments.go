@@ -235,7 +235,7 @@ func (pc *pageContext) missingAnswersReason(s *stoppedSummary) string {
 	switch {
 	case !s.isComplete:
 		return pc.localize("this page reads only the newest answers", "本页仅读取最近的应答")
-	case pc.console.isPractice:
+	case pc.console.isDemo:
 		return pc.localize("the demo stores no details for the other payments", "其余交易在演示中仅虚构了笔数")
 	}
 	return pc.localize("the answers for the other payments were not stored or are on an unreachable node", "其余应答未保存，或所在节点无法连接")

@@ -23,10 +23,10 @@ const (
 
 // dnsNamePattern matches a DNS name. It rejects wildcards and control characters, because host names
 // are written into node certificates and displayed to the operator.
-var hostForm = regexp.MustCompile(`^(?i)` + label + `(\.` + label + `)*$`)
+var dnsNamePattern = regexp.MustCompile(`^(?i)` + dnsLabelPattern + `(\.` + dnsLabelPattern + `)*$`)
 
 // dnsLabelPattern matches one dot-separated part of a DNS name.
-const label = `[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?`
+const dnsLabelPattern = `[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?`
 
 // checkAddress validates a host:port address that other machines will dial.
 func checkAddress(field, address string) error {
@@ -49,8 +49,8 @@ func addressProblem(address string) string {
 		return "its port is not a number from 1 to 65535"
 	case ipErr == nil && ip.Zone() == "" && !ip.Unmap().IsUnspecified(): // a specific IP address
 		return ""
-	case ipErr == nil || len(host) > maxHostBytes || !hostForm.MatchString(host):
-		return fmt.Sprintf("its host is neither a specific IP address nor a valid DNS name (letters, digits, hyphens and dots; at most %d bytes)%s", maxHostBytes, dnsForm(host))
+	case ipErr == nil || len(host) > maxHostBytes || !dnsNamePattern.MatchString(host):
+		return fmt.Sprintf("its host is neither a specific IP address nor a valid DNS name (letters, digits, hyphens and dots; at most %d bytes)%s", maxHostBytes, punycodeHint(host))
 	case len(address) > maxAddressBytes:
 		return fmt.Sprintf("it is longer than %d bytes", maxAddressBytes)
 	}
@@ -59,8 +59,8 @@ func addressProblem(address string) string {
 
 // punycodeHint returns an error message suffix that suggests the ASCII form of an internationalized
 // host name. It returns "" for any other host.
-func dnsForm(host string) string {
-	if name, err := idna.Lookup.ToASCII(host); err == nil && name != strings.ToLower(host) && hostForm.MatchString(name) {
+func punycodeHint(host string) string {
+	if name, err := idna.Lookup.ToASCII(host); err == nil && name != strings.ToLower(host) && dnsNamePattern.MatchString(name) {
 		return "; the ASCII form of the host is " + name
 	}
 	return ""

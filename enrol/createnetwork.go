@@ -46,7 +46,7 @@ type CreatedNetwork struct {
 
 // networkName matches valid network names. The name appears in certificates and identifies the
 // network's ledger.
-var networkName = regexp.MustCompile(`^` + label + `(\.` + label + `)*$`)
+var networkName = regexp.MustCompile(`^` + dnsLabelPattern + `(\.` + dnsLabelPattern + `)*$`)
 
 func (o *CreateNetworkOptions) validate() error {
 	switch {

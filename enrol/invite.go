@@ -128,14 +128,14 @@ func isName(text string) bool {
 	return node.IsName(text) && (unicode.IsLetter(first) || unicode.IsDigit(first)) && utf8.RuneCountInString(text) <= maxNameRunes
 }
 
-const nameForm = "use 1 to 63 characters (letters of any script, digits, dots, dashes, underscores or brackets), starting with a letter or digit"
+const nameFormatHint = "use 1 to 63 characters (letters of any script, digits, dots, dashes, underscores or brackets), starting with a letter or digit"
 
 func (o *Offer) check() error {
 	switch {
 	case !isName(o.Name):
-		return fmt.Errorf("name: %q is invalid; %s", o.Name, nameForm)
+		return fmt.Errorf("name: %q is invalid; %s", o.Name, nameFormatHint)
 	case !isName(o.Institution):
-		return fmt.Errorf("institution: %q is invalid; %s", o.Institution, nameForm)
+		return fmt.Errorf("institution: %q is invalid; %s", o.Institution, nameFormatHint)
 	case !isName(o.Inviter):
 		return fmt.Errorf("profile: institution: %q is invalid; set it to the hub's name", o.Inviter)
 	case !o.Suffrage.Valid():
@@ -194,7 +194,7 @@ func (s *session) receiveRequest(ctx context.Context) error {
 	if err := s.exchangeProofs(ctx); err != nil {
 		return err
 	}
-	if err := s.request(); err != nil {
+	if err := s.readRequest(); err != nil {
 		return s.sendError(err)
 	}
 	return nil
@@ -253,7 +253,7 @@ func (s *session) sendError(err error) error {
 }
 
 // readRequest reads and validates the joiner's request.
-func (s *session) request() error {
+func (s *session) readRequest() error {
 	var r request
 	if err := receive(s.conn, &r); err != nil {
 		return err
@@ -265,7 +265,7 @@ func (s *session) request() error {
 	if csr.Subject.CommonName != s.offer.Name || len(csr.URIs)+len(csr.DNSNames)+len(csr.IPAddresses)+len(csr.EmailAddresses) > 0 {
 		return fmt.Errorf("csr: the certificate request must contain only the invited name, %q", s.offer.Name)
 	}
-	if len(r.LogKey) != ed25519.PublicKeySize || !ed25519.Verify(r.LogKey, signedByLog(r.CSR), r.LogSignature) {
+	if len(r.LogKey) != ed25519.PublicKeySize || !ed25519.Verify(r.LogKey, logKeyProofText(r.CSR), r.LogSignature) {
 		return errors.New("log_key: the request is not signed with this key; send the node's Ed25519 key")
 	}
 	s.keyToCertify = csr.PublicKey
@@ -275,7 +275,7 @@ func (s *session) request() error {
 }
 
 // logKeyProofText returns the text that the joiner signs with its log key, to prove that it has the key.
-func signedByLog(csr []byte) []byte { return append([]byte("risknet join log key\n"), csr...) }
+func logKeyProofText(csr []byte) []byte { return append([]byte("risknet join log key\n"), csr...) }
 
 // approve asks the operator for approval. That can take a long time, so approve then checks that the joiner is still
 // connected.

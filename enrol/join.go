@@ -116,7 +116,7 @@ func inviterTLS(ca [sha256.Size]byte) *tls.Config {
 		if len(chain) != 2 || sha256.Sum256(chain[1].Raw) != ca {
 			return errors.New("its CA does not match the token")
 		}
-		if err := verify(chain[0], chain[1], x509.ExtKeyUsageServerAuth); err != nil {
+		if err := verifyChain(chain[0], chain[1], x509.ExtKeyUsageServerAuth); err != nil {
 			return err
 		}
 		id, err := node.IdentityOf(chain[0])
@@ -127,7 +127,7 @@ func inviterTLS(ca [sha256.Size]byte) *tls.Config {
 	}}
 }
 
-func verify(leaf, ca *x509.Certificate, usage x509.ExtKeyUsage) error {
+func verifyChain(leaf, ca *x509.Certificate, usage x509.ExtKeyUsage) error {
 	roots := x509.NewCertPool()
 	roots.AddCert(ca)
 	_, err := leaf.Verify(x509.VerifyOptions{Roots: roots, KeyUsages: []x509.ExtKeyUsage{usage}})
@@ -232,7 +232,7 @@ func (j *joiner) requestAdmission() error {
 	if err != nil {
 		return err
 	}
-	err = send(j.conn, &request{CSR: csr, LogKey: j.keys.logPublic(), LogSignature: ed25519.Sign(j.keys.log, signedByLog(csr)),
+	err = send(j.conn, &request{CSR: csr, LogKey: j.keys.logPublic(), LogSignature: ed25519.Sign(j.keys.log, logKeyProofText(csr)),
 		Raft: j.options.Raft, API: j.options.API, HTTP: j.options.HTTP})
 	if err != nil {
 		return connectionError(err)
@@ -305,7 +305,7 @@ func (j *joiner) checkAdmission(a *admission) error {
 		return errors.New("certificate: it was issued for another key")
 	}
 	for _, usage := range []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth} {
-		if err := verify(leaf, ca, usage); err != nil {
+		if err := verifyChain(leaf, ca, usage); err != nil {
 			return fmt.Errorf("certificate: %w", err)
 		}
 	}

@@ -272,7 +272,7 @@ func (s *manualJoiner) sendRequest(template *x509.CertificateRequest, change fun
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	r := &request{CSR: csr, LogKey: s.keys.logPublic(), LogSignature: ed25519.Sign(s.keys.log, signedByLog(csr)),
+	r := &request{CSR: csr, LogKey: s.keys.logPublic(), LogSignature: ed25519.Sign(s.keys.log, logKeyProofText(csr)),
 		Raft: s.options.Raft, API: s.options.API, HTTP: s.options.HTTP}
 	if change != nil {
 		change(r)

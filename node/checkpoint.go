@@ -29,13 +29,13 @@ import (
 // checkpoint is thus confirmed by several nodes, and a node whose ledger has diverged finds out
 // within one round.
 const (
-	checkpointEvery = time.Second
+	checkpointInterval = time.Second
 	// checkpointGap is the minimum time between two rounds.
 	checkpointGap = 100 * time.Millisecond
 	// recosignAfter is how often an unchanged checkpoint is cosigned again. A cosignature's timestamp
 	// lets an auditor detect later leaves that were backdated.
-	recosignAfter    = 10 * time.Second
-	cosignerPatience = 500 * time.Millisecond
+	recosignAfter   = 10 * time.Second
+	cosignerTimeout = 500 * time.Millisecond
 )
 
 // checkpoints signs this node's ledger and has other nodes cosign it:
@@ -128,7 +128,7 @@ func (h *signedHead) text() []byte {
 // run signs the anchored head and collects cosignatures, round after round, until ctx is done.
 func (c *checkpoints) run(ctx context.Context) error {
 	for env.Pause(ctx, checkpointGap) {
-		timer := time.NewTimer(checkpointEvery - checkpointGap)
+		timer := time.NewTimer(checkpointInterval - checkpointGap)
 		select {
 		case <-timer.C:
 		case <-c.wanted:
@@ -156,13 +156,13 @@ func (c *checkpoints) runRound(ctx context.Context) error {
 }
 
 // checkpointTimeout is how long a request waits for a new checkpoint.
-const checkpointPatience = 2 * time.Second
+const checkpointTimeout = 2 * time.Second
 
 // waitForCheckpoint waits for a cosigned checkpoint that covers every leaf visible to checks at the
 // time of the call. On timeout, it returns the newest checkpoint, or nil if none has been signed.
 func (c *checkpoints) waitForCheckpoint(ctx context.Context) *signedHead {
 	size := c.checker.Load().Head.Size
-	deadline := time.NewTimer(checkpointPatience)
+	deadline := time.NewTimer(checkpointTimeout)
 	defer deadline.Stop()
 	for {
 		head := c.newest.Load()
@@ -328,7 +328,7 @@ func (c *checkpoints) markDiverged(reason error) {
 
 // askAll asks the nodes concurrently, and returns the valid replies that arrive before the timeout.
 func (c *checkpoints) askAll(ctx context.Context, head *signedHead, nodes []*risk.NodeRecord) []cosignerReply {
-	ctx, cancel := context.WithTimeout(ctx, cosignerPatience)
+	ctx, cancel := context.WithTimeout(ctx, cosignerTimeout)
 	defer cancel()
 	var wait sync.WaitGroup
 	replies := make([]cosignerReply, len(nodes))
@@ -395,7 +395,7 @@ func (c *checkpoints) cosign(ctx context.Context, asker *risk.NodeRecord, origin
 	if problem := c.diverged.Load(); problem != nil {
 		return nil, status.Error(codes.FailedPrecondition, (*problem).Error())
 	}
-	ctx, cancel := context.WithTimeout(ctx, cosignerPatience)
+	ctx, cancel := context.WithTimeout(ctx, cosignerTimeout)
 	defer cancel()
 	if _, err := c.checker.Wait(ctx, theirs.Size); err != nil {
 		return nil, status.Errorf(codes.Unavailable, "checkpoint: the checkpoint has %d leaves, but this node has only %d; retry shortly", theirs.Size, c.checker.Load().Head.Size)

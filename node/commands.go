@@ -140,9 +140,9 @@ func (r *replication) precheck(signed *risk.Signed) error {
 	}
 	switch p := cmd.Params.(type) {
 	case *risk.PublishRules:
-		return r.acceptsRules(signed.Bodies[0].Data)
+		return r.validateRuleSet(signed.Bodies[0].Data)
 	case *risk.OpenEpoch:
-		return r.holdsKey(p)
+		return r.requireEpochKey(p)
 	case *risk.SwitchRule:
 		return r.validateRule(p)
 	case *risk.Erase:
@@ -167,7 +167,7 @@ func (r *replication) validateErasure(erase *risk.Erase) error {
 
 // validateRuleSet returns an error if a rule set does not compile, or if it reads a fact that older
 // releases may not support.
-func (r *replication) acceptsRules(source []byte) error {
+func (r *replication) validateRuleSet(source []byte) error {
 	program, err := rules.CompileReceived(r.store, source)
 	if err != nil {
 		return status.Errorf(codes.InvalidArgument, "rules: %v", err)
@@ -185,7 +185,7 @@ func (r *replication) acceptsRules(source []byte) error {
 
 // requireEpochKey returns an error if this node lacks the token key for the epoch that p opens.
 // Opening the epoch would stop every node that lacks the key.
-func (r *replication) holdsKey(p *risk.OpenEpoch) error {
+func (r *replication) requireEpochKey(p *risk.OpenEpoch) error {
 	for _, k := range r.secrets {
 		if k.Epoch == p.Epoch && risk.CommitEpochKey(k.Secret) == p.Commitment {
 			return nil
@@ -227,14 +227,14 @@ func (r *replication) propose(ctx context.Context, signed *risk.Signed, onPromis
 	}
 	receipt := receiptOf(&applied)
 	if receipt.Repeated {
-		receipt.AtMs = r.stampOf(receipt.Leaf, receipt.AtMs)
+		receipt.AtMs = r.leafTime(receipt.Leaf, receipt.AtMs)
 	}
 	return receipt, nil
 }
 
 // leafTime returns the timestamp of a leaf. It returns fallback if the leaf is unavailable, for
 // example because this node was restored from a snapshot.
-func (r *replication) stampOf(index uint64, fallback int64) int64 {
+func (r *replication) leafTime(index uint64, fallback int64) int64 {
 	data, err := r.store.Leaf(index)
 	if err != nil {
 		return fallback
@@ -286,7 +286,7 @@ func (r *replication) forward(ctx context.Context, req *apiv1.SubmitRequest, lea
 		case <-ctx.Done():
 		}
 	}()
-	receipt, err := handOver(ctx, peer, req, onPromise)
+	receipt, err := sendToLeader(ctx, peer, req, onPromise)
 	if status.Code(err) == codes.Canceled || status.Code(err) == codes.DeadlineExceeded {
 		return nil, status.Errorf(codes.Unavailable, "the leader did not answer in time; send the same bytes again; the command will not be applied twice")
 	}
@@ -294,7 +294,7 @@ func (r *replication) forward(ctx context.Context, req *apiv1.SubmitRequest, lea
 }
 
 // sendToLeader sends the command to the leader, and reads the promise and the receipt.
-func handOver(ctx context.Context, leader apiv1.PeersClient, req *apiv1.SubmitRequest, onPromise func(note []byte)) (*apiv1.Receipt, error) {
+func sendToLeader(ctx context.Context, leader apiv1.PeersClient, req *apiv1.SubmitRequest, onPromise func(note []byte)) (*apiv1.Receipt, error) {
 	stream, err := leader.Forward(ctx, req)
 	if err != nil {
 		return nil, err

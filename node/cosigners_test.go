@@ -242,7 +242,7 @@ func TestCheckpointWaitsForBusyCosigner(t *testing.T) {
 				if err := <-runErr; err != nil {
 					t.Error(err)
 				}
-				if head == nil || len(head.lines) != test.cosigners || duration >= checkpointPatience {
+				if head == nil || len(head.lines) != test.cosigners || duration >= checkpointTimeout {
 					t.Errorf("got unexpected checkpoint after %s: %+v", duration, head)
 				}
 			})

@@ -76,7 +76,7 @@ func (d *testNode) openState() {
 	must(err)
 	d.checker, err = check.New(check.Config{Now: d.now, Nobody: d.keys.NonIdentifyingNote, Products: d.keys.Products, OnFirstDayPayment: func(j *check.FirstDayPayment) { d.rules.brake.CountPayment(j) }})
 	must(err)
-	d.store, err = store.Open(filepath.Join(d.cfg.Data, "state"), store.Options{Logger: d.log, OnCut: d.applyStoreChanges, Lacks: d.lacks, OnRestore: d.reloadState})
+	d.store, err = store.Open(filepath.Join(d.cfg.Data, "state"), store.Options{Logger: d.log, OnCut: d.applyStoreChanges, Lacks: d.isUnlisted, OnRestore: d.reloadState})
 	must(err)
 	d.recovery.disk = d.disk
 	d.recovery.useState(d.store)

@@ -27,7 +27,7 @@ type disk struct {
 
 // A node starts only if reserve/startReserveDivisor bytes are free, because opening the store writes
 // to disk.
-const startShare = 8
+const startReserveDivisor = 8
 
 func openDisk(cfg *Config, free func(string) (uint64, error)) (*disk, error) {
 	d := &disk{dir: cfg.Data, reserve: uint64(cfg.Disk.Reserve), free: free}
@@ -39,8 +39,8 @@ func openDisk(cfg *Config, free func(string) (uint64, error)) (*disk, error) {
 	if err != nil {
 		return nil, fmt.Errorf("data: %w", err)
 	}
-	if freeBytes < d.reserve/startShare {
-		return nil, fmt.Errorf("data: %d bytes are free on the disk of %s; this node needs at least %d (an eighth of disk.reserve) to start; free some space", freeBytes, d.dir, d.reserve/startShare)
+	if freeBytes < d.reserve/startReserveDivisor {
+		return nil, fmt.Errorf("data: %d bytes are free on the disk of %s; this node needs at least %d (an eighth of disk.reserve) to start; free some space", freeBytes, d.dir, d.reserve/startReserveDivisor)
 	}
 	return d, nil
 }
@@ -114,7 +114,7 @@ func (n *Node) watchDisk(ctx context.Context) error {
 			n.log.Error("alarm", "error", err)
 		}
 		err := n.disk.readOnlyReason()
-		if kind := withoutNumbers(err); kind != lastReason {
+		if kind := errorSummary(err); kind != lastReason {
 			if lastReason = kind; err != nil {
 				n.log.Error("alarm", "error", err)
 			} else {
@@ -135,7 +135,7 @@ func (n *Node) watchDisk(ctx context.Context) error {
 
 // errorSummary returns the text of err up to the first colon. The rest may contain byte counts, which
 // change constantly.
-func withoutNumbers(err error) string {
+func errorSummary(err error) string {
 	if err == nil {
 		return ""
 	}

@@ -30,17 +30,17 @@ func (b *base) serveFaults(ctx context.Context) error {
 	for {
 		conn, err := listener.Accept()
 		if err != nil {
-			return ignoreAfter(ctx, err)
+			return ignoreIfDone(ctx, err)
 		}
 		_ = conn.SetDeadline(time.Now().Add(5 * time.Second))
 		line, _ := bufio.NewReader(conn).ReadString('\n')
-		fmt.Fprintln(conn, b.takeFault(strings.TrimSpace(line)))
+		fmt.Fprintln(conn, b.runFaultCommand(strings.TrimSpace(line)))
 		conn.Close()
 	}
 }
 
 // runFaultCommand executes one command from the fault control socket, and returns the response.
-func (b *base) takeFault(line string) string {
+func (b *base) runFaultCommand(line string) string {
 	switch point, crash := strings.CutPrefix(line, "crash "); {
 	case line == "cut":
 		b.setCut(true)
@@ -84,7 +84,7 @@ func (b *base) setCut(cut bool) {
 
 // ignoreIfDone returns nil if ctx is done, and err otherwise. Closing the listener at shutdown causes
 // an expected error.
-func ignoreAfter(ctx context.Context, err error) error {
+func ignoreIfDone(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return nil
 	}

@@ -20,7 +20,7 @@ func TestFaultSocketExplainsItsCommands(t *testing.T) {
 		"crash node: point 0":          "use 1 or more",
 		"explode":                      "use cut, heal or crash NAME N",
 	} {
-		if got := new(Node).takeFault(line); !strings.Contains(got, want) {
+		if got := new(Node).runFaultCommand(line); !strings.Contains(got, want) {
 			t.Errorf("%q is answered %q, want %q", line, got, want)
 		}
 	}

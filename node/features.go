@@ -117,7 +117,7 @@ func (n *Node) openFeatures() (err error) {
 		return err
 	}
 	f.stopped = lookback.NewStoppedPayments(f.lookback, f.answers, f.trials.NewRechecker(n.keys.CoversAllListings))
-	f.registry = registry.New(f.env, n.store, n.checker, n.institution.hasLeft)
+	f.registry = registry.New(f.env, n.store, n.checker, n.institution.membershipError)
 	checkService := lazyCheckService(f.checkService)
 	f.permits = permits.New(f.env, n.store, n.checker, &n.keys.Permits, checkService)
 	if f.identities, err = exceptions.NewIdentityChecks(f.env, n.checker, checkService); err != nil {
@@ -151,7 +151,7 @@ func (n *Node) openPartners() (*partners.Service, error) {
 		}
 		return n.replication.clocks.correctedNow()
 	}
-	return partners.Open(&e, n.recovery.self.Number, partners.Dependencies{State: n.store, Inbox: n.features.inbox.Box, MembershipError: n.institution.hasLeft,
+	return partners.Open(&e, n.recovery.self.Number, partners.Dependencies{State: n.store, Inbox: n.features.inbox.Box, MembershipError: n.institution.membershipError,
 		Answers: n.features.answers, Tokenize: n.keys.ExactTokens, Complaints: n.store, ReporterID: n.institution.reporterID,
 		Listing: func(id risk.ListingID) (*risk.ListingDetail, error) {
 			return n.store.Reader().ByID(n.store.Version(), id)

@@ -122,7 +122,7 @@ type misdirectedConns struct {
 
 // misdirectedGracePeriod is how long connections for a higher-numbered incarnation must keep arriving
 // before the node acts on them.
-const misdirectedFor = 2 * time.Second
+const misdirectedGracePeriod = 2 * time.Second
 
 // onMisdirected is called when an incoming connection is addressed to a different server id. Anyone
 // with a node certificate can trigger it, but the worst outcome is that an empty node restarts.
@@ -132,7 +132,7 @@ func (r *recovery) onMisdirected(server string) {
 		return
 	}
 	now := time.Now()
-	if m := &r.misdirectedConns; m.since.CompareAndSwap(nil, &now) || now.Sub(*m.since.Load()) < misdirectedFor || m.confirmed.Swap(true) {
+	if m := &r.misdirectedConns; m.since.CompareAndSwap(nil, &now) || now.Sub(*m.since.Load()) < misdirectedGracePeriod || m.confirmed.Swap(true) {
 		return
 	}
 	// If we crash here, nothing is saved yet, and the next misdirected connections lead here again.

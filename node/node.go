@@ -144,7 +144,7 @@ func (n *Node) open(ctx context.Context) (err error) {
 	}
 	n.checkpoints = newCheckpoints(&n.base, n.recovery, n.store, n.checker, logKey)
 	n.ledger = &ledgerhttp.Server{Env: n.features.env, State: n.store, Head: n.Head, Checkpoint: n.checkpoints.freshText, WriteError: n.disk.readOnlyReason}
-	n.replication = newReplication(&n.base, n.recovery, n.disk, n.store, n.checker, n.checkpoints, n.keys.Secrets(), n.institution.hasLeft)
+	n.replication = newReplication(&n.base, n.recovery, n.disk, n.store, n.checker, n.checkpoints, n.keys.Secrets(), n.institution.membershipError)
 	return n.recovery.convertDamage(n.replication.startRaft(n.listeners.raft))
 }
 

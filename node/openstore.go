@@ -15,7 +15,7 @@ func (n *Node) openStore() (err error) {
 	// The store calls OnCut after each transaction. It calls Lacks and Sum to avoid disk reads.
 	// Lacks reports whether a token is definitely unlisted. Sum returns a checksum of its listings.
 	dir, options := filepath.Join(n.cfg.Data, "state"), store.Options{
-		Network: n.network, Logger: n.log, OnCut: n.applyStoreChanges, Lacks: n.lacks, Sum: n.sum, OnRestore: n.reloadState, Room: n.disk.requireSpace}
+		Network: n.network, Logger: n.log, OnCut: n.applyStoreChanges, Lacks: n.isUnlisted, Sum: n.listingChecksum, OnRestore: n.reloadState, Room: n.disk.requireSpace}
 	if n.store, err = store.Open(dir, options); err != nil || !n.store.IgnoredAllCommands() {
 		return err
 	}

@@ -26,7 +26,7 @@ import (
 // apiHandshakeTimeout is longer than the handshake timeout on the other ports. After a node restarts,
 // some gRPC clients, such as Python's, reconnect but wait several seconds before the handshake. Such
 // idle connections do not block other clients; see identity.Listener.
-const apiHandshake = 20 * time.Second
+const apiHandshakeTimeout = 20 * time.Second
 
 // minCallWorkers is the minimum size of the gRPC worker pool. If all workers are busy, gRPC starts a
 // new goroutine per call, and each new stack must grow several times. With 50 callers, stack growth
@@ -41,7 +41,7 @@ func (n *Node) newServer(checks *serving.Service) *grpc.Server {
 		grpc.StaticStreamWindowSize(apiv1.RequestWindow), grpc.StaticConnWindowSize(apiv1.ConnWindow),
 		grpc.MaxConcurrentStreams(n.cfg.Limits.Streams),
 		grpc.MaxRecvMsgSize(n.cfg.Limits.Message),
-		grpc.ConnectionTimeout(apiHandshake),
+		grpc.ConnectionTimeout(apiHandshakeTimeout),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 5 * time.Second, PermitWithoutStream: true}),
 		grpc.KeepaliveParams(keepalive.ServerParameters{MaxConnectionIdle: 10 * time.Minute, Time: 30 * time.Second, Timeout: 10 * time.Second}),
 		grpc.UnaryInterceptor(n.access.authorizeUnary),
@@ -138,7 +138,7 @@ func (n *Node) serveAPI(ctx context.Context) error {
 }
 
 // healthCheckInterval is how often a node checks its readiness.
-const healthEvery = 250 * time.Millisecond
+const healthCheckInterval = 250 * time.Millisecond
 
 // watchHealth updates the gRPC health service when the node's readiness changes.
 func (n *Node) watchHealth(ctx context.Context) error {
@@ -156,7 +156,7 @@ func (n *Node) watchHealth(ctx context.Context) error {
 			n.log.Info("ready", "leaves", n.Head().Size)
 		}
 		wasReady = readyErr == nil
-		if !env.Pause(ctx, healthEvery) {
+		if !env.Pause(ctx, healthCheckInterval) {
 			return nil
 		}
 	}

@@ -65,7 +65,7 @@ func (o *ownInstitution) setLeft(inst *risk.Institution) {
 }
 
 // membershipError returns an error if the institution has left the network.
-func (o *ownInstitution) hasLeft() error { return loadError(&o.left) }
+func (o *ownInstitution) membershipError() error { return loadError(&o.left) }
 
 // departure returns "suspended" or "exited" if the institution has left the network, and "" otherwise.
 func (o *ownInstitution) departure() string {

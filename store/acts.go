@@ -47,7 +47,7 @@ func (c *stateTxn) Takers(listing risk.ListingID, n int) ([]risk.ID, error) {
 		return nil, damage("%d acts on listing %s can be read, and it counts %d", len(list), listing, n)
 	}
 	for _, by := range list[:n] {
-		c.led[string(listing.AppendTo([]byte{risk.TableActs}))+string(by[:])] = 0
+		c.requiredRecords[string(listing.AppendTo([]byte{risk.TableActs}))+string(by[:])] = 0
 	}
 	return list[:n], nil
 }
@@ -97,7 +97,7 @@ func protectedIn(txn *badger.Txn, key, value []byte) (*risk.ProtectionDetail, er
 	if body.Erased() {
 		return nil, errErased
 	}
-	if err := holdBody(&body, p.ID, p.Commitment); err != nil {
+	if err := checkCommitment(&body, p.ID, p.Commitment); err != nil {
 		return nil, err
 	}
 	content, err := risk.DecodeProtectionBody(body.Data)

@@ -83,7 +83,7 @@ func (s *Store) Apply(entries []Entry) []Applied {
 			}
 			return results
 		}
-		done, err := s.applyCut(entries[from:], results[from:])
+		done, err := s.applyBatch(entries[from:], results[from:])
 		if err != nil {
 			s.opts.Logger.Error("the store has failed and cannot apply further entries", "error", s.fail(err))
 		}
@@ -95,8 +95,8 @@ func (s *Store) Apply(entries []Entry) []Applied {
 // applyBatch applies as many entries as fit into one transaction, commits them, and returns their
 // number. If an entry fails, the transaction is discarded, and the entries before it are applied
 // again in a new one.
-func (s *Store) applyCut(entries []Entry, results []Applied) (done int, err error) {
-	defer s.committed.Load().gen.caught(&err)
+func (s *Store) applyBatch(entries []Entry, results []Applied) (done int, err error) {
+	defer s.committed.Load().gen.recoverBadgerPanic(&err)
 	c := s.begin()
 	defer c.end()
 	n := 0
@@ -106,7 +106,7 @@ func (s *Store) applyCut(entries []Entry, results []Applied) (done int, err erro
 			if n == 0 {
 				return 0, err
 			}
-			done, retryErr := s.applyCut(entries[:n], results)
+			done, retryErr := s.applyBatch(entries[:n], results)
 			return done, errors.Join(err, retryErr)
 		}
 		n++
@@ -157,7 +157,7 @@ func (c *stateTxn) command(e *Entry, out *Applied) error {
 		out.Result.Refusal = refusal
 		return nil
 	}
-	clear(c.led)
+	clear(c.requiredRecords)
 	out.At = entry.At
 	c.meta.lastAt = max(c.meta.lastAt, entry.At)
 	leaf := c.meta.edge.Size()
@@ -177,7 +177,7 @@ func (c *stateTxn) command(e *Entry, out *Applied) error {
 		return nil
 	}
 	out.Leaf = leaf
-	if err := c.grow(entry, &out.Result); err != nil {
+	if err := c.appendLeaf(entry, &out.Result); err != nil {
 		return err
 	}
 	out.Head = c.meta.head
@@ -207,7 +207,7 @@ func (c *stateTxn) lastLeaf(entry *risk.Entry, res *risk.Result) []byte {
 }
 
 // appendLeaf appends the leaf of a command to the ledger.
-func (c *stateTxn) grow(entry *risk.Entry, res *risk.Result) error {
+func (c *stateTxn) appendLeaf(entry *risk.Entry, res *risk.Result) error {
 	size := c.meta.edge.Size()
 	encoded := c.lastLeaf(entry, res)
 	if c.store.opts.StateOnly {
@@ -253,7 +253,7 @@ func (c *stateTxn) commit() error {
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(c.writeCreated(), c.writeDueGroups(), c.packLeaves(), c.mark(encoded)); err != nil {
+	if err := errors.Join(c.writeCreated(), c.writeDueGroups(), c.packLeaves(), c.writeMeta(encoded)); err != nil {
 		return err
 	}
 	// If we crash here, nothing was changed, and raft delivers the entries again.
@@ -264,10 +264,10 @@ func (c *stateTxn) commit() error {
 	// If we crash here, raft delivers the entries again, and Apply skips them. If the machine has
 	// lost data that was not synced, they are applied again.
 	fault.Point("store: after commit")
-	s.soonest, s.turns = c.soonest, c.forceChanges
+	s.soonest, s.inForceChanges = c.soonest, c.forceChanges
 	s.publish(m, c.forceChanges)
 	m.gen.keep(m.version(), c.writes)
-	linked, unlinked := c.touched()
+	linked, unlinked := c.changedTokens()
 	s.opts.OnCut(TransactionChanges{
 		Version: m.version(), Head: m.head, Time: clock.Time, Protocol: protocol, Linked: linked, Unlinked: unlinked,
 		ScopesChanged: c.changed[risk.TableScopes], EpochsChanged: c.changed[risk.TableEpochs],
@@ -282,7 +282,7 @@ func (c *stateTxn) commit() error {
 
 // writeMeta writes the encoded metadata, and replaces the marker that identifies the latest
 // transaction; see checkNoLostTxn.
-func (c *stateTxn) mark(encoded []byte) error {
+func (c *stateTxn) writeMeta(encoded []byte) error {
 	if err := c.set([]byte(keyMeta), encoded); err != nil {
 		return err
 	}

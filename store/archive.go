@@ -124,7 +124,7 @@ func (w *imageWriter) chunks(ctx context.Context, s *Store, state *meta) (from u
 // ReadArchive verifies an archive and restores it into an empty directory, which can then be passed
 // to [Open]. After an error, it leaves nothing in the directory.
 func ReadArchive(dir string, r io.Reader, o Options) (info ArchiveInfo, err error) {
-	if err := o.complete(); err != nil {
+	if err := o.setDefaults(); err != nil {
 		return info, err
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -155,7 +155,7 @@ func (s *Store) unpack(dir string, in io.Reader) (info ArchiveInfo, err error) {
 	if err != nil {
 		return info, err
 	}
-	m, err := s.openBuilt(dir, head.early)
+	m, err := s.openReceived(dir, head.early)
 	if err != nil {
 		return info, err
 	}

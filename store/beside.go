@@ -73,12 +73,12 @@ func record(txn *badger.Txn, key []byte) ([]byte, error) {
 func readBody(txn *badger.Txn, id risk.ItemID) (risk.Body, error) {
 	raw, err := get(txn, bodyKey(id))
 	if err == nil && raw == nil {
-		raw, err = bodyBeside(txn, id)
+		raw, err = readInlineBody(txn, id)
 	}
 	return parseBody(raw, err)
 }
 
-func bodyBeside(txn *badger.Txn, id risk.ItemID) ([]byte, error) {
+func readInlineBody(txn *badger.Txn, id risk.ItemID) ([]byte, error) {
 	raw, err := get(txn, risk.ListingRecordKey(id))
 	if err != nil || raw == nil {
 		return nil, err
@@ -99,7 +99,7 @@ func walkBodies(txn *badger.Txn, visit func(key, body []byte) error) error {
 				return err
 			}
 			key := bodyKey(risk.ParseListingRecordKey(item.Key()))
-			if err := separateBodies.before(key, visit); err != nil {
+			if err := separateBodies.visitBefore(key, visit); err != nil {
 				return err
 			}
 			return visit(key, body)
@@ -108,11 +108,11 @@ func walkBodies(txn *badger.Txn, visit func(key, body []byte) error) error {
 	if err != nil {
 		return err
 	}
-	return separateBodies.before([]byte{prefixBody + 1}, visit)
+	return separateBodies.visitBefore([]byte{prefixBody + 1}, visit)
 }
 
 // visitBefore advances the cursor up to key, visiting each value on the way.
-func (c *cursor) before(key []byte, visit func(key, value []byte) error) error {
+func (c *cursor) visitBefore(key []byte, visit func(key, value []byte) error) error {
 	for ; c.it.Valid() && slices.Compare(c.it.Item().Key(), key) < 0; c.next() {
 		item := c.it.Item()
 		if err := item.Value(func(value []byte) error { return visit(item.Key(), value) }); err != nil {
@@ -123,13 +123,13 @@ func (c *cursor) before(key []byte, visit func(key, value []byte) error) error {
 }
 
 // pendingListing is a new listing whose write is deferred until its body arrives.
-type created struct{ key, record []byte }
+type pendingListing struct{ key, record []byte }
 
 // putListing writes a listing. For a new listing, the write is deferred until KeepBody supplies the
 // body. An existing listing keeps its inline body.
 func (c *stateTxn) putListing(ch *risk.Change) error {
 	if ch.Old == nil {
-		c.created = created{ch.Key, ch.New}
+		c.created = pendingListing{ch.Key, ch.New}
 		return nil
 	}
 	_, body, err := c.listing(ch.Key)
@@ -166,7 +166,7 @@ func (c *stateTxn) writeCreated() error {
 	if pending.key == nil {
 		return nil
 	}
-	c.created = created{}
+	c.created = pendingListing{}
 	return c.set(pending.key, joinListing(pending.record, nil))
 }
 
@@ -176,7 +176,7 @@ func (c *stateTxn) KeepBody(id risk.ItemID, b risk.Body) error {
 	if len(b.Data) > maxInlineBodyBytes || pending.key == nil || risk.ParseListingRecordKey(pending.key) != id {
 		return c.set(bodyKey(id), b.AppendTo(make([]byte, 0, size)))
 	}
-	c.created = created{}
+	c.created = pendingListing{}
 	return c.set(pending.key, b.AppendTo(appendRecord(c.slab.room(2+len(pending.record)+size), pending.record)))
 }
 

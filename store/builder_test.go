@@ -24,7 +24,7 @@ func TestTheBufferOfATableStaysAt60MiB(t *testing.T) {
 	defer s.Close()
 	mustApply(t, s, log.entries)
 	var o Options
-	if err := o.complete(); err != nil {
+	if err := o.setDefaults(); err != nil {
 		t.Fatal(err)
 	}
 	list := skl.NewSkiplist(2 * o.MemTableBytes)

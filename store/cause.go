@@ -24,7 +24,7 @@ func (r *Reader) ChangeReason(version uint64, l *risk.Listing) (text string, err
 
 // verifyTextRecords verifies that each [risk.TextRecord] (a change reason or the text of a
 // complaint) matches its recorded hash.
-func verifyCauses(txn *badger.Txn) error {
+func verifyTextRecords(txn *badger.Txn) error {
 	return walk(txn, []byte{risk.TableTextRecords}, func(item *badger.Item) error {
 		return item.Value(func(raw []byte) error {
 			c, err := risk.ReadTextRecord(item.Key(), raw)

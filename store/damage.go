@@ -20,11 +20,11 @@ import (
 var ErrDamaged = errors.New("the store is damaged")
 
 // damageRemedy is appended to error messages about damage.
-const cure = "remove the state and raft subdirectories from the node's data directory so that the node rejoins the network, or restore a backup"
+const damageRemedy = "remove the state and raft subdirectories from the node's data directory so that the node rejoins the network, or restore a backup"
 
 // recoverBadgerPanic converts a panic in badger into an error, because damaged data can cause such
 // panics. Panics in our own code propagate, so that a bug is not mistaken for a damaged disk.
-func (g *generation) caught(err *error) {
+func (g *generation) recoverBadgerPanic(err *error) {
 	p := recover()
 	if p == nil {
 		return
@@ -65,7 +65,7 @@ func openError(dir string, err error) error {
 			return wrapped
 		}
 	}
-	return fmt.Errorf("%w: %w; %s", ErrDamaged, wrapped, cure)
+	return fmt.Errorf("%w: %w; %s", ErrDamaged, wrapped, damageRemedy)
 }
 
 // checkFiles verifies every table of an open state. Badger itself verifies a block only when it
@@ -91,7 +91,7 @@ func readManifest(dir string, options badger.Options) (badger.Manifest, error) {
 	defer f.Close()
 	manifest, _, err := badger.ReplayManifestFile(f, 0, options)
 	if err != nil {
-		return badger.Manifest{}, fmt.Errorf("%w: %s: %w; %s", ErrDamaged, f.Name(), err, cure)
+		return badger.Manifest{}, fmt.Errorf("%w: %s: %w; %s", ErrDamaged, f.Name(), err, damageRemedy)
 	}
 	return manifest, nil
 }
@@ -113,7 +113,7 @@ func checkTables(dir string, manifest badger.Manifest, inManifest func(id uint64
 func checkNew(dir string) error {
 	for _, pattern := range []string{"*.sst", "*.mem", "KEYREGISTRY"} {
 		if matches, _ := filepath.Glob(filepath.Join(dir, pattern)); len(matches) > 0 {
-			return fmt.Errorf("%w: %s contains state data but no %s file; %s", ErrDamaged, dir, badger.ManifestFilename, cure)
+			return fmt.Errorf("%w: %s contains state data but no %s file; %s", ErrDamaged, dir, badger.ManifestFilename, damageRemedy)
 		}
 	}
 	return nil

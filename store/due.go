@@ -36,20 +36,20 @@ const (
 	dueHead       = 1 + 1 + 8 // length of the part before the record's key
 	dueGroupItems = 64
 	dueGroupBytes = dueHead + 1 + 8 + 1
-	itemAt        = 1 + 8 // offset of the item number in a listing's key
+	itemOffset    = 1 + 8 // offset of the item number in a listing's key
 )
 
 // dueGroupID is the key of a group of listings in the index.
-type dueGroupAt [dueGroupBytes]byte
+type dueGroupID [dueGroupBytes]byte
 
 // dueGroupKey returns the key of a listing's group, and the listing's bit in the group's bitmap.
 // The key ends with the listing's leaf number, followed by one byte for its item number divided by
 // 64.
-func dueGroupKey(due int64, listing []byte) (key dueGroupAt, bit uint64) {
-	item := binary.BigEndian.Uint16(listing[itemAt:])
+func dueGroupKey(due int64, listing []byte) (key dueGroupID, bit uint64) {
+	item := binary.BigEndian.Uint16(listing[itemOffset:])
 	key[0], key[1] = prefixDue, listing[0]
 	binary.BigEndian.PutUint64(key[2:], uint64(due))
-	copy(key[dueHead:], listing[:itemAt])
+	copy(key[dueHead:], listing[:itemOffset])
 	key[dueGroupBytes-1] = byte(item / dueGroupItems)
 	return key, 1 << (item % dueGroupItems)
 }
@@ -67,7 +67,7 @@ func eachDue(key, value []byte, visit func(due int64, key []byte) error) error {
 	if len(key) != dueGroupBytes || len(value) != 8 {
 		return damage("entry %x of the index of due times names no record", key)
 	}
-	record := append(make([]byte, 0, itemAt+2), key[dueHead:dueHead+itemAt]...)
+	record := append(make([]byte, 0, itemOffset+2), key[dueHead:dueHead+itemOffset]...)
 	first := uint16(key[dueGroupBytes-1]) * dueGroupItems
 	for remaining := binary.BigEndian.Uint64(value); remaining != 0; remaining &= remaining - 1 {
 		item := first + uint16(bits.TrailingZeros64(remaining))
@@ -227,7 +227,7 @@ func (c *stateTxn) Due(table byte, now int64, limit int) ([][]byte, error) {
 			break
 		}
 		keys = append(keys, e.key)
-		c.led[string(e.key)] = 0
+		c.requiredRecords[string(e.key)] = 0
 	}
 	return keys, nil
 }

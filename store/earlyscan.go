@@ -60,7 +60,7 @@ func (e *earlyScan) addListing(id risk.ListingID, record, rawBody []byte) {
 	if e.scan.linked = e.scan.linked[index:]; isLinked {
 		e.scan.linked = e.scan.linked[1:]
 		if key, ok := selfContainedKey(id, record, rawBody); ok {
-			e.scan.add(&e.scan.led, linkKey(key), id, e.state.version())
+			e.scan.add(&e.scan.expectedLinks, linkKey(key), id, e.state.version())
 			return
 		}
 	}
@@ -90,14 +90,14 @@ func selfContainedKey(id risk.ListingID, record, rawBody []byte) (key risk.Listi
 
 // join adds the results of a scan that fork has returned.
 func (e *earlyScan) join(forked *earlyScan) {
-	e.scan.led.Join(&forked.scan.led)
+	e.scan.expectedLinks.Join(&forked.scan.expectedLinks)
 	e.postponed = append(e.postponed, forked.postponed...)
 }
 
 // isComplete reports whether finish can replace a scan of the whole state.
 func (e *earlyScan) isComplete() bool {
 	m := e.state
-	return !e.hasMalformedLink && e.scan.links.Count == m.links && e.scan.led.Count+uint64(len(e.postponed)) == m.listings &&
+	return !e.hasMalformedLink && e.scan.links.Count == m.links && e.scan.expectedLinks.Count+uint64(len(e.postponed)) == m.listings &&
 		uint64(len(e.postponed)) <= m.listings/postponedDivisor
 }
 
@@ -114,11 +114,11 @@ func (e *earlyScan) finish(m *meta, txn *badger.Txn) error {
 		id := idAtPlace(position)
 		raw, err := get(txn, risk.ListingRecordKey(id))
 		if err == nil {
-			err = e.scan.hold(id, m.version(), raw)
+			err = e.scan.verifyNext(id, m.version(), raw)
 		}
 		if err != nil {
 			return err
 		}
 	}
-	return e.scan.agree()
+	return e.scan.compareSums()
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // errPreviewTooLarge is returned if the entries do not fit in one transaction.
-var errFar = errors.New("this node's state is too far behind the log to predict the result; try again when it has caught up")
+var errPreviewTooLarge = errors.New("this node's state is too far behind the log to predict the result; try again when it has caught up")
 
 // preview calls use with a write transaction that is never committed. Unlike a plain reader, a
 // transaction can search the index for all listings of a key. It also prefetches listings, which
@@ -36,7 +36,7 @@ func (s *Store) PreviewNodes(entries []Entry) (nodes []*risk.NodeRecord, err err
 				continue // leave room in the transaction for relevant entries
 			}
 			if applied++; applied > 1 && !c.hasRoom(len(entries[i].Data)) {
-				return errFar
+				return errPreviewTooLarge
 			}
 			if err := c.apply(&entries[i], new(Applied)); err != nil {
 				return err

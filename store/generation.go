@@ -32,20 +32,20 @@ type generation struct {
 	closed bool
 	log    *slog.Logger
 
-	base uint64        // the state's version when it was opened
-	past sync.Mutex    // held while a chunk is added
-	from atomic.Uint64 // the first leaf that this replica has
+	base    uint64        // the state's version when it was opened
+	chunkMu sync.Mutex    // held while a chunk is added
+	from    atomic.Uint64 // the first leaf that this replica has
 
-	mark   sync.Mutex // held while syncedFile is written
-	synced Position   // the position saved in syncedFile
+	syncedMu sync.Mutex // held while syncedFile is written
+	synced   Position   // the position saved in syncedFile
 
 	versions versions
 
 	packing  packing
 	unpacked atomic.Pointer[unpacked] // the tile that was unpacked last
 
-	soundness *soundness
-	choices   choiceCache
+	verification *verification
+	choices      choiceCache
 }
 
 // compactors is the minimum that badger accepts, because compactors use a lot of memory. Each one
@@ -97,16 +97,16 @@ func badgerOptions(dir string, memTable int64, log *slog.Logger) badger.Options 
 // are verified in the background; see verification.
 func openGeneration(dir string, o Options) (g *generation, err error) {
 	g = &generation{dir: dir, log: o.Logger}
-	defer g.caught(&err)
+	defer g.recoverBadgerPanic(&err)
 	// An empty file left by SIGKILL can prevent badger from opening (badger#2207). The failed
 	// attempt extends the file, so look for empty files first.
 	empty := emptyFiles(dir)
 	options := badgerOptions(dir, o.MemTableBytes, o.Logger)
-	rest, err := prepare(dir, options, o.StateOnly)
+	rest, err := verifyBeforeOpen(dir, options, o.StateOnly)
 	if err != nil {
 		return nil, err
 	}
-	unread, err := markUnread(dir, len(rest))
+	unread, err := markUnverified(dir, len(rest))
 	if err != nil {
 		return nil, err
 	}
@@ -122,7 +122,7 @@ func openGeneration(dir string, o Options) (g *generation, err error) {
 		return nil, openError(dir, err)
 	}
 	g.db = db
-	g.examine(rest, unread)
+	g.startVerification(rest, unread)
 	return g, nil
 }
 
@@ -141,7 +141,7 @@ func emptyFiles(dir string) []string {
 
 // view runs a query at a version.
 func (g *generation) view(version uint64, answer func(txn *badger.Txn) error) (err error) {
-	defer g.caught(&err)
+	defer g.recoverBadgerPanic(&err)
 	if !g.use.TryRLock() {
 		return ErrVersionGone
 	}
@@ -186,7 +186,7 @@ func (g *generation) sync(at Position) (err error) {
 	if g.closed {
 		return ErrVersionGone
 	}
-	defer g.caught(&err)
+	defer g.recoverBadgerPanic(&err)
 	// If we crash here, the Raft log still has the unsynced data.
 	fault.Point("store: before sync")
 	if err := errors.Join(syncTables(g.dir), g.db.Sync()); err != nil {
@@ -194,20 +194,20 @@ func (g *generation) sync(at Position) (err error) {
 	}
 	// If we crash here, the saved position is older than the data on disk.
 	fault.Point("store: after sync")
-	return g.note(at)
+	return g.saveSynced(at)
 }
 
 // close waits for running queries, and then closes the database. Closing flushes badger's memtables
 // to disk.
 func (g *generation) close() (err error) {
-	g.soundness.end()
+	g.verification.end()
 	g.use.Lock()
 	defer g.use.Unlock()
 	if g.closed {
 		return nil
 	}
 	g.closed = true
-	defer g.caught(&err)
+	defer g.recoverBadgerPanic(&err)
 	return g.db.Close()
 }
 
@@ -216,7 +216,7 @@ func (g *generation) closeAt(at Position) error {
 	if err := g.close(); err != nil {
 		return err
 	}
-	return g.note(at)
+	return g.saveSynced(at)
 }
 
 // get reads a value. It returns nil if there is none.
@@ -249,11 +249,11 @@ func walk(txn *badger.Txn, prefix []byte, visit func(item *badger.Item) error) e
 // badgerLog forwards badger's messages to our logger.
 type badgerLog struct{ log *slog.Logger }
 
-func (l badgerLog) Errorf(format string, args ...any)   { l.log.Error(sentence(format, args)) }
-func (l badgerLog) Warningf(format string, args ...any) { l.log.Warn(sentence(format, args)) }
-func (l badgerLog) Infof(format string, args ...any)    { l.log.Debug(sentence(format, args)) }
-func (l badgerLog) Debugf(format string, args ...any)   { l.log.Debug(sentence(format, args)) }
+func (l badgerLog) Errorf(format string, args ...any)   { l.log.Error(formatMessage(format, args)) }
+func (l badgerLog) Warningf(format string, args ...any) { l.log.Warn(formatMessage(format, args)) }
+func (l badgerLog) Infof(format string, args ...any)    { l.log.Debug(formatMessage(format, args)) }
+func (l badgerLog) Debugf(format string, args ...any)   { l.log.Debug(formatMessage(format, args)) }
 
-func sentence(format string, args []any) string {
+func formatMessage(format string, args []any) string {
 	return strings.TrimSpace(fmt.Sprintf(format, args...))
 }

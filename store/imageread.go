@@ -51,7 +51,7 @@ func newImageReader(in io.Reader) *imageReader {
 // take returns the next n bytes.
 func (r *imageReader) take(n int) ([]byte, error) {
 	if len(r.chunk)-r.at < n {
-		if err := r.more(n); err != nil {
+		if err := r.fill(n); err != nil {
 			return nil, err
 		}
 	}
@@ -60,9 +60,9 @@ func (r *imageReader) take(n int) ([]byte, error) {
 }
 
 // fill reads until at least n unconsumed bytes are buffered.
-func (r *imageReader) more(n int) error {
+func (r *imageReader) fill(n int) error {
 	if cap(r.chunk)-r.at < n {
-		r.sum()
+		r.hashConsumed()
 		next := make([]byte, len(r.chunk)-r.at, max(imageChunkBytes, n))
 		copy(next, r.chunk[r.at:])
 		r.chunk, r.at, r.summed = next, 0, 0
@@ -70,18 +70,18 @@ func (r *imageReader) more(n int) error {
 	have := len(r.chunk)
 	got, err := io.ReadAtLeast(r.in, r.chunk[have:cap(r.chunk)], n-(have-r.at))
 	r.chunk = r.chunk[:have+got]
-	return cutShort(err)
+	return eofAsDamage(err)
 }
 
 // hashConsumed adds the bytes consumed so far to the hash.
-func (r *imageReader) sum() {
+func (r *imageReader) hashConsumed() {
 	r.hash.Write(r.chunk[r.summed:r.at])
 	r.summed = r.at
 }
 
 // eofAsDamage converts an end-of-file error into ErrDamagedImage. It returns other errors
 // unchanged.
-func cutShort(err error) error {
+func eofAsDamage(err error) error {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		return badImage("it is truncated")
 	}
@@ -90,7 +90,7 @@ func cutShort(err error) error {
 
 // readWithLength reads a length-prefixed field. The limit prevents a corrupt length from causing a
 // large allocation.
-func (r *imageReader) long(limit uint32) ([]byte, error) {
+func (r *imageReader) readWithLength(limit uint32) ([]byte, error) {
 	head, err := r.take(4)
 	if err != nil {
 		return nil, err
@@ -120,17 +120,17 @@ func (r *imageReader) head() (*imageHead, error) {
 		return nil, err
 	}
 	h := &imageHead{network: risk.Hash(network)}
-	encoded, err := r.long(maxImageValue)
+	encoded, err := r.readWithLength(maxImageValue)
 	if err != nil {
 		return nil, err
 	}
 	if h.meta, err = decodeMeta(encoded); err != nil {
 		return nil, badImage("invalid metadata: %v", err)
 	}
-	if h.leaf, err = r.long(risk.MaxLeafBytes); err != nil {
+	if h.leaf, err = r.readWithLength(risk.MaxLeafBytes); err != nil {
 		return nil, err
 	}
-	edge, err := r.long(maxImageKey * 16)
+	edge, err := r.readWithLength(maxImageKey * 16)
 	if err != nil {
 		return nil, err
 	}
@@ -175,10 +175,10 @@ func (r *imageReader) next() (key, value []byte, err error) {
 	if kind == 0 {
 		return nil, nil, r.end()
 	}
-	if key, err = r.long(maxImageKey); err != nil {
+	if key, err = r.readWithLength(maxImageKey); err != nil {
 		return nil, nil, err
 	}
-	if value, err = r.long(maxImageValue); err != nil {
+	if value, err = r.readWithLength(maxImageValue); err != nil {
 		return nil, nil, err
 	}
 	if len(key) == 0 || key[0] != kind || !wellFormed(key) {
@@ -192,7 +192,7 @@ func (r *imageReader) next() (key, value []byte, err error) {
 }
 
 func (r *imageReader) end() error {
-	r.sum()
+	r.hashConsumed()
 	want := r.hash.Sum(nil)
 	sum, err := r.take(len(want))
 	if err != nil {

@@ -37,8 +37,8 @@ type Journal struct {
 	shown   atomic.Uint64 // alerts with lower numbers are on disk
 	oldest  int64         // time of the oldest note; 0 if it is not known
 
-	waiting sync.Mutex
-	changed chan struct{} // closed when there are new alerts
+	changedMu sync.Mutex
+	changed   chan struct{} // closed when there are new alerts
 }
 
 // JournalOptions configures a journal.
@@ -96,11 +96,11 @@ func openJournal(dir string, o JournalOptions) (j *Journal, err error) {
 		return nil, err
 	}
 	j = &Journal{gen: gen, opts: o, changed: make(chan struct{})}
-	if err = gen.sound(context.Background()); err == nil || errors.Is(err, errMerged) {
+	if err = gen.waitVerified(context.Background()); err == nil || errors.Is(err, errMerged) {
 		err = j.load() // tolerate missing data; missing alerts are counted as lost
 	}
 	if err == nil {
-		gen.allRead()
+		gen.markVerified()
 	}
 	if err != nil {
 		return nil, errors.Join(err, gen.close())
@@ -109,7 +109,7 @@ func openJournal(dir string, o JournalOptions) (j *Journal, err error) {
 }
 
 func (j *Journal) load() (err error) {
-	defer j.gen.caught(&err)
+	defer j.gen.recoverBadgerPanic(&err)
 	j.version.Store(j.gen.db.MaxVersion())
 	first := max(1, j.opts.First)
 	counts := &journalCounts{FirstAlert: first, NextAlert: first, Begin: first}
@@ -174,7 +174,7 @@ func (j *Journal) SetCursor(size uint64) error {
 // changes have not been matched against that note.
 func (j *Journal) Write(notes []*PaymentNote, now int64) error {
 	for again := true; again; again = len(notes) > 0 {
-		if len(notes) == 0 && !j.due(now) {
+		if len(notes) == 0 && !j.needsExpiry(now) {
 			return nil
 		}
 		err := j.update(func(t *journalTxn) error {
@@ -194,7 +194,7 @@ func (j *Journal) Write(notes []*PaymentNote, now int64) error {
 }
 
 // needsExpiry reports whether notes must be removed.
-func (j *Journal) due(now int64) bool {
+func (j *Journal) needsExpiry(now int64) bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	c := j.counts.Load()
@@ -219,7 +219,7 @@ type journalTxn struct {
 func (j *Journal) update(change func(*journalTxn) error) (err error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	defer j.gen.caught(&err)
+	defer j.gen.recoverBadgerPanic(&err)
 	version := j.version.Load()
 	t := &journalTxn{journal: j, txn: j.gen.db.NewTransactionAt(version, true), counts: *j.counts.Load(), oldest: j.oldest}
 	defer t.txn.Discard()
@@ -289,7 +289,7 @@ func (t *journalTxn) expire(now int64) error {
 			t.oldest = n.At
 			break
 		}
-		if err := t.forget(t.counts.FirstNote, n); err != nil {
+		if err := t.removeNote(t.counts.FirstNote, n); err != nil {
 			return err
 		}
 		if n == nil && t.counts.Joined > 0 {
@@ -304,7 +304,7 @@ func (t *journalTxn) expire(now int64) error {
 }
 
 // removeNote removes a note and its tokens. n is nil if the note is already gone or cannot be read.
-func (t *journalTxn) forget(id uint64, n *PaymentNote) error {
+func (t *journalTxn) removeNote(id uint64, n *PaymentNote) error {
 	if n != nil {
 		t.counts.Bytes -= n.cost()
 		if err := t.removePaymentKey(id, n); err != nil {

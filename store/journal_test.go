@@ -123,7 +123,7 @@ func TestNotesAreFoundOnlyByTheirTokens(t *testing.T) {
 func TestSearchReturnsAllNotesOfAFrequentToken(t *testing.T) {
 	j := openTestJournal(t, t.TempDir(), JournalOptions{Alerts: 10_000})
 	defer j.Close()
-	const many = 3*searchedAtOnce + 7
+	const many = 3*searchBatchSize + 7
 	var notes []*PaymentNote
 	for i := range many {
 		n := newPaymentNote(1, 1, startTime)
@@ -277,7 +277,7 @@ func TestAlertsOfOlderProgramsAreRead(t *testing.T) {
 		return x.set(numberedKey(prefixAlert, 7), []byte(old))
 	})
 	if err == nil {
-		err = j.show()
+		err = j.publishAlerts()
 	}
 	list, lost, failed := j.Alerts(0, 10)
 	if err != nil || failed != nil || lost != 0 || len(list) != 1 || list[0].Transaction != "T-1" || list[0].Cause != "" || list[0].Epoch != 0 {

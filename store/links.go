@@ -18,11 +18,11 @@ import (
 // listing's record changes, so both have the same badger version. If a block is damaged, badger may
 // return an outdated link or record, which the reader detects because the versions differ.
 type link struct {
-	key     risk.ListingKey
-	to      risk.ListingID
-	version uint64 // before this transaction; 0 if there was none
-	exists  bool   // the link exists
-	moved   bool   // this transaction has written or removed it
+	key        risk.ListingKey
+	to         risk.ListingID
+	version    uint64 // before this transaction; 0 if there was none
+	exists     bool   // the link exists
+	isModified bool   // this transaction has written or removed it
 }
 
 // linkHashSeed is the seed of linkSum. It is different in each process, so these sums are never stored.
@@ -71,11 +71,11 @@ func (c *stateTxn) link(k risk.ListingKey) (*link, error) {
 		}
 	}
 	l.key = k
-	if len(c.fresh) == cap(c.fresh) {
-		c.fresh = make([]link, 0, 128)
+	if len(c.linkPool) == cap(c.linkPool) {
+		c.linkPool = make([]link, 0, 128)
 	}
-	c.fresh = append(c.fresh, l)
-	at := &c.fresh[len(c.fresh)-1]
+	c.linkPool = append(c.linkPool, l)
+	at := &c.linkPool[len(c.linkPool)-1]
 	c.links[k] = at
 	if k.Beside != (risk.ListingID{}) {
 		plain := k
@@ -97,7 +97,7 @@ func (c *stateTxn) Beside(k risk.ListingKey) ([]risk.ListingID, error) {
 	var ids []risk.ListingID
 	for _, l := range c.beside[k] {
 		if l.exists {
-			c.led[string(risk.ListingRecordKey(l.to))] = l.committed()
+			c.requiredRecords[string(risk.ListingRecordKey(l.to))] = l.committed()
 			ids = append(ids, l.to)
 		}
 	}
@@ -127,10 +127,10 @@ func (c *stateTxn) readBeside(version uint64, k risk.ListingKey) error {
 	return nil
 }
 
-func (c *stateTxn) move(l *link) {
-	if !l.moved {
-		l.moved = true
-		c.moved = append(c.moved, l)
+func (c *stateTxn) markModified(l *link) {
+	if !l.isModified {
+		l.isModified = true
+		c.modifiedLinks = append(c.modifiedLinks, l)
 	}
 }
 
@@ -140,13 +140,13 @@ func (c *stateTxn) Find(k risk.ListingKey) (risk.ListingID, bool, error) {
 	if err != nil || !l.exists {
 		return risk.ListingID{}, false, err
 	}
-	c.led[string(risk.ListingRecordKey(l.to))] = l.committed()
+	c.requiredRecords[string(risk.ListingRecordKey(l.to))] = l.committed()
 	return l.to, true, nil
 }
 
 // committed returns the version on disk, or 0 if this transaction has changed the link.
 func (l *link) committed() uint64 {
-	if l.moved {
+	if l.isModified {
 		return 0
 	}
 	return l.version
@@ -162,7 +162,7 @@ func (c *stateTxn) Link(k risk.ListingKey, id risk.ListingID) error {
 		c.meta.links++
 	}
 	l.to, l.exists = id, true
-	c.move(l)
+	c.markModified(l)
 	return c.set(appendLinkKey(c.slab.room(linkKeyBytes), &k), id.AppendTo(c.slab.room(risk.ItemIDBytes)))
 }
 
@@ -174,7 +174,7 @@ func (c *stateTxn) Unlink(k risk.ListingKey, id risk.ListingID) error {
 	}
 	c.meta.links--
 	l.exists = false
-	c.move(l)
+	c.markModified(l)
 	return c.delete(linkKey(k))
 }
 
@@ -208,10 +208,10 @@ func (c *stateTxn) linkAgain(k risk.ListingKey, id risk.ListingID) error {
 }
 
 // changedTokens returns the tokens of the links that this transaction has changed.
-func (c *stateTxn) touched() (linked, unlinked []TokenChange) {
-	linked = make([]TokenChange, 0, len(c.moved))
+func (c *stateTxn) changedTokens() (linked, unlinked []TokenChange) {
+	linked = make([]TokenChange, 0, len(c.modifiedLinks))
 	var room [risk.ListingKeyBytes + risk.ItemIDBytes]byte
-	for _, l := range c.moved {
+	for _, l := range c.modifiedLinks {
 		raw := l.key.AppendTo(room[:0])
 		t := TokenChange{Key: Key{l.key.Kind, l.key.Token}}
 		if l.version != 0 {

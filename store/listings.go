@@ -18,17 +18,17 @@ import (
 // Only two cases need a lookup: the body of a revised listing, and the link of a replaced listing.
 // The scan uses eight bytes of memory per link.
 type listingScan struct {
-	txn    *badger.Txn
-	strict bool // each listing must be linked or replaced by a newer one
-	now    int64
-	bodies *cursor
-	beside uint64 // number of bodies that are stored with their records
+	txn          *badger.Txn
+	strict       bool // each listing must be linked or replaced by a newer one
+	now          int64
+	bodies       *cursor
+	inlineBodies uint64 // number of bodies that are stored with their records
 
-	linked  []uint64 // linked listings not yet scanned; see place
-	keyed   *lthash.KeyedHasher
-	element []byte          // reused buffer
-	links   lthash.Multiset // sum over the links: key, listing, version of its record
-	led     lthash.Multiset // the same sum, computed from the linked listings
+	linked        []uint64 // linked listings not yet scanned; see place
+	keyed         *lthash.KeyedHasher
+	element       []byte          // reused buffer
+	links         lthash.Multiset // sum over the links: key, listing, version of its record
+	expectedLinks lthash.Multiset // the same sum, computed from the linked listings
 }
 
 // scanListings begins a scan. It reads the links.
@@ -84,7 +84,7 @@ func (s *listingScan) add(m *lthash.Multiset, key []byte, to risk.ListingID, ver
 }
 
 // verifyNext verifies the next listing.
-func (s *listingScan) hold(id risk.ListingID, version uint64, raw []byte) error {
+func (s *listingScan) verifyNext(id risk.ListingID, version uint64, raw []byte) error {
 	record, beside, err := splitListing(raw)
 	if err != nil {
 		return fmt.Errorf("listing %s: %w", id, err)
@@ -108,10 +108,10 @@ func (s *listingScan) hold(id risk.ListingID, version uint64, raw []byte) error 
 	}
 	key := (&risk.ListingDetail{Listing: *l, Body: *content}).Key()
 	if s.isLinked(id) {
-		s.add(&s.led, linkKey(key), id, version)
+		s.add(&s.expectedLinks, linkKey(key), id, version)
 		return nil
 	}
-	return s.replaced(l, key)
+	return s.verifyReplaced(l, key)
 }
 
 // body returns the body of a listing, and verifies that it belongs to the record.
@@ -121,7 +121,7 @@ func (s *listingScan) body(l *risk.Listing, beside []byte) (body risk.Body, err 
 		return body, fmt.Errorf("listing %s was revised, but is stored with its first body", l.ID)
 	}
 	if beside != nil {
-		s.beside++
+		s.inlineBodies++
 		raw = beside
 	} else if l.Rev == l.ID {
 		raw, err = s.bodies.get(bodyKey(l.ID))
@@ -135,7 +135,7 @@ func (s *listingScan) body(l *risk.Listing, beside []byte) (body risk.Body, err 
 		return body, fmt.Errorf("body %s: %w", l.Rev, err)
 	}
 	if !l.MatchesBody(&body) {
-		return body, errOtherBody(l.Rev)
+		return body, bodyMismatchError(l.Rev)
 	}
 	return body, nil
 }
@@ -152,7 +152,7 @@ func (s *listingScan) isLinked(id risk.ListingID) bool {
 // newer listing, with two exceptions. If the listing has ended, the link may be missing, because
 // the newer listing's token may have been erased. If the listing was undone or lifted as an error,
 // the link may point to an older listing that was restored.
-func (s *listingScan) replaced(l *risk.Listing, key risk.ListingKey) error {
+func (s *listingScan) verifyReplaced(l *risk.Listing, key risk.ListingKey) error {
 	if !s.strict {
 		return nil
 	}
@@ -170,8 +170,8 @@ func (s *listingScan) replaced(l *risk.Listing, key risk.ListingKey) error {
 // compareSums finishes a scan. It verifies that each link points to a listing with the same key and
 // version, by comparing two sums. If they differ, it follows each link to find the wrong one, at a
 // cost of two lookups per link.
-func (s *listingScan) agree() error {
-	if s.links == s.led {
+func (s *listingScan) compareSums() error {
+	if s.links == s.expectedLinks {
 		return nil
 	}
 	if err := verifyLinks(s.txn); err != nil {

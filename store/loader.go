@@ -32,7 +32,7 @@ type loader struct {
 
 	ctx     context.Context
 	group   *errgroup.Group
-	workers []census
+	workers []workerResult
 	work    chan loadBatch // closed and set to nil after the last record with a due time
 	batch   loadBatch
 	bytes   int // size of batch
@@ -74,26 +74,26 @@ func load(dir string, o badger.Options, r *imageReader, head *imageHead) error {
 }
 
 func (l *loader) all(r *imageReader, head *imageHead) (err error) {
-	if l.extra, err = following(head); err != nil {
+	if l.extra, err = derivedPairs(head); err != nil {
 		return err
 	}
 	l.begin()
-	err = l.parts(r)
-	if workerErr := l.settle(); err == nil || workerErr != nil && l.ctx.Err() == nil {
+	err = l.readParts(r)
+	if workerErr := l.finishWorkers(); err == nil || workerErr != nil && l.ctx.Err() == nil {
 		err = workerErr
 	}
 	if err == nil {
 		err = l.check(head.meta)
 	}
 	if err == nil {
-		err = l.follow(nil)
+		err = l.writeDerivedBefore(nil)
 	}
 	return err
 }
 
 // begin starts the workers; finishWorkers waits for them.
 func (l *loader) begin() {
-	l.workers, l.work = make([]census, runtime.GOMAXPROCS(0)), make(chan loadBatch, 4)
+	l.workers, l.work = make([]workerResult, runtime.GOMAXPROCS(0)), make(chan loadBatch, 4)
 	l.group, l.ctx = errgroup.WithContext(context.Background())
 	work := l.work
 	for i := range l.workers {
@@ -102,14 +102,14 @@ func (l *loader) begin() {
 }
 
 // readParts reads the image to its end.
-func (l *loader) parts(r *imageReader) error {
+func (l *loader) readParts(r *imageReader) error {
 	for {
 		key, value, err := r.next()
 		if err != nil || key == nil {
 			return err
 		}
 		if key[0] > prefixDue && l.work != nil {
-			if err := l.settle(); err != nil { // the due times are written before this part
+			if err := l.finishWorkers(); err != nil { // the due times are written before this part
 				return err
 			}
 		}
@@ -136,11 +136,11 @@ func (l *loader) part(key, value []byte) error {
 		l.bytes += len(key) + len(value)
 	}
 	if len(l.batch.records) == loadedBatch || l.bytes >= loadedBatchBytes {
-		if err := l.hand(); err != nil {
+		if err := l.sendBatch(); err != nil {
 			return err
 		}
 	}
-	if err := l.follow(key); err != nil {
+	if err := l.writeDerivedBefore(key); err != nil {
 		return err
 	}
 	return l.to.Add(key, value)
@@ -171,11 +171,11 @@ func (l *loader) readListing(part []byte) (record, value []byte, err error) {
 }
 
 // sendBatch passes the current batch to the workers.
-func (l *loader) hand() error {
+func (l *loader) sendBatch() error {
 	batch := l.batch
 	l.batch, l.bytes = loadBatch{records: make([]pair, 0, len(batch.records))}, 0
 	if l.work == nil { // the few records after the due times
-		var w census
+		var w workerResult
 		err := w.batch(batch, lthash.NewHasher())
 		l.lanes.Join(&w.lanes)
 		l.kept += w.kept
@@ -192,8 +192,8 @@ func (l *loader) hand() error {
 }
 
 // finishWorkers waits for the workers, and combines their results.
-func (l *loader) settle() error {
-	err := l.hand()
+func (l *loader) finishWorkers() error {
+	err := l.sendBatch()
 	if l.work == nil {
 		return err
 	}
@@ -205,11 +205,11 @@ func (l *loader) settle() error {
 	if err != nil {
 		return err
 	}
-	return l.dues()
+	return l.writeDueIndex()
 }
 
 // writeDueIndex writes the index of due times in the order of its keys.
-func (l *loader) dues() error {
+func (l *loader) writeDueIndex() error {
 	var listings mergedDues
 	var others [][]byte
 	for i := range l.workers {
@@ -220,16 +220,16 @@ func (l *loader) dues() error {
 			l.early.join(&w.early)
 		}
 		listings, others = append(listings, w.listings), append(others, w.others...)
-		*w = census{}
+		*w = workerResult{}
 	}
 	slices.SortFunc(others, bytes.Compare)
-	if err := l.follow([]byte{prefixDue}); err != nil {
+	if err := l.writeDerivedBefore([]byte{prefixDue}); err != nil {
 		return err
 	}
 	for due := listings.next(); due != nil; {
 		first, group := *due, uint64(0)
 		key, _ := first.group()
-		for ; due != nil && due.standsWith(first); due = listings.next() {
+		for ; due != nil && due.sharesKeyWith(first); due = listings.next() {
 			group |= 1 << (due.item % dueGroupItems)
 		}
 		for ; len(others) > 0 && bytes.Compare(others[0], key) < 0; others = others[1:] {
@@ -251,7 +251,7 @@ func (l *loader) dues() error {
 
 // writeDerivedBefore writes the derived data that sorts before key. If key is nil, it writes all
 // that remains.
-func (l *loader) follow(key []byte) error {
+func (l *loader) writeDerivedBefore(key []byte) error {
 	for len(l.extra) > 0 && (key == nil || bytes.Compare(l.extra[0].key, key) < 0) {
 		if err := l.to.Add(l.extra[0].key, l.extra[0].value); err != nil {
 			return err
@@ -262,7 +262,7 @@ func (l *loader) follow(key []byte) error {
 }
 
 // workerResult holds the results of one worker: the lanes of its records, and their due times.
-type census struct {
+type workerResult struct {
 	lanes    Lanes
 	kept     uint64    // see loader
 	early    earlyScan // the joined results of the batches
@@ -283,7 +283,7 @@ func (d shortDue) compare(e shortDue) int {
 }
 
 // sharesKeyWith reports whether two listings are stored under the same key of the index.
-func (d shortDue) standsWith(e shortDue) bool {
+func (d shortDue) sharesKeyWith(e shortDue) bool {
 	return d.due == e.due && d.leaf == e.leaf && d.item/dueGroupItems == e.item/dueGroupItems
 }
 
@@ -311,7 +311,7 @@ func (d shortDue) group() (key []byte, bit uint64) {
 	return at[:], bit
 }
 
-func (w *census) all(work <-chan loadBatch) error {
+func (w *workerResult) all(work <-chan loadBatch) error {
 	e := lthash.NewHasher()
 	for batch := range work {
 		if err := w.batch(batch, e); err != nil {
@@ -322,7 +322,7 @@ func (w *census) all(work <-chan loadBatch) error {
 	return nil
 }
 
-func (w *census) batch(batch loadBatch, e *lthash.Hasher) error {
+func (w *workerResult) batch(batch loadBatch, e *lthash.Hasher) error {
 	if batch.early != nil {
 		defer w.early.join(batch.early)
 	}
@@ -374,7 +374,7 @@ func (l *loader) check(m *meta) error {
 
 // derivedPairs returns the derived data: the last leaf of the ledger, the hashes needed to extend
 // the tree, and the position.
-func following(head *imageHead) ([]pair, error) {
+func derivedPairs(head *imageHead) ([]pair, error) {
 	m, list := *head.meta, []pair(nil)
 	if size := m.edge.Size(); size > 0 {
 		m.from = size - 1

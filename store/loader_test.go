@@ -31,7 +31,7 @@ func TestListingWithAnImpossibleNumberIsRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	for item, want := range map[uint16]error{0: nil, risk.MaxItems - 1: nil, risk.MaxItems: ErrDamagedImage, 1 << 14: ErrDamagedImage} {
-		var c census
+		var c workerResult
 		forged := pair{risk.ListingRecordKey(risk.ListingID{Leaf: 7, Item: item}), value}
 		if err := c.batch(loadBatch{records: []pair{forged}}, lthash.NewHasher()); !errors.Is(err, want) {
 			t.Errorf("item %d: %v", item, err)

@@ -90,12 +90,12 @@ type Alert struct {
 type Examine func(n *PaymentNote) (alerts []Alert, changed bool)
 
 // searchBatchSize is the number of notes examined before yielding to other writers.
-const searchedAtOnce = 256
+const searchBatchSize = 256
 
 // SearchToken examines the notes about checks of a token.
 func (j *Journal) SearchToken(ctx context.Context, k Key, examine Examine) error {
 	prefix := tokenKey(k, 0)[:18]
-	return j.inParts(ctx, prefix, tokenKey(k, 0), examine)
+	return j.searchInBatches(ctx, prefix, tokenKey(k, 0), examine)
 }
 
 // NoteIDs returns the id of the oldest note, and the id that the next note will get. Some ids in between have no note.
@@ -106,12 +106,12 @@ func (j *Journal) NoteIDs() (first, next uint64) {
 
 // SearchAll examines every note.
 func (j *Journal) SearchAll(ctx context.Context, examine Examine) error {
-	return j.inParts(ctx, []byte{prefixNote}, numberedKey(prefixNote, 0), examine)
+	return j.searchInBatches(ctx, []byte{prefixNote}, numberedKey(prefixNote, 0), examine)
 }
 
 // searchInBatches examines notes in several transactions. It scans the keys with the given prefix,
 // starting at from. Each key ends with the id of a note.
-func (j *Journal) inParts(ctx context.Context, prefix, from []byte, examine Examine) error {
+func (j *Journal) searchInBatches(ctx context.Context, prefix, from []byte, examine Examine) error {
 	for ctx.Err() == nil {
 		if c := j.counts.Load(); c.FirstNote == c.NextNote {
 			return nil // no notes; this saves a search per token during an import
@@ -135,7 +135,7 @@ func (j *Journal) idsFrom(prefix, from []byte) (ids []uint64, err error) {
 	err = j.gen.view(j.version.Load(), func(txn *badger.Txn) error {
 		it := txn.NewIterator(badger.IteratorOptions{Prefix: prefix})
 		defer it.Close()
-		for it.Seek(from); it.Valid() && len(ids) < searchedAtOnce; it.Next() {
+		for it.Seek(from); it.Valid() && len(ids) < searchBatchSize; it.Next() {
 			key := it.Item().Key()
 			id, _ := readNumber(key[len(key)-8:])
 			ids = append(ids, id)
@@ -166,7 +166,7 @@ func (j *Journal) SearchNotes(ids []uint64, examine Examine) error {
 	if j.counts.Load().NextAlert == j.shown.Load() {
 		return nil
 	}
-	return j.show() // includes alerts that an earlier search did not sync
+	return j.publishAlerts() // includes alerts that an earlier search did not sync
 }
 
 func (t *journalTxn) examine(id uint64, examine Examine) error {
@@ -236,14 +236,14 @@ func (j *Journal) readAlert(txn *badger.Txn, cursor uint64) (*Alert, error) {
 }
 
 // publishAlerts syncs the new alerts, and then makes them visible to readers.
-func (j *Journal) show() error {
+func (j *Journal) publishAlerts() error {
 	// If we crash here, the alerts and their note updates are saved or lost together.
 	next := j.counts.Load().NextAlert
 	if err := j.sync(); err != nil {
 		return fmt.Errorf("sync the journal: %w", err)
 	}
-	j.waiting.Lock()
-	defer j.waiting.Unlock()
+	j.changedMu.Lock()
+	defer j.changedMu.Unlock()
 	j.shown.Store(max(next, j.shown.Load()))
 	close(j.changed)
 	j.changed = make(chan struct{})
@@ -252,8 +252,8 @@ func (j *Journal) show() error {
 
 // Changed returns a channel that is closed when there are new alerts.
 func (j *Journal) Changed() <-chan struct{} {
-	j.waiting.Lock()
-	defer j.waiting.Unlock()
+	j.changedMu.Lock()
+	defer j.changedMu.Unlock()
 	return j.changed
 }
 

@@ -57,14 +57,14 @@ func (n *PaymentNote) keys() iter.Seq[Key] {
 	return func(yield func(Key) bool) {
 		for i := range n.Asked {
 			k := Key{n.Asked[i].Kind, n.Asked[i].Token}
-			if !n.asksBefore(i, k) && !yield(k) {
+			if !n.occursBefore(i, k) && !yield(k) {
 				return
 			}
 		}
 	}
 }
 
-func (n *PaymentNote) asksBefore(i int, k Key) bool {
+func (n *PaymentNote) occursBefore(i int, k Key) bool {
 	for _, a := range n.Asked[:i] {
 		if a.Kind == k.Kind && a.Token == k.Token {
 			return true

@@ -73,14 +73,14 @@ func (s *Store) AddChunk(before uint64, c *Chunk) error {
 // addChunk writes at g.base, the version at which the state was opened, so that all readers see the
 // chunk. Writing at an old version is safe, because these keys never had another value.
 func (g *generation) addChunk(before uint64, c *Chunk) (err error) {
-	g.past.Lock()
-	defer g.past.Unlock()
+	g.chunkMu.Lock()
+	defer g.chunkMu.Unlock()
 	g.use.RLock()
 	defer g.use.RUnlock()
 	if g.closed {
 		return ErrVersionGone
 	}
-	defer g.caught(&err)
+	defer g.recoverBadgerPanic(&err)
 	if from := g.from.Load(); before != from {
 		return fmt.Errorf("%w: the local ledger begins at %d, but the chunk ends at %d", ErrNotHeld, from, before)
 	}

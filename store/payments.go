@@ -101,7 +101,7 @@ func (t *journalTxn) joinOlderNote(n *PaymentNote, key []byte) (firstCheck int64
 		return n.At, err
 	}
 	t.counts.Joined++
-	return p.firstCheck, t.forget(p.id, old)
+	return p.firstCheck, t.removeNote(p.id, old)
 }
 
 // join merges old into n. The result contains the subjects of both notes, and the listings already

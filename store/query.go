@@ -60,7 +60,7 @@ func (r *Reader) StandingAt(version uint64, kind risk.Kind, token risk.Token, no
 		if err != nil || len(list) == 0 {
 			return err
 		}
-		return vouch(txn, list)
+		return addReporterInfo(txn, list)
 	})
 	return list, sum, err
 }
@@ -79,7 +79,7 @@ func (r *Reader) ByID(version uint64, id risk.ListingID) (one *risk.ListingDetai
 }
 
 // addReporterInfo sets each listing's Reputation and ByHub fields.
-func vouch(txn *badger.Txn, list []risk.ListingDetail) error {
+func addReporterInfo(txn *badger.Txn, list []risk.ListingDetail) error {
 	return addReputations(&direct{reader{txn: txn}}, list)
 }
 
@@ -110,7 +110,7 @@ func (d *direct) Record(key []byte) ([]byte, error) { return record(d.txn, key) 
 // walkLinks visits every link. It fails if a link cannot be read, because a filter built from
 // incomplete links would miss listed subjects.
 func walkLinks(txn *badger.Txn, visit func(item *badger.Item) error) error {
-	want, err := linksOf(txn)
+	want, err := storedLinkCount(txn)
 	if err != nil {
 		return err
 	}
@@ -126,7 +126,7 @@ func walkLinks(txn *badger.Txn, visit func(item *badger.Item) error) error {
 }
 
 // storedLinkCount returns the number of links.
-func linksOf(txn *badger.Txn) (uint64, error) {
+func storedLinkCount(txn *badger.Txn) (uint64, error) {
 	raw, err := get(txn, []byte(keyMeta))
 	if err != nil || raw == nil {
 		return 0, err
@@ -192,7 +192,7 @@ func decodeListingDetail(txn *badger.Txn, id risk.ListingID, raw []byte) (*risk.
 	}
 	content, err := risk.DecodeListingBody(body.Data)
 	if err == nil && l.ContentItem() != (risk.ItemID{}) {
-		content, err = saidFor(txn, l.ContentItem(), content)
+		content, err = overriddenContent(txn, l.ContentItem(), content)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: listing %s: %w", ErrDamaged, id, err)
@@ -208,7 +208,7 @@ func decodeListingDetail(txn *badger.Txn, id risk.ListingID, raw []byte) (*risk.
 // overriddenContent returns the current content of a listing whose own body is outdated. This
 // happens when a later report revises the listing's case but mentions only the case's other
 // subjects.
-func saidFor(txn *badger.Txn, contentID risk.ItemID, own *risk.ListingBody) (*risk.ListingBody, error) {
+func overriddenContent(txn *badger.Txn, contentID risk.ItemID, own *risk.ListingBody) (*risk.ListingBody, error) {
 	body, err := readBody(txn, contentID)
 	if err == nil && body.Erased() {
 		err = fmt.Errorf("revised by report %s: %w", contentID, errNoBody)

@@ -41,7 +41,7 @@ func (s *Store) Replay(leaves []Replayed) error {
 		return err
 	}
 	for from := 0; from < len(leaves); {
-		done, err := s.replayCut(leaves[from:])
+		done, err := s.replayBatch(leaves[from:])
 		if err != nil {
 			return err
 		}
@@ -50,8 +50,8 @@ func (s *Store) Replay(leaves []Replayed) error {
 	return nil
 }
 
-func (s *Store) replayCut(leaves []Replayed) (done int, err error) {
-	defer s.committed.Load().gen.caught(&err)
+func (s *Store) replayBatch(leaves []Replayed) (done int, err error) {
+	defer s.committed.Load().gen.recoverBadgerPanic(&err)
 	s.replayed.Store(true)
 	c := s.begin()
 	c.replaying = true
@@ -91,7 +91,7 @@ func (c *stateTxn) replay(r Replayed) error {
 	}
 	c.meta.position.Index, c.meta.position.Term = index+1, 1
 	c.meta.lastAt = max(c.meta.lastAt, leaf.At)
-	clear(c.led)
+	clear(c.requiredRecords)
 	res, err := risk.Step(c, entry, index, leaf.Outcomes)
 	switch {
 	case err != nil:
@@ -101,18 +101,18 @@ func (c *stateTxn) replay(r Replayed) error {
 	case !res.Leaf:
 		return wrong("the command should not have produced a leaf: %v", res.Refusal)
 	}
-	if difference := differs(leaf, &res, c.meta.lanes.Digest()); difference != "" {
+	if difference := leafMismatch(leaf, &res, c.meta.lanes.Digest()); difference != "" {
 		return wrong("%s", difference)
 	}
 	if !bytes.Equal(c.lastLeaf(entry, &res), r.Leaf) {
 		return wrong("its encoding is not canonical")
 	}
-	return c.grow(entry, &res)
+	return c.appendLeaf(entry, &res)
 }
 
 // leafMismatch describes the first difference between a leaf and the result of its command. It returns
 // an empty string if there is none.
-func differs(leaf *risk.Leaf, res *risk.Result, digest risk.Hash) string {
+func leafMismatch(leaf *risk.Leaf, res *risk.Result, digest risk.Hash) string {
 	refusal := risk.Accepted
 	if res.Refusal != nil {
 		refusal = res.Refusal.Kind

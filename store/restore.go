@@ -30,7 +30,7 @@ func (m *meta) acceptable(accept func(nodes []*risk.NodeRecord) error) error {
 
 // removeOldState removes a replaced state once all its queries have ended. It runs in the
 // background, because queries may be slow.
-func (s *Store) leave(old *generation) {
+func (s *Store) removeOldState(old *generation) {
 	err := old.close()
 	// If we crash here, the next start removes the old state.
 	fault.Point("store: restore before the old state is removed")
@@ -62,7 +62,7 @@ func (s *Store) receive(dir string, image io.Reader) (*imageHead, error) {
 	r := newImageReader(image)
 	head, err := r.head()
 	if err == nil {
-		err = head.isAt(nil)
+		err = head.checkPosition(nil)
 	}
 	if err != nil {
 		return nil, err
@@ -78,7 +78,7 @@ func (s *Store) receive(dir string, image io.Reader) (*imageHead, error) {
 
 // checkPosition returns an error if the image is not at the wanted position. If want is nil, any
 // nonzero position is accepted.
-func (h *imageHead) isAt(want *Position) error {
+func (h *imageHead) checkPosition(want *Position) error {
 	at := h.meta.position
 	if at.Index == 0 {
 		return badImage("it contains no log entries")
@@ -90,7 +90,7 @@ func (h *imageHead) isAt(want *Position) error {
 }
 
 // openReceived opens, verifies and syncs a state built by receive.
-func (s *Store) openBuilt(dir string, early *earlyScan) (m *meta, err error) {
+func (s *Store) openReceived(dir string, early *earlyScan) (m *meta, err error) {
 	gen, err := openGeneration(dir, s.opts)
 	if err != nil {
 		return nil, err
@@ -100,7 +100,7 @@ func (s *Store) openBuilt(dir string, early *earlyScan) (m *meta, err error) {
 			err = errors.Join(err, gen.close())
 		}
 	}()
-	defer gen.caught(&err)
+	defer gen.recoverBadgerPanic(&err)
 	if m, err = loadMeta(gen); err != nil {
 		return nil, err
 	}
@@ -120,7 +120,7 @@ func (s *Store) openBuilt(dir string, early *earlyScan) (m *meta, err error) {
 func verify(m *meta, early *earlyScan) error {
 	txn := m.gen.db.NewTransactionAt(m.version(), false)
 	defer txn.Discard()
-	if err := errors.Join(verifyListings(m, txn, early), verifyRuleSets(txn), verifyProtections(txn), verifyCauses(txn), verifyEarlierVersions(txn)); err != nil {
+	if err := errors.Join(verifyListings(m, txn, early), verifyRuleSets(txn), verifyProtections(txn), verifyTextRecords(txn), verifyEarlierVersions(txn)); err != nil {
 		return fmt.Errorf("%w: %w", ErrDamagedImage, err)
 	}
 	return nil
@@ -145,7 +145,7 @@ func verifyListings(m *meta, txn *badger.Txn, early *earlyScan) error {
 		p.from, p.to = m.head.Size*uint64(i)/uint64(len(parts)), m.head.Size*uint64(i+1)/uint64(len(parts))
 		p.scan = *scan
 		p.scan.keyed, p.scan.element = scan.keyed.Clone(), nil
-		group.Go(func() error { return p.hold(m) })
+		group.Go(func() error { return p.verifyRange(m) })
 	}
 	if err := group.Wait(); err != nil {
 		return err
@@ -153,12 +153,12 @@ func verifyListings(m *meta, txn *badger.Txn, early *earlyScan) error {
 	n := uint64(0)
 	for i := range parts {
 		n += parts[i].count
-		scan.led.Join(&parts[i].scan.led)
+		scan.expectedLinks.Join(&parts[i].scan.expectedLinks)
 	}
 	if n != m.listings {
 		return damage("%d of %d listings can be read", n, m.listings)
 	}
-	return scan.agree()
+	return scan.compareSums()
 }
 
 // listingPart verifies the listings in a range of leaves.
@@ -168,8 +168,8 @@ type listingPart struct {
 	count    uint64
 }
 
-func (p *listingPart) hold(m *meta) (err error) {
-	defer m.gen.caught(&err)
+func (p *listingPart) verifyRange(m *meta) (err error) {
+	defer m.gen.recoverBadgerPanic(&err)
 	txn := m.gen.db.NewTransactionAt(m.version(), false)
 	defer txn.Discard()
 	first := risk.ListingID{Leaf: p.from}
@@ -184,7 +184,7 @@ func (p *listingPart) hold(m *meta) (err error) {
 			return nil
 		}
 		p.count++
-		if err := item.Value(func(raw []byte) error { return p.scan.hold(id, item.Version(), raw) }); err != nil {
+		if err := item.Value(func(raw []byte) error { return p.scan.verifyNext(id, item.Version(), raw) }); err != nil {
 			return err
 		}
 	}
@@ -220,16 +220,16 @@ func verifyBody(txn *badger.Txn, id risk.ItemID, commitment risk.Hash) error {
 	if err != nil {
 		return fmt.Errorf("body %s: %w", id, err)
 	}
-	return holdBody(&body, id, commitment)
+	return checkCommitment(&body, id, commitment)
 }
 
-func holdBody(body *risk.Body, id risk.ItemID, commitment risk.Hash) error {
+func checkCommitment(body *risk.Body, id risk.ItemID, commitment risk.Hash) error {
 	if body.Erased() || body.Commit() != commitment {
-		return errOtherBody(id)
+		return bodyMismatchError(id)
 	}
 	return nil
 }
 
-func errOtherBody(id risk.ItemID) error {
+func bodyMismatchError(id risk.ItemID) error {
 	return fmt.Errorf("body %s is missing or does not match its recorded hash", id)
 }

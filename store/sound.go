@@ -40,23 +40,23 @@ import (
 // and the new one has valid checksums even if data is missing. A marker file therefore exists while
 // any table is unverified. If the file is found at startup, the state is verified against its
 // digest.
-type soundness struct {
+type verification struct {
 	ctx  context.Context // canceled when the database closes
 	stop context.CancelFunc
 	done chan struct{}
 	err  error // valid after done is closed
 
-	once   sync.Once // verifies the digest once after errMerged
-	proved error
+	once      sync.Once // verifies the digest once after errMerged
+	digestErr error
 }
 
 // unverifiedFile exists in a state's directory while any table is unverified.
-const unreadFile = "UNREAD"
+const unverifiedFile = "UNREAD"
 
 // markUnverified creates unverifiedFile if there are unverified tables. It returns true if the file
 // already existed, which means that an earlier process did not finish verifying.
-func markUnread(dir string, unread int) (before bool, err error) {
-	path := filepath.Join(dir, unreadFile)
+func markUnverified(dir string, unread int) (before bool, err error) {
+	path := filepath.Join(dir, unverifiedFile)
 	if _, err := os.Stat(path); err == nil {
 		return true, nil
 	}
@@ -70,7 +70,7 @@ func markUnread(dir string, unread int) (before bool, err error) {
 }
 
 // markVerified removes unverifiedFile. If we crash before that, the next start verifies the digest.
-func (g *generation) allRead() { _ = os.Remove(filepath.Join(g.dir, unreadFile)) }
+func (g *generation) markVerified() { _ = os.Remove(filepath.Join(g.dir, unverifiedFile)) }
 
 // tableRef is a table that is listed in badger's manifest.
 type tableRef struct {
@@ -113,13 +113,13 @@ func refsOf(dir string, manifest badger.Manifest) []tableRef {
 }
 
 func (r *tableRef) damaged(err error) error {
-	return fmt.Errorf("%w: table %s: %w; %s", ErrDamaged, r.path, err, cure)
+	return fmt.Errorf("%w: table %s: %w; %s", ErrDamaged, r.path, err, damageRemedy)
 }
 
 // verifyBeforeOpen performs the first step, and returns the tables left for the second. If endsOnly
 // is true, it verifies only the parts that badger needs to open the tables, and leaves no second
 // step. That is enough for a state that will be compared with a ledger.
-func prepare(dir string, options badger.Options, endsOnly bool) (rest []tableRef, err error) {
+func verifyBeforeOpen(dir string, options badger.Options, endsOnly bool) (rest []tableRef, err error) {
 	manifest, err := readManifest(dir, options)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, checkNew(dir)
@@ -150,10 +150,10 @@ func prepare(dir string, options badger.Options, endsOnly bool) (rest []tableRef
 // startVerification starts the second step. Badger may merge and delete a table at any time, even a
 // damaged one, so all tables are pinned on disk until they are verified. If a table is already
 // gone, only the digest can show whether the state is valid.
-func (g *generation) examine(rest []tableRef, unread bool) {
-	s := &soundness{done: make(chan struct{})}
+func (g *generation) startVerification(rest []tableRef, unread bool) {
+	s := &verification{done: make(chan struct{})}
 	s.ctx, s.stop = context.WithCancel(context.Background())
-	g.soundness = s
+	g.verification = s
 	if len(rest) == 0 {
 		if unread {
 			s.err = errMerged
@@ -161,7 +161,7 @@ func (g *generation) examine(rest []tableRef, unread bool) {
 		close(s.done)
 		return
 	}
-	release := g.hold()
+	release := g.pinTables()
 	exists := map[uint64]bool{}
 	for _, t := range g.db.Tables() {
 		exists[t.ID] = true
@@ -185,30 +185,30 @@ func (g *generation) examine(rest []tableRef, unread bool) {
 		case s.err == nil && unread:
 			s.err = errMerged
 		case s.err == nil:
-			g.allRead()
+			g.markVerified()
 		}
 	}()
 }
 
 // pinTables keeps all current tables on disk, even after a merge, by holding an iterator open.
-func (g *generation) hold() (release func()) {
+func (g *generation) pinTables() (release func()) {
 	txn := g.db.NewTransactionAt(math.MaxUint64, false)
 	held := txn.NewIterator(badger.IteratorOptions{})
 	return func() { held.Close(); txn.Discard() }
 }
 
 // waitVerified waits for the second step to finish, and returns its error.
-func (g *generation) sound(ctx context.Context) error {
+func (g *generation) waitVerified(ctx context.Context) error {
 	select {
-	case <-g.soundness.done:
-		return g.soundness.err
+	case <-g.verification.done:
+		return g.verification.err
 	case <-ctx.Done():
 		return ctx.Err()
 	}
 }
 
 // end stops the verification, and waits until it has ended.
-func (s *soundness) end() {
+func (s *verification) end() {
 	if s != nil {
 		s.stop()
 		<-s.done
@@ -221,9 +221,9 @@ func (s *soundness) end() {
 func (s *Store) WaitForChecksums(ctx context.Context) error {
 	for {
 		gen := s.committed.Load().gen
-		err := gen.sound(ctx)
+		err := gen.waitVerified(ctx)
 		if errors.Is(err, errMerged) {
-			err = s.prove(gen)
+			err = s.verifyByDigest(gen)
 		}
 		if !errors.Is(err, errEnded) || s.committed.Load().gen == gen {
 			return err
@@ -234,18 +234,18 @@ func (s *Store) WaitForChecksums(ctx context.Context) error {
 // verifyByDigest verifies the newest state against its digest. It is used when the checksums cannot
 // show that the state was valid at startup. If an image replaces the state meanwhile, there is
 // nothing more to verify.
-func (s *Store) prove(gen *generation) error {
-	v := gen.soundness
+func (s *Store) verifyByDigest(gen *generation) error {
+	v := gen.verification
 	v.once.Do(func() {
-		_, v.proved = s.VerifyAll(v.ctx)
+		_, v.digestErr = s.VerifyAll(v.ctx)
 		switch {
-		case v.proved == nil:
-			gen.allRead()
-		case v.ctx.Err() != nil && !errors.Is(v.proved, ErrDamaged):
-			v.proved = errEnded
+		case v.digestErr == nil:
+			gen.markVerified()
+		case v.ctx.Err() != nil && !errors.Is(v.digestErr, ErrDamaged):
+			v.digestErr = errEnded
 		}
 	})
-	return v.proved
+	return v.digestErr
 }
 
 // bulk holds the key prefixes of listings, bodies, due times, leaves and hashes, which make up

@@ -36,7 +36,7 @@ func manyTables(t testing.TB, dir string) (log *testLog, bulky, other []tableRef
 	mergeTables(t, gen.db)
 	mustClose(t, s)
 	options := badgerOptions(gen.dir, 32<<20, discardLogger)
-	bulky, err := prepare(gen.dir, options, false)
+	bulky, err := verifyBeforeOpen(gen.dir, options, false)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -154,7 +154,7 @@ func TestMergedTableIsKeptUntilItWasRead(t *testing.T) {
 	}
 	gen := s.committed.Load().gen
 	before := tablesIn(t, dir)
-	release := gen.hold()
+	release := gen.pinTables()
 	mergeTables(t, gen.db)
 	for _, path := range before {
 		var file sst.Checker
@@ -181,8 +181,8 @@ func TestDigestShowsLossesOfAnEarlyMerge(t *testing.T) {
 			damageMiddleBlock(t, bulky[0].path)
 		}
 		mergeTables(t, gen.db)
-		gen.examine([]tableRef{{id: 1 << 40}}, false)
-		if err := gen.sound(ctx); !errors.Is(err, errMerged) {
+		gen.startVerification([]tableRef{{id: 1 << 40}}, false)
+		if err := gen.waitVerified(ctx); !errors.Is(err, errMerged) {
 			t.Errorf("a table that is gone: %v", err)
 		}
 		if err := s.WaitForChecksums(ctx); errors.Is(err, ErrDamaged) != damaged {
@@ -203,21 +203,21 @@ func TestDigestShowsLossesOfAnEarlierProcess(t *testing.T) {
 		if err := s.WaitForChecksums(ctx); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := os.Stat(filepath.Join(gen.dir, unreadFile)); !errors.Is(err, os.ErrNotExist) {
+		if _, err := os.Stat(filepath.Join(gen.dir, unverifiedFile)); !errors.Is(err, os.ErrNotExist) {
 			t.Fatalf("all was read, and the note is there: %v", err)
 		}
 		if damaged { // as a merge that met a damaged block would leave it: an entry of what is due is gone
 			deleteDueKey(t, gen)
 		}
 		mustClose(t, s)
-		if err := os.WriteFile(filepath.Join(gen.dir, unreadFile), nil, 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(gen.dir, unverifiedFile), nil, 0o600); err != nil {
 			t.Fatal(err)
 		}
 		s = openStore(t, dir, Options{})
 		if err := s.WaitForChecksums(ctx); errors.Is(err, ErrDamaged) != damaged || !damaged && err != nil {
 			t.Errorf("damaged is %v: %v", damaged, err)
 		}
-		if _, err := os.Stat(filepath.Join(gen.dir, unreadFile)); (err == nil) != damaged {
+		if _, err := os.Stat(filepath.Join(gen.dir, unverifiedFile)); (err == nil) != damaged {
 			t.Errorf("damaged is %v, and of the note: %v", damaged, err)
 		}
 		mustClose(t, s)
@@ -271,20 +271,20 @@ func TestReplacedStateIsNotVerifiedToTheEnd(t *testing.T) {
 	image, at := makeImage(t, small)
 	dir := t.TempDir()
 	mustClose(t, openStore(t, dir, Options{}))
-	if err := os.WriteFile(filepath.Join(dir, "state-1", unreadFile), nil, 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, "state-1", unverifiedFile), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	s := openStore(t, dir, Options{})
 	defer mustClose(t, s)
 	old := s.committed.Load().gen
-	if err := old.sound(ctx); !errors.Is(err, errMerged) {
+	if err := old.waitVerified(ctx); !errors.Is(err, errMerged) {
 		t.Fatalf("there is nothing to prove: %v", err)
 	}
 	if err := install(s, image, at); err != nil {
 		t.Fatal(err)
 	}
-	old.soundness.end() // as leave does, some time
-	if err := s.prove(old); !errors.Is(err, errEnded) {
+	old.verification.end() // as leave does, some time
+	if err := s.verifyByDigest(old); !errors.Is(err, errEnded) {
 		t.Errorf("of the old state: %v", err)
 	}
 	if err := s.WaitForChecksums(ctx); err != nil {

@@ -72,7 +72,7 @@ func (st *Staging) Install(want Position, accept func(nodes []*risk.NodeRecord) 
 	fault.Point("store: stage written")
 	err := st.err
 	if err == nil {
-		err = st.head.isAt(&want)
+		err = st.head.checkPosition(&want)
 	}
 	if err != nil {
 		return fmt.Errorf("install an image: %w", err)
@@ -85,7 +85,7 @@ func (st *Staging) Install(want Position, accept func(nodes []*risk.NodeRecord) 
 	if err := os.Rename(st.dir, dir); err != nil {
 		return fmt.Errorf("install an image: %w", err)
 	}
-	m, err := s.openBuilt(dir, st.head.early)
+	m, err := s.openReceived(dir, st.head.early)
 	if err == nil {
 		if err = m.acceptable(accept); err != nil {
 			err = errors.Join(err, m.gen.close())
@@ -94,11 +94,11 @@ func (st *Staging) Install(want Position, accept func(nodes []*risk.NodeRecord) 
 	if err != nil {
 		return errors.Join(fmt.Errorf("install an image: %w", err), os.RemoveAll(dir))
 	}
-	return s.goOver(name, m)
+	return s.switchTo(name, m)
 }
 
 // switchTo switches to a new state, which must be complete and on disk.
-func (s *Store) goOver(name string, m *meta) error {
+func (s *Store) switchTo(name string, m *meta) error {
 	// If we crash here, the next start removes the new directory.
 	fault.Point("store: restore before CURRENT")
 	if err := s.setCurrent(name); err != nil {
@@ -111,8 +111,8 @@ func (s *Store) goOver(name string, m *meta) error {
 	// If we crash here, the next start opens the new state.
 	fault.Point("store: restore after CURRENT")
 	old := s.committed.Load().gen
-	s.become(m)
-	defer s.backgroundTasks.Go(func() { s.leave(old) })
+	s.setState(m)
+	defer s.backgroundTasks.Go(func() { s.removeOldState(old) })
 	if err := s.opts.OnRestore(); err != nil {
 		return s.fail(fmt.Errorf("switch to the restored state: %w", err))
 	}
@@ -164,7 +164,7 @@ func (q *intake) close() {
 	close(q.full)
 }
 
-var errBrokenOff = errors.New("the image transfer was interrupted")
+var errTransferInterrupted = errors.New("the image transfer was interrupted")
 
 func (q *intake) Read(p []byte) (int, error) {
 	for len(q.rest) == 0 {
@@ -175,7 +175,7 @@ func (q *intake) Read(p []byte) (int, error) {
 			}
 			q.rest = chunk
 		case <-q.broken:
-			return 0, errBrokenOff
+			return 0, errTransferInterrupted
 		case <-q.ending:
 			return 0, errEnded
 		}

@@ -73,10 +73,10 @@ type Store struct {
 	ending          chan struct{}  // closed when the store closes
 	closing         sync.Once
 
-	hasher  *lthash.Hasher            // only for the goroutine that applies entries
-	links   map[risk.ListingKey]*link // of the current transaction; the map is reused
-	soonest [dueSlots]int64           // lower bounds of the next due times; see dueSlot
-	turns   []inForceChange           // of the current transaction; the memory is reused
+	hasher         *lthash.Hasher            // only for the goroutine that applies entries
+	links          map[risk.ListingKey]*link // of the current transaction; the map is reused
+	soonest        [dueSlots]int64           // lower bounds of the next due times; see dueSlot
+	inForceChanges []inForceChange           // of the current transaction; the memory is reused
 
 	inForce inForce
 }
@@ -85,7 +85,7 @@ const currentFile = "CURRENT"
 
 // Open opens the state in a directory, or creates an empty one.
 func Open(dir string, o Options) (*Store, error) {
-	if err := o.complete(); err != nil {
+	if err := o.setDefaults(); err != nil {
 		return nil, err
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -107,14 +107,14 @@ func Open(dir string, o Options) (*Store, error) {
 	if err != nil {
 		return nil, errors.Join(err, gen.close())
 	}
-	s.become(m)
+	s.setState(m)
 	return s, nil
 }
 
 // load reads the state from a database. It fails if the state has lost synced data, or belongs to
 // another network.
 func (s *Store) load(gen *generation) (m *meta, err error) {
-	defer gen.caught(&err)
+	defer gen.recoverBadgerPanic(&err)
 	if m, err = loadMeta(gen); err != nil {
 		return nil, err
 	}
@@ -125,7 +125,7 @@ func (s *Store) load(gen *generation) (m *meta, err error) {
 }
 
 // setDefaults fills in unset options, and validates the rest.
-func (o *Options) complete() error {
+func (o *Options) setDefaults() error {
 	if o.Logger == nil {
 		o.Logger = slog.Default()
 	}
@@ -147,7 +147,7 @@ func (o *Options) complete() error {
 	if o.MemTableBytes < MinMemTableBytes {
 		return fmt.Errorf("a memtable size of %d bytes is too small for a large command; use at least %d", o.MemTableBytes, MinMemTableBytes)
 	}
-	o.MemTableBytes = max(o.MemTableBytes, leastMemTableBytes)
+	o.MemTableBytes = max(o.MemTableBytes, memTableFloor)
 	return nil
 }
 
@@ -158,38 +158,38 @@ const MinMemTableBytes = 10 << 20
 // memTableFloor is enough for a chunk of the ledger. It is also enough for the worst-case command,
 // which revises 512 listings with the largest bodies that fit in one entry, and keeps all their
 // earlier bodies.
-const leastMemTableBytes = 18 << 20
+const memTableFloor = 18 << 20
 
 // current returns the name of the directory that contains the state. It creates the first such
 // directory if there is none.
 func (s *Store) current() (string, error) {
 	text, err := os.ReadFile(filepath.Join(s.dir, currentFile))
 	if errors.Is(err, os.ErrNotExist) {
-		return s.first()
+		return s.createFirstState()
 	}
 	if err != nil {
 		return "", err
 	}
 	name := strings.TrimSpace(string(text))
 	if !strings.HasPrefix(name, "state-") || filepath.Base(name) != name {
-		return "", fmt.Errorf("%w: file %s in %s contains the invalid name %q; %s", ErrDamaged, currentFile, s.dir, name, cure)
+		return "", fmt.Errorf("%w: file %s in %s contains the invalid name %q; %s", ErrDamaged, currentFile, s.dir, name, damageRemedy)
 	}
 	if _, err := os.Stat(filepath.Join(s.dir, name)); err != nil {
-		return "", fmt.Errorf("%w: file %s in %s refers to %s, which is missing; %s", ErrDamaged, currentFile, s.dir, name, cure)
+		return "", fmt.Errorf("%w: file %s in %s refers to %s, which is missing; %s", ErrDamaged, currentFile, s.dir, name, damageRemedy)
 	}
 	return name, nil
 }
 
 // createFirstState creates the first state, for use when the CURRENT file is missing. It fails if a
 // state already exists, because guessing the current one could delete the right data.
-func (s *Store) first() (string, error) {
+func (s *Store) createFirstState() (string, error) {
 	const name = "state-1"
 	existing, err := filepath.Glob(filepath.Join(s.dir, "state-*", "*"))
 	if err != nil {
 		return "", err
 	}
 	if len(existing) > 0 {
-		return "", fmt.Errorf("%w: %s contains a state, but the file %s is missing; %s", ErrDamaged, s.dir, currentFile, cure)
+		return "", fmt.Errorf("%w: %s contains a state, but the file %s is missing; %s", ErrDamaged, s.dir, currentFile, damageRemedy)
 	}
 	if err := os.MkdirAll(filepath.Join(s.dir, name), 0o700); err != nil {
 		return "", err
@@ -258,7 +258,7 @@ func loadMeta(gen *generation) (*meta, error) {
 	}
 	gen.from.Store(from)
 	gen.base = m.version()
-	return m, errors.Join(checkCuts(m, txn), m.loadSmall(txn))
+	return m, errors.Join(checkNoLostTxn(m, txn), m.loadSmall(txn))
 }
 
 // loadSmall reads the small tables into memory.
@@ -282,7 +282,7 @@ func (m *meta) loadSmall(txn *badger.Txn) error {
 		m.smallTables[table] = records
 	}
 	if n != m.smallTableRecords {
-		return fmt.Errorf("%w: %d of %d records of institutions, keys, nodes and rules can be read; %s", ErrDamaged, n, m.smallTableRecords, cure)
+		return fmt.Errorf("%w: %d of %d records of institutions, keys, nodes and rules can be read; %s", ErrDamaged, n, m.smallTableRecords, damageRemedy)
 	}
 	return nil
 }
@@ -302,7 +302,7 @@ func (s *Store) checkNetwork(m *meta) error {
 }
 
 // setState makes m the current state.
-func (s *Store) become(m *meta) {
+func (s *Store) setState(m *meta) {
 	m.gen.versions.begin(m.version())
 	s.soonest = [dueSlots]int64{}
 	s.committed.Store(m)

@@ -45,9 +45,9 @@ func decodeSynced(b []byte) (Position, error) {
 }
 
 // saveSynced writes the position to syncedFile, unless the file is already at or past it.
-func (g *generation) note(at Position) error {
-	g.mark.Lock()
-	defer g.mark.Unlock()
+func (g *generation) saveSynced(at Position) error {
+	g.syncedMu.Lock()
+	defer g.syncedMu.Unlock()
 	if at.Index <= g.synced.Index {
 		return nil
 	}
@@ -66,15 +66,15 @@ func checkSynced(m *meta) error {
 		return durable.ReplaceFile(filepath.Join(m.gen.dir, syncedFile), encodeSynced(Position{}))
 	}
 	if err != nil {
-		return fmt.Errorf("%w: %w; %s", ErrDamaged, err, cure)
+		return fmt.Errorf("%w: %w; %s", ErrDamaged, err, damageRemedy)
 	}
 	at, err := decodeSynced(raw)
 	if err != nil {
-		return fmt.Errorf("%w; %s", err, cure)
+		return fmt.Errorf("%w; %s", err, damageRemedy)
 	}
 	m.gen.synced = at
 	if m.version() < at.Index {
-		return fmt.Errorf("%w: the state was synced up to entry %d but now ends at entry %d; %s", ErrDamaged, at.Index, m.position.Index, cure)
+		return fmt.Errorf("%w: the state was synced up to entry %d but now ends at entry %d; %s", ErrDamaged, at.Index, m.position.Index, damageRemedy)
 	}
 	return nil
 }
@@ -82,17 +82,17 @@ func checkSynced(m *meta) error {
 // checkNoLostTxn fails if a transaction was lost. Each transaction writes a marker key for its own
 // version, and deletes the previous marker. Normally only the newest marker exists. A lost
 // transaction leaves an older marker behind.
-func checkCuts(m *meta, txn *badger.Txn) error {
+func checkNoLostTxn(m *meta, txn *badger.Txn) error {
 	n := 0
 	err := walk(txn, []byte{prefixLastTxn}, func(item *badger.Item) error {
 		n++
 		if version, ok := readNumber(item.Key()[1:]); !ok || version != m.version() {
-			return fmt.Errorf("%w: a transaction after entry %d is lost, although the state ends at entry %d; %s", ErrDamaged, version, m.version(), cure)
+			return fmt.Errorf("%w: a transaction after entry %d is lost, although the state ends at entry %d; %s", ErrDamaged, version, m.version(), damageRemedy)
 		}
 		return nil
 	})
 	if err == nil && n == 0 && m.version() > 0 {
-		err = fmt.Errorf("%w: the marker of its last transaction is missing; %s", ErrDamaged, cure)
+		err = fmt.Errorf("%w: the marker of its last transaction is missing; %s", ErrDamaged, damageRemedy)
 	}
 	return err
 }

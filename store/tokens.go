@@ -19,7 +19,7 @@ const tokensAtOnce = 1024
 // on the caller's goroutine.
 func (r *Reader) Tokens(version uint64, yield func(risk.Kind, risk.Token, uint16) error) error {
 	return r.gen.scan(version, func(txn *badger.Txn) error {
-		want, err := linksOf(txn)
+		want, err := storedLinkCount(txn)
 		if err != nil {
 			return err
 		}
@@ -67,7 +67,7 @@ type tokenPart struct {
 }
 
 func (p *tokenPart) walk(gen *generation, version uint64) (err error) {
-	defer gen.caught(&err)
+	defer gen.recoverBadgerPanic(&err)
 	txn := gen.db.NewTransactionAt(version, false)
 	defer txn.Discard()
 	it := txn.NewIterator(badger.IteratorOptions{Prefix: []byte{prefixLink}})

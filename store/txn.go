@@ -57,16 +57,16 @@ type stateTxn struct {
 	recent    cachedListing            // the listing that was read or written last
 	ahead     readAheadState           // the listing that may be read next
 	canGuess  bool                     // links need not always be read; see guessLink
-	created   created                  // a new listing whose body has not been stored yet
-	dueGroups map[dueGroupAt]*dueGroup // groups of due times that were read or changed
+	created   pendingListing           // a new listing whose body has not been stored yet
+	dueGroups map[dueGroupID]*dueGroup // groups of due times that were read or changed
 
-	slab   slab                                // memory for keys and values
-	links  map[risk.ListingKey]*link           // links that were read or changed
-	fresh  []link                              // memory for more links
-	moved  []*link                             // links that this transaction has written or removed
-	beside map[risk.ListingKey][]*link         // links of additional listings, by shared key
-	acts   map[risk.ListingID]map[risk.ID]bool // measures per listing: true if added, false if removed
-	led    map[string]uint64                   // records that must exist, with their version or 0
+	slab            slab                                // memory for keys and values
+	links           map[risk.ListingKey]*link           // links that were read or changed
+	linkPool        []link                              // memory for more links
+	modifiedLinks   []*link                             // links that this transaction has written or removed
+	beside          map[risk.ListingKey][]*link         // links of additional listings, by shared key
+	acts            map[risk.ListingID]map[risk.ID]bool // measures per listing: true if added, false if removed
+	requiredRecords map[string]uint64                   // records that must exist, with their version or 0
 }
 
 // dueSlot returns a table's index in the arrays soonest and added. They have one element for each
@@ -100,7 +100,7 @@ func (s *Store) begin() *stateTxn {
 	net, err := risk.LoadNetwork(&reader{meta: m})
 	return &stateTxn{canGuess: s.opts.Sum != nil && err == nil && net != nil && net.Resets == 0, ahead: readAheadState{changed: map[risk.ListingID]bool{}},
 		store: s, meta: m.cloneForTxn(), txn: m.gen.db.NewTransactionAt(m.version(), true),
-		changed: map[byte]bool{}, forceChanges: s.turns[:0], soonest: s.soonest, removed: map[string]bool{}, links: s.links, beside: map[risk.ListingKey][]*link{}, acts: map[risk.ListingID]map[risk.ID]bool{}, led: map[string]uint64{}, dueGroups: map[dueGroupAt]*dueGroup{}}
+		changed: map[byte]bool{}, forceChanges: s.inForceChanges[:0], soonest: s.soonest, removed: map[string]bool{}, links: s.links, beside: map[risk.ListingKey][]*link{}, acts: map[risk.ListingID]map[risk.ID]bool{}, requiredRecords: map[string]uint64{}, dueGroups: map[dueGroupID]*dueGroup{}}
 }
 
 // end discards the changes if they were not committed.
@@ -135,7 +135,7 @@ func (c *stateTxn) Record(key []byte) ([]byte, error) {
 	if err := c.writeCreated(); err != nil {
 		return nil, err
 	}
-	want, mustExist := c.led[string(key)]
+	want, mustExist := c.requiredRecords[string(key)]
 	raw, version, err := c.read(key)
 	switch {
 	case err != nil:
@@ -175,11 +175,11 @@ func (c *stateTxn) Put(ch risk.Change) error {
 		return err
 	}
 	if ch.New == nil {
-		delete(c.led, string(ch.Key))
+		delete(c.requiredRecords, string(ch.Key))
 		return c.delete(ch.Key)
 	}
-	if _, ok := c.led[string(ch.Key)]; ok {
-		c.led[string(ch.Key)] = 0 // this transaction has changed the record
+	if _, ok := c.requiredRecords[string(ch.Key)]; ok {
+		c.requiredRecords[string(ch.Key)] = 0 // this transaction has changed the record
 	}
 	if ch.Key[0] != risk.TableListings {
 		return c.set(ch.Key, ch.New)

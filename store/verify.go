@@ -65,7 +65,7 @@ func (v *verifier) all() error {
 			v.scan.close()
 		}
 	}()
-	for _, part := range []func() error{v.tables, v.position, v.begin, v.records, v.numbers, v.links, v.dues, v.leaves, v.lastLeaf} {
+	for _, part := range []func() error{v.tables, v.position, v.begin, v.records, v.checkTotals, v.links, v.checkDueIndex, v.leaves, v.lastLeaf} {
 		if err := part(); err != nil {
 			return err
 		}
@@ -92,7 +92,7 @@ func (v *verifier) position() error {
 	if v.meta.version() > 0 && string(raw) != string(want) {
 		return damage("the position on disk differs from the position in memory")
 	}
-	return checkCuts(v.meta, v.txn)
+	return checkNoLostTxn(v.meta, v.txn)
 }
 
 // begin reads the links. The listings that they point to are verified with the other records.
@@ -154,19 +154,19 @@ func (v *verifier) record(item *badger.Item, raw []byte) error {
 	if due != 0 {
 		v.due.Add(v.keyed, dueKey(due, key))
 	}
-	if err := v.bodyOf(item, raw); err != nil {
+	if err := v.checkBody(item, raw); err != nil {
 		return damage("record %x: %w", key, err)
 	}
 	return nil
 }
 
 // checkBody verifies the body of a listing, earlier version, rule set, protection or text record.
-func (v *verifier) bodyOf(item *badger.Item, value []byte) error {
+func (v *verifier) checkBody(item *badger.Item, value []byte) error {
 	switch key := item.Key(); key[0] {
 	case risk.TableListings:
 		v.seen.Listings++
 		v.seen.Bodies++
-		return v.scan.hold(risk.ParseListingRecordKey(key), item.Version(), value)
+		return v.scan.verifyNext(risk.ParseListingRecordKey(key), item.Version(), value)
 	case risk.TableRuleSets:
 		set, err := risk.ReadRuleSet(key, value)
 		if err != nil {
@@ -199,7 +199,7 @@ func (v *verifier) bodyOf(item *badger.Item, value []byte) error {
 
 // checkTotals verifies the digest and the record counts. This detects a scan that stopped early at
 // a damaged block.
-func (v *verifier) numbers() error {
+func (v *verifier) checkTotals() error {
 	m := v.meta
 	switch {
 	case v.seen.Listings != m.listings:
@@ -209,7 +209,7 @@ func (v *verifier) numbers() error {
 	case v.lanes != m.lanes:
 		return damage("its %d records do not match the digest %s", v.seen.Records, m.lanes.Digest())
 	}
-	if bodies := v.scan.bodies.count() + v.scan.beside; bodies != v.seen.Bodies {
+	if bodies := v.scan.bodies.count() + v.scan.inlineBodies; bodies != v.seen.Bodies {
 		return damage("there are %d bodies for %d records that need a body", bodies, v.seen.Bodies)
 	}
 	return v.ctx.Err()
@@ -217,7 +217,7 @@ func (v *verifier) numbers() error {
 
 func (v *verifier) links() error {
 	v.seen.Links = v.scan.links.Count
-	if err := v.scan.agree(); err != nil {
+	if err := v.scan.compareSums(); err != nil {
 		return damage("%w", err)
 	}
 	return nil
@@ -225,7 +225,7 @@ func (v *verifier) links() error {
 
 // checkDueIndex verifies that the index contains the due time (deletion time) of every record. It
 // compares two sums. If they differ, it looks up each entry to find the wrong one.
-func (v *verifier) dues() error {
+func (v *verifier) checkDueIndex() error {
 	var index lthash.Multiset
 	err := walkDue(v.txn, func(due int64, key []byte) error {
 		index.Add(v.keyed, dueKey(due, key))
@@ -235,18 +235,18 @@ func (v *verifier) dues() error {
 		return err
 	}
 	for _, table := range []byte{risk.TableListings, risk.TableCommandOutcomes} {
-		if err := v.walk([]byte{table}, v.isIndexed); err != nil {
+		if err := v.walk([]byte{table}, v.checkIndexed); err != nil {
 			return err
 		}
 	}
-	if err := walkDue(v.txn, v.isDue); err != nil {
+	if err := walkDue(v.txn, v.checkDueEntry); err != nil {
 		return err
 	}
 	return damage("the index of due times has %d entries for %d records", index.Count, v.due.Count)
 }
 
 // checkIndexed verifies that the index contains the due time of a record.
-func (v *verifier) isIndexed(key, value []byte) error {
+func (v *verifier) checkIndexed(key, value []byte) error {
 	due, err := risk.DueOf(key, value)
 	if err != nil || due == 0 {
 		return err
@@ -258,7 +258,7 @@ func (v *verifier) isIndexed(key, value []byte) error {
 }
 
 // checkDueEntry verifies that an index entry matches its record's due time.
-func (v *verifier) isDue(at int64, key []byte) error {
+func (v *verifier) checkDueEntry(at int64, key []byte) error {
 	if !wellFormed(key) {
 		return damage("entry %x of the index of due times names no record", dueKey(at, key))
 	}

@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	jsonClients = 50 // same as in the "unary" benchmark
-	jsonCheck   = "/risknet.v1.Checks/Check"
+	jsonClients   = 50 // same as in the "unary" benchmark
+	jsonCheckPath = "/risknet.v1.Checks/Check"
 )
 
 // jsonTrial returns the benchmark for clients without gRPC. They send checks as JSON over HTTPS,
@@ -38,9 +38,9 @@ func (n *network) jsonTrial(o options) trial {
 	return t
 }
 
-// newRequest returns the JSON body of a check whose subjects (identifiers) are not blacklisted. It
+// newJSONCheckBody returns the JSON body of a check whose subjects (identifiers) are not blacklisted. It
 // contains as many subjects as the requests of the other benchmarks.
-func newRequest() []byte {
+func newJSONCheckBody() []byte {
 	kinds := []string{"device", "ip", "account", "phone", "merchant", "email"}
 	values := []string{"nobody has this", "198.51.100.7", "6222020200112233440", "+8613800138000", "nobody sells this", "nobody@example.com"}
 	var subjectsJSON []string
@@ -58,14 +58,14 @@ func (n *network) measureJSON(ctx context.Context, o options, address string) (f
 	}
 	transport := &http.Transport{TLSClientConfig: config, MaxIdleConnsPerHost: jsonClients}
 	defer transport.CloseIdleConnections()
-	httpClient, body := &http.Client{Transport: transport}, newRequest()
+	httpClient, body := &http.Client{Transport: transport}, newJSONCheckBody()
 	group, ctx := errgroup.WithContext(ctx)
 	answerCounts := make([]int, jsonClients)
 	started := time.Now()
 	for i := range answerCounts {
 		group.Go(func() error {
 			for time.Since(started) < o.runDuration {
-				if err := post(ctx, httpClient, "https://"+address+jsonCheck, body); err != nil {
+				if err := post(ctx, httpClient, "https://"+address+jsonCheckPath, body); err != nil {
 					return err
 				}
 				answerCounts[i]++

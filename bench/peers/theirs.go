@@ -140,7 +140,7 @@ func opaEngine(ctx context.Context, rules []string) (engine, error) {
 	module.WriteString("package bench\n\nimport rego.v1\n\n")
 	for i, rule := range rules {
 		body := strings.ReplaceAll(rule, " && ", "\n\t")
-		body = bareField.ReplaceAllString(body, "input.$1")
+		body = variablePrefix.ReplaceAllString(body, "input.$1")
 		fmt.Fprintf(&module, "fired contains %d if {\n\t%s\n}\n\n", i, body)
 	}
 	query, err := rego.New(rego.Query("data.bench.fired"), rego.Module("bench.rego", module.String())).PrepareForEval(ctx)
@@ -164,8 +164,8 @@ func opaEngine(ctx context.Context, rules []string) (engine, error) {
 	}}, nil
 }
 
-// bareField matches the start of a variable in a rule. Rego needs the prefix "input." there.
-var bareField = regexp.MustCompile(`\b((?:payment|payer|payee|any)\.)`)
+// variablePrefix matches the start of a variable in a rule. Rego needs the prefix "input." there.
+var variablePrefix = regexp.MustCompile(`\b((?:payment|payer|payee|any)\.)`)
 
 // peerRows returns the comparisons of each engine with risknet, for two rule sets. An index can
 // skip rules of the first set, but every rule of the second set must be evaluated.

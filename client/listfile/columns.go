@@ -110,7 +110,7 @@ func (r *RowReader) findFields(titles []string, helperColumns []helperColumn, o 
 		return bilingual.Errorf("第 %d 行（表头）：无法识别列 %q，请用 --column 列名=字段 指定要使用的列",
 			"line %d: header: %q is not a field; select the columns with --column NAME=FIELD", r.headerLine, titles[0])
 	}
-	r.keepHelpers(helperColumns)
+	r.addHelpers(helperColumns)
 	r.joinTimeColumns(titles, o)
 	r.findYesNoColumns(o)
 	if err := r.refuseOverlookedColumn(); err != nil {

@@ -67,7 +67,7 @@ var helperFieldByKind = map[risk.Kind]string{risk.KindMerchant: helperAcquirer, 
 func (o *RowOptions) helperField(title string) string {
 	name, role := NormaliseTitle(title), ""
 	field := helperTitles[name]
-	for _, word := range partyWords {
+	for _, word := range rolePrefixes {
 		if rest, found := strings.CutPrefix(name, word.prefix); found && field == "" {
 			field, role = helperTitles[strings.Trim(rest, "_的")], word.role
 		}
@@ -147,7 +147,7 @@ func (r *RowReader) addInstitutionCode(cells []string, helper *helperColumn, cod
 }
 
 // addHelpers appends the applicable helper columns to r.helperColumns and the rest to r.Unused.
-func (r *RowReader) keepHelpers(helperColumns []helperColumn) {
+func (r *RowReader) addHelpers(helperColumns []helperColumn) {
 	for _, helper := range helperColumns {
 		if helper.Field != helperStatus && helper.Field != helperDelisted {
 			if helper.targets = r.columnsToComplete(&helper, helperColumns); len(helper.targets) == 0 {

@@ -20,8 +20,8 @@ var (
 
 // hiddenRows collects the numbers of the hidden rows in a sheet.
 type hiddenRows struct {
-	row     int
-	numbers []int
+	currentRow int
+	numbers    []int
 }
 
 // addRow processes an XML tag. If the tag starts a hidden row, addRow records the row number.
@@ -29,14 +29,14 @@ func (h *hiddenRows) addRow(tag []byte) {
 	if !bytes.Contains(tag, []byte("row")) || !rowTag.Match(tag) {
 		return
 	}
-	h.row++
+	h.currentRow++
 	if number := rowNumber.FindSubmatch(tag); number != nil {
 		if n, err := strconv.Atoi(string(number[1])); err == nil {
-			h.row = n
+			h.currentRow = n
 		}
 	}
 	if rowHidden.Match(tag) && len(h.numbers) < maxSheetRows {
-		h.numbers = append(h.numbers, h.row)
+		h.numbers = append(h.numbers, h.currentRow)
 	}
 }
 

@@ -37,7 +37,7 @@ func (d *document) issuers(words, number, note string, reg register) []string {
 }
 
 // countriesByProgramme maps the name prefix of a US sanctions programme to its target countries.
-var programmes = map[string][]string{
+var countriesByProgramme = map[string][]string{
 	"BELARUS": {"Belarus"}, "BURMA": {"Burma"}, "BURUNDI": {"Burundi"}, "CAR": {"Central African Republic"}, "CUBA": {"Cuba"}, "DARFUR": {"Sudan"},
 	"DPRK": {"Korea, North"}, "DRCONGO": {"Congo, Democratic Republic of the"}, "HK": {"Hong Kong"}, "HRIT-IR": {"Iran"}, "IFSR": {"Iran"}, "IRAN": {"Iran"},
 	"IRAQ": {"Iraq"}, "IRGC": {"Iran"}, "LEBANON": {"Lebanon"}, "LIBYA": {"Libya"}, "MALI": {"Mali"}, "NICARAGUA": {"Nicaragua"}, "RUSSIA": {"Russia"},
@@ -51,7 +51,7 @@ var programmes = map[string][]string{
 //	IRAN] [IRGC
 func programmeTargets(programme string) (countries []string) {
 	for _, tag := range strings.Split(programme, "] [") {
-		for prefix, names := range programmes {
+		for prefix, names := range countriesByProgramme {
 			if strings.HasPrefix(strings.Trim(tag, "[] "), prefix) {
 				countries = append(countries, names...)
 			}

@@ -41,7 +41,7 @@ func (r *RowReader) readKeys(o *RowOptions) error {
 			titles = append(titles, c.Name)
 		}
 	}
-	r.options, r.keyIndexes, r.fieldsOfLateKeys = o, map[string]int{}, map[string]string{}
+	r.options, r.keyIndexes, r.lateKeyFields = o, map[string]int{}, map[string]string{}
 	for col, title := range titles {
 		r.keyIndexes[title] = col
 	}
@@ -137,7 +137,7 @@ const maxLateKeys = 1000
 // has no column because it was absent from the first lines. Ignoring it is unsafe if it carries
 // payment data or marks the row as delisted, so the caller rejects such a row.
 func (r *RowReader) lateKeyField(key string) string {
-	field, ok := r.fieldsOfLateKeys[key]
+	field, ok := r.lateKeyFields[key]
 	if ok {
 		return field
 	}
@@ -147,8 +147,8 @@ func (r *RowReader) lateKeyField(key string) string {
 	if helper := r.options.helperField(key); helper == helperStatus || helper == helperDelisted {
 		field = helper
 	}
-	if len(r.fieldsOfLateKeys) < maxLateKeys {
-		r.fieldsOfLateKeys[key] = field
+	if len(r.lateKeyFields) < maxLateKeys {
+		r.lateKeyFields[key] = field
 	}
 	return field
 }

@@ -21,7 +21,7 @@ const (
 )
 
 // rolePrefixes maps title prefixes to a payment party or to a role in a case.
-var partyWords = []struct{ prefix, role string }{
+var rolePrefixes = []struct{ prefix, role string }{
 	{"收款方", "payee."}, {"收款人", "payee."}, {"收款", "payee."}, {"收方", "payee."}, {"转入方", "payee."}, {"转入", "payee."}, {"入账", "payee."},
 	{"付款方", "payer."}, {"付款人", "payer."}, {"付款", "payer."}, {"付方", "payer."}, {"转出方", "payer."}, {"转出", "payer."}, {"汇款人", "payer."}, {"汇款", "payer."}, {"扣款", "payer."},
 	{"payee_", "payee."}, {"payer_", "payer."}, {"beneficiary_", "payee."}, {"recipient_", "payee."}, {"receiver_", "payee."}, {"to_", "payee."}, {"sender_", "payer."}, {"remitter_", "payer."}, {"from_", "payer."},
@@ -42,7 +42,7 @@ var paymentRoles = map[string]string{"victim": "payer.", "suspect": "payee."}
 func splitRole(title string) (role, rest string) { return splitRoleName(NormaliseTitle(title)) }
 
 func splitRoleName(name string) (role, rest string) {
-	for _, word := range partyWords {
+	for _, word := range rolePrefixes {
 		if rest, found := strings.CutPrefix(name, word.prefix); found {
 			return word.role, strings.Trim(rest, "_的")
 		}

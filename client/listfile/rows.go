@@ -106,11 +106,11 @@ type RowReader struct {
 	helperColumns    []helperColumn    // read but not returned, e.g. bank code or row status
 	keyIndexes       map[string]int    // NDJSON: index of each key among the titles
 	options          *RowOptions       // NDJSON only
-	fieldsOfLateKeys map[string]string // NDJSON: cache for lateKeyField
+	lateKeyFields    map[string]string // NDJSON: cache for lateKeyField
 	isBlacklist      bool              // the rows are being imported as a blacklist
 	headerLine       int               // CSV: line of the header
 	isFormatDetected bool              // the format was detected, not specified
-	firstRows        []rowOrError      // rows that Peek has read
+	peekedRows       []rowOrError      // rows that Peek has read
 	dateOrder        string            // dayFirst or monthFirst; empty if not known
 	cells            cellReader
 	unit             amountUnit // see tableunit.go
@@ -232,7 +232,7 @@ func NewRowReader(in io.Reader, o RowOptions) (*RowReader, error) {
 	if err := r.requireFields(o.required); err != nil {
 		return nil, err
 	}
-	if err := refuseAmountsInMultiples(r.Columns); err != nil {
+	if err := refuseScaledUnitInTitles(r.Columns); err != nil {
 		return nil, err
 	}
 	if err := r.refuseHiddenRows(&o); err != nil {
@@ -294,17 +294,17 @@ const (
 // Peek returns the first rows without consuming them; [RowReader.Next] still returns them. Call it
 // before the first Next. Repeated calls return the same rows.
 func (r *RowReader) Peek() (rows []Row) {
-	if len(r.firstRows) > 0 {
-		for _, buffered := range r.firstRows {
+	if len(r.peekedRows) > 0 {
+		for _, buffered := range r.peekedRows {
 			if buffered.err == nil {
 				rows = append(rows, buffered.row)
 			}
 		}
 		return rows
 	}
-	for size := 0; len(r.firstRows) < maxPeekRows && size < maxPeekBytes; {
+	for size := 0; len(r.peekedRows) < maxPeekRows && size < maxPeekBytes; {
 		row, err := r.next()
-		r.firstRows = append(r.firstRows, rowOrError{row, err})
+		r.peekedRows = append(r.peekedRows, rowOrError{row, err})
 		if err != nil {
 			break
 		}
@@ -314,7 +314,7 @@ func (r *RowReader) Peek() (rows []Row) {
 	r.findDateOrder(rows)
 	for i := range rows {
 		r.normaliseTimes(&rows[i])
-		r.firstRows[i].row = rows[i]
+		r.peekedRows[i].row = rows[i]
 	}
 	return rows
 }
@@ -328,15 +328,15 @@ type rowOrError struct {
 // Next returns the next row, or io.EOF at the end. Any other error is fatal for the file. An
 // invalid record is returned as a row whose [Row.Err] is not nil.
 func (r *RowReader) Next() (Row, error) {
-	if len(r.firstRows) == 0 {
+	if len(r.peekedRows) == 0 {
 		row, err := r.next()
 		r.normaliseTimes(&row)
 		return row, err
 	}
-	first := r.firstRows[0]
-	r.firstRows[0] = rowOrError{}
-	if r.firstRows = r.firstRows[1:]; len(r.firstRows) == 0 {
-		r.firstRows = nil
+	first := r.peekedRows[0]
+	r.peekedRows[0] = rowOrError{}
+	if r.peekedRows = r.peekedRows[1:]; len(r.peekedRows) == 0 {
+		r.peekedRows = nil
 	}
 	return first.row, first.err
 }

@@ -55,7 +55,7 @@ func (r *RowReader) isListedStatus(statusColumn *helperColumn, cell string) bool
 		r.skipCounts[fmt.Sprintf("%s: %s", statusColumn.Name, word)]++
 		return false
 	case word != "" && !listedStatuses[word] && !noWords[word]:
-		r.recordUnknownState(statusColumn.Name, word)
+		r.recordUnknownStatus(statusColumn.Name, word)
 	}
 	return true
 }
@@ -68,11 +68,11 @@ func (r *RowReader) isPastDate(cell string) bool {
 }
 
 // maxUnknownStatuses is the maximum number of entries in [RowReader.UnknownStatusValues].
-const maxUnknownStates = 5
+const maxUnknownStatuses = 5
 
-func (r *RowReader) recordUnknownState(title, word string) {
+func (r *RowReader) recordUnknownStatus(title, word string) {
 	entry := fmt.Sprintf("%s: %s", title, word)
-	if len(r.UnknownStatusValues) < maxUnknownStates && !slices.Contains(r.UnknownStatusValues, entry) {
+	if len(r.UnknownStatusValues) < maxUnknownStatuses && !slices.Contains(r.UnknownStatusValues, entry) {
 		r.UnknownStatusValues = append(r.UnknownStatusValues, entry)
 	}
 }

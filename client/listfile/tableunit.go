@@ -19,15 +19,15 @@ const (
 	yuanUnit = "元"
 	fenUnit  = "分"
 
-	unitWords   = `(元|圆|块|分|角|yuan|rmb|cny|fen|cents?|minor units?|美元|美金|港元|港币|欧元|日元|英镑)`
-	optionalAll = `(?:均|都|皆|一律|全部)?` // Chinese words for "all"
+	unitWords          = `(元|圆|块|分|角|yuan|rmb|cny|fen|cents?|minor units?|美元|美金|港元|港币|欧元|日元|英镑)`
+	optionalWordForAll = `(?:均|都|皆|一律|全部)?` // Chinese words for "all"
 )
 
 var (
 	// unitSentence matches a declaration such as "amounts in yuan" or 单位：元 (unit: yuan). The
 	// word 单位 can also mean "organisation", so it matches only if a known unit follows.
-	unitSentence = regexp.MustCompile(`(?:单位` + optionalAll + `[为是以]?|units?(?: is| are)?|amounts? (?:are )?(?:all )?in|\bin|[(\[])[ :]*(?:人民币)?[ (]*` + unitWords + `(?:$|[^\p{L}\p{N}])` +
-		`|以(?:人民币)?` + unitWords + `(?:为单位|计|表示|列示)|金额` + optionalAll + `[为是按](?:人民币)?` + unitWords + `(?:$|[^\p{L}\p{N}])`)
+	unitSentence = regexp.MustCompile(`(?:单位` + optionalWordForAll + `[为是以]?|units?(?: is| are)?|amounts? (?:are )?(?:all )?in|\bin|[(\[])[ :]*(?:人民币)?[ (]*` + unitWords + `(?:$|[^\p{L}\p{N}])` +
+		`|以(?:人民币)?` + unitWords + `(?:为单位|计|表示|列示)|金额` + optionalWordForAll + `[为是按](?:人民币)?` + unitWords + `(?:$|[^\p{L}\p{N}])`)
 	// unitCell matches a cell that has only a unit.
 	unitCell   = regexp.MustCompile(`^\(?(?:人民币)?[ (]*` + unitWords + `\)*$`)
 	unitTitles = regexp.MustCompile(`^(?:(?:金额|计量|计价|货币|币种|amount_|currency_)?(?:单位|units?))$`)

@@ -54,7 +54,7 @@ func joinTitles(upper, lower []string, isKnownTitle func(string) bool) (titles [
 // "" if the heading is not a known party or role.
 func partyPrefix(group string) string {
 	name := strings.TrimSuffix(NormaliseTitle(group), "信息")
-	for _, word := range partyWords {
+	for _, word := range rolePrefixes {
 		if name != "" && strings.Trim(word.prefix, "_") == name {
 			return word.prefix
 		}

@@ -32,7 +32,7 @@ func isAmount(c Column) bool { return c.Field == "amount" || c.Field == "amount_
 
 // refuseScaledUnitInTitles returns an error if the title of an amount column has a unit such as
 // 万元 (ten thousand yuan).
-func refuseAmountsInMultiples(columns []Column) error {
+func refuseScaledUnitInTitles(columns []Column) error {
 	for _, c := range columns {
 		if _, unit := findScaledUnit(c.Name); unit != "" && isAmount(c) {
 			return bilingual.Errorf("列 %q 注明金额以%s为单位，请写出完整金额（例如 12500.00），并去掉表头中的单位",

@@ -21,10 +21,10 @@ import (
 // temporary file.
 
 const (
-	maxBookBytes  = 64 << 20  // the compressed file
-	maxSheetBytes = 512 << 20 // a sheet, uncompressed
-	maxTextsBytes = 128 << 20 // the shared string table
-	maxPartBytes  = 16 << 20  // any other part
+	maxWorkbookBytes = 64 << 20  // the compressed file
+	maxSheetBytes    = 512 << 20 // a sheet, uncompressed
+	maxTextsBytes    = 128 << 20 // the shared string table
+	maxPartBytes     = 16 << 20  // any other part
 
 	// maxRatio is the maximum compression ratio of a part, as a guard against ZIP bombs. Apache POI
 	// uses the same limit.
@@ -42,7 +42,7 @@ var (
 	errInvalidWorkbook = bilingual.Errorf("文件：是压缩包，或不是可读取的 .xlsx 工作簿；请解压，或另存为 CSV",
 		"file: the file is an archive or a damaged .xlsx workbook; unpack the archive, or save the list as CSV")
 	errWorkbookTooLarge = bilingual.Errorf("文件：工作簿过大（超过 %d MiB，或解压后过大），请另存为 CSV",
-		"file: the workbook exceeds %d MiB or is too large when unpacked; save the list as CSV", maxBookBytes>>20)
+		"file: the workbook exceeds %d MiB or is too large when unpacked; save the list as CSV", maxWorkbookBytes>>20)
 	errCellTooLong = bilingual.Errorf("文件：有内容过长的单元格，请删除该单元格，或另存为 CSV",
 		"file: the workbook has a cell that is longer than a spreadsheet allows; delete that cell, or save the list as CSV")
 	errNoSheet = bilingual.Errorf("文件：工作簿中没有内容，请核对是否选对文件", "file: the workbook has no non-empty sheets")
@@ -64,11 +64,11 @@ type sheet struct {
 }
 
 func openWorkbook(in io.Reader) (*workbook, error) {
-	compressed, err := io.ReadAll(io.LimitReader(in, maxBookBytes+1))
+	compressed, err := io.ReadAll(io.LimitReader(in, maxWorkbookBytes+1))
 	if err != nil {
 		return nil, err
 	}
-	if len(compressed) > maxBookBytes {
+	if len(compressed) > maxWorkbookBytes {
 		return nil, errWorkbookTooLarge
 	}
 	archive, err := zip.NewReader(bytes.NewReader(compressed), int64(len(compressed)))

@@ -21,7 +21,7 @@ func newBenchCommand() *cobra.Command {
 }
 
 // restoreRulesTimeout limits how long restoreRules may take.
-const undoTime = 30 * time.Second
+const restoreRulesTimeout = 30 * time.Second
 
 // prepareNetwork adds the listings that checks will find, and activates the benchmark's rules. The
 // returned function restores the previous rule set.
@@ -35,7 +35,7 @@ func prepareNetwork(cmd *cobra.Command, c *client.Client, l client.Load, ruleCou
 		return undo, err
 	}
 	if l.Hits > 0 {
-		if _, err := listDevices(cmd, c, signer, strings.NewReader(client.BenchListed()), nil); err != nil {
+		if _, err := reportDevices(cmd, c, signer, strings.NewReader(client.BenchListed()), nil); err != nil {
 			return undo, err
 		}
 	}
@@ -62,7 +62,7 @@ func prepareNetwork(cmd *cobra.Command, c *client.Client, l client.Load, ruleCou
 
 // restoreRules activates an earlier rule set again, even if the benchmark was interrupted.
 func restoreRules(cmd *cobra.Command, c *client.Client, signer *client.Author, version uint32) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(cmd.Context()), undoTime)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(cmd.Context()), restoreRulesTimeout)
 	defer cancel()
 	sets, err := c.RuleSets(ctx)
 	if err == nil && sets.Active != version {
@@ -75,7 +75,7 @@ func restoreRules(cmd *cobra.Command, c *client.Client, signer *client.Author, v
 
 // reportDevices reports the devices read from in, even if they are already listed. The listings
 // expire in one hour.
-func listDevices(cmd *cobra.Command, c *client.Client, sender client.Sender, in io.Reader, progress func(int)) (client.ImportResult, error) {
+func reportDevices(cmd *cobra.Command, c *client.Client, sender client.Sender, in io.Reader, progress func(int)) (client.ImportResult, error) {
 	template := client.NewReport(risk.KindDevice, wallclock.Now())
 	if err := template.Set("expires", "1h"); err != nil {
 		return client.ImportResult{}, err
@@ -117,7 +117,7 @@ with the new data. These checks are sent in advance and wait at the nodes, so th
 is not included.`,
 		Example: "  risknet bench publish --count 100 --every 100ms -o json", Args: cobra.NoArgs}
 	count := cmd.Flags().Int("count", 100, "number of devices to report")
-	interval := daysFlag(cmd, "every", 0, "time between two reports; each listing is lifted after half of this time; 0s means no pauses")
+	interval := durationFlag(cmd, "every", 0, "time between two reports; each listing is lifted after half of this time; 0s means no pauses")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *count < 1 {
 			return usagef("count: must be at least 1")
@@ -173,7 +173,7 @@ func newBenchImportCommand() *cobra.Command {
 			m := newMeter(cmd, "import", int64(*count))
 			defer m.finish()
 			start := time.Now()
-			result, err := listDevices(cmd, c, signer, client.BenchValues(*count, start), m.update)
+			result, err := reportDevices(cmd, c, signer, client.BenchValues(*count, start), m.update)
 			m.finish()
 			if err != nil {
 				return err

@@ -75,7 +75,7 @@ If another rule set was active before, the benchmark activates that set again at
 	o := &benchCheckOptions{}
 	flags := cmd.Flags()
 	flags.StringVar(&o.Mode, "mode", "unary", "how to send the checks: "+strings.Join(client.LoadModes, ", "))
-	duration := daysFlag(cmd, "duration", 10*time.Second, "how long to send checks")
+	duration := durationFlag(cmd, "duration", 10*time.Second, "how long to send checks")
 	flags.IntVar(&o.Subjects, "subjects", 6, "number of identifiers in each check")
 	flags.Float64Var(&o.Hits, "hits", 0.01, "fraction of the checked identifiers that are listed, from 0 to 1")
 	flags.IntVar(&o.Callers, "callers", 0, "number of parallel callers (default: 50 in unary mode, 256 in client mode, 512 with --rate), or number of in-flight messages per stream (default: 32 in stream mode, 4 in batch mode)")

@@ -61,7 +61,7 @@ without a payee.`,
 		flags.String(f.name, "", f.usage)
 	}
 	flags.Uint64Var(&o.question.MinSize, "min-size", 0, "answer only when the node's ledger has at least this many entries; to include an import in the answer, pass the ledger size that the import printed")
-	maxAge := daysFlag(cmd, "max-age", 0, "treat the node's data as out of date if it is older than this, such as 10s; 0 uses the node's own limit")
+	maxAge := durationFlag(cmd, "max-age", 0, "treat the node's data as out of date if it is older than this, such as 10s; 0 uses the node's own limit")
 	flags.BoolVar(&o.question.Explain, "explain", false, "show how each rule was evaluated")
 	flags.BoolVar(&o.exitCode, "exit-code", false, exitCodeHelp)
 	noSubjectsFlag(cmd, &o.question)

@@ -135,14 +135,14 @@ func logVerifier(origin string, key []byte) string {
 }
 
 // certificateWarningPeriod is how far in advance "cluster status" warns of a certificate's expiry.
-const renewWithin = 30 * 24 * time.Hour
+const certificateWarningPeriod = 30 * 24 * time.Hour
 
 // certificateWarnings returns a warning for each node whose certificate expires soon or has
 // expired.
 func certificateWarnings(rows []*apiv1.StatusRow, now time.Time) (warnings []string) {
 	for _, r := range rows {
 		remaining := time.UnixMilli(r.CertificateExpiresAtMs).Sub(now)
-		if r.CertificateExpiresAtMs == 0 || remaining >= renewWithin {
+		if r.CertificateExpiresAtMs == 0 || remaining >= certificateWarningPeriod {
 			continue
 		}
 		text := fmt.Sprintf("expires at %s, in %s", timeText(r.CertificateExpiresAtMs), countText(int(remaining/(24*time.Hour)), "day"))

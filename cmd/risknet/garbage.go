@@ -17,33 +17,33 @@ import (
 const (
 	// smallHeapGCPercent is the GOGC value for a small heap. A value of 25 would make payment checks
 	// 5% more expensive.
-	percent = 50
+	smallHeapGCPercent = 50
 	// largeHeapGCPercent applies once the live heap exceeds largeHeap, and until it drops below
 	// smallHeap. A large heap takes long to grow by 25%, so collections do not become more frequent.
-	largePercent         = 25
+	largeHeapGCPercent   = 25
 	largeHeap, smallHeap = 512 << 20, 384 << 20
 
 	// The heap is sampled every heapSampleInterval. An idle check, which tests whether the heap has
 	// stopped growing, runs once every samplesPerIdleCheck samples.
-	heapEvery = time.Second
-	restEvery = 10
+	heapSampleInterval  = time.Second
+	samplesPerIdleCheck = 10
 	// badgerReleaseChecks is the number of idle checks that Badger needs to release its buffers. Once
 	// idle, Badger releases one of its eight buffers every two seconds.
-	badgerRests = 3
+	badgerReleaseChecks = 3
 )
 
 // boundGarbage keeps the heap small until ctx ends. It limits heap growth unless GOGC is set. It also
 // collects the garbage that an import leaves behind. Collections run concurrently with other work, and
 // the runtime returns the freed memory to the operating system in the background.
 func boundGarbage(ctx context.Context) {
-	growth, limitsGrowth := percent, os.Getenv("GOGC") == ""
+	growth, limitsGrowth := smallHeapGCPercent, os.Getenv("GOGC") == ""
 	if limitsGrowth {
 		debug.SetGCPercent(growth)
 	}
 	heap := []metrics.Sample{{Name: "/gc/cycles/total:gc-cycles"}, {Name: "/gc/heap/live:bytes"}}
-	tick := time.NewTicker(heapEvery)
+	tick := time.NewTicker(heapSampleInterval)
 	defer tick.Stop()
-	detector := restDetector{}
+	detector := idleHeapDetector{}
 	for sample := 1; ; sample++ {
 		select {
 		case <-tick.C:
@@ -51,11 +51,11 @@ func boundGarbage(ctx context.Context) {
 			return
 		}
 		metrics.Read(heap)
-		if next := percentFor(heap[1].Value.Uint64(), growth); limitsGrowth && next != growth {
+		if next := gcPercentFor(heap[1].Value.Uint64(), growth); limitsGrowth && next != growth {
 			debug.SetGCPercent(next)
 			growth = next
 		}
-		if sample%restEvery == 0 && detector.shouldCollect(heap[0].Value.Uint64()) {
+		if sample%samplesPerIdleCheck == 0 && detector.shouldCollect(heap[0].Value.Uint64()) {
 			runtime.GC()
 			metrics.Read(heap)
 			detector.lastCycles = heap[0].Value.Uint64()
@@ -65,29 +65,29 @@ func boundGarbage(ctx context.Context) {
 
 // gcPercentFor returns the GOGC value for a live heap of liveBytes. Between smallHeap and largeHeap, it
 // returns growth, the current value.
-func percentFor(liveBytes uint64, growth int) int {
+func gcPercentFor(liveBytes uint64, growth int) int {
 	switch {
 	case liveBytes > largeHeap:
-		return largePercent
+		return largeHeapGCPercent
 	case liveBytes < smallHeap:
-		return percent
+		return smallHeapGCPercent
 	}
 	return growth
 }
 
 // idleHeapDetector detects an idle heap. The heap is idle if no collection has run since the last check.
-type restDetector struct {
+type idleHeapDetector struct {
 	lastCycles uint64 // total number of collections at the last check
 	checks     int    // number of checks since the heap became idle
 }
 
 // shouldCollect reports whether to force a collection. It returns true when the heap becomes idle, and
 // again once Badger has released its buffers.
-func (r *restDetector) shouldCollect(cycles uint64) bool {
+func (r *idleHeapDetector) shouldCollect(cycles uint64) bool {
 	if cycles != r.lastCycles {
-		*r = restDetector{lastCycles: cycles}
+		*r = idleHeapDetector{lastCycles: cycles}
 		return false
 	}
 	r.checks++
-	return r.checks == 1 || r.checks == badgerRests
+	return r.checks == 1 || r.checks == badgerReleaseChecks
 }

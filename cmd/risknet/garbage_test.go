@@ -4,7 +4,7 @@ import "testing"
 
 // A growing heap is collected by the runtime alone. A heap at rest is collected twice.
 func TestHeapIsCollectedWhenItStopsGrowing(t *testing.T) {
-	var r restDetector
+	var r idleHeapDetector
 	for i, c := range []struct {
 		cycles uint64
 		due    bool
@@ -24,12 +24,12 @@ func TestHeapIsCollectedWhenItStopsGrowing(t *testing.T) {
 // fro.
 func TestLargeHeapIsCollectedEarlier(t *testing.T) {
 	const mib = 1 << 20
-	growth := percent
+	growth := smallHeapGCPercent
 	for _, c := range []struct {
 		live uint64
 		want int
 	}{{100 * mib, 50}, {512 * mib, 50}, {600 * mib, 25}, {400 * mib, 25}, {384 * mib, 25}, {383 * mib, 50}, {500 * mib, 50}} {
-		if growth = percentFor(c.live, growth); growth != c.want {
+		if growth = gcPercentFor(c.live, growth); growth != c.want {
 			t.Errorf("of %d MiB in use: %d, want %d", c.live/mib, growth, c.want)
 		}
 	}

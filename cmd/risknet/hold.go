@@ -185,7 +185,7 @@ func (f *holdFilter) buildRequestWithRetry(ctx context.Context, c *client.Client
 		select {
 		case <-ctx.Done():
 			return nil, ctx.Err()
-		case <-time.After(waitEvery):
+		case <-time.After(waitPollInterval):
 		}
 	}
 }

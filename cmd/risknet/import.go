@@ -161,12 +161,12 @@ func runImport(cmd *cobra.Command, o importOptions, paths []string) error {
 	result, err := im.Run(cmd.Context(), lines)
 	m.finish()
 	paidResult := comparison.record(cmd, result)
-	noteReading(cmd, path, im, result)
+	noteInterpretation(cmd, path, im, result)
 	noteLeftOut(cmd, lines, result)
 	noteSuspended(cmd, result)
 	notePredictedShrinkage(cmd, result.PredictedShrinkage)
 	var liftErr error // error from lifting the listings that are absent from the file
-	if onlyLiftsMissing(err) {
+	if isLiftOnlyError(err) {
 		liftErr, err = err, nil
 	}
 	if err := errors.Join(err, rejects.close()); err != nil {
@@ -207,7 +207,7 @@ func (o *importOptions) connect(cmd *cobra.Command, path string, im *client.Impo
 
 // isLiftOnlyError reports whether err means that the import succeeded, except that it did not lift the listings
 // that are absent from the file.
-func onlyLiftsMissing(err error) bool {
+func isLiftOnlyError(err error) bool {
 	_, isShrunk := errors.AsType[*client.ShrunkError](err)
 	_, isUnread := errors.AsType[*client.UnreadableLinesError](err)
 	return isShrunk || isUnread
@@ -378,7 +378,7 @@ func isOnePerLine(format client.Format) bool {
 
 // noteInterpretation prints how the dates and codes in the file were interpreted, and how many records
 // or listings were affected.
-func noteReading(cmd *cobra.Command, path string, im *client.Importer, result client.ImportResult) {
+func noteInterpretation(cmd *cobra.Command, path string, im *client.Importer, result client.ImportResult) {
 	sourceDay := time.UnixMilli(im.Template.Item.SourceDate).Format(time.DateOnly)
 	if result.Zone != "" {
 		note(cmd, inLocale("dates are read in the time zone %s", "日期按 %s 时区计算"), result.Zone)

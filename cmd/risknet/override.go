@@ -34,7 +34,7 @@ type overrideJSON struct {
 }
 
 // maxComparedOverrides limits how many exceptions markUnneeded checks for withdrawn listings.
-const comparedOverrides = 200
+const maxComparedOverrides = 200
 
 // markUnneeded marks each "allow" exception whose subject's listing has been withdrawn.
 func markUnneeded(cmd *cobra.Command, c *client.Client, list []*apiv1.Override, out []overrideJSON) error {
@@ -43,7 +43,7 @@ func markUnneeded(cmd *cobra.Command, c *client.Client, list []*apiv1.Override, 
 		if o.Advice != risk.Allow.String() || out[i].EpochClosed {
 			continue
 		}
-		if comparedCount == comparedOverrides {
+		if comparedCount == maxComparedOverrides {
 			note(cmd, "only the first %d \"allow\" exceptions were checked for withdrawn listings", comparedCount)
 			break
 		}

@@ -15,13 +15,13 @@ import (
 // meter shows the progress of a long operation: as a bar if stderr is a terminal, otherwise as a line every few
 // seconds. Progress is measured in bytes of the input, or in items if there is no input.
 type meter struct {
-	cmd       *cobra.Command
-	label     string
-	total     int64
-	start     time.Time
-	lastShown time.Time
-	bar       *pb.ProgressBar
-	input     bool
+	cmd           *cobra.Command
+	label         string
+	total         int64
+	start         time.Time
+	lastShown     time.Time
+	bar           *pb.ProgressBar
+	measuresBytes bool
 
 	// The input is read ahead in chunks of several megabytes, so bytes alone would overstate the progress.
 	bytes, lines atomic.Int64 // read so far
@@ -29,8 +29,8 @@ type meter struct {
 }
 
 const (
-	barTemplate = `{{string . "what"}} {{counters .}} {{bar .}} {{percent .}} {{speed .}} {{rtime . "%s left"}}`
-	lineEvery   = 5 * time.Second
+	barTemplate          = `{{string . "what"}} {{counters .}} {{bar .}} {{percent .}} {{speed .}} {{rtime . "%s left"}}`
+	progressLineInterval = 5 * time.Second
 )
 
 // newMeter starts a progress display. A total of zero means that the total is unknown.
@@ -63,7 +63,7 @@ func hideBar() (showAgain func()) {
 
 // countBytes returns a reader that measures the progress in bytes read.
 func (m *meter) countBytes(in io.Reader) io.Reader {
-	m.input = true
+	m.measuresBytes = true
 	if m.bar != nil {
 		m.bar.Set(pb.Bytes, true)
 	}
@@ -93,7 +93,7 @@ func (m *meter) estimateBytesDone(items int) int64 {
 // update refreshes the display to show that n items are finished.
 func (m *meter) update(n int) {
 	at := int64(n)
-	if m.input {
+	if m.measuresBytes {
 		at = m.estimateBytesDone(n)
 	}
 	if m.bar != nil {
@@ -101,7 +101,7 @@ func (m *meter) update(n int) {
 		return
 	}
 	now := time.Now()
-	if now.Sub(m.lastShown) < lineEvery {
+	if now.Sub(m.lastShown) < progressLineInterval {
 		return
 	}
 	m.lastShown = now
@@ -118,7 +118,7 @@ func (m *meter) update(n int) {
 func (m *meter) startStage(label string, total int) (done func(int)) {
 	m.finish()
 	next := newMeter(m.cmd, label, int64(total))
-	m.label, m.total, m.start, m.lastShown, m.bar, m.input = label, next.total, next.start, next.lastShown, next.bar, false
+	m.label, m.total, m.start, m.lastShown, m.bar, m.measuresBytes = label, next.total, next.start, next.lastShown, next.bar, false
 	return m.update
 }
 

@@ -21,7 +21,7 @@ func TestEachStageOfAnImportShowsItsProgress(t *testing.T) {
 	m := newMeter(cmd, "import", 1000)
 	m.countBytes(strings.NewReader("a file"))
 	update := m.startStage("lift", 200)
-	m.start, m.lastShown = m.start.Add(-2*lineEvery), m.lastShown.Add(-2*lineEvery)
+	m.start, m.lastShown = m.start.Add(-2*progressLineInterval), m.lastShown.Add(-2*progressLineInterval)
 	update(50)
 	if got := output.String(); !strings.Contains(got, "lift: 50, ") || !strings.Contains(got, "25%, 30s left") {
 		t.Errorf("got progress %q, want 50 done, 25%% and 30s left", got)

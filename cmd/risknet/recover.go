@@ -80,7 +80,7 @@ func emitRecover(cmd *cobra.Command, name string, done bool, info *node.RecoverI
 	return emit(cmd, out, func(w io.Writer) { out.print(w, name, done) })
 }
 
-const startOthersAnew = `Start this node now. Do not start the other former voters yet: with their old data, they could form a
+const afterRecoveryInstructions = `Start this node now. Do not start the other former voters yet: with their old data, they could form a
 second network. While this node is up, run this command on each of them before starting it:
   risknet node rejoin --config node.yaml --yes
 The command moves the "state" and "raft" directories aside. Other files, such as your exceptions, stay in place.`
@@ -88,7 +88,7 @@ The command moves the "state" and "raft" directories aside. Other files, such as
 func (out *recoverJSON) print(w io.Writer, name string, done bool) {
 	verb, next := "would continue as the only voter", "Nothing was changed. Choose the node with the highest term; in a tie, choose the highest entry. Run the command there with --yes."
 	if done {
-		verb, next = "continues as the only voter (server "+out.Server+")", startOthersAnew
+		verb, next = "continues as the only voter (server "+out.Server+")", afterRecoveryInstructions
 	}
 	fmt.Fprintf(w, "%s %s from entry %d of term %d (log: to entry %d of term %d; state: to entry %d of term %d)\n",
 		name, verb, out.LastIndex, out.LastTerm, out.LogIndex, out.LogTerm, out.Index, out.StateTerm)

@@ -191,7 +191,7 @@ func enableRetries(cmd *cobra.Command, a *client.Author) {
 	var lastNote atomic.Int64
 	a.Retrying = func(err error) { // several commands may fail at the same time
 		now, previous := time.Now().UnixNano(), lastNote.Load()
-		if now-previous > int64(retryNote) && lastNote.CompareAndSwap(previous, now) {
+		if now-previous > int64(retryNoteInterval) && lastNote.CompareAndSwap(previous, now) {
 			note(cmd, "%s; trying again for up to %s (it is safe to press Ctrl-C)", withoutProgramAdvice(err), a.Patience)
 		}
 	}
@@ -207,7 +207,7 @@ const (
 	// retryTime is how long a command is retried while no majority of voters is available.
 	retryTime = 2 * time.Minute
 	// retryNoteInterval is the minimum time between retry notices.
-	retryNote = 20 * time.Second
+	retryNoteInterval = 20 * time.Second
 )
 
 // durationValue is a flag value that accepts Go durations and day counts such as 30d.
@@ -249,7 +249,7 @@ func periodFlag(cmd *cobra.Command, name string, value time.Duration, usage stri
 }
 
 // durationFlag adds a duration flag that also accepts days.
-func daysFlag(cmd *cobra.Command, name string, value time.Duration, usage string) *durationValue {
+func durationFlag(cmd *cobra.Command, name string, value time.Duration, usage string) *durationValue {
 	d := durationValue(value)
 	cmd.Flags().Var(&d, name, usage)
 	return &d

@@ -107,7 +107,7 @@ Warnings do not prevent nodes from running the rules. They make this command fai
 			}
 			if out = append(out, result); !result.OK {
 				failed++
-				noteAddition(cmd, path)
+				hintIfPartialRuleSet(cmd, path)
 			}
 			warnings += len(result.Warnings)
 			noteWarnings(cmd, path, result.Warnings)
@@ -148,7 +148,7 @@ func lint(path string) (lintJSON, error) {
 
 // hintIfPartialRuleSet prints a hint if the file contains valid rules that could be added to another
 // set. It is called for files that do not compile as a complete rule set.
-func noteAddition(cmd *cobra.Command, path string) {
+func hintIfPartialRuleSet(cmd *cobra.Command, path string) {
 	source, err := ruleSource(path)
 	if err != nil {
 		return

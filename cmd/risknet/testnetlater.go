@@ -31,7 +31,7 @@ new time too.`,
 		Example: "  risknet testnet later --dir /tmp/net --by 25h",
 		Args:    cobra.NoArgs,
 	}
-	duration := daysFlag(cmd, "by", 0, "how far to move the clock forward, such as 25h or 3d (required)")
+	duration := durationFlag(cmd, "by", 0, "how far to move the clock forward, such as 25h or 3d (required)")
 	cmd.Flags().StringVar(&dir, "dir", "", "directory with the test network's files (required)")
 	requireFlags(cmd, "dir", "by")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {

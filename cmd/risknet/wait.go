@@ -13,7 +13,7 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-const waitEvery = 200 * time.Millisecond
+const waitPollInterval = 200 * time.Millisecond
 
 func newClusterWaitCommand() *cobra.Command {
 	cmd := &cobra.Command{
@@ -57,7 +57,7 @@ func waitForNodes(ctx context.Context, c *client.Client, names []string, voters 
 		select {
 		case <-ctx.Done():
 			return nil, fmt.Errorf("timeout: %s; check risknet cluster status and the logs of the affected nodes", unmet)
-		case <-time.After(waitEvery):
+		case <-time.After(waitPollInterval):
 		}
 	}
 }

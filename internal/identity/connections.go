@@ -49,7 +49,7 @@ func (r *connRegistry) trackAccepted(conn net.Conn, release func()) *trackedConn
 	return &trackedConn{Conn: conn, registry: r, release: release, inbound: true}
 }
 
-func (r *connRegistry) trackDialled(conn net.Conn) net.Conn {
+func (r *connRegistry) trackDialed(conn net.Conn) net.Conn {
 	return &trackedConn{Conn: conn, registry: r}
 }
 
@@ -135,18 +135,18 @@ func (r *connRegistry) removeInbound(fingerprint Fingerprint) {
 
 // revoke implements [Credentials.Revoke].
 func (r *connRegistry) revoke(set map[Fingerprint]bool) int {
-	return r.closeRefused(func(c *trackedConn) bool { return set[c.fingerprint] }, func() { r.revoked = set })
+	return r.updateAndCloseRefused(func(c *trackedConn) bool { return set[c.fingerprint] }, func() { r.revoked = set })
 }
 
 // setProgramCAs replaces the CAs that the institution uses for its client programs. It closes the
 // connections whose certificates are no longer trusted, and returns how many it closed.
 func (r *connRegistry) setProgramCAs(next *programCAs) int {
-	return r.closeRefused(func(c *trackedConn) bool { return c.chains != nil && !slices.ContainsFunc(c.chains, next.isAdmitted) }, func() { r.programs = next })
+	return r.updateAndCloseRefused(func(c *trackedConn) bool { return c.chains != nil && !slices.ContainsFunc(c.chains, next.isAdmitted) }, func() { r.programs = next })
 }
 
 // updateAndCloseRefused calls update under the lock, then closes the connections for which
 // isRefused is true. It returns the number of closed connections.
-func (r *connRegistry) closeRefused(isRefused func(*trackedConn) bool, update func()) int {
+func (r *connRegistry) updateAndCloseRefused(isRefused func(*trackedConn) bool, update func()) int {
 	r.mu.Lock()
 	update()
 	var refused []*trackedConn

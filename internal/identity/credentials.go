@@ -144,7 +144,7 @@ func (c *Credentials) Listen(l net.Listener, limit int) net.Listener {
 
 // TrackConnection wraps an outbound connection so that it is closed if the peer's certificate is
 // revoked. Call it before [Credentials.ClientTLS].
-func (c *Credentials) TrackConnection(conn net.Conn) net.Conn { return c.conns.trackDialled(conn) }
+func (c *Credentials) TrackConnection(conn net.Conn) net.Conn { return c.conns.trackDialed(conn) }
 
 // LimitConnections limits the inbound connections per certificate, across all listeners. Zero means
 // no limit. Call it before the first connection.

@@ -36,7 +36,7 @@ const (
 
 // oidSubjectKeyID identifies the only extension allowed in a request. This extension is safe,
 // because it grants no rights.
-var keyIdentifier = asn1.ObjectIdentifier{2, 5, 29, 14}
+var oidSubjectKeyID = asn1.ObjectIdentifier{2, 5, 29, 14}
 
 // ParseRequest parses a request and verifies its signature. It refuses any extension other than
 // the Subject Key Identifier, so that nobody approves an extension by accident. Its errors are
@@ -63,7 +63,7 @@ func ParseRequest(text []byte) (*Request, error) {
 		return nil, errors.New("has a signature that does not match its public key; create the request again with: risknet ca request")
 	}
 	for _, extension := range csr.Extensions {
-		if !extension.Id.Equal(keyIdentifier) {
+		if !extension.Id.Equal(oidSubjectKeyID) {
 			return nil, fmt.Errorf("asks for the extension %s (such as alternative names or CA rights), which is not allowed; create the request without it", extension.Id)
 		}
 	}

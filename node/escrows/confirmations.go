@@ -59,9 +59,9 @@ func (s *Service) confirmation(id string) *apiv1.DeliveryConfirmation {
 func (s *Service) indexPending(records []shared.Record) {
 	for i := range records {
 		if decodeConfirmation(records[i].Value).GetState() == escrow.Waiting {
-			s.waiting.Store(records[i].ID, nil)
+			s.pendingIDs.Store(records[i].ID, nil)
 		} else {
-			s.waiting.Delete(records[i].ID)
+			s.pendingIDs.Delete(records[i].ID)
 		}
 	}
 }
@@ -149,21 +149,21 @@ func (s *Service) ListConfirmations(ctx context.Context, req *apiv1.ListConfirma
 // does not delay the others.
 func (s *Service) sendPending(ctx context.Context, senders *sync.WaitGroup) {
 	byAcquirer := map[string][]string{}
-	for key := range s.waiting.Range {
+	for key := range s.pendingIDs.Range {
 		id := key.(string)
 		if _, isStored := s.confirmations.Get(id); !isStored { // the confirmation has expired
-			s.waiting.Delete(id)
+			s.pendingIDs.Delete(id)
 			continue
 		}
 		acquirer := id[:max(0, strings.LastIndexByte(id, ' '))]
 		byAcquirer[acquirer] = append(byAcquirer[acquirer], id)
 	}
 	for acquirer, ids := range byAcquirer {
-		if _, isBusy := s.sending.LoadOrStore(acquirer, nil); isBusy {
+		if _, isBusy := s.busyAcquirers.LoadOrStore(acquirer, nil); isBusy {
 			continue
 		}
 		senders.Go(func() {
-			defer s.sending.Delete(acquirer)
+			defer s.busyAcquirers.Delete(acquirer)
 			for batch := range slices.Chunk(ids, escrow.MaxConfirmationsPerCall) {
 				if err := s.send(ctx, acquirer, batch); err != nil {
 					s.Log.Debug("cannot send delivery confirmations to an acquirer yet", "institution", acquirer, "error", err)

@@ -23,7 +23,7 @@ func (s *Service) states() (list []*escrow.State) {
 func (s *Service) followListings() error {
 	var errs []error
 	for _, state := range s.states() {
-		errs = append(errs, s.follow(state))
+		errs = append(errs, s.applyListings(state))
 	}
 	return errors.Join(errs...)
 }
@@ -42,10 +42,10 @@ func (s *Service) updateFromListings(id string) error {
 	if s.Ready() != nil {
 		return nil
 	}
-	return s.follow(state)
+	return s.applyListings(state)
 }
 
-func (s *Service) follow(state *escrow.State) error {
+func (s *Service) applyListings(state *escrow.State) error {
 	if state.End != nil {
 		return nil
 	}

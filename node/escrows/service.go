@@ -100,8 +100,8 @@ type Service struct {
 	book   *book
 
 	confirmations *shared.Set
-	waiting       sync.Map // ids of the confirmations that no acquirer has answered
-	sending       sync.Map // names of the acquirers to which Run is sending
+	pendingIDs    sync.Map // ids of the confirmations that no acquirer has answered
+	busyAcquirers sync.Map // names of the acquirers to which Run is sending
 
 	// Only Run uses the following fields.
 	inboxCursor uint64

@@ -37,7 +37,7 @@ const (
 // JudgeImport reports whether a planned import has unusually many paid subjects. An ImportShare
 // holds the name of the list, its number of subjects, and its number of paid subjects.
 func (s *Service) JudgeImport(ctx context.Context, counts *apiv1.ImportShare) (*apiv1.JudgeImportResponse, error) {
-	if err := validateShare(counts); err != nil {
+	if err := validateCounts(counts); err != nil {
 		return nil, err
 	}
 	s.lists.Refresh(ctx)
@@ -52,7 +52,7 @@ func (s *Service) JudgeImport(ctx context.Context, counts *apiv1.ImportShare) (*
 	return resp, nil
 }
 
-func validateShare(counts *apiv1.ImportShare) error {
+func validateCounts(counts *apiv1.ImportShare) error {
 	if counts == nil {
 		return status.Error(codes.InvalidArgument, "share: the counts are required; specify how many subjects the list has and how many of them appeared in recent payments")
 	}
@@ -107,7 +107,7 @@ func (s *Service) isConfirmed(entryID string) bool {
 // first, so that a crash in between cannot add an unreviewed import to the baseline.
 func (s *Service) NoteImport(ctx context.Context, req *apiv1.NoteImportRequest) (*apiv1.NoteImportResponse, error) {
 	counts := req.GetShare()
-	if err := validateShare(counts); err != nil {
+	if err := validateCounts(counts); err != nil {
 		return nil, err
 	}
 	if _, err := env.ParseOptional(req.Kind, risk.ParseKind); err != nil {

@@ -56,7 +56,7 @@ const (
 	// memberRetention is how long a member's latest answer stays in the sum.
 	memberRetention = 7 * 24 * time.Hour
 	// pollCheckInterval is how often a hub node looks for members that are due to be polled.
-	networkInterval = 10 * time.Minute
+	pollCheckInterval = 10 * time.Minute
 	// maxUpdateWait is how long networkSum waits for an update to finish.
 	maxUpdateWait = 10 * time.Second
 	// maxSavedQuestionBytes is the size limit for a stored question. Questions that include a large rule
@@ -105,12 +105,12 @@ func (s *Service) pollMembers(ctx context.Context) {
 	if s.memberRefusals == nil {
 		return
 	}
-	tick := time.NewTicker(networkInterval)
+	tick := time.NewTicker(pollCheckInterval)
 	defer tick.Stop()
 	var updateDone chan struct{}
 	lastError := ""
 	for {
-		if err := s.updateNetwork(ctx); err != nil && ctx.Err() == nil && err.Error() != lastError {
+		if err := s.pollDueMembers(ctx); err != nil && ctx.Err() == nil && err.Error() != lastError {
 			lastError = err.Error()
 			s.Log.Warn("failed to sum the members' refusal counts", "error", err)
 		}
@@ -141,7 +141,7 @@ func (network *networkRefusals) retryUnreachable() {
 }
 
 // pollDueMembers polls the members that are due and updates the inbox.
-func (s *Service) updateNetwork(ctx context.Context) error {
+func (s *Service) pollDueMembers(ctx context.Context) error {
 	question := s.savedQuestion()
 	if question == nil {
 		return nil
@@ -160,7 +160,7 @@ func (s *Service) updateNetwork(ctx context.Context) error {
 		}
 	}
 	group.Wait()
-	return errors.Join(append(errs, s.updateEntries(s.sumMembers(members)))...)
+	return errors.Join(append(errs, s.updateInbox(s.sumMembers(members)))...)
 }
 
 // isDue reports whether a member should be polled now.
@@ -259,12 +259,12 @@ func (s *Service) sumMembers(members [][]*risk.NodeRecord) *apiv1.RefusalsResult
 }
 
 // refusesGoodCustomersKind is the inbox entry kind for a rule that mostly refuses legitimate customers.
-const refusesGoodKind = "rule_refuses_good_customers"
+const refusesGoodCustomersKind = "rule_refuses_good_customers"
 
 // updateInbox creates an inbox entry for each rule that mostly refuses legitimate customers, and
 // closes the entries that no longer apply.
-func (s *Service) updateEntries(sum *apiv1.RefusalsResult) error {
-	prefix, flaggedIDs := strings.ReplaceAll(refusesGoodKind, "_", "-")+"-", map[string]bool{}
+func (s *Service) updateInbox(sum *apiv1.RefusalsResult) error {
+	prefix, flaggedIDs := strings.ReplaceAll(refusesGoodCustomersKind, "_", "-")+"-", map[string]bool{}
 	for _, row := range sum.Refusals {
 		if row.Rule == "" || !row.IsMostlyWrong() {
 			continue
@@ -272,7 +272,7 @@ func (s *Service) updateEntries(sum *apiv1.RefusalsResult) error {
 		flaggedIDs[prefix+row.Rule] = true
 		if err := s.memberRefusals.inbox.Put(prefix+row.Rule, func(e *apiv1.InboxEntry) (needsAction bool) {
 			needsAction = e.What == "" || e.Outcome == endedOutcome
-			e.What, e.Rules, e.Refusals, e.Outcome = refusesGoodKind, []string{row.Rule}, row, ""
+			e.What, e.Rules, e.Refusals, e.Outcome = refusesGoodCustomersKind, []string{row.Rule}, row, ""
 			return needsAction
 		}); err != nil {
 			return err
@@ -280,7 +280,7 @@ func (s *Service) updateEntries(sum *apiv1.RefusalsResult) error {
 	}
 	entries, _ := s.memberRefusals.inbox.After(0, maxEntries, nil)
 	for _, e := range entries {
-		if e.What != refusesGoodKind || e.Outcome == endedOutcome || flaggedIDs[e.Id] {
+		if e.What != refusesGoodCustomersKind || e.Outcome == endedOutcome || flaggedIDs[e.Id] {
 			continue
 		}
 		if err := s.memberRefusals.inbox.Put(e.Id, func(entry *apiv1.InboxEntry) bool {

@@ -36,11 +36,11 @@ type payment struct {
 	ruleListIndex                 uint32      // index in ruleLists: the active rules that stop the payment
 	candidateRuleListIndex        uint32      // the same for the candidate rules
 	channel                       uint8       // index in channelNames
-	amount                        uint8       // index in amountBands
+	amountBandIndex               uint8       // index in amountBands
 	authorization                 outcome
 	finding                       outcome // the latest chargeback or investigation result
 	isInExamples                  bool    // already collected as an example of a newly stopped payment
-	isUnknown                     bool    // the answer's listings cannot be reconstructed
+	hasUnknownListings            bool    // the answer's listings cannot be reconstructed
 }
 
 // outcome is a result that the institution has reported for a payment, such as approved or charged_back.
@@ -87,7 +87,7 @@ func (p *payments) countPayment(decision *apiv1.Decision, needsEntry bool) (entr
 		index = ^int32(payee)
 	}
 	if index < 0 && needsEntry {
-		p.entries = append(p.entries, payment{key: key, payee: uint8(^index), channel: channelIndex(decision.Payment), amount: amountBand(decision.Payment)})
+		p.entries = append(p.entries, payment{key: key, payee: uint8(^index), channel: channelIndex(decision.Payment), amountBandIndex: amountBand(decision.Payment)})
 		index = int32(len(p.entries) - 1)
 	}
 	p.positions[key] = index
@@ -95,8 +95,8 @@ func (p *payments) countPayment(decision *apiv1.Decision, needsEntry bool) (entr
 		return nil, !ok
 	}
 	entry = &p.entries[index]
-	if entry.amount == 0 { // an earlier check of this payment may have had no amount
-		entry.amount = amountBand(decision.Payment)
+	if entry.amountBandIndex == 0 { // an earlier check of this payment may have had no amount
+		entry.amountBandIndex = amountBand(decision.Payment)
 	}
 	if entry.channel == 0 {
 		entry.channel = channelIndex(decision.Payment)

@@ -173,7 +173,7 @@ type refusalJob struct {
 
 const (
 	// slowCountThreshold is the running time above which a job's result is cached.
-	minCachedDuration = time.Second
+	slowCountThreshold = time.Second
 	// cacheFactor is how long a result is cached, as a multiple of the job's running time.
 	cacheFactor = 20
 )
@@ -182,7 +182,7 @@ const (
 func (job *refusalJob) isFresh() bool {
 	select {
 	case <-job.done:
-		return job.err == nil && job.duration > minCachedDuration && time.Since(job.finishedAt) < cacheFactor*job.duration
+		return job.err == nil && job.duration > slowCountThreshold && time.Since(job.finishedAt) < cacheFactor*job.duration
 	default:
 		return true
 	}
@@ -273,7 +273,7 @@ func (s *Service) countLocalRefusals(ctx context.Context, institution string) (*
 	if err == nil {
 		// A second pass finds payments that were refused at first but allowed once the payer's
 		// identity was verified. They count as legitimate.
-		walk.See = func(d *apiv1.Decision) error { return errors.Join(throttle.step(), counter.addIdentified(d)) }
+		walk.See = func(d *apiv1.Decision) error { return errors.Join(throttle.step(), counter.addVerifiedAnswer(d)) }
 		err = archive.WalkVerifiedPayers(ctx, walk)
 	}
 	if err == nil {

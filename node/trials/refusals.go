@@ -54,14 +54,14 @@ func classifyRefusal(answer *apiv1.CheckResponse, conditions ruleConditions) (gr
 // refusals counts refused payments by group. It is not safe for concurrent use.
 type refusals struct {
 	payments
-	conditions ruleConditions
-	groups     []refusalGroup
-	groupIndex map[refusalGroup]uint16
-	identified map[uint64]bool // payments refused at first, then allowed after identity verification
+	conditions               ruleConditions
+	groups                   []refusalGroup
+	groupIndex               map[refusalGroup]uint16
+	allowedAfterVerification map[uint64]bool // payments refused at first, then allowed after identity verification
 }
 
 func newRefusals(conditions ruleConditions) *refusals {
-	return &refusals{payments: newPayments(), conditions: conditions, groupIndex: map[refusalGroup]uint16{}, identified: map[uint64]bool{}}
+	return &refusals{payments: newPayments(), conditions: conditions, groupIndex: map[refusalGroup]uint16{}, allowedAfterVerification: map[uint64]bool{}}
 }
 
 // maxRefusalGroups is limited by the uint16 indexes in groupIndex.
@@ -89,15 +89,15 @@ func (r *refusals) See(d *apiv1.Decision) error {
 
 // addVerifiedAnswer processes an answer given after the payer's identity was verified. If the payment
 // was refused earlier and passes now, it counts as legitimate.
-func (r *refusals) addIdentified(d *apiv1.Decision) error {
+func (r *refusals) addVerifiedAnswer(d *apiv1.Decision) error {
 	key := decisions.IdentifyingTransactionKey(d.Payment.GetTransactionId())
-	if key == 0 || isStopping(parseAdvice(d.Answer.GetAdvice())) || !isIdentified(d.Answer) {
+	if key == 0 || isStopping(parseAdvice(d.Answer.GetAdvice())) || !isPayerVerified(d.Answer) {
 		return nil
 	}
 	payee := payeeGroup(d)
 	for _, key := range []uint64{key, key ^ uint64(payee)<<56} { // see paymentKey
 		if index, ok := r.positions[key]; ok && (payee == 0 || r.entries[index].payee == 0 || r.entries[index].payee == payee) {
-			r.identified[key] = true
+			r.allowedAfterVerification[key] = true
 		}
 	}
 	return nil
@@ -125,7 +125,7 @@ func (r *refusals) result() *apiv1.RefusalsResult {
 			switch result := outcomeNames[p.finding.result]; {
 			case result == "confirmed_fraud":
 				addPayment(group.Fraud, p.key, p.payee)
-			case result == "confirmed_good" || r.identified[p.key]:
+			case result == "confirmed_good" || r.allowedAfterVerification[p.key]:
 				addPayment(group.Good, p.key, p.payee)
 			}
 		}

@@ -92,7 +92,7 @@ func (e *evaluator) decide(f *rules.Facts, baseAdvice risk.Advice) risk.Advice {
 
 // adviceForVerifiedPayer adjusts advice for a payer whose identity is already verified. step_up only
 // requests verification, so it becomes allow.
-func (e *evaluator) adviceForIdentified(advice risk.Advice) risk.Advice {
+func (e *evaluator) adviceForVerifiedPayer(advice risk.Advice) risk.Advice {
 	if advice != risk.StepUp {
 		return advice
 	}
@@ -100,7 +100,7 @@ func (e *evaluator) adviceForIdentified(advice risk.Advice) risk.Advice {
 	return risk.Allow
 }
 
-func isIdentified(answer *apiv1.CheckResponse) bool {
+func isPayerVerified(answer *apiv1.CheckResponse) bool {
 	return slices.ContainsFunc(answer.GetReasons(), func(r *apiv1.Reason) bool { return r.Rule == risk.ReasonIdentity })
 }
 
@@ -115,8 +115,8 @@ func (t *Trial) Add(decision *apiv1.Decision) error {
 		baseAdvice := nonRuleAdvice(decision.Answer)
 		activeAdvice, candidateAdvice = t.active.decide(&t.facts, baseAdvice), t.candidate.decide(&t.facts, baseAdvice)
 	}
-	if isIdentified(decision.Answer) {
-		activeAdvice, candidateAdvice = t.active.adviceForIdentified(activeAdvice), t.candidate.adviceForIdentified(candidateAdvice)
+	if isPayerVerified(decision.Answer) {
+		activeAdvice, candidateAdvice = t.active.adviceForVerifiedPayer(activeAdvice), t.candidate.adviceForVerifiedPayer(candidateAdvice)
 	}
 	entry, isFirst := t.countPayment(decision, isStopping(activeAdvice) || isStopping(candidateAdvice) || !listingsKnown)
 	if isFirst && t.policies == nil {
@@ -125,7 +125,7 @@ func (t *Trial) Add(decision *apiv1.Decision) error {
 	if entry == nil {
 		return nil
 	}
-	entry.isUnknown = entry.isUnknown || !listingsKnown
+	entry.hasUnknownListings = entry.hasUnknownListings || !listingsKnown
 	entry.activeAdvice, entry.candidateAdvice = max(entry.activeAdvice, activeAdvice), max(entry.candidateAdvice, candidateAdvice)
 	entry.ruleListIndex, entry.candidateRuleListIndex = t.addRules(entry.ruleListIndex, t.active.stoppedBy), t.addRules(entry.candidateRuleListIndex, t.candidate.stoppedBy)
 	if len(t.examples) < maxExampleCandidates && isStopping(candidateAdvice) && !isStopping(activeAdvice) && !entry.isInExamples {
@@ -178,7 +178,7 @@ func (t *Trial) Result() *apiv1.TrialResult {
 	var stopped apiv1.Count
 	for i := range t.entries {
 		payment := &t.entries[i]
-		if payment.isUnknown {
+		if payment.hasUnknownListings {
 			addPayment(result.Unknown, payment.key, payment.payee)
 			payment.candidateAdvice = payment.activeAdvice
 		}
@@ -222,7 +222,7 @@ func (p *payment) addToChange(c *apiv1.Change, advice risk.Advice, stoppedBy []u
 	p.addTo(c.All)
 	p.addTo(c.ByAdvice[advice-risk.Observe-1])
 	p.addTo(c.ByChannel[p.channel])
-	p.addTo(c.ByAmount[p.amount])
+	p.addTo(c.ByAmount[p.amountBandIndex])
 	for _, rule := range stoppedBy {
 		p.addTo(c.ByRule[rule])
 	}

@@ -18,11 +18,11 @@ type RawRequest struct {
 
 // maxPooledBytes is the second largest buffer size in gRPC's pool. Larger requests bypass the pool,
 // because the pool's next size is a megabyte, which would waste memory.
-const pooledBytes = 32 << 10
+const maxPooledBytes = 32 << 10
 
 func (r *RawRequest) set(data mem.BufferSlice) {
 	r.Free()
-	if data.Len() > pooledBytes {
+	if data.Len() > maxPooledBytes {
 		r.buffer = mem.SliceBuffer(data.Materialize())
 	} else {
 		r.buffer = data.MaterializeToBuffer(mem.DefaultBufferPool())

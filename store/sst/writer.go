@@ -41,8 +41,8 @@ type Writer struct {
 // Up to maxConcurrentWrites full tables are written to disk while the next one is filled. Each uses
 // twice its size in memory.
 const (
-	tableBytes = 8 << 20
-	atOnce     = 2
+	tableBytes          = 8 << 20
+	maxConcurrentWrites = 2
 )
 
 // NewWriter returns a writer that stores every key with the given version. o must be the options
@@ -51,8 +51,8 @@ func NewWriter(dir string, o badger.Options, version uint64) *Writer {
 	w := &Writer{dir: dir, level: uint32(o.MaxLevels - 1), version: version, options: table.Options{
 		TableSize: tableBytes, BlockSize: o.BlockSize, BloomFalsePositive: o.BloomFalsePositive,
 		Compression: o.Compression, ZSTDCompressionLevel: o.ZSTDCompressionLevel,
-		AllocPool: z.NewAllocatorPool(atOnce + 1)}}
-	w.writing.SetLimit(atOnce)
+		AllocPool: z.NewAllocatorPool(maxConcurrentWrites + 1)}}
+	w.writing.SetLimit(maxConcurrentWrites)
 	return w
 }
 
@@ -64,7 +64,7 @@ func (w *Writer) Add(key, value []byte) error {
 		return errNotInOrder
 	}
 	if w.builder != nil && w.builder.ReachedCapacity() {
-		w.full()
+		w.flushTable()
 	}
 	if w.builder == nil {
 		w.builder = table.NewTableBuilder(w.options)
@@ -75,7 +75,7 @@ func (w *Writer) Add(key, value []byte) error {
 }
 
 // flushTable starts writing the current table. It blocks while too many writes are in progress.
-func (w *Writer) full() {
+func (w *Writer) flushTable() {
 	builder, id := w.builder, uint64(len(w.changes)+1)
 	w.builder = nil
 	w.changes = append(w.changes, &pb.ManifestChange{Id: id, Op: pb.ManifestChange_CREATE,
@@ -112,7 +112,7 @@ func (w *Writer) Close() error {
 // Finish writes the remaining data to disk, followed by the manifest.
 func (w *Writer) Finish() error {
 	if w.builder != nil {
-		w.full()
+		w.flushTable()
 	}
 	if err := w.Close(); err != nil {
 		return err
