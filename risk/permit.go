@@ -65,9 +65,9 @@ func ParsePermitAct(name string) (PermitAct, error) {
 	return PermitAct(n), err
 }
 
-// permitTransitions defines, for each action, the role that may take it and the next state for each
-// current state. Zero means that the action is not possible in that state. RefusePermit on a
-// granted permission only refuses to extend it, so it stays granted until Permit.Until.
+// permitTransitions defines, who may take each action, and which state follows each current state.
+// Zero means that the action is not possible in that state. If a permission is already granted,
+// RefusePermit only denies an extension. The permission stays valid until Permit.Until.
 var permitTransitions = [permitActCount]struct {
 	role InstitutionRole
 	next [permitStateCount]PermitState
@@ -91,8 +91,8 @@ func (a PermitAct) NextState(state PermitState, role InstitutionRole) (PermitSta
 	return next, next != 0
 }
 
-// Permits changes permissions. Either all changes are accepted, or none. The command's byte layout
-// is:
+// Permits is the command that changes permissions. Either all changes are accepted, or none. The
+// command's byte layout is:
 //
 //	u16 n { text product | text acquirer | u8 act | i64 until | u8 reason }
 type Permits struct{ Changes []PermitChange }
@@ -183,7 +183,7 @@ func (p *Permits) apply(s *stateMachine) error {
 		return err
 	}
 	if len(p.Changes) == 0 {
-		return refuse(NothingToDo, "permits", "names no acquirer")
+		return refuse(NothingToDo, "permits", "no acquirer was specified")
 	}
 	type permitUpdate struct {
 		raw    []byte
@@ -193,7 +193,7 @@ func (p *Permits) apply(s *stateMachine) error {
 	for i := range p.Changes {
 		change := &p.Changes[i]
 		if products.Find(change.Product) == nil {
-			return refuse(NotFound, "product", "there is no product %q; there are %s", change.Product, products.ids())
+			return refuse(NotFound, "product", "there is no product %q; the products are %s", change.Product, products.ids())
 		}
 		if slices.ContainsFunc(p.Changes[:i], func(o PermitChange) bool { return o.Product == change.Product && o.Acquirer == change.Acquirer }) {
 			return refuse(BadField, "acquirer", "%q is given twice for %s", change.Acquirer, change.Product)
@@ -216,7 +216,7 @@ func (p *Permits) apply(s *stateMachine) error {
 	}
 	if n, err := s.Count(tablePermit); err != nil || n+newPermits > MaxPermits {
 		if err == nil {
-			err = refuse(TooMany, "permits", "the network holds %d permissions at most", MaxPermits)
+			err = refuse(TooMany, "permits", "the network can store at most %d permissions", MaxPermits)
 		}
 		return err
 	}
@@ -238,15 +238,15 @@ func (p *Permit) applyChange(c *PermitChange, now int64) error {
 	case c.Act == 0 || c.Act >= permitActCount:
 		return refuse(BadField, "act", "must be grant, refuse or revoke")
 	case !isPossible:
-		return refuse(NothingToDo, "act", "%s is not open to %s, so nothing can be revoked; it is %s", p.Product, p.Acquirer, state)
+		return refuse(NothingToDo, "act", "%s is not open to %s, so nothing can be revoked; the state of the permission is %s", p.Product, p.Acquirer, state)
 	case c.Act == GrantPermit && (c.Until <= now || c.Until > now+MaxPermitMillis):
 		return refuse(BadExpiry, "until", "must be in the future, within three years")
 	case c.Act == GrantPermit && c.Reason != 0, c.Act != GrantPermit && !c.Reason.Valid():
-		return refuse(BadField, "reason", "give one of the listed reasons to refuse or revoke, and none to grant")
+		return refuse(BadField, "reason", "a refusal or revocation requires a valid reason; a grant must have no reason")
 	case c.Act != GrantPermit && c.Until != 0:
-		return refuse(BadField, "until", "can be given only to grant a permission")
+		return refuse(BadField, "until", "an expiry is allowed only when granting a permission")
 	case c.Act == GrantPermit && state == PermitGranted && p.Until == c.Until && p.Reason == 0:
-		return refuse(NothingToDo, "until", "%s is open to %s until then already", p.Product, p.Acquirer)
+		return refuse(NothingToDo, "until", "%s is already open to %s until that time", p.Product, p.Acquirer)
 	}
 	if c.Act != RefusePermit || state != PermitGranted { // a refused extension keeps the expiry
 		p.Until = c.Until
@@ -261,11 +261,11 @@ func (c *InstitutionCodes) validateAcquirer(code string, act PermitAct) error {
 	index := c.Find(1<<KindMerchant, code)
 	switch {
 	case index < 0:
-		return refuse(NotFound, "acquirer", "no institution has the code %q for its merchants; enter it with risknet institution code add", code)
+		return refuse(NotFound, "acquirer", "no institution has the code %q for its merchants; add the code with risknet institution code add", code)
 	case c.List[index].Code() != code:
-		return refuse(BadField, "acquirer", "%q is another name of %s; give that code", code, c.List[index].Code())
+		return refuse(BadField, "acquirer", "%q is an alias of %s; use that code instead", code, c.List[index].Code())
 	case act == GrantPermit && c.List[index].Names[0].RetiredAt != 0:
-		return refuse(Ended, "acquirer", "%s was retired; give the code that took its place", code)
+		return refuse(Ended, "acquirer", "%s was retired; use the code that replaced it", code)
 	}
 	return nil
 }
@@ -292,7 +292,7 @@ func (s *stateMachine) validateRemovedCodes(next, change *InstitutionCodes) erro
 				return err
 			}
 			if permit.StateAt(s.now) == PermitGranted {
-				return refuse(NotPermitted, "code", "%s still has the product %s; revoke it first, with risknet permit revoke", code, product.ID)
+				return refuse(NotPermitted, "code", "%s is still permitted to use %s; first revoke the permission with risknet permit revoke", code, product.ID)
 			}
 		}
 	}

@@ -118,12 +118,12 @@ func TestInvalidPermitChangesAreRefused(t *testing.T) {
 		want     Refusal
 		wantText string
 	}{
-		"an unknown product":            {grant(func(c *PermitChange) { c.Product = "apps" }), NotFound, "there are app, pay_score, palm"},
+		"an unknown product":            {grant(func(c *PermitChange) { c.Product = "apps" }), NotFound, "the products are app, pay_score, palm"},
 		"an unknown code":               {grant(func(c *PermitChange) { c.Acquirer = "0999" }), NotFound, "institution code add"},
 		"a merchant":                    {grant(func(c *PermitChange) { c.Acquirer = "0102/4711" }), NotFound, "no institution has the code"},
 		"a reporting id":                {grant(func(c *PermitChange) { c.Acquirer = acquirer.id.String() }), NotFound, "no institution has the code"},
 		"a bank":                        {grant(func(c *PermitChange) { c.Acquirer = "0104" }), NotFound, "for its merchants"},
-		"another name of the acquirer":  {grant(func(c *PermitChange) { c.Acquirer = "嘉联" }), BadField, "another name of 0102"},
+		"another name of the acquirer":  {grant(func(c *PermitChange) { c.Acquirer = "嘉联" }), BadField, "an alias of 0102"},
 		"an acquirer twice":             {grant(func(c *PermitChange) { c.Acquirer = "0103" }), BadField, "twice"},
 		"until a past day":              {grant(func(c *PermitChange) { c.Until -= 31 * day }), BadExpiry, "in the future"},
 		"for more than three years":     {grant(func(c *PermitChange) { c.Until += MaxPermitMillis }), BadExpiry, "three years"},

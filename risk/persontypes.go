@@ -13,15 +13,15 @@ const PersonCodeOffset = 1_000
 // MaxPersonCode is the largest code of a person's risk type.
 const MaxPersonCode = PersonCodeOffset + 99
 
-// ProtocolOfPersonTypes is the first protocol whose listings may have the risk types of persons.
+// ProtocolOfPersonTypes is the first protocol in which listings may use the risk types for persons.
 const ProtocolOfPersonTypes = 8
 
-// PersonRiskTypes returns the PCAC's risk types of persons, in the order of their codes. The table
+// PersonRiskTypes returns the PCAC's risk types for persons, in the order of their codes. The table
 // has no code 1016.
 func PersonRiskTypes() []CodeName { return slices.Clone(personTypes) }
 
-// IsVictimType reports whether a risk code describes a victim. A listing with
-// such a code must mark its subject as a victim, whose payments are never refused because of it.
+// IsVictimType reports whether a risk code describes a victim. A listing with such a code must mark
+// its subject as a victim. It never causes the victim's payments to be refused.
 func IsVictimType(code uint16) bool { return slices.Contains(victimTypes, code) }
 
 // victimTypes affects whether a listing is accepted, so it must be identical on all nodes. Changing
@@ -41,11 +41,12 @@ func validateCode(code uint16, protocol uint32) error {
 	case protocol < ProtocolOfPersonTypes:
 		return refuse(BadField, "code", "must be 0 to %d", MaxCode)
 	}
-	return refuse(BadField, "code", "must be 0 to %d, or %d to %d for a risk type of persons", MaxCode, PersonCodeOffset+1, MaxPersonCode)
+	return refuse(BadField, "code", "must be 0 to %d, or %d to %d for a person's risk type", MaxCode, PersonCodeOffset+1, MaxPersonCode)
 }
 
-// validateVictimRole refuses a listing that has a victim's risk code but another role. The
-// subject's role in the fraud is stored in body.Part. Older protocols accept any combination.
+// validateVictimRole refuses a listing that has a victim's risk code but does not mark its subject
+// as a victim. The subject's role in the fraud is stored in body.Part. Older protocols accept any
+// combination.
 func validateVictimRole(item *Item, body *ListingBody, protocol uint32) error {
 	if protocol >= ProtocolOfPersonTypes && IsVictimType(item.Code) && body.Part != CaseRoleVictim {
 		return refuse(BadField, "role", "must be victim, because code %d is the risk type of a victim", item.Code)

@@ -96,7 +96,7 @@ func TestParseRiskTypeReadsNumbersAndNames(t *testing.T) {
 		{"买卖或租借银行（支付）账户", 0, 5, ""},
 		{"虚假申请", 0, 1, "ambiguous"},
 		{"虚假申请", PersonTable, 0, "write 虚假申请（受害人信息） or 虚假申请（嫌疑人信息）"},
-		{"银行卡网络欺诈", 0, 0, "can be a victim or a suspect"},
+		{"银行卡网络欺诈", 0, 0, "could mean a victim or a suspect"},
 		{"伪造、变造票据", 0, 38, ""},
 		{"stolen goods", 0, 0, "nor the name of a risk type"},
 	} {

@@ -6,37 +6,39 @@ import (
 	"time"
 )
 
-// Policy has the numbers with which all nodes compute the confidence in the listings of a subject,
-// and the strictest advice that the listings can give together; see [Policy.Weigh]. It is
-// replicated, and each answer names its version. Shares are per mille.
+// Policy holds the parameters for weighing a subject's listings. They determine the confidence in
+// the listings and the strictest advice allowed; see [Policy.Weigh]. The policy is replicated, and
+// the answer to each check includes its version. Weights, factors and confidences are in
+// thousandths. The record's byte layout is:
 //
-//	key w | as in [SetPolicy]
+//	key:   'w'
+//	value: as in [SetPolicy]
 type Policy struct {
 	Version uint32 // 0 for the built-in policy
 
 	Tiers  [MaxTier + 1]uint16 // weight of a report for each tier of proof
-	Copied uint16              // share of it that is left for a copied list
-	Kinds  [Kinds]uint16       // share that is left for an identifier of each kind
-	Name   uint16              // share that is left if only a name is known
-	Fade   uint16              // days from the last fraud until the weight is half
+	Copied uint16              // weight factor for reports copied from another list
+	Kinds  [Kinds]uint16       // weight factor for each kind of identifier
+	Name   uint16              // weight factor if only the subject's name is known
+	Fade   uint16              // days from the last fraud until the weight is halved
 
-	Trust   uint16 // good reports with which each reporter starts
-	Penalty uint16 // weight of one error, in good reports
-	Least   uint16 // reports of reporters with less precision do not count
+	Trust   uint16 // number of good reports credited to a new reporter
+	Penalty uint16 // number of good reports that offset one error
+	Least   uint16 // minimum precision for a reporter's reports to count
 
-	StepUp uint16 // confidence from which one origin can advise step_up
-	Hold   uint16 // confidence from which several can advise hold_funds
-	Deny   uint16 // confidence from which several can advise deny
+	StepUp uint16 // minimum confidence for step_up; one origin is enough
+	Hold   uint16 // minimum confidence for hold_funds; needs several origins
+	Deny   uint16 // minimum confidence for deny; needs several origins
 
-	// Cases has the codes whose cases end for review. A case ends a number of days after its first
-	// fraud; see firstFrauds for cases with several reporters. Only a later fraud begins another
-	// case.
+	// Cases lists the risk codes whose cases have a limited lifetime, counted from the first fraud.
+	// After that, the case is due for review, and only a later fraud starts a new case. See
+	// firstFrauds for cases with several reporters.
 	Cases []CaseLife
 
-	// RestThreshold is the number of institutions after whose findings a case about a place where stolen cards
-	// are used rests; see [FoundClean]. If it is not zero, skimming points and such places lead to
-	// step_up at most, unless an authority says more. It is written from protocol 8 on. Zero means that
-	// no case rests.
+	// RestThreshold applies to places where stolen cards are used. Once this many institutions have
+	// reported [FoundClean], the case is "at rest" and stops no payments. Zero disables this. A
+	// nonzero value also caps the advice for such places and for skimming points at step_up, unless
+	// an authority is a source. The field exists from protocol 8 on.
 	RestThreshold uint16
 }
 
@@ -48,7 +50,8 @@ type CaseLife struct {
 
 const dayMillis = int64(24 * time.Hour / time.Millisecond)
 
-// restFollows is added to the number of cases in the encoding if [Policy.RestThreshold] follows them.
+// restThresholdFlag is set in the encoded number of cases if [Policy.RestThreshold] follows the
+// cases.
 const restFollows = 0x8000
 
 // MaxCases is the largest number of codes in [Policy.Cases].
@@ -56,8 +59,8 @@ const MaxCases = 128
 
 // DefaultPolicy returns the built-in policy of protocols 1 and 2. See [PolicyOf] for later
 // protocols. Cases about skimming points (06, 28) and places where counterfeit cards are used (07,
-// 44) end after four weeks. Such a place is found and cleaned up, so an older fraud says nothing
-// about a payment there today.
+// 44) end after four weeks. Such places are soon found and cleaned up, so an older fraud says
+// nothing about a payment there today.
 func DefaultPolicy() *Policy {
 	p := &Policy{
 		Tiers: [...]uint16{50, 300, 500, 800}, Copied: 500, Name: 300, Fade: 180,
@@ -75,7 +78,7 @@ func DefaultPolicy() *Policy {
 
 // PolicyOf returns the built-in policy of a protocol. From protocol 3 on, a copied list alone can
 // lead to step_up, like an institution's own report. An institution imports a list because it wants
-// payers on it to verify themselves, and all copies count as one origin anyway.
+// the listed payers to pass extra authentication. All copies count as one origin anyway.
 func PolicyOf(protocol uint32) *Policy {
 	p := DefaultPolicy()
 	if protocol >= 3 {
@@ -84,7 +87,8 @@ func PolicyOf(protocol uint32) *Policy {
 	return p
 }
 
-// SetPolicy puts a policy in force. Its version must be the next one.
+// SetPolicy puts a policy in force. Its version must be one higher than the current version. The
+// command's byte layout is:
 //
 //	u32 version | 4 u16 tiers | u16 copied | u8 n { u16 kind share } | u16 name |
 //	u16 fade | u16 trust | u16 penalty | u16 least | u16 step_up | u16 hold |
@@ -125,7 +129,7 @@ func (p *Policy) appendTo(dst []byte) []byte {
 	return dst
 }
 
-// numbers returns the fields that follow the kinds in the encoding.
+// scalarFields returns the fields that are encoded between Kinds and Cases.
 func (p *Policy) numbers() []*uint16 {
 	return []*uint16{&p.Name, &p.Fade, &p.Trust, &p.Penalty, &p.Least, &p.StepUp, &p.Hold, &p.Deny}
 }
@@ -149,7 +153,7 @@ func (p *Policy) read(r *reader) {
 	n := r.u16()
 	hasRest := n&restFollows != 0
 	if n &^= restFollows; n > MaxCases || int(n)*4 > len(r.rest) {
-		r.fail("has days for %d codes; at most %d fit", n, MaxCases)
+		r.fail("is truncated or has too many case lifetimes (%d; the limit is %d)", n, MaxCases)
 		return
 	}
 	p.Cases = make([]CaseLife, n)
@@ -158,7 +162,7 @@ func (p *Policy) read(r *reader) {
 	}
 	if hasRest {
 		if p.RestThreshold = r.u16(); p.RestThreshold == 0 {
-			r.fail("has a rest of zero, which is left out")
+			r.fail("has a rest threshold of zero, which must be omitted from the encoding")
 		}
 	}
 }
@@ -169,32 +173,32 @@ func (p *Policy) Check() error {
 	for i, c := range p.Cases {
 		switch {
 		case c.Days == 0:
-			return refuse(BadField, "cases", "code %d has no days; leave it out, and its cases have no end of their own", c.Code)
+			return refuse(BadField, "cases", "code %d has a lifetime of 0 days; for cases without a time limit, omit the code", c.Code)
 		case i > 0 && c.Code <= p.Cases[i-1].Code:
-			return refuse(BadField, "cases", "the codes must rise; code %d comes after %d", c.Code, p.Cases[i-1].Code)
+			return refuse(BadField, "cases", "the codes must be in ascending order; code %d comes after %d", c.Code, p.Cases[i-1].Code)
 		}
 	}
 	switch {
 	case slices.Max(shares) > 1000:
-		return refuse(BadField, "policy", "a share is %d; all are per mille, at most 1000", slices.Max(shares))
+		return refuse(BadField, "policy", "the value %d is too large; weights, factors and thresholds are per mille, so the maximum is 1000", slices.Max(shares))
 	case !slices.IsSorted(p.Tiers[:]):
-		return refuse(BadField, "tiers", "more proof must not weigh less")
+		return refuse(BadField, "tiers", "a higher tier of proof must not weigh less than a lower tier")
 	case p.StepUp > p.Hold || p.Hold > p.Deny:
-		return refuse(BadField, "deny", "must not be below hold_funds, nor that below step_up")
+		return refuse(BadField, "deny", "the thresholds must satisfy step_up <= hold_funds <= deny")
 	case p.StepUp == 0:
-		return refuse(BadField, "step_up", "is 0, so a report without any weight would stop a payment; give at least 1")
+		return refuse(BadField, "step_up", "must be at least 1; otherwise a report with no weight would stop a payment")
 	case p.RestThreshold != 0 && p.RestThreshold < minRest || p.RestThreshold > math.MaxUint8:
-		return refuse(BadField, "rest", "is %d; give 0, and no case rests, or %d to %d institutions, so that two that lie together do not put a case to rest", p.RestThreshold, minRest, math.MaxUint8)
+		return refuse(BadField, "rest", "%d is out of range; use %d to %d institutions (two could collude), or 0 to never put a case to rest", p.RestThreshold, minRest, math.MaxUint8)
 	case p.Fade == 0 || p.Trust == 0:
-		return refuse(BadField, "fade_days", "must be 1 or more, and so must trust")
+		return refuse(BadField, "fade_days", "fade_days and trust must both be at least 1")
 	case len(p.Cases) > MaxCases:
 		return refuse(TooMany, "cases", "%d codes are given; at most %d are allowed", len(p.Cases), MaxCases)
 	}
 	return nil
 }
 
-// caseLife returns the time after which a case of a code ends, in milliseconds. It is zero if cases
-// of this code do not end.
+// caseLife returns the lifetime of cases with the given risk code, in milliseconds. Zero means
+// unlimited.
 func (p *Policy) caseLife(code uint16) int64 {
 	i, found := slices.BinarySearchFunc(p.Cases, code, func(c CaseLife, code uint16) int { return int(c.Code) - int(code) })
 	if !found {
@@ -233,7 +237,7 @@ func (p *SetPolicy) apply(s *stateMachine) error {
 	case err != nil:
 		return err
 	case p.Policy.Version != previous.Version+1:
-		return refuse(BadField, "version", "the next version is %d; somebody may have set one meanwhile", previous.Version+1)
+		return refuse(BadField, "version", "the next version is %d; somebody may have changed the policy in the meantime", previous.Version+1)
 	}
 	if err := p.Policy.Check(); err != nil {
 		return err

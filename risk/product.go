@@ -97,16 +97,16 @@ func (p *Products) validate(product *Product) error {
 	isInvalidRune := func(r rune) bool { return r != '_' && (r < 'a' || r > 'z') && (r < '0' || r > '9') }
 	switch {
 	case product.ID == "" || strings.ContainsFunc(product.ID, isInvalidRune):
-		return refuse(BadField, "id", "%q must have only small letters, digits and _, such as mini_program", product.ID)
+		return refuse(BadField, "id", "%q must consist of lowercase letters, digits and underscores, such as mini_program", product.ID)
 	case product.Name == "" || product.Chinese == "" || strings.ContainsFunc(product.Name+product.Chinese, unicode.IsControl):
-		return refuse(BadField, "name", "of %s must be one line of English, and one of Chinese", product.ID)
+		return refuse(BadField, "name", "product %s needs an English name and a Chinese name, each on a single line", product.ID)
 	}
 	for i, other := range p.All() {
 		switch {
 		case other.ID == product.ID && i < len(builtInProducts):
 			return refuse(AlreadyExists, "id", "%s is a built-in product; its names cannot be changed", product.ID)
 		case other.ID != product.ID && (strings.Contains(other.ID, product.ID) || strings.Contains(product.ID, other.ID)):
-			return refuse(BadField, "id", "one of the ids %s and %s is a part of the other, so rules could not tell them apart; choose another id", product.ID, other.ID)
+			return refuse(BadField, "id", "rules could not distinguish %s from %s, because one id contains the other; choose another id", product.ID, other.ID)
 		}
 	}
 	return nil
@@ -133,9 +133,9 @@ func (p *SetProducts) apply(s *stateMachine) error {
 	}
 	switch {
 	case slices.Equal(previous, next.Entered):
-		return refuse(NothingToDo, "products", "all of them are there already")
+		return refuse(NothingToDo, "products", "all of these products already exist")
 	case len(next.All()) > MaxProducts:
-		return refuse(TooMany, "products", "there would be %d; at most %d are allowed", len(next.All()), MaxProducts)
+		return refuse(TooMany, "products", "there would be %d products; at most %d are allowed", len(next.All()), MaxProducts)
 	}
 	return s.save(raw, next)
 }

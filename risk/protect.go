@@ -3,8 +3,8 @@ package risk
 import "slices"
 
 // Protect is the command that begins and ends protections; see [Protection]. Each [Item] of the
-// command begins or ends one protection. The command must be signed by [Network.Threshold] keys of
-// the hub, which operates the network, and by at least two keys.
+// command begins or ends one protection. The command must be signed by the hub, which operates the
+// network. It needs [Network.Threshold] hub keys, and never fewer than two.
 type Protect struct{}
 
 // Kind returns [KindProtect].
@@ -46,9 +46,9 @@ func DecodeProtectionBody(data []byte) (*ProtectionBody, error) {
 	}
 	switch {
 	case b.Covers == "":
-		return nil, refuse(BadField, "covers", "is empty; give the payments or the business that the protection is for")
+		return nil, refuse(BadField, "covers", "is empty; describe the payments or the business to protect")
 	case b.Comment == "":
-		return nil, refuse(BadField, "comment", "is empty; give the reason, and the person who approved it")
+		return nil, refuse(BadField, "comment", "is empty; state the reason for the protection and who approved it")
 	}
 	return b, nil
 }
@@ -118,13 +118,13 @@ func ReadProtection(key, value []byte) (*Protection, error) {
 func CheckProtect(item *Item, now int64) error {
 	switch {
 	case !item.Kind.Valid():
-		return refuse(BadField, "kind", "is not one that this protocol knows")
+		return refuse(BadField, "kind", "this protocol does not support this kind of identifier")
 	case !item.Scope.FitsKind(item.Kind):
 		return refuse(BadField, "scope", "%s does not fit a subject of kind %s", item.Scope, item.Kind)
 	case item.Expiry <= now:
-		return refuse(BadExpiry, "expiry", "has passed or is missing; every protection needs an end")
+		return refuse(BadExpiry, "expiry", "is missing or in the past; every protection needs an expiry")
 	case item.Expiry > now+MaxProtectionMillis:
-		return refuse(BadExpiry, "expiry", "is more than a year away; renew it when the time comes")
+		return refuse(BadExpiry, "expiry", "is more than a year away; choose an earlier date and renew the protection later")
 	}
 	return nil
 }
@@ -176,7 +176,7 @@ func (s *stateMachine) beginProtection(id ItemID, item *Item, body Body) (Outcom
 	case err != nil:
 		return Outcome{}, err
 	case count >= MaxProtections:
-		return Outcome{}, refuse(TooMany, "items", "there are %d protections, including those that ended in the last half year; wait until some are removed", count)
+		return Outcome{}, refuse(TooMany, "items", "there are %d protections, including those that ended in the last six months; wait until ended protections are removed", count)
 	}
 	p := &Protection{ID: id, Kind: item.Kind, Scope: item.Scope, Expiry: item.Expiry, Commitment: item.Commitment, Since: s.now}
 	if err := s.Put(Change{Key: p.key(), New: p.appendTo(nil), NewDue: p.purgeAt()}); err != nil {
@@ -205,7 +205,7 @@ func (s *stateMachine) endProtection(item *Item, body Body) (Outcome, error) {
 	case raw == nil:
 		return Outcome{}, refuse(NotFound, "target", "no protection %s", item.Target)
 	case p.hasEnded(s.now):
-		return Outcome{}, refuse(Ended, "target", "protection %s has ended; begin another", item.Target)
+		return Outcome{}, refuse(Ended, "target", "protection %s has already ended; create a new one if needed", item.Target)
 	}
 	oldDue := p.purgeAt()
 	p.EndedAt = s.now

@@ -11,10 +11,9 @@ func (s *stateMachine) validateProtocol() error {
 	if s.net.Protocol < kind.Protocol() {
 		return refuse(Malformed, "command", "is of kind %d, which protocol %d does not know; raise the protocol first", kind, s.net.Protocol)
 	}
-	// Policy.RestThreshold is the number of institutions that must find a listed shop safe again before its
-	// listing stops no more payments.
+	// Older protocols have no encoding for [Policy.RestThreshold].
 	if p, ok := s.cmd.Params.(*SetPolicy); ok && p.Policy.RestThreshold != 0 && s.net.Protocol < firstProtocolWithRest {
-		return refuse(Malformed, "command", "sets the policy field rest, which protocol %d does not know; raise the protocol first", s.net.Protocol)
+		return refuse(Malformed, "command", "sets the policy field \"rest\", which protocol %d does not know; raise the protocol first", s.net.Protocol)
 	}
 	for i := range s.cmd.Items {
 		if op := s.cmd.Items[i].Op; s.net.Protocol < op.Protocol() {

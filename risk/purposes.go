@@ -41,11 +41,11 @@ func (p *SetPurposes) Validate(inst *Institution) error {
 	case !inst.Stage.CanChangePurposes():
 		return refuse(BadField, "reporter", "the institution is %s and has no purposes yet; set them with risknet institution advance --to signed", inst.Stage)
 	case !p.To.Valid():
-		return refuse(BadField, "purposes", "at least one must remain, of %s; to end all use of the data, see risknet institution suspend", AllPurposes)
+		return refuse(BadField, "purposes", "at least one must remain (choose from %s); to end all use of the data, see risknet institution suspend", AllPurposes)
 	case p.To == inst.Purposes:
-		return refuse(NothingToDo, "purposes", "are %s already", inst.Purposes)
+		return refuse(NothingToDo, "purposes", "the institution's purposes are already %s", inst.Purposes)
 	case p.From != inst.Purposes:
-		return refuse(BadField, "purposes", "were changed to %s after this command was written; decide again with risknet institution purposes", inst.Purposes)
+		return refuse(BadField, "purposes", "the purposes were changed to %s after this command was prepared; review them and run risknet institution purposes again", inst.Purposes)
 	case hasControlCharacter(p.Comment):
 		return refuse(BadField, "comment", "must be text on one line")
 	}

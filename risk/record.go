@@ -117,9 +117,9 @@ type Network struct {
 }
 
 // Clock holds the network's time. Time is the latest time of any accepted command. Floor is the
-// latest time to which any [ResetTime] command has set the clock back. Commands that were signed at
-// or before Floor are refused, because they could be applied twice: their [CommandOutcome] may have
-// been removed while the clock was ahead.
+// latest time to which any [ResetTime] command has set the clock back. Commands signed at or before
+// Floor are refused. Their [CommandOutcome] may have been removed while the clock was ahead, so
+// they could otherwise be applied twice.
 //
 //	key:   't'
 //	value: i64 time | i64 floor
@@ -141,9 +141,9 @@ type RulesHead struct{ Last, Active uint32 }
 // Scopes counts the listings and protections for each [Scope], such as an IP prefix length. A
 // payment check looks up only the scopes that are in use.
 //
-// Since is the ledger size at the last change of the scopes in use, the token keys or the
-// institution codes. A client that computed its tokens from an older state may lack tokens that a
-// check needs.
+// Since is the ledger size when the token settings last changed. These settings are the scopes in
+// use, the token keys and the institution codes. A client that computed its tokens from an older
+// state may lack tokens that a check needs.
 //
 //	key:   's'
 //	value: u64 since | u16 count { u8 family | u8 length | u64 listings }

@@ -29,7 +29,7 @@ const (
 	BodyMismatch  Refusal = 18 // an item's body does not match its signed hash
 	Unsupported   Refusal = 19 // a founding command names an unknown protocol version
 	NothingToDo   Refusal = 20
-	Cleared       Refusal = 21 // repeats a listing lifted as an error; from protocol 3 on
+	Cleared       Refusal = 21 // the report was already found to be false; from protocol 3 on
 	refusalCount  Refusal = 22
 )
 

@@ -6,27 +6,30 @@ import (
 	"slices"
 )
 
-// firstProtocolWithConfirmations is the first protocol in which reports count as good only after another
-// institution or the hub has confirmed some of them; see [GoodReportsPerConfirmation].
+// firstProtocolWithConfirmations is the first protocol in which a reporter earns good reports only
+// through confirmations by another institution or the hub; see [GoodReportsPerConfirmation].
 const firstProtocolWithConfirmations = 8
 
-// Reputation counts a reporter's reports and errors. It is kept from protocol 2 on, and the weight of
-// the reporter's listings depends on it; see [Policy.Weigh].
+// Reputation counts a reporter's reports and errors. It is stored from protocol 2 on, and affects
+// the weight of the reporter's listings; see [Policy.Weigh]. The fields after Errors exist from
+// protocol 8 on, and are omitted if they are all zero. The record's byte layout is:
 //
-//	key u reporter 16 | u64 reported | u64 errors | from protocol 8 on, unless all of it is zero:
-//	u64 unconfirmed | i64 since | u32 lost | u64 errors of the lost complaints |
-//	i64 reported | i64 undone | u64 spared | u8 flags (1 each, 2 disputed, 4 several) of the last import taken back |
-//	the same of the last listings that were lifted as errors |
-//	i64 since | u8 left of withdrawals |
-//	u64 leaf | i64 at | u8 reason | u64 good | u64 errors before the last loss
+//	key:    'u' | reporter 16
+//	value:  u64 reported | u64 errors | u64 unconfirmed |
+//	        i64 since | u32 count | u64 errors |                      (Complaints)
+//	        import | import |                                         (UndoneImport, LiftedImport)
+//	        i64 since | u8 left |                                     (Withdrawals)
+//	        u64 leaf | i64 at | u8 reason | u64 good | u64 errors     (WeightLoss)
+//	import: i64 reported | i64 taken_back | u64 uncounted | u8 flags
+//	flags:  1 CountsEachReport, 2 HasCountedComplaint, 4 HasSeveralReports
 type Reputation struct {
 	Reporter ID
-	Reported uint64 // listings of its own cases
-	Errors   uint64 // errors for wrong listings of any origin and lost complaints
+	Reported uint64 // reports based on the reporter's own cases
+	Errors   uint64 // penalty points for lost complaints and for false listings of any origin
 
 	UnconfirmedReports uint64 // reports since protocol 8 that do not count as good yet
 	Complaints         LostComplaints
-	UndoneImport       TakenBackImport // the last import that an undo has ended
+	UndoneImport       TakenBackImport // the last import that was undone
 	LiftedImport       TakenBackImport // the last import that was lifted as an error
 	Withdrawals        Withdrawals
 	WeightLoss         WeightLoss
@@ -56,7 +59,7 @@ func (r *Reputation) read(from *reader) {
 	r.Withdrawals = Withdrawals{Since: from.i64(), Left: from.u8()}
 	r.WeightLoss.read(from)
 	if from.err == nil && *r == (Reputation{Reporter: r.Reporter, Reported: r.Reported, Errors: r.Errors}) {
-		from.fail("has the fields of protocol 8, and all are zero")
+		from.fail("has protocol 8 fields that are all zero, and so must be omitted")
 	}
 }
 
@@ -65,7 +68,7 @@ func (r *Reputation) GoodReports() uint64 {
 	return subtract(subtract(r.Reported, min(r.Errors, maxCounted)), r.UnconfirmedReports)
 }
 
-// maxCounted bounds reports and errors, so that no product overflows.
+// maxCounted bounds reports and errors, so that multiplying them cannot overflow.
 const maxCounted = 1 << 40
 
 // subtract returns a-b, or zero if b is larger.
@@ -84,14 +87,14 @@ func ReadReputation(key, value []byte) (*Reputation, error) {
 	return r, readRecord(value, r.read)
 }
 
-// loadedReputation is a reputation that the command changes, with its record in the state.
+// loadedReputation is a reputation that the command is changing. raw is its stored record.
 type loadedReputation struct {
 	Reputation
 	raw []byte
 }
 
-// loadReputation reads a reputation once for each command. If it cannot be read, saveReputations
-// returns the error, and nothing of the command is kept.
+// loadReputation reads a reputation and caches it for the current command. If the read fails,
+// saveReputations returns the error, and the command's changes are discarded.
 func (s *stateMachine) loadReputation(reporter ID) *Reputation {
 	r := s.reputations[reporter]
 	if r == nil {
@@ -108,7 +111,8 @@ func (s *stateMachine) loadReputation(reporter ID) *Reputation {
 	return &r.Reputation
 }
 
-// countReports counts reports and errors. saveReputations writes the sums of the whole command.
+// countReports adds reports and errors to a reputation. saveReputations stores the totals at the
+// end of the command.
 func (s *stateMachine) countReports(reporter ID, reported, errors uint64) {
 	if s.net.Protocol < 2 {
 		return
@@ -120,7 +124,7 @@ func (s *stateMachine) countReports(reporter ID, reported, errors uint64) {
 	r.Reported, r.Errors = r.Reported+reported, r.Errors+errors
 }
 
-// countMerged records that several reports of the author have become one.
+// countMerged records that several of the author's reports were merged into one.
 func (s *stateMachine) countMerged(reports int) {
 	if reports > 1 && s.net.Protocol >= 2 {
 		s.mergedReports += uint64(reports - 1)
@@ -136,7 +140,7 @@ func (s *stateMachine) saveReputations() error {
 	for _, reporter := range reporters {
 		r := s.reputations[reporter]
 		if reporter == s.cmd.Author {
-			r.Reported = subtract(r.Reported, s.mergedReports) // merged reports may be older than the count
+			r.Reported = subtract(r.Reported, s.mergedReports) // the merged reports may predate the counter
 			r.UnconfirmedReports = subtract(r.UnconfirmedReports, s.mergedReports)
 		}
 		if err := s.save(r.raw, &r.Reputation); err != nil {

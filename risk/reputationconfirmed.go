@@ -1,8 +1,8 @@
 package risk
 
 // When another institution confirms a report, the reporter's number of good reports grows; see
-// [GoodReportsPerConfirmation]. That number is not stored. It grows when
-// Reputation.UnconfirmedReports is lowered.
+// [GoodReportsPerConfirmation]. That number is not stored. It is derived from
+// Reputation.UnconfirmedReports, which a confirmation lowers.
 //
 // A confirmation record ensures that this happens only once per report. It is a [FindingRecord]
 // with a zero Reporter, and its Result holds the number of good reports gained.
@@ -17,8 +17,8 @@ func (l *Listing) confirmationRecord() *FindingRecord {
 }
 
 // countConfirmed counts a report as confirmed. It is called when another institution agrees with
-// the report, or when a complaint against the report is dismissed. Repeated confirmations have no
-// effect. Neither does the confirmation of a listing whose content was erased.
+// the report, or when a complaint against the report is dismissed. It does nothing if the report is
+// already confirmed or its content was erased.
 func (s *stateMachine) countConfirmed(l *Listing) error {
 	if s.net.Protocol < firstProtocolWithConfirmations || l.Item.Origin.Kind != OriginOwn || l.erasurePhase() != 0 {
 		return nil

@@ -15,12 +15,12 @@ const (
 	// could build up a reputation with invented subjects, who never complain.
 	GoodReportsPerConfirmation = 20
 
-	// UndoProbationDays is the number of days after an undone import in which another costs more. Each
-	// report of the second import then counts as an error.
+	// UndoProbationDays is the probation period after an import is undone. If a second import is
+	// undone within this period, each of its reports counts as an error.
 	UndoProbationDays = 90
 
-	// RetractionGraceDays is the grace period after a report. Reports that their reporter lifts within
-	// this period can together count as a single error.
+	// RetractionGraceDays is the grace period for retracting a report. If a reporter lifts several
+	// reports within this period, they may cost only one error in total.
 	RetractionGraceDays = 7
 
 	// A nightly import often drops a few recent records, which withdraws their reports. So
@@ -28,8 +28,8 @@ const (
 	// one error. Normally the error is charged after minCountedWithdrawals withdrawals. A reporter
 	// that withdraws often is charged at the first withdrawal; see [Withdrawals.add].
 	//
-	// The period is shorter than a week, so that reporting a competitor every Friday and then
-	// withdrawing the report costs an error every week.
+	// The period is shorter than a week, to deter weekly abuse. An institution that reports a
+	// competitor every Friday and then withdraws the report is charged an error every week.
 	withdrawalPeriodMillis = 6 * dayMillis
 	minCountedWithdrawals  = 20
 
@@ -96,7 +96,7 @@ func (t *TakenBackImport) read(r *reader) {
 	t.ReportedAt, t.TakenBackAt, t.UncountedReports = r.i64(), r.i64(), r.u64()
 	flags := r.u8()
 	if flags >= firstUnknownImportFlag {
-		r.fail("has flags %d of an import that was taken back, which this protocol does not know", flags)
+		r.fail("has unknown flags %d for a retracted import", flags)
 	}
 	t.CountsEachReport, t.HasCountedComplaint, t.HasSeveralReports = flags&flagCountsEachReport != 0, flags&flagCountedComplaint != 0, flags&flagSeveralReports != 0
 }
@@ -197,6 +197,6 @@ func (l *WeightLoss) appendTo(dst []byte) []byte {
 func (l *WeightLoss) read(r *reader) {
 	l.Leaf, l.At, l.Reason, l.GoodReports, l.Errors = r.u64(), r.i64(), LossReason(r.u8()), r.u64(), r.u64()
 	if l.Reason >= lossReasonCount {
-		r.fail("has a loss for reason %d, which this protocol does not know", l.Reason)
+		r.fail("has a weight loss with unknown reason %d", l.Reason)
 	}
 }

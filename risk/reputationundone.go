@@ -29,12 +29,13 @@ func (s *stateMachine) countLostComplaint(l *Listing, errorCount uint64) {
 	}
 }
 
-// countComplaintEnd updates the reporter's reputation when an answer closes a complaint.
+// countComplaintEnd updates the reporter's reputation when a complaint is closed by an answer.
+// Upheld means that the listing stands.
 func (s *stateMachine) countComplaintEnd(l *Listing, endState ComplaintState, errorCount uint64) error {
 	switch {
 	case l.IsMerchantLink():
 	case endState == Upheld:
-		s.countLostComplaint(l, errorCount) // errorCount is zero, but older protocols still write the record
+		s.countLostComplaint(l, errorCount) // errorCount is zero, but older protocols still save the reputation
 		return s.countConfirmed(l)
 	case endState == Mitigated && errorCount > 0 && s.net.Protocol >= firstProtocolWithConfirmations: // a partial loss, not counted in Complaints
 		s.recordLoss(l.Reporter, LostByComplaint).Errors += errorCount

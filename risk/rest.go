@@ -19,8 +19,8 @@ const (
 	codeCounterfeitUse uint16 = 44
 	// codeSkimming is the risk code of places where cards are copied.
 	codeSkimming uint16 = 28
-	// minRest is the minimum for [Policy.RestThreshold], the number of institutions that must agree. Two
-	// could collude too easily.
+	// minRestThreshold is the minimum for [Policy.RestThreshold], the number of institutions that
+	// must agree. Two institutions could collude too easily.
 	minRest = 3
 )
 
@@ -51,7 +51,7 @@ func (c *CleanCount) read(r *reader) {
 	}
 	r.u8()
 	if c.Since, c.Institutions = r.i64(), r.u8(); c.Institutions == 0 {
-		r.fail("has a count of institutions that found it clean, and the count is zero")
+		r.fail("has a count of zero clean findings, which must be omitted")
 	}
 }
 
@@ -61,10 +61,10 @@ func (p *Policy) isAtRest(l *Listing) bool {
 		l.Clean.Since == l.ChangedAt && uint16(l.Clean.Institutions) >= p.RestThreshold
 }
 
-// capAdviceForPlaces returns the strictest advice that the reports can justify together. total is their
-// combined weight. Reports about places where cards are skimmed or stolen cards are used justify at
-// most step_up, because most payments there are good. Stricter advice is returned only if the
-// remaining reports justify it on their own.
+// capAdviceForPlaces returns the strictest advice that the reports can justify together. total is
+// their combined weight. Some reports concern places where cards are skimmed or stolen cards are
+// used. These justify at most step_up, because most payments there are good. Stricter advice is
+// returned only if the remaining reports justify it on their own.
 func (p *Policy) capAdviceForPlaces(total *Weight, reports []reportWeight) Advice {
 	// AtMost is the strictest advice that a weight allows.
 	if p.RestThreshold == 0 || total.AtMost <= StepUp || total.Authority {
@@ -83,11 +83,11 @@ func (p *Policy) capAdviceForPlaces(total *Weight, reports []reportWeight) Advic
 	return max(StepUp, p.strictestAdviceFor(&otherWeight))
 }
 
-// validateCleanFinding refuses [FoundClean] for a listing that cannot rest. It refuses with
-// BadField, as do older nodes that do not know FoundClean.
+// validateCleanFinding refuses [FoundClean] for a listing that can never be at rest. It uses
+// BadField, to match older nodes that do not support FoundClean.
 func (s *stateMachine) validateCleanFinding(l *Listing) error {
 	if s.net.Protocol < firstProtocolWithRest || l.Item.Code != codeCounterfeitUse {
-		return refuse(BadField, "result", "clean is for places where stolen cards are used (code %d), from protocol %d on", codeCounterfeitUse, firstProtocolWithRest)
+		return refuse(BadField, "result", "\"clean\" applies only to places where stolen cards are used (code %d), and requires protocol %d or later", codeCounterfeitUse, firstProtocolWithRest)
 	}
 	return nil
 }

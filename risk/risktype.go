@@ -9,8 +9,8 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// CodeTable selects one of the two tables of risk types of the Payment & Clearing Association of
-// China.
+// CodeTable selects a table of risk types. The Payment & Clearing Association of China publishes
+// one for merchants and one for persons.
 type CodeTable uint8
 
 // The tables. The zero value means unspecified, in which case numbers refer to the merchant table.
@@ -40,7 +40,7 @@ type ParsedRiskType struct {
 }
 
 // ParseRiskType parses the number of a risk type, its name in either language, or both, such as
-// "04", "失窃卡（受害人信息）" or "04 失窃卡（受害人信息）". A number alone belongs to the given table.
+// "04", "失窃卡（受害人信息）" or "04 失窃卡（受害人信息）". A number without a name is looked up in the given table.
 func ParseRiskType(text string, table CodeTable) (ParsedRiskType, error) {
 	normalised := normaliseType(text)
 	digitCount := len(normalised) - len(strings.TrimLeft(normalised, "0123456789"))
@@ -97,12 +97,12 @@ func findTypeByName(text string, codes []uint16, table CodeTable) (ParsedRiskTyp
 		riskType, _ := RiskTypeOf(code)
 		names = append(names, riskType.Chinese)
 	}
-	return ParsedRiskType{}, bilingual.Errorf("%q 无法区分受害人与嫌疑人，请写明：%s", "%q can be a victim or a suspect; write %s", text, strings.Join(names, " or "))
+	return ParsedRiskType{}, bilingual.Errorf("%q 无法区分受害人与嫌疑人，请写明：%s", "%q could mean a victim or a suspect; write %s", text, strings.Join(names, " or "))
 }
 
 func unknownTypeError(text string) error {
 	return bilingual.Errorf("%q 不是风险类型的编号或名称，请核对（risknet codes）",
-		"%q is not a whole number from 0 to %d, nor the name of a risk type; risknet codes has both", text, MaxCode)
+		"%q is not a whole number from 0 to %d, nor the name of a risk type; run risknet codes for a list", text, MaxCode)
 }
 
 // codesByName maps a name, normalised by normaliseType, to its codes in ascending order.
@@ -129,7 +129,8 @@ var codesByName = func() map[string][]uint16 {
 	return names
 }()
 
-// normaliseType removes spaces, and converts letters to lower case and normal width.
+// normaliseType removes spaces, and converts letters to lower case. It also converts full-width
+// characters to ASCII.
 func normaliseType(text string) string {
 	return strings.Map(func(r rune) rune {
 		if r >= 0xff01 && r <= 0xff5e { // the full-width forms of ASCII

@@ -150,7 +150,7 @@ func (s *stateMachine) requireApproval(set *RuleSet, hint string) error {
 	if err != nil || isApproved {
 		return err
 	}
-	return refuse(NeedsCosigner, "version", "rule set %d was never in force, so it needs %d hub keys, and %d signed; %s", set.Version, s.net.Threshold, s.hubSigners(), hint)
+	return refuse(NeedsCosigner, "version", "rule set %d was never in force, so it needs %d hub keys, but only %d signed; %s", set.Version, s.net.Threshold, s.hubSigners(), hint)
 }
 
 // wasEverActive reports whether a rule set with the same text was ever active, under any protocol.
@@ -181,7 +181,7 @@ func (p *RestoreRules) apply(s *stateMachine) error {
 	case p.From != head.Active:
 		return refuse(NothingToDo, "from", "rule set %d is in force, not %d", head.Active, p.From)
 	case p.To == head.Active:
-		return refuse(NothingToDo, "to", "rule set %d is in force", p.To)
+		return refuse(NothingToDo, "to", "rule set %d is already in force", p.To)
 	case set == nil:
 		return refuse(NotFound, "to", "no rule set %d; the newest is %d", p.To, head.Last)
 	}
@@ -190,7 +190,7 @@ func (p *RestoreRules) apply(s *stateMachine) error {
 		return err
 	}
 	if !isApproved {
-		return refuse(BadField, "to", "rule set %d was never in force, so it cannot come back; see risknet rules activate", p.To)
+		return refuse(BadField, "to", "rule set %d was never in force, so it cannot be restored; see risknet rules activate", p.To)
 	}
 	return s.activateEarlier(&head, set)
 }
@@ -242,7 +242,7 @@ func (p *SwitchRule) apply(s *stateMachine) error {
 		ruleOff = activation.Off[index]
 		activation.Off = slices.Delete(activation.Off, index, index+1)
 	case len(activation.Off) >= MaxRulesOff:
-		return refuse(TooMany, "rule", "%d rules were turned off within a week; put a rule set without them in force", len(activation.Off))
+		return refuse(TooMany, "rule", "%d rules were turned off within a week; activate a rule set that omits them", len(activation.Off))
 	}
 	if err := s.switchRule(&ruleOff, p.Millis); err != nil {
 		return err
@@ -273,7 +273,7 @@ func (s *stateMachine) switchRule(ruleOff *RuleOff, millis int64) error {
 		until = min(until, ruleOff.First+MaxRuleOffMillis)
 	}
 	if until <= s.now {
-		return refuse(NeedsCosigner, "rule", "rule %s was turned off less than a week ago, and the 24 hours that one key may grant have passed; this command needs %d hub keys, and %d signed; save a draft for the holder of another key to sign: risknet rules off %s --draft FILE", ruleOff.Rule, s.net.Threshold, s.hubSigners(), ruleOff.Rule)
+		return refuse(NeedsCosigner, "rule", "rule %s was turned off less than a week ago, and the 24 hours allowed with a single key have passed; this command needs %d hub keys, but only %d signed; save a draft so that another key holder can sign: risknet rules off %s --draft FILE", ruleOff.Rule, s.net.Threshold, s.hubSigners(), ruleOff.Rule)
 	}
 	ruleOff.Until = until
 	return nil

@@ -158,7 +158,7 @@ func (p *SetRulesStage) apply(s *stateMachine) error {
 	case set == nil:
 		return refuse(NotFound, "version", "no rule set %d; the newest is %d", p.Version, head.Last)
 	case head.Active == p.Version && p.Stage != RulesEverywhere:
-		return refuse(BadField, "stage", "rule set %d is in force everywhere; to go back from it, use risknet rules rollback", p.Version)
+		return refuse(BadField, "stage", "rule set %d is in force everywhere; to return to an earlier set, use risknet rules rollback", p.Version)
 	}
 	if err := p.validateFields(); err != nil {
 		return err
@@ -192,11 +192,11 @@ func (p *SetRulesStage) validateFields() error {
 	case !stopsPayments && p.StopLimitPPM != 0:
 		return refuse(BadField, "may_stop", "must be empty in this stage, because the rule set stops no payment yet")
 	case (p.Stage == RulesAtSomeInstitutions) != (len(p.Institutions) > 0):
-		return refuse(BadField, "institutions", `must be given for the stage "some", and for no other stage`)
+		return refuse(BadField, "institutions", `is required for the stage "some", and not allowed for other stages`)
 	}
 	for i, name := range p.Institutions {
 		if name == "" || hasControlCharacter(name) || i > 0 && p.Institutions[i-1] >= name {
-			return refuse(BadField, "institutions", "must be names on one line, each once, in the order of their bytes")
+			return refuse(BadField, "institutions", "the names must be nonempty, unique, sorted in byte order and free of control characters")
 		}
 	}
 	return nil
@@ -208,10 +208,10 @@ func (p *SetRulesStage) validateSigners(s *stateMachine, set *RuleSet) error {
 	if p.Stage != RulesAtSomeInstitutions && p.Stage != RulesEverywhere {
 		return nil
 	}
-	if err := s.requireApproval(set, "add --draft FILE, for the holder of another key to sign"); err != nil || p.StopLimitPPM <= DefaultStopLimit || s.hubSigners() >= int(s.net.Threshold) {
+	if err := s.requireApproval(set, "add --draft FILE so that another key holder can sign"); err != nil || p.StopLimitPPM <= DefaultStopLimit || s.hubSigners() >= int(s.net.Threshold) {
 		return err
 	}
-	return refuse(NeedsCosigner, "may_stop", "a rule set that may stop more than 1%% of all payments needs %d hub keys, and %d signed; add --draft FILE, for the holder of another key to sign", s.net.Threshold, s.hubSigners())
+	return refuse(NeedsCosigner, "may_stop", "a rule set that may stop more than 1%% of all payments needs %d hub keys, but only %d signed; add --draft FILE so that another key holder can sign", s.net.Threshold, s.hubSigners())
 }
 
 // nextRecord returns the new [StagedRules] for a command that does not change the active rule set.
@@ -221,7 +221,7 @@ func (p *SetRulesStage) nextRecord(previous *StagedRules, now int64) (*StagedRul
 	case p.Stage == RulesEverywhere:
 		next.ActiveStopLimit = p.StopLimitPPM
 	case p.Stage == RulesNotStaged && previous.Version != p.Version:
-		return nil, refuse(NothingToDo, "version", "rule set %d is in no stage", p.Version)
+		return nil, refuse(NothingToDo, "version", "rule set %d is not being rolled out", p.Version)
 	case p.Stage == RulesNotStaged:
 		next = StagedRules{ActiveStopLimit: previous.ActiveStopLimit}
 	default:

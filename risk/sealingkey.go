@@ -22,7 +22,7 @@ const HPKE1 SealingAlgorithm = 1
 // sealingKeyBytes is the length of a public key of [HPKE1].
 const sealingKeyBytes = 32
 
-// ID returns the first 16 bytes of the hash of algorithm and key.
+// ID returns the first 16 bytes of a hash over the algorithm and the public key.
 func (k *SealingKey) ID() ID {
 	sum := hashWithDomain(domainSealingKey, []byte{uint8(k.Algorithm)}, k.Public)
 	return ID(sum[:16])
@@ -87,9 +87,9 @@ func (p *SetSealingKey) apply(s *stateMachine) error {
 	case err != nil:
 		return err
 	case p.Algorithm != HPKE1 || len(p.Public) != sealingKeyBytes:
-		return refuse(BadField, "key", "must be an X25519 key of %d bytes; make one with risknet key seal", sealingKeyBytes)
+		return refuse(BadField, "key", "must be an X25519 key of %d bytes; create one with risknet key seal", sealingKeyBytes)
 	case raw != nil && string(k.Public) == string(p.Public):
-		return refuse(NothingToDo, "key", "it is in use already")
+		return refuse(NothingToDo, "key", "this sealing key is already in use")
 	}
 	k.Algorithm, k.Public, k.Since = p.Algorithm, p.Public, s.now
 	return s.save(raw, k)

@@ -10,8 +10,8 @@ const FirstProtocolWithSettlement = 8
 // if an independent source confirms the report about the payee, or if an authority is its source.
 const MaxUnconfirmedDelayMillis = int64(72 * time.Hour / time.Millisecond)
 
-// The warning shown to a payer if the merchant is reported as likely to keep prepaid money without
-// delivering. The report may be false, so the sentence accuses nobody.
+// A payer sees this warning if the merchant reportedly may keep prepaid money without delivering.
+// The report may be false, so the sentence accuses nobody.
 const (
 	PayerWarning   = "Before you pay in advance, please make sure that this merchant can deliver the goods or services."
 	PayerWarningZH = "预付款项前，请先确认该商户能够正常提供商品或服务。"
@@ -38,11 +38,11 @@ type Prepayments struct {
 }
 
 // DelayEnd returns the time at which the settlement delay caused by l ends, unless an independent
-// source confirms l. It returns zero if the delay has not started by now.
+// source confirms l. It returns zero if the delay has not yet started at time now.
 //
-// others contains the listings of all the payee's identifiers, including ended listings. If l may
-// merely repeat some of them, the delay counts from the earliest start, so that repeating a report
-// does not prolong it.
+// others contains the listings of all the payee's identifiers, including ended listings. Some of
+// them may be based on the same information as l. The delay then counts from the earliest start
+// among these, so that repeating a report does not prolong the delay.
 func DelayEnd(l *Listing, others []*ListingDetail, now int64) int64 {
 	from := l.DelayFrom
 	if from == 0 || from > now {
@@ -71,8 +71,8 @@ func (l *Listing) mayRepeat(other *Listing) bool {
 	return l.Reporter == other.Reporter || origin.Kind == OriginCopy || origin.Kind == OriginAuthority && origin == other.Item.Origin
 }
 
-// Measures combines the advice of all reasons that a payment check finds. It keeps the advice about
-// the payer separate from the advice about the payee's money. The zero value is ready to use.
+// Measures combines the advice from each [Reason] of a payment check. It keeps the advice about the
+// payer separate from the advice about the payee's money. The zero value is ready to use.
 type Measures struct {
 	strictest, payer, money Advice
 	prepayments             Prepayments
@@ -111,8 +111,8 @@ func (m *Measures) Advice() Advice {
 	return max(Allow, m.strictest)
 }
 
-// Settlement returns the advice for the payee's money, or zero. The result until is zero if the
-// advice has no fixed end.
+// Settlement returns the advice for the payee's money, or zero. If the advice has a fixed end, it
+// also returns that time.
 func (m *Measures) Settlement() (advice Advice, until int64) {
 	if m.money == 0 && m.prepayments.Delays {
 		return DelaySettlement, m.prepayments.Until

@@ -5,8 +5,8 @@ import (
 	"crypto/rand"
 )
 
-// Signed is a signed command as nodes send it: the signed bytes, one signature for each signer that
-// they name, and the bodies of the items. Its encoding is
+// Signed is a command in the form that nodes exchange. It consists of the header, one signature
+// over the header for each signer, and the bodies of the command's items. Its encoding is
 //
 //	u8 version=1 | u32 header | u8 signatures { 64 } | u16 bodies { u32 body }
 //
@@ -20,7 +20,7 @@ type Signed struct {
 // ID returns the id of the command.
 func (s *Signed) ID() Hash { return CommandID(s.Header) }
 
-// SigningBytes returns the bytes that a key signs: the domain and the header.
+// SigningBytes returns the bytes to sign: a domain separation prefix followed by the header.
 func SigningBytes(header []byte) []byte {
 	return append([]byte(domainCommand), header...)
 }
@@ -33,7 +33,7 @@ func Sign(c *Command, bodies []Body, keys ...ed25519.PrivateKey) (*Signed, error
 		return nil, err
 	}
 	if len(keys) != len(c.Signers) {
-		return nil, refuse(BadSignature, "signers", "the command names %d signers and %d keys were given", len(c.Signers), len(keys))
+		return nil, refuse(BadSignature, "signers", "the command has %d signers, but %d keys were provided", len(c.Signers), len(keys))
 	}
 	s := &Signed{Header: header, Bodies: bodies}
 	for _, key := range keys {
@@ -43,7 +43,7 @@ func Sign(c *Command, bodies []Body, keys ...ed25519.PrivateKey) (*Signed, error
 }
 
 // NewBody returns a body with this data and a random salt. Because of the salt, the commitment
-// reveals nothing about the data after the body was destroyed. Nil makes an empty body.
+// reveals nothing about the data once the body is destroyed. Nil data yields an empty body.
 func NewBody(data []byte) Body {
 	if data == nil {
 		data = []byte{}
@@ -81,7 +81,7 @@ func appendSignedHeader(dst, header []byte, signatures [][]byte) []byte {
 	return dst
 }
 
-// entryExtra is the number of bytes that an entry has in addition to its signed command.
+// entryExtra is the number of bytes that an [Entry] adds to its signed command.
 const entryExtra = 24
 
 // DecodeSigned decodes a signed command. It does not decode the header.
@@ -119,10 +119,10 @@ func readSignedHeader(r *reader) ([]byte, [][]byte) {
 	return header, signatures
 }
 
-// Entry is an entry of the raft log: a signed command, the time that the leader gave it, and the
-// node that proposed it. That is always the leader, and not the node that has received the command
-// from its author. Records of nodes have the names of institutions, so the author's node would
-// reveal which institution has a reporting id. The encoding is
+// Entry is a signed command in the raft log, with the leader's timestamp. Proposer is always the
+// leader, rather than the node that received the command from its author. Node records contain
+// institution names, so recording the author's node would reveal the institution behind the
+// author's pseudonym. The encoding is
 //
 //	u8 version=1 | i64 at | proposer 16 | signed, without its version byte
 type Entry struct {
@@ -138,7 +138,7 @@ func (e *Entry) Encode() []byte {
 	return e.Signed.appendRest(dst)
 }
 
-// DecodeEntry decodes an entry, and refuses any other encoding.
+// DecodeEntry decodes an entry. It accepts only the canonical encoding.
 func DecodeEntry(data []byte) (*Entry, error) {
 	if len(data) > MaxEntryBytes {
 		return nil, refuse(Malformed, "entry", "has %d bytes; at most %d are allowed", len(data), MaxEntryBytes)
@@ -152,7 +152,7 @@ func DecodeEntry(data []byte) (*Entry, error) {
 	return e, nil
 }
 
-// EntryStamp returns only the time that a leader gave an entry.
+// EntryStamp returns an entry's timestamp without decoding the rest of the entry.
 func EntryStamp(data []byte) (int64, error) {
 	r := readerOf("entry", data)
 	r.version()

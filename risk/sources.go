@@ -20,8 +20,8 @@ func (s *stateMachine) sameSource(l *Listing, item *Item) bool {
 // canAssignSource reports whether item may update l, although their sources differ.
 //
 // A reporter can maintain several lists itself ([OriginOwn]). Older programs did not record which
-// of these lists a listing came from, and left [Origin.Ref] empty. The first report that names one
-// of these lists may update such a listing, unless the listing is part of a [Case].
+// of these lists a listing came from, and left [Origin.Ref] empty. Such a listing may be updated by
+// the first report that specifies a list, unless the listing is part of a [Case].
 func (s *stateMachine) canAssignSource(l *Listing, item *Item) bool {
 	return s.net.Protocol >= firstProtocolWithSources && item.Origin.Kind == OriginOwn && l.Item.Origin == Origin{Kind: OriginOwn} && item.Origin != l.Item.Origin &&
 		(l.Case == nil || len(l.Case.Members) == 0)
@@ -59,8 +59,8 @@ func (s *stateMachine) findListingToUpdate(key ListingKey, item *Item, body Body
 		}
 	} else if item.Origin.Kind != OriginAuthority {
 		// A parallel listing can outlive the primary listing, but that is likely only with
-		// authorities' lists. For other sources we skip the search for one, because it would more
-		// than double the time to add a listing.
+		// authorities' lists. For other sources we do not search for parallel listings, because
+		// that would more than double the time to add a listing.
 		return nil, out, s.refuseRepeatedFalseReport(key, item, body)
 	}
 	parallelListings, parallelCount, err := s.loadParallelListings(key)
@@ -104,7 +104,7 @@ func (s *stateMachine) replayTooManyListings(item *Item, recorded Outcome) (Outc
 	}
 	l, isCurrent, err := s.loadCurrent(recorded.Target)
 	if err == nil && (!isCurrent || !l.mayHaveSameKey(item, s.cmd.Author) || s.sameSource(l.Listing, item) || s.canAssignSource(l.Listing, item)) {
-		err = refuse(BadField, "target", "listing %s has ended, or is about something else", recorded.Target)
+		err = refuse(BadField, "target", "listing %s has ended, or does not match the report", recorded.Target)
 	}
 	return recorded, err
 }

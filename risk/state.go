@@ -1,35 +1,37 @@
 package risk
 
-// State is the replicated state, as commands read and write it. It has records with a due time, the
+// State is the interface through which commands access the replicated state. It stores records, an
 // index of listings by [ListingKey], and the bodies of items. Reads see earlier writes. After an
-// error the caller must stop, because a guess would make this replica differ from the others.
+// error the caller must stop, or this replica could diverge from the others.
 type State interface {
 	// Record returns the value of a record, or nil if there is none.
 	Record(key []byte) ([]byte, error)
 	Put(Change) error
-	// Due returns the keys of up to limit records of a table whose due time has come, in the order
-	// of due time and key.
+	// Due returns the keys of a table's records that are due for removal; see [Change]. It returns
+	// at most limit keys, sorted by due time and then by key.
 	Due(table byte, now int64, limit int) ([][]byte, error)
-	// Count returns the number of records in a table. Only [TableProtections] and [TablePermits]
-	// are counted.
+	// Count returns the number of records in a table. It supports only [TableProtections] and
+	// [TablePermits].
 	Count(table byte) (int, error)
-	// Takers returns the first n reporters that have a [MeasureRecord] record for a listing. There are at
-	// least n, because the listing counts them.
+	// Takers returns the first n reporters that took a measure because of a listing; see
+	// [MeasureRecord]. n must not exceed the count stored in the listing.
 	Takers(listing ListingID, n int) ([]ID, error)
 
-	// Find returns the newest listing of a key, or false if there is none.
+	// Find returns the newest listing with the given key, or false if there is none.
 	Find(ListingKey) (ListingID, bool, error)
 	Link(ListingKey, ListingID) error
 	Unlink(ListingKey, ListingID) error
 
-	// Body returns the body of an item. It is erased if the state does not have it any more.
+	// Body returns the body of an item. If the body is no longer stored, [Body.Erased] reports true
+	// for the result.
 	Body(ItemID) (Body, error)
 	KeepBody(ItemID, Body) error
 	DropBody(ItemID) error
 }
 
 // Change replaces the value of a record. Old is nil for a new record, and New is nil for a removed
-// one. From its due time on, a record may be removed. Zero means never.
+// one. OldDue and NewDue are due times: the earliest time at which the record may be removed. Zero
+// means never.
 type Change struct {
 	Key    []byte
 	Old    []byte
@@ -39,10 +41,10 @@ type Change struct {
 }
 
 // stateMachine applies one command to the state. Its methods return a refusal as *Error. Any other
-// error is a failure of the state.
+// error means that the state could not be read or written.
 type stateMachine struct {
 	State
-	net         *Network // nil before the founding
+	net         *Network // nil until the network is founded
 	clock       Clock
 	clockRecord []byte // the clock's record; nil if there is none yet
 	now         int64
@@ -50,43 +52,43 @@ type stateMachine struct {
 	cmd         *Command
 	entry       *Entry
 
-	recorded []Outcome // from the leaf, in a replay; see [Step]
-	outcomes []Outcome // of the items, or of other parts of the command
+	recorded []Outcome // outcomes stored in the ledger; set only in a replay, see [Step]
+	outcomes []Outcome // one for each item, or for each other part of the command
 
 	suspended []uint16 // see [Result]
 
-	delayStarts []int64 // for each item; nil if no report endangers prepaid money
+	delayStarts []int64 // start of the settlement delay per item; nil if no report concerns prepayments
 	policy      *Policy // only set together with delayStarts
 
 	epochs Epochs          // only set for listings and protections
 	lives  MaxLifetimes    // only set for listings
 	scopes map[Scope]int64 // changes in the number of listings for each scope
 
-	reputations     map[ID]*loadedReputation // reputations as the command changes them
+	reputations     map[ID]*loadedReputation // working copies, saved at the end of the command
 	reputationErr   error                    // the first error in reading or changing a reputation
 	mergedReports   uint64                   // the author's reports that were merged into others
-	indirectChanges int                      // changed listings that the command does not name
+	indirectChanges int                      // listings changed as a side effect of the command
 
-	recordedRemains       string // recorded remains of the item's listings, in a replay
-	recordedStatus        Status // recorded status of the item, in a replay; else zero
-	bareBodies            uint16 // number of calls of replaceBodyWithBare, for the ids of new bodies
-	authorHasFalseReports *bool  // the author has errors; nil if this is not known yet
+	recordedRemains       string // the current item's [Outcome.Left]; set only in a replay
+	recordedStatus        Status // the current item's [Outcome.Status]; set only in a replay
+	bareBodies            uint16 // counts calls to replaceBodyWithBare, to number the new bodies
+	authorHasFalseReports *bool  // whether the author's reputation has errors; nil until known
 
-	savesEarlierVersions bool // a change of a listing saves an [EarlierVersion]
+	savesEarlierVersions bool // whether changing a listing saves an [EarlierVersion]
 	savedVersions        int  // number of [EarlierVersion] records that the command has saved
-	destroyedVersions    int  // upper bound of the [EarlierVersion] records that it destroys
+	destroyedVersions    int  // upper bound on the [EarlierVersion] records that the command destroys
 
 	changedSources map[ListingID]*sourceChange // see [stateMachine.updateLinks]
 
 	commandCause TextRecord // the command's reason to lift or suspend listings
-	itemHasCause bool       // the present item states a reason
+	itemHasCause bool       // whether the current item states a reason
 
 	quarantined          bool // the author may end listings, but not report any
 	tokenSettingsChanged bool // token epochs or institution codes have changed
 }
 
-// load reads the record of a key with the function read. It returns the stored value, which is the
-// Old of a later [Change]. It returns nil if there is no record.
+// load fetches a record and decodes it by calling read. It returns the stored bytes, for use as
+// [Change.Old], or nil if there is no record.
 func (s *stateMachine) load(key []byte, read func(*reader)) ([]byte, error) {
 	raw, err := s.Record(key)
 	if err != nil || raw == nil {
@@ -99,8 +101,8 @@ func (s *stateMachine) save(old []byte, rec record) error {
 	return s.Put(Change{Key: rec.key(), Old: old, New: rec.appendTo(nil)})
 }
 
-// loadTime reads the network and its time. It computes the time at which a command that has the time
-// at in the log is applied.
+// loadTime loads the network's record and clock. It sets s.now to the log entry's timestamp, at,
+// but never to a time before the network's clock.
 func (s *stateMachine) loadTime(at int64) error {
 	var err error
 	if s.net, err = LoadNetwork(s); err != nil {
@@ -119,7 +121,7 @@ func (s *stateMachine) setClock(to Clock) error {
 	return err
 }
 
-// LoadNetwork reads the network's record. It returns nil before the founding.
+// LoadNetwork reads the network's record. It returns nil if the network has not been founded.
 func LoadNetwork(st State) (*Network, error) {
 	n := &Network{}
 	raw, err := (&stateMachine{State: st}).load(n.key(), n.read)
@@ -157,7 +159,7 @@ func LoadScopes(st State) (Scopes, error) {
 	return sc, err
 }
 
-// LoadInstitution reads an institution. It returns nil if it was never admitted.
+// LoadInstitution reads an institution. It returns nil if the institution was never admitted.
 func LoadInstitution(st State, reporter ID) (*Institution, error) {
 	i := &Institution{Reporter: reporter}
 	raw, err := (&stateMachine{State: st}).load(i.key(), i.read)
@@ -187,7 +189,8 @@ func LoadListing(st State, id ListingID) (*Listing, error) {
 	return l, nil
 }
 
-// authorKey reads a key of an institution. It returns nil if the institution never had it.
+// authorKey reads a key of an institution. It returns nil if the key was never registered for that
+// institution.
 func (s *stateMachine) authorKey(reporter, key ID) (*AuthorKey, []byte, error) {
 	k := &AuthorKey{Reporter: reporter}
 	raw, err := s.load(keyOf(tableKey, reporter[:], key[:]), k.read)

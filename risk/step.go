@@ -10,26 +10,26 @@ import (
 type Result struct {
 	ID       Hash
 	Command  *Command // nil if the bytes are not a command
-	Leaf     bool     // the command is a leaf of the ledger
+	Leaf     bool     // whether the command was added to the ledger
 	Refusal  *Error   // nil if the command was accepted
 	Outcomes []Outcome
-	First    *CommandOutcome // outcome of the same command when it came first
-	// Suspended are the indexes of the items that report a listing which the hub has suspended. The
-	// listing stays suspended. The leaf does not contain these indexes.
+	First    *CommandOutcome // the original outcome, if the command is a duplicate
+	// Suspended holds the indexes of items that report a listing already suspended by the hub. Such
+	// listings stay suspended. The leaf does not contain these indexes.
 	Suspended []uint16
 }
 
-// Step applies one entry of the log to the state, as the leaf with this number. It decodes the
-// command, verifies the signatures, and then makes the change.
+// Step applies one log entry to the state. leaf is the ledger index that the command will get. It
+// decodes the command, verifies the signatures, and then makes the change.
 //
-// A command becomes a leaf of the ledger, usually even if it is refused. There is no leaf for a
-// malformed command, for one that is not validly signed by a known key, or for a command that was
-// applied before. There is also none for a command outside its time: its first outcome may be
-// forgotten, so anybody with a copy could fill the ledger with it in its author's name. An error
-// means that the state cannot be read or written, or that this program is too old to go on.
+// The command usually becomes a leaf of the ledger, even if it is refused. It does not if it is
+// malformed, lacks a valid signature from a known key, or was already applied. Nor does a command
+// outside its validity period become a leaf. Its stored outcome may have been removed, so anybody
+// with a copy could otherwise fill the ledger with duplicates in the author's name. An error means
+// that the state cannot be read or written, or that this program is too old to continue.
 //
-// Recorded has the outcomes of the decoded leaf if a ledger is replayed. They replace information
-// from bodies that have been destroyed. It is nil for a new leaf.
+// When the ledger is replayed, recorded holds the outcomes stored in the leaf. They stand in for
+// bodies that have since been destroyed. For a new leaf, recorded is nil.
 func Step(st State, e *Entry, leaf uint64, recorded []Outcome) (Result, error) {
 	res := Result{ID: e.Signed.ID()}
 	s := &stateMachine{State: st, leaf: leaf, entry: e, recorded: recorded}
@@ -68,15 +68,17 @@ func Step(st State, e *Entry, leaf uint64, recorded []Outcome) (Result, error) {
 	return res, s.finishLeaf(&res)
 }
 
-// leavesNoLeaf reports whether a refused command leaves no leaf, although it is validly signed. Before
-// the founding there is no ledger. The time rule does not apply to a reset of the time, so anybody
-// could send an old one again and again.
+// isExcludedFromLedger reports whether a refused command must stay out of the ledger despite its
+// valid signatures. That is the case before the network is founded, because no ledger exists yet.
+// It is also the case for [ResetTime], which never expires, so anybody could resend an old one
+// indefinitely.
 func (s *stateMachine) leavesNoLeaf(res *Result) bool {
 	return res.Refusal != nil && (s.net == nil || s.cmd.Params.Kind() == KindResetTime)
 }
 
-// Verify decodes a command, and verifies its signatures and its time with the present state. A node
-// calls it before the command is ordered, and so can refuse most wrong commands early.
+// Verify decodes a command, and checks its signatures and validity period against the current
+// state. A node calls it before proposing the command to the raft log, to refuse most invalid
+// commands early.
 func Verify(st State, signed *Signed, at int64) (*Command, error) {
 	s := &stateMachine{State: st, entry: &Entry{At: at, Signed: signed}}
 	var err error
@@ -102,7 +104,7 @@ func Verify(st State, signed *Signed, at int64) (*Command, error) {
 	return s.cmd, retired
 }
 
-// refused records a refusal in the result. It returns any other error.
+// withRefusal stores err in the result if err is a refusal. Any other error is returned unchanged.
 func (r *Result) refused(err error) (Result, error) {
 	if refusal, ok := errors.AsType[*Error](err); ok {
 		r.Refusal = refusal
@@ -112,20 +114,20 @@ func (r *Result) refused(err error) (Result, error) {
 	return *r, err
 }
 
-// verify verifies the network, the bodies and the signatures. Retired is the refusal of a command
-// that is validly signed, but with a retired key.
+// verify checks the command's network id, bodies and signatures. If a signature is valid but its
+// key is retired, the refusal is returned in retired rather than in err.
 func (s *stateMachine) verify() (retired, err error) {
 	switch {
 	case s.net == nil && s.cmd.Params.Kind() != KindFoundNetwork:
 		return nil, refuse(WrongNetwork, "network", "no network has been founded here; found or join one first")
 	case s.net == nil && !s.cmd.Network.IsZero():
-		return nil, refuse(WrongNetwork, "network", "a founding command names no network")
+		return nil, refuse(WrongNetwork, "network", "a founding command must not specify a network")
 	case s.net != nil && s.cmd.Network != s.net.ID && s.entry.Signed.ID() != s.net.ID:
-		return nil, refuse(WrongNetwork, "network", "signed for network %s, this is %s; sign again for this one", short(s.cmd.Network), short(s.net.ID))
+		return nil, refuse(WrongNetwork, "network", "the command was signed for network %s, but this network is %s; sign it again for this network", short(s.cmd.Network), short(s.net.ID))
 	}
 	signed := s.entry.Signed
 	if len(signed.Bodies) != len(s.cmd.Items) {
-		return nil, refuse(BodyMismatch, "bodies", "%d bodies came with %d items; send one for each", len(signed.Bodies), len(s.cmd.Items))
+		return nil, refuse(BodyMismatch, "bodies", "the command has %d bodies for %d items; send one body per item", len(signed.Bodies), len(s.cmd.Items))
 	}
 	for i := range signed.Bodies {
 		if s.recorded != nil && signed.Bodies[i].Erased() {
@@ -136,7 +138,7 @@ func (s *stateMachine) verify() (retired, err error) {
 		}
 	}
 	if len(signed.Signatures) != len(s.cmd.Signers) {
-		return nil, refuse(BadSignature, "signatures", "%d signatures came for %d signers", len(signed.Signatures), len(s.cmd.Signers))
+		return nil, refuse(BadSignature, "signatures", "the command has %d signatures for %d signers", len(signed.Signatures), len(s.cmd.Signers))
 	}
 	if p, ok := s.cmd.Params.(*ReplaceHubKeys); ok {
 		if err := s.verifyConsent(p); err != nil {
@@ -153,7 +155,7 @@ func (s *stateMachine) verify() (retired, err error) {
 			return nil, refuse(BadSignature, "signatures", "the signature of key %s does not verify; sign the exact bytes that are sent", signer.Key)
 		}
 		if !key.InUse(s.now) {
-			retired = refuse(KeyRetired, "key", "key %s was retired; sign with one that is in use, or have the hub add one", signer.Key)
+			retired = refuse(KeyRetired, "key", "key %s was retired; sign with an active key, or ask the hub to add a new key", signer.Key)
 		}
 	}
 	return retired, nil
@@ -166,7 +168,7 @@ func (s *stateMachine) signerKey(signer Signer) (*AuthorKey, error) {
 				return &AuthorKey{Reporter: signer.Reporter, Public: k}, nil
 			}
 		}
-		return nil, refuse(UnknownKey, "key", "a founding command is signed by its own hub keys; %s is not one", signer.Key)
+		return nil, refuse(UnknownKey, "key", "a founding command must be signed by the hub keys that it lists; key %s is not among them", signer.Key)
 	}
 	key, _, err := s.authorKey(signer.Reporter, signer.Key)
 	if key == nil && err == nil {
@@ -176,15 +178,15 @@ func (s *stateMachine) signerKey(signer Signer) (*AuthorKey, error) {
 		key = s.findNewHubKey(signer)
 	}
 	if err == nil && key == nil {
-		err = refuse(UnknownKey, "key", "the network knows no key %s of %s; add it with one that it knows, or have the hub do so", signer.Key, signer.Reporter)
+		err = refuse(UnknownKey, "key", "key %s is not registered for %s; add it by signing with a registered key, or ask the hub to add it", signer.Key, signer.Reporter)
 	}
 	return key, err
 }
 
-// applicantKey returns the key of a new institution from its own application. The key is valid only
-// beside the signature of another author, and only for an institution that the state does not have
-// yet. Otherwise anybody could invent a key and sign in any name, and even a refused command is a
-// leaf in that name.
+// applicantKey returns the key of a new institution from its own application. The key is accepted
+// only if the applicant is not yet known and another institution is the command's author. Otherwise
+// anybody could invent a key and sign in any institution's name. Even if refused, that command
+// would appear in the ledger under that name.
 func (s *stateMachine) applicantKey(signer Signer) (*AuthorKey, error) {
 	p, ok := s.cmd.Params.(*RecordApplication)
 	if !ok || signer.Reporter != p.Reporter || signer.Reporter == s.cmd.Author {
@@ -212,25 +214,25 @@ func (s *stateMachine) loadOutcome(id Hash) (*CommandOutcome, error) {
 	return m, nil
 }
 
-// validateTime refuses a command outside its time. It accepts any reset of the network's time, because a
-// reset corrects a wrong time.
+// validateTime refuses a command outside its validity period. [ResetTime] is exempt, because it is
+// used when the network's clock is wrong.
 func (s *stateMachine) validateTime() error {
 	c := s.cmd
 	switch {
 	case c.Params.Kind() == KindResetTime:
 		return nil
 	case c.Time <= s.clock.Floor:
-		return refuse(TooOld, "time", "is before the network's time was reset; sign again")
+		return refuse(TooOld, "time", "the command was signed before the network's time was reset; sign it again")
 	case c.Time > s.now+MaxAheadMillis:
-		return refuse(TooNew, "time", "is %d s ahead of the network's; set the author's clock", (c.Time-s.now)/1000)
+		return refuse(TooNew, "time", "the command's time is %d s ahead of the network's clock; correct the clock on the signing machine", (c.Time-s.now)/1000)
 	case c.NotAfter < s.now:
-		return refuse(TooOld, "not_after", "passed %d s ago on the network's clock; sign again with a later one", (s.now-c.NotAfter)/1000)
+		return refuse(TooOld, "not_after", "the command expired %d s ago by the network's clock; sign it again with a later not_after", (s.now-c.NotAfter)/1000)
 	}
 	return nil
 }
 
-// finishLeaf makes the changes that come with every leaf. It saves the network's time, the sums of the
-// command and its outcome, and removes expired records.
+// finishLeaf does the bookkeeping for every leaf. It saves the network's time, the updated counters
+// and the command's outcome. It also removes expired records.
 func (s *stateMachine) finishLeaf(res *Result) error {
 	if res.Refusal == nil && s.cmd.Params.Kind() != KindResetTime && s.now != s.clock.Time {
 		if err := s.setClock(Clock{Time: s.now, Floor: s.clock.Floor}); err != nil {
@@ -296,9 +298,9 @@ func (s *stateMachine) sweep(now int64) error {
 	return s.sweepEarlierVersions(now)
 }
 
-// sweepListings removes expired listings with their [MeasureRecord] records. If a listing has hundreds of
-// these, this takes several commands. For a cleared listing, it first destroys the token; see
-// cleared.go.
+// sweepListings removes expired listings with their [MeasureRecord] records. Removing a listing
+// with hundreds of such records is spread over several commands. If a listing was lifted as a false
+// report, its token is destroyed first; see cleared.go.
 func (s *stateMachine) sweepListings(now int64) error {
 	keys, err := s.Due(tableListing, now, MaxRemovals)
 	if err != nil {
@@ -341,8 +343,8 @@ func (s *stateMachine) removeListing(l *Listing, raw []byte) error {
 	return s.Put(Change{Key: l.key(), Old: raw, OldDue: l.purgeAt()})
 }
 
-// unlink removes a listing from the index. Its key there has the token, which unlink reads from the
-// body. So call it before the body is destroyed.
+// unlink removes a listing from the index. The index key contains the token, which is stored in the
+// listing's body, so call unlink before destroying the body.
 func (s *stateMachine) unlink(l *Listing) error {
 	body, err := s.Body(l.Rev)
 	if err != nil || body.Erased() {

@@ -156,8 +156,8 @@ type TokenLookup struct {
 // PrimaryToken selects the token under which a node stores its own data about a subject, such as a
 // payer. lookups are all tokens that a check looks up for the subject. The first lookup must have
 // the subject's kind and the newest epoch. PrimaryToken returns the lookup with that kind and
-// epoch. An IP address or a domain has several such lookups, and then the narrowest scope is
-// chosen.
+// epoch. If there are several, as for an IP address or a domain, it returns the one with the
+// narrowest scope.
 func PrimaryToken(kind Kind, lookups []TokenLookup) *TokenLookup {
 	best := &lookups[0]
 	for i := range lookups {

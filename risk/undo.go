@@ -2,9 +2,9 @@ package risk
 
 import "slices"
 
-// Undo reverts a reporter's changes to listings (blacklist entries), such as a bad import. It
-// covers the commands in the ledger range [From, To). A large undo is split into several commands
-// with the same range. The command's byte layout is:
+// Undo reverts a reporter's changes to listings, such as a bad import. It covers the commands in
+// the ledger range [From, To). A large undo is split into several commands with the same range. The
+// command's byte layout is:
 //
 //	reporter 16 | u64 from | u64 to | u8 abuse | u16 n { u64 leaf | u16 item }
 //
@@ -48,15 +48,15 @@ func (p *Undo) validate(s *stateMachine) error {
 	isOnBehalf := p.Reporter != s.cmd.Author
 	switch {
 	case isOnBehalf && !s.isHub():
-		return refuse(NotPermitted, "reporter", "an institution can take back only its own changes; ask the hub to take back others")
+		return refuse(NotPermitted, "reporter", "an institution can undo only its own changes; ask the hub to undo another institution's changes")
 	case isOnBehalf && s.hubSigners() < int(s.net.Threshold):
 		return refuse(NeedsCosigner, "signers", "undoing another institution's changes needs %d hub keys, but only %d signed", s.net.Threshold, s.hubSigners())
 	case p.IsAbuse && !isOnBehalf:
 		return refuse(BadField, "abuse", "can be set only by the hub, for another institution; leave it out")
 	case p.From >= p.To || p.To > s.leaf:
-		return refuse(BadField, "to", "must be higher than from, and at most the size of the ledger, %d", s.leaf)
+		return refuse(BadField, "to", "must be greater than \"from\" and must not exceed the ledger size (%d)", s.leaf)
 	case len(p.Listings) == 0:
-		return refuse(BadField, "listings", "the command names no listing; specify the listings to undo")
+		return refuse(BadField, "listings", "no listings were specified; specify the listings to undo")
 	}
 	return nil
 }
@@ -166,7 +166,7 @@ func (u *listingUndo) undoListing(id ListingID, restore bool) (Outcome, error) {
 	for _, member := range u.caseListings {
 		versionCount, members = versionCount+int(member.VersionHistory.Count), append(members, CaseMember{member.ID, member.Item.Kind})
 	}
-	// One command may remove only so many earlier versions, and change only so many listings.
+	// Enforce the per-command limits on removed versions and changed listings.
 	if err := u.reserveVersionRemovals(versionCount); err != nil {
 		return Outcome{}, err
 	}
@@ -196,7 +196,7 @@ func (u *undoneListing) hasEndedPermanently(now int64) bool {
 }
 
 func (u *undoneListing) versionRemovedError() error {
-	return refuse(TooOld, "listings", "the earlier version of listing %s is gone, because versions are kept for %d days and %d changes; report it again", u.ID, EarlierVersionMillis/dayMillis, MaxEarlierVersions)
+	return refuse(TooOld, "listings", "the earlier version of listing %s is gone, because versions are kept for at most %d days or %d changes; report the subject again", u.ID, EarlierVersionMillis/dayMillis, MaxEarlierVersions)
 }
 
 // outcomeWithoutChange returns the outcome for a listing that has no change to revert.
@@ -242,7 +242,7 @@ func (u *listingUndo) validateUndo(restore bool) error {
 	for _, member := range u.caseListings {
 		switch {
 		case member.changedLater:
-			return refuse(AlreadyExists, "listings", "the reporter of listing %s has changed it again since; undo that first", member.ID)
+			return refuse(AlreadyExists, "listings", "the reporter of listing %s has changed it again since; undo the later change first", member.ID)
 		case member.hasEndedPermanently(u.now), !member.isNew && member.previous == nil && member.StateAt(u.now).Terminal():
 			return ended(member.ID)
 		case member.isLost, !member.isNew && member.previous == nil:
@@ -272,10 +272,10 @@ func (u *listingUndo) hadSameCase() bool {
 }
 
 // refuseRelisted refuses to restore a listing whose subject the reporter has since listed again.
-// The subject is read from the listing's body. If a replay lacks the body, the recorded outcome
-// decides.
+// The subject is read from the listing's body. If the body is missing during a replay, the recorded
+// outcome is used instead.
 func (u *listingUndo) refuseRelisted(member *undoneListing) error {
-	errRelisted := refuse(AlreadyExists, "listings", "the reporter of listing %s has reported the same again since", member.ID)
+	errRelisted := refuse(AlreadyExists, "listings", "the reporter of listing %s has since reported the same subject again", member.ID)
 	if u.recorded == (Outcome{Status: Refused, Refusal: AlreadyExists}) {
 		return errRelisted
 	}

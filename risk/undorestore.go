@@ -1,6 +1,7 @@
 package risk
 
-// restoreOlderListings reverts listings that predate the undone changes to their previous versions.
+// restoreOlderListings restores the previous versions of listings that existed before the undone
+// changes.
 func (u *listingUndo) restoreOlderListings(olderListings []*undoneListing) error {
 	revisions := uint16(0)
 	var current *Listing // a listing of the case that has not ended
@@ -15,8 +16,8 @@ func (u *listingUndo) restoreOlderListings(olderListings []*undoneListing) error
 	}
 	for _, member := range olderListings {
 		next := *member.previous
-		// Taken counts the measures that institutions took because of the listing. An undo keeps
-		// it.
+		// An undo preserves Taken, the number of measures that institutions took because of the
+		// listing.
 		next.ReportedAt, next.ChangedAt, next.Taken, next.Dispute = member.ReportedAt, u.now, member.Taken, member.Dispute
 		next.Revisions = max(revisions, revisions+1) // increment, but do not wrap around to zero
 		next.DelayFrom = member.delayStartAfterUndo(u.now)
@@ -29,9 +30,9 @@ func (u *listingUndo) restoreOlderListings(olderListings []*undoneListing) error
 	return nil
 }
 
-// keepSuspension carries a later suspension or resumption over from current to the restored version
-// next. Only the hub (the network's operator) can suspend listings, so a suspension is dropped if
-// the hub itself sends the undo.
+// keepSuspension copies a later suspension or resumption from current to next, the version being
+// restored. Only the hub (the network's operator) can suspend listings, so a suspension is dropped
+// if the hub itself sends the undo.
 func (u *listingUndo) keepSuspension(next, current *Listing) {
 	switch {
 	case current == nil:

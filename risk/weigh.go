@@ -8,18 +8,18 @@ import (
 	"strconv"
 )
 
-// CategoryName is the category of a listing that knows only the name of its subject. Many people
-// can have this name.
+// CategoryName is the category of a listing that identifies its subject only by name. Many people
+// may share that name.
 const CategoryName = "name"
 
 // Weight is the result of weighing all listings of a subject.
 type Weight struct {
 	Confidence uint16 // 0 to 1000
-	Origins    int    // number of independent origins that report a suspect now
-	Authority  bool   // one of them is an authority
+	Origins    int    // number of independent origins that currently list the subject
+	Authority  bool   // one of the origins is an authority
 	Named      bool   // only the name of the subject is known
 	ReviewDue  bool   // a case has ended, and needs new evidence
-	Precision  uint16 // of the least reliable reporter, per mille; 1000 if none
+	Precision  uint16 // lowest precision among the reporters, per mille; 1000 if there are none
 	AtMost     Advice // strictest advice that the listings can give together
 	Policy     uint32 // version of the policy
 }
@@ -35,22 +35,22 @@ type reportWeight struct {
 	isPlace  bool // about a skimming point or a place where stolen cards are used
 }
 
-// Weigh computes how much is known about a subject at a time. All must have every listing of the
-// subject in any state, because expired listings still show when a case began. Each institution
-// counts once, with its strongest report, and each origin counts once. Copied lists count only if
-// there are no other reports, because they may be copies of these. All copies together are one
-// origin.
+// Weigh computes the confidence in a subject's listings at time now. The slice all must contain
+// every listing of the subject, whatever its state, because expired listings still show when a case
+// began. Each institution counts once, with its strongest report, and each origin counts once.
+// Copied lists count only if there are no other reports, because they may merely repeat those
+// reports. All copies together count as one origin.
 //
 // One origin can advise step_up at most. Stricter advice needs a second, independent origin, or an
-// authority. The hub must be the reporter for the authority, because anybody could claim to report
-// for one.
+// authority. An authority counts as such only if the hub reported the listing, because any member
+// could claim an authority as its source.
 //
-// A link has the reporter, the origin and the weight of its source, but is never an authority's word.
-// Of several links, only one counts.
+// A link extends a source listing to a merchant's new number. It inherits the source's reporter,
+// origin and weight, but never counts as an authority. At most one link is counted.
 func (p *Policy) Weigh(now int64, all []*ListingDetail) Weight {
 	w := Weight{Precision: 1000, AtMost: Observe, Policy: p.Version}
-	var voices []reportWeight
-	silent := int64(0) // largest weight of a listing whose reporter is late
+	var weights []reportWeight
+	unansweredWeight := int64(0) // largest weight among listings with an overdue complaint
 	for _, s := range all {
 		if s.Body.Part == CaseRoleVictim || !s.ActiveAt(now) {
 			continue
@@ -66,7 +66,7 @@ func (p *Policy) Weigh(now int64, all []*ListingDetail) Weight {
 			continue
 		}
 		if s.Listing.isUnansweredAt(now) || report.Listing.isUnansweredAt(now) {
-			silent = max(silent, p.weigh(now, report, precision))
+			unansweredWeight = max(unansweredWeight, p.weigh(now, report, precision))
 			continue
 		}
 		isLink := s.Listing.IsMerchantLink()
@@ -75,11 +75,11 @@ func (p *Policy) Weigh(now int64, all []*ListingDetail) Weight {
 		if v.origin.Kind == OriginOwn {
 			v.origin.Ref = v.reporter
 		}
-		voices = append(voices, v)
+		weights = append(weights, v)
 	}
-	p.combine(&w, voices)
+	p.combine(&w, weights)
 	w.AtMost = p.strictestAdviceFor(&w)
-	if w.AtMost = p.capAdviceForPlaces(&w, voices); silent >= int64(p.StepUp) {
+	if w.AtMost = p.capAdviceForPlaces(&w, weights); unansweredWeight >= int64(p.StepUp) {
 		w.AtMost = max(w.AtMost, StepUp)
 	}
 	return w
@@ -89,7 +89,7 @@ func (p *Policy) Weigh(now int64, all []*ListingDetail) Weight {
 func (p *Policy) weigh(now int64, s *ListingDetail, precision uint16) int64 {
 	tier := s.Body.Tier
 	if s.Body.Part == CaseRoleLinked {
-		tier = 0 // linked to a suspect; nobody accuses it of anything
+		tier = 0 // the subject is only linked to a suspect, not accused
 	}
 	if s.ByHub && s.Listing.Item.Origin.Kind == OriginAuthority {
 		tier = MaxTier
@@ -106,7 +106,7 @@ func (p *Policy) weigh(now int64, s *ListingDetail, precision uint16) int64 {
 		weight = weight * int64(share) / 1000
 	}
 	if s.Listing.Item.Origin.Kind == OriginAuthority {
-		return weight // valid until it is withdrawn, so it does not fade
+		return weight // an authority's listing keeps its full weight until withdrawn
 	}
 	fade := int64(p.Fade)
 	age := min(max(0, now-s.LastFraud())/dayMillis, fade)
@@ -121,16 +121,16 @@ func (p *Policy) precision(good, errors uint64) uint16 {
 	return uint16(1000 * good / (good + uint64(p.Penalty)*errors))
 }
 
-// LostWeight returns the precision of a reporter before its last [WeightLoss], and its precision
-// now. Lost is false if the reporter has lost nothing, or has made up for the loss since.
+// LostWeight returns a reporter's precision before its last [WeightLoss], and its precision now.
+// The last result is false if there was no loss, or if the precision has since recovered.
 func (p *Policy) LostWeight(r Reputation) (before, now uint16, lost bool) {
 	before, now = p.precision(r.WeightLoss.GoodReports, r.WeightLoss.Errors), p.Precision(r)
 	return before, now, r.WeightLoss.Reason != 0 && now < before
 }
 
-// FirstFraud returns the time of the first reported fraud. If the reporter has not given it, this
-// is the date of the source, or of the report. A date in the future does not count, because the
-// report would never fade, and its case would never end.
+// FirstFraud returns the time of the first reported fraud. If the reporter did not specify that
+// time, it falls back to the source's date, and then to the report's date. Future dates are capped,
+// because otherwise the report would never lose weight and its case would never end.
 func (s *ListingDetail) FirstFraud() int64 {
 	return s.limitDate(cmp.Or(s.Body.OccurredFrom, s.Listing.Item.SourceDate, s.Listing.ReportedAt))
 }
@@ -138,7 +138,7 @@ func (s *ListingDetail) FirstFraud() int64 {
 // LastFraud returns the time of the last reported fraud.
 func (s *ListingDetail) LastFraud() int64 { return max(s.limitDate(s.Body.OccurredTo), s.FirstFraud()) }
 
-// limitDate limits a date from a reporter to the time of the listing's last change.
+// limitDate caps a date supplied by a reporter at the time of the listing's last change.
 func (s *ListingDetail) limitDate(at int64) int64 { return max(0, min(at, s.Listing.ChangedAt)) }
 
 // hasCaseEnded reports whether the case of a listing has ended; see [Policy.Cases].
@@ -161,10 +161,10 @@ func (p *Policy) hasCaseEnded(now int64, s *ListingDetail, all []*ListingDetail)
 	return false
 }
 
-// firstFrauds returns the time of the first fraud for each reporter of a code, in order. A case has
-// all of these times until its end, and a later one begins another case. If a case has several, it
-// begins with the second. So one reporter with a false earlier date cannot end the case of the
-// others.
+// firstFrauds returns the time of each reporter's first fraud with the given risk code, in
+// ascending order. Frauds before the end of a case belong to that case, and a later fraud starts a
+// new case. If a case has several frauds, its lifetime counts from the second. That way, a single
+// reporter cannot end the case for everyone by claiming a false, early date.
 func firstFrauds(code uint16, all []*ListingDetail) []int64 {
 	firsts := map[ID]int64{}
 	for _, s := range all {
@@ -182,8 +182,8 @@ func firstFrauds(code uint16, all []*ListingDetail) []int64 {
 
 // combine computes the confidence from all reports. Each independent origin reduces the remaining
 // doubt.
-func (p *Policy) combine(w *Weight, voices []reportWeight) {
-	slices.SortFunc(voices, func(a, b reportWeight) int {
+func (p *Policy) combine(w *Weight, weights []reportWeight) {
+	slices.SortFunc(weights, func(a, b reportWeight) int {
 		if a.weight == b.weight && a.isLink != b.isLink { // prefer a report about the subject itself
 			if a.isLink {
 				return 1
@@ -196,9 +196,9 @@ func (p *Policy) combine(w *Weight, voices []reportWeight) {
 	var counted []ID
 	var origins []Origin
 	doubt, hasLink := int64(1000), false
-	w.Named = len(voices) > 0
-	onlyCopies := !slices.ContainsFunc(voices, func(v reportWeight) bool { return v.origin.Kind != OriginCopy })
-	for _, v := range voices {
+	w.Named = len(weights) > 0
+	onlyCopies := !slices.ContainsFunc(weights, func(v reportWeight) bool { return v.origin.Kind != OriginCopy })
+	for _, v := range weights {
 		w.Named = w.Named && v.named
 		w.Authority = w.Authority || v.hub && v.origin.Kind == OriginAuthority
 		if slices.Contains(counted, v.reporter) || v.isLink && hasLink {
@@ -239,9 +239,9 @@ func (p *Policy) strictestAdviceFor(w *Weight) Advice {
 	}
 }
 
-// StateOf returns the state of a listing with regard to the others. It is [PendingSecond] if there
-// is neither a second origin nor an authority, and the listing has the gravest level or knows only a
-// name. It is [ReviewDue] if a case has ended and no origin is left.
+// StateOf returns the state of a listing, taking the subject's other listings into account. A
+// listing that has the most severe level, or only a name, is [PendingSecond] until a second origin
+// or an authority confirms it. The state is [ReviewDue] if a case has ended and no origin is left.
 func (w *Weight) StateOf(s *ListingDetail, now int64) ListingState {
 	state := s.StateAt(now)
 	if s.Body.Part == CaseRoleVictim || state != Active && state != Renewed && state != ReviewDue {

@@ -20,7 +20,7 @@ var (
 	// Channels are the ways in which a payer pays.
 	Channels = newWords("qr_static", "qr_dynamic", "app", "web", "mini_program", "pos", "ecny", "transfer", "netsunion").withSynonyms(
 		[][2]string{{"小程序", "mini_program"}, {"网页", "web"}, {"h5", "web"}, {"转账", "transfer"}, {"静态码", "qr_static"}, {"动态码", "qr_dynamic"}, {"数字人民币", "ecny"}})
-	// Scenes say whether the wallet and the merchant are domestic. Inbound is a foreign wallet at a
+	// Scenes distinguish domestic from cross-border payments. Inbound is a foreign wallet at a
 	// domestic merchant, and outbound is the reverse.
 	Scenes = newWords("domestic", "inbound", "outbound").withSynonyms([][2]string{{"境内", "domestic"}, {"外包内用", "inbound"}, {"内包外用", "outbound"}})
 	// Currencies are the codes of ISO 4217. Chinese systems also write RMB, and CNH for yuan that
@@ -35,8 +35,8 @@ var (
 // years.
 const formerCurrencies = " ANG BGN BYR CUC HRK MRO SLL STD VEF ZWL"
 
-// currencies begins with the most common currencies, so that they are preferred when a correction
-// for a misspelt code is suggested.
+// currencies begins with the most common currencies, so that they are suggested first for a
+// misspelled code.
 const currencies = "CNY USD EUR HKD JPY GBP KRW THB SGD MYR TWD MOP AUD CAD " +
 	"AED AFN ALL AMD AOA ARS AWG AZN BAM BBD BDT BHD BIF BMD BND BOB BOV BRL BSD BTN BWP BYN BZD CDF " +
 	"CHE CHF CHW CLF CLP COP COU CRC CUP CVE CZK DJF DKK DOP DZD EGP ERN ETB FJD FKP GEL GHS GIP GMD " +
@@ -147,8 +147,8 @@ func SameWord(a, b string) bool {
 	return true
 }
 
-// FoldWord returns a canonical spelling, which is equal for all words that [SameWord] considers
-// equal.
+// FoldWord returns a normalized spelling of word. Two words have the same result if [SameWord]
+// matches them.
 func FoldWord(word string) string {
 	for i := range len(word) {
 		if foldByte(word[i]) != word[i] {

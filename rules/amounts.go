@@ -38,7 +38,7 @@ func (c *valueReview) warnIfAmountInYuan(operands []ast.Expr) {
 			continue
 		}
 		if isInFen := amount%100 == 0 && c.yuan[amount/100]; !isInFen { // no warning if amount/100 is mentioned too
-			c.report("payment.amount is in fen, but the reason says %d yuan; write %d in place of %d", amount, 100*amount, amount)
+			c.report("payment.amount is in fen, but the reason says %d yuan; write %d instead of %d", amount, 100*amount, amount)
 		}
 	}
 }

@@ -77,7 +77,7 @@ func (reader *yamlReader) readTest(p *Program, node *yaml.Node) *test {
 	defer func() { reader.testName = "" }()
 	reader.testName = valueOf(node, "name")
 	fields := reader.fields(node, "the test", "name", "phase", "payment", "present", "listed", "seen", "want")
-	t.name = reader.text(reader.requiredField(fields, node, "name", "say what the test shows"), "name", risk.MaxTextBytes)
+	t.name = reader.text(reader.requiredField(fields, node, "name", "describe what the test checks"), "name", risk.MaxTextBytes)
 	if value := fields["payment"]; value != nil {
 		reader.readPayment(value, &t.facts.Payment)
 	}
@@ -101,7 +101,7 @@ func (reader *yamlReader) readTest(p *Program, node *yaml.Node) *test {
 	if value := fields["seen"]; value != nil {
 		reader.readTestVelocity(value, &t.facts)
 	}
-	if value := reader.requiredField(fields, node, "want", "give the advice and the rules that fire, as {advice: deny, rules: [id]}"); value != nil {
+	if value := reader.requiredField(fields, node, "want", "specify the expected advice and the rules that should fire, such as {advice: deny, rules: [id]}"); value != nil {
 		reader.readWant(p, value, t)
 	}
 	return t
@@ -125,7 +125,7 @@ func (reader *yamlReader) readPayment(node *yaml.Node, p *risk.Payment) {
 	if value := fields["time"]; value != nil {
 		at, err := time.Parse(time.RFC3339, value.Value)
 		if err != nil {
-			reader.errorAt(value, "payment.time must be RFC 3339, as 2026-03-01T23:30:00+08:00")
+			reader.errorAt(value, "payment.time must be RFC 3339, such as 2026-03-01T23:30:00+08:00")
 		}
 		p.Time = at.UnixMilli()
 	}
@@ -157,7 +157,7 @@ func subjectNames() []string {
 
 func (reader *yamlReader) readListed(node *yaml.Node, f *Facts) {
 	if node.Kind != yaml.MappingNode {
-		reader.errorAt(node, "listed must be a mapping from a role or a kind to what is listed about it")
+		reader.errorAt(node, "listed must be a mapping from a role or a kind to the details of its listing")
 		return
 	}
 	for i := 0; i+1 < len(node.Content); i += 2 {
@@ -191,7 +191,7 @@ func (reader *yamlReader) readSubjectFacts(node *yaml.Node) SubjectFacts {
 			facts.Codes = append(facts.Codes, uint16(reader.number(code, "codes", 1, 1<<16-1)))
 		}
 		if len(facts.Codes) > MaxCodes {
-			reader.errorAt(value, "codes has %d codes; at most %d are allowed", len(facts.Codes), MaxCodes)
+			reader.errorAt(value, "codes has %d entries; at most %d are allowed", len(facts.Codes), MaxCodes)
 		}
 	}
 	for name, field := range map[string]*risk.Advice{"advice": &facts.Advice, "at_most": &facts.AtMost} {
@@ -206,7 +206,7 @@ func (reader *yamlReader) readSubjectFacts(node *yaml.Node) SubjectFacts {
 	return facts
 }
 
-// merge merges the facts about subject b into the summary a. It keeps the most severe value of each
+// merge adds the facts about subject b to the summary a. It keeps the most severe value of each
 // fact. For Level, that is the lowest value other than zero.
 func (a *SubjectFacts) merge(b *SubjectFacts) {
 	if a.Level == 0 || b.Level != 0 && b.Level < a.Level {
@@ -227,7 +227,7 @@ func (a *SubjectFacts) merge(b *SubjectFacts) {
 
 func (reader *yamlReader) readWant(p *Program, node *yaml.Node, t *test) {
 	fields := reader.fields(node, "want", "advice", "rules", "shadow")
-	if value := reader.requiredField(fields, node, "advice", "give the advice of the rules, allow when none fires"); value != nil {
+	if value := reader.requiredField(fields, node, "advice", "specify the expected advice; use allow if no rule should fire"); value != nil {
 		advice, err := risk.ParseAdvice(value.Value)
 		if err != nil {
 			reader.errorAt(value, "%v", err)

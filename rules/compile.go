@@ -17,8 +17,8 @@ import (
 
 // Program is a compiled rule set. It never changes, except for Version.
 type Program struct {
-	// Version is the number that the network gave to the rule set. It is zero until the caller sets
-	// it, which must happen before other goroutines use the program.
+	// Version is the number that the network assigned to the rule set. It is zero until the caller
+	// sets it, which must happen before other goroutines use the program.
 	Version uint32
 
 	set         *Set
@@ -31,38 +31,37 @@ type Program struct {
 	celPrograms func() ([]cel.Program, error)
 }
 
-// compiled is one compiled rule. If the index does not exclude it, it is evaluated: it fires if all
-// guards are true and rest, if there is one, is true, too.
+// compiled is an executable rule. It is evaluated only if the index does not exclude it. The rule
+// fires if all its guards are true and celProgram is nil or evaluates to true.
 type compiled struct {
 	*Rule
 	ast           *cel.Ast
 	guard         []guard
 	rest          cel.Program // the whole condition in cel-go; nil if the guards suffice
-	needs         subjects    // one of these must be listed; 0 if no listing is needed
-	listingGroups []subjects  // the same for each condition that needs a listing
+	needs         subjects    // the rule fires only if one of these is listed; 0 if no listing is needed
+	listingGroups []subjects  // like needs, but one set for each guard that requires a listing
 	key           key
-	velocity      subjects // subjects whose velocity it reads
-	windows       uint8    // the windows of this velocity, as bits
-	habits        bool     // it reads usual amounts
+	velocity      subjects // subjects whose velocity counters the rule reads
+	windows       uint8    // bit set of the time windows of those counters
+	habits        bool     // the rule reads a subject's usual amounts
 
-	products        bool // it reads the products of the payee's acquirer
-	stolenCardSigns bool // it reads signs that the payer's card is stolen
+	products        bool // the rule reads the products of the payee's acquirer
+	stolenCardSigns bool // the rule reads signs that the payer's card is stolen
 
-	reads     wordSet // fields with words that it reads; see wordFields
+	reads     wordSet // the wordFields that the rule reads
 	words     [len(wordFields)]*fieldUsage
 	allGuards []guard // all guards, including those that the index evaluates
 }
 
-// guard is a part of a rule's condition that cannot fail. The parts of a condition are joined with
-// &&.
+// guard is an operand of the top-level && in a rule's condition. Evaluating a guard cannot fail.
 type guard struct {
 	test  flagFunc
-	text  string // the part as text; empty if it cannot be written
+	text  string // the operand as CEL text; empty if it cannot be printed
 	reads wordSet
 }
 
-// Compile reads, validates and compiles a rule set. The error is [Problems] with all faults of the
-// file.
+// Compile reads, validates and compiles a rule set. If the source is invalid, the error is a
+// [Problems] that lists every problem.
 func Compile(source []byte) (*Program, error) { return compileSet(parse(source), source) }
 
 func compileSet(set *Set, source []byte) (*Program, error) {
@@ -74,10 +73,10 @@ func compileSet(set *Set, source []byte) (*Program, error) {
 	c := &compiler{reader: set.reader, env: environment, table: p.table}
 	for _, r := range set.Rules {
 		if r.When == "" {
-			continue // already a problem
+			continue // already reported as a problem
 		}
-		if ready := c.compile(r); ready != nil {
-			p.rules = append(p.rules, ready)
+		if rule := c.compile(r); rule != nil {
+			p.rules = append(p.rules, rule)
 		}
 	}
 	if err := set.reader.problems.asError(); err != nil {
@@ -92,7 +91,7 @@ func compileSet(set *Set, source []byte) (*Program, error) {
 	return p, nil
 }
 
-// arrange prepares the data that depends on all rules together.
+// buildIndexes builds the indexes and other data that depend on the rule set as a whole.
 func (p *Program) arrange() {
 	p.collectWords()
 	p.chooseKeys()
@@ -115,7 +114,7 @@ func (p *Program) Name() string { return p.set.Name }
 // Rules returns the rules in the order of the file. The caller must not change them.
 func (p *Program) Rules() []*Rule { return p.set.Rules }
 
-// OnError returns the advice of a rule that fails in this phase.
+// OnError returns the advice to use if a rule fails to evaluate in the given phase.
 func (p *Program) OnError(phase risk.Phase) risk.Advice { return p.set.OnError[phaseOf(phase)] }
 
 // Closures returns the number of rules that run without cel-go.
@@ -136,19 +135,19 @@ type compiler struct {
 	table  *table
 }
 
-// compile compiles one rule, or reports its faults. If YAML has changed the condition, it reports
-// only that, because the other faults follow from it.
+// compile compiles one rule, or reports its problems. If YAML parsing altered the condition, only
+// that problem is reported, because it causes the others.
 func (c *compiler) compile(r *Rule) *compiled {
 	c.reader.ruleID = r.ID
 	defer func() { c.reader.ruleID = "" }()
 	before := len(c.reader.problems)
-	ready := c.compileCondition(r)
-	if offset, why := c.reader.findYAMLChange(r, ready != nil); why != "" {
+	rule := c.compileCondition(r)
+	if offset, message := c.reader.findYAMLChange(r, rule != nil); message != "" {
 		c.reader.problems = c.reader.problems[:before]
-		c.at(r, offset, "%s", why)
+		c.at(r, offset, "%s", message)
 		return nil
 	}
-	return ready
+	return rule
 }
 
 func (c *compiler) compileCondition(r *Rule) *compiled {
@@ -171,7 +170,7 @@ func (c *compiler) compileCondition(r *Rule) *compiled {
 		return nil
 	}
 	if !checked.OutputType().IsExactType(cel.BoolType) {
-		c.at(r, 0, "the expression must be a bool, and is of type %s: compare it with something", checked.OutputType())
+		c.at(r, 0, "the expression must be a bool, but its type is %s: compare it with a value", checked.OutputType())
 		return nil
 	}
 	if !c.checkCost(r, checked) {
@@ -183,19 +182,19 @@ func (c *compiler) compileCondition(r *Rule) *compiled {
 // maxDepth limits the nesting of brackets, so that the recursive parser needs only a small stack.
 const maxDepth = 32
 
-// deepest returns how deep the brackets in a text are nested.
+// bracketDepth returns the maximum nesting depth of the brackets in text.
 func deepest(text string) int {
-	depth, most := 0, 0
+	depth, maxSeen := 0, 0
 	for _, b := range []byte(text) {
 		switch b {
 		case '(', '[', '{':
 			depth++
-			most = max(most, depth)
+			maxSeen = max(maxSeen, depth)
 		case ')', ']', '}':
 			depth--
 		}
 	}
-	return most
+	return maxSeen
 }
 
 func (c *compiler) checkSize(r *Rule, parsed *cel.Ast) bool {
@@ -213,22 +212,22 @@ func (c *compiler) checkCost(r *Rule, checked *cel.Ast) bool {
 	case err != nil:
 		c.at(r, 0, "the cost cannot be estimated: %v", err)
 	case estimate.Max == math.MaxUint64:
-		c.at(r, 0, "the cost has no bound, and at most %d is allowed: loop over a list of codes or of constants only", risk.MaxRuleCost)
+		c.at(r, 0, "the cost has no bound, but the limit is %d: loop only over lists of codes or constants", risk.MaxRuleCost)
 	case estimate.Max > risk.MaxRuleCost:
-		c.at(r, 0, "the cost is estimated at up to %d, and at most %d is allowed: loop over fewer lists or split the rule", estimate.Max, risk.MaxRuleCost)
+		c.at(r, 0, "the cost is estimated at up to %d, but the limit is %d: loop over fewer lists or split the rule", estimate.Max, risk.MaxRuleCost)
 	default:
 		return true
 	}
 	return false
 }
 
-// prepare splits the condition into the parts that && joins. Each part that cannot fail becomes a
+// prepare splits the condition at its top-level && operators. Each part that cannot fail becomes a
 // guard. In CEL, a false operand makes && false, even if the other operand fails, and the order
 // does not matter. So one false guard is enough to know that the rule does not fire. If all guards
 // are true, the rest of the condition decides.
 func (c *compiler) prepare(r *Rule, checked *cel.Ast) *compiled {
 	rule := &compiled{Rule: r, ast: checked}
-	whole := true
+	guardsSuffice := true
 	closures := &closureCompiler{ast: checked.NativeRep(), table: c.table}
 	rule.velocity, rule.windows = closures.velocity()
 	rule.products = closures.reads(func(f *fact) bool { return f.products })
@@ -238,7 +237,7 @@ func (c *compiler) prepare(r *Rule, checked *cel.Ast) *compiled {
 	for _, e := range conjuncts(checked.NativeRep().Expr(), nil) {
 		test := closures.flag(e)
 		if test == nil {
-			whole = false
+			guardsSuffice = false
 			continue
 		}
 		rule.guard = append(rule.guard, guard{test, textOf(e, checked), closures.wordFieldsIn(e)})
@@ -253,29 +252,29 @@ func (c *compiler) prepare(r *Rule, checked *cel.Ast) *compiled {
 		}
 	}
 	rule.allGuards = slices.Clone(rule.guard)
-	if whole {
+	if guardsSuffice {
 		return rule
 	}
 	rest, err := c.env.Program(checked)
 	if err != nil {
-		c.at(r, 0, "the expression cannot be planned: %v", err)
+		c.at(r, 0, "failed to prepare the expression for evaluation: %v", err)
 		return nil
 	}
 	rule.rest = rest
 	return rule
 }
 
-// at reports a problem at a character of the expression.
+// errorAt reports a problem at a character offset in the rule's expression.
 func (c *compiler) at(r *Rule, offset int, format string, args ...any) {
 	line, column := c.reader.position(r.when, offset)
 	c.reader.addProblem(line, column, format, args...)
 }
 
-// issues reports the problems that cel-go has found, with their places in the file.
+// reportIssues reports the problems found by cel-go, with their positions in the file.
 func (c *compiler) issues(r *Rule, parsed *cel.Ast, issues *cel.Issues) {
 	found := issues.Errors()
 	if at := slices.IndexFunc(found, func(e *cel.Error) bool { return suggestOperator(e.Message) != "" }); at >= 0 {
-		found = found[at : at+1] // the others follow from it
+		found = found[at : at+1] // this error causes the others
 	}
 	for _, e := range found {
 		line, column := 1, 0

@@ -6,99 +6,98 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Decision is the result of the rules for one payment. The next Decide with it overwrites its
-// lists.
+// Decision is the result of evaluating the rules for one payment. Passing it to [Program.Decide]
+// again overwrites its slices.
 type Decision struct {
 	Advice  risk.Advice   // strictest advice of Fired and Failed; Allow if there is none
-	Fired   []*Rule       // rules that hold, in the order of the set
-	Given   []risk.Advice // what each of them advises here; see [Program.Decide]
-	Grounds []Grounds     // why each of them holds
-	Shadow  []*Rule       // shadow rules that hold or failed
-	Failed  []*Rule       // rules that failed; each advises OnError of the phase
+	Fired   []*Rule       // rules that fired, in rule set order
+	Given   []risk.Advice // advice of each fired rule, after capping; see [Program.Decide]
+	Grounds []Grounds     // why each of those rules fired
+	Shadow  []*Rule       // shadow rules that fired or failed
+	Failed  []*Rule       // rules that failed to evaluate; their advice is [Program.OnError]
 
-	Unknown []UnknownWord // neither documented nor in a rule; see [Program.RuleAffectedByUnknownWords]
+	Unknown []UnknownWord // words neither documented nor used in a rule; see [Program.RuleAffectedByUnknownWords]
 
-	plain   risk.ValidPaymentCache // the last words that no rule of plainOf spells differently
+	plain   risk.ValidPaymentCache // the last words that were standard for cachedProgram
 	plainOf *Program
-	left    bitset // rules that these words do not exclude, in index leftIn
+	left    bitset // rules of cachedIndex that can match those words
 	leftIn  *index
 }
 
-// isPlain returns the result of [Program.hasStandardWords]. It remembers the last words for which
-// that was true, because the next payment often has the same words.
+// usesStandardWords is a cached [Program.hasStandardWords]. Words are the values of fields such as
+// the channel and the currency. Consecutive payments often have the same words, so it remembers the
+// last standard ones.
 func (d *Decision) isPlain(p *Program, pay *risk.Payment) bool {
 	if d.plainOf == p && d.plain.Matches(pay) {
 		return true
 	}
 	d.leftIn = nil
-	plain := p.hasStandardWords(pay)
-	if plain {
+	isStandard := p.hasStandardWords(pay)
+	if isStandard {
 		d.plainOf = p
 		d.plain.Set(pay)
 	}
-	return plain
+	return isStandard
 }
 
-// spoken marks the rules that the words of a payment do not exclude. If the words are the same as
-// before, it copies the last result.
-func (d *Decision) spoken(x *index, f *Facts, plain bool, marked *bitset) {
-	if plain && d.leftIn == x {
-		copy(marked[:x.words], d.left[:x.words])
+// markByWords marks the rules that can match the payment's words. It reuses the previous result if
+// the words are unchanged.
+func (d *Decision) spoken(idx *index, f *Facts, isStandard bool, marked *bitset) {
+	if isStandard && d.leftIn == idx {
+		copy(marked[:idx.words], d.left[:idx.words])
 		return
 	}
-	copy(marked[:x.words], x.open[:x.words])
-	x.mark(x.spoken, f, marked)
-	if plain {
-		d.left, d.leftIn = *marked, x
+	copy(marked[:idx.words], idx.open[:idx.words])
+	idx.mark(idx.spoken, f, marked)
+	if isStandard {
+		d.left, d.leftIn = *marked, idx
 	}
 }
 
-// Decide evaluates the rules of the payment's phase. A payment without a phase is treated as one in
-// phase in.
+// Decide evaluates the rules of the payment's phase. The phase defaults to [risk.PhaseIn].
 //
-// The policy limits how strict the advice may be that is based on a listing. A rule that reads
-// listings does not exceed this limit. If it has several conditions about listings, the lowest of
-// their limits counts. So a report that nobody has confirmed has no stronger effect because of a
-// rule, even if the rule also reads a confirmed one.
+// The policy caps the advice that a listing can justify, and this cap also applies to rules that
+// read the listing. If a rule has several conditions on listings, the lowest cap applies. So a rule
+// cannot strengthen an unconfirmed report, even by combining it with a confirmed one.
 //
-// Decide allocates nothing, unless a rule runs in cel-go or the payment has a word that is not
-// documented or that a rule spells differently.
+// Decide normally allocates nothing. It allocates if a rule runs in cel-go, or if one of the
+// payment's words is undocumented or spelled differently in a rule.
 func (p *Program) Decide(f *Facts, d *Decision) {
 	d.Advice = risk.Allow
 	d.Fired, d.Given, d.Grounds = d.Fired[:0], d.Given[:0], d.Grounds[:0]
 	d.Shadow, d.Failed, d.Unknown = d.Shadow[:0], d.Failed[:0], d.Unknown[:0]
 	phase := phaseOf(f.Payment.Phase)
-	x := &p.index[phase]
+	idx := &p.index[phase]
 	listed := f.listed()
-	plain := d.isPlain(p, &f.Payment)
+	isStandard := d.isPlain(p, &f.Payment)
 	var marked bitset
-	d.spoken(x, f, plain, &marked)
-	x.candidates(f, listed, &marked)
-	var spelt *spelling
-	if !plain {
-		spelt, d.Unknown = p.findSpellings(&f.Payment, d.Unknown)
-		x.readers(spelt.fields, &marked)
+	d.spoken(idx, f, isStandard, &marked)
+	idx.candidates(f, listed, &marked)
+	var spellings *spelling
+	if !isStandard {
+		spellings, d.Unknown = p.findSpellings(&f.Payment, d.Unknown)
+		idx.readers(spellings.fields, &marked)
 	}
-	for w, word := range marked[:x.words] {
+	for w, word := range marked[:idx.words] {
 		for ; word != 0; word &= word - 1 {
-			r := x.rules[w*64+bits.TrailingZeros64(word)]
-			if fires, err := r.fires(p.table, f, spelt); fires || err != nil {
+			r := idx.rules[w*64+bits.TrailingZeros64(word)]
+			if fires, err := r.fires(p.table, f, spellings); fires || err != nil {
 				d.join(r.Rule, err, p.set.OnError[phase], r.most(f, listed), r.grounds(listed))
 			}
 		}
 	}
 }
 
-// most returns the strictest advice that the rule may give for this payment, because of the
-// listings that it reads. The lowest limit of all its conditions counts. Zero means no limit.
+// adviceLimit returns the strictest advice that the listings read by the rule can justify. It is the
+// lowest cap among the rule's conditions. Zero means no cap.
 func (r *compiled) most(f *Facts, listed subjects) risk.Advice {
-	most := risk.Advice(0)
-	for _, asked := range r.listingGroups {
-		if bears := f.bears(asked & listed); bears != 0 && (most == 0 || bears < most) {
-			most = bears
+	lowest := risk.Advice(0)
+	for _, group := range r.listingGroups {
+		if groupCap := f.bears(group & listed); groupCap != 0 && (lowest == 0 || groupCap < lowest) {
+			lowest = groupCap
 		}
 	}
-	return most
+	return lowest
 }
 
 func phaseOf(phase risk.Phase) risk.Phase {
@@ -109,9 +108,9 @@ func phaseOf(phase risk.Phase) risk.Phase {
 }
 
 // fires evaluates a rule that the index has not excluded.
-func (r *compiled) fires(t *table, f *Facts, spelt *spelling) (bool, error) {
-	if spelt != nil && r.reads&spelt.fields != 0 {
-		return r.firesWithVariants(t, f, spelt.variants(r))
+func (r *compiled) fires(t *table, f *Facts, spellings *spelling) (bool, error) {
+	if spellings != nil && r.reads&spellings.fields != 0 {
+		return r.firesWithVariants(t, f, spellings.variants(r))
 	}
 	return r.run(r.guard, t, f)
 }
@@ -132,7 +131,7 @@ func (r *compiled) run(guards []guard, t *table, f *Facts) (bool, error) {
 	return value.Value() == true, nil
 }
 
-// join adds a rule that holds or failed to the decision.
+// addRule records a rule that fired or failed. If most is not zero, it caps the rule's advice.
 func (d *Decision) join(r *Rule, err error, onError, most risk.Advice, grounds Grounds) {
 	advice := r.Advice
 	if most != 0 {

@@ -3,14 +3,13 @@
 //
 // A rule set is YAML text. [Compile] reads it strictly, validates every expression, estimates its
 // maximum cost, and reports all problems together, each with its line and column. The result is a
-// [Program], which does not change any more. Any number of goroutines may call [Program.Decide] and
+// [Program], which is immutable. Any number of goroutines may call [Program.Decide] and
 // [Program.Explain] at the same time, each with its own [Facts] and [Decision].
 //
-// cel-go defines the meaning of an expression. But in most checks, cel-go is not used: most
-// expressions run as Go closures that read the [Facts] directly and allocate nothing. Only
-// expressions that cannot fail become closures, so the result is the same as in cel-go. All others
-// run in cel-go. They need no cost limit at run time, because their cost was estimated when they
-// were compiled.
+// The cel-go library defines the meaning of an expression. For speed, however, most expressions run
+// as Go closures that read the [Facts] directly and allocate nothing. Only expressions that cannot
+// fail become closures, so the result is the same as in cel-go. The remaining expressions run in
+// cel-go. They need no cost limit at run time, because their cost is checked at compile time.
 //
 // [Program.Warnings] and [Merge] are for people who write rules. No node uses them, so their
 // results may differ between versions of the program.

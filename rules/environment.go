@@ -13,8 +13,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// functions has all functions that a rule may call. None of them reads a clock. Regular
-// expressions, conversions and dates are missing, because a short text could cause a high cost.
+// functions lists the CEL functions that a rule may call. None of them reads a clock. Regular
+// expressions, conversions and dates are excluded, because they can make even a short rule
+// expensive.
 var functions = []string{
 	operators.LogicalAnd, operators.LogicalOr, operators.LogicalNot, operators.NotStrictlyFalse, operators.Conditional,
 	operators.Equals, operators.NotEquals, operators.Less, operators.LessEquals, operators.Greater, operators.GreaterEquals,
@@ -27,12 +28,12 @@ var macros = []string{operators.Exists, operators.All, operators.ExistsOne, oper
 // maxNesting is the maximum depth of nested loops.
 const maxNesting = 1
 
-// costModel is the revision of CEL's cost model with which rules are estimated. It must never
-// change, because the active rule set is compiled again at each start. With another model, a rule
-// that was accepted could become too expensive, and the node would refuse the whole set.
+// costModel is the revision of CEL's cost model used to estimate the cost of rules. It must never
+// change, because the active rule set is recompiled whenever a node starts. With another model, a
+// rule that was accepted could become too expensive, and the node would refuse the whole set.
 const costModel = 1
 
-// newEnvironment declares all facts and constants. All other names are errors.
+// newEnvironment declares all facts and constants. Using any other name in a rule is an error.
 func newEnvironment(t *table) (*cel.Env, error) {
 	library := &env.LibrarySubset{IncludeMacros: macros}
 	for _, name := range functions {
@@ -58,7 +59,7 @@ func newEnvironment(t *table) (*cel.Env, error) {
 // constantName returns the name of an advice in expressions, such as STEP_UP.
 func constantName(a risk.Advice) string { return strings.ToUpper(a.String()) }
 
-// sizes provides the maximum length of each fact for the cost estimate.
+// sizeEstimator provides the maximum length of each fact for the cost estimate.
 type sizes struct{ table *table }
 
 func (s sizes) EstimateSize(node cost.AstNode) *cost.SizeEstimate {
@@ -77,7 +78,7 @@ func (sizes) EstimateCallCost(string, string, *cost.AstNode, []cost.AstNode) *co
 	return nil
 }
 
-// activation provides the facts of a payment for cel-go.
+// activation provides the facts of a payment to cel-go.
 type activation struct {
 	table *table
 	facts *Facts

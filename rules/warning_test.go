@@ -165,9 +165,9 @@ func TestWarnImpossibleValue(t *testing.T) {
 
 func TestWarnAmountInYuan(t *testing.T) {
 	for _, c := range []struct{ when, en, zh, want string }{
-		{"payment.amount >= 50000", "50,000 yuan or more.", "大额。", "the reason says 50000 yuan; write 5000000 in place of 50000"},
-		{"20000 < payment.amount", "Large.", "单笔超过 20,000 元。", "write 2000000 in place of 20000"},
-		{"payment.amount > 50000", "Large.", "单笔 5 万元以上。", "write 5000000 in place of 50000"},
+		{"payment.amount >= 50000", "50,000 yuan or more.", "大额。", "the reason says 50000 yuan; write 5000000 instead of 50000"},
+		{"20000 < payment.amount", "Large.", "单笔超过 20,000 元。", "write 2000000 instead of 20000"},
+		{"payment.amount > 50000", "Large.", "单笔 5 万元以上。", "write 5000000 instead of 50000"},
 		{"payment.amount >= 5000000", "50,000 yuan or more.", "单笔 50,000 元及以上。", ""},
 		{"payment.amount > 50000 && payment.amount < 5000000", "More than 500 yuan and less than 50,000 yuan.", "500 元至 50,000 元。", ""},
 		{"payment.amount >= 50000", "50,000 yen or more.", "50,000 日元及以上。", ""},
