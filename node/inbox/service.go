@@ -67,7 +67,7 @@ func (k *Keeper) WatchInbox(req *apiv1.ListInboxRequest, stream grpc.ServerStrea
 		case <-stream.Context().Done():
 			return stream.Context().Err()
 		case <-k.Closing:
-			return status.Error(codes.Unavailable, "this node is closing; continue after the last cursor")
+			return status.Error(codes.Unavailable, "this node is shutting down; reconnect and resume from the last cursor")
 		}
 	}
 }
@@ -77,7 +77,7 @@ func (k *Keeper) HandleEntry(ctx context.Context, req *apiv1.HandleEntryRequest)
 		return nil, err
 	}
 	if len(req.By) > risk.MaxNameBytes {
-		return nil, status.Errorf(codes.InvalidArgument, "by: has %d bytes; at most %d are allowed", len(req.By), risk.MaxNameBytes)
+		return nil, status.Errorf(codes.InvalidArgument, "by: the name is %d bytes long; the limit is %d", len(req.By), risk.MaxNameBytes)
 	}
 	if err := validateResult(req); err != nil {
 		return nil, err
@@ -85,15 +85,15 @@ func (k *Keeper) HandleEntry(ctx context.Context, req *apiv1.HandleEntryRequest)
 	k.shared.Refresh(ctx)
 	if previous := k.Get(req.Id); req.State == StateDone && partner.WaitsForAnswer(previous) && previous.State != StateDone {
 		return nil, wire.Refuse(codes.FailedPrecondition, bilingual.Errorf("%s 正在等待本机构答复，答复后该待办自动办结",
-			"id: %s waits for your answer, which closes the entry; answer with risknet hold or risknet warning, or in the console", previous.Partner))
+			"id: %s is waiting for your answer; to close this entry, answer with risknet hold or risknet warning, or in the console", previous.Partner))
 	}
 	if previous := k.Get(req.Id); req.State == StateDone && escrow.WaitsForDecision(previous) && previous.State != StateDone {
 		return nil, wire.Refuse(codes.FailedPrecondition, bilingual.Errorf("请就监管中的订单作出决定（risknet escrow decide），决定后该待办自动办结",
-			"id: the orders in escrow are waiting for your decision, which closes the entry; use risknet escrow decide"))
+			"id: the orders in escrow are waiting for your decision; to close this entry, use risknet escrow decide"))
 	}
 	if link := k.Get(req.Id).GetMerchantLink(); req.State == StateDone && link.WaitsForDecision() {
 		return nil, wire.Refuse(codes.FailedPrecondition, bilingual.Errorf("该待办须用 risknet link 或在控制台作出决定，决定后自动办结",
-			"id: only a decision closes this entry; decide with risknet link, or in the console"))
+			"id: only a decision closes this entry; use risknet link or the console to decide"))
 	}
 	e, err := k.HandleRequest(req)
 	// A ColleagueConflictError means that another person has already taken or closed the entry.
@@ -120,7 +120,7 @@ func validateResult(req *apiv1.HandleEntryRequest) error {
 	isValid := result == risk.FoundCorrect || result == risk.FoundWrong ||
 		slices.ContainsFunc(risk.HandlingResults(), func(r risk.CodeName) bool { return r.Code == uint16(result) })
 	if err != nil || !isValid || req.State != StateDone {
-		return status.Errorf(codes.InvalidArgument, "result: %q must be confirmed, wrong or the number of a handling result (risknet codes), and is allowed only with done", req.Result)
+		return status.Errorf(codes.InvalidArgument, "result: %q must be confirmed, wrong or the number of a handling result (see risknet codes); a result also requires the state done", req.Result)
 	}
 	req.Result = result.String()
 	return nil
@@ -135,7 +135,7 @@ func (k *Keeper) WatchSubjects(ctx context.Context, req *apiv1.WatchSubjectsRequ
 	}
 	for i, t := range req.Tokens {
 		if len(t.Token) != len(risk.Token{}) {
-			return nil, status.Errorf(codes.InvalidArgument, "tokens[%d]: a token has 16 bytes", i)
+			return nil, status.Errorf(codes.InvalidArgument, "tokens[%d]: a token must be 16 bytes long", i)
 		}
 	}
 	k.watchedSet.Refresh(ctx)

@@ -41,7 +41,7 @@ func (s settlement) stricter(other settlement) settlement {
 	return s
 }
 
-// writeTo stores s in e. It reports whether s exceeds the advice that e had before.
+// writeTo stores s in e. It reports whether s exceeds e's previous advice.
 func (s settlement) writeTo(e *apiv1.InboxEntry) bool {
 	isStricter := s.exceeds(entrySettlement(e))
 	if e.Settlement, e.SettlementUntilMs = "", s.until; s.advice != 0 {

@@ -11,11 +11,11 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// When a report is undone, the inbox entries that it caused are closed, unless someone has acted on
-// them. In that case they are reopened, so that someone reverses the measure. A measure is an
-// action taken because of a report, such as holding money.
+// When a report is undone, its inbox entries are normally closed. But staff may already have taken
+// a measure because of the report, such as holding money. In that case the entries are reopened, so
+// that the measure gets reversed.
 //
-// An undo can end thousands of reports, so the events of each command are written in one batch.
+// An undo can affect thousands of reports, so the events of each command are written in one batch.
 
 // ReasonUndone is the Reason of an entry whose report was undone.
 const ReasonUndone = "undone"
@@ -39,8 +39,8 @@ func (k *Keeper) newUndoneReport(reporter, author risk.ID) undoneReport {
 	return report
 }
 
-// needsReversal reports whether the institution's published feedback on the listing mentions a measure
-// that must be reversed. Merely observing a subject needs no reversal.
+// needsReversal reports whether the institution's published feedback on the listing mentions a
+// measure that must be reversed. Merely observing a subject needs no reversal.
 func (undone undoneReport) needsReversal() bool { return undone.measure > risk.Observe }
 
 // writeTo records in e the reporter, the author of the undo, and the measure to reverse.
@@ -97,7 +97,7 @@ func (k *Keeper) undoEvents(author risk.ID, params *risk.Undo, outcomes []risk.O
 			if err != nil {
 				return nil, err
 			}
-			if measure > risk.Observe { // clearImportEntries reopens the entry later
+			if measure > risk.Observe { // only record the measure; clearImportEntries reopens the entry later
 				events = append(events, cause.newEvent(sharedEntryID, func(e *apiv1.InboxEntry) bool {
 					e.Acted, e.Action = true, stricterAction(e.Action, measure)
 					return false
@@ -138,9 +138,9 @@ func stricterAction(action string, measure risk.Advice) string {
 	return max(previous, measure).String()
 }
 
-// closeListingEntries returns events for the two entries that an undone listing may have: one for
-// the payments to its subject, and one for the listing itself. paymentsID is the id of the former;
-// if empty, it is derived from the listing id.
+// closeListingEntries returns events for an undone listing's inbox entries. There may be two: one
+// about payments to the subject, and one about the listing itself. paymentsID identifies the
+// payments entry. If paymentsID is empty, it is derived from the listing id.
 func (k *Keeper) closeListingEntries(view *check.View, id risk.ListingID, paymentsID string, undone undoneReport, cause ledgerRange) (events []event, err error) {
 	if entry := k.Get(cmp.Or(paymentsID, "payments-"+id.String())); entry != nil {
 		if undone.measure, err = k.state.Reader().LatestAction(view.Version, id, k.reporterID()); err != nil {
@@ -162,9 +162,9 @@ func (k *Keeper) closeListingEntries(view *check.View, id risk.ListingID, paymen
 	return events, nil
 }
 
-// closeImportEntry handles an import that this institution made. If another institution suspended
-// or lifted many of the import's listings, one entry reports them all. closeImportEntry returns an
-// event that closes this entry. It returns nil while any listing of the import is in force.
+// closeImportEntry returns an event that closes the summary entry for one of this institution's
+// imports. That entry exists if another institution suspended or lifted many of the imported
+// listings. The result is nil while any imported listing is still in force.
 func (k *Keeper) closeImportEntry(view *check.View, imp *knownImport, undone undoneReport, cause ledgerRange) ([]event, error) {
 	e := k.Get(importReportsEntryID(imp))
 	if e == nil || e.State == StateDone {
@@ -181,8 +181,8 @@ func (k *Keeper) closeImportEntry(view *check.View, imp *knownImport, undone und
 	})}, nil
 }
 
-// closeUnlessActed closes an entry if nobody has acted on it. Otherwise it returns true, meaning
-// that the entry must be reopened. needsReversal is true if the institution has published a measure.
+// closeUnlessActed closes an entry if nobody has acted on it. It reports whether the entry must be
+// reopened instead. needsReversal is true if the institution has published a measure.
 func closeUnlessActed(e *apiv1.InboxEntry, needsReversal bool) bool {
 	if e.Acted || e.State == StateClaimed || e.State == StateDone || needsReversal {
 		return true
@@ -208,7 +208,7 @@ func (k *Keeper) findUndoneReport(view *check.View, e *apiv1.InboxEntry, listing
 				continue
 			}
 			undone = k.newUndoneReport(listings[i].Listing.Reporter, risk.ID{})
-			undone.undoneBy = "" // unknown, because k.undoneReports lacks the report
+			undone.undoneBy = "" // unknown, because the report is not in k.undoneReports
 		}
 		measure, err := k.state.Reader().LatestAction(view.Version, id, k.reporterID())
 		if err != nil {
@@ -221,19 +221,19 @@ func (k *Keeper) findUndoneReport(view *check.View, e *apiv1.InboxEntry, listing
 }
 
 // updateAfterUndo updates the entry of a subject or payee after a report was undone, and reports
-// whether the entry must be reopened. hasOtherNews is true if some other change already requires
-// that.
-func updateAfterUndo(e *apiv1.InboxEntry, undone undoneReport, hasOtherNews bool) bool {
+// whether the entry must be reopened. hasOtherChange is true if another change already requires
+// reopening it.
+func updateAfterUndo(e *apiv1.InboxEntry, undone undoneReport, hasOtherChange bool) bool {
 	hasActed := e.Acted || e.State != StateNew || undone.needsReversal()
 	if !hasActed && e.What != "subject_cleared" {
-		return hasOtherNews // other institutions have listed the subject, too
+		return hasOtherChange // other institutions have listed the subject, too
 	}
 	undone.writeTo(e)
 	return closeUnlessActed(e, undone.needsReversal())
 }
 
-// closeUndoSuggestions returns events to close any entries suggesting this undo, such as a warning
-// about a faulty import. If the undo spans several commands, only the last command closes them.
+// closeUndoSuggestions returns events that close the entries that recommended this undo, such as a
+// warning about a faulty import. If the undo spans several commands, only the last one closes them.
 func (k *Keeper) closeUndoSuggestions(params *risk.Undo, undone undoneReport, cause ledgerRange) (events []event, err error) {
 	entries, _ := k.After(0, MaxEntries, nil)
 	for _, entry := range entries {
@@ -259,9 +259,9 @@ func (k *Keeper) closeUndoSuggestions(params *risk.Undo, undone undoneReport, ca
 	return events, nil
 }
 
-// haveListingsEnded reports whether the listings created by some commands have ended. Each command
-// is given by its index in the ledger. It checks only the last listing that each command created. A
-// command that this node lacks counts as ended.
+// haveListingsEnded reports whether the listings created by the commands at the given ledger
+// indexes have ended. It checks only each command's last listing, and skips commands that are
+// missing from this node's ledger.
 func (k *Keeper) haveListingsEnded(commandIndexes ...uint64) (bool, error) {
 	view := k.checker.Load()
 	for _, index := range commandIndexes {

@@ -13,8 +13,8 @@ import (
 
 const exceptionsEntryID = "exceptions-unneeded"
 
-// unneededExceptionEvents returns an event that updates the entry. It recounts at most once a
-// minute.
+// unneededExceptionEvents returns an event that updates the count of unneeded exceptions. It
+// recounts at most once a minute.
 func (k *Keeper) unneededExceptionEvents(view *check.View) ([]event, error) {
 	now := max(k.Now().UnixMilli(), view.Time)
 	if elapsed := now - k.exceptionsCountedAt; 0 <= elapsed && elapsed < updateInterval.Milliseconds() {
@@ -39,8 +39,8 @@ func (k *Keeper) unneededExceptionEvents(view *check.View) ([]event, error) {
 }
 
 func (k *Keeper) countUnneededExceptions(view *check.View, now int64) (maxCount uint32, err error) {
-	// An exception is stored once per epoch, that is, per generation of the token key. To avoid
-	// counting it twice, count each epoch separately and return the maximum.
+	// An exception is stored once per epoch (generation of the token key). To avoid counting an
+	// exception twice, count each epoch separately and return the maximum.
 	reader, counts := k.state.Reader(), map[risk.Epoch]uint32{}
 	for token, exception := range view.Exceptions().All() {
 		if exception.Advice != risk.Allow || exception.HasListing() || !exception.InForce(now) {

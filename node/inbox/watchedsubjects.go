@@ -27,7 +27,7 @@ import (
 // by its token, a keyed hash of the identifier. The epoch identifies the hash key.
 type watchedSubject struct{ epoch risk.Epoch }
 
-// maxWatched is the maximum number of watched subjects. They take about 145 MB of memory.
+// maxWatched is the maximum number of watched subjects. That many use about 145 MB of memory.
 const maxWatched = 2_000_000
 
 // Nodes share watched subjects as records. A record stores the epoch (4 bytes) and the token (16
@@ -87,8 +87,8 @@ func (k *Keeper) openWatched(records *shared.Store) error {
 	return k.migrateWatchedFile(filepath.Join(k.Config.Data, "watched"))
 }
 
-// migrateWatchedFile converts an older version's file to records. For each subject, the file stores
-// the kind (1 byte), the epoch (4 bytes) and the token (16 bytes).
+// migrateWatchedFile converts a file written by an older release to records. For each subject, the
+// file stores the kind (1 byte), the epoch (4 bytes) and the token (16 bytes).
 func (k *Keeper) migrateWatchedFile(path string) error {
 	data, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -121,9 +121,9 @@ func (k *Keeper) splitSubjects(id recordID, subjects []byte) (records []shared.R
 	return records
 }
 
-// applyWatched adds the subjects in a record to k.watched. If mustCheck is true, the next update of
-// the inbox looks up their listings. The caller must hold k.mu.
-func (k *Keeper) applyWatched(r *shared.Record, mustCheck bool) {
+// applyWatched adds the subjects in a record to k.watched. If needsLookup is true, the next update
+// of the inbox looks up their listings. The caller must hold k.mu.
+func (k *Keeper) applyWatched(r *shared.Record, needsLookup bool) {
 	id, err := parseRecordID(r.ID)
 	if err != nil || r.IsRemoved || id.listTime < k.watchLists[id.kind].createdAt {
 		return
@@ -140,7 +140,7 @@ func (k *Keeper) applyWatched(r *shared.Record, mustCheck bool) {
 	for data := []byte(r.Value); len(data) >= subjectBytes; data = data[subjectBytes:] {
 		key := store.Key{Kind: id.kind, Token: risk.Token(data[4:subjectBytes])}
 		k.watched[key] = watchedSubject{risk.Epoch(binary.BigEndian.Uint32(data))}
-		if mustCheck {
+		if needsLookup {
 			k.changedSubjects[key] = struct{}{}
 		}
 	}
@@ -302,9 +302,8 @@ func (k *Keeper) updateWatched(view *check.View, changes subjectChanges) error {
 	if err := errors.Join(k.putEvents(events...), k.clearImportEntries(view, now)); err != nil {
 		return retryLater(err)
 	}
-	// readLedger may have read an undo that was applied after takeChangedSubjects ran, so the
-	// subjects affected by that undo are not in changes. Keep the undone reports for the next call,
-	// which will see those subjects.
+	// readLedger may have read an undo that was applied after takeChangedSubjects ran. The affected
+	// subjects are then left for the next call, so keep that undo's reports.
 	maps.DeleteFunc(k.undoneReports, func(_ risk.ListingID, undone undoneReport) bool { return undone.undoLeaf < changes.ledgerSize })
 	return nil
 }
@@ -371,7 +370,7 @@ func (k *Keeper) subjectEvents(view *check.View, key store.Key, epoch risk.Epoch
 			e.Action = measure.String()
 		}
 		if before.entryKind == "subject_cleared" {
-			e.Acted = e.Acted && e.State == StateNew // e.g. frozen money has not been released yet
+			e.Acted = e.Acted && e.State == StateNew // if the entry is unhandled, the measure still stands
 		} else if isUndone && previous.Listing == before.listing {
 			return updateAfterUndo(e, undone, mustAct)
 		}

@@ -11,11 +11,11 @@ import (
 // count in checks. It drops when reports turn out to be wrong.
 
 // maxLossAge is the age beyond which a drop in weight produces no inbox entry. It keeps a new node
-// from announcing old losses.
+// from announcing old drops.
 const maxLossAge = 30 * 24 * time.Hour
 
-// credibilityEvents returns an event if the institution's weight has dropped. Further losses on the same
-// day and for the same reason do not reopen the entry.
+// credibilityEvents returns an event if the institution's weight has dropped. Further drops on
+// the same day and for the same reason do not reopen the entry.
 func (k *Keeper) credibilityEvents(view *check.View) ([]event, error) {
 	ownID, policy := k.reporterID(), view.Policy()
 	if ownID.IsZero() || policy == nil {
@@ -32,7 +32,7 @@ func (k *Keeper) credibilityEvents(view *check.View) ([]event, error) {
 	// The ledger range is empty, because the event is not tied to a command.
 	return []event{ledgerRange{view.Head.Size, view.Head.Size}.newEvent("weight", func(e *apiv1.InboxEntry) bool {
 		isSameLoss := e.SinceMs == reputation.WeightLoss.At && e.Reason == reputation.WeightLoss.Reason.String()
-		// In the entry kind, "word" means the institution's statements, as in "take its word".
+		// "word_lost_weight" means that the institution's reports have lost credibility.
 		e.What, e.SinceMs, e.Reason = "word_lost_weight", reputation.WeightLoss.At, reputation.WeightLoss.Reason.String()
 		e.Share, e.UsualShare = toHundredthsOfPercent(weightNow), toHundredthsOfPercent(weightBefore)
 		return !isSameLoss

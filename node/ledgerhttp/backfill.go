@@ -19,7 +19,7 @@ import (
 func (s *Server) Chunk(req *apiv1.ChunkRequest) (*apiv1.ChunkResponse, error) {
 	chunk, err := s.State.ReadChunk(req.Before)
 	if errors.Is(err, store.ErrNotHeld) {
-		return nil, status.Errorf(codes.NotFound, "before: this node has the ledger from leaf %d to %d", s.State.LedgerFrom(), s.Head().Size)
+		return nil, status.Errorf(codes.NotFound, "before: out of range; this node's ledger runs from leaf %d to %d", s.State.LedgerFrom(), s.Head().Size)
 	}
 	if err != nil {
 		return nil, env.InternalError(err)
@@ -52,13 +52,13 @@ func (s *Server) Backfill(ctx context.Context) error {
 		}
 		if missingLeaves == 0 {
 			missingLeaves = before
-			s.Log.Info("fetching the beginning of the ledger from the other nodes", "from", before)
+			s.Log.Info("fetching older ledger entries from other nodes", "from", before)
 		}
 		if err := s.fetchChunk(ctx, before); err != nil {
 			if s.State.Err() != nil || ctx.Err() != nil {
 				return nil // the apply loop reports state errors
 			}
-			s.Log.Debug("the beginning of the ledger could not be fetched yet", "error", err)
+			s.Log.Debug("failed to fetch older ledger entries; will retry", "error", err)
 			if !env.Pause(ctx, delay) {
 				return nil
 			}
@@ -71,7 +71,7 @@ func (s *Server) Backfill(ctx context.Context) error {
 
 // fetchChunk tries each peer in turn, starting with the peer that supplied the previous chunk.
 func (s *Server) fetchChunk(ctx context.Context, before uint64) error {
-	if err := s.WriteError(); err != nil { // fails while nothing may be written, e.g. on a full disk
+	if err := s.WriteError(); err != nil { // e.g. the disk is full
 		return err
 	}
 	peers, err := s.OtherNodes()
@@ -105,7 +105,7 @@ func (s *Server) fetchChunkFrom(ctx context.Context, node *risk.NodeRecord, befo
 		err = s.State.AddChunk(before, chunk)
 	}
 	if err != nil {
-		s.Log.Error("alarm", "error", fmt.Errorf("the part of the ledger before leaf %d, received from %s: %w", before, node.API, err))
+		s.Log.Error("alarm", "error", fmt.Errorf("failed to add the ledger chunk before leaf %d (sent by %s): %w", before, node.API, err))
 		return err
 	}
 	return nil

@@ -1,7 +1,7 @@
-// Package ledgerhttp serves a node's ledger to other nodes, and fetches the part that the node lacks:
+// Package ledgerhttp serves a node's ledger to other nodes, and fetches any missing part:
 //
-//   - server.go: checkpoint, tiles, bodies and records over HTTP
-//   - backfill.go: fetches the ledger from before the snapshot that this node was restored from
+//   - server.go: serves the checkpoint, tiles, bodies and records over HTTP
+//   - backfill.go: fetches older ledger entries after a restore from a snapshot
 package ledgerhttp
 
 import (
@@ -22,29 +22,29 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// Server is made once for a node. All exported fields are needed.
+// Server serves and backfills one node's ledger. All exported fields are required.
 type Server struct {
 	*env.Env
 	State *store.Store
-	// Head returns the newest state from which checks are answered. Later leaves are not served.
+	// Head returns the ledger head that payment checks currently use. Later leaves (entries) are not served.
 	Head func() risk.Head
 	// Checkpoint returns the text of a signed checkpoint, or nil if nothing is signed yet. It fails if this ledger
 	// differs from the ledgers of other nodes.
 	Checkpoint func(context.Context) ([]byte, error)
-	// WriteError returns an error while nothing may be written.
+	// WriteError returns an error while writes are disabled, for example because the disk is full.
 	WriteError func() error
 
 	verifying   sync.Mutex // held while serveVerify runs
 	chunkSource int        // the index of the node that sent the last chunk; only Backfill uses it
 }
 
-// Mux registers the handler of a pattern.
+// Mux registers HTTP handlers by URL pattern.
 type Mux interface {
 	HandleFunc(pattern string, handle http.HandlerFunc)
 }
 
-// Register serves the ledger as c2sp.org/tlog-tiles specifies. It also serves bodies and records, which an audit needs
-// and outsiders must not see.
+// Register adds handlers that serve the ledger in the c2sp.org/tlog-tiles format. It also adds handlers for item bodies
+// and state records. Auditors need these, but they must not be exposed to outsiders.
 func (s *Server) Register(mux Mux) {
 	mux.HandleFunc("GET /checkpoint", s.serveCheckpoint)
 	mux.HandleFunc("GET /tile/", s.serveTile)
@@ -61,7 +61,7 @@ func (s *Server) serveCheckpoint(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if text == nil {
-		http.Error(w, "checkpoint: nothing is signed yet; ask again in a second", http.StatusServiceUnavailable)
+		http.Error(w, "checkpoint: no checkpoint has been signed yet; try again in a second", http.StatusServiceUnavailable)
 		return
 	}
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
@@ -69,7 +69,7 @@ func (s *Server) serveCheckpoint(w http.ResponseWriter, r *http.Request) {
 	_, _ = w.Write(text)
 }
 
-// serveTile serves a tile of the specification. A tile never changes, so clients may cache it for ever.
+// serveTile serves one tile of the ledger. Tiles never change, so clients may cache them forever.
 func (s *Server) serveTile(w http.ResponseWriter, r *http.Request) {
 	tile, err := ledger.ParseTile(strings.TrimPrefix(r.URL.Path, "/"))
 	if err != nil {
@@ -77,18 +77,18 @@ func (s *Server) serveTile(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if size := s.Head().Size; !tile.Within(size) {
-		http.Error(w, fmt.Sprintf("%s is not within the %d leaves of this ledger", tile.Path(), size), http.StatusNotFound)
+		http.Error(w, fmt.Sprintf("%s is out of range; this ledger has %d leaves", tile.Path(), size), http.StatusNotFound)
 		return
 	}
 	data, err := s.tile(tile)
 	if errors.Is(err, store.ErrNotHeld) {
 		w.Header().Set("Retry-After", "1")
-		http.Error(w, fmt.Sprintf("%v: it has the leaves from %d on; try again later, when it has fetched the others, or ask another node", err, s.State.LedgerFrom()), http.StatusServiceUnavailable)
+		http.Error(w, fmt.Sprintf("%v: this node is still fetching the leaves before %d; try again later, or use another node", err, s.State.LedgerFrom()), http.StatusServiceUnavailable)
 		return
 	}
 	if err != nil {
 		s.Log.Error("alarm", "error", fmt.Errorf("%s: %w", tile.Path(), err))
-		http.Error(w, tile.Path()+" cannot be read here", http.StatusInternalServerError)
+		http.Error(w, tile.Path()+": this node failed to read the tile", http.StatusInternalServerError)
 		return
 	}
 	w.Header().Set("Content-Type", "application/octet-stream")
@@ -118,7 +118,7 @@ func (s *Server) tile(tile ledger.Tile) ([]byte, error) {
 	return ledger.EncodeEntries(leaves)
 }
 
-// serveBodies returns the bodies of a leaf's items that are still kept. For the format, see risk.EncodeBodies.
+// serveBodies serves the item bodies that are still stored for a leaf. For the format, see risk.EncodeBodies.
 func (s *Server) serveBodies(w http.ResponseWriter, r *http.Request) {
 	index, err := strconv.ParseUint(r.PathValue("leaf"), 10, 64)
 	if err != nil || index >= s.Head().Size {
@@ -133,7 +133,7 @@ func (s *Server) serveBodies(w http.ResponseWriter, r *http.Request) {
 	}
 	if err != nil {
 		s.Log.Error("alarm", "error", fmt.Errorf("bodies of leaf %d: %w", index, err))
-		http.Error(w, "the bodies cannot be read here", http.StatusInternalServerError)
+		http.Error(w, "this node failed to read the bodies", http.StatusInternalServerError)
 		return
 	}
 	w.Header().Set("Content-Type", "application/octet-stream")
@@ -141,14 +141,16 @@ func (s *Server) serveBodies(w http.ResponseWriter, r *http.Request) {
 	_, _ = w.Write(risk.EncodeBodies(bodies))
 }
 
-// recordsPatience limits how long a client may stall a scan, because the scan keeps an old version of the state.
+// recordsWriteTimeout limits how long a client may stall a scan, because the scan pins an old version of the state.
 const recordsPatience = 30 * time.Second
 
-// serveRecords streams every replicated record of one version:
+// serveRecords streams every record in one version of the replicated state. The format is:
 //
-//	u64 size | root 32 | { u16 key | u32 value } | u16 0 | u64 records
+//	header:       u64 ledger size | 32-byte root hash
+//	each record:  u16 key length | key | u32 value length | value
+//	trailer:      u16 0 | u64 record count
 //
-// If the scan fails, it ends with u16 65535 | text instead of u16 0 | u64 records.
+// If the scan fails, the trailer is u16 65535 followed by the error text.
 func (s *Server) serveRecords(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "application/octet-stream")
 	w.Header().Set("Cache-Control", "no-store")
@@ -176,10 +178,10 @@ func (o *recordWriter) record(key, value []byte) error {
 	if o.written++; o.written%1024 == 0 {
 		_ = o.control.SetWriteDeadline(time.Now().Add(recordsPatience))
 	}
-	head := binary.BigEndian.AppendUint16(nil, uint16(len(key)))
-	head = append(head, key...)
-	head = binary.BigEndian.AppendUint32(head, uint32(len(value)))
-	_, err := o.w.Write(append(head, value...))
+	prefix := binary.BigEndian.AppendUint16(nil, uint16(len(key)))
+	prefix = append(prefix, key...)
+	prefix = binary.BigEndian.AppendUint32(prefix, uint32(len(value)))
+	_, err := o.w.Write(append(prefix, value...))
 	return err
 }
 
@@ -193,17 +195,16 @@ func (o *recordWriter) end(err error) {
 	_ = o.w.Flush()
 }
 
-// serveVerify reads the whole state and ledger once. It also verifies data that serveRecords does not show: indexes,
-// bodies and the tree on disk. Only one verification runs at a time. The last line of the answer begins with "ok" or
-// "wrong".
+// serveVerify verifies the whole state and ledger. This includes data that serveRecords omits: indexes, bodies and the
+// Merkle tree on disk. Only one verification runs at a time. The last line of the response begins with "ok" or "wrong".
 func (s *Server) serveVerify(w http.ResponseWriter, r *http.Request) {
 	if !s.verifying.TryLock() {
-		http.Error(w, "another verification is running; try again when it has ended", http.StatusConflict)
+		http.Error(w, "another verification is running; try again when it finishes", http.StatusConflict)
 		return
 	}
 	defer s.verifying.Unlock()
 	control := http.NewResponseController(w)
-	_ = control.SetWriteDeadline(time.Time{}) // it takes as long as the state is large
+	_ = control.SetWriteDeadline(time.Time{}) // no deadline, because a large state takes a long time
 	fmt.Fprintln(w, "reading")
 	_ = control.Flush()
 	seen, err := s.State.VerifyAll(r.Context())

@@ -14,8 +14,8 @@ import (
 )
 
 // An acquirer is asked whether one of its merchants belongs to a reported fraud case. The question
-// and its answer are stored as a link. The hub stores the answers that it receives as links too.
-// Only those copies have Institution set, to the acquirer that answered.
+// and its answer are stored as a link. The hub also stores each answer that it receives as a link.
+// Only the hub's copies have Institution set; it identifies the acquirer that answered.
 
 const (
 	// deliveryInterval is the time between two calls to the hub while answers are pending.
@@ -25,8 +25,8 @@ const (
 )
 
 // needsDelivery reports whether the institution's answer to a question must be sent to the hub. A
-// "yes" is resent until the hub decides, because the hub can report a refusal only in a response. A
-// "no" is sent only if it retracts a "yes".
+// "yes" is resent until the hub decides, because a refusal arrives only as the response to a call.
+// A "no" is sent only if it retracts a "yes".
 func needsDelivery(link *apiv1.MerchantLink) bool {
 	return link.Institution == "" && (link.State == stateYes || link.State == stateNo && !link.IsDelivered)
 }
@@ -43,7 +43,7 @@ func (k *Keeper) deliverAnswers(ctx context.Context) {
 				lastErrText = ""
 			} else if err.Error() != lastErrText && ctx.Err() == nil {
 				lastErrText = err.Error()
-				k.Log.Warn("cannot pass answers about merchants to the hub; the node tries again", "error", err)
+				k.Log.Warn("failed to send answers about merchants to the hub; will retry", "error", err)
 			}
 			wait = deliveryInterval
 		}
@@ -99,7 +99,8 @@ func (k *Keeper) send(ctx context.Context, hub *risk.NodeRecord, answers *apiv1.
 	return apiv1.NewLinkNodesClient(conn).PassLinks(ctx, answers)
 }
 
-// findHub returns a reachable node of the hub. Only the hub's nodes accept an empty list of links.
+// findHub returns a reachable hub node. It probes nodes by sending an empty list of links, which
+// only hub nodes accept.
 func (k *Keeper) findHub(ctx context.Context) (*risk.NodeRecord, error) {
 	ctx, cancel := context.WithTimeout(ctx, deliveryTimeout)
 	defer cancel()
@@ -110,7 +111,7 @@ func (k *Keeper) findHub(ctx context.Context) (*risk.NodeRecord, error) {
 		return nil, err
 	}
 	if len(nodes) == 0 {
-		return nil, errors.New("no node of the hub responds")
+		return nil, errors.New("no hub node is responding")
 	}
 	return nodes[0], nil
 }

@@ -9,8 +9,8 @@
 //   - questions.go: creates questions, and updates them when listings change
 //   - records.go: stores questions and requests, and creates their entries in the inbox
 //   - delivery.go: passes answers to the hub
-//   - requests.go: the hub's side
-//   - service.go: the API for people and programs
+//   - requests.go: handles the answers at the hub
+//   - service.go: the public API
 package links
 
 import (
@@ -39,7 +39,7 @@ type State interface {
 // Inbox holds the entries that the institution's staff read.
 type Inbox interface {
 	Get(id string) *apiv1.InboxEntry
-	// Put applies a change that each node of the institution makes independently.
+	// Put changes an entry. Each node of the institution must make the same change independently.
 	Put(id string, change func(*apiv1.InboxEntry) (mustAct bool)) error
 }
 
@@ -63,14 +63,14 @@ type Keeper struct {
 	wakeSignal     chan struct{} // wakes Run; has capacity 1
 	deliverySignal chan struct{} // wakes deliverAnswers; has capacity 1
 
-	mu sync.Mutex // held from reading a link to saving it
+	mu sync.Mutex // held while a link is read, modified and saved
 }
 
 const (
 	// updateInterval is the longest time between two updates. Periodic updates are needed because
 	// listings can expire without any command.
 	updateInterval = time.Minute
-	// searchInterval is the longest time between two searches of all merchants.
+	// searchInterval is the longest time between two runs of searchAll.
 	searchInterval = time.Hour
 	// After each update, Run pauses pauseFactor times as long as the update took, but at least
 	// minPause and at most updateInterval. This keeps a long import of listings from slowing down
@@ -78,7 +78,8 @@ const (
 	pauseFactor, minPause = 10, 100 * time.Millisecond
 )
 
-// Open reads the records that all nodes of the institution share.
+// Open returns a Keeper. Its merchants and links are stored in records, which the institution's
+// nodes share.
 func Open(e *env.Env, records *shared.Store, state State, checker *check.Checker, inbox Inbox) (k *Keeper, err error) {
 	k = &Keeper{Env: e, state: state, checker: checker, inbox: inbox,
 		onboarded: make(chan merchant, maxQueued), wakeSignal: make(chan struct{}, 1), deliverySignal: make(chan struct{}, 1)}
@@ -107,8 +108,8 @@ func (k *Keeper) HandleTransaction(transaction *store.TransactionChanges) {
 	}
 	isCompany := func(t store.TokenChange) bool { return t.Kind == risk.KindCompany }
 	isRelevant := func(t store.TokenChange) bool { return isCompany(t) || t.Kind == risk.KindMerchant }
-	// Linked and Unlinked have nothing to do with this package's links. They are the tokens that
-	// have gained or lost a listing.
+	// Linked and Unlinked are the tokens that gained or lost a listing. They are unrelated to
+	// merchant links.
 	if slices.ContainsFunc(transaction.Linked, isCompany) {
 		k.mustSearch.Store(true)
 	}
@@ -135,7 +136,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 			}
 		}
 		if err != nil && ctx.Err() == nil && !errors.Is(err, check.ErrEmpty) && !errors.Is(err, check.ErrGone) {
-			k.Log.Warn("cannot update the questions about merchants that have moved; the node tries again", "error", err)
+			k.Log.Warn("failed to update questions about merchants that changed acquirer; will retry", "error", err)
 		}
 		if len(k.onboarded) == 0 && !env.Pause(ctx, max(minPause, min(pauseFactor*time.Since(start), updateInterval))) {
 			return nil
@@ -151,7 +152,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 	}
 }
 
-// update saves the merchants of recent checks, and updates all questions and requests.
+// update saves the merchants from recent onboarding checks, and updates all questions and requests.
 func (k *Keeper) update() error {
 	k.mu.Lock()
 	defer k.mu.Unlock()

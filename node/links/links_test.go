@@ -178,7 +178,7 @@ func TestRecordOnboardingCreatesQuestionWithoutAllocating(t *testing.T) {
 	}
 	h.state = oldState{h.state}
 	_, err = h.AnswerLink(t.Context(), &apiv1.AnswerLinkRequest{Id: list.Links[0].Id, Answer: stateYes})
-	if want := "protocol: a link needs protocol 8, and the network uses protocol 7; answer again when the hub has raised it"; status.Convert(err).Message() != want {
+	if want := "protocol: a link needs protocol 8, and the network uses protocol 7; answer again after the hub upgrades the protocol"; status.Convert(err).Message() != want {
 		t.Errorf("a yes under protocol 7: %v", err)
 	}
 }

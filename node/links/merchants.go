@@ -18,9 +18,9 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// merchant holds the tokens (keyed hashes) of a merchant's number and credit code (its company
-// registration number), and the code of its acquirer. It has no pointers, so that a check can queue
-// it without an allocation. In a record, it is encoded as follows:
+// merchant identifies a merchant and its acquirer. The merchant number and the credit code (company
+// registration number) are stored as tokens, which are keyed hashes. The struct has no pointers, so
+// a check can queue it without allocating. In a record, it is encoded as follows:
 //
 //	4 bytes   epoch of the tokens
 //	16 bytes  token of the merchant number
@@ -48,7 +48,7 @@ const (
 	OnboardedRetention = 180 * 24 * time.Hour
 )
 
-// setAcquirer sets the acquirer's code. A code that is too long counts as unknown.
+// setAcquirer sets the acquirer's code. A code that is too long is stored as empty.
 func (m *merchant) setAcquirer(code string) {
 	if m.acquirerBytes = 0; len(code) <= len(m.acquirer) {
 		m.acquirerBytes = uint8(copy(m.acquirer[:], code))
@@ -57,7 +57,7 @@ func (m *merchant) setAcquirer(code string) {
 
 func (m *merchant) acquirerCode() string { return string(m.acquirer[:m.acquirerBytes]) }
 
-// normaliseAcquirer returns the normal form of an acquirer's code. It is empty if text is not a valid code.
+// normaliseAcquirer returns the canonical form of an acquirer's code, or "" if text is invalid.
 func normaliseAcquirer(text string) string {
 	code, err := token.NormaliseCode(1<<risk.KindMerchant, text)
 	if err != nil {
@@ -71,7 +71,7 @@ func (m *merchant) appendTo(dst []byte) []byte {
 	return append(append(dst, m.acquirerBytes), m.acquirer[:m.acquirerBytes]...)
 }
 
-// allMerchants returns the merchants of all records.
+// allMerchants iterates over all stored merchants.
 func (k *Keeper) allMerchants() iter.Seq[merchant] {
 	return func(yield func(merchant) bool) {
 		for r := range k.merchants.All() {
@@ -87,8 +87,8 @@ func (k *Keeper) allMerchants() iter.Seq[merchant] {
 	}
 }
 
-// saveWatched adds watched merchants. If replaceAll is true, it atomically removes all previously
-// watched merchants too.
+// saveWatched adds watched merchants. If replaceAll is true, they atomically replace all
+// previously watched merchants.
 func (k *Keeper) saveWatched(merchants []merchant, replaceAll bool) error {
 	return k.merchants.Change(func() (changes []shared.Record, _ error) {
 		for r := range k.merchants.All() {

@@ -19,7 +19,7 @@ import (
 // credit code, the staff get a question: does this merchant belong to the case? The question is
 // stored as a link between the merchant number and the case.
 
-// maxOpenQuestions limits the questions that wait for an answer, so that a faulty import cannot
+// maxOpenQuestions limits the number of unanswered questions, so that a faulty import cannot
 // fill the inbox. Further questions are created by a later search.
 const maxOpenQuestions = 1_000
 
@@ -51,8 +51,8 @@ func (l listingSnapshot) isCurrent(detail *risk.ListingDetail) bool {
 }
 
 // findMerchantListing returns the current listing, if any, that links a merchant number to source's
-// case. isReported is true if the reporter of the case has itself listed the number with the same
-// risk code, whether in this case or in another.
+// case. isReported is true if the case's reporter has already listed the number under the same risk
+// code, in this or another case.
 func (l listingSnapshot) findMerchantListing(number []byte, source *risk.ListingDetail) (link *risk.ListingDetail, isReported bool, err error) {
 	details, _, err := l.reader.StandingAt(l.view.Version, risk.KindMerchant, risk.Token(number), l.now)
 	for i := range details {
@@ -88,8 +88,8 @@ func (k *Keeper) searchAll(ctx context.Context) error {
 }
 
 // findQuestions returns a new question for each merchant whose credit code appears in a case that
-// lacks the merchant's number. It looks up credit codes the same way as a payment check does, so
-// almost no lookup reads from disk.
+// lacks the merchant's number. It uses the same lookup as payment checks, which rarely reads from
+// disk.
 func (k *Keeper) findQuestions(merchants iter.Seq[merchant]) (questions []*apiv1.MerchantLink, err error) {
 	lookups := []risk.TokenLookup{{Kind: risk.KindCompany}}
 	query := check.Query{Payment: risk.Payment{Purpose: risk.PurposeOnboarding}, Subjects: []check.Subject{{Kind: risk.KindCompany, Role: risk.RolePayee, Asked: lookups}}}
@@ -115,7 +115,7 @@ func (k *Keeper) findQuestions(merchants iter.Seq[merchant]) (questions []*apiv1
 	return questions, nil
 }
 
-// newQuestion returns the question about a merchant and the listing of its credit code. It returns nil if the
+// newQuestion returns a question asking whether m belongs to the listing's case. It returns nil if the
 // institution was asked before, or if there is nothing to ask.
 func (k *Keeper) newQuestion(m merchant, listing risk.ListingID) (*apiv1.MerchantLink, error) {
 	id := linkID("", m.number[:], listing.String())

@@ -21,7 +21,7 @@ import (
 
 // The states of a question or request.
 const (
-	stateAsked    = "asked"   // waits for the acquirer's answer
+	stateAsked    = "asked"   // waiting for the acquirer's answer
 	stateNo       = "no"      // the acquirer has answered no
 	stateYes      = "yes"     // the acquirer has answered yes; the hub has yet to decide
 	stateInLedger = "entered" // the hub has listed the merchant number in the ledger
@@ -30,7 +30,7 @@ const (
 )
 
 // entryKinds maps the state of a question to the kind of its inbox entry. "link_passed" means that
-// the answer is passed on to the hub.
+// the answer is being forwarded to the hub.
 var entryKinds = map[string]string{stateAsked: "link_asked", stateNo: "link_asked", stateYes: "link_passed",
 	stateInLedger: "link_entered", stateRefused: "link_refused", stateEnded: "link_ended"}
 
@@ -39,7 +39,7 @@ const (
 	entryPrefix = "link-"
 )
 
-// linkID returns the id of a question. If institution is not empty, it returns the id of that institution's request.
+// linkID returns the id of a question if institution is empty, or else the id of that institution's request.
 func linkID(institution string, number []byte, caseListing string) string {
 	return fmt.Sprintf("%.6x", sha256.Sum256(fmt.Appendf(nil, "%x %s %s", number, caseListing, institution)))
 }
@@ -62,8 +62,8 @@ func (k *Keeper) get(id string) *apiv1.MerchantLink {
 	return nil
 }
 
-// selectLinks returns the matching links, sorted by the time of their answer. If matches is nil, it
-// returns all.
+// selectLinks returns the matching links, sorted by answer time. If matches is nil, it returns all
+// links.
 func (k *Keeper) selectLinks(matches func(*apiv1.MerchantLink) bool) (links []*apiv1.MerchantLink) {
 	for r := range k.links.All() {
 		if link := decodeLink(r); link != nil && (matches == nil || matches(link)) {
@@ -82,8 +82,8 @@ type changeOrigin bool
 
 const computedByEveryNode, madeAtThisNode changeOrigin = true, false
 
-// save saves a link, and updates its entry. After a crash between these steps, [Keeper.repairEntry] updates the
-// entry.
+// save stores a link and updates its inbox entry. If the node crashes in between,
+// [Keeper.repairEntry] fixes the entry later.
 func (k *Keeper) save(link *apiv1.MerchantLink, origin changeOrigin) error {
 	link.Version++
 	data, err := link.MarshalVT()
@@ -104,7 +104,7 @@ func needsAttention(link *apiv1.MerchantLink) bool {
 	return link.State != stateNo
 }
 
-// remove removes a link that is not needed any more. It erases the tokens from the inbox entry,
+// remove deletes a link that is no longer needed. It erases the tokens from the inbox entry,
 // because the case may have been a false report. The entry is reopened only if this institution
 // answered yes.
 func (k *Keeper) remove(link *apiv1.MerchantLink, reason string) error {

@@ -14,7 +14,7 @@ import (
 
 // An acquirer is asked whether one of its merchants belongs to a reported fraud case. It sends its
 // answer to the hub. The hub stores a "yes" as a request to link the merchant to the case. The
-// request stays in stateYes until the hub decides about it.
+// request stays in stateYes until the hub accepts or refuses it.
 
 // For each institution, the hub stores at most maxRequests requests, of which maxWaitingRequests
 // may be undecided. The hub ignores a "yes" that would exceed a limit. The institution's nodes send
@@ -43,16 +43,16 @@ func (k *Keeper) receive(ctx context.Context, sender string, answers *apiv1.Link
 	totalCount := len(requests)
 	waitingCount := len(slices.DeleteFunc(requests, func(link *apiv1.MerchantLink) bool { return link.State != stateYes }))
 	for _, answer := range answers.Links {
-		request, isNew, err := k.requestFromAnswer(sender, answer)
+		request, mustSave, err := k.requestFromAnswer(sender, answer)
 		if err != nil {
 			return nil, env.InternalError(err)
 		}
-		if isNew && request.State == stateYes {
+		if mustSave && request.State == stateYes {
 			if totalCount, waitingCount = totalCount+1, waitingCount+1; totalCount > maxRequests || waitingCount > maxWaitingRequests {
 				continue
 			}
 		}
-		if isNew {
+		if mustSave {
 			if err := k.save(request, madeAtThisNode); err != nil {
 				return nil, err
 			}
@@ -66,22 +66,22 @@ func (k *Keeper) receive(ctx context.Context, sender string, answers *apiv1.Link
 
 func validateAnswers(answers []*apiv1.MerchantLink) error {
 	if len(answers) > maxLinksPerCall {
-		return status.Errorf(codes.InvalidArgument, "links: %d are given; at most %d are allowed", len(answers), maxLinksPerCall)
+		return status.Errorf(codes.InvalidArgument, "links: the request has %d links; at most %d are allowed", len(answers), maxLinksPerCall)
 	}
 	for i, answer := range answers {
 		_, err := risk.ParseItemID(answer.CaseListing)
 		if err != nil || len(answer.Merchant.GetToken()) != len(risk.Token{}) || answer.State != stateYes && answer.State != stateNo ||
 			answer.Acquirer != normaliseAcquirer(answer.Acquirer) {
-			return status.Errorf(codes.InvalidArgument, "links[%d]: needs the answer yes or no, the id of a listing, a token of 16 bytes, and an acquirer's code in normal form", i)
+			return status.Errorf(codes.InvalidArgument, "links[%d]: each link requires a yes or no answer, a listing id, a 16-byte token and a normalized acquirer code", i)
 		}
 	}
 	return nil
 }
 
-// requestFromAnswer converts an acquirer's answer into a request to the hub. isNew is true if the
-// request must be saved. Automatically refused requests are not saved. The request is nil if this
-// node does not have the case yet.
-func (k *Keeper) requestFromAnswer(sender string, answer *apiv1.MerchantLink) (request *apiv1.MerchantLink, isNew bool, err error) {
+// requestFromAnswer converts an acquirer's answer into a request to the hub. mustSave is true if
+// the request is new or changed. Automatically refused requests are not saved. The request is nil
+// if this node does not have the case yet.
+func (k *Keeper) requestFromAnswer(sender string, answer *apiv1.MerchantLink) (request *apiv1.MerchantLink, mustSave bool, err error) {
 	id := linkID(sender, answer.Merchant.Token, answer.CaseListing)
 	previous := k.get(id)
 	switch {
@@ -114,8 +114,8 @@ func (k *Keeper) requestFromAnswer(sender string, answer *apiv1.MerchantLink) (r
 	return request, true, nil
 }
 
-// previousEndReason returns "link_ended" if the previous request's link was entered into the ledger and
-// has since ended, and "" otherwise. A new request for the same link inherits this reason. The link
+// previousEndReason returns "link_ended" if an earlier request led to a listing that has since
+// ended, and "" otherwise. A new request for the same link inherits this reason. The link
 // may have ended because of a complaint, and the hub must not restore it unknowingly.
 func previousEndReason(previous *apiv1.MerchantLink) string {
 	if previous.GetReason() == "link_ended" {
@@ -124,13 +124,13 @@ func previousEndReason(previous *apiv1.MerchantLink) string {
 	return ""
 }
 
-// codeOwner says whether an acquirer's code belongs to an institution.
+// codeOwner indicates whether an acquirer's code belongs to an institution.
 type codeOwner uint8
 
 const (
 	ownerUnknown codeOwner = iota
 	ownerSame              // the directory assigns the code to this institution
-	ownerOther             // the code belongs to another institution with a node
+	ownerOther             // the code belongs to another institution that runs a node
 )
 
 func (k *Keeper) findOwner(acquirer, institution string) (codeOwner, error) {

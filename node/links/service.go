@@ -17,30 +17,30 @@ import (
 
 // A merchant's credit code is its company registration number. If that code appears in a reported
 // fraud case, the acquirer's staff get a question: does this merchant belong to the case? A "yes"
-// goes to the hub, where it becomes a request to blacklist the merchant. The API calls both
-// questions and requests links.
+// goes to the hub, where it becomes a request to blacklist the merchant. In the API, a "link" is
+// either a question or a request.
 
 const maxMerchantsPerCall = 20_000
 
 var errNoLink = wire.Refuse(codes.NotFound, bilingual.Errorf("没有该编号的待确认商户，其案件可能已结束；请用 risknet link list 查看",
-	"id: there is no such question or request; its case may have ended, see risknet link list"))
+	"id: question or request not found (its case may have ended); see risknet link list"))
 
 // WatchMerchants saves merchants with their credit codes, and returns the open questions about them.
 func (k *Keeper) WatchMerchants(ctx context.Context, req *apiv1.WatchMerchantsRequest) (*apiv1.LinkList, error) {
 	if len(req.Merchants) > maxMerchantsPerCall {
-		return nil, status.Errorf(codes.InvalidArgument, "merchants: %d are given; at most %d are allowed in one call", len(req.Merchants), maxMerchantsPerCall)
+		return nil, status.Errorf(codes.InvalidArgument, "merchants: the request has %d merchants; at most %d are allowed in one call", len(req.Merchants), maxMerchantsPerCall)
 	}
 	merchants, isRequestedMerchant := make([]merchant, len(req.Merchants)), map[risk.Token]bool{}
 	for i, pair := range req.Merchants {
 		if len(pair.Merchant) != len(risk.Token{}) || len(pair.Company) != len(risk.Token{}) {
-			return nil, status.Errorf(codes.InvalidArgument, "merchants[%d]: needs the tokens of number and credit code, with 16 bytes each", i)
+			return nil, status.Errorf(codes.InvalidArgument, "merchants[%d]: the merchant number and the credit code must each be a 16-byte token", i)
 		}
 		merchants[i] = merchant{epoch: risk.Epoch(pair.Epoch), number: risk.Token(pair.Merchant), company: risk.Token(pair.Company)}
 		merchants[i].setAcquirer(normaliseAcquirer(pair.Acquirer))
 		isRequestedMerchant[merchants[i].number] = true
 	}
 	k.merchants.Refresh(ctx)
-	if err := k.saveWatched(merchants, req.Anew); err != nil || len(merchants) == 0 { // Anew replaces the earlier list
+	if err := k.saveWatched(merchants, req.Anew); err != nil || len(merchants) == 0 { // if Anew is set, the old list is replaced
 		return &apiv1.LinkList{}, err
 	}
 	k.links.Refresh(ctx)
@@ -98,10 +98,10 @@ func (k *Keeper) AnswerLink(ctx context.Context, req *apiv1.AnswerLinkRequest) (
 			return false, nil
 		case link.State == stateInLedger:
 			return false, refuse(bilingual.Errorf("清算机构已登记该关联（名单记录 %s）；如有误，请用 risknet complaint open 提出申诉",
-				"id: the hub has entered the link as listing %s; if it is wrong, use risknet complaint open", link.Listing))
+				"id: the hub has already recorded this link as listing %s; to dispute it, use risknet complaint open", link.Listing))
 		case req.Answer == stateYes && net != nil && net.Protocol < risk.LinkProtocol:
 			return false, refuse(bilingual.Errorf("网络协议升级到版本 %d 后才能关联商户，当前为版本 %d；由清算机构升级",
-				"protocol: a link needs protocol %d, and the network uses protocol %d; answer again when the hub has raised it", risk.LinkProtocol, net.Protocol))
+				"protocol: a link needs protocol %d, and the network uses protocol %d; answer again after the hub upgrades the protocol", risk.LinkProtocol, net.Protocol))
 		}
 		link.IsDelivered = req.Answer == stateNo && link.State != stateYes
 		link.State, link.Reason, link.AnsweredMs = req.Answer, "", max(k.Now().UnixMilli(), link.AnsweredMs+1)

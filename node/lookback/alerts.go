@@ -52,7 +52,7 @@ func (s *Service) WatchAlerts(req *apiv1.WatchAlertsRequest, stream grpc.ServerS
 		return status.Error(codes.InvalidArgument, err.Error())
 	}
 	if s.keeper == nil {
-		return status.Error(codes.FailedPrecondition, "this node keeps no journal, so it has no alerts; set journal.keep and journal.bytes")
+		return status.Error(codes.FailedPrecondition, "alerts are unavailable because this node's journal is disabled; set journal.keep and journal.bytes")
 	}
 	journal := s.keeper.journal
 	for after := req.After; ; {
@@ -80,14 +80,14 @@ func (s *Service) WatchAlerts(req *apiv1.WatchAlertsRequest, stream grpc.ServerS
 		case <-stream.Context().Done():
 			return stream.Context().Err()
 		case <-s.keeper.Closing:
-			return status.Error(codes.Unavailable, "this node is closing; continue after the last cursor")
+			return status.Error(codes.Unavailable, "this node is shutting down; reconnect and resume from the last cursor")
 		}
 	}
 }
 
 func alertMessage(alert *store.Alert) *apiv1.Alert {
 	msg := &apiv1.Alert{Cursor: alert.Cursor, AtMs: alert.At, What: string(alert.What), TransactionId: alert.Transaction, CheckedAtMs: alert.CheckedAt,
-		Amount: alert.Amount, Currency: alert.Currency, AdviceThen: alert.Then.String(), AdviceNow: alert.Now.String(), Size: alert.Size, // size of the ledger with the change
+		Amount: alert.Amount, Currency: alert.Currency, AdviceThen: alert.Then.String(), AdviceNow: alert.Now.String(), Size: alert.Size, // ledger size after the change
 		Cause: string(alert.Cause)}
 	if alert.What == store.PaymentCanGoOn {
 		msg.DecisionId, msg.Rules, msg.RulesVersion, msg.RulesChange = alert.Decision, strings.Fields(alert.Rules), alert.RulesVersion, alert.RulesChange

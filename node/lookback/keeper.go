@@ -70,8 +70,8 @@ func Open(e *env.Env, state State, checker *check.Checker, writeError func() err
 	if settings.Keep == 0 || settings.Bytes == 0 {
 		return nil, nil
 	}
-	// First is the number of a new journal's first alert. Using the time makes it higher than all
-	// numbers in a journal that was lost.
+	// A new journal numbers its alerts starting at First. Using the current time keeps the numbers
+	// increasing even if the previous journal was lost.
 	journal, err := store.OpenJournal(filepath.Join(e.Config.Data, "journal"), store.JournalOptions{
 		Logger: e.Log, Keep: settings.Keep.Milliseconds(), Bytes: settings.Bytes, Alerts: maxAlerts, First: uint64(e.Now().UnixMicro())})
 	if err != nil {
@@ -114,9 +114,8 @@ func (k *Keeper) CountDropped(notes uint64) { k.dropped.Add(notes) }
 // fillNote copies data from a check into a note. The note shares no memory with the check.
 func fillNote(note *store.PaymentNote, q *check.Query, v *risk.Verdict) {
 	p := &q.Payment
-	// Asked holds the tokens that the check looked up, and each subject records how many of them
-	// are its own. Told holds the listings in the answer. Size is the size of the ledger at the
-	// check.
+	// note.Asked holds all tokens that the check looked up. NoteSubject.Asked is one subject's token
+	// count. Told holds the listings in the answer. Size is the ledger size at the time of the check.
 	*note = store.PaymentNote{Transaction: strings.Clone(p.TransactionID[:min(len(p.TransactionID), maxTransactionIDBytes)]), Amount: p.Amount, Currency: strings.Clone(p.Currency),
 		Phase: p.Phase, Purpose: p.Purpose, Advice: v.Advice, Size: v.Head.Size,
 		Subjects: note.Subjects[:0], Asked: note.Asked[:0], Told: note.Told[:0]}
@@ -162,8 +161,8 @@ func notePause(noteCount int, elapsed time.Duration) time.Duration {
 	return min(maxPause, max(time.Duration(noteCount)*minTimePerNote, pauseFactor*elapsed)-elapsed)
 }
 
-// writeLoop writes the queued notes in batches. It also writes when idle, which lets the journal
-// remove old notes.
+// writeLoop writes the queued notes in batches. When idle, it writes empty batches, because the
+// journal removes old notes during writes.
 func (k *Keeper) writeLoop(ctx context.Context) {
 	examiner := k.newExaminer()
 	tick := time.NewTicker(time.Second)
@@ -216,9 +215,9 @@ func (k *Keeper) Flush() error {
 // write adds a batch of notes to the journal.
 //
 // If a listing changed while a note was queued, the search for that change has missed the note. So
-// write examines every note whose check ran on an older ledger. In case we crash before that,
-// Journal.Write first rewinds the cursor to the oldest such ledger size. The next start then
-// examines every note in the journal.
+// write examines every note whose check used an outdated ledger. Journal.Write first rewinds the
+// cursor to the oldest ledger size that those checks used. If the node crashes before the notes are
+// examined, the rewound cursor triggers a full search at the next start.
 func (k *Keeper) write(batch []*store.PaymentNote, examiner *examiner) (err error) {
 	if k.writeError() != nil {
 		k.dropped.Add(uint64(len(batch)))

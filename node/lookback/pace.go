@@ -10,13 +10,13 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// When a listing changes, the journal of past checks is searched for its token, the hash of the
-// listed identifier. A bulk import changes so many listings that this search would starve the
+// When a listing changes, the node searches the journal of past checks for the listing's token
+// (hashed identifier). A bulk import changes so many listings that this search would starve the
 // goroutine that applies the import. The node would fall behind and eventually mark every answer as
 // stale.
 //
-// So during an import, the search pauses between steps. Small changes are treated as urgent and
-// searched for before each step, so that they do not wait for the import.
+// So during an import, the search pauses between steps. Tokens from small transactions are urgent.
+// They are handled before each step, so that they do not wait for the import.
 
 const (
 	// maxUrgentChanges is the maximum number of tokens that a transaction can change without
@@ -24,9 +24,9 @@ const (
 	maxUrgentChanges = 64
 	// maxUrgentTokens caps the urgent set. Any excess waits for the regular search.
 	maxUrgentTokens = 4096
-	// importIdleTime is how long after its last large transaction an import is considered finished.
+	// importIdleTime is the time without large transactions after which an import counts as finished.
 	importIdleTime = time.Second
-	// importPauseFactor limits the search to a twentieth of the time during an import.
+	// importPauseFactor limits the search to 1/20 of the wall time during an import.
 	importPauseFactor = 20
 	// tokensPerStep and notesPerStep are the sizes of one step, which takes about a millisecond.
 	tokensPerStep = 64

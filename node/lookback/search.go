@@ -22,7 +22,7 @@ type backlog struct {
 	mu         sync.Mutex
 	keys       map[store.Key]struct{}
 	examineAll bool          // too many changes to track; examine all notes
-	ledgerSize uint64        // size of the ledger after the last change in the backlog
+	ledgerSize uint64        // ledger size after the backlog's last change
 	wake       chan struct{} // capacity 1; wakes searchChanges
 
 	urgent       map[store.Key]struct{} // tokens changed outside of bulk imports; searched first
@@ -93,7 +93,7 @@ func (k *Keeper) Resume(size uint64) {
 }
 
 const (
-	// fullSearchInterval is the interval of unconditional full searches. They are needed because
+	// fullSearchInterval is the time between periodic full searches. They are needed because
 	// some listings take effect on a date, without any command.
 	fullSearchInterval = 24 * time.Hour
 	// searchDelay batches changes, and lets the other nodes apply a new listing first. Protecting
@@ -176,7 +176,7 @@ func (e *examiner) examine(note *store.PaymentNote) ([]store.Alert, bool) {
 		return nil, false
 	}
 	e.current = appendListings(e.current[:0], &e.verdict)
-	if slices.Equal(e.current, note.Told) { // Told holds the listings that the institution knows
+	if slices.Equal(e.current, note.Told) { // Told holds the listings already reported to the institution
 		return nil, false
 	}
 	now := max(e.keeper.Now().UnixMilli(), e.keeper.checker.Load().Time)
@@ -204,9 +204,9 @@ func (e *examiner) buildQuery(note *store.PaymentNote) {
 // compare returns an alert for each listing that was added, became stricter, or was lifted since
 // the note was written.
 //
-// There is no alert if a listing became milder. There is none for an expired listing either,
-// because the original answer included the expiry date. Stricter advice counts only if it is also
-// stricter than the original answer. A more severe risk level always counts.
+// A listing that became milder produces no alert. Neither does an expired listing, because the
+// original answer included the expiry date. A listing counts as stricter if its risk level is more
+// severe, or if its advice exceeds both its previous advice and the original answer.
 func (e *examiner) compare(note *store.PaymentNote, now int64) []store.Alert {
 	var alerts []store.Alert
 	for i := range e.current {
@@ -241,7 +241,7 @@ func (e *examiner) newAlert(note *store.PaymentNote, change store.Change, listin
 func (k *Keeper) completeAlert(a *store.Alert, now int64) {
 	listing, err := k.state.Reader().ByID(k.checker.Load().Version, a.Listing)
 	if err != nil {
-		k.Log.Warn("an alert has no token and no cause, because its listing cannot be read", "listing", a.Listing.String(), "error", err)
+		k.Log.Warn("failed to read a listing; its alert will omit the token and cause", "listing", a.Listing.String(), "error", err)
 	}
 	if err != nil || listing == nil {
 		return
@@ -252,9 +252,9 @@ func (k *Keeper) completeAlert(a *store.Alert, now int64) {
 	}
 }
 
-// mergeCase merges the entries of listings that belong to the same case as listing id. A case is a
-// group of listings created by one report. The merged entry has the strictest advice and the most
-// severe level of those entries. It is nil if there are none.
+// mergeCase merges the elements of listings that are in the same case as the given id. A case is a
+// group of listings created by one report. The result has their strictest advice and most severe
+// level. It is nil if no element matches.
 func (e *examiner) mergeCase(listings []store.NotifiedListing, id risk.ListingID) *store.NotifiedListing {
 	var merged *store.NotifiedListing
 	for i := range listings {

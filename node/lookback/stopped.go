@@ -20,8 +20,8 @@ import (
 // StoppedPayments re-evaluates stopped payments after the rules change, and creates an alert for
 // each payment that may now proceed.
 //
-// It uses two sources. The recorded answers hold the inputs of the rules. The journal holds the
-// alerts, and a short record of each recent payment, called a note.
+// It reads each payment's rule inputs from the recorded answers, and writes the alerts to the
+// journal. The journal also holds a short record of each recent payment, called a note.
 type StoppedPayments struct {
 	*Keeper
 	answers  Answers
@@ -36,8 +36,8 @@ type StoppedPayments struct {
 
 // Answers provides the answers recorded by the institution's nodes.
 type Answers interface {
-	// EachStricterAnswer calls visit for each of this node's answers that is stricter than allow,
-	// newest first.
+	// EachStricterAnswer calls visit for each of this node's answers with advice stricter than
+	// "allow", newest first.
 	EachStricterAnswer(ctx context.Context, from, endMillis int64, visit func(*apiv1.Decision) bool) error
 	// HaveLaterAnswers reports for each payment whether another node has a more recent answer.
 	HaveLaterAnswers(context.Context, []*apiv1.Decision) []bool
@@ -85,7 +85,7 @@ func (s *StoppedPayments) Run(ctx context.Context) error {
 			continue
 		}
 		if err := s.searchAfterChange(ctx); err != nil && ctx.Err() == nil {
-			s.Log.Warn("cannot create alerts about payments that may proceed after a rule change; the node tries again", "error", err)
+			s.Log.Warn("failed to re-evaluate stopped payments after a rule change; will retry", "error", err)
 		}
 	}
 	return nil
@@ -150,7 +150,7 @@ type candidate struct {
 	payment store.PaymentKey
 }
 
-var errStale = errors.New("this node is out of touch with the network")
+var errStale = errors.New("this node's data is stale")
 
 // searchStopped re-evaluates earlier payments, newest first. Only the latest answer to each payment
 // is considered.

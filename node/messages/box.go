@@ -34,9 +34,9 @@ type Box struct {
 	file        *recordfile.File
 	threads     map[string]*thread
 	orders      map[string][]*thread // threads by the purchase orders in their first message
-	groups      map[string][]*thread // threads by the group of their request; see partner.GroupOf
+	groups      map[string][]*thread // threads by hold group; see partner.GroupOf
 	byHash      map[Hash]*storedMessage
-	undelivered map[Hash]*storedMessage // messages between institutions without a receipt
+	undelivered map[Hash]*storedMessage // messages that still need a receipt
 	byCursor    []*storedMessage        // ordered by cursor; includes replaced and deleted messages
 	bytes       map[string]int          // size of messages and receipts, by sender
 	cursor      uint64                  // number of the last change
@@ -45,15 +45,14 @@ type Box struct {
 
 	hasDeletedAcceptances bool // set by Open if the node's data was old or damaged
 
-	isIncomplete       bool          // a write has failed, so the file may lack a message
+	isIncomplete       bool          // a write has failed, so a message may be missing from the file
 	hasDeletedMessages bool          // the file still contains deleted messages
 	compactedAt        time.Time     // when the file was last rewritten without its deleted messages
 	compactedRecords   int           // number of records in the file at that time
 	changed            chan struct{} // closed on the next change
 }
 
-// thread contains the messages about one hold (a stop on a payout), warning or acceptance; see
-// [Thread].
+// thread contains the messages about one hold, warning or acceptance; see [Thread].
 type thread struct {
 	threadID   string
 	orders     []string          // the thread's keys in Box.orders
@@ -79,7 +78,7 @@ type storedMessage struct {
 // was old or damaged, and Open deletes all acceptances.
 //
 // An acceptance approves a partner's holds automatically. Old or damaged data may contain an
-// acceptance but lack its later withdrawal.
+// acceptance that has since been withdrawn.
 func Open(path string, incarnation uint64, now func() time.Time) (*Box, error) {
 	b := &Box{path: path, now: now, threads: map[string]*thread{}, orders: map[string][]*thread{}, groups: map[string][]*thread{}, byHash: map[Hash]*storedMessage{}, undelivered: map[Hash]*storedMessage{}, bytes: map[string]int{}, changed: make(chan struct{})}
 	damage, err := recordfile.Read(path, func(data []byte) error {
@@ -104,7 +103,7 @@ func Open(path string, incarnation uint64, now func() time.Time) (*Box, error) {
 	for _, t := range b.threads {
 		t.updateState(openedAt)
 		if last := t.list[len(t.list)-1]; !t.changedByTime() {
-			t.updateState(last.AtMs) // the first Tick reports deadlines that have passed since
+			t.updateState(last.AtMs) // so that the first Tick reports deadlines that passed after this message
 		}
 	}
 	if err == nil {
@@ -117,7 +116,7 @@ func Open(path string, incarnation uint64, now func() time.Time) (*Box, error) {
 	return b, nil
 }
 
-// applyRecord applies a record of the file. r.Life is the incarnation; see [Open]. r.Moved is the
+// applyRecord applies a record read from the file. r.Life is the incarnation; see [Open]. r.Moved is the
 // id of a thread whose state changed because time passed.
 func (b *Box) applyRecord(r *apiv1.MessageRecord) error {
 	b.cursor, b.incarnation = max(b.cursor, r.Cursor), max(b.incarnation, r.Life)
@@ -149,8 +148,7 @@ func (b *Box) deleteThread(threadID string) {
 	}
 }
 
-// indexByOrders adds a thread to the index under the given orders, and removes it from the index
-// under its earlier orders.
+// indexByOrders indexes a thread under the given orders, replacing its previous index entries.
 func (b *Box) indexByOrders(t *thread, orders []string) {
 	if slices.Equal(t.orders, orders) {
 		return
@@ -167,7 +165,7 @@ func (b *Box) indexByOrders(t *thread, orders []string) {
 	t.orders = orders
 }
 
-// indexByGroup moves a thread to a group in the index. An empty group removes the thread from the index.
+// indexByGroup indexes a thread under the given group. An empty group id removes the thread from the index.
 func (b *Box) indexByGroup(t *thread, group string) {
 	if t.group == group {
 		return
@@ -184,12 +182,12 @@ func decodeMessage(k *apiv1.KeptMessage) (*storedMessage, error) {
 	m := &apiv1.PartnerMessage{}
 	encoded := k.GetSigned().GetMessage()
 	if err := m.UnmarshalVT(encoded); err != nil || len(encoded) == 0 {
-		return nil, errors.Join(errors.New("a message cannot be read"), err)
+		return nil, errors.Join(errors.New("failed to decode a message"), err)
 	}
 	return &storedMessage{KeptMessage: k, message: partner.Message{PartnerMessage: m, Encoded: encoded}, hash: sha256.Sum256(encoded)}, nil
 }
 
-// addMessage adds a message to its thread, or replaces the copy that is there.
+// addMessage adds a message to its thread, replacing any existing copy.
 func (b *Box) addMessage(stored *storedMessage) *thread {
 	t := b.threads[stored.message.About]
 	if t == nil {
@@ -223,7 +221,7 @@ func (t *thread) changedByTime() bool {
 	return !slices.ContainsFunc(t.messages, func(k *storedMessage) bool { return k.cursor == t.cursor })
 }
 
-// updateState derives a thread's state, its end and the time of its next change from the messages and the time.
+// updateState recomputes t.state, t.endedAt and t.nextChange as of now.
 func (t *thread) updateState(now int64) {
 	t.state, t.endedAt, t.nextChange, t.stateAt = "", 0, 0, now
 	if h := partner.HoldOf(t.list, now); h != nil {
@@ -320,7 +318,7 @@ func (b *Box) Tick(isClockTrusted bool) (changed []string, err error) {
 	defer b.mu.Unlock()
 	now := b.now()
 	for threadID, t := range b.threads {
-		if previous := t.state; t.stateAt > now.UnixMilli() { // the clock was ahead
+		if previous := t.state; t.stateAt > now.UnixMilli() { // the clock has been set back
 			if t.updateState(now.UnixMilli()); t.state != previous {
 				t.nextChange = now.UnixMilli()
 			}

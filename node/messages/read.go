@@ -90,7 +90,7 @@ func (b *Box) LastCursor() uint64 {
 	return b.cursor
 }
 
-// Changed returns a channel that is closed with the next change.
+// Changed returns a channel that is closed on the next change.
 func (b *Box) Changed() <-chan struct{} {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -104,8 +104,8 @@ func (b *Box) Has(hash Hash) bool {
 	return b.byHash[hash] != nil
 }
 
-// IsStored reports whether the message of k is stored. If k has a receipt, a receipt must be stored
-// too.
+// IsStored reports whether k's message is stored. If k has a receipt, the stored copy must also
+// have one.
 func (b *Box) IsStored(k *apiv1.KeptMessage) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -220,8 +220,8 @@ func (b *Box) Usage(from, institution string) (holds, warnings, bytes, total int
 	return holds, warnings, b.bytes[from], total
 }
 
-// WaitingSince returns two times in Unix milliseconds. asked is the time of the oldest hold request that the institution
-// has not answered. undelivered is the time of its oldest message without a receipt. Each is zero if there is none.
+// WaitingSince returns the time of the oldest unanswered hold request to the institution, and the time of the
+// institution's oldest undelivered message. Each is in Unix milliseconds, or zero if nothing is waiting.
 func (b *Box) WaitingSince(institution string) (asked, undelivered int64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -238,9 +238,9 @@ func (b *Box) WaitingSince(institution string) (asked, undelivered int64) {
 	return asked, undelivered
 }
 
-// WasDamaged reports whether the file was damaged when it was opened, so that messages may be lost.
+// WasDamaged reports whether the file was damaged when it was opened. If so, messages may have been lost.
 func (b *Box) WasDamaged() bool { return b.isDamaged }
 
 // HasDroppedAcceptances reports whether [Open] has deleted acceptances. Open does so if the node's
-// data was old or damaged, because such data may lack the withdrawal of an acceptance.
+// data was old or damaged, because such data may contain acceptances that were later withdrawn.
 func (b *Box) HasDroppedAcceptances() bool { return b.hasDeletedAcceptances }

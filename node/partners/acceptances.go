@@ -14,8 +14,7 @@ import (
 const automaticApprover = "acceptance"
 
 // prepareAutomaticPermission prepares the permission for a newly requested hold that an acceptance covers.
-// The permission is stored together with the request, so nobody sees the request without the
-// permission.
+// The permission is stored together with the request, so the request never appears to need approval.
 func (d *delivery) prepareAutomaticPermission(m *apiv1.PartnerMessage, encoded []byte) error {
 	if m.What != partner.Ask || len(d.messageStore.Thread(m.About, d.Institution()).Messages) > 0 {
 		return nil
@@ -38,7 +37,7 @@ func (d *delivery) prepareAutomaticPermission(m *apiv1.PartnerMessage, encoded [
 	return nil
 }
 
-// permitHoldsWithinLimits permits each of the given stored holds if an acceptance covers it.
+// permitHoldsWithinLimits permits the holds in threadIDs that an acceptance covers.
 func (s *Service) permitHoldsWithinLimits(threadIDs []string) error {
 	for _, id := range threadIDs {
 		if m := s.automaticPermission(s.messageStore.Thread(id, s.Institution()).Messages); m != nil {
@@ -75,7 +74,7 @@ func (s *Service) hasEarlierHold(hold *partner.HoldState) bool {
 	})
 }
 
-// validateAutomaticHold returns an error if money of the same order would be held a second time
+// validateAutomaticHold returns an error if money for the same order would be held a second time
 // without a person's permission. This can happen if two nodes each permitted a different request
 // about the order.
 func (s *Service) validateAutomaticHold(hold *partner.HoldState) error {
@@ -83,7 +82,7 @@ func (s *Service) validateAutomaticHold(hold *partner.HoldState) error {
 		return other.Partner == hold.Asker && other.Held > 0
 	}) {
 		return bilingual.Errorf("该订单已为另一请求自动止付，本请求须由人工批准",
-			"id: money of the order is already held for another request, which was allowed automatically; a person must allow this one: risknet hold allow")
+			"id: money for this order is already held under another request, so automatic approval does not apply; to approve this request, use risknet hold allow")
 	}
 	return nil
 }

@@ -123,7 +123,7 @@ func TestOrderIsHeldOnceAndInOneCurrency(t *testing.T) {
 	if err := answer(0, &apiv1.AnswerHoldRequest{Answer: partner.Returned}); err != nil {
 		t.Fatal(err)
 	}
-	for i, want := range map[int]string{1: "amount: 5.00 CNY of order A-1 are already held", 2: "currency: order A-1 was paid in CNY"} {
+	for i, want := range map[int]string{1: "amount: 5.00 CNY of order A-1 is already held", 2: "currency: order A-1 was paid in CNY"} {
 		if err := answer(i, newHeldAnswer()); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)
 		}

@@ -25,9 +25,8 @@ type Complaints interface {
 	Complaints(context.Context, func(*risk.Complaint)) error
 }
 
-// complaintWindow starts when a complaint ends. The holds that the complaint affects can be found
-// only within this window. The search needs the listing's token, which is destroyed after this time
-// if the listing was false.
+// complaintWindow is how long the affected holds can still be found after a complaint ends. The
+// search needs the listing's token, and a false listing's token is destroyed after this time.
 const complaintWindow = risk.ClearedTokenRetentionDays * 24 * time.Hour
 
 // complaintHolds contains this institution's hold requests that are affected by a complaint against
@@ -37,13 +36,13 @@ type complaintHolds struct {
 	merchant        *apiv1.AskedToken
 	code            uint32        // risk code of the listing
 	conceded        []*apiv1.Hold // withdrawn, or to be withdrawn, because this institution lost the complaint
-	kept            []*apiv1.Hold // not withdrawn, because of a police or court order
+	kept            []*apiv1.Hold // kept in force by a police or court order
 	merchantUnknown []*apiv1.Hold // same risk code, but the merchant's tokens cannot be compared
 	toReview        []*apiv1.Hold // same merchant, but this institution did not lose the complaint
 }
 
-// hasRecentlyEndedListing reports whether c ended the listing that it disputed, no more than
-// complaintWindow ago. For a closed complaint, c.StateSince returns when it closed.
+// hasRecentlyEndedListing reports whether c caused the disputed listing to end within the last
+// complaintWindow. For a closed complaint, c.StateSince returns when it closed.
 func hasRecentlyEndedListing(c *risk.Complaint, now int64) bool {
 	return c != nil && slices.Contains([]risk.ComplaintState{risk.Conceded, risk.Overturned, risk.Lapsed}, c.State) && now-c.StateSince() < complaintWindow.Milliseconds()
 }
@@ -75,7 +74,7 @@ func (s *Service) endedMerchantListings(c *risk.Complaint) (listings []*risk.Lis
 }
 
 // requestsOpenAt returns the current state of the institution's hold requests that were open at the
-// given time. Requests from older releases lack the merchant, so it is looked up in the stored
+// given time. Requests from older releases omit the merchant, so it is looked up in the stored
 // answers to payment checks.
 func (s *Service) requestsOpenAt(ctx context.Context, atMillis int64) ([]*apiv1.Hold, error) {
 	var holds, withoutMerchant []*apiv1.Hold
@@ -146,14 +145,14 @@ func (s *Service) findComplaintHolds(ctx context.Context, c *risk.Complaint) (af
 func (s *Service) readComplaint(text string) (*risk.Complaint, error) {
 	id, err := risk.ParseID(text)
 	if err != nil {
-		return nil, wire.Refuse(codes.InvalidArgument, bilingual.Errorf("异议编号 %q 无效", "complaint: %q is not 32 hex digits; see risknet complaint list", text))
+		return nil, wire.Refuse(codes.InvalidArgument, bilingual.Errorf("异议编号 %q 无效", "complaint: id %q must be 32 hex digits; see risknet complaint list", text))
 	}
 	c, _, err := s.Complaints.Complaint(id)
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
 	if c == nil {
-		return nil, wire.Refuse(codes.NotFound, bilingual.Errorf("没有编号为 %s 的异议申诉", "complaint: there is no complaint %s; see risknet complaint list", text))
+		return nil, wire.Refuse(codes.NotFound, bilingual.Errorf("没有编号为 %s 的异议申诉", "complaint: id %s was not found; see risknet complaint list", text))
 	}
 	return c, nil
 }

@@ -14,10 +14,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// If an institution loses a complaint about a merchant, its nodes withdraw the holds (payout stops
-// at partners) that it requested because of the disputed report. The ledger and the messages are
-// enough to find these holds. So any node of the institution can withdraw them, even after a
-// restart, and nothing has to be saved.
+// A hold stops a partner's payout for an order. An institution may request holds because it has
+// reported a merchant. If it then loses a complaint against that report, its nodes withdraw the
+// holds. Any of its nodes can find them from the ledger and the stored messages, even after a
+// restart, so no extra state is saved.
 //
 // The withdrawal looks like one sent by a person: it mentions neither the complaint nor the
 // listing, and its timestamp differs from the complaint's. Otherwise it would reveal the
@@ -37,7 +37,7 @@ type complaintScan struct {
 	complaints map[risk.ID]*successfulComplaint
 }
 
-// successfulComplaint is a complaint that has ended its listing.
+// successfulComplaint is a complaint that caused the disputed listing to end.
 type successfulComplaint struct {
 	*risk.Complaint
 	foundAt   time.Time
@@ -67,8 +67,8 @@ func (s *Service) followComplaints(ctx context.Context, scan *complaintScan) err
 	return errors.Join(errs...)
 }
 
-// scanComplaints reads all complaints if the ledger has grown. Scans are spaced out so that they use at most 5% of
-// the time.
+// scanComplaints reads all complaints if the ledger has grown. Scans are spaced out to take at most 5% of
+// the wall time.
 func (s *Service) scanComplaints(ctx context.Context, scan *complaintScan) error {
 	size, start, now := s.Complaints.Head().Size, time.Now(), s.Now().UnixMilli()
 	if size == scan.size || start.Before(scan.nextScan) {
@@ -86,16 +86,16 @@ func (s *Service) scanComplaints(ctx context.Context, scan *complaintScan) error
 	return err
 }
 
-// isOwnTurn reports whether this node's turn has come, that is, whether the institution's nodes
-// with lower ids have had theirs. A node that seems to be down is not skipped. If it were, nodes
-// that start together would all act at once, because each considers the others to be down.
+// isOwnTurn reports whether this node's turn has come, which is after the turns of the
+// institution's nodes with lower ids. Nodes that seem to be down still get a turn. Otherwise nodes
+// that start together would consider each other down, and would all act at once.
 func (s *Service) isOwnTurn(since time.Time) bool {
 	siblings, _ := s.Siblings() // without the list, a withdrawal may be sent twice, which is harmless
 	precedingNodes := slices.DeleteFunc(siblings, func(n *risk.NodeRecord) bool { return n.Node.String() > s.ID.String() })
 	return time.Since(since) >= time.Duration(1+len(precedingNodes))*turnLength
 }
 
-// WithdrawConcededHolds withdraws the holds of a lost complaint without waiting for this node's turn.
+// WithdrawConcededHolds withdraws the holds affected by a lost complaint, without waiting for this node's turn.
 func (s *Service) WithdrawConcededHolds(ctx context.Context, req *apiv1.WithdrawConcededHoldsRequest) (*apiv1.WithdrawConcededHoldsResponse, error) {
 	if err := wire.KnownFieldsOnly(req); err != nil {
 		return nil, withInvalidArgument(err)
@@ -112,7 +112,8 @@ func (s *Service) WithdrawConcededHolds(ctx context.Context, req *apiv1.Withdraw
 	return &apiv1.WithdrawConcededHoldsResponse{Withdrawn: affected.conceded, Kept: affected.kept, Unmatched: affected.merchantUnknown}, nil
 }
 
-// handleComplaint withdraws the holds of a lost complaint, and creates inbox entries for all affected holds.
+// handleComplaint creates inbox entries for the holds that a complaint affects. If this institution
+// lost the complaint, it first withdraws the conceded holds.
 func (s *Service) handleComplaint(ctx context.Context, c *risk.Complaint) (complaintHolds, error) {
 	affected, err := s.findComplaintHolds(ctx, c)
 	if err != nil {
@@ -124,10 +125,10 @@ func (s *Service) handleComplaint(ctx context.Context, c *risk.Complaint) (compl
 			return affected, err
 		}
 	}
-	// If we crash here, the next start finds the withdrawn holds again, and creates the entries. A
-	// person should look at the holds in toReview, because this institution did not lose the
-	// complaint. The same applies to merchantUnknown, because those holds may concern another
-	// merchant.
+	// If we crash here, the next start finds the withdrawn holds again, and creates the entries.
+	//
+	// Two sets of holds are left for staff to review. For toReview, this institution did not lose
+	// the complaint. The holds in merchantUnknown may concern a different merchant.
 	return affected, errors.Join(s.putComplaintEntry("holds_conceded", c, affected, affected.conceded), s.putComplaintEntry("holds_kept", c, affected, affected.kept),
 		s.putComplaintEntry("holds_unmatched", c, affected, affected.merchantUnknown), s.putComplaintEntry("holds_doubted", c, affected, affected.toReview))
 }
@@ -138,7 +139,7 @@ func (s *Service) copyWithdrawals(ctx context.Context, holds []*apiv1.Hold) {
 	if err := s.copyFrom(ctx, func(record *risk.NodeRecord) bool {
 		return record.Institution == s.Institution() || slices.ContainsFunc(holds, func(h *apiv1.Hold) bool { return h.Partner == record.Institution })
 	}); err != nil {
-		s.Log.Debug("holds of another node are not known yet, so a withdrawal may be sent twice", "error", err)
+		s.Log.Debug("failed to copy holds from another node, so a withdrawal may be sent twice", "error", err)
 	}
 }
 

@@ -31,8 +31,8 @@ const maxCopiesPerCall = 500
 type copyProgress struct {
 	mu        sync.Mutex
 	cursors   map[risk.ID]uint64
-	readToEnd map[risk.ID]bool // nodes that were read to the end
-	// changed contains, by node, the ids of the holds and warnings that were copied. A colleague
+	readToEnd map[risk.ID]bool // nodes whose messages have all been copied at least once
+	// changed maps each node to the ids of the holds and warnings copied from it. A colleague
 	// may have requested the same hold at this node, so they must be examined for duplicates. They
 	// are examined only after all of that node's messages have been read, because a later page may
 	// contain more messages about them.
@@ -52,7 +52,7 @@ func (c *copyProgress) addChanged(node risk.ID, ids []string) {
 	c.changed[node] = append(c.changed[node], ids...)
 }
 
-// removeChanged clears c.changed[node] and returns the ids that it contained.
+// takeChanged returns and clears c.changed[node].
 func (c *copyProgress) removeChanged(node risk.ID) []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -67,8 +67,8 @@ func (c *copyProgress) cursorOf(node risk.ID) uint64 {
 	return c.cursors[node]
 }
 
-// record saves the cursor up to which a node was read. isComplete means that the node was read to
-// the end.
+// record saves the next cursor to read from a node. isComplete means that all of the node's
+// messages have been copied.
 func (c *copyProgress) record(node risk.ID, next uint64, isComplete bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -103,13 +103,13 @@ func (s *Service) CopyMessages(ctx context.Context, req *apiv1.CopyMessagesReque
 // are read later.
 func (s *Service) copyMessagesFromOwnNodes(ctx context.Context) {
 	if err := s.copyFrom(ctx, func(node *risk.NodeRecord) bool { return node.Institution == s.Institution() }); err != nil {
-		s.Log.Debug("holds and warnings of another node are not known yet", "error", err)
+		s.Log.Debug("failed to copy holds and warnings from another node", "error", err)
 	}
 }
 
 // copyAll copies new messages from the institution's other nodes. Normally it reads each partner's
 // nodes only once after startup. While a node of this institution is down, it reads them on every
-// call, because the missing node may have signed receipts for messages that no other node here has.
+// call, because that node may be the only one that received some of the partners' messages.
 func (s *Service) copyAll(ctx context.Context) error {
 	nodes, err := s.Nodes()
 	if err != nil {
@@ -125,7 +125,7 @@ func (s *Service) copyAll(ctx context.Context) error {
 	}))
 }
 
-// ignoreUnreachable ignores the errors of nodes that are down. These nodes are read when they are back.
+// ignoreUnreachable returns nil if err means that a node is down. That node is read once it recovers.
 func ignoreUnreachable(err error) error {
 	switch status.Code(err) {
 	case codes.Unavailable, codes.DeadlineExceeded, codes.Canceled:
@@ -191,7 +191,7 @@ func (s *Service) copyMessagesFromNode(ctx context.Context, from *risk.NodeRecor
 	return s.processCopiedRequests(from)
 }
 
-// processCopiedRequests runs after all messages of a node have been copied. It withdraws duplicate
+// processCopiedRequests runs after all of a node's messages have been copied. It withdraws duplicate
 // hold requests. If the node belongs to a partner, it also permits the requests that were approved
 // in advance. If either step fails, the next call retries.
 func (s *Service) processCopiedRequests(from *risk.NodeRecord) error {

@@ -7,7 +7,7 @@ package partners
 // misses nothing.
 const cursorNodeBits = 12
 
-// cursorNode returns the low bits of all cursors of this node.
+// cursorNodeTag returns the low bits that identify this node's cursors.
 func (s *Service) cursorNode() uint64 {
 	return (uint64(s.ID[0])<<8 | uint64(s.ID[1])) % (1 << cursorNodeBits)
 }
@@ -15,13 +15,13 @@ func (s *Service) cursorNode() uint64 {
 // cursorFor converts a position in this node's messages into a cursor for clients.
 func (s *Service) cursorFor(position uint64) uint64 { return position<<cursorNodeBits | s.cursorNode() }
 
-// positionOf is the inverse of cursorFor. It returns 0 for a cursor of another node.
+// positionOf is the inverse of cursorFor. It returns 0 for another node's cursor.
 func (s *Service) positionOf(cursor uint64) uint64 {
 	if cursor%(1<<cursorNodeBits) != s.cursorNode() {
 		return 0
 	}
 	position := cursor >> cursorNodeBits
-	if position > s.messageStore.LastCursor() { // a cursor of another node with the same low bits
+	if position > s.messageStore.LastCursor() { // issued by another node with the same low bits
 		return 0
 	}
 	return position

@@ -64,7 +64,7 @@ func (s *Service) reasonForWaiting(threadID, institution string, t messages.Thre
 	if reason := s.failures.reasonFor(threadID, institution); reason != nil || s.Now().UnixMilli()-t.Messages[len(t.Messages)-1].AtMs < callTimeout.Milliseconds() {
 		return reason
 	}
-	return bilingual.Errorf("%s 尚未收到", "%s has not received it yet", institution)
+	return bilingual.Errorf("%s 尚未收到", "%s has not received the message yet", institution)
 }
 
 // isDue reports whether it is time for the next attempt.
@@ -75,7 +75,7 @@ func (attempts *failedAttempts) isDue(target string, now time.Time) bool {
 	return !now.Before(next) || next.Sub(now) > retryDelay // the clock was set back
 }
 
-// nextAttempt returns the time of the next attempt after a failure. It is zero if the last attempt was successful.
+// nextAttempt returns the time of the next attempt after a failure. It is zero if the last attempt succeeded.
 func (attempts *failedAttempts) nextAttempt(target string) time.Time {
 	attempts.mu.Lock()
 	defer attempts.mu.Unlock()
@@ -95,7 +95,7 @@ func (attempts *failedAttempts) record(target string, now time.Time, err error) 
 	}
 }
 
-// sentMessages tracks which of this institution's messages the node has already tried to deliver.
+// deliveryProgress tracks which of this institution's messages the node has already tried to deliver.
 // Once a second, all pending messages are sent again. In between, only new messages are sent, so
 // that a large backlog does not slow down a client that requests many holds.
 type sentMessages struct {
@@ -148,8 +148,8 @@ func (s *Service) deliverWaiting(ctx context.Context) error {
 	return nil
 }
 
-// deliverTo tries the nodes of an institution one after the other, until all messages have a receipt. Nodes whose last
-// attempt has failed come last. It returns an error if no node has answered.
+// deliverTo tries each of an institution's nodes until all messages have a receipt. Nodes that failed on
+// the previous attempt are tried last. It returns an error if no node responds.
 func (s *Service) deliverTo(ctx context.Context, to string, nodes []*risk.NodeRecord, pending []partner.Message) error {
 	lastErr, hasAnswered := bilingual.Errorf("%s 目前在网络中没有节点", "%s has no node in the network now", to), false
 	partnerNodes := slices.DeleteFunc(slices.Clone(nodes), func(r *risk.NodeRecord) bool { return r.Institution != to })
@@ -194,8 +194,8 @@ func (s *Service) deliverInBatches(ctx context.Context, to apiv1.PartnerNodesCli
 	return nil
 }
 
-// postpone defers the pending messages of one kind, such as hold requests, for which the partner
-// has no room. It returns the remaining messages.
+// postpone defers all pending messages of one kind, such as hold requests, because the partner
+// cannot store any more of them. It returns the remaining messages.
 func (s *Service) postpone(pending []partner.Message, kind string, reason error) (remaining []partner.Message) {
 	for _, m := range pending {
 		if m.What == kind {
@@ -229,12 +229,12 @@ func (s *Service) deliverBatch(ctx context.Context, to apiv1.PartnerNodesClient,
 	switch {
 	case status.Code(err) == codes.Unimplemented:
 		return nil, bilingual.Errorf("%[2]s 的节点 %[1]s 不支持止付请求和风险交易通知，请联系该机构升级",
-			"node %s of %s does not support holds and warnings; ask %s to update it", node.Name, node.Institution, node.Institution)
+			"node %s of %s does not support holds and warnings; ask %s to upgrade the node", node.Name, node.Institution, node.Institution)
 	case err != nil:
 		return nil, bilingual.Errorf("%[2]s 的节点 %[1]s 没有应答", "node %s of %s does not answer", node.Name, node.Institution)
 	case len(response.Results) != len(req.Messages):
 		return nil, bilingual.Errorf("%[2]s 的节点 %[1]s 只签收了 %[4]d 条消息中的 %[3]d 条",
-			"node %s of %s has confirmed only %d of %d messages", node.Name, node.Institution, len(response.Results), len(req.Messages))
+			"node %s of %s acknowledged only %d of %d messages", node.Name, node.Institution, len(response.Results), len(req.Messages))
 	}
 	var confirmed []*apiv1.KeptMessage
 	postponedCount := 0
@@ -266,7 +266,7 @@ func (s *Service) currentSignature(signed *apiv1.SignedMessage) (*apiv1.SignedMe
 func (s *Service) verifierOf(node *risk.NodeRecord) (ledger.Verifier, error) {
 	net, err := s.State.Network()
 	if err != nil || net == nil {
-		return nil, errors.Join(err, errors.New("this node knows no network yet"))
+		return nil, errors.Join(err, errors.New("this node has no network information yet"))
 	}
 	return ledger.NewVerifier(net.Origin, node.LogKey.Bytes[:])
 }
@@ -274,9 +274,9 @@ func (s *Service) verifierOf(node *risk.NodeRecord) (ledger.Verifier, error) {
 func (s *Service) verifyResult(result *apiv1.DeliveredMessage, message *apiv1.SignedMessage, receiver *risk.NodeRecord) error {
 	switch {
 	case result.Refused != "":
-		return bilingual.Errorf("%s 拒收：%.200q", "%s refuses it: %.200q", receiver.Institution, result.Refused)
+		return bilingual.Errorf("%s 拒收：%.200q", "%s rejected the message: %.200q", receiver.Institution, result.Refused)
 	case result.Receipt == nil:
-		return bilingual.Errorf("%s 暂时无法接收：%.200q", "%s cannot accept it yet: %.200q", receiver.Institution, result.Later)
+		return bilingual.Errorf("%s 暂时无法接收：%.200q", "%s cannot accept the message yet: %.200q", receiver.Institution, result.Later)
 	}
 	return s.verifyReceipt(result.Receipt, message.Message, receiver)
 }

@@ -18,9 +18,9 @@ import (
 // request, or if someone asks again at another node because the first node has stopped. The nodes
 // find duplicates when they copy messages from each other, and withdraw all but the oldest request.
 //
-// If the partner already holds money for one of the requests, the duplicates are harmless, because
-// it holds no money for them. Copying then withdraws nothing. But a node that is still handling the
-// call for a duplicate withdraws that duplicate before it replies.
+// If the partner already holds money for one request, it will not hold more for a duplicate. Such
+// duplicates are harmless, so nodes do not withdraw them after copying. However, if the API call
+// that created a duplicate is still running, that call withdraws the duplicate before returning.
 
 // isSameRequest reports whether two messages ask for the same hold.
 func isSameRequest(a, b *apiv1.PartnerMessage) bool {
@@ -28,8 +28,8 @@ func isSameRequest(a, b *apiv1.PartnerMessage) bool {
 		a.Code == b.Code && a.Words == b.Words && a.Hours == b.Hours && a.Reference == b.Reference && a.UntilMs == b.UntilMs
 }
 
-// findSameRequests returns the open requests for the same hold as m. Requests for which money is
-// held come first, and ties are sorted oldest first.
+// findSameRequests returns the open requests for the same hold as m. Requests with held money
+// come first. Otherwise the oldest come first.
 func (s *Service) findSameRequests(m *apiv1.PartnerMessage) (openRequests []*partner.HoldState) {
 	for _, t := range s.requestsForSameOrder(m) {
 		if h := partner.HoldOf(t.Messages, s.Now().UnixMilli()); isSameRequest(t.Messages[0].PartnerMessage, m) && h.IsOpen() && !h.Withdrawn {
@@ -62,10 +62,10 @@ func (s *Service) validateNoOpenRequest(m *apiv1.PartnerMessage) error {
 		case !h.IsOpen() || h.Withdrawn || isNewer:
 		case h.State == partner.Asked:
 			return wire.Refuse(codes.AlreadyExists, bilingual.Errorf("本机构已请求 %s 就该订单止付 %s，正在等待答复（%s）；如需更改，请先撤回该请求",
-				"order: your institution has asked %s to hold %s of this order, and waits for the answer (%s); to change the request, withdraw it first", m.To, partner.Amount(h.Amount, h.Currency), h.Id))
+				"order: your institution has already asked %s to hold %s of this order and is waiting for an answer (request %s); to change the request, withdraw it first", m.To, partner.Amount(h.Amount, h.Currency), h.Id))
 		case m.Reference != "":
 			return wire.Refuse(codes.AlreadyExists, bilingual.Errorf("该订单已止付 %s（%s），请在该请求的页面凭文书申请延长",
-				"reference: %s of the order are already held (%s); extend that hold with the reference: risknet hold extend", partner.Amount(h.Held, h.Currency), h.Id))
+				"reference: %s is already held for this order (hold %s); to extend that hold, pass the reference to risknet hold extend", partner.Amount(h.Held, h.Currency), h.Id))
 		}
 	}
 	return nil

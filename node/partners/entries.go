@@ -18,7 +18,8 @@ import (
 // they get no new entry.
 const maxEndedAge = 7 * 24 * time.Hour
 
-// endedLongAgo reports whether the end of a hold, and any later return of its money, is older than maxEndedAge.
+// endedLongAgo reports whether a hold ended more than maxEndedAge ago. If its money was returned
+// later, the return counts as the end.
 func endedLongAgo(h *apiv1.Hold, now int64) bool {
 	return h.EndedAtMs != 0 && now-max(h.EndedAtMs, h.ReturnedAtMs) > maxEndedAge.Milliseconds()
 }
@@ -38,8 +39,8 @@ func (s *Service) updateInboxEntries(changedThreads []string) error {
 				other := partner.HoldOf(relatedThread.Messages, now)
 				groups[other.Group] = true
 				if other.Id != h.Id && other.IsOpen() && h.Held > 0 {
-					// Money of this order was held, so the other request may have left its group;
-					// see wasHeldBefore.
+					// Money was held for this order, so the other request may now need an entry
+					// separate from its group; see wasHeldBefore.
 					errs = append(errs, s.updateHoldEntries(relatedThread, other))
 				}
 			}
@@ -65,7 +66,7 @@ func (s *Service) updateHoldEntries(t messages.Thread, h *partner.HoldState) err
 	return errors.Join(err, s.updateExpiryReminder(hold.Id, []*apiv1.Hold{hold}, 0))
 }
 
-// updateOpenEntries permits the holds within the limits for automatic approval, and updates the
+// updateOpenEntries permits the holds that qualify for automatic approval, and updates the
 // entries of all open holds and warnings. This completes the work of a process that was killed just
 // after storing a message.
 func (s *Service) updateOpenEntries() error {
@@ -121,7 +122,7 @@ func entryDeadline(hold *apiv1.Hold, kind string) int64 {
 func (s *Service) updateHoldEntry(hold *apiv1.Hold, waitsForPerson bool) error {
 	id, kind := "hold-"+hold.Id, holdEntryKind(hold, waitsForPerson)
 	if endedLongAgo(hold, s.Now().UnixMilli()) && s.Inbox.Get(id) == nil {
-		return nil // a node with a new disk has copied an old hold
+		return nil // e.g. an old hold that was copied after a disk replacement
 	}
 	if hold.Received && (hold.State == partner.Refused && partner.IsAskerError(hold.Reason) || s.Inbox.Get("not-theirs-"+hold.Partner) != nil) {
 		s.partnersToRecount.Store(hold.Partner, nil)
@@ -145,7 +146,7 @@ func (s *Service) updateHoldEntry(hold *apiv1.Hold, waitsForPerson bool) error {
 }
 
 // updateMistakenRequestEntries maintains one inbox entry for each partner that has requested holds
-// by mistake. Such a request is "not theirs": the order does not exist, or was not paid by the
+// by mistake. NotTheirs counts these requests: the order does not exist, or the payer is not the
 // partner's customer.
 func (s *Service) updateMistakenRequestEntries() error {
 	var errs []error

@@ -54,8 +54,8 @@ func (s *Service) updateGroupEntries(group string) error {
 
 // groupEntryKind returns the kind of inbox entry that a group needs, and the holds that the entry
 // is about. The kind is empty if nobody has to act. The institution that received the requests sees
-// its most urgent task. The requester is notified when all holds have been answered, and again when
-// all have ended.
+// its most urgent task. The requester is notified when all requests have been answered, and again
+// when all holds have ended.
 func groupEntryKind(holds []*apiv1.Hold) (kind string, relevantHolds []*apiv1.Hold) {
 	if len(holds) == 0 {
 		return "", nil
@@ -104,7 +104,8 @@ func commonState(holds []*apiv1.Hold) (state, reason string) {
 	return state, reason
 }
 
-// describeHolds fills in an entry about one hold, or about some holds of a group with groupSize holds.
+// describeHolds fills in an entry about a single hold or part of a group. groupSize is the size of
+// the whole group.
 func describeHolds(e *apiv1.InboxEntry, kind string, holds []*apiv1.Hold, groupSize int) {
 	first := holds[0]
 	e.What, e.Partner, e.Code, e.DueMs = kind, first.Partner, first.Code, 0
@@ -125,7 +126,7 @@ func describeHolds(e *apiv1.InboxEntry, kind string, holds []*apiv1.Hold, groupS
 func (s *Service) updateExpiryReminder(holdOrGroupID string, holds []*apiv1.Hold, groupSize int) error {
 	id, now := "ending-"+holdOrGroupID, s.Now().UnixMilli()
 	// The holds of a group were placed one after another, so they end at slightly different times.
-	// Once the notice for one hold is due, include all of them, so that the entry is not reopened
+	// Once the reminder for one hold is due, include all of them, so that the entry is not reopened
 	// for each order.
 	endingHolds := selectHolds(holds, func(h *apiv1.Hold) bool { return partner.EndNoticeAt(h) != 0 })
 	if !slices.ContainsFunc(endingHolds, func(h *apiv1.Hold) bool { return partner.EndNoticeAt(h) <= now }) {

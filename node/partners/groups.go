@@ -43,7 +43,7 @@ func (s *Service) parseHoldRequests(ctx context.Context, req *apiv1.AskHoldsRequ
 		return nil, wire.Refuse(codes.InvalidArgument, err)
 	}
 	if len(req.Holds) == 0 || len(req.Holds) > partner.MaxGroup {
-		return nil, wire.Refuse(codes.InvalidArgument, bilingual.Errorf("每次须包含 1 至 %[2]d 笔订单，现有 %[1]d 笔", "holds: %d are given; give from 1 to %d at a time", len(req.Holds), partner.MaxGroup))
+		return nil, wire.Refuse(codes.InvalidArgument, bilingual.Errorf("每次须包含 1 至 %[2]d 笔订单，现有 %[1]d 笔", "holds: the request has %d holds; send 1 to %d at a time", len(req.Holds), partner.MaxGroup))
 	}
 	seen := map[[2]string]bool{}
 	for _, holdRequest := range req.Holds {
@@ -53,7 +53,7 @@ func (s *Service) parseHoldRequests(ctx context.Context, req *apiv1.AskHoldsRequ
 		}
 		key := [2]string{m.To, holdRequest.Order}
 		if seen[key] {
-			return nil, wire.Refuse(codes.InvalidArgument, bilingual.Errorf("订单 %q 重复", "order: %q is named twice; remove one of the two requests", holdRequest.Order))
+			return nil, wire.Refuse(codes.InvalidArgument, bilingual.Errorf("订单 %q 重复", "order: %q appears twice; remove one of the two requests", holdRequest.Order))
 		}
 		seen[key], requests = true, append(requests, m)
 	}
@@ -105,7 +105,7 @@ func formGroups(requests []*apiv1.PartnerMessage) {
 	}
 }
 
-// wasHeldBefore reports whether money of the order was held for another request from the same
+// wasHeldBefore reports whether the order's money was held under another request from the same
 // partner. If so, the given request must be answered separately from its group. Without this rule,
 // one answer to a group could prolong many holds without anyone noticing.
 func (s *Service) wasHeldBefore(request *apiv1.PartnerMessage) bool {
@@ -130,13 +130,14 @@ func (s *Service) holdsOfGroup(id string) (holds []*apiv1.Hold) {
 	return holds
 }
 
-// AnswerHoldGroup allows or refuses the waiting holds of a group. The settlement system still confirms each order.
+// AnswerHoldGroup allows or refuses a group's unanswered holds. The settlement system must still
+// confirm each hold separately.
 func (s *Service) AnswerHoldGroup(ctx context.Context, req *apiv1.AnswerHoldGroupRequest) (*apiv1.AnswerHoldGroupResponse, error) {
 	if err := wire.KnownFieldsOnly(req); err != nil {
 		return nil, wire.Refuse(codes.InvalidArgument, err)
 	}
 	if req.Answer != partner.Allow && req.Answer != partner.Refused {
-		return nil, wire.Refuse(codes.InvalidArgument, bilingual.Errorf("整批请求只能批准或拒绝", "answer: %q must be allow or refused; give other answers for each order", req.Answer))
+		return nil, wire.Refuse(codes.InvalidArgument, bilingual.Errorf("整批请求只能批准或拒绝", "answer: %q must be allow or refused; other answers must be sent for one order at a time", req.Answer))
 	}
 	s.copyMessagesFromOwnNodes(ctx) // a colleague may have answered at another node
 	s.addLock.Lock()
@@ -148,7 +149,7 @@ func (s *Service) AnswerHoldGroup(ctx context.Context, req *apiv1.AnswerHoldGrou
 	}
 	if sum, currency := partner.Sum(holds); req.Count != 0 && int(req.Count) != len(holds) || req.Amount != 0 && req.Amount != sum {
 		return nil, wire.Refuse(codes.FailedPrecondition, bilingual.Errorf("该批请求刚刚有变化，现有 %d 笔订单待答复，合计 %s，请重新查看",
-			"group: has just changed, and now %d orders with %s wait for an answer; look at it again", len(holds), partner.Amount(sum, currency)))
+			"group: this group has just changed and now has %d unanswered orders totaling %s; review it again", len(holds), partner.Amount(sum, currency)))
 	}
 	answers := make([]*apiv1.PartnerMessage, len(holds))
 	for i, h := range holds {
@@ -186,7 +187,7 @@ func repeatedGroupAnswer(req *apiv1.AnswerHoldGroupRequest, group []*apiv1.Hold)
 		return h.State != partner.Refused || h.Reason != cmp.Or(req.Reason, h.Reason)
 	})
 	if len(answered) == 0 {
-		return nil, wire.Refuse(codes.FailedPrecondition, bilingual.Errorf("该批请求中没有待答复的订单", "group: none of its orders waits for an answer; see risknet hold list --group %s", req.Group))
+		return nil, wire.Refuse(codes.FailedPrecondition, bilingual.Errorf("该批请求中没有待答复的订单", "group: this group has no unanswered orders; see risknet hold list --group %s", req.Group))
 	}
 	return &apiv1.AnswerHoldGroupResponse{Holds: answered}, nil
 }

@@ -114,7 +114,7 @@ func (s *Service) addUnlessRepeated(ctx context.Context, id string, seenMessages
 			state = "allowed"
 		}
 		return nil, wire.Refuse(codes.FailedPrecondition, bilingual.Errorf("同事或 %s 刚刚已更新该请求（%s），请重新查看",
-			"id: a colleague or %s has just changed the hold; it is %s now, so look at it again", s.viewHold(t).Partner, partner.StateLabel(state)))
+			"id: a colleague or %s has just changed the hold; its state is now %s, so review it again", s.viewHold(t).Partner, partner.StateLabel(state)))
 	}
 	if err := s.validateHoldMessage(hold, message, len(t.Messages)); err != nil {
 		return nil, withStatus(err)
@@ -123,7 +123,7 @@ func (s *Service) addUnlessRepeated(ctx context.Context, id string, seenMessages
 }
 
 // addressMessage sets the hold id, sender and receiver of a message. For a refusal or permission,
-// it also sets the end time that the answer refers to.
+// it also records the requested end time that is being refused or permitted.
 //
 // A permission is a person's approval of the hold. It is an internal note that the partner does not
 // see, so it is addressed to this institution.
@@ -160,10 +160,10 @@ func (s *Service) normalizePayer(m *apiv1.PartnerMessage, h *partner.HoldState) 
 		}
 	}
 	return wire.Refuse(codes.InvalidArgument, bilingual.Errorf("%q 在网络中没有节点。若订单由 %s 的客户付款，请填写 %s；否则请勿止付，并以“付款人不是请求机构的客户”为由拒绝",
-		"paid_by: %q has no node in this network. If a customer of %s paid the order, write %s; if not, refuse the hold with not_your_customer", m.PaidBy, h.Asker, h.Asker))
+		"paid_by: %q has no node in this network. If the payer is a customer of %s, specify %s; otherwise refuse the hold with the reason not_your_customer", m.PaidBy, h.Asker, h.Asker))
 }
 
-// validateHoldMessage refuses a message that does not fit the state of a hold.
+// validateHoldMessage refuses a message that is invalid in the hold's current state.
 func (s *Service) validateHoldMessage(hold *partner.HoldState, message *apiv1.PartnerMessage, messageCount int) error {
 	switch {
 	case !partner.CanAddMessage(message, messageCount):
@@ -197,7 +197,7 @@ func (s *Service) validateLateReturn(h *partner.HoldState) error {
 		}
 		if remaining -= other.Held; remaining < 0 {
 			return bilingual.Errorf("订单 %s 的该笔资金已为另一请求（%s）止付或已退回付款人，请在该请求中登记",
-				"id: this money of order %s is already held or was returned for another request; record it only in that request: %s", h.Order, other.Id)
+				"id: the money for order %s is already held or was returned under another request; record the return only under request %s", h.Order, other.Id)
 		}
 	}
 	return nil
@@ -215,8 +215,8 @@ func (s *Service) newerRequest(h *partner.HoldState) string {
 	return ""
 }
 
-// validateHeldMoney refuses to hold more than is left of the order's amount, or to hold money for a
-// duplicate request. It also refuses to hold money of one order for two institutions, because the
+// validateHeldMoney refuses to hold more than the order's remaining amount, or to hold money for a
+// duplicate request. It also refuses to hold one order's money for two institutions, because the
 // payer can be a customer of only one of them.
 func (s *Service) validateHeldMoney(h *partner.HoldState, m *apiv1.PartnerMessage) error {
 	heldAmount := int64(0)
@@ -226,26 +226,26 @@ func (s *Service) validateHeldMoney(h *partner.HoldState, m *apiv1.PartnerMessag
 		}
 		if other.Partner != h.Asker {
 			return bilingual.Errorf("订单 %s 已为 %s 止付，当时登记由其客户付款；如有误，请先解除",
-				"paid_by: money of order %s is already held for %s, because you said that its customer paid; if that was wrong, release that hold first", h.Order, other.Partner)
+				"paid_by: the money for order %s is already held for %s, whose customer you recorded as the payer; if that was wrong, release that hold first", h.Order, other.Partner)
 		}
 		if other.Currency != h.Currency {
 			return bilingual.Errorf("订单 %s 此前登记的支付币种为 %s，而该请求的币种为 %s，请拒绝",
-				"currency: order %s was paid in %s, as you said for another hold, but this request is in %s; refuse it", h.Order, other.Currency, h.Currency)
+				"currency: order %s was paid in %s according to an earlier hold, but this request is in %s; refuse the request", h.Order, other.Currency, h.Currency)
 		}
 		if !other.Withdrawn && other.EndedAtMs == 0 && other.Amount == h.Amount && other.Code == h.Code && other.Words == h.Words {
 			return bilingual.Errorf("对方重复提出了同一请求，资金已为另一请求（%s）止付，请拒绝本请求",
-				"id: this request repeats another one (%s), and money is already held for that one; refuse this one", other.Id)
+				"id: money is already held under an identical request (%s); refuse this duplicate", other.Id)
 		}
 		heldAmount += other.Held
 	}
 	if heldAmount > 0 && m.Amount > m.OrderAmount-heldAmount {
 		return bilingual.Errorf("订单 %[2]s 已有 %[1]s 为另一请求止付或已退回付款人，请仅止付剩余金额",
-			"amount: %s of order %s are already held for another request, or were returned to the payer; hold at most the rest", partner.Amount(heldAmount, h.Currency), h.Order)
+			"amount: %s of order %s is already held under another request or was returned to the payer; hold no more than the remainder", partner.Amount(heldAmount, h.Currency), h.Order)
 	}
 	return nil
 }
 
-// otherRequests returns the other holds that partners have asked for about the same order.
+// otherRequests returns the other hold requests for the same order.
 func (s *Service) otherRequests(h *partner.HoldState) (list []*apiv1.Hold) {
 	for _, t := range s.messageStore.ThreadsOfOrder(h.Order, s.Institution(), func(first *apiv1.PartnerMessage) bool {
 		return first.What == partner.Ask && first.To == h.Holder && first.About != h.Id
@@ -356,7 +356,7 @@ func (s *Service) ListHolds(ctx context.Context, req *apiv1.ListHoldsRequest) (*
 }
 
 // listHolds returns the holds that match a request. If the request filters by complaint,
-// complaintHoldIDs contains the ids of that complaint's holds.
+// complaintHoldIDs contains the ids of the holds that the complaint affects.
 func (s *Service) listHolds(req *apiv1.ListHoldsRequest, complaintHoldIDs map[string]bool) *apiv1.ListHoldsResponse {
 	ownName, limit := s.Institution(), responseLimit(req.Limit)
 	response := &apiv1.ListHoldsResponse{}

@@ -21,7 +21,7 @@ func TestOneOrderIsHeldForOneInstitution(t *testing.T) {
 	second.Orders = first.Orders
 	member.deliverAs("acquirer", member.signAs("acquirer", first))
 	member.deliverAs("third", member.signAs("third", second))
-	for _, c := range []struct{ about, payer, want string }{{first.About, "acquirer", ""}, {second.About, "third", "paid_by: money of order A-1 is already held for acquirer"}} {
+	for _, c := range []struct{ about, payer, want string }{{first.About, "acquirer", ""}, {second.About, "third", "paid_by: the money for order A-1 is already held for acquirer"}} {
 		if _, err := member.answerHoldAsEmployee(&apiv1.AnswerHoldRequest{Id: c.about, Answer: partner.Allow}); err != nil {
 			t.Fatal(err)
 		}
@@ -82,7 +82,7 @@ func TestPersonCanCorrectRefusal(t *testing.T) {
 	answer("", &apiv1.AnswerHoldRequest{Answer: partner.Allow})
 	unknownPayer := newHeldAnswer()
 	unknownPayer.PaidBy = "nobody"
-	answer("If a customer of acquirer paid", unknownPayer)
+	answer("If the payer is a customer of acquirer", unknownPayer)
 	answer("", newHeldAnswer())
 
 	extension := member.newMessage(1, "acquirer", partner.Extend)

@@ -242,7 +242,7 @@ func TestHeldTotalCannotExceedOrderAmount(t *testing.T) {
 	if err := hold(first, 400); err != nil {
 		t.Fatal(err)
 	}
-	if err := hold(second, 201); err == nil || !strings.Contains(err.Error(), "amount: 4.00 CNY of order A-1 are already held") {
+	if err := hold(second, 201); err == nil || !strings.Contains(err.Error(), "amount: 4.00 CNY of order A-1 is already held") {
 		t.Errorf("holding 6.01 CNY of a 6.00 CNY order: got %v, want an amount error", err)
 	}
 	if err := hold(second, 200); err != nil {
