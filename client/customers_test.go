@@ -57,7 +57,7 @@ func TestCustomersAreReadLikeImports(t *testing.T) {
 		"merchant,name\n,Shop\n":         "file: no merchant identifiers were found",
 		"phone,name\n13800138000,Li\n":   "kind: the file has no merchant column",
 		"10429000/E1,Shop\n":             "line 1: found several columns",
-		"10429000/E1\nE2\n10429000/E1\n": "10429000/E1 line 2: merchant: is not of two parts",
+		"10429000/E1\nE2\n10429000/E1\n": "10429000/E1 line 2: merchant: does not have two parts",
 		"10429000/898440358120100000\n10429000/1\n": "10429000/1 line 1: merchant: ends in zeros after its 15th digit",
 	} {
 		if got := readCustomers(t, text, risk.KindMerchant, guessFormat); !strings.HasPrefix(got, want) {

@@ -243,7 +243,7 @@ func TestImportRejectsValuesThatMatchManyPeople(t *testing.T) {
 		kind         risk.Kind
 		value, cause string
 	}{
-		{risk.KindDevice, "NULL", "device: is a placeholder for a missing value; take it out of the list"},
+		{risk.KindDevice, "NULL", "device: is a placeholder for a missing value; remove it from the list"},
 		{risk.KindIP, "192.168.0.0/16", "ip: is an address inside a private network"},
 		{risk.KindDomain, "com.cn", "domain: is a suffix below which anybody can register"},
 		{risk.KindDomain, "qq.com", "domain: is a public mail provider; list the mailboxes one by one"},

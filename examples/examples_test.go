@@ -31,7 +31,7 @@ func TestProgramsSurviveNodeFailuresAndNewCertificates(t *testing.T) {
 	programs.wantVerdict("a good merchant", goodMerchant, allowVerdict)
 	programs.wantVerdict("a blacklisted merchant", listedMerchant, "step_up, response code 01, decision [0-9a-f]{32}")
 	programs.forEach("a merchant without an acquirer code", func(t *testing.T, p *program) {
-		p.waitForVerdict(t, "4711", `step_up, because .*subjects\[0\]\.value: .*write acquirer/number`)
+		p.waitForVerdict(t, "4711", `step_up, because .*subjects\[0\]\.value: .*use the format acquirer/number`)
 	})
 	testNodeFailures(n, programs)
 	n.dropConnections()

@@ -18,7 +18,7 @@ const (
 )
 
 // AsUTF8 converts a whole text to UTF-8, and removes the byte order mark that some editors write. A text in an
-// unknown encoding is returned unchanged. Line ends stay as they are.
+// unknown encoding is returned unchanged. Line endings are preserved.
 func AsUTF8(text []byte) []byte {
 	_, decoder := Detect(text)
 	if decoder == nil {
@@ -31,7 +31,7 @@ func AsUTF8(text []byte) []byte {
 	return decoded
 }
 
-// Detect detects the encoding of a text from its first bytes. The decoder is nil for UTF-8 and for
+// Detect guesses the encoding of a text from its first bytes. The decoder is nil for UTF-8 and for
 // unknown encodings.
 func Detect(head []byte) (name string, decoder encoding.Encoding) {
 	switch {

@@ -9,12 +9,12 @@ import (
 )
 
 var (
-	errCardChar  = &fault{"contains something that is not a digit", "write the card number with digits, spaces and dashes only", "含有非数字字符，请仅填写数字、空格和连字符"}
-	errCardLen   = &fault{"is not 12 to 19 digits long", "write the whole card number", "长度不是 12 至 19 位，请填写完整卡号"}
+	errCardChar  = &fault{"contains a character that is not a digit", "use only digits, spaces and dashes", "含有非数字字符，请仅填写数字、空格和连字符"}
+	errCardLen   = &fault{"is not 12 to 19 digits long", "enter the full card number", "长度不是 12 至 19 位，请填写完整卡号"}
 	errCardCheck = &fault{"fails its check digit (Luhn)", "check the digits", "校验位不正确，请核对卡号"}
 	errIBANCheck = &fault{"fails its check digits (IBAN, mod 97)", "check the characters", "IBAN 校验位不正确，请核对"}
-	errIBANForm  = &fault{"is not an IBAN and has no bank code", "write an IBAN, or bank code/number", "既不是 IBAN，也没有银行代码，请填写 IBAN 或 银行代码/账号"}
-	errAccount   = &fault{"is not of two parts", "write bank code/number", "应为“机构代码/编号”两部分"}
+	errIBANForm  = &fault{"is not an IBAN and has no bank code", "enter an IBAN or use the format bank code/number", "既不是 IBAN，也没有银行代码，请填写 IBAN 或 银行代码/账号"}
+	errAccount   = &fault{"does not have two parts", "use the format bank code/number", "应为“机构代码/编号”两部分"}
 )
 
 // removeGroupSeparators removes the characters that people write between the groups of a number.
@@ -56,7 +56,7 @@ func card(raw string) (string, error) {
 	return number, nil
 }
 
-// account returns an IBAN (ISO 13616) without spaces, or bank code/number. Both are in capitals.
+// account returns an IBAN (ISO 13616) without spaces, or "bank code/number", in upper case.
 func account(raw string) (string, error) {
 	raw = capitals(raw)
 	if slash := strings.IndexByte(raw, '/'); slash >= 0 {
@@ -83,7 +83,8 @@ func account(raw string) (string, error) {
 	return iban, nil
 }
 
-// looksLikeIBAN reports whether a text has a country, two check digits, and 11 to 30 characters.
+// looksLikeIBAN reports whether s consists of a country code, two check digits, and 11 to 30 more
+// letters or digits.
 func looksLikeIBAN(s string) bool {
 	if len(s) < 15 || len(s) > 34 || !isCountry(s[:2]) || !isDigits(s[2:4]) {
 		return false

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// chainAliases maps alternative names of blockchains to their short names, in addition to the names
-// in [chainOf]. The name of an asset that exists on only one chain is also an alias. The first
+// chainAliases maps alternative names of blockchains to their short names. It supplements
+// [chainOf]. The name of an asset that exists on only one chain is also an alias. The first
 // release treated each alias as a separate chain, so a payment check looks up an address under
 // every alias.
 var chainAliases = map[string]string{

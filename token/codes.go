@@ -15,7 +15,7 @@ import (
 //
 // Identifiers of merchants and accounts begin with the code of an acquirer or bank, and one
 // institution can have several codes and names. The directory lets a payment check find a listing
-// (blacklist entry) no matter which code or name the listing uses.
+// no matter which code or name the listing uses.
 //
 // Codes is immutable. A nil *Codes is an empty directory.
 type Codes struct {
@@ -34,10 +34,9 @@ type institution struct {
 	names []string
 }
 
-// maxLookupNames limits the number of names under which one value is looked up, so that a check
-// needs at most risk.MaxTokenLookups tokens. The limit allows for the maximum number of subjects
-// and of hashing keys (epochs). It also reserves two tokens for looking up an account under its
-// branch code and as a card number.
+// maxLookupNames limits the number of names under which one value is looked up. It keeps a check
+// within risk.MaxTokenLookups, even with the maximum number of subjects and hashing keys (epochs).
+// Two lookups are reserved for accounts: one with the branch code, and one as a card number.
 const maxLookupNames = risk.MaxTokenLookups/risk.MaxSubjects/risk.MaxLiveEpochs - 2
 
 // NewCodes indexes the directory as of now, in Unix milliseconds. It returns nil if the directory
@@ -132,9 +131,9 @@ func (c *Codes) Canonical(kind risk.Kind, value string) string {
 	return name.institution.names[0] + value[slash:]
 }
 
-// AppendAliases appends to dst the non-canonical values under which a normalised value may be listed: one
-// for each other name of its institution, including retired names. If the value begins with a
-// branch code, AppendAliases also appends the value itself.
+// AppendAliases appends to dst the other spellings under which a normalised value may be listed.
+// There is one spelling for each name of the institution except the main code, including retired
+// names. If the value begins with a branch code, AppendAliases also appends the value itself.
 func (c *Codes) AppendAliases(dst []string, kind risk.Kind, value string) []string {
 	name, slash := c.find(kind, value)
 	if name.institution == nil {
@@ -156,7 +155,7 @@ type CodeState uint8
 const (
 	CodeKnown   CodeState = iota // the code is in use, or the value needs no code
 	CodeUnknown                  // no institution has this code
-	CodeRetired                  // the code is retired, or its institution has left
+	CodeRetired                  // the code is retired, or the whole institution is retired
 )
 
 // StateOf returns the state of the code in a normalised value, and the code.
@@ -251,9 +250,9 @@ func accountAsCard(account string) (number string, isCard bool) {
 }
 
 var (
-	errCodeSlash  = &fault{"has a slash", "give the institution's code alone, as it appears before the slash of an identifier", "含有斜杠，请仅填写机构代码"}
-	errCodeLong   = &fault{"is longer than 64 bytes", "give the institution's code or short name", "过长，请核对是否为单个标识"}
-	errCodeShared = &fault{"stands for many banks (such as all city commercial banks)", "give the bank's BIC, its name and the full CNAPS numbers of its branches", "该代码对应多家银行，请填写具体银行的 BIC、名称或完整联行号"}
+	errCodeSlash  = &fault{"has a slash", "enter only the institution's code, which is the part of an identifier before the slash", "含有斜杠，请仅填写机构代码"}
+	errCodeLong   = &fault{"is longer than 64 bytes", "enter the institution's code or short name", "过长，请核对是否为单个标识"}
+	errCodeShared = &fault{"stands for many banks (such as all city commercial banks)", "use the bank's BIC, its name and the full CNAPS numbers of its branches", "该代码对应多家银行，请填写具体银行的 BIC、名称或完整联行号"}
 )
 
 // sharedClearingNumbers are the CNAPS prefixes that belong to a group of banks rather than to one
@@ -287,10 +286,10 @@ func NormaliseCode(kinds risk.KindSet, raw string) (string, error) {
 	return name, nil
 }
 
-// UnknownCode returns the note that a check's answer carries when an identifier's code is not in
+// UnknownCode returns the note to add to the answer of a check when an identifier's code is not in
 // the directory.
 func UnknownCode(kind risk.Kind, code string) string {
-	return fmt.Sprintf("no institution has the code %q of this %s, so it was looked up under that code alone; run risknet institution code list to see all codes", code, kind)
+	return fmt.Sprintf("no institution has the code %q, so this %s was looked up under that code only; run risknet institution code list to see all codes", code, kind)
 }
 
 // UnknownCodeChinese is [UnknownCode] in Chinese.

@@ -156,7 +156,7 @@ func TestNormaliseCode(t *testing.T) {
 		raw, name, wantError string
 	}{
 		{acquirers, " jialian ", "JIALIAN", ""}, {acquirers, "嘉联　支付", "嘉联 支付", ""}, {acquirers, "４８０２１０００", "48021000", ""}, {acquirers, "313", "313", ""}, {banks, "icbkcnbjxxx", "ICBKCNBJ", ""},
-		{banks, "313", "", "stands for many banks"}, {banks, "102/7", "", "has a slash"}, {banks, " ", "", "is empty"}, {banks, "a\u200bb", "", "contains a character that nobody sees"},
+		{banks, "313", "", "stands for many banks"}, {banks, "102/7", "", "has a slash"}, {banks, " ", "", "is empty"}, {banks, "a\u200bb", "", "contains an invisible character"},
 		{banks, strings.Repeat("行", 22), "", "longer than 64 bytes"}, {banks, "a\nb", "", "control character"},
 	} {
 		name, err := token.NormaliseCode(c.kinds, c.raw)

@@ -7,13 +7,13 @@ import "strings"
 func isMaskedOrRounded(value string) bool { return isMasked(value) || isRounded(value) }
 
 const (
-	// A run of at least minAsterisks asterisks, or of at least minX letters x, indicates masking. A
-	// run of minX-1 letters x is enough if it has a digit on both sides.
+	// A value counts as masked if it has at least minAsterisks consecutive "*" or minX consecutive
+	// "x". Between two digits, one "x" fewer is enough.
 	minAsterisks = 2
 	minX         = 4
 )
 
-// isMasked reports whether asterisks or letters x replace some digits, as in 6222****1234.
+// isMasked reports whether some digits were replaced with "*" or "x", as in 6222****1234.
 func isMasked(value string) bool {
 	starCount, hasDoubleX := 0, false
 	for i := range len(value) {
@@ -31,8 +31,8 @@ func isMasked(value string) bool {
 	return hasDoubleX && hasXForDigits(separators.Replace(value))
 }
 
-// hasXForDigits reports whether a run of letters x replaces digits. The run must border on a digit
-// or an end of the value on each side, so a word such as MAXXXL does not match.
+// hasXForDigits reports whether digits were replaced with a run of "x". Only digits may be adjacent
+// to the run, so a word such as MAXXXL does not match.
 func hasXForDigits(value string) bool {
 	for start := 0; start < len(value); start++ {
 		end := start
@@ -58,8 +58,8 @@ func isRounded(value string) bool {
 	return plus > 1 && value[plus-1]|0x20 == 'e' && isDigits(value[plus+1:]) && isDigits(strings.Replace(value[:plus-1], ".", "", 1))
 }
 
-// minRepeated is the minimum length at which a number of identical digits counts as a placeholder.
-// Shorter ones can be real identifiers.
+// minRepeated is the minimum length at which a run of identical digits counts as a placeholder.
+// Shorter runs can be real identifiers.
 const minRepeated = 10
 
 // isRepeated reports whether digits is a long run of one digit, such as 111111111111111.

@@ -13,15 +13,15 @@ import (
 const (
 	maxNameBytes  = 253
 	maxLabelBytes = 63
-	// maxWideBytes is larger than any name of 253 bytes in Unicode. It limits
-	// the time of the conversion, which grows with the square of the length.
+	// maxUnicodeNameBytes limits a name before its conversion to ASCII, which takes quadratic time.
+	// The limit is large enough for the Unicode form of any valid name.
 	maxWideBytes = 1_024
 )
 
-// names converts names like browsers and resolvers do (UTS 46, non-transitional). It accepts names
-// that can be in the DNS although no registry sells them: with hyphens anywhere in a label, with
-// underscores, and with right-to-left labels beside others. The ASCII characters are checked
-// elsewhere in this file.
+// idnaProfile converts domain names to ASCII as browsers do (UTS 46, non-transitional). It is more
+// lenient than registries, because the DNS is too. It allows hyphens anywhere in a label,
+// underscores, and a mix of right-to-left and left-to-right labels. Invalid ASCII characters are
+// rejected later, by countLabels.
 var names = idna.New(
 	idna.MapForLookup(),
 	idna.Transitional(false),
@@ -30,17 +30,17 @@ var names = idna.New(
 )
 
 var (
-	errDot = &fault{"is a domain that begins with a dot or a star",
-		"leave it out: a listing covers all names below the domain", "域名不应以点号或星号开头"}
-	errEmptyLabel = &fault{"is a domain with an empty label", "write single dots between the labels", "域名中有连续的点号，请核对"}
-	errNameLong   = &fault{"is a domain longer than 253 bytes, or with a label longer than 63", "check the spelling", "域名过长，请核对"}
-	errNameChar   = &fault{"is a domain with a character that no name has",
-		"use letters, digits, hyphens, underscores and dots, without scheme, port or path", "域名含有不允许的字符，请核对"}
-	errIDNA    = &fault{"is a domain that international names (UTS 46) do not allow", "check the spelling of the label that is not ASCII or begins with xn--", "国际化域名格式不正确，请核对"}
-	errNumeric = &fault{"is a domain that ends in a number", "write an address as kind ip, in four decimal parts", "域名以数字结尾；如为 IP 地址，请按 IP 类型报送"}
+	errDot = &fault{"begins with a dot or an asterisk",
+		"remove that prefix, because a listing already covers all names below the domain", "域名不应以点号或星号开头"}
+	errEmptyLabel = &fault{"contains a domain name with an empty label", "separate the labels with single dots", "域名中有连续的点号，请核对"}
+	errNameLong   = &fault{"contains a domain name longer than 253 bytes, or a label longer than 63 bytes", "check the spelling", "域名过长，请核对"}
+	errNameChar   = &fault{"contains a domain name with an invalid character",
+		"use only letters, digits, hyphens, underscores and dots, without scheme, port or path", "域名含有不允许的字符，请核对"}
+	errIDNA    = &fault{"contains an invalid internationalized domain name (UTS 46)", "check the spelling of each label that has non-ASCII characters or begins with xn--", "国际化域名格式不正确，请核对"}
+	errNumeric = &fault{"contains a domain name that ends in a number", "for an IP address, use the kind ip and write four decimal numbers separated by dots", "域名以数字结尾；如为 IP 地址，请按 IP 类型报送"}
 )
 
-// domain returns a name in lower case and ASCII, without the dot of the root. It also accepts
+// domain returns a name in lower case and ASCII, without the trailing dot. It also accepts
 // single labels and public suffixes.
 func domain(raw string) (string, risk.Scope, error) {
 	name, labels, err := domainName(raw)
@@ -50,8 +50,8 @@ func domain(raw string) (string, risk.Scope, error) {
 	return name, risk.Scope{Family: risk.FamilyDomain, Length: labels}, nil
 }
 
-// domainName returns the normal form and the number of labels. Nearly all names are normal already,
-// and are read only once, without an allocation.
+// domainName returns the normal form and the number of labels. It does not allocate if the name
+// is already in normal form, as nearly all names are.
 func domainName(raw string) (name string, labels uint8, err error) {
 	if strings.HasPrefix(raw, ".") && len(raw) > 1 || strings.HasPrefix(raw, "*.") {
 		return "", 0, errDot
@@ -76,8 +76,8 @@ func domainName(raw string) (name string, labels uint8, err error) {
 	return name, labels, nil
 }
 
-// plain reports whether the conversion would not change a name: it is ASCII, and has neither
-// capitals nor labels in the encoding of Unicode.
+// isPlainName reports whether name can skip the IDNA conversion. Such a name is lower-case ASCII
+// and has no Punycode (xn--) labels.
 func plain(name string) bool {
 	for i := 0; i < len(name); i++ {
 		if c := name[i]; c >= utf8.RuneSelf || 'A' <= c && c <= 'Z' {
@@ -111,8 +111,8 @@ func countLabels(name string) (uint8, error) {
 	return uint8(labels), nil
 }
 
-// endsInNumber is the test of the URL standard for hosts that a browser reads as an IPv4 address.
-// No top-level domain is a number (RFC 3696 section 2).
+// endsInNumber reports whether a browser would parse name as an IPv4 address, according to the URL
+// standard. No top-level domain is a number (RFC 3696 section 2).
 func endsInNumber(name string) bool {
 	last := name[strings.LastIndexByte(name, '.')+1:]
 	if digits, hex := strings.CutPrefix(last, "0x"); hex {

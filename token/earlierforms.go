@@ -9,13 +9,14 @@ import (
 
 // The normal form of an identifier is the spelling from which its token (keyed hash) is computed.
 // Some normal forms changed after the first release. This file computes the old forms, so that old
-// listings (blacklist entries) can still be found.
+// listings can still be found.
 //
 // newFormsProtocol is the first protocol version in which listings use the new forms. A network on
-// an older version may still include programs of the first release.
+// an older version may still include programs from the first release.
 const newFormsProtocol = 3
 
-// firstReleaseForm returns the first release's normal form of raw, which must come from readIdentifier.
+// firstReleaseForm normalises raw as the first release did. The caller must first pass raw through
+// readIdentifier.
 func firstReleaseForm(kind risk.Kind, raw string) (value string, scope risk.Scope, err error) {
 	if value, scope, err = normalisers[kind](raw); err != nil {
 		return "", risk.Scope{}, err
@@ -49,8 +50,8 @@ func NormaliseLegacy(kind risk.Kind, raw string) (Subject, error) {
 var hasEarlierForms = [risk.Kinds]bool{risk.KindDevice: true, risk.KindWallet: true, risk.KindPerson: true, risk.KindAccount: true}
 
 // earlierForms appends other spellings under which the first release may have listed s. It covers
-// only identifiers with a small number of possible spellings. It need not cover the spelling that s
-// was parsed from, because s.Former holds the old form of that spelling.
+// only identifiers with a small number of possible spellings. The old form of the original input is
+// handled separately, in s.Former.
 func earlierForms(dst []string, s *Subject) []string {
 	switch s.Kind {
 	case risk.KindDevice:

@@ -2,25 +2,25 @@ package token
 
 import "strings"
 
-// The maximum lengths of an address, in bytes (RFC 5321 section 4.5.3.1, and the 256
-// bytes of a path without its brackets).
+// The maximum lengths, in bytes, of the part before the @ and of the whole address. RFC 5321
+// section 4.5.3.1 allows 256 bytes for an address, including two angle brackets.
 const (
 	maxLocalBytes   = 64
 	maxMailboxBytes = 254
 )
 
 var (
-	errNoAt      = &fault{"has no @ with something on both sides", "write name@domain", "不是邮箱地址，请按 name@domain 填写"}
-	errManyAt    = &fault{"has more than one @ outside quotes", "write one address, name@domain", "含有多个 @，请仅填写一个邮箱地址"}
-	errLocal     = &fault{"has a character before the @ that an address cannot have", "check the spelling, and write the bare address without name and brackets", "@ 之前含有不允许的字符，请核对"}
-	errQuote     = &fault{"has a quoted name that does not end before the @", `close the quotes: "name"@domain`, "@ 之前的引号不完整，请核对"}
-	errLocalLong = &fault{"is longer than 64 bytes before the @, or 254 in all", "check that it is one address", "过长，请核对是否为单个标识"}
-	errLiteral   = &fault{"has an address literal in the place of a domain", "list the address as kind ip", "@ 之后是 IP 地址，请按 IP 类型报送"}
+	errNoAt      = &fault{"has no @, or has no text before or after the @", "use the format name@domain", "不是邮箱地址，请按 name@domain 填写"}
+	errManyAt    = &fault{"has more than one @ outside quotes", "enter a single address in the format name@domain", "含有多个 @，请仅填写一个邮箱地址"}
+	errLocal     = &fault{"has an invalid character before the @", "check the spelling, and omit any display name and angle brackets", "@ 之前含有不允许的字符，请核对"}
+	errQuote     = &fault{"has a quoted name with no closing quote directly before the @", `use the format "name"@domain`, "@ 之前的引号不完整，请核对"}
+	errLocalLong = &fault{"is longer than 64 bytes before the @, or longer than 254 bytes in total", "check that it is a single address", "过长，请核对是否为单个标识"}
+	errLiteral   = &fault{"has an IP address in brackets instead of a domain", "list the IP address with the kind ip", "@ 之后是 IP 地址，请按 IP 类型报送"}
 )
 
-// email returns an address with its domain in normal form. It removes unnecessary quotation marks
-// before the @ (RFC 5321 section 4.1.2: both spellings are one mailbox), but does not change the
-// letter case there.
+// email returns an address with its domain in normal form. The part before the @ keeps its letter
+// case but loses unnecessary quotation marks. The quoted and unquoted spellings denote the same
+// mailbox (RFC 5321 section 4.1.2).
 func email(raw string) (string, error) {
 	local, host, err := splitMailbox(raw)
 	if err != nil {
@@ -69,7 +69,7 @@ func splitMailbox(raw string) (local, host string, err error) {
 	return local, host, nil
 }
 
-// unquoted removes the backslashes of quoted pairs, which have no meaning (RFC 5321 section 4.1.2).
+// unquoted removes the escaping backslashes from a quoted string (RFC 5321 section 4.1.2).
 func unquoted(inner string) string {
 	if strings.IndexByte(inner, '\\') < 0 {
 		return inner
@@ -98,5 +98,5 @@ func closingQuote(raw string) int {
 }
 
 // isAtom reports whether a text needs no quotation marks. It accepts dots anywhere, because some
-// mailboxes have them against the rules.
+// real mailboxes violate the RFC's rules for dots.
 func isAtom(local string) bool { return !strings.ContainsAny(local, "()<>[],;:\\\"@ \u00a0\u3000") }

@@ -5,7 +5,7 @@ import (
 )
 
 var (
-	errNoIBAN     = &fault{"looks like an IBAN, but its country does not use IBANs", "write bank code/number", "该国家没有 IBAN，请填写 银行代码/账号"}
+	errNoIBAN     = &fault{"looks like an IBAN, but its country does not use IBANs", "use the format bank code/number", "该国家没有 IBAN，请填写 银行代码/账号"}
 	errIBANLength = &fault{"is an IBAN with too few or too many characters for its country", "check the characters", "IBAN 位数不正确，请核对"}
 )
 

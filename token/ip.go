@@ -9,13 +9,13 @@ import (
 
 var (
 	errNotIP = &fault{"is not an IP address or prefix",
-		"write it like 192.0.2.1, 192.0.2.0/24, 2001:db8::1 or 2001:db8::/32, without port and leading zeros", "不是 IP 地址或网段，请核对"}
-	errZone     = &fault{"has a zone", "leave out the % and what follows it", "请去掉 % 及其后的内容"}
-	errHostBits = &fault{"is a prefix with host bits set", "set the bits behind the prefix length to zero, or write the address alone", "网段的主机位应为零，请核对"}
+		"use a form such as 192.0.2.1, 192.0.2.0/24, 2001:db8::1 or 2001:db8::/32, without a port or leading zeros", "不是 IP 地址或网段，请核对"}
+	errZone     = &fault{"has a zone suffix", "remove the % and everything after it", "请去掉 % 及其后的内容"}
+	errHostBits = &fault{"is a prefix with host bits set", "set the bits after the prefix to zero, or omit the prefix length", "网段的主机位应为零，请核对"}
 )
 
-// ip returns an address or a prefix as text. An address is a prefix of full length. An IPv4 address
-// inside IPv6 (::ffff:0:0/96, RFC 4291 section 2.5.5.2) becomes an IPv4 address.
+// ip normalises an IP address or prefix. A single address becomes a /32 or /128 prefix. An
+// IPv4-mapped IPv6 address (::ffff:0:0/96, RFC 4291 section 2.5.5.2) is converted to IPv4.
 func ip(raw string) (string, risk.Scope, error) {
 	p, err := parseIP(raw)
 	if err != nil {
@@ -25,7 +25,7 @@ func ip(raw string) (string, risk.Scope, error) {
 	return string(p.AppendTo(text[:0])), scopeOf(p), nil
 }
 
-// prefixOf returns the prefix for an ip that is not in normal form.
+// prefixOf parses an IP address or prefix that need not be in normal form.
 func prefixOf(raw string) (netip.Prefix, error) {
 	raw, err := readable(raw, limitsOf(risk.KindIP))
 	if err != nil {

@@ -11,18 +11,18 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Keyring computes tokens with the keys in use. There are one or two of them; two while a new epoch
-// replaces the old one. A Keyring never changes.
+// Keyring computes tokens with the keys in use. It normally has one key, and two during key
+// rotation. Each key belongs to a numbered period, its epoch. A Keyring is immutable.
 type Keyring struct {
 	hashers  []*Hasher // the newest epoch first
 	newForms bool      // listings use the new normal forms
-	codes    *Codes    // nil without a directory
+	codes    *Codes    // the directory of institution codes, or nil
 }
 
 // NewKeyring returns a keyring with one or two keys, in any order.
 func NewKeyring(keys ...Key) (*Keyring, error) {
 	if len(keys) == 0 || len(keys) > risk.MaxLiveEpochs {
-		return nil, fmt.Errorf("keyring: has %d keys; give the one or two that are in use", len(keys))
+		return nil, fmt.Errorf("keyring: got %d keys, but one or two are required; pass only the keys in use", len(keys))
 	}
 	ring := &Keyring{}
 	for _, key := range keys {
@@ -33,19 +33,19 @@ func NewKeyring(keys ...Key) (*Keyring, error) {
 	}
 	slices.SortFunc(ring.hashers, func(a, b *Hasher) int { return cmp.Compare(b.epoch, a.epoch) })
 	if len(keys) == 2 && keys[0].Epoch == keys[1].Epoch {
-		return nil, errors.New("keyring: both keys are of one epoch; give each epoch's key once")
+		return nil, errors.New("keyring: both keys have the same epoch; pass only one key per epoch")
 	}
 	return ring, nil
 }
 
-// ForProtocol returns the keyring for a network with this protocol in force. Below protocol 3, and
-// without a call of ForProtocol, listings use the normal form of the first release, because some programs
-// know no other.
+// ForProtocol returns a copy of the keyring for a network that uses the given protocol version.
+// Before version 3, listings use the first release's normal forms, because some programs support
+// only those. A keyring from [NewKeyring] also uses the old forms.
 func (r *Keyring) ForProtocol(protocol uint32) *Keyring {
 	return &Keyring{hashers: r.hashers, newForms: protocol >= newFormsProtocol, codes: r.codes}
 }
 
-// Newest returns the epoch of new listings.
+// Newest returns the newest epoch, which new listings use.
 func (r *Keyring) Newest() risk.Epoch { return r.hashers[0].epoch }
 
 // Epochs returns the epochs in use, the newest first.
@@ -57,8 +57,8 @@ func (r *Keyring) Epochs() []risk.Epoch {
 	return epochs
 }
 
-// TokenForListing returns the token and the scope for a listing of an identifier, in the newest epoch. The
-// error is that of [Normalise].
+// TokenForListing returns the token and scope under which to list an identifier in the newest
+// epoch. It returns the same errors as [Normalise].
 func (r *Keyring) TokenForListing(kind risk.Kind, raw string) (risk.TokenLookup, error) {
 	subject, err := Normalise(kind, raw)
 	if err != nil {
@@ -87,9 +87,9 @@ func (r *Keyring) ListingTokens(s Subject) []risk.TokenLookup {
 	return appendTokens(r, nil, s.Kind, s.Scope, r.listedAs(&s))
 }
 
-// Marks returns the keyed hash of a name under each epoch in use, the newest first. The same name
-// always has the same mark. Without the keys, nobody can guess it. It differs from the tokens of
-// all identifiers.
+// Marks returns the keyed hash of a name under each epoch in use, the newest first. These hashes,
+// called marks, are deterministic but cannot be guessed without the keys. A mark never equals the
+// token of an identifier.
 func (r *Keyring) Marks(name string) []risk.ID {
 	marks := make([]risk.ID, len(r.hashers))
 	for i, h := range r.hashers {
@@ -98,8 +98,8 @@ func (r *Keyring) Marks(name string) []risk.ID {
 	return marks
 }
 
-// ReplacedTokens returns the tokens of older listings that end when their reporter lists the subject
-// again. They are under other epochs, or under other values that the first release made of the subject.
+// ReplacedTokens returns the tokens of the older listings that a new listing of s by the same
+// reporter replaces. These tokens belong to other epochs or to other spellings of s.
 func (r *Keyring) ReplacedTokens(s Subject) []risk.TokenLookup {
 	if !r.newForms {
 		return r.ListingTokens(s)[1:]
@@ -108,50 +108,49 @@ func (r *Keyring) ReplacedTokens(s Subject) []risk.TokenLookup {
 	return slices.DeleteFunc(r.ExactTokens(s), func(a risk.TokenLookup) bool { return a == now })
 }
 
-// AppendLookups appends all tokens that a check of an identifier must look up, under each epoch in use. They
-// are the tokens of the identifier itself, and of more:
-//   - an ip: every prefix around it whose length is in use;
-//   - a domain: itself and every parent, down to the top-level domain, whose number of labels is in
-//     use;
-//   - an email: its domain, like a domain;
-//   - a url: its host, like a domain or an ip;
-//   - an account with the number of a card: the card;
-//   - a value with an institution's code: the value under the other codes; see [Codes];
-//   - a wallet with a phone number: the number with the country's calling code;
-//   - older listings: the value that the first release made of this spelling, and those that it made of other
-//     spellings, if there are few.
+// AppendLookups appends all tokens needed to check an identifier, for each epoch in use. Besides
+// the identifier itself, the tokens cover these related values:
+//   - for an ip, every enclosing prefix;
+//   - for a domain, every parent, including the top-level domain;
+//   - for an email or url, its domain or host, expanded as above;
+//   - for an account whose number is a card number, the card;
+//   - for a value with an institution's code, the same value under its other codes (see [Codes]);
+//   - for a wallet identified by a phone number, the number with the country calling code;
+//   - the first release's normal form of raw, and of other spellings if there are only a few.
 //
-// The error is that of [Normalise]. But AppendLookups accepts phone numbers that are not in another country's
-// plan. Together with an error, it may append the token of the first release, because older
-// listings can have it.
+// An ip prefix or domain is included only if inUse contains its prefix length or number of labels.
+//
+// AppendLookups returns the same errors as [Normalise], but does not validate phone numbers against
+// full national numbering plans. Even on error, it may append tokens for the first release's normal
+// form, because older listings may use that form.
 func (r *Keyring) AppendLookups(dst []risk.TokenLookup, kind risk.Kind, raw string, inUse ScopesInUse) ([]risk.TokenLookup, error) {
-	if kind == risk.KindIP { // this saves making the normal form and reading it again
+	if kind == risk.KindIP { // fast path: avoid formatting the prefix and parsing it again
 		prefix, err := prefixOf(raw)
 		if err != nil {
 			return dst, err
 		}
 		return r.askPrefixes(dst, prefix, &inUse), nil
 	}
-	if dst, is := r.appendPairTokens(dst, kind, raw); is {
+	if dst, isPair := r.appendPairTokens(dst, kind, raw); isPair {
 		return dst, nil
 	}
 	return r.appendTextTokens(dst, kind, raw, &inUse)
 }
 
-// appendTextTokens is AppendLookups for identifiers that are not an ip. It accepts all spellings.
+// appendTextTokens implements AppendLookups for every kind except ip. It accepts all spellings.
 func (r *Keyring) appendTextTokens(dst []risk.TokenLookup, kind risk.Kind, raw string, inUse *ScopesInUse) ([]risk.TokenLookup, error) {
 	text, err := readIdentifier(kind, raw)
 	if err != nil {
 		return dst, err
 	}
-	exists := validators[kind]
-	if kind == risk.KindPhone { // the plans of all countries would take too long
-		exists = validatePhoneLength
+	validate := validators[kind]
+	if kind == risk.KindPhone { // consulting the full numbering plans would be too slow
+		validate = validatePhoneLength
 	}
 	s := Subject{Kind: kind}
-	if err = s.normalise(text, exists); err != nil {
-		if first, _, failed := firstReleaseForm(kind, text); failed == nil {
-			dst = r.askValue(dst, kind, first, inUse)
+	if err = s.normalise(text, validate); err != nil {
+		if oldForm, _, oldErr := firstReleaseForm(kind, text); oldErr == nil {
+			dst = r.askValue(dst, kind, oldForm, inUse)
 		}
 		return dst, invalidValueError(kind, err)
 	}
@@ -173,8 +172,8 @@ func (r *Keyring) askSubject(dst []risk.TokenLookup, s *Subject, inUse *ScopesIn
 	if !hasEarlierForms[s.Kind] {
 		return dst
 	}
-	var room [8]string
-	for _, value := range earlierForms(room[:0], s) {
+	var buffer [8]string
+	for _, value := range earlierForms(buffer[:0], s) {
 		if value != s.Value && value != s.Former && r.codes.Canonical(s.Kind, value) == value {
 			dst = appendTokens(r, dst, s.Kind, risk.Scope{}, value)
 		}
@@ -182,20 +181,21 @@ func (r *Keyring) askSubject(dst []risk.TokenLookup, s *Subject, inUse *ScopesIn
 	return dst
 }
 
-// withoutTwins removes tokens after from that are also between first and from: two spellings of one
-// mailbox have the same domain. Tokens before first belong to other subjects.
-func withoutTwins(asked []risk.TokenLookup, first, from int) []risk.TokenLookup {
-	kept := from
-	for _, a := range asked[from:] {
-		if !slices.Contains(asked[first:from], a) {
-			asked[kept] = a
+// removeDuplicates removes the tokens in lookups[mid:] that also appear in lookups[start:mid].
+// Duplicates arise when two spellings of a mailbox share a domain. The tokens before start belong
+// to other subjects.
+func withoutTwins(lookups []risk.TokenLookup, start, mid int) []risk.TokenLookup {
+	kept := mid
+	for _, a := range lookups[mid:] {
+		if !slices.Contains(lookups[start:mid], a) {
+			lookups[kept] = a
 			kept++
 		}
 	}
-	return asked[:kept]
+	return lookups[:kept]
 }
 
-// askValue appends the tokens of one value, and of the values around it.
+// appendValueTokens appends the tokens of a value and of related values, such as parent domains.
 func (r *Keyring) askValue(dst []risk.TokenLookup, kind risk.Kind, value string, inUse *ScopesInUse) []risk.TokenLookup {
 	switch kind {
 	case risk.KindIP:
@@ -229,8 +229,8 @@ func (r *Keyring) askPrefixes(dst []risk.TokenLookup, p netip.Prefix, inUse *Sco
 	scope := scopeOf(p)
 	for length := inUse.below(scope.Family, p.Bits()); length >= 0; length = inUse.below(scope.Family, length-1) {
 		if scope.Length = uint8(length); inUse.Has(scope) {
-			around := netip.PrefixFrom(p.Addr(), length).Masked()
-			dst = appendTokens(r, dst, risk.KindIP, scope, around.AppendTo(text[:0]))
+			enclosing := netip.PrefixFrom(p.Addr(), length).Masked()
+			dst = appendTokens(r, dst, risk.KindIP, scope, enclosing.AppendTo(text[:0]))
 		}
 	}
 	return dst
@@ -256,8 +256,9 @@ func appendTokens[T string | []byte](r *Keyring, dst []risk.TokenLookup, kind ri
 	return dst
 }
 
-// ExactTokens returns the tokens of an identifier without those of the values around it. It has one for
-// each epoch in use and each value under which the identifier may be listed.
+// ExactTokens returns the tokens of an identifier itself, excluding related values such as parent
+// domains. There is one token for each epoch in use and each spelling under which the identifier
+// may be listed.
 func (r *Keyring) ExactTokens(s Subject) []risk.TokenLookup {
 	var scopes ScopesInUse
 	scopes.Set(s.Scope)

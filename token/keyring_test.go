@@ -34,7 +34,7 @@ func TestKeyringRefuses(t *testing.T) {
 	}{
 		"no key":           {nil, "0 keys"},
 		"three keys":       {[]token.Key{one, two, three}, "3 keys"},
-		"one epoch twice":  {[]token.Key{one, token.NewKey(1, secretOf(2))}, "one epoch"},
+		"one epoch twice":  {[]token.Key{one, token.NewKey(1, secretOf(2))}, "the same epoch"},
 		"a zero key":       {[]token.Key{one, {}}, "not set"},
 		"a secret of zero": {[]token.Key{token.NewKey(4, [32]byte{})}, "epoch 4"},
 	} {

@@ -80,8 +80,8 @@ func TestDomain(t *testing.T) {
 		{strings.Repeat("ü", 80) + ".org", "longer than 63"},
 		{"https://example.org", "without scheme"},
 		{"example.org:443", "port"},
-		{"a b.org", "no name has"},
-		{"a\u00a0b.org", "no name has"},
+		{"a b.org", "domain name with an invalid character"},
+		{"a\u00a0b.org", "domain name with an invalid character"},
 		{"xn--a.example", "UTS 46"},
 		{"xn--.example", "empty label"},
 		{"\u0301a.example", "UTS 46"},
@@ -122,10 +122,10 @@ func TestEmail(t *testing.T) {
 		{"a b@example.org", "before the @"},
 		{"a@[192.0.2.1]", "kind ip"},
 		{"a@192.0.2.1", "ends in a number"},
-		{"a@b c.org", "no name has"},
+		{"a@b c.org", "domain name with an invalid character"},
 		{"a@b..org", "empty label"},
 		{strings.Repeat("a", 65) + "@example.org", "longer than 64"},
-		{"a@" + strings.Repeat("b.", 126) + "b", "254 in all"},
+		{"a@" + strings.Repeat("b.", 126) + "b", "254 bytes in total"},
 	})
 }
 
@@ -192,10 +192,10 @@ func TestPhone(t *testing.T) {
 		{"+1-800-FLOWERS", "not part of a number"},
 		{"+86 138 0013 8000 ext 5", "not part of a number"},
 		{"138+00138000", "not part of a number"},
-		{"+86 12", "not a number"},
-		{"+999 12345678", "not a number"},
-		{"+1 202 555 01434", "not a number"},
-		{"+", "not a number"},
-		{"+1234567890123456789", "not a number"},
+		{"+86 12", "not a valid phone number"},
+		{"+999 12345678", "not a valid phone number"},
+		{"+1 202 555 01434", "not a valid phone number"},
+		{"+", "not a valid phone number"},
+		{"+1234567890123456789", "not a valid phone number"},
 	})
 }

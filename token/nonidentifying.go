@@ -19,16 +19,16 @@ const (
 	Identifying  NonIdentifyingReason = iota // the identifier belongs to a single party
 	Placeholder                              // marks a missing value: NULL, zeros, 无
 	Unrouted                                 // a private address: 10.0.0.6, 127.0.0.1
-	PublicSuffix                             // anybody registers names below it: com.cn, github.io
+	PublicSuffix                             // anybody can register a subdomain: com.cn, github.io
 	MailProvider                             // anybody can open a mailbox there: qq.com
 	numReasons
 )
 
 var reasonTexts = [numReasons]struct{ description, zh, suggestion string }{
-	Identifying:  {"names somebody", "指向特定主体", ""},
-	Placeholder:  {"is a placeholder for a missing value", "是缺失值的占位符", "take it out of the list"},
-	Unrouted:     {"is an address inside a private network", "是内部网络地址", "list the address that the internet sees"},
-	PublicSuffix: {"is a suffix below which anybody can register a name", "是公共域名后缀", "list the names below it one by one"},
+	Identifying:  {"identifies a single party", "指向特定主体", ""},
+	Placeholder:  {"is a placeholder for a missing value", "是缺失值的占位符", "remove it from the list"},
+	Unrouted:     {"is an address inside a private network", "是内部网络地址", "list the public address instead"},
+	PublicSuffix: {"is a suffix below which anybody can register a name", "是公共域名后缀", "list the individual domains instead"},
 	MailProvider: {"is a public mail provider", "是公共邮箱服务商", "list the mailboxes one by one"},
 }
 
@@ -98,10 +98,10 @@ func WhyNonIdentifying(s Subject) NonIdentifyingReason {
 	return Identifying
 }
 
-// WhyLookupIgnored is like [WhyNonIdentifying], but for one of the lookups that a check of s
-// performs. It returns the reason to ignore a blacklist entry found by that lookup, or Identifying
-// if the entry applies. For example, an entry for a mail provider does not apply to the provider's
-// mailboxes, and an entry for a public suffix does not apply to its subdomains.
+// WhyLookupIgnored is like [WhyNonIdentifying], but for a single lookup in a check of s.
+// It returns the reason to ignore a listing found by that lookup, or Identifying if the listing
+// applies. For example, a listing of a mail provider does not apply to the provider's mailboxes,
+// and a listing of a public suffix does not apply to its subdomains.
 func WhyLookupIgnored(s Subject, lookup risk.TokenLookup) NonIdentifyingReason {
 	if lookup.Kind != risk.KindDomain {
 		return WhyNonIdentifying(s)
@@ -133,7 +133,7 @@ func HasPlausibleNumber(raw string) bool {
 	foundBits, previousBits := uint16(0), uint16(0)
 	for i := len(raw) - 1; i >= 0 && raw[i] != '/'; i-- {
 		currentBits := characterBits[raw[i]]
-		foundBits |= currentBits | previousBits&currentBits&markX<<1 // a second x in a row sets markMasked
+		foundBits |= currentBits | previousBits&currentBits&markX<<1 // for two consecutive x, markX<<1 sets markMasked
 		previousBits = currentBits
 	}
 	digits := foundBits & (markX - 1)
@@ -246,11 +246,11 @@ var placeholdersExceptInNames = newSet("na", "nan", "no", "x", "xx", "xxx", "xxx
 	"true", "false", "imei", "imsi", "device_id", "deviceid", "merchant_id", "terminal_id", "store_id", "account_no")
 
 // sharedDevices are ids that many devices share, written without separators. They include the dummy
-// MAC address that Android shows to apps, the Android id of a whole series of phones, and default
+// MAC address that Android shows to apps, an Android id shared by a whole series of phones, and default
 // serial numbers.
 var sharedDevices = newSet("020000000000", "9774d56d682e549c", "ffffffffffff", "ffffffffffffffff", "ffffffffffffffffffffffffffffffff", "0123456789abcdef", "123456789012345", "012345678912345")
 
-// nullMailboxes are the local parts that systems write when they have no e-mail address. They count
+// nullMailboxes are what systems write before the @ when they have no e-mail address. They count
 // as placeholders only at public providers. At other domains, such a mailbox may be real.
 var nullMailboxes = newSet("null", "(null)", "n/a", "nil", "none", "undefined")
 

@@ -15,8 +15,8 @@ import (
 // check that contains only tokens. The map cannot be complete; see [SubjectForLookup].
 //
 // The map includes the domains of public mail providers, such as qq.com, with the reason
-// MailProvider. When callers check an e-mail address, they must ignore a blacklist entry for such a
-// domain. When they check a URL or a domain, the entry applies.
+// MailProvider. When callers check an e-mail address, they must ignore a listing of such a
+// domain. When they check a URL or a domain, the listing applies.
 func (r *Keyring) NonIdentifyingTokens() map[risk.TokenLookup]NonIdentifyingReason {
 	values := nonIdentifyingValues()
 	tokens := make(map[risk.TokenLookup]NonIdentifyingReason, len(values))
@@ -71,7 +71,7 @@ var nonIdentifyingValues = sync.OnceValue(func() (values []nonIdentifyingValue) 
 	for kind, s := range substitutes {
 		add(kind, strings.TrimSuffix(s.Value, "/32"))
 	}
-	// A check of the substitute 0.0.0.0 might look up just the ranges that contain it.
+	// A check looks up only the prefix lengths in use, so add the substitute 0.0.0.0 at each length.
 	for length := 8; length < 32; length++ {
 		add(risk.KindIP, fmt.Sprintf("0.0.0.0/%d", length))
 	}
@@ -111,7 +111,7 @@ func SubjectForLookup(s Subject) Subject {
 	return s
 }
 
-// substitutes maps each kind to its substitute; see [SubjectForLookup].
+// substitutes maps each kind to the placeholder that [SubjectForLookup] returns for it.
 var substitutes = func() map[risk.Kind]Subject {
 	values := map[risk.Kind]Subject{}
 	for kind, value := range map[risk.Kind]string{risk.KindIP: "0.0.0.0", risk.KindURL: "http://0.0.0.0/", risk.KindMerchant: "null/null",

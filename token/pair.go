@@ -2,8 +2,8 @@ package token
 
 import "github.com/risknet/risknet/risk"
 
-// A pair is an identifier of the form CODE/number. pairBytes maps each character that
-// appendPairTokens accepts to its upper-case form, and all other characters to zero.
+// pairBytes maps each character that appendPairTokens accepts to its upper-case form, and all other
+// characters to zero. A pair is an identifier of the form CODE/number.
 var pairBytes = func() (upper [256]byte) {
 	for c := byte('0'); c <= '9'; c++ {
 		upper[c] = c
@@ -18,9 +18,9 @@ var pairBytes = func() (upper [256]byte) {
 // pairKinds are the kinds whose identifiers are pairs.
 var pairKinds = [risk.Kinds]bool{risk.KindMerchant: true, risk.KindTerminal: true, risk.KindStore: true, risk.KindAccount: true}
 
-// appendPairTokens is a fast path for appendTextTokens that allocates less. It appends the tokens
-// of raw if raw is a pair that needs no normalisation other than upper-casing, and otherwise
-// returns false. Most pairs sent by programs qualify.
+// appendPairTokens is a fast path for appendTextTokens that allocates less. It handles pairs that
+// only need upper-casing, which covers most pairs sent by programs. For any other input, it appends
+// nothing and returns false.
 func (r *Keyring) appendPairTokens(dst []risk.TokenLookup, kind risk.Kind, raw string) (_ []risk.TokenLookup, isPair bool) {
 	var buffer [64]byte
 	if !pairKinds[kind] || len(raw) > len(buffer) {

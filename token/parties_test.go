@@ -179,11 +179,11 @@ func TestWallet(t *testing.T) {
 		{"bc1zw508d6qejxtdg4y5r3zarvaryvqyzf3du", "bech32"},
 		{"bc1qw508d6qejxtdg4y5r3zarvary0c5xw7kv8f3tb", "not an address"},
 		{"bch:qpm2qsznhks23z7629mms6s4cwef74vcwvy22gdx6q", "bech32"},
-		{"rHb9CJAWyB4rj91VRWn96DkukG4bwdtyTh", "does not tell its chain"},
+		{"rHb9CJAWyB4rj91VRWn96DkukG4bwdtyTh", "does not specify a chain"},
 		{"usdt:rHb9CJAWyB4rj91VRWn96DkukG4bwdtyTh", "several chains"},
 		{"my chain:abc", "short name"},
 		{":abc", "short name"},
-		{"near:a b", "characters that none has"},
+		{"near:a b", "invalid characters in its address"},
 		{"sol:", "not an address"},
 	})
 }

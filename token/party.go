@@ -10,27 +10,27 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// The prefixes of identifiers that are not country/document/number.
+// The prefixes of identifiers that do not have the form country/document/number.
 const (
 	chineseIDPrefix = "CN-ID/"
 	namePrefix      = "name/"
 )
 
 var (
-	errPersonForm = &fault{"is not of a known form", "write CN-ID/number, country/document/number or name/full name", "格式无法识别，请按“国家/证件/号码”或“name/名称”填写"}
-	errIDForm     = &fault{"is not a Chinese identity number of 17 digits and a check character", "write the number of 18 characters (GB 11643)", "不是 18 位居民身份证号码，请核对"}
+	errPersonForm = &fault{"is not in a known format", "use CN-ID/number, country/document/number or name/full name", "格式无法识别，请按“国家/证件/号码”或“name/名称”填写"}
+	errIDForm     = &fault{"is not a Chinese identity number (17 digits and a check character)", "enter all 18 characters (GB 11643)", "不是 18 位居民身份证号码，请核对"}
 	errIDDate     = &fault{"is a Chinese identity number with an impossible date of birth", "check digits 7 to 14", "身份证号码中的出生日期不存在，请核对第 7 至 14 位"}
-	errIDCheck    = &fault{"is a Chinese identity number that fails its check character (GB 11643)", "check the characters", "身份证号码校验位不正确，请核对"}
-	errName       = &fault{"is a name without a letter", "write name/full name", "名称中没有文字，请核对"}
+	errIDCheck    = &fault{"is a Chinese identity number with an incorrect check character (GB 11643)", "check the characters", "身份证号码校验位不正确，请核对"}
+	errName       = &fault{"is a name without a letter", "use the format name/full name", "名称中没有文字，请核对"}
 
-	errCompanyForm  = &fault{"is not of a known form", "write the credit code of 18 characters, country/register/number or name/full name", "格式无法识别，请按“国家/证件/号码”或“name/名称”填写"}
-	errCompanyChar  = &fault{"is a credit code with a character that none has (such as I, O, S, V or Z)", "check the characters", "统一社会信用代码含有不允许的字符（如 I、O、S、V、Z），请核对"}
-	errCompanyCheck = &fault{"is a credit code that fails its check character (GB 32100)", "check the characters", "统一社会信用代码校验位不正确，请核对"}
-	errCountry      = &fault{"does not begin with a country", "write its two letters (ISO 3166-1), as in CN", "应以两位国家代码开头，如 CN"}
+	errCompanyForm  = &fault{"is not in a known format", "use an 18-character credit code, country/register/number or name/full name", "格式无法识别，请按“国家/证件/号码”或“name/名称”填写"}
+	errCompanyChar  = &fault{"is a credit code with an invalid character (such as I, O, S, V or Z)", "check the characters", "统一社会信用代码含有不允许的字符（如 I、O、S、V、Z），请核对"}
+	errCompanyCheck = &fault{"is a credit code with an incorrect check character (GB 32100)", "check the characters", "统一社会信用代码校验位不正确，请核对"}
+	errCountry      = &fault{"does not begin with a country code", "use the two letters from ISO 3166-1, such as CN", "应以两位国家代码开头，如 CN"}
 )
 
-// company returns a credit code (统一社会信用代码) in capitals, country/register/number, or a name. A name
-// is a weak identifier.
+// company normalises a company identifier, which is a Chinese credit code (统一社会信用代码), a
+// country/register/number triple, or a name.
 func company(raw string) (string, error) {
 	raw = norm.NFKC.String(raw)
 	if name, ok := cutNamePrefix(raw); ok {
@@ -62,10 +62,10 @@ func company(raw string) (string, error) {
 	return code, nil
 }
 
-// creditDigits has the digits for the values 0 to 30 of GB 32100-2015, section 4.
+// creditDigits lists the characters of a credit code by value, 0 to 30 (GB 32100-2015, section 4).
 const creditDigits = "0123456789ABCDEFGHJKLMNPQRTUWXY"
 
-// person returns the number of a document, or a name. A name is a weak identifier.
+// person normalises a personal identifier, which is a document number or a name.
 func person(raw string) (string, error) {
 	raw = norm.NFKC.String(raw)
 	if name, ok := cutNamePrefix(raw); ok {
@@ -110,8 +110,8 @@ func chineseID(raw string) (string, error) {
 	return number, nil
 }
 
-// fullName removes differences between the spellings of one name in different systems: width and
-// compatibility forms (NFKC), letter case, invisible characters and additional spaces.
+// fullName normalises a name. It unifies character widths and compatibility forms (NFKC), folds
+// letter case, and removes invisible characters and extra spaces.
 func fullName(raw string) (string, error) {
 	name := raw
 	for range 2 { // a change of the letter case may require another normalisation
@@ -124,7 +124,7 @@ func fullName(raw string) (string, error) {
 	return namePrefix + name, nil
 }
 
-// visible is for strings.Map, and removes invisible characters.
+// dropInvisible is a mapping for strings.Map that removes invisible characters.
 func visible(r rune) rune {
 	if invisible(r) {
 		return -1
@@ -132,29 +132,29 @@ func visible(r rune) rune {
 	return r
 }
 
-// invisible reports whether a character has no visible form: format characters such as joiners,
-// marks of direction and soft hyphens, variation selectors, and fillers.
+// invisible reports whether a character has no visible form. Examples are joiners, direction marks,
+// soft hyphens, variation selectors and fillers.
 func invisible(r rune) bool {
 	return unicode.In(r, unicode.Cf, unicode.Variation_Selector, unicode.Other_Default_Ignorable_Code_Point)
 }
 
-// registered returns country/register/number.
-func registered(raw string, form *fault) (string, error) {
+// registeredNumber normalises an identifier of the form country/register/number.
+func registered(raw string, errFormat *fault) (string, error) {
 	parts, ok := slashed(raw, 3)
 	if !ok {
-		return "", form
+		return "", errFormat
 	}
 	if !isCountry(parts[0]) {
 		return "", errCountry
 	}
 	number := capitals(removeGroupSeparators(parts[2]))
 	if number == "" {
-		return "", form
+		return "", errFormat
 	}
 	return parts[0] + "/" + parts[1] + "/" + number, nil
 }
 
-// acquired returns acquirer/number in capitals, for a merchant, terminal or store.
+// acquirerNumber normalises a merchant, terminal or store to acquirer/number, in upper case.
 func acquired(raw string) (string, error) {
 	raw = capitals(raw)
 	if isPair(raw) {
@@ -167,30 +167,30 @@ func acquired(raw string) (string, error) {
 	return parts[0] + "/" + parts[1], nil
 }
 
-// opaque returns an identifier unchanged, as its own system has issued it.
+// opaque returns an identifier unchanged.
 func opaque(raw string) (string, error) { return raw, nil }
 
-// capitals removes differences of width, compatibility forms and letter case. It must be called
-// before a split at slashes, because a compatibility form can contain one.
+// capitals converts s to upper case and applies Unicode normalisation (NFKC). Call it before
+// splitting at slashes, because NFKC can introduce a slash: ℀ becomes a/c.
 func capitals(s string) string {
-	small := len(s) // position of the first small letter
+	firstLower := len(s) // index of the first lower-case letter
 	for i := len(s) - 1; i >= 0; i-- {
 		switch c := s[i]; {
 		case c >= utf8.RuneSelf:
 			return norm.NFKC.String(strings.ToUpper(norm.NFKC.String(s)))
 		case 'a' <= c && c <= 'z':
-			small = i
+			firstLower = i
 		}
 	}
-	if small == len(s) {
+	if firstLower == len(s) {
 		return s // there is nothing to change
 	}
-	var room [64]byte
-	if len(s) > len(room) {
+	var buffer [64]byte
+	if len(s) > len(buffer) {
 		return strings.ToUpper(s)
 	}
-	upper := room[:copy(room[:], s)]
-	for i := small; i < len(upper); i++ {
+	upper := buffer[:copy(buffer[:], s)]
+	for i := firstLower; i < len(upper); i++ {
 		if c := upper[i]; 'a' <= c && c <= 'z' {
 			upper[i] = c - 'a' + 'A'
 		}
@@ -207,9 +207,9 @@ func isASCII(s string) bool {
 	return true
 }
 
-// isPair reports whether slashed would return two parts that make up s without a change. This is so
-// if s is ASCII without control characters, and has one slash, and single spaces only inside the
-// parts.
+// isPair reports whether s consists of two parts that splitAtSlashes would leave unchanged. The
+// text must be ASCII, with exactly one slash and no control characters. Spaces must be single and
+// must not begin or end a part.
 func isPair(s string) bool {
 	slash, gap := -1, true // gap is true where neither a space nor a slash is allowed
 	for i := range len(s) {
@@ -232,8 +232,8 @@ func isPair(s string) bool {
 	return slash > 0 && !gap
 }
 
-// slashed splits a text at each slash, and reduces spaces inside the parts to single ones. It
-// returns false if there are not n parts, or if one is empty.
+// splitAtSlashes splits s at each slash, and trims and collapses the spaces in each part. It
+// returns false unless there are exactly n parts, all non-empty.
 func slashed(s string, n int) ([]string, bool) {
 	parts := strings.Split(s, "/")
 	for i, part := range parts {

@@ -7,9 +7,9 @@ import (
 )
 
 var (
-	errPhoneChar          = &fault{"contains something that is not part of a number", "write digits with a leading +, without letters and extension", "含有非号码字符，请仅填写号码，可带 + 号"}
-	errPhoneNoCountryCode = &fault{"has no country code", "write it like +86 138 0013 8000; only Chinese mobile numbers of 11 digits may go without", "缺少国家代码，请按 +86 138 0013 8000 填写；仅 11 位中国手机号可省略"}
-	errPhoneImpossible    = &fault{"is not a number that its country could have given out", "check the country code and the number of digits", "不是有效号码，请核对国家代码和位数"}
+	errPhoneChar          = &fault{"contains a character that is not part of a number", "use a leading + and digits, with no letters or extension", "含有非号码字符，请仅填写号码，可带 + 号"}
+	errPhoneNoCountryCode = &fault{"has no country code", "write it like +86 138 0013 8000; the code is optional only for 11-digit Chinese mobile numbers", "缺少国家代码，请按 +86 138 0013 8000 填写；仅 11 位中国手机号可省略"}
+	errPhoneImpossible    = &fault{"is not a valid phone number", "check the country code and the number of digits", "不是有效号码，请核对国家代码和位数"}
 )
 
 // maxPhoneDigits is the largest number of digits in the input. It allows for the 15 digits of

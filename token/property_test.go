@@ -59,7 +59,7 @@ func isOwnText(part string) bool {
 // cures has the parts of our texts with capitals and digits.
 const cures = "CN-ID/number IBAN ISO 3166-1 GB 11643 GB 32100 UTS 46 E.164 +86 138 0013 8000 mod 97 Luhn EIP-55 base58check " +
 	"192.0.2.1, 192.0.2.0/24, 2001:db8::1 or 2001:db8::/32, [2001:db8::1], https://example.org/page longer than 253 bytes, 63, " +
-	"255 bytes 254 in all 2048 bytes 4096 bytes 1024 bytes 64 bytes 65535 12 to 19 digits 7 to 14 is not UTF-8 text 17 digits 18 characters " +
+	"255 bytes 254 bytes in total 2048 bytes 4096 bytes 1024 bytes 64 bytes 65535 12 to 19 digits 7 to 14 is not UTF-8 text 17 digits 18 characters " +
 	"Chinese I, O, S, V or Z IPv4 IPv6 address IP address"
 
 func TestAnyInputIsNormalOrRefused(t *testing.T) {

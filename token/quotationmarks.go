@@ -6,7 +6,7 @@ import (
 )
 
 // errQuotationMark is returned for quotation marks that TrimQuotationMarks does not remove.
-var errQuotationMark = &fault{"has a quotation mark in it", "write the value without it", "含有引号，请去掉"}
+var errQuotationMark = &fault{"contains a quotation mark", "remove the quotation mark", "含有引号，请去掉"}
 
 // quotePairs are the pairs of marks that programs and people put around a value.
 var quotePairs = [][2]string{{`="`, `"`}, {`b'`, `'`}, {`b"`, `"`}, {`"`, `"`}, {"'", "'"}, {"`", "`"}, {"“", "”"}, {"”", "”"}, {"‘", "’"}, {"’", "’"}, {"＂", "＂"}, {"「", "」"}, {"『", "』"}, {"«", "»"}}
@@ -15,8 +15,8 @@ var quotePairs = [][2]string{{`="`, `"`}, {`b'`, `'`}, {`b"`, `"`}, {`"`, `"`}, 
 // as a number. They have no closing mark.
 const openingMarks = "'‘’`"
 
-// TrimQuotationMarks removes the quotation marks that programs put around a value: "x", 'x', ="x", `x,
-// and b'x' from Python.
+// TrimQuotationMarks removes the quotation marks that programs put around a value. It handles
+// forms such as "x", 'x', ="x", a leading backtick, and Python's b'x'.
 func TrimQuotationMarks(raw string) string {
 	for range 3 { // marks can be nested, as in '="x"
 		if raw == "" {

@@ -13,11 +13,11 @@ import (
 // Normalisation reduces them to one normal form, which is then hashed to a token.
 //
 // The normalisers of the first release treat some spellings as different values. They cannot
-// change, because existing blacklist entries must still be found. So the functions in this file run
-// before them and unify the spelling. As a result, old and new programs compute the same token for
-// a value that is already in normal form.
+// change, because existing listings must still be found. Instead, the functions in this file unify
+// the spelling before the normalisers run. Old and new programs therefore compute the same token
+// for a value that is already in normal form.
 
-// respellings contains the function that unifies the spelling of each kind. The first four kinds
+// respellings maps each kind to the function that unifies its spelling. The first four kinds
 // need no respelling, so they are merely validated.
 var respellings = [risk.Kinds]func(raw string) (string, error){
 	risk.KindMerchant:    refuseQuotationMarks,
@@ -56,8 +56,8 @@ func respell(kind risk.Kind, raw string) (string, error) {
 }
 
 var (
-	errScientificNotation = &fault{"is a number that a spreadsheet has shortened", "format the column as text, and export the list again", "号码已被表格软件改为科学计数法，请将该列设为文本后重新导出"}
-	errApostrophe         = &fault{"has an apostrophe in its number", "write the number without it", "号码中含有撇号，请去掉"}
+	errScientificNotation = &fault{"is a number that a spreadsheet has rounded to scientific notation", "format the column as text, and export the list again", "号码已被表格软件改为科学计数法，请将该列设为文本后重新导出"}
+	errApostrophe         = &fault{"has an apostrophe in its number", "remove the apostrophe", "号码中含有撇号，请去掉"}
 )
 
 // isScientificNotation reports whether value, or its part after the last slash, is in scientific notation,

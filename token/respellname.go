@@ -10,8 +10,8 @@ import (
 )
 
 var (
-	errNoCountry = &fault{"begins with a country that ISO 3166-1 does not have", "check its two letters, as in CN", "国家代码不存在，请核对"}
-	errHongKong  = &fault{"is a Hong Kong identity number that fails its check digit", "check the characters", "香港身份证号码校验位不正确，请核对"}
+	errNoCountry = &fault{"begins with a country code that is not in ISO 3166-1", "use a valid two-letter code, such as CN", "国家代码不存在，请核对"}
+	errHongKong  = &fault{"is a Hong Kong identity number with an incorrect check digit", "check the characters", "香港身份证号码校验位不正确，请核对"}
 )
 
 // respellPerson accepts a Chinese identity number without a prefix, and sorts the words of a name.
@@ -86,7 +86,7 @@ func respellDocument(raw string) string {
 }
 
 // validateDocument refuses a document with an unknown country, a date of birth in the future, or a
-// wrong Hong Kong check digit. It accepts all names and all Chinese company (credit) codes.
+// wrong Hong Kong check digit. It accepts all names and all Chinese company credit codes.
 func validateDocument(value string) error {
 	if len(value) < 3 || value[2] != '/' {
 		return validateBirth(value)
@@ -103,8 +103,8 @@ func validateDocument(value string) error {
 const hongKongIDPrefix = "HK/ID/"
 
 // isHongKongID verifies a Hong Kong identity number: one or two letters, six digits and a check
-// digit, which is A for ten. For the sum, A counts as 10, B as 11 and so on, and a missing first
-// letter as 36. The sum with the weights nine to one must be a multiple of eleven.
+// digit (0 to 9, or A). The characters are weighted from 9 down to 1, and their sum must be a
+// multiple of 11. A counts as 10, B as 11 and so on. A missing first letter counts as 36.
 func isHongKongID(number string) bool {
 	if len(number) < 8 || len(number) > 9 {
 		return false

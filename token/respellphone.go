@@ -7,8 +7,8 @@ import (
 )
 
 var (
-	errPhoneSpreadsheet = &fault{"ends in .0, as a spreadsheet writes a number", "format the column as text, and write the number again", "号码以 .0 结尾，请将该列设为文本后重新导出"}
-	errPhoneLength      = &fault{"has a digit too few or too many for its country", "check the digits", "位数不正确，请核对"}
+	errPhoneSpreadsheet = &fault{"ends in .0, probably added by a spreadsheet", "format the column as text, and enter the number again", "号码以 .0 结尾，请将该列设为文本后重新导出"}
+	errPhoneLength      = &fault{"has too few or too many digits for its country", "check the digits", "位数不正确，请核对"}
 )
 
 // respellPhone accepts common ways of writing Chinese numbers: 86 without +, the long-distance
@@ -66,8 +66,8 @@ func isChineseLandline(digits string) bool {
 }
 
 // minPlanLength is the minimum length at which a number is validated against its country's
-// numbering plan. Shorter numbers are service numbers, such as a bank's +86 95588, and the plans
-// omit most of them.
+// numbering plan. Shorter numbers are mostly absent from the plans, because they are service
+// numbers, such as the bank hotline +86 95588.
 const minPlanLength = 9
 
 // validatePhone refuses a number that has one digit too many or too few for its country's numbering

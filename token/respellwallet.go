@@ -11,8 +11,8 @@ import (
 )
 
 var (
-	errChainUnknown = &fault{"names a chain that this version does not know, and its address does not identify the chain", "write the chain's short name, as in btc, tron or sol, or the wallet's, as in kplus or ecny", "无法识别该链或钱包，请填写其简称，如 btc、tron、ecny"}
-	errWalletCheck  = &fault{"fails its checksum", "check the characters, also capitals", "地址校验不通过，请核对字符及大小写"}
+	errChainUnknown = &fault{"specifies a chain that this version does not know, and the chain cannot be inferred from the address", "use the short name of a chain (such as btc, tron or sol) or of a wallet operator (such as kplus or ecny)", "无法识别该链或钱包，请填写其简称，如 btc、tron、ecny"}
+	errWalletCheck  = &fault{"fails its checksum", "check the characters, including their case", "地址校验不通过，请核对字符及大小写"}
 )
 
 // respellWallet determines the blockchain of an address and returns chain:address in a uniform
@@ -56,7 +56,7 @@ func respellWallet(raw string) (string, error) {
 
 // addressNormalisers verify and normalise the addresses of some chains. The general wallet
 // normaliser runs afterwards. It handles these chains only in part, and cannot be changed, because
-// existing blacklist entries depend on its results.
+// existing listings depend on its results.
 var addressNormalisers = map[string]func(addr string) (string, error){
 	"ada": cardanoAddress, "atom": bech32Address, "osmo": bech32Address, "inj": bech32Address, "tia": bech32Address,
 	"sol": solanaAddress, "ton": tonAddress, "tron": tronAddress, "xlm": stellarAddress, "xrp": rippleAddress,
@@ -95,7 +95,7 @@ func solanaAddress(addr string) (string, error) {
 	return addr, nil
 }
 
-// tronAddress converts an address of 21 bytes in hex to base 58. It leaves other forms for
+// tronAddress converts a hex-encoded 21-byte address to base 58. It leaves other forms for
 // firstReleaseForm to verify.
 func tronAddress(addr string) (string, error) {
 	if len(addr) == 42 && addr[:2] == "41" {
@@ -206,7 +206,7 @@ func otherTONSpellings(addr string) []string {
 	return forms
 }
 
-// crc16 returns the CRC of XMODEM. It uses no table, so it is slow for long data.
+// crc16 returns the CRC-16/XMODEM checksum. It uses no table, so it is slow for long data.
 func crc16(data []byte) uint16 {
 	sum := uint16(0)
 	for _, b := range data {

@@ -12,17 +12,17 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Version is the version of the normal forms. It is part of each token, so tokens of different
-// forms are never equal.
+// Version is the version of the normal forms. It is hashed into each token, so tokens from
+// different versions never match.
 const Version byte = 1
 
 // The lengths of identifiers, in bytes.
 const (
-	// MaxRawBytes is the maximum length of an identifier as input, and MaxRawURLBytes that of a
-	// url. In the worst case, the normal form takes about a millisecond.
+	// MaxRawBytes limits the length of an identifier before normalisation. URLs use MaxRawURLBytes
+	// instead. Within these limits, normalisation takes at most about a millisecond.
 	MaxRawBytes    = 1_024
 	MaxRawURLBytes = 4_096
-	// MaxValueBytes is the maximum length of a normal value, and MaxURLBytes that of a url.
+	// MaxValueBytes limits the length after normalisation. URLs use MaxURLBytes instead.
 	MaxValueBytes = 255
 	MaxURLBytes   = 2_048
 )
@@ -31,24 +31,24 @@ const (
 type Subject struct {
 	Kind  risk.Kind
 	Value string     // the normal form; it is as confidential as the identifier
-	Scope risk.Scope // the range that a listing of it covers; zero except for ip and domain
-	// Former is the value that the first release made of the same spelling, if it differs. Older
-	// listings use it.
+	Scope risk.Scope // the range that a listing covers; set only for the kinds ip and domain
+	// Former is the first release's normal form of the same input, or "" if that equals Value or
+	// does not exist. Older listings use this form.
 	Former string
 }
 
-// Weak reports whether several parties can have this subject.
+// Weak reports whether several parties can share this identifier.
 func (s Subject) Weak() bool { return Weak(s.Kind, s.Value) }
 
 func (s Subject) String() string { return fmt.Sprintf("%s (%s, withheld)", s.Kind, s.Scope) }
 
-// Format prints the subject without its value, for each verb.
+// Format prints the subject without its value, regardless of the formatting verb.
 func (s Subject) Format(f fmt.State, _ rune) { io.WriteString(f, s.String()) }
 
-// LogValue returns a text without the value.
+// LogValue describes the subject for logs, without its value.
 func (s Subject) LogValue() slog.Value { return slog.StringValue(s.String()) }
 
-// Weak reports whether several parties can have the same normal value, such as the name of a person
+// Weak reports whether several parties can share the same normalised value, such as the name of a person
 // or a company. One report of such a value is not enough to stop a payment.
 func Weak(kind risk.Kind, value string) bool {
 	switch kind {
@@ -58,8 +58,8 @@ func Weak(kind risk.Kind, value string) bool {
 	return false
 }
 
-// normaliser returns the normal form of an identifier, or a *fault. The argument is not empty. It
-// is valid UTF-8 without control characters and without spaces at its ends.
+// normaliser returns the normal form of an identifier, or a *fault. The argument must be non-empty,
+// valid UTF-8 with no control characters and no leading or trailing spaces.
 type normaliser func(raw string) (value string, scope risk.Scope, err error)
 
 var normalisers = [risk.Kinds]normaliser{
@@ -82,15 +82,15 @@ var normalisers = [risk.Kinds]normaliser{
 }
 
 // exact returns a normaliser for a kind whose listings cover only the value itself.
-func exact(normal func(string) (string, error)) normaliser {
+func exact(normalise func(string) (string, error)) normaliser {
 	return func(raw string) (string, risk.Scope, error) {
-		value, err := normal(raw)
+		value, err := normalise(raw)
 		return value, risk.Scope{}, err
 	}
 }
 
-// Normalise changes an identifier to its normal form. It ignores spaces at both ends. The error is
-// a [*risk.Error] of kind [risk.BadField], and its field is the name of the identifier's kind.
+// Normalise converts an identifier to its normal form, ignoring surrounding spaces. Any error is a
+// [*risk.Error] of kind [risk.BadField]. Its Field is the identifier's kind, such as "card".
 func Normalise(kind risk.Kind, raw string) (Subject, error) {
 	raw, err := readIdentifier(kind, raw)
 	if err != nil {
@@ -103,9 +103,9 @@ func Normalise(kind risk.Kind, raw string) (Subject, error) {
 	return s, nil
 }
 
-// normalise sets the normal form of a readable identifier. If exists is not nil, it refuses values
-// that cannot exist.
-func (s *Subject) normalise(raw string, exists func(value string) error) error {
+// normalise stores the normal form of raw in s. The caller must first pass raw through
+// readIdentifier. The optional validate function rejects well-formed values that cannot exist.
+func (s *Subject) normalise(raw string, validate func(value string) error) error {
 	respelled, err := respell(s.Kind, raw)
 	if err != nil {
 		return err
@@ -124,8 +124,8 @@ func (s *Subject) normalise(raw string, exists func(value string) error) error {
 	if isScientificNotation(s.Value) {
 		return errScientificNotation
 	}
-	if exists != nil {
-		if err := exists(s.Value); err != nil {
+	if validate != nil {
+		if err := validate(s.Value); err != nil {
 			return err
 		}
 	}
@@ -135,30 +135,31 @@ func (s *Subject) normalise(raw string, exists func(value string) error) error {
 	return nil
 }
 
-// laterForm returns normal values that the first forms refuse or change.
+// laterForm normalises the values that the first release's normalisers would reject or corrupt. It
+// returns false for all other values.
 func laterForm(kind risk.Kind, respelled string) (string, bool) {
 	switch kind {
 	case risk.KindURL:
 		return normalisePayCode(kind, respelled)
-	case risk.KindWallet: // the operator has no name in Latin letters
+	case risk.KindWallet: // a wallet whose operator has a non-ASCII name
 		return respelled, !isASCII(respelled) && strings.Contains(respelled, ":")
 	default:
 		return "", false
 	}
 }
 
-// recordFormer records the value that the first release made of the same spelling.
+// recordFormer sets s.Former if the first release normalised raw differently.
 func (s *Subject) recordFormer(raw string) {
 	if first, _, err := firstReleaseForm(s.Kind, raw); err == nil && first != s.Value {
 		s.Former = first
 	}
 }
 
-// readIdentifier validates the kind, and returns the readable text of an identifier.
+// readIdentifier validates the kind and the text of an identifier, and returns the trimmed text.
 func readIdentifier(kind risk.Kind, raw string) (string, error) {
 	if !kind.Valid() {
 		return "", &risk.Error{Kind: risk.BadField, Field: "kind",
-			Text: "is not one that this version knows; use a kind such as card, phone or ip", InChinese: "没有这种类型，请使用 card、phone、ip 等"}
+			Text: "is unknown to this version; use a kind such as card, phone or ip", InChinese: "没有这种类型，请使用 card、phone、ip 等"}
 	}
 	raw, err := readable(raw, limitsOf(kind))
 	if err != nil {
@@ -167,8 +168,8 @@ func readIdentifier(kind risk.Kind, raw string) (string, error) {
 	return raw, nil
 }
 
-// fault is an error in an identifier. It has the problem and the cure in English, and one Chinese
-// sentence for both. All texts are constants, so they cannot contain a part of the identifier.
+// fault is an error in an identifier. It describes the problem and the remedy in English, and
+// both together in Chinese. All texts are constants, so they cannot leak the identifier.
 type fault struct{ wrong, cure, chinese string }
 
 func (f *fault) Error() string { return f.wrong + "; " + f.cure }
@@ -180,18 +181,19 @@ func invalidValueError(kind risk.Kind, err error) error {
 }
 
 var (
-	errEmpty      = &fault{"is empty", "give a value", "为空，请填写"}
-	errRawLong    = &fault{"is longer than 1024 bytes", "give one identifier", "过长，请仅填写一个标识"}
-	errRawURLLong = &fault{"is longer than 4096 bytes", "give one url", "过长，请仅填写一个网址"}
+	errEmpty      = &fault{"is empty", "enter a value", "为空，请填写"}
+	errRawLong    = &fault{"is longer than 1024 bytes", "enter a single identifier", "过长，请仅填写一个标识"}
+	errRawURLLong = &fault{"is longer than 4096 bytes", "enter a single url", "过长，请仅填写一个网址"}
 	errNotUTF8    = &fault{"is not UTF-8 text", "convert the input to UTF-8", "编码无法识别，请将文件另存为 UTF-8"}
-	errControl    = &fault{"contains a control character", "give one identifier, without tabs or line breaks", "含有制表符、换行等控制字符，请仅填写一个标识"}
-	errInvisible  = &fault{"contains a character that nobody sees", "remove the character; if the identifier was copied, type it by hand", "含有不可见字符，请手工重新输入"}
-	errLong       = &fault{"is longer than 255 bytes in normal form", "check that it is one identifier", "过长，请核对是否为单个标识"}
+	errControl    = &fault{"contains a control character", "enter a single identifier, without tabs or line breaks", "含有制表符、换行等控制字符，请仅填写一个标识"}
+	errInvisible  = &fault{"contains an invisible character", "remove the character, or type the identifier instead of pasting it", "含有不可见字符，请手工重新输入"}
+	errLong       = &fault{"is longer than 255 bytes in normal form", "check that it is a single identifier", "过长，请核对是否为单个标识"}
 	errURLLong    = &fault{"is longer than 2048 bytes in normal form", "list its domain instead", "网址过长，请改为报送其域名"}
-	errSlashTwo   = &fault{"is not of two parts", "write acquirer/number", "应为“机构代码/编号”两部分"}
+	errSlashTwo   = &fault{"does not have two parts", "use the format acquirer/number", "应为“机构代码/编号”两部分"}
 )
 
-// limits has the maximum lengths of an identifier and of its normal form, with their errors.
+// limits holds the maximum lengths of an identifier before and after normalisation, and the errors
+// for exceeding them.
 type limits struct {
 	raw, value       int
 	errRaw, errValue *fault
@@ -204,7 +206,8 @@ func limitsOf(kind risk.Kind) limits {
 	return limits{MaxRawBytes, MaxValueBytes, errRawLong, errLong}
 }
 
-// readable removes spaces at both ends, and refuses texts that are invalid for each kind.
+// trimAndValidate trims surrounding spaces. It rejects text that is empty, too long or not UTF-8,
+// or that contains control characters.
 func readable(raw string, limits limits) (string, error) {
 	if len(raw) > limits.raw {
 		return "", limits.errRaw

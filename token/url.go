@@ -8,20 +8,20 @@ import (
 )
 
 var (
-	errNoScheme = &fault{"is not an absolute url", "begin it with a scheme and a host, as in https://example.org/page", "不是完整网址，请以 https:// 等开头"}
-	errNoHost   = &fault{"has no host", "write scheme://host/path", "网址中没有主机名，请核对"}
-	errPort     = &fault{"has a port that is not a number up to 65535", "correct or remove the port", "端口不正确，请更正或去掉"}
-	errURLChar  = &fault{"contains a space or a backslash", "write it percent-encoded, as it stands in a browser's address bar", "含有空格或反斜杠，请从浏览器地址栏复制"}
-	errBracket  = &fault{"has a host in brackets that is not an IPv6 address", "write the host like [2001:db8::1], without zone", "方括号内不是 IPv6 地址，请核对"}
+	errNoScheme = &fault{"is not an absolute url", "include a scheme and a host, as in https://example.org/page", "不是完整网址，请以 https:// 等开头"}
+	errNoHost   = &fault{"has no host", "use the format scheme://host/path", "网址中没有主机名，请核对"}
+	errPort     = &fault{"has a port that is not a number from 0 to 65535", "correct or remove the port", "端口不正确，请更正或去掉"}
+	errURLChar  = &fault{"contains a space or a backslash", "percent-encode the character, or copy the url from a browser's address bar", "含有空格或反斜杠，请从浏览器地址栏复制"}
+	errBracket  = &fault{"has a host in brackets that is not an IPv6 address", "use a form such as [2001:db8::1], without a zone", "方括号内不是 IPv6 地址，请核对"}
 )
 
 var defaultPorts = map[string]string{"http": "80", "https": "443", "ws": "80", "wss": "443", "ftp": "21"}
 
-// address returns a url in the normal form of RFC 3986 section 6.2.2, so that another spelling of a
-// listed page is found. Scheme and host are in lower case, dot segments are resolved, an empty path
-// becomes "/", and escapes are in capitals and only where they are needed. The default port and the
-// fragment are removed. User information is removed too: it does not change the page, and a
-// fraudster could use it to make any number of urls for one page.
+// normaliseURL normalises a URL (RFC 3986 section 6.2.2), so that all spellings of a listed page
+// match. It lower-cases the scheme and host, resolves dot segments, and replaces an empty path with
+// "/". It decodes unnecessary percent-escapes and upper-cases the rest. It removes the default port
+// and the fragment. It also removes the user name and password, which a fraudster could vary to
+// create unlimited URLs for one page.
 func address(raw string) (string, error) {
 	if strings.ContainsAny(raw, " \\\u00a0\u3000") {
 		return "", errURLChar
@@ -40,9 +40,9 @@ func address(raw string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	path, query, asked := strings.Cut(tail, "?")
+	path, query, hasQuery := strings.Cut(tail, "?")
 	path = resolveDots(escape(path))
-	if asked {
+	if hasQuery {
 		path += "?" + escape(query)
 	}
 	return scheme + "://" + host + path, nil
@@ -103,7 +103,7 @@ func hostName(host string) (string, error) {
 	return name, err
 }
 
-// hostOf returns the host of a url in normal form. It is empty for a payment code of WeChat.
+// hostOf returns the host of a url in normal form. It is empty for a WeChat payment code.
 func hostOf(value string) string {
 	_, rest, _ := strings.Cut(value, "://")
 	slash := strings.IndexByte(rest, '/')

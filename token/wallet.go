@@ -8,20 +8,20 @@ import (
 )
 
 var (
-	errWalletChain       = &fault{"does not tell its chain", "write chain:address, or the name and number of a wallet, as in ltc:… or kplus:…", "无法判断所属链或钱包，请按 链:地址 或 钱包名称:编号 填写，如 ltc:…、ecny:…"}
-	errWalletName        = &fault{"has a chain that is not a short name of letters, digits and hyphens", "write chain:address, as in btc:…", "链的简称不正确，请按 链:地址 填写"}
-	errWalletForm        = &fault{"is not an address of its chain", "check the address and the chain", "不是该链的地址，请核对"}
-	errAssetWithoutChain = &fault{"names an asset that is held on several chains, and an address that is of none known", "write the chain's name in the place of the asset's", "该资产存在于多条链上，请填写链的名称"}
-	errWalletChars       = &fault{"has an address with characters that none has", "write letters and digits only", "地址含有不允许的字符，请仅填写字母和数字"}
-	errBase58Check       = &fault{"fails its checksum (base58check)", "check the characters, also capitals", "地址校验不通过，请核对字符及大小写"}
+	errWalletChain       = &fault{"does not specify a chain or wallet operator", "use the format chain:address or operator:number, as in ltc:… or kplus:…", "无法判断所属链或钱包，请按 链:地址 或 钱包名称:编号 填写，如 ltc:…、ecny:…"}
+	errWalletName        = &fault{"has an invalid chain name", "use the format chain:address, as in btc:…, where chain is a short name of letters, digits and hyphens", "链的简称不正确，请按 链:地址 填写"}
+	errWalletForm        = &fault{"is not an address on this chain", "check the address and the chain", "不是该链的地址，请核对"}
+	errAssetWithoutChain = &fault{"specifies an asset that exists on several chains, and the chain cannot be inferred from the address", "replace the asset name with the chain name", "该资产存在于多条链上，请填写链的名称"}
+	errWalletChars       = &fault{"has invalid characters in its address", "use only letters and digits", "地址含有不允许的字符，请仅填写字母和数字"}
+	errBase58Check       = &fault{"fails its checksum (base58check)", "check the characters, including their case", "地址校验不通过，请核对字符及大小写"}
 	errBech32Check       = &fault{"fails its checksum (bech32)", "check the characters", "地址校验不通过，请核对字符及大小写"}
 	errEIP55             = &fault{"fails its checksum (EIP-55)", "check the characters, or write the address in lower case", "地址校验不通过，请核对字符及大小写"}
 )
 
-// chainOf maps names of chains, and of assets on one chain, to the name under which addresses are
-// listed. One key has the same address on every EVM chain, so all these chains are eth, and a
-// wallet is one subject everywhere. Assets on several chains have an empty name here; their address
-// shows the chain. Other names are the names of their own chains, unless the address is one of EVM.
+// chainOf maps the name of a blockchain or asset to the chain name used in listings. All
+// Ethereum-compatible (EVM) chains map to eth, because a wallet has the same address on each. An
+// asset that exists on several chains maps to "", and its chain is inferred from the address. A name
+// that is not in the map is used as is, unless the address is an EVM address.
 var chainOf = map[string]string{
 	"xbt": "btc", "bitcoin": "btc",
 	"ethereum": "eth", "evm": "eth", "eip155": "eth", "etc": "eth",
@@ -35,8 +35,8 @@ var chainOf = map[string]string{
 	"usdt": "", "usdc": "", "tusd": "", "usdd": "", "dai": "", "busd": "", "weth": "", "wbtc": "",
 }
 
-// base58Versions has the first bytes of base58check addresses for each chain, from the source code
-// of the chains (for Bitcoin, chainparams.cpp).
+// base58Versions maps each chain to the version bytes that begin its base58check addresses. The
+// values come from each chain's source code (for Bitcoin, chainparams.cpp).
 var base58Versions = map[string][]string{
 	"btc":  {"\x00", "\x05"},
 	"bch":  {"\x00", "\x05"},
@@ -50,30 +50,30 @@ var base58Versions = map[string][]string{
 	"zec":  {"\x1c\xb8", "\x1c\xbd"},
 }
 
-// Scripts of Litecoin first had the same version as those of Bitcoin, and now have another one.
+// Litecoin script addresses originally used Bitcoin's version byte, and now have their own.
 const litecoinOldScript, litecoinScript = "\x05", "\x32"
 
-// segwitPrefixes has the first parts of segregated-witness addresses.
+// segwitPrefixes maps each chain to the prefix of its segregated witness (SegWit) addresses.
 var segwitPrefixes = map[string]string{"btc": "bc", "ltc": "ltc", "btg": "btg"}
 
-// wallet returns chain:address. The chain has its name from chainOf in lower case. The address is
-// in the normal form of its chain, and its checksum is verified.
+// wallet normalises a blockchain wallet to chain:address. It lower-cases the chain name, resolves
+// it with chainOf, and verifies and normalises the address according to the chain's rules.
 func wallet(raw string) (string, error) {
-	chain, addr, named := strings.Cut(raw, ":")
-	if !named {
+	chain, addr, hasChain := strings.Cut(raw, ":")
+	if !hasChain {
 		chain, addr = "", raw
 	}
 	chain, addr = strings.ToLower(strings.TrimSpace(chain)), strings.TrimSpace(addr)
-	if named && !isChainName(chain) {
+	if hasChain && !isChainName(chain) {
 		return "", errWalletName
 	}
-	known, alias := chainOf[chain]
-	if alias {
-		chain = known
+	canonical, isAlias := chainOf[chain]
+	if isAlias {
+		chain = canonical
 	}
 	if chain == "" {
 		if chain = chainByForm(addr); chain == "" {
-			if named {
+			if hasChain {
 				return "", errAssetWithoutChain
 			}
 			return "", errWalletChain
@@ -90,8 +90,8 @@ func isChainName(s string) bool {
 	return s != "" && len(s) <= 32 && strings.Trim(s, "abcdefghijklmnopqrstuvwxyz0123456789-") == ""
 }
 
-// chainByForm returns the chain of an address without a chain, if its form is used by one
-// well-known chain only.
+// chainByForm infers the chain from the format of an address. It returns "" unless the format is
+// specific to one well-known chain.
 func chainByForm(addr string) string {
 	switch {
 	case isEVM(addr):
@@ -107,7 +107,7 @@ func chainByForm(addr string) string {
 	}
 }
 
-// onChain verifies an address and returns its normal form.
+// normaliseChainAddress verifies an address and returns its normal form.
 func onChain(chain, addr string) (string, error) {
 	if chain == "eth" {
 		return evmAddress(addr)
@@ -118,8 +118,8 @@ func onChain(chain, addr string) (string, error) {
 	if chain == "bch" && len(addr) > 35 {
 		return cashAddress(addr)
 	}
-	versions, checked := base58Versions[chain]
-	if !checked || chain == "zec" && !strings.HasPrefix(addr, "t") {
+	versions, isBase58 := base58Versions[chain]
+	if !isBase58 || chain == "zec" && !strings.HasPrefix(addr, "t") {
 		return genericAddress(addr)
 	}
 	payload, err := base58Check(addr)
@@ -137,7 +137,7 @@ func onChain(chain, addr string) (string, error) {
 	return "", errWalletForm
 }
 
-// genericAddress returns the address of an unknown chain unchanged.
+// genericAddress validates only the characters of an address, and returns the address unchanged.
 func genericAddress(addr string) (string, error) {
 	for i := range len(addr) {
 		if c := addr[i]; !isUnreserved(c) && c != ':' && c != '/' && c != '+' && c != '=' {
@@ -158,9 +158,9 @@ func isEVM(addr string) bool {
 	return err == nil
 }
 
-// evmAddress returns an address in lower case. If it has mixed case, this is a checksum: a letter
-// is a capital if the Keccak-256 of the digits in lower case has a value of 8 or more at this place
-// (EIP-55).
+// evmAddress returns an address in lower case. In a mixed-case address, the case encodes a
+// checksum (EIP-55), which evmAddress verifies. It hashes the lower-case digits with Keccak-256. A
+// letter must be upper case exactly when the corresponding hex digit of the hash is 8 or more.
 func evmAddress(addr string) (string, error) {
 	if !isEVM(addr) {
 		return "", errWalletForm

@@ -14,8 +14,8 @@ import (
 // rather than by a blockchain address. Their normal form is operator:number.
 
 var (
-	errWalletNumber     = &fault{"has no number that is valid for a wallet", "write the wallet's name and its number, as in kplus:…", "不是有效的钱包编号，请填写钱包名称和编号，如 kplus:…"}
-	errWalletNoOperator = &fault{"names no operator that has wallets", "write the wallet's name and its number, as in kplus:…", "无法判断是哪家钱包，请填写钱包名称和编号，如 kplus:…"}
+	errWalletNumber     = &fault{"has no valid wallet number", "use the format operator:number, as in kplus:…", "不是有效的钱包编号，请填写钱包名称和编号，如 kplus:…"}
+	errWalletNoOperator = &fault{"has no valid operator name", "use the format operator:number, as in kplus:…", "无法判断是哪家钱包，请填写钱包名称和编号，如 kplus:…"}
 )
 
 // walletOperator is a built-in operator, which needs no entry in the directory of institution
@@ -110,7 +110,7 @@ func parseOperator(name string) (string, *walletOperator) {
 }
 
 // WalletOperator returns the normalised name of a wallet operator, such as kplus for K PLUS, or ""
-// if the text cannot be such a name. The result isKnown reports whether the operator is built in.
+// if the text cannot be such a name. isKnown reports whether the operator is built in.
 func WalletOperator(name string) (normal string, isKnown bool) {
 	normal, builtin := parseOperator(name)
 	return normal, builtin != nil
@@ -135,7 +135,8 @@ func lookupOperator(name string) (folded string, operator *walletOperator) {
 	}
 }
 
-// genericNames are labels that people write before any number. They do not identify an operator.
+// genericNames are general labels, such as "account", that precede a number. They do not
+// identify an operator.
 var genericNames = newSet("wallet", "ewallet", "id", "no", "number", "account", "acct", "phone", "mobile", "tel", "user", "userid", "uid", "address", "addr",
 	"钱包", "錢包", "电子钱包", "钱包编号", "钱包账号", "钱包号", "钱包地址", "地址", "编号", "手机", "电话", "用户", "用户号", "数字钱包", "境外钱包")
 
@@ -275,7 +276,7 @@ func IsKnownWallet(raw string) bool {
 // addresses do not contain these characters.
 func separatesOperator(r rune) bool { return r >= utf8.RuneSelf || strings.ContainsRune(" /-(", r) }
 
-// addOperator adds an institution of the directory as an operator of wallets.
+// addOperator registers an institution from the directory as a wallet operator.
 func (c *Codes) addOperator(entry *risk.InstitutionCodeEntry, now int64) {
 	if c.names[risk.KindWallet] == nil {
 		c.names[risk.KindWallet] = map[string]institutionName{}

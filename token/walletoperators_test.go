@@ -23,12 +23,12 @@ func TestSpellingsOfOperatorWallets(t *testing.T) {
 		{"Some New Pay:0812345678", "somenewpay:0812345678"}, {"48060001/0812345678", "48060001:0812345678"}, {"某某钱包:0812345678", "某某钱包:0812345678"},
 	})
 	testRefused(t, risk.KindWallet, []refusedCase{
-		{"0812345678", "does not tell"},
-		{"wallet:0812345678", "no operator"}, {"钱包编号:0812345678", "no operator"}, {"null:0812345678", "no operator"},
-		{"kplus:", "no number"}, {"kplus:null", "no number"}, {"kplus:081****678", "no number"}, {"kplus:12", "no number"},
+		{"0812345678", "does not specify a chain"},
+		{"wallet:0812345678", "no valid operator name"}, {"钱包编号:0812345678", "no valid operator name"}, {"null:0812345678", "no valid operator name"},
+		{"kplus:", "no valid wallet number"}, {"kplus:null", "no valid wallet number"}, {"kplus:081****678", "no valid wallet number"}, {"kplus:12", "no valid wallet number"},
 		{"kplus:8.12346E+09", "spreadsheet"},
 		{"xpr:r4HguWvZbBaee4P9SPUW6SJUoHGxuK4frL", "does not know"}, {"bitcon:abcdefgh", "does not know"},
-		{"192.168.0.1:80800", "no operator"}, {"2026/12/23", "does not"}, {"12:30:45", "does not"}, {"00:1a:2b:3c:4d:5e", "no operator"}, {"2001:db8::1", "does not"},
+		{"192.168.0.1:80800", "no valid operator name"}, {"2026/12/23", "does not"}, {"12:30:45", "does not"}, {"00:1a:2b:3c:4d:5e", "no valid operator name"}, {"2001:db8::1", "does not"},
 	})
 }
 

@@ -279,7 +279,7 @@ func TestListedValueInQuotationMarksIsFound(t *testing.T) {
 	f := newFixture(t)
 	f.addListing(f.Members[0], 1, risk.KindMerchant, "0102/7103")
 	server := f.redis()
-	for value, want := range map[string]string{`"0102/7103"`: ":1", "'0102/7103'": ":1", "`0102/7103": ":1", `b'0102/7103'`: ":1", `"0102/7104"`: ":0", `"0102/7103`: "-ERR bad_field: merchant: has a quotation mark"} {
+	for value, want := range map[string]string{`"0102/7103"`: ":1", "'0102/7103'": ":1", "`0102/7103": ":1", `b'0102/7103'`: ":1", `"0102/7104"`: ":0", `"0102/7103`: "-ERR bad_field: merchant: contains a quotation mark"} {
 		for _, query := range []string{encodeCommand("SISMEMBER", "risk:merchant", value), encodeCommand("SMISMEMBER", "risk:merchant", value)} {
 			got := strings.TrimPrefix(server.sendInPieces(t, query+encodeCommand("QUIT"), 1<<20), "*1\r\n")
 			if !strings.HasPrefix(strings.Replace(got, "value 1: ", "", 1), want) {

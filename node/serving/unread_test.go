@@ -194,7 +194,7 @@ func TestListedPayeeIsExplainedInChinese(t *testing.T) {
 func TestUnreadableSubjectErrorMentionsField(t *testing.T) {
 	f := newStrictFixture(t)
 	for method, check := range f.grpcMethods() {
-		for value, want := range map[string]string{"4711": "subjects[0].value: this merchant cannot be read: it is not of two parts; write acquirer/number", "": "subjects[0].value: this merchant cannot be read: it is empty; "} {
+		for value, want := range map[string]string{"4711": "subjects[0].value: this merchant cannot be read: it does not have two parts; use the format acquirer/number", "": "subjects[0].value: this merchant cannot be read: it is empty; "} {
 			resp, err := check(&apiv1.CheckRequest{Subjects: []*apiv1.Subject{{Kind: "merchant", Role: "payee", Value: value}}})
 			if status.Code(err) != codes.InvalidArgument || !strings.HasPrefix(status.Convert(err).Message(), want) {
 				t.Errorf("%s: %q: %v, %v", method, value, resp, err)

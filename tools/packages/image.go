@@ -89,7 +89,7 @@ func (r *release) layer(programPath string) (v1.Layer, error) {
 		tarball.WithMediaType(types.OCILayer))
 }
 
-// addDockerManifest adds manifest.json, which `docker load` requires before version 25.
+// addDockerManifest adds manifest.json, which `docker load` requires in Docker 24 and earlier.
 func addDockerManifest(target layout.Path, image v1.Image, name string) error {
 	manifest, err := image.Manifest()
 	if err != nil {

@@ -63,7 +63,7 @@ func appendLicences(text *bytes.Buffer, name, dir string) error {
 		hasLicence = true
 	}
 	if !hasLicence {
-		return fmt.Errorf("%s has no licence in %s, so a package must not contain it", name, dir)
+		return fmt.Errorf("cannot distribute %s: no licence file found in %s", name, dir)
 	}
 	return nil
 }

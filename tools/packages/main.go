@@ -1,10 +1,10 @@
 // Command packages builds the installable packages: a deb, an rpm, a container image and a tarball
-// for each architecture. All contain the same program, and all but the image contain the same
-// files. The command works in a clone and in an unpacked archive of the source.
+// for each architecture. All contain the same program. All except the image also contain the same
+// supporting files. The command works in a git clone or an unpacked source archive.
 //
 //	go -C tools run ./packages [-out DIR] [-arch amd64,arm64]
 //
-// If SOURCE_DATE_EPOCH is set, as for reproducible builds, all files get that time.
+// If SOURCE_DATE_EPOCH is set, as for reproducible builds, it is used as the timestamp of all files.
 //
 //	go -C tools run ./packages -tag v1.2.0
 //
@@ -36,11 +36,11 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	tag := flag.String("tag", "", "build the release for this `tag`, which must be checked out")
-	out := flag.String("out", "", "`directory` for the packages; a relative path starts at the repository's root (default dist, for a release dist/TAG)")
-	arch := flag.String("arch", "", "comma-separated Linux `architectures`, as in GOARCH (default this machine's, for a release amd64,arm64)")
+	out := flag.String("out", "", "`directory` for the packages; a relative path starts at the repository root (default: dist, or dist/TAG with -tag)")
+	arch := flag.String("arch", "", "comma-separated Linux `architectures`, as in GOARCH (default: this machine's architecture, or amd64,arm64 with -tag)")
 	flag.Parse()
 	if flag.NArg() > 0 {
-		fmt.Fprintf(os.Stderr, "packages: %q is not expected here; specify a tag with -tag\n", flag.Arg(0))
+		fmt.Fprintf(os.Stderr, "packages: unexpected argument %q; use -tag to specify a tag\n", flag.Arg(0))
 		os.Exit(2)
 	}
 	if *out == "" {
@@ -69,7 +69,7 @@ func run(ctx context.Context, tag, out string, archs []string) error {
 		out = filepath.Join(source, out)
 	}
 	if gitInfo, err := os.Lstat(filepath.Join(source, ".git")); err == nil && !gitInfo.IsDir() {
-		return fmt.Errorf("%s is a worktree, and Go does not record a version in programs that are built there; %s", source, versionHint)
+		return fmt.Errorf("%s is a git worktree, where Go cannot stamp a version into the program; %s", source, versionHint)
 	}
 	r := &release{source: source, tag: tag}
 	if tag != "" {
@@ -131,8 +131,8 @@ func (r *release) tasks(archs []string, outDir string) (stages [][]task) {
 	return stages
 }
 
-// runTasks runs the stages in order. It runs two tasks at a time, because linking and packing use
-// only one core.
+// runTasks runs the stages in order. It runs two tasks at a time, because linking and packing each
+// use only one core.
 func runTasks(ctx context.Context, stages [][]task) error {
 	began, started, total := time.Now(), atomic.Int32{}, len(slices.Concat(stages...))
 	for _, tasks := range stages {
@@ -166,7 +166,7 @@ func sourceDir() (string, error) {
 	}
 	tools := filepath.Dir(strings.TrimSpace(string(mod)))
 	if filepath.Base(tools) != "tools" {
-		return "", fmt.Errorf("not in the tools module; run it as: go -C tools run ./packages")
+		return "", fmt.Errorf("not in the tools module; from the repository root, run: go -C tools run ./packages")
 	}
 	return filepath.Dir(tools), nil
 }

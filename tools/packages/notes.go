@@ -30,8 +30,8 @@ func writeSums(dir string) error {
 
 // fileKinds lists the file extensions in a release, with their target systems.
 var fileKinds = []struct{ extension, system string }{
-	{".deb", "Debian, Ubuntu and relatives"},
-	{".rpm", "Fedora, RHEL, openEuler and relatives"},
+	{".deb", "Debian, Ubuntu and derivatives"},
+	{".rpm", "Fedora, RHEL, openEuler and derivatives"},
 	{".oci.tar", "containers"},
 	{".tar.gz", "other Linux systems"},
 }
@@ -40,7 +40,7 @@ var fileKinds = []struct{ extension, system string }{
 // may edit them.
 func (r *release) writeNotes(dir string) error {
 	var text strings.Builder
-	fmt.Fprintf(&text, "%s\n\n## Files\n\n| for | amd64 and arm64 |\n|---|---|\n", r.absoluteLinks(r.changes))
+	fmt.Fprintf(&text, "%s\n\n## Files\n\n| system | files (amd64 and arm64) |\n|---|---|\n", r.absoluteLinks(r.changes))
 	for _, kind := range fileKinds {
 		files, err := filepath.Glob(filepath.Join(dir, "*"+kind.extension))
 		if err != nil {
@@ -58,7 +58,7 @@ func (r *release) writeNotes(dir string) error {
 const installNotes = `
 [Install a node](docs/installing.md), or [upgrade a network](docs/upgrading.md) node by node.
 
-` + "`sha256sum --check --ignore-missing %[1]s`" + ` checks the files that you have. Anybody can build the same files from the source, and compare ` + "`dist/%[3]s/%[1]s`" + `:
+` + "`sha256sum --check --ignore-missing %[1]s`" + ` verifies the files you downloaded. To reproduce them from source, run these commands and compare the published checksums with ` + "`dist/%[3]s/%[1]s`" + `:
 
     git clone --branch %[3]s %[2]s
     GOTOOLCHAIN=%[4]s go -C risknet/tools run ./packages -tag %[3]s

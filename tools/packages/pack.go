@@ -23,8 +23,8 @@ func (r *release) writePackage(format, arch, outDir string) error {
 		Maintainer: "The risknet authors <risknet@risknet.invalid>", License: "Apache-2.0",
 		Homepage: homepage,
 		Description: "node that shares payment-risk information between institutions\n" +
-			"It keeps one blacklist and one set of rules with all other nodes of its network,\n" +
-			"and answers whether a payment may go on.",
+			"It shares a blacklist and a set of rules with the other nodes in its network,\n" +
+			"and advises whether a payment may proceed.",
 		Overridables: nfpm.Overridables{
 			Contents: contents,
 			Depends:  map[string][]string{"deb": {"passwd"}, "rpm": {"/usr/sbin/useradd"}}[format],

@@ -28,7 +28,7 @@ type release struct {
 type file struct {
 	path     string // where it is installed
 	content  []byte
-	isConfig bool // the package manager asks before it replaces a changed file
+	isConfig bool // the package manager asks before overwriting local edits
 }
 
 const (
@@ -39,7 +39,7 @@ const (
 // versionHint is appended to errors about a missing version stamp.
 const versionHint = "build in a clone with git installed, or in the unpacked output of git archive"
 
-const readmeText = "The manual is in /usr/share/risknet/docs. Begin with installing.md, which explains how to create\na network and add a node. man risknet describes each command.\n"
+const readmeText = "The manual is in /usr/share/risknet/docs. Begin with installing.md, which explains how to create\na network and add a node. For the command reference, run: man risknet\n"
 
 //go:embed files/risknet@.service
 var systemdUnit string
@@ -62,7 +62,7 @@ func (r *release) prepare() error {
 	r.version, r.goVersion = versionInfo.Version, versionInfo.GoVersion
 	switch {
 	case !strings.HasPrefix(r.version, "v"):
-		return fmt.Errorf("the program does not know its version (%s); %s", r.version, versionHint)
+		return fmt.Errorf("the built program has no version stamp (it reports %s); %s", r.version, versionHint)
 	case r.tag != "" && r.version != r.tag:
 		return fmt.Errorf("the build is stamped with version %s instead of %s; if the commit has two tags, release the newest", r.version, r.tag)
 	}
@@ -103,7 +103,7 @@ func (r *release) addSharedFiles() error {
 	for _, pattern := range sharedFiles {
 		paths, err := filepath.Glob(filepath.Join(r.source, pattern))
 		if err == nil && len(paths) == 0 {
-			err = fmt.Errorf("there is no %s to install", pattern)
+			err = fmt.Errorf("no files to install match %s", pattern)
 		}
 		if err != nil {
 			return err

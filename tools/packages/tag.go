@@ -12,8 +12,8 @@ import (
 )
 
 // checkTag verifies that the clone is a clean checkout of the tag, and returns the tag's section of
-// CHANGELOG.md. It also sets SOURCE_DATE_EPOCH to the commit time, which all files of the release
-// then carry.
+// CHANGELOG.md. It also sets SOURCE_DATE_EPOCH to the commit time, which becomes the timestamp of
+// all release files.
 func checkTag(source, tag, outDir string) (string, error) {
 	if err := module.Check("github.com/risknet/risknet", tag); err != nil {
 		return "", fmt.Errorf("tag: Go does not accept %q as a version of this module; use a tag like v1.2.0", tag)
@@ -24,16 +24,16 @@ func checkTag(source, tag, outDir string) (string, error) {
 	}
 	status, err := git("status", "--porcelain")
 	if err != nil {
-		return "", fmt.Errorf("%s is not a clone, and a release can only be made in a clone: git status: %w", source, err)
+		return "", fmt.Errorf("%s is not a clone of the repository, which a release requires: git status: %w", source, err)
 	}
 	if status != "" {
 		files := strings.Split(status, "\n")
-		return "", fmt.Errorf("the clone has files that are not committed (%d, such as %s); commit or remove them, or release from a fresh clone",
+		return "", fmt.Errorf("the clone has uncommitted files (%d in total, including %s); commit or remove them, or release from a fresh clone",
 			len(files), strings.TrimSpace(files[0][2:]))
 	}
 	commit, err := git("rev-parse", "--verify", "--quiet", "refs/tags/"+tag+"^{commit}")
 	if err != nil {
-		return "", fmt.Errorf("tag: this clone has no %s; set it with git tag, or fetch it with git fetch --tags", tag)
+		return "", fmt.Errorf("tag: %s was not found in this clone; create it with git tag, or fetch it with git fetch --tags", tag)
 	}
 	head, err := git("show", "--no-patch", "--format=%H %ct", "HEAD")
 	if err != nil {
@@ -41,7 +41,7 @@ func checkTag(source, tag, outDir string) (string, error) {
 	}
 	checkedOut, commitTime, _ := strings.Cut(head, " ")
 	if checkedOut != commit {
-		return "", fmt.Errorf("tag: %s is not the commit that is checked out; run git checkout %s first", tag, tag)
+		return "", fmt.Errorf("tag: %s is not checked out; run git checkout %s first", tag, tag)
 	}
 	changelog, err := os.ReadFile(filepath.Join(source, "CHANGELOG.md"))
 	if err != nil {
@@ -49,10 +49,10 @@ func checkTag(source, tag, outDir string) (string, error) {
 	}
 	changes := changelogSection(string(changelog), tag)
 	if changes == "" {
-		return "", fmt.Errorf("CHANGELOG.md has no lines under \"## %s\"; write them there, commit, and tag that commit", tag)
+		return "", fmt.Errorf("CHANGELOG.md has no lines under \"## %s\"; describe the changes there, then commit and tag again", tag)
 	}
 	if _, err := os.Lstat(outDir); !errors.Is(err, os.ErrNotExist) {
-		return "", fmt.Errorf("%s exists already; remove it, or specify another directory with -out", outDir)
+		return "", fmt.Errorf("%s already exists; remove it, or specify another directory with -out", outDir)
 	}
 	return changes, os.Setenv("SOURCE_DATE_EPOCH", commitTime)
 }

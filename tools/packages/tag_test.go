@@ -48,8 +48,8 @@ func TestCheckTag(t *testing.T) {
 		"a tag that can be released": {tag: "v1.2.0"},
 		"a tag without the letter v": {tag: "1.2.0", want: "use a tag like v1.2.0"},
 		"a tag of major version 2":   {tag: "v2.0.0", want: "Go does not accept"},
-		"a missing tag":              {tag: "v1.3.0", want: "this clone has no v1.3.0; set it with git tag"},
-		"an uncommitted file": {tag: "v1.2.0", want: "not committed (1, such as more.go)",
+		"a missing tag":              {tag: "v1.3.0", want: "v1.3.0 was not found in this clone; create it with git tag"},
+		"an uncommitted file": {tag: "v1.2.0", want: "uncommitted files (1 in total, including more.go)",
 			modify: func(t *testing.T, dir string, _ func(...string)) { write(t, filepath.Join(dir, "more.go")) }},
 		"another commit": {tag: "v1.2.0", want: "run git checkout v1.2.0 first",
 			modify: func(_ *testing.T, _ string, git func(...string)) {
@@ -63,7 +63,7 @@ func TestCheckTag(t *testing.T) {
 					t.Fatal(err)
 				}
 			}},
-		"an output directory that exists": {tag: "v1.2.0", want: "exists already",
+		"an output directory that exists": {tag: "v1.2.0", want: "already exists",
 			modify: func(t *testing.T, dir string, _ func(...string)) { write(t, dir+"-out") }},
 	} {
 		t.Run(name, func(t *testing.T) {

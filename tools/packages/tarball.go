@@ -44,7 +44,7 @@ type entry struct {
 	content []byte
 }
 
-// readEntries returns all files below a directory. It makes root their owner, so that the archive
+// readEntries returns all files under a directory. It sets their owner to root, so that the archive
 // does not reveal the user who built it.
 func readEntries(dir string) (entries []entry, err error) {
 	files := os.DirFS(dir)
