@@ -37,7 +37,7 @@ type reportingDesk struct {
 	suspicious  map[uint32][]suspiciousPayment // by customer
 	frauds      map[reportedPlace][]loss       // confirmed ones
 	reported    map[reportedPlace]blame.Finding
-	stopped     map[reportedPlace][]stoppedAtPlace
+	stopped     map[reportedPlace][]stoppedAtTerminal
 
 	// liars is the number of institutions that find each place clean every night.
 	liars int
@@ -67,7 +67,7 @@ func newDesk(source []byte) (*reportingDesk, error) {
 	}
 	d := &reportingDesk{caseLife: blame.CaseLifetime(risk.PolicyOf(risk.ProtocolVersion)), suspicious: map[uint32][]suspiciousPayment{},
 		frauds: map[reportedPlace][]loss{}, reported: map[reportedPlace]blame.Finding{},
-		stopped: map[reportedPlace][]stoppedAtPlace{}}
+		stopped: map[reportedPlace][]stoppedAtTerminal{}}
 	for _, r := range set.Rules {
 		if blame.IsAmountRule(r.When) {
 			d.amountRules = append(d.amountRules, r.ID)

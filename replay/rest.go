@@ -12,7 +12,7 @@ import (
 
 // stoppedAtTerminal is a payment that was stopped because its terminal was reported as a place where
 // stolen cards are used.
-type stoppedAtPlace struct {
+type stoppedAtTerminal struct {
 	blame.StoppedPayment // Outcome is not set
 	isFraud              bool
 	outcomeKnownAt       int64 // when the institution learns the outcome
@@ -37,7 +37,7 @@ func (d *reportingDesk) recordStopped(m *member, p *Payment, verdict *risk.Verdi
 	}
 	payerHistory := &m.query.Facts().ByRole[risk.RolePayer].Moves // counters of the payer's recent payments
 	place := reportedPlace{m.reporter, p.Terminal}
-	d.stopped[place] = append(d.stopped[place], stoppedAtPlace{isFraud: p.Fraud, outcomeKnownAt: outcomeKnownAt, StoppedPayment: blame.StoppedPayment{
+	d.stopped[place] = append(d.stopped[place], stoppedAtTerminal{isFraud: p.Fraud, outcomeKnownAt: outcomeKnownAt, StoppedPayment: blame.StoppedPayment{
 		At: p.At, Payer: strconv.Itoa(int(p.Customer)), HasUsualAmount: blame.IsUsualAmount(payerHistory.Payments, payerHistory.Mean, p.Amount)}})
 }
 

@@ -125,7 +125,7 @@ func joinStages(stages []Stage) string {
 }
 
 func (p *RecordApplication) apply(s *stateMachine) error {
-	if err := s.validateNew(p.Reporter, p.Role, p.Keys); err != nil {
+	if err := s.validateNewInstitution(p.Reporter, p.Role, p.Keys); err != nil {
 		return err
 	}
 	signed := slices.ContainsFunc(s.cmd.Signers, func(signer Signer) bool { return signer.Reporter == p.Reporter })

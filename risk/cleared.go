@@ -35,7 +35,7 @@ const (
 	phaseOnlyMark  = 2 // the body contains only the mark
 )
 
-const tokenMillis = ClearedTokenRetentionDays * int64(24*time.Hour/time.Millisecond)
+const clearedTokenRetentionMillis = ClearedTokenRetentionDays * int64(24*time.Hour/time.Millisecond)
 
 // computeMark returns the hash that replaces a destroyed token; see [Mark].
 func computeMark(token Token, reporter ID, origin Origin) Token {

@@ -110,7 +110,7 @@ func (p *Extend) extendListing(s *stateMachine, i int, wasEpochClosed bool) (Out
 	case l.Reporter != s.cmd.Author:
 		return Outcome{}, refuse(NotPermitted, "listings", "a listing can be extended only by its reporter")
 	case l.StateAt(s.now).Terminal():
-		return Outcome{}, ended(l.ID)
+		return Outcome{}, endedError(l.ID)
 	case p.mayHaveChanged(l):
 		return Outcome{}, refuse(TooOld, "listings", "listing %s has changed since it was compared; report it again", l.ID)
 	}

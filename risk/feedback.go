@@ -158,7 +158,7 @@ func (s *stateMachine) applyAct(act Act) (Outcome, error) {
 		return Outcome{}, err
 	}
 	if listing.StateAt(s.now).Terminal() {
-		return Outcome{}, ended(act.Target)
+		return Outcome{}, endedError(act.Target)
 	}
 	if err := s.reserveChanges(listing); err != nil {
 		return Outcome{}, err

@@ -76,7 +76,7 @@ func (p *FoundNetwork) apply(s *stateMachine) error {
 		return refuse(BadField, "author", "must be 16 random bytes")
 	case p.Name == "" || strings.ContainsFunc(p.Name, unicode.IsControl):
 		return refuse(BadField, "name", "must be a single, non-empty line of text")
-	case p.Origin == "" || strings.ContainsFunc(p.Origin, notInOrigin):
+	case p.Origin == "" || strings.ContainsFunc(p.Origin, isForbiddenInOrigin):
 		return refuse(BadField, "origin", "must look like example.org/log, with no spaces or plus signs")
 	case p.Protocol == 0 || p.Protocol > ProtocolVersion:
 		return refuse(Unsupported, "protocol", "version %d is not supported; this program supports versions 1 to %d", p.Protocol, ProtocolVersion)
@@ -109,7 +109,7 @@ func (p *FoundNetwork) apply(s *stateMachine) error {
 // isForbiddenInOrigin reports whether r may not appear in the ledger's origin. The origin serves as
 // a key name in the C2SP signed-note format, which forbids these characters. A line break, for
 // example, could add lines to a checkpoint.
-func notInOrigin(r rune) bool {
+func isForbiddenInOrigin(r rune) bool {
 	return r == '+' || unicode.IsSpace(r) || unicode.IsControl(r)
 }
 
@@ -117,7 +117,7 @@ func notInOrigin(r rune) bool {
 // stages of [RecordApplication] and [ChangeStage], which protocol 1 does not have. From protocol 2
 // on, it needs a quorum of hub keys.
 func (p *Admit) apply(s *stateMachine) error {
-	if err := s.validateNew(p.Reporter, p.Role, p.Keys); err != nil {
+	if err := s.validateNewInstitution(p.Reporter, p.Role, p.Keys); err != nil {
 		return err
 	}
 	return s.newInstitution(&Institution{Reporter: p.Reporter, Role: p.Role, Commitment: p.Commitment,
@@ -125,7 +125,7 @@ func (p *Admit) apply(s *stateMachine) error {
 }
 
 // validateNewInstitution checks the id, role and keys of an institution that is about to be added.
-func (s *stateMachine) validateNew(reporter ID, role InstitutionRole, keys []PublicKey) error {
+func (s *stateMachine) validateNewInstitution(reporter ID, role InstitutionRole, keys []PublicKey) error {
 	known, err := LoadInstitution(s, reporter)
 	switch {
 	case err != nil:

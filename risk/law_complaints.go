@@ -119,7 +119,7 @@ func (s *stateMachine) validateFiling(l *Listing, f *Filing) error {
 	case !f.Ground.Valid():
 		return refuse(BadField, "ground", "must be one of not_me, identity_stolen, wrong_facts, cured and no_reason_given")
 	case l.StateAt(s.now).Terminal():
-		return ended(l.ID)
+		return endedError(l.ID)
 	case l.Reporter == s.cmd.Author && !s.isHub():
 		return refuse(NotPermitted, "listing", "listing %s is your own; lift it", l.ID)
 	case l.Reporter == s.net.Hub && l.Item.Origin.Kind == OriginAuthority:

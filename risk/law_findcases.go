@@ -82,7 +82,7 @@ func (s *stateMachine) findCases(parts []reportPart) error {
 	}
 	chooseCases(parts, candidates)
 	if isIndexed[0] && parts[0].current == nil {
-		if err := s.refuseRepeatOfFalseParallelListing(parts[0].key, &parts[0].item, parts[0].body); err != nil {
+		if err := s.refuseRepeatInParallel(parts[0].key, &parts[0].item, parts[0].body); err != nil {
 			return err
 		}
 	}

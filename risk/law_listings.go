@@ -345,7 +345,7 @@ func (s *stateMachine) lift(item *Item, body Body) (Outcome, error) {
 	case l.Reporter != s.cmd.Author && !s.isHub():
 		return Outcome{}, refuse(NotPermitted, "target", "a listing can be lifted only by its reporter or the hub")
 	case l.StateAt(s.now).Terminal():
-		return Outcome{}, ended(item.Target)
+		return Outcome{}, endedError(item.Target)
 	}
 	isConceded := l.Disputed() && l.Reporter == s.cmd.Author
 	canUndo := l.Reporter == s.cmd.Author && item.Reason != LiftWrongReport && !isConceded

@@ -46,7 +46,7 @@ func repeatedReportError(l *Listing) error {
 // refuseRepeatInParallel calls refuseWithoutNewEvidence for each ended parallel listing under key.
 // If a reporter lists one subject several times, every listing after the first is a parallel
 // listing. The index's Beside method returns the parallel listings.
-func (s *stateMachine) refuseRepeatOfFalseParallelListing(key ListingKey, item *Item, body Body) error {
+func (s *stateMachine) refuseRepeatInParallel(key ListingKey, item *Item, body Body) error {
 	index, ok := s.State.(parallelFinder)
 	if !ok || s.net.Protocol < firstProtocolNeedingNewEvidence {
 		return nil

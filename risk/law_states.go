@@ -58,7 +58,7 @@ func (s *stateMachine) suspend(item *Item, body Body) (Outcome, error) {
 	case !s.isHub():
 		return Outcome{}, refuse(NotPermitted, "target", "only the hub can suspend and resume a listing; its reporter can lift it")
 	case l.StateAt(s.now).Terminal():
-		return Outcome{}, ended(item.Target)
+		return Outcome{}, endedError(item.Target)
 	case suspends == (l.State == Suspended):
 		return Outcome{}, refuse(NothingToDo, "target", "listing %s is %s", item.Target, l.State)
 	}
@@ -85,7 +85,7 @@ func validateNote(body Body) error {
 }
 
 // endedError returns the refusal for a listing that has already ended.
-func ended(id ItemID) error {
+func endedError(id ItemID) error {
 	return refuse(Ended, "target", "listing %s has ended", id)
 }
 

@@ -115,10 +115,10 @@ func (l *Listing) ActiveAt(t int64) bool {
 func (l *Listing) purgeAt() int64 {
 	switch l.erasurePhase() {
 	case phaseOnlyToken: // the token is then replaced by its hash, a [Mark]
-		return l.EndedAt + tokenMillis
+		return l.EndedAt + clearedTokenRetentionMillis
 	case phaseOnlyMark: // the mark is kept to detect repeats of the false report
 		if l.State == Undone { // the same report is allowed again, so no mark is needed
-			return l.EndedAt + tokenMillis
+			return l.EndedAt + clearedTokenRetentionMillis
 		}
 		return max(l.EndedAt, l.ReportedAt) + MaxListingMillis
 	}

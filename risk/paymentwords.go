@@ -10,7 +10,7 @@ type ValidPaymentCache struct {
 	valid    bool
 }
 
-func paymentWords(p *Payment) [5]string {
+func cachedValues(p *Payment) [5]string {
 	return [5]string{p.Currency, p.Country, p.PayerCountry, p.Channel, p.Scene}
 }
 
@@ -24,7 +24,7 @@ func (w *ValidPaymentCache) Matches(p *Payment) bool {
 // Set caches the values of a valid payment. If they do not fit, the cache is emptied.
 func (w *ValidPaymentCache) Set(p *Payment) {
 	end := 0
-	for i, value := range paymentWords(p) {
+	for i, value := range cachedValues(p) {
 		if end+len(value) > len(w.text) {
 			w.valid = false
 			return

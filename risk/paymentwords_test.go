@@ -20,11 +20,11 @@ func TestValidPaymentCacheMatchesOnlyCachedValues(t *testing.T) {
 			t.Fatal("an empty cache matches a payment")
 		}
 		cache.Set(first)
-		if cache.Matches(second) && paymentWords(first) != paymentWords(second) {
-			t.Fatalf("the words %v match the cached words %v", paymentWords(second), paymentWords(first))
+		if cache.Matches(second) && cachedValues(first) != cachedValues(second) {
+			t.Fatalf("the words %v match the cached words %v", cachedValues(second), cachedValues(first))
 		}
 		if n := len(first.Currency + first.Country + first.PayerCountry + first.Channel + first.Scene); cache.Matches(first) != (n <= len(cache.text)) {
-			t.Fatalf("the cached words do not match %v", paymentWords(first))
+			t.Fatalf("the cached words do not match %v", cachedValues(first))
 		}
 	})
 }

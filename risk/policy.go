@@ -52,7 +52,7 @@ const dayMillis = int64(24 * time.Hour / time.Millisecond)
 
 // restThresholdFlag is set in the encoded number of cases if [Policy.RestThreshold] follows the
 // cases.
-const restFollows = 0x8000
+const restThresholdFlag = 0x8000
 
 // MaxCases is the largest number of codes in [Policy.Cases].
 const MaxCases = 128
@@ -112,12 +112,12 @@ func (p *Policy) appendTo(dst []byte) []byte {
 	for _, n := range p.Kinds[1:] {
 		dst = putU16(dst, n)
 	}
-	for _, n := range p.numbers() {
+	for _, n := range p.scalarFields() {
 		dst = putU16(dst, *n)
 	}
 	n := uint16(len(p.Cases))
 	if p.RestThreshold != 0 {
-		n |= restFollows
+		n |= restThresholdFlag
 	}
 	dst = putU16(dst, n)
 	for _, c := range p.Cases {
@@ -130,7 +130,7 @@ func (p *Policy) appendTo(dst []byte) []byte {
 }
 
 // scalarFields returns the fields that are encoded between Kinds and Cases.
-func (p *Policy) numbers() []*uint16 {
+func (p *Policy) scalarFields() []*uint16 {
 	return []*uint16{&p.Name, &p.Fade, &p.Trust, &p.Penalty, &p.Least, &p.StepUp, &p.Hold, &p.Deny}
 }
 
@@ -147,12 +147,12 @@ func (p *Policy) read(r *reader) {
 	for i := range p.Kinds[1:] {
 		p.Kinds[1+i] = r.u16()
 	}
-	for _, n := range p.numbers() {
+	for _, n := range p.scalarFields() {
 		*n = r.u16()
 	}
 	n := r.u16()
-	hasRest := n&restFollows != 0
-	if n &^= restFollows; n > MaxCases || int(n)*4 > len(r.rest) {
+	hasRest := n&restThresholdFlag != 0
+	if n &^= restThresholdFlag; n > MaxCases || int(n)*4 > len(r.rest) {
 		r.fail("is truncated or has too many case lifetimes (%d; the limit is %d)", n, MaxCases)
 		return
 	}
@@ -187,8 +187,8 @@ func (p *Policy) Check() error {
 		return refuse(BadField, "deny", "the thresholds must satisfy step_up <= hold_funds <= deny")
 	case p.StepUp == 0:
 		return refuse(BadField, "step_up", "must be at least 1; otherwise a report with no weight would stop a payment")
-	case p.RestThreshold != 0 && p.RestThreshold < minRest || p.RestThreshold > math.MaxUint8:
-		return refuse(BadField, "rest", "%d is out of range; use %d to %d institutions (two could collude), or 0 to never put a case to rest", p.RestThreshold, minRest, math.MaxUint8)
+	case p.RestThreshold != 0 && p.RestThreshold < minRestThreshold || p.RestThreshold > math.MaxUint8:
+		return refuse(BadField, "rest", "%d is out of range; use %d to %d institutions (two could collude), or 0 to never put a case to rest", p.RestThreshold, minRestThreshold, math.MaxUint8)
 	case p.Fade == 0 || p.Trust == 0:
 		return refuse(BadField, "fade_days", "fade_days and trust must both be at least 1")
 	case len(p.Cases) > MaxCases:

@@ -21,7 +21,7 @@ const (
 	codeSkimming uint16 = 28
 	// minRestThreshold is the minimum for [Policy.RestThreshold], the number of institutions that
 	// must agree. Two institutions could collude too easily.
-	minRest = 3
+	minRestThreshold = 3
 )
 
 // CleanCount is the number of institutions that reported [FoundClean] for a listing. It is stored

@@ -79,7 +79,7 @@ func (s *stateMachine) findListingToUpdate(key ListingKey, item *Item, body Body
 		return listingWithoutSource, Outcome{}, nil
 	}
 	if parallelCount > len(parallelListings) { // some parallel listings have ended
-		if err := s.refuseRepeatOfFalseParallelListing(key, item, body); err != nil {
+		if err := s.refuseRepeatInParallel(key, item, body); err != nil {
 			return nil, Outcome{}, err
 		}
 	}

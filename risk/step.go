@@ -35,24 +35,24 @@ func Step(st State, e *Entry, leaf uint64, recorded []Outcome) (Result, error) {
 	s := &stateMachine{State: st, leaf: leaf, entry: e, recorded: recorded}
 	var err error
 	if s.cmd, err = DecodeCommand(e.Signed.Header); err != nil {
-		return res.refused(err)
+		return res.withRefusal(err)
 	}
 	res.Command = s.cmd
 	if err = s.loadTime(e.At); err != nil {
 		return res, err
 	}
 	if err = s.validateProtocol(); err != nil {
-		return res.refused(err)
+		return res.withRefusal(err)
 	}
 	retired, err := s.verify()
 	if err != nil {
-		return res.refused(err)
+		return res.withRefusal(err)
 	}
 	if res.First, err = s.loadOutcome(res.ID); err != nil || res.First != nil {
 		return res, err
 	}
 	if err = s.validateTime(); err != nil {
-		return res.refused(err)
+		return res.withRefusal(err)
 	}
 	if err = retired; err == nil {
 		err = s.authorize()
@@ -61,7 +61,7 @@ func Step(st State, e *Entry, leaf uint64, recorded []Outcome) (Result, error) {
 		err = s.cmd.Params.apply(s)
 	}
 	res.Outcomes, res.Suspended = s.outcomes, s.suspended
-	if _, err = res.refused(err); err != nil || s.leavesNoLeaf(&res) {
+	if _, err = res.withRefusal(err); err != nil || s.isExcludedFromLedger(&res) {
 		return res, err
 	}
 	res.Leaf = true
@@ -72,7 +72,7 @@ func Step(st State, e *Entry, leaf uint64, recorded []Outcome) (Result, error) {
 // valid signatures. That is the case before the network is founded, because no ledger exists yet.
 // It is also the case for [ResetTime], which never expires, so anybody could resend an old one
 // indefinitely.
-func (s *stateMachine) leavesNoLeaf(res *Result) bool {
+func (s *stateMachine) isExcludedFromLedger(res *Result) bool {
 	return res.Refusal != nil && (s.net == nil || s.cmd.Params.Kind() == KindResetTime)
 }
 
@@ -105,7 +105,7 @@ func Verify(st State, signed *Signed, at int64) (*Command, error) {
 }
 
 // withRefusal stores err in the result if err is a refusal. Any other error is returned unchanged.
-func (r *Result) refused(err error) (Result, error) {
+func (r *Result) withRefusal(err error) (Result, error) {
 	if refusal, ok := errors.AsType[*Error](err); ok {
 		r.Refusal = refusal
 		r.Outcomes, r.Suspended = nil, nil

@@ -203,7 +203,7 @@ func (u *undoneListing) versionRemovedError() error {
 func (u *listingUndo) outcomeWithoutChange(target *undoneListing) (Outcome, error) {
 	switch {
 	case target.StateAt(u.now).Terminal():
-		return Outcome{}, ended(target.ID)
+		return Outcome{}, endedError(target.ID)
 	case target.isLost || u.coversLeaf(target.Rev.Leaf) || u.coversLeaf(target.ContentItem().Leaf):
 		return Outcome{}, target.versionRemovedError()
 	}
@@ -244,7 +244,7 @@ func (u *listingUndo) validateUndo(restore bool) error {
 		case member.changedLater:
 			return refuse(AlreadyExists, "listings", "the reporter of listing %s has changed it again since; undo the later change first", member.ID)
 		case member.hasEndedPermanently(u.now), !member.isNew && member.previous == nil && member.StateAt(u.now).Terminal():
-			return ended(member.ID)
+			return endedError(member.ID)
 		case member.isLost, !member.isNew && member.previous == nil:
 			return member.versionRemovedError()
 		case restore && u.quarantined:

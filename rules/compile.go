@@ -37,7 +37,7 @@ type compiled struct {
 	*Rule
 	ast           *cel.Ast
 	guard         []guard
-	rest          cel.Program // the whole condition in cel-go; nil if the guards suffice
+	celProgram    cel.Program // the whole condition in cel-go; nil if the guards suffice
 	needs         subjects    // the rule fires only if one of these is listed; 0 if no listing is needed
 	listingGroups []subjects  // like needs, but one set for each guard that requires a listing
 	key           key
@@ -86,20 +86,20 @@ func compileSet(set *Set, source []byte) (*Program, error) {
 	for _, r := range set.Rules {
 		r.when = nil
 	}
-	p.arrange()
+	p.buildIndexes()
 	p.celPrograms = sync.OnceValues(func() ([]cel.Program, error) { return planMetered(environment, p.rules) })
 	return p, nil
 }
 
 // buildIndexes builds the indexes and other data that depend on the rule set as a whole.
-func (p *Program) arrange() {
+func (p *Program) buildIndexes() {
 	p.collectWords()
 	p.chooseKeys()
 	for _, r := range p.rules {
 		p.wants.add(r.velocity, r.windows)
 		p.wants.Products, p.wants.Habits, p.wants.StolenCardSigns = p.wants.Products || r.products, p.wants.Habits || r.habits, p.wants.StolenCardSigns || r.stolenCardSigns
 	}
-	gates := p.openGates()
+	gates := p.extractGates()
 	for phase := risk.PhasePre; phase < risk.Phases; phase++ {
 		p.index[phase] = newIndex(p.rules, phase, gates)
 	}
@@ -121,7 +121,7 @@ func (p *Program) OnError(phase risk.Phase) risk.Advice { return p.set.OnError[p
 func (p *Program) Closures() int {
 	n := 0
 	for _, r := range p.rules {
-		if r.rest == nil {
+		if r.celProgram == nil {
 			n++
 		}
 	}
@@ -144,7 +144,7 @@ func (c *compiler) compile(r *Rule) *compiled {
 	rule := c.compileCondition(r)
 	if offset, message := c.reader.findYAMLChange(r, rule != nil); message != "" {
 		c.reader.problems = c.reader.problems[:before]
-		c.at(r, offset, "%s", message)
+		c.errorAt(r, offset, "%s", message)
 		return nil
 	}
 	return rule
@@ -152,13 +152,13 @@ func (c *compiler) compile(r *Rule) *compiled {
 
 func (c *compiler) compileCondition(r *Rule) *compiled {
 	text := r.when.Value
-	if nested := deepest(text); nested > maxDepth {
-		c.at(r, 0, "the expression nests %d brackets deep; at most %d are allowed", nested, maxDepth)
+	if nested := bracketDepth(text); nested > maxDepth {
+		c.errorAt(r, 0, "the expression nests %d brackets deep; at most %d are allowed", nested, maxDepth)
 		return nil
 	}
 	parsed, issues := c.env.Parse(text)
 	if issues.Err() != nil {
-		c.issues(r, parsed, issues)
+		c.reportIssues(r, parsed, issues)
 		return nil
 	}
 	if !c.checkSize(r, parsed) || !c.checkNames(r, parsed) {
@@ -166,11 +166,11 @@ func (c *compiler) compileCondition(r *Rule) *compiled {
 	}
 	checked, issues := c.env.Check(parsed)
 	if issues.Err() != nil {
-		c.issues(r, parsed, issues)
+		c.reportIssues(r, parsed, issues)
 		return nil
 	}
 	if !checked.OutputType().IsExactType(cel.BoolType) {
-		c.at(r, 0, "the expression must be a bool, but its type is %s: compare it with a value", checked.OutputType())
+		c.errorAt(r, 0, "the expression must be a bool, but its type is %s: compare it with a value", checked.OutputType())
 		return nil
 	}
 	if !c.checkCost(r, checked) {
@@ -183,7 +183,7 @@ func (c *compiler) compileCondition(r *Rule) *compiled {
 const maxDepth = 32
 
 // bracketDepth returns the maximum nesting depth of the brackets in text.
-func deepest(text string) int {
+func bracketDepth(text string) int {
 	depth, maxSeen := 0, 0
 	for _, b := range []byte(text) {
 		switch b {
@@ -201,20 +201,20 @@ func (c *compiler) checkSize(r *Rule, parsed *cel.Ast) bool {
 	nodes := 0
 	ast.PreOrderVisit(parsed.NativeRep().Expr(), ast.NewExprVisitor(func(ast.Expr) { nodes++ }))
 	if nodes > risk.MaxRuleNodes {
-		c.at(r, 0, "the expression has %d nodes; at most %d are allowed: split the rule", nodes, risk.MaxRuleNodes)
+		c.errorAt(r, 0, "the expression has %d nodes; at most %d are allowed: split the rule", nodes, risk.MaxRuleNodes)
 	}
 	return nodes <= risk.MaxRuleNodes
 }
 
 func (c *compiler) checkCost(r *Rule, checked *cel.Ast) bool {
-	estimate, err := c.env.EstimateCost(checked, sizes{c.table})
+	estimate, err := c.env.EstimateCost(checked, sizeEstimator{c.table})
 	switch {
 	case err != nil:
-		c.at(r, 0, "the cost cannot be estimated: %v", err)
+		c.errorAt(r, 0, "the cost cannot be estimated: %v", err)
 	case estimate.Max == math.MaxUint64:
-		c.at(r, 0, "the cost has no bound, but the limit is %d: loop only over lists of codes or constants", risk.MaxRuleCost)
+		c.errorAt(r, 0, "the cost has no bound, but the limit is %d: loop only over lists of codes or constants", risk.MaxRuleCost)
 	case estimate.Max > risk.MaxRuleCost:
-		c.at(r, 0, "the cost is estimated at up to %d, but the limit is %d: loop over fewer lists or split the rule", estimate.Max, risk.MaxRuleCost)
+		c.errorAt(r, 0, "the cost is estimated at up to %d, but the limit is %d: loop over fewer lists or split the rule", estimate.Max, risk.MaxRuleCost)
 	default:
 		return true
 	}
@@ -230,9 +230,9 @@ func (c *compiler) prepare(r *Rule, checked *cel.Ast) *compiled {
 	guardsSuffice := true
 	closures := &closureCompiler{ast: checked.NativeRep(), table: c.table}
 	rule.velocity, rule.windows = closures.velocity()
-	rule.products = closures.reads(func(f *fact) bool { return f.products })
-	rule.habits = closures.reads(func(f *fact) bool { return f.velocity && f.windows == 0 })
-	rule.stolenCardSigns = closures.reads(func(f *fact) bool { return f.stolenCardSigns })
+	rule.products = closures.readsFact(func(f *fact) bool { return f.products })
+	rule.habits = closures.readsFact(func(f *fact) bool { return f.velocity && f.windows == 0 })
+	rule.stolenCardSigns = closures.readsFact(func(f *fact) bool { return f.stolenCardSigns })
 	rule.words = closures.fieldUsages()
 	for _, e := range conjuncts(checked.NativeRep().Expr(), nil) {
 		test := closures.flag(e)
@@ -243,7 +243,7 @@ func (c *compiler) prepare(r *Rule, checked *cel.Ast) *compiled {
 		rule.guard = append(rule.guard, guard{test, textOf(e, checked), closures.wordFieldsIn(e)})
 		if needs := closures.needs(e, test); needs != 0 {
 			rule.listingGroups = append(rule.listingGroups, needs)
-			if rule.needs == 0 || fewer(needs, rule.needs) {
+			if rule.needs == 0 || hasFewerSubjects(needs, rule.needs) {
 				rule.needs = needs
 			}
 		}
@@ -257,21 +257,21 @@ func (c *compiler) prepare(r *Rule, checked *cel.Ast) *compiled {
 	}
 	rest, err := c.env.Program(checked)
 	if err != nil {
-		c.at(r, 0, "failed to prepare the expression for evaluation: %v", err)
+		c.errorAt(r, 0, "failed to prepare the expression for evaluation: %v", err)
 		return nil
 	}
-	rule.rest = rest
+	rule.celProgram = rest
 	return rule
 }
 
 // errorAt reports a problem at a character offset in the rule's expression.
-func (c *compiler) at(r *Rule, offset int, format string, args ...any) {
+func (c *compiler) errorAt(r *Rule, offset int, format string, args ...any) {
 	line, column := c.reader.position(r.when, offset)
 	c.reader.addProblem(line, column, format, args...)
 }
 
 // reportIssues reports the problems found by cel-go, with their positions in the file.
-func (c *compiler) issues(r *Rule, parsed *cel.Ast, issues *cel.Issues) {
+func (c *compiler) reportIssues(r *Rule, parsed *cel.Ast, issues *cel.Issues) {
 	found := issues.Errors()
 	if at := slices.IndexFunc(found, func(e *cel.Error) bool { return suggestOperator(e.Message) != "" }); at >= 0 {
 		found = found[at : at+1] // this error causes the others
@@ -281,11 +281,11 @@ func (c *compiler) issues(r *Rule, parsed *cel.Ast, issues *cel.Issues) {
 		if e.Location != nil && e.Location.Line() > 0 {
 			line, column = e.Location.Line(), e.Location.Column()
 		}
-		text := plain(e.Message)
+		text := clarifyMessage(e.Message)
 		if parsed != nil {
 			text = cmp.Or(c.explainTypeError(parsed, e.ExprID), text)
 		}
-		c.at(r, offsetOf(r.when.Value, line, column), "%s", text)
+		c.errorAt(r, offsetOf(r.when.Value, line, column), "%s", text)
 	}
 }
 

@@ -28,7 +28,7 @@ func TestRuleCostEstimatesAreStable(t *testing.T) {
 			t.Errorf("%s: %v", expression, issues.Err())
 			continue
 		}
-		got, err := environment.EstimateCost(checked, sizes{facts})
+		got, err := environment.EstimateCost(checked, sizeEstimator{facts})
 		if err != nil || got.Max != want {
 			t.Errorf("%s: got cost %d, want %d (error: %v)", expression, got.Max, want, err)
 		}

@@ -18,39 +18,39 @@ type Decision struct {
 
 	Unknown []UnknownWord // words neither documented nor used in a rule; see [Program.RuleAffectedByUnknownWords]
 
-	plain   risk.ValidPaymentCache // the last words that were standard for cachedProgram
-	plainOf *Program
-	left    bitset // rules of cachedIndex that can match those words
-	leftIn  *index
+	cachedWords   risk.ValidPaymentCache // the last words that were standard for cachedProgram
+	cachedProgram *Program
+	cachedRules   bitset // rules of cachedIndex that can match those words
+	cachedIndex   *index
 }
 
 // usesStandardWords is a cached [Program.hasStandardWords]. Words are the values of fields such as
 // the channel and the currency. Consecutive payments often have the same words, so it remembers the
 // last standard ones.
-func (d *Decision) isPlain(p *Program, pay *risk.Payment) bool {
-	if d.plainOf == p && d.plain.Matches(pay) {
+func (d *Decision) usesStandardWords(p *Program, pay *risk.Payment) bool {
+	if d.cachedProgram == p && d.cachedWords.Matches(pay) {
 		return true
 	}
-	d.leftIn = nil
+	d.cachedIndex = nil
 	isStandard := p.hasStandardWords(pay)
 	if isStandard {
-		d.plainOf = p
-		d.plain.Set(pay)
+		d.cachedProgram = p
+		d.cachedWords.Set(pay)
 	}
 	return isStandard
 }
 
 // markByWords marks the rules that can match the payment's words. It reuses the previous result if
 // the words are unchanged.
-func (d *Decision) spoken(idx *index, f *Facts, isStandard bool, marked *bitset) {
-	if isStandard && d.leftIn == idx {
-		copy(marked[:idx.words], d.left[:idx.words])
+func (d *Decision) markByWords(idx *index, f *Facts, isStandard bool, marked *bitset) {
+	if isStandard && d.cachedIndex == idx {
+		copy(marked[:idx.words], d.cachedRules[:idx.words])
 		return
 	}
-	copy(marked[:idx.words], idx.open[:idx.words])
-	idx.mark(idx.spoken, f, marked)
+	copy(marked[:idx.words], idx.unindexed[:idx.words])
+	idx.mark(idx.byWord, f, marked)
 	if isStandard {
-		d.left, d.leftIn = *marked, idx
+		d.cachedRules, d.cachedIndex = *marked, idx
 	}
 }
 
@@ -69,20 +69,20 @@ func (p *Program) Decide(f *Facts, d *Decision) {
 	phase := phaseOf(f.Payment.Phase)
 	idx := &p.index[phase]
 	listed := f.listed()
-	isStandard := d.isPlain(p, &f.Payment)
+	isStandard := d.usesStandardWords(p, &f.Payment)
 	var marked bitset
-	d.spoken(idx, f, isStandard, &marked)
+	d.markByWords(idx, f, isStandard, &marked)
 	idx.candidates(f, listed, &marked)
 	var spellings *spelling
 	if !isStandard {
 		spellings, d.Unknown = p.findSpellings(&f.Payment, d.Unknown)
-		idx.readers(spellings.fields, &marked)
+		idx.markReaders(spellings.fields, &marked)
 	}
 	for w, word := range marked[:idx.words] {
 		for ; word != 0; word &= word - 1 {
 			r := idx.rules[w*64+bits.TrailingZeros64(word)]
 			if fires, err := r.fires(p.table, f, spellings); fires || err != nil {
-				d.join(r.Rule, err, p.set.OnError[phase], r.most(f, listed), r.grounds(listed))
+				d.addRule(r.Rule, err, p.set.OnError[phase], r.adviceLimit(f, listed), r.grounds(listed))
 			}
 		}
 	}
@@ -90,10 +90,10 @@ func (p *Program) Decide(f *Facts, d *Decision) {
 
 // adviceLimit returns the strictest advice that the listings read by the rule can justify. It is the
 // lowest cap among the rule's conditions. Zero means no cap.
-func (r *compiled) most(f *Facts, listed subjects) risk.Advice {
+func (r *compiled) adviceLimit(f *Facts, listed subjects) risk.Advice {
 	lowest := risk.Advice(0)
 	for _, group := range r.listingGroups {
-		if groupCap := f.bears(group & listed); groupCap != 0 && (lowest == 0 || groupCap < lowest) {
+		if groupCap := f.adviceCap(group & listed); groupCap != 0 && (lowest == 0 || groupCap < lowest) {
 			lowest = groupCap
 		}
 	}
@@ -121,10 +121,10 @@ func (r *compiled) run(guards []guard, t *table, f *Facts) (bool, error) {
 			return false, nil
 		}
 	}
-	if r.rest == nil {
+	if r.celProgram == nil {
 		return true, nil
 	}
-	value, _, err := r.rest.Eval(activation{t, f})
+	value, _, err := r.celProgram.Eval(activation{t, f})
 	if err != nil {
 		return false, err
 	}
@@ -132,7 +132,7 @@ func (r *compiled) run(guards []guard, t *table, f *Facts) (bool, error) {
 }
 
 // addRule records a rule that fired or failed. If most is not zero, it caps the rule's advice.
-func (d *Decision) join(r *Rule, err error, onError, most risk.Advice, grounds Grounds) {
+func (d *Decision) addRule(r *Rule, err error, onError, most risk.Advice, grounds Grounds) {
 	advice := r.Advice
 	if most != 0 {
 		advice = min(advice, most)

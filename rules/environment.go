@@ -60,9 +60,9 @@ func newEnvironment(t *table) (*cel.Env, error) {
 func constantName(a risk.Advice) string { return strings.ToUpper(a.String()) }
 
 // sizeEstimator provides the maximum length of each fact for the cost estimate.
-type sizes struct{ table *table }
+type sizeEstimator struct{ table *table }
 
-func (s sizes) EstimateSize(node cost.AstNode) *cost.SizeEstimate {
+func (s sizeEstimator) EstimateSize(node cost.AstNode) *cost.SizeEstimate {
 	path := node.Path()
 	if len(path) != 1 {
 		return nil
@@ -74,7 +74,7 @@ func (s sizes) EstimateSize(node cost.AstNode) *cost.SizeEstimate {
 	return &cost.SizeEstimate{Min: 0, Max: f.size}
 }
 
-func (sizes) EstimateCallCost(string, string, *cost.AstNode, []cost.AstNode) *cost.CallEstimate {
+func (sizeEstimator) EstimateCallCost(string, string, *cost.AstNode, []cost.AstNode) *cost.CallEstimate {
 	return nil
 }
 

@@ -121,7 +121,7 @@ const (
 
 // adviceCap returns the strictest advice that the policy allows for the listings of the given
 // subjects. Zero means no limit.
-func (f *Facts) bears(set subjects) risk.Advice {
+func (f *Facts) adviceCap(set subjects) risk.Advice {
 	strictest := risk.Advice(0)
 	bounded := true
 	include := func(bit subjects, a *SubjectFacts) {

@@ -12,10 +12,10 @@ import (
 )
 
 // bitsetWords is the number of 64-bit words needed to store one bit per rule.
-const words = (risk.MaxRules + 63) / 64
+const bitsetWords = (risk.MaxRules + 63) / 64
 
 // bitset is a set of rules. Bit i stands for element i of [index.rules].
-type bitset [words]uint64
+type bitset [bitsetWords]uint64
 
 func (b *bitset) add(i int) { b[i/64] |= 1 << (i % 64) }
 
@@ -26,15 +26,15 @@ func (b *bitset) add(i int) { b[i/64] |= 1 << (i % 64) }
 //   - the rule requires a listed subject, and no such subject is listed
 //   - a condition shared with other rules is false
 type index struct {
-	rules  []*compiled
-	words  int
-	open   bitset       // rules that are not indexed by any value
-	clean  bitset       // rules that can fire even if nothing is listed
-	spoken []valueIndex // by the values of wordFields, which often repeat between payments
-	keys   []valueIndex // by the values of all other facts
-	needs  []needIndex
-	gates  []gateIndex
-	reads  [len(wordFields)]bitset // for each of wordFields, the rules that read it
+	rules          []*compiled
+	words          int
+	unindexed      bitset       // rules that are not indexed by any value
+	needsNoListing bitset       // rules that can fire even if nothing is listed
+	byWord         []valueIndex // by the values of wordFields, which often repeat between payments
+	keys           []valueIndex // by the values of all other facts
+	needs          []needIndex
+	gates          []gateIndex
+	reads          [len(wordFields)]bitset // for each of wordFields, the rules that read it
 }
 
 // valueIndex finds rules by the value of one fact, which is a string or a number.
@@ -58,7 +58,7 @@ type gateIndex struct {
 
 // valueTest is a part of a rule's condition that compares a fact with constant values. It is true
 // if the fact equals one of the values.
-type keyed struct {
+type valueTest struct {
 	fact  *fact
 	texts []string
 	nums  []int64
@@ -67,13 +67,13 @@ type keyed struct {
 // key holds the comparisons under which a rule could be indexed. chosen is the candidate that the
 // index uses, or nil.
 type key struct {
-	candidates []keyed
-	chosen     *keyed
+	candidates []valueTest
+	chosen     *valueTest
 }
 
 // minRulesPerKey is the number of rules that must test a fact before the fact is indexed. With
 // fewer rules, evaluating them is cheaper: a lookup costs about as much as two rules.
-const leastKeyed = 2
+const minRulesPerKey = 2
 
 // chooseKeys selects each rule's index key: the comparison whose values occur in the fewest rules.
 func (p *Program) chooseKeys() {
@@ -83,7 +83,7 @@ func (p *Program) chooseKeys() {
 		num  int64
 	}
 	usesByValue, usesByFact := map[pair]int{}, map[string]int{}
-	each := func(k *keyed, do func(pair)) {
+	each := func(k *valueTest, do func(pair)) {
 		for _, v := range k.texts {
 			do(pair{fact: k.fact.name, text: v})
 		}
@@ -102,7 +102,7 @@ func (p *Program) chooseKeys() {
 		for i := range r.key.candidates {
 			k, maxUses := &r.key.candidates[i], 0
 			each(k, func(v pair) { maxUses = max(maxUses, usesByValue[v]) })
-			if maxUses < fewest && usesByFact[k.fact.name] >= leastKeyed {
+			if maxUses < fewest && usesByFact[k.fact.name] >= minRulesPerKey {
 				fewest, r.key.chosen = maxUses, k
 			}
 		}
@@ -111,11 +111,11 @@ func (p *Program) chooseKeys() {
 
 // minRulesPerGate is the number of rules that must share a condition before the index evaluates it
 // once for all of them.
-const leastGated = 4
+const minRulesPerGate = 4
 
 // extractGates removes widely shared conditions from the rules, so that the index can evaluate each
 // of them just once. It returns the conditions, keyed by their text.
-func (p *Program) openGates() map[string]*gate {
+func (p *Program) extractGates() map[string]*gate {
 	gates := map[string]*gate{}
 	for _, r := range p.rules {
 		for i := range r.guard {
@@ -124,19 +124,19 @@ func (p *Program) openGates() map[string]*gate {
 				continue
 			}
 			if gates[g.text] == nil {
-				gates[g.text] = &gate{test: g.test, first: len(gates), behind: map[*compiled]bool{}}
+				gates[g.text] = &gate{test: g.test, first: len(gates), gatedRules: map[*compiled]bool{}}
 			}
-			gates[g.text].behind[r] = true
+			gates[g.text].gatedRules[r] = true
 		}
 	}
 	for _, r := range p.rules {
 		r.guard = slices.DeleteFunc(r.guard, func(g guard) bool {
 			shared := gates[g.text]
-			return shared != nil && len(shared.behind) >= leastGated
+			return shared != nil && len(shared.gatedRules) >= minRulesPerGate
 		})
 	}
 	for text, g := range gates {
-		if len(g.behind) < leastGated {
+		if len(g.gatedRules) < minRulesPerGate {
 			delete(gates, text)
 		}
 	}
@@ -145,9 +145,9 @@ func (p *Program) openGates() map[string]*gate {
 
 // gate is a condition that several rules share.
 type gate struct {
-	test   flagFunc
-	first  int // order of first appearance, for deterministic sorting
-	behind map[*compiled]bool
+	test       flagFunc
+	first      int // order of first appearance, for deterministic sorting
+	gatedRules map[*compiled]bool
 }
 
 func newIndex(rules []*compiled, phase risk.Phase, gates map[string]*gate) index {
@@ -164,20 +164,20 @@ func newIndex(rules []*compiled, phase risk.Phase, gates map[string]*gate) index
 			}
 		}
 		if r.needs == 0 {
-			x.clean.add(i)
+			x.needsNoListing.add(i)
 		} else {
 			x.need(r.needs).add(i)
 		}
 		if r.key.chosen == nil {
-			x.open.add(i)
+			x.unindexed.add(i)
 			continue
 		}
 		values := x.valuesOf(r.key.chosen.fact)
 		for _, v := range r.key.chosen.texts {
-			in(values.texts, v).add(i)
+			bitsetFor(values.texts, v).add(i)
 		}
 		for _, v := range r.key.chosen.nums {
-			in(values.nums, v).add(i)
+			bitsetFor(values.nums, v).add(i)
 		}
 	}
 	x.words = (len(x.rules) + 63) / 64
@@ -190,7 +190,7 @@ func newIndex(rules []*compiled, phase risk.Phase, gates map[string]*gate) index
 	for _, g := range sorted {
 		behind := gateIndex{test: g.test}
 		for i, r := range x.rules {
-			if g.behind[r] {
+			if g.gatedRules[r] {
 				behind.rules.add(i)
 			}
 		}
@@ -200,7 +200,7 @@ func newIndex(rules []*compiled, phase risk.Phase, gates map[string]*gate) index
 }
 
 // bitsetFor returns sets[value], creating it if necessary.
-func in[T comparable](sets map[T]*bitset, value T) *bitset {
+func bitsetFor[T comparable](sets map[T]*bitset, value T) *bitset {
 	if sets[value] == nil {
 		sets[value] = &bitset{}
 	}
@@ -219,7 +219,7 @@ func (x *index) need(needs subjects) *bitset {
 func (x *index) valuesOf(f *fact) *valueIndex {
 	keys := &x.keys
 	if slices.ContainsFunc(wordFields[:], func(w wordField) bool { return w.name == f.name }) {
-		keys = &x.spoken
+		keys = &x.byWord
 	}
 	at := slices.IndexFunc(*keys, func(k valueIndex) bool { return k.fact == f })
 	if at < 0 {
@@ -230,7 +230,7 @@ func (x *index) valuesOf(f *fact) *valueIndex {
 }
 
 // lookup returns the rules that match the fact's value in f, or nil if there are none.
-func (k *valueIndex) of(f *Facts) *bitset {
+func (k *valueIndex) lookup(f *Facts) *bitset {
 	if k.fact.text != nil {
 		return k.texts[k.fact.text(f)]
 	}
@@ -240,7 +240,7 @@ func (k *valueIndex) of(f *Facts) *bitset {
 // mark looks up f in each of keys, and adds the matching rules to marked.
 func (x *index) mark(keys []valueIndex, f *Facts, marked *bitset) {
 	for i := range keys {
-		if matching := keys[i].of(f); matching != nil {
+		if matching := keys[i].lookup(f); matching != nil {
 			for w := range x.words {
 				marked[w] |= matching[w]
 			}
@@ -255,7 +255,7 @@ func (x *index) candidates(f *Facts, listed subjects, marked *bitset) {
 	x.mark(x.keys, f, marked)
 	if listed == 0 {
 		for w := range n {
-			marked[w] &= x.clean[w]
+			marked[w] &= x.needsNoListing[w]
 		}
 	} else {
 		for i := range x.needs {
@@ -265,7 +265,7 @@ func (x *index) candidates(f *Facts, listed subjects, marked *bitset) {
 		}
 	}
 	for i := range x.gates {
-		if g := &x.gates[i]; marked.meets(&g.rules, n) && !g.test(f) {
+		if g := &x.gates[i]; marked.intersects(&g.rules, n) && !g.test(f) {
 			marked.drop(&g.rules, n)
 		}
 	}
@@ -273,7 +273,7 @@ func (x *index) candidates(f *Facts, listed subjects, marked *bitset) {
 
 // markReaders marks the rules that read one of the given fields. They cannot be excluded, because
 // the index matches the payment's words only in their exact spelling.
-func (x *index) readers(fields wordSet, marked *bitset) {
+func (x *index) markReaders(fields wordSet, marked *bitset) {
 	for i := range x.reads {
 		for w := 0; fields&(1<<i) != 0 && w < x.words; w++ {
 			marked[w] |= x.reads[i][w]
@@ -287,7 +287,7 @@ func (b *bitset) drop(others *bitset, words int) {
 	}
 }
 
-func (b *bitset) meets(others *bitset, words int) bool {
+func (b *bitset) intersects(others *bitset, words int) bool {
 	for w := range words {
 		if b[w]&others[w] != 0 {
 			return true
@@ -331,18 +331,18 @@ func (c *closureCompiler) needs(e ast.Expr, guard flagFunc) subjects {
 
 // equality recognizes `fact == value`, `fact in [value, …]`, and `||` chains of such tests on the
 // same fact. For any other expression, it returns the zero value.
-func (c *closureCompiler) equality(e ast.Expr) (k keyed) {
+func (c *closureCompiler) equality(e ast.Expr) (k valueTest) {
 	if e.Kind() != ast.CallKind {
-		return keyed{}
+		return valueTest{}
 	}
 	args := e.AsCall().Args()
 	switch e.AsCall().FunctionName() {
 	case operators.LogicalOr:
 		a, b := c.equality(args[0]), c.equality(args[1])
 		if a.fact == nil || a.fact != b.fact {
-			return keyed{}
+			return valueTest{}
 		}
-		return keyed{a.fact, append(a.texts, b.texts...), append(a.nums, b.nums...)}
+		return valueTest{a.fact, append(a.texts, b.texts...), append(a.nums, b.nums...)}
 	case operators.Equals:
 		for i := range args {
 			f := c.fact(args[i])
@@ -350,25 +350,25 @@ func (c *closureCompiler) equality(e ast.Expr) (k keyed) {
 				continue
 			}
 			if v, ok := literalText(args[1-i]); ok && f.text != nil {
-				return keyed{fact: f, texts: []string{v}}
+				return valueTest{fact: f, texts: []string{v}}
 			}
 			if v, ok := c.constant(args[1-i]); ok && f.num != nil {
-				return keyed{fact: f, nums: []int64{v}}
+				return valueTest{fact: f, nums: []int64{v}}
 			}
 		}
 	case operators.In:
 		f := c.fact(args[0])
 		if f == nil {
-			return keyed{}
+			return valueTest{}
 		}
 		if values, ok := constants(args[1], literalText); ok && f.text != nil {
-			return keyed{fact: f, texts: values}
+			return valueTest{fact: f, texts: values}
 		}
 		if values, ok := constants(args[1], c.constant); ok && f.num != nil {
-			return keyed{fact: f, nums: values}
+			return valueTest{fact: f, nums: values}
 		}
 	}
-	return keyed{}
+	return valueTest{}
 }
 
 // textOf returns a part of a condition as text, so that the same part can be found in other rules.
@@ -381,4 +381,6 @@ func textOf(e ast.Expr, tree *cel.Ast) string {
 	return text
 }
 
-func fewer(a, b subjects) bool { return bits.OnesCount32(uint32(a)) < bits.OnesCount32(uint32(b)) }
+func hasFewerSubjects(a, b subjects) bool {
+	return bits.OnesCount32(uint32(a)) < bits.OnesCount32(uint32(b))
+}

@@ -62,7 +62,7 @@ func TestIndexSkipsRulesThatCannotFire(t *testing.T) {
 			test.listed(f).Listed, f.Any.Listed = true, true
 		}
 		var marked bitset
-		(&Decision{}).spoken(&p.index[risk.PhaseIn], f, true, &marked)
+		(&Decision{}).markByWords(&p.index[risk.PhaseIn], f, true, &marked)
 		p.index[risk.PhaseIn].candidates(f, f.listed(), &marked)
 		got := 0
 		for _, word := range marked {

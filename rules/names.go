@@ -10,12 +10,12 @@ import (
 // checkNames records a problem for each undeclared name, and returns true if there are none. It
 // runs before cel-go's type checker, which would report only the first part of a dotted name.
 func (c *compiler) checkNames(r *Rule, parsed *cel.Ast) bool {
-	n := &namer{compiler: c, rule: r, info: parsed.NativeRep().SourceInfo(), bound: map[string]int{}, ok: true}
+	n := &nameChecker{compiler: c, rule: r, info: parsed.NativeRep().SourceInfo(), bound: map[string]int{}, ok: true}
 	n.walk(parsed.NativeRep().Expr())
 	return n.ok
 }
 
-type namer struct {
+type nameChecker struct {
 	*compiler
 	rule  *Rule
 	info  *ast.SourceInfo
@@ -23,7 +23,7 @@ type namer struct {
 	ok    bool
 }
 
-func (n *namer) walk(e ast.Expr) {
+func (n *nameChecker) walk(e ast.Expr) {
 	if name, root, ok := dotted(e); ok {
 		n.check(name, root)
 		return
@@ -49,13 +49,13 @@ func (n *namer) walk(e ast.Expr) {
 	}
 }
 
-func (n *namer) walkAll(list []ast.Expr) {
+func (n *nameChecker) walkAll(list []ast.Expr) {
 	for _, e := range list {
 		n.walk(e)
 	}
 }
 
-func (n *namer) walkLoop(e ast.Expr) {
+func (n *nameChecker) walkLoop(e ast.Expr) {
 	loop := e.AsComprehension()
 	n.walk(loop.IterRange())
 	for _, name := range []string{loop.IterVar(), loop.IterVar2()} {
@@ -72,7 +72,7 @@ func (n *namer) walkLoop(e ast.Expr) {
 
 // hides reports whether a loop variable would shadow a constant, or the first part of a fact's
 // name.
-func (n *namer) hides(name string) bool {
+func (n *nameChecker) hides(name string) bool {
 	for _, known := range n.table.names {
 		if first, _, _ := strings.Cut(known, "."); first == name {
 			return true
@@ -83,7 +83,7 @@ func (n *namer) hides(name string) bool {
 
 // check reports a name that is neither a loop variable nor declared. Extra parts after a declared
 // name, as in payee.level.x, are left to the type checker.
-func (n *namer) check(name string, root ast.Expr) {
+func (n *nameChecker) check(name string, root ast.Expr) {
 	name = strings.TrimPrefix(name, ".")
 	first, _, _ := strings.Cut(name, ".")
 	if n.bound[first] > 0 {
@@ -98,13 +98,13 @@ func (n *namer) check(name string, root ast.Expr) {
 	n.report(root, "undeclared fact %q%s", name, Suggest(name, known))
 }
 
-func (n *namer) report(e ast.Expr, format string, args ...any) {
+func (n *nameChecker) report(e ast.Expr, format string, args ...any) {
 	n.ok = false
 	offset := 0
 	if at, found := n.info.GetOffsetRange(e.ID()); found {
 		offset = int(at.Start)
 	}
-	n.at(n.rule, offset, format, args...)
+	n.errorAt(n.rule, offset, format, args...)
 }
 
 // dotted returns the expression a.b.c as one name, and its first part.

@@ -7,7 +7,7 @@ import (
 )
 
 // messageRewrites maps cel-go's most common error messages to clearer ones.
-var messages = []struct {
+var messageRewrites = []struct {
 	theirs *regexp.Regexp
 	ours   string
 }{
@@ -20,11 +20,11 @@ var messages = []struct {
 
 // clarifyMessage returns a clearer version of a cel-go error message, or the original if none is
 // known.
-func plain(message string) string {
+func clarifyMessage(message string) string {
 	if text := suggestOperator(message); text != "" {
 		return text
 	}
-	for _, m := range messages {
+	for _, m := range messageRewrites {
 		found := m.theirs.FindStringSubmatch(message)
 		if found == nil {
 			continue

@@ -46,6 +46,6 @@ func (p *Program) removeRules(isRemoved func(*Rule) bool) *Program {
 		}
 		return programs, nil
 	}
-	subset.arrange()
+	subset.buildIndexes()
 	return subset
 }

@@ -58,11 +58,11 @@ func (t *table) addVelocityFacts(prefix, who, zh string, bit subjects, at func(*
 
 // stolenCardSignsProtocol is the first protocol version in which a rule set may read
 // payer.signs_7d. Older nodes do not know this fact, and could not run the set.
-const firstWithSigns = 8
+const stolenCardSignsProtocol = 8
 
 // addStolenCardFacts adds the fact about signs that the payer's card is stolen.
 func (t *table) addStolenCardFacts(prefix string) {
-	t.add(&fact{name: prefix + ".signs_7d", subjectSet: roleBit(risk.RolePayer), isKnownIfUnlisted: true, velocity: true, stolenCardSigns: true, protocol: firstWithSigns,
+	t.add(&fact{name: prefix + ".signs_7d", subjectSet: roleBit(risk.RolePayer), isKnownIfUnlisted: true, velocity: true, stolenCardSigns: true, protocol: stolenCardSignsProtocol,
 		doc: "number of suspicious payments in the last 7 days, counting at most two per day. A payment is suspicious if it was stopped for its amount and has not proved genuine, or if it is a confirmed fraud that no listing stopped",
 		zh:  "近7天内的可疑交易笔数（因金额异常被拦截且未澄清，或非因名单被拦截而确认为欺诈），每天最多计两笔", num: func(f *Facts) int64 { return f.ByRole[risk.RolePayer].Moves.StolenCardSigns }})
 }
@@ -121,7 +121,7 @@ func (c *closureCompiler) velocity() (set subjects, windows uint8) {
 }
 
 // readsFact reports whether the expression uses a fact for which test returns true.
-func (c *closureCompiler) reads(test func(*fact) bool) (reads bool) {
+func (c *closureCompiler) readsFact(test func(*fact) bool) (reads bool) {
 	ast.PreOrderVisit(c.ast.Expr(), ast.NewExprVisitor(func(e ast.Expr) {
 		if f := c.fact(e); f != nil && test(f) {
 			reads = true
@@ -178,7 +178,7 @@ func (reader *yamlReader) readTestVelocity(n *yaml.Node, f *Facts) {
 		reader.errorAt(n, "seen must be a mapping from a role or kind to its payment counters")
 		return
 	}
-	reader.once(n, "seen")
+	reader.checkDuplicateKeys(n, "seen")
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		subjectFacts, facts := reader.subject(f, n.Content[i]), n.Content[i+1]
 		if subjectFacts == nil {
@@ -189,7 +189,7 @@ func (reader *yamlReader) readTestVelocity(n *yaml.Node, f *Facts) {
 			reader.errorAt(facts, "seen.%s must be a mapping, such as {count_1h: 3}", n.Content[i].Value)
 			continue
 		}
-		reader.once(facts, "seen."+n.Content[i].Value)
+		reader.checkDuplicateKeys(facts, "seen."+n.Content[i].Value)
 		for j := 0; j+1 < len(facts.Content); j += 2 {
 			counter := subjectFacts.Moves.field(facts.Content[j].Value)
 			if counter == nil {
@@ -202,7 +202,7 @@ func (reader *yamlReader) readTestVelocity(n *yaml.Node, f *Facts) {
 }
 
 // checkDuplicateKeys records a problem for each repeated key in a mapping.
-func (reader *yamlReader) once(n *yaml.Node, what string) {
+func (reader *yamlReader) checkDuplicateKeys(n *yaml.Node, what string) {
 	lines := map[string]int{}
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		key := n.Content[i]

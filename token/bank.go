@@ -63,7 +63,7 @@ func account(raw string) (string, error) {
 		if isPair(raw) && !strings.ContainsAny(raw[slash:], " -") {
 			return raw, nil
 		}
-		parts, ok := slashed(raw, 2)
+		parts, ok := splitAtSlashes(raw, 2)
 		if !ok {
 			return "", errAccount
 		}

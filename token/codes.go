@@ -263,7 +263,7 @@ var sharedClearingNumbers = newSet("313", "314", "317", "320", "323", "401", "40
 // NormaliseCode returns an institution's code or name as it appears in normalised values. Any error
 // is a [risk.Error] for the field "name".
 func NormaliseCode(kinds risk.KindSet, raw string) (string, error) {
-	name, err := readable(raw, limits{raw: MaxRawBytes, errRaw: errCodeLong})
+	name, err := trimAndValidate(raw, limits{raw: MaxRawBytes, errRaw: errCodeLong})
 	if err == nil {
 		name = strings.Join(strings.Fields(capitals(name)), " ")
 		if shortBIC := strings.TrimSuffix(name, headOfficeBranch); isBIC(shortBIC) {

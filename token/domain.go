@@ -15,14 +15,14 @@ const (
 	maxLabelBytes = 63
 	// maxUnicodeNameBytes limits a name before its conversion to ASCII, which takes quadratic time.
 	// The limit is large enough for the Unicode form of any valid name.
-	maxWideBytes = 1_024
+	maxUnicodeNameBytes = 1_024
 )
 
 // idnaProfile converts domain names to ASCII as browsers do (UTS 46, non-transitional). It is more
 // lenient than registries, because the DNS is too. It allows hyphens anywhere in a label,
 // underscores, and a mix of right-to-left and left-to-right labels. Invalid ASCII characters are
 // rejected later, by countLabels.
-var names = idna.New(
+var idnaProfile = idna.New(
 	idna.MapForLookup(),
 	idna.Transitional(false),
 	idna.StrictDomainName(false),
@@ -57,11 +57,11 @@ func domainName(raw string) (name string, labels uint8, err error) {
 		return "", 0, errDot
 	}
 	name = raw
-	if !plain(name) {
-		if len(raw) > maxWideBytes {
+	if !isPlainName(name) {
+		if len(raw) > maxUnicodeNameBytes {
 			return "", 0, errNameLong
 		}
-		if name, err = names.ToASCII(raw); err != nil {
+		if name, err = idnaProfile.ToASCII(raw); err != nil {
 			return "", 0, errIDNA
 		}
 	}
@@ -78,7 +78,7 @@ func domainName(raw string) (name string, labels uint8, err error) {
 
 // isPlainName reports whether name can skip the IDNA conversion. Such a name is lower-case ASCII
 // and has no Punycode (xn--) labels.
-func plain(name string) bool {
+func isPlainName(name string) bool {
 	for i := 0; i < len(name); i++ {
 		if c := name[i]; c >= utf8.RuneSelf || 'A' <= c && c <= 'Z' {
 			return false

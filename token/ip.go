@@ -27,7 +27,7 @@ func ip(raw string) (string, risk.Scope, error) {
 
 // prefixOf parses an IP address or prefix that need not be in normal form.
 func prefixOf(raw string) (netip.Prefix, error) {
-	raw, err := readable(raw, limitsOf(risk.KindIP))
+	raw, err := trimAndValidate(raw, limitsOf(risk.KindIP))
 	if err != nil {
 		return netip.Prefix{}, invalidValueError(risk.KindIP, err)
 	}

@@ -129,7 +129,7 @@ func (r *Keyring) AppendLookups(dst []risk.TokenLookup, kind risk.Kind, raw stri
 		if err != nil {
 			return dst, err
 		}
-		return r.askPrefixes(dst, prefix, &inUse), nil
+		return r.appendPrefixTokens(dst, prefix, &inUse), nil
 	}
 	if dst, isPair := r.appendPairTokens(dst, kind, raw); isPair {
 		return dst, nil
@@ -150,24 +150,24 @@ func (r *Keyring) appendTextTokens(dst []risk.TokenLookup, kind risk.Kind, raw s
 	s := Subject{Kind: kind}
 	if err = s.normalise(text, validate); err != nil {
 		if oldForm, _, oldErr := firstReleaseForm(kind, text); oldErr == nil {
-			dst = r.askValue(dst, kind, oldForm, inUse)
+			dst = r.appendValueTokens(dst, kind, oldForm, inUse)
 		}
 		return dst, invalidValueError(kind, err)
 	}
-	return r.askSubject(dst, &s, inUse), nil
+	return r.appendSubjectTokens(dst, &s, inUse), nil
 }
 
 // AppendSubjectLookups is [Keyring.AppendLookups] for an identifier in normal form.
 func (r *Keyring) AppendSubjectLookups(dst []risk.TokenLookup, s Subject, inUse ScopesInUse) []risk.TokenLookup {
-	return r.askSubject(dst, &s, &inUse)
+	return r.appendSubjectTokens(dst, &s, &inUse)
 }
 
-func (r *Keyring) askSubject(dst []risk.TokenLookup, s *Subject, inUse *ScopesInUse) []risk.TokenLookup {
+func (r *Keyring) appendSubjectTokens(dst []risk.TokenLookup, s *Subject, inUse *ScopesInUse) []risk.TokenLookup {
 	first := len(dst)
-	dst = r.askValue(dst, s.Kind, s.Value, inUse)
+	dst = r.appendValueTokens(dst, s.Kind, s.Value, inUse)
 	if s.Former != "" {
 		from := len(dst)
-		dst = withoutTwins(r.askValue(dst, s.Kind, s.Former, inUse), first, from)
+		dst = removeDuplicates(r.appendValueTokens(dst, s.Kind, s.Former, inUse), first, from)
 	}
 	if !hasEarlierForms[s.Kind] {
 		return dst
@@ -184,7 +184,7 @@ func (r *Keyring) askSubject(dst []risk.TokenLookup, s *Subject, inUse *ScopesIn
 // removeDuplicates removes the tokens in lookups[mid:] that also appear in lookups[start:mid].
 // Duplicates arise when two spellings of a mailbox share a domain. The tokens before start belong
 // to other subjects.
-func withoutTwins(lookups []risk.TokenLookup, start, mid int) []risk.TokenLookup {
+func removeDuplicates(lookups []risk.TokenLookup, start, mid int) []risk.TokenLookup {
 	kept := mid
 	for _, a := range lookups[mid:] {
 		if !slices.Contains(lookups[start:mid], a) {
@@ -196,12 +196,12 @@ func withoutTwins(lookups []risk.TokenLookup, start, mid int) []risk.TokenLookup
 }
 
 // appendValueTokens appends the tokens of a value and of related values, such as parent domains.
-func (r *Keyring) askValue(dst []risk.TokenLookup, kind risk.Kind, value string, inUse *ScopesInUse) []risk.TokenLookup {
+func (r *Keyring) appendValueTokens(dst []risk.TokenLookup, kind risk.Kind, value string, inUse *ScopesInUse) []risk.TokenLookup {
 	switch kind {
 	case risk.KindIP:
-		return r.askPrefixes(dst, netip.MustParsePrefix(value), inUse)
+		return r.appendPrefixTokens(dst, netip.MustParsePrefix(value), inUse)
 	case risk.KindDomain:
-		return r.askParents(dst, value, inUse)
+		return r.appendDomainTokens(dst, value, inUse)
 	}
 	dst = r.appendCodeTokens(dst, kind, value)
 	switch kind {
@@ -210,21 +210,21 @@ func (r *Keyring) askValue(dst []risk.TokenLookup, kind risk.Kind, value string,
 	case risk.KindWallet:
 		return r.appendCallingCodeTokens(dst, value)
 	case risk.KindEmail:
-		return r.askParents(dst, value[strings.LastIndexByte(value, '@')+1:], inUse)
+		return r.appendDomainTokens(dst, value[strings.LastIndexByte(value, '@')+1:], inUse)
 	case risk.KindURL:
 		host := hostOf(value)
 		if host == "" {
 			return dst
 		}
 		if addr, err := netip.ParseAddr(strings.Trim(host, "[]")); err == nil {
-			return r.askPrefixes(dst, wholeAddress(addr), inUse)
+			return r.appendPrefixTokens(dst, wholeAddress(addr), inUse)
 		}
-		return r.askParents(dst, host, inUse)
+		return r.appendDomainTokens(dst, host, inUse)
 	}
 	return dst
 }
 
-func (r *Keyring) askPrefixes(dst []risk.TokenLookup, p netip.Prefix, inUse *ScopesInUse) []risk.TokenLookup {
+func (r *Keyring) appendPrefixTokens(dst []risk.TokenLookup, p netip.Prefix, inUse *ScopesInUse) []risk.TokenLookup {
 	var text [64]byte
 	scope := scopeOf(p)
 	for length := inUse.below(scope.Family, p.Bits()); length >= 0; length = inUse.below(scope.Family, length-1) {
@@ -236,7 +236,7 @@ func (r *Keyring) askPrefixes(dst []risk.TokenLookup, p netip.Prefix, inUse *Sco
 	return dst
 }
 
-func (r *Keyring) askParents(dst []risk.TokenLookup, name string, inUse *ScopesInUse) []risk.TokenLookup {
+func (r *Keyring) appendDomainTokens(dst []risk.TokenLookup, name string, inUse *ScopesInUse) []risk.TokenLookup {
 	for labels := 1 + strings.Count(name, "."); ; labels-- {
 		scope := risk.Scope{Family: risk.FamilyDomain, Length: uint8(labels)}
 		if inUse.Has(scope) {

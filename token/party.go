@@ -38,7 +38,7 @@ func company(raw string) (string, error) {
 	}
 	raw = capitals(raw)
 	if strings.Contains(raw, "/") {
-		return registered(raw, errCompanyForm)
+		return registeredNumber(raw, errCompanyForm)
 	}
 	code := removeGroupSeparators(raw)
 	if len(code) != 18 {
@@ -77,11 +77,11 @@ func person(raw string) (string, error) {
 		return chineseIDPrefix + number, err
 	}
 	raw = capitals(raw)
-	if parts, ok := slashed(raw, 3); ok && parts[0] == "CN" && parts[1] == "ID" {
+	if parts, ok := splitAtSlashes(raw, 3); ok && parts[0] == "CN" && parts[1] == "ID" {
 		number, err := chineseID(parts[2])
 		return chineseIDPrefix + number, err
 	}
-	return registered(raw, errPersonForm)
+	return registeredNumber(raw, errPersonForm)
 }
 
 // cutNamePrefix reports whether an identifier is a name, and returns the text after the prefix.
@@ -116,7 +116,7 @@ func fullName(raw string) (string, error) {
 	name := raw
 	for range 2 { // a change of the letter case may require another normalisation
 		name = norm.NFKC.String(cases.Fold().String(norm.NFKC.String(name)))
-		name = strings.Join(strings.Fields(strings.Map(visible, name)), " ")
+		name = strings.Join(strings.Fields(strings.Map(dropInvisible, name)), " ")
 	}
 	if !strings.ContainsFunc(name, unicode.IsLetter) {
 		return "", errName
@@ -125,7 +125,7 @@ func fullName(raw string) (string, error) {
 }
 
 // dropInvisible is a mapping for strings.Map that removes invisible characters.
-func visible(r rune) rune {
+func dropInvisible(r rune) rune {
 	if invisible(r) {
 		return -1
 	}
@@ -139,8 +139,8 @@ func invisible(r rune) bool {
 }
 
 // registeredNumber normalises an identifier of the form country/register/number.
-func registered(raw string, errFormat *fault) (string, error) {
-	parts, ok := slashed(raw, 3)
+func registeredNumber(raw string, errFormat *fault) (string, error) {
+	parts, ok := splitAtSlashes(raw, 3)
 	if !ok {
 		return "", errFormat
 	}
@@ -155,14 +155,14 @@ func registered(raw string, errFormat *fault) (string, error) {
 }
 
 // acquirerNumber normalises a merchant, terminal or store to acquirer/number, in upper case.
-func acquired(raw string) (string, error) {
+func acquirerNumber(raw string) (string, error) {
 	raw = capitals(raw)
 	if isPair(raw) {
 		return raw, nil
 	}
-	parts, ok := slashed(raw, 2)
+	parts, ok := splitAtSlashes(raw, 2)
 	if !ok {
-		return "", errSlashTwo
+		return "", errAcquirerForm
 	}
 	return parts[0] + "/" + parts[1], nil
 }
@@ -234,7 +234,7 @@ func isPair(s string) bool {
 
 // splitAtSlashes splits s at each slash, and trims and collapses the spaces in each part. It
 // returns false unless there are exactly n parts, all non-empty.
-func slashed(s string, n int) ([]string, bool) {
+func splitAtSlashes(s string, n int) ([]string, bool) {
 	parts := strings.Split(s, "/")
 	for i, part := range parts {
 		parts[i] = strings.Join(strings.Fields(part), " ")

@@ -13,15 +13,15 @@ import (
 func slowCapitals(s string) string { return norm.NFKC.String(strings.ToUpper(norm.NFKC.String(s))) }
 
 func slowAcquired(raw string) (string, error) {
-	parts, ok := slashed(slowCapitals(raw), 2)
+	parts, ok := splitAtSlashes(slowCapitals(raw), 2)
 	if !ok {
-		return "", errSlashTwo
+		return "", errAcquirerForm
 	}
 	return parts[0] + "/" + parts[1], nil
 }
 
 func slowAccount(raw string) (string, error) {
-	parts, ok := slashed(slowCapitals(raw), 2)
+	parts, ok := splitAtSlashes(slowCapitals(raw), 2)
 	if !ok {
 		return "", errAccount
 	}
@@ -48,7 +48,7 @@ func FuzzShortWays(f *testing.F) {
 		if got := capitals(raw); got != slowCapitals(raw) {
 			t.Fatalf("capitals of %q: %q", raw, got)
 		}
-		got, err := acquired(raw)
+		got, err := acquirerNumber(raw)
 		if want, wrong := slowAcquired(raw); got != want || (err == nil) != (wrong == nil) {
 			t.Fatalf("acquired %q: %q, %v and not %q, %v", raw, got, err, want, wrong)
 		}

@@ -63,7 +63,7 @@ func Weak(kind risk.Kind, value string) bool {
 type normaliser func(raw string) (value string, scope risk.Scope, err error)
 
 var normalisers = [risk.Kinds]normaliser{
-	risk.KindMerchant:    exact(acquired),
+	risk.KindMerchant:    exact(acquirerNumber),
 	risk.KindPerson:      exact(person),
 	risk.KindCompany:     exact(company),
 	risk.KindAccount:     exact(account),
@@ -71,14 +71,14 @@ var normalisers = [risk.Kinds]normaliser{
 	risk.KindPhone:       exact(phone),
 	risk.KindEmail:       exact(email),
 	risk.KindDevice:      exact(opaque),
-	risk.KindTerminal:    exact(acquired),
+	risk.KindTerminal:    exact(acquirerNumber),
 	risk.KindIP:          ip,
 	risk.KindDomain:      domain,
-	risk.KindURL:         exact(address),
+	risk.KindURL:         exact(normaliseURL),
 	risk.KindWallet:      exact(wallet),
 	risk.KindMiniProgram: exact(opaque),
 	risk.KindAgent:       exact(company),
-	risk.KindStore:       exact(acquired),
+	risk.KindStore:       exact(acquirerNumber),
 }
 
 // exact returns a normaliser for a kind whose listings cover only the value itself.
@@ -161,7 +161,7 @@ func readIdentifier(kind risk.Kind, raw string) (string, error) {
 		return "", &risk.Error{Kind: risk.BadField, Field: "kind",
 			Text: "is unknown to this version; use a kind such as card, phone or ip", InChinese: "没有这种类型，请使用 card、phone、ip 等"}
 	}
-	raw, err := readable(raw, limitsOf(kind))
+	raw, err := trimAndValidate(raw, limitsOf(kind))
 	if err != nil {
 		return "", invalidValueError(kind, err)
 	}
@@ -170,9 +170,9 @@ func readIdentifier(kind risk.Kind, raw string) (string, error) {
 
 // fault is an error in an identifier. It describes the problem and the remedy in English, and
 // both together in Chinese. All texts are constants, so they cannot leak the identifier.
-type fault struct{ wrong, cure, chinese string }
+type fault struct{ problem, remedy, chinese string }
 
-func (f *fault) Error() string { return f.wrong + "; " + f.cure }
+func (f *fault) Error() string { return f.problem + "; " + f.remedy }
 
 func (f *fault) Chinese() string { return f.chinese }
 
@@ -181,15 +181,15 @@ func invalidValueError(kind risk.Kind, err error) error {
 }
 
 var (
-	errEmpty      = &fault{"is empty", "enter a value", "为空，请填写"}
-	errRawLong    = &fault{"is longer than 1024 bytes", "enter a single identifier", "过长，请仅填写一个标识"}
-	errRawURLLong = &fault{"is longer than 4096 bytes", "enter a single url", "过长，请仅填写一个网址"}
-	errNotUTF8    = &fault{"is not UTF-8 text", "convert the input to UTF-8", "编码无法识别，请将文件另存为 UTF-8"}
-	errControl    = &fault{"contains a control character", "enter a single identifier, without tabs or line breaks", "含有制表符、换行等控制字符，请仅填写一个标识"}
-	errInvisible  = &fault{"contains an invisible character", "remove the character, or type the identifier instead of pasting it", "含有不可见字符，请手工重新输入"}
-	errLong       = &fault{"is longer than 255 bytes in normal form", "check that it is a single identifier", "过长，请核对是否为单个标识"}
-	errURLLong    = &fault{"is longer than 2048 bytes in normal form", "list its domain instead", "网址过长，请改为报送其域名"}
-	errSlashTwo   = &fault{"does not have two parts", "use the format acquirer/number", "应为“机构代码/编号”两部分"}
+	errEmpty        = &fault{"is empty", "enter a value", "为空，请填写"}
+	errRawLong      = &fault{"is longer than 1024 bytes", "enter a single identifier", "过长，请仅填写一个标识"}
+	errRawURLLong   = &fault{"is longer than 4096 bytes", "enter a single url", "过长，请仅填写一个网址"}
+	errNotUTF8      = &fault{"is not UTF-8 text", "convert the input to UTF-8", "编码无法识别，请将文件另存为 UTF-8"}
+	errControl      = &fault{"contains a control character", "enter a single identifier, without tabs or line breaks", "含有制表符、换行等控制字符，请仅填写一个标识"}
+	errInvisible    = &fault{"contains an invisible character", "remove the character, or type the identifier instead of pasting it", "含有不可见字符，请手工重新输入"}
+	errLong         = &fault{"is longer than 255 bytes in normal form", "check that it is a single identifier", "过长，请核对是否为单个标识"}
+	errURLLong      = &fault{"is longer than 2048 bytes in normal form", "list its domain instead", "网址过长，请改为报送其域名"}
+	errAcquirerForm = &fault{"does not have two parts", "use the format acquirer/number", "应为“机构代码/编号”两部分"}
 )
 
 // limits holds the maximum lengths of an identifier before and after normalisation, and the errors
@@ -208,7 +208,7 @@ func limitsOf(kind risk.Kind) limits {
 
 // trimAndValidate trims surrounding spaces. It rejects text that is empty, too long or not UTF-8,
 // or that contains control characters.
-func readable(raw string, limits limits) (string, error) {
+func trimAndValidate(raw string, limits limits) (string, error) {
 	if len(raw) > limits.raw {
 		return "", limits.errRaw
 	}
@@ -220,13 +220,13 @@ func readable(raw string, limits limits) (string, error) {
 		if c := raw[i]; c < ' ' || c == 0x7f {
 			return "", errControl
 		} else if c >= utf8.RuneSelf {
-			return raw, readableRunes(raw[i:])
+			return raw, validateRunes(raw[i:])
 		}
 	}
 	return raw, nil
 }
 
-func readableRunes(raw string) error {
+func validateRunes(raw string) error {
 	if !utf8.ValidString(raw) {
 		return errNotUTF8
 	}

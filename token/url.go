@@ -22,7 +22,7 @@ var defaultPorts = map[string]string{"http": "80", "https": "443", "ws": "80", "
 // "/". It decodes unnecessary percent-escapes and upper-cases the rest. It removes the default port
 // and the fragment. It also removes the user name and password, which a fraudster could vary to
 // create unlimited URLs for one page.
-func address(raw string) (string, error) {
+func normaliseURL(raw string) (string, error) {
 	if strings.ContainsAny(raw, " \\\u00a0\u3000") {
 		return "", errURLChar
 	}

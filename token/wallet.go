@@ -82,7 +82,7 @@ func wallet(raw string) (string, error) {
 	if isEVM(addr) && base58Versions[chain] == nil {
 		chain = "eth"
 	}
-	addr, err := onChain(chain, addr)
+	addr, err := normaliseChainAddress(chain, addr)
 	return chain + ":" + addr, err
 }
 
@@ -108,7 +108,7 @@ func chainByForm(addr string) string {
 }
 
 // normaliseChainAddress verifies an address and returns its normal form.
-func onChain(chain, addr string) (string, error) {
+func normaliseChainAddress(chain, addr string) (string, error) {
 	if chain == "eth" {
 		return evmAddress(addr)
 	}

@@ -142,7 +142,7 @@ func (s *Server) serveBodies(w http.ResponseWriter, r *http.Request) {
 }
 
 // recordsWriteTimeout limits how long a client may stall a scan, because the scan pins an old version of the state.
-const recordsPatience = 30 * time.Second
+const recordsWriteTimeout = 30 * time.Second
 
 // serveRecords streams every record in one version of the replicated state. The format is:
 //
@@ -169,14 +169,14 @@ type recordWriter struct {
 }
 
 func (o *recordWriter) begin(head risk.Head) error {
-	_ = o.control.SetWriteDeadline(time.Now().Add(recordsPatience))
+	_ = o.control.SetWriteDeadline(time.Now().Add(recordsWriteTimeout))
 	_, err := o.w.Write(append(binary.BigEndian.AppendUint64(nil, head.Size), head.Root[:]...))
 	return err
 }
 
 func (o *recordWriter) record(key, value []byte) error {
 	if o.written++; o.written%1024 == 0 {
-		_ = o.control.SetWriteDeadline(time.Now().Add(recordsPatience))
+		_ = o.control.SetWriteDeadline(time.Now().Add(recordsWriteTimeout))
 	}
 	prefix := binary.BigEndian.AppendUint16(nil, uint16(len(key)))
 	prefix = append(prefix, key...)

@@ -30,7 +30,7 @@ import (
 type merchant struct {
 	epoch           risk.Epoch
 	number, company risk.Token
-	acquirerBytes   uint8
+	acquirerLen     uint8
 	acquirer        [risk.MaxInstitutionNameBytes]byte
 }
 
@@ -50,12 +50,12 @@ const (
 
 // setAcquirer sets the acquirer's code. A code that is too long is stored as empty.
 func (m *merchant) setAcquirer(code string) {
-	if m.acquirerBytes = 0; len(code) <= len(m.acquirer) {
-		m.acquirerBytes = uint8(copy(m.acquirer[:], code))
+	if m.acquirerLen = 0; len(code) <= len(m.acquirer) {
+		m.acquirerLen = uint8(copy(m.acquirer[:], code))
 	}
 }
 
-func (m *merchant) acquirerCode() string { return string(m.acquirer[:m.acquirerBytes]) }
+func (m *merchant) acquirerCode() string { return string(m.acquirer[:m.acquirerLen]) }
 
 // normaliseAcquirer returns the canonical form of an acquirer's code, or "" if text is invalid.
 func normaliseAcquirer(text string) string {
@@ -68,7 +68,7 @@ func normaliseAcquirer(text string) string {
 
 func (m *merchant) appendTo(dst []byte) []byte {
 	dst = append(append(binary.BigEndian.AppendUint32(dst, uint32(m.epoch)), m.number[:]...), m.company[:]...)
-	return append(append(dst, m.acquirerBytes), m.acquirer[:m.acquirerBytes]...)
+	return append(append(dst, m.acquirerLen), m.acquirer[:m.acquirerLen]...)
 }
 
 // allMerchants iterates over all stored merchants.

@@ -53,7 +53,7 @@ func (c *copyProgress) addChanged(node risk.ID, ids []string) {
 }
 
 // takeChanged returns and clears c.changed[node].
-func (c *copyProgress) removeChanged(node risk.ID) []string {
+func (c *copyProgress) takeChanged(node risk.ID) []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	ids := c.changed[node]
@@ -195,7 +195,7 @@ func (s *Service) copyMessagesFromNode(ctx context.Context, from *risk.NodeRecor
 // hold requests. If the node belongs to a partner, it also permits the requests that were approved
 // in advance. If either step fails, the next call retries.
 func (s *Service) processCopiedRequests(from *risk.NodeRecord) error {
-	changed := s.copies.removeChanged(from.Node)
+	changed := s.copies.takeChanged(from.Node)
 	err := s.withdrawCopiedDuplicates(changed)
 	// The partner may have delivered these requests to another node of this institution. If that
 	// node crashed before it permitted them, this node must permit them.

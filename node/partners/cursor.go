@@ -8,16 +8,18 @@ package partners
 const cursorNodeBits = 12
 
 // cursorNodeTag returns the low bits that identify this node's cursors.
-func (s *Service) cursorNode() uint64 {
+func (s *Service) cursorNodeTag() uint64 {
 	return (uint64(s.ID[0])<<8 | uint64(s.ID[1])) % (1 << cursorNodeBits)
 }
 
 // cursorFor converts a position in this node's messages into a cursor for clients.
-func (s *Service) cursorFor(position uint64) uint64 { return position<<cursorNodeBits | s.cursorNode() }
+func (s *Service) cursorFor(position uint64) uint64 {
+	return position<<cursorNodeBits | s.cursorNodeTag()
+}
 
 // positionOf is the inverse of cursorFor. It returns 0 for another node's cursor.
 func (s *Service) positionOf(cursor uint64) uint64 {
-	if cursor%(1<<cursorNodeBits) != s.cursorNode() {
+	if cursor%(1<<cursorNodeBits) != s.cursorNodeTag() {
 		return 0
 	}
 	position := cursor >> cursorNodeBits

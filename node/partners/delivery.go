@@ -98,7 +98,7 @@ func (attempts *failedAttempts) record(target string, now time.Time, err error) 
 // deliveryProgress tracks which of this institution's messages the node has already tried to deliver.
 // Once a second, all pending messages are sent again. In between, only new messages are sent, so
 // that a large backlog does not slow down a client that requests many holds.
-type sentMessages struct {
+type deliveryProgress struct {
 	cursor    uint64
 	allSentAt time.Time // when all waiting messages were last sent
 }

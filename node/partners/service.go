@@ -111,7 +111,7 @@ type Service struct {
 	failures          failedAttempts
 	delivering        sync.Map // institutions with a delivery under way
 	deliveries        sync.WaitGroup
-	sent              sentMessages
+	sent              deliveryProgress
 }
 
 // Open reads the messages in the node's data directory. incarnation is a number that increases each

@@ -84,16 +84,16 @@ func TestErrorOfAnInvalidRequestNamesTheField(t *testing.T) {
 	}
 	unknown := protowire.AppendVarint(protowire.AppendTag(nil, 999, protowire.VarintType), 1)
 	for want, edit := range map[string]func(*apiv1.CheckRequest){
-		`payment.phase: "never" is not known`:     func(m *apiv1.CheckRequest) { m.Payment.Phase = "never" },
-		`payment.purpose: "fun" is not known`:     func(m *apiv1.CheckRequest) { m.Payment.Purpose = "fun" },
-		"payment.currency: \"yuan\" is not three": func(m *apiv1.CheckRequest) { m.Payment.Currency = "yuan" },
-		`subjects[2].kind: "shoe" is not known`:   func(m *apiv1.CheckRequest) { m.Subjects[2].Kind = "shoe" },
-		`subjects[2].role: "witness" is not`:      func(m *apiv1.CheckRequest) { m.Subjects[2].Role = "witness" },
-		"subjects[1].tokens[0].token: the token has 15":     editToken(func(t *apiv1.AskedToken) { t.Token = t.Token[1:] }),
-		"subjects[1].tokens[0].scope: family 256": editToken(func(t *apiv1.AskedToken) { t.Scope.Family = 256 }),
-		"subjects[1].tokens[0].scope: ":           editToken(func(t *apiv1.AskedToken) { t.Scope.Family = 1 }),
-		`subjects[1].tokens[0].kind: "x" is not`:  editToken(func(t *apiv1.AskedToken) { t.Kind = "x" }),
-		"subjects: the check has more than 16 subjects":        func(m *apiv1.CheckRequest) { m.Subjects = slices.Repeat(m.Subjects, 22) },
+		`payment.phase: "never" is not known`:           func(m *apiv1.CheckRequest) { m.Payment.Phase = "never" },
+		`payment.purpose: "fun" is not known`:           func(m *apiv1.CheckRequest) { m.Payment.Purpose = "fun" },
+		"payment.currency: \"yuan\" is not three":       func(m *apiv1.CheckRequest) { m.Payment.Currency = "yuan" },
+		`subjects[2].kind: "shoe" is not known`:         func(m *apiv1.CheckRequest) { m.Subjects[2].Kind = "shoe" },
+		`subjects[2].role: "witness" is not`:            func(m *apiv1.CheckRequest) { m.Subjects[2].Role = "witness" },
+		"subjects[1].tokens[0].token: the token has 15": editToken(func(t *apiv1.AskedToken) { t.Token = t.Token[1:] }),
+		"subjects[1].tokens[0].scope: family 256":       editToken(func(t *apiv1.AskedToken) { t.Scope.Family = 256 }),
+		"subjects[1].tokens[0].scope: ":                 editToken(func(t *apiv1.AskedToken) { t.Scope.Family = 1 }),
+		`subjects[1].tokens[0].kind: "x" is not`:        editToken(func(t *apiv1.AskedToken) { t.Kind = "x" }),
+		"subjects: the check has more than 16 subjects": func(m *apiv1.CheckRequest) { m.Subjects = slices.Repeat(m.Subjects, 22) },
 		"token: the check has more than": func(m *apiv1.CheckRequest) {
 			m.Subjects[1].Tokens = slices.Repeat(m.Subjects[1].Tokens, risk.MaxTokenLookups)
 		},
