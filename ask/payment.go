@@ -40,7 +40,8 @@ type Payment struct {
 	// Subjects are all known identifiers of the payer and the payee.
 	Subjects []Subject `json:"-"`
 	// NoSubjects confirms that the payment has no identifiers. Without it, the node treats an empty
-	// Subjects as an input error, and the advice is at least as strict as the advice for errors.
+	// Subjects as an input error, and the advice is at least as strict as the advice configured for
+	// errors.
 	NoSubjects bool `json:"-"`
 }
 

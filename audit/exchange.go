@@ -62,7 +62,7 @@ func NewMessageReader(profile *client.Profile) MessageReader {
 
 // ReadBothSides reads both sides of an institution's conversations. It first reads the node at
 // address, and then every institution that occurs in that node's messages. It reads all nodes of
-// each institution, because a single node may be missing some messages.
+// each institution, as listed in s, because a single node may be missing some messages.
 //
 // It returns an error if the first node fails or ctx is done. Errors from other nodes are recorded
 // in [NodeMessages.Error].

@@ -36,7 +36,7 @@ func FindListing(ctx context.Context, log bodyReader, node listingReader, id ris
 		return nil, nil //nolint:nilerr // there is no such listing
 	}
 	token := []*apiv1.AskedToken{{Epoch: uint32(body.Epoch), Token: body.Token[:]}}
-	for _, kind := range risk.AllKinds() { // cheaper than fetching the kind in a 16 MiB bundle
+	for _, kind := range risk.AllKinds() { // reading the kind from the ledger could fetch up to 16 MiB
 		listings, err := node.ListingsOf(ctx, kind.String(), token)
 		if err != nil {
 			return nil, err

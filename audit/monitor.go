@@ -214,7 +214,9 @@ func (m *Monitor) compare(ctx context.Context, n *risk.NodeRecord) error {
 		return err
 	}
 	if _, _, err := ledger.OpenCheckpoint(m.last.Note, m.Log.origin, key); err == nil {
-		return nil // n signed our checkpoint, so it is our own node
+		// n signed our checkpoint, so it is our own node. Comparing key hashes would not be enough,
+		// because a key hash can be forged.
+		return nil
 	}
 	log := m.Nodes.Ledger(n, key)
 	defer log.Close()

@@ -143,7 +143,7 @@ type subjectPayment struct {
 	hasID bool // the payment has a transaction id
 }
 
-// read fills into with a subject's counters as they were before this payment. If an earlier query
+// read stores a subject's counters in *into, as they were before this payment. If an earlier query
 // has counted the payment, read subtracts it, so that both queries get the same answer. It returns
 // false if the subject is not known.
 func (d *VelocityCounters) read(hash uint64, s *subjectPayment, into *rules.Velocity) bool {

@@ -161,8 +161,8 @@ func (d *VelocityCounters) SetMaxHabits(subjects int) {
 	d.habits.current.Store(d.habits.newSets(min(d.habits.limit, max(minHabitSets, len(d.slots)/slotsPerSet))))
 }
 
-// HabitCapacity returns the largest argument for SetMaxHabits that keeps total memory use within
-// the given number of bytes. The result is at least the number of slots.
+// HabitCapacity returns the largest argument for SetMaxHabits that keeps the memory used by d
+// within the given number of bytes. The result is at least the number of slots.
 func (d *VelocityCounters) HabitCapacity(bytes uint64) int {
 	usedBytes := uint64(len(d.slots))*BytesPerSubject + uint64(len(d.payments.entries))*8
 	return max(len(d.slots), int((bytes-min(bytes, usedBytes))/BytesPerHabit))

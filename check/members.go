@@ -113,7 +113,7 @@ func (m *members) add(fingerprint uint64, step uint64, until int64) {
 }
 
 // invalidate begins a new step and invalidates the entries for a batch's tokens. If the cache is
-// not allocated yet, it invalidates all earlier steps instead. Otherwise a concurrent first query
+// not allocated yet, it invalidates all earlier steps instead, because a concurrent first query
 // could cache an answer from an older view.
 func (m *members) invalidate(h hasher, b *Batch) (step uint64) {
 	if !m.allocated.Load() {
@@ -282,7 +282,7 @@ func (c *Checker) Warm(ctx context.Context) {
 }
 
 // warm reads the listings of all tokens once. It skips the remaining tokens when the cache is
-// nearly full.
+// more than three quarters full.
 func (c *Checker) warm(ctx context.Context) error {
 	view, lookups := c.Load(), 0
 	if view.source == nil {
