@@ -16,7 +16,7 @@ type View struct {
 
 	RulesVersion   uint32         // the active rule set; 0 for none
 	Program        *rules.Program // the newest rule set that compiles; nil if none
-	ProgramVersion uint32         // differs from RulesVersion if the active rule set does not compile
+	ProgramVersion uint32         // the version of Program; differs from RulesVersion if the active set does not compile
 
 	rules       *activeRules          // the rule sets in use
 	protocol    uint32                // the protocol in force

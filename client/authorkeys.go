@@ -84,10 +84,10 @@ func (c *Client) AuthorKeys(ctx context.Context, reporter risk.ID) ([]*apiv1.Aut
 
 var sortedKeysSince = time.Date(2026, 12, 23, 0, 0, 0, 0, time.UTC)
 
-// FirstSigners returns the keys that co-sign with ownKeys by default. The default signers are the hub's first
-// threshold keys, ordered by start time and then by id; see [SortKeys]. FirstSigners returns nil if any of ownKeys
-// is not a default signer, or if a default signer is no longer in use. It also returns nil for a network founded
-// before sortedKeysSince, because earlier releases did not sort the keys.
+// FirstSigners returns the keys that co-sign with ownKeys by default. It orders the hub's keys by start time and then
+// by id; see [SortKeys]. The leading keys are the default signers, and threshold is how many of them a command needs.
+// FirstSigners returns nil if any of ownKeys is not a default signer, or if a default signer is no longer in use. It
+// also returns nil for a network founded before sortedKeysSince, because earlier releases did not sort the keys.
 func FirstSigners(known []*apiv1.AuthorKey, ownKeys []risk.ID, threshold int, now time.Time) (others []risk.ID) {
 	sorted := slices.SortedFunc(slices.Values(known), func(a, b *apiv1.AuthorKey) int {
 		return cmp.Or(cmp.Compare(a.FromMs, b.FromMs), cmp.Compare(a.Id, b.Id))

@@ -14,6 +14,6 @@
 // come from other institutions. The package prints nothing and has no flags.
 //
 // A [Client], an [Author] and an [Asker] may be used by any number of goroutines. The Run methods of [Importer] and
-// [Checker] start goroutines, and return when all of them have ended. They never invoke their callbacks concurrently.
+// [Checker] start goroutines, and return when all of them have ended. Calls to the same callback never overlap.
 // An Asker has two goroutines for each of its streams; Close ends them.
 package client

@@ -66,7 +66,7 @@ func (c *Client) KeepDays(ctx context.Context, days []*apiv1.ClosedDay) error {
 }
 
 // DecryptDays decrypts closed days. Days that are invalid or were not encrypted for us are returned
-// separately. A day can be unreadable if, say, we became an auditor after a day was closed.
+// separately. A day can be unreadable if, say, we became an auditor after it was closed.
 func DecryptDays(profile *Profile, closedDays []*apiv1.ClosedDay) (days []figures.Day, unreadable []figures.Remark, err error) {
 	if len(closedDays) == 0 {
 		return nil, nil, nil
