@@ -26,7 +26,7 @@ type Sender interface {
 //
 // It sends several commands concurrently. A record waits for any earlier command that affects the same listing, so
 // the result is the same as if the records were sent one by one. To resume an interrupted import, run it again from
-// the beginning. Existing listings are left unchanged.
+// the beginning. Listings that the interrupted run created are left unchanged.
 type Importer struct {
 	// Template supplies defaults for the fields that a record omits.
 	Template Report
@@ -151,7 +151,8 @@ type ImportResult struct {
 	Zone string
 	// Size is the size that the ledger must have for every outcome to be visible.
 	Size uint64
-	// From is the first ledger index of the import. An undo covers the range [From, Size). See [UndoCommand].
+	// From is the first ledger index that an undo of the import needs. The undo covers the range [From, Size). See
+	// [UndoCommand].
 	From uint64
 	// CanUndo is set if the import created, changed or lifted a listing. Extending an expiry cannot be undone.
 	CanUndo bool

@@ -24,7 +24,8 @@ type Keyring struct {
 
 	// sendsAcquirer is set if the network supports product permits. Rules may then refer to a merchant's acquirer.
 	sendsAcquirer bool
-	// payerFirst is set if advice about the payer overrides advice to delay or hold the money; see [risk.Measures].
+	// payerFirst is set if step_up or limit for the payer takes precedence over advice to delay or hold the money,
+	// which is then reported only as settlement advice; see [risk.Measures].
 	payerFirst bool
 }
 

@@ -39,7 +39,7 @@ type Pace struct {
 }
 
 // MeasurePublish measures how fast commands reach all nodes. It reports pace.Count made-up
-// subjects, one at a time, and then lifts each listing.
+// subjects, and lifts each listing before it reports the next subject.
 //
 // Before it sends a command, it sends each node a check whose MinSize is above the current size of
 // the ledger. The node holds this check, and answers as soon as it has applied the command. So

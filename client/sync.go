@@ -27,7 +27,7 @@ func (run *importRun) exportOwn(ctx context.Context, from Exporter, ended bool, 
 }
 
 // ShrunkError means that the import did not lift the listings that are missing from the file.
-// Either the file has fewer than half as many listings as before and may be truncated, or it
+// Either fewer than half of the listings would remain, so the file may be truncated, or the file
 // appears to be a different list.
 type ShrunkError struct {
 	Held    int // listings in the file
