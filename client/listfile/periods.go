@@ -34,8 +34,9 @@ var (
 	ambiguousPeriod = regexp.MustCompile(`^([0-9]{1,2})(m|M)$`)
 )
 
-// ParsePeriod parses a period such as "3 months", 半年 or "permanent", and returns its end time,
-// assuming that it starts at now. isPeriod is false for any other text, including Go durations such as 720h.
+// ParsePeriod parses a period such as "3 months", 半年 or "permanent", and returns the time at which
+// it ends, counting from now. isPeriod is false for any other text, including Go durations such as
+// 720h.
 func ParsePeriod(text string, now time.Time) (end time.Time, isPeriod bool, err error) {
 	text = strings.TrimSpace(norm.NFKC.String(text))
 	if match := ambiguousPeriod.FindStringSubmatch(text); match != nil {

@@ -146,8 +146,9 @@ func (f *tableLayout) beginsOtherTable(filledCells []string) bool {
 	return countCells(filledCells, f.isKnownTitle)*2 > len(filledCells) && allCells(filledCells, func(cell string) bool { return f.isKnownTitle(cell) || !strings.ContainsAny(cell, "0123456789") })
 }
 
-// isClearlyData is the fast path of classify. It reports whether any cell is a number or ID. If the
-// first non-empty cell is something else, it must not look like a total, signature or header.
+// isClearlyData is the fast path of classify. It reports whether the first non-empty cell is a
+// number or ID. A number or ID in a later cell also counts, unless the first non-empty cell looks
+// like a label, total, signature or column title.
 func (f *tableLayout) isClearlyData(fields []string) bool {
 	for col, field := range fields {
 		first := strings.Trim(field, quoteCutset)

@@ -32,7 +32,7 @@ var (
 	// remarkStart matches the typical opening words of a remark without a colon.
 	remarkStart = regexp.MustCompile(`^(?i:[注*※#]\s*[0-9]*[.、]?\s*\p{Han}.*[^0-9A-Za-z]|备注 .+|[0-9]+[.、]\s*\p{Han}.+|(?:以上|上述|本表|本名单|本清单|此表|仅供|内部资料|请).+` +
 		`|(?:generated|exported|printed|prepared|created|downloaded|approved|signed|reviewed|updated) (?:on|by|at|from) .+|(?:the|these|this|all|please|for internal) \w+ .+|confidential)$`)
-	// framedText matches text between rules, such as "--- internal ---".
+	// framedText matches text between runs of dashes or similar marks, as in "--- internal ---".
 	framedText = regexp.MustCompile(`^#?[-=*_#~—]{2,}[^0-9]+[-=*_#~—]{2,}$`)
 	// labelAndText splits a remark at its colon into a label and a text.
 	labelAndText = regexp.MustCompile(`^\(?([\p{Han}A-Za-z][\p{Han}A-Za-z /、()]{0,30}?[0-9]?)\s*:\s*(.*)$`)

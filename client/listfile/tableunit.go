@@ -47,8 +47,8 @@ type amountUnit struct {
 }
 
 // SetDefaultUnit sets the unit that the caller assumes if the table declares none: "fen", or "yuan"
-// for the major unit of any currency. If a remark declares a unit after amounts were already read,
-// that unit must agree with the default. Otherwise the reader returns an error.
+// for the major unit of any currency. If a remark declares a unit after amounts were already read
+// in the default unit, the two units must agree. Otherwise the reader returns an error.
 func (r *RowReader) SetDefaultUnit(unit string) { r.unit.defaultUnit = unit }
 
 func normaliseUnit(word string) string {

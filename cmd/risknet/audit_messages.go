@@ -217,7 +217,7 @@ func printMessages(cmd *cobra.Command, correspondences []*audit.Correspondence, 
 	for _, r := range exchange.Readings {
 		if r.Error != "" && parties[r.Institution] && !unreachable[r.Institution] && !reportedNodes[r.Node] {
 			reportedNodes[r.Node] = true
-			note(cmd, "node %s did not respond, so another node of %s was used: %s", r.Node, r.Institution, r.Error)
+			note(cmd, "node %s did not respond, but another node of %s did: %s", r.Node, r.Institution, r.Error)
 		}
 	}
 	if invalidCount > 0 {

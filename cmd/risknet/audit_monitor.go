@@ -123,7 +123,8 @@ func (a *auditor) renewCA(m *audit.Monitor) {
 }
 
 // watch polls the monitor and reports alarms until o.duration has elapsed or the user interrupts it.
-// An unreachable network is not an alarm: watch prints the error and retries.
+// With --once, it polls only once. An unreachable network is not an alarm: watch prints the error and
+// retries. If no poll succeeds, it returns the last error.
 func (a *auditor) watch(cmd *cobra.Command, m *audit.Monitor, o monitorOptions) error {
 	ctx := cmd.Context()
 	var end <-chan time.Time

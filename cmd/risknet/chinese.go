@@ -43,7 +43,7 @@ func headerInLocale(english, chineseHeader table.Row) table.Row {
 	return english
 }
 
-// adviceText returns the name of an advice, such as "deny", in color. In a Chinese locale, it appends the
+// adviceText returns the name of an advice, such as "deny", in colour. In a Chinese locale, it appends the
 // translation.
 func adviceText(name string) string {
 	if advice, err := risk.ParseAdvice(name); err == nil && chinese() {
