@@ -30,7 +30,7 @@ Run this command after you have created a new key with "risknet key seal". Your 
 both the old and the new key under "sealing_keys". Without an ID, the command re-encrypts all your
 open complaints that the new key cannot decrypt yet. Afterwards you can remove the old key.
 However, if the hub opened a complaint for you, keep the old key until the hub has shared that
-complaint with you.
+complaint with you by running this command with --with.
 
 The hub can use --with to let another institution read the notes. This helps an institution that has
 lost or replaced its key, or an auditor that had no sealing key when the notes were written.`,

@@ -333,7 +333,8 @@ func parseOwnAdvice(name string) (*client.OwnExceptions, error) {
 	return &client.OwnExceptions{Advice: advice}, nil
 }
 
-// fitExpiry enforces the network's maximum listing lifetime. If --expires exceeds it, the error explains the limit.
+// fitExpiry shortens the default expiry to the network's maximum listing lifetime. If the user set
+// --expires beyond that limit, it returns a usage error instead.
 func fitExpiry(cmd *cobra.Command, c *client.Client, template *client.Report) error {
 	err := c.FitLife(cmd.Context(), template, cmd.Flags().Changed("expires"))
 	if lifeErr, ok := errors.AsType[*client.LifetimeError](err); ok {

@@ -246,7 +246,7 @@ are not corrected: they keep that institution's main code until their reporters 
 	yes := cmd.Flags().Bool("yes", false, "with --wrong: do not ask for confirmation")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *isWrong {
-			if err := confirm(cmd, *yes, "Checks will no longer treat %s as referring to this institution. Remove from the directory?", strings.Join(args, ", ")); err != nil {
+			if err := confirm(cmd, *yes, "This removes %s from the directory. Checks will no longer match a removed name to its institution. Continue?", strings.Join(args, ", ")); err != nil {
 				return err
 			}
 		}

@@ -171,8 +171,7 @@ application, so that nobody can be registered with someone else's key. There are
 
 In step 2, the applicant passes its own --name, --role and --signing-key, and any additional keys
 with --reporter-key. The command signs the file only if the name and role match, and the file
-contains no other keys. The command also prints the id of the network
-that the applicant will join.
+contains no other keys. The command also prints the id of the network that the applicant will join.
 
 If the hub's key and the applicant's key are on the same machine, pass --signing-key instead of
 --draft in step 1. The command then does all three steps at once.

@@ -125,8 +125,8 @@ func newLinkListCommand() *cobra.Command {
 
 A merchant that moves to another acquirer gets a new merchant number, but keeps its credit code
 (company registration number). Suppose that a fraud report (a case) contains the credit code of one
-of your merchants, but a different merchant number. Your node then asks you whether it is the same
-merchant. Answer with "risknet link yes" or "risknet link no".
+of your merchants, but not your number for that merchant. Your node then asks you whether it is the
+same merchant. Answer with "risknet link yes" or "risknet link no".
 
 Your nodes learn the numbers and credit codes of your merchants from "risknet inbox watch" and from
 "risknet check --purpose onboarding".
