@@ -92,7 +92,7 @@ func decodeMeta(raw []byte) (content metaContent, err error) {
 	return content, nil
 }
 
-// repair finishes any writes to the last two segments that a crash interrupted. It runs before
+// repair fixes the last two segments if a crash interrupted a write to them. It runs before
 // raft-wal opens them.
 func (m *metaStore) repair() error {
 	last := len(m.cachedContent.Log.Segments) - 1

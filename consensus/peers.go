@@ -67,7 +67,7 @@ func (p *peers) recordRefusal(id string) {
 	p.refused[id] = time.Now()
 }
 
-// countRefusing returns how many of the given servers recently refused entries, within window.
+// countRefusing returns how many of the given servers have refused entries within the last window.
 func (p *peers) countRefusing(ids []string, window time.Duration) (count int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

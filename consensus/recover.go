@@ -29,8 +29,8 @@ const recoverBatch = 256
 // Recover applies all remaining log entries to the machine, including any that were never
 // committed. Entries stored only on the lost servers are gone. Recover then applies a configuration
 // that contains only cfg.Server, with a term higher than any this server has seen. When the server
-// starts under its new id, it becomes leader immediately. The other servers must rejoin with empty
-// data directories and new ids.
+// starts under its new id, it becomes leader immediately. The other servers must rejoin with an empty
+// log, an empty state and a new id.
 //
 // Never restart the other servers under their old ids: enough of them could form a second network.
 // It is safe to run Recover again, even after an interruption.

@@ -97,7 +97,7 @@ func invite(cmd *cobra.Command, o inviteOptions) error {
 		for _, change := range o.changes(nil) {
 			note(cmd, "%s", change)
 		}
-		note(cmd, "listening on %s for node %s of %s until %s; on the new node's machine, run:\n  risknet node join --token TOKEN --dir DIR --raft HOST:PORT --api HOST:PORT --http HOST:PORT",
+		note(cmd, "waiting at %s for node %s of %s until %s; on the new node's machine, run:\n  risknet node join --token TOKEN --dir DIR --raft HOST:PORT --api HOST:PORT --http HOST:PORT",
 			t.Address, o.terms.Name, o.terms.Institution, timeText(t.Expires.UnixMilli()))
 		joined, err := invitation.Wait(cmd.Context())
 		if err != nil && cmd.Context().Err() != nil {
