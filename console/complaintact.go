@@ -383,7 +383,7 @@ func (h *complaintHandlers) parseDecisionDraft(pc *pageContext, page *countersig
 			}
 		}
 	}
-	_, page.Comment = client.ParseCommitmentOpenings(draft.Comment) // strips the appended lines from openings.txt
+	_, page.Comment = client.ParseCommitmentOpenings(draft.Comment) // strips the appended lines that name institutions
 	encodedText, err := json.Marshal(text)
 	page.DraftJSON = string(encodedText)
 	return draft, err

@@ -20,7 +20,7 @@ const maxObjections = 50
 // objection is a customer's challenge to the listings that stopped a payment. It becomes one
 // complaint per listing. Each complaint has a receipt, a code with which the customer can track it.
 // The receipts are generated before sending, so a retry reuses them. The customer's statement is
-// encrypted separately for each authorized institution.
+// encrypted so that only authorized institutions can read it.
 type objection struct {
 	decision, ground, note string
 	papers                 []client.DocumentInfo // attached files

@@ -250,7 +250,7 @@ func (h *complaintHandlers) readComplaints(pc *pageContext) (rows []complaintRow
 	case viewLate: // open complaints first, then closed ones
 		filters = []*apiv1.ListComplaintsRequest{{}, {States: closedStates()}}
 	default:
-		return nil, false, newPageError("没有这种筛选方式，请在页面上选择", "view: must be all, ended, late or empty")
+		return nil, false, newPageError("没有这种筛选方式，请在页面上选择", "view: must be all, ended or late, or be omitted")
 	}
 	if isMember && ownReporter == "" && pc.URL.Query().Get("view") != "all" {
 		return nil, false, newPageError("当前配置文件没有报送机构编号，因此没有我方名单记录；请换用报送人员的配置文件打开控制台", "profile: your profile has no reporting id, so your institution's listings cannot be identified; use the profile of a colleague who submits reports")

@@ -126,7 +126,7 @@ func (r *draftRow) addSigners(pc *pageContext, draft *client.CommandDraft, ownKe
 	}
 	signedKeys, missingKeys := draft.Signers()
 	r.SignedBy, r.MissingSigners = signerViews(signedKeys), signerViews(missingKeys)
-	_, r.Comment = client.ParseCommitmentOpenings(draft.Comment) // strips the appended lines from openings.txt
+	_, r.Comment = client.ParseCommitmentOpenings(draft.Comment) // strips the appended lines that name institutions
 	r.IsFullySigned, r.NeedsOwnSignature = len(missingKeys) == 0, slices.ContainsFunc(r.MissingSigners, func(s signerView) bool { return s.IsInProfile })
 	r.ExpiresMS, r.TimeLeft = draft.EndsAt().UnixMilli(), pc.timeLeftText(wallclock.Until(draft.EndsAt()))
 }

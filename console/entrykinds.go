@@ -51,7 +51,7 @@ var (
 	holdTopic     = &entryTopic{"holds", phrase{"Hold request", "止付请求"}, phrase{}}
 	escrowTopic   = &entryTopic{"escrows", phrase{"Escrow", "资金监管"}, phrase{}}
 	warningTopic  = &entryTopic{"warnings", phrase{"Partner warning", "风险交易通知"}, phrase{}}
-	lookBackTopic = &entryTopic{"passed", phrase{"Look-back", "回溯预警"}, phrase{"Delay any payments that have not settled yet", "尚未结算的交易请暂缓结算"}}
+	lookBackTopic = &entryTopic{"passed", phrase{"Look-back", "回溯预警"}, phrase{"Delay settlement of any payments that have not settled yet", "尚未结算的交易请暂缓结算"}}
 	// waitingComplaintTopic is complaintTopic with a reminder of the deadline.
 	waitingComplaintTopic = &entryTopic{"complaints", phrase{"Complaint", "异议申诉"}, phrase{"A missed deadline weakens the listing", "逾期未处理，该报送效力将降低"}}
 	complaintTopic        = &entryTopic{"complaints", waitingComplaintTopic.badge, phrase{}}

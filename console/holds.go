@@ -191,7 +191,7 @@ func (pc *pageContext) filterHolds(holds []*apiv1.Hold) (choices []filterLink, s
 	return choices, selected, err
 }
 
-var errUnknownHoldFilter = newPageError("没有这种筛选方式，请在页面上选择", "kind: must be ours, partners, held or empty")
+var errUnknownHoldFilter = newPageError("没有这种筛选方式，请在页面上选择", "kind: must be ours, partners or held, or be omitted")
 
 func (c *Console) holdsPage(pc *pageContext) error { return c.showHolds(pc, url.Values{}, nil) }
 
