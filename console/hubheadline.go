@@ -48,8 +48,9 @@ func (pc *pageContext) largeReportParts(lastDay *newestEntries) []headlinePart {
 }
 
 // hubHeadline returns the headline of the hub's start page, which states whether the last 24 hours
-// were normal. It returns nil if page or lastDay is incomplete. If the yesterday argument is not
-// nil, the headline also mentions institutions that have not submitted their payment figures.
+// were normal. It returns nil if page or lastDay is incomplete, or if the inbox cannot be read.
+// Once some institutions have submitted yesterday's payment figures, the headline also mentions
+// those that have not.
 func (pc *pageContext) hubHeadline(page *todayView, yesterday *dayTotals, lastDay *newestEntries) *headline {
 	now := pc.now()
 	since := now.Add(-24 * time.Hour).UnixMilli()

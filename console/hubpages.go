@@ -43,7 +43,7 @@ type draftNode interface {
 type admissionNode interface {
 	// ItsNode returns the named node, or an error if the node does not belong to institution.
 	ItsNode(ctx context.Context, institution client.CommitmentOpening, name string) (*apiv1.Node, error)
-	// KnowsItsReporter returns an error unless the named node has its reporter id configured.
+	// KnowsItsReporter returns an error if the named node reports that it has no reporter id.
 	KnowsItsReporter(ctx context.Context, name string) error
 	// ProveNode verifies that the node passed the conformance test, and returns the report's hash.
 	ProveNode(ctx context.Context, node *apiv1.Node, report []byte) (risk.Hash, error)

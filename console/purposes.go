@@ -10,7 +10,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// addPurposeFields adds one checkbox for each permitted use of the shared data, and checks the
+// addPurposeFields adds one checkbox for each permitted use of the shared data, and preselects the
 // chosen ones.
 func (cmd *hubCommand) addPurposeFields(chosen []string) {
 	for _, name := range []string{"transaction_screening", "onboarding", "aml", "investigation"} {

@@ -29,7 +29,7 @@ func (pc *pageContext) countRefusals(request *apiv1.CountRefusalsRequest) *apiv1
 	return result
 }
 
-// similarRefusals summarizes the outcomes of all refusals that share the given decision's
+// similarRefusals summarizes the outcomes of the refusals that share the given decision's
 // reason. It returns "" if that decision was not a refusal.
 func (pc *pageContext) similarRefusals(decisionID string) string {
 	rows := pc.countRefusals(&apiv1.CountRefusalsRequest{DecisionId: decisionID}).GetRefusals()

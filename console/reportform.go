@@ -178,7 +178,7 @@ func (r *submittedReport) template(now time.Time) (client.Report, client.RowOpti
 		}
 	}
 	template := client.NewReport(kind, now)
-	template.CodeTable = risk.MerchantTable // the form's own risk type code is never ambiguous
+	template.CodeTable = risk.MerchantTable // the form offers risk types by name, so the code is unambiguous
 	errs := []error{err}
 	mainFields, otherFields := locale{}.reportForm(now)
 	for _, f := range slices.Concat(mainFields, otherFields) {

@@ -146,8 +146,8 @@ func (c *Console) prepareImport(ctx context.Context, r *report, isDryRun bool) (
 		return nil, nil, err
 	}
 	if rows.HasDelistingDates() {
-		// To lift the listings that the file marks as ended, the importer needs Standing, a
-		// function that exports the current listings. The exporter in Past also returns those.
+		// To lift the listings that the file marks as ended, the importer reads the current
+		// listings from Standing. The exporter in Past supplies those too.
 		importer.Standing = importer.Past
 	}
 	return importer, rows, nil

@@ -71,8 +71,8 @@ func (c *Console) buildRuleCommand(pc *pageContext, values url.Values) (*hubComm
 	return nil, errPageNotFound
 }
 
-// prepareActivation fills in the command that activates a rule set. A new set needs two
-// signatures, but a previously active set needs only one.
+// prepareActivation fills in the command that activates a rule set. From approvalProtocol on, a
+// new set needs two signatures. A previously active set always needs only one.
 func (c *Console) prepareActivation(pc *pageContext, cmd *hubCommand, values url.Values, network *apiv1.NetworkResponse, sets *apiv1.RuleSetsResponse) error {
 	version, err := pc.parseVersion("version", values.Get("version"), sets)
 	if err != nil {
