@@ -13,7 +13,7 @@ import (
 
 // NodeDownWarningSuffix is appended to a node's name to warn that the node was down when an epoch
 // was closed.
-const NodeDownWarningSuffix = " is down and could not be asked; any exceptions that it stores only under the old epoch end when that epoch closes"
+const NodeDownWarningSuffix = " is down and could not be asked; exceptions that it keeps under the old epoch alone end with it"
 
 // VerifyExceptionsSurvive returns an error if closing the older epoch would end any exceptions. An
 // exception is an institution's local override of the risk advice for an identifier. It is stored
