@@ -16,16 +16,16 @@ network: 00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff
 #data: data
 
 # Directory in which the node records the size of its data. The node uses this record to
-# detect an old or copied data directory. It must therefore be outside of data, and must
-# never be in the same backup.
+# detect an old or copied data directory. The anchor directory must therefore be outside
+# data, and must never be backed up together with it.
 #anchor: anchor
 
-# File of the keys that hash identifiers into tokens. It must have mode 0600. Each line is
-# "EPOCH HEX": the number of a key, then the key. The hub provides the keys.
+# File containing the keys that hash identifiers into tokens. It must have mode 0600. Each
+# line is "EPOCH HEX": the number of a key, then the key. The hub provides the keys.
 token_keys: token.keys
 
-# File of the Ed25519 key (PEM, PKCS#8) with which the node signs checkpoints: the size
-# and hash of its ledger.
+# File containing the Ed25519 key (PEM, PKCS#8) that signs the node's checkpoints. A
+# checkpoint is the size and hash of the ledger.
 log_key: log.key
 
 # File of signed commands that create a new network. Only the first node needs it. The
@@ -39,10 +39,10 @@ log_key: log.key
 #serves: [member-2, member-3]
 
 # The reporting id, 32 hex digits, of the institution that runs this node. The node uses
-# it to find out whether the institution is live, that is, fully admitted. Until it is
-# live, answers contain "unenforced": true, and the command line prints "enforced": false.
-# If the id is missing, the node raises an alarm. The node does not send the id to
-# anybody.
+# it to find out whether the institution is live, that is, fully admitted. Until the
+# institution is live, answers contain "unenforced": true, and the command line prints
+# "enforced": false. If the id is missing, the node raises an alarm. The node does not
+# send the id to anybody.
 #reporter: ffeeddccbbaa99887766554433221100
 
 # Turns gRPC reflection on. Leave it off in production.
@@ -77,9 +77,9 @@ tls:
   key: tls.key
   # Certificates and revocation lists of the institution's own CAs, if it issues
   # certificates to its programs itself. A program with a certificate from one of these
-  # CAs may use this node on behalf of the institution. Its role is operator if the
-  # organizational unit (OU) is operator, and member otherwise. Other nodes do not accept
-  # these certificates. Leave this empty if the hub issues all certificates.
+  # CAs may use this node on behalf of the institution. The program's role is operator if
+  # the organizational unit (OU) is operator, and member otherwise. Other nodes do not
+  # accept these certificates. Leave this empty if the hub issues all certificates.
   #programs: 
 
 # How a node answers after it has lost contact with the leader.
@@ -91,8 +91,8 @@ stale:
   # ready, and its advice is stale.advice or stricter. The value must be at least four
   # times stale.ask_every.
   #max_age: 30s
-  # The mildest advice of a stale answer: observe, step_up, limit, delay_settlement,
-  # hold_funds or deny.
+  # The mildest advice that a stale node returns: observe, step_up, limit,
+  # delay_settlement, hold_funds or deny.
   #advice: step_up
 
 # The disk that holds the data directory.
@@ -124,19 +124,19 @@ imports:
 # Timing and log of Raft. The defaults suit nodes within one country. 0 means the default.
 raft:
   # How long a follower waits for a message from the leader before it starts an election.
-  # If a leader fails, commands wait for about twice as long.
+  # If the leader fails, commands are delayed by about twice this value.
   #heartbeat: 600ms
   # How long a candidate waits for votes before it tries again. At least raft.heartbeat.
   #election: 600ms
-  # How long a leader may be without contact with a majority before it steps down. At most
+  # How long a leader may go without hearing from a majority before it steps down. At most
   # raft.heartbeat.
   #lease: 300ms
-  # Interval at which an idle leader tells the followers again which entries are
-  # committed, in case a message was lost. The actual interval can be up to twice as long.
-  # Shorter values cost CPU time on every node.
+  # How often an idle leader resends its commit index to the followers, in case a message
+  # was lost. The actual interval can be up to twice as long. Shorter values cost CPU time
+  # on every node.
   #commit_timeout: 50ms
-  # Number of log entries that are kept for nodes that are behind. A node that lacks more
-  # entries gets a snapshot of the whole state.
+  # Number of log entries kept for lagging nodes. A node that falls further behind gets a
+  # snapshot of the whole state.
   #trailing_logs: 8192
   # Bytes of log that a leader keeps while no node is behind. Other nodes keep up to four
   # times as much. The log is removed in files of 64 MiB.
@@ -180,20 +180,20 @@ dynamics:
   #subjects: 32768
   # Number of payments that the node remembers, so that a payment counts only once if it
   # is checked again within a day. Each payment needs 8 bytes per counted subject. For
-  # example, set 26 million to cover a day of 100 payments a second with three counted
-  # subjects each. 0 means 32 times dynamics.subjects.
+  # example, a value of 26 million covers one day at 100 payments per second, with three
+  # counted subjects per payment. 0 means 32 times dynamics.subjects.
   #payments: 0
   # Number of customer identifiers whose usual amounts the node remembers for half a year,
   # in addition to dynamics.subjects. Each needs up to 44 bytes of memory after its first
   # payment. With 0, the node picks the number so that this setting, dynamics.subjects and
   # dynamics.payments together use an eighth of its memory.
   #habits: 0
-  # Saves subjects and payments in data, so that a restart loses at most the last minute
-  # of them. A subject needs about 150 to 900 bytes on disk. With false, all counts start
+  # Saves subjects and payments in data, so that a restart loses at most one minute of
+  # history. A subject needs about 150 to 900 bytes on disk. With false, all counts start
   # at 0 after each start.
   #persist: true
 
-# The listener for programs that query a Redis set, listen.redis.
+# Settings for listen.redis, the listener for programs that query a Redis set.
 redis:
   # Turns TLS off, so that every program on this machine can find out whether an
   # identifier is listed. The address must then be a loopback address.
@@ -217,7 +217,8 @@ words:
 # Stored answers have tokens instead of identifiers. If decisions.keep or decisions.bytes
 # is 0, the node stores none.
 decisions:
-  # How long an answer is kept, 1h to 87600h. A chargeback can come after four months.
+  # How long an answer is kept, 1h to 87600h. A chargeback can arrive four months after
+  # the payment.
   #keep: 4320h
   # How long allow answers are kept. Most answers are allow. 0 means as long as
   # decisions.keep.
