@@ -8,6 +8,8 @@ import (
 // Admit validates a new event for a purchase order in escrow. If the event would change nothing,
 // Admit returns false and no error, so that retries are safe. If the event moves money but has no
 // amount, Admit sets e.Amount to the order's remaining (open) amount.
+//
+// An order starts in the state Withheld, in which its money is withheld from the merchant.
 func (o *Order) Admit(e *Event) (isNew bool, err error) {
 	switch e.What {
 	case Confirmed, Delivered, Pay:

@@ -123,7 +123,7 @@ func setCurrency[M any](field func(M) *string) func(M, string) error {
 }
 
 // setAmount returns a setter for an amount. Parsing depends on the currency, so the currency field
-// must come first in the form.
+// must come before the amount in the form.
 func setAmount[M any](field func(M) *int64, currency func(M) string) func(M, string) error {
 	return func(m M, text string) (err error) { *field(m), err = Amount("amount", text, currency(m)); return err }
 }

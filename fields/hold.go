@@ -94,7 +94,8 @@ func holdReason(h hold) Value {
 // IsHeld reports whether money is held.
 func IsHeld(h *apiv1.Hold) bool { return h.State == partner.Held || h.State == partner.PartlyHeld }
 
-// WantsLaterEnd reports whether a request to extend a hold is still undecided.
+// WantsLaterEnd reports whether a request to extend a hold is still undecided. Such a request cites
+// a police or court document.
 func WantsLaterEnd(h *apiv1.Hold) bool { return IsHeld(h) && h.Longer == partner.Asked }
 
 // WaitsForPerson reports whether someone at this institution must approve or refuse a hold or its

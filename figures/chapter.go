@@ -200,7 +200,7 @@ func (m *Month) Summary(l Language) (s Summary) {
 	if total == nil {
 		return s
 	}
-	s.Overview = l.format("In %s, there were %s payments in yuan, totaling %s CNY. ", "%s，共处理人民币支付业务%s笔，金额%s元。",
+	s.Overview = l.format("In %s, the number of payments in yuan was %s, for a total of %s CNY. ", "%s，共处理人民币支付业务%s笔，金额%s元。",
 		m.monthName(l), l.shortNumber(total.Count), l.shortYuan(total.Amount)) + l.describe(l.format("All rails: ", "各清算渠道合计"), total, nil)
 	if len(m.Missing)+len(m.Unread) > 0 {
 		s.Overview += l.format(" Some days were not reported or cannot be read, so they are not included; see the remarks.", "部分日期未报送或无法读取，未计入上述数据，详见报送情况说明。")
