@@ -85,9 +85,9 @@ const neverFresh = 100 * 365 * 24 * time.Hour
 // ready returns nil if clients should use this node, and otherwise the reason why they should not.
 // A node that is not ready may still answer payment checks, for example from stale data.
 //
-// A node is ready if it has recently confirmed with the leader that its view (its copy of the data)
-// includes all committed commands. The leader must have a quorum, and the confirmation must be no
-// older than Stale.MaxAge.
+// A node is ready only if it has recently confirmed with the leader that its view (its copy of the
+// data) includes all committed commands. The leader must have a quorum, and the confirmation must be
+// no older than Stale.MaxAge.
 func (n *Node) ready() error {
 	if problem := loadError(&n.recovery.cloneAlarm); problem != nil {
 		return fmt.Errorf("not ready: %w", problem)

@@ -57,7 +57,7 @@ type Node struct {
 // New opens a node: it loads the certificates, opens the store and the Raft log, and starts to
 // listen. If it fails, nothing stays open.
 //
-// The node's data is untrusted if it is outdated, is damaged, or belongs to another node. In that
+// The node's data is untrusted if it is outdated or damaged, or if its origin is unknown. In that
 // case, New waits until the other nodes can rebuild the data, or until ctx ends. It then returns an
 // error, and the caller must call New again; see Serve.
 func New(ctx context.Context, cfg Config, env Environment, log *slog.Logger) (*Node, error) {
@@ -155,8 +155,8 @@ func (n *Node) openState() error {
 		return err
 	}
 	paymentCounters := n.openVelocity()
-	// Nobody detects placeholder identifiers. Room checks for free memory. Noted is called for each
-	// payment field whose value is unknown.
+	// The callback named Nobody detects placeholder identifiers. Room checks for free memory. Noted is
+	// called for each payment field with an unrecognized value.
 	n.checker, err = check.New(check.Config{Self: n.institution.reporter, Now: n.now, MaxAge: n.cfg.Stale.MaxAge, StaleAdvice: staleAdvice,
 		Dynamics: paymentCounters, Members: n.cachedMembers(), Alarm: n.recovery.alarm, Nobody: n.keys.NonIdentifyingNote, Products: n.keys.Products, Known: n.cfg.Words.Contains,
 		Room:              system.NewMemoryCheck(n.env.Memory()),

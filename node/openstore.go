@@ -13,7 +13,8 @@ import (
 // store, so that the raft log is applied again from the beginning.
 func (n *Node) openStore() (err error) {
 	// The store calls OnCut after each transaction. It calls Lacks and Sum to avoid disk reads.
-	// Lacks reports whether a token is definitely unlisted. Sum returns a checksum of its listings.
+	// Lacks reports whether a token definitely has no indexed listings. Sum returns a checksum of the
+	// token's index entries.
 	dir, options := filepath.Join(n.cfg.Data, "state"), store.Options{
 		Network: n.network, Logger: n.log, OnCut: n.applyStoreChanges, Lacks: n.isUnlisted, Sum: n.listingChecksum, OnRestore: n.reloadState, Room: n.disk.requireSpace}
 	if n.store, err = store.Open(dir, options); err != nil || !n.store.IgnoredAllCommands() {

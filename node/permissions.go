@@ -216,7 +216,8 @@ var permissions = []Permission{
 	{"/risknet.v1.Overrides/ExportOverrides", own, own, own, own, no},
 	{"/risknet.v1.Overrides/CopyOverrides", own, own, own, own, no},
 
-	// An institution's payment systems use this method to report a verified identity.
+	// A program that may send checks for the institution may also report that it has verified a
+	// person's identity.
 	{"/risknet.v1.Attestations/AddIdentityCheck", own, served, no, own, no},
 
 	// These methods concern the institution's own payments, so even the hub may not call them.

@@ -99,7 +99,7 @@ func withPromise(err error, promise []byte) error {
 const maxAbsenceAge = 2 * time.Second
 
 // Absent returns a signed statement that a promised command is not in this node's ledger. The node
-// must be up to date.
+// must be up to date, and the command must be so recent that its outcome cannot have been forgotten.
 //
 // Nodes eventually forget the outcomes of expired commands. The request must therefore contain the
 // promise, which includes the command's expiry time. If a command id were enough, a caller could

@@ -96,8 +96,8 @@ func newCallerInfo(creds *Credentials, state tls.ConnectionState) callerInfo {
 	return callerInfo{credentials.TLSInfo{State: state, CommonAuthInfo: credentials.CommonAuthInfo{SecurityLevel: credentials.PrivacyAndIntegrity}}, creds.Caller(state)}
 }
 
-// callerOf returns the identity of the caller. Mutual TLS ensures that there is one;
-// otherwise the result is zero.
+// callerOf returns the identity of the caller. It returns the zero Identity if there is none, which
+// mutual TLS rules out.
 func callerOf(ctx context.Context) Identity {
 	p, ok := peer.FromContext(ctx)
 	if !ok {

@@ -75,13 +75,13 @@ func (n *Node) applyStoreChanges(changes store.TransactionChanges) {
 	}
 }
 
-// isUnlisted reports whether a token definitely has no listings at the given store version. It
-// consults the in-memory filter, which contains every listed token.
+// isUnlisted reports whether a token definitely has no indexed listings at the given store version.
+// It consults the in-memory filter, which contains every indexed token.
 func (n *Node) isUnlisted(version uint64, k store.Key) bool {
 	return n.checker.IsUnlisted(version, check.Key{Kind: k.Kind, Token: k.Token})
 }
 
-// listingChecksum returns the filter's checksum of a token's listings at the given store version.
+// listingChecksum returns the filter's checksum of a token's index entries at the given store version.
 func (n *Node) listingChecksum(version uint64, k store.Key) (uint16, bool) {
 	return n.checker.ListingChecksum(version, check.Key{Kind: k.Kind, Token: k.Token})
 }
