@@ -80,7 +80,7 @@ func (c *Config) validateListen() error {
 	}
 	// A listener without TLS must be reachable only from this machine.
 	if host, ok := isLoopback(c.Listen.Redis); c.Redis.Plain && !ok {
-		return fmt.Errorf("redis.plain: %s is not a loopback address; set listen.redis to an address such as 127.0.0.1, or remove redis.plain to use TLS", host)
+		return fmt.Errorf("redis.plain: %s is not a loopback address; set listen.redis to an address such as 127.0.0.1:6379, or remove redis.plain to use TLS", host)
 	}
 	if host, ok := isLoopback(c.Listen.Probe); !ok {
 		return fmt.Errorf("listen.probe: %q is not a loopback address, which is required because probes are unauthenticated; use an address such as 127.0.0.1, or query listen.http with a certificate", host)

@@ -62,8 +62,8 @@ type RequestState struct {
 // store "allow" answers. Batching avoids contention on the shared atomics.
 const grantSize = 64
 
-// Begin must be called before the first answer to a request. All answers to the request get the
-// timestamp now.
+// Begin must be called before the first answer to a request. The argument now becomes the timestamp
+// of all its answers.
 func (req *RequestState) Begin(now time.Time) {
 	req.now, req.nowMillis, req.isOverLimit = now, 0, false
 }

@@ -47,9 +47,9 @@ func (a *Archive) LockWalk(ctx context.Context) (unlock func(), err error) {
 	}
 }
 
-// Walk calls w.See for the answers that w selects. The result says how far back the walk got. After
-// a complete walk, the result is w.From, or the time of the oldest answer if w.From is zero. If
-// w.More ended the walk early, the result is a later time.
+// Walk calls w.See for the answers that w selects. Every stored answer from the returned time up to
+// w.To has been read. After a complete walk, that time is w.From, or the time of the oldest answer
+// if w.From is zero. If w.More ended the walk early, the time is later.
 func (a *Archive) Walk(ctx context.Context, w *Walk) (since int64, err error) {
 	oldest := a.oldestAnswerTime()
 	since = min(w.To, a.now()+dayMillis) // look a day ahead, in case the clock was set back
@@ -118,8 +118,8 @@ func (a *Archive) oldestAnswerTime() int64 {
 	return oldest
 }
 
-// CompleteSince returns the start of the period from which no answers have been removed, in Unix
-// milliseconds. It returns zero if no answer was ever removed.
+// CompleteSince returns a time in Unix milliseconds. Only answers older than that time have been
+// removed. It returns zero if no answer was ever removed.
 func (a *Archive) CompleteSince() int64 {
 	return max(retainedSince(a.logs.Allowed), retainedSince(a.logs.Advised))
 }

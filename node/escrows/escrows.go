@@ -97,8 +97,8 @@ func (s *Service) rekey(stored *storedEscrow, event *escrow.Event) ([]*escrow.Ev
 			return nil, bilingual.Errorf("这不是该资金监管所针对的商户，请核对商户号", "merchant: this escrow belongs to a different merchant; check the merchant number")
 		}
 		// The new tokens and the escrow's tokens use different keys, so they cannot be compared.
-		// Instead, require the new tokens to have listings. Otherwise a mistyped merchant number
-		// would look unlisted and end the escrow.
+		// Instead, require listings that justify an escrow or are suspended. Otherwise a mistyped
+		// merchant number would look unlisted and end the escrow.
 		listings, _, err := s.Merchants.Listings(event.Tokens, s.now())
 		if err != nil {
 			return nil, err

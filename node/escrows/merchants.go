@@ -24,7 +24,8 @@ import (
 // merchants. [Network] implements it.
 type Merchants interface {
 	// Identify returns the tokens of the merchant in a request, and the acquirer's code as the
-	// caller wrote it. scopesVersion is passed on to the request validation in [Checks].
+	// caller wrote it. scopesVersion is the version of the scopes that the caller used for its
+	// tokens; [Checks] validates it.
 	Identify(ctx context.Context, merchant *apiv1.Subject, scopesVersion uint64) (tokens []*apiv1.AskedToken, acquirer string, err error)
 	// Listings returns the listings of tokens, and the ledger size at which they were read.
 	Listings(tokens []*apiv1.AskedToken, now int64) (listings *escrow.Listings, ledgerSize uint64, err error)
