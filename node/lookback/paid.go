@@ -7,7 +7,7 @@ import (
 )
 
 // FindPaid looks up tokens, which are hashed identifiers, in the journal of past checks. It returns
-// the indexes of the tokens found in payments that were allowed to proceed. The result since is the
+// the indexes of the tokens found in payments that were allowed to proceed. It also returns the
 // time of the oldest check in the journal, or zero if the journal is empty.
 func (k *Keeper) FindPaid(kind risk.Kind, tokens []risk.Token) (indexes []uint32, since time.Time, hasJournal bool, err error) {
 	if k == nil {

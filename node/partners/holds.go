@@ -245,7 +245,7 @@ func (s *Service) validateHeldMoney(h *partner.HoldState, m *apiv1.PartnerMessag
 	return nil
 }
 
-// otherRequests returns the other hold requests for the same order.
+// otherRequests returns the other hold requests that h's holder has received for the same order.
 func (s *Service) otherRequests(h *partner.HoldState) (list []*apiv1.Hold) {
 	for _, t := range s.messageStore.ThreadsOfOrder(h.Order, s.Institution(), func(first *apiv1.PartnerMessage) bool {
 		return first.What == partner.Ask && first.To == h.Holder && first.About != h.Id

@@ -22,8 +22,8 @@ func (s *Service) ReceivedHolds(order string) (holds []*apiv1.Hold) {
 	return holds
 }
 
-// OrdersWithChangedHolds returns the orders with a received hold that has changed since the cursor
-// after. It also returns the cursor for the next call.
+// OrdersWithChangedHolds returns the orders whose received holds have changed since the given
+// position in the message store. It also returns the position for the next call.
 func (s *Service) OrdersWithChangedHolds(after uint64) (orders []string, next uint64) {
 	if next = s.messageStore.LastCursor(); next == after {
 		return nil, next

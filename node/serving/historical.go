@@ -34,7 +34,7 @@ func NewHistorical(ctx context.Context, st *store.Store, keys []TokenKey, asOf t
 		MaySendRaw: func(identity.Identity) error { return nil }, Record: func(*identity.Identity, *check.Query, *risk.Verdict) bool { return false }}
 	var err error
 	acceptAll := func(string, string) bool { return true } // accept any institution's custom field values
-	// Config.Nobody is the callback that detects placeholder values, such as "unknown".
+	// check.Config.Nobody is the callback that detects placeholder values, such as "unknown".
 	if config.Checker, err = check.New(check.Config{Now: config.Now, Known: acceptAll, Nobody: config.Keys.NonIdentifyingNote, Products: config.Keys.Products}); err != nil {
 		return nil, err
 	}
