@@ -58,7 +58,7 @@ func HoldOf(messages []Message, now int64) *HoldState {
 }
 
 // ValidateEffect returns an error if the encoded message has no effect on the hold because it
-// breaks a rule. The slice must be sorted and contain the hold's full history, including the
+// breaks a rule. messages must be sorted and contain the hold's full history, including the
 // encoded message.
 func ValidateEffect(messages []Message, encoded []byte) error {
 	for i, m := range messages {

@@ -33,7 +33,7 @@ func ParseAmount(text, currency string) (int64, error) {
 	decimals, known := Decimals(currency)
 	if !known {
 		return 0, bilingual.Errorf("金额 %.40q 无法识别：ISO 4217 未规定 %.40q 的小数位数，请以最小货币单位填写 amount",
-			"%.40q cannot be converted, because ISO 4217 defines no decimal places for %.40q; use the amount field, in minor units", text, currency)
+			"%.40q cannot be converted, because ISO 4217 does not define the number of decimals for %.40q; use the amount field, in minor units", text, currency)
 	}
 	whole, fraction, hasPoint := strings.Cut(text, ".")
 	switch {

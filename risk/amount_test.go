@@ -23,7 +23,7 @@ func TestParseAmountUsesTheDecimalsOfTheCurrency(t *testing.T) {
 		{"-12.50", "CNY", 0, `"-12.50" is not an amount`}, {"+1", "CNY", 0, "is not an amount"}, {"1,250.00", "CNY", 0, "is not an amount"}, {"12,50", "EUR", 0, "is not an amount"},
 		{"1.2.3", "CNY", 0, "is not an amount"}, {"12.", "CNY", 0, "is not an amount"}, {".5", "CNY", 0, "is not an amount"}, {"1e3", "CNY", 0, "is not an amount"},
 		{" 1", "CNY", 0, "is not an amount"}, {"１２", "CNY", 0, "is not an amount"}, {"", "CNY", 0, "is not an amount"}, {".", "CNY", 0, "is not an amount"},
-		{"12.50", "PTS", 0, `no decimal places for "PTS"; use the amount field, in minor units`}, {"1", "XAU", 0, "no decimal places"},
+		{"12.50", "PTS", 0, `does not define the number of decimals for "PTS"; use the amount field, in minor units`}, {"1", "XAU", 0, "does not define the number of decimals"},
 		{strings.Repeat("9", 5000), "CNY", 0, "is too large"},
 	} {
 		got, err := ParseAmount(c.text, c.currency)

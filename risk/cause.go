@@ -65,8 +65,8 @@ func (s *stateMachine) applyWithCause(id ItemID, item *Item, body Body, apply fu
 // keepCauseUntil retains the command's cause at least until the given time, and returns the cause's
 // id. It returns zero if the change has no cause, for example if a complaint ends a listing.
 //
-// Call it only after the item has passed all validation. The first call fixes the command's cause,
-// which must not come from a refused item.
+// Call it only after the item has passed all validation. The first call makes the command's cause
+// final, and the cause must not come from a refused item.
 func (s *stateMachine) keepCauseUntil(until int64) ItemID {
 	if !s.itemHasCause {
 		return ItemID{}

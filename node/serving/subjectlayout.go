@@ -67,7 +67,7 @@ func (l *subjectLayout) matches(data []byte) bool {
 
 // set caches a valid subject if its encoding consists only of a kind, a role and tokens. The tokens
 // must be in the form that readShortToken accepts. Other subjects, including all those with a raw
-// identifier, are not cached.
+// identifier, leave the cache unchanged.
 func (l *subjectLayout) set(data []byte, subject *requestSubject, lookups []risk.TokenLookup) {
 	if len(data) > maxLayoutBytes || len(lookups) == 0 || len(lookups) > maxLayoutTokens {
 		return

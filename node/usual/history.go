@@ -11,8 +11,8 @@ import (
 	"github.com/risknet/risknet/node/shared"
 )
 
-// Record ID prefixes. An ID has the form PREFIX/INSTITUTION/NODE. IDs with periodsPrefix omit the
-// node.
+// Record ID prefixes. The prefix is followed by INSTITUTION/NODE, except that IDs with periodsPrefix
+// omit the node.
 const (
 	recentPrefix  = "recent/" // holds a lastHour
 	hourPrefix    = "hour/"   // holds answerCounts; the ID ends with the start of the hour

@@ -228,7 +228,7 @@ var guards = map[string]bug{
 	"the queued bytes of all streams are limited": {"node/serving/stream.go",
 		"allBytes > maxTotalQueueBytes", "allBytes < 0", "node/serving", "TestMemoryOfWaitingMessages"},
 	"a large request does not get an oversized buffer from the pool": {"node/wire/raw.go",
-		"if data.Len() > pooledBytes {", "if data.Len() > 1<<30 {", "node/wire", "TestBufferFitsTheRequest"},
+		"if data.Len() > maxPooledBytes {", "if data.Len() > 1<<30 {", "node/wire", "TestBufferFitsTheRequest"},
 	"an idle peer's slot is freed for a new peer": {"consensus/door.go",
 		"if len(d.open) >= maxDoors && !d.shutIdle() {", "if len(d.open) >= maxDoors {", "consensus", "TestUnusedNames"},
 	"a promised command is not lost when the leader crashes": {"consensus/log.go",
