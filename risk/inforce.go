@@ -11,8 +11,9 @@ const (
 )
 
 // InForceUntil returns the Unix time in milliseconds at which a listing stops affecting payment
-// checks. It returns 0 if the listing is already suspended or ended; see [Listing.ActiveAt]. It
-// decodes only two fields of the record, so that callers can scan millions of listings.
+// checks. For an expired listing, that time is in the past. It returns 0 if the listing is
+// suspended, lifted or undone; see [Listing.ActiveAt]. It decodes only two fields of the record, so
+// that callers can scan millions of listings.
 func InForceUntil(record []byte) int64 {
 	if len(record) < listingBytes {
 		return 0

@@ -48,7 +48,7 @@ func (s *stateMachine) needsQuorum() bool {
 }
 
 // hubKeysNeeded returns the number of hub keys in a quorum. This is the threshold set when the
-// network was founded, but at least [ProtectionSigners] for a command that protects a subject.
+// network was founded, but at least [ProtectionSigners] for a [Protect] command.
 func (s *stateMachine) hubKeysNeeded() int {
 	if s.cmd.Params.Kind() == KindProtect {
 		return max(int(s.net.Threshold), ProtectionSigners)

@@ -27,7 +27,8 @@ func (s *stateMachine) loadCurrent(id ListingID) (storedListing, bool, error) {
 // findCases finds the cases that a report updates. A case is the group of listings from one earlier
 // report. parts has one element per identifier. findCases sets each part's current field to the
 // listing to update. If there is none, it sets the part's outcome to [Created],
-// [CreatedAdditional] or [TooManyListings].
+// [CreatedAdditional] or [TooManyListings]. The last means that the identifier already has too
+// many listings, so no new one is created.
 //
 // The local slices are indexed like parts. candidates holds the current listings of a part,
 // isIndexed is true if the index has any listing for the part, and refusals holds an error if the

@@ -65,7 +65,7 @@ func ParsePermitAct(name string) (PermitAct, error) {
 	return PermitAct(n), err
 }
 
-// permitTransitions defines, who may take each action, and which state follows each current state.
+// permitTransitions defines who may take each action, and which state follows each current state.
 // Zero means that the action is not possible in that state. If a permission is already granted,
 // RefusePermit only denies an extension. The permission stays valid until Permit.Until.
 var permitTransitions = [permitActCount]struct {

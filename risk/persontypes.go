@@ -21,7 +21,7 @@ const ProtocolOfPersonTypes = 8
 func PersonRiskTypes() []CodeName { return slices.Clone(personTypes) }
 
 // IsVictimType reports whether a risk code describes a victim. A listing with such a code must mark
-// its subject as a victim. It never causes the victim's payments to be refused.
+// its subject as a victim. Such a listing never causes the victim's payments to be refused.
 func IsVictimType(code uint16) bool { return slices.Contains(victimTypes, code) }
 
 // victimTypes affects whether a listing is accepted, so it must be identical on all nodes. Changing

@@ -10,8 +10,8 @@ const FirstProtocolWithSettlement = 8
 // if an independent source confirms the report about the payee, or if an authority is its source.
 const MaxUnconfirmedDelayMillis = int64(72 * time.Hour / time.Millisecond)
 
-// A payer sees this warning if the merchant reportedly may keep prepaid money without delivering.
-// The report may be false, so the sentence accuses nobody.
+// A payer sees this warning if the merchant is reported as likely to keep prepaid money without
+// delivering. The report may be false, so the sentence accuses nobody.
 const (
 	PayerWarning   = "Before you pay in advance, please make sure that this merchant can deliver the goods or services."
 	PayerWarningZH = "预付款项前，请先确认该商户能够正常提供商品或服务。"

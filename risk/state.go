@@ -7,7 +7,7 @@ type State interface {
 	// Record returns the value of a record, or nil if there is none.
 	Record(key []byte) ([]byte, error)
 	Put(Change) error
-	// Due returns the keys of a table's records that are due for removal; see [Change]. It returns
+	// Due returns the keys of a table's records whose due time has come; see [Change]. It returns
 	// at most limit keys, sorted by due time and then by key.
 	Due(table byte, now int64, limit int) ([][]byte, error)
 	// Count returns the number of records in a table. It supports only [TableProtections] and

@@ -19,8 +19,8 @@ type Result struct {
 	Suspended []uint16
 }
 
-// Step applies one log entry to the state. leaf is the ledger index that the command will get. It
-// decodes the command, verifies the signatures, and then makes the change.
+// Step applies one log entry to the state. It decodes the command, verifies the signatures, and
+// then makes the change. leaf is the ledger index that the command will get.
 //
 // The command usually becomes a leaf of the ledger, even if it is refused. It does not if it is
 // malformed, lacks a valid signature from a known key, or was already applied. Nor does a command
@@ -300,7 +300,7 @@ func (s *stateMachine) sweep(now int64) error {
 
 // sweepListings removes expired listings with their [MeasureRecord] records. Removing a listing
 // with hundreds of such records is spread over several commands. If a listing was lifted as a false
-// report, its token is destroyed first; see cleared.go.
+// report or cleared by a complaint, its token is destroyed first; see cleared.go.
 func (s *stateMachine) sweepListings(now int64) error {
 	keys, err := s.Due(tableListing, now, MaxRemovals)
 	if err != nil {

@@ -15,7 +15,7 @@ const CategoryName = "name"
 // Weight is the result of weighing all listings of a subject.
 type Weight struct {
 	Confidence uint16 // 0 to 1000
-	Origins    int    // number of independent origins that currently list the subject
+	Origins    int    // number of independent origins that currently report a suspect
 	Authority  bool   // one of the origins is an authority
 	Named      bool   // only the name of the subject is known
 	ReviewDue  bool   // a case has ended, and needs new evidence
