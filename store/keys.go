@@ -26,7 +26,7 @@ import (
 //	P | u64 tile                    -> pack of old leaves, which replaces their keys a and m;
 //	                                   see pack.go
 //	g | u64 end                     -> u64 start: the leaves in [start, end)
-//	                                   were fetched from another node; see past.go
+//	                                   came from another node or an archive; see past.go
 //	q | u64 version                 -> empty: marks the newest transaction
 //	z                               -> meta: data about this replica; see meta.go
 //

@@ -16,7 +16,7 @@ type Change string
 // The changes that an alert can report.
 const (
 	Listed    Change = "listed" // it is new, or had no effect before
-	Escalated Change = "risen"  // its advice is stricter, or its level is higher
+	Escalated Change = "risen"  // its advice is stricter, or its level is more serious
 	Lifted    Change = "lifted" // it stopped having an effect before its expiry
 
 	// PaymentCanGoOn means that rules had stopped the payment, but a new check allows it. No

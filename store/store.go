@@ -41,9 +41,9 @@ type Options struct {
 	OnRestore func() error
 
 	// MemTableBytes is how much data badger collects in memory before it writes a table. Zero means
-	// 24 MiB, the largest value that keeps the table's write buffer at 60 MiB. With a smaller
-	// value, down to 18 MiB, a small node starts faster and its state is copied faster. Values
-	// below MinMemTableBytes are rejected.
+	// 24 MiB. With a larger value, the table's write buffer would double from 60 MiB. With a
+	// smaller value, down to 18 MiB, a small node starts faster and its state is copied faster.
+	// Values below MinMemTableBytes are rejected.
 	MemTableBytes int64
 
 	// StateOnly is for an auditor who replays the ledger day by day. The store then keeps only the
