@@ -30,7 +30,7 @@ var idnaProfile = idna.New(
 )
 
 var (
-	errDot = &fault{"begins with a dot or an asterisk",
+	errDot = &fault{"contains a domain name that begins with a dot or an asterisk",
 		"remove that prefix, because a listing already covers all names below the domain", "域名不应以点号或星号开头"}
 	errEmptyLabel = &fault{"contains a domain name with an empty label", "separate the labels with single dots", "域名中有连续的点号，请核对"}
 	errNameLong   = &fault{"contains a domain name longer than 253 bytes, or a label longer than 63 bytes", "check the spelling", "域名过长，请核对"}
