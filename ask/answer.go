@@ -74,9 +74,9 @@ type Reason struct {
 // nodes leave the Chinese fields empty.
 type Appeal struct {
 	Steps   string `json:"how"`
-	Papers  string `json:"papers"`
-	Contact string `json:"whom"` // the institution to appeal to
-	Days    int    `json:"days"` // days allowed for answering the appeal
+	Papers  string `json:"papers"` // the documents to submit
+	Contact string `json:"whom"`   // the institution to appeal to
+	Days    int    `json:"days"`   // days allowed for answering the appeal
 
 	StepsZH   string `json:"howZh"`
 	PapersZH  string `json:"papersZh"`

@@ -63,7 +63,7 @@ var (
 type Client struct {
 	config       Config
 	files        *identity.ClientTLSFiles
-	institutions []string // always exactly one name
+	institutions []string // our institution, as a list for identity.CheckInstitution
 	nodes        atomic.Pointer[[]*node]
 
 	ctx      context.Context
@@ -247,8 +247,8 @@ func (c *Client) Call(ctx context.Context, method string, request, response any)
 	return json.Unmarshal(answer, response)
 }
 
-// responseHandler processes a response body. It returns fresh == false if the response is stale and
-// another node should be tried.
+// responseHandler processes a response body. fresh is false if the node's data may be out of date.
+// Another node should then be tried.
 type responseHandler func(body []byte) (fresh bool, err error)
 
 // send tries the nodes in turn, with backoff between rounds, until a round succeeds or time runs

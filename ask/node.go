@@ -119,9 +119,9 @@ func (n *node) tlsConfig() *tls.Config {
 		}}
 }
 
-// send sends one request and passes the response to handle. It reserves part of ctx's time for the
-// untried nodes, whose number is remainingNodes. Time spent waiting for a free connection does
-// not count against the node's timeout.
+// send sends one request and passes the response to handle. remainingNodes is the number of nodes
+// not tried yet, and send leaves part of ctx's time for them. Time spent waiting for a free
+// connection does not count against the node's timeout.
 func (n *node) send(ctx context.Context, remainingNodes int, method string, request []byte, handle responseHandler) (isAnswerFresh bool, err error) {
 	if err := n.waitForSlot(ctx, remainingNodes); err != nil {
 		return false, err

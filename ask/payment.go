@@ -40,7 +40,7 @@ type Payment struct {
 	// Subjects are all known identifiers of the payer and the payee.
 	Subjects []Subject `json:"-"`
 	// NoSubjects confirms that the payment has no identifiers. Without it, the node treats an empty
-	// Subjects as an input error, and the advice is at least as strict as the advice configured for
+	// Subjects as an input error, and answers at least as strictly as the rule set specifies for
 	// errors.
 	NoSubjects bool `json:"-"`
 }
@@ -77,10 +77,10 @@ type wirePayment struct {
 	TimeMillis int64 `json:"timeMs,omitempty"`
 }
 
-// wireSubject is a Subject as sent. If the value cannot be sent, Unread holds the reason.
+// wireSubject is a Subject as sent. If the value cannot be sent, Problem holds the reason.
 type wireSubject struct {
 	Subject
-	Unread string `json:"unread,omitempty"`
+	Problem string `json:"unread,omitempty"`
 }
 
 // encode returns the request as JSON. encoding/json would silently replace invalid UTF-8, so encode
@@ -102,7 +102,7 @@ func (p *Payment) encode() ([]byte, error) {
 	for i, s := range p.Subjects {
 		request.Subjects[i].Subject = s
 		if !utf8.ValidString(s.Value) {
-			request.Subjects[i].Value, request.Subjects[i].Unread = "", "is not UTF-8"
+			request.Subjects[i].Value, request.Subjects[i].Problem = "", "is not UTF-8"
 		}
 	}
 	return json.Marshal(&request)

@@ -12,8 +12,8 @@ import (
 var discardLogger = slog.New(slog.DiscardHandler)
 
 // addBodies fetches the bodies for a batch of ledger entries (leaves) that starts at index first. A
-// body is the content of one item of a command, and the leaf contains only its hash. addBodies does
-// not verify the hashes, because applying the leaf does that.
+// leaf holds a command with items such as listings. An item's content is called its body. The leaf
+// contains only the body's hash, which is verified later, when the leaf is applied.
 func (r *Replica) addBodies(ctx context.Context, first uint64, batch []store.Replayed) error {
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)

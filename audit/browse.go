@@ -20,9 +20,9 @@ type Span struct {
 	From, Until uint64 // From is inclusive, Until is exclusive
 }
 
-// ReadBackwards reads a span of the ledger from newest to oldest, and returns a line for each leaf that
-// matches the filter. It stops after limit lines or maxLeaves leaves. It also returns the part of
-// the span that it has not read.
+// ReadBackwards reads a span of the ledger from newest to oldest, and describes each leaf that
+// matches the filter in a [Line]. It stops after limit lines or maxLeaves leaves. It also returns
+// the part of the span that it has not read.
 func (l *Log) ReadBackwards(ctx context.Context, signed *SignedCheckpoint, span Span, filter Filter, limit, maxLeaves int) (lines []*Line, rest Span, err error) {
 	rest = Span{span.From, min(span.Until, signed.Size)}
 	lowest := rest.Until - min(rest.Until, uint64(maxLeaves))
@@ -45,7 +45,7 @@ func (l *Log) ReadBackwards(ctx context.Context, signed *SignedCheckpoint, span 
 func (l *Log) readLines(ctx context.Context, signed *SignedCheckpoint, span Span, filter Filter, limit int) ([]*Line, error) {
 	type matchingLine struct {
 		line    *Line
-		leaf    *risk.Leaf // set only if addNote must fetch the command's note
+		leaf    *risk.Leaf // set only if the command has an explanatory text to fetch
 		command *risk.Command
 	}
 	var matches []matchingLine

@@ -8,7 +8,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// chain collects the signed commands that prove which key belongs to which node. The network's id
+// trustChain collects the signed commands that prove which key belongs to which node. The network's id
 // is the hash of the founding command. That command lists the keys of the hub (the network's
 // operator), and the hub signs each node's record.
 //
@@ -82,27 +82,27 @@ func (c *chain) complete(e *Evidence, network risk.Hash, leaf []byte) error {
 		return err
 	}
 	records := slices.DeleteFunc(slices.Clone(c.records), func(r nodeRecord) bool { return r.afterReplacement })
-	all := &court{Evidence: e, origin: hub.founding.Origin, nodes: (&chain{records: records}).nodes(), leaf: leaf}
-	if _, err := all.judge(); err != nil {
+	verifier := &court{Evidence: e, origin: hub.founding.Origin, nodes: (&chain{records: records}).nodes(), leaf: leaf}
+	if _, err := verifier.judge(); err != nil {
 		if len(records) < len(c.records) {
 			return fmt.Errorf("some node records were added after the hub's keys were replaced, so outsiders cannot verify them; without them the evidence is invalid: %w", err)
 		}
 		return err
 	}
 	for _, r := range records {
-		if all.heard[r.NodeRecord] {
+		if verifier.heard[r.NodeRecord] {
 			e.Nodes = append(e.Nodes, r.signed)
 		}
 	}
 	for i, head := range e.Heads {
-		e.Heads[i] = keepSignaturesOf(head, all.origin, all.heard)
+		e.Heads[i] = keepSignaturesOf(head, verifier.origin, verifier.heard)
 	}
 	e.Keys = minimalKeys(e, network)
 	return nil
 }
 
-// keepSignaturesOf returns a signed checkpoint (note) with only the cosignatures of the given
-// nodes. It also keeps the main signature, which uses the ledger's name (origin) as its key name.
+// keepSignaturesOf returns the signed checkpoint in note with only the cosignatures of the given
+// nodes. It also keeps the main signature, whose key is named after the ledger's origin.
 func keepSignaturesOf(note, origin string, nodes map[*risk.NodeRecord]bool) string {
 	text, lines, ok := strings.Cut(note, "\n\n")
 	if !ok {

@@ -114,9 +114,9 @@ func (e *ChangedError) evidence(ctx context.Context, log *Log) (*Evidence, error
 	if err != nil {
 		return nil, err
 	}
-	heads := []string{string(note), string(e.currentCheckpoint.Note)}
+	checkpoints := []string{string(note), string(e.currentCheckpoint.Note)}
 	if earlierCheckpoint, err := log.open(note); err == nil && earlierCheckpoint.Size == e.currentCheckpoint.Size {
-		return &Evidence{Kind: TwoRoots, Heads: heads}, nil
+		return &Evidence{Kind: TwoRoots, Heads: checkpoints}, nil // same size, different roots
 	}
 	data, err := os.ReadFile(filepath.Join(e.dir, keptLastProof))
 	if err != nil {
@@ -130,7 +130,7 @@ func (e *ChangedError) evidence(ctx context.Context, log *Log) (*Evidence, error
 	if err == nil && bytes.Equal(currentLeaf.Hash, savedLeaf.Hash) {
 		err = errors.New("the last leaf of the earlier audit is unchanged, and no proofs were saved for older leaves")
 	}
-	return &Evidence{Kind: TwoHistories, Heads: heads, Leaves: []EvidenceLeaf{savedLeaf, currentLeaf}}, err
+	return &Evidence{Kind: TwoHistories, Heads: checkpoints, Leaves: []EvidenceLeaf{savedLeaf, currentLeaf}}, err
 }
 
 // errChainComplete makes readChain stop early.

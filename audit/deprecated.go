@@ -75,19 +75,19 @@ func (s *Session) Then(ctx context.Context, signed *SignedCheckpoint, size uint6
 }
 
 // Deprecated: Use [NodeDirectory.GroupMessages].
-func (s *NodeDirectory) Correspond(e *Exchange) (result []*Correspondence) { return s.GroupMessages(e) }
+func (d *NodeDirectory) Correspond(e *Exchange) (result []*Correspondence) { return d.GroupMessages(e) }
 
 // Deprecated: Use [NodeDirectory.CoversExchange].
-func (s *NodeDirectory) Know(e *Exchange) bool { return s.CoversExchange(e) }
+func (d *NodeDirectory) Know(e *Exchange) bool { return d.CoversExchange(e) }
 
 // Deprecated: Use [NodeDirectory.VerifyMessage].
-func (s *NodeDirectory) Message(stored *apiv1.KeptMessage) AuditedMessage {
-	return s.VerifyMessage(stored)
+func (d *NodeDirectory) Message(stored *apiv1.KeptMessage) AuditedMessage {
+	return d.VerifyMessage(stored)
 }
 
 // Deprecated: Use [NodeDirectory.ReadBothSides].
-func (s *NodeDirectory) ReadBoth(ctx context.Context, address, threadID string, read MessageReader) (*Exchange, error) {
-	return s.ReadBothSides(ctx, address, threadID, read)
+func (d *NodeDirectory) ReadBoth(ctx context.Context, address, threadID string, read MessageReader) (*Exchange, error) {
+	return d.ReadBothSides(ctx, address, threadID, read)
 }
 
 // Deprecated: Use [PastState.CheckQuestion].

@@ -27,7 +27,7 @@ type Exchange struct {
 	Network  string         `json:"network"`
 	Size     uint64         `json:"ledger_size"` // ledger size when the list of nodes was read
 	AtMs     int64          `json:"read_at_ms"`
-	Readings []NodeMessages `json:"nodes"`
+	Readings []NodeMessages `json:"nodes"` // the result of reading each node
 }
 
 // NodeMessages contains the messages of one node, or the error from reading them. A node that was
@@ -62,32 +62,32 @@ func NewMessageReader(profile *client.Profile) MessageReader {
 
 // ReadBothSides reads both sides of an institution's conversations. It first reads the node at
 // address, and then every institution that occurs in that node's messages. It reads all nodes of
-// each institution, as listed in s, because a single node may be missing some messages.
+// each institution, as listed in d, because a single node may be missing some messages.
 //
 // It returns an error if the first node fails or ctx is done. Errors from other nodes are recorded
 // in [NodeMessages.Error].
-func (s *NodeDirectory) ReadBothSides(ctx context.Context, address, threadID string, read MessageReader) (*Exchange, error) {
+func (d *NodeDirectory) ReadBothSides(ctx context.Context, address, threadID string, read MessageReader) (*Exchange, error) {
 	first := NodeMessages{Node: address}
 	if err := read(ctx, address, threadID, func(msg *apiv1.KeptMessage) { first.Messages = append(first.Messages, msg) }); err != nil {
 		return nil, err
 	}
-	if n := s.nodeAt(address); n != nil {
+	if n := d.nodeAt(address); n != nil {
 		first.Node, first.Institution = n.Name, n.Institution
 	}
-	e := &Exchange{Network: s.Network, Size: s.Size, Readings: []NodeMessages{first}}
+	e := &Exchange{Network: d.Network, Size: d.Size, Readings: []NodeMessages{first}}
 	threadIDs, partners := map[string]bool{}, map[string]bool{}
 	for _, msg := range first.Messages {
 		if m := decodeUnverified(msg); m.From != m.To {
 			threadIDs[m.About], partners[m.From], partners[m.To] = true, true, true
 		}
 	}
-	e.readNodes(ctx, s.currentNodesByInstitution(partners, address), threadID, read, func(msg *apiv1.KeptMessage) bool {
+	e.readNodes(ctx, d.currentNodesByInstitution(partners, address), threadID, read, func(msg *apiv1.KeptMessage) bool {
 		m := decodeUnverified(msg)
 		return m.From != m.To && (threadIDs[m.About] || m.From == first.Institution || m.To == first.Institution)
 	})
 	// A message may have arrived after the receiver's nodes were read, so read those nodes again.
 	missing, lackingInstitutions := e.findMissing()
-	e.readNodes(ctx, s.currentNodesByInstitution(lackingInstitutions, ""), threadID, read, func(msg *apiv1.KeptMessage) bool { return missing[sha256.Sum256(msg.GetSigned().GetMessage())] })
+	e.readNodes(ctx, d.currentNodesByInstitution(lackingInstitutions, ""), threadID, read, func(msg *apiv1.KeptMessage) bool { return missing[sha256.Sum256(msg.GetSigned().GetMessage())] })
 	e.AtMs = wallclock.Now().UnixMilli()
 	return e, ctx.Err()
 }
@@ -103,10 +103,10 @@ func decodeUnverified(msg *apiv1.KeptMessage) *apiv1.PartnerMessage {
 
 // currentNodesByInstitution returns the current nodes of each institution, except the node at
 // excludedAddress.
-func (s *NodeDirectory) currentNodesByInstitution(institutions map[string]bool, excludedAddress string) map[string][]*Signer {
+func (d *NodeDirectory) currentNodesByInstitution(institutions map[string]bool, excludedAddress string) map[string][]*Signer {
 	nodes := map[string][]*Signer{}
 	for institution := range institutions {
-		nodes[institution] = slices.DeleteFunc(s.currentNodes(institution), func(n *Signer) bool { return n.API == excludedAddress })
+		nodes[institution] = slices.DeleteFunc(d.currentNodes(institution), func(n *Signer) bool { return n.API == excludedAddress })
 	}
 	return nodes
 }
@@ -204,10 +204,10 @@ func (e *Exchange) findMissing() (messages map[ledger.Hash]bool, lackingInstitut
 	return messages, lackingInstitutions
 }
 
-// RetainCorrespondences removes all messages that do not belong to the given threads.
-func (e *Exchange) RetainCorrespondences(threads []*Correspondence) {
+// RetainCorrespondences removes all messages that do not belong to the given correspondences.
+func (e *Exchange) RetainCorrespondences(wanted []*Correspondence) {
 	threadIDs := map[string]bool{}
-	for _, c := range threads {
+	for _, c := range wanted {
 		threadIDs[c.About] = true
 	}
 	for i := range e.Readings {

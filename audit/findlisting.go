@@ -36,7 +36,8 @@ func FindListing(ctx context.Context, log bodyReader, node listingReader, id ris
 		return nil, nil //nolint:nilerr // there is no such listing
 	}
 	token := []*apiv1.AskedToken{{Epoch: uint32(body.Epoch), Token: body.Token[:]}}
-	for _, kind := range risk.AllKinds() { // reading the kind from the ledger could fetch up to 16 MiB
+	// Try every kind, because reading the kind from the ledger could fetch up to 16 MiB.
+	for _, kind := range risk.AllKinds() {
 		listings, err := node.ListingsOf(ctx, kind.String(), token)
 		if err != nil {
 			return nil, err

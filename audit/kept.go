@@ -19,15 +19,15 @@ import (
 // the replica is kept on disk, the next audit reads only new leaves. The directory contains:
 //
 //	state/      the state after the last leaf, and the hashes needed to extend the Merkle tree
-//	seal        the hash of the state when it was closed; see Store.Fingerprint
+//	seal        the state's fingerprint (a hash) when it was closed; see Store.Fingerprint
 //	checkpoint  the newest signed checkpoint that covers the leaves, for `audit prove --since`
 //	last        the inclusion proof of the last leaf for that checkpoint
 //	contradicts a signed checkpoint that contradicts the saved one; see [ChangedError]
 //	signers     the nodes registered in the ledger, for `audit messages`
 //	lock        locked while an audit uses the directory
 //
-// When a kept replica is opened, its state is compared with the seal. The replica is also compared
-// with the ledger before new leaves are applied.
+// When a saved replica is opened, its state is compared with the fingerprint. The replica is also
+// compared with the ledger before new leaves are applied.
 const (
 	keptState         = "state"
 	keptSeal          = "seal"
@@ -76,7 +76,7 @@ func openKept(log *Log, o Options) (r *Replica, err error) {
 
 func (r *Replica) openState() (err error) {
 	stateDir := filepath.Join(r.dir, keptState)
-	if r.options.Anew {
+	if r.options.Anew { // discard the earlier audit
 		if err := errors.Join(os.RemoveAll(stateDir), removeIfExists(filepath.Join(r.dir, keptSeal))); err != nil {
 			return err
 		}
@@ -101,18 +101,18 @@ func removeIfExists(path string) error {
 	return nil
 }
 
-// verifySeal compares the state with its seal. If the seal is missing or stale, as after a crash,
-// verifySeal recomputes the state's digest from all records instead.
+// verifySeal compares the state with its saved fingerprint. If that is missing or stale, as
+// after a crash, verifySeal recomputes the state's digest from all records instead.
 func (r *Replica) verifySeal() error {
 	if r.Head().Size == 0 {
 		return nil
 	}
-	savedSeal, err := os.ReadFile(filepath.Join(r.dir, keptSeal))
+	saved, err := os.ReadFile(filepath.Join(r.dir, keptSeal))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	seal, err := r.store.Fingerprint()
-	if err != nil || strings.TrimSpace(string(savedSeal)) == seal.String() {
+	fingerprint, err := r.store.Fingerprint()
+	if err != nil || strings.TrimSpace(string(saved)) == fingerprint.String() {
 		return err
 	}
 	digest, err := r.store.Rescan()
@@ -122,12 +122,12 @@ func (r *Replica) verifySeal() error {
 	return err
 }
 
-// closeKept closes the state and writes its seal. A crash in between leaves a stale seal, which
-// only makes the next audit slower.
+// closeKept closes the state and writes its fingerprint. A crash in between leaves a stale
+// fingerprint, which only makes the next audit slower.
 func (r *Replica) closeKept() error {
-	seal, err := r.store.Fingerprint()
+	fingerprint, err := r.store.Fingerprint()
 	if err = errors.Join(err, r.store.Close()); err == nil {
-		err = durable.ReplaceFile(filepath.Join(r.dir, keptSeal), []byte(seal.String()+"\n"))
+		err = durable.ReplaceFile(filepath.Join(r.dir, keptSeal), []byte(fingerprint.String()+"\n"))
 	}
 	return errors.Join(err, r.lock.Close())
 }

@@ -238,7 +238,7 @@ func (l *Log) Leaves(ctx context.Context, from, size uint64, visit func(first ui
 				return
 			}
 			result := make(chan bundle, 1)
-			queue <- result // does not block: the queue has room for all bundles
+			queue <- result // does not block: the queue has room for one bundle per slot
 			go func() {
 				b := l.bundle(ctx, n, size)
 				lastWeight.Store(b.weight)
@@ -398,7 +398,7 @@ func (l *Log) get(ctx context.Context, path string, limit int64) ([]byte, error)
 const maxRetryWait = 30 * time.Second
 
 // fetchWithRetry requests a path, and retries if the node responds with Retry-After. For example, a
-// node that was started from an image does so while it downloads the older leaves.
+// node that started from a snapshot asks for retries while it downloads the older leaves.
 func (l *Log) fetchWithRetry(ctx context.Context, path string) (io.ReadCloser, error) {
 	for waited := time.Duration(0); ; {
 		body, retryAfter, err := l.fetchOnce(ctx, path)

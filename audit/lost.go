@@ -43,7 +43,8 @@ type subjectKind struct {
 	scope risk.Scope
 }
 
-// source is the reporter and origin of a listing. A mark is computed from the token and the source.
+// source says who reported a listing, and where the reporter got the information. A mark is
+// computed from the token and the source.
 type source struct {
 	reporter risk.ID
 	origin   risk.Origin
@@ -159,10 +160,10 @@ func (lost *lostListings) readLeaves(first uint64, leaves [][]byte) error {
 // recordDestroyed stores a command's marks for target and for the other listings of
 // its case.
 //
-// The ledger does not say which mark belongs to which listing, so each of these listings is indexed
-// under all the marks. This is safe, because the listings of a case differ in kind, and
-// lostListings.find filters by kind. If the case has changed, the marks may belong to new members,
-// so only target is indexed under them.
+// The ledger does not say which mark belongs to which listing, so every listing gets all the marks.
+// lostListings.find can still tell the listings apart, because each has a different kind.
+//
+// If the case was revised, the marks may belong to new members. Then only target gets them.
 func (lost *lostListings) recordDestroyed(target *lostEntry, outcome *risk.Outcome, params risk.Params, loss LostListing) {
 	undo, _ := params.(*risk.Undo)
 	marks := outcome.Marks()

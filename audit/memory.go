@@ -26,22 +26,22 @@ const monitorDirName, monitorStateFile = "monitor", "memory"
 const saveInterval = 1 << 17
 
 // savedState is the data that the monitor has collected from the leaves, apart from its replica of
-// the store. A sighting is the latest time at which an institution cosigned a checkpoint.
+// the store.
 type savedState struct {
-	Size          uint64          `json:"size"` // number of leaves covered
-	Reporter      string          `json:"reporter,omitempty"`
-	Keys          []SignedHeader  `json:"keys"`
-	Records       []savedNode     `json:"records"`
-	Replaced      bool            `json:"replaced,omitempty"`  // the nodes have replaced the hub's keys
-	OwnCommands   []byte          `json:"mine,omitempty"`      // hash and leaf index of each command by Reporter
-	Sightings     []savedSighting `json:"seen,omitempty"`      // each institution's latest cosignature
-	SightingsSize uint64          `json:"seen_size,omitempty"` // size of the cosigned checkpoint
-	SightingsNote []byte          `json:"seen_note,omitempty"`
+	Size            uint64          `json:"size"` // number of leaves covered
+	Reporter        string          `json:"reporter,omitempty"`
+	Keys            []SignedHeader  `json:"keys"`
+	Records         []savedNode     `json:"records"`
+	HubKeysReplaced bool            `json:"replaced,omitempty"`  // by a vote of the nodes
+	OwnCommands     []byte          `json:"mine,omitempty"`      // hash and leaf index of each command by Reporter
+	Cosignatures    []savedSighting `json:"seen,omitempty"`      // each institution's latest cosignature
+	CosignedSize    uint64          `json:"seen_size,omitempty"` // size of the cosigned checkpoint
+	CosignedNote    []byte          `json:"seen_note,omitempty"`
 }
 
 type savedNode struct {
 	SignedHeader
-	Later bool `json:"later,omitempty"` // added after the hub's keys were replaced
+	AfterReplacement bool `json:"later,omitempty"` // added after the hub's keys were replaced
 }
 
 type savedSighting struct {
@@ -59,7 +59,7 @@ func (m *Monitor) saveState() error {
 	if m.Keep == "" || m.replica == nil {
 		return nil
 	}
-	saved := savedState{Size: m.Size(), Reporter: m.Reporter.String(), Keys: m.chain.keys, Replaced: m.chain.hubKeysReplaced, SightingsSize: m.sightings.size, SightingsNote: m.sightings.note}
+	saved := savedState{Size: m.Size(), Reporter: m.Reporter.String(), Keys: m.chain.keys, HubKeysReplaced: m.chain.hubKeysReplaced, CosignedSize: m.sightings.size, CosignedNote: m.sightings.note}
 	for _, r := range m.chain.records {
 		saved.Records = append(saved.Records, savedNode{r.signed, r.afterReplacement})
 	}
@@ -68,7 +68,7 @@ func (m *Monitor) saveState() error {
 		saved.OwnCommands = binary.BigEndian.AppendUint64(append(saved.OwnCommands, id[:]...), index)
 	}
 	for _, s := range m.sightings.seen {
-		saved.Sightings = append(saved.Sightings, savedSighting{s.institution, s.at})
+		saved.Cosignatures = append(saved.Cosignatures, savedSighting{s.institution, s.at})
 	}
 	data, err := json.Marshal(saved)
 	if err != nil {
@@ -121,7 +121,7 @@ func (m *Monitor) decodeState(data []byte) bool {
 	if err != nil {
 		return false
 	}
-	m.chain = chain{keys: saved.Keys, hub: founding.Author, hubKeysReplaced: saved.Replaced}
+	m.chain = chain{keys: saved.Keys, hub: founding.Author, hubKeysReplaced: saved.HubKeysReplaced}
 	for _, r := range saved.Records {
 		command, err := risk.DecodeCommand(r.Header)
 		if err != nil {
@@ -131,13 +131,13 @@ func (m *Monitor) decodeState(data []byte) bool {
 		if !ok {
 			return false
 		}
-		m.chain.records = append(m.chain.records, nodeRecord{record, r.SignedHeader, r.Later})
+		m.chain.records = append(m.chain.records, nodeRecord{record, r.SignedHeader, r.AfterReplacement})
 	}
 	for rest := saved.OwnCommands; len(rest) > 0; rest = rest[ownCommandBytes:] {
 		m.ownCommands[risk.Hash(rest)] = binary.BigEndian.Uint64(rest[len(risk.Hash{}):])
 	}
-	m.sightings = sightingLog{size: saved.SightingsSize, note: saved.SightingsNote}
-	for _, s := range saved.Sightings {
+	m.sightings = sightingLog{size: saved.CosignedSize, note: saved.CosignedNote}
+	for _, s := range saved.Cosignatures {
 		m.sightings.seen = append(m.sightings.seen, sighting{s.Institution, s.At})
 	}
 	m.savedSize = saved.Size

@@ -29,7 +29,7 @@ type AuditedMessage struct {
 }
 
 // VerifyMessage verifies one message and its receipt.
-func (s *NodeDirectory) VerifyMessage(stored *apiv1.KeptMessage) AuditedMessage {
+func (d *NodeDirectory) VerifyMessage(stored *apiv1.KeptMessage) AuditedMessage {
 	signed, receipt := stored.GetSigned(), stored.GetReceipt()
 	m := AuditedMessage{Message: partner.Message{PartnerMessage: &apiv1.PartnerMessage{}, Encoded: signed.GetMessage()}, Hash: sha256.Sum256(signed.GetMessage())}
 	if err := m.UnmarshalVT(m.Encoded); err != nil || m.About == "" {
@@ -40,7 +40,7 @@ func (s *NodeDirectory) VerifyMessage(stored *apiv1.KeptMessage) AuditedMessage 
 	if receipt != nil {
 		signedAt = min(signedAt, receipt.AtMs) // the clock of the sender may be ahead
 	}
-	signer, err := s.findSigner(signed.GetNode(), signedAt, func(key ledger.Verifier) error { return ledger.VerifyMessage(signed.GetSignature(), m.Hash, key) })
+	signer, err := d.findSigner(signed.GetNode(), signedAt, func(key ledger.Verifier) error { return ledger.VerifyMessage(signed.GetSignature(), m.Hash, key) })
 	if signer != nil {
 		m.SignedBy = signer.Name
 	}
@@ -55,7 +55,7 @@ func (s *NodeDirectory) VerifyMessage(stored *apiv1.KeptMessage) AuditedMessage 
 	if receipt == nil {
 		return m
 	}
-	signer, err = s.findSigner(receipt.Node, receipt.AtMs, func(key ledger.Verifier) error {
+	signer, err = d.findSigner(receipt.Node, receipt.AtMs, func(key ledger.Verifier) error {
 		return ledger.VerifyReceipt(receipt.Signature, m.Hash, receipt.AtMs, key)
 	})
 	switch {
@@ -114,12 +114,12 @@ type messageCopies struct {
 }
 
 // add merges another copy. An error in any copy is kept in Err, even if other copies are valid.
-func (c *messageCopies) add(s *NodeDirectory, stored *apiv1.KeptMessage, institution string) {
+func (c *messageCopies) add(d *NodeDirectory, stored *apiv1.KeptMessage, institution string) {
 	c.heldBy[institution] = true
 	if c.firstCopy != nil && (proto.Equal(c.firstCopy, stored) || proto.Equal(c.firstCopy.Signed, stored.Signed) && stored.Receipt == nil) {
 		return
 	}
-	m, oldCopy := s.VerifyMessage(stored), c.AuditedMessage
+	m, oldCopy := d.VerifyMessage(stored), c.AuditedMessage
 	if m.Err != nil && institution != "" {
 		m.Err = fmt.Errorf("%w (in the copy stored by %s)", m.Err, institution)
 	}
@@ -133,7 +133,7 @@ func (c *messageCopies) add(s *NodeDirectory, stored *apiv1.KeptMessage, institu
 // GroupMessages groups messages by hold or warning, and compares the two institutions' copies. It
 // computes the state of each hold or warning as of e.AtMs, ignoring invalid messages and an
 // institution's messages to itself.
-func (s *NodeDirectory) GroupMessages(e *Exchange) (result []*Correspondence) {
+func (d *NodeDirectory) GroupMessages(e *Exchange) (result []*Correspondence) {
 	copiesByHash, threads := map[ledger.Hash]*messageCopies{}, map[string][]*messageCopies{}
 	for _, r := range e.Readings {
 		for _, stored := range r.Messages {
@@ -142,7 +142,7 @@ func (s *NodeDirectory) GroupMessages(e *Exchange) (result []*Correspondence) {
 			if copies == nil {
 				copies = &messageCopies{heldBy: map[string]bool{}}
 			}
-			copies.add(s, stored, r.Institution)
+			copies.add(d, stored, r.Institution)
 			if copiesByHash[hash] == nil && (copies.About == "" || copies.From != copies.To) {
 				threads[copies.About] = append(threads[copies.About], copies)
 			}

@@ -369,23 +369,23 @@ func (m *Monitor) checkPromise(ctx context.Context, id risk.Hash, note string, n
 		return nil
 	}
 	text := fmt.Sprintf("command %s was promised but is not in the ledger", id)
-	denials, enough, err := m.collectDenials(ctx, note, promise, leader, nodes)
+	absenceNotes, enough, err := m.collectDenials(ctx, note, promise, leader, nodes)
 	switch {
-	case err != nil || len(denials) == 0:
+	case err != nil || len(absenceNotes) == 0:
 		return err // we have not read the command's leaf yet, or no node answered
 	case !enough: // others may answer next time
 		m.alarm(Alarm{Text: text + " (no evidence yet: the leader, or nodes of two other institutions, must confirm that the command is missing)"})
 		return nil
 	}
 	m.settled[id] = true
-	m.accuse(text, &Evidence{Kind: BrokenPromise, Promise: note, Absence: denials}, nil)
+	m.accuse(text, &Evidence{Kind: BrokenPromise, Promise: note, Absence: absenceNotes}, nil)
 	return nil
 }
 
 // collectDenials collects signed notes stating that a promised command is not in the ledger. One
 // note is enough if it comes from the leader that made the promise. Otherwise, notes from two other
 // institutions are required. Invalid notes are ignored, because they would invalidate the evidence.
-func (m *Monitor) collectDenials(ctx context.Context, note string, promise ledger.Promise, leader *risk.NodeRecord, nodes []*risk.NodeRecord) (denials []string, enough bool, err error) {
+func (m *Monitor) collectDenials(ctx context.Context, note string, promise ledger.Promise, leader *risk.NodeRecord, nodes []*risk.NodeRecord) (absenceNotes []string, enough bool, err error) {
 	var others []*risk.NodeRecord
 	for _, n := range nodes {
 		absence, err := m.Nodes.Absent(ctx, n, note)
@@ -399,10 +399,10 @@ func (m *Monitor) collectDenials(ctx context.Context, note string, promise ledge
 			return []string{absence}, true, nil
 		}
 		if more := addInstitution(others, n, leader); len(more) > len(others) && len(others) < 2 {
-			others, denials = more, append(denials, absence)
+			others, absenceNotes = more, append(absenceNotes, absence)
 		}
 	}
-	return denials, len(others) >= 2, nil
+	return absenceNotes, len(others) >= 2, nil
 }
 
 // denies reports whether a note is valid evidence that the promise was broken.

@@ -134,7 +134,7 @@ func (d *complaintDecrypter) openShared(ctx context.Context, complaint risk.ID, 
 		return nil // the text is optional
 	}
 	for i, step := range d.session.Profile.DecryptSteps(record) {
-		// step.Words is the decrypted text, and record.Steps[i].Words is its ciphertext.
+		// Find the step whose encrypted text (Words) is body, and return its decrypted text.
 		if step.Words != nil && string(record.Steps[i].Words) == string(body) {
 			return step.Words
 		}

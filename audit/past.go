@@ -99,7 +99,7 @@ type PastState struct {
 // Close closes the replica.
 func (s *PastState) Close() error { return s.replica.Close() }
 
-// StateAt is like [Replica.Past], but the result also accepts questions with plain identifiers.
+// StateAt is like [Replica.Past], but the result can also check payments with unhashed identifiers.
 // Checks are evaluated at the given time. If that time is zero or precedes the replica's last leaf,
 // the leaf's timestamp is used instead.
 func (r *Replica) StateAt(ctx context.Context, keys []node.TokenKey, at time.Time) (*PastState, error) {

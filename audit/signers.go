@@ -38,39 +38,39 @@ type Signer struct {
 	Institution string `json:"institution"`
 	API         string `json:"api"`
 	Key         []byte `json:"key"`
-	LeftMs      int64  `json:"left_ms,omitempty"` // when the node left the network
+	LeftMs      int64  `json:"left_ms,omitempty"` // when the node left the network, in Unix milliseconds
 }
 
 // ReadNodeDirectory verifies the ledger and collects its nodes. If [Options.Keep] names a directory, it
 // saves the nodes there, so that the next call reads only new leaves. If the saved file is missing
 // or damaged, it rereads and verifies all leaves.
 func ReadNodeDirectory(ctx context.Context, log *Log, o Options) (*NodeDirectory, error) {
-	s := &NodeDirectory{}
+	d := &NodeDirectory{}
 	if o.Keep != "" && !o.Anew {
-		s = LoadNodeDirectory(o.Keep)
+		d = LoadNodeDirectory(o.Keep)
 	}
 	signed, err := log.Checkpoint(ctx)
 	if err != nil {
 		return nil, err
 	}
-	saved := *s
-	o.Visit = s.addLeaf
+	saved := *d
+	o.Visit = d.addLeaf
 	r, report, err := VerifyAt(ctx, log, signed, signed.Size, o)
 	if err != nil {
 		return nil, err
 	}
-	if err = s.readSkippedLeaves(ctx, log, signed, saved); err == nil {
-		s.Network, s.Origin, s.Root = report.Network.String(), report.Origin, signed.Root[:]
+	if err = d.readSkippedLeaves(ctx, log, signed, saved); err == nil {
+		d.Network, d.Origin, d.Root = report.Network.String(), report.Origin, signed.Root[:]
 	}
 	if err == nil && o.Keep != "" {
-		err = s.save(o.Keep)
+		err = d.save(o.Keep)
 	}
-	return s, errors.Join(err, r.Close())
+	return d, errors.Join(err, r.Close())
 }
 
 // readSkippedLeaves adds the leaves that VerifyAt skipped because an earlier audit had applied
 // them. If the saved nodes belong to a different ledger, it starts over from the first leaf.
-func (s *NodeDirectory) readSkippedLeaves(ctx context.Context, log *Log, signed *SignedCheckpoint, saved NodeDirectory) error {
+func (d *NodeDirectory) readSkippedLeaves(ctx context.Context, log *Log, signed *SignedCheckpoint, saved NodeDirectory) error {
 	isSameLedger := saved.Size <= signed.Size
 	if isSameLedger && saved.Size > 0 {
 		root, err := ledger.RootAt(saved.Size, log.Hashes(ctx, signed.Checkpoint))
@@ -80,17 +80,17 @@ func (s *NodeDirectory) readSkippedLeaves(ctx context.Context, log *Log, signed 
 		isSameLedger = bytes.Equal(root[:], saved.Root)
 	}
 	if !isSameLedger {
-		*s = NodeDirectory{}
+		*d = NodeDirectory{}
 	}
-	if s.Size == signed.Size {
+	if d.Size == signed.Size {
 		return nil
 	}
-	return log.Leaves(ctx, s.Size, signed.Size, func(first uint64, leaves [][]byte) error {
+	return log.Leaves(ctx, d.Size, signed.Size, func(first uint64, leaves [][]byte) error {
 		if err := log.verifyLeaves(ctx, signed.Checkpoint, first, leaves); err != nil {
 			return err
 		}
 		for i, leaf := range leaves {
-			s.addLeaf(first+uint64(i), leaf)
+			d.addLeaf(first+uint64(i), leaf)
 		}
 		return nil
 	})
@@ -104,15 +104,15 @@ func LoadNodeDirectory(dir string) *NodeDirectory {
 		return &NodeDirectory{}
 	}
 	savedSum, data, _ := bytes.Cut(data, []byte("\n"))
-	sum, s := sha256.Sum256(data), &NodeDirectory{}
-	if string(savedSum) != hex.EncodeToString(sum[:]) || json.Unmarshal(data, s) != nil {
+	sum, d := sha256.Sum256(data), &NodeDirectory{}
+	if string(savedSum) != hex.EncodeToString(sum[:]) || json.Unmarshal(data, d) != nil {
 		return &NodeDirectory{}
 	}
-	return s
+	return d
 }
 
-func (s *NodeDirectory) save(dir string) error {
-	data, err := json.Marshal(s)
+func (d *NodeDirectory) save(dir string) error {
+	data, err := json.Marshal(d)
 	if err != nil {
 		return err
 	}
@@ -121,12 +121,12 @@ func (s *NodeDirectory) save(dir string) error {
 }
 
 // addLeaf records the node that a leaf adds or removes. It ignores the leaf unless it is the next
-// one, at index s.Size.
-func (s *NodeDirectory) addLeaf(index uint64, raw []byte) {
-	if index != s.Size {
+// one, at index d.Size.
+func (d *NodeDirectory) addLeaf(index uint64, raw []byte) {
+	if index != d.Size {
 		return
 	}
-	s.Size++
+	d.Size++
 	leaf, err := risk.DecodeLeaf(raw)
 	if err != nil || leaf.Refusal != risk.Accepted {
 		return
@@ -137,9 +137,9 @@ func (s *NodeDirectory) addLeaf(index uint64, raw []byte) {
 	}
 	switch p := command.Params.(type) {
 	case *risk.NodeRecord:
-		s.addRecord(&Signer{ID: p.Node.String(), Name: p.Name, Institution: p.Institution, API: p.API, Key: p.LogKey.Bytes[:]})
+		d.addRecord(&Signer{ID: p.Node.String(), Name: p.Name, Institution: p.Institution, API: p.API, Key: p.LogKey.Bytes[:]})
 	case *risk.RemoveNode:
-		for _, n := range s.Nodes {
+		for _, n := range d.Nodes {
 			if n.ID == p.Node.String() && n.LeftMs == 0 {
 				n.LeftMs = leaf.At
 			}
@@ -149,19 +149,19 @@ func (s *NodeDirectory) addLeaf(index uint64, raw []byte) {
 
 // addRecord adds a node's record, replacing an earlier record with the same node, key and
 // institution.
-func (s *NodeDirectory) addRecord(record *Signer) {
-	s.Nodes = append(slices.DeleteFunc(s.Nodes, func(n *Signer) bool {
+func (d *NodeDirectory) addRecord(record *Signer) {
+	d.Nodes = append(slices.DeleteFunc(d.Nodes, func(n *Signer) bool {
 		return n.ID == record.ID && n.LeftMs == 0 && n.Institution == record.Institution && bytes.Equal(n.Key, record.Key)
 	}), record)
 }
 
 // currentNodes returns the newest record of each of an institution's current nodes.
-func (s *NodeDirectory) currentNodes(institution string) (nodes []*Signer) {
+func (d *NodeDirectory) currentNodes(institution string) (nodes []*Signer) {
 	newest := map[string]*Signer{}
-	for _, n := range s.Nodes {
+	for _, n := range d.Nodes {
 		newest[n.ID] = n
 	}
-	for _, n := range s.Nodes {
+	for _, n := range d.Nodes {
 		if newest[n.ID] == n && n.LeftMs == 0 && n.Institution == institution {
 			nodes = append(nodes, n)
 		}
@@ -171,8 +171,8 @@ func (s *NodeDirectory) currentNodes(institution string) (nodes []*Signer) {
 
 // nodeAt returns the node with an address, or nil. It prefers a current node, and otherwise returns
 // the last node that had the address.
-func (s *NodeDirectory) nodeAt(address string) (match *Signer) {
-	for _, n := range s.Nodes {
+func (d *NodeDirectory) nodeAt(address string) (match *Signer) {
+	for _, n := range d.Nodes {
 		if n.API == address && (match == nil || n.LeftMs == 0 || match.LeftMs != 0) {
 			match = n
 		}
@@ -180,11 +180,11 @@ func (s *NodeDirectory) nodeAt(address string) (match *Signer) {
 	return match
 }
 
-// CoversExchange reports whether s contains all nodes that signed the messages and receipts in e.
-// If not, s may be out of date.
-func (s *NodeDirectory) CoversExchange(e *Exchange) bool {
+// CoversExchange reports whether d contains all nodes that signed the messages and receipts in e.
+// If not, d may be out of date.
+func (d *NodeDirectory) CoversExchange(e *Exchange) bool {
 	knownIDs := map[string]bool{"": true}
-	for _, n := range s.Nodes {
+	for _, n := range d.Nodes {
 		knownIDs[n.ID] = true
 	}
 	for _, r := range e.Readings { // the messages read from each node
@@ -199,13 +199,13 @@ func (s *NodeDirectory) CoversExchange(e *Exchange) bool {
 
 // findSigner returns the record of nodeID whose key passes verify. If that node left the network
 // before signedAt, findSigner returns both the record and an error.
-func (s *NodeDirectory) findSigner(nodeID string, signedAt int64, verify func(ledger.Verifier) error) (signer *Signer, err error) {
+func (d *NodeDirectory) findSigner(nodeID string, signedAt int64, verify func(ledger.Verifier) error) (signer *Signer, err error) {
 	err = fmt.Errorf("node %s is not in the ledger", nodeID)
-	for _, n := range s.Nodes {
+	for _, n := range d.Nodes {
 		if n.ID != nodeID {
 			continue
 		}
-		key, keyErr := ledger.NewVerifier(s.Origin, n.Key)
+		key, keyErr := ledger.NewVerifier(d.Origin, n.Key)
 		if keyErr != nil {
 			return nil, keyErr
 		}

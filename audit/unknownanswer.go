@@ -17,9 +17,9 @@ type LossCause string
 
 // The causes of a loss.
 const (
-	LossByLift      LossCause = "error"    // the listing was lifted as a false report
+	LossByLift      LossCause = "error"    // the listing was ended (lifted) as a false report
 	LossByUndo      LossCause = "undone"   // the report that created the listing was undone
-	LossByRestore   LossCause = "restored" // a revision was undone, which discarded its body
+	LossByRestore   LossCause = "restored" // the previous version was restored, discarding a revision
 	LossByErasure   LossCause = "erased"   // the hub ordered the body to be erased
 	LossByRevision  LossCause = "revised"  // a revision replaced the body
 	LossUnexplained LossCause = "removed"  // no later ledger entry explains the loss

@@ -310,7 +310,7 @@ func (r *Replica) firstBadRecord(ctx context.Context, log *Log) error {
 
 // recordIterator iterates over the records of a state rebuilt from the ledger.
 type recordIterator struct {
-	records chan [2][]byte
+	records chan [2][]byte // key and value
 	failed  chan error
 	stop    context.CancelFunc
 	remove  func()

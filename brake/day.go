@@ -26,8 +26,8 @@ type DayCounter struct {
 	countedStops     []stop         // recent stops that count as evidence
 	passedAtLastStop uint64         // passedPayments at the last counted stop
 
-	// When recount drops stops from the end of countedStops, pendingPasses carries over their payment
-	// counts. They are added to the passedPayments of the next counted stop.
+	// pendingPasses counts the payments of stops that recount has dropped. They are treated as passed,
+	// and are added to the next counted stop.
 	pendingPasses uint64
 
 	blamed          []string
@@ -52,9 +52,9 @@ const (
 	keptStopCount = 1 << 13
 )
 
-// NewDayCounter returns a counter for a new rule set. stopLimit is the share of payments that the
-// new set may stop beyond what the previous set stops. It is in parts per million, and values below
-// 100 are treated as 100.
+// NewDayCounter returns a counter for a new rule set. The new set may stop payments that the
+// previous set allowed. stopLimit is their largest permitted share of all payments, in parts per
+// million. Values below 100 are treated as 100.
 func NewDayCounter(stopLimit uint32) *DayCounter { return newDayCounter(stopLimit, seenPayersCapacity) }
 
 func newDayCounter(stopLimit uint32, capacity int) *DayCounter {
@@ -102,8 +102,8 @@ func (d *DayCounter) allBlamed(rules []string) bool {
 	return !slices.ContainsFunc(rules, func(rule string) bool { return !slices.Contains(d.blamed, rule) })
 }
 
-// isPayeeNewInWindow reports whether payee is absent from the latest counted stops, or is 0. Only
-// then does a stop count as evidence, so a payee counts once in any payeeWindow consecutive stops.
+// isPayeeNewInWindow reports whether payee is absent from the latest counted stops, or is 0. If
+// not, the stop is not evidence. This keeps a single payee from tripping the brake.
 func (d *DayCounter) isPayeeNewInWindow(payee uint64) bool {
 	latestStops := d.countedStops[max(0, len(d.countedStops)-payeeWindow+1):]
 	return payee == 0 || !slices.ContainsFunc(latestStops, func(s stop) bool { return s.payee == payee })
@@ -150,8 +150,8 @@ func (d *DayCounter) blame() []string {
 	return slices.Clone(d.blamed[blamedBefore:])
 }
 
-// findHarmStart estimates the index in countedStops at which the harm began. It picks the suffix
-// with the strongest evidence that the limit is exceeded.
+// findHarmStart estimates the index in countedStops at which the set began to exceed its limit. It
+// picks the suffix with the strongest evidence.
 func (d *DayCounter) findHarmStart() (first int) {
 	maxSum := 0.0
 	for _, b := range d.evidence {

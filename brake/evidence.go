@@ -11,15 +11,17 @@ import "math"
 // does not grow. By Ville's inequality, the probability that the capital ever reaches 100,000 times
 // the stake is then at most 1 in 100,000, no matter how often it is checked.
 //
-// Each payment starts a new bet with a fraction of the stake. So a rule that is harmful only at
-// night is found as quickly as a rule that is harmful all day. The fractions sum to at most 1, so
-// the probability above still holds.
+// Each payment starts a new bet with a fraction of the stake. A bet that starts in the evening has
+// lost nothing during the day, so a rule that is harmful only at night is found as quickly as one
+// that is harmful all day. The fractions sum to at most 1, so the probability above still holds.
 //
 // Correctly stopped payments to a single payee must not trip the brake, so a payee counts only once
 // in any ten consecutive stops. One payee therefore causes at most about a tenth of the counted
-// stops. Of n counted stops, at least 0.9(n-1) remain without that payee. With r = p1/p0, a bet on
-// the remaining stops would grow by at least r^(0.9(n-1)). To stay at or below that bet, each stop
-// multiplies the capital by only r^0.9, and the initial stake is divided by r^0.9.
+// stops.
+//
+// The test also discounts that tenth. Of n counted stops, at least 0.9(n-1) have other payees. With
+// r = p1/p0, those stops alone would multiply the capital by at least r^(0.9(n-1)). The test uses
+// exactly this factor: it divides the stake by r^0.9, and multiplies by r^0.9 for each stop.
 
 const (
 	// evidenceToTrip is the factor by which the capital must grow to trip the brake. It limits
@@ -41,8 +43,8 @@ const (
 	minBound = 0.0001
 )
 
-// oddsFactors defines p1 for each bet: the odds of p1 are the odds of p0 times the factor. For a
-// bound of 1%, p1 is 1.5%, 2%, 3.9%, 11%, 50% and 99%.
+// oddsFactors defines p1 for each bet, by p1/(1-p1) = factor * p0/(1-p0). For a bound of 1%,
+// p1 is 1.5%, 2%, 3.9%, 11%, 50% and 99%.
 var oddsFactors = [...]float64{1.5, 2, 4, 12, 100, 10_000}
 
 // bet is the bet on one value of p1.

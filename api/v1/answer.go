@@ -15,13 +15,13 @@ type Answer struct {
 	Reasons      []AnswerReason `json:"reasons"`
 	Weights      []AnswerWeight `json:"weights,omitempty"`
 	RulesVersion uint32         `json:"rules_version"`
-	Size         uint64         `json:"size"`
-	Root         string         `json:"root"`
+	Size         uint64         `json:"size"` // number of ledger entries that the answer is based on
+	Root         string         `json:"root"` // root hash of the ledger at that size
 	AgeMS        int64          `json:"age_ms"`
 	Reporters    uint32         `json:"reporters"`
 	Stale        bool           `json:"stale"`
 	Enforced     *bool          `json:"enforced,omitempty"` // see [CheckResponse.Enforced]
-	Shadow       []string       `json:"shadow,omitempty"`
+	Shadow       []string       `json:"shadow,omitempty"`   // matching rules that are only being observed
 	Trace        []AnswerTrace  `json:"trace,omitempty"`
 	// OtherInstitution names the institution whose node answered. It is empty if the node belongs
 	// to the caller's institution.
@@ -31,8 +31,8 @@ type Answer struct {
 	DecisionID string `json:"decision_id,omitempty"`
 	// ResponseCode is the ISO 8583 response code (data element 39).
 	ResponseCode string `json:"response_code,omitempty"`
-	// BrakedRules holds the ids of rules that stopped too many legitimate payments, so the node
-	// reverted them to the previous rule set. See the command "risknet rules brake".
+	// BrakedRules holds the ids of rules that stopped too many legitimate payments. The node has
+	// reverted these rules to their previous version. See the command "risknet rules brake".
 	BrakedRules []string `json:"braked_rules,omitempty"`
 	AnswerSettlement
 }
@@ -54,7 +54,7 @@ type AnswerReason struct {
 	ReportedAt string      `json:"reported_at,omitempty"`
 	ExpiresAt  string      `json:"expires_at,omitempty"`
 	State      string      `json:"state,omitempty"`
-	Exit       *AnswerExit `json:"exit,omitempty"`
+	Exit       *AnswerExit `json:"exit,omitempty"` // how to appeal
 	// Taken counts, for each action, the institutions that took that action because of the listing.
 	Taken map[string]uint32 `json:"taken,omitempty"`
 	// CaseID is set if the listing belongs to a case, which is a report with several identifiers.
@@ -88,11 +88,11 @@ type AnswerExit struct {
 type AnswerWeight struct {
 	Subject    int32  `json:"subject"`
 	Confidence uint32 `json:"confidence"`
-	Origins    uint32 `json:"origins"`
-	Authority  bool   `json:"authority"`
+	Origins    uint32 `json:"origins"`   // number of independent sources
+	Authority  bool   `json:"authority"` // one of the sources is an authority
 	AtMost     string `json:"at_most"`
-	ReviewDue  bool   `json:"review_due"`
-	Policy     uint32 `json:"policy"`
+	ReviewDue  bool   `json:"review_due"` // a case has run out and awaits new evidence
+	Policy     uint32 `json:"policy"`     // version of the network's weighting policy
 	Text       string `json:"text"`
 	TextZH     string `json:"text_zh,omitempty"`
 	NameOnly   bool   `json:"name_only,omitempty"` // the subject is identified only by a name
@@ -122,9 +122,9 @@ func AnswerOf(r *CheckResponse) Answer {
 	return a
 }
 
-// Enforced returns a pointer to false if the answer is for information only, and nil
-// otherwise, so that the JSON field is omitted. An answer is for information only if the
-// institution has not completed its admission to the network or is no longer live.
+// Enforced returns the value of the JSON field "enforced". It is normally nil, which omits the
+// field. It points to false if the answer is for information only, because the institution has not
+// completed its admission to the network or is no longer live.
 func (x *CheckResponse) Enforced() *bool {
 	if x.Unenforced {
 		return new(bool)

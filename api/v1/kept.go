@@ -4,7 +4,6 @@ package apiv1
 // Decisions with the advice "allow" are so numerous that they are often removed earlier than the
 // others. The result is empty if nothing was removed.
 func (x *ListDecisionsResponse) KeptSince(formatTime func(millis int64) string) string {
-	// AdvisedFromMs covers every advice except "allow".
 	allowFromMs, othersFromMs := x.AllowedFromMs, x.AdvisedFromMs
 	switch {
 	case allowFromMs > 0 && othersFromMs > 0:

@@ -65,9 +65,9 @@ func (x *Decision) FilterSamePayment(decisions []*Decision) (same []*Decision) {
 }
 
 // MatchSubject looks for subject in the payment. isPresent reports whether the payment contains the
-// subject. hasOtherParty reports whether the payment instead has a different party of the same kind
-// and role. Both are false if no comparable subject exists. A subject without a role matches any
-// role.
+// subject. hasOtherParty reports whether someone else takes its place, for example a payee with
+// another merchant number. Only subjects of the same kind and role are compared, and both results
+// are false if there are none. A subject without a role matches any role.
 func (x *Decision) MatchSubject(subject *Subject) (isPresent, hasOtherParty bool) {
 	for _, s := range x.GetSubjects() {
 		if s.Kind != subject.Kind || !sameRole(s.Role, subject.Role) {
@@ -86,8 +86,8 @@ func sameRole(a, b string) bool {
 	return a == b || isUnspecified(a) || isUnspecified(b)
 }
 
-// subjectTokens returns the tokens of the subjects that have the given role and kind. A merchant or
-// terminal without a role counts as the payee.
+// subjectTokens returns the tokens that the check looked up for the given role and kind. A merchant
+// or terminal without a role counts as the payee.
 func (x *Decision) subjectTokens(role, kind string) (tokens []*AskedToken) {
 	for _, s := range x.GetSubjects() {
 		subjectRole := s.Role

@@ -7,7 +7,6 @@ const (
 	// known before a fraud rate is computed.
 	MinKnownOutcomes = 20
 	// maxHiddenCount is the largest count that an institution hides instead of reporting it.
-	// Count.Few is the number of institutions that hid their counts.
 	maxHiddenCount = 19
 )
 
@@ -24,6 +23,7 @@ func (x *Refusals) FraudPercent() (from, to int, ok bool) {
 		return 0, 0, false
 	}
 	fraud, good := x.GetFraud(), x.GetGood()
+	// GetFew returns the number of institutions that hid their counts.
 	low, _ := wilson(fraud.GetPayments(), good.GetPayments()+maxHiddenCount*uint64(good.GetFew()))
 	_, high := wilson(fraud.GetPayments()+maxHiddenCount*uint64(fraud.GetFew()), good.GetPayments())
 	return int(math.Floor(100 * low)), int(math.Ceil(100 * high)), true

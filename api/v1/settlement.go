@@ -5,7 +5,7 @@ package apiv1
 type AnswerSettlement struct {
 	// Settlement is delay_settlement or hold_funds.
 	Settlement string `json:"settlement,omitempty"`
-	// SettlementUntil is left out if the settlement has no fixed end.
+	// SettlementUntil is when the delay or hold ends. It is left out if there is no fixed end.
 	SettlementUntil string `json:"settlement_until,omitempty"`
 	// PayerWarning is a warning about the merchant. A wallet can show it to the payer.
 	PayerWarning   string `json:"payer_warning,omitempty"`

@@ -53,7 +53,7 @@ func fillJournal(dir string, count int) (err error) {
 			for _, kind := range []risk.Kind{risk.KindDevice, risk.KindPhone, risk.KindMerchant} {
 				lookup := risk.TokenLookup{Kind: kind, Epoch: 1}
 				_, _ = rand.Read(lookup.Token[:]) // never fails
-				// note.Asked lists the lookups of all subjects. NoteSubject.Asked is a count.
+				// The subject has one token lookup. The lookup itself is stored in note.Asked.
 				note.Subjects, note.Asked = append(note.Subjects, store.NoteSubject{Kind: kind, Asked: 1}), append(note.Asked, lookup)
 			}
 			notes[i] = note
@@ -89,9 +89,9 @@ func (n *network) writeLines(name, header string, count int, line func(i int) st
 	return path, os.WriteFile(path, []byte(text.String()), 0o600)
 }
 
-// address returns an IPv4 address in first.0.0.0/8. Consecutive numbers map to distinct addresses
-// that are spread over the whole range.
-func address(first, number int) string {
+// address returns an IPv4 address with the given first octet. Consecutive numbers map to distinct
+// addresses that are spread over the whole /8 range.
+func address(firstOctet, number int) string {
 	host := uint32(number) * 2_654_435_761 % (1 << 24)
-	return fmt.Sprintf("%d.%d.%d.%d", first, host>>16, host>>8&255, host&255)
+	return fmt.Sprintf("%d.%d.%d.%d", firstOctet, host>>16, host>>8&255, host&255)
 }

@@ -25,9 +25,7 @@ func (n *network) sampleAnswer(ctx context.Context) ([]byte, error) {
 }
 
 // checkTrials returns the benchmarks of payment checks over gRPC with TLS. Each check has six
-// unlisted subjects, and the node has 100 rules. The fields least and most are the lower and upper
-// limits for the node's result. The field reach is the minimum ratio of that result to the echo
-// server's.
+// unlisted subjects, and the node has 100 rules.
 func (n *network) checkTrials(opts options) []trial {
 	streamLatency := row{name: "stream-p99", what: "the same, p99 of a message", peer: echoPeerName, unit: "ms", most: 5}
 	return []trial{

@@ -32,9 +32,8 @@ func measureBadger(ctx context.Context, entries int) (times badgerTimes, err err
 }
 
 // inProcessTrial returns a benchmark that compares an in-process payment check with other rule
-// engines. The field most is the upper limit for risknet's result, and ratioMost is the upper limit
-// for the ratio of that result to the peer's. The trial runs once, because bench/peers repeats the
-// measurements itself and prints medians.
+// engines. The trial runs once, because bench/peers repeats the measurements itself and prints
+// medians.
 func inProcessTrial(opts options) trial {
 	const us = "µs"
 	rows := []row{

@@ -69,7 +69,7 @@ func formatTable(opts options, list []reportRow) string {
 	}
 	fmt.Fprintf(&b, "# Speed\n\nThe command `go run ./bench/compare` generates this table in about an hour. To measure only some rows, add a flag such as `--rows unary,stream`. Clients and servers shared one machine. The measurements ran on %s. Each figure is the median of several runs; the last column shows the number of runs and the date. Each run measures risknet and its peer in turn, and the ratio is the median of the per-run ratios. For time and memory, a ratio above 1 means that risknet uses more than the peer.\n\n",
 		strings.Join(machines, " and "))
-	b.WriteString("| row | what | peer | peer's | ours | unit | ratio | to reach | reached | runs, day |\n|---|---|---|---|---|---|---|---|---|---|\n")
+	b.WriteString("| row | what | peer | peer's result | our result | unit | ratio | target | reached | runs, day |\n|---|---|---|---|---|---|---|---|---|---|\n")
 	for i := range list {
 		m := &list[i]
 		theirs, ours, ratio, reached := "", figure(median(m.oursAll)), "", ""
@@ -102,7 +102,7 @@ func cpuName() string {
 }
 
 // plotRatios draws a bar chart of the ratios of risknet's results to the alternatives' results. It
-// omits rows that have no ratio or have an absolute upper limit (most).
+// omits rows that have no ratio or have an absolute upper limit.
 func plotRatios(list []reportRow, path string) error {
 	p := plot.New()
 	p.Title.Text, p.Y.Label.Text, p.Y.Min = "risknet relative to its peer", "ratio", 0

@@ -39,10 +39,10 @@ func TestNewRowComputesCostPerNonVoter(t *testing.T) {
 			t.Errorf("%s is %v; want %v", what, got, want)
 		}
 	}
-	wantNear("µs per command without non-voters", rows[1].Command, 1000)
-	wantNear("µs per command with ten non-voters", rows[3].Command, 2000)
-	wantNear("µs per command and non-voter", rows[3].Each, 100)
-	wantNear("idle millicores per non-voter", rows[2].EachIdle, 5)
+	wantNear("µs per command without non-voters", rows[1].MicrosPerCommand, 1000)
+	wantNear("µs per command with ten non-voters", rows[3].MicrosPerCommand, 2000)
+	wantNear("µs per command and non-voter", rows[3].MicrosPerNonVoter, 100)
+	wantNear("idle millicores per non-voter", rows[2].IdleMillicoresPerNonVoter, 5)
 }
 
 func TestGrowthMeasuresLeaderInSeparateProcess(t *testing.T) {

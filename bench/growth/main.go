@@ -90,17 +90,16 @@ type row struct {
 	Items     int     `json:"items_per_command"`
 	Bytes     int     `json:"bytes_per_command"`
 	PerSecond float64 `json:"commands_per_s"`
-	Share     float64 `json:"leader_cpu_share"` // fraction of one core
-	// Command is the leader's CPU time per command in microseconds, after subtracting its idle CPU
+	CPUShare  float64 `json:"leader_cpu_share"` // fraction of one core
+	// MicrosPerCommand is the leader's CPU time per command, after subtracting its idle CPU
 	// use. The true cost is a little higher, because commands replace some of the messages that an
 	// idle leader sends.
-	Command float64 `json:"leader_us_per_command,omitempty"`
-	// The field Each is the time that one non-voter adds to Command. EachIdle is the CPU use that one
-	// non-voter adds to an idle leader, in thousandths of a core. Both are relative to the
-	// measurement with the fewest non-voters.
-	Each     float64 `json:"per_non_voter_us_per_command,omitempty"`
-	EachIdle float64 `json:"per_non_voter_idle_millicores,omitempty"`
-	P50      float64 `json:"commit_p50_ms,omitempty"`
+	MicrosPerCommand float64 `json:"leader_us_per_command,omitempty"`
+	// The next two fields are what one non-voter adds to MicrosPerCommand and to an idle leader's
+	// CPU use. Both are relative to the measurement with the fewest non-voters.
+	MicrosPerNonVoter         float64 `json:"per_non_voter_us_per_command,omitempty"`
+	IdleMillicoresPerNonVoter float64 `json:"per_non_voter_idle_millicores,omitempty"`
+	P50                       float64 `json:"commit_p50_ms,omitempty"`
 }
 
 // measureGrowth measures every load with every number of non-voters, and prints the rows to out.
@@ -154,18 +153,18 @@ func measureGrowth(ctx context.Context, nonVoterCounts []int, duration time.Dura
 // the same load.
 func newRow(nonVoters int, l load, result leaderResponse, idle *row, rows []row) row {
 	r := row{NonVoters: nonVoters, Load: l.Name, Items: l.Items, Bytes: l.Bytes, PerSecond: float64(result.Commands) / result.Seconds,
-		Share: result.CPU / result.Seconds, P50: result.P50 * 1000}
+		CPUShare: result.CPU / result.Seconds, P50: result.P50 * 1000}
 	if result.Commands == 0 {
 		*idle = r
 	} else {
-		r.Command = (r.Share - idle.Share) / r.PerSecond * 1e6
+		r.MicrosPerCommand = (r.CPUShare - idle.CPUShare) / r.PerSecond * 1e6
 	}
 	for _, first := range rows {
 		if first.Load == l.Name && nonVoters > first.NonVoters {
 			if added := float64(nonVoters - first.NonVoters); result.Commands > 0 {
-				r.Each = (r.Command - first.Command) / added
+				r.MicrosPerNonVoter = (r.MicrosPerCommand - first.MicrosPerCommand) / added
 			} else {
-				r.EachIdle = (r.Share - first.Share) / added * 1000
+				r.IdleMillicoresPerNonVoter = (r.CPUShare - first.CPUShare) / added * 1000
 			}
 			break
 		}

@@ -20,7 +20,7 @@ func drawPlot(path string, rows []row) error {
 		name := l.Name
 		for _, r := range rows {
 			if r.Load == l.Name {
-				points = append(points, plotter.XY{X: float64(r.NonVoters), Y: 100 * r.Share})
+				points = append(points, plotter.XY{X: float64(r.NonVoters), Y: 100 * r.CPUShare})
 			}
 		}
 		lines = append(lines, name, points)

@@ -113,6 +113,7 @@ type peerName string
 
 func (n peerName) Key() string { return string(n) }
 
+// SpeaksFor returns an error unless the peer is the named server.
 func (n peerName) SpeaksFor(server string) error {
 	if server != string(n) {
 		return fmt.Errorf("the certificate was issued to %s, not to %s", string(n), server)

@@ -19,8 +19,7 @@ type importFloor struct {
 	OneRecord  float64 `json:"one_record_s"`  // token -> listing
 }
 
-// listingBytes and tokenIndexKeyBytes are the value and index key sizes of a listing that `risknet
-// list import` creates with its default flags.
+// The sizes are those of a listing that `risknet list import` creates with its default flags.
 const (
 	listingBytes       = 465
 	tokenIndexKeyBytes = 37

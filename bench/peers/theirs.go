@@ -175,19 +175,19 @@ func peerRows(o options, c *check.Checker) (rows []row, err error) {
 		ours := checkSide(o.each, c, set)
 		// The last word of the set's name, "check" or "asked", is the suffix of its row names.
 		setSuffix := strings.Fields(set.name)[len(strings.Fields(set.name))-1]
-		celRun, err := celEngine(set.expressions)
+		celPeer, err := celEngine(set.expressions)
 		if err != nil {
 			return nil, err
 		}
-		exprRun, err := exprEngine(set.expressions)
+		exprPeer, err := exprEngine(set.expressions)
 		if err != nil {
 			return nil, err
 		}
-		opaRun, err := opaEngine(ctx, set.expressions)
+		opaPeer, err := opaEngine(ctx, set.expressions)
 		if err != nil {
 			return nil, err
 		}
-		for i, peer := range []engine{celRun, exprRun, opaRun} {
+		for i, peer := range []engine{celPeer, exprPeer, opaPeer} {
 			// No rule may match, so that both sides have the same result. checkSide verifies this
 			// for risknet.
 			if matches, err := peer.countMatches(); err != nil {
@@ -199,7 +199,7 @@ func peerRows(o options, c *check.Checker) (rows []row, err error) {
 			theirs := func() (float64, error) {
 				return nanos(o.each, func(int) error { _, err := peer.countMatches(); return err })
 			}
-			rows = append(rows, row{name: name, what: fmt.Sprintf("%s over the same facts; ours with the filter over %d listings for six subjects", set.name, o.listings),
+			rows = append(rows, row{name: name, what: fmt.Sprintf("%s with the same input; risknet also looks up six subjects among %d listings", set.name, o.listings),
 				peer: peer.name, unit: "ns/check", theirs: theirs, ours: ours})
 			if setSuffix == "check" {
 				rows = append(rows, row{name: "allocations-" + name, what: "allocations of one check, " + set.name, peer: peer.name, unit: "allocations",
