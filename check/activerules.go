@@ -11,8 +11,8 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// FirstDay is how long the former rule set keeps running after a new set is activated. Comparing
-// the two reveals the payments that only the new set stops.
+// FirstDay is the length of the comparison period that starts when a new rule set is activated. The
+// former set keeps running during this period, which reveals the payments that only the new set stops.
 const FirstDay = 24 * time.Hour
 
 const firstDay = int64(FirstDay / time.Millisecond)
@@ -31,7 +31,7 @@ type activeRules struct {
 	formerRulesOff []RuleOff      // rules of formerSet that are turned off
 	formerProgram  *rules.Program // the compiled formerSet; nil while it is not needed
 	brakedRules    []string       // ids of braked rules in program
-	amountRules    []string       // ids of rules that may indicate a stolen card
+	amountRules    []string       // ids of rules that stop payments because of their amount
 
 	stagedProgram *rules.Program         // a set on trial that does not affect the advice; may be nil
 	stagedNames   map[*rules.Rule]string // names in verdicts, such as "id@version"
@@ -65,7 +65,7 @@ func (a *activeRules) periodAt(now int64) *period {
 type nextRules struct {
 	sets         activeRules  // brakedRules and periods are not set yet
 	now          int64        // Unix milliseconds
-	lastArgument *activeRules // argument of the last call to replace
+	lastArgument *activeRules // the argument of the last call to replace
 	lastResult   *activeRules // result of that call
 }
 
@@ -177,8 +177,8 @@ func (a *activeRules) newPeriodUntil(until int64) period {
 }
 
 // replacementIDs returns the ids of the former set's rules that run in place of the braked rules.
-// If a braked rule is new, it may have superseded rules with other ids. To preserve their
-// protection, the result then includes all rules that exist only in the former set.
+// If a braked rule is new, it may have superseded rules with other ids. Those rules must run
+// again, so the result then includes all rules that exist only in the former set.
 func (a *activeRules) replacementIDs() []string {
 	ids := slices.Clone(a.brakedRules)
 	if !slices.ContainsFunc(ids, func(id string) bool { return !hasRule(a.formerProgram, id) }) {

@@ -28,9 +28,9 @@ type FirstDayPayment struct {
 }
 
 // Brake reverts the rules with the given ids to their versions in the former rule set, starting
-// with the next check. Such rules are called braked. A new rule has no former version, so braking
-// disables it. Because it may have replaced older rules, braking it also restores all rules that
-// exist only in the former set.
+// with the next check. Such rules are called braked. A new rule has no former version, so Brake
+// disables it. A new rule may also have replaced older rules, so in that case Brake restores all
+// rules that exist only in the former set.
 //
 // Each call replaces the list of braked rules, so an empty list releases the brake. The brake also
 // ends when a set with a different text is activated, or when the limit on stopped payments is
@@ -104,8 +104,8 @@ func (w *workspace) isStoppedByFormer() bool {
 }
 
 // appendStoppingRules appends the ids of the active rules that stop the payment. If the rule set's
-// on_error advice stops payments, it also appends the failed rules and w.missedRule. The latter
-// could not be evaluated because a payment field has an unrecognized value.
+// on_error advice stops payments, it also appends the rules that failed, and the rule that an
+// unknown field value may have kept from matching.
 func (w *workspace) appendStoppingRules(ids []string) []string {
 	for i, r := range w.decision.Fired {
 		if w.decision.Given[i] > risk.Observe {
@@ -142,6 +142,7 @@ func (w *workspace) runStaged(a *activeRules) {
 func (q *Query) PayerIndex() int {
 	payer := -1
 	for i := range q.Subjects {
+		// Asked holds the subject's tokens.
 		if s := &q.Subjects[i]; s.IsPayer() && len(s.Asked) > 0 && (payer < 0 || s.Kind < q.Subjects[payer].Kind) {
 			payer = i
 		}

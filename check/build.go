@@ -39,20 +39,20 @@ func (c *Checker) Rebuild(ctx context.Context) error {
 		return ErrBusy
 	}
 	defer c.building.Store(false)
-	pinned, err := c.freezeRecent()
+	viewAtStart, err := c.freezeRecent()
 	if err != nil {
 		return err
 	}
-	source := pinned.source
-	if pinned.filter.base.isUnknown { // this is the first build
+	source := viewAtStart.source
+	if viewAtStart.filter.base.isUnknown { // this is the first build
 		source = c.limitMemory(source)
 	}
-	base, err := c.build(ctx, source, pinned.Version)
-	if err == nil && !c.installBase(pinned, base) {
+	base, err := c.build(ctx, source, viewAtStart.Version)
+	if err == nil && !c.installBase(viewAtStart, base) {
 		err = errSuperseded
 	}
 	if err != nil {
-		c.thawRecent(pinned)
+		c.thawRecent(viewAtStart)
 		return c.reportBuildError(ctx, err)
 	}
 	c.counters.builds.Add(1)
@@ -73,25 +73,25 @@ func (c *Checker) reportBuildError(ctx context.Context, err error) error {
 // freezeRecent sets the recent layer aside before a build. Later changes go into a new recent
 // layer. The returned view is the one to build from.
 func (c *Checker) freezeRecent() (*View, error) {
-	var pinned *View
+	var viewAtStart *View
 	c.change(func(v *View) bool {
-		if pinned = nil; v.source == nil {
+		if viewAtStart = nil; v.source == nil {
 			return false
 		}
-		pinned = v
+		viewAtStart = v
 		v.filter.frozen, v.filter.recent = v.filter.recent, emptyLayer()
 		return true
 	})
-	if pinned == nil {
+	if viewAtStart == nil {
 		return nil, ErrEmpty
 	}
-	return pinned, nil
+	return viewAtStart, nil
 }
 
 // installBase replaces the old base and the frozen layer with a new base.
-func (c *Checker) installBase(pinned *View, base *index) bool {
+func (c *Checker) installBase(viewAtStart *View, base *index) bool {
 	return c.change(func(v *View) bool {
-		if v.generation != pinned.generation {
+		if v.generation != viewAtStart.generation {
 			return false
 		}
 		if v.filter.base.isUnknown {
@@ -103,9 +103,9 @@ func (c *Checker) installBase(pinned *View, base *index) bool {
 }
 
 // thawRecent undoes freezeRecent by merging the frozen layer with the later changes.
-func (c *Checker) thawRecent(pinned *View) {
+func (c *Checker) thawRecent(viewAtStart *View) {
 	c.change(func(v *View) bool {
-		if v.generation != pinned.generation {
+		if v.generation != viewAtStart.generation {
 			return false // a reset has removed the frozen layer
 		}
 		v.filter.recent, v.filter.frozen = v.filter.recent.mergeOver(c.hasher, v.filter.frozen), nil
@@ -137,10 +137,10 @@ func (c *Checker) Reset(ctx context.Context, source Source, b Batch) error {
 // replaceState installs a view of a new state.
 func (c *Checker) replaceState(source Source, b *Batch, base *index) {
 	sets := c.compileRules(c.Load().rules, b)
-	step := c.members.invalidateAll()
+	cacheStep := c.members.invalidateAll()
 	c.change(func(v *View) bool {
 		v.update(b, sets)
-		v.source, v.generation, v.step = source, v.generation+1, step
+		v.source, v.generation, v.step = source, v.generation+1, cacheStep
 		v.filter = filter{recent: emptyLayer(), base: base}
 		return true
 	})

@@ -40,7 +40,7 @@ func (b dirtyBits) take(word int) uint64 {
 // TrackChanges starts recording changes. It must be called before the first check.
 func (d *VelocityCounters) TrackChanges() {
 	d.changed = newDirtyBits(len(d.slots))
-	// A set is a hash table bucket.
+	// The payment table is tracked with one bit per hash bucket ("set").
 	d.payments.setsWithAdditions, d.payments.changedSets = newDirtyBits(int(d.payments.sets)), newDirtyBits(int(d.payments.sets))
 	if d.habits.tracked = true; d.habits.current.Load() != nil {
 		d.habits.current.Store(d.habits.newSets(len(d.habits.current.Load().sets)))
@@ -72,7 +72,7 @@ func (d *VelocityCounters) MarkGroupChanged(group int) {
 // MaxPortion is the maximum length of a portion of changes, in bytes.
 const MaxPortion = 1 << 17
 
-// fullPortion is the length at which a portion is closed, because another group might not fit into
+// portionCloseLength is the length at which a portion is closed, because another group might not fit into
 // MaxPortion.
 const fullPortion = MaxPortion - bitsPerWord*max(maxSubjectRecord, maxPaymentsRecord) - maxPortionHeader
 
@@ -81,9 +81,9 @@ const fullPortion = MaxPortion - bitsPerWord*max(maxSubjectRecord, maxPaymentsRe
 // length and holds only one type of data. If nothing changed, nothing is appended. now is in Unix
 // milliseconds.
 //
-// Call AppendChanges at least every two minutes, because it does not treat older payments as new.
-// After a longer pause, first call [VelocityCounters.MarkGroupChanged] for all groups. For a marked
-// group, all payments of the last day are saved.
+// Call AppendChanges at least every two minutes, because it normally saves only the payments of the
+// last two minutes. After a longer pause, first call [VelocityCounters.MarkGroupChanged] for all
+// groups. For a marked group, all payments of the last day are saved.
 func (d *VelocityCounters) AppendChanges(dst []byte, from, to int, now int64) (portion []byte, next int) {
 	start, subjectGroups := len(dst), len(d.changed)
 	if from < subjectGroups {

@@ -11,21 +11,20 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// A portion is one chunk of saved counters; see changes.go. Its first byte is its type. Each
-// counter covers a time window, which is divided into eight buckets. A habit summarizes a subject's
-// usual amounts. A sign is a suspicious payment that suggests a stolen card. The byte layout of
-// each type follows. The left column is a field's encoding or its size in bytes.
+// A portion is one chunk of saved counters; see changes.go. Its first byte is its type. In the
+// layouts below, the left column is a field's encoding or its size in bytes.
 //
 // A subjects portion is the byte 1, then for each subject
 //
 //	8       hash of its token; see hashKey
 //	varint  time from its last payment to this portion, in milliseconds
-//	uvarint number of amounts in its [habit]; if it is not 0:
-//	  4       currency; if the highest bit is set, the lowest 15 bits hold the three letters, as
-//	          in a [habitEntry]. The next 14 bits then hold the payer's [signs]
+//	uvarint number of amounts in its [amountHabit]; if it is not 0:
+//	  4       currency, as returned by [encodeCurrency]. If the highest bit is set, the lowest
+//	          15 bits hold the result of [packCurrency] instead, and the next 14 bits hold
+//	          the payer's [stolenCardSigns]
 //	  uvarint mean, as a byte-reversed float64, so that common values are short
 //	  uvarint sum of squared differences from the mean, in the same form
-//	for each window
+//	for each time window, which is divided into eight buckets
 //	  byte  bitmap of the non-empty buckets; bit 0 is the bucket of the last payment
 //	  for each of these buckets
 //	    byte    0x80 if it equals the previous bucket in this record, and then nothing

@@ -43,9 +43,9 @@ func (c *Checker) Check(q *Query, v *risk.Verdict) error {
 	return nil
 }
 
-// Review answers a query from the current listings and exceptions alone. It runs no rules and
-// counts no payment. It returns the strictest advice, even if that advice applies to the payee's
-// funds rather than to the payment.
+// Review is a reduced [Checker.Check] that uses only the current listings and exceptions. It runs
+// no rules and counts no payment. It returns the strictest advice, even if that advice applies to
+// the payee's funds rather than to the payment.
 func (c *Checker) Review(q *Query, v *risk.Verdict) error {
 	if err := c.lookupSubjects(q, v); err != nil {
 		return err
@@ -148,7 +148,7 @@ func (w *workspace) findListings(q *Query, isLastTry bool) bool {
 		w.facts.ByKind[s.Kind].Present = true
 		w.filledFacts.Roles |= 1 << s.Role
 		w.filledFacts.Kinds |= 1 << s.Kind
-		first, isReplaced := len(w.inForce), false
+		firstInForce, isOverridden := len(w.inForce), false
 		for j := range s.Asked {
 			asked := &s.Asked[j]
 			w.facts.ByKind[asked.Kind].Present = true
@@ -161,21 +161,21 @@ func (w *workspace) findListings(q *Query, isLastTry bool) bool {
 			key := Key{asked.Kind, asked.Token}
 			exception, isExcepted := w.exceptions.find(fingerprint, key, w.now)
 			if isExcepted && !exception.HasListing() {
-				isReplaced = true
+				isOverridden = true
 				w.addReason(overrideReason(exception, i))
 			}
-			sum, listed := w.findKey(fingerprint, key)
+			wantSum, listed := w.findKey(fingerprint, key)
 			if !listed {
 				continue
 			}
-			list, found, err := readListings(w.view.source, w.view.Version, key, w.now)
+			list, gotSum, err := readListings(w.view.source, w.view.Version, key, w.now)
 			if errors.Is(err, ErrGone) && !isLastTry {
 				return false
 			}
 			if err == nil && len(list) == 0 && !w.view.filter.surelyContains(fingerprint) {
 				continue // not damage: the filter matches every token until it is built
 			}
-			if err != nil || len(list) == 0 || found != sum && sum != 0 {
+			if err != nil || len(list) == 0 || gotSum != wantSum && wantSum != 0 {
 				w.reportDamage(key, err, i)
 				continue
 			}
@@ -186,9 +186,9 @@ func (w *workspace) findListings(q *Query, isLastTry bool) bool {
 				q.Foreign.addListings(asked.Token, list, w.now)
 			}
 			w.addDelayStarts(s, list)
-			w.addMatching(asked, w.dropPlaceholderListings(q, i, asked, list), purpose, i, first)
+			w.addMatching(asked, w.dropPlaceholderListings(q, i, asked, list), purpose, i, firstInForce)
 		}
-		w.weighListings(s, first, isReplaced)
+		w.weighListings(s, firstInForce, isOverridden)
 	}
 	return true
 }
@@ -219,15 +219,15 @@ func (w *workspace) canSkip(fingerprint uint64) bool {
 // findKey reports whether a key is listed, and returns the checksum of its listings. It also counts
 // Bloom filter hits and false positives.
 func (w *workspace) findKey(fingerprint uint64, key Key) (sum ListingChecksum, listed bool) {
-	known, sum := w.view.filter.lookup(fingerprint, key)
-	if known == miss {
+	result, sum := w.view.filter.lookup(fingerprint, key)
+	if result == miss {
 		return 0, false
 	}
 	w.checker.counters.filterHits.Add(1)
-	if known == falseHit {
+	if result == falseHit {
 		w.checker.counters.falseHits.Add(1)
 	}
-	return sum, known == hit
+	return sum, result == hit
 }
 
 // reportDamage raises an alarm and adds [Config.DamageAdvice] to the verdict, because the token is

@@ -15,7 +15,7 @@ type Checker struct {
 	members *members
 
 	view       atomic.Pointer[View]
-	completeAt atomic.Pointer[time.Time]
+	completeAt atomic.Pointer[time.Time] // see MarkViewComplete
 
 	building    atomic.Bool
 	buildSignal chan struct{} // signaled when the filter may need a build
@@ -44,10 +44,10 @@ type Batch struct {
 	Head    risk.Head
 	Time    int64 // the network's time, in Unix milliseconds
 
-	// Linked holds the keys with a new or changed listing. Unlinked holds the keys that lost a
-	// listing. Each Sum is a delta to add to the key's checksum. A key may appear more than once, and
-	// in both lists. Unlinked keys can still have other listings, so the checker looks them up in the
-	// Source.
+	// Linked holds the keys to which a new or changed listing was attached. Unlinked holds the keys
+	// from which a listing was detached. Each Sum is a delta to add to the key's checksum. A key may
+	// appear more than once, and in both lists. Unlinked keys can still have other listings, so the
+	// checker looks them up in the Source.
 	Linked   []KeySum
 	Unlinked []KeySum
 
@@ -56,7 +56,7 @@ type Batch struct {
 	// no set is active.
 	Rules []RuleSet
 
-	// Off lists the active set's disabled rules. It is read only if Rules is set.
+	// Off lists the active set's rules that are turned off. It is read only if Rules is set.
 	Off []RuleOff
 
 	// FormerSet is the set that was active before Rules[0]. Both sets run during the new set's first
@@ -108,7 +108,7 @@ func (c *Checker) ApplyBatch(b Batch) {
 	}
 	listed, gone := c.computeChanges(old, &b)
 	sets := c.compileRules(old.rules, &b)
-	step := c.members.invalidate(c.hasher, &b)
+	cacheStep := c.members.invalidate(c.hasher, &b)
 	var from, to *layer // cached across retries, unless the recent layer changes
 	c.change(func(v *View) bool {
 		if v.filter.recent != from {
@@ -116,7 +116,7 @@ func (c *Checker) ApplyBatch(b Batch) {
 			to = from.with(c.hasher, listed, gone)
 		}
 		v.update(&b, sets)
-		v.filter.recent, v.step = to, step
+		v.filter.recent, v.step = to, cacheStep
 		return true
 	})
 	if c.needsBuild() {
@@ -142,17 +142,17 @@ func (c *Checker) needsBuild() bool {
 // computeChanges splits a batch's keys into those that are listed, with their new checksums, and
 // those that no longer have listings.
 func (c *Checker) computeChanges(old *View, b *Batch) (listed []KeySum, gone []Key) {
-	added := make(map[Key]ListingChecksum, len(b.Linked)+len(b.Unlinked))
+	checksumDeltas := make(map[Key]ListingChecksum, len(b.Linked)+len(b.Unlinked))
 	for _, t := range b.Linked {
-		added[t.Key] += t.Sum
+		checksumDeltas[t.Key] += t.Sum
 	}
 	lost := make(map[Key]bool, len(b.Unlinked))
 	for _, t := range b.Unlinked {
-		added[t.Key] += t.Sum
+		checksumDeltas[t.Key] += t.Sum
 		lost[t.Key] = true
 	}
-	for k, sum := range added {
-		if known, before := old.filter.lookup(c.hasher.fingerprint(k), k); known == hit && before == 0 {
+	for k, sum := range checksumDeltas {
+		if result, before := old.filter.lookup(c.hasher.fingerprint(k), k); result == hit && before == 0 {
 			sum = 0 // an unknown checksum stays unknown
 		} else {
 			sum += before
@@ -172,8 +172,8 @@ func isGone(source Source, version uint64, k Key) bool {
 	if source == nil {
 		return false
 	}
-	left, _, err := source.Standing(version, k.Kind, k.Token)
-	return err == nil && len(left) == 0
+	listings, _, err := source.Standing(version, k.Kind, k.Token)
+	return err == nil && len(listings) == 0
 }
 
 // update applies a batch to everything in the view except the filter.

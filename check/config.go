@@ -18,17 +18,18 @@ type Config struct {
 	// own listings. Zero means none.
 	Self risk.ID
 
-	// Dynamics holds this node's payment counters, which rules can read. Nil disables counting.
+	// Dynamics holds this node's payment counters (the "transaction dynamics"), which rules can read.
+	// Nil disables counting.
 	Dynamics *VelocityCounters
 
-	// Members is the size of the cache of listed tokens for [Checker.Member]. A token takes about
-	// 20 bytes. Zero means no cache.
+	// Members is the size of the cache that remembers which tokens are members of a list; see
+	// [Checker.Member]. A token takes about 20 bytes. Zero means no cache.
 	Members int
 
-	// The Nobody function reports whether a value is a placeholder that identifies no one in
-	// particular, and returns a note for the answer. Listings that members report for a placeholder
-	// are ignored, and a payer's identity check need not cover a placeholder. The function is called
-	// only for these two decisions. Nil means that there are no placeholders.
+	// The Nobody function reports whether a value is a placeholder that identifies nobody, such as
+	// "unknown". It also returns a note for the answer. Listings that members report for a
+	// placeholder are ignored, and a payer's identity check need not cover a placeholder. The function
+	// is called only for these two decisions. Nil means that there are no placeholders.
 	Nobody func(q *Query, subject int, asked *risk.TokenLookup) (note Note, nobody bool)
 
 	// Products returns the products that the payee's acquirer may use at time now. Rules can read the
@@ -55,23 +56,23 @@ type Config struct {
 	// no set compiles. It must be stricter than allow. Zero means deny.
 	DamageAdvice risk.Advice
 
-	// RecentKeys is the number of changes after which the filter is rebuilt. Zero means 65,536 or
-	// 1/64 of the keys in the filter, whichever is larger.
+	// RecentKeys is how many recently changed keys trigger a rebuild of the filter. Zero means 65,536
+	// or 1/64 of the keys in the filter, whichever is larger.
 	RecentKeys int
 	// RetryAfter is the pause after a failed build. Zero means 10 s.
 	RetryAfter time.Duration
 
-	// Room returns an error if there is not enough memory to build a new state's filter with the
+	// The Room function returns an error if memory has no room to build a new state's filter with the
 	// given number of keys. The error is wrapped in a *BuildError. Nil means that there is always
 	// enough.
 	Room func(keys int) error
 
-	// Known reports whether word is one of this institution's custom values for a payment field, such
-	// as payment.channel. It is called for values that are not documented and do not appear in any
-	// rule. Nil means that there are no custom values.
+	// The Known function reports whether this institution has declared word as a custom value for a
+	// payment field, such as payment.channel. It is called for values that are not documented and do
+	// not appear in any rule. Nil means that there are no custom values.
 	Known func(field, word string) bool
-	// Noted is called on the check's goroutine for each field with an unrecognized value. It may be
-	// nil, because the answer also reports the value.
+	// The Noted function is notified of each field with an unrecognized value. It runs on the check's
+	// goroutine. It may be nil, because the answer also reports the value.
 	Noted func(field string)
 
 	// Alarm is called with a *DamageError, *RulesError or *BuildError. It must not block, because it

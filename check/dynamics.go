@@ -69,7 +69,7 @@ type slot struct {
 	last     int64  // time of its last payment
 
 	kind       uint32 // risk.Kind of the subject; 0 if it was restored from disk
-	signs      uint32 // recent signs of a stolen card; see type signs
+	signs      uint32 // recent signs of a stolen card; see stolenCardSigns
 	usualCount uint64
 	mean       uint64 // float64 bits, minor units
 	squares    uint64 // float64 bits, sum of squared differences (Welford)
@@ -186,9 +186,9 @@ func (sl *slot) read(s *subjectPayment, into *rules.Velocity) {
 			continue
 		}
 		newest := s.now / bucketWidths[w]
-		own, party := int64(-1), uint64(0)
+		countedBucket, party := int64(-1), uint64(0)
 		if s.place.isCounted {
-			own, party = s.countedIn(w)
+			countedBucket, party = s.countedIn(w)
 		}
 		var parties uint64
 		for b := range sl.windows[w] {
@@ -198,7 +198,7 @@ func (sl *slot) read(s *subjectPayment, into *rules.Velocity) {
 				continue
 			}
 			count, amount, others := atomic.LoadInt64(&at.count), atomic.LoadInt64(&at.amount), atomic.LoadUint64(&at.parties)
-			if n == own {
+			if n == countedBucket {
 				count, amount, others = max(0, count-1), max(0, amount-s.amount), others&^party
 			}
 			into.Count[w] += count
@@ -222,7 +222,7 @@ func (h habit) setFactsFor(s *subjectPayment, into *rules.Velocity) {
 	h.setFacts(s.amount, into)
 }
 
-// countedIn returns the number of the bucket in which the payment was already counted. It also
+// countedBucketAndParty returns the number of the bucket in which the payment was already counted. It also
 // returns the counterparty's bit if this payment added it to the bucket.
 func (s *subjectPayment) countedIn(window int) (bucket int64, party uint64) {
 	bucket = (s.now/tick - entryAge(s.place.entry, s.now)) / (bucketWidths[window] / tick)
@@ -242,15 +242,15 @@ func addCapped(a, b int64) int64 {
 
 // countPayment counts a payment for a subject, unless it was already counted.
 func (d *VelocityCounters) countPayment(hash uint64, s *subjectPayment) {
-	place := d.payments.add(s.place, s.hash, s.now)
-	if place.isCounted {
-		d.updateUsual(hash, s, place)
+	position := d.payments.add(s.place, s.hash, s.now)
+	if position.isCounted {
+		d.updateUsual(hash, s, position)
 		return
 	}
 	i, sequence := d.lockSlot(hash)
 	if i == noSlot {
 		d.lost.Add(1)
-		place.finish(0, false)
+		position.finish(0, false)
 		return
 	}
 	sl := &d.slots[i]
@@ -269,15 +269,15 @@ func (d *VelocityCounters) countPayment(hash uint64, s *subjectPayment) {
 	changeFlags := sl.addPayment(s)
 	atomic.StoreUint32(&sl.sequence, sequence+2)
 	d.changed.set(i)
-	place.finish(changeFlags, true)
+	position.finish(changeFlags, true)
 	d.payments.markSet(d.payments.setsWithAdditions, s.hash)
 }
 
 // updateUsual updates a payment that was counted before. The newest answer decides whether the
 // payment was stopped, and therefore whether its amount counts as usual.
 func (d *VelocityCounters) updateUsual(hash uint64, s *subjectPayment, at entryPosition) {
-	belongs := s.isUsual && s.amount > 0
-	if belongs == (at.entry&habitChangedBit != 0) || !atomic.CompareAndSwapUint64(at.word, at.entry, at.entry^habitChangedBit) {
+	countsAsUsual := s.isUsual && s.amount > 0
+	if countsAsUsual == (at.entry&habitChangedBit != 0) || !atomic.CompareAndSwapUint64(at.word, at.entry, at.entry^habitChangedBit) {
 		return
 	}
 	d.payments.markSet(d.payments.changedSets, s.hash)
@@ -287,12 +287,12 @@ func (d *VelocityCounters) updateUsual(hash uint64, s *subjectPayment, at entryP
 	}
 	sl := &d.slots[i]
 	if paidAt := s.now - entryAge(at.entry, s.now)*tick; s.hasUnusualAmount {
-		d.addOrRemoveSign(sl, hash, paidAt, !belongs)
+		d.addOrRemoveSign(sl, hash, paidAt, !countsAsUsual)
 	}
 	switch {
 	case atomic.LoadUint64(&sl.hash) != hash: // another subject has the slot now
-		d.habits.update(hash, s, belongs)
-	case belongs:
+		d.habits.update(hash, s, countsAsUsual)
+	case countsAsUsual:
 		sl.addUsual(s)
 	case sl.currency == s.currency && sl.usualCount > 0:
 		sl.setHabit(sl.habit().remove(s.amount))
@@ -307,19 +307,19 @@ const noSlot = math.MaxUint64
 // lockSlot finds the slot of a subject, or one for a new subject, and locks it. It returns the
 // slot's index and its sequence number before locking. To unlock the slot, the caller stores
 // sequence+2, or sequence if nothing was changed.
-func (d *VelocityCounters) lockSlot(hash uint64) (place uint64, sequence uint32) {
+func (d *VelocityCounters) lockSlot(hash uint64) (index uint64, sequence uint32) {
 	first := d.firstSlot(hash)
 	set := d.slots[first : first+slotsPerSet]
 	for range maxAttempts {
 		best, at := &set[0], first
 		for i := range set {
 			sl := &set[i]
-			known := atomic.LoadUint64(&sl.hash)
-			if known == hash {
+			slotHash := atomic.LoadUint64(&sl.hash)
+			if slotHash == hash {
 				best, at = sl, first+uint64(i)
 				break
 			}
-			if known == 0 && atomic.LoadUint64(&best.hash) != 0 || atomic.LoadInt64(&sl.last) < atomic.LoadInt64(&best.last) {
+			if slotHash == 0 && atomic.LoadUint64(&best.hash) != 0 || atomic.LoadInt64(&sl.last) < atomic.LoadInt64(&best.last) {
 				best, at = sl, first+uint64(i)
 			}
 		}
@@ -406,7 +406,7 @@ func (sl *slot) addPayment(s *subjectPayment) (changed uint64) {
 		} else {
 			atomic.StoreInt64(&at.number, number)
 		}
-		// Each store waits for the one before it, so values that stay the same are not stored.
+		// Atomic stores are slow, so skip those that would not change the value.
 		atomic.StoreInt64(&at.count, old.count+1)
 		if amount := addCapped(old.amount, s.amount); at.amount != amount {
 			atomic.StoreInt64(&at.amount, amount)
@@ -483,8 +483,8 @@ func hashID(id string) uint64 {
 	return max(1, h)
 }
 
-// oppositeRole returns the role on the other side. A subject without a role, such as a device or an
-// address, is on neither side. Its counterparties are the payers.
+// oppositeRole returns the role of a subject's counterparties: payee for a payer, and payer for all
+// other subjects. These include subjects that are on neither side, such as a device or an address.
 func oppositeRole(r risk.Role) risk.Role {
 	if r == risk.RolePayer {
 		return risk.RolePayee

@@ -31,11 +31,10 @@ type Exception struct {
 	// that was first reported after Leaf is a different listing.
 	Leaf uint64
 
-	// Changed is the time of the change, and By identifies the node that made it. If a token is
-	// changed twice, the later change wins. The higher By breaks a tie.
-	Changed int64
-	By      uint64
-	// Keep is the time until which the change must be stored, even if the exception has ended. This
+	// If a token is changed twice, the later change wins. The higher node id breaks a tie.
+	Changed int64  // time of the change
+	By      uint64 // id of the node that made the change
+	// Keep is a timestamp. The change must be kept until then, even if the exception has ended. This
 	// lets it supersede older changes from nodes that were offline.
 	Keep int64
 }
@@ -43,10 +42,10 @@ type Exception struct {
 // InForce reports whether the exception applies at time now.
 func (e *Exception) InForce(now int64) bool { return e.Advice != 0 && now < e.Expires }
 
-// HasListing reports whether the exception is tied to a listing.
+// HasListing reports whether the exception is tied to a listing; see [Exception.Reporter].
 func (e *Exception) HasListing() bool { return !e.Reporter.IsZero() }
 
-// maxRelistSkewMillis is the tolerated clock skew between a node and the network. It is used to match an
+// maxClockSkewMillis is the tolerated clock skew between a node and the network. It is used to match an
 // exception to a listing by time when Leaf is unknown.
 const maxRelistSkewMillis = int64(time.Hour / time.Millisecond)
 
@@ -237,7 +236,7 @@ func (x *Exceptions) add(now int64, rows []exceptionRow) {
 	x.addToFilter(rows)
 }
 
-// A change merges recentRows into baseRows only if recentRows is longer than minRowsToFold.
+// A change merges recentRows into baseRows only if recentRows is longer than minRowsToMerge.
 const minRowsToFold = 1024
 
 // merge merges a short sorted list of new rows into a long sorted list of old rows. If a key is in
@@ -262,7 +261,7 @@ func (x *Exceptions) Pruned(now int64) *Exceptions {
 	return &next
 }
 
-// fold merges recentRows into baseRows, and drops the changes whose Keep time has passed.
+// mergeRecentIntoBase merges recentRows into baseRows, and drops the changes whose Keep time has passed.
 func (x *Exceptions) fold(now int64) {
 	rows := x.merge(x.recentRows, x.baseRows)
 	total, kept := len(rows), rows[:0]

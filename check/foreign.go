@@ -10,11 +10,11 @@ import (
 type ForeignDetails struct {
 	// OnError is the advice that the active rule set prescribes if a rule fails.
 	OnError risk.Advice
-	// Unlisted holds the reasons that the rules would return if all listings were ignored. It is
+	// Unlisted holds the reasons that the rules would return if every subject were unlisted. It is
 	// empty unless a subject is listed.
 	Unlisted []risk.Reason
-	// Standing holds the subjects' current listings, even those that are suspended or not shared
-	// for the query's purpose.
+	// Standing holds the subjects' listings that still stand, meaning neither lifted nor expired. It
+	// includes those that are suspended or not shared for the query's purpose.
 	Standing []ForeignListing
 
 	decision rules.Decision
@@ -80,7 +80,7 @@ func (f *ForeignDetails) addUnlisted(w *workspace, program *rules.Program, facts
 }
 
 // withoutListings returns the facts that do not depend on listings: whether the subject is present,
-// and its payment counters (Moves).
+// and its payment counters, which are in the field Moves.
 func withoutListings(facts *rules.SubjectFacts) rules.SubjectFacts {
 	return rules.SubjectFacts{Present: facts.Present, Moves: facts.Moves}
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // PassedPayment is a payment that was not stopped, and whose amount was therefore added to the
-// payer's amount statistics ([habit]).
+// payer's amount statistics ([amountHabit]).
 type PassedPayment struct {
 	At       int64 // Unix milliseconds
 	Amount   int64 // minor units

@@ -6,7 +6,7 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// habit tracks the mean and variance of a subject's payment amounts with Welford's method.
+// amountHabit tracks the mean and variance of a subject's payment amounts with Welford's method.
 //
 // The explicit float64 conversions force rounding after each operation. Without them, some
 // processors would use fused multiply-add, and nodes would get different results.

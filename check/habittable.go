@@ -12,7 +12,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// habitTable stores the amount statistics ([habit]) of payers and payees ("subjects") that were
+// habitTable stores the amount statistics ([amountHabit]) of payers and payees ("subjects") that were
 // evicted from the main table of [VelocityCounters]. A subject takes 26 bytes here, but 1,600 bytes
 // in a slot of the main table. So this table can remember every customer for a month, even if the
 // slots fill up within minutes.
@@ -56,16 +56,14 @@ type habitSet struct {
 	_        uint64
 }
 
-// habitEntry is one subject's habit, packed into three 64-bit words as follows:
+// habitEntry holds one subject's habit and its [stolenCardSigns], two bitmaps of recent payments that suggest
+// a stolen card. The entry is packed into three 64-bit words as follows:
 //
 //	hash     hash of the subject's token; 0 for a free entry
-//	state    from the high bits: the lower half of the [signs] (7 bits), time of the last payment in
+//	state    from the high bits: the lower bitmap of signs (7 bits), time of the last payment in
 //	         minutes (26 bits), number of payments (16 bits), three currency letters (5 bits each)
 //	amounts  mean and sum of squared differences, each as a float32. The lowest 7 bits hold the
-//	         upper half of the signs instead, so the sum is accurate to five digits
-//
-// A sign is a recent payment that suggests a stolen card. Signs are stored in two bitmaps with one
-// bit per day.
+//	         upper bitmap of signs instead, so the sum is accurate to five digits
 type habitEntry struct{ hash, state, amounts uint64 }
 
 const (
@@ -113,7 +111,7 @@ func (e habitEntry) habit() habit {
 
 func (e habitEntry) count() uint64 { return e.state >> (letterBits * currencyLetters) & maxHabitCount }
 
-// last returns the time of the last payment in Unix milliseconds, rounded down to the minute.
+// lastPaymentMillis returns the time of the last payment in Unix milliseconds, rounded down to the minute.
 func (e habitEntry) last() int64 { return int64(e.minutes()) * time.Minute.Milliseconds() }
 
 func (e habitEntry) minutes() uint64 {

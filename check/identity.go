@@ -25,7 +25,7 @@ func (s *Subject) IsPayer() bool { return s.Role == risk.RolePayer && payerKinds
 // IsPayersDevice reports whether the subject is a device that does not belong to the payee.
 func (s *Subject) IsPayersDevice() bool { return s.Kind == risk.KindDevice && s.Role != risk.RolePayee }
 
-// IsPlace reports whether the subject is a terminal or a store at which the payer pays.
+// IsPlace reports whether the subject is the place of payment: a terminal or a store.
 func (s *Subject) IsPlace() bool {
 	return (s.Kind == risk.KindTerminal || s.Kind == risk.KindStore) && s.Role != risk.RolePayer
 }
@@ -52,9 +52,9 @@ func IdentityKeys(institution string, subjects []Subject) []IdentityKey {
 	return identityScope{institution: institution}.keys(subjects)
 }
 
-// PaymentKeys is like [IdentityKeys], but for one payment at a terminal or store. The keys include
-// the transaction id. They also include the amount and the currency, because a compromised terminal
-// could reuse an id.
+// PaymentKeys returns the keys for an identity check that covers only one payment at a terminal or
+// store. They are like [IdentityKeys], but include the transaction id. They also include the amount
+// and the currency, because a compromised terminal could reuse an id.
 func PaymentKeys(institution string, subjects []Subject, payment *risk.Payment) []IdentityKey {
 	return identityScope{institution, payment}.keys(subjects)
 }
@@ -78,9 +78,9 @@ func (scope identityScope) keys(subjects []Subject) (keys []IdentityKey) {
 	return keys
 }
 
-// DeviceKeys returns the keys under which a failed identity check is stored. A failure cancels all
-// earlier identity checks on the device, even for other payer identifiers, because the same person
-// may have passed them.
+// DeviceKeys returns the keys under which a failed identity check is stored. They identify only the
+// device, so a failure cancels all earlier identity checks on it, even for other payer identifiers.
+// The same person may have passed those checks.
 func DeviceKeys(institution string, subjects []Subject) (keys []IdentityKey) {
 	for i := range subjects {
 		if device := &subjects[i]; device.IsPayersDevice() {
@@ -227,7 +227,7 @@ func (w *workspace) findIdentityCheck(q *Query, scope identityScope) (result ide
 	return result, ok
 }
 
-// findIdentityCheckOn returns the identity check for one payer identifier on a device, terminal or
+// findIdentityCheckForPair returns the identity check for one payer identifier on a device, terminal or
 // store. It returns nil if there is none, or if a later identity check on the device failed.
 func (w *workspace) findIdentityCheckOn(scope identityScope, payer, device *Subject) *Exception {
 	for p := range payer.Asked {

@@ -56,7 +56,7 @@ type index struct {
 	isUnknown bool // not built yet, so any key may be present
 }
 
-// unknownIndex returns a placeholder that matches every key until the real index is built.
+// unbuiltIndex returns a placeholder that matches every key until the real index is built.
 func unknownIndex() *index {
 	x := newIndex(nil, bloomBlocks(0))
 	x.isUnknown = true
@@ -172,9 +172,9 @@ const keysPerBucket = 64
 // buildBuckets divides the sorted fingerprints into buckets.
 func (x *index) buildBuckets() {
 	fingerprints := x.fingerprints
-	top := uint(bits.Len(uint(len(fingerprints) / keysPerBucket)))
-	x.shift = 64 - top
-	x.bucketStarts = make([]uint32, 1<<top+1)
+	bucketBits := uint(bits.Len(uint(len(fingerprints) / keysPerBucket)))
+	x.shift = 64 - bucketBits
+	x.bucketStarts = make([]uint32, 1<<bucketBits+1)
 	bucket := 0
 	for i, p := range fingerprints {
 		// In Go, a shift by 64 gives 0, which is the only bucket of a small set.
@@ -182,7 +182,7 @@ func (x *index) buildBuckets() {
 			x.bucketStarts[bucket+1] = uint32(i)
 		}
 	}
-	for ; bucket < 1<<top; bucket++ {
+	for ; bucket < 1<<bucketBits; bucket++ {
 		x.bucketStarts[bucket+1] = uint32(len(fingerprints))
 	}
 }

@@ -85,7 +85,7 @@ type filter struct {
 	base   *index
 }
 
-// answer is the result of a lookup in the filter. The base and each layer have a Bloom filter,
+// lookupResult is the result of a lookup in the filter. The base and each layer have a Bloom filter,
 // which is tested before their fingerprints.
 type answer uint8
 

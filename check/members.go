@@ -11,15 +11,15 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// members caches listed tokens for membership queries, which ask only whether a subject is listed.
+// membershipCache caches listed tokens for membership queries, which ask only whether a subject is listed.
 // Reading the listings takes ten times as long as the rest of such a query. Only positive answers
 // are cached, because the filter already rules out unlisted tokens.
 //
 // Each batch or reset increments a counter called the step. An entry records the step of its view,
 // and is valid until a later batch touches its token. A batch invalidates entries before its view
 // is published, so readers of that view never use outdated entries. All fields are accessed
-// atomically. A tag and an entry from different writes do not match, so a torn read is a cache
-// miss.
+// atomically. Each entry is stored with a tag, which is a hash of the token and the entry. After a
+// torn read the tag does not match, so the result is a cache miss.
 type members struct {
 	size      int           // number of pairs; a power of two, or zero
 	pairs     []pair        // allocated on first use; most nodes never need the cache
@@ -141,9 +141,9 @@ func (m *members) invalidateAll() (step uint64) {
 	return step
 }
 
-// Member reports whether one of a query's subjects has a listing in force, other than as a victim.
-// [Checker.Review] does the same and returns the reasons. If the view is stale, a negative answer
-// is unreliable.
+// Member answers a list membership query. It reports whether one of the subjects has a listing in
+// force, other than as a victim. [Checker.Review] does the same and returns the reasons. If the
+// view is stale, a negative answer is unreliable.
 func (c *Checker) Member(q *Query, v *risk.Verdict) (listed, stale bool, err error) {
 	if q.Payment.Purpose != 0 && q.Payment.Purpose != risk.PurposeScreening {
 		err := c.Review(q, v)
@@ -165,7 +165,7 @@ func (c *Checker) Member(q *Query, v *risk.Verdict) (listed, stale bool, err err
 			if c.members.has(fingerprint, at) && !c.isPlaceholder(q, i, j) {
 				return true, false, nil
 			}
-			if known, _ := view.filter.lookup(fingerprint, key); known == hit {
+			if result, _ := view.filter.lookup(fingerprint, key); result == hit {
 				surelyUnlisted = false
 			}
 		}
@@ -190,8 +190,8 @@ const (
 const lookupBatchSize = 32
 
 // LookupTokens looks up many tokens in one view, without reading listings. It stores the status of
-// asked[i] in known[i]. If the view is stale, Unlisted is unreliable.
-func (c *Checker) LookupTokens(asked []risk.TokenLookup, known []TokenStatus) (stale bool, err error) {
+// asked[i] in statuses[i]. If the view is stale, Unlisted is unreliable.
+func (c *Checker) LookupTokens(asked []risk.TokenLookup, statuses []TokenStatus) (stale bool, err error) {
 	view, now := c.Load(), c.config.Now()
 	if view.source == nil {
 		return false, ErrEmpty
@@ -205,23 +205,23 @@ func (c *Checker) LookupTokens(asked []risk.TokenLookup, known []TokenStatus) (s
 			fingerprints[i] = c.hasher.fingerprint(Key{asked[i].Kind, asked[i].Token})
 		}
 		for i, fingerprint := range fingerprints[:n] {
-			known[i] = Unlisted
+			statuses[i] = Unlisted
 			if view.filter.mayContain(fingerprint) {
-				known[i] = Undetermined
+				statuses[i] = Undetermined
 			}
 		}
 		for i, fingerprint := range fingerprints[:n] {
 			switch {
-			case known[i] == Unlisted:
+			case statuses[i] == Unlisted:
 			case c.members.has(fingerprint, at):
-				known[i] = Listed
+				statuses[i] = Listed
 			default:
 				if found, _ := view.filter.lookup(fingerprint, Key{asked[i].Kind, asked[i].Token}); found != hit {
-					known[i] = Unlisted
+					statuses[i] = Unlisted
 				}
 			}
 		}
-		asked, known = asked[n:], known[n:]
+		asked, statuses = asked[n:], statuses[n:]
 	}
 	return c.ageAt(now) > c.config.MaxAge, nil
 }
@@ -267,15 +267,15 @@ const (
 func (c *Checker) Warm(ctx context.Context) {
 	tick := time.NewTicker(warmEvery)
 	defer tick.Stop()
-	for done := uint64(0); c.members.size > 0; {
+	for buildsAtLastWarm := uint64(0); c.members.size > 0; {
 		select {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
 		}
-		if builds := c.counters.builds.Load(); c.members.allocated.Load() && builds != done {
+		if builds := c.counters.builds.Load(); c.members.allocated.Load() && builds != buildsAtLastWarm {
 			if c.warm(ctx) == nil {
-				done = builds
+				buildsAtLastWarm = builds
 			}
 		}
 	}

@@ -100,9 +100,8 @@ func (w *workspace) hashPayment(p *risk.Payment) uint64 {
 	return max(1, mixHashes(mixHashes(idHash, w.partyHashes[risk.RolePayee]), mixHashes(uint64(w.payment.amount), uint64(w.payment.currency))))
 }
 
-// isPayment reports whether a query concerns a pending payment. Package serving uses PhasePre for
-// requests that specify no phase, so a query in that phase may also be a plain lookup or a customer
-// screening.
+// isPayment reports whether a query concerns a pending payment. A request that specifies no phase
+// gets PhasePre, so a query in that phase may also be a plain lookup or a customer screening.
 func (w *workspace) isPayment(p *risk.Payment) bool {
 	switch w.phase {
 	case risk.PhaseIn:
@@ -189,7 +188,7 @@ func (q *Query) partyIndex(role risk.Role) int {
 	return party
 }
 
-// wants reports which facts the rules need. It returns nil if the payment counters are not in use.
+// neededVelocityFacts reports which facts the rules need. It returns nil if the payment counters are not in use.
 func (w *workspace) wants() *rules.NeededFacts {
 	if w.checker.config.Dynamics == nil || !w.programs.wants.Any {
 		return nil
@@ -197,7 +196,7 @@ func (w *workspace) wants() *rules.NeededFacts {
 	return &w.programs.wants
 }
 
-// ownKey returns the key under which the payments of a subject are counted.
+// counterKey returns the key under which the payments of a subject are counted.
 func ownKey(s *Subject) Key {
 	primary := risk.PrimaryToken(s.Kind, s.Asked)
 	return Key{primary.Kind, primary.Token}

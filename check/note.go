@@ -7,8 +7,8 @@ import "github.com/risknet/risknet/risk"
 type Note struct {
 	Text, TextZH string // the field, the problem and the fix, in English and Chinese
 	Subject      int    // index in Query.Subjects, or -1
-	// Fails is true if the query cannot be answered reliably. The advice is then at least as strict
-	// as the rule set's on_error advice.
+	// Fails is true if the problem counts as a failure, because the query cannot be answered reliably.
+	// The advice is then at least as strict as the rule set's on_error advice.
 	Fails bool
 }
 

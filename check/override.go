@@ -8,8 +8,8 @@ import (
 
 // Override is an institution's own temporary exception for one token. Its advice replaces the
 // advice from the subject's listings, and the listings are hidden from the rules. However, the
-// listings still apply if an authority's listing permits the deny advice. An override may be
-// stricter than the listings, and it also applies to an unlisted subject.
+// listings still apply if one comes from an authority and is strong enough for deny. An override
+// may be stricter than the listings, and it also applies to an unlisted subject.
 type Override struct {
 	Kind    risk.Kind
 	Token   risk.Token

@@ -27,7 +27,7 @@ type paymentTable struct {
 }
 
 // From the top bit down, an entry holds a hash of the payment and the subject, the time at which
-// the payment was counted (see [tick]), and change flags. One flag is set if the amount was added
+// the payment was counted (see [tickMillis]), and change flags. One flag is set if the amount was added
 // to the subject's amount statistics (its habit). Each counter window also has a flag, which is set
 // if the counterparty was new in that window. A zero entry is free.
 const (
@@ -47,7 +47,7 @@ const (
 	timeMask  = math.MaxUint16 << timeShift
 )
 
-// maxTimeDifference is one minute, in ticks. Without a transaction id, checks that are further apart count
+// maxRepeatGapTicks is one minute, in ticks. Without a transaction id, checks that are further apart count
 // as different payments.
 const maxTimeDifference = int64(time.Minute/time.Millisecond) / tick
 
@@ -56,16 +56,16 @@ func withTime(hash uint64, paymentTime int64) uint64 {
 	return hash&^timeMask | uint64(paymentTime/tick)<<timeShift&timeMask
 }
 
-// isNear reports whether an entry and a hash refer to the same payment. It is used for payments
+// matchesWithNearbyTime reports whether an entry and a hash refer to the same payment. It is used for payments
 // without a transaction id. The two must be equal except for their times, which may differ by up to
-// maxTimeDifference.
+// maxRepeatGapTicks.
 func isNear(entry, hash uint64) bool {
 	stored := entry >> hashShift
 	difference := int16(stored>>timeShift) - int16(hash>>timeShift) // int16 wraps around, like the time
 	return (stored^hash)&^timeMask<<hashShift == 0 && -maxTimeDifference <= int64(difference) && int64(difference) <= maxTimeDifference
 }
 
-// tick is the bucket width of the shortest counter window, in milliseconds. All other widths are
+// tickMillis is the bucket width of the shortest counter window, in milliseconds. All other widths are
 // multiples of it, so a time in ticks determines the bucket in every window.
 const tick = int64(time.Minute/time.Millisecond) / bucketsPerWindow
 

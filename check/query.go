@@ -15,7 +15,7 @@ type Query struct {
 	Subjects []Subject
 	MaxAge   time.Duration // data age limit; ignored if zero or above Config.MaxAge
 	Notes    []Note        // remarks about the query, for the answer
-	Origin   any           // caller-defined data for callbacks such as Config.Nobody
+	Origin   any           // the caller's own data, for callbacks such as Config.Nobody
 	// Foreign is non-nil if the query comes from another institution. The check fills it with extra
 	// data for that institution, and ignores this node's exceptions.
 	Foreign *ForeignDetails
@@ -32,9 +32,9 @@ type Query struct {
 type Subject struct {
 	Kind risk.Kind
 	Role risk.Role
-	// Asked holds all tokens under which the subject could be listed. There is one for each open
-	// epoch and for each IP prefix or parent domain in use. For an e-mail address or a URL, Asked
-	// also includes the tokens of its domain.
+	// Asked holds the tokens to ask about: all those under which the subject could be listed. There
+	// is one for each hashing key (epoch) and for each IP prefix or parent domain in use. For an
+	// e-mail address or a URL, Asked also includes the tokens of its domain.
 	Asked []risk.TokenLookup
 }
 
@@ -125,7 +125,7 @@ type subjectListing struct {
 	subject int
 }
 
-// lookupBatch is the number of lookups that a workspace accumulates before updating the shared
+// lookupsPerCounterUpdate is the number of lookups that a workspace accumulates before updating the shared
 // counter.
 const lookupBatch = 1024
 
@@ -141,7 +141,7 @@ func (w *workspace) countLookups() {
 // once.
 type tally struct {
 	reporters []risk.ID
-	victim    bool // a victim's listing has a code for which risk.IsVictimType is false
+	victim    bool // a listing has the role victim, although its risk code does not require that role
 }
 
 func (t *tally) addSuspect(facts *rules.SubjectFacts, detail *risk.ListingDetail) {

@@ -21,7 +21,7 @@ type Restorer struct {
 	Subjects int   // restored subjects
 	Payments int   // restored payments; checking one again will not count it twice
 	Newest   int64 // time of the newest payment in Unix ms; 0 if none
-	// Ahead is the number of records that were ignored because their time is in the future.
+	// Ahead is the number of records that were ignored because they are ahead of this node's clock.
 	Ahead int
 	// Resized is true if saved payments were ignored, because the size passed to
 	// [NewVelocityCountersWithPayments] has changed since they were saved. Such a payment is
@@ -29,7 +29,7 @@ type Restorer struct {
 	Resized bool
 }
 
-// maxClockLead is how far a record may be ahead of this node's clock, in milliseconds. Timestamps
+// maxFutureMillis is how far a record may be ahead of this node's clock, in milliseconds. Timestamps
 // can come from the network's shared clock, which may be up to 5 minutes ahead.
 const maxClockLead = 5 * int64(time.Minute/time.Millisecond)
 

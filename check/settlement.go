@@ -16,7 +16,7 @@ import (
 type payeeListings struct {
 	// listedIdentifiers holds the payee identifiers that the rules see as listed.
 	listedIdentifiers rules.Party
-	// delayStarters are the listings that have started a settlement delay. Listings that have ended
+	// delayingListings are the listings that have started a settlement delay. Listings that have ended
 	// since then are included.
 	delayStarters []*risk.ListingDetail
 
@@ -44,7 +44,7 @@ func (w *workspace) resetPayee() {
 
 func (s *Subject) isOnPayeesSide() bool { return risk.IsOnPayeesSide(s.Kind, s.Role) }
 
-// addDelayStarts records which of a token's listings have started a settlement delay. It ignores
+// recordDelayingListings records which of a token's listings have started a settlement delay. It ignores
 // each listing's state and permitted purposes, because the reporter can change both.
 func (w *workspace) addDelayStarts(s *Subject, list []risk.ListingDetail) {
 	for i := range list {

@@ -137,7 +137,7 @@ func (d *VelocityCounters) usualAmountRetention(now time.Time) time.Duration {
 	return time.Duration(ages[len(ages)/2]) * time.Millisecond
 }
 
-// lowest returns the entry with the lowest rank, which is evicted next. full is false if the set
+// nextToEvict returns the entry with the lowest rank, which is evicted next. full is false if the set
 // has a free or expired entry.
 func (s *habitSet) lowest(now int64) (e habitEntry, full bool) {
 	for i := range s.hashes {

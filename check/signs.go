@@ -10,7 +10,7 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// signs records a payer's recent suspicious payments. Each such payment is a "sign" (an indication)
+// stolenCardSigns records a payer's recent suspicious payments. Each such payment is a "sign" (an indication)
 // that the card was stolen; see [blame.SuggestsStolenCard].
 //
 // The value consists of two bitmaps, each signBitmapBits wide. The lower bitmap records the first
@@ -28,7 +28,7 @@ const (
 
 func unixDay(millis int64) int64 { return millis / (24 * 60 * 60 * 1000) }
 
-// moveTo shifts the bitmaps when the time of the last payment advances from last to next.
+// shiftDays shifts the bitmaps when the time of the last payment advances from last to next.
 func (s signs) moveTo(last, next int64) signs {
 	if s == 0 {
 		return 0 // most payers have none

@@ -16,8 +16,9 @@ type Key struct {
 // Source provides the listings for each version of the state. It is safe for concurrent use. If a
 // version is no longer available, its methods return an error that wraps [ErrGone].
 type Source interface {
-	// Standing returns all of a token's listings, in any state, and the checksum of the listings
-	// that it read. The caller retains the slice, so the Source must not modify it.
+	// Standing returns a token's standing: all of its listings, in any state. It also returns the
+	// checksum of the listings that it read. The caller retains the slice, so the Source must not
+	// modify it.
 	Standing(version uint64, kind risk.Kind, token risk.Token) ([]risk.ListingDetail, ListingChecksum, error)
 	// Tokens calls yield once for each token that has listings, in any order, and passes its
 	// checksum. It stops if yield returns an error. If it cannot visit every token, it returns an
@@ -25,7 +26,7 @@ type Source interface {
 	Tokens(version uint64, yield func(kind risk.Kind, token risk.Token, sum ListingChecksum) error) error
 }
 
-// timedSource is a Source that may omit some listings of a token that has many. The listings that
+// truncatingSource is a Source that may omit some listings of a token that has many. The listings that
 // are in force at time now come first.
 type timedSource interface {
 	StandingAt(version uint64, kind risk.Kind, token risk.Token, now int64) ([]risk.ListingDetail, ListingChecksum, error)

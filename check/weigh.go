@@ -7,7 +7,7 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// addMatching collects the listings that match the token's kind and scope and may be used for the
+// collectMatchingListings collects the listings that match the token's kind and scope and may be used for the
 // check's purpose. It adds all of them to w.matching, because even an ended listing shows when its
 // case began. It adds those in force to w.inForce as well. Listings already found through another
 // of the subject's tokens are skipped.
@@ -30,8 +30,8 @@ func (w *workspace) addMatching(lookup *risk.TokenLookup, list []risk.ListingDet
 }
 
 // weighListings turns a subject's listings into reasons. It also turns them into facts for the
-// rules, unless an exception overrides the listings. If an authority's listing permits the deny
-// advice, exceptions and protections cannot weaken the result.
+// rules, unless an exception overrides the listings. If an authority's listing is strong enough
+// for deny, exceptions and protections cannot weaken the result.
 func (w *workspace) weighListings(s *Subject, firstInForce int, isOverridden bool) {
 	found := w.inForce[firstInForce:]
 	if len(found) > 0 {
@@ -114,9 +114,11 @@ func (w *workspace) addListing(s *Subject, detail *risk.ListingDetail, advice ri
 }
 
 // addListingTo records a listing in one group of facts. A victim's listing sets only a few facts,
-// so that rules about suspects do not match. If the group also has a suspect, a listing with a
-// victim risk type does not set Victim. Otherwise the suspect would escape the starter rules, which
-// ignore victims.
+// so that rules about suspects do not match.
+//
+// Some risk codes always describe a victim; see [risk.IsVictimType]. A listing with such a code sets
+// facts.Victim only if the group has no suspect. Otherwise the suspect would escape rules that skip
+// victims, as the starter rules shipped with risknet do.
 func (w *workspace) addListingTo(t *tally, facts *rules.SubjectFacts, detail *risk.ListingDetail, advice risk.Advice, weight *risk.Weight) {
 	facts.Listed = true
 	facts.Advice = max(facts.Advice, advice)

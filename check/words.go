@@ -22,23 +22,23 @@ var noRules = &rules.Program{}
 func (w *workspace) addUnknownWords(program *rules.Program) {
 	decision := &w.decision
 	w.dropAcceptedFieldValues(decision)
-	matchingRule, advice := program.RuleAffectedByUnknownWords(&w.facts, decision), w.errorAdvice()
-	w.missedRule = matchingRule
+	affectedRule, advice := program.RuleAffectedByUnknownWords(&w.facts, decision), w.errorAdvice()
+	w.missedRule = affectedRule
 	// If a rule stops too many payments, the brake replaces it with its previous version. Test
 	// those previous versions too.
 	if replacements := w.programs.brakeFallback; replacements != nil {
 		w.brakedDecision.Unknown = append(w.brakedDecision.Unknown[:0], decision.Unknown...)
-		if r, onError := replacements.RuleAffectedByUnknownWords(&w.facts, &w.brakedDecision), replacements.OnError(w.phase); r != nil && (matchingRule == nil || onError > advice) {
-			matchingRule, advice = r, onError
+		if r, onError := replacements.RuleAffectedByUnknownWords(&w.facts, &w.brakedDecision), replacements.OnError(w.phase); r != nil && (affectedRule == nil || onError > advice) {
+			affectedRule, advice = r, onError
 		}
 		clear(w.brakedDecision.Unknown)
 	}
 	for _, unknown := range decision.Unknown {
 		reason := unknownWordReason(unknown)
-		if matchingRule != nil {
+		if affectedRule != nil {
 			reason.Advice = advice
-			reason.Text += fmt.Sprintf("; rule %q may apply to this payment", matchingRule.ID)
-			reason.TextZH += fmt.Sprintf("；规则 %q 可能适用于本交易", matchingRule.ID)
+			reason.Text += fmt.Sprintf("; rule %q may apply to this payment", affectedRule.ID)
+			reason.TextZH += fmt.Sprintf("；规则 %q 可能适用于本交易", affectedRule.ID)
 		}
 		w.addReason(reason)
 		if !w.isRecheck { // a recheck must not count the field again

@@ -172,7 +172,7 @@ func (c *Client) FindInstitution(ctx context.Context, reporter string) (*apiv1.I
 	return list[index], nil
 }
 
-// ItsNode returns the record of the named node, or an error if the node does not belong to the institution. To
+// ItsNode returns the record of one of the institution's own nodes, or an error if the named node is not one. To
 // verify ownership, it tests the institution name in the node's record against the commitment from the application.
 func (c *Client) ItsNode(ctx context.Context, institution CommitmentOpening, name string) (*apiv1.Node, error) {
 	network, err := c.Network(ctx)
@@ -195,8 +195,8 @@ func (c *Client) ItsNode(ctx context.Context, institution CommitmentOpening, nam
 	return node, nil
 }
 
-// KnowsItsReporter returns an error if the named node is not configured with its institution's reporting id. Such a
-// node cannot determine whether the institution is live.
+// KnowsItsReporter verifies that the named node is configured with its institution's reporting id. Without that id,
+// a node cannot determine whether the institution is live.
 func (c *Client) KnowsItsReporter(ctx context.Context, name string) error {
 	nodes, err := c.Status(ctx)
 	if err != nil {
@@ -208,8 +208,8 @@ func (c *Client) KnowsItsReporter(ctx context.Context, name string) error {
 	return nil
 }
 
-// ProveNode verifies that a conformance report records a successful run on the node, and returns the report's hash.
-// An institution needs this hash to advance to the shadow stage.
+// ProveNode verifies that report records a successful conformance run on the node, and returns the report's hash as
+// proof. An institution needs this proof for the admission stage "shadow", in which it does not yet act on answers.
 func (c *Client) ProveNode(ctx context.Context, node *apiv1.Node, report []byte) (risk.Hash, error) {
 	network, err := c.Network(ctx)
 	if err != nil {
@@ -218,7 +218,7 @@ func (c *Client) ProveNode(ctx context.Context, node *apiv1.Node, report []byte)
 	return ProveConformance(report, network.NetworkId, node.Api, wallclock.Now())
 }
 
-// ConformanceAt runs the conformance test vectors against another institution's node. It returns the report and its
+// ConformanceAt runs the conformance tests at the given node of another institution. It returns the report and its
 // JSON encoding.
 func (c *Client) ConformanceAt(ctx context.Context, node *apiv1.Node, reporter string) (*Conformance, []byte, error) {
 	nodeClient, err := Dial(c.profile, node.Api)

@@ -26,9 +26,9 @@ func addReasonsToAdvice(answer *apiv1.CheckResponse, addedCount int) error {
 	return setMeasures(answer, measures)
 }
 
-// setMeasures recomputes the answer's advice and settlement, as a node does. It starts from
-// measures and adds the actions that the answer's reasons and weights call for. The warning for the
-// payer is cleared if it no longer applies.
+// recomputeAdviceAndSettlement recomputes the answer's advice and settlement, as a node does. It starts
+// from the advice already collected in measures, and adds what the answer's reasons and weights call
+// for. The warning for the payer is cleared if it no longer applies.
 func setMeasures(answer *apiv1.CheckResponse, measures risk.Measures) error {
 	for _, r := range answer.Reasons {
 		advice, err := risk.ParseAdvice(r.Advice)

@@ -17,7 +17,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Asker sends the checks of many goroutines to nodes. It is meant for payment systems. The calling
+// Asker asks nodes to check payments. It is meant for payment systems with many goroutines. The calling
 // goroutine turns the identifiers into tokens (keyed hashes). The checks are sent in batches over
 // long-lived streams to a few nodes. A batch contains the checks that arrived while earlier batches
 // were in flight. So no check waits for a batch to fill, and a single check is sent at once.
@@ -79,13 +79,13 @@ type AskerConfig struct {
 	// the client's institution. Such a node receives no identifiers and no exceptions, but it
 	// learns:
 	// - the payment's data and tokens;
-	// - that the client's institution asks about listed tokens;
+	// - which listed tokens the client's institution asks about;
 	// - the lengths of the IP prefixes and domains in the institution's exceptions.
 	//
 	// CheckResponse.OtherInstitution identifies the institution whose node answered. If
 	// OtherInstitutions is false, each node must have a certificate of the client's institution.
 	OtherInstitutions bool
-	// MostNodes is the maximum number of nodes to connect to. Zero means 3.
+	// MostNodes limits the number of nodes to connect to. Zero means 3.
 	MostNodes int
 	// Streams is the number of streams to each node. Zero means 2.
 	Streams int
@@ -120,7 +120,7 @@ type AskerConfig struct {
 type StalePolicy uint8
 
 const (
-	// StaleTake returns the answer unchanged, with the reason "stale" and with Stale set. However,
+	// StaleTake takes the answer as it is, with the reason "stale" and with Stale set. However,
 	// if the node has just started and has not found its peers yet, another node of the institution
 	// is asked first.
 	StaleTake StalePolicy = iota

@@ -18,7 +18,7 @@ import (
 // reasonUnknownExceptions marks an answer to which the exceptions could not be applied.
 const reasonUnknownExceptions = "exceptions_unknown"
 
-// maxClockSkewMillis is the clock skew that [ownException.covers] allows when it has to compare
+// maxClockSkewMillis is the clock skew that [ownException.mayBelongToListing] allows when it has to compare
 // timestamps. It must match package check.
 const maxClockSkewMillis = int64(time.Hour / time.Millisecond)
 
@@ -107,9 +107,8 @@ func (a *exceptionApplier) raiseToErrorAdvice(answer *apiv1.CheckResponse, rule,
 			return err
 		}
 	}
-	// OfPayer marks a reason that is not about the payee or its money. It is set here if
-	// errorAdvice is stricter than limit, so that milder advice about the payer cannot replace
-	// errorAdvice.
+	// A step_up or limit for the payer normally takes precedence over advice about the payee's money.
+	// It must not replace a stricter errorAdvice, so OfPayer applies such advice to the payer too.
 	answer.Reasons = append(answer.Reasons, &apiv1.Reason{Rule: rule, Advice: errorAdvice.String(), Subject: -1, OfPayer: errorAdvice > risk.Limit,
 		Text:   fmt.Sprintf("the answer came from a node of %s, but %s", answer.OtherInstitution.Name, cause),
 		TextZh: "由其他机构的节点作出应答，" + causeZH})
@@ -141,7 +140,7 @@ func (e *ownException) hasCurrentListing(answer *apiv1.CheckResponse, lookup *ri
 	})
 }
 
-// covers reports whether a listing already existed when the exception was last changed. It compares
+// mayBelongToListing reports whether a listing already existed when the exception was last changed. It compares
 // ledger positions if the exception has one, and timestamps otherwise. Package check uses the same
 // rule.
 func (e *ownException) covers(leaf uint64, reportedAt int64) bool {

@@ -9,7 +9,7 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// fetch is a request for a new keyring. The done channel is closed when the request finishes.
+// keyringRequest is a request for a new keyring. The done channel is closed when the request finishes.
 type fetch struct {
 	old  *Keyring
 	done chan struct{}

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// maxOpenLanes is the maximum number of lanes (streams to nodes) on which a check may be pending at once.
+	// maxPendingLanes is the maximum number of lanes (streams to nodes) on which a check may be pending at once.
 	maxOpenLanes = 2
 	// maxRefusals is how many times overloaded nodes may refuse a check before the check fails. More attempts would
 	// only add to their load.
@@ -63,8 +63,8 @@ type pendingCheck struct {
 	question *Question
 	keys     *Keyring // the keyring used to encode the request
 	call     *call
-	began    time.Duration // start of the check, relative to asker.began
-	asked    time.Duration // when the check was last queued, relative to asker.began
+	began    time.Duration // start of the check, relative to asker.createdAt
+	asked    time.Duration // when the check was last queued, relative to asker.createdAt
 	pause    time.Duration // last pause between two rounds over the nodes
 
 	openLanes int    // number of lanes on which the check is pending
@@ -194,12 +194,12 @@ func (s *pendingCheck) wait(ctx context.Context, signal <-chan struct{}, maxWait
 func (s *pendingCheck) enqueue() (full, ok bool) {
 	entry := attempt{call: s.call, request: s.call.request}
 	hedgeDelay, now := s.asker.hedgeAfter(), s.asker.sinceBegun()
-	for _, avoidLate := range []bool{hedgeDelay > 0, false} {
+	for _, skipSlowLanes := range []bool{hedgeDelay > 0, false} {
 		for _, node := range s.asker.nodes {
 			if s.tried&(1<<node.index) != 0 {
 				continue
 			}
-			l := node.lane(now, avoidLate, hedgeDelay)
+			l := node.lane(now, skipSlowLanes, hedgeDelay)
 			switch {
 			case l == nil:
 			case s.stale != nil && s.asker.cfg.Stale == StaleTake && l.otherInstitution.Load() != nil:
@@ -213,7 +213,7 @@ func (s *pendingCheck) enqueue() (full, ok bool) {
 				full = true
 			}
 		}
-		if !avoidLate {
+		if !skipSlowLanes {
 			break
 		}
 	}
@@ -237,7 +237,7 @@ func (s *pendingCheck) handleOutcome(o outcome) (*apiv1.CheckResponse, error) {
 	switch code := status.Code(o.err); {
 	case errors.Is(o.err, errNotRead): // not the node's fault, so it may be asked again
 		s.tried &^= 1 << o.lane.node.index
-	case code == codes.FailedPrecondition: // the tokens lack a new scope or epoch
+	case code == codes.FailedPrecondition: // the keyring lacks a new hashing key or scope
 		s.lastError = err
 		s.asker.renewKeys(s.keys)
 	case code == codes.ResourceExhausted:
