@@ -29,7 +29,7 @@ type Author struct {
 	// Every key in Keys signs each command. The keys belong to Reporter. The author's own key comes
 	// first.
 	Keys []ed25519.PrivateKey
-	// To is the Submitter through which commands are sent.
+	// To sends the signed commands to a node. It is usually a [Client].
 	To Submitter
 	// Lifetime is how long a command stays valid. Zero means 15 minutes.
 	Lifetime time.Duration

@@ -82,14 +82,19 @@ func (c *Client) AuthorKeys(ctx context.Context, reporter risk.ID) ([]*apiv1.Aut
 	return nil, fmt.Errorf("reporter: no institution %s was admitted; see institution list", reporter)
 }
 
+// sortedKeysSince is the date from which new networks sort the hub's keys; see [SortKeys].
 var sortedKeysSince = time.Date(2026, 12, 23, 0, 0, 0, 0, time.UTC)
 
-// FirstSigners returns the keys that co-sign with ownKeys by default. It orders the hub's keys by start time and then
-// by id; see [SortKeys]. The leading keys are the default signers, and threshold is how many of them a command needs.
-// FirstSigners returns nil if any of ownKeys is not a default signer, or if a default signer is no longer in use. It
-// also returns nil for a network founded before sortedKeysSince, because earlier releases did not sort the keys.
-func FirstSigners(known []*apiv1.AuthorKey, ownKeys []risk.ID, threshold int, now time.Time) (others []risk.ID) {
-	sorted := slices.SortedFunc(slices.Values(known), func(a, b *apiv1.AuthorKey) int {
+// FirstSigners returns the default cosigners for a command of the hub, the network's operator.
+//
+// A command needs threshold signatures. The default signers are that many of the hub's oldest keys, with ties broken
+// by id; see [SortKeys]. The result is the default signers other than ownKeys. It is nil if:
+//
+//   - one of ownKeys is not a default signer,
+//   - a default signer is no longer in use, or
+//   - the network was founded before sortedKeysSince.
+func FirstSigners(hubKeys []*apiv1.AuthorKey, ownKeys []risk.ID, threshold int, now time.Time) (others []risk.ID) {
+	sorted := slices.SortedFunc(slices.Values(hubKeys), func(a, b *apiv1.AuthorKey) int {
 		return cmp.Or(cmp.Compare(a.FromMs, b.FromMs), cmp.Compare(a.Id, b.Id))
 	})
 	if len(sorted) == 0 || sorted[0].FromMs < sortedKeysSince.UnixMilli() {

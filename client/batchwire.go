@@ -61,29 +61,29 @@ func (k *Keyring) appendSubject(data []byte, s *askedSubject, scratch []risk.Tok
 	}
 	scratch = k.checkTokens(s.subject, scratch)
 	for i := range scratch {
-		a := &scratch[i]
+		lookup := &scratch[i]
 		var token int
 		data, token = openField(data, 4) // Subject.tokens
-		if a.Kind != s.subject.Kind {
-			data = appendText(data, 1, a.Kind.String())
+		if lookup.Kind != s.subject.Kind {
+			data = appendText(data, 1, lookup.Kind.String())
 		}
-		if a.Scope != (risk.Scope{}) {
+		if lookup.Scope != (risk.Scope{}) {
 			var scope int
 			data, scope = openField(data, 2) // AskedToken.scope
-			data = appendNumber(data, 1, uint64(a.Scope.Family))
-			data = appendNumber(data, 2, uint64(a.Scope.Length))
+			data = appendNumber(data, 1, uint64(lookup.Scope.Family))
+			data = appendNumber(data, 2, uint64(lookup.Scope.Length))
 			data = closeField(data, scope)
 		}
-		data = appendNumber(data, 3, uint64(a.Epoch))
-		data = append(protowire.AppendTag(data, 4, protowire.BytesType), byte(len(a.Token)))
-		data = closeField(append(data, a.Token[:]...), token)
+		data = appendNumber(data, 3, uint64(lookup.Epoch))
+		data = append(protowire.AppendTag(data, 4, protowire.BytesType), byte(len(lookup.Token)))
+		data = closeField(append(data, lookup.Token[:]...), token)
 	}
 	data = appendText(data, 6, k.acquirerToSend(s.role, s.subject))
 	return closeField(data, subject), scratch
 }
 
 // openField begins an embedded message, and reserves one byte for its length, which is not known
-// yet. It also returns the offset of the message's content, for closeField.
+// yet. It returns the new data and the offset of the message's content, for closeField.
 func openField(data []byte, number protowire.Number) ([]byte, int) {
 	data = append(protowire.AppendTag(data, number, protowire.BytesType), 0)
 	return data, len(data)

@@ -17,8 +17,7 @@ import (
 // CasesProtocol is the first protocol version that supports cases.
 const CasesProtocol = 3
 
-// SourcesProtocol is the first protocol version in which a listing records which source list it was
-// imported from.
+// SourcesProtocol is the first protocol version that records where an imported listing came from.
 const SourcesProtocol = 3
 
 var errTwoIdentifiers = bilingual.Errorf("该行有两个标识；请只保留一个，或请清算机构将网络协议升级到 3，此后按一个案件处理",
@@ -71,7 +70,8 @@ type casePart struct {
 func (run *importRun) addCase(rows *RowReader, row Row, report *Report) error {
 	subjects, err := report.subjects()
 	if err != nil {
-		if first, subjectErr := report.subject(); subjectErr == nil { // so that a sync keeps this identifier's listing
+		if first, subjectErr := report.subject(); subjectErr == nil {
+			// With run.Sync, the import ends the listings that are missing from the file. Keep this one.
 			run.recordSubject(report, first, run.tokenOf(first))
 		}
 		run.recordUnreadableRow(rows, row) // so that a sync does not end listings by mistake
@@ -106,6 +106,7 @@ func (run *importRun) addCase(rows *RowReader, row Row, report *Report) error {
 		}
 		return run.reject(row, err)
 	}
+	// run.To is nil in a dry run.
 	switch {
 	case isRepeated && (rows.IgnoresDuplicates() || run.To == nil):
 		run.count(&run.result.Unchanged)
@@ -180,7 +181,7 @@ func (run *importRun) enqueueCase(row Row, parts []casePart) error {
 
 // outcomesByRecord returns one outcome per record of the command, merging the outcomes within each
 // case.
-func (c *pendingCommand) outcomesByRecord(outcomes []*apiv1.Outcome) (lines []Row, records []*apiv1.Outcome) {
+func (c *pendingCommand) outcomesByRecord(outcomes []*apiv1.Outcome) (rows []Row, recordOutcomes []*apiv1.Outcome) {
 	if !slices.ContainsFunc(c.items, continuesCase) {
 		return c.lines, outcomes
 	}
@@ -200,10 +201,10 @@ func (c *pendingCommand) outcomesByRecord(outcomes []*apiv1.Outcome) (lines []Ro
 		if suspended && !merged.Suspended {
 			merged = &apiv1.Outcome{Status: merged.Status, Refusal: merged.Refusal, Listing: merged.Listing, Suspended: true}
 		}
-		lines, records = append(lines, c.lines[start]), append(records, merged)
+		rows, recordOutcomes = append(rows, c.lines[start]), append(recordOutcomes, merged)
 		start = end
 	}
-	return lines, records
+	return rows, recordOutcomes
 }
 
 func continuesCase(item risk.Item) bool { return item.Op == risk.ItemAddIdentifier }
@@ -261,7 +262,7 @@ func sendItems(ctx context.Context, sender Sender, items []risk.Item, bodies []r
 // some or none of the case's identifiers.
 type existingCase struct {
 	size       int            // number of its identifiers
-	listing    risk.ListingID // any listing of the case; lifting it ends the case
+	listing    risk.ListingID // any listing of the case; ending it ends the whole case
 	keysInFile []listingKey
 	endedCount int              // identifiers that the file marks as ended
 	dropped    []risk.ListingID // listings whose identifiers are not in the file
@@ -297,8 +298,9 @@ func (c existingCases) add(l *apiv1.Listing, key listingKey, isInFile, hasEnded 
 // addEnded determines which cases and listings the import ends, and adds them to result.
 //
 // If the file contains only some identifiers of a case, the missing ones are removed from the case.
-// But if the remaining ones all belong to other cases that are complete in the file, the whole case
-// ends. For example, a changed phone number creates a new case, which replaces the old one.
+// However, a case that has been replaced ends entirely. It has been replaced if each identifier that
+// remains also belongs to another case, which the file contains in full. This happens, for example,
+// when a record's phone number changes.
 //
 // A case is kept if it has a kind of identifier that the file does not use, because such a case
 // came from another source.
@@ -315,9 +317,10 @@ func (c existingCases) addEnded(run *importRun, result *comparison) {
 		isListedElsewhere := !slices.ContainsFunc(entry.keysInFile, func(key listingKey) bool { return !inFullCase[key] })
 		switch {
 		case len(entry.keysInFile) == entry.size || len(entry.keysInFile)+entry.endedCount+len(entry.dropped) < entry.size:
+			// Keep the case: it is complete in the file, or came from another source.
 		case entry.endedCount > 0:
 			result.ended = append(result.ended, entry.listing)
-		case !run.Sync:
+		case !run.Sync: // only a sync ends listings that are missing from the file
 		case !run.Template.coversDate(entry.date):
 			run.result.Kept++
 		case isListedElsewhere:
@@ -328,14 +331,14 @@ func (c existingCases) addEnded(run *importRun, result *comparison) {
 	}
 }
 
-// ownCases is keyed by case ID.
+// rehashCandidates is keyed by case ID.
 type ownCases map[string]*ownCase
 
-// ownCase is one of our cases whose identifiers may have new tokens. The case is lifted once the
-// new tokens are listed.
+// rehashCandidate is one of our cases that may use outdated tokens (keyed hashes), for example after
+// a key change. Such a case is ended once its identifiers are listed under their new tokens.
 type ownCase struct {
 	size          int
-	listing       risk.ListingID // any listing of the case; lifting it ends the case
+	listing       risk.ListingID // any listing of the case; ending it ends the whole case
 	keys          []listingKey
 	hasNewerToken bool // an identifier of the case has a newer token
 }
@@ -351,10 +354,10 @@ func (c ownCases) add(l *apiv1.Listing, key listingKey, hasNewerToken bool) (err
 	return err
 }
 
-// replaced finds the outdated cases whose identifiers have all been relisted under their newest
-// tokens, and returns one listing from each. It adds the keys of the up-to-date cases to
+// findSupersededCases finds the outdated cases whose identifiers have all been relisted under their
+// newest tokens, and returns one listing from each. It adds the keys of the up-to-date cases to
 // listedKeys.
-func (c ownCases) replaced(m moves, listedKeys map[listingKey]bool) (endedListings []risk.ListingID) {
+func (c ownCases) replaced(newTokens moves, listedKeys map[listingKey]bool) (endedListings []risk.ListingID) {
 	for _, entry := range c {
 		for _, key := range entry.keys {
 			if !entry.hasNewerToken {
@@ -363,7 +366,7 @@ func (c ownCases) replaced(m moves, listedKeys map[listingKey]bool) (endedListin
 		}
 	}
 	for _, entry := range c {
-		isMissing := func(key listingKey) bool { return !listedKeys[m.newest(key)] }
+		isMissing := func(key listingKey) bool { return !listedKeys[newTokens.newest(key)] }
 		if entry.hasNewerToken && len(entry.keys) == entry.size && !slices.ContainsFunc(entry.keys, isMissing) {
 			endedListings = append(endedListings, entry.listing)
 		}

@@ -85,7 +85,7 @@ type batch struct {
 type checkRun struct {
 	*Checker
 	columns        []Column
-	doubled        [][2]int           // pairs of columns for one field; see doubledColumns
+	doubled        [][2]int           // see findSameFieldPairs
 	exceptions     *checkerExceptions // nil if the caller specified a node
 	hasPayeeColumn bool
 	keys           atomic.Pointer[Keyring]
@@ -140,7 +140,7 @@ func (c *Checker) Run(ctx context.Context, rows *RowReader) (int, error) {
 }
 
 // readBatches splits the file into batches. It sends each batch on two channels: work feeds the
-// goroutines that prepare batches, and run.inOrder preserves the file order.
+// goroutines that prepare batches, and run.batchesInFileOrder preserves the file order.
 func (run *checkRun) readBatches(ctx context.Context, rows *RowReader, work chan<- *batch) error {
 	defer close(work)
 	defer close(run.inOrder)
@@ -231,7 +231,7 @@ func (run *checkRun) makeQuestion(row *Row) (Question, error) {
 	return q, q.Validate()
 }
 
-// doubledColumns returns the pairs of columns that the caller has mapped to the same field of the
+// findSameFieldPairs returns the pairs of columns that the caller has mapped to the same field of the
 // payment. A row may fill either column of a pair. For example, a table may have one column for
 // credits and one for debits.
 func doubledColumns(columns []Column) (pairs [][2]int) {
@@ -299,18 +299,18 @@ func (run *checkRun) runStream(ctx context.Context, conn grpc.ClientConnInterfac
 	if err != nil {
 		return err
 	}
-	sent := make(chan *batch, run.window-1) // -1 for the batch that is being received
+	inFlight := make(chan *batch, run.window-1) // -1 for the batch that is being received
 	var sender sync.WaitGroup
 	resend := run.unanswered
-	sender.Go(func() { run.send(ctx, stream, resend, sent) })
+	sender.Go(func() { run.send(ctx, stream, resend, inFlight) })
 	run.unanswered = nil
 	var restorer apiv1.AnswerRestorer
-	for b := range sent {
+	for b := range inFlight {
 		if err == nil {
 			err = run.receive(stream, &restorer, b)
 		}
 		if err != nil {
-			cancel() // stops the sender, which then closes sent
+			cancel() // stops the sender, which then closes inFlight
 			run.unanswered = append(run.unanswered, b)
 		}
 	}
@@ -321,13 +321,13 @@ func (run *checkRun) runStream(ctx context.Context, conn grpc.ClientConnInterfac
 	return err
 }
 
-// send sends the batches in resend, and then new batches. It puts each batch into the channel sent
-// before it writes the batch to the stream, so that no batch is lost if the stream breaks. For the
-// same reason, it puts all batches of resend into the channel even after ctx is done.
-func (run *checkRun) send(ctx context.Context, stream apiv1.Checks_CheckStreamClient, resend []*batch, sent chan<- *batch) {
-	defer close(sent)
+// send sends the batches in resend, and then new batches. Each batch is added to inFlight before it
+// is written, so that no batch is lost if the stream breaks. For the same reason, all batches in
+// resend are added even after ctx is done.
+func (run *checkRun) send(ctx context.Context, stream apiv1.Checks_CheckStreamClient, resend []*batch, inFlight chan<- *batch) {
+	defer close(inFlight)
 	for _, b := range resend {
-		sent <- b
+		inFlight <- b
 		if ctx.Err() == nil {
 			run.sendOne(ctx, stream, b)
 		}
@@ -342,7 +342,7 @@ func (run *checkRun) send(ctx context.Context, stream apiv1.Checks_CheckStreamCl
 				return
 			}
 			<-b.ready
-			sent <- b
+			inFlight <- b
 			run.sendOne(ctx, stream, b)
 		}
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// ExitInChinese returns a listing's appeal instructions with the English fields replaced by
-// Chinese. If the node sent no Chinese, it translates the texts of
+// ExitInChinese translates an "exit", the instructions for appealing against a listing. It replaces
+// the English fields with Chinese. If the node sent no Chinese, it translates the texts of
 // [risk.DefaultAppealInstructions]. Custom text is left unchanged.
 func ExitInChinese(exit apiv1.AnswerExit) apiv1.AnswerExit {
 	chinese := risk.AppealInstructions{How: exit.How, Papers: exit.Papers, Whom: exit.Whom}.Chinese()

@@ -22,8 +22,7 @@ type reportedPlace struct {
 // the listing of a terminal or shop expires in less than half that time.
 const cleanPlaceDays = 60
 
-// fraudDays is the number of days of confirmed frauds used to estimate how long disputes take to
-// arrive.
+// disputeSampleDays is how far back estimateDisputeDelay reads confirmed frauds.
 const fraudDays = 180
 
 // CleanPlaces finds terminals and shops that were listed for stolen-card fraud, but where our
@@ -67,8 +66,8 @@ func (c *Client) CleanPlaces(ctx context.Context, reporter risk.ID, now time.Tim
 	return cleanListings, nil
 }
 
-// undisputedAge returns the age at which a payment counts as undisputed, or zero if too few frauds
-// are known to estimate that age.
+// estimateDisputeDelay estimates how long disputes take to arrive. An older payment counts as
+// undisputed. The result is zero if too few frauds are known.
 func (c *Client) undisputedAge(ctx context.Context, now time.Time) (time.Duration, error) {
 	var delays []time.Duration
 	request := &apiv1.ListDecisionsRequest{Outcome: "confirmed_fraud", FromMs: now.AddDate(0, 0, -fraudDays).UnixMilli(), ToMs: now.UnixMilli()}

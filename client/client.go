@@ -33,7 +33,7 @@ type Client struct {
 	mu           sync.Mutex
 	openedOutbox *Outbox // opened lazily by the outbox method
 	conns        map[string]*grpc.ClientConn
-	own          ring // nodes of the client's institution
+	own          ring // circular failover list of our institution's nodes
 	all          ring // the same nodes, followed by other institutions' nodes
 	keys         *Keyring
 }
@@ -41,7 +41,7 @@ type Client struct {
 // Dial returns a client. It opens no connection before the first call. An empty endpoint means the profile's own node.
 func Dial(p *Profile, endpoint string) (*Client, error) { return DialVia(nil, p, endpoint) }
 
-// Reach opens a connection to an address. A nil Reach uses the default dialer.
+// Reach is a custom dial function. A nil Reach means the default dialer.
 type Reach func(ctx context.Context, address string) (net.Conn, error)
 
 // DialVia is like [Dial], but uses reach to open connections.
@@ -118,9 +118,11 @@ var retryTimeout = 5 * time.Second
 // askTimeout is the time limit of one attempt, after which another node is asked.
 const askTimeout = 10 * time.Second
 
-// Ask calls a node, and retries until a node answers or retryTimeout elapses. If the caller specified an endpoint,
-// only that node is called. Otherwise a second node is tried even if the first attempt used up retryTimeout. Use
-// Ask only for calls that are safe to repeat.
+// Ask calls a node, and retries until a node answers or retryTimeout elapses. Use it only for calls that are safe
+// to repeat.
+//
+// If the caller specified an endpoint, only that node is called. Without one, Ask fails over, and tries a second
+// node even if the first has used up retryTimeout.
 func (c *Client) Ask(ctx context.Context, call func(context.Context, grpc.ClientConnInterface) error) error {
 	deadline := time.Now().Add(retryTimeout)
 	var previousErr error
@@ -155,8 +157,8 @@ func (c *Client) Network(ctx context.Context) (*apiv1.NetworkResponse, error) {
 	return network, nil
 }
 
-// addNodes makes the network's nodes available for failover. The nodes of the client's institution come first.
-// Other nodes do not know the institution's exceptions, or any CA that it uses for its own client certificates.
+// addNodes makes the network's nodes available for failover. The nodes of the client's institution come first,
+// because only they know its exceptions (private advice overrides) and any CA of its own for client certificates.
 func (c *Client) addNodes(network *apiv1.NetworkResponse) {
 	includeOthers := c.caller.Institution != ""
 	c.mu.Lock()

@@ -26,8 +26,9 @@ func NewCodesChange(current *risk.InstitutionCodes) *CodesChange {
 	return &CodesChange{before: current, After: &after}
 }
 
-// Add adds names and identifier kinds to an institution. If the institution is new, the first name
-// becomes its code. Adding a retired name reactivates it.
+// Add adds names and identifier kinds to the institution called names[0]. An institution's names are
+// its code and its aliases. If the institution is new, names[0] becomes its code. Adding a retired
+// name reactivates it.
 func (c *CodesChange) Add(kinds risk.KindSet, names ...string) (*risk.InstitutionCodeEntry, error) {
 	names, err := normaliseNames(kinds, names)
 	if err != nil {

@@ -40,18 +40,18 @@ func (c *Client) CompareReports(ctx context.Context, comparison *risk.Comparison
 }
 
 const (
-	// minExtended is the minimum number of listings that justifies an Extend command.
+	// minListingsPerExtend is the minimum number of listings that justifies an Extend command.
 	minExtended = 32
 	// comparisonsInFlight limits concurrent comparisons.
 	comparisonsInFlight = 4
-	// sampleEvery reduces comparisons for a list that appears to be new. After sampleEvery commands
-	// with too few matches, only one command in every sampleEvery is compared.
+	// Comparing a new list is wasted work. A list is assumed to be new once sampleEvery commands
+	// have had too few matches. From then on, only one command in sampleEvery is compared.
 	sampleEvery = 8
-	// maxDates limits the distinct (expiry, source date) pairs among buffered records.
+	// maxDatePairs limits the distinct (expiry, source date) pairs among buffered records.
 	maxDates = 4096
 )
 
-// maxWaitingItems bounds memory use. The buffer is flushed when it holds this many identifiers.
+// maxBufferedItems bounds memory use. The buffer is flushed when it holds this many identifiers.
 // Tests override it.
 var maxWaitingItems = 1 << 21
 
@@ -68,7 +68,7 @@ type comparisons struct {
 	comparing []*comparedCommand // in file order
 	submitted int                // total commands added to comparing
 	misses    int                // commands with too few matches since buffering last began
-	waiting   *importBuffer      // the buffer; nil unless buffering
+	waiting   *importBuffer      // nil unless buffering
 
 	// comparedLedgerSize and comparedTime are the size and time of the oldest ledger state used by
 	// any comparison since the last flush. comparedLedgerSize is zero before the first comparison.
@@ -168,7 +168,7 @@ func (run *importRun) usableMatches(result *risk.ComparisonResult) map[int]risk.
 	return matches
 }
 
-// startWaiting starts buffering in a temporary file. If that fails, the rest of the file is sent as
+// startBuffering starts buffering in a temporary file. If that fails, the rest of the file is sent as
 // reports.
 func (run *importRun) startWaiting() {
 	records, err := newWaitingRecords()
@@ -214,7 +214,7 @@ func (w *importBuffer) addCommand(command *pendingCommand, matches map[int]risk.
 }
 
 // findExtension returns the index of the extension for these dates, creating it if needed. It
-// returns noExtension once maxDates is reached.
+// returns noExtension once maxDatePairs is reached.
 func (w *importBuffer) findExtension(expiry, sourceDate int64, extends bool) int16 {
 	key := [2]int64{expiry, sourceDate}
 	index, isKnown := w.indexOf[key]
@@ -232,9 +232,9 @@ func (w *importBuffer) findExtension(expiry, sourceDate int64, extends bool) int
 	return index
 }
 
-// recordKeys assigns a record's keys to an extension and returns its index. If an earlier record
-// with the same key is sent as a full report or has different dates, the order of the two records
-// matters. recordKeys then returns noExtension.
+// assignKeysToExtension assigns a record's keys to an extension and returns its index. If an earlier
+// record with the same key is sent as a full report or has different dates, the order of the two
+// records matters. The result is then noExtension.
 func (w *importBuffer) recordKeys(keys []listingKey, index int16) int16 {
 	hashes := make([]uint64, len(keys))
 	for i, key := range keys {

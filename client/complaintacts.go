@@ -11,7 +11,7 @@ import (
 )
 
 // NeedsAuditor reports whether an auditor must cosign an action on a complaint. This is the case
-// when the hub decides a complaint about its own listing.
+// when the hub (the network operator) decides a complaint about its own listing.
 func NeedsAuditor(c *apiv1.Complaint, act risk.ComplaintAct, hub string) bool {
 	return c.Reporter == hub && slices.Contains([]risk.ComplaintAct{risk.Uphold, risk.Amend, risk.Overturn}, act)
 }
@@ -31,7 +31,7 @@ func (s *Sealer) PrepareAct(author *Author, c *apiv1.Complaint, answer risk.Comp
 			readers = append(readers, signer.Reporter.String())
 		}
 	}
-	act.Words, keyless, err = s.Seal(content, readers...)
+	act.Words, keyless, err = s.Seal(content, readers...) // Words is the encrypted content
 	return act, keyless, err
 }
 
@@ -92,7 +92,8 @@ func ExplainActRefusal(name string) error {
 	return nil
 }
 
-// AcceptableComplaints returns the complaints in list whose Refusal is empty.
+// AcceptableComplaints returns the complaints in list that are not known to be refused. Each
+// [Objection] holds a prepared complaint in its Complaining field.
 func AcceptableComplaints(list []Objection) (complaints []PreparedComplaint) {
 	for _, objection := range list {
 		if objection.Refusal == "" {

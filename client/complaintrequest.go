@@ -22,7 +22,7 @@ type ComplaintRequest struct {
 	Network    string            `json:"network"`
 	From       string            `json:"from"` // the sender's reporter ID
 	Complaints []ComplaintToOpen `json:"complaints,omitempty"`
-	Answers    []ForwardedAct    `json:"answers,omitempty"`
+	Answers    []ForwardedAct    `json:"answers,omitempty"` // actions on existing complaints
 }
 
 // ForwardedAct is an action on a complaint that the hub opened for the institution. Receipt is the
@@ -80,8 +80,8 @@ func VerifyReceipt(c *apiv1.Complaint, receipt string) error {
 	return err
 }
 
-// PassAct asks the hub to act on a complaint that it opened for us. The receipt authorizes the
-// action. PassAct returns the name of the hub node that received the request.
+// PassAct forwards an action to the hub, for a complaint that the hub opened for us. The receipt
+// authorizes the action. PassAct returns the name of the hub node that received the request.
 func (s *Sealer) PassAct(ctx context.Context, hub HubNode, network risk.Hash, c *apiv1.Complaint, receipt string, act risk.ComplaintAct, content ComplaintContent) (node string, err error) {
 	if err := errors.Join(VerifyReceipt(c, receipt), ValidateForwardedAct(c, act)); err != nil {
 		return "", err
@@ -156,8 +156,8 @@ type ForwardedRequest struct {
 	sentAt      int64
 }
 
-// PassedToHub returns the requests that are waiting at the hub; see [Client.PassToHub]. It first
-// removes the requests whose IDs are in handledIDs.
+// PassedToHub fetches the hub's inbox: the requests that institutions have sent with
+// [Client.PassToHub]. It first removes the requests whose IDs are in handledIDs.
 func (c *Client) PassedToHub(ctx context.Context, handledIDs ...string) (list []ForwardedRequest, err error) {
 	return c.passedToHub(ctx, "", handledIDs)
 }

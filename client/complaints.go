@@ -178,7 +178,7 @@ func NewComplaintReceipt() (receipt string, id risk.ID) {
 // PreparedComplaint is an encrypted complaint that is ready to send.
 type PreparedComplaint struct {
 	risk.Filing
-	Words risk.Body
+	Words risk.Body // the encrypted [ComplaintContent]
 }
 
 // Complain opens complaints in one command. The outcomes are in the same order as list.
@@ -194,7 +194,7 @@ func Complain(ctx context.Context, sender Sender, list []PreparedComplaint) (*ap
 // PreparedAct is an encrypted action on a complaint that is ready to send.
 type PreparedAct struct {
 	risk.ComplaintAnswer
-	Words risk.Body
+	Words risk.Body // the encrypted content
 }
 
 // AnswerComplaints sends actions on complaints. The outcomes are in the same order as list.

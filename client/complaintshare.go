@@ -14,7 +14,7 @@ import (
 
 // DecryptedStep holds the decrypted content of one step of a complaint, or the decryption error.
 type DecryptedStep struct {
-	Words *ComplaintContent // the content; nil if the step has none
+	Words *ComplaintContent // the decrypted content; nil if the step has none
 	Err   error
 }
 
@@ -33,7 +33,7 @@ func (p *Profile) DecryptSteps(c *apiv1.Complaint) []DecryptedStep {
 func decryptSteps(c *apiv1.Complaint, privateKeys [][]byte, keysErr error) []DecryptedStep {
 	steps, contentKeys := make([]DecryptedStep, len(c.Steps)), []([]byte){}
 	for i, step := range slices.Backward(c.Steps) { // newest first, since a share unlocks earlier steps
-		if len(step.Words) == 0 { // Words is the encrypted content here
+		if len(step.Words) == 0 { // the step has no encrypted content
 			continue
 		}
 		if keysErr != nil {

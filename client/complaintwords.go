@@ -88,10 +88,10 @@ func (s *Sealer) Seal(content ComplaintContent, readers ...string) (body risk.Bo
 	return Seal(content, s.keys, s.withAuditors(append([]string{s.Hub, s.Own}, readers...))...)
 }
 
-// Objection is a prepared complaint and the receipt to give to the complainant. If the complaint
-// would be refused, Receipt is empty and Refusal holds the reason.
+// Objection is one result of [Sealer.PrepareComplaints]: a complaint, and the receipt to give to the
+// complainant. If the complaint would be refused, Receipt is empty and Refusal holds the reason.
 type Objection struct {
-	Complaining      // embedded alias for PreparedComplaint
+	Complaining      // the complaint; Complaining is the old name of [PreparedComplaint]
 	Receipt, Refusal string
 }
 

@@ -35,10 +35,10 @@ type conformanceSet struct {
 
 type checkVector struct {
 	Kind string `json:"kind"`
-	// Listed is the value that the hub lists. Spelled holds alternative spellings of it.
+	// Listed is the value that the hub lists. Spelled holds other spellings, which must match it.
 	Listed  string   `json:"listed"`
 	Spelled []string `json:"spelled"`
-	Clear   []string `json:"clear"`   // similar, but not listed
+	Clear   []string `json:"clear"`   // similar values that must not match
 	Refused []string `json:"refused"` // not valid identifiers
 }
 
@@ -92,8 +92,8 @@ func (s *conformanceSet) listedAsNDJSON() io.Reader {
 	return &list
 }
 
-// Conformance is the report of a conformance test. The command that moves an institution to the "shadow" stage
-// includes the hash of the report file.
+// Conformance is the report of a conformance test. An institution needs one to enter the "shadow" stage, in which
+// it runs a node but does not act on the answers yet. The command for that change includes the report file's hash.
 type Conformance struct {
 	Network  string   `json:"network"`
 	Node     string   `json:"node"` // the node's API address
@@ -106,8 +106,8 @@ type Conformance struct {
 	Failures []string `json:"failures"`
 }
 
-// ProveConformance verifies a conformance report and returns the hash of its text. The test must have passed within
-// the last 30 days, on the given network and node, using this program's vectors.
+// ProveConformance verifies a conformance report and returns its hash, as proof that the test passed. The test must
+// have run in the last 30 days, on the given network and node, using this program's vectors.
 func ProveConformance(text, network []byte, node string, now time.Time) (risk.Hash, error) {
 	var report Conformance
 	if err := json.Unmarshal(text, &report); err != nil || report.Network == "" {
@@ -141,8 +141,8 @@ func RunConformance(ctx context.Context, c *Client) (*Conformance, error) {
 }
 
 // RunConformanceOf is like [RunConformance], but reporter identifies the institution that owns the node. An empty
-// reporter means the profile's own institution. Until the institution is live, the node must mark its answers as
-// unenforced.
+// reporter means the profile's own institution. Until the institution is live, payment systems must not act on the
+// node's answers, so the node must set Unenforced in each of them.
 func RunConformanceOf(ctx context.Context, c *Client, reporter string) (*Conformance, error) {
 	c.pinned = true
 	set, err := loadConformanceSet()

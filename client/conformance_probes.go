@@ -156,8 +156,8 @@ type commandVector struct {
 // The node can decode the unchanged command, and refuses it because it is for another network. The
 // node cannot decode a command that has lost or gained a byte.
 var commandForms = []struct {
-	name, answer string
-	spoil        func(signed []byte) []byte
+	name, wantRefusal string
+	transform         func(signed []byte) []byte
 }{
 	{"as it is", risk.WrongNetwork.String(), func(signed []byte) []byte { return signed }},
 	{"cut off", risk.Malformed.String(), func(signed []byte) []byte { return signed[:len(signed)-1] }},
@@ -170,7 +170,7 @@ func (r *conformanceRun) probeCommand(v *commandVector) {
 	for _, form := range commandForms {
 		err := decodeErr
 		if err == nil {
-			err = r.verifySubmitRefused(form.spoil(raw), form.answer)
+			err = r.verifySubmitRefused(form.transform(raw), form.wantRefusal)
 		}
 		r.recordProbe("command "+form.name, v.Kind, err)
 	}
@@ -201,15 +201,15 @@ func (v *commandVector) decodeAndVerify() ([]byte, error) {
 	return raw, nil
 }
 
-// verifySubmitRefused submits a command, and verifies that the node refuses it with the given answer.
-func (r *conformanceRun) verifySubmitRefused(signed []byte, answer string) error {
+// verifySubmitRefused submits a command, and verifies that the node refuses it with wantRefusal.
+func (r *conformanceRun) verifySubmitRefused(signed []byte, wantRefusal string) error {
 	conn, err := r.client.Conn(r.client.Endpoint())
 	if err != nil {
 		return err
 	}
 	_, err = apiv1.NewCommandsClient(conn).Submit(r.ctx, &apiv1.SubmitRequest{Signed: signed})
-	if err == nil || !strings.HasPrefix(status.Convert(err).Message(), answer+": ") {
-		return fmt.Errorf("the node returned %v, want the refusal %s", err, answer)
+	if err == nil || !strings.HasPrefix(status.Convert(err).Message(), wantRefusal+": ") {
+		return fmt.Errorf("the node returned %v, want the refusal %s", err, wantRefusal)
 	}
 	return nil
 }

@@ -20,7 +20,7 @@ import (
 // a table. Nodes receive only tokens (keyed hashes) of these values.
 type CreditCodes struct {
 	// Unreadable is the number of invalid credit codes, and FirstError describes the first one.
-	// The merchants on those lines are still watched for new listings.
+	// Only the code is dropped: the node can still report new listings of that line's merchant.
 	Unreadable int
 	FirstError error
 
@@ -53,7 +53,8 @@ func (list *CreditCodes) add(keys *Keyring, row Row, merchantColumn, companyColu
 	}
 }
 
-// ReadWatched is like [Client.ReadTokens]. For a table of merchants, it also returns their credit codes.
+// ReadWatched reads the subjects that a node should watch for new listings. It is like
+// [Client.ReadTokens], but for a table of merchants it also returns their credit codes.
 func (c *Client) ReadWatched(ctx context.Context, kind risk.Kind, rows *RowReader, exact bool, reject func(line int, err error)) ([]risk.TokenLookup, *CreditCodes, error) {
 	keys, err := c.Keyring(ctx)
 	if err != nil {
@@ -74,10 +75,12 @@ func (c *Client) ReadWatched(ctx context.Context, kind risk.Kind, rows *RowReade
 // maxWatchedMerchants is the maximum number of merchants in one message.
 const maxWatchedMerchants = 20_000
 
-// WatchCreditCodes replaces the list of watched merchants that have credit codes. The network may
-// ask whether such a merchant is the same business as one that was already reported.
-// WatchCreditCodes returns any such questions that are still open, and the merchant numbers that
-// they refer to. list may be nil.
+// WatchCreditCodes sends our merchants' credit codes to the node, replacing the previous list. list
+// may be nil.
+//
+// The codes are compared with those of reported merchants. A match raises a question for our
+// institution: are the two merchants the same business? WatchCreditCodes returns the open questions
+// and the merchant numbers that they refer to.
 func (c *Client) WatchCreditCodes(ctx context.Context, list *CreditCodes) (questions []*apiv1.MerchantLink, numbers IdentifiersByToken, err error) {
 	var merchants []merchantWithCode
 	if list != nil {

@@ -58,8 +58,8 @@ func subjectColumn(rows *RowReader, kind risk.Kind) int {
 	return -1
 }
 
-// NameSubjects builds a map from tokens to identifiers by reading a list or table of one kind of
-// identifier. It also returns the tokens, and calls reject for each invalid line.
+// NameSubjects reads a list or table of identifiers of one kind. It returns their tokens, and a map
+// that gives the identifier ("name") behind each token. It calls reject for each invalid line.
 func (c *Client) NameSubjects(ctx context.Context, kind risk.Kind, in io.Reader, reject func(line int, err error)) (IdentifiersByToken, []*apiv1.AskedToken, error) {
 	rows, err := SubjectRows(in, kind, RowOptions{Format: FormatValues, Guess: true})
 	if err != nil {

@@ -68,16 +68,16 @@ func acceptInstitutions(config *tls.Config, names []string) *tls.Config {
 	return config
 }
 
-// acceptAndRecordOthers returns a TLS config that accepts nodes of any institution. Each handshake stores the node's
-// institution in foreign, or nil if that institution is in names.
-func acceptAndRecordOthers(config *tls.Config, names []string, foreign *atomic.Pointer[string]) *tls.Config {
+// acceptAnyInstitution returns a TLS config that accepts nodes of any institution. Each handshake stores the node's
+// institution in otherInstitution, or nil if it is one of ownInstitutions.
+func acceptAndRecordOthers(config *tls.Config, ownInstitutions []string, otherInstitution *atomic.Pointer[string]) *tls.Config {
 	config = config.Clone()
 	config.VerifyConnection = func(state tls.ConnectionState) error {
 		name := institutionOf(state.PeerCertificates[0])
-		if slices.Contains(names, name) {
-			foreign.Store(nil)
+		if slices.Contains(ownInstitutions, name) {
+			otherInstitution.Store(nil)
 		} else {
-			foreign.Store(&name)
+			otherInstitution.Store(&name)
 		}
 		return nil
 	}

@@ -35,10 +35,10 @@ type CommandDraft struct {
 
 // DraftTrial is the result of running a rule set against past payments.
 type DraftTrial struct {
-	Set  string `json:"set"`  // SHA-256 of the rule set, 64 hex digits
+	Set  string `json:"set"`  // the rule set's SHA-256 hash, as 64 hex digits
 	Text string `json:"text"` // the results, or the reason they are missing
-	// Stopped is the share of payments, in millionths, that this rule set would stop but the active
-	// rule set allows. It is nil if unknown, as in a draft loaded from a file.
+	// Stopped is how many payments per million this rule set would stop although the active rule
+	// set allows them. It is nil if unknown, as in a draft loaded from a file.
 	Stopped *uint32 `json:"-"`
 }
 
@@ -283,8 +283,8 @@ func KeysInUse(keys []*apiv1.AuthorKey, now time.Time) (ids []risk.ID, err error
 	return ids, nil
 }
 
-// MaySign reports whether any of the given keys still needs to sign. It returns an error if none of
-// them is a signer.
+// MaySign reports whether any of the given keys can add a missing signature. It returns an error if
+// none of them is a signer.
 func (d *CommandDraft) MaySign(keys ...risk.ID) (bool, error) {
 	signed, missing := d.Signers()
 	isGiven := func(id risk.ID) bool { return slices.Contains(keys, id) }

@@ -31,9 +31,9 @@ func (e *AddedToDraftError) Error() string {
 	return fmt.Sprintf("the command was not sent: key %s has to sign it too", joinIDs(missing))
 }
 
-// Drafting returns an author that signs commands without sending them. [Author.Do] then returns an
-// [AddedToDraftError], and the cosigners have a day to sign. The cosigner keys must belong to the same
-// institution.
+// Drafting returns a copy of the author that adds its commands to a draft instead of sending them.
+// [Author.Do] then returns an [AddedToDraftError], and the cosigners have a day to sign. The cosigner
+// keys must belong to the same institution.
 func (a *Author) Drafting(cosigners ...risk.ID) *Author {
 	var signers []risk.Signer
 	for _, id := range cosigners {
@@ -42,7 +42,7 @@ func (a *Author) Drafting(cosigners ...risk.ID) *Author {
 	return a.DraftingWith(signers...)
 }
 
-// DraftingWith is like [Author.Drafting], but the keys may belong to other institutions. For
+// DraftingWith is like [Author.Drafting], but accepts cosigners from other institutions. For
 // example, an auditor cosigns when the hub decides a complaint about its own listing.
 func (a *Author) DraftingWith(cosigners ...risk.Signer) *Author {
 	clone := *a

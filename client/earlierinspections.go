@@ -33,11 +33,11 @@ type earlierResults struct {
 	passedAt        int64 // time of the passed inspection; if undated, time of the lift
 }
 
-// passedDatePattern matches the date that liftNote appends.
+// passedDatePattern matches the date that passedInspectionNote appends.
 var passedDatePattern = regexp.MustCompile(` \(inspected on ([0-9]{4}-[0-9]{2}-[0-9]{2})\)$`)
 
-// liftNote returns the note for lifting a listing after a passed inspection. It appends the date if
-// there is room.
+// passedInspectionNote returns the note to record when a passed inspection ends a listing. It
+// appends the date if there is room.
 func (i *inspections) liftNote(date string) string {
 	if noteWithDate := fmt.Sprintf("%s (inspected on %s)", i.note, date); date != "" && len(noteWithDate) <= risk.MaxTextBytes {
 		return noteWithDate

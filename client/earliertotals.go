@@ -16,10 +16,11 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Institutions report their payment figures daily, which is called closing a day. Payments from
-// before the first closed day are entered once by the hub, as [figures.EarlierTotals]. Nodes store
-// them as a closed day with the special date [risk.EarlierTotalsDate]. Only the hub can commit a
-// hash for that date to the ledger, and readers accept only totals that match the hash.
+// Institutions report their payment figures daily, which is called closing a day. The payments
+// before the first closed day are summed up in [figures.EarlierTotals]. The hub (the network
+// operator) enters these totals once. Nodes store them as a closed day with the special date
+// [risk.EarlierTotalsDate]. Only the hub can commit a hash for that date to the ledger, and readers
+// accept only totals that match the hash.
 
 // EarlierTotalsNode is the part of [Client] that stores closed days and looks up their hashes in
 // the ledger.
@@ -57,7 +58,7 @@ func PlanEarlierTotals(ctx context.Context, node EarlierTotalsNode, totals figur
 	if err != nil {
 		return nil, err
 	}
-	stored, err := node.KeptDays(ctx, risk.EarlierTotalsDate, risk.EarlierTotalsDate, true)
+	stored, err := node.KeptDays(ctx, risk.EarlierTotalsDate, risk.EarlierTotalsDate, true) // our own stored totals
 	if err != nil {
 		return nil, err
 	}
@@ -131,9 +132,9 @@ func (c *EarlierTotalsChange) Send(ctx context.Context, sender Sender, now time.
 	if err != nil {
 		return err
 	}
-	// Again tells the node that it already has this version, and only the encryption is new.
+	// The Again field tells the node that it already has this version, and only the encryption is new.
 	day := &apiv1.ClosedDay{Date: risk.EarlierTotalsDate, Version: uint32(c.Totals.Version), ClosedAtMs: now.UnixMilli(), Sealed: encrypted, Again: c.Totals == c.Before}
-	if err := c.node.KeepDays(ctx, []*apiv1.ClosedDay{day}); err != nil || c.isCommitted {
+	if err := c.node.KeepDays(ctx, []*apiv1.ClosedDay{day}); err != nil || c.isCommitted { // KeepDays stores the day
 		return err
 	}
 	commitment := risk.DayCommitment{Day: risk.EarlierTotalsDay, Version: uint16(c.Totals.Version), Hash: risk.CommitDay(c.Totals.CommitmentText())}

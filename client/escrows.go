@@ -68,7 +68,8 @@ func (c *Client) RekeyEscrow(ctx context.Context, id, merchant string) (*apiv1.E
 	})
 }
 
-// ChangeEscrow records a person's decision about an escrow.
+// ChangeEscrow records a person's decision about an escrow, such as to pay the merchant, refund the
+// buyer or end the escrow.
 func (c *Client) ChangeEscrow(ctx context.Context, in *apiv1.ChangeEscrowRequest) (*apiv1.Escrow, error) {
 	return callEscrows(ctx, c, apiv1.EscrowsClient.ChangeEscrow, in)
 }

@@ -23,7 +23,8 @@ type Exception struct {
 	Advice  risk.Advice
 	Until   time.Time
 	Comment string
-	// Anybody permits values that match many people, such as NULL, qq.com or 0.0.0.0/0.
+	// Anybody confirms that the exception is meant for anybody who has Value. It is required if many
+	// people share the value, as with NULL, qq.com or 0.0.0.0/0.
 	Anybody bool
 }
 
@@ -148,7 +149,8 @@ func (c *Client) Overrides(ctx context.Context) ([]*apiv1.Override, error) {
 }
 
 // HasEndedWithEpoch reports whether an exception has lapsed because the key that hashed its
-// identifier was retired. epochs holds the numbers of the keys in use; see [Client.Network].
+// identifier was retired. Each key has a number, its epoch. epochs lists the keys in use; see
+// [Client.Network].
 func HasEndedWithEpoch(o *apiv1.Override, epochs []uint32) bool {
 	return len(o.Tokens) > 0 && len(epochs) > 0 &&
 		!slices.ContainsFunc(o.Tokens, func(t *apiv1.AskedListing) bool { return t.Epoch >= slices.Min(epochs) })
@@ -214,7 +216,8 @@ func (c *Client) OverridesWithoutListing(ctx context.Context, limit int) (list [
 	return list, more, err
 }
 
-// EndOverrides ends exceptions by their tokens, and returns how many were in force.
+// EndOverrides ends exceptions by their tokens, and returns how many were in force. Unlike
+// [Client.RemoveOverrides], it sends list unchanged, in a single request.
 func (c *Client) EndOverrides(ctx context.Context, list []*apiv1.Override) (ended int, err error) {
 	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.OverrideBatchResponse, error) {
 		return apiv1.NewOverridesClient(conn).RemoveOverrides(ctx, &apiv1.OverrideBatch{Overrides: list})
@@ -245,11 +248,12 @@ func (c *Client) PutOverrides(ctx context.Context, list []*apiv1.Override) (chan
 type OwnExceptions struct {
 	// Advice is the minimum advice for those subjects. It must be stricter than allow.
 	Advice risk.Advice
-	// To is the function that stores the exceptions on a node, as [Client.PutOverrides] does.
+	// To stores the exceptions on a node. It is usually [Client.PutOverrides].
 	To func(context.Context, []*apiv1.Override) (changed int, err error)
 }
 
-// setOwnExceptions creates an exception for each accepted listing of a command.
+// setOwnExceptions creates an exception for each accepted listing of a command. run.Own holds the
+// [OwnExceptions] settings.
 func (run *importRun) setOwnExceptions(command *pendingCommand, receipt *apiv1.Receipt) error {
 	var list []*apiv1.Override
 	epoch := uint32(run.Keys.ring.Epochs()[0]) // listings use the newest epoch

@@ -32,25 +32,25 @@ type matchedListing struct {
 
 func (l matchedListing) id() risk.ListingID { return risk.ListingID{Leaf: l.leaf, Item: l.item} }
 
-// sendWaiting flushes the buffered records. It extends the listings of unchanged records first. It
-// then sends the remaining records as reports, including any whose extension was refused. isLast
+// flushRecordBuffer sends the buffered records. It extends the listings of unchanged records first.
+// It then sends the remaining records as reports, including any whose extension was refused. isLast
 // marks the end of the file.
 func (run *importRun) sendWaiting(isLast bool) error {
 	if err := run.finishComparisons(0); err != nil || run.waiting == nil {
 		return err
 	}
-	waiting := run.waiting
-	if err := waiting.records.finish(); err != nil {
+	buffer := run.waiting
+	if err := buffer.records.finish(); err != nil {
 		return temporaryFileError(err)
 	}
-	if err := run.sendExtensions(waiting, isLast); err != nil {
+	if err := run.sendExtensions(buffer, isLast); err != nil {
 		return err
 	}
-	if err := run.setExceptionsForExtended(waiting); err != nil {
+	if err := run.setExceptionsForExtended(buffer); err != nil {
 		return err
 	}
-	if slices.Contains(waiting.needsReport, true) {
-		if err := waiting.visitCommands(true, func(command *pendingCommand) error {
+	if slices.Contains(buffer.needsReport, true) {
+		if err := buffer.visitCommands(true, func(command *pendingCommand) error {
 			run.send(command)
 			return run.ctx.Err()
 		}); err != nil {
@@ -73,21 +73,22 @@ func (run *importRun) waitForCommands() {
 	}
 }
 
+// An Extend command is dense if it is full and refers to few ledger entries (leaves).
 const (
 	// denseCheckInterval is how many listings must be added to a group before sendDenseExtensions
 	// examines it again.
 	denseCheckInterval = 4 * risk.MaxItems
-	// maxDenseLeaves is the most ledger entries (leaves) that a dense command may refer to. Each
-	// adds up to 74 bytes to the command.
+	// maxDenseLeaves is the most leaves that a dense command may refer to. Each leaf adds at most
+	// 74 bytes to the command.
 	maxDenseLeaves = 4
 )
 
 // sendDenseExtensions sends dense Extend commands early, so that the nodes can work while the file
-// is still being read. A command is dense if it is full and refers to few ledger entries. Such
-// commands occur when the records are in the same order as in the previous import.
-func (run *importRun) sendDenseExtensions(waiting *importBuffer) {
-	for i := range waiting.extensions {
-		e := &waiting.extensions[i]
+// is still being read. Such commands occur when the records are in the same order as in the
+// previous import.
+func (run *importRun) sendDenseExtensions(buffer *importBuffer) {
+	for i := range buffer.extensions {
+		e := &buffer.extensions[i]
 		if len(e.listings)-e.examined < denseCheckInterval {
 			continue
 		}
@@ -96,7 +97,7 @@ func (run *importRun) sendDenseExtensions(waiting *importBuffer) {
 		for len(rest) > 0 {
 			ids, n, isFull := nextExtendBatch(rest)
 			if isFull && countLeaves(ids) <= maxDenseLeaves {
-				run.startExtension(waiting, e, ids, rest[:n])
+				run.startExtension(buffer, e, ids, rest[:n])
 			} else {
 				e.listings = append(e.listings, rest[:n]...)
 			}
@@ -107,33 +108,33 @@ func (run *importRun) sendDenseExtensions(waiting *importBuffer) {
 }
 
 // sendExtensions sends the remaining [risk.Extend] commands and waits for all of them to finish.
-func (run *importRun) sendExtensions(waiting *importBuffer, showProgress bool) error {
+func (run *importRun) sendExtensions(buffer *importBuffer, showProgress bool) error {
 	total, reportProgress := 0, func(int) {}
-	for _, e := range waiting.extensions {
+	for _, e := range buffer.extensions {
 		total += len(e.listings)
 	}
 	if showProgress && total > 0 {
 		reportProgress = run.beginStage("extend", total)
 	}
-	for i := range waiting.extensions {
-		e := &waiting.extensions[i]
+	for i := range buffer.extensions {
+		e := &buffer.extensions[i]
 		if len(e.listings) < minExtended {
-			run.recordNotExtended(waiting, e.listings)
+			run.recordNotExtended(buffer, e.listings)
 			reportProgress(len(e.listings))
 			continue
 		}
 		for rest := sortListings(e.listings); len(rest) > 0 && run.ctx.Err() == nil; {
 			ids, n, _ := nextExtendBatch(rest)
-			run.startExtension(waiting, e, ids, rest[:n])
+			run.startExtension(buffer, e, ids, rest[:n])
 			rest = rest[n:]
 			reportProgress(n)
 		}
 	}
-	waiting.extending.Wait()
-	for _, record := range waiting.notExtended {
-		waiting.needsReport[record] = true
+	buffer.extending.Wait()
+	for _, record := range buffer.notExtended {
+		buffer.needsReport[record] = true
 	}
-	return cmp.Or(waiting.extendErr, run.ctx.Err())
+	return cmp.Or(buffer.extendErr, run.ctx.Err())
 }
 
 func sortListings(listings []matchedListing) []matchedListing {
@@ -154,15 +155,15 @@ func countLeaves(ids []risk.ListingID) (n int) {
 }
 
 // startExtension sends one command in the background. It blocks while too many are in flight.
-func (run *importRun) startExtension(waiting *importBuffer, e *extension, ids []risk.ListingID, listings []matchedListing) {
+func (run *importRun) startExtension(buffer *importBuffer, e *extension, ids []risk.ListingID, listings []matchedListing) {
 	command := &risk.Extend{Size: run.comparedLedgerSize, Time: run.comparedTime, Expiry: e.expiry, SourceDate: e.sourceDate, Listings: ids}
-	waiting.extending.Add(1)
+	buffer.extending.Add(1)
 	run.group.Go(func() error {
-		defer waiting.extending.Done()
-		err := run.sendExtension(waiting, command, listings)
+		defer buffer.extending.Done()
+		err := run.sendExtension(buffer, command, listings)
 		run.mu.Lock()
 		defer run.mu.Unlock()
-		waiting.extendErr = cmp.Or(waiting.extendErr, err)
+		buffer.extendErr = cmp.Or(buffer.extendErr, err)
 		return err
 	})
 }
@@ -177,6 +178,7 @@ func nextExtendBatch(listings []matchedListing) (ids []risk.ListingID, n int, is
 		if n > 0 && l.id() == listings[n-1].id() {
 			continue
 		}
+		// The command would name len(ids)+1 listings. It would change the others indirectly.
 		if affected += int(l.size); affected > risk.MaxItems || affected-len(ids)-1 > risk.MaxIndirectChanges {
 			return ids, n, true
 		}
@@ -187,10 +189,10 @@ func nextExtendBatch(listings []matchedListing) (ids []risk.ListingID, n int, is
 
 // sendExtension sends one command and counts the outcomes. Refused records are resent later as
 // ordinary reports, which gives them a proper outcome or error.
-func (run *importRun) sendExtension(waiting *importBuffer, command *risk.Extend, listings []matchedListing) error {
+func (run *importRun) sendExtension(buffer *importBuffer, command *risk.Extend, listings []matchedListing) error {
 	receipt, err := run.To.Do(run.ctx, command, nil, nil)
 	if _, isRefused := errors.AsType[*RefusedError](err); isRefused {
-		run.recordNotExtended(waiting, listings)
+		run.recordNotExtended(buffer, listings)
 		return nil
 	}
 	if err != nil {
@@ -211,7 +213,7 @@ func (run *importRun) sendExtension(waiting *importBuffer, command *risk.Extend,
 		outcome := receipt.Outcomes[outcomeIndex]
 		switch {
 		case outcome.Status == risk.Refused.String():
-			waiting.notExtended = append(waiting.notExtended, l.record)
+			buffer.notExtended = append(buffer.notExtended, l.record)
 		case outcome.Status == risk.Extended.String() && !isRepeated:
 			run.result.Extended++
 		default:
@@ -225,22 +227,22 @@ func (run *importRun) sendExtension(waiting *importBuffer, command *risk.Extend,
 }
 
 // recordNotExtended marks the listings' records to be sent as reports.
-func (run *importRun) recordNotExtended(waiting *importBuffer, listings []matchedListing) {
+func (run *importRun) recordNotExtended(buffer *importBuffer, listings []matchedListing) {
 	run.mu.Lock()
 	defer run.mu.Unlock()
 	for _, l := range listings {
-		waiting.notExtended = append(waiting.notExtended, l.record)
+		buffer.notExtended = append(buffer.notExtended, l.record)
 	}
 }
 
 // setExceptionsForExtended creates our institution's exceptions (advice overrides) for the records
 // that were extended rather than reported.
-func (run *importRun) setExceptionsForExtended(waiting *importBuffer) error {
+func (run *importRun) setExceptionsForExtended(buffer *importBuffer) error {
 	if run.Own == nil { // the import creates no exceptions
 		return nil
 	}
 	accepted := &apiv1.Outcome{Status: risk.Extended.String()}
-	return waiting.visitCommands(false, func(command *pendingCommand) error {
+	return buffer.visitCommands(false, func(command *pendingCommand) error {
 		receipt := &apiv1.Receipt{Leaf: run.ledgerSizeAfterExtend - 1, Outcomes: slices.Repeat([]*apiv1.Outcome{accepted}, len(command.items))}
 		return run.setOwnExceptions(command, receipt)
 	})
@@ -248,9 +250,9 @@ func (run *importRun) setExceptionsForExtended(waiting *importBuffer) error {
 
 // visitCommands groups buffered records into commands and calls visit for each command. If
 // needsReport is true, it selects the records that must be reported; otherwise, the extended ones.
-func (waiting *importBuffer) visitCommands(needsReport bool, visit func(*pendingCommand) error) error {
+func (buffer *importBuffer) visitCommands(needsReport bool, visit func(*pendingCommand) error) error {
 	command := newPendingCommand()
-	err := waiting.records.visit(func(number int) bool { return waiting.needsReport[number] == needsReport }, func(row Row, parts []casePart) error {
+	err := buffer.records.visit(func(number int) bool { return buffer.needsReport[number] == needsReport }, func(row Row, parts []casePart) error {
 		if !command.hasSpaceFor(parts) {
 			if err := visit(command); err != nil {
 				return err

@@ -18,7 +18,7 @@ import (
 type CallError struct {
 	Address string
 	Status  *status.Status
-	Alone   bool // true if no other node can serve the call
+	Alone   bool // only this node can serve the call, so the message suggests no other
 }
 
 func (e *CallError) Error() string {
@@ -74,8 +74,8 @@ func connectionCause(message string) string {
 // GRPCStatus lets [status.Code] see the code.
 func (e *CallError) GRPCStatus() *status.Status { return e.Status }
 
-// explain wraps a gRPC error in an error with a readable text, usually a [CallError]. It returns
-// other errors unchanged.
+// wrapCallError wraps a gRPC error in an error with a readable text, usually a [CallError]. It
+// returns other errors unchanged.
 func explain(address string, err error) error {
 	if err == nil {
 		return nil

@@ -35,8 +35,8 @@ func SendFinding(ctx context.Context, to Sender, result risk.FindingResult, list
 	return receipt, errors.Join(err, firstRefusal(receipt, listings))
 }
 
-// Lives returns the maximum lifetime of listings, by risk code. otherDays is the maximum lifetime
-// in days for all codes that are not in lifetimes.
+// Lives returns how long listings may live, by risk code. otherDays is the limit in days for all
+// codes that are not in lifetimes.
 func (c *Client) Lives(ctx context.Context) (lifetimes []risk.MaxLifetime, otherDays uint32, err error) {
 	out, err := query(ctx, c, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.LivesResponse, error) {
 		return apiv1.NewRegistryClient(conn).Lives(ctx, &apiv1.LivesRequest{})

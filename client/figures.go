@@ -28,7 +28,8 @@ type ClosedDaySource interface {
 	Profile() *Profile
 }
 
-// FigureNode is the part of [Client] that fetches and stores closed days.
+// FigureNode is the part of [Client] that handles payment figures. KeepDays stores closed days, and
+// KeptDays fetches them.
 type FigureNode interface {
 	SealingNode
 	Institutions(ctx context.Context) ([]*apiv1.Institution, error)
@@ -166,8 +167,8 @@ type CloseDayResult struct {
 	// Amounts and AmountsBefore are the totals by currency of the new and the previous version.
 	Amounts       []figures.Sum `json:"amounts"`
 	AmountsBefore []figures.Sum `json:"amounts_before"`
-	// StoredWithoutWalletNames means that only the brands of the payers' wallets, such as K PLUS, are
-	// missing from the stored version. A correction adds them.
+	// StoredWithoutWalletNames means that the stored version is the same, except that it lacks wallet
+	// names, such as K PLUS. A correction adds them.
 	StoredWithoutWalletNames bool `json:"lacks_wallet_names,omitempty"`
 }
 

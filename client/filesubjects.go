@@ -2,8 +2,9 @@ package client
 
 import "github.com/risknet/risknet/risk"
 
-// claim is what a listing asserts about its subject: the identifier kind, list,
-// risk code and origin. An import may remove only listings whose claim occurs in its file.
+// A claim is what a listing says, regardless of its subject. An example is "this account is on the
+// blacklist for fraud, according to this source". An import may remove only listings whose claim
+// occurs in its file.
 type claim struct {
 	kind   risk.Kind
 	list   risk.List

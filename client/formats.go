@@ -43,9 +43,11 @@ func NewRowReader(in io.Reader, o RowOptions) (*RowReader, error) {
 	return listfile.NewRowReader(in, o)
 }
 
-// setRemovableSanctions determines which listings may be removed when a published sanctions list is
-// imported. Uncertain aliases, which are on the watch list, may be removed too. A name is kept if
-// it could have come from a separate alias file that this import did not read.
+// configureSanctionsSync adjusts which listings an import of a sanctions list may remove.
+//
+// A sanctions list marks some aliases as weak (uncertain). These are imported into the watch list,
+// so the import may remove listings there too. Some sanctions lists keep their aliases in a separate
+// file. If that file was not read, the import keeps any name that could have come from it.
 func (run *importRun) setRemovableSanctions(rows *RowReader) {
 	if run.subjects == nil {
 		return

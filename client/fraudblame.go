@@ -55,13 +55,14 @@ const skippedVictim = "the payer is the victim, because the card was misused; to
 
 // handleCardPresent skips the payer of a card-present payment, and reports the place with a risk
 // code that depends on who is to blame. It returns handled == false for any other subject, which
-// the caller treats as a possible fraudster.
+// the caller treats as a possible fraudster. fraud.Left is set to the reason if the subject is left
+// out of the report.
 func (f *FraudFinder) handleCardPresent(ctx context.Context, field subjectField, subject token.Subject, value string, decisions []*apiv1.Decision, fraud *Fraud) (handled bool, err error) {
 	if !isCardPresent(decisions[0]) {
 		return false, nil
 	}
 	if field.role == risk.RolePayer.String() && !f.UserFields["role"] {
-		fraud.Left = skippedVictim // Left is the reason for skipping
+		fraud.Left = skippedVictim
 		return true, nil
 	}
 	if !isPlace(field, decisions[0]) {
@@ -91,7 +92,7 @@ func (f *FraudFinder) handleCardPresent(ctx context.Context, field subjectField,
 	return true, nil
 }
 
-// reportedSince returns a skip reason if we already reported the subject after the fraud was
+// alreadyReportedReason returns a skip reason if we already reported the subject after the fraud was
 // confirmed, and "" otherwise. finding is non-nil only for a place. A place is not skipped if its
 // evidence tier has changed.
 func (f *FraudFinder) reportedSince(listings []*apiv1.Listing, confirmedAt int64, finding *blame.Finding) string {
@@ -210,8 +211,9 @@ func (b *blamer) describeFraud(ctx context.Context, d *apiv1.Decision) (*blame.F
 	return fraud, nil
 }
 
-// loadHistory finds payments near paidAtMs whose amount was unusual for the payer. These get at
-// least the advice "observe", so the many "allow" decisions need not be searched.
+// loadHistory finds payments near paidAtMs whose amount was unusual for the payer. Such a
+// payment never gets the advice "allow", so the search starts at the next level, "observe". This
+// skips most decisions.
 func (b *blamer) loadHistory(ctx context.Context, payer *apiv1.Subject, paidAtMs int64) (*payerHistory, error) {
 	key := fmt.Sprintf("%x/%d", payer.Tokens[0].Token, paidAtMs)
 	if history := b.histories[key]; history != nil {

@@ -30,7 +30,7 @@ type FraudFinder struct {
 	// UserFields is the set of listing fields, such as "code", that the user specified. The finder
 	// leaves them alone.
 	UserFields map[string]bool
-	// Unread is the number of lines in the file that could not be read.
+	// Unread counts the malformed lines in the file, which are skipped.
 	Unread int
 
 	frauds      map[string][]*apiv1.Decision // by transaction id
@@ -74,7 +74,8 @@ func (f *FraudFinder) Find(ctx context.Context, from, to time.Time) (count int, 
 	return len(f.frauds), unreachable, err
 }
 
-// Choose reads the file and calls visit for each subject of a confirmed fraud.
+// Choose selects the subjects to report from the payment file; see [FraudFinder.Rows]. It calls
+// visit for each subject of a confirmed fraud, whether selected or not.
 func (f *FraudFinder) Choose(ctx context.Context, rows *RowReader, visit func(Fraud)) error {
 	idColumn := slices.IndexFunc(rows.Columns, func(c Column) bool { return c.Field == "transaction_id" })
 	if idColumn < 0 {
