@@ -96,7 +96,7 @@ func handshakeInChinese(text string) (chinese string) {
 
 const handshakeFailed = "authentication handshake failed: "
 
-// handshakeMessage extracts one of our certificate errors from a gRPC error message. It returns ""
+// certificateErrorText extracts one of our certificate errors from a gRPC error message. It returns ""
 // for any other error. Certificate errors need an operator, so they are not worth retrying.
 func handshakeMessage(message string) string {
 	_, desc, _ := strings.Cut(message, "desc = ")

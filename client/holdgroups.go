@@ -89,8 +89,8 @@ func (c *Client) AnswerHoldGroup(ctx context.Context, in *apiv1.AnswerHoldGroupR
 // complaint that our institution has lost. It never calls another institution's node, because the
 // call would reveal which institution lost the complaint.
 func (c *Client) WithdrawConcededHolds(ctx context.Context, complaint string) (out *apiv1.WithdrawConcededHoldsResponse, err error) {
-	trustedNodes := c.trustedNodes(nil)
-	ownNode := trustedNodes[len(trustedNodes)-1] // the node that the caller chose, or the default
+	trustedNodes := c.trustedNodes(nil) // the profile's node, then the caller's choice, if any
+	ownNode := trustedNodes[len(trustedNodes)-1]
 	defer ownNode.Close()
 	out, err = query(ctx, ownNode, func(ctx context.Context, conn grpc.ClientConnInterface) (*apiv1.WithdrawConcededHoldsResponse, error) {
 		return apiv1.NewHoldsClient(conn).WithdrawConcededHolds(ctx, &apiv1.WithdrawConcededHoldsRequest{Complaint: complaint})

@@ -25,7 +25,7 @@ type DraftStore struct {
 }
 
 // DraftStore returns a handle that signs its requests with key. It uses the profile's node, unless
-// the client is pinned to a different node.
+// the caller has selected a different node.
 func (c *Client) DraftStore(ctx context.Context, key ed25519.PrivateKey) (*DraftStore, error) {
 	network, err := c.Network(ctx)
 	if err != nil {

@@ -11,11 +11,12 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// IdentityCheck is the result of re-verifying a payer after a check advised step_up.
+// IdentityCheck is the result of re-verifying a payer after a check advised step_up
+// (verify the person again).
 type IdentityCheck struct {
 	Passed bool
-	Valid  time.Duration // how long the result is valid; zero means 24 hours
-	// Size is the number of ledger entries when step_up was advised. Copy it from that answer.
+	Valid  time.Duration // validity period of the result; zero means 24 hours
+	// Size is the ledger size, copied from the answer that advised step_up.
 	// A listing added or revised later requires a new verification. Zero means the current size
 	// of the node's ledger.
 	Size uint64
@@ -35,8 +36,8 @@ func (c *Client) AddIdentityCheck(ctx context.Context, question *Question, check
 	return c.addIdentityCheck(ctx, checkRequest.Subjects, checkRequest.Payment, check)
 }
 
-// AddIdentityCheckOf is like [Client.AddIdentityCheck], but takes the subjects, the payment and the ledger size
-// from a recorded decision.
+// AddIdentityCheckOf reports an identity check for the recorded decision d, which supplies the
+// subjects, the payment and the ledger size. See [Client.AddIdentityCheck].
 func (c *Client) AddIdentityCheckOf(ctx context.Context, d *apiv1.Decision, check IdentityCheck) (*apiv1.IdentityCheckResponse, error) {
 	check.Size = d.Answer.GetSize()
 	return c.addIdentityCheck(ctx, d.Subjects, d.Payment, check)

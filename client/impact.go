@@ -29,8 +29,8 @@ type ImportForecast struct {
 	Kind                   risk.Kind // kind of the subjects; zero if there are several kinds
 	Since                  time.Time // time of the oldest payment still on record
 
-	// IsUnusual is set if PaidSubjects is at least 20 and also ten times as high as in earlier
-	// imports of the list, either as a count or as a fraction of Subjects.
+	// IsUnusual is set if PaidSubjects is at least 20 and has grown tenfold since earlier imports
+	// of the list. The growth may be in the count itself or in its ratio to Subjects.
 	IsUnusual bool
 	// BlocksUnattendedImports is set if the institution is configured to abort unusual imports
 	// that run unattended.
@@ -103,7 +103,7 @@ func (c *Client) RecordImport(ctx context.Context, forecast *ImportForecast, fro
 	return response.GetEntry(), err
 }
 
-// toImportShare returns the list's subject counts, total and paid, as an API message.
+// toAPICounts returns the list's total and paid subject counts as an API message.
 func (f *ImportForecast) toImportShare() *apiv1.ImportShare {
 	return &apiv1.ImportShare{List: f.list, Subjects: f.Subjects, Paid: f.PaidSubjects}
 }
@@ -132,7 +132,7 @@ type forecastSearch struct {
 	firstIdentifiers map[firstIdentifier]bool // for skipping duplicate records
 
 	mu     sync.Mutex
-	isPaid map[uint64]bool // by subject number; false if paid but already listed by us
+	isPaid map[uint64]bool // has a key for each paid subject's number; true unless we already list it
 }
 
 func newForecastSearch(im *Importer, find func(context.Context, *apiv1.FindPaidRequest) (*apiv1.FindPaidResponse, error)) *forecastSearch {
@@ -166,7 +166,7 @@ func (s *forecastSearch) readList(ctx context.Context, im *Importer, rows *RowRe
 	if im.AskCodeTable != nil {
 		im.AskCodeTable = promptOnce(im.AskCodeTable) // do not prompt again in the real import
 	}
-	dryRun := *im
+	dryRun := *im // a copy that sends and lifts nothing, sets no exceptions and shows no progress
 	dryRun.To, dryRun.Standing, dryRun.Sync, dryRun.Own, dryRun.Reject, dryRun.Progress, dryRun.Stage = nil, nil, false, nil, nil, nil, nil
 	dryRun.onRecord = func(report *Report, subjects []token.Subject) error {
 		if !report.canStopPayments() {

@@ -43,7 +43,7 @@ type Importer struct {
 	Reject func(Reject) error
 	// Progress, if set, is called periodically with the number of records read.
 	Progress func(read int)
-	// HasRead, if set, is called when reading ends, even if the import was interrupted. Commands may still be in
+	// HasRead is an optional callback that runs when reading ends, even if the import was interrupted. Commands may still be in
 	// flight.
 	HasRead func()
 	// Stage, if set, is called at the start of each slow phase: "extend", "compare" or "lift". total is the number
@@ -51,28 +51,28 @@ type Importer struct {
 	// processed so far.
 	Stage func(name string, total int) (done func(count int))
 
-	// Standing exports the current listings. Run uses it to lift the reporter's listings that the source has
+	// Standing supplies the current listings. Run uses it to lift the reporter's listings that the source has
 	// withdrawn. If Standing is nil, Run skips that step.
 	Standing Exporter
-	// Past exports earlier listings. Run uses it to avoid renewing ended listings from a stale list, that is, a list
-	// older than the lifetime of its listings. If Past is nil, those listings are created again.
+	// Past supplies the listings of earlier imports. A list is stale if it is older than the lifetime of its
+	// listings. If Past is set, a stale list does not create ended listings again.
 	Past Exporter
 	// Comparer finds the unchanged records in a long list. Run buffers those records in a temporary file and extends
-	// their listings with compact commands. This requires a network that supports [risk.KindExtend], and a To that
-	// sends commands rather than drafting them. If Comparer is nil, every record is sent as a full report.
+	// their listings with compact commands. The network must support [risk.KindExtend], and the commands must
+	// be sent rather than drafted. If Comparer is nil, every record is sent as a full report.
 	Comparer ReportComparer
 	// Reporter is the reporting institution. Run reads only this institution's listings from Standing and Past.
 	Reporter risk.ID
 	// Sync also lifts listings that are no longer in the source. If fewer than half of the current listings would
-	// remain, Run returns a [ShrunkError] instead. Anyway overrides this safeguard.
+	// remain, Run returns a [ShrunkError] instead. Set Anyway to force the sync.
 	Sync, Anyway bool
 
 	// Source identifies the list when the institution imports its own cases; see [SourceOf]. It is empty if the cases
 	// do not come from a list. It requires [SourcesProtocol] or later.
 	Source string
 
-	// Exact accepts numbers that end in zeros. Otherwise they may be rejected, because a spreadsheet may have
-	// rounded them.
+	// Exact declares that no number was rounded by a spreadsheet. Otherwise, numbers that end in zeros may be
+	// rejected.
 	Exact bool
 
 	// Cases imports a record with several identifiers as a single case. It requires [CasesProtocol] or later.
@@ -149,9 +149,9 @@ type ImportResult struct {
 	Undated int
 	// Zone is the time zone used to interpret dates. It is empty if the file had no plain dates.
 	Zone string
-	// Size is the size that the ledger must have for every outcome to be visible.
+	// Size is the smallest ledger size at which every outcome is visible.
 	Size uint64
-	// From is the first ledger index that an undo of the import needs. The undo covers the range [From, Size). See
+	// From is the ledger index at which the import starts. An undo covers the range [From, Size); see
 	// [UndoCommand].
 	From uint64
 	// CanUndo is set if the import created, changed or lifted a listing. Extending an expiry cannot be undone.
@@ -165,7 +165,7 @@ type ImportResult struct {
 
 const (
 	defaultInFlight = 8
-	// batchBytes keeps a command with its bodies below risk.MaxEntryBytes.
+	// maxCommandBytes keeps a command with its bodies below risk.MaxEntryBytes.
 	batchBytes = risk.MaxEntryBytes - risk.MaxHeaderBytes - 64<<10
 )
 
@@ -193,7 +193,7 @@ type importRun struct {
 
 	hasExactNumbers bool // the file has long numbers that were not rounded
 	unread          unreadLines
-	sources         sources // nil if the list has no source marker
+	sources         sources // maps the list's former origins to its current one; may be nil
 	isPublicList    bool    // the file is a public list, compiled from other lists
 
 	mu       sync.Mutex
@@ -356,10 +356,10 @@ func (run *importRun) makeListing(report *Report, s token.Subject, lookup risk.T
 	if run.onRecord != nil {
 		return report.Item, risk.Body{}, nil // the body is not needed
 	}
-	before := report.maskedField
+	previouslyMasked := report.maskedField
 	item, body, err := report.makeListing(s, lookup)
 	if err == nil {
-		err = run.countMasked(report, before)
+		err = run.countMasked(report, previouslyMasked)
 	}
 	if err == nil && run.To == nil && item.Scope.Broad() && run.HubKeys < risk.BroadSigners {
 		err = refusal(risk.NeedsCosigner.String())
@@ -464,9 +464,9 @@ func (run *importRun) recordSubject(report *Report, s token.Subject, lookup risk
 }
 
 // OpenRows opens a file for an import. If r has no source date, OpenRows sets it to the creation time stated in the
-// file, or else to changed, the file's modification time. Listings with such an inferred date are renewed by each
+// file, or else to the file's modification time. Listings with such an inferred date are renewed by each
 // later import.
-func (r *Report) OpenRows(in io.Reader, changed time.Time, o RowOptions) (*RowReader, error) {
+func (r *Report) OpenRows(in io.Reader, modTime time.Time, o RowOptions) (*RowReader, error) {
 	o.Fields, o.Identity, o.Kind, o.RefusesHiddenRows = ReportFields(), "value", r.Kind, true
 	if o.Format.Source() != "" {
 		o.Only = r.Kind
@@ -483,8 +483,8 @@ func (r *Report) OpenRows(in io.Reader, changed time.Time, o RowOptions) (*RowRe
 		return rows, nil
 	}
 	createdAt, err := ParseTime(rows.CreatedAt())
-	if (err != nil || createdAt == 0) && !changed.IsZero() {
-		createdAt = changed.UnixMilli()
+	if (err != nil || createdAt == 0) && !modTime.IsZero() {
+		createdAt = modTime.UnixMilli()
 	}
 	r.Item.SourceDate, r.fileTime, r.isUndated = createdAt, createdAt, true
 	return rows, nil

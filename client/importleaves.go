@@ -9,7 +9,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// receiptWait is how long an interrupted import waits for outstanding receipts. Undoing the import
+// receiptGracePeriod is how long an interrupted import waits for outstanding receipts. Undoing the import
 // requires the ledger positions (leaves) in those receipts.
 const receiptWait = 2 * time.Second
 
@@ -26,7 +26,7 @@ func extendContext(ctx context.Context, extra time.Duration) (context.Context, c
 	}
 }
 
-// leafRecorder is a Sender that records the ledger position of each command, and whether the import
+// positionRecorder is a Sender that records the ledger position of each command, and whether the import
 // changed any listing.
 type leafRecorder struct {
 	Sender
@@ -58,9 +58,9 @@ func (r leafRecorder) Do(ctx context.Context, params risk.Params, items []risk.I
 // finalResult returns the import's result, including the range of ledger entries that an undo would
 // cover.
 //
-// Extend commands, which only postpone expiry, may move the end of the range but never its start.
-// An undo uses the first change in the range to decide which imported list to revert, so an earlier
-// start could select someone else's list.
+// An undo reverts the list to which the first change in the range belongs. If the range started
+// too early, that could be someone else's list. So Extend commands, which only postpone expiry, may
+// move the end of the range but never its start.
 func (run *importRun) finalResult() ImportResult {
 	result := run.result
 	if run.ledgerSizeAfterExtend > result.Size {

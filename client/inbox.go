@@ -75,7 +75,7 @@ func CloseEntry(ctx context.Context, handler EntryHandler, request *apiv1.Handle
 		if err != nil {
 			return nil, err
 		}
-		// A link is a listing of a merchant's new number after a change of acquirer.
+		// A merchant that changes acquirer gets a new number. A link lists that number.
 		if measure != 0 && entry.IsLink {
 			return nil, errors.New("action: the listing is a link, so sharing an action would connect your reporting id to the merchant's number in the ledger; omit the action")
 		}
@@ -95,8 +95,9 @@ var notSharedReasons = func() map[string]string {
 		"for a complaint, other institutions see the answer, not your action", "the subject is no longer listed, so your action is not shared"
 	const manyReason = "the entry is about many listings; report your actions with risknet feedback"
 	return map[string]string{
-		// "word_lost_weight" means that our reports now count for less. The types that end in
-		// "_braked" mean that a rule change was reverted automatically.
+		// The keys are values of InboxEntry.What. Some are not obvious:
+		//   - word_lost_weight: our reports now count for less.
+		//   - rules_braked, members_braked: a rule change was reverted automatically.
 		"subject_cleared": endedReason, "report_lifted": ownReason, "report_suspended": ownReason, "report_resumed": ownReason,
 		"complaint_waits": complaintReason, "complaint_late": complaintReason, "complaint_moved": complaintReason, "complaint_ended": complaintReason,
 		"rules_changed": "a change of rules is not about a listing", "payments_cleared": endedReason, "payments_passed": manyReason, "subject_listed": manyReason, "subject_suspended": manyReason, "reports_undone": ownReason, "word_lost_weight": ownReason,
@@ -107,8 +108,8 @@ var notSharedReasons = func() map[string]string {
 }()
 
 // IsSharedEntry reports whether measures and findings on this entry are shared with other
-// institutions. They are shared if the entry concerns a single current listing of another
-// institution, rather than a whole import. Entries with IsLink set are not shared, because the
+// institutions. The entry must be about one current listing that another institution reported.
+// Entries about a whole import are not shared. Neither are entries with IsLink set, because the
 // ledger would then reveal the merchant's new acquirer.
 func IsSharedEntry(entry *apiv1.InboxEntry) bool {
 	return entry.GetUndoTo() == 0 && !entry.GetIsLink() && slices.Contains([]string{"subject_listed", "subject_suspended", "payments_passed"}, entry.GetWhat())

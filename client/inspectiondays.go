@@ -10,7 +10,7 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// inspectedRow is one inspection result, as read in the pass before the import.
+// inspectedRow is one inspection result, as read by [Report.ScanLatestInspections].
 type inspectedRow struct {
 	line           int
 	time           int64 // Unix milliseconds; 0 if missing

@@ -38,7 +38,7 @@ const (
 	maxSingleLookups = 1000
 )
 
-// inspections is the state shared by all reports of one inspection import.
+// inspectionImport is the state shared by all reports of one inspection import.
 type inspections struct {
 	results map[string]inspection      // by normalised merchant identifier
 	latest  map[string]latestRow       // set by Report.ScanLatestInspections
@@ -53,7 +53,7 @@ type passedMerchant struct {
 	day string // date of the inspection, if known
 }
 
-// inspection is a result and its line in the file.
+// recordedInspection is a result and its line in the file.
 type inspection struct {
 	hasPassed bool
 	line      int
@@ -118,8 +118,8 @@ func (r *Report) setNextInspection(text string) error {
 	}
 	dayEnd, _ := r.parseEnd(text)
 	r.Body.Review, r.Item.Expiry = dayStart, dayEnd+inspectionGrace.Milliseconds()
-	// Once a complaint has ended a listing, the merchant can be listed again only with a new
-	// Reference. The date makes the Reference unique to this inspection.
+	// The date gives each inspection its own Reference. Without a new Reference, the merchant could
+	// not be listed again after a successful complaint.
 	r.Body.Reference = "next inspection " + time.UnixMilli(dayStart).In(r.now.Location()).Format(time.DateOnly)
 	return nil
 }
@@ -188,7 +188,7 @@ func (c *Client) PrepareInspections(ctx context.Context, im *Importer, reporter 
 	return m.findEarlierResults(ctx)
 }
 
-// inspectedMerchants finds the listings to lift: the current listings of merchants that passed.
+// passedMerchantExporter finds the listings to lift: the current listings of merchants that passed.
 type inspectedMerchants struct {
 	client   *Client
 	importer *Importer

@@ -84,7 +84,7 @@ func (k *Keyring) useCodes(in *apiv1.InstitutionCodes) error {
 	return err
 }
 
-// reportUnknownCodes adds a reason to the answer for each institution code that is not in the
+// addReasonsForUnknownCodes adds a reason to the answer for each institution code that is not in the
 // directory. The node cannot do this, because it sees only hashes.
 func (q *Question) reportUnknownCodes(k *Keyring, answer *apiv1.CheckResponse) {
 	if answer == nil || answer.Error != "" {
@@ -148,9 +148,8 @@ func (u UnlistedCode) Suggestion(codes *token.Codes) string {
 	return "see risknet institution code list" + rules.Suggest(u.Code, codes.InUse(u.Kind))
 }
 
-// countInstitutionCode counts a record whose institution code is unknown or retired. If the
-// hub has declared the directory complete, it returns an error instead, unless the code is retired
-// and has a replacement.
+// countInstitutionCode counts a record whose institution code is unknown or retired. It returns
+// an error instead if the code has no replacement and the hub has declared the directory complete.
 func (run *importRun) countInstitutionCode(s token.Subject) error {
 	if run.Keys == nil || run.anyCode {
 		return nil

@@ -24,8 +24,8 @@ type Keyring struct {
 
 	// sendsAcquirer is set if the network supports product permits. Rules may then refer to a merchant's acquirer.
 	sendsAcquirer bool
-	// payerFirst is set if step_up or limit for the payer takes precedence over advice to delay or hold the money,
-	// which is then reported only as settlement advice; see [risk.Measures].
+	// payerAdviceFirst is set if step_up or limit for the payer takes precedence. Any advice to delay or hold the
+	// money then appears only as settlement advice; see [risk.Measures].
 	payerFirst bool
 }
 
@@ -62,7 +62,8 @@ func (c *Client) Keyring(ctx context.Context) (*Keyring, error) {
 	return c.FreshKeyring(ctx)
 }
 
-// configuredNodeClient returns a client that uses only the profile's node. No other node is trusted without proof.
+// configuredNodeClient returns a client that uses only the profile's node. Unlike other nodes, that node
+// need not prove that it belongs to our institution.
 func (c *Client) configuredNodeClient() *Client {
 	nodeClient := &Client{profile: c.profile, files: c.files, tls: c.tls, caller: c.caller, reach: c.reach, pinned: true, conns: map[string]*grpc.ClientConn{}}
 	nodeClient.useOnlyNode(c.profile.Endpoint)
@@ -87,7 +88,7 @@ func (c *Client) FreshKeyring(ctx context.Context) (*Keyring, error) {
 	return keys, nil
 }
 
-// keyring fetches the keyring from the client's node, and then closes the client.
+// fetchKeyringAndClose fetches the keyring from the client's node, and then closes the client.
 func (c *Client) keyring(ctx context.Context) (keys *Keyring, err error) {
 	defer c.Close()
 	err = c.Ask(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
@@ -116,11 +117,11 @@ func explainNoFailover(err error) error {
 	return fmt.Errorf("token key: only your institution's own node can supply the key: %w", err)
 }
 
-// checkTokens returns the tokens that a check looks up for an identifier. It reuses buffer.
+// tokensForCheck returns the tokens that a check looks up for an identifier. It reuses buffer.
 func (k *Keyring) checkTokens(s token.Subject, buffer []risk.TokenLookup) []risk.TokenLookup {
 	s = token.SubjectForLookup(s)
 	buffer = k.ring.AppendSubjectLookups(buffer[:0], s, k.scopes)
-	if len(buffer) == 0 { // no scope of this family is in use; still look up the exact identifier
+	if len(buffer) == 0 { // no range of this type is listed; still look up the exact identifier
 		buffer = append(buffer, k.ring.ListSubject(s))
 	}
 	return buffer
@@ -132,11 +133,11 @@ func (k *Keyring) makeSubject(role string, s token.Subject, buffer []risk.TokenL
 	out := &apiv1.Subject{Kind: s.Kind.String(), Role: role, Tokens: make([]*apiv1.AskedToken, len(buffer))}
 	out.Acquirer = k.acquirerToSend(role, s)
 	tokens := make([]apiv1.AskedToken, len(buffer))
-	secret := make([]byte, 0, len(buffer)*len(risk.Token{}))
+	tokenBytes := make([]byte, 0, len(buffer)*len(risk.Token{}))
 	for i := range buffer {
 		a, t := &buffer[i], &tokens[i]
-		secret = append(secret, a.Token[:]...)
-		t.Epoch, t.Token = uint32(a.Epoch), secret[len(secret)-len(a.Token):len(secret):len(secret)]
+		tokenBytes = append(tokenBytes, a.Token[:]...)
+		t.Epoch, t.Token = uint32(a.Epoch), tokenBytes[len(tokenBytes)-len(a.Token):len(tokenBytes):len(tokenBytes)]
 		if a.Kind != s.Kind {
 			t.Kind = a.Kind.String()
 		}
@@ -148,7 +149,7 @@ func (k *Keyring) makeSubject(role string, s token.Subject, buffer []risk.TokenL
 	return out, buffer
 }
 
-// listedToken returns the token of one identifier under the newest epoch.
+// newestEpochToken returns the token of one identifier under the newest epoch.
 func (k *Keyring) listedToken(kind risk.Kind, raw string) (risk.TokenLookup, error) {
 	s, err := token.Normalise(kind, raw)
 	if err != nil {
@@ -182,7 +183,7 @@ func toRequestTokens(lookups []risk.TokenLookup) (tokens []*apiv1.AskedListing) 
 	return tokens
 }
 
-// asFieldError formats a local validation error as "field: text", without the refusal kind.
+// asFieldError formats a local validation error as just "field: text".
 func asFieldError(err error) error {
 	if refusal, ok := errors.AsType[*risk.Error](err); ok && refusal.Field != "" {
 		return &invalidFieldError{refusal}

@@ -27,13 +27,14 @@ type lane struct {
 	// otherInstitution is the name of the node's institution, or nil if the node is ours.
 	otherInstitution atomic.Pointer[string]
 
-	// The three times below are durations since asker.began.
-	state        atomic.Int32
-	lastError    atomic.Pointer[error] // why the last stream ended
-	failures     atomic.Int32          // consecutive failures
-	oldestSentAt atomic.Int64          // when the oldest unanswered message was sent; 0 if there is none
-	pausedUntil  atomic.Int64          // end of the pause after a failure
-	shedUntil    atomic.Int64          // end of the pause requested by an overloaded node
+	state     atomic.Int32
+	lastError atomic.Pointer[error] // why the last stream ended
+	failures  atomic.Int32          // consecutive failures
+
+	// These times are durations since asker.began.
+	oldestSentAt atomic.Int64 // when the oldest unanswered message was sent; 0 if there is none
+	pausedUntil  atomic.Int64 // end of the pause after a failure
+	shedUntil    atomic.Int64 // end of the pause requested by an overloaded node
 }
 
 const (
@@ -59,7 +60,7 @@ func newLane(a *Asker, node *askedNode) *lane {
 	return &lane{asker: a, node: node, queue: make(chan attempt, a.cfg.Queue)}
 }
 
-// lane returns the lane with the shortest queue. It returns nil if no lane can be used.
+// pickLane returns the lane with the shortest queue. It returns nil if no lane can be used.
 func (n *askedNode) lane(now time.Duration, avoidLate bool, hedgeDelay time.Duration) *lane {
 	var best *lane
 	for _, l := range n.lanes {
@@ -122,7 +123,7 @@ func (l *lane) startPause(opened bool, err error) time.Duration {
 	return delay
 }
 
-// pauseAfter returns the pause after a broken stream. The pause is zero if the stream had been open and a
+// reconnectDelay returns the pause after a broken stream. The pause is zero if the stream had been open and a
 // request, rather than the node, caused the error.
 func (l *lane) pauseAfter(opened bool, err error) time.Duration {
 	switch code := status.Code(err); {
@@ -148,7 +149,7 @@ func isRequestError(code codes.Code) bool {
 func jitter(wait time.Duration) time.Duration { return wait/2 + rand.N(wait) }
 
 const (
-	// defaultRetry is the pause if an overloaded node does not specify one.
+	// defaultOverloadPause is the pause if an overloaded node does not specify one.
 	defaultRetry = 100 * time.Millisecond
 	maxRetry     = 30 * time.Second
 )
@@ -197,8 +198,8 @@ func (l *lane) recordAnswer() {
 	}
 }
 
-// callAlone sends a check in a separate call. It is used for a check that could delay a batch, or may have
-// caused one to fail.
+// callAlone sends a check in a separate call. This isolates a check that might slow down a batch, or
+// that is suspected of making a batch fail.
 func (l *lane) callAlone(check attempt) {
 	ctx, cancel := context.WithTimeout(l.asker.ctx, l.asker.cfg.AnswerWithin)
 	defer cancel()

@@ -18,9 +18,10 @@ func (run *importRun) liftWithdrawn(ctx context.Context, ids []risk.ListingID, n
 	return run.liftWithReason(ctx, risk.LiftWithdrawn, ids, note)
 }
 
-// liftWithReason lifts listings using concurrent commands, except when reason is LiftKeepingCase.
-// That reason removes a listing from its case, a group of listings reported together. The next
-// command may refer to the same case, so those commands are sent one at a time.
+// liftWithReason lifts listings, normally with concurrent commands.
+//
+// A case is a group of listings that were reported together. LiftKeepingCase removes a listing from
+// its case. Two such commands may change the same case, so they are sent one at a time.
 func (run *importRun) liftWithReason(ctx context.Context, reason risk.LiftReason, ids []risk.ListingID, note string) error {
 	if run.To == nil || len(ids) == 0 { // a dry run has no sender
 		run.result.Lifted += len(ids)

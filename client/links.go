@@ -24,8 +24,8 @@ const (
 	linkNoteZH = "该商户曾以其他商户编号被报送，其收单机构已确认为同一商户"
 )
 
-// Links returns the questions that were put to our institution about its merchants. For the hub, it
-// also returns the acquirers' requests. If states are given, it returns only links in those states.
+// Links returns the proposed links that our institution was asked to confirm. For the hub, it also
+// returns the acquirers' requests. If states are given, it returns only links in those states.
 func (c *Client) Links(ctx context.Context, states ...string) ([]*apiv1.MerchantLink, error) {
 	return c.listLinks(ctx, &apiv1.ListLinksRequest{States: states})
 }

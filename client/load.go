@@ -170,8 +170,8 @@ type loadStats struct {
 	histogram                       *hdrhistogram.Histogram
 }
 
-// recordAnswer records the response to one message. Each missing or surplus answer in the response
-// counts as an error, unless the response is empty or has only refusals.
+// recordAnswer records the response to one message. It expects one answer per check, and counts
+// any difference as errors. It skips this comparison if the response is empty or has only refusals.
 func (stats *loadStats) recordAnswer(started time.Time, asked *loadQuestion, out *loadAnswer) {
 	if out.refused > 0 {
 		stats.mu.Lock()
@@ -211,7 +211,7 @@ func mergeLoadStats(allStats []*loadStats, elapsed time.Duration) LoadResult {
 	return r
 }
 
-// unaryLoad makes one call after another until the test ends. p schedules the calls, and is nil if
+// sendUnaryLoad makes one call after another until the test ends. p schedules the calls, and is nil if
 // the test has no Rate.
 func unaryLoad(ctx context.Context, p *pace, c *loadCaller) {
 	drainCtx, cancel := withDrainTime(ctx)
@@ -241,7 +241,7 @@ func withDrainTime(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithDeadline(context.WithoutCancel(ctx), until.Add(drainTime))
 }
 
-// streamLoad sends over a stream until the test ends, and opens a new stream whenever one breaks.
+// sendStreamLoad sends over a stream until the test ends, and opens a new stream whenever one breaks.
 func streamLoad(ctx context.Context, p *pace, c *loadCaller) {
 	for runLoadStream(ctx, p, c) != nil && pause(ctx, minRetryPause) {
 	}
@@ -257,11 +257,11 @@ func runLoadStream(ctx context.Context, p *pace, c *loadCaller) error {
 		c.recordFailure(err, 1)
 		return err
 	}
-	type flight struct {
+	type sentMessage struct {
 		started  time.Time
 		question *loadQuestion
 	}
-	inFlight := make(chan flight, c.window)
+	inFlight := make(chan sentMessage, c.window)
 	var sender sync.WaitGroup
 	sender.Go(func() {
 		defer close(inFlight)
@@ -271,7 +271,7 @@ func runLoadStream(ctx context.Context, p *pace, c *loadCaller) error {
 				break
 			}
 			question := c.pool[i%len(c.pool)]
-			inFlight <- flight{started, question}
+			inFlight <- sentMessage{started, question}
 			if stream.SendMsg(question) != nil {
 				return
 			}
@@ -327,7 +327,7 @@ func (v *benchValues) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// loadQuestions makes the messages of a load test. The seed is fixed, so each run has the same
+// makeLoadMessages makes the messages of a load test. The seed is fixed, so each run has the same
 // questions.
 func loadQuestions(keys *Keyring, l Load, batchSize int) ([]*loadQuestion, error) {
 	random := rand.New(rand.NewPCG(1, 2))
@@ -365,7 +365,7 @@ func (l Load) question(random *rand.Rand) (q Question, err error) {
 	return q, err
 }
 
-// loadSubject makes up a subject. index is its position in the question, and selects its role and
+// randomLoadSubject makes up a subject. index is its position in the question, and selects its role and
 // kind. hits is the probability that the subject is a listed device.
 func loadSubject(random *rand.Rand, index int, hits float64) (field, value string) {
 	roles := []string{"payer.", "payee.", ""}

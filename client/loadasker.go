@@ -23,7 +23,7 @@ func (l Load) defaultCallers(withoutRate int) int {
 	return withoutRate
 }
 
-// loadAsker runs a load test through an [Asker]. Unlike the other modes, it hashes the identifiers
+// runAskerLoadTest runs a load test through an [Asker]. Unlike the other modes, it hashes the identifiers
 // and decodes the answers during the test, as a payment system does.
 func (c *Client) loadAsker(ctx context.Context, l Load) (LoadResult, error) {
 	if l.Raw || l.Address != "" {

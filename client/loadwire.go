@@ -32,7 +32,7 @@ func newLoadQuestion(m *apiv1.CheckBatchRequest, unary bool) (*loadQuestion, err
 	return &loadQuestion{mem.BufferSlice{mem.SliceBuffer(data)}, len(m.Checks)}, err
 }
 
-// loadAnswer counts the answers in one response message. checks is the total.
+// loadResponseCounts counts the answers in one response message. checks is the total.
 // refused counts the checks that the node shed because it was overloaded. errs counts the answers
 // that have another error, or that lack the advice or the ledger's root hash.
 type loadAnswer struct {
@@ -55,7 +55,7 @@ func (a *loadAnswer) read(data []byte) error {
 	})
 }
 
-// errStopFields makes eachField stop early.
+// errSkipRemainingFields makes eachField stop early.
 var errStopFields = errors.New("skip the remaining fields")
 
 // countResponse counts one encoded CheckResponse. The field numbers are from check.proto. A node
@@ -117,7 +117,7 @@ func eachField(data []byte, visit func(protowire.Number, []byte) error) error {
 	return nil
 }
 
-// loadCodec is a gRPC codec that only encodes loadQuestion and decodes loadAnswer.
+// loadCodec is a gRPC codec that only encodes loadQuestion and decodes loadResponseCounts.
 type loadCodec struct{}
 
 var loadOption = grpc.ForceCodecV2(encoding.CodecV2(loadCodec{}))

@@ -13,13 +13,13 @@ import (
 // AddMembersWithoutFigures completes an auditor's monthly report with the institutions that run nodes
 // but submitted no daily figures. It does nothing unless the profile is an auditor's.
 //
-// The hub (the network operator) submits no figures and is left out. Its name is looked up in
-// openings, which map reporter IDs to institution names.
+// The hub (the network operator) submits no figures and is left out. Each element of openings
+// reveals the name behind one reporter ID. They are used to find the hub's name.
 func AddMembersWithoutFigures(ctx context.Context, node interface {
 	Profile() *Profile
 	Network(ctx context.Context) (*apiv1.NetworkResponse, error)
 }, report *figures.Month, openings []NamedCommitmentOpening, now time.Time) error {
-	// Closed is the number of days with submitted figures.
+	// A day counts as closed once its figures have been submitted.
 	if node.Profile().Role() != identity.RoleAuditor || report.Closed == 0 {
 		return nil
 	}

@@ -9,9 +9,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Every row must contain a subject, unless the caller sets [Question].NoSubjects. If the file has
-// payee columns, the row must also identify the payee. A row without a payee is still checked,
-// because its other subjects may stop the payment, but it never gets the advice "allow".
+// In a file of payments, every row must contain a subject, unless the caller sets
+// [Question].NoSubjects. If the file has payee columns, the row must also identify the payee. A row
+// without a payee is still checked, because its other subjects may stop the payment, but it never
+// gets the advice "allow".
 
 var (
 	errNoSubject = bilingual.Errorf("请填写主体标识；如该交易确实不涉及任何主体，请使用 --no-subjects",

@@ -56,7 +56,7 @@ func ParseTime(text string) (int64, error) {
 	return s.first, err
 }
 
-// localTime is like [ParseTime], but a date or a time without a zone is in this machine's time
+// parseLocalTime is like [ParseTime], but a date or a time without a zone is in this machine's time
 // zone.
 func localTime(text string) (int64, error) {
 	s, err := parseSpan(text, time.Local)

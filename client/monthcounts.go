@@ -79,8 +79,8 @@ func (m *monthCounter) countChecks(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// coverage describes which payments the node examined. LeftOut counts the answers that were not
-	// stored, and Cut is the reason if the node stopped early. Least marks a count as a lower bound.
+	// The total includes the answers that were not stored (LeftOut). It is only a lower bound
+	// (Least) if the scan stopped early (Cut) or some data was missing.
 	coverage := hits.GetReach()
 	n := int64(coverage.GetPayments().GetPayments() + coverage.GetLeftOut())
 	m.counts = append(m.counts, figures.RiskStatistic{What: figures.Checked, Count: n, Least: coverage.GetCut() != "" || len(coverage.GetMissing()) > 0})

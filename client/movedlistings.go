@@ -15,7 +15,7 @@ import (
 // import "moves" the listing: it lifts (ends) the old one once the new one exists. Listings still
 // under an old key are lost when that key is retired.
 
-// moves maps an older listing to the new token of its subject.
+// listingMoves maps an older listing to the new token of its subject.
 type moves map[listingKey]risk.Token
 
 func (m moves) add(newest risk.TokenLookup, oldTokens []risk.TokenLookup, item *risk.Item) {
@@ -40,7 +40,7 @@ func (run *importRun) recordMove(s token.Subject, newest risk.TokenLookup, item 
 }
 
 // liftMoved lifts old listings that have a replacement under the newest token. If the import stops
-// before this step, both listings remain until a later import adds a listing and so repeats the step.
+// before this step, both listings remain. The next import that adds a listing lifts the old one.
 func (run *importRun) liftMoved(ctx context.Context) error {
 	if len(run.moves) == 0 || run.result.Accepted == 0 && len(run.Keys.ring.Epochs()) == 1 {
 		return nil

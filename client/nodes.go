@@ -112,7 +112,7 @@ func (c *Client) attempt(ctx context.Context, mayUseOthers bool, call func(conte
 	return conn.address, err
 }
 
-// try is like attempt, but returns the attemptConn.
+// attemptWithConn is like attempt, but returns the attemptConn.
 func (c *Client) try(ctx context.Context, mayUseOthers bool, call func(context.Context, grpc.ClientConnInterface) error) (*attemptConn, error) {
 	conn := &attemptConn{client: c, mayUseOthers: mayUseOthers, address: c.Endpoint()}
 	err := call(ctx, conn)
@@ -130,7 +130,7 @@ func (c *Client) try(ctx context.Context, mayUseOthers bool, call func(context.C
 // certificate error.
 type certFailures []string
 
-// addFailed records the node if err is a certificate error. It reports whether every eligible node
+// addAndCheckAllFailed records the node if err is a certificate error. It reports whether every eligible node
 // has now failed that way, in which case retrying is pointless.
 func (r *certFailures) addFailed(conn *attemptConn, err error) bool {
 	if handshakeMessage(status.Convert(err).Message()) == "" {

@@ -127,7 +127,7 @@ var measuresInChinese = map[string]string{"step_up": "要求重新核实身份",
 var measures = map[string]string{"step_up": "you were asked to prove your identity again", "limit": "the amount was limited", "delay_settlement": "settlement was delayed",
 	"hold_funds": "the money was held", "deny": "it was refused"}
 
-// measureTexts returns the texts for an answer's advice and settlement advice. It omits the
+// adviceTexts returns the texts for an answer's advice and settlement advice. It omits the
 // settlement advice if that is redundant.
 func measureTexts(answer *apiv1.CheckResponse, texts map[string]string) (names []string) {
 	if answer.Advice != risk.Allow.String() && answer.Advice != risk.Observe.String() {

@@ -19,7 +19,7 @@ import (
 // NamedCommitmentOpening reveals which institution is behind a reporter ID. The ledger stores only a
 // commitment: a salted hash of the institution's name. The opening is the name and the salt.
 type NamedCommitmentOpening struct {
-	Opening // the old name of CommitmentOpening, kept for compatibility
+	Opening // an alias of CommitmentOpening
 	Name    string
 }
 
@@ -48,8 +48,8 @@ func LoadOpenings(path string) (openings []NamedCommitmentOpening, err error) {
 	return openings, scanner.Err()
 }
 
-// ParseCommitmentOpenings splits a comment for cosigners into openings and the remaining text. The
-// openings are unverified; see [NamedCommitmentOpening.Matches].
+// ParseCommitmentOpenings extracts the openings from the comment that cosigners see, and returns
+// the remaining text too. The openings are unverified; see [NamedCommitmentOpening.Matches].
 func ParseCommitmentOpenings(comment string) (openings []NamedCommitmentOpening, rest string) {
 	var otherLines []string
 	for line := range strings.SplitSeq(comment, "\n") {

@@ -13,7 +13,7 @@ import (
 
 var roundedNumber = regexp.MustCompile(`^[0-9](\.[0-9]+)?[eE]\+[0-9]+$`)
 
-// orderNumber normalises a transaction ID, so that it matches across files. It rejects a number
+// parseOrderNumber normalises a transaction ID, so that it matches across files. It rejects a number
 // that a spreadsheet has rounded, because many payments would share it.
 func orderNumber(text string) (string, error) {
 	number := listfile.NormaliseOrderNumber(text)

@@ -30,13 +30,13 @@ type ownExceptions struct {
 // groupBits is the number of leading bits of a token that select its group; see ExceptionsRequest.
 const groupBits = 10
 
-// ownGroup holds the exceptions whose tokens share the same leading bits.
+// exceptionGroup holds the exceptions whose tokens share the same leading bits.
 type ownGroup struct {
 	exceptions []*ownException
 	tokens     []ownToken // sorted by token
 }
 
-// ownToken maps a token to the index of its exception in the group.
+// exceptionToken maps a token to the index of its exception in the group.
 type ownToken struct {
 	token     risk.Token
 	exception uint32
@@ -64,7 +64,7 @@ func (x *ownExceptions) find(lookup *risk.TokenLookup, now int64) *ownException 
 	if !found {
 		return nil
 	}
-	// Different kinds never share a token, so only this match needs testing.
+	// Identifiers of different kinds never share a token, so there is no other candidate.
 	if e := g.exceptions[g.tokens[index].exception]; e.kind == lookup.Kind && now < e.expiresMs {
 		return e
 	}

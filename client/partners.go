@@ -172,7 +172,7 @@ func (c *Client) SetAcceptance(ctx context.Context, request *apiv1.SetAcceptance
 }
 
 // PartnerMessages calls visit for each signed message about the hold or warning with the given ID.
-// Our node stores each message with its receipt, as a KeptMessage. An empty id selects all
+// Each message comes with its receipt. An empty id selects all
 // messages.
 func (c *Client) PartnerMessages(ctx context.Context, id string, visit func(*apiv1.KeptMessage) error) error {
 	request := &apiv1.ListMessagesRequest{About: id}

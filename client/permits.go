@@ -191,8 +191,7 @@ type WaitingPermit struct {
 	Err         error // set if the request is unreadable
 }
 
-// AskedPermits returns the permit requests that we have sent and that are still pending. An
-// institution without a node has none.
+// AskedPermits returns our own pending permit requests. An institution without a node has none.
 func (c *Client) AskedPermits(ctx context.Context) (list []WaitingPermit, err error) {
 	err = c.Inbox(ctx, 0, nil, func(e *apiv1.InboxEntry) error {
 		if e.What == "product_asked" {
@@ -206,8 +205,8 @@ func (c *Client) AskedPermits(ctx context.Context) (list []WaitingPermit, err er
 	return list, err
 }
 
-// WaitingPermits removes the requests whose IDs are in handledIDs, and returns those still pending.
-// Only the hub may call it.
+// WaitingPermits returns the pending permit requests of all institutions. Only the hub may call it.
+// If handledIDs are given, it first removes those requests.
 func (c *Client) WaitingPermits(ctx context.Context, handledIDs ...string) (list []WaitingPermit, err error) {
 	requests, err := c.passedToHub(ctx, topicPermit, handledIDs)
 	for _, request := range requests {
@@ -234,7 +233,7 @@ func ChangePermits(ctx context.Context, c *Client, sender Sender, changes ...ris
 	return receipt, c.DropAnswered(ctx, changes)
 }
 
-// DropAnswered removes the pending requests that match changes.
+// DropAnswered removes the pending permit requests that the given changes have decided.
 func (c *Client) DropAnswered(ctx context.Context, changes []risk.PermitChange) error {
 	waiting, err := c.WaitingPermits(ctx)
 	if err != nil {

@@ -21,7 +21,7 @@ func (q *Question) addReasonsForDummyValues(answer *apiv1.CheckResponse) {
 			continue
 		}
 		reason := token.WhyNonIdentifying(s.subject)
-		if reason == token.Identifying || s.subject.Kind == risk.KindDomain { // even a mail provider's shared domain may be listed
+		if reason == token.Identifying || s.subject.Kind == risk.KindDomain { // domains are exempt: even a shared one may be listed
 			continue
 		}
 		isInputReason := func(r *apiv1.Reason) bool { return r.Rule == risk.ReasonInput && int(r.Subject) == i }

@@ -40,7 +40,7 @@ func (c *Client) Policies(ctx context.Context) (active *risk.Policy, former *ris
 	return active, &risk.FormerPolicy{RolledBack: out.TakenBack, Policy: *before}, nil
 }
 
-// PolicyText is a policy in the form of a YAML or JSON file. Shares and confidences are in
+// PolicyText is a policy in the form of a YAML or JSON file. Weights and confidences are in
 // thousandths. [risk.Policy] explains the fields.
 type PolicyText struct {
 	// Version is the version of the active policy. In an edited file, it is the version on which
@@ -53,7 +53,7 @@ type PolicyText struct {
 	FadeDays uint16            `yaml:"fade_days" json:"fade_days"`
 	Trust    uint16            `yaml:"trust" json:"trust"`
 	Penalty  uint16            `yaml:"penalty" json:"penalty"`
-	Least    uint16            `yaml:"least_precision" json:"least_precision"`
+	Least    uint16            `yaml:"least_precision" json:"least_precision"` // minimum precision of a reporter
 	StepUp   uint16            `yaml:"step_up" json:"step_up"`
 	Hold     uint16            `yaml:"hold_funds" json:"hold_funds"`
 	Deny     uint16            `yaml:"deny" json:"deny"`
@@ -67,7 +67,7 @@ type PolicyText struct {
 var policyFields = []string{"version", "tiers", "copied", "kinds", "name", "fade_days", "trust", "penalty", "least_precision",
 	"step_up", "hold_funds", "deny", "cases"}
 
-// CaseText is the number of days after which a fraud case with the given risk code ends.
+// CaseText is the file form of [risk.CaseLife]. A fraud case with risk code Code ends after Days days.
 type CaseText struct {
 	Code uint16 `yaml:"code" json:"code"`
 	Days uint16 `yaml:"days" json:"days"`

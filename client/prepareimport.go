@@ -60,7 +60,7 @@ func (e *LifetimeError) Chinese() string {
 // late, FitLife moves it earlier. If isRequested is set, the user chose the expiry, so FitLife
 // returns a [LifetimeError] instead.
 func (c *Client) FitLife(ctx context.Context, r *Report, isRequested bool) error {
-	lifetimes, _, err := c.Lives(ctx)
+	lifetimes, _, err := c.Lives(ctx) // maximum lifetimes, by risk code
 	if err != nil {
 		return err
 	}

@@ -45,8 +45,8 @@ type Profile struct {
 	Institution string `yaml:"institution"`
 	// Reporter is the pseudonymous id under which the institution reports, 32 hex digits.
 	Reporter string `yaml:"reporter"`
-	// LogKey is the public key that verifies the ledger checkpoints of the node at the address
-	// HTTP. It uses the signed-note verifier key format.
+	// LogKey is the public key that verifies the ledger checkpoints served at the HTTP address
+	// above. It uses the signed-note verifier key format.
 	LogKey string `yaml:"log_key"`
 	// Outbox is the path of a file that records every command sent with this profile, for `risknet
 	// audit monitor`. If it is empty, commands are not recorded.

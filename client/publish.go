@@ -18,11 +18,12 @@ import (
 // Spread is the result of MeasurePublish: how fast commands take effect in the network. All times
 // are measured from the sending of a command.
 //
-// The Own and All histograms cover reports, which list a subject. Own measures the time until the
-// receipt arrives. All measures the time until every node has answered a check with the new state.
-// OwnLift and AllLift are the equivalents for lifts, which end a listing.
+// The histograms are in microseconds:
+//   - Own: until our own node returns the receipt for a report.
+//   - All: until all nodes have answered a check with the reported listing.
+//   - OwnLift, AllLift: the same for lifts, which end a listing.
 type Spread struct {
-	Own, All         *hdrhistogram.Histogram // microseconds
+	Own, All         *hdrhistogram.Histogram
 	OwnLift, AllLift *hdrhistogram.Histogram
 	Nodes            int
 	Failures         int // commands that are missing from All or AllLift

@@ -28,15 +28,15 @@ type Question struct {
 	MaxAge  time.Duration
 	Explain bool
 	// NoSubjects declares that the payment intentionally has no subjects. Otherwise, missing
-	// subjects count as an error, and the advice is at least as strict as the rule set's advice for
-	// errors.
+	// subjects count as an error, and the advice is at least as strict as the rule set's on_error
+	// setting.
 	NoSubjects bool
 	// Amounts is the unit in which Set and SetLenient read amounts.
 	Amounts  AmountUnit
 	subjects []askedSubject
 }
 
-// askedSubject is one subject of a question. If the identifier is invalid, only subject.Kind is
+// questionSubject is one subject of a question. If the identifier is invalid, only subject.Kind is
 // set, and invalidReason explains the problem without quoting any part of the identifier.
 type askedSubject struct {
 	role          string

@@ -9,9 +9,8 @@ import (
 )
 
 // Programs that support only protocol 1 or 2 must stop once the network uses a later protocol.
-// Under protocols 3 to 7, they keep running until they read a record that they cannot parse.
-// RaiseProtocol therefore adds such a record, called the stop record. From protocol 8 on, the new
-// storage format stops these programs.
+// From protocol 8 on, the new storage format stops them. Protocols 3 to 7 have no such effect, so
+// RaiseProtocol adds a stop record: a record that these programs cannot parse.
 const (
 	firstWithStopRecord = 3
 	lastWithStopRecord  = 7

@@ -9,9 +9,9 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// rejectsInChinese translates field errors from nodes that run risknet's second release, which
+// oldFieldErrorsInChinese translates field errors from nodes that run risknet's second release, which
 // sends only English. Errors from newer nodes include their own Chinese text. The keys must match
-// the old messages exactly, so they cannot be reworded. A "chain" is a blockchain.
+// the old messages exactly, so they cannot be reworded.
 var rejectsInChinese = map[string]string{
 	"contains something that is not a digit":                                              "含有非数字字符，请仅填写数字、空格和连字符",
 	"is not 12 to 19 digits long":                                                         "长度不是 12 至 19 位，请填写完整卡号",

@@ -13,9 +13,9 @@ import (
 // starts at the file's timestamp and advances in fixed steps as time passes. A second import within
 // the same step changes nothing, and an import in a later step renews the listings.
 
-// maxRenewalStep is just under a day, in milliseconds. Two files get the same source date if their
-// timestamps differ by a whole number of steps. Timestamps often differ by whole hours or days, so
-// the step is a prime number to avoid such collisions.
+// maxRenewalStep is just under a day, in milliseconds. It is prime so that different files rarely
+// get the same source date. That happens if their timestamps are a whole number of steps apart,
+// which would be common with a step of exactly one day.
 const maxRenewalStep = 86_399_993
 
 // renewalStepFor returns the step for listings with the given lifetime, in milliseconds. It halves
@@ -48,7 +48,7 @@ func (r *Report) sourceDate() int64 {
 	return fileTime + max(0, now-fileTime)/step*step
 }
 
-// coversDate reports whether the file is at least as new as a listing with this source date. A file
+// fileIsAtLeastAsNewAs reports whether the file is at least as new as a listing with this source date. A file
 // must not end listings that came from a newer file. If date is a whole number of steps after the
 // file's timestamp, the listing came from an import of this same file.
 func (r *Report) coversDate(date int64) bool {

@@ -54,7 +54,7 @@ type Report struct {
 }
 
 // NewReport returns a report with these defaults: risk code 99, level 2, the black list, origin
-// "own", proof tier 2, all purposes, and expiry after 30 days. Unless the advice is set, it is
+// "own", evidence tier 2 (established), all purposes, and expiry after 30 days. Unless the advice is set, it is
 // derived from the list and level. The argument now is the starting point for durations, and
 // supplies the time zone for dates that have none.
 func NewReport(kind risk.Kind, now time.Time) Report {
@@ -173,7 +173,7 @@ func (r *Report) parseEnd(text string) (int64, error) {
 
 // parseUntil parses an expiry, which is either a duration from now or a future time.
 func (r *Report) parseUntil(text string) (int64, error) {
-	if end, is, err := listfile.ParsePeriod(text, r.now); is {
+	if end, isPeriod, err := listfile.ParsePeriod(text, r.now); isPeriod {
 		return end.UnixMilli(), err
 	}
 	if d, err := ParseDuration(text); err == nil {
@@ -327,7 +327,7 @@ func (r *Report) subject() (token.Subject, error) {
 	return s, refuseShared(s)
 }
 
-// refuseShared returns an error if an identifier covers many subjects, because a listing would
+// refuseBroadIdentifier returns an error if an identifier covers many subjects, because a listing would
 // affect all of them.
 func refuseShared(s token.Subject) error {
 	why := token.WhyNonIdentifying(s)
@@ -347,9 +347,8 @@ func (r *Report) makeListing(s token.Subject, asked risk.TokenLookup) (risk.Item
 	it, content := r.Item, r.Body
 	it.SourceDate = r.sourceDate()
 	if r.Delisted != 0 && r.Delisted < it.Expiry {
-		// The network shortens a current listing only if its content changes. To change the
-		// content, use the delisting date as the review date too, unless a review date is already
-		// set.
+		// The network ignores an earlier expiry unless the listing's content changes too. So the
+		// delisting date also becomes the review date, if there is none yet.
 		it.Expiry, content.Review = r.Delisted, cmp.Or(content.Review, r.Delisted)
 	}
 	it.Kind, it.Scope = asked.Kind, asked.Scope

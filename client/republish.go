@@ -76,11 +76,10 @@ func Republish(ctx context.Context, author *Author, lost []LostCommand) (Republi
 }
 
 // republishRun is an index of all lost commands.
-// A report can have several items, and is identified by its first one.
 type republishRun struct {
 	firstLeaf uint64                   // ledger index of the earliest lost command
 	commands  map[uint64]*risk.Command // by ledger index
-	lifted    map[risk.ListingID]bool  // reports that a later lost command has ended
+	lifted    map[risk.ListingID]bool  // reports that a later lost command has ended, keyed by their first item
 }
 
 func (r *republishRun) add(author *Author, lostCommand LostCommand) error {
@@ -139,7 +138,7 @@ func (r *republishRun) removeLostListings(params *risk.Extend, result *Republish
 	params.Size = min(params.Size, r.firstLeaf)
 }
 
-// firstOfReport returns the index of the first item of the report that contains item.
+// reportStartIndex returns the index of the first item of the report that contains item.
 func firstOfReport(items []risk.Item, item uint16) uint16 {
 	for item > 0 && int(item) < len(items) && items[item].Op == risk.ItemAddIdentifier {
 		item--

@@ -34,7 +34,7 @@ type RescueNode struct {
 	ID          string `json:"id"`
 	Name        string `json:"name"`
 	Institution string `json:"institution"`
-	// Spared exempts the node from signing. The hub's own nodes are exempt if the other nodes form
+	// Spared is set if the node is exempt from signing. The hub's own nodes are exempt if the other nodes form
 	// a majority.
 	Spared    bool   `json:"spared,omitempty"`
 	Signature []byte `json:"signature,omitempty"`
@@ -70,7 +70,7 @@ func NewRescue(ctx context.Context, c *Client, keys []risk.PublicKey) (*Rescue, 
 	return r, nil
 }
 
-// rescueDays is how long a request is valid, slightly below the network's limit.
+// rescueValidityDays is how long a request is valid, slightly below the network's limit.
 const rescueDays = 6
 
 // votingNodes returns the voting nodes. It sets Spared for the hub's own nodes if the other nodes
