@@ -41,7 +41,8 @@ const (
 		1<<risk.KindAgent | 1<<risk.KindMiniProgram | 1<<risk.KindDomain | 1<<risk.KindURL)
 )
 
-// AreKindsOfPersons reports whether identifiers of the given kinds belong to persons.
+// AreKindsOfPersons reports whether a list with these identifier kinds is about persons: at least
+// one kind identifies a person, and none identifies a merchant.
 func AreKindsOfPersons(kinds ...risk.Kind) bool {
 	return slices.ContainsFunc(kinds, personKinds.Has) && !slices.ContainsFunc(kinds, merchantKinds.Has)
 }
@@ -58,9 +59,10 @@ func (r *Report) setRiskType(text string) error {
 	return nil
 }
 
-// setRole parses the listed person's role in the crime: suspect, victim or linked.
+// setRole parses the listed person's role in the crime (suspect, victim or linked) and stores it in
+// r.Body.Part.
 func (r *Report) setRole(text string) error {
-	err := parseInto(&r.Body.Part, listfile.NormaliseRole(text), risk.ParseCaseRole) // Part is the role
+	err := parseInto(&r.Body.Part, listfile.NormaliseRole(text), risk.ParseCaseRole)
 	r.hasRole = r.hasRole || err == nil
 	return err
 }
@@ -182,9 +184,9 @@ func validateCodeProtocol(code uint16, protocol uint32) error {
 		code, risk.ProtocolOfPersonTypes, protocol, alternative)
 }
 
-// registerMerchantTableCode registers the merchant-table equivalent of the item's risk code. An
-// earlier import may have used the merchant table by mistake. [Importer.Sync] can end that import's
-// listings only if their code is registered.
+// registerMerchantTableCode adds the merchant-table equivalent of the item's risk code to the codes
+// that the file covers. [Importer.Sync] only ends listings with those codes, and an earlier import
+// may have used the merchant table by mistake.
 func (run *importRun) registerMerchantTableCode(kind risk.Kind, item *risk.Item) {
 	if run.Template.CodeTable != risk.PersonTable || item.Code <= risk.PersonCodeOffset || item.Origin.Ref.IsZero() {
 		return
@@ -194,7 +196,7 @@ func (run *importRun) registerMerchantTableCode(kind risk.Kind, item *risk.Item)
 	run.subjects.registerClaim(claimOf(kind, &merchantItem))
 }
 
-// isListedForPerson reports whether the file lists the subject under the person-table equivalent of
+// isListedUnderPersonCode reports whether the file lists the subject under the person-table equivalent of
 // c's risk code. If so, the existing listing came from an import that used the merchant table by
 // mistake.
 func (run *importRun) isListedForPerson(c claim, token risk.Token) bool {

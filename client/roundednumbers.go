@@ -16,21 +16,21 @@ import (
 // sheetDigits is the number of digits that a spreadsheet keeps.
 const sheetDigits = 15
 
-// minRoundedToRefuse is the minimum count of rounded numbers at which a whole file is rejected.
+// minRoundedToRefuse is how many numbers must look rounded before the whole file can be rejected.
 const minRoundedToRefuse = 10
 
 var errRounded = bilingual.Errorf("第 15 位之后均为零，可能已被表格软件舍入，请将该列设为文本后重新导出；如确为真实号码，请使用 --exact",
 	"ends in zeros after its 15th digit, so a spreadsheet may have rounded it; export the list again with the column as text, or say --exact if the numbers are correct")
 
-// roundedKinds are the kinds whose identifiers can be numbers with more than fifteen digits.
+// longNumberKinds are the kinds whose identifiers can be numbers with more than fifteen digits.
 var roundedKinds = risk.KindSet(1<<risk.KindCard | 1<<risk.KindAccount | 1<<risk.KindPerson | 1<<risk.KindCompany | 1<<risk.KindAgent |
 	1<<risk.KindMerchant | 1<<risk.KindTerminal | 1<<risk.KindStore | 1<<risk.KindDevice | 1<<risk.KindMiniProgram | 1<<risk.KindWallet)
 
 var stripSeparators = strings.NewReplacer(" ", "", "-", "")
 
-// countZeros examines the number at the end of an identifier. If all digits after the 15th are
-// zero, it returns their count in zeros. isIssuedWithZeros reports whether digits 12 to 15 are also
-// zero, which suggests that the zeros are genuine.
+// countRoundingZeros returns the length of the number at the end of an identifier. If all
+// digits after the 15th are zero, zeros is their count. isIssuedWithZeros reports whether digits 12
+// to 15 are also zero, which suggests that the zeros are genuine.
 func countZeros(value string) (length, zeros int, isIssuedWithZeros bool) {
 	number := value[strings.LastIndexAny(value, "/:")+1:]
 	if len(number) <= sheetDigits || strings.Trim(number, "0123456789") != "" {

@@ -136,9 +136,9 @@ func RestoreRules(ctx context.Context, author *Author, from, to uint32) (*apiv1.
 }
 
 // TurnRuleOff makes every node skip one rule of the active rule set for up to 24 hours. A zero
-// duration turns the rule back on. With a single hub key, a rule can be off for only one day in
-// total, so the network may shorten the duration. [Client.RuleSets] shows the result. TurnRuleOff
-// requires protocol 5.
+// duration turns the rule back on. If only one hub key signs the command, the network may shorten
+// the duration, because one key can turn a rule off for only one day a week. [Client.RuleSets]
+// shows the result. TurnRuleOff requires protocol 5.
 func TurnRuleOff(ctx context.Context, author *Author, version uint32, rule string, duration time.Duration) (*apiv1.Receipt, error) {
 	return author.Do(ctx, &risk.SwitchRule{Version: version, Rule: rule, Millis: duration.Milliseconds()}, nil, nil)
 }

@@ -104,8 +104,7 @@ func callTrial[Out any](ctx context.Context, c *Client, seconds uint32, call fun
 	}
 }
 
-// explainTrials rewords errors from older nodes that cannot run trials of rule sets or of policies.
-// A policy determines how much weight each report has.
+// rewordTrialError rewords the error from a node that is too old for the requested trial.
 func explainTrials(err error) error {
 	call, ok := errors.AsType[*CallError](err)
 	switch {
@@ -130,7 +129,7 @@ func (c *Client) AskTrial(ctx context.Context, in *apiv1.TryRulesRequest) (*apiv
 	return c.TryRules(ctx, in)
 }
 
-// AskHits counts rule hits. It selects nodes in the same way as [Client.AskTrial].
+// AskHits calls [Client.CountHitsAtMembers] if the caller is the hub, or else [Client.CountHits].
 func (c *Client) AskHits(ctx context.Context, in *apiv1.CountHitsRequest) (*apiv1.HitsResult, error) {
 	key, err := c.hubKey(ctx)
 	switch {

@@ -21,12 +21,12 @@ import (
 // AddSealingKey generates an encryption key in a new file next to the profile, and prepends it to
 // the profile's sealing_keys. It returns the command that publishes the key.
 //
-// The argument published is the public key currently on the network, if any. If the profile's first
-// key is different, an earlier attempt failed to publish it. AddSealingKey then reuses that key
+// publishedKey is the public key currently on the network, if any. If the profile's first key is
+// different, an earlier attempt failed to publish it. AddSealingKey then reuses that key
 // instead of generating a new one.
-func (p *Profile) AddSealingKey(profilePath string, published []byte) (file string, command *risk.SetSealingKey, err error) {
+func (p *Profile) AddSealingKey(profilePath string, publishedKey []byte) (file string, command *risk.SetSealingKey, err error) {
 	if len(p.SealingKeys) > 0 {
-		if public, err := publicSealingKey(p.SealingKeys[0]); err == nil && !bytes.Equal(public, published) {
+		if public, err := publicSealingKey(p.SealingKeys[0]); err == nil && !bytes.Equal(public, publishedKey) {
 			return p.SealingKeys[0], &risk.SetSealingKey{Algorithm: risk.HPKE1, Public: public}, nil
 		}
 	}

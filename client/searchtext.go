@@ -149,8 +149,8 @@ func (s *SearchText) findKinds() {
 	s.IsIdentifier = len(s.Kinds) > 0 && vagueness(s.Kinds[0]) < 2 && strings.ContainsAny(s.Text, "/@:+.")
 }
 
-// vagueness rates how permissive a kind's format is, from 0 (strict) to 2 (accepts almost any
-// text).
+// formatLooseness rates how permissive a kind's format is, from 0 (strict) to 2 (accepts
+// almost any text).
 func vagueness(kind risk.Kind) int {
 	switch kind {
 	case risk.KindMerchant, risk.KindAccount, risk.KindTerminal, risk.KindStore: // almost any text with a slash fits

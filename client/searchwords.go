@@ -17,7 +17,7 @@ var searchLabels = map[string]string{
 	"名单": "record", "名单记录": "record", "账本记录": "record", "回执": "record", "申诉": "record", "申诉回执": "record", "决策": "record", "止付请求": "record",
 }
 
-// parseLabelled parses a query that starts with a label, such as "merchant 0102/4711" or 订单号：T-1.
+// parseLabelledQuery parses a query that starts with a label, such as "merchant 0102/4711" or 订单号：T-1.
 // It returns false if there is no label or the value is invalid for that label.
 func parseLabelled(text string) (SearchText, bool) {
 	for offset, char := range text {

@@ -21,13 +21,13 @@ type SettlementReader struct {
 	Amounts  AmountUnit // unit of the amounts in the file
 	Currency string     // default for rows without a currency
 	Rail     string     // default clearing network, such as "unionpay"
-	// Several is set when more than one file is read. Every payment must then have a transaction
-	// ID, so that duplicates across files can be detected.
+	// Several means that several files are read. Every payment must then have a transaction ID,
+	// so that duplicates across files can be detected.
 	Several  bool
-	Book     figures.Book
-	Read     int
-	Declined int // skipped payments that did not go through
-	Refunds  int // skipped refund rows
+	Book     figures.Book // daily totals
+	Read     int          // number of rows read, excluding totals rows
+	Declined int          // skipped payments that did not go through
+	Refunds  int          // skipped refund rows
 	// Reject is called for each row that cannot be used.
 	Reject func(line int, err error)
 
@@ -123,7 +123,7 @@ func (s *SettlementReader) amountUnit(columns []Column) (AmountUnit, error) {
 }
 
 func (s *SettlementReader) add(columns []Column, row *Row, unit AmountUnit) error {
-	// Use a Question only to parse the payment's fields. No check is sent.
+	// Question already knows how to parse a payment's fields. It is never sent to a node.
 	q, dimensions := Question{Amounts: unit, Payment: &apiv1.Payment{}}, figures.Dimensions{Rail: s.Rail, Wallet: walletBrand(columns, row)}
 	result, hasAmount, amountText := "", false, ""
 	for i, c := range columns {

@@ -11,8 +11,8 @@ import (
 )
 
 // partyColumns are the columns that identify the payee and the payer, in priority order. They
-// distinguish payments that have the same number. For each party, the first column with a value is
-// used.
+// distinguish payments that have the same transaction ID. For each party, the first column with a
+// value is used.
 var partyColumns = []string{"merchant", "payee.merchant", "payee.wallet", "payee.account", "payee.card", "payee.phone",
 	"payer.phone", "payer.wallet", "payer.account", "payer.card", "phone", "wallet", "account", "card"}
 
@@ -26,7 +26,7 @@ func partyFields() (fields []listfile.Field) {
 // hashParties returns hashes of the payee and payer of a row. It ignores invalid values, such as a
 // masked card.
 func hashParties(columns []Column, row *Row) (parties figures.Parties) {
-	for hashDomain, name := range partyColumns {
+	for kindIndex, name := range partyColumns {
 		col := slices.IndexFunc(columns, func(c Column) bool { return c.Field == name })
 		if col < 0 || row.Cells[col] == "" {
 			continue
@@ -43,7 +43,7 @@ func hashParties(columns []Column, row *Row) (parties figures.Parties) {
 			text = brand + ":" + text // the wallet brand is in a separate column
 		}
 		if isMerchant { // drop the acquirer's code, which other files may lack
-			text, hashDomain = text[strings.LastIndexByte(text, '/')+1:], 0
+			text, kindIndex = text[strings.LastIndexByte(text, '/')+1:], 0
 			if text = token.TrimQuotationMarks(text); text == "" || token.IsMissingNumber(text) || strings.Contains(text, "*") {
 				continue
 			}
@@ -52,7 +52,7 @@ func hashParties(columns []Column, row *Row) (parties figures.Parties) {
 		} else {
 			continue
 		}
-		*party = figures.HashParty(hashDomain+1, text)
+		*party = figures.HashParty(kindIndex+1, text)
 	}
 	return parties
 }

@@ -29,7 +29,7 @@ func SourceOf(path string) string {
 // unnamedOrigin is the origin of our unmarked reports.
 var unnamedOrigin = risk.Origin{Kind: risk.OriginOwn}
 
-// sources maps a list's former origins to its current origin.
+// currentOriginByFormer maps a list's former origins to its current origin.
 type sources map[risk.Origin]risk.Origin
 
 // markSource sets the list's mark as the origin of its reports, unless the user specified an
@@ -64,7 +64,7 @@ func (run *importRun) claimAndKey(l *apiv1.Listing) (c claim, key listingKey, er
 }
 
 // isReplacedByCopy reports whether the import of a public list replaces l. Older programs imported
-// public lists as the institution's own reports, whereas this version imports them as copies.
+// a public list as the institution's own reports. This version names the public list as the origin.
 func (run *importRun) isReplacedByCopy(l *apiv1.Listing, c claim, key listingKey) bool {
 	if !run.isPublicList || !hasUnnamedOrigin(l) || l.Reference != "" || l.Note != "" || l.OccurredFromMs != 0 {
 		return false
@@ -74,8 +74,8 @@ func (run *importRun) isReplacedByCopy(l *apiv1.Listing, c claim, key listingKey
 	return isListed
 }
 
-// liftCopied lifts the listings found by isReplacedByCopy. The result counts them as moved rather
-// than lifted, because each has a replacement.
+// liftReplaced ends the listings found by isReplacedByCopy. Each has a replacement, so the result
+// counts them in Moved rather than Lifted.
 func (run *importRun) liftCopied(ctx context.Context, ids []string) error {
 	listings := make([]risk.ListingID, len(ids))
 	for i, id := range ids {

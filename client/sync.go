@@ -30,9 +30,9 @@ func (run *importRun) exportOwn(ctx context.Context, from Exporter, ended bool, 
 // Either fewer than half of the listings would remain, so the file may be truncated, or the file
 // appears to be a different list.
 type ShrunkError struct {
-	Held    int // listings in the file
-	Stood   int // listings in force before the import
-	Dropped int // listings that would be lifted
+	Held    int // number of entries that the file holds
+	Stood   int // number of listings that were in force before the import
+	Dropped int // number of missing listings, which would have been ended
 	// Other is set if the file is probably a different list with the same name, because all its
 	// listings are newer than the missing listings. In that case nothing missing is lifted, even if
 	// [Importer.Anyway] is set.
@@ -54,10 +54,10 @@ const minDroppedForOtherList = 5
 
 // comparison is the result of comparing the current listings with the file.
 type comparison struct {
-	current int              // current listings within the file's scope; a case counts once
+	current int              // current listings within the file's scope; those from one record count once
 	ended   []risk.ListingID // marked as ended in the file
 	dropped []risk.ListingID // missing from the file
-	parts   []risk.ListingID // missing from the file, although part of their case remains
+	parts   []risk.ListingID // missing from the file, but others from the same record remain
 	copied  []string         // see isReplacedByCopy
 
 	oldestKept, newestDropped int64 // report times, in Unix milliseconds
@@ -68,8 +68,8 @@ type comparison struct {
 // list. Report times never change, so a repeated import gives the same result.
 func (c *comparison) isDifferentList() bool { return c.newestDropped < c.oldestKept }
 
-// liftRemoved lifts the listings that the source has removed. It runs after the new listings have
-// been sent. If the program is interrupted in between, repeating the import completes the work.
+// liftRemoved lifts (ends) the listings that the source has removed. It runs after the new listings
+// are sent. If the program is interrupted in between, repeating the import completes the work.
 func (run *importRun) liftRemoved(ctx context.Context) error {
 	if run.Standing == nil || !run.Sync && run.result.Ended == 0 {
 		return nil

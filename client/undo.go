@@ -78,6 +78,8 @@ type NothingChangedError struct {
 	OtherReporter risk.ID // another reporter with changes in the range, if any
 }
 
+// Error describes the range. The messages call From and To ledger sizes, because they equal the
+// size of the ledger before and after the changes.
 func (e *NothingChangedError) Error() string {
 	if e.Since.IsZero() && !e.OtherReporter.IsZero() {
 		return fmt.Sprintf("range: the changes between the ledger sizes %d and %d belong to another institution, with the reporting id %s; that institution can undo them, or the hub can do so with --reporter %[3]s", e.From, e.To, e.OtherReporter)
@@ -94,7 +96,7 @@ const maxPlanTries = 10
 // PlanUndo fetches the reporter's changes in the range and the current state of those listings. If
 // progress is not nil, it is called with the number of reports found so far.
 func (c *Client) PlanUndo(ctx context.Context, r UndoRange, progress func(count int)) (*UndoPlan, error) {
-	// The Again field also requests later commands that reported the same listings unchanged.
+	// A later import may have repeated a listing without changing it. Again asks for those repeats.
 	request := &apiv1.ListChangesRequest{Reporter: r.Reporter.String(), From: r.From, To: r.To, OneSource: !r.AllSources && r.Since.IsZero(), Again: true}
 	if !r.Since.IsZero() {
 		request.SinceMs = r.Since.UnixMilli()
@@ -288,8 +290,8 @@ func (p *UndoPlan) Suspended() int { return len(p.suspended) }
 // abuse.
 func (p *UndoPlan) EndedByEarlierUndo() int { return len(p.endedEarlier) }
 
-// FitDraft truncates the plan so that its commands fit into one draft for cosigning. It returns the
-// number of reports left over.
+// FitDraft truncates the plan so that it fits into one draft. A draft holds a limited number of
+// commands that await more signatures. FitDraft returns the number of reports left over.
 func (p *UndoPlan) FitDraft() (remaining int) {
 	capacity := maxDraftCommands*risk.MaxItems - 2*risk.MaxItems // leave room for partly filled commands
 	for _, ids := range []*[]risk.ListingID{&p.toEnd, &p.toRestore, &p.toReinstate} {

@@ -13,8 +13,8 @@ import (
 type UndoHints struct {
 	// Imports are the imports and single reports in the range, oldest first.
 	Imports []*ImportSummary
-	// ImportsToUndoFirst are later imports that changed the same listings, newest first. They must
-	// be undone before the changes in this range can be.
+	// ImportsToUndoFirst are later imports that changed the same listings, newest first. Undo them
+	// before undoing this range.
 	ImportsToUndoFirst []*ImportSummary
 	// RepeatedReports counts the reports that another import repeated unchanged, most recently at
 	// LastRepeatedAt. The undo reverts them anyway. If the other import was correct, run it again
@@ -95,8 +95,8 @@ func (c *changeCollector) recordChange(report *changedReport, change *apiv1.List
 	}
 }
 
-// recordRepeat reports whether a change merely repeated a listing's content. If the repeat came
-// from a different import, recordRepeat saves that import's time.
+// recordIfRepeat saves the time at which a different import repeated a listing's content. It
+// returns true for any change that is merely a repeat.
 func (c *changeCollector) recordRepeat(change *apiv1.ListingChange) bool {
 	if change.Change != risk.Unchanged.String() {
 		return false

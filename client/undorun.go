@@ -98,8 +98,8 @@ func (u *UndoRun) Undo(ctx context.Context, p *UndoPlan, isAbuse bool) (UndoResu
 	return u.result, u.draftErr
 }
 
-// EndAsErrors is the fallback for Undo under protocols before [UndoProtocol]. It only ends the new
-// listings, and each counts as a false report against the reporter.
+// EndAsErrors ends the plan's new listings, and each counts as a false report against the reporter.
+// It is the fallback for Undo under protocols before [UndoProtocol], and reverts nothing else.
 func (u *UndoRun) EndAsErrors(ctx context.Context, p *UndoPlan) (UndoResult, error) {
 	err := u.sendAll(ctx, p.toEnd, &u.result.Ended, func(ctx context.Context, ids []risk.ListingID) (*apiv1.Receipt, error) {
 		items, bodies := liftItems(risk.LiftWrongReport, "The import was a mistake.", ids)

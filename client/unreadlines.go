@@ -31,7 +31,7 @@ func (e *UnreadableLinesError) Error() string {
 // maxShownLines limits the line numbers in the error.
 const maxShownLines = 10
 
-// unreadLines tracks the rejected lines that might contain an identifier.
+// unreadableLines tracks the rejected lines that might contain an identifier.
 type unreadLines struct {
 	lines []int
 	count int

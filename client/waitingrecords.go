@@ -17,9 +17,9 @@ import (
 
 // waitingRecord is an import record that has been read but not yet sent.
 type waitingRecord struct {
-	Line  int
-	Text  string
-	Parts []byte // the listings to send
+	Line            int
+	Text            string
+	EncodedListings []byte
 }
 
 // waitingRecords buffers records in a temporary file, because a long list may not fit in memory.
@@ -66,7 +66,7 @@ func (w *waitingRecords) add(row Row, items []risk.Item, bodies []risk.Body) err
 		parts.Items[i].Commitment = risk.Hash{}
 	}
 	w.count++
-	return w.encoder.Encode(&waitingRecord{Line: row.Line, Text: row.Text, Parts: parts.Encode()})
+	return w.encoder.Encode(&waitingRecord{Line: row.Line, Text: row.Text, EncodedListings: parts.Encode()})
 }
 
 // finish flushes the file. No records can be added afterwards.
@@ -103,7 +103,7 @@ func (w *waitingRecords) visit(isWanted func(index int) bool, fn func(Row, []cas
 
 // decodeParts rebuilds the record's items and bodies, with fresh salts.
 func (r *waitingRecord) decodeParts() ([]casePart, error) {
-	decoded, err := risk.DecodeComparison(r.Parts)
+	decoded, err := risk.DecodeComparison(r.EncodedListings)
 	if err != nil {
 		return nil, err
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 var (
-	// binaryFraction matches a formatted float64: a decimal point and an optional exponent.
+	// floatPattern matches a formatted float64: a decimal point and an optional exponent.
 	binaryFraction = regexp.MustCompile(`^-?[0-9]+\.[0-9]+(E-?[0-9]+)?$`)
 	// commaGrouped matches commas as thousands separators: 1,250.50.
 	commaGrouped = regexp.MustCompile(`^-?[0-9]{1,3}(,[0-9]{3})+(\.[0-9]+)?$`)
@@ -64,8 +64,8 @@ func normaliseAmount(amount string) string {
 // removeExponent converts an amount from exponent notation to plain digits. An amount that lost
 // digits, such as 1.23457E+11, is returned unchanged and rejected later.
 //
-// The result always has a decimal point, so that it is read in major units rather than cents.
-// Programs never write amounts in cents with an exponent.
+// An amount with an exponent is in major units, because programs never write cents that way. To
+// show this, a converted amount always has a decimal point.
 func removeExponent(amount string) string {
 	parts := exponentForm.FindStringSubmatch(amount)
 	if parts == nil {

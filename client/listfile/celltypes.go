@@ -146,7 +146,7 @@ func (t cellType) normalise(cell string) string {
 	return cell
 }
 
-// isTooNarrow reports whether a cell is ####, which spreadsheets display when a number does not fit
+// isOverflowMarker reports whether a cell is ####, which spreadsheets display when a number does not fit
 // its column. normaliseRow rejects such cells, except in free text and in the optional transaction
 // ID.
 func isTooNarrow(cell string) bool { return len(cell) > 2 && strings.Trim(cell, "#") == "" }
@@ -198,7 +198,7 @@ func removeCommas(number string) string {
 	return number
 }
 
-// removePointZeros turns 4711.0 into 4711. The suffix appears when a program treats an identifier
+// removeZeroDecimals turns 4711.0 into 4711. The suffix appears when a program treats an identifier
 // as a float.
 func removePointZeros(number string) string {
 	if whole, zeros, hasPoint := strings.Cut(number, "."); hasPoint && whole != "" && strings.Trim(zeros, "0") == "" && strings.Trim(whole, "0123456789") == "" {

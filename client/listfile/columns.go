@@ -14,7 +14,8 @@ import (
 // helper column is used only by the reader: for example, it supplies the bank code for an account
 // number, or holds the status of the row.
 //
-// RowOptions.Repeat is set if the file contains payments rather than listings.
+// A payment file may repeat a field in several columns, but a blacklist may not. The reader
+// therefore uses RowOptions.Repeat to tell the two apart.
 
 // titleMatcher returns a function that reports whether the reader recognises a column title.
 func (r *RowReader) titleMatcher(o *RowOptions) func(title string) bool {
@@ -142,7 +143,7 @@ func (r *RowReader) refuseMisspeltTitle(title, field string, o *RowOptions) erro
 		"line %d: header: %q is not a field; if you mean %s, correct the title; otherwise select the columns with --column NAME=FIELD", r.headerLine, title, o.Fields[similarIndex])
 }
 
-// refuseSecondColumn returns an error for a column that duplicates a payment field. It returns nil
+// refuseDuplicateColumn returns an error for a column that duplicates a payment field. It returns nil
 // if the user explicitly mapped the first of the two columns.
 func (r *RowReader) refuseSecondColumn(title, field string, o *RowOptions) error {
 	first := slices.IndexFunc(r.Columns, func(c Column) bool { return c.Field == field })
@@ -252,8 +253,8 @@ func removeComment(text string) string {
 	return text
 }
 
-// ReplaceableColumns returns the identifier columns of a blacklist that were inferred from their
-// titles. The reader would ignore them if the user mapped an identifier column explicitly.
+// ReplaceableColumns returns the columns that an explicitly mapped identifier column would replace.
+// These are the identifier columns of a blacklist that were inferred from their titles.
 func (r *RowReader) ReplaceableColumns() (columns []Column) {
 	for i, c := range r.Columns {
 		if isIdentifier(c.Field) && r.isBlacklist {

@@ -20,8 +20,9 @@ type record struct {
 	fields []string
 	err    error
 
-	merged       []mergedRange // for this field and the next two, see the line struct
-	uncalculated []int
+	// The remaining fields are set only for workbook rows.
+	merged       []mergedRange // merged ranges that include the row
+	uncalculated []int         // columns whose formula has no result
 	amountStyles []amountStyle
 }
 

@@ -67,8 +67,8 @@ type tableCurrency struct {
 	isAdded bool       // the column was added by findCurrency
 }
 
-// currencyDeclaration matches a currency declaration above the header. Group 1 matches words such
-// as "unit" and "in", which also declare the unit of the amounts.
+// currencyDeclaration matches a currency declaration above the header. Group 1 is set for text such
+// as "unit: USD" or "in USD", which also says that the amounts are in dollars rather than cents.
 var currencyDeclaration = regexp.MustCompile(`(?i)(?:(单位|\bunits?\b|\bin\b)|币种|币别|货币|\bcurrency\b)(.*)`)
 
 // findCurrency looks for a declared currency in the titles and in the lines above the header. If

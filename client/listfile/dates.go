@@ -57,7 +57,7 @@ func (r *RowReader) findDateOrder(rows []Row) {
 	}
 }
 
-// normaliseTimes normalises a row and makes its times unambiguous: dates become 2026-01-31, and
+// normaliseRowAndTimes normalises a row and makes its times unambiguous: dates become 2026-01-31, and
 // times of day get a zone.
 func (r *RowReader) normaliseTimes(row *Row) {
 	r.normaliseRow(row)

@@ -69,8 +69,8 @@ func (r *RowReader) joinTimeColumns(titles []string, o *RowOptions) {
 	}
 }
 
-// mergeTimeColumn joins the two halves of a timestamp. One half is in cell, and the other is in the
-// helper's target column, which receives the result. If the time of day is ambiguous,
+// mergeTimeColumn joins the two halves of a timestamp. One half is in cell. The other is in
+// row.Cells[helper.targets[0]], which receives the result. If the time of day is ambiguous,
 // mergeTimeColumn rejects the row and returns false.
 func (r *RowReader) mergeTimeColumn(row *Row, helper *helperColumn, cell string) bool {
 	i := helper.targets[0]

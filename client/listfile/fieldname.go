@@ -41,7 +41,7 @@ func AddFieldName(field string, err error) error {
 	return bilingual.Errorf("%s：%v", "%s: %w", label, err)
 }
 
-// sourceText records where a table declares a unit, currency or zone: in a column title or in a
+// declarationSite records where a table declares a unit, currency or zone: in a column title or in a
 // line above the header.
 type sourceText struct {
 	text          string

@@ -15,7 +15,7 @@ type Field struct {
 	// title wins and a fallback title loses.
 	PreferredTitles, Titles, FallbackTitles string
 	// If Required is set, a table must contain either this field or the Alternative field.
-	// Otherwise reading fails, and the error message ends with Hint, which suggests another way to
+	// If it has neither, reading fails. Hint is appended to the error, and suggests another way to
 	// supply the value.
 	Required          bool
 	Alternative, Hint string

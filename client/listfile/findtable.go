@@ -70,7 +70,8 @@ func firstWideRow(rows [][]string, start int) (row, cellCount int) {
 // row must be wide enough to be the header, and one of these conditions must hold:
 //
 //   - The row has a cell that contains digits and is not a known title.
-//   - Another row that looks like data has a known title in the same column.
+//   - Another row that looks like data has a known title in the same column. This suggests that
+//     the column's values happen to be titles, such as "phone" in a column of identifier kinds.
 //
 // Row i looks like data if hasNonTitleCells[i] is set.
 func isData(rows [][]string, index int, hasNonTitleCells []bool, isKnownTitle func(string) bool) bool {

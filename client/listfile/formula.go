@@ -6,7 +6,7 @@ import "strings"
 // Japanese spreadsheets also accept the full-width forms.
 const formulaCharacters = "=+-@\t\r\n＝＋－＠"
 
-// Cell escapes text for use as a spreadsheet cell. It prepends an apostrophe if the text would be
+// Cell escapes a value for use as a spreadsheet cell. It prepends an apostrophe if the text would be
 // evaluated as a formula. [Value] undoes the escaping.
 func Cell(text string) string {
 	if beginsLikeFormula(text) {
@@ -15,7 +15,7 @@ func Cell(text string) string {
 	return text
 }
 
-// Value removes the apostrophe added by [Cell]: '+8613800138000 becomes +8613800138000.
+// Value unescapes a cell that was escaped by [Cell]: '+8613800138000 becomes +8613800138000.
 func Value(cell string) string {
 	if strings.HasPrefix(cell, "'") && beginsLikeFormula(cell) {
 		return cell[1:]

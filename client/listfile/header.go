@@ -122,8 +122,8 @@ func (r *RowReader) readHeader(o *RowOptions) error {
 	if err := r.mapColumns(titles, o); err != nil {
 		return err
 	}
-	// A caption or the sheet's name may mark the table as a white list. Passing 0 omits the line
-	// number from the error.
+	// A caption or the sheet's name may mark the table as a white list. The error has no line
+	// number, hence the 0.
 	if err := r.refuseWhiteList(0, append(r.captionsIn(lines), r.lines.sheet)...); err != nil {
 		return err
 	}

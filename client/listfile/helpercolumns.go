@@ -28,7 +28,7 @@ const (
 	helperOperator   = "operator" // the operator of a wallet
 	helperStatus     = "state"    // a status such as "lifted"; see isListedStatus
 	helperDelisted   = "ended"    // a yes-or-no column, where yes means not blacklisted
-	helperYesNo      = "answer"   // a column such as is_fraud, whose yes or no becomes a result
+	helperYesNo      = "answer"   // a yes-or-no column such as is_fraud, which fills the "result" field
 	helperVictimRole = "victims"  // marks the identifiers as belonging to victims
 	helperDay        = "day"      // the date for a column that has only the time of day
 	helperClock      = "clock"    // the time of day for a column that has only the date
@@ -89,9 +89,9 @@ func (o *RowOptions) helperField(title string) string {
 	return role + field
 }
 
-// columnsToComplete returns the indexes of the identifier columns that helper completes. A generic
-// helper such as "bank" applies to both payer and payee, unless a specific helper such as
-// "payee.bank" overrides it.
+// columnsNeedingCode returns the indexes of the identifier columns that get their institution code
+// from helper. A generic helper such as "bank" applies to both payer and payee, unless a specific
+// helper such as "payee.bank" overrides it.
 func (r *RowReader) columnsToComplete(helper *helperColumn, helperColumns []helperColumn) (indexes []int) {
 	role, helperField, hasRole := strings.Cut(helper.Field, ".")
 	if !hasRole {

@@ -24,7 +24,7 @@ type hiddenRows struct {
 	numbers    []int
 }
 
-// addRow processes an XML tag. If the tag starts a hidden row, addRow records the row number.
+// scanTag processes an XML tag. If the tag starts a hidden row, scanTag records the row number.
 func (h *hiddenRows) addRow(tag []byte) {
 	if !bytes.Contains(tag, []byte("row")) || !rowTag.Match(tag) {
 		return

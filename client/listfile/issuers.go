@@ -12,14 +12,15 @@ import (
 // maxIssuers is the maximum number of candidate countries for one document.
 const maxIssuers = 4
 
-// issuers returns the codes of the countries that may have issued the document. The arguments words,
-// number and note come from splitNumber. reg is the document type, such as a passport.
-func (d *document) issuers(words, number, note string, reg register) []string {
-	code, isNamed := d.issuer(words, number, note, reg)
+// candidateIssuers returns the codes of the countries that may have issued the document.
+// leadingWords and note are the text before and after the number. reg is the document type, such as
+// a passport.
+func (d *document) issuers(leadingWords, number, note string, reg register) []string {
+	code, mentionsIssuer := d.issuer(leadingWords, number, note, reg)
 	if code != "" {
 		return []string{code}
 	}
-	if isNamed {
+	if mentionsIssuer {
 		return nil // an issuer is named, but we do not recognise it
 	}
 	var codes []string

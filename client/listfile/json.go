@@ -11,7 +11,7 @@ import (
 )
 
 // readKeys treats the keys of the first JSON lines as column titles. If the user mapped no columns,
-// every field name is accepted as a key too.
+// the names in o.Fields are also accepted as keys, even if the first lines lack them.
 //
 // Keys such as a bank code or row status become helper columns; see helperColumn.
 func (r *RowReader) readKeys(o *RowOptions) error {

@@ -34,9 +34,9 @@ type lineReader struct {
 	in     *bufio.Reader
 	rows   *sheetRows // the rows of a workbook; nil for a text file
 	number int
-	// The encoding and layout of the file.
+
 	encoding     string
-	sheet        string
+	sheet        string   // name of the sheet being read
 	otherSheets  []string // all other non-empty sheets
 	laterSheets  []string // the other sheets that are read after this one
 	unreadTables []string // the other sheets that have a table but are skipped

@@ -17,7 +17,7 @@ import (
 // See https://ofac.treasury.gov/specially-designated-nationals-list-data-formats-data-schemas
 type usTreasuryReader struct {
 	lines        *lineReader
-	kinds        map[string]risk.Kind // by record number; kind 0 means a ship or aircraft
+	kinds        map[string]risk.Kind // by record number; 0 for ships and aircraft, which have no Kind
 	earlyAliases []sdnAlias           // aliases that were read before their records
 	hasAliases   bool                 // a record of alt.csv was read
 }
@@ -209,7 +209,7 @@ func countryAtEnd(place string) string {
 	return parts[len(parts)-1]
 }
 
-// sdnIssuers returns the countries that a company's remarks mention as issuers of its registration
+// sdnRegistrationCountries returns the countries that a company's remarks mention as issuers of its registration
 // numbers.
 func sdnIssuers(items []string) (issuers []string) {
 	for _, item := range items {
@@ -265,7 +265,7 @@ func (p *party) addRemarkNumber(kind risk.Kind, item string, likelyIssuers, sanc
 	if !found {
 		return
 	}
-	// A register is the type of a number, such as a passport number or a tax ID.
+	// Look up the type of the number, such as a passport number or a tax ID.
 	registers := personRegisters
 	if kind == risk.KindCompany {
 		registers = companyRegisters

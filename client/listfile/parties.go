@@ -69,7 +69,7 @@ func (p *party) row(id *identifier) Row {
 	return row
 }
 
-// nextParty returns the next row of the current record, or the first row of the next record.
+// nextSanctionsRow returns the next row of the current record, or the first row of the next record.
 func (r *RowReader) nextParty() (Row, error) {
 	for len(r.queuedRows) == 0 {
 		p, err := r.sanctionsList.next()

@@ -168,7 +168,7 @@ func upperLetters(text string) (letters []rune) {
 	return letters
 }
 
-// canSpell reports whether letters can be formed by picking letters from words, in order. The first
+// canFormAcronym reports whether letters can be formed by picking letters from words, in order. The first
 // word must be used. Each word that is used must contribute its initial, and may contribute more.
 func canSpell(letters []rune, words [][]rune) bool {
 	isSpelt := make([]bool, len(letters)+1) // isSpelt[n]: the words so far can spell the first n letters

@@ -12,7 +12,8 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// register is an official register, such as a tax register, or a document type, such as a passport.
+// numberType is the type of an official number. It is either a register, such as a tax register, or
+// a document, such as a passport.
 type register struct {
 	word    string // keyword to look for in a description
 	name    string // name used in identifiers, such as PASSPORT in GB/PASSPORT/123
@@ -152,7 +153,7 @@ const documentWords = " diplomatic service provisional passport national identit
 
 // addNumber adds a person's document as country/document/number, or a company's register entry as
 // country/register/number. If the issuer is unknown, it adds one identifier for each candidate
-// country; see [document.issuers].
+// country; see [document.candidateIssuers].
 func (p *party) addNumber(kind risk.Kind, d document) {
 	text := collapseSpaces(strings.Join([]string{d.descriptions[len(d.descriptions)-1], d.number}, " "))
 	if d.country != "" {
@@ -197,9 +198,9 @@ func (p *party) addNumber(kind risk.Kind, d document) {
 	}
 }
 
-// issuer returns the code of the issuing country. If the list specifies an issuer that is not
-// recognised, the code is empty and isNamed is true.
-func (d *document) issuer(words, number, note string, reg register) (country string, isNamed bool) {
+// identifyIssuer returns the code of the issuing country. If the list specifies an issuer that is not
+// recognised, the code is empty and mentionsIssuer is true.
+func (d *document) issuer(words, number, note string, reg register) (country string, mentionsIssuer bool) {
 	switch {
 	case globalRegisterCountries[reg.name] != "":
 		return globalRegisterCountries[reg.name], true

@@ -67,7 +67,8 @@ func ParsePeriod(text string, now time.Time) (end time.Time, isPeriod bool, err 
 	return end, isPeriod, nil
 }
 
-// maxPeriodNumber is the maximum number in a period. A larger number is a year, such as 2028年.
+// maxPeriodNumber is the maximum number in a period. Anything larger is taken to be a calendar
+// year, such as 2028年.
 const maxPeriodNumber = 1900
 
 func parseNumeral(text string) (n int, ok bool) {

@@ -142,8 +142,8 @@ func (r *RowReader) excludedColumns(titles []string, o *RowOptions) (excluded []
 		"line %d: header: %q may belong to a victim or to another person who must not be listed; specify which columns to import, for example --column '%s=%s'", r.headerLine, title, title, o.field(title))
 }
 
-// existingTitles returns the titles that actually occur in the file. For JSON, it omits the field
-// names that readKeys added to titles.
+// existingTitles returns the titles that actually occur in the file. For JSON without column
+// mappings, titles also holds every field name, so the keys are read from the file instead.
 func (r *RowReader) existingTitles(titles []string) []string {
 	if !r.isUnmappedJSON {
 		return titles

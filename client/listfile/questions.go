@@ -88,7 +88,7 @@ func (r *RowReader) findYesNoColumns(o *RowOptions) {
 	}
 }
 
-// resultFor converts "yes" to yesResult and "no" to its opposite. Other cells are returned
+// yesNoToResult converts "yes" to yesResult and "no" to its opposite. Other cells are returned
 // unchanged.
 func resultFor(yesResult, cell string) string {
 	switch word := NormaliseTitle(normaliseCell(cell)); {

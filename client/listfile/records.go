@@ -87,8 +87,9 @@ func (r *RowReader) sheetError(rec *record) error {
 	return nil
 }
 
-// nextNonEmpty returns the next record, skipping empty records. In a payment file, however, an
-// empty record is skipped only at the end. Elsewhere it is returned with all fields blank.
+// nextKeptRecord returns the next record that is not skipped for being empty. A payment file
+// skips only the empty records at its end, and returns the others with all fields blank. Other
+// files skip all empty records.
 func (r *RowReader) nextNonEmpty() (record, error) {
 	if len(r.emptyLines) == 0 && r.recordAfterEmpty == nil {
 		rec, err := r.nextRow()

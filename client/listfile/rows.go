@@ -151,18 +151,17 @@ type RowOptions struct {
 	// and a tie is an error. If Rank is nil, the first column wins. Set Rank if picking the wrong
 	// column would be harmful.
 	Rank func(title string) int
-	// Identity is the field name to use for a plain list, such as "phone". A plain list has one
-	// identifier per line and no columns.
+	// Identity names the field that receives the identifiers of a plain list, such as "phone". A
+	// plain list has one identifier per line and no columns.
 	Identity string
 	// Kind is the identifier kind for a plain list. It is needed only if Identity is a generic
 	// field such as "value".
 	Kind risk.Kind
-	// Repeat allows several columns to map to the same field. Setting it also marks the file as a
-	// payment file.
+	// Repeat marks the file as a payment file, in which a field may repeat in several columns.
 	Repeat bool
-	// Only restricts a sanctions list to one identifier kind. Zero means all kinds.
+	// Only is the only identifier kind to read from a sanctions list. Zero means all kinds.
 	Only risk.Kind
-	// Guess enables detection of CSV and NDJSON from the file's content.
+	// Guess makes the reader guess from the content whether the file is CSV or NDJSON.
 	Guess    bool
 	required []Field // see WithFields
 	// Zone is the default time zone. Nil means time.Local. See [RowReader.AssumedZone].
@@ -384,7 +383,7 @@ func (r *RowReader) next() (Row, error) {
 	}
 }
 
-// trimPointZero removes the .0 that appears when a program treats an identifier as a float:
+// trimFloatSuffixFromID removes the .0 that appears when a program treats an identifier as a float:
 // 13800138000.0. Short numbers are left alone, since .0 may be part of the identifier.
 func trimPointZero(cell string) string {
 	number, found := strings.CutSuffix(cell, ".0")

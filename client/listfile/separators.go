@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Table describes the layout of delimited text.
+// Table describes the layout of a table in a text file. It holds no data.
 type Table struct {
 	Separator byte
 	Header    int // index of the header among the lines that were searched

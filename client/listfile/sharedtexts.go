@@ -5,7 +5,7 @@ import (
 	"strconv"
 )
 
-// sharedTexts is a workbook's shared string table, which cells refer to by index. The strings are
+// sharedStringTable is a workbook's shared string table, which cells refer to by index. The strings are
 // length-prefixed and packed into large blocks. Millions of separate Go strings would need
 // several times the memory.
 type sharedTexts struct {

@@ -223,7 +223,7 @@ func (s *sheetRows) cell(c element, isWanted bool) (text string, err error) {
 	}
 }
 
-// errNoResult is returned for a formula that has not been calculated yet.
+// errUncalculatedFormula is returned for a formula that has not been calculated yet.
 var errNoResult = bilingual.Errorf("公式尚无计算结果", "the formula has no result")
 
 func (b *workbook) cellText(text, kind, style string) (string, error) {

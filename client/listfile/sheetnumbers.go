@@ -89,7 +89,7 @@ const (
 	minInexact  = 1e15 // floats this large may have lost digits
 )
 
-// number formats a numeric cell according to its style, without dropping integer digits. Dates are
+// formatNumber formats a numeric cell according to its style, without dropping integer digits. Dates are
 // formatted as 2026-01-31.
 func (b *workbook) number(text, style string) string {
 	var s numberStyle
