@@ -12,8 +12,10 @@ import (
 
 // openSheet opens the named sheet. If name is empty, it opens the first visible sheet that contains
 // a table, because a workbook may start with a page of instructions. Failing that, it opens the
-// first non-empty sheet. If name is AllSheets and isBlacklist is set, it skips sheets with names
-// such as "white list".
+// first non-empty sheet.
+//
+// For AllSheets, it picks the first sheet in the same way, and records the other tables to be read
+// later. If isBlacklist is also set, it skips sheets with names such as "white list".
 func openSheet(in io.Reader, name string, isBlacklist bool, isKnownTitle func(title string) bool) (*Text, error) {
 	book, err := openWorkbook(in)
 	if err != nil {

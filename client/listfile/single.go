@@ -10,7 +10,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// parseSingle extracts the identifier from a line of a one-column list. It strips quotes and the
+// parseOneColumnLine extracts the identifier from a line of a one-column list. It strips quotes and the
 // separators of empty columns. Several non-empty columns are an error, because without a header we
 // cannot tell which is the identifier.
 func parseSingle(text string, kind risk.Kind) (value string, err error) {

@@ -113,7 +113,7 @@ func daySpan(day time.Time, zone *time.Location) Span {
 // sheetEpoch is day 0 in spreadsheets.
 var sheetEpoch = time.Date(1899, time.December, 30, 0, 0, 0, 0, time.UTC)
 
-// parseTimeNumber interprets an integer by its length: Unix milliseconds (1973 or later), Unix
+// parseIntegerTime interprets an integer by its length: Unix milliseconds (1973 or later), Unix
 // seconds (2001 or later), a date without separators, or a spreadsheet day number (1954 to 2119).
 // Any other number is an error.
 func parseTimeNumber(text string, n int64, zone *time.Location) (Span, error) {

@@ -94,7 +94,7 @@ var fieldsByTitle = func() map[string]string {
 }()
 
 // dateFieldsByEvent maps an event such as "deleted" to the field for its date. A column title
-// consists of the event and a suffix from dateWords, as in deleted_at.
+// consists of the event and a suffix from dateTitleSuffixes, as in deleted_at.
 var dateFieldsByEvent = invertTitles(map[string]string{
 	"delisted": "解除 移出 移除 撤销 撤出 撤回 删除 剔除 解除名单 移出名单 移除名单 撤出名单 出名单 delisting removed removal lifted revoked deleted",
 	"expires":  "到期 失效 过期 有效期截止 expired",

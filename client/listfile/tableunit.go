@@ -194,7 +194,7 @@ func isScaledUnit(cell string) bool {
 	return unit != ""
 }
 
-// unitError returns an error for a row whose unit differs from the unit of the first rows.
+// refuseDifferentRowUnit returns an error for a row whose unit differs from the unit of the first rows.
 func (r *RowReader) unitError(fields []string) error {
 	if !r.unit.isMissing || r.unit.column < 0 || r.unit.column >= len(fields) {
 		return nil

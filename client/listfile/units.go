@@ -12,7 +12,8 @@ import (
 // Management reports often state amounts in a scaled unit, such as thousands or 万元 (10,000 yuan).
 // Reading such amounts as yuan would silently understate them.
 
-// scaledUnit matches such a unit in lower-case text. It must not match 万事达 (Mastercard).
+// scaledUnit matches a unit such as "thousands" or 万元 in lower-case text. It must not match
+// 万事达 (Mastercard).
 var scaledUnit = regexp.MustCompile(`[十百千万亿仟佰萬億]*[百千万亿仟佰萬億] *(?:元|圆|圓|块|人民币|美[元金]|港[元币]|欧元|日元|英镑|澳元|加元|新台币|新加坡元|[^\p{Han} ]|$)` +
 	`|(?:^|[^a-z])(?:(?:hundred|thousand|million|billion|lakh|crore)s?|k|m|mn|mln|mio|bn|[km](?:cny|rmb|usd|eur|hkd|yuan)|(?:cny|rmb|usd|eur|hkd|yuan)[km])(?:[^a-z]|$)` +
 	`|(?:^|[^0-9])1?0*(?:,?000)+(?:[^0-9]|$)|100 *(?:元|yuan)`)

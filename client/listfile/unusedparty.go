@@ -11,7 +11,8 @@ import (
 
 // withRole adds a payment role to a user's column mapping if the title implies one. For example,
 // mapping "payer mobile" to "phone" yields "payer.phone".
-// This applies only to payment files, for which o.Repeat is set.
+// It changes only payment files. These are the files with o.Repeat set, since a payment can have
+// several columns for one field.
 func (o *RowOptions) withRole(c Column, title string) Column {
 	if _, isKind := fieldKind(c.Field); !isKind || !o.Repeat || strings.Contains(c.Field, ".") {
 		return c

@@ -11,7 +11,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// unReader reads the consolidated sanctions list of the UN Security Council. The schema is at
+// unitedNationsReader reads the consolidated sanctions list of the UN Security Council. The schema is at
 // https://www.un.org/sc/resources/sc-sanctions.xsd. The list is a sequence of INDIVIDUAL and ENTITY
 // elements. The reader keeps only one element in memory at a time.
 type unReader struct {
@@ -40,22 +40,22 @@ func (b *boundedReader) Read(p []byte) (int, error) {
 }
 
 type unParty struct {
-	DataID      string       `xml:"DATAID"`
-	First       string       `xml:"FIRST_NAME"`
-	Second      string       `xml:"SECOND_NAME"`
-	Third       string       `xml:"THIRD_NAME"`
-	Fourth      string       `xml:"FOURTH_NAME"`
-	Script      string       `xml:"NAME_ORIGINAL_SCRIPT"`
-	Reference   string       `xml:"REFERENCE_NUMBER"`
-	Listed      string       `xml:"LISTED_ON"`
-	Delisted    string       `xml:"DELISTED_ON"`
-	Nationality []string     `xml:"NATIONALITY>VALUE"`
-	Births      []string     `xml:"INDIVIDUAL_PLACE_OF_BIRTH>COUNTRY"`
-	Homes       []string     `xml:"INDIVIDUAL_ADDRESS>COUNTRY"`
-	Aliases     []unAlias    `xml:"INDIVIDUAL_ALIAS"`
-	Others      []unAlias    `xml:"ENTITY_ALIAS"`
-	Documents   []unDocument `xml:"INDIVIDUAL_DOCUMENT"`
-	Comments    string       `xml:"COMMENTS1"`
+	DataID               string       `xml:"DATAID"`
+	First                string       `xml:"FIRST_NAME"`
+	Second               string       `xml:"SECOND_NAME"`
+	Third                string       `xml:"THIRD_NAME"`
+	Fourth               string       `xml:"FOURTH_NAME"`
+	NameInOriginalScript string       `xml:"NAME_ORIGINAL_SCRIPT"`
+	Reference            string       `xml:"REFERENCE_NUMBER"`
+	Listed               string       `xml:"LISTED_ON"`
+	Delisted             string       `xml:"DELISTED_ON"`
+	Nationality          []string     `xml:"NATIONALITY>VALUE"`
+	BirthCountries       []string     `xml:"INDIVIDUAL_PLACE_OF_BIRTH>COUNTRY"`
+	AddressCountries     []string     `xml:"INDIVIDUAL_ADDRESS>COUNTRY"`
+	Aliases              []unAlias    `xml:"INDIVIDUAL_ALIAS"`
+	EntityAliases        []unAlias    `xml:"ENTITY_ALIAS"`
+	Documents            []unDocument `xml:"INDIVIDUAL_DOCUMENT"`
+	Comments             string       `xml:"COMMENTS1"`
 }
 
 // The schema has no elements for a company's SWIFT code or IMO number. These patterns find them in
@@ -71,14 +71,14 @@ type unAlias struct {
 }
 
 type unDocument struct {
-	Type   string `xml:"TYPE_OF_DOCUMENT"`
-	Exact  string `xml:"TYPE_OF_DOCUMENT2"`
-	Number string `xml:"NUMBER"`
-	Issuer string `xml:"ISSUING_COUNTRY"`
-	At     string `xml:"COUNTRY_OF_ISSUE"`
+	Type           string `xml:"TYPE_OF_DOCUMENT"`
+	DetailedType   string `xml:"TYPE_OF_DOCUMENT2"`
+	Number         string `xml:"NUMBER"`
+	Issuer         string `xml:"ISSUING_COUNTRY"`
+	CountryOfIssue string `xml:"COUNTRY_OF_ISSUE"`
 }
 
-// newUNReader returns a reader that has consumed the start tag of the root element.
+// newUnitedNationsReader returns a reader that has consumed the start tag of the root element.
 func newUNReader(in io.Reader) (*unReader, error) {
 	r := &unReader{in: &boundedReader{in, maxPartyBytes}}
 	r.xml = xml.NewDecoder(r.in)
@@ -127,8 +127,8 @@ func (r *unReader) next() (party, error) {
 	}
 }
 
-// unDay returns the date at the start of text. Some dates in the list are followed by a time zone,
-// which unDay removes.
+// trimToDate returns the date at the start of text. Some dates in the list are followed by a time zone,
+// which trimToDate removes.
 func unDay(text string) string {
 	text = collapseSpaces(text)
 	return text[:min(len(text), len("2026-01-31"))]
@@ -145,7 +145,7 @@ var committeeCountries = map[string]string{
 // sanctions committee.
 func (un *unParty) relatedCountries() []string {
 	reference := collapseSpaces(un.Reference)
-	return append(slices.Clone(un.Homes), committeeCountries[reference[:min(2, len(reference))]])
+	return append(slices.Clone(un.AddressCountries), committeeCountries[reference[:min(2, len(reference))]])
 }
 
 func (un *unParty) party(line int, isPerson bool) party {
@@ -158,8 +158,8 @@ func (un *unParty) party(line int, isPerson bool) party {
 		kind = risk.KindPerson
 	}
 	p.addNames(kind, strings.Join([]string{un.First, un.Second, un.Third, un.Fourth}, " "), primaryName)
-	p.addNames(kind, un.Script, primaryName)
-	for _, alias := range append(un.Aliases, un.Others...) {
+	p.addNames(kind, un.NameInOriginalScript, primaryName)
+	for _, alias := range append(un.Aliases, un.EntityAliases...) {
 		if strings.EqualFold(collapseSpaces(alias.Quality), "low") {
 			p.addNames(kind, alias.Name, weakAlias)
 		} else {
@@ -168,7 +168,7 @@ func (un *unParty) party(line int, isPerson bool) party {
 	}
 	likelyIssuers := slices.DeleteFunc(un.Nationality, func(name string) bool { return lookupCountry(name) == "" })
 	if len(likelyIssuers) == 0 {
-		likelyIssuers = slices.DeleteFunc(slices.Compact(un.Births), func(name string) bool { return lookupCountry(name) == "" })
+		likelyIssuers = slices.DeleteFunc(slices.Compact(un.BirthCountries), func(name string) bool { return lookupCountry(name) == "" })
 	}
 	for _, d := range un.Documents {
 		if number := collapseSpaces(d.Number); number == "" || strings.EqualFold(number, "na") {
@@ -176,9 +176,9 @@ func (un *unParty) party(line int, isPerson bool) party {
 		}
 		country := d.Issuer
 		if collapseSpaces(country) == "" {
-			country = d.At
+			country = d.CountryOfIssue
 		}
-		p.addNumber(kind, document{descriptions: []string{d.Exact, d.Type}, number: d.Number, country: country, likelyIssuers: likelyIssuers, fallbackCountries: un.relatedCountries()})
+		p.addNumber(kind, document{descriptions: []string{d.DetailedType, d.Type}, number: d.Number, country: country, likelyIssuers: likelyIssuers, fallbackCountries: un.relatedCountries()})
 	}
 	if isPerson {
 		return p

@@ -97,8 +97,8 @@ func (r *RowReader) ValidateRest() error {
 // refuseWhiteList returns an error if a caption marks the rows as a white list. line is 0 for
 // captions above the table.
 func (r *RowReader) refuseWhiteList(line int, captions ...string) error {
-	// Skip files with a column of delisting dates, where removed entries are expected. Unmapped JSON
-	// is not skipped, because readKeys adds that column whether or not the file has it.
+	// A file with a column of delisting dates is expected to mention removed entries, so accept it.
+	// For JSON without column mappings, that column proves nothing: readKeys always adds it.
 	if !r.isBlacklist || r.hasField("delisted") && !r.isUnmappedJSON {
 		return nil
 	}

@@ -24,7 +24,7 @@ func wordMap(synonyms map[string]string) map[string]string {
 // foldWord normalises case, spaces, hyphens and character width.
 func foldWord(text string) string { return risk.FoldWord(strings.TrimSpace(norm.NFKC.String(text))) }
 
-// levels maps words to risk levels, where 1 is the most severe. Words from finer scales, such as 较高
+// riskLevelsByWord maps words to risk levels, where 1 is the most severe. Words from finer scales, such as 较高
 // (fairly high), are omitted because they fit none of the three levels clearly.
 var levels = wordMap(map[string]string{
 	"1": "高 高级 严重 一 一级 壹级 1级 I I级 high severe critical grave level-1",

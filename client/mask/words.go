@@ -83,7 +83,7 @@ func isDomainCharacter(r rune, asciiOnly bool) bool {
 	return isDigit(r) || isLetter(r)
 }
 
-// isTopLevel reports whether a label can be a top-level domain, such as com, cn, 中国 or xn--fiqs8s.
+// isTopLevelDomain reports whether a label can be a top-level domain, such as com, cn, 中国 or xn--fiqs8s.
 func isTopLevel(label []rune) bool {
 	letters := 0
 	for _, r := range label {
@@ -121,11 +121,11 @@ func (s *scanner) findIBANs() {
 	}
 }
 
-// minForeignDigits is the minimum number of digits after a +. It excludes amounts such as
+// minForeignPhoneDigits is the minimum number of digits after a +. It excludes amounts such as
 // +50000000.
 const minForeignDigits = 10
 
-// maxForeignLength is long enough for any E.164 number, even with a separator after each digit.
+// maxForeignPhoneLength is long enough for any E.164 number, even with a separator after each digit.
 const maxForeignLength = 30
 
 // findForeignPhones finds phone numbers that begin with +.

@@ -18,7 +18,7 @@ func newAlertsCommand() *cobra.Command {
 type alertJSON struct {
 	Cursor      uint64 `json:"cursor"`
 	At          string `json:"at"`
-	What        string `json:"what"`
+	Event       string `json:"what"`
 	Cause       string `json:"cause,omitempty"` // why a listing is no longer in force
 	Kind        string `json:"kind"`
 	Listing     string `json:"listing"`
@@ -29,12 +29,12 @@ type alertJSON struct {
 	CheckedAt   string `json:"checked_at"`
 	Amount      int64  `json:"amount,omitempty"`
 	Currency    string `json:"currency,omitempty"`
-	Then        string `json:"advice_then"`
-	Now         string `json:"advice_now"`
-	Size        uint64 `json:"size"`
-	Lost        uint64 `json:"lost,omitempty"`
+	AdviceThen  string `json:"advice_then"`
+	AdviceNow   string `json:"advice_now"`
+	LedgerSize  uint64 `json:"size"`
+	LostAlerts  uint64 `json:"lost,omitempty"`
 
-	// Only for can_go_on:
+	// These fields are set only if Event is "can_go_on", which means that the payment is now allowed.
 	Decision     string   `json:"decision_id,omitempty"`
 	Rules        []string `json:"rules,omitempty"`         // rules that had stopped the payment
 	RulesVersion uint32   `json:"rules_version,omitempty"` // version of the active rule set
@@ -42,13 +42,13 @@ type alertJSON struct {
 }
 
 func alertOf(a *apiv1.Alert) alertJSON {
-	return alertJSON{Cursor: a.Cursor, At: timeText(a.AtMs), What: a.What, Cause: a.Cause, Kind: a.Kind, Listing: a.Listing, Code: a.Code,
+	return alertJSON{Cursor: a.Cursor, At: timeText(a.AtMs), Event: a.What, Cause: a.Cause, Kind: a.Kind, Listing: a.Listing, Code: a.Code,
 		Level: a.Level, List: a.List, Transaction: a.TransactionId, CheckedAt: timeText(a.CheckedAtMs), Amount: a.Amount,
-		Currency: a.Currency, Then: a.AdviceThen, Now: a.AdviceNow, Size: a.Size, Lost: a.Lost,
+		Currency: a.Currency, AdviceThen: a.AdviceThen, AdviceNow: a.AdviceNow, LedgerSize: a.Size, LostAlerts: a.Lost,
 		Decision: a.DecisionId, Rules: a.Rules, RulesVersion: a.RulesVersion, RulesChange: a.RulesChange}
 }
 
-// errEnough ends a stream of alerts after the requested number.
+// errAlertCountReached ends a stream of alerts after the requested number.
 var errEnough = errors.New("enough")
 
 func newAlertsTailCommand() *cobra.Command {
@@ -131,18 +131,18 @@ func printAlert(cmd *cobra.Command, a *apiv1.Alert) {
 	}
 	fmt.Fprintf(cmd.OutOrStdout(), inLocale("%d  %s  %-6s  %s (checked %s, advice then: %s)  %s listing %s, code %02d, level %d; advice now: %s%s\n",
 		"%d  %s  %s  %s（查询时间 %s，当时建议 %s）  %s名单记录 %s，类型 %02d，等级 %d：现在建议 %s%s\n"), a.Cursor, timeText(a.AtMs), what,
-		payment, timeText(a.CheckedAtMs), adviceText(a.AdviceThen), kind, a.Listing, a.Code, a.Level, adviceText(a.AdviceNow), inLocale(causes[a.Cause][0], causes[a.Cause][1]))
+		payment, timeText(a.CheckedAtMs), adviceText(a.AdviceThen), kind, a.Listing, a.Code, a.Level, adviceText(a.AdviceNow), inLocale(alertCauseTexts[a.Cause][0], alertCauseTexts[a.Cause][1]))
 }
 
-// causes explains, in English and Chinese, why a listing no longer affects a payment. Users must not
+// alertCauseTexts explains, in English and Chinese, why a listing no longer affects a payment. Users must not
 // mistake a suspension for the end of a listing.
-var causes = map[string][2]string{
+var alertCauseTexts = map[string][2]string{
 	"suspended":    {"; the listing is suspended while the hub examines the case, and may be restored; do not release any money yet", "；清算机构正在核查，名单记录暂停，可能恢复：请勿放款"},
 	"withdrawn":    {"; the listing was withdrawn", "；报送机构已撤销该记录"},
 	"lifted_error": {"; the listing was made in error", "；该记录属误报"},
 	"undone":       {"; the report was undone", "；该报送已撤回"},
 	"expired":      {"; the listing has expired", "；该记录已到期"},
-	"outweighed":   {"; the listing is still in force, but a protection, the policy or your own exception takes precedence", "；该记录仍在名单中，但保护名单、共享策略或本机构自定义例外优先"},
+	"outweighed":   {"; the listing is still in force, but is overridden by the subject's protected status, the network's sharing policy or your institution's own exception", "；该记录仍在名单中，但保护名单、共享策略或本机构自定义例外优先"},
 }
 
 var alertsInChinese = map[string]string{"listed": "已列入名单", "risen": "风险升级", "lifted": "已撤出名单"}

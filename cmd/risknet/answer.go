@@ -14,13 +14,13 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// printCheck prints the answer to a check as text.
+// printCheckAnswer prints the answer to a check as text.
 func printCheck(w io.Writer, answer apiv1.Answer) {
 	fmt.Fprintf(w, "%s (%s; %s %d, %s %d, %s %.16s, %s %s)\n", adviceText(answer.Advice), reportersText(answer),
 		inLocale("rules", "规则集"), answer.RulesVersion, inLocale("size", "账本大小"), answer.Size, inLocale("root", "根哈希"), answer.Root,
 		inLocale("age", "数据时效"), ageText(answer.AgeMS))
 	printSettlement(w, answer.AnswerSettlement)
-	if answer.Enforced != nil { // set only when the answer is not enforced
+	if answer.Enforced != nil { // the field is either absent or false
 		fmt.Fprintln(w, inLocale("for information only: your institution is not live", "仅供参考：本机构当前未正式上线"))
 	}
 	if answer.Stale {
@@ -90,18 +90,20 @@ func weightInChinese(weight *apiv1.AnswerWeight) string {
 	if weight.TextZH != "" || err != nil {
 		return weight.TextZH
 	}
-	weightNumbers := risk.Weight{Confidence: uint16(weight.Confidence), Origins: int(weight.Origins), Authority: weight.Authority, Named: weight.NameOnly,
+	// Origins counts the independent sources of the reports. Named means that only a name is known.
+	riskWeight := risk.Weight{Confidence: uint16(weight.Confidence), Origins: int(weight.Origins), Authority: weight.Authority, Named: weight.NameOnly,
 		ReviewDue: weight.ReviewDue, AtMost: strictestAdvice, Policy: weight.Policy}
-	return weightNumbers.Chinese()
+	return riskWeight.Chinese()
 }
 
 // printAppealInstructions prints how a listed subject can appeal. Instructions shared by several
 // listings are printed once.
 func printAppealInstructions(w io.Writer, reasons []apiv1.AnswerReason) {
+	// The API calls the appeal instructions an "exit".
 	listingsByAppeal := map[apiv1.AnswerExit][]string{}
 	var appeals []apiv1.AnswerExit
 	for _, r := range reasons {
-		if r.Exit == nil { // Exit holds the appeal instructions
+		if r.Exit == nil {
 			continue
 		}
 		if listingsByAppeal[*r.Exit] == nil {

@@ -67,20 +67,20 @@ type nodeStateJSON struct {
 
 // verifiedJSON is the output of "audit verify".
 type verifiedJSON struct {
-	Size      uint64          `json:"size"`
-	Root      string          `json:"root"`
-	Entries   uint64          `json:"entries"`          // number of entries verified in this run
-	Before    uint64          `json:"before,omitempty"` // number verified by earlier runs with --keep
-	OK        bool            `json:"ok"`
-	Network   string          `json:"network,omitempty"`
-	SignedBy  string          `json:"signed_by,omitempty"`
-	Cosigned  []string        `json:"cosigned_by,omitempty"`
-	Error     string          `json:"error,omitempty"`
-	BadLeaf   *uint64         `json:"bad_leaf,omitempty"`
-	BadTile   string          `json:"bad_tile,omitempty"`
-	BadRecord string          `json:"bad_record,omitempty"`
-	BadNode   string          `json:"bad_node,omitempty"`
-	Nodes     []nodeStateJSON `json:"nodes,omitempty"`
+	Size           uint64          `json:"size"`
+	Root           string          `json:"root"`
+	Entries        uint64          `json:"entries"`          // number of entries verified in this run
+	EarlierEntries uint64          `json:"before,omitempty"` // number verified by earlier runs with --keep
+	OK             bool            `json:"ok"`
+	Network        string          `json:"network,omitempty"`
+	SignedBy       string          `json:"signed_by,omitempty"`
+	Cosigned       []string        `json:"cosigned_by,omitempty"`
+	Error          string          `json:"error,omitempty"`
+	BadLeaf        *uint64         `json:"bad_leaf,omitempty"`
+	BadTile        string          `json:"bad_tile,omitempty"`
+	BadRecord      string          `json:"bad_record,omitempty"`
+	BadNode        string          `json:"bad_node,omitempty"`
+	Nodes          []nodeStateJSON `json:"nodes,omitempty"`
 }
 
 // recordError marks the audit as failed. If err is the first error, recordError also stores its
@@ -157,8 +157,8 @@ func (a *auditor) verify(cmd *cobra.Command, flags verifyOptions) error {
 		}
 	}
 	options, endProgress := a.options(cmd, false /* withBodies */)
-	options.Keep, options.Anew = flags.keep, flags.fromStart
-	// Passed is called once the ledger has been verified.
+	options.Keep, options.Anew = flags.keep, flags.fromStart // Anew discards the saved progress
+	// The Passed callback ends the progress display once the ledger has been verified.
 	result, err := a.Verify(ctx, audit.Verification{Options: options, States: flags.state, Passed: endProgress})
 	if result == nil {
 		endProgress()
@@ -171,7 +171,7 @@ func (a *auditor) verify(cmd *cobra.Command, flags verifyOptions) error {
 		out.recordError(err)
 		return errors.Join(printVerified(cmd, out), flags.addAdvice(err))
 	}
-	out.Entries, out.Before, out.OK, out.Network, out.SignedBy = report.Entries, report.Before, err == nil, report.Network.String(), report.SignedBy
+	out.Entries, out.EarlierEntries, out.OK, out.Network, out.SignedBy = report.Entries, report.Before, err == nil, report.Network.String(), report.SignedBy
 	for _, cosigner := range report.Cosigners {
 		out.Cosigned = append(out.Cosigned, cosigner.Node)
 	}
@@ -182,7 +182,7 @@ func (a *auditor) verify(cmd *cobra.Command, flags verifyOptions) error {
 	return errors.Join(printVerified(cmd, out), err)
 }
 
-// addAdvice wraps an audit error. If damage in the --keep directory could be the cause, it adds the
+// addFromStartHint wraps an audit error. If damage in the --keep directory could be the cause, it adds the
 // advice to run again with --from-start.
 func (v *verifyOptions) addAdvice(err error) error {
 	_, isSavedStateError := errors.AsType[*audit.SavedStateError](err)
@@ -216,9 +216,9 @@ func (v *verifiedJSON) addNodes(nodes []audit.NodeReport) (err error) {
 
 func printVerified(cmd *cobra.Command, out verifiedJSON) error {
 	return emit(cmd, out, func(w io.Writer) {
-		if out.Entries+out.Before > 0 {
-			if out.Before > 0 {
-				fmt.Fprintf(w, "the %s previously verified entries are unchanged\n", formatCount(int(out.Before)))
+		if out.Entries+out.EarlierEntries > 0 {
+			if out.EarlierEntries > 0 {
+				fmt.Fprintf(w, "the %s previously verified entries are unchanged\n", formatCount(int(out.EarlierEntries)))
 			}
 			fmt.Fprintf(w, "verified %s ledger entries: signatures, results and state digests match\nroot %s, signed by %s", formatCount(int(out.Entries)), out.Root, out.SignedBy)
 			if len(out.Cosigned) > 0 {

@@ -79,7 +79,7 @@ func (o *messagesOptions) readFromNodes(cmd *cobra.Command) error {
 		return err
 	}
 	defer a.log.Close()
-	signers, err := o.readSigners(cmd, a)
+	nodeKeys, err := o.readSigners(cmd, a)
 	if err != nil {
 		return err
 	}
@@ -87,17 +87,17 @@ func (o *messagesOptions) readFromNodes(cmd *cobra.Command) error {
 	if address == "" {
 		address = a.Profile.Endpoint
 	}
-	exchange, err := signers.ReadBothSides(cmd.Context(), address, o.id, audit.NewMessageReader(a.Profile))
+	exchange, err := nodeKeys.ReadBothSides(cmd.Context(), address, o.id, audit.NewMessageReader(a.Profile))
 	if err != nil {
 		return err
 	}
-	if !signers.CoversExchange(exchange) { // a node may have joined while the ledger was read
-		if signers, err = o.readSigners(cmd, a); err != nil {
+	if !nodeKeys.CoversExchange(exchange) { // a node may have joined while the ledger was read
+		if nodeKeys, err = o.readSigners(cmd, a); err != nil {
 			return err
 		}
-		exchange.Size = signers.Size
+		exchange.Size = nodeKeys.Size
 	}
-	correspondences, err := o.filterMessages(signers.GroupMessages(exchange), "use --endpoint to select a node of either institution involved")
+	correspondences, err := o.filterMessages(nodeKeys.GroupMessages(exchange), "use --endpoint to select a node of either institution involved")
 	if err != nil {
 		return err
 	}
@@ -114,11 +114,11 @@ func (o *messagesOptions) readSigners(cmd *cobra.Command, a *auditor) (*audit.No
 	options, stop := a.options(cmd, false)
 	defer stop()
 	options.Keep = o.stateDir
-	signers, err := audit.ReadNodeDirectory(cmd.Context(), a.log, options)
+	nodeKeys, err := audit.ReadNodeDirectory(cmd.Context(), a.log, options)
 	if _, isStateError := errors.AsType[*audit.SavedStateError](err); isStateError {
 		err = fmt.Errorf("keep: %w; verify the whole ledger again with `risknet audit verify --from-start --keep %s`", err, o.stateDir)
 	}
-	return signers, err
+	return nodeKeys, err
 }
 
 // filterMessages returns the holds and warnings that match o.id or o.order. An empty result is an
@@ -164,24 +164,24 @@ func (o *messagesOptions) verifyFile(cmd *cobra.Command) error {
 	if err != nil {
 		return fmt.Errorf("verify: %s %w", o.fileToVerify, err)
 	}
-	signers := &audit.NodeDirectory{}
+	nodeKeys := &audit.NodeDirectory{}
 	if o.stateDir != "" {
-		signers = audit.LoadNodeDirectory(o.stateDir)
+		nodeKeys = audit.LoadNodeDirectory(o.stateDir)
 	}
-	if signers.Size == 0 || signers.Size < exchange.Size {
+	if nodeKeys.Size == 0 || nodeKeys.Size < exchange.Size {
 		a, err := openAudit(cmd)
 		if err != nil {
 			return err
 		}
 		defer a.log.Close()
-		if signers, err = o.readSigners(cmd, a); err != nil {
+		if nodeKeys, err = o.readSigners(cmd, a); err != nil {
 			return err
 		}
 	}
-	if exchange.Network != signers.Network {
-		return fmt.Errorf("verify: %s belongs to network %s, but the ledger belongs to %s", o.fileToVerify, exchange.Network, signers.Network)
+	if exchange.Network != nodeKeys.Network {
+		return fmt.Errorf("verify: %s belongs to network %s, but the ledger belongs to %s", o.fileToVerify, exchange.Network, nodeKeys.Network)
 	}
-	correspondences, err := o.filterMessages(signers.GroupMessages(exchange), "the file contains only other holds and warnings")
+	correspondences, err := o.filterMessages(nodeKeys.GroupMessages(exchange), "the file contains only other holds and warnings")
 	if err != nil {
 		return err
 	}

@@ -15,7 +15,7 @@ import (
 // correspondenceJSON contains the messages that two institutions exchanged about one hold or one
 // warning. A hold is a request to delay the payout for a purchase order.
 type correspondenceJSON struct {
-	About          string               `json:"about"`
+	ID             string               `json:"about"`
 	What           string               `json:"what"` // hold or warning
 	From           string               `json:"from"`
 	To             string               `json:"to"`
@@ -44,7 +44,7 @@ type partnerMessageJSON struct {
 	OrderAmount int64  `json:"order_amount,omitempty"`
 	Reason      string `json:"reason,omitempty"`
 	Late        bool   `json:"late,omitempty"` // the money was returned after the end of the hold
-	Words       string `json:"words,omitempty"`
+	Note        string `json:"words,omitempty"`
 	SHA256      string `json:"sha256"`
 	SignedBy    string `json:"signed_by,omitempty"`
 	Received    string `json:"received_at,omitempty"`
@@ -54,7 +54,7 @@ type partnerMessageJSON struct {
 }
 
 func newCorrespondenceJSON(c *audit.Correspondence) correspondenceJSON {
-	out := correspondenceJSON{About: c.About, What: "hold", Orders: append([]string{}, c.Messages[0].Orders...), RequestMissing: !c.HasOpeningMessage(),
+	out := correspondenceJSON{ID: c.About, What: "hold", Orders: append([]string{}, c.Messages[0].Orders...), RequestMissing: !c.HasOpeningMessage(),
 		BothSides: len(c.NotAsked) == 0, NotAsked: c.NotAsked, OK: true}
 	out.From, out.To = c.Parties()
 	if c.IsWarning() {
@@ -78,7 +78,7 @@ func newCorrespondenceJSON(c *audit.Correspondence) correspondenceJSON {
 
 func newPartnerMessageJSON(m *audit.AuditedMessage) partnerMessageJSON {
 	message := partnerMessageJSON{At: timeText(m.AtMs), From: m.From, What: m.What, Amount: m.Amount, Currency: m.Currency, Code: m.Code, Hours: m.Hours, Until: timeText(m.UntilMs), Ref: m.Reference,
-		PaidBy: m.PaidBy, OrderAmount: m.OrderAmount, Reason: m.Reason, Late: m.Late, Words: m.Words, SHA256: hex.EncodeToString(m.Hash[:]), SignedBy: m.SignedBy, ReceivedBy: m.ReceivedBy, MissingAt: m.MissingAt}
+		PaidBy: m.PaidBy, OrderAmount: m.OrderAmount, Reason: m.Reason, Late: m.Late, Note: m.Words, SHA256: hex.EncodeToString(m.Hash[:]), SignedBy: m.SignedBy, ReceivedBy: m.ReceivedBy, MissingAt: m.MissingAt}
 	if !m.Received.IsZero() {
 		message.Received = timeText(m.Received.UnixMilli())
 	}
@@ -90,12 +90,12 @@ func newPartnerMessageJSON(m *audit.AuditedMessage) partnerMessageJSON {
 
 func (c correspondenceJSON) print(w io.Writer) {
 	switch {
-	case c.About == "":
+	case c.ID == "":
 		fmt.Fprintln(w, "WRONG: messages that cannot be read")
 	case c.RequestMissing:
-		fmt.Fprintf(w, "%s  %s from %s to %s: WRONG: the %s itself is missing; messages found: %s\n", c.About, c.What, c.From, c.To, c.firstMessageName(), c.messageNames())
+		fmt.Fprintf(w, "%s  %s from %s to %s: WRONG: the %s itself is missing; messages found: %s\n", c.ID, c.What, c.From, c.To, c.firstMessageName(), c.messageNames())
 	default:
-		fmt.Fprintf(w, "%s  %s from %s to %s about %s: %s\n", c.About, c.What, c.From, c.To, oneLine(strings.Join(c.Orders, ", ")), strings.ReplaceAll(cmp.Or(c.State, "state not verified"), "_", " "))
+		fmt.Fprintf(w, "%s  %s from %s to %s about %s: %s\n", c.ID, c.What, c.From, c.To, oneLine(strings.Join(c.Orders, ", ")), strings.ReplaceAll(cmp.Or(c.State, "state not verified"), "_", " "))
 	}
 	for _, institution := range c.NotAsked {
 		fmt.Fprintf(w, "  ONLY ONE SIDE: no node of %s could be reached\n", institution)
@@ -103,9 +103,9 @@ func (c correspondenceJSON) print(w io.Writer) {
 	for _, m := range c.Messages {
 		fmt.Fprintf(w, "  %s  %s: %s; %s\n", m.At, m.From, m.description(c.currency), m.proofText())
 		if m.What == partner.Ask || m.What == partner.Warn {
-			fmt.Fprintf(w, "    why: %s\n", reasonText(m.Code, m.Words))
-		} else if m.Words != "" {
-			fmt.Fprintf(w, "    note: %s\n", oneLine(m.Words))
+			fmt.Fprintf(w, "    why: %s\n", reasonText(m.Code, m.Note))
+		} else if m.Note != "" {
+			fmt.Fprintf(w, "    note: %s\n", oneLine(m.Note))
 		}
 	}
 }

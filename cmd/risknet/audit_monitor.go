@@ -133,23 +133,23 @@ func (a *auditor) watch(cmd *cobra.Command, m *audit.Monitor, o monitorOptions) 
 	}
 	out, format := newRowWriter(cmd), ""
 	format, _ = formatOf(cmd)
-	total, failed, hasSucceeded := 0, error(nil), false
+	alarmCount, lastErr, hasSucceeded := 0, error(nil), false
 	tick := time.NewTicker(time.Duration(o.every))
 	defer tick.Stop()
 	for isOver := false; !isOver; {
 		a.renewCA(m)
 		alarms, err := m.Poll(ctx)
 		for _, alarm := range alarms {
-			total++
+			alarmCount++
 			if err := reportAlarm(cmd, out, format, alarm, o.evidenceDir); err != nil {
 				return err
 			}
 		}
-		reported := err != nil && slices.ContainsFunc(alarms, func(a audit.Alarm) bool { return strings.Contains(err.Error(), a.Text) })
-		if err != nil && !reported && !o.once && ctx.Err() == nil && (failed == nil || err.Error() != failed.Error()) {
+		isReportedAsAlarm := err != nil && slices.ContainsFunc(alarms, func(a audit.Alarm) bool { return strings.Contains(err.Error(), a.Text) })
+		if err != nil && !isReportedAsAlarm && !o.once && ctx.Err() == nil && (lastErr == nil || err.Error() != lastErr.Error()) {
 			note(cmd, "the check failed: %v", err)
 		}
-		if failed, hasSucceeded = err, hasSucceeded || err == nil; o.once {
+		if lastErr, hasSucceeded = err, hasSucceeded || err == nil; o.once {
 			break
 		}
 		select {
@@ -166,14 +166,14 @@ func (a *auditor) watch(cmd *cobra.Command, m *audit.Monitor, o monitorOptions) 
 		}
 	}
 	switch {
-	case total > 0:
-		return fmt.Errorf("audit: %s", countText(total, "alarm"))
+	case alarmCount > 0:
+		return fmt.Errorf("audit: %s", countText(alarmCount, "alarm"))
 	case !hasSucceeded:
-		if kept, ok := errors.AsType[*audit.SavedStateError](failed); ok {
-			return fmt.Errorf("keep: %w; remove the --keep directory, so that the monitor reads the ledger from the start", kept)
+		if stateErr, ok := errors.AsType[*audit.SavedStateError](lastErr); ok {
+			return fmt.Errorf("keep: %w; remove the --keep directory, so that the monitor reads the ledger from the start", stateErr)
 		}
-		return failed
-	case failed != nil && ctx.Err() == nil:
+		return lastErr
+	case lastErr != nil && ctx.Err() == nil:
 		note(cmd, "read %s ledger entries and found no problems in them, but the last check failed", formatCount(int(m.Size())))
 		return nil
 	}

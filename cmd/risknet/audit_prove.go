@@ -140,11 +140,11 @@ func (o *proveOptions) verifyProof(data []byte, key ledger.Verifier, leaf *uint6
 	case o.since == "":
 		return nil
 	}
-	note, err := os.ReadFile(o.since)
+	signedCheckpoint, err := os.ReadFile(o.since)
 	if err != nil {
 		return fmt.Errorf("since: %w", err)
 	}
-	since, _, err := ledger.OpenCheckpoint(note, key.Name(), key)
+	since, _, err := ledger.OpenCheckpoint(signedCheckpoint, key.Name(), key)
 	switch {
 	case err != nil:
 		return fmt.Errorf("since: %w", err)

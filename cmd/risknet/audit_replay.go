@@ -49,7 +49,7 @@ that point. To reproduce a past answer, pass the "size" field of that answer to 
 more exact than --at, because a node can be a few seconds behind the ledger.
 
 If a rule set was active at only some institutions, use --institution to specify whose node answered.
-By default, checks are answered as at an institution where that rule set was not active.
+By default, the command answers for an institution where that rule set was not active.
 
 A node falls back to the previous version of a rule if the new version stops too many payments. The
 ledger does not record this, but the node's answer lists such rules in "braked_rules". Pass their
@@ -149,7 +149,7 @@ func (a *auditor) replay(cmd *cobra.Command, o replayOptions) error {
 	})
 }
 
-// checkPast answers the payment checks in the --check file as a node would have answered them in
+// replayChecks answers the payment checks in the --check file as a node would have answered them in
 // the past. replica is the local copy of the network's data that the replay has built.
 func (a *auditor) checkPast(cmd *cobra.Command, replica *audit.Replica, o replayOptions) error {
 	keys, err := a.tokenKeys(cmd, o.keys)
@@ -186,8 +186,8 @@ func (a *auditor) checkPast(cmd *cobra.Command, replica *audit.Replica, o replay
 	return errors.Join(out.rows.finish(err), out.faultsError(answered))
 }
 
-// pastWriter prints the answers to replayed checks. An answer is unknown if it may depend on a
-// listing whose contents were erased or replaced later. pastWriter prints a
+// replayedAnswerWriter prints the answers to replayed checks. An answer is unknown if it may depend on a
+// listing whose contents were erased or replaced later. replayedAnswerWriter prints a
 // notKnownJSON in place of such an answer.
 type pastWriter struct {
 	answerWriter
@@ -200,15 +200,15 @@ type pastWriter struct {
 // notKnownJSON is printed in place of an unknown answer. Its advice is "not_known", which no real
 // answer has. So even a program that reads only the advice cannot mistake it for an answer.
 type notKnownJSON struct {
-	Line      int           `json:"line"`
-	Advice    string        `json:"advice"`
-	Error     string        `json:"error"`
-	Lost      []lostJSON    `json:"lost_listings"`
-	Others    int           `json:"lost_others"` // lost listings and protections with unknown identifiers
-	Remaining remainingJSON `json:"remaining"`   // the answer without the lost listings
+	Line              int           `json:"line"`
+	Advice            string        `json:"advice"`
+	Error             string        `json:"error"`
+	Lost              []lostJSON    `json:"lost_listings"`
+	UnidentifiedCount int           `json:"lost_others"` // lost listings and allowlist entries whose identifier is unknown
+	Remaining         remainingJSON `json:"remaining"`   // the answer without the lost listings
 }
 
-// lostJSON describes how and when the contents of a listing were lost.
+// lostListingJSON describes how and when the contents of a listing were lost.
 type lostJSON struct {
 	Listing string `json:"listing"`
 	How     string `json:"how"`
@@ -237,7 +237,7 @@ func (w *pastWriter) writeAnswer(a client.Answer) error {
 		return w.answerWriter.writeAnswer(a)
 	}
 	w.notKnownCount++
-	row := notKnownJSON{Line: a.Line, Advice: "not_known", Error: a.Error + "; the institution that made the check can see the full answer with risknet decision show", Lost: []lostJSON{}, Others: cause.Unidentified,
+	row := notKnownJSON{Line: a.Line, Advice: "not_known", Error: a.Error + "; the institution that made the check can see the full answer with risknet decision show", Lost: []lostJSON{}, UnidentifiedCount: cause.Unidentified,
 		Remaining: remainingJSON{a.Response.Advice, a.Response.Listed, apiv1.ReasonsOf(a.Response.Reasons), apiv1.SettlementOf(a.Response)}}
 	for _, l := range cause.Listings {
 		lost := lostJSON{Listing: l.Listing.String(), How: string(l.Cause), Leaf: l.Leaf}
@@ -249,7 +249,7 @@ func (w *pastWriter) writeAnswer(a client.Answer) error {
 	return w.rows.write(row)
 }
 
-// faultsError returns an error if any check failed or has an unknown answer.
+// failedChecksError returns an error if any check failed or has an unknown answer.
 func (w *pastWriter) faultsError(answered int) error {
 	err := w.answerWriter.faultsError(answered)
 	if w.notKnownCount == 0 {

@@ -24,7 +24,8 @@ func newBenchCommand() *cobra.Command {
 const restoreRulesTimeout = 30 * time.Second
 
 // prepareNetwork adds the listings that checks will find, and activates the benchmark's rules. The
-// returned function restores the previous rule set.
+// returned function restores the previous rule set. l.Hits is the fraction of the checked
+// identifiers that should be listed.
 func prepareNetwork(cmd *cobra.Command, c *client.Client, l client.Load, ruleCount int) (undo func(), err error) {
 	undo = func() {}
 	if l.Hits == 0 && ruleCount == 0 {
@@ -93,17 +94,17 @@ func reportDevices(cmd *cobra.Command, c *client.Client, sender client.Sender, i
 }
 
 type benchPublishJSON struct {
-	P50      float64 `json:"p50_ms"`
-	P99      float64 `json:"p99_ms"`
-	Max      float64 `json:"max_ms"`
-	OwnP50   float64 `json:"own_p50_ms"`
-	OwnP99   float64 `json:"own_p99_ms"`
-	LiftP50  float64 `json:"lift_p50_ms"`
-	LiftP99  float64 `json:"lift_p99_ms"`
-	Count    int     `json:"count"`
-	Nodes    int     `json:"nodes"`
-	Failures int     `json:"failures"`
-	Every    float64 `json:"every_ms"`
+	P50        float64 `json:"p50_ms"`
+	P99        float64 `json:"p99_ms"`
+	Max        float64 `json:"max_ms"`
+	OwnNodeP50 float64 `json:"own_p50_ms"`
+	OwnNodeP99 float64 `json:"own_p99_ms"`
+	LiftP50    float64 `json:"lift_p50_ms"`
+	LiftP99    float64 `json:"lift_p99_ms"`
+	Count      int     `json:"count"`
+	Nodes      int     `json:"nodes"`
+	Failures   int     `json:"failures"`
+	Every      float64 `json:"every_ms"`
 }
 
 func newBenchPublishCommand() *cobra.Command {
@@ -141,7 +142,7 @@ is not included.`,
 				float64(pace.Every.Microseconds()) / 1000}
 			return emit(cmd, out, func(w io.Writer) {
 				fmt.Fprintf(w, "time to reach all %d nodes: reports p50 %.1f ms, p99 %.1f ms (your node: p50 %.1f ms); lifts p50 %.1f ms, p99 %.1f ms; %d of %d failed\n",
-					out.Nodes, out.P50, out.P99, out.OwnP50, out.LiftP50, out.LiftP99, out.Failures, 2*out.Count)
+					out.Nodes, out.P50, out.P99, out.OwnNodeP50, out.LiftP50, out.LiftP99, out.Failures, 2*out.Count)
 			})
 		})
 	}

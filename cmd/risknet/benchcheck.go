@@ -114,7 +114,7 @@ func (o *benchCheckOptions) run(cmd *cobra.Command) error {
 			return err
 		}
 		defer undo()
-		before, err := c.ServerUse(cmd.Context())
+		before, err := c.ServerUse(cmd.Context()) // the node's CPU time and number of checks so far
 		if err != nil {
 			return err
 		}

@@ -24,7 +24,7 @@ import (
 // network.
 func issuedDir(caFile string) string { return filepath.Join(filepath.Dir(caFile), "issued") }
 
-// saveIssued saves a copy of a certificate. On failure it only prints a warning, so that a CA on a
+// saveCertificateCopy saves a copy of a certificate. On failure it only prints a warning, so that a CA on a
 // read-only disk can still issue certificates.
 func saveIssued(cmd *cobra.Command, caFile string, pemData []byte) {
 	err := writeIssued(issuedDir(caFile), pemData)
@@ -57,7 +57,7 @@ type issuedCertificate struct {
 	cert *x509.Certificate
 }
 
-// readIssued returns the certificates in issuedDir, or nil if the directory does not exist.
+// readCertificateCopies returns the certificates in issuedDir, or nil if the directory does not exist.
 func readIssued(caFile string) ([]issuedCertificate, error) {
 	files, err := os.ReadDir(issuedDir(caFile))
 	if errors.Is(err, fs.ErrNotExist) {

@@ -41,7 +41,7 @@ CA file. "risknet ca issue" and "risknet node invite" save a copy of each certif
 		Example: "  risknet ca revoke --certificate teller/tls.pem --reason stolen\n  risknet ca revoke --fingerprint 5e0c…73 --yes\n  risknet ca revoke --institution acme --reason left",
 		Args:    cobra.NoArgs}
 	file := cmd.Flags().String("certificate", "", "revoke the certificate in this PEM `file`")
-	digits := cmd.Flags().String("fingerprint", "", "revoke the certificate whose public key (SubjectPublicKeyInfo) has this SHA-256 hash, given as 64 `hex` digits")
+	fingerprintHex := cmd.Flags().String("fingerprint", "", "revoke the certificate whose public key (SubjectPublicKeyInfo) has this SHA-256 hash, given as 64 `hex` digits")
 	institution := cmd.Flags().String("institution", "", "revoke all certificates of the institution with this `name`")
 	reason := cmd.Flags().String("reason", "", "a short reason for the revocation, which is stored in the ledger")
 	yes := cmd.Flags().Bool("yes", false, "do not ask for confirmation")
@@ -51,7 +51,7 @@ CA file. "risknet ca issue" and "risknet node invite" save a copy of each certif
 		if *institution != "" {
 			return revokeAllOf(cmd, *institution, *reason, *yes)
 		}
-		out, fingerprint, err := parseRevocation(*file, *digits)
+		out, fingerprint, err := parseRevocation(*file, *fingerprintHex)
 		if err != nil {
 			return err
 		}
@@ -73,7 +73,7 @@ CA file. "risknet ca issue" and "risknet node invite" save a copy of each certif
 	return cmd
 }
 
-// revokeAllOf revokes the valid certificates of an institution that are saved in issuedDir.
+// revokeInstitutionCertificates revokes the valid certificates of an institution that are saved in issuedDir.
 func revokeAllOf(cmd *cobra.Command, institution, reason string, yes bool) error {
 	return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 		if institution == c.Profile().Institution {
@@ -115,7 +115,7 @@ func revokeAllOf(cmd *cobra.Command, institution, reason string, yes bool) error
 	})
 }
 
-// namesOf returns the roles and names in the certificates, without the institution.
+// certificateHolderNames returns the roles and names in the certificates, without the institution.
 func namesOf(list []issuedCertificate) string {
 	var names []string
 	for _, one := range list {
@@ -132,9 +132,9 @@ func certificateText(r revokedJSON) string {
 	return r.Identity
 }
 
-func parseRevocation(file, digits string) (revokedJSON, node.Fingerprint, error) {
+func parseRevocation(file, fingerprintHex string) (revokedJSON, node.Fingerprint, error) {
 	if file == "" {
-		hash, err := risk.ParseHash(digits)
+		hash, err := risk.ParseHash(fingerprintHex)
 		if err != nil {
 			return revokedJSON{}, node.Fingerprint{}, usagef("fingerprint: %v; use the SHA-256 hash of the certificate's public key", err)
 		}

@@ -42,7 +42,7 @@ func newCheckCommand() *cobra.Command {
 advice, such as allow or deny. With --file, every payment in the file is checked.
 
 If an identifier is invalid, the others are still looked up. The answer then describes the problem
-in a reason called "input". The advice is at least as strict as the rule set's advice for errors.
+in a reason called "input". The advice is at least as strict as "on_error" in the rule set.
 If all identifiers are invalid, the check fails.
 
 Each row of a file must contain at least one subject. If the file has payee columns, such as

@@ -176,9 +176,9 @@ func (w *rowWriter) finish(err error) error {
 	return err
 }
 
-// flush writes the buffered rows if now is true. Callers that stream their output set now.
-func (w *rowWriter) flush(now bool) error {
-	if !now {
+// flush writes the buffered rows if isStreaming is true. Otherwise it does nothing.
+func (w *rowWriter) flush(isStreaming bool) error {
+	if !isStreaming {
 		return nil
 	}
 	return w.out.Flush()

@@ -15,7 +15,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// chinese reports whether the locale is Chinese. The locale never affects JSON output or the first
+// isChineseLocale reports whether the locale is Chinese. The locale never affects JSON output or the first
 // line of an error.
 func chinese() bool {
 	for _, name := range []string{"LC_ALL", "LC_MESSAGES", "LANG"} {

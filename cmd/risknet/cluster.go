@@ -106,7 +106,7 @@ func emitStatus(cmd *cobra.Command, c *client.Client, rows []*apiv1.StatusRow) e
 	}
 	printAlarms(cmd, rows)
 	for _, r := range rows {
-		if r.ExceptionsAlone {
+		if r.ExceptionsAlone { // the node has not synced exceptions with its institution's other nodes
 			note(cmd, "warning: %s has not reached any other node of %s since startup, so its exceptions (risknet override) may be out of date; start another node of that institution", r.Name, r.Institution)
 		}
 	}
@@ -123,7 +123,7 @@ func inForceText(s *statusJSON) string {
 	return formatCount(*s.InForce)
 }
 
-// logVerifier formats the public key that verifies a node's signatures on the ledger, for the
+// formatLogKey formats the public key that verifies a node's signatures on the ledger, for the
 // setting log_key of a profile. origin is the ledger's name. The result is empty if the key is
 // invalid.
 func logVerifier(origin string, key []byte) string {
@@ -154,7 +154,7 @@ func certificateWarnings(rows []*apiv1.StatusRow, now time.Time) (warnings []str
 	return warnings
 }
 
-// neverFresh is 100 years in milliseconds. A node reports an age above this value if it has never
+// unknownAgeThresholdMs is 100 years in milliseconds. A node reports an age above this value if it has never
 // confirmed that its data is up to date.
 const neverFresh = 100 * 365 * 24 * 3600 * 1000
 

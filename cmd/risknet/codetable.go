@@ -21,7 +21,7 @@ import (
 
 const codeTableHelp = "which table of risk types to use: merchant or person (default merchant); see \"risknet codes\""
 
-// codeTableFlag returns the value of --code-table, or zero if the flag is not given.
+// readCodeTableFlag returns the value of --code-table, or zero if the flag is not given.
 func codeTableFlag(cmd *cobra.Command) (risk.CodeTable, error) {
 	name, _ := cmd.Flags().GetString("code-table")
 	if name == "" {
@@ -162,7 +162,7 @@ func chooseCodeTable(cmd *cobra.Command, template *client.Report) error {
 	return template.Set("code", code)
 }
 
-// noteMerchantType warns that a number was read as a merchant risk type. The hint says how to
+// warnMerchantTypeAssumed warns that a number was read as a merchant risk type. The hint says how to
 // select the person table.
 func noteMerchantType(cmd *cobra.Command, code uint16, hint string) {
 	merchant, _ := risk.RiskTypeOf(code)

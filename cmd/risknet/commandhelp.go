@@ -46,7 +46,7 @@ func addCommands(root *cobra.Command) {
 	})
 }
 
-// keepOrder makes shells list completions in the order of the help, and not by name.
+// completeInHelpOrder makes shells list completions in the order of the help, and not by name.
 func keepOrder(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 	return nil, cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveKeepOrder
 }

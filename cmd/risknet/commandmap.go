@@ -9,7 +9,7 @@ import (
 	"github.com/risknet/risknet/node"
 )
 
-// Titles of the command groups that firstGroups refers to.
+// Titles of the command groups that topHelpGroupsByRole refers to.
 const (
 	listsTitle   = "Lists and complaints"
 	networkTitle = "Run the network"
@@ -17,7 +17,7 @@ const (
 	nodeTitle    = "Run a node"
 )
 
-// firstGroups lists, by role, the groups shown at the top of the help. The other groups follow in
+// topHelpGroupsByRole lists, by role, the groups shown at the top of the help. The other groups follow in
 // the order of commandMap, which suits members.
 var firstGroups = map[string][]string{
 	node.RoleHub:      {networkTitle, listsTitle},
@@ -31,7 +31,7 @@ type commandGroup struct {
 	commands []commandEntry
 }
 
-// A commandEntry describes a top-level command such as `risknet hold`. The verbs field maps user
+// A commandEntry describes a top-level command such as `risknet hold`. The verbsByRoles field maps user
 // roles to the subcommands (verbs) that they use. Both keys and values are space-separated lists.
 type commandEntry struct {
 	newCommand func() *cobra.Command

@@ -37,11 +37,11 @@ type complaintJSON struct {
 }
 
 type complaintStepJSON struct {
-	Act    string                `json:"act"`
-	At     string                `json:"at"`
-	Text   string                `json:"text,omitempty"`
-	Papers []client.DocumentInfo `json:"papers,omitempty"`
-	Sealed string                `json:"sealed,omitempty"` // why the text cannot be decrypted
+	Act          string                `json:"act"`
+	At           string                `json:"at"`
+	Text         string                `json:"text,omitempty"`
+	Papers       []client.DocumentInfo `json:"papers,omitempty"`
+	DecryptError string                `json:"sealed,omitempty"`
 }
 
 func newComplaintJSON(c *apiv1.Complaint, names knownNames) complaintJSON {
@@ -65,7 +65,7 @@ func (j *complaintJSON) addSteps(c *apiv1.Complaint, p *client.Profile) {
 		step := complaintStepJSON{Act: cmp.Or(c.Steps[i].Act, c.State), At: apiv1.FormatMillis(c.Steps[i].AtMs)}
 		switch {
 		case decrypted.Err != nil:
-			step.Sealed = decrypted.Err.Error()
+			step.DecryptError = decrypted.Err.Error()
 		case decrypted.Words != nil:
 			step.Text, step.Papers = decrypted.Words.Text, decrypted.Words.Papers
 		}
@@ -91,7 +91,7 @@ The hub and the auditor see all complaints.`,
 			switch {
 			case *reporter == "all" || *reporter == "" && (*listing != "" || c.Profile().Role() != "member"):
 			case *reporter == "":
-				req.Reporter, req.Passed = c.Profile().Reporter, true // Passed includes complaints sent to the hub
+				req.Reporter, req.Passed = c.Profile().Reporter, true // also list the complaints that this member passed to the hub
 			default:
 				if req.Reporter, err = findReporter(cmd, c, *reporter); err != nil {
 					return err
@@ -213,8 +213,8 @@ func (j *complaintJSON) print(w io.Writer) {
 		if s.Text != "" {
 			fmt.Fprintf(w, ": %s", strings.ReplaceAll(s.Text, "\n", "\n    ")) // indent, so that no line looks like a new step
 		}
-		if s.Sealed != "" {
-			fmt.Fprintf(w, " (%s)", s.Sealed)
+		if s.DecryptError != "" {
+			fmt.Fprintf(w, " (%s)", s.DecryptError)
 		}
 		fmt.Fprintln(w)
 		for _, p := range s.Papers {

@@ -101,14 +101,15 @@ func newComplaintAnswerCommand() *cobra.Command {
 	o := &complaintAnswerOptions{}
 	cmd := &cobra.Command{Use: "answer ID...", Short: "Answer complaints about your listings, or follow up on complaints that you filed",
 		Long: `Answer complaints about listings that your institution has reported. You have 7 days to answer. If
-you miss this deadline, the listing leads at most to the advice step_up (verify the person's
+you miss this deadline, the strictest advice for the listing is step_up (verify the person's
 identity). After 14 more days without an answer, the listing ends. Importing the listing again is not
 an answer.
 
   --concede         Admit that the listing is wrong, which ends it. This counts against you as one
-                    false report, or two if you are late. If the complaint's ground is "cured",
-                    the count is reduced by one. If the listing is about a merchant, your node also
-                    withdraws your holds of the same risk type on that merchant's orders.
+                    false report, or two if you are late. It counts as one fewer if the complaint's
+                    ground is "cured", which means that the problem was real but has been fixed.
+                    If the listing is about a merchant, your node also withdraws your holds of the
+                    same risk type on that merchant's orders.
   --confirm BASIS   State that the listing is right. The hub then decides the complaint. BASIS is
                     identity_checked, facts_checked, with_police (the police or a court has an open
                     case) or not_cured (the reason for the listing still exists).
