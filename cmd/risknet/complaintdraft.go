@@ -11,9 +11,11 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// cosigningAuditorKeys returns the auditor keys that must cosign a draft of `complaint decide`. It
-// returns nil for other commands. It also returns nil if a second key of the hub (the network's
-// administrator) cosigns instead. That happens in three cases:
+// cosigningAuditorKeys returns the auditor keys that must add their signature to a saved
+// `complaint decide` command, called a draft. For any other command, it returns nil.
+//
+// The hub, which administers the network, can cosign with a second key of its own. The result is
+// then nil too. That happens in three cases:
 //   - --cosigner selects a hub key.
 //   - --cosigner is not given, and the draft is stored on the hub's node.
 //   - There is no active auditor.

@@ -36,16 +36,16 @@ type complaintOpenOptions struct {
 	listings, papers                []string
 	isOwn                           bool
 	ids                             *listingIDFlags
-	readersWithoutKey               []string // institutions for which a missing-key warning was printed
+	readersWithoutKey               []string // institutions already reported as having no key
 	printedAuditorNote              bool
 }
 
 func newComplaintOpenCommand() *cobra.Command {
 	o := &complaintOpenOptions{}
 	cmd := &cobra.Command{Use: "open --decision ID --ground GROUND", Short: "Object to the listings that stopped a payment",
-		Long: `File a complaint about each listing that stopped a payment. Pass the id of the check's answer to
---decision. Run the command at the institution that checked the payment, because only its nodes have
-that answer.
+		Long: `File a complaint about each listing that stopped a payment. Set --decision to the decision_id that
+the check returned. Run the command at the institution that checked the payment, because only its
+nodes store the check's answer.
 
 By default, your node encrypts the complaints and sends them to the hub. The hub opens them in its
 own name, so that no other institution learns who objected. With --request, the command writes the
@@ -202,7 +202,7 @@ func complaintRows(complaints []client.Objection) (out []openedComplaint) {
 	return out
 }
 
-// hashPapers returns the name and hash of each supporting document. The files themselves are not
+// hashDocuments returns the name and hash of each supporting document. The files themselves are not
 // sent.
 func hashPapers(cmd *cobra.Command, c *client.Client, files []string) (papers []client.DocumentInfo, err error) {
 	for _, file := range files {

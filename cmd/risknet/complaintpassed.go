@@ -30,8 +30,8 @@ type passedAnswerJSON struct {
 	Passed    string `json:"passed"` // name of the hub's node that stores the answer
 }
 
-// sendToHub sends the complainant's documents or withdrawal through the hub. The network accepts
-// these only from the filer, which is the hub if it opened the complaint for this institution.
+// sendToHub sends the complainant's documents or withdrawal through the hub. The hub opened the
+// complaint for this institution, so the network accepts them only from the hub.
 func (o *complaintAnswerOptions) sendToHub(cmd *cobra.Command, c *client.Client, signer *client.Author, sealer *client.Sealer, statement client.ComplaintContent) error {
 	if o.answer.Act != risk.SendPapers && o.answer.Act != risk.Cancel {
 		return bilingualUsage("凭受理编号只能补充材料或撤回异议，请使用 --send-papers 或 --cancel", "receipt: with a receipt number, you can only send documents or withdraw the complaint; use --send-papers or --cancel")
@@ -56,7 +56,7 @@ type forwardedComplaintsJSON struct {
 	Answers []answeredComplaint `json:"answers,omitempty"`
 }
 
-// sendRequest signs and submits, as the hub, the complaints and answers in an institution's request.
+// submitRequestContents signs and submits, as the hub, the complaints and answers in an institution's request.
 func (t *forwardedComplaintsJSON) sendRequest(cmd *cobra.Command, signer *client.Author, text []byte) error {
 	result, err := client.HandleRequest(cmd.Context(), signer, text)
 	t.Complaints, t.Size = append(t.Complaints, complaintRows(result.Opened)...), max(t.Size, result.LedgerSize)

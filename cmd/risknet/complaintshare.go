@@ -29,8 +29,8 @@ A sealing key is the key with which an institution reads these notes. The hub ke
 Run this command after you have created a new key with "risknet key seal". Your profile must list
 both the old and the new key under "sealing_keys". Without an ID, the command re-encrypts all your
 open complaints that the new key cannot decrypt yet. Afterwards you can remove the old key.
-However, if the hub opened a complaint for you, keep the old key until the hub has shared that
-complaint with you by running this command with --with.
+However, if the hub opened a complaint for you, the hub must share that complaint with you first
+(see --with). Keep the old key until then.
 
 The hub can use --with to let another institution read the notes. This helps an institution that has
 lost or replaced its key, or an auditor that had no sealing key when the notes were written.`,
@@ -70,7 +70,7 @@ func newTextSharer(cmd *cobra.Command, c *client.Client, institutions []string) 
 	if len(institutions) > 0 && sharer.Own != sharer.Hub {
 		return nil, usagef("with: only the hub can share complaint texts with other institutions")
 	}
-	if len(institutions) > client.MaxReaders-2 {
+	if len(institutions) > client.MaxReaders-2 { // two readers are reserved for this institution and the hub
 		return nil, usagef("with: got %d institutions; at most %d are allowed at a time", len(institutions), client.MaxReaders-2)
 	}
 	for _, name := range institutions {
@@ -130,6 +130,7 @@ func (s *textSharer) prepareShares(cmd *cobra.Command, args []string) (shares []
 }
 
 // findOpenComplaints returns the ids of the open complaints whose texts the institution may share.
+// s.Own and s.Hub are the reporting ids of this institution and of the hub.
 func (s *textSharer) findOpenComplaints(cmd *cobra.Command) (ids []string, err error) {
 	_, err = s.client.Complaints(cmd.Context(), &apiv1.ListComplaintsRequest{}, func(page *apiv1.ListComplaintsResponse) error {
 		for _, complaint := range page.Complaints {
@@ -142,9 +143,9 @@ func (s *textSharer) findOpenComplaints(cmd *cobra.Command) (ids []string, err e
 	return ids, err
 }
 
-// sendAnswers submits the answers and prints the result for each complaint. If the institution
-// concedes a merchant's complaint, sendAnswers also withdraws the institution's holds on that
-// merchant's payouts.
+// sendComplaintSteps submits steps in complaints, such as answers or re-encrypted texts, and prints
+// the result for each complaint. If the institution concedes a merchant's complaint,
+// sendComplaintSteps also withdraws the institution's holds on that merchant's payouts.
 func sendAnswers(cmd *cobra.Command, c *client.Client, sender client.Sender, answers []client.PreparedAct) error {
 	acts, size, err := client.SendActs(cmd.Context(), sender, answers...)
 	if err != nil {

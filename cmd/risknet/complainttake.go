@@ -52,7 +52,7 @@ func readComplaintRequest(path string) ([]byte, error) {
 	return text, nil
 }
 
-// fileForwardedComplaints submits the complaints and answers that other institutions have forwarded to
+// submitForwardedComplaints submits the complaints and answers that other institutions have forwarded to
 // the hub's node.
 func fileForwardedComplaints(cmd *cobra.Command, c *client.Client, signer *client.Author) error {
 	out := &forwardedComplaintsJSON{openedComplaintsJSON: openedComplaintsJSON{Complaints: []openedComplaint{}}}

@@ -106,10 +106,10 @@ func (customers *customerList) watchCreditCodes(cmd *cobra.Command, c *client.Cl
 	if codes := customers.creditCodes; codes != nil && codes.Unreadable > 0 {
 		note(cmd, "warning: failed to read %s, so the affected merchants are not compared with reported cases: %v", countText(codes.Unreadable, "credit code"), codes.FirstError)
 	}
-	matches, numbers, err := c.WatchCreditCodes(cmd.Context(), customers.creditCodes)
+	matches, merchantNumbers, err := c.WatchCreditCodes(cmd.Context(), customers.creditCodes)
 	if client.IsLinksServiceUnavailable(err) { // the node is too old to find such matches
 		note(cmd, "warning: %v; upgrade your nodes", err)
 		return nil, nil
 	}
-	return newLinksJSON(matches, numbers), err
+	return newLinksJSON(matches, merchantNumbers), err
 }

@@ -22,17 +22,17 @@ func newDecisionCommand() *cobra.Command {
 }
 
 type decisionJSON struct {
-	ID          string             `json:"id"`
-	At          string             `json:"at"`
-	Institution string             `json:"institution"`
-	Program     string             `json:"program"`
-	Node        string             `json:"node"`
-	Payment     checkedPaymentJSON `json:"payment"`
-	Subjects    []subjectRoleJSON  `json:"subjects"`
-	Answer      apiv1.Answer       `json:"answer"`
-	Facts       []factsJSON        `json:"facts"`
-	Outcomes    []outcomeJSON      `json:"outcomes"`
-	Refusals    *refusalsJSON      `json:"refusals_like_this,omitempty"` // set only by `decision show`
+	ID              string             `json:"id"`
+	At              string             `json:"at"`
+	Institution     string             `json:"institution"`
+	Program         string             `json:"program"`
+	Node            string             `json:"node"`
+	Payment         checkedPaymentJSON `json:"payment"`
+	Subjects        []subjectRoleJSON  `json:"subjects"`
+	Answer          apiv1.Answer       `json:"answer"`
+	Facts           []factsJSON        `json:"facts"`
+	Outcomes        []outcomeJSON      `json:"outcomes"`
+	SimilarRefusals *refusalsJSON      `json:"refusals_like_this,omitempty"` // set only by `decision show`
 }
 
 type checkedPaymentJSON struct {
@@ -86,8 +86,9 @@ func newDecisionJSON(d *apiv1.Decision) decisionJSON {
 }
 
 // factsByName returns the facts as a map. It omits zero values, which rules cannot distinguish from
-// unknown values. signs_7d counts recent indications that the payer's card is being misused.
+// unknown values.
 func factsByName(f *apiv1.Facts) map[string]any {
+	// f.Signs counts recent indications that the payer's card is being misused.
 	facts := map[string]any{"listed": f.Listed, "suspect": f.Suspect, "victim": f.Victim, "black": f.Black, "hint": f.Hint, "watch": f.Watch,
 		"level": f.Level, "advice": f.Advice, "reporters": f.Reporters, "own": f.Own, "confidence": f.Confidence, "origins": f.Origins,
 		"authority": f.Authority, "at_most": f.AtMost, "habit_payments": f.HabitPayments, "habit_mean": f.HabitMean, "habit_spread": f.HabitSpread, "excess": f.Excess, "signs_7d": f.Signs}
@@ -113,7 +114,7 @@ func localTime(millis int64) string {
 	return time.UnixMilli(millis).Format("2006-01-02 15:04:05 -07:00")
 }
 
-// printDecision prints the query, the answer and its reasons.
+// printDecision prints a stored payment check: the request, the answer and its reasons.
 func printDecision(w io.Writer, d *apiv1.Decision, conditions map[string]string) {
 	out := newDecisionJSON(d)
 	fmt.Fprintf(w, "%s  %s  %s\n", adviceText(out.Answer.Advice), localTime(d.AtMs), cmp.Or(oneLine(out.Payment.TransactionID), inLocale("(no transaction id)", "无交易号")))
@@ -159,9 +160,12 @@ func queryText(d *apiv1.Decision) (parts []string) {
 }
 
 // printRules prints the condition of each rule that contributed to the answer.
+//
+// It skips answer.BrakedRules. Those rules stopped too many good payments, so the node used their
+// conditions from the previous rule set instead.
 func printRules(w io.Writer, answer apiv1.Answer, conditions map[string]string) {
 	for _, r := range answer.Reasons {
-		if text := conditions[r.Rule]; text != "" && !slices.Contains(answer.BrakedRules, r.Rule) { // for a rule in BrakedRules, the node ran an older version, so text does not apply
+		if text := conditions[r.Rule]; text != "" && !slices.Contains(answer.BrakedRules, r.Rule) {
 			fmt.Fprintf(w, inLocale("rule %s of rule set %d: %s\n", "规则 %s（规则集 %d）：%s\n"), r.Rule, answer.RulesVersion, oneLine(text))
 		}
 	}
@@ -231,11 +235,11 @@ Nodes do not store identifiers such as card or phone numbers, so the output does
 				return err
 			}
 			out := newDecisionJSON(d)
-			out.Refusals = countSimilarRefusals(cmd, c, d)
+			out.SimilarRefusals = countSimilarRefusals(cmd, c, d)
 			return emit(cmd, out, func(w io.Writer) {
 				addReporterNames(cmd, c, d.Answer.GetReasons())
 				printDecision(w, d, loadRuleConditions(cmd, c, d.Answer.GetRulesVersion()))
-				out.Refusals.print(w)
+				out.SimilarRefusals.print(w)
 				if len(olderDecisions) > 0 {
 					fmt.Fprintln(w, inLocale("other checks of the same payment:", "同一交易的其他查询："))
 					printDecisions(w, olderDecisions)
@@ -264,7 +268,7 @@ func findPaymentDecisions(cmd *cobra.Command, c *client.Client, transaction stri
 	return decisions[0], decisions[1:], nil
 }
 
-// noteGaps explains why a list of decisions may be incomplete.
+// noteMissingDecisions explains why a list of decisions may be incomplete.
 func noteGaps(cmd *cobra.Command, page *apiv1.ListDecisionsResponse, showRetention bool) {
 	if len(page.Unreachable) > 0 {
 		note(cmd, inLocale("%s cannot be reached, so its answers are not included", "无法连接 %s，其应答未列入"), strings.Join(page.Unreachable, ", "))

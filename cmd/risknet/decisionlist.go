@@ -76,9 +76,9 @@ func newDecisionListCommand() *cobra.Command {
 answer must match all of them. If the results do not fit on one page, the output ends with an
 --after value. Repeat the command with that value to get the next page.
 
-For IP addresses and domains, --subject depends on what was listed at the time of the check. A search
-for an address or range works only if some listing had the same prefix length, such as /24. A search
-for a domain works only if some listed domain had the same number of parts (example.com has two).
+--subject cannot find every IP address or domain. It finds an address or range only if, at the time
+of the check, some listing had the same prefix length, such as /24. It finds a domain only if some
+domain listed at that time had the same number of parts (example.com has two).
 
 Nodes delete old answers, often starting with the answers that said "allow". If your search reaches
 back to deleted answers, the output says how far back the stored answers go.

@@ -23,9 +23,9 @@ type outcomeOptions struct {
 }
 
 type outcomesJSON struct {
-	Read   int         `json:"read"`
-	Noted  int         `json:"noted"`
-	Faults []faultJSON `json:"faults"`
+	Read       int         `json:"read"`
+	Recorded   int         `json:"noted"`
+	LineErrors []faultJSON `json:"faults"`
 }
 
 func newDecisionOutcomeCommand() *cobra.Command {
@@ -87,7 +87,7 @@ The file can be CSV, XLSX or NDJSON, with these columns:
 			if results[0].Error != "" {
 				return errors.New(results[0].Error)
 			}
-			out := outcomesJSON{Read: 1, Noted: 1, Faults: []faultJSON{}}
+			out := outcomesJSON{Read: 1, Recorded: 1, LineErrors: []faultJSON{}}
 			return emit(cmd, out, func(w io.Writer) {
 				answers := results[0].Decisions
 				fmt.Fprintln(w, o.outcome.Result+inLocale(" recorded for "+countText(int(answers), "answer"), "：已登记，涉及 "+formatCount(uint64(answers))+" 条应答"))
@@ -137,12 +137,12 @@ func (o *outcomeOptions) validate() error {
 
 // reportOutcomeFile reads a file, and sends its outcomes in batches.
 func reportOutcomeFile(cmd *cobra.Command, c *client.Client, o *outcomeOptions) error {
-	rows, knownOutcomes, closeFile, err := openOutcomes(cmd, o)
+	rows, outcomeIndex, closeFile, err := openOutcomes(cmd, o)
 	if err != nil {
 		return err
 	}
 	defer closeFile()
-	out := outcomesJSON{Faults: []faultJSON{}}
+	out := outcomesJSON{LineErrors: []faultJSON{}}
 	var batch []*apiv1.PaymentOutcome
 	var lineNumbers []int // line numbers of the outcomes in batch
 	undatedCount := 0
@@ -150,9 +150,9 @@ func reportOutcomeFile(cmd *cobra.Command, c *client.Client, o *outcomeOptions) 
 		results, err := c.ReportOutcomes(cmd.Context(), batch)
 		for i, r := range results {
 			if r.Error != "" {
-				out.Faults = append(out.Faults, faultJSON{lineNumbers[i], r.Error})
+				out.LineErrors = append(out.LineErrors, faultJSON{lineNumbers[i], r.Error})
 			} else {
-				out.Noted++
+				out.Recorded++
 			}
 		}
 		batch, lineNumbers = nil, nil
@@ -166,10 +166,10 @@ func reportOutcomeFile(cmd *cobra.Command, c *client.Client, o *outcomeOptions) 
 		out.Read++
 		outcome, rowErr := o.readRow(rows.Columns, &row)
 		if rowErr == nil {
-			rowErr = knownOutcomes.findConflict(outcome, row.Line)
+			rowErr = outcomeIndex.findConflict(outcome, row.Line)
 		}
 		if rowErr != nil {
-			out.Faults = append(out.Faults, faultJSON{row.Line, rowErr.Error()})
+			out.LineErrors = append(out.LineErrors, faultJSON{row.Line, rowErr.Error()})
 			continue
 		}
 		if outcome.AtMs == 0 {
@@ -183,16 +183,16 @@ func reportOutcomeFile(cmd *cobra.Command, c *client.Client, o *outcomeOptions) 
 		err = send()
 	}
 	if err != nil {
-		return fmt.Errorf("%w (recorded %s of the %s outcomes read so far; run the command again to continue)", err, formatCount(out.Noted), formatCount(out.Read))
+		return fmt.Errorf("%w (recorded %s of the %s outcomes read so far; run the command again to continue)", err, formatCount(out.Recorded), formatCount(out.Read))
 	}
 	noteSkippedRows(cmd, rows)
 	noteZone(cmd, c, rows.AssumedZone())
 	noteUndated(cmd, undatedCount, "time")
-	slices.SortFunc(out.Faults, func(a, b faultJSON) int { return a.Line - b.Line })
-	if err := emit(cmd, out, func(w io.Writer) { printOutcomes(w, &out) }); err != nil || len(out.Faults) == 0 {
+	slices.SortFunc(out.LineErrors, func(a, b faultJSON) int { return a.Line - b.Line })
+	if err := emit(cmd, out, func(w io.Writer) { printOutcomes(w, &out) }); err != nil || len(out.LineErrors) == 0 {
 		return err
 	}
-	return fmt.Errorf("file: failed to record %s of %s; see the errors in the output", formatCount(len(out.Faults)), countText(out.Read, "outcome"))
+	return fmt.Errorf("file: failed to record %s of %s; see the errors in the output", formatCount(len(out.LineErrors)), countText(out.Read, "outcome"))
 }
 
 func openOutcomes(cmd *cobra.Command, o *outcomeOptions) (*client.RowReader, fileOutcomes, func(), error) {
@@ -201,7 +201,7 @@ func openOutcomes(cmd *cobra.Command, o *outcomeOptions) (*client.RowReader, fil
 		return nil, nil, nil, err
 	}
 	var rows *client.RowReader
-	knownOutcomes, err := o.indexOutcomes(file)
+	outcomeIndex, err := o.indexOutcomes(file)
 	if err == nil {
 		rows, err = o.table.open(cmd, file, o.openRows)
 	}
@@ -210,7 +210,7 @@ func openOutcomes(cmd *cobra.Command, o *outcomeOptions) (*client.RowReader, fil
 		return nil, nil, nil, err
 	}
 	rows.Peek() // look ahead to detect the order of day and month
-	return rows, knownOutcomes, func() { _ = file.Close() }, nil
+	return rows, outcomeIndex, func() { _ = file.Close() }, nil
 }
 
 // openRows opens a reader for a file of outcomes.
@@ -264,11 +264,11 @@ func (o *outcomeOptions) readRow(columns []client.Column, row *client.Row) (*api
 const maxShownErrors = 10
 
 func printOutcomes(w io.Writer, out *outcomesJSON) {
-	fmt.Fprintf(w, inLocale("%s read: %s recorded, %s failed\n", "共 %s 条：已登记 %s，未登记 %s\n"), formatCount(out.Read), formatCount(out.Noted), formatCount(len(out.Faults)))
-	for _, f := range out.Faults[:min(maxShownErrors, len(out.Faults))] {
+	fmt.Fprintf(w, inLocale("%s read: %s recorded, %s failed\n", "共 %s 条：已登记 %s，未登记 %s\n"), formatCount(out.Read), formatCount(out.Recorded), formatCount(len(out.LineErrors)))
+	for _, f := range out.LineErrors[:min(maxShownErrors, len(out.LineErrors))] {
 		fmt.Fprintf(w, inLocale("  line %d: %s\n", "  第 %d 行：%s\n"), f.Line, f.Error)
 	}
-	if omitted := len(out.Faults) - maxShownErrors; omitted > 0 {
+	if omitted := len(out.LineErrors) - maxShownErrors; omitted > 0 {
 		fmt.Fprintf(w, inLocale("  and %s more; use -o json to see all errors\n", "  另有 %s 条；全部内容见 -o json\n"), formatCount(omitted))
 	}
 }

@@ -58,7 +58,7 @@ For card fraud at a terminal or in a shop, the command uses your stored checks a
 whether the place is to blame. If so, it reports the place with risk type 44 (stolen cards were used
 there) and evidence tier 2 (established). If the card was stolen elsewhere, it reports the place
 with tier 0 (suspicion). Use --code and --tier to set other values. The payer in such a fraud is
-reported only if you also pass --role.
+presumed to be the victim, and is skipped unless you also pass --role.
 
 The command shows what it will report before it sends anything. It skips subjects that you have
 already reported since the fraud was confirmed, so you can run it every night. Flags that describe

@@ -14,7 +14,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// restJSON is the output of `decision rest`: the listings whose terminals or shops this
+// cleanPlacesJSON is the output of `decision rest`: the listings whose terminals or shops this
 // institution reports as free of fraud.
 //
 // A terminal or shop is listed if stolen cards were used there. Once enough institutions
@@ -40,8 +40,8 @@ at payments that were stopped at such a place. A payment counts as legitimate in
 
   - The payer passed an identity check that you recorded with "risknet attest add".
   - Its outcome is confirmed_good.
-  - It was approved, and has gone undisputed for as long as it takes you to discover 90% of frauds.
-    This applies once you know of ten frauds.
+  - It was approved, and nobody disputed it during a waiting period. That period is the time within
+    which you discover 90% of your frauds. This case applies once you know of ten frauds.
 
 In each case, the payer must have made at least ten earlier payments, and this payment must be at
 least half the average amount of those payments.

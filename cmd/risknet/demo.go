@@ -80,14 +80,14 @@ func openConsoles(ctx context.Context, out io.Writer, profiles map[string]string
 			return err
 		}
 		defer c.Close()
-		pages, listener, err := newConsole(ctx, c, path)
+		server, listener, err := newConsole(ctx, c, path)
 		if err != nil {
 			return err
 		}
 		defer listener.Close()
-		pages.MarkDemo()
-		fmt.Fprintf(&links, "   %s: %s\n", inLocale(console.name, console.chinese), pages.Link(""))
-		serve = append(serve, func() error { return pages.Serve(groupCtx, listener) })
+		server.MarkDemo()
+		fmt.Fprintf(&links, "   %s: %s\n", inLocale(console.name, console.chinese), server.Link(""))
+		serve = append(serve, func() error { return server.Serve(groupCtx, listener) })
 	}
 	fmt.Fprintf(out, "   %s\n%s", inLocale("payments keep arriving: open a console in your browser to see its pending tasks; each link works once",
 		"交易持续进行：请在浏览器中打开控制台，查看待办事项；每个链接只能使用一次"), links.String())

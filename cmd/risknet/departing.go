@@ -97,7 +97,7 @@ func findMember(cmd *cobra.Command, c *client.Client, reporter string) (*member,
 
 // addDepartureWarnings replaces reporting ids in the warnings with names. It also adds warnings for
 // institutions that have left but still have valid certificates or nodes.
-func addDepartureWarnings(warnings []string, members []member) (added []string) {
+func addDepartureWarnings(warnings []string, members []member) (cleanupWarnings []string) {
 	for _, m := range members {
 		for i := range warnings {
 			warnings[i] = strings.ReplaceAll(warnings[i], "institution "+m.Reporter, m.String())
@@ -107,13 +107,13 @@ func addDepartureWarnings(warnings []string, members []member) (added []string) 
 			continue
 		}
 		if len(m.certificates) > 0 {
-			added = append(added, fmt.Sprintf("%s has left, but %s still valid (%s); run: risknet ca revoke --institution %s", &m, countWithVerb(len(m.certificates), "certificate"), namesOf(m.certificates), m.name))
+			cleanupWarnings = append(cleanupWarnings, fmt.Sprintf("%s has left, but %s still valid (%s); run: risknet ca revoke --institution %s", &m, countWithVerb(len(m.certificates), "certificate"), namesOf(m.certificates), m.name))
 		}
 		for _, node := range m.nodes {
-			added = append(added, fmt.Sprintf("%s has left, but its node %s is still in the network; run: risknet cluster remove --node %s", &m, node, node))
+			cleanupWarnings = append(cleanupWarnings, fmt.Sprintf("%s has left, but its node %s is still in the network; run: risknet cluster remove --node %s", &m, node, node))
 		}
 	}
-	return append(warnings, added...)
+	return append(warnings, cleanupWarnings...)
 }
 
 func countWithVerb(n int, noun string) string {
@@ -215,9 +215,10 @@ const firstProtocolWithUndo = 4
 
 // confirmSuspensionStage asks for confirmation and returns the institution's new stage.
 //
-// If the network's protocol is too old to undo a suspension, a live institution is quarantined
-// instead, because a quarantine can be undone. If forGood is true, the institution is suspended
-// anyway. If forGood is false and there is no terminal, the result is "suspended", without a prompt.
+// The stage is normally "suspended". However, an old protocol cannot undo a suspension. At a
+// terminal, a live institution is then quarantined instead, unless forGood is true.
+//
+// Without a terminal, confirmation is required only if forGood is true.
 func confirmSuspensionStage(cmd *cobra.Command, institution *member, forGood, yes, isInteractive, canBeUndone bool) (stage string, err error) {
 	suspended, isLive := risk.StageSuspended.String(), institution.Stage == risk.StageLive.String()
 	if !forGood && !isInteractive { // scripts always get the suspension they ask for
@@ -256,7 +257,7 @@ func (o *advanceOptions) confirmSuspension(cmd *cobra.Command) error {
 	})
 }
 
-// exit removes an institution from the network and prints the remaining cleanup tasks.
+// removeInstitution removes an institution from the network and prints the remaining cleanup tasks.
 func (o *advanceOptions) exit(cmd *cobra.Command) error {
 	return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
 		institution, err := findMember(cmd, c, o.reporter)

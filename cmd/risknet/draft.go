@@ -72,8 +72,8 @@ type newDraftJSON struct {
 	Salt     string   `json:"salt,omitempty"`
 }
 
-// saveDraft saves the draft and prints the keys that still need to sign it. draftErr is the error
-// that carried the draft.
+// saveDraft saves the draft and prints the keys that still need to sign it. A command hands back
+// its draft inside an error. draftErr is that error, and may also be an admissionDraftError.
 func saveDraft(cmd *cobra.Command, file string, draft *client.CommandDraft, draftErr error) error {
 	draft.Comment, _ = cmd.Flags().GetString("why")
 	if isNodeDraft(file) {
@@ -137,8 +137,8 @@ func writeDraft(file string, draft *client.CommandDraft) error {
 	return errors.Join(err, out.Close())
 }
 
-// draftingAuthor returns author unchanged unless --draft is set. In that case it returns an author
-// that writes a draft instead of sending.
+// draftingAuthor applies --draft to author, which signs and sends commands. If the flag is set, the
+// returned author saves commands as a draft instead of sending them.
 func draftingAuthor(cmd *cobra.Command, c *client.Client, author *client.Author) (*client.Author, error) {
 	if !writesDraft(cmd) {
 		return author, nil

@@ -30,8 +30,8 @@ func verifyNoExceptionIsLost(cmd *cobra.Command, c *client.Client, ignoredNodes 
 	return err
 }
 
-// lostExceptionsText returns a sentence for the prompt to close an epoch, describing which
-// exceptions may end. It returns "" if none will.
+// lostExceptionsText says which exceptions may end when an epoch is closed. The sentence is part of
+// the confirmation prompt. It is empty if no exception will end.
 func lostExceptionsText(acceptsLoss bool, ignoredNodes []string) string {
 	switch {
 	case acceptsLoss:
@@ -45,6 +45,7 @@ func lostExceptionsText(acceptsLoss bool, ignoredNodes []string) string {
 // verifyNoListingIsLost returns an error if listings in force are still hashed with the epoch's key.
 // Checks would no longer find them once the epoch is closed.
 func verifyNoListingIsLost(cmd *cobra.Command, c *client.Client, epoch uint32) error {
+	// LoadOpenings reads the hub's file of institution names.
 	institutionNames, err := client.LoadOpenings(institutionNamesFile(cmd))
 	if err != nil {
 		return err

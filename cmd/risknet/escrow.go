@@ -99,7 +99,7 @@ func printEscrow(w io.Writer, v *apiv1.Escrow) {
 		money := func(minor int64) string { return figures.Money(minor, sum.Currency) }
 		fmt.Fprintf(w, "  %s: taken in %s = open %s + paid out %s + refunded %s + returned %s\n", sum.Currency, money(sum.TakenIn), money(sum.Open), money(sum.PaidOut), money(sum.Refunded), money(sum.Returned))
 		if sum.Excess > 0 {
-			fmt.Fprintf(w, "  WARNING: %s may have been moved twice; see risknet escrow orders %s\n", partner.Amount(sum.Excess, sum.Currency), v.Id)
+			fmt.Fprintf(w, "  WARNING: %s may have been transferred twice; see risknet escrow orders %s\n", partner.Amount(sum.Excess, sum.Currency), v.Id)
 		}
 	}
 }

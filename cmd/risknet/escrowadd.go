@@ -32,10 +32,10 @@ type escrowAddOptions struct {
 }
 
 type escrowAddedJSON struct {
-	Escrow string `json:"escrow"`
-	Added  uint32 `json:"added"`
-	Known  uint32 `json:"known"`
-	DryRun bool   `json:"dry_run,omitempty"`
+	Escrow          string `json:"escrow"`
+	Added           uint32 `json:"added"`
+	AlreadyInEscrow uint32 `json:"known"`
+	DryRun          bool   `json:"dry_run,omitempty"`
 }
 
 func newEscrowAddCommand() *cobra.Command {
@@ -93,7 +93,7 @@ func addEscrowOrders(cmd *cobra.Command, c *client.Client, id string, orders []*
 		if err != nil {
 			return out, err
 		}
-		out.Added, out.Known = out.Added+response.Added, out.Known+response.Known
+		out.Added, out.AlreadyInEscrow = out.Added+response.Added, out.AlreadyInEscrow+response.Known
 	}
 	return out, nil
 }
@@ -113,7 +113,7 @@ func (out escrowAddedJSON) print(w io.Writer, orders []*apiv1.NewEscrowOrder) {
 	if out.DryRun {
 		verb = "would be added"
 	}
-	fmt.Fprintf(w, "%s totaling %s: %s %s, %s already in the escrow\n", countText(len(orders), "order"), strings.Join(amounts, " and "), formatCount(int(out.Added)), verb, formatCount(int(out.Known)))
+	fmt.Fprintf(w, "%s totaling %s: %s %s, %s already in the escrow\n", countText(len(orders), "order"), strings.Join(amounts, " and "), formatCount(int(out.Added)), verb, formatCount(int(out.AlreadyInEscrow)))
 }
 
 func (a *escrowAddOptions) defaults() fields.Texts {
@@ -174,10 +174,11 @@ func (a *escrowAddOptions) readTable(cmd *cobra.Command) ([]*apiv1.NewEscrowOrde
 	}
 }
 
-// readLines returns the orders in a table, or the errors of all invalid lines. It skips a final
+// parseOrderRows returns the orders in a table, or the errors of all invalid lines. It skips a final
 // totals row, and rejects order numbers that a spreadsheet has rounded.
 func (a *escrowAddOptions) readLines(cmd *cobra.Command, columns []client.Column, table []client.Row) (orders []*apiv1.NewEscrowOrder, err error) {
 	var lineErrs []error
+	// The checks for totals and rounded numbers are shared with `hold ask`, and so use its types.
 	var lines []holdLine
 	states := orderStates{refundHint: escrowRefundHint}
 	file, lineByOrder := &holdFile{path: a.path}, map[string]int{}

@@ -43,7 +43,7 @@ func escrowOrderText(o *apiv1.EscrowOrder) string {
 		text += "; blocked by hold " + o.Hold
 	}
 	if o.Excess > 0 {
-		text += "; WARNING: " + partner.Amount(o.Excess, o.Currency) + " may have been moved twice"
+		text += "; WARNING: " + partner.Amount(o.Excess, o.Currency) + " may have been transferred twice"
 	}
 	return oneLine(text)
 }
@@ -134,7 +134,7 @@ func printEscrowOrder(w io.Writer, o *apiv1.EscrowOrder) {
 	fmt.Fprintf(w, "%s  %s  %s\n", oneLine(o.Order), partner.Amount(o.Amount, o.Currency), escrowOrderText(o))
 }
 
-// asEscrowOrdersChange sets up cmd to apply the change in req to the purchase orders given as
+// setUpEscrowOrdersCommand sets up cmd to apply the change in req to the purchase orders given as
 // arguments. amount is nil if the change has no amount flags.
 func asEscrowOrdersChange(cmd *cobra.Command, req *apiv1.ChangeEscrowOrdersRequest, amount *amountFlags) *cobra.Command {
 	cmd.Args = cobra.MinimumNArgs(1)

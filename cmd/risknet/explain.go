@@ -17,16 +17,16 @@ type commandEffectJSON struct {
 	Kind     string   `json:"kind"`
 	Does     []string `json:"does"` // the effect in one sentence, followed by its details
 	Warnings []string `json:"warnings,omitempty"`
-	Trial    string   `json:"trial,omitempty"` // past payments that a rule set or policy would have stopped
+	Trial    string   `json:"trial,omitempty"` // describes how a new rule set or policy would have treated past payments
 }
 
 func newCommandEffectJSON(effect *explain.Effect) commandEffectJSON {
 	out := commandEffectJSON{ID: effect.ID, Kind: effect.Kind, Does: explain.Strings(effect.Does), Warnings: explain.Strings(effect.Warnings)}
 	switch {
 	case effect.Set != 0: // version of the rule set that was tried
-		out.Trial = fmt.Sprintf("%s. This result comes from the draft's author; to check it yourself, run: risknet rules try %d", effect.Trial, effect.Set)
+		out.Trial = fmt.Sprintf("%s. This result comes from the person who drafted the command; to check it yourself, run: risknet rules try %d", effect.Trial, effect.Set)
 	case effect.Trial != "":
-		out.Trial = effect.Trial + ". This result comes from the draft's author; to check it yourself, ask for the policy file and run: risknet policy try FILE"
+		out.Trial = effect.Trial + ". This result comes from the person who drafted the command; to check it yourself, ask for the policy file and run: risknet policy try FILE"
 	}
 	return out
 }

@@ -23,7 +23,7 @@ type feedbackJSON struct {
 	Size     uint64   `json:"size"`
 }
 
-// feedbackCommand holds the flags of `risknet feedback`.
+// feedbackOptions holds the flags of `risknet feedback`.
 type feedbackCommand struct {
 	listings       *listingIDFlags
 	listingIDs     []string
@@ -66,12 +66,12 @@ func (o *feedbackCommand) run(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
-		var all changedListings
+		var changes changedListings
 		if result != 0 {
 			resultCommand := &listingCommand{cmd, c, "result", func(part ...risk.ListingID) (*apiv1.Receipt, error) {
 				return client.SendFinding(cmd.Context(), signer, result, part...)
 			}}
-			if all, err = resultCommand.run(ids, false); err != nil {
+			if changes, err = resultCommand.run(ids, false); err != nil {
 				return err
 			}
 		}
@@ -79,11 +79,11 @@ func (o *feedbackCommand) run(cmd *cobra.Command, args []string) error {
 			actionCommand := &listingCommand{cmd, c, "action", func(part ...risk.ListingID) (*apiv1.Receipt, error) {
 				return client.SendFeedback(cmd.Context(), signer, action, part...)
 			}}
-			if all, err = actionCommand.run(ids, false); err != nil {
+			if changes, err = actionCommand.run(ids, false); err != nil {
 				return err
 			}
 		}
-		out := feedbackJSON{Listings: []string{}, Size: all.LedgerSize}
+		out := feedbackJSON{Listings: []string{}, Size: changes.LedgerSize}
 		if action != 0 {
 			out.Action = action.String()
 		}
@@ -91,7 +91,7 @@ func (o *feedbackCommand) run(cmd *cobra.Command, args []string) error {
 			out.Result = result.String()
 		}
 		for i, id := range ids {
-			outcome := all.Outcomes[i]
+			outcome := changes.Outcomes[i]
 			out.Listings, out.Statuses = append(out.Listings, id.String()), append(out.Statuses, cmp.Or(outcome.Refusal, outcome.Status))
 		}
 		return emit(cmd, out, out.print)

@@ -19,7 +19,8 @@ const (
 	// 5% more expensive.
 	smallHeapGCPercent = 50
 	// largeHeapGCPercent applies once the live heap exceeds largeHeap, and until it drops below
-	// smallHeap. A large heap takes long to grow by 25%, so collections do not become more frequent.
+	// smallHeap. Collections are no more frequent than for a small heap, because a large heap takes
+	// long to grow by 25%.
 	largeHeapGCPercent   = 25
 	largeHeap, smallHeap = 512 << 20, 384 << 20
 
@@ -32,13 +33,13 @@ const (
 	badgerReleaseChecks = 3
 )
 
-// boundGarbage keeps the heap small until ctx ends. It limits heap growth unless GOGC is set. It also
+// keepHeapSmall keeps the heap small until ctx ends. It limits heap growth unless GOGC is set. It also
 // collects the garbage that an import leaves behind. Collections run concurrently with other work, and
 // the runtime returns the freed memory to the operating system in the background.
 func boundGarbage(ctx context.Context) {
-	growth, limitsGrowth := smallHeapGCPercent, os.Getenv("GOGC") == ""
+	gcPercent, limitsGrowth := smallHeapGCPercent, os.Getenv("GOGC") == ""
 	if limitsGrowth {
-		debug.SetGCPercent(growth)
+		debug.SetGCPercent(gcPercent)
 	}
 	heap := []metrics.Sample{{Name: "/gc/cycles/total:gc-cycles"}, {Name: "/gc/heap/live:bytes"}}
 	tick := time.NewTicker(heapSampleInterval)
@@ -51,9 +52,9 @@ func boundGarbage(ctx context.Context) {
 			return
 		}
 		metrics.Read(heap)
-		if next := gcPercentFor(heap[1].Value.Uint64(), growth); limitsGrowth && next != growth {
+		if next := gcPercentFor(heap[1].Value.Uint64(), gcPercent); limitsGrowth && next != gcPercent {
 			debug.SetGCPercent(next)
-			growth = next
+			gcPercent = next
 		}
 		if sample%samplesPerIdleCheck == 0 && detector.shouldCollect(heap[0].Value.Uint64()) {
 			runtime.GC()
@@ -64,15 +65,15 @@ func boundGarbage(ctx context.Context) {
 }
 
 // gcPercentFor returns the GOGC value for a live heap of liveBytes. Between smallHeap and largeHeap, it
-// returns growth, the current value.
-func gcPercentFor(liveBytes uint64, growth int) int {
+// returns gcPercent, the current value.
+func gcPercentFor(liveBytes uint64, gcPercent int) int {
 	switch {
 	case liveBytes > largeHeap:
 		return largeHeapGCPercent
 	case liveBytes < smallHeap:
 		return smallHeapGCPercent
 	}
-	return growth
+	return gcPercent
 }
 
 // idleHeapDetector detects an idle heap. The heap is idle if no collection has run since the last check.

@@ -35,7 +35,8 @@ func direction(received bool) string {
 }
 
 // printHold prints all details of a hold. A hold is a request from one institution to another to
-// delay the payout for a purchase order.
+// delay the payout for a purchase order. h.Words and h.AnswerWords are the notes in the request
+// and in the answer.
 func printHold(w io.Writer, h *apiv1.Hold) {
 	requestText := "you ask " + h.Partner
 	if h.Received {
@@ -48,7 +49,7 @@ func printHold(w io.Writer, h *apiv1.Hold) {
 		fmt.Fprintf(w, "  reference %s, until %s\n", oneLine(h.Reference), localTimeIfSet(h.WantedUntilMs))
 	}
 	if h.Group != "" {
-		fmt.Fprintf(w, "  with other orders of the merchant: group %s\n", h.Group)
+		fmt.Fprintf(w, "  requested together with other orders of the merchant, in group %s\n", h.Group)
 	}
 	if h.AnswerWords != "" {
 		fmt.Fprintf(w, "  answer: %s\n", oneLine(h.AnswerWords))
@@ -77,7 +78,7 @@ func localTimeIfSet(millis int64) string {
 // holdText describes a hold's state and next step. If the last message is still undelivered, the
 // text includes the reason.
 func holdText(h *apiv1.Hold) string {
-	// Said counts the messages about the hold. Waits is the reason why the last one is undelivered.
+	// h.Said is the number of messages about the hold. h.Waits says why the last one is undelivered.
 	if !h.Received && h.State == partner.Asked && !h.Delivered && h.Said <= 1 && h.Waits != "" {
 		return "request not delivered yet: " + oneLine(h.Waits)
 	}
@@ -126,7 +127,7 @@ func nextStepText(h *apiv1.Hold) string {
 		return ""
 	case h.Withdrawn:
 		return "withdrawn: " + h.Partner + " must release the money"
-	case h.Longer == partner.Asked && h.Received: // Longer: state of a request to extend it
+	case h.Longer == partner.Asked && h.Received: // h.Longer is the state of the extension request
 		return fmt.Sprintf("%s asks to extend the hold until %s: allow or refuse the extension", h.Partner, localTimeIfSet(h.WantedUntilMs))
 	case h.Longer == partner.Asked:
 		return fmt.Sprintf("you asked to extend the hold until %s: waiting for %s to decide", localTimeIfSet(h.WantedUntilMs), h.Partner)

@@ -51,7 +51,7 @@ func newHoldAnswerCommand(use, short, long, example string, addFlags func(*cobra
 	return cmd
 }
 
-// warnOfPayout warns if an escrow has already paid the merchant or the buyer for the hold's
+// warnIfEscrowAlreadyPaid warns if an escrow has already paid the merchant or the buyer for the hold's
 // order. This is not an error, because the money can be recovered from the merchant's balance.
 // Nothing is printed if the escrow cannot be read.
 func warnOfPayout(cmd *cobra.Command, c *client.Client, h *apiv1.Hold) {
@@ -151,7 +151,7 @@ reasons with --reason:
 
 func newHoldReturnCommand() *cobra.Command {
 	return newHoldAnswerCommand("return ID|ORDER", "Confirm that the money went back to the payer", `Confirm that the held money went back to the payer. This ends the hold. "risknet partner list" then
-counts the request under "right", meaning that it was justified.
+counts the request as justified, in its "right" column.
 
 You can also record a return after the hold has expired or was released. The only exception is a hold
 released with the reason "refunded".`,

@@ -51,8 +51,8 @@ func addCodeFlags(cmd *cobra.Command) *riskTypeFlag {
 	return code
 }
 
-// holdDefaults holds the flags of `hold ask`, which asks another institution to delay a payout. The
-// flags supply the values that an input file lacks.
+// holdDefaults contains the flags of `risknet hold ask`, which asks another institution to delay a
+// payout. The flags supply the values that an input file lacks.
 type holdDefaults struct {
 	texts     fields.Texts
 	amount    amountFlags
@@ -191,12 +191,12 @@ func noteUnrecordedMerchants(cmd *cobra.Command, count int) {
 	}
 }
 
-// changeHold sends a request about one hold, and prints the hold that the node returns.
+// callAndPrintHold sends a request about one hold, and prints the hold that the node returns.
 func changeHold(cmd *cobra.Command, call func(*client.Client) (*apiv1.Hold, error)) error {
 	return changeHolds(cmd, []string{""}, func(c *client.Client, _ string) (*apiv1.Hold, error) { return call(c) })
 }
 
-// changeHolds invokes call for each argument, which is a hold id or an order number, and prints the
+// callAndPrintHolds invokes call for each argument, which is a hold id or an order number, and prints the
 // resulting holds. It continues after a failure.
 func changeHolds(cmd *cobra.Command, args []string, call func(c *client.Client, arg string) (*apiv1.Hold, error)) error {
 	return withNode(cmd, func(c *client.Client) error {
@@ -223,6 +223,8 @@ func changeHolds(cmd *cobra.Command, args []string, call func(c *client.Client, 
 	})
 }
 
+// isPartnerMessageID reports whether text looks like the id of a hold or of a warning about an
+// order. Both are messages between partner institutions.
 func isHoldOrWarningID(text string) bool {
 	id, err := hex.DecodeString(text)
 	return err == nil && len(id) == partner.IDBytes

@@ -18,7 +18,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// compareWithEarlier resolves the partner institution on each line, and compares the line with
+// compareWithSentHolds resolves the partner institution on each line, and compares the line with
 // earlier hold requests for the same order. It returns one error per line that the node would
 // refuse.
 func (f *holdFile) compareWithEarlier(cmd *cobra.Command, c *client.Client, lines []holdLine) (lineErrs []error, err error) {
@@ -245,7 +245,7 @@ func noteUnsentFields(cmd *cobra.Command, lines []holdLine) {
 	}
 }
 
-// noteOtherMerchants warns about lines whose order already has an open request with a different
+// noteMerchantMismatches warns about lines whose order already has an open request with a different
 // merchant. The merchant of a request cannot be changed. A wrong merchant matters, because a
 // successful complaint by that merchant would withdraw the hold.
 func noteOtherMerchants(cmd *cobra.Command, c *client.Client, lines []holdLine) {

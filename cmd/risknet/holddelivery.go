@@ -14,7 +14,7 @@ const (
 	// The node is polled for delivery with exponential backoff between these two delays.
 	initialPollDelay = 50 * time.Millisecond
 	maxPollDelay     = time.Second
-	// Polling stops if no request is delivered for stallTimeout. The shorter explainedStallTimeout
+	// Polling stops if no request is delivered for stallTimeout. The shorter stallTimeoutWithReason
 	// applies if the node gives a reason for every undelivered request.
 	explainedStallTimeout = 2 * time.Second
 	stallTimeout          = 15 * time.Second
@@ -78,7 +78,7 @@ func refreshHolds(ctx context.Context, c *client.Client, holds []*apiv1.Hold) er
 	})
 }
 
-// waitingText describes how many requests are undelivered, and why. It returns "" if there are
+// undeliveredHoldsText describes how many requests are undelivered, and why. It returns "" if there are
 // none.
 func waitingText(undelivered []*apiv1.Hold) string {
 	if len(undelivered) == 0 {

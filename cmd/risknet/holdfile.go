@@ -33,7 +33,7 @@ type holdFile struct {
 	path   string
 	table  *tableFlags
 	header []client.Column
-	zone   *time.Location // default time zone; nil if no time needed it
+	zone   *time.Location // zone assumed for times that have none; nil if there were no such times
 }
 
 // holdLine pairs a line of the table with its hold request.
@@ -162,9 +162,9 @@ func (f *holdFile) readRequests(cmd *cobra.Command, defaults *holdDefaults, allR
 }
 
 // orderNumbersLookRounded reports whether a spreadsheet has rounded the order numbers. Spreadsheets
-// keep 15 digits and replace the rest with zeros. Real numbers can end in zeros too, so it requires
-// that all digits beyond the 15th are zero, and that the table has at least four such digits. That
-// happens by chance in at most one file in 10,000.
+// keep 15 digits and replace the rest with zeros. The result is true if every digit after the 15th
+// is zero, and the table has at least four such digits. Real numbers meet this condition by chance
+// in at most one file in 10,000.
 func orderNumbersLookRounded(lines []holdLine) bool {
 	const keptDigits, minZeros = 15, 4
 	zeros := 0

@@ -51,7 +51,7 @@ func addGroupFlag(cmd *cobra.Command, run func(c *client.Client, group []*apiv1.
 	return cmd
 }
 
-// ordersText returns the count and total amount of holds, which must all be in the same currency.
+// orderCountAndTotalText returns the count and total amount of holds, which must all be in the same currency.
 func ordersText(holds []*apiv1.Hold) string {
 	return countText(len(holds), "order") + " totaling " + partner.Amount(partner.Sum(holds))
 }

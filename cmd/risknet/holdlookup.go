@@ -14,8 +14,8 @@ import (
 func awaitsAnswer(h *apiv1.Hold) bool { return h.State == partner.Asked || fields.WantsLaterEnd(h) }
 
 // holdPredicates maps each command to filters that select the holds it can change. A user may
-// specify a hold by its order number, but an order can have several open holds. The filters are
-// applied to those holds in order. A filter that matches none of them is skipped.
+// specify a hold by its order number, but an order can have several open holds. Each filter in turn
+// narrows down those holds. A filter that matches none of them is skipped.
 var holdPredicates = map[string][]func(*apiv1.Hold) bool{
 	partner.Withdraw: {func(h *apiv1.Hold) bool { return !h.Withdrawn }},
 	partner.Extend:   {fields.IsHeld, func(h *apiv1.Hold) bool { return !h.Withdrawn }},
@@ -50,6 +50,7 @@ func findHoldID(ctx context.Context, c *client.Client, text, command string) (st
 	if number, err := client.OrderNumber(text); err == nil {
 		text = number
 	}
+	// Only sent requests can be withdrawn or extended. The other commands act on received requests.
 	directionName := direction(command != partner.Withdraw && command != partner.Extend)
 	var holds []*apiv1.Hold
 	if err := c.Holds(ctx, &apiv1.ListHoldsRequest{Order: text, Direction: directionName}, func(h *apiv1.Hold) error {

@@ -105,22 +105,22 @@ func (o *storedOrdersFlags) readAnswers(cmd *cobra.Command, c *client.Client, me
 	if err != nil {
 		return nil, err
 	}
-	answers, gaps := map[string][]*apiv1.Decision{}, &apiv1.ListDecisionsResponse{}
+	answers, mergedPage := map[string][]*apiv1.Decision{}, &apiv1.ListDecisionsResponse{}
 	if _, err := c.Decisions(cmd.Context(), &apiv1.ListDecisionsRequest{Subject: subject, FromMs: from}, func(page *apiv1.ListDecisionsResponse) error {
 		for _, d := range page.Decisions {
 			if d.Payment != nil && partner.SameMerchant(partner.PaidMerchant(d), subject.Tokens) {
 				answers[d.Payment.TransactionId] = append(answers[d.Payment.TransactionId], d)
 			}
 		}
-		page.Unreachable = slices.Compact(slices.Sorted(slices.Values(slices.Concat(page.Unreachable, gaps.Unreachable))))
-		page.LeftOut, gaps = max(page.LeftOut, gaps.LeftOut), page
+		page.Unreachable = slices.Compact(slices.Sorted(slices.Values(slices.Concat(page.Unreachable, mergedPage.Unreachable))))
+		page.LeftOut, mergedPage = max(page.LeftOut, mergedPage.LeftOut), page
 		return nil
 	}); err != nil {
 		return nil, err
 	}
 	// The nodes have three retention cutoffs: for all answers, for "allow" answers and for stricter
 	// answers. If the search starts before any of them, answers may be missing.
-	noteGaps(cmd, gaps, from < max(gaps.KeptFromMs, gaps.AllowedFromMs, gaps.AdvisedFromMs))
+	noteGaps(cmd, mergedPage, from < max(mergedPage.KeptFromMs, mergedPage.AllowedFromMs, mergedPage.AdvisedFromMs))
 	return answers, nil
 }
 
@@ -264,11 +264,11 @@ func printPaidOrders(w io.Writer, orders []paidOrderJSON) {
 
 // refuseUnusedFlags refuses --dry-run without --since, because the flag would be ignored and the
 // requests sent. It also refuses --since together with an order or --file.
-func (o *storedOrdersFlags) refuseUnusedFlags(hasOtherOrders bool) error {
+func (o *storedOrdersFlags) refuseUnusedFlags(hasOrderOrFile bool) error {
 	switch {
 	case o.since == "" && o.dryRun:
 		return bilingualUsage("--dry-run 只能与 --since 同时使用", "dry-run: this flag works only with --since; omit --dry-run to send the request")
-	case o.since != "" && hasOtherOrders:
+	case o.since != "" && hasOrderOrFile:
 		return bilingualUsage("--since 不能与订单号或 --file 同时使用", "since: this flag finds the orders in your stored answers, so it cannot be used with an order number or --file")
 	}
 	return nil

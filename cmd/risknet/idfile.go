@@ -48,7 +48,7 @@ func readIDFile(cmd *cobra.Command, path string, fields []string) ([]inputID, er
 		return nil, fmt.Errorf("file: %s has no ids; nothing was sent", f.name)
 	}
 	if f.skippedCount > 0 {
-		note(cmd, "records left out (%s): their %[3]s field is missing or empty in %[2]s", formatCount(f.skippedCount), f.name, fields[0])
+		note(cmd, "records left out (%s): %s has no %s value for them", formatCount(f.skippedCount), f.name, fields[0])
 	}
 	f.isTable = f.isTable || strings.HasSuffix(strings.ToLower(path), ".csv")
 	return f.ids, f.verifyTrailingZeros(cmd)

@@ -156,11 +156,11 @@ func runImport(cmd *cobra.Command, o importOptions, paths []string) error {
 		return err
 	}
 	defer c.Close()
-	im.HasRead = func() { _ = file.Close() } // called when reading stops; closing the file disarms exitIfStuck
+	im.HasRead = func() { _ = file.Close() } // called when reading stops; an input left open after Ctrl-C would force an exit
 	start := time.Now()
 	result, err := im.Run(cmd.Context(), lines)
 	m.finish()
-	paidResult := comparison.record(cmd, result)
+	comparisonResult := comparison.record(cmd, result)
 	noteInterpretation(cmd, path, im, result)
 	noteLeftOut(cmd, lines, result)
 	noteSuspended(cmd, result)
@@ -174,7 +174,7 @@ func runImport(cmd *cobra.Command, o importOptions, paths []string) error {
 		return err
 	}
 	out := importOf(result, rejects, time.Since(start))
-	out.LeftOut, out.Paid = lines.SkippedByReason(), paidResult
+	out.LeftOut, out.Paid = lines.SkippedByReason(), comparisonResult
 	err = emit(cmd, out, func(w io.Writer) { printImport(w, result, rejects, o.dryRun) })
 	if liftErr != nil {
 		return errors.Join(liftErr, err)
@@ -182,8 +182,8 @@ func runImport(cmd *cobra.Command, o importOptions, paths []string) error {
 	return cmp.Or(err, allRejectedError(result, rejects))
 }
 
-// connect prepares an import and compares the list with payments. A dry run without --sync also works offline,
-// in which case the comparison is skipped.
+// connect prepares an import. To catch a wrong file, it compares the list with the institution's own recent
+// payments. A dry run without --sync also works offline, in which case the comparison is skipped.
 func (o *importOptions) connect(cmd *cobra.Command, path string, im *client.Importer, lines *client.RowReader, in io.Reader) (*client.Client, *paymentComparison, error) {
 	if o.dryRun && !o.sync {
 		im.Cases = true // assume that the protocol supports cases; a dry run does not query it
@@ -205,7 +205,7 @@ func (o *importOptions) connect(cmd *cobra.Command, path string, im *client.Impo
 	return c, comparison, err
 }
 
-// isLiftOnlyError reports whether err means that the import succeeded, except that it did not lift the listings
+// onlyLiftingFailed reports whether err means that the import succeeded, except that it did not lift the listings
 // that are absent from the file.
 func isLiftOnlyError(err error) bool {
 	_, isShrunk := errors.AsType[*client.ShrunkError](err)
@@ -333,7 +333,7 @@ func parseOwnAdvice(name string) (*client.OwnExceptions, error) {
 	return &client.OwnExceptions{Advice: advice}, nil
 }
 
-// fitExpiry shortens the default expiry to the network's maximum listing lifetime. If the user set
+// capExpiryAtNetworkLimit shortens the default expiry to the network's maximum listing lifetime. If the user set
 // --expires beyond that limit, it returns a usage error instead.
 func fitExpiry(cmd *cobra.Command, c *client.Client, template *client.Report) error {
 	err := c.FitLife(cmd.Context(), template, cmd.Flags().Changed("expires"))
@@ -450,7 +450,7 @@ func printImport(w io.Writer, r client.ImportResult, rejects *rejectsFile, dry b
 		fmt.Fprintf(w, inLocale("%s had ended at the source; ", "来源处已终止 %s 条；"), formatCount(r.Ended))
 		fmt.Fprintln(w, inLocale(countText(r.Lifted, "standing listing")+" "+lifted, lifted+" "+formatCount(r.Lifted)+" 条名单记录"))
 	}
-	printCount(r.Own, "own exception", "%s kept while the listings are in force", "保留 %s 条自定义例外，直至名单记录终止")
+	printCount(r.Own, "exception", "your nodes keep %s for as long as the listings are in force", "保留 %s 条自定义例外，直至名单记录终止")
 	printCount(r.Masked, "record", "personal numbers masked in the notes of %s, because every member can read the notes", "%s 条记录的备注含个人号码，已遮盖：备注对所有成员机构可见")
 	printCount(r.Moved, "listing", "ended %s under the old token key; the identifiers were reported again with the new key", "旧令牌密钥下的 %s 条名单记录已终止，已改用新密钥")
 	rejects.print(w)

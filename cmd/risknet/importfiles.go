@@ -93,8 +93,8 @@ type twoFiles struct {
 
 func (f *twoFiles) Close() error { return cmp.Or(f.first.Close(), f.second.Close()) }
 
-// noteLeftOut reports the skipped records of an imported list. Some lists have a second file with
-// aliases. If that file was not given, noteLeftOut warns about it, and reports how many existing
+// noteSkippedRecordsAndAliases reports the skipped records of an imported list. Some lists have a second file with
+// aliases. If that file was not given, noteSkippedRecordsAndAliases warns about it, and reports how many existing
 // listings were kept because they might be aliases.
 func noteLeftOut(cmd *cobra.Command, rows *client.RowReader, result client.ImportResult) {
 	noteSkippedRows(cmd, rows)
@@ -110,7 +110,7 @@ func noteLeftOut(cmd *cobra.Command, rows *client.RowReader, result client.Impor
 // same identifier and risk code in several of its lists.
 const firstProtocolWithSources = 3
 
-// verifySources checks that the network's protocol can keep this list apart from the institution's
+// verifySeparateListsSupported checks that the network's protocol can keep this list apart from the institution's
 // other lists. If the protocol is too old and the user has named the list, it returns an error,
 // because the network would refuse every line. For a public list, it only warns that a later import
 // may replace the listings.
