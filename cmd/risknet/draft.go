@@ -15,7 +15,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// withDraft adds --draft to a command. With that flag, the signed command is saved for another
+// withDraftFlag adds --draft to a command. With that flag, the signed command is saved for another
 // person to cosign instead of being sent. Flag validation and prompts work as usual.
 func withDraft(cmd *cobra.Command) *cobra.Command {
 	flags := cmd.Flags()
@@ -48,7 +48,7 @@ func withDraft(cmd *cobra.Command) *cobra.Command {
 	return cmd
 }
 
-// writesDraft reports whether the --draft flag added by withDraft is set. It ignores the unrelated
+// writesDraft reports whether the --draft flag added by withDraftFlag is set. It ignores the unrelated
 // --draft flag of `risknet institution apply`.
 func writesDraft(cmd *cobra.Command) bool {
 	file, err := cmd.Flags().GetString("draft")

@@ -34,14 +34,14 @@ type paymentComparison struct {
 	dryRun    bool
 }
 
-// comparePaidDryRun is like comparePaid, but for a dry run without --sync. Dry runs do not require
+// compareWithPaymentsInDryRun is like compareWithPayments, but for a dry run without --sync. Dry runs do not require
 // a profile; without one, the comparison is skipped.
 func (o *importOptions) comparePaidDryRun(cmd *cobra.Command, path string, baseImporter *client.Importer, rows *client.RowReader, in io.Reader) (*paymentComparison, error) {
 	if profile, _ := cmd.Flags().GetString("profile"); profile == "" || len(rows.Peek()) < minRecordsToCompare {
 		return nil, nil
 	}
 	dryImporter := *baseImporter
-	// Own holds exceptions to store at the institution's node. A dry run must store nothing.
+	// Clear Own, which would store data on the institution's node. A dry run must store nothing.
 	dryImporter.Source, dryImporter.Own = o.sourceOf(path), nil
 	c, err := dial(cmd)
 	if err == nil {
@@ -58,7 +58,7 @@ func (o *importOptions) comparePaidDryRun(cmd *cobra.Command, path string, baseI
 	return comparison, err
 }
 
-// comparePaid compares a list with the institution's own payments before anything is sent. At a
+// compareWithPayments compares a list with the institution's own payments before anything is sent. At a
 // terminal, it asks the user to confirm an unusual list. If the list cannot be compared, it prints
 // the reason and returns nil.
 func (o *importOptions) comparePaid(cmd *cobra.Command, c *client.Client, importer *client.Importer, rows *client.RowReader, in io.Reader) (*paymentComparison, error) {
@@ -94,7 +94,7 @@ func (o *importOptions) comparePaid(cmd *cobra.Command, c *client.Client, import
 	return p, p.confirmUnusual(cmd)
 }
 
-// sentence describes how many subjects on the list have received payments.
+// paidSubjectsText describes how many subjects on the list have received payments.
 func (p *paymentComparison) sentence() explain.Text {
 	return explain.PaidSubjects(p.PaidSubjects, p.Subjects, p.Kind, p.Since, wallclock.Now())
 }
@@ -129,7 +129,7 @@ func (p *paymentComparison) confirmUnusual(cmd *cobra.Command) error {
 	return nil
 }
 
-// recordTimeout limits how long an interrupted command spends recording its import.
+// saveImportTimeout limits how long an interrupted command spends recording its import.
 const recordTimeout = 5 * time.Second
 
 // record stores the import at the nodes as a baseline for later imports of the same list. An
@@ -151,7 +151,7 @@ func (p *paymentComparison) record(cmd *cobra.Command, result client.ImportResul
 	return out
 }
 
-// paidJSON is the JSON form of a paymentComparison.
+// paymentComparisonJSON is the JSON form of a paymentComparison.
 type paidJSON struct {
 	Subjects uint64 `json:"subjects"` // size of the list
 	Paid     uint64 `json:"paid"`

@@ -23,7 +23,7 @@ func newInboxCommand() *cobra.Command {
 type inboxJSON struct {
 	ID              string   `json:"id"`
 	Cursor          uint64   `json:"cursor"`
-	What            string   `json:"what"`
+	What            string   `json:"what"` // event type, such as "hold_asked"
 	State           string   `json:"state"`
 	By              string   `json:"by,omitempty"`
 	At              string   `json:"at"`
@@ -51,17 +51,17 @@ type inboxJSON struct {
 	Amount          int64    `json:"amount,omitempty"` // minor units
 	Currency        string   `json:"currency,omitempty"`
 	Count           uint32   `json:"count,omitempty"`
-	Longer          string   `json:"longer,omitempty"` // state of a request to extend a hold
+	ExtensionState  string   `json:"longer,omitempty"` // state of a request to extend a hold
 	Reason          string   `json:"reason,omitempty"` // why a hold was refused or released, or why the entry exists
 	Reporter        string   `json:"reporter,omitempty"`
 	Since           string   `json:"since,omitempty"`
-	Share           uint32   `json:"share,omitempty"` // hundredths of a percent
+	CurrentShare    uint32   `json:"share,omitempty"` // stopped payments or a reporter's weight, in hundredths of a percent
 	UsualShare      uint32   `json:"usual_share,omitempty"`
-	Tenths          uint32   `json:"tenths,omitempty"` // fraction of stopped payments due to Reason, in tenths
+	ReasonTenths    uint32   `json:"tenths,omitempty"` // how many of ten stopped payments are due to Reason
 	Undo            string   `json:"undo,omitempty"`   // command line that undoes the listings
 	UndoneBy        string   `json:"undone_by,omitempty"`
 	Action          string   `json:"action,omitempty"` // this institution's action on the listing
-	Rules           []string `json:"rules,omitempty"`  // rules that were reverted or that refuse good customers
+	Rules           []string `json:"rules,omitempty"`  // the rules that the entry is about
 
 	Listings      []string `json:"listings,omitempty"`       // all listings of a payee
 	Purposes      []string `json:"purposes,omitempty"`       // purposes that are permitted now
@@ -82,8 +82,8 @@ func newInboxJSON(e *apiv1.InboxEntry, names client.IdentifiersByToken) inboxJSO
 	return inboxJSON{ID: e.Id, Cursor: e.Cursor, What: e.What, State: e.State, By: e.By, At: apiv1.FormatMillis(e.AtMs), Kind: e.Kind, Value: names.Lookup(e), Listing: e.Listing,
 		Code: e.Code, Advice: e.Advice, Complaint: e.Complaint, Due: apiv1.FormatMillis(e.DueMs), HoursLeft: e.HoursLeft, RulesVersion: e.RulesVersion,
 		Payments: e.Payments, TransactionID: e.TransactionId, Result: e.Result, Outcome: e.Outcome, Product: e.Product, Acquirer: e.Acquirer,
-		Partner: e.Partner, Hold: e.Hold, Group: e.Group, GroupSize: e.GroupSize, Warning: e.Warning, Order: e.Order, Amount: e.Amount, Currency: e.Currency, Count: e.Count, Longer: e.Longer, Reason: e.Reason,
-		Reporter: e.Reporter, Since: apiv1.FormatMillis(e.SinceMs), Share: e.Share, UsualShare: e.UsualShare, Tenths: e.Tenths, Undo: explain.UndoCommandOf(e),
+		Partner: e.Partner, Hold: e.Hold, Group: e.Group, GroupSize: e.GroupSize, Warning: e.Warning, Order: e.Order, Amount: e.Amount, Currency: e.Currency, Count: e.Count, ExtensionState: e.Longer, Reason: e.Reason,
+		Reporter: e.Reporter, Since: apiv1.FormatMillis(e.SinceMs), CurrentShare: e.Share, UsualShare: e.UsualShare, ReasonTenths: e.Tenths, Undo: explain.UndoCommandOf(e),
 		UndoneBy: e.UndoneBy, Action: e.Action, Rules: e.Rules, Listings: e.Listings, Purposes: e.Purposes, EndedPurposes: e.EndedPurposes,
 		Settlement: e.Settlement, SettlementUntil: apiv1.FormatMillis(e.SettlementUntilMs),
 		Escrow: e.Escrow, Refusals: newRefusalsJSON(e.Refusals), Link: newLinkJSON(e.MerchantLink, names), texts: explain.Entry(e)}
@@ -167,8 +167,8 @@ func (j inboxJSON) partnerText() string {
 	if j.Outcome != "" && (j.State != "done" || j.Outcome != partner.Asked) { // "asked" is out of date once the entry is done
 		text += ", " + strings.ReplaceAll(strings.TrimSpace(j.Outcome+" "+j.Reason), "_", " ")
 	}
-	if j.Longer != "" {
-		text += ", extension: " + j.Longer
+	if j.ExtensionState != "" {
+		text += ", extension: " + j.ExtensionState
 	}
 	return text
 }
@@ -334,12 +334,12 @@ type watchedSubjectsJSON struct {
 	Watched uint64 `json:"watched"`
 	Kind    string `json:"kind"`
 
-	Questions []*linkJSON `json:"questions,omitempty"` // merchants that may belong to a case
+	LinkQuestions []*linkJSON `json:"questions,omitempty"` // merchants that may belong to a case
 }
 
 func (j *watchedSubjectsJSON) print(w io.Writer) {
 	fmt.Fprintf(w, "%s watched\n", countText(int(j.Watched), "subject"))
-	for _, line := range questionLines(j.Questions) {
+	for _, line := range questionLines(j.LinkQuestions) {
 		fmt.Fprintln(w, line)
 	}
 }
@@ -391,7 +391,7 @@ it is the same merchant. See "risknet link list --help".`,
 			}
 			out := watchedSubjectsJSON{Watched: n, Kind: kind.String()}
 			if kind == risk.KindMerchant {
-				if out.Questions, err = customers.watchCreditCodes(cmd, c); err != nil {
+				if out.LinkQuestions, err = customers.watchCreditCodes(cmd, c); err != nil {
 					return err
 				}
 			}

@@ -26,7 +26,7 @@ type inspectionsJSON struct {
 	Undo        string `json:"undo,omitempty"` // argument for `risknet list undo`
 }
 
-// addInspections sends merchant inspection results to the network.
+// addInspections sends merchant inspection results to the network, for `risknet attest add`.
 func addInspections(cmd *cobra.Command, o *attestOptions) error {
 	rejects := &rejectsFile{path: o.rejects}
 	if o.file != "" && o.rejects == "" {
@@ -63,12 +63,12 @@ func addInspections(cmd *cobra.Command, o *attestOptions) error {
 			noteUndo(cmd, result)
 			return err
 		}
-		if result.Unlisted != nil { // institution codes that are not in the directory
+		if result.Unlisted != nil { // some rows have unknown institution codes
 			for _, line := range result.Unlisted.Lines(importer.Keys) {
 				note(cmd, "%s", line)
 			}
 		}
-		// result.Ended counts passed inspections, and result.Lifted the listings that they ended.
+		// A passed inspection counts in result.Ended. If it ended a listing, it also counts in result.Lifted.
 		out := inspectionsJSON{Read: result.Read, Listed: result.Accepted, Changed: result.Revised + result.Extended, Unchanged: result.Unchanged + result.Ended - result.Lifted, Ended: result.Lifted,
 			Rejected: result.Rejected, RejectsFile: rejects.name(), Size: result.Size, Undo: result.LedgerRange()}
 		if err := emit(cmd, out, func(w io.Writer) {

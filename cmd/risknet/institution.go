@@ -108,11 +108,11 @@ JSON: {"name","role","reporter","salt","size"}.`,
 			admission.Keys = append(admission.Keys, key)
 		}
 		return withAuthor(cmd, func(_ *client.Client, signer *client.Author) error {
-			opening, receipt, err := client.Admit(cmd.Context(), signer, admission)
+			reporterAndSalt, receipt, err := client.Admit(cmd.Context(), signer, admission)
 			if err != nil {
-				return admissionDraftError{err, opening}
+				return admissionDraftError{err, reporterAndSalt}
 			}
-			out := admittedJSON{*name, role.String(), opening.Reporter.String(), fmt.Sprintf("%x", opening.Salt), receipt.Leaf + 1}
+			out := admittedJSON{*name, role.String(), reporterAndSalt.Reporter.String(), fmt.Sprintf("%x", reporterAndSalt.Salt), receipt.Leaf + 1}
 			return emit(cmd, out, func(w io.Writer) {
 				fmt.Fprintf(w, "admitted %s as %s\nreporter: %s\nsalt:     %s  (keep it: you need it to prove the institution's name)\n", out.Name, out.Role, out.Reporter, out.Salt)
 			})

@@ -147,10 +147,10 @@ check of the merchant jialian/880000 also finds a listing of 48021000/880000.
 Only the hub can change the directory. A change must be signed with the required number of hub keys
 (usually two).
 
-You do not need to add a bank's branches. A three-digit bank code such as 102 covers all CNAPS
-branch numbers that begin with it. An eight-character BIC covers all its branch BICs, including the
-form that ends in XXX. The command refuses a code that many banks share, such as 313 for all city
-commercial banks. For such a bank, add its BIC and the full CNAPS numbers of its branches.
+You do not need to add a bank's branches. A three-digit bank code such as 102 covers all Chinese
+branch numbers (CNAPS numbers) that begin with it. An eight-character BIC covers all its branch BICs,
+including the form that ends in XXX. The command refuses a code that many banks share, such as 313
+for all city commercial banks. For such a bank, add its BIC and the full CNAPS numbers of its branches.
 
 To add many institutions, pass a CSV file with --file. Each line has one institution: first its
 code, then its other names. The file must not have a header line.`

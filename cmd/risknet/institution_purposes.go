@@ -115,8 +115,8 @@ func (o *purposesOptions) change(cmd *cobra.Command, c *client.Client, signer *c
 	})
 }
 
-// noteNodesWithoutReporter warns about nodes that are not configured with their institution's id
-// (the reporter id). Such nodes cannot enforce the institution's permitted purposes. If
+// noteNodesWithoutReporter warns about nodes that do not know their institution's
+// reporting id. Such nodes cannot enforce the institution's permitted purposes. If
 // institution is not empty, only its nodes are considered.
 func noteNodesWithoutReporter(cmd *cobra.Command, c *client.Client, institution string) {
 	rows, err := c.Status(cmd.Context())

@@ -105,8 +105,9 @@ func (o *advanceOptions) advance(cmd *cobra.Command) error {
 	})
 }
 
-// inspectNode uses the salt to verify that the node belongs to the institution. It then adds evidence to params:
-// the hash of the conformance report if --proof is set, or else the ledger head that the node shares with the hub.
+// inspectNode uses the salt to verify that the node belongs to the institution. It then adds evidence to params.
+// With --proof, the evidence is the hash of the conformance report. Otherwise it is the size and root hash
+// of the ledger, on which the node and the hub must agree.
 func (o *advanceOptions) inspectNode(cmd *cobra.Command, c *client.Client, params *risk.ChangeStage) error {
 	if o.node == "" {
 		return usagef("node: is missing; specify the institution's own node with --node")
@@ -115,11 +116,13 @@ func (o *advanceOptions) inspectNode(cmd *cobra.Command, c *client.Client, param
 	if err != nil || len(salt) != 16 {
 		return usagef("salt: %q is not a salt of 32 hex digits; use the salt printed by `institution apply --send`; it proves that %s is the institution's node", o.salt, o.node)
 	}
+	// Look up the node. This fails if another institution owns it.
 	node, err := c.ItsNode(cmd.Context(), client.CommitmentOpening{Reporter: params.Reporter, Salt: [16]byte(salt)}, o.node)
 	if err != nil {
 		return err
 	}
 	if o.proof != "" {
+		// The node must be configured with its institution's reporting id.
 		if err := c.KnowsItsReporter(cmd.Context(), node.Name); err != nil {
 			return err
 		}
@@ -137,7 +140,7 @@ func (o *advanceOptions) inspectNode(cmd *cobra.Command, c *client.Client, param
 	return err
 }
 
-// compareRoots verifies that the institution's node has the same ledger as the hub's node.
+// verifySameLedger verifies that the institution's node has the same ledger as the hub's node.
 func (o *advanceOptions) compareRoots(cmd *cobra.Command, n *apiv1.Node) (risk.Head, error) {
 	record, err := client.NodeRecord(n)
 	if err != nil {

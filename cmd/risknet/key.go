@@ -74,9 +74,8 @@ type keyChangeJSON struct {
 	Size     uint64 `json:"size"` // number of ledger entries after the change
 }
 
-// reporterFlag adds the flag --reporter, which selects an institution by its reporter id (its
-// pseudonym in the network). The returned function parses the flag. If the flag is not set, the
-// function returns its argument, which is the id of the user's own institution.
+// addReporterIDFlag adds the flag --reporter, which selects an institution by its pseudonym. It
+// returns a parser for the flag. The parser defaults to ownID, the user's own institution.
 func reporterFlag(cmd *cobra.Command) func(risk.ID) (risk.ID, error) {
 	text := cmd.Flags().String("reporter", "", "reporting `id` of the institution (default: your own institution)")
 	return func(ownID risk.ID) (risk.ID, error) {

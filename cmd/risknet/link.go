@@ -29,17 +29,17 @@ one of: asked, no, yes, entered, refused, ended.`
 // to another acquirer gets a new number. That acquirer is asked whether the new number belongs to
 // the case.
 type linkJSON struct {
-	ID          string `json:"id"`
-	State       string `json:"state"`
-	Value       string `json:"value,omitempty"`    // the merchant's number, if known on this machine
-	Acquirer    string `json:"acquirer,omitempty"` // institution code of the merchant's acquirer
-	CaseListing string `json:"case_listing"`
-	Code        uint32 `json:"code"` // risk type of the case
-	Listing     string `json:"listing,omitempty"`
-	Reason      string `json:"reason,omitempty"`
-	IsDelivered bool   `json:"delivered,omitempty"` // the hub has received the answer "yes"
-	From        string `json:"from,omitempty"`      // hub only: the institution that answered
-	IsOwnCode   bool   `json:"own_code,omitempty"`  // hub only: the answer came from the merchant's own acquirer
+	ID                string `json:"id"`
+	State             string `json:"state"`
+	Value             string `json:"value,omitempty"`    // the merchant's number, if known on this machine
+	Acquirer          string `json:"acquirer,omitempty"` // institution code of the merchant's acquirer
+	CaseListing       string `json:"case_listing"`
+	Code              uint32 `json:"code"` // risk type of the case
+	Listing           string `json:"listing,omitempty"`
+	Reason            string `json:"reason,omitempty"`
+	IsDelivered       bool   `json:"delivered,omitempty"` // the hub has received the answer "yes"
+	From              string `json:"from,omitempty"`      // hub only: the institution that answered
+	IsFromOwnAcquirer bool   `json:"own_code,omitempty"`  // hub only: the answer came from the merchant's own acquirer
 
 	link *apiv1.MerchantLink
 }
@@ -49,7 +49,7 @@ func newLinkJSON(link *apiv1.MerchantLink, names client.IdentifiersByToken) *lin
 		return nil
 	}
 	return &linkJSON{ID: link.Id, State: link.State, Value: names.Lookup(&apiv1.InboxEntry{Token: link.Merchant}), Acquirer: link.Acquirer, CaseListing: link.CaseListing,
-		Code: link.Code, Listing: link.Listing, Reason: link.Reason, IsDelivered: link.State == "yes" && link.IsDelivered, From: link.Institution, IsOwnCode: link.IsOwnCode, link: link}
+		Code: link.Code, Listing: link.Listing, Reason: link.Reason, IsDelivered: link.State == "yes" && link.IsDelivered, From: link.Institution, IsFromOwnAcquirer: link.IsOwnCode, link: link}
 }
 
 func newLinksJSON(links []*apiv1.MerchantLink, names client.IdentifiersByToken) []*linkJSON {
@@ -90,7 +90,7 @@ func emitLinks(cmd *cobra.Command, rows []*linkJSON) error {
 // Each question asks whether a merchant belongs to a reported case.
 const maxShownQuestions = 20
 
-// questionLines returns a line for each of the first maxShownQuestions questions, and a line that
+// linkQuestionLines returns a line for each of the first maxShownQuestions questions, and a line that
 // counts the rest.
 func questionLines(rows []*linkJSON) (lines []string) {
 	for _, row := range rows[:min(len(rows), maxShownQuestions)] {
@@ -160,7 +160,7 @@ acquirers have made by answering yes. Answer with "risknet link enter" or "riskn
 	return cmd
 }
 
-// newLinkDecision sets up cmd to call decide for each link given as an argument. It continues after
+// newLinkDecisionCommand sets up cmd to call decide for each link given as an argument. It continues after
 // an error.
 func newLinkDecision(cmd *cobra.Command, decide func(c *client.Client, ctx context.Context, id string) (*apiv1.MerchantLink, error)) *cobra.Command {
 	cmd.Args, cmd.Long = cobra.MinimumNArgs(1), cmd.Long+linkJSONHelp
@@ -222,9 +222,9 @@ func newLinkEnterCommand() *cobra.Command {
 the id of a request from "risknet link list". Only the hub can run this command, and one of its
 signing keys is enough.
 
-The new listing is called a link, and ends when the original case ends. If the merchant
-number has no other listing, the strictest advice is "step_up" (extra verification). To end a wrong link,
-use "risknet list lift".`,
+The new listing is linked to the original case, and ends when that case ends. If the merchant number
+has no other listing, the strictest advice is "step_up" (extra verification). If the listing is wrong,
+end it with "risknet list lift".`,
 		Example: "  risknet --profile hub.yaml link enter 8be2506c91f7"}, (*client.Client).EnterLink)
 }
 

@@ -51,40 +51,40 @@ func parseKind(text string) (risk.Kind, error) {
 // listingJSON is the output for one listing. A listing is one institution's entry about one
 // identifier in the shared lists. docs/glossary.md explains the terms in the field names.
 type listingJSON struct {
-	ID         string            `json:"id"`
-	Kind       string            `json:"kind"`
-	Code       uint32            `json:"code"`
-	Level      uint32            `json:"level"`
-	List       string            `json:"list"`
-	Advice     string            `json:"advice"`
-	Reporter   string            `json:"reporter"`
-	Name       string            `json:"reporter_name,omitempty"` // see knownNames
-	ReportedAt string            `json:"reported_at"`
-	ExpiresAt  string            `json:"expires_at"`
-	State      string            `json:"state"`
-	Scope      string            `json:"scope,omitempty"`
-	Origin     string            `json:"origin"`
-	OriginRef  string            `json:"origin_ref,omitempty"`
-	Role       string            `json:"role,omitempty"`
-	Category   string            `json:"category,omitempty"`
-	Channel    string            `json:"channel,omitempty"`
-	Reference  string            `json:"reference,omitempty"`
-	Occurred   string            `json:"occurred_from,omitempty"`
-	Tier       uint32            `json:"tier"`
-	Purposes   string            `json:"purposes,omitempty"`
-	Effective  string            `json:"effective_at,omitempty"`
-	EndedAt    string            `json:"ended_at,omitempty"`
-	SourceDate string            `json:"source_date,omitempty"`
-	Note       string            `json:"note,omitempty"`
-	NoteZH     string            `json:"note_zh,omitempty"`
-	Exit       *apiv1.AnswerExit `json:"exit,omitempty"` // appeal instructions
-	Why        string            `json:"why,omitempty"`  // reason for the last lift, suspension or resumption
-	Revisions  uint32            `json:"revisions"`
-	Epoch      uint32            `json:"epoch"`
-	Token      string            `json:"token,omitempty"`
+	ID           string            `json:"id"`
+	Kind         string            `json:"kind"`
+	Code         uint32            `json:"code"`
+	Level        uint32            `json:"level"`
+	List         string            `json:"list"`
+	Advice       string            `json:"advice"`
+	Reporter     string            `json:"reporter"`
+	Name         string            `json:"reporter_name,omitempty"` // see namesByReporterID
+	ReportedAt   string            `json:"reported_at"`
+	ExpiresAt    string            `json:"expires_at"`
+	State        string            `json:"state"`
+	Scope        string            `json:"scope,omitempty"`
+	Origin       string            `json:"origin"`
+	OriginRef    string            `json:"origin_ref,omitempty"`
+	Role         string            `json:"role,omitempty"`
+	Category     string            `json:"category,omitempty"`
+	Channel      string            `json:"channel,omitempty"`
+	Reference    string            `json:"reference,omitempty"`
+	OccurredFrom string            `json:"occurred_from,omitempty"`
+	Tier         uint32            `json:"tier"`
+	Purposes     string            `json:"purposes,omitempty"`
+	EffectiveAt  string            `json:"effective_at,omitempty"`
+	EndedAt      string            `json:"ended_at,omitempty"`
+	SourceDate   string            `json:"source_date,omitempty"`
+	Note         string            `json:"note,omitempty"`
+	NoteZH       string            `json:"note_zh,omitempty"`
+	Exit         *apiv1.AnswerExit `json:"exit,omitempty"` // appeal instructions
+	Why          string            `json:"why,omitempty"`  // reason for the last lift, suspension or resumption
+	Revisions    uint32            `json:"revisions"`
+	Epoch        uint32            `json:"epoch"`
+	Token        string            `json:"token,omitempty"`
 
-	Taken map[string]uint32 `json:"taken,omitempty"` // number of institutions that took each action
-	Found map[string]uint32 `json:"found,omitempty"` // number of institutions with each finding
+	ActionCounts  map[string]uint32 `json:"taken,omitempty"` // number of institutions that took each action
+	FindingCounts map[string]uint32 `json:"found,omitempty"` // number of institutions with each finding
 	// Complaint is the id of the newest complaint against the listing. VerifiesFrom is set while
 	// that complaint is open. From that time on, the listing's advice is at most step_up (verify
 	// the person again).
@@ -98,7 +98,7 @@ type listingJSON struct {
 	Identifiers []identifierJSON `json:"identifiers,omitempty"`
 	Matched     []string         `json:"matched,omitempty"`
 
-	label string // the reporter's name in tables; see knownNames
+	label string // the reporter's name in tables; see namesByReporterID
 }
 
 func listingOf(l *apiv1.Listing) listingJSON {
@@ -110,21 +110,21 @@ func listingOf(l *apiv1.Listing) listingJSON {
 	for _, f := range l.Findings {
 		findings[f.Result] = f.Institutions
 	}
-	return listingJSON{Found: findings, Complaint: l.Complaint, VerifiesFrom: timeText(l.VerifiesFromMs), ID: l.Id, Kind: l.Kind, Code: l.Code, Level: l.Level, List: l.List, Advice: l.Advice,
+	return listingJSON{FindingCounts: findings, Complaint: l.Complaint, VerifiesFrom: timeText(l.VerifiesFromMs), ID: l.Id, Kind: l.Kind, Code: l.Code, Level: l.Level, List: l.List, Advice: l.Advice,
 		Reporter: l.Reporter, ReportedAt: timeText(l.ReportedAtMs), ExpiresAt: timeText(l.ExpiresAtMs), State: l.State,
 		Scope: scope, Origin: l.Origin, OriginRef: l.OriginRef, Role: l.Role, Category: l.Category, Channel: l.Channel, Reference: l.Reference,
-		Occurred: timeText(l.OccurredFromMs), Tier: l.Tier,
-		Purposes: l.Purposes, Effective: timeText(l.EffectiveMs), EndedAt: timeText(l.EndedAtMs),
+		OccurredFrom: timeText(l.OccurredFromMs), Tier: l.Tier,
+		Purposes: l.Purposes, EffectiveAt: timeText(l.EffectiveMs), EndedAt: timeText(l.EndedAtMs),
 		SourceDate: timeText(l.SourceDateMs), Note: l.Note, NoteZH: l.NoteZh, Exit: apiv1.ExitOf(l.Exit), Why: l.Why,
-		Revisions: l.Revisions, Epoch: l.Epoch, Token: fmt.Sprintf("%x", l.Token), Taken: apiv1.TakenOf(l.Taken),
+		Revisions: l.Revisions, Epoch: l.Epoch, Token: fmt.Sprintf("%x", l.Token), ActionCounts: apiv1.TakenOf(l.Taken),
 		CaseID: l.CaseId, Identifiers: identifiersOf(l.Identifiers)}
 }
 
-// getJSON is the output of "list get".
+// listGetOutputJSON is the output of "list get".
 type getJSON struct {
 	Listed   bool          `json:"listed"`
 	Listings []listingJSON `json:"listings"`
-	Around   []listingJSON `json:"around,omitempty"` // listings of enclosing IP ranges and domains
+	Around   []listingJSON `json:"around,omitempty"` // listings of IP ranges and domains that contain the identifier
 }
 
 func newListGetCommand() *cobra.Command {
@@ -227,12 +227,12 @@ func printListings(w io.Writer, kind risk.Kind, value string, out getJSON) {
 
 func listingRows(list []listingJSON, matchedBy string) (lines []table.Row) {
 	for _, l := range list {
-		lines = append(lines, table.Row{l.ID, l.Code, l.Level, l.List, paint(l.Advice), paint(l.State), l.Origin, l.Tier, cmp.Or(l.label, l.Name, l.Reporter), l.ReportedAt, l.ExpiresAt, strings.Trim(reactionsText(l.Taken)+", "+reactionsText(l.Found), ", "), matchedBy})
+		lines = append(lines, table.Row{l.ID, l.Code, l.Level, l.List, paint(l.Advice), paint(l.State), l.Origin, l.Tier, cmp.Or(l.label, l.Name, l.Reporter), l.ReportedAt, l.ExpiresAt, strings.Trim(reactionsText(l.ActionCounts)+", "+reactionsText(l.FindingCounts), ", "), matchedBy})
 	}
 	return lines
 }
 
-// reactionsText formats the number of institutions for each action or finding, separated by commas.
+// feedbackCountsText formats the number of institutions for each action or finding, separated by commas.
 func reactionsText(counts map[string]uint32) string {
 	var parts []string
 	for _, action := range slices.Sorted(maps.Keys(counts)) {

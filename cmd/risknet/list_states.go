@@ -17,7 +17,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// parseIDs parses ids such as 41.7, as printed by "list get" and "protect list".
+// parseItemIDs parses ids such as 41.7, as printed by "list get" and "protect list".
 func parseIDs(arguments []string) (ids []risk.ItemID, err error) {
 	for _, argument := range arguments {
 		id, err := risk.ParseItemID(argument)
@@ -87,8 +87,8 @@ func notPermitted(o *apiv1.Outcome) bool { return o.Refusal == risk.NotPermitted
 // lifetimesJSON is the output of "list lives": the maximum lifetime of a listing for each risk
 // type.
 type lifetimesJSON struct {
-	Lives  []lifetimeJSON `json:"lives"`
-	Others uint32         `json:"other_days"` // limit in days for all other risk types
+	Lifetimes   []lifetimeJSON `json:"lives"`
+	DefaultDays uint32         `json:"other_days"` // limit in days for all other risk types
 }
 
 type lifetimeJSON struct {
@@ -157,10 +157,10 @@ func changeLifetimes(lifetimes []risk.MaxLifetime, changes []string) ([]risk.Max
 }
 
 func emitLifetimes(cmd *cobra.Command, lifetimes []risk.MaxLifetime, otherDays uint32) error {
-	out := lifetimesJSON{Lives: []lifetimeJSON{}, Others: otherDays}
+	out := lifetimesJSON{Lifetimes: []lifetimeJSON{}, DefaultDays: otherDays}
 	var lines []table.Row
 	for _, l := range lifetimes {
-		out.Lives = append(out.Lives, lifetimeJSON(l))
+		out.Lifetimes = append(out.Lifetimes, lifetimeJSON(l))
 		lines = append(lines, table.Row{fmt.Sprintf("%02d", l.Code), l.Days})
 	}
 	lines = append(lines, table.Row{"all others", otherDays})

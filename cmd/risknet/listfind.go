@@ -97,7 +97,7 @@ func (o *findOptions) buildRequest(cmd *cobra.Command, c *client.Client) (*apiv1
 	return req, err
 }
 
-// findReporter returns the id under which an institution reports. name may be that id, the
+// resolveReporterID returns an institution's reporting id. name may be that id, the
 // institution's name, or an alias such as "institution C". Names are looked up in the file
 // openings.txt and verified against the ledger.
 func findReporter(cmd *cobra.Command, c *client.Client, name string) (string, error) {
@@ -230,7 +230,7 @@ func noteNextCursor(cmd *cobra.Command, next string) {
 	}
 }
 
-// exportFound exports the matching listings. If --limit, an interruption or a node error ends the
+// exportMatchingListings exports the matching listings. If --limit, an interruption or a node error ends the
 // search early, it prints a cursor for resuming. It prints no cursor after a write error, because
 // earlier listings may then be missing.
 func (o *findOptions) exportFound(cmd *cobra.Command, c *client.Client) error {

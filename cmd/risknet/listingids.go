@@ -16,7 +16,7 @@ import (
 // pipe.
 type listingIDFlags struct{ file string }
 
-// listingsHelp is appended to the help of such commands. The %s is an example invocation.
+// listingIDsHelp is appended to the help of such commands. The %s is an example invocation.
 const listingsHelp = `
 Pass listing ids, such as 41.7, as arguments or in a file with --file. The file can be a plain
 list of ids, the output of another risknet command, or an export from the console. Use - to read
@@ -49,14 +49,14 @@ func (f *listingIDFlags) read(cmd *cobra.Command, arguments []string) (ids []ris
 	return ids, nil
 }
 
-// changedListings is the result of a listingCommand. It separates the listings that were changed
+// changedListings is the result of a bulkListingChange. It separates the listings that were changed
 // from the listings that had already ended.
 type changedListings struct {
 	*client.ListingOutcomes
 	changed, ended []string
 }
 
-// listingCommand applies a change, such as a lift or a suspension, to any number of listings.
+// bulkListingChange applies a change, such as a lift or a suspension, to any number of listings.
 // It calls send once per batch.
 type listingCommand struct {
 	cmd  *cobra.Command
@@ -126,7 +126,7 @@ func startProgress(cmd *cobra.Command, label string, total int) (showProgress fu
 
 const maxShownIDs = 20
 
-// shortList joins the first maxShownIDs ids and counts the rest.
+// abbreviateIDList joins the first maxShownIDs ids and counts the rest.
 func shortList(ids []string) string {
 	if omitted := len(ids) - maxShownIDs; omitted > 0 {
 		return strings.Join(ids[:maxShownIDs], ", ") + " and " + formatCount(omitted) + " more"

@@ -14,7 +14,7 @@ import (
 
 type liftedListingsJSON struct {
 	Lifted []string `json:"lifted"`
-	Size   uint64   `json:"size"`            // ledger size afterwards, also the end of the undo range
+	Size   uint64   `json:"size"`            // ledger size after the change
 	Ended  []string `json:"ended,omitempty"` // already ended, or ended along with their case
 	Undo   string   `json:"undo,omitempty"`  // argument for `risknet list undo`
 }
@@ -35,7 +35,7 @@ on one line of a file, form a case. Ending one listing ends its whole case, unle
 At a terminal, the command asks for confirmation in two situations: when it would end more than 20
 listings, and when your listings of the identifier come from several imports.
 
-You can restore a withdrawn listing within 7 days: the output shows the "risknet list undo"
+By default, you can restore an ended listing within 7 days: the output shows the "risknet list undo"
 command to run. A listing that you end with "--reason error" cannot be restored, and the network
 refuses the same report from then on.
 ` + fmt.Sprintf(listingsHelp, "risknet list lift"),

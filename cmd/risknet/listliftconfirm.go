@@ -60,8 +60,8 @@ func areFromSeveralImports(listings []*apiv1.Listing) bool {
 
 func listingSource(l *apiv1.Listing) string { return l.Origin + ":" + l.OriginRef }
 
-// printLifts prints each listing with its date and source list, oldest first. The ledger does not
-// store the names of an institution's lists, so printLifts numbers the lists instead.
+// printListingsToLift prints each listing with its date and source list, oldest first. The ledger does not
+// store the names of an institution's lists, so printListingsToLift numbers the lists instead.
 func printLifts(w io.Writer, listings []*apiv1.Listing) {
 	listings = slices.SortedFunc(slices.Values(listings), func(a, b *apiv1.Listing) int { return int(a.ReportedAtMs - b.ReportedAtMs) })
 	var sources []string

@@ -70,7 +70,7 @@ func (o *undoOptions) parseRange(cmd *cobra.Command, args []string) (r client.Un
 		return r, usagef("suspend: use only one of --suspend, --resume, --abuse and --as-errors")
 	case o.note != "" && !o.suspend && !o.resume:
 		return r, usagef("note: this flag works only with --suspend or --resume; omit --note")
-	case len(args) == 0 == (o.since == ""):
+	case (len(args) == 0) == (o.since == ""): // neither or both were given
 		return r, bilingualUsage("请填写变更范围（见 list import 输出的末尾，如 51-57），或使用 --since", "range: specify either --since or the FROM-TO range printed by list import")
 	case o.since != "" && o.allSources:
 		return r, usagef("all-sources: --since already undoes the changes from all lists; omit --all-sources")
@@ -181,7 +181,7 @@ func (o *undoOptions) setReporter(cmd *cobra.Command, c *client.Client, signer *
 // or if --as-errors is set although undo is available.
 func (o *undoOptions) validateProtocol(protocol uint32, plan *client.UndoPlan) error {
 	switch isOld := protocol < client.UndoProtocol; {
-	case o.suspend || o.resume || isOld == o.liftsAsFalseReports:
+	case o.suspend || o.resume || isOld == o.liftsAsFalseReports: // --as-errors is for old protocols only, and required there
 		return nil
 	case !isOld:
 		return usagef("as-errors: the network uses protocol %d, which can undo an import without counting its listings as false reports; omit --as-errors", protocol)

@@ -15,8 +15,9 @@ import (
 const minIDsToDetectLostZeros = 50
 
 // verifyTrailingZeros returns an error if a spreadsheet may have altered the ids. A spreadsheet
-// treats the id 41.10 as a number and writes 41.1, which is a different listing. If a table has too
-// few ids to judge, the node is asked whether any id also exists with zeros appended.
+// treats the id 41.10 as a number and writes 41.1, which is a different listing. If the file is a table
+// with fewer than minIDsToDetectLostZeros ids, it asks the node whether any id also exists with
+// zeros appended.
 func (f *idFile) verifyTrailingZeros(cmd *cobra.Command) error {
 	locations := map[risk.ListingID]string{}
 	var ids []risk.ListingID
@@ -35,12 +36,12 @@ func (f *idFile) verifyTrailingZeros(cmd *cobra.Command) error {
 	if !f.isTable {
 		return nil
 	}
-	shortIDs := map[risk.ListingID]risk.ListingID{} // maps each possible original id to the id in the file
+	fileIDByFullID := map[risk.ListingID]risk.ListingID{}
 	var fullIDs []risk.ListingID
 	for _, id := range ids {
 		for item := int(id.Item) * 10; item > 0 && item < risk.MaxItems; item *= 10 {
 			fullID := risk.ListingID{Leaf: id.Leaf, Item: uint16(item)}
-			shortIDs[fullID], fullIDs = id, append(fullIDs, fullID)
+			fileIDByFullID[fullID], fullIDs = id, append(fullIDs, fullID)
 		}
 	}
 	if len(fullIDs) == 0 {
@@ -54,7 +55,7 @@ func (f *idFile) verifyTrailingZeros(cmd *cobra.Command) error {
 			return err
 		}
 		for i, reporter := range reporters {
-			if id := shortIDs[fullIDs[i]]; reporter != "" {
+			if id := fileIDByFullID[fullIDs[i]]; reporter != "" {
 				return fmt.Errorf("file: %s: %s may stand for %s, because no id in the file ends in 0 and a spreadsheet removes such zeros; %s", locations[id], id, fullIDs[i], lostZerosHint)
 			}
 		}

@@ -30,7 +30,7 @@ func run(args []string) int {
 	root.SetArgs(args)
 	root.SetOut(stdout)
 	root.SetErr(stderr)
-	started := watchStart(root)
+	commandStarted := watchStart(root)
 	cmd, err := root.ExecuteContextC(ctx)
 	if err == nil {
 		return 0
@@ -46,14 +46,14 @@ func run(args []string) int {
 	}
 	// The node's retry hint is meant for programs. Rephrase it for a person.
 	text = strings.ReplaceAll(text, "send the same bytes again", "run the same command again")
-	if !isUsageError && !*started { // cobra's own errors do not say what to do
+	if !isUsageError && !*commandStarted { // cobra's own errors do not say what to do
 		text += "; see --help"
 	}
 	fmt.Fprintln(stderr, "risknet: "+text)
-	if explanation := errorInChinese(cmd, err, isUsageError || !*started); explanation != "" && chinese() {
+	if explanation := errorInChinese(cmd, err, isUsageError || !*commandStarted); explanation != "" && chinese() {
 		fmt.Fprintln(stderr, explanation)
 	}
-	if isUsageError || !*started {
+	if isUsageError || !*commandStarted {
 		return 2
 	}
 	return 1

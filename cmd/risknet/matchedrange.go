@@ -9,11 +9,11 @@ import (
 	"github.com/risknet/risknet/token"
 )
 
-// matchedRange returns the IP range or parent domain that contains the identifier raw. The scope
-// specifies the size: "ipv4/28" is a 28-bit prefix, and "domain/2" is a domain with two labels. If raw
-// cannot be interpreted in that scope, matchedRange returns the scope itself.
-func matchedRange(kind risk.Kind, raw, scope string) string {
-	subject, err := token.Normalise(kind, raw)
+// matchedRange returns the IP range or parent domain that contains identifier. The scope
+// specifies the size: "ipv4/28" is a 28-bit prefix, and "domain/2" is a domain with two labels. If
+// identifier cannot be interpreted in that scope, matchedRange returns the scope itself.
+func matchedRange(kind risk.Kind, identifier, scope string) string {
+	subject, err := token.Normalise(kind, identifier)
 	family, lengthText, _ := strings.Cut(scope, "/")
 	size, lengthErr := strconv.Atoi(lengthText)
 	if err != nil || lengthErr != nil {

@@ -16,7 +16,7 @@ import (
 	"github.com/risknet/risknet/node"
 )
 
-// knownNames maps reporting ids, the pseudonyms of institutions, to their real names. Only the hub
+// namesByReporterID maps reporting ids, the pseudonyms of institutions, to their real names. Only the hub
 // and the auditor know the names; see [client.NamedCommitmentOpening]. Members see
 // labels such as "institution C" instead.
 type knownNames map[string]string
@@ -25,7 +25,7 @@ func reporterNames(cmd *cobra.Command, c *client.Client) (knownNames, error) {
 	if role := c.Profile().Role(); role != node.RoleHub && role != node.RoleAuditor {
 		return nil, nil
 	}
-	institutionNames, err := client.LoadOpenings(institutionNamesFile(cmd))
+	institutionNames, err := client.LoadOpenings(institutionNamesFile(cmd)) // real names and their salts
 	if err != nil || len(institutionNames) == 0 {
 		return nil, err
 	}
@@ -150,14 +150,14 @@ JSON: [{"reporter","name","role","stage"}]. "name" is empty if the name is not k
 			if err := emit(cmd, out, func(w io.Writer) { printTable(w, table.Row{"reporter", "name", "role", "stage"}, rows) }); err != nil {
 				return err
 			}
-			for _, opening := range institutionNames {
-				isKnown := slices.ContainsFunc(institutions, func(institution *apiv1.Institution) bool { return institution.Reporter == opening.Reporter.String() })
+			for _, nameEntry := range institutionNames {
+				isKnown := slices.ContainsFunc(institutions, func(institution *apiv1.Institution) bool { return institution.Reporter == nameEntry.Reporter.String() })
 				if !isKnown { // the institution's admission may still await signatures
-					note(cmd, "institution %s (%s, according to the file) is not in the ledger yet", opening.Reporter, oneLine(opening.Name))
+					note(cmd, "institution %s (%s, according to the file) is not in the ledger yet", nameEntry.Reporter, oneLine(nameEntry.Name))
 					continue
 				}
-				if !slices.ContainsFunc(institutions, opening.Matches) {
-					return fmt.Errorf("openings: %s says that %s is %q, but that name does not match its hash in the ledger; ask the hub", file, opening.Reporter, oneLine(opening.Name))
+				if !slices.ContainsFunc(institutions, nameEntry.Matches) {
+					return fmt.Errorf("openings: %s says that %s is %q, but that name does not match its hash in the ledger; ask the hub", file, nameEntry.Reporter, oneLine(nameEntry.Name))
 				}
 			}
 			return nil

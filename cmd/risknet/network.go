@@ -43,12 +43,12 @@ keys offline.`,
 			if o.Now = time.Now(); !noRules {
 				o.Rules = industry.Source
 			}
-			founded, err := enrol.CreateNetwork(o)
+			created, err := enrol.CreateNetwork(o)
 			if err != nil {
 				return usageError{err}
 			}
-			return emit(cmd, foundedNetworkJSON{founded.Network, founded.Config, founded.Profile}, func(w io.Writer) {
-				fmt.Fprintf(w, "created network %s; start its first node with: risknet node run --config %s\nto run commands as the hub, use: --profile %s\n", o.Name, founded.Config, founded.Profile)
+			return emit(cmd, foundedNetworkJSON{created.Network, created.Config, created.Profile}, func(w io.Writer) {
+				fmt.Fprintf(w, "created network %s; start its first node with: risknet node run --config %s\nto run commands as the hub, use: --profile %s\n", o.Name, created.Config, created.Profile)
 			})
 		},
 	}

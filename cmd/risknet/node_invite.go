@@ -21,7 +21,7 @@ import (
 type inviteOptions struct {
 	ca, caKey         string
 	terms             enrol.Terms
-	voter, keepVote   bool // keepVote: inherit the replaced node's voter status
+	voter, keepVote   bool
 	listen, advertise string
 	ttl               time.Duration
 	yes, replace      bool
@@ -167,7 +167,7 @@ func openInvitation(cmd *cobra.Command, c *client.Client, o *inviteOptions) (*en
 	return invitation, nil
 }
 
-// findReplaced finds the node to replace. If keepVote is set and both nodes belong to the same
+// findReplaced finds the node to replace. If inheritVoterStatus is set and both nodes belong to the same
 // institution, the new node inherits the old node's voter status.
 func (o *inviteOptions) findReplaced(nodes []*apiv1.Node) {
 	for _, n := range nodes {
@@ -178,7 +178,7 @@ func (o *inviteOptions) findReplaced(nodes []*apiv1.Node) {
 	}
 }
 
-// changes describes how the new node's voter status and institution differ from the old node's.
+// describeReplacement describes how the new node's voter status and institution differ from the old node's.
 // If r is not nil, it also lists the addresses that change.
 func (o *inviteOptions) changes(r *enrol.Request) []string {
 	old := o.replaced
@@ -209,7 +209,7 @@ func (o *inviteOptions) changes(r *enrol.Request) []string {
 	return list
 }
 
-// approve shows a join request and asks the user whether to accept it. Strings from the request are
+// confirmJoinRequest shows a join request and asks the user whether to accept it. Strings from the request are
 // quoted so that they cannot imitate or overwrite other lines. If ctx is canceled before the user
 // answers, the goroutine that reads the answer leaks. That is harmless, because the program is about
 // to exit.
@@ -219,6 +219,7 @@ func approve(ctx context.Context, cmd *cobra.Command, o inviteOptions, r enrol.R
 	for _, change := range o.changes(&r) {
 		note(cmd, "  %s", change)
 	}
+	// The log key is the new node's public key for signing its ledger. Both operators see it.
 	question := "Does the new node's operator see the same log key, and are these addresses correct?"
 	if o.replaced != nil {
 		question = "Does the new node's operator see the same log key, are these addresses correct, and should the old node be replaced?"

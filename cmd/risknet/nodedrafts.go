@@ -93,13 +93,13 @@ func (d *openedDraft) save(cmd *cobra.Command) error {
 }
 
 type nodeDraftJSON struct {
-	File     string   `json:"file"`
-	Does     []string `json:"does"`
-	Comment  string   `json:"comment,omitempty"`
-	SignedBy []string `json:"signed_by"`
-	ToSign   []string `json:"to_sign"`
-	EndsAt   string   `json:"ends_at,omitempty"`
-	Error    string   `json:"error,omitempty"`
+	File           string   `json:"file"`
+	Descriptions   []string `json:"does"`
+	Comment        string   `json:"comment,omitempty"`
+	SignedBy       []string `json:"signed_by"`
+	MissingSigners []string `json:"to_sign"`
+	EndsAt         string   `json:"ends_at,omitempty"`
+	Error          string   `json:"error,omitempty"`
 }
 
 func newDraftListCommand() *cobra.Command {
@@ -126,11 +126,11 @@ JSON: [{"file","does","comment","signed_by","to_sign","ends_at"}].`,
 				for _, stored := range drafts {
 					row := newNodeDraftJSON(stored)
 					out = append(out, row)
-					text := strings.Join(row.Does, ", ")
+					text := strings.Join(row.Descriptions, ", ")
 					if row.Error != "" {
 						text = row.Error
 					}
-					rows = append(rows, table.Row{row.File, text, strings.Join(row.ToSign, ", "), row.EndsAt, oneLine(row.Comment)})
+					rows = append(rows, table.Row{row.File, text, strings.Join(row.MissingSigners, ", "), row.EndsAt, oneLine(row.Comment)})
 				}
 				return emit(cmd, out, func(w io.Writer) {
 					if len(rows) == 0 {
@@ -144,13 +144,13 @@ JSON: [{"file","does","comment","signed_by","to_sign","ends_at"}].`,
 }
 
 func newNodeDraftJSON(stored client.StoredDraft) nodeDraftJSON {
-	row := nodeDraftJSON{File: nodeDraftName(stored.ID), Does: []string{}, SignedBy: []string{}, ToSign: []string{}}
+	row := nodeDraftJSON{File: nodeDraftName(stored.ID), Descriptions: []string{}, SignedBy: []string{}, MissingSigners: []string{}}
 	if stored.Err != nil {
 		row.Error = stored.Err.Error()
 		return row
 	}
 	signed, missing := stored.Draft.Signers()
-	row.SignedBy, row.ToSign = idTexts(signed), idTexts(missing)
+	row.SignedBy, row.MissingSigners = idTexts(signed), idTexts(missing)
 	_, row.Comment = client.ParseCommitmentOpenings(stored.Draft.Comment) // strips institution names from the comment
 	row.EndsAt = timeText(stored.Draft.EndsAt().UnixMilli())
 	commands, _ := stored.Draft.Commands()
@@ -158,7 +158,7 @@ func newNodeDraftJSON(stored client.StoredDraft) nodeDraftJSON {
 	for _, command := range commands {
 		if kind := command.Params.Kind(); !slices.Contains(kinds, kind) {
 			kinds = append(kinds, kind)
-			row.Does = append(row.Does, kind.Description())
+			row.Descriptions = append(row.Descriptions, kind.Description())
 		}
 	}
 	return row

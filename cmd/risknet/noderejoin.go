@@ -35,14 +35,14 @@ type rejoinJSON struct {
 
 // missingCommandJSON is a lost command that the institution must send again.
 type missingCommandJSON struct {
-	Leaf    uint64    `json:"leaf"`
-	At      time.Time `json:"at"`
-	Command string    `json:"command"`
-	Items   int       `json:"items"`
-	Lifts   int       `json:"lifts"`
-	Kinds   []string  `json:"kinds"`
-	Codes   []string  `json:"codes"`
-	Sources []string  `json:"sources"`
+	LedgerIndex uint64    `json:"leaf"`
+	At          time.Time `json:"at"`
+	Command     string    `json:"command"`
+	ItemCount   int       `json:"items"`
+	LiftCount   int       `json:"lifts"`
+	Kinds       []string  `json:"kinds"`
+	Codes       []string  `json:"codes"`
+	Sources     []string  `json:"sources"`
 }
 
 func newMissingCommandJSON(c *node.MissingCommand) (missingCommandJSON, error) {
@@ -54,7 +54,7 @@ func newMissingCommandJSON(c *node.MissingCommand) (missingCommandJSON, error) {
 	if err != nil {
 		return missingCommandJSON{}, err
 	}
-	out := missingCommandJSON{Leaf: c.Leaf, At: c.At, Command: command.Params.Kind().String(), Items: len(command.Items), Kinds: []string{}, Codes: []string{}, Sources: []string{}}
+	out := missingCommandJSON{LedgerIndex: c.Leaf, At: c.At, Command: command.Params.Kind().String(), ItemCount: len(command.Items), Kinds: []string{}, Codes: []string{}, Sources: []string{}}
 	addUnique := func(list *[]string, text string) {
 		if text != "" && !slices.Contains(*list, text) {
 			*list = append(*list, text)
@@ -62,7 +62,7 @@ func newMissingCommandJSON(c *node.MissingCommand) (missingCommandJSON, error) {
 	}
 	for i, item := range command.Items {
 		if item.Op == risk.ItemLift {
-			out.Lifts++
+			out.LiftCount++
 		}
 		if item.Op != risk.ItemPublish {
 			continue
@@ -81,7 +81,7 @@ func (out *rejoinJSON) print(w io.Writer) {
 	if len(out.OwnCommands) > 0 {
 		var rows []table.Row
 		for _, g := range out.groupByDay() {
-			rows = append(rows, table.Row{g.At.Format(time.DateOnly), g.Command, strings.Join(g.Kinds, ", "), strings.Join(g.Codes, ", "), strings.Join(g.Sources, ", "), g.Items, g.Lifts})
+			rows = append(rows, table.Row{g.At.Format(time.DateOnly), g.Command, strings.Join(g.Kinds, ", "), strings.Join(g.Codes, ", "), strings.Join(g.Sources, ", "), g.ItemCount, g.LiftCount})
 		}
 		printColumns(w, 5, table.Row{"day (UTC)", "command", "kinds", "codes", "sources", "items", "lifts"}, rows)
 	}
@@ -111,7 +111,7 @@ func (out *rejoinJSON) groupByDay() (groups []*missingCommandJSON) {
 				slices.Equal(group.Kinds, c.Kinds) && slices.Equal(group.Codes, c.Codes) && slices.Equal(group.Sources, c.Sources)
 		}
 		if i := slices.IndexFunc(groups, isSameGroup); i >= 0 {
-			groups[i].Items, groups[i].Lifts = groups[i].Items+c.Items, groups[i].Lifts+c.Lifts
+			groups[i].ItemCount, groups[i].LiftCount = groups[i].ItemCount+c.ItemCount, groups[i].LiftCount+c.LiftCount
 			continue
 		}
 		groups = append(groups, &c)
@@ -119,6 +119,7 @@ func (out *rejoinJSON) groupByDay() (groups []*missingCommandJSON) {
 	return groups
 }
 
+// formatCountWithVerb returns "1 is", "2 are", and so on.
 func countWithIsOrAre(n int) string {
 	if n == 1 {
 		return "1 is"

@@ -11,10 +11,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// listOrRevokePermits prints a suspended institution's remaining product permits, or revokes them
-// if revoke is true. Suspension alone does not revoke permits,
-// because a permit belongs to the institution's public code, while a suspension applies to
-// its pseudonym in the ledger.
+// listOrRevokePermits prints a suspended institution's remaining permits to offer payment products,
+// or revokes them if revoke is true. Suspension alone does not revoke permits. The ledger records a
+// suspension under the institution's pseudonym, but a permit under its acquirer code, such as 0102.
 func (o *advanceOptions) listOrRevokePermits(cmd *cobra.Command, revoke bool) error {
 	return withNode(cmd, func(c *client.Client) error {
 		institution, err := findMember(cmd, c, o.reporter)

@@ -27,14 +27,14 @@ var (
 		"clear the status and refund cells on this line, add the order, and then record the refund with risknet escrow refunded")
 )
 
-// orderStates tracks the table rows to skip because the order was never paid or was fully refunded.
+// orderStateFilter tracks the table rows to skip because the order was never paid or was fully refunded.
 type orderStates struct {
 	refundHint error        // holdRefundHint or escrowRefundHint
 	leftOut    map[int]bool // by line number
 	unknown    []string     // the first few unrecognised states, quoted
 }
 
-// read records whether a row is left out. It returns an error if the order may be partly refunded,
+// classifyRow records whether a row is left out. It returns an error if the order may be partly refunded,
 // because it would be wrong either to use the full amount or to leave the order out.
 func (s *orderStates) read(columns []client.Column, row *client.Row, amount int64, currency string) error {
 	cells := map[string]string{}
@@ -72,7 +72,7 @@ func mentionsRefund(state string) bool {
 	return containsAny("退款", "refund") && !containsAny("未退款", "无退款", "退款失败", "退款关闭", "no refund", "not refunded")
 }
 
-// report prints the numbers of the lines that are left out, and any unrecognised states. It returns
+// reportSkippedRows prints the numbers of the lines that are left out, and any unrecognised states. It returns
 // an error if no order remains.
 func (s *orderStates) report(cmd *cobra.Command, file string, remaining int) error {
 	if len(s.unknown) > 0 {

@@ -52,7 +52,7 @@ func printWarning(out io.Writer, w *apiv1.OrderWarning) {
 	if w.AnswerWords != "" {
 		fmt.Fprintf(out, "  answer: %s\n", oneLine(w.AnswerWords))
 	}
-	if w.Waits != "" { // the reason for the delay
+	if w.Waits != "" { // Waits says why delivery is delayed
 		fmt.Fprintf(out, "  not delivered yet: %s\n", oneLine(w.Waits))
 	}
 }

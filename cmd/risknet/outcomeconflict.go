@@ -13,7 +13,7 @@ import (
 // kind. A file may be sorted in either direction, so only timestamps determine the order. If two
 // lines about a payment conflict and their timestamps are equal or both missing, neither is recorded.
 
-// fileOutcomes indexes the outcomes in a file. The key covers the payment, the time, and whether
+// outcomeConflictIndex indexes the outcomes in a file. The key covers the payment, the time, and whether
 // the outcome concerns authorization or fraud. It is hashed to save memory, because a file may have
 // millions of lines.
 type fileOutcomes map[[16]byte]lineOutcome

@@ -86,7 +86,7 @@ func printColumns(w io.Writer, textColumns int, header table.Row, lines []table.
 	fmt.Fprintln(w, t.Render())
 }
 
-// paint colours a word for a terminal, unless NO_COLOR is set.
+// colourize colours a word for a terminal, unless NO_COLOR is set.
 func paint(word string) string {
 	colour := text.FgYellow
 	switch word {
@@ -117,7 +117,7 @@ func confirm(cmd *cobra.Command, yes bool, format string, args ...any) error {
 		return err
 	}
 	if answer != "y" && answer != "yes" {
-		return errors.New("given up: nothing was done")
+		return errors.New("canceled: nothing was done")
 	}
 	return nil
 }

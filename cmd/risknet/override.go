@@ -27,16 +27,17 @@ type overrideJSON struct {
 	Comment   string   `json:"comment"`
 	Scope     string   `json:"scope,omitempty"`
 	Reporter  string   `json:"reporter,omitempty"` // reporter of the associated listing
-	// EpochClosed reports that the exception has no effect any more, because its token key is closed.
+	// EpochClosed reports that the exception has no effect any more. Its identifier was hashed with a
+	// key that the hub has since taken out of use.
 	EpochClosed bool `json:"epoch_closed,omitempty"`
-	// ListingTakenBackAt is set if the exception allows a subject whose listing has been withdrawn.
-	ListingTakenBackAt string `json:"listing_taken_back_at,omitempty"`
+	// ListingWithdrawnAt is set if the exception allows a subject whose listing has been withdrawn.
+	ListingWithdrawnAt string `json:"listing_taken_back_at,omitempty"`
 }
 
-// maxComparedOverrides limits how many exceptions markUnneeded checks for withdrawn listings.
+// maxComparedOverrides limits how many exceptions markUnneededOverrides checks for withdrawn listings.
 const maxComparedOverrides = 200
 
-// markUnneeded marks each "allow" exception whose subject's listing has been withdrawn.
+// markUnneededOverrides marks each "allow" exception whose subject's listing has been withdrawn.
 func markUnneeded(cmd *cobra.Command, c *client.Client, list []*apiv1.Override, out []overrideJSON) error {
 	comparedCount, unneeded := 0, 0
 	for i, o := range list {
@@ -57,7 +58,7 @@ func markUnneeded(cmd *cobra.Command, c *client.Client, list []*apiv1.Override, 
 			return err
 		}
 		if at := client.LastWithdrawalTime(listings); at > 0 {
-			out[i].ListingTakenBackAt, unneeded = timeText(at), unneeded+1
+			out[i].ListingWithdrawnAt, unneeded = timeText(at), unneeded+1
 		}
 	}
 	if unneeded > 0 {
@@ -101,7 +102,7 @@ func printOverrides(w io.Writer, list []overrideJSON) {
 		switch {
 		case o.EpochClosed:
 			advice = "no effect (was " + o.Advice + ")"
-		case o.ListingTakenBackAt != "":
+		case o.ListingWithdrawnAt != "":
 			advice += " (listing taken back)"
 		}
 		lines = append(lines, table.Row{o.Kind, o.Tokens[:min(1, len(o.Tokens))], advice, o.ExpiresAt, o.Comment})
@@ -123,7 +124,7 @@ it when it comes back. Other institutions never receive it.`,
 	adviceName := cmd.Flags().String("advice", "", "advice to give: allow, observe, step_up, limit, delay_settlement, hold_funds or deny")
 	expires := periodFlag(cmd, "expires", 24*time.Hour, "how long the exception lasts, such as 24h or 30d")
 	comment := cmd.Flags().String("comment", "", "reason for the exception; it is shown in the answers to checks")
-	anybody := cmd.Flags().Bool("anybody", false, "also accept very broad values, such as qq.com or 0.0.0.0/0")
+	allowBroad := cmd.Flags().Bool("anybody", false, "also accept very broad values, such as qq.com or 0.0.0.0/0")
 	_ = cmd.MarkFlagRequired("kind")
 	_ = cmd.MarkFlagRequired("advice")
 	_ = cmd.MarkFlagRequired("comment")
@@ -141,7 +142,7 @@ it when it comes back. Other institutions never receive it.`,
 		}
 		return withNode(cmd, func(c *client.Client) error {
 			list, err := c.PutOverride(cmd.Context(), client.Exception{Kind: kind, Value: args[0], Advice: advice,
-				Until: wallclock.Now().Add(time.Duration(*expires)), Comment: *comment, Anybody: *anybody})
+				Until: wallclock.Now().Add(time.Duration(*expires)), Comment: *comment, Anybody: *allowBroad})
 			if err != nil {
 				return err
 			}
@@ -193,7 +194,7 @@ If you still need one of these exceptions, add it again with "risknet override p
 	return cmd
 }
 
-// removeClosed removes the exceptions whose token key has been closed.
+// removeOverridesOfClosedEpochs removes the exceptions whose token key has been closed.
 func removeClosed(cmd *cobra.Command, yes bool) error {
 	return withNode(cmd, func(c *client.Client) error {
 		ended, err := c.EndedOverrides(cmd.Context())

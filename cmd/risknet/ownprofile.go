@@ -27,7 +27,7 @@ func loadProfile(cmd *cobra.Command) (*client.Profile, error) {
 	return profile, verifyCertificateTime(cmd, profile)
 }
 
-// verifyCertificateTime fails if the profile's certificate has expired, and warns if it expires
+// verifyCertificateExpiry fails if the profile's certificate has expired, and warns if it expires
 // soon. Other problems with the profile's files are reported when the files are used.
 func verifyCertificateTime(cmd *cobra.Command, p *client.Profile) error {
 	certErr, ok := errors.AsType[*client.CertificateError](p.CheckCertificate(time.Now()))

@@ -25,7 +25,7 @@ type partnerJSON struct {
 	Departure   string            `json:"departure,omitempty"` // suspended or exited
 }
 
-// partnerRecordJSON counts holds (requests to delay a payout) and warnings by outcome. The help of
+// partnerStatisticsJSON counts holds (requests to delay a payout) and warnings by outcome. The help of
 // `partner list` explains the outcomes.
 type partnerRecordJSON struct {
 	Holds        uint32 `json:"holds"`
@@ -42,7 +42,7 @@ type partnerRecordJSON struct {
 	Withdrawn    uint32 `json:"withdrawn"`
 }
 
-// acceptanceJSON is the limit up to which a partner's holds are allowed automatically.
+// autoApprovalLimitJSON is the limit up to which a partner's holds are allowed automatically.
 type acceptanceJSON struct {
 	Currency string `json:"currency"`
 	Amount   int64  `json:"amount"` // minor units

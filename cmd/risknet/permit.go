@@ -239,7 +239,7 @@ type permitChangeJSON struct {
 	NextStep string `json:"way_out,omitempty"`
 }
 
-// decidePermits applies the same change to every combination of product and acquirer. It sends a
+// applyPermitChange applies the same change to every combination of product and acquirer. It sends a
 // single command, so the changes are atomic.
 func decidePermits(cmd *cobra.Command, products, acquirers []string, template risk.PermitChange) error {
 	return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
@@ -405,8 +405,8 @@ func newPermitProductCommand() *cobra.Command {
 		Long: `Adds a product that acquirers can apply for, or renames a product that was added earlier. The
 products app, pay_score and palm are built in.
 
-A product can never be removed, so the command needs as many signatures from the hub's keys as the
-network requires for major changes.
+A product can never be removed, so the command must be signed with the required number of hub keys
+(usually two).
 
 JSON: {"id","name","name_zh","size"}.`,
 		Example: "  risknet --profile hub.yaml permit product mini_program --name 'Mini program' --name-zh 小程序", Args: cobra.ExactArgs(1)}

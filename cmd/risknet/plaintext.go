@@ -26,7 +26,7 @@ var colourMark = fmt.Sprintf(";%09dm", rand.IntN(1e9))
 
 // maxColourLength is the maximum length of a colour code with its mark, such as
 // "\x1b[32;123456789m".
-const maxColourLength = 4 + 11
+const maxColourLength = 4 + 11 // len("\x1b[32") + len(colourMark)
 
 // Write escapes and writes text. A trailing incomplete character or colour code is buffered until
 // the next call, but still counts as written.
@@ -89,7 +89,7 @@ func escape(out, text []byte, isLast bool) ([]byte, []byte) {
 	return out, nil
 }
 
-// printablePrefix returns the length of the leading run of printable ASCII, tabs and newlines in
+// printablePrefixLength returns the length of the leading run of printable ASCII, tabs and newlines in
 // text.
 func printablePrefix(text []byte) int {
 	for i, c := range text {

@@ -87,7 +87,7 @@ network protocol 8 or later.`,
 }
 
 // validatePolicy rejects a file that is not based on the active policy version. It also rejects a policy
-// with unchanged settings, because "policy rollback" would then have no different settings to restore.
+// with unchanged settings. A rollback goes back only one version, so it would then have no effect.
 func validatePolicy(active, next *risk.Policy, file string) error {
 	switch {
 	case len(explain.PolicyChanges(active, next)) == 0:
@@ -117,7 +117,7 @@ func readPolicy(cmd *cobra.Command, name string) (policy *risk.Policy, err error
 	return policy, nil
 }
 
-// notePolicy prints the differences between the active policy and next.
+// printPolicyChanges prints the differences between the active policy and next.
 func notePolicy(cmd *cobra.Command, active, next *risk.Policy) {
 	changes := explain.PolicyChanges(active, next)
 	if len(changes) == 0 {

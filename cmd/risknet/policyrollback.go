@@ -16,10 +16,10 @@ import (
 const firstProtocolWithPolicyRollback = 8
 
 type policyRollbackJSON struct {
-	Version   uint32 `json:"version"`
-	TakenBack uint32 `json:"taken_back"`
-	Like      uint32 `json:"like"` // version of the policy that was restored
-	Size      uint64 `json:"size"` // ledger size after the change
+	Version           uint32 `json:"version"`
+	RolledBackVersion uint32 `json:"taken_back"`
+	RestoredVersion   uint32 `json:"like"`
+	Size              uint64 `json:"size"` // ledger size after the change
 }
 
 func newPolicyRollbackCommand() *cobra.Command {
@@ -58,7 +58,7 @@ and "size" is the number of ledger entries after the change.`,
 			}
 			out := policyRollbackJSON{active.Version + 1, active.Version, previous.Policy.Version, receipt.Leaf + 1}
 			return emit(cmd, out, func(w io.Writer) {
-				fmt.Fprintf(w, "policy %d is in force, with the settings of policy %d; policy %d was rolled back\n", out.Version, out.Like, out.TakenBack)
+				fmt.Fprintf(w, "policy %d is in force, with the settings of policy %d; policy %d was rolled back\n", out.Version, out.RestoredVersion, out.RolledBackVersion)
 			})
 		})
 	}

@@ -20,9 +20,9 @@ force. The output shows which allowed payments the policy would have stopped, an
 payments it would have allowed. If you have recorded their outcomes with "risknet decision outcome",
 it also shows how many were fraud.
 
-The trial uses each listing as it was when the payment was checked. The result for a payment is
-unknown if a listing has changed too much since then. The same applies if the reporter's precision
-score has changed too much.
+The trial uses each listing as it was when the payment was checked. If the original answer can no
+longer be reproduced, the result for that payment is unknown. This can happen if a listing was
+revised, or if the reporter's precision score has changed since then.
 
 If you run this command as the hub, it asks one node of each member. Members send only approximate
 counts.

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// meter shows the progress of a long operation: as a bar if stderr is a terminal, otherwise as a line every few
+// progressMeter shows the progress of a long operation: as a bar if stderr is a terminal, otherwise as a line every few
 // seconds. Progress is measured in bytes of the input, or in items if there is no input.
 type meter struct {
 	cmd           *cobra.Command
@@ -83,8 +83,8 @@ func (r countingReader) Read(p []byte) (int, error) {
 }
 
 // estimateBytesDone returns roughly how many bytes of the input belong to the finished items. It
-// assumes one item per line, which underestimates progress for formats such as XML. The result is
-// therefore at least earlierBytes: in any format, all chunks but the latest have been processed.
+// assumes one item per line, which underestimates progress for formats such as XML. To make up
+// for that, it returns at least earlierBytes, since all chunks but the latest have been processed.
 func (m *meter) estimateBytesDone(items int) int64 {
 	share := min(1, float64(items)/float64(max(1, m.lines.Load())))
 	return max(m.earlierBytes.Load(), int64(share*float64(m.bytes.Load())))

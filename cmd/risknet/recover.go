@@ -13,25 +13,25 @@ import (
 )
 
 type recoverJSON struct {
-	Server    string `json:"server"`
-	Size      uint64 `json:"size"`
-	Root      string `json:"root"`
-	Index     uint64 `json:"index"` // last log index applied to the state
-	Listings  uint64 `json:"listings"`
-	LastTerm  uint64 `json:"last_term"` // term of the entry from which the node resumes
-	LastIndex uint64 `json:"last_index"`
-	LogTerm   uint64 `json:"log_term"`
-	LogIndex  uint64 `json:"log_index"`
-	StateTerm uint64 `json:"state_term"`
-	Asked     int    `json:"asked"`
-	Answered  int    `json:"answered"`
-	Refused   int    `json:"refused"` // answering nodes that have no record of this node
-	Live      bool   `json:"live"`
+	Server           string `json:"server"`
+	Size             uint64 `json:"size"`
+	Root             string `json:"root"`
+	Index            uint64 `json:"index"` // last log index applied to the state
+	Listings         uint64 `json:"listings"`
+	LastTerm         uint64 `json:"last_term"` // term of the entry from which the node resumes
+	LastIndex        uint64 `json:"last_index"`
+	LogTerm          uint64 `json:"log_term"`
+	LogIndex         uint64 `json:"log_index"`
+	StateTerm        uint64 `json:"state_term"`
+	NodesAsked       int    `json:"asked"`
+	NodesAnswered    int    `json:"answered"`
+	NodesRefused     int    `json:"refused"` // answering nodes that have no record of this node
+	IsNetworkRunning bool   `json:"live"`
 
-	More    *recoverMoreJSON `json:"more,omitempty"`    // extra data on another node, with proof
-	Claimed *recoverMoreJSON `json:"claimed,omitempty"` // extra data claimed by another node, but confirmed by no other institution
-	// Moved is the command that the hub must run to update the node's addresses once the node is up.
-	Moved string `json:"moved,omitempty"`
+	ProvenExtraData  *recoverMoreJSON `json:"more,omitempty"`    // extra data on another node, with proof
+	ClaimedExtraData *recoverMoreJSON `json:"claimed,omitempty"` // extra data claimed by another node, but confirmed by no other institution
+	// MoveCommand is the command that the hub must run to update the node's addresses once the node is up.
+	MoveCommand string `json:"moved,omitempty"`
 }
 
 // moveCommand returns the command line that updates the ledger with the addresses on which a node
@@ -75,8 +75,8 @@ func recoverMoreOf(m *node.MissingData) *recoverMoreJSON {
 func emitRecover(cmd *cobra.Command, name string, done bool, info *node.RecoverInfo) error {
 	out := &recoverJSON{Server: info.Server, Size: info.Size, Root: info.Root.String(), Index: info.State.Index, Listings: info.Listings,
 		LastTerm: info.Last.Term, LastIndex: info.Last.Index, LogTerm: info.Log.Term, LogIndex: info.Log.Index, StateTerm: info.State.Term,
-		Asked: info.Asked.Nodes, Answered: info.Asked.Answered, Refused: info.Asked.Refused, Live: info.Asked.Live,
-		More: recoverMoreOf(&info.MissingData), Claimed: recoverMoreOf(&info.ClaimedData), Moved: moveCommand(name, info)}
+		NodesAsked: info.Asked.Nodes, NodesAnswered: info.Asked.Answered, NodesRefused: info.Asked.Refused, IsNetworkRunning: info.Asked.Live,
+		ProvenExtraData: recoverMoreOf(&info.MissingData), ClaimedExtraData: recoverMoreOf(&info.ClaimedData), MoveCommand: moveCommand(name, info)}
 	return emit(cmd, out, func(w io.Writer) { out.print(w, name, done) })
 }
 
@@ -92,38 +92,38 @@ func (out *recoverJSON) print(w io.Writer, name string, done bool) {
 	}
 	fmt.Fprintf(w, "%s %s from entry %d of term %d (log: to entry %d of term %d; state: to entry %d of term %d)\n",
 		name, verb, out.LastIndex, out.LastTerm, out.LogIndex, out.LogTerm, out.Index, out.StateTerm)
-	fmt.Fprintf(w, "Its state has %s listings and %d ledger leaves, with root hash %s…\n", formatCount(out.Listings), out.Size, out.Root[:16])
+	fmt.Fprintf(w, "Its state has %s listings and %d ledger entries, with root hash %s…\n", formatCount(out.Listings), out.Size, out.Root[:16])
 	fmt.Fprintln(w, out.otherNodesText())
-	if out.Moved != "" {
-		fmt.Fprintf(w, "This node's configured addresses differ from those in the ledger. Other nodes use the addresses in the ledger and cannot join if those no longer work. Once this node has started, the hub must update them with:\n  %s\n", out.Moved)
+	if out.MoveCommand != "" {
+		fmt.Fprintf(w, "This node's configured addresses differ from those in the ledger. Other nodes use the addresses in the ledger and cannot join if those no longer work. Once this node has started, the hub must update them with:\n  %s\n", out.MoveCommand)
 	}
-	if m := out.Claimed; m != nil {
-		fmt.Fprintf(w, "%s of %s claims to have %d leaves, but no other institution's node confirms this\n", m.Node, m.Institution, m.Size)
+	if m := out.ClaimedExtraData; m != nil {
+		fmt.Fprintf(w, "%s of %s claims to have %d ledger entries, but no other institution's node confirms this\n", m.Node, m.Institution, m.Size)
 	}
-	if m := out.More; m != nil && done {
+	if m := out.ProvenExtraData; m != nil && done {
 		fmt.Fprintf(w, "The network has lost %s ledger entries, starting at %s. Node %s of %s still has them, and other nodes may too. On each such node, `risknet node rejoin` lists what its institution has to report again\n",
 			formatCount(m.Leaves), cmp.Or(m.Since, "an unknown time"), m.Node, m.Institution)
-	} else if !done && (m != nil || out.Live || out.Refused > 0) { // --yes alone is refused
+	} else if !done && (m != nil || out.IsNetworkRunning || out.NodesRefused > 0) { // --yes alone is refused
 		next = "Nothing was changed."
 	}
 	fmt.Fprintln(w, next)
 }
 
 func (out *recoverJSON) otherNodesText() string {
-	if out.Asked == 0 {
+	if out.NodesAsked == 0 {
 		return "There are no other known nodes to ask. Check manually that the network is no longer running."
 	}
-	result := "none of them leads a majority."
-	if out.Refused > 0 {
-		result = fmt.Sprintf("%d of them have no record of this node. This node has left the network, so it cannot be used for recovery. Ask the hub to invite a new node.", out.Refused)
+	result := "none of them is a leader with a majority of the voters."
+	if out.NodesRefused > 0 {
+		result = fmt.Sprintf("%d of them have no record of this node. This node has left the network, so it cannot be used for recovery. Ask the hub to invite a new node.", out.NodesRefused)
 	}
-	if out.Live {
+	if out.IsNetworkRunning {
 		result = "a majority follows one of them. The network is still running, so start this node instead of recovering. If the node does not become ready, stop it, run `risknet node rejoin --config node.yaml --yes`, and start it again."
 	}
-	return fmt.Sprintf("Of %d other known nodes, %d answered; %s", out.Asked, out.Answered, result)
+	return fmt.Sprintf("Of %d other known nodes, %d answered; %s", out.NodesAsked, out.NodesAnswered, result)
 }
 
-// missingDecisionError explains which flag is still needed after a run without --yes.
+// missingRecoverFlagError explains which flag is still needed after a run without --yes.
 func missingDecisionError(info *node.RecoverInfo, o node.RecoverOptions) error {
 	if o == (node.RecoverOptions{}) {
 		return info.MissingDataError()

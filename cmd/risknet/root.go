@@ -85,7 +85,7 @@ func explainArguments(cmd *cobra.Command) {
 	}
 }
 
-// newNoun returns a command that only has subcommands. This package calls such a command a noun, and its subcommands
+// newCommandGroup returns a command that only has subcommands. This package calls such a command a noun, and its subcommands
 // verbs, as in "risknet list import".
 func newNoun(name, short string, verbs ...*cobra.Command) *cobra.Command {
 	var names []string
@@ -110,7 +110,7 @@ func newNoun(name, short string, verbs ...*cobra.Command) *cobra.Command {
 	return noun
 }
 
-// watchStart returns a flag that is set when a command begins to run. Errors before that point
+// trackCommandStarted returns a flag that is set when a command begins to run. Errors before that point
 // concern flags or arguments.
 func watchStart(root *cobra.Command) *bool {
 	started := new(bool)
