@@ -89,7 +89,8 @@ func (t *transport) checkLeader(server string, term uint64) error {
 	return t.claims.lead(server, term)
 }
 
-// checkHandOver rejects a leadership transfer unless it comes from the current leader.
+// checkHandOver rejects a leadership transfer unless it comes from the current leader. If leaders
+// are not being verified, it accepts any sender.
 func (t *transport) checkHandOver(server string) error {
 	if t.claims.vouch == nil {
 		return nil

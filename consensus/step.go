@@ -12,7 +12,7 @@ import (
 // A forged configuration could let an attacker take over the network permanently. A server
 // therefore accepts a new configuration only if at most one server changes. This is called a step.
 // A server that is added must start as a non-voter. Config.Permit can impose further restrictions.
-// Its decision is based on the state just before the change, which is the same on every server.
+// It looks only at the state just before the change, so every server reaches the same decision.
 
 // checkStep verifies that the change from before to after is a valid step.
 func checkStep(before, after []Server) error {
@@ -52,8 +52,9 @@ func checkStep(before, after []Server) error {
 	return nil
 }
 
-// checkSteps checks each configuration in a leader's message. It returns gap = true if the entries
-// do not follow on from this server's log, in which case raft would reject the message anyway.
+// checkConfigChanges checks each configuration in a leader's message. It returns gap = true if the
+// entries do not follow on from this server's log, in which case raft would reject the message
+// anyway.
 func (r *Replica) checkSteps(c *raft.AppendEntriesRequest) (gap bool, err error) {
 	if gap, err = r.isGap(c); gap || err != nil {
 		return gap, err
@@ -70,10 +71,10 @@ func (r *Replica) checkSteps(c *raft.AppendEntriesRequest) (gap bool, err error)
 }
 
 // isGap reports whether the entry at c.PrevLogEntry is missing from this server's log or has a
-// different term. If the index and term match, all earlier entries match too. An applied entry can
-// differ only if the network was recovered from an older state. That case must be reported as a
-// gap, not as an error, so that the leader retries with earlier entries and eventually sends an
-// image (a snapshot).
+// different term. If the index and term match, all earlier entries match too. An entry that this
+// server has already applied can conflict with the leader's log only if the network was recovered
+// from an older state. That case must be reported as a gap, not as an error, so that the leader
+// retries with earlier entries and eventually sends an image (a snapshot).
 func (r *Replica) isGap(c *raft.AppendEntriesRequest) (bool, error) {
 	applied := r.delivery.machine.Position()
 	if c.PrevLogEntry == applied.Index {
@@ -147,9 +148,9 @@ func (r *Replica) configBefore(applied Position, c *raft.AppendEntriesRequest, i
 	return before, pending, nil
 }
 
-// forwardSteps checks a message that contains configurations and passes it to raft. It waits for
-// the response, because the configuration in the next message must be compared with the result of
-// this one. It returns false if the transport is closed.
+// forwardConfigChanges checks a message that contains configurations and passes it to raft. It
+// waits for the response, because the configuration in the next message must be compared with the
+// result of this one. It returns false if the transport is closed.
 func (t *transport) forwardSteps(rpc raft.RPC, c *raft.AppendEntriesRequest) bool {
 	r := t.replica.Load()
 	if r == nil {
@@ -180,15 +181,15 @@ func (t *transport) forwardSteps(rpc raft.RPC, c *raft.AppendEntriesRequest) boo
 	}
 }
 
-// hasStep reports whether the message contains a configuration entry.
+// hasConfigChange reports whether the message contains a configuration entry.
 func hasStep(c *raft.AppendEntriesRequest) bool {
 	return slices.ContainsFunc(c.Entries, func(e *raft.Log) bool { return e.Type == raft.LogConfiguration })
 }
 
-// runExclusive waits until all proposals are applied, then calls step to change the configuration.
+// runExclusive waits until all proposals are applied, then calls changeConfig.
 // It blocks new proposals meanwhile, because the other servers check the change against the state
 // just before it.
-func (r *Replica) runExclusive(ctx context.Context, step func() error) error {
+func (r *Replica) runExclusive(ctx context.Context, changeConfig func() error) error {
 	taken := 0
 	defer func() {
 		for range taken {
@@ -207,5 +208,5 @@ func (r *Replica) runExclusive(ctx context.Context, step func() error) error {
 	if err := r.await(ctx, func() error { return r.raft.Barrier(0).Error() }); err != nil {
 		return err
 	}
-	return step()
+	return changeConfig()
 }

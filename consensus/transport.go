@@ -14,7 +14,7 @@ import (
 )
 
 // streamLayer opens outgoing connections for raft. Incoming connections are handled separately, by
-// the doors type.
+// inboundRouter.
 type streamLayer struct {
 	dial      Dialer
 	advertise string
@@ -37,7 +37,7 @@ func (s streamLayer) Close() error {
 	return nil
 }
 
-// Dial connects to target, which combines a server id and an address (see meantFor). It fails
+// Dial connects to target, which combines a server id and an address (see dialTarget). It fails
 // unless the peer at that address is authorized to use that id.
 func (s streamLayer) Dial(target raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
@@ -87,7 +87,7 @@ type transport struct {
 	once          sync.Once
 	closing       sync.Mutex // serializes closing done with goUnlessClosed
 	conns         *Gate      // tracks all connections, so that Close can close them
-	aside         Gate       // disconnects this server during standAside
+	aside         Gate       // cut to make the other voters elect a new leader
 	work          sync.WaitGroup
 	refused       atomic.Uint64 // number of connections that were meant for another server
 
@@ -104,7 +104,7 @@ type transport struct {
 var _ raft.WithPreVote = (*transport)(nil)
 
 // newTransport returns the transport for r. Every connection passes through four gates, each of
-// which can cut it: cfg.Gate, the disk's gate, t.aside and t.conns.
+// which can cut it: cfg.Gate, the disk's gate, t.stepDownGate and t.conns.
 func newTransport(r *Replica, logger *raftLogger) *transport {
 	cfg, diskGate, conns := &r.cfg, &r.disk.gate, new(Gate)
 	t := &transport{
@@ -115,8 +115,8 @@ func newTransport(r *Replica, logger *raftLogger) *transport {
 		admit:         cfg.Admit,
 		held:          cfg.held,
 		unfit:         cfg.unfit,
-		verifyAddress: cfg.Placed,
-		checkSpace:    cfg.Room,
+		verifyAddress: cfg.Placed, // checks that a peer is at its configured address
+		checkSpace:    cfg.Room,   // checks that a snapshot fits on the disk
 		onMisdirected: cfg.OnMisdirected,
 		checked:       make(chan raft.RPC),
 		done:          make(chan struct{}),
@@ -259,7 +259,7 @@ func (t *transport) refuse(rpc raft.RPC, err error) {
 		rpc.Respond(nil, err)
 		return
 	}
-	t.log.Warn("an image is refused", "error", err)
+	t.log.Warn("refused a snapshot", "error", err)
 	t.work.Go(func() {
 		_, _ = io.Copy(io.Discard, rpc.Reader) // also returns if the connection closes
 		rpc.Respond(nil, err)

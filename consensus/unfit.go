@@ -16,7 +16,7 @@ const handOverInterval = time.Second
 
 var errSlowDisk = errors.New("the disk is slow")
 
-// held returns an error if Config.Hold currently stops this server from accepting new data.
+// checkAcceptsData returns an error while Config.Hold stops this server from accepting new data.
 func (c *Config) held() error {
 	if c.Hold == nil {
 		return nil
@@ -95,9 +95,9 @@ func (r *Replica) isRejectedByVoters() bool {
 // seconds.
 const rejectionWindow = 5 * time.Second
 
-// standAside disconnects this server long enough for the other voters to elect a new leader. A
-// normal leadership transfer is impossible, because those voters have rejected this server's last
-// entry. The new leader overwrites that entry.
+// disconnectToForceElection disconnects this server long enough for the other voters to elect a new
+// leader. A normal leadership transfer is impossible, because those voters have rejected this
+// server's last entry. The new leader overwrites that entry.
 func (r *Replica) standAside() {
 	r.cfg.Logger.Warn("other voters are rejecting this server's entries; disconnecting temporarily so that they can elect a new leader")
 	r.trans.aside.Cut()

@@ -167,7 +167,7 @@ func (l locale) formatSums(amounts map[string]int64) (texts []string) {
 }
 
 // alertGroupsForListings returns the alerts caused by the given listings. An alert means that an
-// earlier payment would get different advice now.
+// earlier payment would get a different answer now, such as "deny" instead of "allow".
 func (h *searchHandlers) alertGroupsForListings(pc *pageContext, listings []*apiv1.Listing) (groups []*alertGroup, err error) {
 	if h.node.Profile().Role() != roleMember && h.node.Profile().Role() != "" {
 		return nil, nil // nodes store alerts only for member institutions

@@ -60,8 +60,8 @@ func (c *Console) admitInstitution(pc *pageContext) error {
 
 // writeApplicationOrAdmit serves an application file for the applicant to sign. If the user chose
 // "admit", it admits the institution immediately instead, skipping the admission stages. In that
-// case it also saves the commitment opening, a secret record that links the institution's name to
-// its pseudonymous reporter id.
+// case it also saves the secret record that links the institution's name to its pseudonymous
+// reporter id. Package client calls this record an opening.
 func (c *Console) writeApplicationOrAdmit(pc *pageContext, name, fileName string, text []byte) error {
 	key, err := client.ReadPublicKey(fileName, text)
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 )
 
 // alarmsInChinese holds a Chinese explanation for each kind of alarm in node/alarms/kinds.go. An
-// entry applies if the alarm text contains its words field as a substring. The first match wins.
+// alarm gets the explanation of the first entry whose English words appear in its text.
 var alarmsInChinese = []struct{ words, chinese string }{
 	{"not ready: ", "节点未就绪：其应答按数据过期处理，请检查它与其他节点的连接"},
 	{"damage: a listed ", "名单记录损坏、无法读取：相关查询一律应答“拒绝”，节点将自行重建，请检查磁盘"},

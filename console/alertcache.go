@@ -58,8 +58,8 @@ func (g *alertGroup) id() string { return groupID(g.newest) }
 
 func groupID(a *apiv1.Alert) string { return cmp.Or(a.Listing, a.RulesChange) }
 
-// groupAlerts groups alerts by cause, newest group first. It drops a paymentReleased alert if a
-// later alert shows that a listing now applies to the same payment.
+// groupAlerts groups alerts by cause, newest group first. An alert that a stopped payment can now
+// proceed is dropped if a later alert shows that a listing applies to that payment.
 func groupAlerts(alerts []*apiv1.Alert) (groups []*alertGroup) {
 	type payment struct {
 		id, transaction string

@@ -270,8 +270,8 @@ func (c *Console) recordResults(pc *pageContext, group *alertGroup) (string, err
 	return pc.translate("Noted. Payments: %d.", len(results)), nil
 }
 
-// findAlertedDecision handles a transactionID that several payments share. It returns the decision
-// that the group's alerts refer to, or nil if only one payment has that id.
+// disambiguateDecision returns the decision that the group's alerts refer to when several payments
+// share transactionID. If only one payment has that id, there is no ambiguity and it returns nil.
 func (c *Console) findAlertedDecision(ctx context.Context, group *alertGroup, transactionID string) (*apiv1.Decision, error) {
 	decisions, err := c.decisionsWithTransactionID(ctx, transactionID)
 	if err != nil || apiv1.AreOnePayment(decisions) {

@@ -25,15 +25,18 @@ type auditLedger interface {
 	SizeAt(ctx context.Context, checkpoint *audit.SignedCheckpoint, at time.Time) (uint64, error)
 	Entry(ctx context.Context, checkpoint *audit.SignedCheckpoint, index uint64) (*audit.Line, error)
 	Prove(ctx context.Context, index uint64) ([]byte, error)
-	// Then rebuilds the state that the network had at the given ledger size and time. keyFile is
-	// needed only if the token key in use at that time has since been retired.
+	// Then returns the network "as it was then": it rebuilds the state at the given ledger size and
+	// time. keyFile is needed only if the token key in use at that time has since been
+	// retired.
 	Then(ctx context.Context, checkpoint *audit.SignedCheckpoint, size uint64, at time.Time, keyFile string, progress func(done, total uint64)) (restoredNetwork, error)
 	Close()
 }
 
 // restoredNetwork runs payment checks against a past state of the network.
 type restoredNetwork interface {
-	// CheckQuestion may return both an answer and a [*audit.UnknownAnswerError]. In that case the
+	// CheckQuestion runs the payment check that q describes.
+	//
+	// It may return both an answer and a [*audit.UnknownAnswerError]. In that case the
 	// original answer cannot be reconstructed, and the returned answer is based on the data that
 	// still exists.
 	CheckQuestion(ctx context.Context, q *client.Question) (*apiv1.CheckResponse, error)

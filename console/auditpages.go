@@ -21,8 +21,7 @@ type auditNode interface {
 
 func (c *Console) auditPages() routeTable {
 	h := &auditHandlers{Console: c, verifyTask: -1}
-	// openingsPath is the file of institution names, stored next to the profile. It is set only for
-	// the hub and auditors.
+	// Only the hub and auditors have a file of institution names. It is stored next to the profile.
 	if c.openingsPath != "" {
 		h.resultsDir = filepath.Join(filepath.Dir(c.openingsPath), "audit")
 		if fullPath, err := filepath.Abs(h.resultsDir); err == nil { // pages show the full path

@@ -6,7 +6,7 @@ import (
 	"github.com/risknet/risknet/fields"
 )
 
-// chineseTexts maps the English texts of the pages to Chinese.
+// pageTextsInChinese maps the English texts of the pages to Chinese.
 var chineseTexts = mergeMaps(frameInChinese, riskInChinese, complaintsInChinese, hubInChinese, auditInChinese, inboxInChinese, permitsInChinese, partnersInChinese, riskTypeFormInChinese,
 	mergeMaps(tableLabels...))
 
@@ -22,7 +22,7 @@ func mergeMaps(parts ...map[string]string) map[string]string {
 	return all
 }
 
-// frameInChinese translates the text that all pages share.
+// sharedTextsInChinese translates the text that all pages share.
 var frameInChinese = map[string]string{
 	"Skip the menu":         "跳过菜单",
 	"Menu":                  "菜单",
@@ -62,7 +62,7 @@ var frameInChinese = map[string]string{
 	"institution %s":   "机构 %s",
 }
 
-// chineseWords maps protocol terms, such as "step_up", to Chinese.
+// protocolTermsInChinese maps protocol terms, such as "step_up", to Chinese.
 var chineseWords = mergeMaps(checkWordsInChinese, complaintWordsInChinese, ledgerWordsInChinese, inboxWordsInChinese)
 
 var checkWordsInChinese = map[string]string{

@@ -100,7 +100,8 @@ var auditInChinese = map[string]string{
 	"This machine uses the ledger to restore the listings and rules that were in force at the time you choose, and answers with them. The nodes' payment counters are not in the ledger, so the answer leaves them out.": "本机将账本重新执行到该时点，并按当时的名单记录、规则和时间给出节点应有的应答。节点自身统计的交易动态不在账本中，因此不计入。",
 }
 
-// chinesePhrases translates the phrases that package audit uses to describe commands and lost data.
+// auditPhrasesInChinese translates the phrases that package audit uses to describe commands and
+// lost data. The "words" of a listing are its contents.
 var chinesePhrases = map[string]string{
 	"%s as %s":                                 "%s，角色：%s",
 	"%s to %s":                                 "%s 转入阶段：%s",

@@ -10,10 +10,10 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// partnerFaults translates errors about holds and warnings. Nodes running the previous release send
-// these errors in English only, so the English texts must match that release exactly. Newer nodes
-// send their own Chinese translation. Arguments appear in the same order in both languages, unless
-// the Chinese text uses explicit indexes such as %[2]s.
+// legacyPartnerErrors translates errors about holds and warnings. Nodes running the previous
+// release send these errors in English only, so the English texts must match that release exactly.
+// Newer nodes send their own Chinese translation. Arguments appear in the same order in both
+// languages, unless the Chinese text uses explicit indexes such as %[2]s.
 var partnerFaults = []struct{ english, chinese string }{
 	{"id: nobody has allowed this hold, or somebody has refused it since: hold nothing until a person allows it (risknet hold allow). risknet partner accept says what needs no person", "该止付请求尚未批准，或已被拒绝：批准之前请勿止付"},
 	{"change: only %s can do that, which has asked for the hold", "只有发起请求的 %s 可以执行此操作"},
@@ -110,7 +110,7 @@ var partnerFaults = []struct{ english, chinese string }{
 // formatVerbs matches format verbs such as %s.
 var formatVerbs = regexp.MustCompile(`%[a-z]`)
 
-// partnerPatterns returns one regular expression per entry in partnerFaults. Each matches the
+// partnerPatterns returns one regular expression per entry in legacyPartnerErrors. Each matches the
 // English error and captures its arguments.
 var partnerPatterns = sync.OnceValue(func() (list []*regexp.Regexp) {
 	for _, f := range partnerFaults {
@@ -149,7 +149,7 @@ func translatePartnerFault(text string) string {
 // undeliveredReason explains why the latest message about a hold or warning has not reached the
 // partner yet.
 func (l locale) undeliveredReason(message interface {
-	GetWaits() string // why delivery is still pending
+	GetWaits() string // returns the reason that the message is still waiting
 	GetWaitsInChinese() string
 }) string {
 	if !l.chinese {

@@ -1,6 +1,7 @@
 package console
 
 // riskTypeFormInChinese translates the form field that selects merchant or personal risk types.
+// The first text is the label, and the others are the options that follow it.
 var riskTypeFormInChinese = map[string]string{
 	"Numbers of risk types in the file": "文件中的风险类型编号",
 	"ask me if the file lists persons":  "如为个人名单，系统将询问",

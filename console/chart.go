@@ -46,10 +46,10 @@ func (c *column) sum() (n uint64) {
 }
 
 const (
-	textHeight       = 20  // height of the labels below the columns, in pixels
+	axisLabelHeight  = 20  // height of the labels below the columns, in pixels
 	annotationHeight = 14  // height of a column's annotation, in pixels
-	columnWidth      = 0.8 // fraction of its slot that a column fills
-	minHeight        = 0.8 // minimum height of a non-zero part, in pixels
+	columnWidthRatio = 0.8 // fraction of its slot that a column fills
+	minPartHeight    = 0.8 // minimum height of a non-zero part, in pixels
 	partSpacing      = 1.0 // space between two parts, in pixels
 )
 
@@ -58,7 +58,7 @@ func (c *chart) SVG() template.HTML {
 	var svg strings.Builder
 	top, height := 0, c.Height
 	if c.HasScale {
-		top, height = annotationHeight, annotationHeight+c.Height+textHeight
+		top, height = annotationHeight, annotationHeight+c.Height+axisLabelHeight
 	}
 	fmt.Fprintf(&svg, `<svg class="chart%s" height="%d" role="img" aria-label="%s">`, map[bool]string{true: " axis"}[c.HasScale || c.AlignsWithScale], height+1, template.HTMLEscapeString(c.Label))
 	bottom, highest := float64(top+c.Height), uint64(1)
@@ -91,9 +91,9 @@ func (c *column) write(svg *strings.Builder, x, slotWidth, bottom, pixelsPerUnit
 		if p.Count == 0 {
 			continue
 		}
-		height := max(minHeight, float64(p.Count)*pixelsPerUnit)
+		height := max(minPartHeight, float64(p.Count)*pixelsPerUnit)
 		y -= height
-		fmt.Fprintf(svg, `<rect class="%s" x="%s%%" width="%s%%" y="%.1f" height="%.1f"/>`, template.HTMLEscapeString(p.Class), formatPercent(x+slotWidth*(1-columnWidth)/2), formatPercent(slotWidth*columnWidth), y, max(minHeight, height-partSpacing))
+		fmt.Fprintf(svg, `<rect class="%s" x="%s%%" width="%s%%" y="%.1f" height="%.1f"/>`, template.HTMLEscapeString(p.Class), formatPercent(x+slotWidth*(1-columnWidthRatio)/2), formatPercent(slotWidth*columnWidthRatio), y, max(minPartHeight, height-partSpacing))
 	}
 	svg.WriteString(`</g>`)
 	middle := x + slotWidth/2

@@ -32,8 +32,8 @@ func (s *subjectRow) fieldName() string {
 // nothing selected by default.
 type field struct {
 	Name, Label, Value, Example string
-	Type                        string // HTML input type; empty means text
-	Terms                       []string
+	Type                        string   // HTML input type; empty means text
+	Terms                       []string // protocol terms to choose from, such as "step_up"
 	Options                     []option // like Terms, but with labels and no empty default
 	Institutions                []institutionChoice
 	// isAboutPerson puts the risk types for individuals first in a drop-down list of risk types.
@@ -91,7 +91,7 @@ func parseCheckForm(values url.Values) *checkForm {
 	return f
 }
 
-// parseQuestion converts the form into a check request, as `risknet check` does with its flags.
+// toCheckRequest converts the form into a check request, as `risknet check` does with its flags.
 func (f *checkForm) parseQuestion() (*client.Question, error) {
 	question := &client.Question{Explain: true, NoSubjects: f.NoSubjects}
 	values := map[string]string{}

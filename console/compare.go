@@ -54,7 +54,7 @@ func (l locale) diffRuleSets(before, after *rules.Set) *diffView {
 		index := slices.IndexFunc(set.Rules, func(r *rules.Rule) bool { return r.ID == id })
 		return l.termLabel(set.Rules[index].Advice.String()) + ": " + set.Rules[index].When
 	}
-	for _, id := range diff.Removed {
+	for _, id := range diff.Removed { // the page says that such a rule "ends"
 		view.Changes = append(view.Changes, changeRow{id, l.translate("ends"), ruleText(before, id), ""})
 	}
 	for _, id := range diff.Added {

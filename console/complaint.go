@@ -19,9 +19,9 @@ import (
 // decides.
 type complaintView struct {
 	complaintRow
-	Basis             string
+	Basis             string // the reporter's reason for standing by the listing
 	Steps             []complaintStep
-	MissingAnswerText string // what happens if nobody answers
+	MissingAnswerText string // explains what happens if the answer never comes
 	IsHub             bool
 	PossibleAnswers   []option // answers available to this institution now
 	// ReaderField lets the hub share the complaint's encrypted texts with another institution.
@@ -34,7 +34,6 @@ type complaintView struct {
 	KeyNotice    *keyNotice // nil unless the encryption key is missing
 	AccessHint   string     // how to get access to texts that cannot be decrypted
 	DraftID      string     // id of a draft decision that awaits an auditor's signature
-	Refused      string
 	Error        *errorView
 }
 
@@ -118,7 +117,7 @@ func (h *complaintHandlers) showComplaint(pc *pageContext, page *complaintView, 
 		return err
 	}
 	if len(page.PossibleAnswers) > 0 {
-		if page.KeyNotice, err = h.missingKeyNotice(pc, "said"); err != nil { // "said" is the id of the HTML form
+		if page.KeyNotice, err = h.missingKeyNotice(pc, "said"); err != nil { // the answer form has the HTML id "said"
 			return err
 		}
 	}
@@ -272,8 +271,8 @@ func (l locale) describeEffects(complaint *apiv1.Complaint, answer risk.Complain
 	return nil
 }
 
-// falseReportText describes the reporter's penalty, which is n false reports. If the complaint's
-// ground is risk.NoLongerApplies, the listing was originally correct, so the penalty is n-1.
+// penaltyText says that n false reports are counted against the reporter. If the complaint's ground
+// is risk.NoLongerApplies, the listing was originally correct, so one fewer is counted.
 func (l locale) falseReportText(complaint *apiv1.Complaint, n int) string {
 	if complaint.Ground == risk.NoLongerApplies.String() {
 		n--

@@ -77,10 +77,11 @@ func (h *complaintHandlers) confirmAnswer(pc *pageContext, form url.Values, form
 	if answer.AtMost != 0 {
 		strictestAdvice = pc.termLabel(answer.AtMost.String())
 	}
+	// The hidden field "seen" holds the current state, so that sendAnswer can detect a change.
 	page := &confirmAnswerView{ID: complaint.Id, AnswerText: answerOptions[index].Text, Effects: pc.describeEffects(complaint, answer, strictestAdvice), Note: message.Text, Papers: prefilled.Papers, Error: pc.explainError(formErr),
 		HiddenFields: []field{{Name: "act", Value: form.Get("act")}, {Name: "note", Value: message.Text}, {Name: "seen", Value: complaint.State}, {Name: "receipt", Value: prefilled.Receipt}}}
 	for _, p := range page.Papers {
-		page.HiddenFields = append(page.HiddenFields, field{Name: "kept", Value: p.JSON}) // read by parseHiddenPapers
+		page.HiddenFields = append(page.HiddenFields, field{Name: "kept", Value: p.JSON}) // carries an attached file over to the next form
 	}
 	if page.Note != "" || len(page.Papers) > 0 {
 		sealer, err := client.NewSealer(pc.Context(), h.node)
@@ -104,8 +105,8 @@ func (h *complaintHandlers) confirmAnswer(pc *pageContext, form url.Values, form
 	return pc.render(status, "complaintact.html", "Confirm your answer", "", page)
 }
 
-// readersWithoutKey returns display names for the institutions in reporters, a list of reporter
-// ids. These institutions are meant to read a text but have no encryption key.
+// readerDisplayNames converts the reporter ids of a text's readers to display names, such as "the
+// hub". The result is sorted and has no duplicates.
 func (l locale) readersWithoutKey(sealer *client.Sealer, reporters []string, filer string) (names []string) {
 	for _, reporter := range reporters {
 		name := l.translate("the reporter of the listing")
@@ -383,7 +384,7 @@ func (h *complaintHandlers) parseDecisionDraft(pc *pageContext, page *countersig
 			}
 		}
 	}
-	_, page.Comment = client.ParseCommitmentOpenings(draft.Comment) // strips the appended lines that name institutions
+	_, page.Comment = client.ParseCommitmentOpenings(draft.Comment) // omit the lines that map reporter ids to names
 	encodedText, err := json.Marshal(text)
 	page.DraftJSON = string(encodedText)
 	return draft, err

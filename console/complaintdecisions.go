@@ -7,7 +7,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// isDecision reports whether an answer to a complaint is a decision by the hub.
+// isHubDecision reports whether an answer to a complaint is the hub's ruling on it.
 func isDecision(a risk.ComplaintAnswer) bool {
 	return a.Act == risk.Uphold || a.Act == risk.Amend || a.Act == risk.Overturn
 }

@@ -16,7 +16,7 @@ import (
 func lastDeadline(complaint *apiv1.Complaint, holidays *risk.Holidays) (due int64, isUpperBound bool) {
 	openedAt := complaint.Steps[0].AtMs
 	due = holidays.AddDays(openedAt, risk.AnswerDays)
-	waitedForReporter, papersDue := complaint.State == risk.Lapsed.String(), int64(0)
+	waitedForReporter, documentsDue := complaint.State == risk.Lapsed.String(), int64(0)
 	for _, step := range complaint.Steps[1:] {
 		switch step.Act {
 		case risk.ConfirmListing.String(): // the reporter confirmed the listing, so the hub's deadline starts
@@ -24,10 +24,10 @@ func lastDeadline(complaint *apiv1.Complaint, holidays *risk.Holidays) (due int6
 		case risk.Concede.String():
 			waitedForReporter = true
 		case risk.AskPapers.String(): // a request for documents extends the deadline
-			waitedForReporter, papersDue = true, holidays.AddDays(step.AtMs, risk.PapersDays)
-			due += papersDue - step.AtMs
+			waitedForReporter, documentsDue = true, holidays.AddDays(step.AtMs, risk.PapersDays)
+			due += documentsDue - step.AtMs
 		case risk.SendPapers.String(): // the unused part of the extension is removed
-			due -= papersDue - step.AtMs
+			due -= documentsDue - step.AtMs
 		}
 	}
 	if !waitedForReporter {
@@ -44,6 +44,8 @@ func closingTime(complaint *apiv1.Complaint) int64 {
 	// because they can follow the closing step.
 	for i, step := range slices.Backward(complaint.Steps) {
 		switch {
+		// Reaching the opening step means that there is no closing step. A lapsed complaint is
+		// closed by an automatic step, whose Act is empty, so any other step does not count.
 		case i == 0 || complaint.State == risk.Lapsed.String() && step.Act != "" && step.Act != risk.ShareKeys.String():
 			return 0
 		case step.Act != risk.ShareKeys.String():
@@ -54,7 +56,7 @@ func closingTime(complaint *apiv1.Complaint) int64 {
 }
 
 // addLastDeadline sets the deadline in the row of a closed complaint. If the deadline was missed,
-// it also sets TimeLeft to the delay.
+// it also sets TimeLeft to a text such as "was late by 2 days".
 func (r *complaintRow) addLastDeadline(l locale, complaint *apiv1.Complaint, holidayPeriods []*apiv1.ClosedPeriod) {
 	closedAt := closingTime(complaint)
 	if complaint.WaitsFor != "" || closedAt == 0 {

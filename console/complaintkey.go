@@ -39,8 +39,7 @@ func (h *complaintHandlers) missingKeyNotice(pc *pageContext, form string) (*key
 	return nil, nil
 }
 
-// errNoHubKey replaces [client.ErrNoHubKey], whose message is written for the command line. An
-// objection is a customer's request to review a listing.
+// errNoHubKey replaces [client.ErrNoHubKey], whose message is written for the command line.
 var errNoHubKey = newPageError("清算机构尚未登记加密密钥，暂时无法接收异议；请联系清算机构在其控制台“异议申诉”页面生成密钥，然后重试",
 	"the hub has no sealing key yet, so it cannot receive objections; ask the hub to create a key on the Complaints page of its console, then try again")
 

@@ -128,7 +128,7 @@ func (h *complaintHandlers) showObjectionForm(pc *pageContext, form url.Values, 
 	for _, g := range groundLabels {
 		page.Grounds = append(page.Grounds, option{g.Name, pc.translate(g.Label)})
 	}
-	if page.KeyNotice, err = h.missingKeyNotice(pc, "said"); err != nil { // "said" is the id of the HTML form
+	if page.KeyNotice, err = h.missingKeyNotice(pc, "said"); err != nil { // the objection form has the HTML id "said"
 		return err
 	}
 	hubKeyErr, err := h.checkHubKey(pc)

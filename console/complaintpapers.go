@@ -28,7 +28,7 @@ const (
 	maxNoteSize = 4 << 10
 )
 
-// hiddenPaper carries a paper's name and hash over to the next form, so that the user need not
+// paperFormField carries a paper's name and hash over to the next form, so that the user need not
 // select the file again. JSON is the value of the hidden field.
 type hiddenPaper struct {
 	client.DocumentInfo

@@ -11,7 +11,8 @@ import (
 
 // receiptSuffix marks an answer option that must be forwarded through the hub. When the hub files a
 // complaint on an institution's behalf, that institution cannot submit answers directly. Instead,
-// it sends them to the hub with the complainant's receipt, a secret code that authorizes them.
+// it sends them to the hub with the complainant's receipt. This secret code proves that the
+// institution acts for the complainant.
 const receiptSuffix = " receipt"
 
 // answersNeedingReceipt returns the answers that must be forwarded through the hub. The option to

@@ -272,6 +272,8 @@ func (h *complaintHandlers) readComplaints(pc *pageContext) (rows []complaintRow
 		filter.Limit = maxCSVRows
 		next, err := h.node.Complaints(pc.Context(), filter, func(page *apiv1.ListComplaintsResponse) error {
 			for _, c := range page.Complaints {
+				// A member's second filter matches all complaints that await documents. Keep only
+				// those that we filed about another institution's listing.
 				if i != 0 && !showsClosedComplaints(pc) && (c.Filer != ownReporter || c.Reporter == ownReporter) {
 					continue
 				}
@@ -339,8 +341,8 @@ func (h *complaintHandlers) findByReceipt(pc *pageContext) error {
 	return pc.redirect("complaints/" + id.String() + "?shown=1")
 }
 
-// receiptError replaces a permanent call error with an explanation of why a receipt might match no
-// complaint. Other errors are returned unchanged.
+// receiptError explains why a receipt might match no complaint if the node has rejected the lookup.
+// Temporary failures and other errors are returned unchanged.
 func (l locale) receiptError(err error) error {
 	if call, ok := errors.AsType[*client.CallError](err); ok && !call.Temporary() {
 		return errors.New(l.translate("receipt: no complaint has this receipt. Check the digits. If they are right, either the hub has not opened the complaint yet (that takes a few days), or the complaint ended more than half a year ago"))
