@@ -132,7 +132,7 @@ func (c *Console) alertsPage(pc *pageContext) error {
 }
 
 // addCurrentStates looks up each group's listing and copies its state and note into views. Any
-// lookup still unfinished after pageWait is abandoned.
+// lookup still unfinished after slowDataTimeout is abandoned.
 func (c *Console) addCurrentStates(pc *pageContext, groups []*alertGroup, views []alertView) {
 	ctx, cancel := context.WithTimeout(pc.Context(), pageWait)
 	defer cancel()

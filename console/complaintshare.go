@@ -23,8 +23,8 @@ func (h *complaintHandlers) possibleReaders(pc *pageContext, complaint *apiv1.Co
 	return readers, err
 }
 
-// institutionsWithKeys returns the live institutions that have registered an encryption key. It
-// excludes the hub.
+// institutionsWithKeys returns the fully admitted institutions that have registered an encryption
+// key. It excludes the hub.
 func (h *complaintHandlers) institutionsWithKeys(pc *pageContext, hub string) (auditors, others []institutionChoice, err error) {
 	institutions, err := h.node.Institutions(pc.Context())
 	if err != nil {
@@ -94,6 +94,6 @@ func (h *complaintHandlers) shareTextsWith(pc *pageContext, complaint *apiv1.Com
 	if err != nil {
 		return 0, err
 	}
-	// Sharing is a step of the complaint, and is submitted in the same way as an answer.
+	// Sharing is recorded in the complaint's history, so it is submitted like a reply.
 	return pc.submitComplaintAnswer(author, shareStep)
 }

@@ -37,7 +37,7 @@ type Console struct {
 	pages http.Handler
 
 	// openingsPath is the path of openings.txt, which maps pseudonymous reporter ids to institution
-	// names. It is empty for members, which are not allowed to see the names.
+	// names. The path is empty unless the user's role may see those names.
 	openingsPath string
 	profilePath  string      // path of the profile; empty if unknown
 	isDemo       bool        // see [Console.MarkDemo]
@@ -59,8 +59,8 @@ type Console struct {
 	alerts               alertCache
 	identifiers          knownIdentifiers
 	ruleSets             sync.Map      // maps a version to its ruleSet; a published set never changes
-	trialSummaries       sync.Map      // summary of each rule set's last trial, keyed by the set's SHA-256
-	todayCounter         ledgerCounter // events for the hub's start page
+	trialSummaries       sync.Map      // maps a rule set's SHA-256 to the summary of its last test on past payments
+	todayCounter         ledgerCounter // counts ledger events for the hub's start page
 	weeklyCounter        ledgerCounter // new listings per institution and week
 	nodeStatus           nodeStatusCache
 	outages              outageTracker

@@ -21,7 +21,7 @@ func idCell(id string) string {
 	return "'" + id
 }
 
-// csvName returns the file name of a download. The name shows if rows are missing.
+// csvName returns the file name of a download. It adds "-incomplete" if rows are missing.
 func csvName(name string, isPartial bool) string {
 	if isPartial {
 		return name + "-incomplete"

@@ -21,7 +21,7 @@ type factsView struct{ SubjectName, Facts string }
 func (c *Console) decisionPage(pc *pageContext) error { return c.showDecision(pc, "", nil) }
 
 // decisionFromURL fetches the decision whose id is in the request path. A decision is the stored
-// record of a check's answer.
+// result of a payment's risk check.
 func (c *Console) decisionFromURL(pc *pageContext) (*apiv1.Decision, error) {
 	id := pc.PathValue("id")
 	if _, err := hex.DecodeString(id); err != nil {
@@ -57,8 +57,8 @@ func factsText(facts *apiv1.Facts) string {
 	return strings.Join(parts, ", ")
 }
 
-// recordOutcome handles the form that records how a payment ended. A payment that was checked
-// several times has several decisions.
+// recordOutcome handles the form that records how a payment ended. If the payment was checked
+// several times, the outcome applies to all of its decisions.
 func (c *Console) recordOutcome(pc *pageContext) error {
 	if err := pc.ParseForm(); err != nil {
 		return errUnreadableForm

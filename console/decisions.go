@@ -128,7 +128,7 @@ func (pc *pageContext) explainMissingDecisions(request *apiv1.ListDecisionsReque
 	if results.lastResponse.LeftOut > 0 {
 		gaps = append(gaps, pc.translate("Answers from this period that were not stored: %d. A node was too busy, or its disk was full.", results.lastResponse.LeftOut))
 	}
-	// Decisions with the advice "allow" can be retained for a different period than the others.
+	// Decisions that allowed a payment can have their own retention period.
 	switch allowKeptSince, othersKeptSince := results.lastResponse.AllowedFromMs, results.lastResponse.AdvisedFromMs; {
 	case results.lastResponse.KeptFromMs <= request.FromMs:
 	case allowKeptSince > 0 && othersKeptSince > 0:

@@ -40,7 +40,7 @@ type signerView struct {
 
 type draftsView struct {
 	Rows           []draftRow
-	SentLedgerSize string // ledger size after the user has sent a draft
+	SentLedgerSize string // size of the ledger, shown to confirm that a draft was sent
 	Error          *errorView
 	pager
 }
@@ -126,7 +126,7 @@ func (r *draftRow) addSigners(pc *pageContext, draft *client.CommandDraft, ownKe
 	}
 	signedKeys, missingKeys := draft.Signers()
 	r.SignedBy, r.MissingSigners = signerViews(signedKeys), signerViews(missingKeys)
-	_, r.Comment = client.ParseCommitmentOpenings(draft.Comment) // strips the appended lines that name institutions
+	_, r.Comment = client.ParseCommitmentOpenings(draft.Comment) // drops the institution names that draftComment appended
 	r.IsFullySigned, r.NeedsOwnSignature = len(missingKeys) == 0, slices.ContainsFunc(r.MissingSigners, func(s signerView) bool { return s.IsInProfile })
 	r.ExpiresMS, r.TimeLeft = draft.EndsAt().UnixMilli(), pc.timeLeftText(wallclock.Until(draft.EndsAt()))
 }
@@ -173,7 +173,7 @@ type draftView struct {
 	CommandsHash   string
 	Subject        subjectRow
 	SubjectOptions subjectOptions
-	HasOnlyTokens  bool // subjects appear only as hashes, not in clear text
+	HasOnlyTokens  bool // subjects appear only as keyed hashes, called tokens
 	PageError      *errorView
 	AwaitsOthers   bool // the user has signed and is waiting for others
 	HasSeveralKeys bool // the profile has several keys
@@ -182,8 +182,8 @@ type draftView struct {
 // draftEffect describes the effect of one command in a draft.
 type draftEffect struct {
 	effectView
-	// OwnTrial is set only for a command that activates new rules. It is the result of replaying
-	// past payments against those rules in this console.
+	// OwnTrial is the result of the user's own test of new rules on past payments. It is set only
+	// if the command activates those rules.
 	OwnTrial string
 }
 
@@ -336,8 +336,8 @@ func (c *Console) handleDraft(pc *pageContext) error {
 	return pc.redirect("drafts/" + draft.ID().String())
 }
 
-// signDraft signs a draft, sends it, or both, depending on action. It returns the ledger size after
-// sending, or zero if nothing was sent.
+// signOrSendDraft signs a draft, sends it, or both, depending on action. It returns the ledger size
+// after sending, or zero if nothing was sent.
 func (c *Console) signDraft(pc *pageContext, draft *client.CommandDraft, subject subjectRow, action string) (size uint64, err error) {
 	if _, _, err := c.explainDraft(pc, draft, subject, nil); err != nil {
 		return 0, err

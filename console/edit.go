@@ -21,7 +21,7 @@ import (
 // editView is the rule set editor, including any problems found in the text.
 type editView struct {
 	Source         string
-	IsCompiled     bool
+	IsCompiled     bool     // compilation was attempted; see Problems for the result
 	MergedRules    []string // ids of rules that were merged into the active set
 	Problems       []ruleProblem
 	Warnings       []ruleProblem
@@ -186,8 +186,8 @@ func (c *Console) publishSource(pc *pageContext, source []byte) (uint32, error) 
 	if err != nil {
 		return 0, err
 	}
-	// Personal numbers in comments are masked when a rule set is published. The published text can
-	// therefore have a different hash.
+	// Publishing masks personal numbers in comments, which changes the text's hash. Store the
+	// trial's summary under the new hash too.
 	if summary, ok := c.trialSummaries.Load(sha256.Sum256(source)); ok {
 		published, err := c.node.RuleSource(pc.Context(), version)
 		if err != nil {

@@ -18,7 +18,7 @@ type entryKind struct {
 	plural          phrase        // text for several entries; %d is their count
 	button          phrase        // text of the button
 	defaultDeadline time.Duration // time allowed if an entry has no deadline of its own
-	hasOwnRows      bool          // list the first few entries individually
+	hasOwnRows      bool          // the first few entries each get their own row
 }
 
 // phrase is a text in English and Chinese.
@@ -48,12 +48,13 @@ type entryTopic struct {
 }
 
 var (
-	holdTopic     = &entryTopic{"holds", phrase{"Hold request", "止付请求"}, phrase{}}
-	escrowTopic   = &entryTopic{"escrows", phrase{"Escrow", "资金监管"}, phrase{}}
-	warningTopic  = &entryTopic{"warnings", phrase{"Partner warning", "风险交易通知"}, phrase{}}
+	holdTopic    = &entryTopic{"holds", phrase{"Hold request", "止付请求"}, phrase{}}
+	escrowTopic  = &entryTopic{"escrows", phrase{"Escrow", "资金监管"}, phrase{}}
+	warningTopic = &entryTopic{"warnings", phrase{"Partner warning", "风险交易通知"}, phrase{}}
+	// lookBackTopic covers payments that went through ("passed") before their payee was listed.
 	lookBackTopic = &entryTopic{"passed", phrase{"Look-back", "回溯预警"}, phrase{"Delay settlement of any payments that have not settled yet", "尚未结算的交易请暂缓结算"}}
 	// waitingComplaintTopic is complaintTopic with a reminder of the deadline.
-	waitingComplaintTopic = &entryTopic{"complaints", phrase{"Complaint", "异议申诉"}, phrase{"A missed deadline weakens the listing", "逾期未处理，该报送效力将降低"}}
+	waitingComplaintTopic = &entryTopic{"complaints", phrase{"Complaint", "异议申诉"}, phrase{"If you miss the deadline, the listing has less effect", "逾期未处理，该报送效力将降低"}}
 	complaintTopic        = &entryTopic{"complaints", waitingComplaintTopic.badge, phrase{}}
 	customerTopic         = &entryTopic{"customers", phrase{"Your customers", "本机构客户"}, phrase{}}
 	linkTopic             = &entryTopic{"links", phrase{"Moved merchants", "商户关联"}, phrase{}}
@@ -87,14 +88,14 @@ var entryKinds = []entryKind{
 	{"holds_conceded", holdTopic, phrase{"Holds were withdrawn after a successful complaint", "异议成立，止付请求已撤回"}, phrase{"Holds were withdrawn after %d successful complaints", "%d 起异议成立，止付请求已撤回"}, viewButton, sevenDays, true},
 	{"payments_passed", lookBackTopic, phrase{"%d payments passed before the payee was listed", "收款方被列入名单前已通过 %d 笔交易"}, phrase{"%d payees were listed after payments had passed", "%d 个收款方在交易通过后被列入名单"}, viewButton, threeHours, false},
 	{"warning_received", warningTopic, phrase{"A partner warns of %d orders", "合作机构提示风险订单 %d 笔"}, phrase{"%d warnings from partners await an answer", "%d 份合作机构风险通知待答复"}, answerButton, twelveHours, true},
-	{"holds_not_theirs", holdTopic, phrase{"A partner asks for holds on orders that its customers have not paid", "合作机构请求止付的订单并非其客户支付"}, phrase{"%d partners ask for holds on orders that their customers have not paid", "%d 家合作机构请求止付的订单并非其客户支付"}, viewButton, twelveHours, false},
+	{"holds_not_theirs", holdTopic, phrase{"A partner asks for holds on orders that were not paid by its customers", "合作机构请求止付的订单并非其客户支付"}, phrase{"%d partners ask for holds on orders that were not paid by their customers", "%d 家合作机构请求止付的订单并非其客户支付"}, viewButton, twelveHours, false},
 	{"escrow_possible", escrowTopic, phrase{"You can withhold a reported merchant's funds until delivery", "可对一个被报送的商户启动资金监管"}, phrase{"You can withhold funds from %d merchants until delivery", "可对 %d 个被报送的商户启动资金监管"}, decideButton, threeHours, false},
 	{"escrow_decide", escrowTopic, phrase{"Decide about %d orders in an escrow", "%d 笔监管订单待决定"}, phrase{"%d escrows await your decision", "%d 项资金监管待决定"}, decideButton, twelveHours, true},
 	{"escrow_expiring", escrowTopic, phrase{"An escrow ends soon, because its listings expire", "名单记录即将到期，一项资金监管将随之结束"}, phrase{"%d escrows end soon, because their listings expire", "名单记录即将到期，%d 项资金监管将随之结束"}, viewButton, twelveHours, false},
 	{"escrow_due", escrowTopic, phrase{"Pay out or return the funds for %d orders in an escrow", "%d 笔监管订单待结算或退回"}, phrase{"%d escrows have orders to pay out or return", "%d 项资金监管有订单待结算或退回"}, viewButton, twelveHours, false},
 	{"escrow_ended", escrowTopic, phrase{"An escrow has ended: the merchant gets its money", "一项资金监管已结束：资金应结算给商户"}, phrase{"%d escrows have ended: the merchants get their money", "%d 项资金监管已结束：资金应结算给商户"}, viewButton, twelveHours, false},
 	{"escrow_suspended", escrowTopic, phrase{"An escrow is suspended and accepts no new orders", "一项资金监管已暂停，不再接收新订单"}, phrase{"%d escrows are suspended and accept no new orders", "%d 项资金监管已暂停，不再接收新订单"}, viewButton, twelveHours, false},
-	{"escrow_needs_merchant", escrowTopic, phrase{"Specify the merchant for an escrow again", "请重新指定资金监管的商户"}, phrase{"Specify the merchants for %d escrows again", "请重新指定 %d 项资金监管的商户"}, viewButton, twelveHours, false},
+	{"escrow_needs_merchant", escrowTopic, phrase{"The token key has changed: enter an escrow's merchant again", "请重新指定资金监管的商户"}, phrase{"The token key has changed: enter the merchants of %d escrows again", "请重新指定 %d 项资金监管的商户"}, viewButton, twelveHours, false},
 	{"complaint_waits", waitingComplaintTopic, phrase{"A complaint about a report needs your response", "一起异议申诉待处理"}, phrase{"%d complaints about reports need your response", "%d 起异议申诉待处理"}, answerButton, twelveHours, true},
 	{"complaint_late", complaintTopic, phrase{"Your response to a complaint is overdue", "一起异议申诉逾期未处理"}, phrase{"Overdue complaints that need your response: %d", "%d 起异议申诉逾期未处理"}, answerButton, oneMinute, true},
 	{"complaints_passed", complaintTopic, phrase{"Institutions have forwarded complaints to you", "有机构提交的异议申诉待受理"}, phrase{"Institutions have forwarded complaints to you", "有机构提交的异议申诉待受理"}, openButton, twelveHours, false},

@@ -31,7 +31,7 @@ type escrowView struct {
 	pager
 	Facts              []option   // label and value pairs
 	SumRows, OrderRows [][]string // the first row holds the column titles
-	HasExcess          bool       // an order's funds may have been transferred twice
+	HasExcess          bool       // an order's transfers overlap, so funds may have moved twice
 	CanDecide          bool
 	Form               url.Values // the submitted form, shown again after an error
 	Notice             string

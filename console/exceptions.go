@@ -21,8 +21,7 @@ import (
 
 const (
 	// maxExceptionsToRead limits how many exceptions a page reads. An exception overrides the
-	// network's advice about one identifier, on the institution's own nodes only. Exceptions
-	// created by an import are skipped, because they expire with their listings.
+	// network's advice about one identifier, on the institution's own nodes only.
 	maxExceptionsToRead = 10_000
 	// maxComparedExceptions limits how many exceptions a page compares with the current listings.
 	maxComparedExceptions = 200
@@ -45,14 +44,14 @@ type exceptionsView struct {
 type exceptionRow struct {
 	Kind, Advice, Comment, ExtendURL, EndURL string
 	ExpiresMS                                int64
-	ClearedMS                                int64 // when the subject's last listing was withdrawn, or 0
+	ClearedMS                                int64 // when the subject was cleared by the withdrawal of its last listing, or 0
 	IsIneffective                            bool  // the key used to compute its tokens has been retired
 
 	override *apiv1.Override
 }
 
-// readExceptions returns the exceptions that were not created by an import. They are sorted by
-// [exceptionRow.rank] and then by expiry.
+// readExceptions returns the exceptions, sorted by [exceptionRow.rank] and then by expiry. It skips
+// those created by an import, because they expire with their listings.
 func (c *Console) readExceptions(pc *pageContext) (rows []exceptionRow, hasMore, isPartial bool, err error) {
 	exceptions, hasMore, err := c.node.OverridesWithoutListing(pc.Context(), maxExceptionsToRead) // skips exceptions created by imports
 	if err != nil {
@@ -98,8 +97,8 @@ func exceptionSubject(exception *apiv1.Override) string {
 	return encodeSubject(s)
 }
 
-// compareWithListings sets ClearedMS in each row whose subject is no longer listed after a
-// withdrawal. Such an exception is probably obsolete. isPartial is true if some rows were left
+// compareWithListings sets ClearedMS in each row whose subject has had its last listing
+// withdrawn. Such an exception is probably obsolete. isPartial is true if some rows were left
 // unchecked because of the row limit or a timeout.
 func (c *Console) compareWithListings(pc *pageContext, rows []exceptionRow) (isPartial bool, err error) {
 	ctx, cancel := context.WithTimeout(pc.Context(), pageWait)

@@ -59,9 +59,9 @@ func (l locale) explainError(err error) *errorView {
 	return view
 }
 
-// newErrorView converts err to an errorView, and returns nil if err is nil. On Chinese pages, it
-// translates messages found in the translation catalogue, or adds a hint for a failed call or a
-// refused command.
+// baseErrorView returns the view that explainError then refines, or nil if err is nil. On Chinese
+// pages, it translates messages found in the translation catalogue, or adds a hint for a failed
+// call or a refused command.
 func (l locale) newErrorView(err error) *errorView {
 	if err == nil {
 		return nil

@@ -91,12 +91,12 @@ func (pc *pageContext) replaceFieldNames(page []byte) []byte {
 		if !hasStart || !hasEnd {
 			return append(out, page...)
 		}
-		hasEnglishSentence := pc.chinese && bytes.Contains(message, []byte("</p><p>")) // English text above a Chinese hint is left unchanged
+		isBilingual := pc.chinese && bytes.Contains(message, []byte("</p><p>")) // if so, only the Chinese paragraph is rewritten
 		out = append(append(out, before...), errorStartTag...)
 		out = append(out, fieldErrorPrefix.ReplaceAllFunc(message, func(prefix []byte) []byte {
 			parts := fieldErrorPrefix.FindSubmatch(prefix)
 			label := findLabel(string(parts[2]))
-			if label == "" || hasEnglishSentence && string(parts[3]) == ": " {
+			if label == "" || isBilingual && string(parts[3]) == ": " {
 				return prefix
 			}
 			if string(parts[3]) == "：" {

@@ -12,8 +12,8 @@ import (
 )
 
 // findForwardedObjection returns the inbox entry for an objection that this institution forwarded
-// to the hub, or nil. The hub later creates a complaint from the objection. Until then, the inbox
-// entry is the only record.
+// to the hub, or nil. An objection is a subject's request to review its listing. It becomes a
+// complaint when the hub opens it. Until then, the inbox entry is the only record.
 func (c *Console) findForwardedObjection(ctx context.Context, complaintID string) *apiv1.InboxEntry {
 	if _, tab := c.findMenuEntry("inbox"); tab == "" || complaintID == "" {
 		return nil

@@ -96,7 +96,8 @@ func (g *guard) admit(w http.ResponseWriter, r *http.Request) bool {
 	return true
 }
 
-// isAdmitted reports whether the request carries the cookie and was not triggered by another site.
+// isFromOwnBrowser reports whether the request carries the cookie and was not triggered by another
+// site.
 func (g *guard) isAdmitted(r *http.Request) bool {
 	if origin := r.Header.Get("Origin"); origin != "" && origin != "http://"+g.address {
 		return false

@@ -69,7 +69,7 @@ func (n *entryCounts) add(kind string, refused bool) {
 	}
 }
 
-// countPart returns a headline part that reports n events, or nil if n is zero.
+// partForCount returns a headline part that reports n events, or nil if n is zero.
 func (pc *pageContext) countPart(n int, text phrase, page string) []headlinePart {
 	if n == 0 {
 		return nil

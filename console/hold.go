@@ -28,7 +28,7 @@ func amountCell(minor int64, currency string) string {
 // institution is called the partner.
 type holdView struct {
 	holdRow
-	RequestedAmount string
+	RequestedAmount string // may exceed the amount actually held
 	TrackRecord     string // how the partner's earlier requests turned out
 	DeliveryProblem string // why the latest message is still undelivered
 	Steps           []partnerStep
@@ -37,7 +37,7 @@ type holdView struct {
 	RepeatURL       string // URL of a form that repeats the request, or empty
 	Error           *errorView
 
-	Root           string // secret prefix of all links
+	Root           string // the console's root path, a secret that prefixes all links
 	Summary        string // the request in one sentence
 	ExpandedForm   string // action of the form that was just submitted
 	PaymentURL     string // empty if the payment was not found

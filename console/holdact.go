@@ -166,8 +166,8 @@ func (c *Console) answerHold(pc *pageContext, hold *apiv1.Hold, act string, form
 	return err
 }
 
-// The page replaces a prefix such as "reason:" with the field's label. If a verb follows, the
-// label becomes the subject of the sentence.
+// Errors for invalid form input. The page replaces each prefix with the field's label, so that
+// "reason: is missing" reads as a sentence.
 var (
 	errInvalidDate   = newPageError("日期无法识别，请按 2026-12-31 填写", "until: invalid date; use the format 2026-12-31")
 	errNoReason      = newPageError("请选择原因", "reason: is missing; choose one")

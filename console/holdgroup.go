@@ -100,7 +100,7 @@ func (c *Console) answerHoldGroup(pc *pageContext) error {
 	}
 	request := &apiv1.AnswerHoldGroupRequest{Group: form.Get("group"), Answer: form.Get("act"), Reason: form.Get("all-reason"), Words: strings.TrimSpace(form.Get("all-words")),
 		Count: uint32(count), Amount: amount}
-	err := errNoReason // returned only for a refusal without a reason
+	err := errNoReason // a refusal is sent only if it has a reason
 	if request.Answer != partner.Refused || request.Reason != "" {
 		_, err = node.AnswerHoldGroup(pc.Context(), request)
 	}

@@ -43,7 +43,7 @@ func (c *Console) showAskHold(pc *pageContext, values url.Values, summary []stri
 	return pc.render(status, "holdask.html", "Ask for a hold", "holds/ask", page)
 }
 
-// askHold shows a summary of the request, and sends the request once the user confirms.
+// submitHoldRequest shows a summary of the request, and sends the request once the user confirms.
 func (c *Console) askHold(pc *pageContext) error {
 	if err := pc.ParseForm(); err != nil {
 		return errUnreadableForm

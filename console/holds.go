@@ -30,6 +30,7 @@ type holdRow struct {
 }
 
 func (l locale) newHoldRow(h *apiv1.Hold) holdRow {
+	// A holdRank below 2 means that this institution must act.
 	text := func(name string) string { return l.format(fields.Hold.Text(h, name)) }
 	row := holdRow{Hold: h, StateText: text("state"), ReasonText: text("reason"), RiskType: text("code"), DirectionText: text("direction"), AmountText: l.formatMoney(cmp.Or(h.Held, h.Amount), h.Currency), NextStep: text("next"), IsOurTurn: holdRank(h) < 2}
 	_, row.DeadlineMS = fields.NextStep(h)
@@ -78,8 +79,8 @@ func (l locale) enumOptions(values fields.EnumValues, options ...option) []optio
 	return options
 }
 
-// allowedStates converts the value of the "state" filter to a list of states. An empty value yields
-// openStates. "all" yields nil, which matches every state.
+// statesForFilter converts the value of the "state" filter to a list of states. An empty value
+// yields openStates. "all" yields nil, which matches every state.
 func allowedStates(name string, openStates ...string) []string {
 	switch name {
 	case "":
@@ -221,7 +222,7 @@ func (c *Console) showHolds(pc *pageContext, values url.Values, groupErr error) 
 	if err == nil {
 		holds = holds[page.from:page.to]
 	}
-	if err == nil && (query.Get("group") == "" || query.Get("open") != "") { // with a group selected, show a hold only on request
+	if err == nil && (query.Get("group") == "" || query.Get("open") != "") { // a group's page preselects no hold
 		page.Selected, err = c.selectedHoldView(pc, query.Get("open"), holds)
 	}
 	if err == nil {

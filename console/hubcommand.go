@@ -54,7 +54,7 @@ type hubCommand struct {
 func (cmd *hubCommand) valuesHash() string {
 	hash := sha256.New()
 	for _, f := range cmd.hiddenFields {
-		if f.Name != "quorate" { // "quorate" only records that cosigners are needed
+		if f.Name != "quorate" { // skip the flag that means "needs cosigners"
 			fmt.Fprintf(hash, "%q=%q\n", f.Name, f.Value)
 		}
 	}
@@ -126,7 +126,7 @@ func (c *Console) newExplainer(pc *pageContext, subjects ...*explain.Subject) (*
 }
 
 type hubCommandView struct {
-	Effect      effectView // its Summary is empty until Fields are filled in
+	Effect      effectView // has no summary while the form is incomplete
 	FormURL     string
 	ValuesHash  string  // see [hubCommand.valuesHash]
 	Fields      []field // editable fields
@@ -264,7 +264,8 @@ func (c *Console) findCosignerSet(pc *pageContext, author *client.Author) (set c
 	return set, nil
 }
 
-// cosigners returns the keys that must sign after author, or nil if author's own keys suffice.
+// selectedCosigners returns the keys that must sign after author, or nil if author's own keys
+// suffice.
 func (c *Console) cosigners(pc *pageContext, author *client.Author) ([]risk.ID, error) {
 	cosignerKeys, err := c.findCosignerSet(pc, author)
 	if err != nil || cosignerKeys.missingCount <= 0 {

@@ -54,7 +54,7 @@ func (pc *pageContext) largeReportParts(lastDay *newestEntries) []headlinePart {
 func (pc *pageContext) hubHeadline(page *todayView, yesterday *dayTotals, lastDay *newestEntries) *headline {
 	now := pc.now()
 	since := now.Add(-24 * time.Hour).UnixMilli()
-	if page.StatusAtMS == 0 { // the node status is not in yet; a node that is down delays it
+	if page.StatusAtMS == 0 { // still waiting for the node status, which is slow if a node is down
 		page.isLoading = page.isLoading || pc.console.nodeStatus.isRefreshing()
 		return nil
 	}
@@ -62,8 +62,8 @@ func (pc *pageContext) hubHeadline(page *todayView, yesterday *dayTotals, lastDa
 		page.isLoading = true
 		return nil
 	}
-	// The counts must cover the full 24 hours. CountedFromMS and CountedUntilMS mark the ends of a
-	// partial count, so both are zero when counting is complete.
+	// The counts must cover the full 24 hours. CountedFromMS and CountedUntilMS are both zero once
+	// counting has finished.
 	if page.SinceMS > since || page.CountedFromMS+page.CountedUntilMS != 0 || page.Error != nil {
 		return nil
 	}
@@ -85,7 +85,7 @@ func (pc *pageContext) hubHeadline(page *todayView, yesterday *dayTotals, lastDa
 		}
 	}
 	outageParts, usualParts := pc.outageParts(page.nodes, since), pc.ruleChangeParts(entryKindCounts)
-	if len(outageParts) == 0 { // the text says "now", because earlier outages may be unknown
+	if len(outageParts) == 0 { // the console may have missed earlier outages, so describe only the present
 		usualParts = slices.Insert(usualParts, 0, headlinePart{Text: pc.localize("all nodes are answering now", "目前所有节点均正常应答"), Link: pc.absoluteURL("network")})
 	}
 	unusualParts := slices.Concat(outageParts, pc.largeReportParts(lastDay),

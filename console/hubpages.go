@@ -20,11 +20,12 @@ type hubNode interface {
 }
 
 type ruleNode interface {
+	// CountHits counts how many of this institution's payments each active rule matched.
 	CountHits(ctx context.Context, in *apiv1.CountHitsRequest) (*apiv1.HitsResult, error)
-	// AskHits counts the payments that each rule matched. AskTrial replays past payments against a
-	// rule set. A member's queries go to its own nodes. The hub's queries go to the members' nodes,
-	// subject to a daily limit that each member sets.
+	// AskHits is like CountHits, except that the hub queries the members' nodes. Each member sets
+	// a daily limit on such queries.
 	AskHits(ctx context.Context, in *apiv1.CountHitsRequest) (*apiv1.HitsResult, error)
+	// AskTrial replays past payments against a rule set. It queries the same nodes as AskHits.
 	AskTrial(ctx context.Context, in *apiv1.TryRulesRequest) (*apiv1.TrialResult, error)
 	PublishRules(ctx context.Context, author *client.Author, source []byte) (version uint32, err error)
 }
@@ -41,12 +42,16 @@ type draftNode interface {
 }
 
 type admissionNode interface {
-	// ItsNode returns the named node, or an error if the node does not belong to institution.
+	// ItsNode looks up one of an institution's nodes by name. It fails if the node belongs to
+	// another institution.
 	ItsNode(ctx context.Context, institution client.CommitmentOpening, name string) (*apiv1.Node, error)
-	// KnowsItsReporter returns an error if the named node reports that it has no reporter id.
+	// KnowsItsReporter returns an error if the named node is not configured with its
+	// institution's reporter id.
 	KnowsItsReporter(ctx context.Context, name string) error
-	// ProveNode verifies that the node passed the conformance test, and returns the report's hash.
+	// ProveNode verifies that the node passed the conformance test. It returns the report's hash,
+	// which serves as the proof.
 	ProveNode(ctx context.Context, node *apiv1.Node, report []byte) (risk.Hash, error)
+	// ConformanceAt runs the conformance test against node. It returns the report and its JSON.
 	ConformanceAt(ctx context.Context, node *apiv1.Node, reporter string) (*client.Conformance, []byte, error)
 }
 

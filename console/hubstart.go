@@ -100,7 +100,8 @@ func (c *Console) addPendingDrafts(pc *pageContext, todos *hubTodos) {
 	}
 }
 
-// restartPeriod is how long an unresponsive node is assumed to be restarting.
+// restartPeriod is the time allowed for a restart. For a shorter outage, the page says that the
+// node may be restarting.
 const restartPeriod = 2 * time.Minute
 
 // hubTodoRows returns the start page rows for todos.
@@ -217,7 +218,7 @@ func (c *Console) addMissedDeadlines(ctx context.Context, entries []*apiv1.Inbox
 	}
 }
 
-// reportBars returns bar charts of new listings, by institution and by risk type.
+// newListingBarCharts returns bar charts of new listings, by institution and by risk type.
 func (pc *pageContext) reportBars(rows []countRow) (reporters, types []bar) {
 	byName, byType, ids := map[string]uint64{}, map[string]uint64{}, map[string]string{}
 	for _, row := range rows {

@@ -56,9 +56,9 @@ type inboxView struct {
 	ToggleClosedURL string
 	Query           string // the URL's query string, preserved when a form is submitted
 	pager
-	Results      []option
-	Actions      []string
-	Kinds        []string
+	Results      []option // results to choose from when closing an entry
+	Actions      []string // actions that the user can report having taken
+	Kinds        []string // kinds of identifier, for the customer list
 	Confirmation string
 	Error        *errorView
 	OverrideForm url.Values // form to resubmit in order to override a colleague's change
@@ -123,7 +123,7 @@ func (c *Console) showInbox(pc *pageContext, status int, page *inboxView) error 
 			page.HubTodos = nil
 		}
 	case c.role != roleHub && !page.ShowsClosed:
-		c.countTasks(entries, 0)
+		c.countTasks(entries, 0) // refreshes the menu's cached counts
 	}
 	page.QuickFilters, entries = pc.filterEntries(page, entries, query)
 	sortByDeadline(entries, pc.now())
@@ -178,7 +178,7 @@ func entryURL(e *apiv1.InboxEntry) string {
 		return pageURL("holds", url.Values{"complaint": {e.Complaint}, "state": {"all"}})
 	case e.Complaint != "":
 		return "complaints/" + e.Complaint
-	case e.What == "payments_passed" && e.UndoTo > 0: // UndoTo is set if the entry covers a whole import
+	case e.What == "payments_passed" && e.UndoTo > 0: // only an entry about a whole import has a ledger range to undo
 		return "alerts"
 	case e.What == "payments_passed":
 		return "alerts/" + e.Listing

@@ -28,7 +28,7 @@ func (pc *pageContext) filterEntries(page *inboxView, entries []*apiv1.InboxEntr
 	if page.ToggleClosedURL = link("yes", filter); page.ShowsClosed {
 		page.ToggleClosedURL = link("no", filter)
 	}
-	counts, noticeCount := map[string]int{}, 0
+	counts, noticeCount := map[string]int{}, 0 // a notice is an entry that needs no action
 	for _, entry := range entries {
 		topicName, isNotice := lookupEntryKind(entry.What).topic.name, !page.ShowsClosed && pc.console.isNotice(entry)
 		if isNotice {
@@ -43,7 +43,7 @@ func (pc *pageContext) filterEntries(page *inboxView, entries []*apiv1.InboxEntr
 	choices = []filterLink{{pc.localize("All", "全部"), link(showAll, ""), explain.FormatNumber(len(entries) - noticeCount + page.hubTodoCount), filter == ""}}
 	for _, k := range slices.Concat(entryKinds, []entryKind{{topic: otherTopic}}) {
 		if n := counts[k.topic.name]; n > 0 {
-			choices = append(choices, filterLink{pc.withCount(k.topic.badge, 0), link(showAll, k.topic.name), explain.FormatNumber(n), filter == k.topic.name}) // withCount only translates here; the 0 is unused
+			choices = append(choices, filterLink{pc.withCount(k.topic.badge, 0), link(showAll, k.topic.name), explain.FormatNumber(n), filter == k.topic.name}) // the badge has no %d, so the count is ignored
 			delete(counts, k.topic.name)
 		}
 	}

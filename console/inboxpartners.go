@@ -37,8 +37,8 @@ func partnerLink(e *apiv1.InboxEntry) string {
 	return ""
 }
 
-// canLapse reports whether an entry concerns a hold request for which no money is being held yet.
-// Such a request expires at the entry's due time.
+// isPendingHoldRequest reports whether an entry concerns a hold request for which no money is being
+// held yet. Such a request expires at the entry's due time.
 func canLapse(e *apiv1.InboxEntry) bool {
 	return e.What == "hold_asked" || e.What == "hold_allowed" && e.Outcome == partner.Asked
 }

@@ -47,7 +47,7 @@ func (pc *pageContext) showInspections(page *inspectionsView, formErr error) err
 	}
 	if sent := page.Imported; sent != nil {
 		shownResult := *sent
-		shownResult.Ended, shownResult.Lifted = 0, 0 // importNotes would describe these as withdrawn listings
+		shownResult.Ended, shownResult.Lifted = 0, 0 // importNotes' text for these counts does not apply to inspections
 		page.Notes = pc.importNotes(&shownResult)
 		if len(sent.Preview) > 0 && sent.Undated > 0 {
 			page.Notes = append(page.Notes, pc.translate("Results without a date: %d. They are treated as if the inspection took place now. So send older files before newer ones, or add a column with the day of each inspection.", sent.Undated))
@@ -96,9 +96,9 @@ func (c *Console) sendInspections(pc *pageContext, page *inspectionsView, file [
 		return newPageError("请选择文件，或填写一个商户号", "file: is missing; choose a file or enter a merchant number")
 	}
 	baseReport := client.NewInspectionReport(wallclock.Now(), page.Note)
-	scanRows, err := pc.inspectionRows(page.Inspection, file)
+	firstPassRows, err := pc.inspectionRows(page.Inspection, file)
 	if err == nil {
-		err = baseReport.ScanLatestInspections(scanRows)
+		err = baseReport.ScanLatestInspections(firstPassRows)
 	}
 	if err != nil {
 		return err

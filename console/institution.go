@@ -28,8 +28,8 @@ type institutionView struct {
 	Steps        []stageStep
 	StageChanges []stageChangeView
 	NeedsTest    bool // the node must pass the conformance test next
-	// PrecisionText explains how the share of correct reports was computed. It is empty if the
-	// institution has made no false reports.
+	// PrecisionText explains how the institution's precision (its reporting accuracy) was
+	// computed. It is empty if the institution has made no false reports.
 	PrecisionText     string
 	ReportPath        string // path of the saved conformance report, if any
 	ReportProblem     string // why the conformance report is not sufficient

@@ -150,7 +150,7 @@ func (pc *pageContext) resolvePartner(form url.Values) error {
 }
 
 // reporterChoices returns a choice for each reporter id. A reporter id is an institution's
-// pseudonym. If the Chinese and English names differ, the one not shown becomes an alias.
+// pseudonym. The institution's name in the other language becomes an alias, if it differs.
 func (pc *pageContext) reporterChoices(reporterNames nameMap) ([]institutionChoice, error) {
 	otherLanguageNames, err := pc.console.loadNames(&pageContext{Request: pc.Request, console: pc.console, locale: pc.otherLanguage()})
 	var choices []institutionChoice

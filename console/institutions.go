@@ -99,7 +99,7 @@ func (l locale) describeMissingRequirements(institution *apiv1.Institution, hasN
 	return ""
 }
 
-// readInstitutions returns all institutions except the hub, sorted by stage and then by name.
+// readInstitutionsExceptHub returns the institutions, sorted by stage and then by name.
 func (c *Console) readInstitutions(pc *pageContext) ([]institutionRow, error) {
 	rows, err := c.readAllInstitutions(pc)
 	return slices.DeleteFunc(rows, institutionRow.IsHub), err

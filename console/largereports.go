@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// minLargeReportSize is the minimum number of new listings in a large report. Only large
-	// reports are compared with earlier ones.
+	// minLargeReportSize is the minimum number of new listings in a large report. A report is a
+	// command that submits listings. Only large reports are compared with earlier ones.
 	minLargeReportSize = 50
 	// maxComparedReports limits how many earlier reports are read for the comparison.
 	maxComparedReports = 100

@@ -49,11 +49,11 @@ func (p *ledgerView) HasFilter() bool {
 	return slices.ContainsFunc(p.Form, func(f field) bool { return f.Value != "" })
 }
 
-// ledgerRow is an entry in the table.
+// ledgerTableRow is an entry in the ledger page's table.
 type ledgerRow struct {
 	entryRow
 	IsRefused    bool
-	VerifiedAtMS int64 // set only in the newest verified row
+	VerifiedAtMS int64 // time of the auditor's last verification; set only in the newest row it covered
 }
 
 func ledgerSearchForm() []field {
@@ -284,7 +284,7 @@ func (n nameMap) replaceIDs(text string) string {
 // newEntryRow describes a ledger entry in the page's language.
 func (l locale) newEntryRow(line *audit.Line, reporterNames nameMap) entryRow {
 	description := l.commandText(line.Kind)
-	if details := l.formatPhrase(line.Said, reporterNames); details != "" { // Said holds the command's details
+	if details := l.formatPhrase(line.Said, reporterNames); details != "" { // Said is what the command said, such as its parameters
 		description = l.translate("%s: %s", description, details)
 	}
 	reason := line.Why

@@ -29,7 +29,7 @@ const (
 	// targetStepDuration is the target duration of one step. A bundle of very large leaves can take
 	// longer.
 	targetStepDuration = 100 * time.Millisecond
-	// maxListedEvents limits each event list in [ledgerCounts]. Further events are only counted.
+	// maxStoredEvents limits each event slice in [ledgerCounts]. Further events are only counted.
 	maxListedEvents = 1000
 )
 
@@ -304,7 +304,7 @@ func (c *ledgerCounter) read(ctx context.Context, open func() (leafReader, error
 }
 
 // countRange counts a range of leaves and reports whether any is older than c.sinceMs. While a
-// scan is running, only its goroutine writes c.firstCounted and c.endCounted, so that goroutine may
+// scan is running, only its goroutine writes c.countedStart and c.countedEnd, so that goroutine may
 // read them without the lock.
 func (c *ledgerCounter) countRange(ctx context.Context, log leafReader, from, to uint64) (hasOlder bool, err error) {
 	var counts ledgerCounts

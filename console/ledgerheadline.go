@@ -45,12 +45,12 @@ func (h *auditHandlers) ledgerSize(ctx context.Context) (uint64, error) {
 	return checkpoint.Size, nil
 }
 
-// getNewestEntries returns the newest entries of a ledger of the given size. Entries with many
-// listings are slow to read. If reading takes longer than briefWait, getNewestEntries returns the
+// cachedNewestEntries returns the newest entries of a ledger of the given size. Entries with many
+// listings are slow to read. If reading takes longer than briefWait, it returns the
 // cached entries, or nil if the cache is too old.
 //
-// Verifications made in the last hour are skipped if there is an earlier one, so that verifying
-// again does not empty the auditor's summary.
+// The auditor's summary should not change each time the auditor verifies the ledger. It is
+// therefore based on the last verification that is at least an hour old, if there is one.
 func (h *auditHandlers) getNewestEntries(lastReport *verificationReport, size uint64) *newestEntries {
 	verifiedCount, _ := lastReport.lastVerifiedBeforeSession(wallclock.Now())
 	verifiedCount = min(verifiedCount, size)

@@ -85,8 +85,8 @@ func allCommandKinds() (kinds []risk.CommandKind) {
 	return kinds
 }
 
-// englishCommandTexts overrides those command descriptions from package risk that make sense only
-// after an institution's name.
+// englishCommandTexts replaces some command descriptions from package risk. The originals need an
+// institution's name in front of them, whereas these can stand alone.
 var englishCommandTexts = map[string]string{
 	risk.KindSetSealingKey.String(): "set a sealing key", risk.KindReplaceHubKeys.String(): "replace the hub's lost keys", risk.KindFindings.String(): "report findings about listings",
 }
@@ -110,7 +110,7 @@ func (l locale) commandChoices(chosen string) []commandGroup {
 	groups := slices.Clone(commandGroups)
 	for i := range groups {
 		g := &groups[i]
-		g.Title = l.withCount(g.title, 0) // withCount only translates here; the 0 is unused
+		g.Title = l.withCount(g.title, 0) // the title has no %d, so the count is ignored
 		g.Choices = []selectChoice{{g.name, l.localize("All: ", "全部") + g.Title, g.name == chosen}}
 		for _, k := range allCommandKinds() {
 			if kind := k.String(); g.contains(kind) {

@@ -19,8 +19,10 @@ import (
 // linkNode is not part of [Node], so that implementations of Node from earlier releases stay valid.
 type linkNode interface {
 	AnswerLink(ctx context.Context, id, answer string) (*apiv1.MerchantLink, error)
+	// EnterLink records the link that an acquirer requested. Only the hub may call it.
 	EnterLink(ctx context.Context, id string) (*apiv1.MerchantLink, error)
 	RefuseLink(ctx context.Context, id, reason string) (*apiv1.MerchantLink, error)
+	// ReadWatched parses a table of customers to watch, including any company credit codes.
 	ReadWatched(ctx context.Context, kind risk.Kind, rows *client.RowReader, exact bool, reject func(line int, err error)) ([]risk.TokenLookup, *client.CreditCodes, error)
 	WatchCreditCodes(ctx context.Context, list *client.CreditCodes) ([]*apiv1.MerchantLink, client.IdentifiersByToken, error)
 }
@@ -31,7 +33,7 @@ var _ linkNode = (*client.Client)(nil)
 func (l locale) linkChoices(link *apiv1.MerchantLink) (choices []option) {
 	yes, no := option{"yes", l.localize("Yes, it belongs to the case", "是，属于该案件")}, option{"no", l.localize("No, it does not", "否，不属于该案件")}
 	switch state := link.GetState(); {
-	case link.GetInstitution() != "" && state == "yes":
+	case link.GetInstitution() != "" && state == "yes": // only the hub's copy names the requesting institution
 		choices = []option{{"enter", l.localize("Enter the link", "登记关联")}}
 		for _, reason := range []string{"other_merchant", "evidence_missing", "not_your_merchant"} {
 			choices = append(choices, option{reason, l.localize("Refuse: ", "驳回：") + l.format(explain.LinkReason(reason))})

@@ -30,7 +30,7 @@ type listingView struct {
 	UndoCommand  string // shell command that undoes the withdrawal
 	ExtendURL    string
 	SubjectURL   string
-	LedgerEntry  string // ledger entry number, if the role may read the ledger
+	LedgerEntry  string // ledger entry number, if the user may read the ledger
 	ObjectionURL string // empty if no objection is possible
 }
 
@@ -285,7 +285,7 @@ func (c *Console) withdrawListing(pc *pageContext) error {
 	return pc.redirect(pageURL("listings/"+pc.PathValue("id"), pageQuery))
 }
 
-// withListing calls action with the listing identified by the request URL and a sender that signs
+// actOnListing calls action with the listing identified by the request URL and a sender that signs
 // with the user's profile.
 func (c *Console) withListing(pc *pageContext, action func(context.Context, client.Sender, *apiv1.Listing, risk.ListingID) error) error {
 	listing, err := c.listingFromURL(pc)

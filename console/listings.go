@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	// pageWait is how long a page waits for slow data such as listings. Nodes do not index
+	// slowDataTimeout is how long a page waits for slow data such as listings. Nodes do not index
 	// listings by institution, so a search may scan millions of keys between two matches.
 	pageWait = 150 * time.Millisecond
 	// endingSoonPeriod is how close to its expiry a listing must be to count as ending soon.
@@ -37,13 +37,13 @@ type listingsView struct {
 	Rows           []listingRow
 	ScannedCount   int // records scanned so far, if the scan is incomplete
 	NextPageURL    string
-	CurrentCount   string // labeled count of current listings; set only if none ends soon
+	CurrentCount   string // such as "All current listings: 12"; shown if no listing ends soon
 	AllURL         string // URL of the view of all current listings
 	FullSearchURL  string // URL of the full background search
 	ExportURL      string
 	IsHub          bool   // the listings are the hub's own
-	OtherName      string // the reporter's name, if it is another institution
-	OtherID        string // the reporter's id
+	OtherName      string // name of the other institution whose listings are shown, if any
+	OtherID        string // that institution's reporter id
 
 	IsNewestFirst bool   // sorted by report time rather than storage order
 	OlderURL      string // URL of the next page when IsNewestFirst is set
@@ -57,7 +57,7 @@ type viewLink struct {
 
 type listingRow struct {
 	Identifier                                                    string // the raw identifier, if still in memory
-	Case                                                          string // number and note of the case
+	Case                                                          string // the reporter's case number and note
 	LiftURL                                                       string // URL to withdraw the listing; empty if not allowed
 	ID, Kind, RiskType, Level, List, Advice, State, Reporter, URL string
 	ReportedMS, ExpiresMS                                         int64
@@ -307,7 +307,7 @@ func (c *Console) searchListings(pc *pageContext) error {
 }
 
 // listingsCSV exports the listings of one identifier, or those matching the filter. A search by
-// filter stops after pageWait, so the file may be incomplete.
+// filter stops after slowDataTimeout, so the file may be incomplete.
 func (c *Console) listingsCSV(pc *pageContext) error {
 	if text := pc.URL.Query().Get("subject"); text != "" {
 		s, err := parseSubject(text)

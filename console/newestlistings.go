@@ -17,7 +17,7 @@ func (c *Console) hasFewListings(pc *pageContext, reporter string) bool {
 }
 
 // showNewestListings shows an institution's listings, newest first. Sorting requires fetching all
-// of them. If that takes longer than pageWait, the page falls back to storage order and says so.
+// of them. If that takes longer than slowDataTimeout, the page falls back to storage order and says so.
 func (c *Console) showNewestListings(pc *pageContext, request *apiv1.FindListingsRequest, page *listingsView) error {
 	query := pc.URL.Query()
 	page.OtherID = request.Reporter // the institution whose listings are shown

@@ -386,7 +386,7 @@ func (l locale) summarizeRiskTypes(listings []*apiv1.Listing) string {
 	return strings.Join(types, l.localize(", ", "、"))
 }
 
-// countStopped counts a subject's stopped payments. It stops after 100 payments or when pageWait
+// countStopped counts a subject's stopped payments. It stops after 100 payments or when slowDataTimeout
 // has elapsed. hasMore reports whether the count may be incomplete.
 func (h *searchHandlers) countStopped(ctx context.Context, s *apiv1.Subject) (n int, hasMore bool) {
 	ctx, cancel := context.WithTimeout(ctx, pageWait)
