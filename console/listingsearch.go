@@ -8,7 +8,7 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// listingSearch is the result of a search through all listings, sorted by expiry.
+// listingSearchResult holds the listings that a full search found, sorted by expiry.
 type listingSearch struct {
 	listings []*apiv1.Listing
 	hasMore  bool // there are more than maxFoundListings
@@ -68,7 +68,7 @@ func (c *Console) searchResult(pc *pageContext) (*listingSearch, *task, error) {
 	return result, t, t.err
 }
 
-// errListingSearchExpired has the prefix "path" because the URL path identifies the search.
+// errListingSearchExpired means that the console has no search with the number in the URL path.
 var errListingSearchExpired = newPageError("控制台已不再保留该次查找，请在“我方名单”中重新查找", "path: these search results have expired; search again on the “Our listings” page")
 
 func (c *Console) searchResultPage(pc *pageContext) error {

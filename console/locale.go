@@ -46,7 +46,7 @@ func (l locale) translate(english string, args ...any) string {
 	return text
 }
 
-// wordsInEnglish maps protocol terms to plainer English.
+// plainEnglishTerms maps protocol terms to plainer English.
 var wordsInEnglish = map[string]string{"step_up": "verify payer", "delay_settlement": "settle later", "deny": "refuse"}
 
 // termLabel returns the everyday word for a protocol term, such as "refuse" for "deny".
@@ -101,13 +101,13 @@ func formatAnswerTime(text string) string {
 	return formatTime(t.UnixMilli())
 }
 
-// pageTemplate is the key of the template cache.
+// templateCacheKey is the key of the template cache.
 type pageTemplate struct {
 	locale
 	name string
 }
 
-// templates caches parsed templates by [pageTemplate]. They are parsed on first use, because
+// templates caches parsed templates by [templateCacheKey]. They are parsed on first use, because
 // parsing all of them would delay the first page.
 var templates sync.Map
 

@@ -39,7 +39,7 @@ var sections = []section{
 	{"then", "Past answers"}, // checks against a past state of the network
 }
 
-// sectionByFirstSegment maps the first segment of a URL path to a section with a different path.
+// sectionByFirstSegment assigns a section to pages whose URL is not below that section's path.
 // For example, the search results under "found" belong to the "listings" section.
 var sectionByFirstSegment = map[string]string{"found": "listings"}
 

@@ -22,7 +22,7 @@ import (
 // institutions can submit figures.
 const maxSelectableMonths = 24
 
-var errNoDecryptionKey = newPageError("配置文件未包含加密密钥，无法查看已加密的报送数据。请在“异议申诉”页面生成密钥，或使用 risknet key seal", "profile: your profile has no sealing key to decrypt the daily figures; create one on the Complaints page or run `risknet key seal`")
+var errNoDecryptionKey = newPageError("配置文件未包含加密密钥，无法查看已加密的报送数据。请在“异议申诉”页面生成密钥，或使用 risknet key seal", "profile: the daily figures are encrypted, and your profile has no key to read them; create a sealing key on the Complaints page or run `risknet key seal`")
 
 var errFiguresUndecryptable = newPageError("该月已有报送数据，但未使用本机构现有密钥加密，无法查看。请在配置文件中补充旧密钥，或请报送机构使用 risknet report close --correct 重新加密", "month: none of your keys can decrypt this month's figures; add your older keys to the profile, or ask the institutions to re-encrypt the figures with `risknet report close --correct`")
 
@@ -94,13 +94,13 @@ func (c *Console) readMonth(pc *pageContext, month string) (*figures.Month, erro
 	return m, err
 }
 
-// networkCountsMaxAge is how long the result of startNetworkCounts is cached.
+// networkCountsMaxAge is how long the result of startCountingNetworkActivity is cached.
 const networkCountsMaxAge = 5 * time.Minute
 
-// startNetworkCounts starts counting a month's checks, listings and other network records. It runs
-// in the background, because counting can take seconds. The returned function waits up to the given
-// timeout, then returns the counts and their timestamp. The timestamp is zero until the first count
-// has finished. If counting fails, the counts are empty.
+// startCountingNetworkActivity starts counting a month's activity, such as payments checked and
+// listings reported. It runs in the background, because counting can take seconds. The returned
+// function waits up to the given timeout, then returns the counts and their timestamp. The timestamp
+// is zero until the first count has finished. If counting fails, the counts are empty.
 func (c *Console) startNetworkCounts(month string) func(time.Duration) ([]figures.RiskStatistic, int64) {
 	node, ok := c.node.(client.RiskNode)
 	if !ok {

@@ -8,7 +8,7 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// nameMap maps pseudonymous reporter ids to display names.
+// namesByReporter maps pseudonymous reporter ids to display names.
 type nameMap map[string]string
 
 // loadNames returns a display name for every institution. The hub and auditors get real names from

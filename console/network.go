@@ -38,7 +38,7 @@ type nodeView struct {
 	Root, Age       string // the ledger's root hash in hex; the age of the data
 	ListingsInForce string // a number, or an upper bound such as "≤ 41"
 	DownSinceMS     int64  // 0 if unknown
-	MayBeDownLonger bool   // the outage may have begun before DownSinceMS
+	WasAlreadyDown  bool   // the node was down at the first poll, so the outage may predate DownSinceMS
 	ShowsLastStatus bool   // the node is down, and the row shows its last known status
 }
 

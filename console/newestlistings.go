@@ -8,9 +8,9 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// hasFewListings reports whether a very short search finds all of a reporter's current listings. It
-// returns false if there are none. With so few listings, sorting is cheap, so the listings page
-// shows the newest first by default.
+// hasFewListings reports whether all of a reporter's current listings can be fetched in a fraction
+// of pageWait. It returns false if there are none. With so few listings, sorting is cheap, so the
+// listings page shows the newest first by default.
 func (c *Console) hasFewListings(pc *pageContext, reporter string) bool {
 	listings, next, _, err := c.findListings(pc, &apiv1.FindListingsRequest{Reporter: reporter, States: currentListingStates, Limit: maxFoundListings}, pageWait/5)
 	return err == nil && next == "" && len(listings) > 0

@@ -19,7 +19,7 @@ const statusInterval = 30 * time.Second
 type outage struct {
 	firstFailureMs, lastFailureMs int64
 	recoveredMs                   int64 // first successful poll afterwards, or 0 if still down
-	beganEarlier                  bool  // the node was already down at the first poll
+	beganEarlier                  bool
 }
 
 // outageTracker tracks each node's latest outage and latest status, by node name. It covers only
@@ -77,7 +77,7 @@ func (t *outageTracker) annotate(nodes []nodeView) {
 			continue
 		}
 		latest := t.latestOutage[n.Name]
-		n.DownSinceMS, n.MayBeDownLonger = latest.firstFailureMs, latest.beganEarlier
+		n.DownSinceMS, n.WasAlreadyDown = latest.firstFailureMs, latest.beganEarlier
 		if lastStatus := t.lastStatus[n.Name]; lastStatus != nil {
 			status := proto.CloneOf(lastStatus)
 			status.Role, status.Alarms = n.Role, nil
@@ -93,7 +93,7 @@ func (l locale) downSinceText(n *nodeView) string {
 	if n.DownSinceMS == 0 {
 		return ""
 	}
-	if n.MayBeDownLonger {
+	if n.WasAlreadyDown {
 		return l.localize("since "+l.formatShortTime(n.DownSinceMS)+" or earlier", "自 "+l.formatShortTime(n.DownSinceMS)+" 或更早")
 	}
 	return l.localize("since ", "自 ") + l.formatShortTime(n.DownSinceMS)

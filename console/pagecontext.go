@@ -32,10 +32,10 @@ type pageContext struct {
 	w       http.ResponseWriter
 	locale
 	cachedPartners []*apiv1.Partner // see [pageContext.partners]
-	headline       *headline        // copied to frame.Headline
+	headline       *headline        // copied to layoutData.Headline
 }
 
-// frame is the data passed to the layout template. Page holds the page's own data; the other fields
+// layoutData is the data passed to the layout template. Page holds the page's own data; the other fields
 // fill the menu and the header.
 type frame struct {
 	Root     string // secret prefix of all links
@@ -86,7 +86,7 @@ func (c *Console) serve(w http.ResponseWriter, r *http.Request, handler func(*pa
 	}
 }
 
-// applyChoices applies the "lang" and "theme" parameters and removes them from query.
+// applyLanguageAndTheme applies the "lang" and "theme" parameters and removes them from query.
 func (c *Console) applyChoices(query url.Values) (hasChanged bool) {
 	if language := query.Get("lang"); language != "" {
 		l := parseLocale(language)

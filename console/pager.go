@@ -23,7 +23,7 @@ func (pc *pageContext) newPager(path string, totalRows, pageSize int) (pager, er
 	for name, values := range pc.URL.Query() {
 		query[name] = values
 	}
-	query.Del("open") // "open" expands a row, which other pages do not contain
+	query.Del("open") // the expanded row exists only on the current page
 	p := pager{Page: 1, PageCount: max(1, (totalRows+pageSize-1)/pageSize), totalRows: totalRows}
 	if text := query.Get("page"); text != "" {
 		number, err := strconv.Atoi(text)

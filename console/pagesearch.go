@@ -16,8 +16,8 @@ var pageTopics = []struct {
 	{"certificates keys expiry 证书到期 密钥到期", phrase{"Certificates and keys: what ends next", "证书和密钥：即将到期"}, "network#ends"},
 }
 
-// minASCIIQueryLength applies to queries that are all ASCII. Others need only two characters,
-// because Chinese words are shorter.
+// minASCIIQueryLength is the minimum length of an ASCII query. Other queries need only two
+// characters, because Chinese words are shorter.
 const minASCIIQueryLength = 3
 
 // findPages searches pageTopics and the titles of the pages in the user's menu.

@@ -59,7 +59,7 @@ func (pc *pageContext) absoluteURL(page string) string {
 	return "/" + pc.console.guard.secret + "/" + page
 }
 
-// takenByText returns the label for a task assigned to the named colleague.
+// assigneeLabel returns the label for a task assigned to the named colleague.
 func (l locale) takenByText(name string) string {
 	return l.translate("%s has it", l.padForChinese(name))
 }

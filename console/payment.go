@@ -34,7 +34,7 @@ type paymentView struct {
 	CallerInfo       *callerInfo // nil if the payment was not stopped
 	HoldRequestURL   string      // empty if the user may not request a hold
 	Events           []timelineEvent
-	Results          []string
+	Results          []string // the outcomes that the user can record
 	Note             string
 	Error            *errorView
 	IdentityRecorded bool   // an identity check was just recorded
@@ -48,7 +48,7 @@ type paymentParty struct {
 	PageURL, ReportURL string
 }
 
-// callerInfo is what staff may tell a customer whose payment was stopped.
+// customerGuidance is what staff may tell a customer whose payment was stopped.
 type callerInfo struct {
 	IsForbidden bool // the law forbids any explanation
 	Text        string
@@ -60,7 +60,7 @@ type callerInfo struct {
 // listings are combined into a single row.
 type reasonRow struct {
 	Advice      string
-	SharedRules int // number of rules in a shared row; otherwise zero
+	SharedRules int // number of rules combined in this row; zero for an ordinary row
 	Text        string
 	RiskType    string // set only for a listing
 	Note        string // the listing's note
@@ -297,7 +297,7 @@ func (l locale) reportersText(institutions int, subjectName string, types []stri
 	return text + "."
 }
 
-// weightText explains how strict the advice can be, given the number of independent reports about a
+// adviceLimitText explains how strict the advice can be, given the number of independent reports about a
 // subject. A single report justifies only mild advice.
 func (l locale) weightText(w *apiv1.AnswerWeight) string {
 	text := fmt.Sprintf(l.localize("With %d independent reports, the strictest possible advice is: %s.", "%d 份独立报送，最多支持：%s。"), w.Origins, l.termLabel(w.AtMost))
@@ -313,7 +313,7 @@ func (l locale) weightText(w *apiv1.AnswerWeight) string {
 	return text
 }
 
-// newCallerInfo returns what staff may tell the customer, or nil if the payment was not stopped.
+// newCustomerGuidance returns what staff may tell the customer, or nil if the payment was not stopped.
 func (c *Console) newCallerInfo(pc *pageContext, decision *apiv1.Decision, a *answerView) *callerInfo {
 	_, err := client.NoticeOf(decision, c.node.Profile().Institution, nil, pc.chinese)
 	if errors.Is(err, client.ErrNoticeForbidden) {

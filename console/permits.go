@@ -183,7 +183,7 @@ func (c *Console) requestPermit(pc *pageContext) error {
 	return pc.redirect(pageURL("permits", url.Values{"asked": {nodeName}}))
 }
 
-// grantedProductWarnings returns a warning if an institution would keep product permits after
+// warnAboutRemainingPermits returns a warning if an institution would keep product permits after
 // its suspension.
 func (c *Console) grantedProductWarnings(pc *pageContext, reporter string) ([]string, error) {
 	institution, _ := c.findOpening(pc, reporter) // on error, the name is empty and no code is found

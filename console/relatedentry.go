@@ -16,7 +16,7 @@ type relatedEntry struct {
 	UserName        string // empty if unknown
 }
 
-// entryPages lists the top-level paths that an inbox entry can link to; see [entryURL].
+// inboxLinkTargets lists the top-level paths that an inbox entry can link to; see [entryURL].
 var entryPages = []string{"holds", "warnings", "complaints", "alerts", "rules", "permits"}
 
 // findRelatedEntry returns the open inbox entry that links to page, or nil. Errors are ignored,

@@ -166,7 +166,7 @@ func (c *Console) sendReport(pc *pageContext) error {
 	return pc.redirect("report/" + pc.PathValue("number"))
 }
 
-// errReportExpired means that the report was evicted. The prefix "path" refers to the URL path.
+// errReportExpired means that the report with the number in the URL path was evicted.
 var errReportExpired = newPageError("控制台已不再保留该次报送的页面，请重新填写报送表单。已报送的记录见“我方名单”", "path: this report is no longer available in the console; fill in the report form again")
 
 // newestTask returns the import's task or, if the import has not started, the dry run's task.

@@ -122,7 +122,7 @@ func (f field) Groups() (groups []optionGroup) {
 	return slices.DeleteFunc(allGroups, func(g optionGroup) bool { return len(g.Options) == 0 })
 }
 
-// withoutPersonTypes returns the form without the risk types for individuals.
+// withoutPersonalRiskTypes returns the form without the risk types for individuals.
 func (l locale) withoutPersonTypes(form []field) []field {
 	for i := range form {
 		if form[i].Name == "code" {
@@ -163,8 +163,8 @@ type submittedReport struct {
 	file   *upload // nil if a single identifier was typed
 }
 
-// template converts the form into default values for all records. Columns in the file override
-// them.
+// recordDefaults converts the form into default values for all records. Columns in the file
+// override them.
 func (r *submittedReport) template(now time.Time) (client.Report, client.RowOptions, error) {
 	options := client.RowOptions{Format: client.FormatValues, Guess: r.file != nil && r.values.Get("format") == ""}
 	kind, err := risk.Kind(0), error(nil)

@@ -146,8 +146,8 @@ func (c *Console) prepareImport(ctx context.Context, r *report, isDryRun bool) (
 		return nil, nil, err
 	}
 	if rows.HasDelistingDates() {
-		// To lift the listings that the file marks as ended, the importer reads the current
-		// listings from Standing. The exporter in Past supplies those too.
+		// The importer needs the current listings (Standing) to lift those that the file marks as
+		// ended. Its source of earlier listings (Past) includes them, so reuse that.
 		importer.Standing = importer.Past
 	}
 	return importer, rows, nil

@@ -13,11 +13,11 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// approvalProtocol is the protocol version that introduced two-person approval of rule sets. It
+// minProtocolForApproval is the protocol version that introduced two-person approval of rule sets. It
 // also lets one person roll back a rule set or turn off a single rule.
 const approvalProtocol = 5
 
-// maxOffHours limits how long a rule can be turned off.
+// maxHoursDisabled limits how long a rule can be turned off.
 const maxOffHours = int(risk.MaxRuleOffMillis / int64(time.Hour/time.Millisecond))
 
 func (c *Console) changeRulesPage(pc *pageContext) error {
@@ -71,7 +71,7 @@ func (c *Console) buildRuleCommand(pc *pageContext, values url.Values) (*hubComm
 	return nil, errPageNotFound
 }
 
-// prepareActivation fills in the command that activates a rule set. From approvalProtocol on, a
+// prepareActivation fills in the command that activates a rule set. From minProtocolForApproval on, a
 // new set needs two signatures. A previously active set always needs only one.
 func (c *Console) prepareActivation(pc *pageContext, cmd *hubCommand, values url.Values, network *apiv1.NetworkResponse, sets *apiv1.RuleSetsResponse) error {
 	version, err := pc.parseVersion("version", values.Get("version"), sets)

@@ -46,7 +46,7 @@ type rulesView struct {
 type historyRow struct {
 	*apiv1.RuleSet
 	WasEverActive bool   // such a set can be restored with one signature
-	Stage         string // rollout stage, such as shadow; empty if not staged
+	Stage         string // how far a gradual rollout has come; empty if there is none
 	ActiveSinceMS int64  // 0 if inactive or unknown
 }
 

@@ -161,7 +161,7 @@ func (pc *pageContext) countPayees(entries []*apiv1.InboxEntry) int {
 	return len(payees)
 }
 
-// passedPaymentsText summarizes inbox entries about payments that were allowed before their payee
+// allowedBeforeListingText summarizes inbox entries about payments that were allowed before their payee
 // was listed. If all entries concern one payee, it describes the entry with the most payments.
 func (pc *pageContext) passedPaymentsText(entries []*apiv1.InboxEntry) string {
 	if n := pc.countPayees(entries); n > 1 {
@@ -170,7 +170,7 @@ func (pc *pageContext) passedPaymentsText(entries []*apiv1.InboxEntry) string {
 	return pc.describeEntry(slices.MaxFunc(entries, func(a, b *apiv1.InboxEntry) int { return cmp.Compare(a.Payments, b.Payments) }))
 }
 
-// passedPaymentsStat counts the payments that were allowed before their payee was listed. The count
+// allowedBeforeListingStat counts the payments that were allowed before their payee was listed. The count
 // is based on the open inbox entries.
 func (pc *pageContext) passedPaymentsStat(entries []*apiv1.InboxEntry) stat {
 	payments, lookBackEntries := 0, []*apiv1.InboxEntry{}

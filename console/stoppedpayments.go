@@ -21,7 +21,7 @@ const (
 	// maxComparedPayments limits how many stopped payments are examined to find the cause of an
 	// unusual hour.
 	maxComparedPayments = 1000
-	// stoppedMaxAge is how long the stopped payments are cached.
+	// stoppedPaymentsCacheTTL is how long the stopped payments are cached.
 	stoppedMaxAge = 50 * time.Second
 	// Row limits for two tables on the start page: refused payments and top reasons.
 	maxRefusalRows, maxReasonRows = 4, 6
@@ -226,8 +226,9 @@ func placeholderTotal(payments int) string {
 	return "0"
 }
 
-// hasMissingAnswers reports whether some of the counted payments have no stored answer. A gap of up
-// to 10% is ignored, because the counter can be slightly ahead of the answers that were read.
+// hasMissingAnswers reports whether the node counted more payments than the page has read. Each
+// payment is read from the stored answer to its risk check. A gap of up to 10% is ignored, because
+// the counter can be slightly ahead.
 func hasMissingAnswers(answers int, counted uint64) bool { return 10*uint64(answers) < 9*counted }
 
 // missingAnswersReason explains why the page lacks the answers for some payments.

@@ -190,7 +190,7 @@ func (l locale) describeListings(listings []*apiv1.Listing, ownReporter string) 
 	return result
 }
 
-// reportEvents returns an event for the start and for the end of each listing.
+// listingHistoryEvents returns an event for the start and for the end of each listing.
 func (l locale) reportEvents(listings []*apiv1.Listing, reporterNames nameMap) (events []subjectEvent) {
 	secondReport := findSecondReporterListing(listings)
 	for _, listing := range listings {

@@ -116,7 +116,7 @@ func (l locale) timeLeftHTML(millis int64) template.HTML {
 	return `<span class="due ` + template.HTML(urgency) + `">` + timeElement(t, text) + `</span>` //nolint:gosec // urgency is one of three fixed values
 }
 
-// formatShortTime is like formatDayTime, but takes Unix milliseconds.
+// formatDayTimeMillis is like formatDayTime, but takes Unix milliseconds.
 func (l locale) formatShortTime(millis int64) string {
 	return l.formatDayTime(time.UnixMilli(millis), wallclock.Now())
 }

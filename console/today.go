@@ -22,7 +22,7 @@ import (
 const (
 	// todayTableRows limits the rows in each table on the hub's start page.
 	todayTableRows = 20
-	// startPageTimeout is how long the page waits for the ledger and the nodes. If they take
+	// todayPageMaxWait is how long the page waits for the ledger and the nodes. If they take
 	// longer, the page shows partial data and reloads.
 	startPageTimeout = 150 * time.Millisecond
 	// csvWait is how long the CSV export waits for the ledger. It is generous because the file

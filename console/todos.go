@@ -20,7 +20,7 @@ const (
 	// last row summarizes the rest.
 	maxRowsPerKind = 3
 	// A hold request asks an acquirer to withhold the money for an order. Requests that expire
-	// within lapseWarningPeriod are counted in the title of the start page.
+	// within holdExpiryWarningPeriod are counted in the title of the start page.
 	lapseWarningPeriod = 2 * time.Hour
 )
 
@@ -86,8 +86,7 @@ func mostUrgentRows(rows []todoRow) (todos []todo) {
 	return todos
 }
 
-// newTodoRow returns a row with the badge, deadline, age and link of e. The badge text contains no
-// count, so withCount only translates it.
+// newTodoRow returns a row with the badge, deadline, age and link of e.
 func (pc *pageContext) newTodoRow(e *apiv1.InboxEntry, now time.Time) todoRow {
 	kind := lookupEntryKind(e.What)
 	return todoRow{todo{Kind: pc.withCount(kind.topic.badge, 0), DueMS: entryDeadline(e), DueText: pc.formatWaitingTime(e.AtMs, now), Link: pc.absoluteURL(pageURL("inbox", url.Values{"what": {e.What}}))}, effectiveDeadline(e, now), e.AtMs}
@@ -203,7 +202,7 @@ func (l locale) formatTotals(sums map[string]int64) (texts []string) {
 	return texts
 }
 
-// countLapsing counts the unclaimed hold requests that expire soon. An approved request still
+// countExpiringHoldRequests counts the unclaimed hold requests that expire soon. An approved request still
 // counts until the money has been withheld.
 func countLapsing(entries []*apiv1.InboxEntry, now time.Time) (n int) {
 	for _, e := range entries {

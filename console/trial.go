@@ -18,8 +18,9 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// trialTimeoutSeconds limits how long nodes spend on a trial. It also applies when the hub asks for
-// rule hit counts. Both are background tasks, so the limit can be generous.
+// trialTimeoutSeconds limits how long nodes spend replaying past payments against a rule set. It
+// also applies when the hub asks for rule hit counts. Both are background tasks, so the limit can be
+// generous.
 const trialTimeoutSeconds = 300
 
 // trialView shows the result of a trial. A trial replays past payments against a rule set to find

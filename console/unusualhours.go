@@ -30,7 +30,7 @@ const (
 
 const hourMillis, dayMillis = int64(time.Hour / time.Millisecond), int64(24 * time.Hour / time.Millisecond)
 
-// pastHours holds hourly payment counts for the displayed hours and the baseline days.
+// hourlyPaymentCounts holds hourly payment counts for the displayed hours and the baseline days.
 type pastHours struct {
 	startMs  int64 // start of the first displayed hour
 	oldestMs int64 // start of the oldest known hour; 0 if there is none

@@ -21,7 +21,7 @@ type verificationReport struct {
 	BeganMS, EndedMS int64
 	Origin, Network  string // the ledger's name and the network's id
 	Root             string
-	Before, Size     uint64 // number of entries verified by earlier runs, and in total
+	Before, Size     uint64 // Before counts the entries verified by earlier runs; Size counts all entries
 	SignedBy         namedNode
 	Cosigned         []namedNode
 	Passed           bool // all entries were verified
@@ -77,7 +77,7 @@ type earlierReport struct {
 	Good    bool // the run found no problems
 }
 
-// namedNode is a node and its institution. AtMS is the time of the node's signature, if any.
+// nodeIdentity is a node and its institution. AtMS is the time of the node's signature, if any.
 type namedNode struct {
 	Name, Institution string
 	AtMS              int64

@@ -200,8 +200,8 @@ func (h *auditHandlers) runVerification(ctx context.Context, t *task, lang local
 		t.setProgress(progress{Text: lang.translate("The ledger is right. The data stored at each node is being checked now, which can take minutes."), Done: uint64(done), Total: uint64(total)})
 	}
 	showEntryProgress(0, 0)
-	// Setting States adds a check of the data stored on each node. Passed is called once the ledger
-	// itself has been verified. Keep is the directory for the results.
+	// Verify the ledger first, then the data stored on each node (States). The Passed callback runs
+	// between the two steps. The results are saved in h.resultsDir.
 	outcome, err := ledger.Verify(ctx, audit.Verification{States: true, Evidence: true, Passed: func() { showNodeProgress(0, len(nodes)) },
 		Options: audit.Options{Keep: h.resultsDir, Anew: fromScratch, Progress: showEntryProgress, Checked: showNodeProgress}})
 	if err != nil {
