@@ -18,8 +18,8 @@ type EarlierTotals struct {
 	Figures  []Figure `json:"figures"`
 }
 
-// maxEarlierSum is the largest count or amount in one figure. It exceeds maxSum because earlier
-// totals cover years.
+// maxEarlierSum is the largest count or amount in one figure. Earlier totals cover years, so it
+// exceeds maxSum, the limit for a single day.
 const maxEarlierSum = 100 * maxSum
 
 // CommitmentText returns the text that the hub hashes and publishes in the ledger; see [Day.CommitmentText].

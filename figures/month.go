@@ -15,7 +15,7 @@ type Month struct {
 	Name         string          `json:"month"`          // such as 2026-12
 	Institutions []string        `json:"institutions"`   // institutions that closed a day this month
 	Days         int             `json:"days"`           // calendar days in the month
-	Closed       int             `json:"closed_days"`    // days closed by at least one institution
+	Closed       int             `json:"closed_days"`    // number of days closed by at least one institution
 	Missing      []Remark        `json:"missing"`        // past days that are not closed
 	Corrected    []Remark        `json:"corrected"`      // days with more than one version
 	Late         []Remark        `json:"late"`           // days first closed after the LateAfter deadline
@@ -24,7 +24,7 @@ type Month struct {
 	Uncommitted  []Remark        `json:"uncommitted"`    // days that do not match their hash in the ledger
 	Known        []RiskStatistic `json:"known"`          // risk statistics, counted by the nodes
 	All          []Line          `json:"all"`            // a line for each currency
-	By           []Line          `json:"by_institution"` // a line for each institution
+	By           []Line          `json:"by_institution"` // breakdown by institution, one line each
 	Rails        []Line          `json:"rails"`
 	Scenes       []Line          `json:"scenes"`  // by payment scenario, such as offline or app
 	Wallets      []Line          `json:"wallets"` // cross-border payments, by country
@@ -38,7 +38,7 @@ type Month struct {
 	Launch            Launch `json:"launch"`
 
 	start              time.Time // start of the month
-	walletsPartlyNamed bool      // see monthCounter.areWalletsPartlyNamed
+	walletsPartlyNamed bool      // some institution supplied wallet names on only some days
 }
 
 // LateAfter is the deadline for closing a day, measured from the end of that day.
@@ -54,8 +54,8 @@ type Line struct {
 	Amount   int64   `json:"amount"` // minor units
 	Days     int     `json:"days"`   // closed days; the divisor of Daily
 	Daily    Average `json:"daily"`
-	Change   *Change `json:"change"` // null if the two months cannot be compared
-	Sum      Total   `json:"since_january"`
+	Change   *Change `json:"change"`        // null if the two months cannot be compared
+	Sum      Total   `json:"since_january"` // year-to-date total
 	// SinceLaunch is set only in these tables of a [Month]: All, Rails, RailChannels, ForeignWallets
 	// and AllForeignWallets.
 	SinceLaunch Total `json:"since_launch,omitzero"`
@@ -176,9 +176,10 @@ func ReportSinceLaunch(month string, earlier *EarlierTotals, days []Day, unreada
 	return m, nil
 }
 
-// compareMonths counts each institution's closed days, and determines whether the same institutions
-// reported in this month and the previous one. If not, the report omits the month-on-month change
-// of the totals, which would mostly reflect institutions joining or leaving.
+// compareInstitutions counts each institution's closed days and lists the newcomers in m.Joined. It
+// also determines whether the same institutions reported in this month and the previous one. If
+// not, the report omits the month-on-month change of the totals, which would mostly reflect
+// institutions joining or leaving.
 func (c *monthCounter) compareMonths(m *Month, closedByInstitution map[string]map[string]bool) {
 	c.daysByInstitution, c.isComparable = map[string]dayCounts{}, true
 	var joined []Remark

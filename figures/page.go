@@ -150,7 +150,8 @@ func (m *Month) DailyTable(l Language) *Table {
 	return table
 }
 
-// pageTable is a Table plus the two subheadings that repeat under each column group.
+// pageTable is a Table plus the subheadings "Payments" and "Amount", which repeat under each group
+// of columns.
 type pageTable struct {
 	Table
 	Columns []string

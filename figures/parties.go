@@ -30,7 +30,7 @@ func (p Party) differsFrom(other Party) bool {
 	return p != other && p != 0 && p&kindMask == other&kindMask
 }
 
-// differFrom reports whether the payees or the payers are definitely different.
+// eitherDiffersFrom reports whether the payees or the payers are definitely different.
 func (p Parties) differFrom(other Parties) bool {
 	return p.Payee.differsFrom(other.Payee) || p.Payer.differsFrom(other.Payer)
 }

@@ -3,13 +3,13 @@ package figures
 // RiskStatistic is a count that the network computes from its own data, such as the number of
 // payments checked. The report's other figures are supplied by the institutions.
 type RiskStatistic struct {
-	What  string `json:"what"` // one of the constants below
+	What  string `json:"what"` // the kind of statistic; one of the constants below
 	Count int64  `json:"count"`
 	Least bool   `json:"at_least"` // counting timed out, so Count is a lower bound
 }
 
 // Values of [RiskStatistic.What]. Checked, Stopped and Frauds count payments. The others count
-// listings or complaints about them.
+// listings (blacklist entries) or complaints about them.
 const (
 	Checked        = "checked"
 	Stopped        = "stopped"

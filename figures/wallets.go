@@ -88,7 +88,7 @@ func RenameWallets(figures []Figure, rename func(wallet string) string) []Figure
 
 // Merge sorts figures and sums the figures with equal [Dimensions]. It modifies the slice in place.
 func Merge(figures []Figure) []Figure {
-	slices.SortFunc(figures, func(a, b Figure) int { return a.compare(&b.Words) }) // Words holds the Dimensions
+	slices.SortFunc(figures, func(a, b Figure) int { return a.compare(&b.Words) }) // Words is the embedded Dimensions, under its old name
 	merged := figures[:0]
 	for _, f := range figures {
 		if last := len(merged) - 1; last >= 0 && merged[last].Words == f.Words {

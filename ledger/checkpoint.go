@@ -68,8 +68,8 @@ func (c Checkpoint) check() error {
 	return nil
 }
 
-// SignCheckpoint returns the checkpoint as a signed note. The caller must save the [Anchor] first, so
-// that it never signs a conflicting history after a restart.
+// SignCheckpoint returns the checkpoint as a signed note. The caller must first record the
+// checkpoint on disk in an [Anchor], so that it never signs a conflicting history after a restart.
 func SignCheckpoint(c Checkpoint, signers ...Signer) ([]byte, error) {
 	if err := c.check(); err != nil {
 		return nil, err
@@ -99,10 +99,10 @@ const MaxCheckpointBytes = 256 << 10
 // maxSignatures is the maximum number of signatures that note.Open accepts.
 const maxSignatures = 100
 
-// keepSignaturesOf shortens a checkpoint that has too many signatures for note.Open. It keeps only
-// the signatures whose names match a verifier. These remain valid, because each signature covers only
-// the text. Malformed lines are also kept, so that note.Open rejects the note. note.Open also rejects
-// it if too many signatures remain.
+// dropUnknownSignatures shortens a checkpoint that has too many signatures for note.Open. It drops
+// those whose names match no verifier. The others stay valid, because each covers only the text.
+//
+// If a line is malformed or too many signatures remain, note.Open still rejects the result.
 func keepSignaturesOf(signed []byte, verifiers []Verifier) []byte {
 	sigStart := bytes.LastIndex(signed, []byte("\n\n")) + 2
 	if sigStart < 2 || len(signed) > MaxCheckpointBytes || bytes.Count(signed[sigStart:], []byte("\n")) <= maxSignatures {

@@ -26,8 +26,8 @@ import (
 //
 // To prevent this, a node first compares its ledger (the Merkle tree of all commands) with the
 // network's ledger. If the network is missing any of the node's commands, the node is "ahead". It
-// then keeps its data, stops applying commands, and marks its answers to payment checks as stale. The
-// advice in a stale answer is at least as strict as the stale.advice setting.
+// then keeps its data, stops applying commands, and marks its answers to payment checks as stale. A
+// stale answer recommends the action in the stale.advice setting, or a stricter one.
 
 // aheadError reports that the network is missing commands that this node has.
 type aheadError struct {
@@ -35,6 +35,8 @@ type aheadError struct {
 	since    time.Time // time of the first missing command
 }
 
+// errAheadOfNetwork means that this node has commands that the network lacks. Monitoring matches
+// its text.
 var errAheadOfNetwork = errors.New("this node holds more than the network")
 
 // Error returns the text of the alarm. The text includes the number of missing commands, and the
@@ -123,11 +125,11 @@ func findMissingCommands(ctx context.Context, local *store.Store, remote *peerle
 	return alarm, err
 }
 
-// snapshotComparisonTimeout is the timeout of verifyReplacement.
+// snapshotComparisonTimeout is the timeout of verifySnapshotLosesNothing.
 const snapshotComparisonTimeout = 15 * time.Second
 
-// verifyReplacement is called before a raft snapshot replaces this node's data. It returns an error
-// if the snapshot's ledger is missing commands of this node, or if the ledgers cannot be compared.
+// verifySnapshotLosesNothing is called before a raft snapshot replaces this node's data. It returns
+// an error if the snapshot's ledger lacks commands of this node, or if the ledgers cannot be compared.
 // Any node may serve the snapshot's ledger, because the response is verified against the snapshot's
 // root hash.
 func (r *recovery) verifyReplacement(snapshotHead risk.Head, nodes []*risk.NodeRecord) error {

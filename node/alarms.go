@@ -12,10 +12,20 @@ import (
 
 // alarms returns this node's problems that require an operator. Each message says what to do.
 func (n *Node) alarms() (messages []string) {
-	// KeyRotationAlarm is raised if rotating the token key has disabled some of the institution's
-	// exceptions. brake.Alarm is raised if the node has reverted a new rule that stopped too many
-	// legitimate payments.
-	for _, problem := range []error{n.disk.readOnlyReason(), renewal.ExpiryWarning(n.creds, n.now()), loadError(&n.creds.ReloadError), loadError(&n.creds.RefusalError), n.features.exceptions.KeyRotationAlarm(), n.rules.brake.Alarm(), loadError(&n.rules.memory.tooSmall), loadError(&n.replication.clocks.wrong), n.institution.membershipError(), loadError(&n.recovery.cloneAlarm), loadError(&n.recovery.aheadOfNetworkAlarm), loadError(&n.recovery.otherLeader)} {
+	for _, problem := range []error{
+		n.disk.readOnlyReason(),
+		renewal.ExpiryWarning(n.creds, n.now()),
+		loadError(&n.creds.ReloadError),
+		loadError(&n.creds.RefusalError),
+		n.features.exceptions.KeyRotationAlarm(), // a new hashing key disabled some local overrides
+		n.rules.brake.Alarm(),                    // a new rule stopped too many legitimate payments and was reverted
+		loadError(&n.rules.memory.tooSmall),
+		loadError(&n.replication.clocks.wrong),
+		n.institution.membershipError(),
+		loadError(&n.recovery.cloneAlarm),
+		loadError(&n.recovery.aheadOfNetworkAlarm),
+		loadError(&n.recovery.otherLeader), // peers follow a different leader
+	} {
 		if problem != nil {
 			messages = append(messages, problem.Error())
 		}

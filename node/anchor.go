@@ -19,8 +19,8 @@ import (
 // anchor, either it was replaced with an older copy or the disk has lost writes.
 //
 // The anchor cannot detect a rollback of the whole machine, which also rolls back the anchor. Peers
-// can detect that (see verifyFreshness), provided that a node that was leader after the rollback
-// point is reachable.
+// can detect that (see verifyFreshness), but only if one of the leaders since the rollback point is
+// reachable.
 type anchor struct {
 	dir string
 
@@ -48,7 +48,8 @@ func openAnchor(dir string, self incarnation) (*anchor, error) {
 	return a, nil
 }
 
-// isEmpty reports whether this incarnation has never had any data.
+// isEmpty reports whether the node has had no data in this incarnation. A new incarnation begins
+// whenever the node starts without data.
 func (a *anchor) isEmpty() bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -61,7 +62,7 @@ func (a *anchor) load() ledger.Anchor {
 	return a.last
 }
 
-// raise advances the anchor and saves it. It never lowers a value.
+// advance moves the anchor forward and saves it. It never lowers a value.
 func (a *anchor) raise(size uint64, root ledger.Hash, index, term uint64) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -24,16 +24,16 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// A node signs the ledger head (size and root hash) saved in its anchor, and asks some peers to
-// cosign it (see cosigners.go). A peer cosigns if its own ledger has the same root at that size. Each
-// checkpoint is thus confirmed by several nodes, and a node whose ledger has diverged finds out
-// within one round.
+// A node saves its ledger head (size and root hash) in its anchor, a file outside the data directory.
+// It then signs that head, and asks some peers to cosign it (see cosigners.go). A peer cosigns if its
+// own ledger has the same root at that size. Each checkpoint is thus confirmed by several nodes, and
+// a node whose ledger has diverged finds out within one round.
 const (
 	checkpointInterval = time.Second
-	// checkpointGap is the minimum time between two rounds.
+	// minCheckpointInterval is the minimum time between two rounds.
 	checkpointGap = 100 * time.Millisecond
 	// recosignAfter is how often an unchanged checkpoint is cosigned again. A cosignature's timestamp
-	// lets an auditor detect later leaves that were backdated.
+	// lets an auditor detect backdating of later ledger entries (leaves).
 	recosignAfter   = 10 * time.Second
 	cosignerTimeout = 500 * time.Millisecond
 )
@@ -158,8 +158,8 @@ func (c *checkpoints) runRound(ctx context.Context) error {
 // checkpointTimeout is how long a request waits for a new checkpoint.
 const checkpointTimeout = 2 * time.Second
 
-// waitForCheckpoint waits for a cosigned checkpoint that covers every leaf visible to checks at the
-// time of the call. On timeout, it returns the newest checkpoint, or nil if none has been signed.
+// waitForCheckpoint waits for a cosigned checkpoint that covers every leaf that payment checks can
+// currently see. On timeout, it returns the newest checkpoint, or nil if none has been signed.
 func (c *checkpoints) waitForCheckpoint(ctx context.Context) *signedHead {
 	size := c.checker.Load().Head.Size
 	deadline := time.NewTimer(checkpointTimeout)
@@ -185,8 +185,8 @@ func (c *checkpoints) waitForCheckpoint(ctx context.Context) *signedHead {
 	}
 }
 
-// freshText returns the text of a fresh checkpoint, or nil if nothing is signed yet. It fails once this
-// node has diverged.
+// freshCheckpointText returns the text of a fresh checkpoint, or nil if nothing is signed yet. It fails
+// once this node has diverged.
 func (c *checkpoints) freshText(ctx context.Context) ([]byte, error) {
 	head := c.waitForCheckpoint(ctx)
 	if err := loadError(&c.diverged); err != nil || head == nil {
@@ -208,13 +208,13 @@ func (c *checkpoints) signAnchored() (*signedHead, error) {
 		return nil, err
 	}
 	anchored := c.recovery.anchor.load()
-	now := ledger.Checkpoint{Origin: net.Origin, Size: anchored.Size, Root: anchored.Root}
+	current := ledger.Checkpoint{Origin: net.Origin, Size: anchored.Size, Root: anchored.Root}
 	last := c.newest.Load()
-	if now.Size == 0 || last != nil && last.checkpoint == now && c.isFreshlyCosigned(last) {
+	if current.Size == 0 || last != nil && last.checkpoint == current && c.isFreshlyCosigned(last) {
 		return nil, nil
 	}
-	note, err := c.sign(now)
-	return &signedHead{checkpoint: now, note: note}, err
+	note, err := c.sign(current)
+	return &signedHead{checkpoint: current, note: note}, err
 }
 
 // sign is the only function that signs this node's own checkpoints. The caller must first save the
@@ -297,8 +297,8 @@ func (c *checkpoints) cosignature(head ledger.Checkpoint) (string, error) {
 	return own.cosigner.Line(head, c.now())
 }
 
-// earlierRounds returns the cosignatures already collected for this checkpoint, and the number of the
-// new round.
+// earlierCosignatures returns the cosignatures already collected for this checkpoint, and the number
+// of the new round.
 func (c *checkpoints) earlierRounds(head *signedHead) (lines map[risk.ID]cosignerLine, round int) {
 	last := c.newest.Load()
 	if last != nil && last.checkpoint == head.checkpoint {
@@ -314,8 +314,8 @@ func (c *checkpoints) earlierRounds(head *signedHead) (lines map[risk.ID]cosigne
 	return lines, 1
 }
 
-// hasDiverged is part of the error that markDiverged saves. The next start looks for this text to
-// learn why the data is untrusted.
+// divergedMarker is part of the error that markDiverged saves. The next start looks for this text
+// to learn why the data is untrusted.
 const hasDiverged = "it has diverged, signs nothing more"
 
 // markDiverged stops this node from signing. Its answers to checks are stale until it restarts. It is

@@ -16,23 +16,30 @@ import (
 // newChecks creates the service that answers payment checks.
 func (n *Node) newChecks() *serving.Service {
 	return serving.New(serving.Config{
-		Institution: n.creds.Identity.Institution, Words: n.cfg.Words,
-		CheckWait: n.cfg.Limits.CheckWait, SizeWait: n.cfg.Limits.SizeWait, Now: n.now,
-		Checker: n.checker, Keys: n.keys, Stage: &n.institution.stage, Metrics: n.metrics.checks,
+		Institution: n.creds.Identity.Institution,
+		Words:       n.cfg.Words, // custom values for payment fields
+		CheckWait:   n.cfg.Limits.CheckWait,
+		SizeWait:    n.cfg.Limits.SizeWait, // maximum wait for the ledger to reach a requested size
+		Now:         n.now,
+		Checker:     n.checker,
+		Keys:        n.keys,
+		Stage:       &n.institution.stage, // whether and how the institution may use answers
+		Metrics:     n.metrics.checks,
+
 		CallerOf:   callerOf,
 		IsServed:   n.access.isServed,
-		MaySendRaw: func(caller Identity) error { return n.access.mayUse(caller, doorRaw) },
+		MaySendRaw: func(caller Identity) error { return n.access.mayUse(caller, doorRaw) }, // unhashed identifiers
 		Record:     recorder(n.features.lookback, n.rules.brake, n.features.links),
 		Prefetch:   n.rules.brake.PrefetchPayer,
-		Unrecorded: n.features.lookback.CountDropped,
+		Unrecorded: n.features.lookback.CountDropped, // counts the answers that Record dropped
 		Payments:   n.features.paymentCounts,
 
 		Decisions: n.features.answers.Recorder, ResponseCodes: serving.NewResponseCodes(&n.cfg.ResponseCodes),
 	})
 }
 
-// recorder returns a callback that passes each answer to the components that record payments. The
-// callback reports whether the journal dropped the record.
+// newAnswerRecorder returns a callback that passes each answer to the components that record
+// payments. The callback reports whether the journal of past answers dropped the record.
 func recorder(journal *lookback.Keeper, payers *brake.Keeper, merchants *links.Keeper) func(*Identity, *check.Query, *risk.Verdict) (dropped bool) {
 	return func(caller *Identity, q *check.Query, v *risk.Verdict) (dropped bool) {
 		if v.Advice == risk.Allow {
@@ -45,7 +52,7 @@ func recorder(journal *lookback.Keeper, payers *brake.Keeper, merchants *links.K
 	}
 }
 
-// Past answers checks as of an earlier time; see package serving.
+// A Past is a service that answers checks as of an earlier time; see [serving.Historical].
 type Past = serving.Historical
 
 // NewPast returns a Past that answers checks from st as of the given time. keys holds the available

@@ -9,7 +9,7 @@ import (
 )
 
 // maxClockDifference is the maximum tolerated clock skew between nodes. A node with a wrong clock
-// could ignore a listing that appears to have expired or not to have started.
+// could ignore a valid listing (blacklist entry), taking it to be expired or not yet in force.
 const maxClockDifference = 30 * time.Second
 
 const (
@@ -85,14 +85,14 @@ func medianNearZero(list []time.Duration) time.Duration {
 	return high
 }
 
-// commonTime returns the median of the voters' clocks, which the leader sends to the other nodes.
+// medianTime returns the median of the voters' clocks, which the leader sends to the other nodes.
 func (c *clocks) commonTime() commonTime {
 	now := c.now()
 	median := now.Add(c.medianOffset(now))
 	return commonTime{median, c.countCompared()}
 }
 
-// commonTime is the median of several clocks. It is the zero value if the leader runs an older
+// medianTime is the median of several clocks. It is the zero value if the leader runs an older
 // release that does not compare clocks.
 type commonTime struct {
 	at     time.Time

@@ -29,7 +29,7 @@ type cloneDetector struct {
 	runningChecks int // address checks in progress
 
 	histories    map[risk.ID]*processHistory // by node; see cloneprocess.go
-	logicalClock atomic.Uint64               // see nextMoment
+	logicalClock atomic.Uint64               // see nextLogicalTime
 }
 
 // claimedAddress is a raft server id and the unexpected address that the server claims.

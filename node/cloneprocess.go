@@ -33,7 +33,7 @@ type processHistory struct {
 	earlier   map[process]bool // processes seen before newest
 
 	recorded process    // the process that answers at the recorded address
-	assumed  bool       // the field recorded is a guess, because the address did not respond
+	assumed  bool       // the address did not respond, so recordedProcess is a guess
 	askedAt  time.Time  // when the recorded address was last queried
 	conns    []net.Conn // recent connections opened by the recorded process
 
@@ -52,12 +52,12 @@ const (
 
 var errDuplicate = errors.New("a different process answers at this node's recorded address")
 
-// nextMoment advances a logical clock and returns its new value. Unlike wall-clock times, its
-// values ("moments") order events without ties.
+// nextLogicalTime advances a logical clock and returns its new value. Unlike wall-clock times, its
+// values order events without ties.
 func (c *cloneDetector) nextMoment() uint64 { return c.logicalClock.Add(1) }
 
-// recordAlive records that p was alive at some moment between began and ended. It reports whether p
-// has reappeared after a different process was seen.
+// recordAlive records that p was alive between the logical times began and ended. It reports
+// whether p has reappeared after a different process was seen.
 func (history *processHistory) recordAlive(p process, began, ended uint64) (hasReappeared bool) {
 	if p == history.newest {
 		history.lastAlive = ended
@@ -88,15 +88,16 @@ func (c *cloneDetector) historyOf(node risk.ID) *processHistory {
 }
 
 // isDuplicateCaller reports whether conn comes from a different process than the process at the
-// node's recorded address. It may query that address.
-func (r *replication) isDuplicateCaller(ctx context.Context, nodeIdentity Identity, callerProcess process, began uint64, conn *tls.Conn) bool {
+// node's recorded address. It may query that address. callerProcess is known to have been alive
+// after the logical time aliveAfter.
+func (r *replication) isDuplicateCaller(ctx context.Context, nodeIdentity Identity, callerProcess process, aliveAfter uint64, conn *tls.Conn) bool {
 	record := r.findPeerRecord(func(record *risk.NodeRecord) bool {
 		return record.Name == nodeIdentity.Name && record.Institution == nodeIdentity.Institution
 	})
 	if record == nil {
 		return false // raftPeer.SpeaksFor handles nodes without a record
 	}
-	if !r.isDuplicateProcess(ctx, record, callerProcess, began, conn.RemoteAddr()) {
+	if !r.isDuplicateProcess(ctx, record, callerProcess, aliveAfter, conn.RemoteAddr()) {
 		r.cloneDetector.rememberConn(record.Node, conn.NetConn())
 		return false
 	}
@@ -130,12 +131,12 @@ func (r *replication) findPeerRecord(matches func(*risk.NodeRecord) bool) *risk.
 }
 
 // isDuplicateProcess reports whether callerProcess differs from the process at the node's recorded
-// address. callerProcess is known to have been alive after the logical time afterMoment.
-func (r *replication) isDuplicateProcess(ctx context.Context, record *risk.NodeRecord, callerProcess process, afterMoment uint64, from net.Addr) (isDuplicate bool) {
+// address. callerProcess is known to have been alive after the logical time aliveAfter.
+func (r *replication) isDuplicateProcess(ctx context.Context, record *risk.NodeRecord, callerProcess process, aliveAfter uint64, from net.Addr) (isDuplicate bool) {
 	c := &r.cloneDetector
 	c.mu.Lock()
 	history := c.historyOf(record.Node)
-	hasReappeared := history.recordAlive(callerProcess, afterMoment, c.nextMoment())
+	hasReappeared := history.recordAlive(callerProcess, aliveAfter, c.nextMoment())
 	isRecorded := history.recorded == callerProcess
 	c.mu.Unlock()
 	if isRecorded {

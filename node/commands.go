@@ -42,7 +42,7 @@ func (s *commandService) Submit(ctx context.Context, req *apiv1.SubmitRequest) (
 		return nil, withPromise(err, promise)
 	}
 	receipt.Promise = promise
-	s.institution.learnReporter(ctx, req, receipt)
+	s.institution.learnReporter(ctx, req, receipt) // the command's author may reveal this institution's own id
 	s.metrics.submits.WithLabelValues(receipt.Result).Inc()
 	if err := s.replication.awaitVisible(ctx, req, receipt); err != nil {
 		return nil, err
@@ -75,8 +75,8 @@ func (r *replication) submit(ctx context.Context, req *apiv1.SubmitRequest, mayF
 }
 
 // wasPromised reports whether a peer forwarded the command with a valid promise from a leader. Such a
-// command is always recorded as a leaf. If its author's key has since been retired, the leaf records
-// only that refusal.
+// command always gets a ledger entry (a leaf). If its author's key has since been retired, the
+// command is refused, and the leaf records only the refusal.
 func (r *replication) wasPromised(req *apiv1.SubmitRequest, signed *risk.Signed, fromClient bool) bool {
 	if fromClient || len(req.Promise) == 0 {
 		return false
@@ -155,7 +155,8 @@ func (r *replication) precheck(signed *risk.Signed) error {
 	return nil
 }
 
-// validateErasure returns an error if an erasure would hide another listing from checks.
+// validateErasure returns an error if erasing a listing (a blacklist entry) would make payment checks
+// miss another listing of the same identifier.
 func (r *replication) validateErasure(erase *risk.Erase) error {
 	conflict, err := r.store.FindHidden(erase, r.clocks.correctedNow().UnixMilli())
 	if err != nil || conflict == nil {
@@ -183,8 +184,9 @@ func (r *replication) validateRuleSet(source []byte) error {
 	return nil
 }
 
-// requireEpochKey returns an error if this node lacks the token key for the epoch that p opens.
-// Opening the epoch would stop every node that lacks the key.
+// requireEpochKey returns an error if this node lacks the key for the epoch that p opens. An epoch is
+// a period in which one key is used to hash identifiers. Opening it would stop every node that lacks
+// the key.
 func (r *replication) requireEpochKey(p *risk.OpenEpoch) error {
 	for _, k := range r.secrets {
 		if k.Epoch == p.Epoch && risk.CommitEpochKey(k.Secret) == p.Commitment {
@@ -196,9 +198,10 @@ func (r *replication) requireEpochKey(p *risk.OpenEpoch) error {
 
 // propose appends a command to the raft log and waits for the result. It works only on the leader.
 func (r *replication) propose(ctx context.Context, signed *risk.Signed, onPromise func(note []byte)) (*apiv1.Receipt, error) {
+	// Slow down bulk imports while a follower lags behind.
 	r.importPace.wait(ctx, r.now, signed, min(maxImportDelay, r.cfg.Limits.SubmitWait/4))
 	if r.clockSetBack.Swap(false) {
-		r.raft.ForgetStamps()
+		r.raft.ForgetStamps() // let the next timestamp be earlier than the last one
 	}
 	entry := risk.Entry{Proposer: r.id, Signed: signed}
 	notifier := newPromiseNotifier(func() {

@@ -42,14 +42,15 @@ type Finding struct {
 	// Code is the risk code. It is zero if every fraud had an unusual amount, because such a fraud
 	// points to a stolen card and says nothing about the place.
 	Code uint16
-	// EvidenceTier is the strength of the evidence, from 0 for a suspicion to 3 for a judgment.
+	// EvidenceTier is the strength of the evidence, from 0 for a suspicion to 3 for a court
+	// judgment or a confession.
 	EvidenceTier risk.Tier
 	// From and To are the times of the first and the last fraud, in Unix milliseconds.
 	From, To int64
 }
 
-// Find decides what to report about a place. frauds must not be empty. isReportedByOthers is set if
-// another institution has reported card misuse there; see [IsPlaceCode].
+// Find decides what to report about a place. frauds must not be empty. Pass true for
+// isReportedByOthers if another institution has reported card misuse there; see [IsPlaceCode].
 //
 // Frauds at one place are grouped into a case, which ends caseLifetime milliseconds after its first fraud.
 // A later fraud starts a new case. If caseLifetime is zero, cases never end.
@@ -59,7 +60,7 @@ type Finding struct {
 func Find(frauds []Fraud, isReportedByOthers bool, caseLifetime int64) Finding {
 	frauds = slices.SortedFunc(slices.Values(frauds), func(a, b Fraud) int { return cmp.Compare(a.At, b.At) })
 	newest := frauds[len(frauds)-1].At
-	isOver := func(start int64) bool { return caseLifetime != 0 && newest >= start+caseLifetime }
+	isCaseOver := func(start int64) bool { return caseLifetime != 0 && newest >= start+caseLifetime }
 	placeFinding := Finding{}
 	cardFinding := Finding{Reason: AmountUnusual, From: newest, To: newest}
 	for _, f := range frauds {
@@ -67,7 +68,7 @@ func Find(frauds []Fraud, isReportedByOthers bool, caseLifetime int64) Finding {
 		switch {
 		case reason == AmountUnusual:
 		case reason == MisusedElsewhere:
-			if !isOver(f.At) {
+			if !isCaseOver(f.At) {
 				cardFinding = Finding{Reason: reason, Code: PlaceCode, From: f.At, To: f.At}
 			}
 		case placeFinding.From == 0 || caseLifetime != 0 && f.At >= placeFinding.From+caseLifetime:
@@ -79,7 +80,7 @@ func Find(frauds []Fraud, isReportedByOthers bool, caseLifetime int64) Finding {
 			}
 		}
 	}
-	if placeFinding.From == 0 || isOver(placeFinding.From) {
+	if placeFinding.From == 0 || isCaseOver(placeFinding.From) {
 		return cardFinding
 	}
 	return placeFinding

@@ -35,9 +35,8 @@ func IsUsualAmount(payments, mean, amount int64) bool { return payments >= 10 &&
 // payments of one institution's customers. lastFraudAt is the time of the latest fraud that any
 // institution reported there.
 //
-// The place is clean once enough different payers have made good payments since lastFraudAt. The
-// number needed is the inverse of the fraud rate before that time: one payer if all payments were
-// frauds, two payers if half of them were, and so on.
+// The place is clean once enough different payers have made good payments since lastFraudAt. If one
+// in n payments up to that time was a fraud, n payers are needed.
 func IsClean(payments []StoppedPayment, lastFraudAt int64) bool {
 	earlierPayments, frauds, goodPayers := 1, 1, map[string]bool{}
 	for _, p := range payments {

@@ -4,7 +4,7 @@ package blame
 // stopped for another reason.
 type Stop struct {
 	ForAmount bool // stopped by a rule about the amount; see [IsAmountRule]
-	ByListing bool // stopped because of a listing
+	ByListing bool // stopped because of a listing (a blacklist entry)
 }
 
 // SuggestsStolenCard reports whether a payment suggests that the card was stolen. That is the case

@@ -25,8 +25,8 @@ type Credentials struct {
 
 	// ReloadError is the reason why replaced files could not be loaded, or nil.
 	ReloadError atomic.Pointer[error]
-	// RefusalError lists the peers whose handshakes with this node fail over a rejected
-	// certificate, on either side. It is nil if there are no such peers.
+	// RefusalError lists the peers whose handshakes with this node fail because one side rejects
+	// the other's certificate. It is nil if there are no such peers.
 	RefusalError atomic.Pointer[error]
 }
 

@@ -25,8 +25,8 @@ type Bundle struct {
 	CAs         *x509.CertPool
 	Certificate tls.Certificate
 
-	programs *programCAs    // nil for none
-	allCAs   *x509.CertPool // CAs plus the CAs in programs
+	programs *programCAs    // nil if Files.ProgramCAs is empty
+	allCAs   *x509.CertPool // CAs plus programCAs
 	versions [4]fileVersion
 }
 

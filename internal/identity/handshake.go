@@ -93,6 +93,8 @@ func explainAlert(config *tls.Config, file, address string, opErr *net.OpError) 
 			leaf = current.Leaf
 		}
 	}
+	// A certificate without an identity comes from the institution's own CA. remedy is the advice
+	// for a node that does not trust the issuing CA.
 	certificateName, remedy := "the certificate", "add that CA to the node's tls.programs"
 	if id, err := FromCertificate(leaf); err == nil {
 		remedy = "the profile's certificate and ca files belong to different networks, or the network has replaced its CA; get both files from the hub of your network"

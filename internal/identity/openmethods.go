@@ -23,7 +23,7 @@ var openMethods = map[string][]string{
 	"/risknet.v1.Tokens/Keyring":     {RoleHub, RoleAuditor},
 
 	"/risknet.v1.Commands/Submit": institutionRoles,
-	"/risknet.v1.Commands/Absent": institutionRoles, // attests that a command is not in the ledger
+	"/risknet.v1.Commands/Absent": institutionRoles, // asks a node to confirm that a command is not in the ledger
 
 	"/risknet.v1.Registry/Network":          allRoles,
 	"/risknet.v1.Registry/Listings":         institutionRoles,

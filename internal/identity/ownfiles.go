@@ -46,7 +46,7 @@ type ClientTLSFiles struct {
 	reloadError error // why the last reload failed, or nil
 }
 
-// OpenOwnFiles reads the files. An error includes the name of the bad file.
+// OpenOwnFiles reads a client's own TLS files. An error includes the name of the bad file.
 func OpenOwnFiles(files Files) (*ClientTLSFiles, error) {
 	b, err := files.Read()
 	if err != nil {

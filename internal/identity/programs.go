@@ -85,7 +85,7 @@ func (p *programCAs) hasIssued(chain []*x509.Certificate) bool {
 	return p != nil && slices.ContainsFunc(p.cas, chain[len(chain)-1].Equal)
 }
 
-// isAdmitted reports whether a chain ends in one of these CAs and contains no revoked certificate.
+// trustsChain reports whether a chain ends in one of these CAs and contains no revoked certificate.
 func (p *programCAs) isAdmitted(chain []*x509.Certificate) bool {
 	if !p.hasIssued(chain) {
 		return false

@@ -26,7 +26,7 @@ var (
 	errTruncatedSegment = errors.New("the file is truncated")
 )
 
-// bytes returns the length of the index file.
+// fileBytes returns the length of the index file.
 func (x *index) bytes() int64 { return indexFileBytes(len(x.keys), len(x.blocks)) }
 
 func indexFileBytes(entries, blocks int) int64 {

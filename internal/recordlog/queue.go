@@ -6,7 +6,7 @@ import "sync"
 // must fit into one chunk.
 const chunkBytes = 256 << 10
 
-// MaxData is the largest size of a record's data, unless [Options.QueueBytes] is smaller.
+// MaxData is the maximum size of a record's data in bytes, unless [Options.QueueBytes] is smaller.
 const MaxData = chunkBytes - headerBytes
 
 // queue buffers records in reusable chunks until they are written. Its lock is never held during

@@ -58,7 +58,7 @@ func (l *Log) write(frames []byte) error {
 	return nil
 }
 
-// segmentBytes returns the maximum size of a segment and its index.
+// segmentSizeLimit returns the maximum size of a segment and its index.
 func (l *Log) segmentBytes() int64 {
 	if l.opts.MaxBytes == 0 {
 		return maxSegmentBytes
@@ -207,7 +207,7 @@ func (l *Log) isOld() bool {
 	return l.opts.Retention > 0 && (age < 0 || age > l.opts.Retention/minSegments)
 }
 
-// oldestReadable returns the retention cutoff in Unix milliseconds.
+// retentionCutoff returns the time before which records have expired, in Unix milliseconds.
 func (l *Log) oldestReadable() int64 {
 	if l.opts.Retention == 0 {
 		return math.MinInt64
@@ -267,11 +267,11 @@ func removeDigits(text string) string {
 	}, text)
 }
 
-// saveError saves an error for the next call to report.
+// saveError saves an error for the next call to raiseAlarmIfDue.
 func (l *Log) saveError(err error) { l.pendingError = err }
 
-// report logs an alarm about lost records and file errors, at most once a minute. While the cause
-// stays the same, the alarms become less frequent.
+// raiseAlarmIfDue logs an alarm about lost records and file errors, at most once a minute. While the
+// cause stays the same, the alarms become less frequent.
 func (l *Log) report(err error) {
 	if err != nil {
 		l.saveError(err)

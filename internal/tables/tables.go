@@ -34,7 +34,7 @@ func AllFormats(t testing.TB, table []string) map[string]string {
 		"columns without titles": strings.ReplaceAll(text, "\n", ",,\n"),
 		"backtick before values": changeCells(table, func(cell string) string { return "`" + cell }),
 		"quotes inside quotes":   changeCells(table, func(cell string) string { return `"""` + cell + `"""` }),
-		"kept as text":           changeCells(table, func(cell string) string { return `="` + cell + `"` }),
+		"Excel text formulas":    changeCells(table, func(cell string) string { return `="` + cell + `"` }),
 		"a workbook":             toWorkbook(t, table, 0),
 		"JSON":                   toJSON(t, table),
 	}
