@@ -100,6 +100,7 @@ const stepDownInterval = 10 * time.Minute
 // such responses altogether would not work: a nonvoter with a higher term rejects every leader
 // until the other servers reach that term.
 func (t *transport) limitStepDowns(server string, requestTerm, responseTerm uint64) error {
+	// Only voters can be candidates, and voters are not limited.
 	if responseTerm <= requestTerm || t.checkCandidate(server) == nil {
 		return nil
 	}
@@ -115,8 +116,8 @@ func (t *transport) limitStepDowns(server string, requestTerm, responseTerm uint
 	return nil
 }
 
-// stepDowns records when each nonvoter last forced the leader to step down. It contains only
-// servers that this server sends messages to.
+// stepDowns records when each nonvoter last forced the leader to step down. The map stays small,
+// because only servers that this server calls can appear in it.
 type stepDowns struct {
 	mu sync.Mutex
 	at map[string]time.Time

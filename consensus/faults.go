@@ -61,8 +61,8 @@ const (
 )
 
 // These limits keep a log line within 300 bytes, even as JSON. The error text is truncated so that
-// the message, address and error together fit in maxTextBytes. However, at least minErrorText bytes
-// of the error are kept. Raft logs the full error at debug level.
+// the message, address and error together fit in maxFaultLogTextBytes. However, at least
+// minLoggedErrorBytes bytes of the error are kept. Raft logs the full error at debug level.
 const (
 	maxTextBytes = 165
 	minErrorText = 40

@@ -12,8 +12,8 @@ import (
 	"github.com/risknet/risknet/fault"
 )
 
-// delivery passes committed entries and images (snapshots from other servers) to the state machine.
-// Its methods run on raft's state machine goroutine, unless noted otherwise.
+// fsmAdapter passes committed entries and images (snapshots from other servers) to the state
+// machine. Its methods run on raft's state machine goroutine, unless noted otherwise.
 type delivery struct {
 	machine Machine
 	mu      sync.Mutex // ApplyBatch and Install never overlap
@@ -41,7 +41,7 @@ func newDelivery(machine Machine, at Position) *delivery {
 	return d
 }
 
-// undelivered is the result for an entry that the machine could not apply.
+// applyFailure is the result for an entry that the machine could not apply.
 type undelivered struct{ err error }
 
 // ApplyBatch always returns one result for each entry.
@@ -159,7 +159,7 @@ func (d *delivery) moveTo(index, term uint64) error {
 // help: either a newer image will follow, or the sender's history has diverged from ours.
 var errOlderImage = errors.New("the image is older than the state")
 
-// Restore replaces the state with a staged image.
+// Restore replaces the state with an image that has been received but not yet installed.
 func (d *delivery) Restore(rc io.ReadCloser) error {
 	for {
 		wrapper, ok := rc.(raft.ReadCloserWrapper)

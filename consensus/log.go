@@ -25,8 +25,8 @@ type logStore interface {
 	raft.StableStore
 	raft.MonotonicLogStore
 	Close() error
-	// Newest returns the approximate index from which the rest of the log occupies at least the
-	// given number of bytes. It returns zero if the whole log is smaller.
+	// Newest counts back the given number of bytes from the end of the log, and returns the index
+	// of an entry at or shortly before that point. It returns zero if the whole log is smaller.
 	Newest(bytes uint64) (first uint64)
 }
 
@@ -142,8 +142,8 @@ func isFresh(dir string) (bool, error) {
 	return err == nil && last == 0, nil
 }
 
-// asDamage classifies an error from opening the log. Operating system errors become ErrDisk, except
-// that a missing file counts as damage. All other errors become ErrDamaged.
+// classifyOpenError classifies an error from opening the log. Operating system errors become
+// ErrDisk, except that a missing file counts as damage. All other errors become ErrDamaged.
 func asDamage(err error) error {
 	var errno syscall.Errno
 	switch {
@@ -252,7 +252,8 @@ func (g guardedLog) StoreLogs(logs []*raft.Log) error {
 func (g guardedLog) StoreLog(l *raft.Log) error { return g.StoreLogs([]*raft.Log{l}) }
 
 // DeleteRange deletes entries only if they are synced in the state, have not been applied yet, or
-// were superseded by an image. Some synced entries are retained for lagging servers; see trail.
+// were superseded by an image. Some synced entries are retained for lagging servers; see
+// logRetention.
 func (g guardedLog) DeleteRange(from, to uint64) error {
 	isSynced := to <= g.d.synced.Load()
 	isUnapplied := from > g.d.applied.Load()

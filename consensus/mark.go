@@ -78,8 +78,8 @@ func decodeMark(raw []byte) (writes, last uint64, err error) {
 	return binary.LittleEndian.Uint64(raw), binary.LittleEndian.Uint64(raw[8:]), nil
 }
 
-// check returns ErrDamaged if the log ends before the mark, and advances the mark if the log is
-// longer. The log must already be synced to disk.
+// checkAgainstMark returns ErrDamaged if the log ends before the mark, and advances the mark if the
+// log is longer. The log must already be synced to disk.
 func (m *markedLog) check() error {
 	last, err := m.LastIndex()
 	if err != nil {

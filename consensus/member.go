@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// change is one step from the current configuration toward the desired one.
+// configChange is one step from the current configuration toward the desired one.
 type change struct {
 	verb verb
 	to   Server
@@ -93,7 +93,7 @@ func checkWanted(want []Server) error {
 	return nil
 }
 
-// change submits one step to raft, and waits until it is committed and applied.
+// commitConfigChange submits one step to raft, and waits until it is committed and applied.
 func (r *Replica) change(ctx context.Context, c change) error {
 	return r.runExclusive(ctx, func() error {
 		if r.cfg.Permit != nil {
@@ -214,7 +214,7 @@ func find(list []Server, id string) (Server, bool) {
 	return Server{}, false
 }
 
-// move returns the next step toward changing a server's address, or nil.
+// nextAddressChange returns the next step toward changing a server's address, or nil.
 func (p *planner) move() *change {
 	for _, w := range p.want {
 		h, ok := find(p.have, w.ID)
@@ -233,7 +233,7 @@ func (p *planner) move() *change {
 	return nil
 }
 
-// add returns the next step toward adding a new server as a nonvoter, or nil.
+// nextAddition returns the next step toward adding a new server as a nonvoter, or nil.
 func (p *planner) add() *change {
 	for _, w := range p.want {
 		if _, ok := find(p.have, w.ID); ok {
@@ -251,9 +251,9 @@ func (p *planner) add() *change {
 	return nil
 }
 
-// vacate reports whether to.Address is free. If the address belongs to a server that is no longer
-// wanted, vacate also returns a step to remove that server. This happens when a server loses its
-// data and rejoins under a new id.
+// freeAddress reports whether to.Address is free. If the address belongs to a server that is no
+// longer wanted, freeAddress also returns a step to remove that server. This happens when a server
+// loses its data and rejoins under a new id.
 func (p *planner) vacate(to Server) (*change, bool) {
 	for _, h := range p.have {
 		if h.Address != to.Address || h.ID == to.ID {
@@ -300,8 +300,8 @@ func (p *planner) demoteNext() *change {
 	return nil
 }
 
-// drop returns a step that removes an unwanted server, or nil. This server is removed or demoted
-// only after all other steps are done.
+// nextRemoval returns a step that removes an unwanted server, or nil. This server is removed or
+// demoted only after all other steps are done.
 func (p *planner) drop() *change {
 	for _, h := range p.have {
 		if _, ok := find(p.want, h.ID); ok || h.ID == p.self {
@@ -327,8 +327,8 @@ func (p *planner) drop() *change {
 
 func (p *planner) wait(reason string) { p.waiting = append(p.waiting, reason) }
 
-// ifSafe returns the step, or nil if it would leave no reachable majority of voters. Such a step
-// could be neither committed nor undone.
+// stepIfMajorityRemains returns the step, or nil if it would leave no reachable majority of voters.
+// Such a step could be neither committed nor undone.
 func (p *planner) ifSafe(c change) *change {
 	voters, reached := 0, 0
 	count := func(id string) {

@@ -142,9 +142,9 @@ func (m *metaStore) repairTail(tail types.SegmentInfo, file types.WritableFile) 
 	return &tail, repairIndex(file, scan.indexOffset, scan.offsets)
 }
 
-// repairFull rebuilds a full segment's index if it is missing. The first release and earlier
-// versions marked a segment as full even if a torn write had left only part of its index. They
-// could then not read their own log.
+// repairFullSegment rebuilds a full segment's index if it is missing. Versions up
+// to the first release marked a segment as full even if a torn write had left only part of its
+// index. They could then not read their own log.
 func (m *metaStore) repairFull(full types.SegmentInfo) error {
 	file, err := m.files.OpenWriter(m.dir, segment.FileName(full))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -180,8 +180,8 @@ func (m *metaStore) rotate(full types.SegmentInfo) error {
 	return m.write(metaContent{Log: state, Stable: m.cachedContent.Stable})
 }
 
-// CommitState stores the list of segments, and sets each segment's codec to codecID. See the
-// segments type for the reason.
+// CommitState stores the list of segments, and sets each segment's codec to codecID. See
+// codecSegmentFiler for the reason.
 func (m *metaStore) CommitState(state types.PersistentState) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -192,8 +192,8 @@ func (m *metaStore) CommitState(state types.PersistentState) error {
 	return m.write(metaContent{Log: state, Stable: m.cachedContent.Stable})
 }
 
-// newest implements logStore.Newest. In a full segment, the index follows the entries, so
-// IndexStart approximates their total size.
+// firstIndexOfLastBytes implements logStore.Newest. In a full segment, the index follows the
+// entries, so IndexStart approximates their total size.
 func (m *metaStore) newest(bytes uint64) (first uint64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -247,6 +247,6 @@ func (m *metaStore) write(next metaContent) error {
 
 func (m *metaStore) Close() error { return nil }
 
-// replacement atomically replaces the meta and mark files. All releases use the same suffix, so a
-// temporary file left by a crash is overwritten.
+// atomicFileWriter atomically replaces the meta and mark files. All releases use the same suffix,
+// so a temporary file left by a crash is overwritten.
 var replacement = durable.Replacement{TempSuffix: ".next"}

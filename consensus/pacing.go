@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// A message is not repeated within firstPause. The pause then doubles with each repetition, up
-	// to longestPause.
+	// A message is not repeated within minRepeatPause. The pause then doubles with each repetition, up
+	// to maxRepeatPause.
 	firstPause   = time.Minute
 	longestPause = time.Hour
 	// Up to maxBurst lines may be logged in quick succession. After that, one line is allowed per
@@ -19,14 +19,14 @@ const (
 	refillInterval = 5 * time.Minute
 )
 
-// pacing limits how often one message is logged. A new message is logged immediately, and
+// logRateLimiter limits how often one message is logged. A new message is logged immediately, and
 // repetitions are logged with exponential backoff. Backoff does not help if a fault comes and goes,
 // because each line then differs from the previous one. All lines are therefore also limited by a
 // token bucket of size maxBurst.
 type pacing struct {
 	nextRepeat  time.Time     // earliest time to log a repetition
 	pause       time.Duration // current backoff
-	usedBurst   float64       // tokens in use as of usedBurstAt
+	usedBurst   float64       // tokens in use as of usedTokensAt
 	usedBurstAt time.Time
 }
 

@@ -34,8 +34,8 @@ func newPeers() *peers {
 	return &peers{seen: make(map[string]contact), refused: make(map[string]time.Time), changed: make(chan struct{})}
 }
 
-// next returns a new sequence number. Requests are ordered by these numbers, because the clock is
-// not precise enough.
+// nextSequence returns a new sequence number. Requests are ordered by these numbers, because the
+// clock is not precise enough.
 func (p *peers) next() uint64 { return p.lastSequence.Add(1) }
 
 func (p *peers) recordContact(id string, c contact) {
@@ -102,9 +102,9 @@ func (p *peers) watch() <-chan struct{} {
 	return p.changed
 }
 
-// countAgreed returns how many of the given servers have confirmed this leader in term. It counts
-// only responses to requests with a sequence number above since. The returned channel is closed
-// when the count may have increased.
+// countLeaderConfirmations returns how many of the given servers have confirmed this leader in
+// term. It counts only responses to requests with a sequence number above since. The returned
+// channel is closed when the count may have increased.
 func (p *peers) countAgreed(ids []string, term uint64, since uint64) (int, <-chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -25,8 +25,8 @@ func errTooLarge(n int) error {
 	return fmt.Errorf("payload: the size is %d bytes; the limit is %d", n, MaxPayload)
 }
 
-// stamps assigns a timestamp to each proposal. The turn channel acts as a lock. A proposer holds it
-// until the payload is passed to raft, so the timestamps are in log order.
+// proposalClock assigns a timestamp to each proposal. The channel acts as a lock. A proposer holds
+// it until the payload is passed to raft, so the timestamps are in log order.
 type stamps struct {
 	turn    chan struct{}
 	now     func() time.Time
@@ -39,7 +39,7 @@ func newStamps(now func() time.Time, applied func() int64) *stamps {
 	return &stamps{turn: make(chan struct{}, 1), now: now, applied: applied}
 }
 
-// next returns the next timestamp. The caller must hold s.turn.
+// next returns the next timestamp. The caller must hold s.orderLock.
 func (s *stamps) next() int64 {
 	if s.forget.Swap(false) {
 		s.last = 0
@@ -118,8 +118,8 @@ func (r *Replica) submit(ctx context.Context, build func(at int64) []byte, store
 	return r.raft.Apply(payload, timeout), payload, nil
 }
 
-// outcome waits until raft responds or ctx is done. In either case, the proposal occupies its place
-// in r.slots until raft responds.
+// awaitProposal waits until raft responds or ctx is done. In either case, the proposal occupies its
+// place in r.proposalSlots until raft responds.
 func (r *Replica) outcome(ctx context.Context, future raft.ApplyFuture, payload []byte) (any, uint64, error) {
 	done := make(chan error, 1)
 	go func() {

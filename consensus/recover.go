@@ -20,7 +20,7 @@ type RecoverConfig struct {
 	Logger *slog.Logger // default: slog.Default
 }
 
-// recoverBatch is how many entries a recovery applies at a time.
+// recoveryBatchSize is how many entries a recovery applies at a time.
 const recoverBatch = 256
 
 // Recover makes this server the only voter of its network. Use it when a majority of the voters is
@@ -116,7 +116,7 @@ func visitAfter(log logStore, after uint64, visit func(Entry) error) error {
 	return nil
 }
 
-// applyRest applies the rest of the log to the machine, and syncs the machine to disk.
+// applyRemainingEntries applies the rest of the log to the machine, and syncs the machine to disk.
 func applyRest(log logStore, machine Machine) error {
 	var batch []Entry
 	flush := func() error {
@@ -146,12 +146,12 @@ func applyRest(log logStore, machine Machine) error {
 
 // recoveryTermJump is how far a recovery advances the term. A surviving old server may have newer
 // entries than this log, and raft considers entries identical if their index and term match. The
-// new terms must therefore not overlap the old ones. This jump covers 18 hours of one election per
-// second, yet is small enough that 16 recoveries stay within maxTermsAhead.
+// new terms must therefore not overlap the old ones. Even with one election per second, the old
+// servers would need 18 hours to advance this far. Sixteen jumps still fit within maxTermsAhead.
 const recoveryTermJump = 1 << 16
 
-// soleVoter returns a configuration entry with cfg.Server as the only member. The entry's index and
-// term are higher than any in the log or the state.
+// newSoleVoterEntry returns a configuration entry with cfg.Server as the only member. The entry's
+// index and term are higher than any in the log or the state.
 func soleVoter(log logStore, cfg *RecoverConfig, at Position) (Entry, error) {
 	stored, err := holdings(log)
 	if err != nil {

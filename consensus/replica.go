@@ -25,7 +25,7 @@ type Config struct {
 	Gate     *Gate        // optional; can disconnect this server
 
 	// Peer, if set, identifies the other end of each connection. If it returns an error, the
-	// connection is closed. A peer can send messages only on behalf of servers that it owns.
+	// connection is closed. A peer may act only as the servers that [Peer.SpeaksFor] allows.
 	Peer func(ctx context.Context, conn net.Conn) (Peer, error)
 
 	// Vouch, if set, asks the other servers whether server is the leader in term. It is called for
@@ -61,8 +61,8 @@ type Config struct {
 	// votes continue. Hold is called often, from many goroutines, and must be fast.
 	Hold func() error
 
-	// Placed, if set, verifies that a peer claiming to be server is the one reachable at that
-	// server's configured address. It returns an error if the peer must not be accepted as leader.
+	// Placed, if set, detects a duplicate or impostor of a server. It returns an error if the peer
+	// is not at the server's configured address and must therefore not be accepted as leader.
 	// The address argument is the address that the peer reports for itself. Placed is called for
 	// every message, and must not block.
 	Placed func(peer Peer, server Server, address string) error
@@ -99,9 +99,9 @@ type Config struct {
 	IOTimeout     time.Duration // default 5 s: timeout for one message
 
 	// TrailingLogs and TrailingBytes limit how many applied entries the log retains for slow
-	// followers. The defaults are 8,192 entries and about 128 MiB. The byte limit may be exceeded
-	// if a lagging follower needs the entries, and is four times as high on a server that is not
-	// the leader. At least 512 entries are always retained.
+	// followers. The defaults are 8,192 entries and about 128 MiB. The leader exceeds TrailingBytes
+	// if a lagging follower needs the entries. Other servers retain up to four times TrailingBytes.
+	// At least 512 entries are always retained.
 	TrailingLogs      uint64
 	TrailingBytes     uint64
 	SnapshotThreshold uint64        // default 8192: number of entries between log compactions
@@ -172,7 +172,7 @@ func (c *Config) raftConfig(logger *raftLogger, notify chan<- bool) *raft.Config
 	rc.MaxAppendEntries = maxAppendEntries
 	rc.BatchApplyCh = true
 	rc.ShutdownOnRemove = false
-	rc.TrailingLogs = min(c.TrailingLogs, minTrailing) // the trail type retains additional entries
+	rc.TrailingLogs = min(c.TrailingLogs, minTrailing) // logRetention retains additional entries
 	rc.SnapshotThreshold = c.SnapshotThreshold
 	rc.SnapshotInterval = c.SnapshotInterval
 	rc.NoSnapshotRestoreOnStart = true
@@ -312,8 +312,8 @@ func (r *Replica) Bootstrap() error {
 		ID:       raft.ServerID(r.cfg.ID),
 		Address:  raft.ServerAddress(r.cfg.Advertise),
 	}
-	// Report the first term in advance. If that failed inside BootstrapCluster, raft would lose one
-	// of its goroutines.
+	// Pass the first term to Config.OnTerm now. If OnTerm failed during BootstrapCluster instead,
+	// the failure would end one of raft's goroutines.
 	if last, _ := r.disk.LastIndex(); last == 0 && r.raft.CurrentTerm() == 0 {
 		if err := r.terms.tell(1); err != nil {
 			return fmt.Errorf("bootstrap: %w", err)
@@ -335,8 +335,8 @@ func (r *Replica) Bootstrap() error {
 // campaign starts an election immediately if this server is the only voter, since there is no other
 // leader to wait for. It does nothing if the server is unfit to lead.
 func (r *Replica) campaign() {
-	contradictsSoleVoter := func(s Server) bool { return s.Voter != (s.ID == r.cfg.ID) }
-	if servers := r.Servers(); len(servers) == 0 || slices.ContainsFunc(servers, contradictsSoleVoter) || r.raft.State() != raft.Follower {
+	isOtherVoterOrNonvotingSelf := func(s Server) bool { return s.Voter != (s.ID == r.cfg.ID) }
+	if servers := r.Servers(); len(servers) == 0 || slices.ContainsFunc(servers, isOtherVoterOrNonvotingSelf) || r.raft.State() != raft.Follower {
 		return
 	}
 	request := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(r.cfg.ID)}}

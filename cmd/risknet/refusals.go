@@ -115,9 +115,8 @@ func (h *ruleMatchesJSON) printRefusals(w io.Writer) {
 	}
 }
 
-// refusalsAnswerText summarizes the refusal counts that a member sent to the hub. Members send the
-// word "few" instead of a small count. The summary says how many causes have a number, and how many
-// have "few".
+// refusalsAnswerText summarizes a member's answer to the hub, the network's operator. For each
+// refusal reason, the answer has either a count or, if the count is small, the word "few".
 func refusalsAnswerText(list []refusalsJSON) string {
 	withCount := 0
 	for _, r := range list {
@@ -125,5 +124,5 @@ func refusalsAnswerText(list []refusalsJSON) string {
 			withCount++
 		}
 	}
-	return fmt.Sprintf("counts for %s, and \"few\" for %d", countText(withCount, "reason"), len(list)-withCount)
+	return fmt.Sprintf("counts for %s, and \"few\" for %d more", countText(withCount, "reason"), len(list)-withCount)
 }

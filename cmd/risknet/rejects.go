@@ -21,7 +21,7 @@ import (
 
 // rejectsTitles holds the first three column titles of a rejects file. That file collects the lines
 // that an import rejected, so that the user can correct and import them. If the input was a table,
-// its header line is saved as the title of an empty fourth column.
+// the first row has a fourth cell, which holds the input's header line.
 var rejectsTitles = []string{"line", "reason", "input"}
 
 // rejectsFile writes rejected lines. The file is created on the first rejection. It contains raw
@@ -60,9 +60,9 @@ func (r *rejectsFile) add(reject client.Reject) (err error) {
 	return r.write([]string{strconv.Itoa(reject.Line), listfile.Cell(reject.Reason), listfile.Cell(reject.Input)}, "")
 }
 
-func (r *rejectsFile) write(cells []string, header string) error {
+func (r *rejectsFile) write(cells []string, fourthCell string) error {
 	if r.header != "" {
-		cells = append(slices.Clip(cells), listfile.Cell(header))
+		cells = append(slices.Clip(cells), listfile.Cell(fourthCell))
 	}
 	return r.out.Write(cells)
 }

@@ -16,24 +16,24 @@ import (
 )
 
 type simulationJSON struct {
-	Payments     int                    `json:"payments"`
-	Institutions uint32                 `json:"institutions"`
-	DelayHours   float64                `json:"delay_hours"`
-	Frauds       int                    `json:"frauds"`
-	Scenarios    map[string]int         `json:"scenarios"`
-	Caught       int                    `json:"caught"`
-	Stopped      int                    `json:"stopped"`
-	ByPolicy     map[string]policyTally `json:"by_policy"`
-	Seconds      float64                `json:"seconds"`
+	Payments       int                    `json:"payments"`
+	Institutions   uint32                 `json:"institutions"`
+	DelayHours     float64                `json:"delay_hours"`
+	Frauds         int                    `json:"frauds"`
+	Scenarios      map[string]int         `json:"scenarios"`
+	FraudsCaught   int                    `json:"caught"`
+	GenuineStopped int                    `json:"stopped"`
+	ByPolicy       map[string]policyTally `json:"by_policy"`
+	Seconds        float64                `json:"seconds"`
 }
 
 type policyTally struct {
-	Caught    int            `json:"caught"`
-	Stopped   int            `json:"stopped"`
-	Scenarios map[string]int `json:"scenarios"`
-	// ProtectedAfterHours is the median delay between a terminal's earliest report and the first fraud
-	// that reports helped to stop there. Only reports in force at the time of that fraud count. It is
-	// zero if reports never helped to stop a fraud.
+	FraudsCaught   int            `json:"caught"`
+	GenuineStopped int            `json:"stopped"`
+	Scenarios      map[string]int `json:"scenarios"`
+	// ProtectedAfterHours is the median time that reports take to protect a terminal. It runs from
+	// the terminal's oldest report still in force until reports first help to stop a fraud there. It
+	// is zero if that never happened.
 	ProtectedAfterHours float64 `json:"protected_after_hours"`
 }
 
@@ -41,10 +41,10 @@ func simulationOf(r *replay.Result, o replay.Options, duration time.Duration) si
 	out := simulationJSON{Payments: r.Payments, Institutions: o.Institutions, DelayHours: o.Delay.Hours(), Frauds: r.Total(),
 		Scenarios: byName(r.Frauds), ByPolicy: map[string]policyTally{}, Seconds: duration.Seconds()}
 	for name, t := range r.Policies {
-		out.ByPolicy[name] = policyTally{Caught: t.Caught(), Stopped: t.Stopped, Scenarios: byName(t.Frauds),
+		out.ByPolicy[name] = policyTally{FraudsCaught: t.Caught(), GenuineStopped: t.Stopped, Scenarios: byName(t.Frauds),
 			ProtectedAfterHours: float64(t.ProtectedAfter()) / float64(time.Hour.Milliseconds())}
 	}
-	out.Caught, out.Stopped = out.ByPolicy[replay.Default].Caught, out.ByPolicy[replay.Default].Stopped
+	out.FraudsCaught, out.GenuineStopped = out.ByPolicy[replay.Default].FraudsCaught, out.ByPolicy[replay.Default].GenuineStopped
 	return out
 }
 
@@ -90,7 +90,7 @@ give the same results on every machine.`,
 	o.delay = periodFlag(cmd, "delay", 168*time.Hour, "time between a fraud and its report")
 	o.life = periodFlag(cmd, "life", 28*24*time.Hour, "how long a report stays in force under the policies \"alone\", \"shared_one\" and \"shared_two\"")
 	flags.BoolVar(&o.NoAmountRule, "without-amount-rule", false, "leave out the rule that stops payments of large amounts")
-	flags.Uint16Var(&o.RestThreshold, "rest", 0, "number of institutions that must find no more fraud at a listed terminal before payments there resume (0 means never); same as the policy setting \"rest\"")
+	flags.Uint16Var(&o.RestThreshold, "rest", 0, "allow payments at a listed terminal again once this many institutions find no more fraud there (0 means never); same as the policy setting \"rest\"")
 	flags.BoolVar(&o.WatchPayers, "watch-payers", false, "enforce the starter rule unusual-amount-after-sign, which stops an unusual amount from a payer who recently made a suspicious payment")
 	flags.StringArrayVar(&o.columns, "column", nil, "read a column as a field, written as `name=field`, such as at=time; the fields are time, customer, terminal, amount, fraud and scenario; may be repeated")
 	flags.StringVar(&o.plot, "plot", "", "write a chart of the results to `FILE`, which must end in .svg or .png")
@@ -182,7 +182,7 @@ func printSimulation(w io.Writer, out simulationJSON) {
 	var lines []table.Row
 	for _, name := range replay.Policies() {
 		t := out.ByPolicy[name]
-		line := table.Row{name, t.Caught, t.Stopped}
+		line := table.Row{name, t.FraudsCaught, t.GenuineStopped}
 		for _, s := range scenarios {
 			line = append(line, t.Scenarios[s])
 		}

@@ -40,12 +40,12 @@ type reportCloseOptions struct {
 }
 
 type closedDaysJSON struct {
-	Read     int                     `json:"read"`
-	Twice    int                     `json:"twice"` // number of duplicate rows
-	Declined int                     `json:"declined"`
-	Refunds  int                     `json:"refunds"`
-	Days     []client.CloseDayResult `json:"days"`
-	Faults   []rowFaultJSON          `json:"faults"`
+	Read       int                     `json:"read"`
+	Duplicates int                     `json:"twice"`
+	Declined   int                     `json:"declined"`
+	Refunds    int                     `json:"refunds"`
+	Days       []client.CloseDayResult `json:"days"`
+	Faults     []rowFaultJSON          `json:"faults"`
 }
 
 type rowFaultJSON struct {
@@ -107,7 +107,7 @@ func (o *reportCloseOptions) run(cmd *cobra.Command) error {
 			return fmt.Errorf("%s: %w", path, err)
 		}
 	}
-	out.Read, out.Twice, out.Declined, out.Refunds = settlement.Read, settlement.Book.Twice, settlement.Declined, settlement.Refunds
+	out.Read, out.Duplicates, out.Declined, out.Refunds = settlement.Read, settlement.Book.Twice, settlement.Declined, settlement.Refunds
 	if len(out.Faults) > 0 {
 		_ = emit(cmd, out, out.print)
 		return fmt.Errorf("file: %s cannot be read, so no day was closed; correct the file", countText(len(out.Faults), "row"))
@@ -194,8 +194,8 @@ func (o *reportCloseOptions) compareWithClosed(cmd *cobra.Command, days []figure
 	return out
 }
 
-// newSigner returns a signer for the command that records the hashes of closed days in the ledger.
-// It returns nil if the network's protocol is too old for that command.
+// newSigner returns the signer needed to record the hashes of closed days in the ledger. It returns
+// nil if the network's protocol is too old to record them.
 func (o *reportCloseOptions) newSigner(cmd *cobra.Command, c *client.Client) (*client.Author, error) {
 	network, err := c.Network(cmd.Context())
 	if err != nil {
@@ -297,8 +297,8 @@ func (j *closedDaysJSON) print(w io.Writer) {
 		printTable(w, table.Row{"day", "payments", "amount", ""}, rows)
 	}
 	fmt.Fprintf(w, "%s read", countText(j.Read, "row"))
-	if j.Twice > 0 {
-		fmt.Fprintf(w, ", %s left out", countText(j.Twice, "duplicate"))
+	if j.Duplicates > 0 {
+		fmt.Fprintf(w, ", %s left out", countText(j.Duplicates, "duplicate"))
 	}
 	if j.Declined > 0 {
 		fmt.Fprintf(w, ", %s declined", formatCount(j.Declined))

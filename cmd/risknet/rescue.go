@@ -38,8 +38,8 @@ func newKeyRescueCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "rescue --key FILE… --request FILE | --agree FILE --config FILE | --send FILE…",
 		Short: "Replace the hub's signing keys after too many of them were lost",
 		Long: `Replaces all signing keys of the hub. Use this command if the hub has too few keys left to sign
-"risknet key add". The operators of all voting nodes must approve the new keys. The hub's own nodes
-need not approve if the other voting nodes form a majority.
+"risknet key add". The operator of every voting node outside the hub must approve the new keys. If
+these nodes are not a majority of the voting nodes, the hub's own voting nodes must approve too.
 
 1. The hub makes new keys with "risknet key new". It then runs this command with --key and
    --request, which writes a request file. The output shows a verification code and the nodes

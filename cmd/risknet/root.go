@@ -85,7 +85,7 @@ func explainArguments(cmd *cobra.Command) {
 	}
 }
 
-// newCommandGroup returns a command that only has subcommands. This package calls such a command a noun, and its subcommands
+// newNoun returns a command that only has subcommands. This package calls such a command a noun, and its subcommands
 // verbs, as in "risknet list import".
 func newNoun(name, short string, verbs ...*cobra.Command) *cobra.Command {
 	var names []string
@@ -110,8 +110,8 @@ func newNoun(name, short string, verbs ...*cobra.Command) *cobra.Command {
 	return noun
 }
 
-// trackCommandStarted returns a flag that is set when a command begins to run. Errors before that point
-// concern flags or arguments.
+// trackCommandStarted returns a pointer to a bool that becomes true when a command begins to run.
+// Errors before that point concern flags or arguments.
 func watchStart(root *cobra.Command) *bool {
 	started := new(bool)
 	var wrap func(*cobra.Command)
@@ -140,7 +140,7 @@ func dial(cmd *cobra.Command) (*client.Client, error) {
 	return client.Dial(profile, endpoint)
 }
 
-// connectAuthor returns a client and an Author that signs with the profile's keys.
+// dialWithSigner returns a client and a signer (client.Author) that uses the profile's keys.
 func connectAuthor(cmd *cobra.Command) (*client.Client, *client.Author, error) {
 	c, err := dial(cmd)
 	if err != nil {
@@ -197,7 +197,7 @@ func enableRetries(cmd *cobra.Command, a *client.Author) {
 	}
 }
 
-// withoutProgramAdvice returns err's message without the retry instructions meant for API clients.
+// withoutAPIRetryHint returns err's message without the retry instructions meant for API clients.
 func withoutProgramAdvice(err error) string {
 	text, _, _ := strings.Cut(err.Error(), "; send the same bytes again")
 	return text

@@ -26,8 +26,8 @@ func newRulesCommand() *cobra.Command {
 // starterName is the file argument that selects the built-in rule set.
 const starterName = "starter"
 
-// maxSourceBytes limits the size of a rule or test file that is read. It is far above the size
-// limit of a rule set, so that the error for an oversized rule set can usually state its length.
+// maxSourceBytes limits how much of a rule or test file is read. It is far larger than any valid
+// rule set. An oversized set is thus usually read in full, and the error can state its size.
 const maxSourceBytes = 16 << 20
 
 // ruleSource returns the text of the rule set in a file, or the built-in set if path is

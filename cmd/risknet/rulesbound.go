@@ -40,7 +40,7 @@ func (p *percentage) Set(text string) error {
 // addStopLimitFlag adds --may-stop, which sets a rule set's stop limit.
 func addStopLimitFlag(cmd *cobra.Command) *percentage {
 	limit := percentage(risk.DefaultStopLimit)
-	cmd.Flags().Var(&limit, "may-stop", "limit on the extra payments that the new set stops, as a share of all payments; above 1%, several people at the hub must sign")
+	cmd.Flags().Var(&limit, "may-stop", "share of all payments that the new set may stop in addition to those that the previous set stops; above 1%, several people at the hub must sign")
 	return &limit
 }
 

@@ -26,7 +26,7 @@ type brakeJSON struct {
 	MayStop       float64          `json:"may_stop,omitempty"` // allowed increase in stopped payments, in percent
 	Payments      uint64           `json:"payments"`
 	Stopped       uint64           `json:"stopped"`
-	NoPayers      bool             `json:"no_payers,omitempty"`
+	NoKnownPayers bool             `json:"no_payers,omitempty"`
 	Rules         []brakeRuleJSON  `json:"rules"`
 	OtherNodes    []brakedNodeJSON `json:"other_nodes"`
 }
@@ -97,7 +97,7 @@ func switchBrake(cmd *cobra.Command, c *client.Client, status *apiv1.BrakeStatus
 
 func newBrakeJSON(status *apiv1.BrakeStatus) *brakeJSON {
 	out := &brakeJSON{RulesVersion: status.RulesVersion, State: status.State, Since: timeText(status.SinceMs), Until: timeText(status.UntilMs), FormerVersion: status.FormerVersion,
-		MayStop: float64(status.MayStop) / 10_000, Payments: status.Payments, Stopped: status.Stopped, NoPayers: status.NoPayers, Rules: []brakeRuleJSON{}, OtherNodes: []brakedNodeJSON{}}
+		MayStop: float64(status.MayStop) / 10_000, Payments: status.Payments, Stopped: status.Stopped, NoKnownPayers: status.NoPayers, Rules: []brakeRuleJSON{}, OtherNodes: []brakedNodeJSON{}}
 	for _, r := range status.Rules {
 		out.Rules = append(out.Rules, brakeRuleJSON{r.Rule, r.Stopped, timeText(r.BrakedAtMs)})
 	}
@@ -123,10 +123,10 @@ func (brake *brakeJSON) print(w io.Writer) {
 		fmt.Fprintf(w, "rule set %d is not watched. The brake does not apply to the first set, after a rollback, or before network protocol 5\n", brake.RulesVersion)
 		return
 	}
-	if brake.NoPayers {
+	if brake.NoKnownPayers {
 		fmt.Fprintln(w, "this node knows no payers yet, so the brake has nothing to count; a payer becomes known after an allowed payment")
 	}
-	fmt.Fprintf(w, "counted at this node: %s by known payers; payers stopped only by rule set %d: %s\n", countText(int(brake.Payments), "payment"), brake.RulesVersion, formatCount(brake.Stopped))
+	fmt.Fprintf(w, "this node has counted %s by known payers; payers that only rule set %d stops: %s\n", countText(int(brake.Payments), "payment"), brake.RulesVersion, formatCount(brake.Stopped))
 	var rows []table.Row
 	for _, r := range brake.Rules {
 		status := "as published"

@@ -51,8 +51,8 @@ version number of a published set. If you pass only A, the command compares the 
 		}}
 }
 
-// readAnySource returns the source of a rule set. The name is a file path or a version number. An
-// empty name selects the active set.
+// readRulesFromFileOrVersion returns the source of a rule set. The name is a file path or a version
+// number. An empty name selects the active set.
 func readAnySource(cmd *cobra.Command, name string) ([]byte, error) {
 	version, err := strconv.ParseUint(name, 10, 32)
 	if name != "" && err != nil {

@@ -61,7 +61,7 @@ JSON: {"rule","version","until"}. "until" is omitted if the rule is on.`,
 // switchRule turns a rule off for the given duration, or back on if the duration is zero.
 func switchRule(cmd *cobra.Command, id string, duration time.Duration, yes bool) error {
 	return withAuthor(cmd, func(c *client.Client, signer *client.Author) error {
-		// The protocol version that introduced two-person approval also allows turning off rules.
+		// Turning off rules was added in the same protocol version as two-person approval.
 		if err := requireProtocol(cmd, c, firstProtocolWithApproval, "publish a rule set without the rule"); err != nil {
 			return err
 		}

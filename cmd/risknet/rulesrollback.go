@@ -121,6 +121,7 @@ func rollBack(cmd *cobra.Command, c *client.Client, signer *client.Author, fromV
 // and no target version was specified.
 func enforceRollbackCooldown(sets *apiv1.RuleSetsResponse, toVersion uint32, now time.Time) error {
 	elapsed := now.Sub(time.UnixMilli(sets.ActiveSinceMs))
+	// TookBack is the version that was rolled back, or zero if the last change was not a rollback.
 	if toVersion != 0 || sets.TookBack == 0 || elapsed >= rollbackCooldown {
 		return nil
 	}

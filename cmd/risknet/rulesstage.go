@@ -179,8 +179,8 @@ func (s ruleStageJSON) print(w io.Writer) {
 	printDisplaced(w, s.Ended)
 }
 
-// displacedVersion returns the version whose staged rollout would end if nextVersion were staged or
-// activated, or zero if there is none. Only one set can be staged at a time.
+// endedRolloutVersion returns the version whose staged rollout would end if nextVersion were staged
+// or activated, or zero if there is none. Only one set can be staged at a time.
 func displacedVersion(sets *apiv1.RuleSetsResponse, nextVersion uint32) uint32 {
 	if staged := sets.Staged.GetVersion(); staged != nextVersion && nextVersion != sets.Active {
 		return staged
@@ -188,7 +188,7 @@ func displacedVersion(sets *apiv1.RuleSetsResponse, nextVersion uint32) uint32 {
 	return 0
 }
 
-// displacementWarning returns a sentence for the prompt if another set's rollout would end, and ""
+// endedRolloutWarning returns a sentence for the prompt if another set's rollout would end, and ""
 // otherwise.
 func displacementWarning(sets *apiv1.RuleSetsResponse, nextVersion uint32) string {
 	if displaced := displacedVersion(sets, nextVersion); displaced != 0 {

@@ -31,7 +31,7 @@ func addTrialFlag(cmd *cobra.Command) {
 }
 
 // tryRulesOnLastDay runs a trial of a rule set on the last day's payments. It returns the result,
-// or the reason why there is none.
+// or the reason why there is none. Despite its name, DraftTrial is also used without a draft.
 func tryRulesOnLastDay(cmd *cobra.Command, source []byte) *client.DraftTrial {
 	return runTrialOnLastDay(cmd, sha256.Sum256(source), &apiv1.TryRulesRequest{Source: source})
 }

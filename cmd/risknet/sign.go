@@ -100,7 +100,7 @@ type openedDraft struct {
 	file       string
 	draft      *client.CommandDraft
 	client     *client.Client
-	nodeDrafts *client.DraftStore // the node that stores the draft; nil for a file
+	nodeDrafts *client.DraftStore // the node's store that holds the draft; nil for a file
 	out        draftJSON
 }
 

@@ -128,7 +128,7 @@ func noteTable(cmd *cobra.Command, rows *client.RowReader) {
 	if n := rows.HiddenRows(); n > 0 {
 		parts = append(parts, fmt.Sprintf("hidden rows included: %s", formatCount(n)))
 	}
-	for _, c := range rows.Outranked { // ignored because another column matches the same field better
+	for _, c := range rows.Outranked { // columns ignored in favour of a better match for the same field
 		index := slices.IndexFunc(rows.Columns, func(other client.Column) bool { return other.Field == c.Field })
 		parts = append(parts, fmt.Sprintf("the %s is read from the column %q, and %q is not used; if that is wrong, add --column '%s=%s'", c.Field, rows.Columns[index].Name, c.Name, c.Name, c.Field))
 	}

@@ -58,8 +58,8 @@ new time too.`,
 }
 
 // followTestClock makes this process use the clock of the profile's network, if that is a test
-// network whose clock was set ahead. It does nothing for commands that start networks or nodes,
-// because a profile inherited from the environment does not apply to them.
+// network whose clock was set ahead. It does nothing for commands that start networks or nodes.
+// They need no profile, and one set in the environment may belong to another network.
 func followTestClock(cmd *cobra.Command) error {
 	profile, _ := cmd.Flags().GetString("profile")
 	path := cmd.CommandPath()

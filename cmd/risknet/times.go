@@ -17,8 +17,8 @@ func parsePastPeriod(from, to string, now time.Time) (start, end int64, err erro
 	return parsePeriodFlags("to", from, to, now)
 }
 
-// parsePeriodFlags is like parsePastPeriod, but errors about the end of the period refer to
-// endFlag.
+// parsePastPeriodWithEndFlag is like parsePastPeriod, but errors about the end of the period refer
+// to endFlag.
 func parsePeriodFlags(endFlag, from, to string, now time.Time) (start, end int64, err error) {
 	if start, _, err = parsePastTime(from, now); err != nil {
 		return 0, 0, timeError("since", err)

@@ -17,15 +17,15 @@ import (
 // coverageJSON describes which past payments a trial or `rules hits` examined. A trial replays past
 // payments against a rule set.
 type coverageJSON struct {
-	From         string        `json:"from"`
-	To           string        `json:"to"`
-	Payments     countJSON     `json:"payments"`
-	LeftOut      uint64        `json:"left_out"` // checks that a node failed to store
-	Institutions uint32        `json:"institutions"`
-	Quiet        uint32        `json:"quiet,omitempty"` // members with few or no payments
-	Missing      []missingJSON `json:"missing"`
-	Cut          string        `json:"cut,omitempty"`          // why the period was shortened, if it was
-	OutcomesCut  bool          `json:"outcomes_cut,omitempty"` // reading the outcomes timed out
+	From             string        `json:"from"`
+	To               string        `json:"to"`
+	Payments         countJSON     `json:"payments"`
+	LeftOut          uint64        `json:"left_out"` // checks that a node failed to store
+	Institutions     uint32        `json:"institutions"`
+	QuietMembers     uint32        `json:"quiet,omitempty"` // members with few or no payments
+	Missing          []missingJSON `json:"missing"`
+	WhyShortened     string        `json:"cut,omitempty"` // empty if the whole period was examined
+	OutcomesTimedOut bool          `json:"outcomes_cut,omitempty"`
 
 	reach *apiv1.Reach
 }
@@ -77,14 +77,14 @@ type trialExampleJSON struct {
 
 type trialJSON struct {
 	coverageJSON
-	InForce  uint32             `json:"in_force"` // version of the active rule set
-	Hash     string             `json:"hash"`
-	Passing  countJSON          `json:"passing"`           // payments that the active set lets through
-	Stopped  changeJSON         `json:"stopped"`           // payments that only the new set stops
-	Released changeJSON         `json:"released"`          // payments that only the active set stops
-	Blind    []tallyJSON        `json:"blind"`             // per rule: payments for which counters were missing
-	Unknown  *countJSON         `json:"unknown,omitempty"` // for `policy try`: payments without a result
-	Examples []trialExampleJSON `json:"examples"`
+	InForce          uint32             `json:"in_force"` // version of the active rule set
+	Hash             string             `json:"hash"`
+	CurrentlyAllowed countJSON          `json:"passing"`           // payments that the active set lets through
+	Stopped          changeJSON         `json:"stopped"`           // payments that only the new set stops
+	NewlyAllowed     changeJSON         `json:"released"`          // payments that only the active set stops
+	MissingCounters  []tallyJSON        `json:"blind"`             // per rule: payments for which counters were missing
+	Unknown          *countJSON         `json:"unknown,omitempty"` // for `policy try`: payments without a result
+	Examples         []trialExampleJSON `json:"examples"`
 
 	result *apiv1.TrialResult
 }
@@ -110,7 +110,7 @@ func newChangeJSON(c *apiv1.Change) changeJSON {
 }
 
 func newCoverageJSON(r *apiv1.Reach) coverageJSON {
-	out := coverageJSON{From: timeText(r.GetFromMs()), To: timeText(r.GetToMs()), Payments: newCountJSON(r.GetPayments()), LeftOut: r.GetLeftOut(), Institutions: r.GetInstitutions(), Quiet: r.GetQuiet(), Missing: []missingJSON{}, Cut: r.GetCut(), OutcomesCut: r.GetOutcomesCut(), reach: r}
+	out := coverageJSON{From: timeText(r.GetFromMs()), To: timeText(r.GetToMs()), Payments: newCountJSON(r.GetPayments()), LeftOut: r.GetLeftOut(), Institutions: r.GetInstitutions(), QuietMembers: r.GetQuiet(), Missing: []missingJSON{}, WhyShortened: r.GetCut(), OutcomesTimedOut: r.GetOutcomesCut(), reach: r}
 	for _, m := range r.GetMissing() {
 		out.Missing = append(out.Missing, missingJSON{m.Name, m.Why})
 	}
@@ -118,8 +118,8 @@ func newCoverageJSON(r *apiv1.Reach) coverageJSON {
 }
 
 func newTrialJSON(r *apiv1.TrialResult) *trialJSON {
-	out := &trialJSON{coverageJSON: newCoverageJSON(r.Reach), InForce: r.Version, Hash: fmt.Sprintf("%x", r.Hash), Passing: newCountJSON(r.Passing),
-		Stopped: newChangeJSON(r.Stopped), Released: newChangeJSON(r.Released), Blind: sortedTallies(r.Blind), Examples: []trialExampleJSON{}, result: r}
+	out := &trialJSON{coverageJSON: newCoverageJSON(r.Reach), InForce: r.Version, Hash: fmt.Sprintf("%x", r.Hash), CurrentlyAllowed: newCountJSON(r.Passing),
+		Stopped: newChangeJSON(r.Stopped), NewlyAllowed: newChangeJSON(r.Released), MissingCounters: sortedTallies(r.Blind), Examples: []trialExampleJSON{}, result: r}
 	if r.Unknown != nil {
 		out.Unknown = new(newCountJSON(r.Unknown))
 	}
@@ -151,15 +151,15 @@ func (t *trialJSON) print(w io.Writer) {
 	if unknown := explain.UnknownPayments(t.result).String(); unknown != "" {
 		fmt.Fprintln(w, unknown)
 	}
-	for _, tally := range t.Blind {
+	for _, tally := range t.MissingCounters {
 		if tally.Payments == 0 {
 			continue
 		}
 		fmt.Fprintf(w, "rule %s may match more often: for %s of the payments, the rule's counters had no data yet\n", tally.Name, tally.countJSON)
 	}
 	t.Stopped.printBreakdown(w, "would stop")
-	t.Released.printBreakdown(w, "would let through")
-	if t.Stopped.Few+t.Stopped.ConfirmedGood.Few+t.Released.Few > 0 {
+	t.NewlyAllowed.printBreakdown(w, "would let through")
+	if t.Stopped.Few+t.Stopped.ConfirmedGood.Few+t.NewlyAllowed.Few > 0 {
 		fmt.Fprintln(w, explain.ExplanationOfFew)
 	}
 	if len(t.Examples) == 0 {

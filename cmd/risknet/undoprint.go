@@ -16,22 +16,22 @@ import (
 )
 
 type undoJSON struct {
-	Reporter  string         `json:"reporter"`
-	Range     string         `json:"range"`
-	Ended     int            `json:"ended"`     // new listings ended, or listings suspended or resumed
-	Restored  int            `json:"restored"`  // listings reverted to their earlier contents
-	Returned  int            `json:"returned"`  // lifted listings that the undo puts back in force
-	Unchanged int            `json:"unchanged"` // already handled by an earlier undo
-	Left      map[string]int `json:"left"`      // listings that cannot be undone, by reason
-	Codes     map[string]int `json:"codes"`     // changed listings, by code
+	Reporter         string         `json:"reporter"`
+	Range            string         `json:"range"`
+	Ended            int            `json:"ended"`     // new listings ended, or listings suspended or resumed
+	ContentsRestored int            `json:"restored"`  // listings reverted to their earlier contents
+	Reinstated       int            `json:"returned"`  // lifted listings that the undo puts back in force
+	Unchanged        int            `json:"unchanged"` // already handled by an earlier undo
+	SkippedByReason  map[string]int `json:"left"`      // listings that cannot be undone, by reason
+	Codes            map[string]int `json:"codes"`     // changed listings, by code
 	undoHintsJSON
 	Size uint64 `json:"size"`
 }
 
 // newUndoJSON returns the counts that the plan predicts. A dry run prints them.
 func newUndoJSON(plan *client.UndoPlan) *undoJSON {
-	out := &undoJSON{Reporter: plan.Reporter.String(), Range: fmt.Sprintf("%d-%d", plan.From, plan.To), Ended: plan.NewListings.Total(), Restored: plan.RevisedListings.Total(), Returned: plan.LiftedListings.Total(),
-		Unchanged: plan.AlreadyUndone, Left: maps.Clone(plan.UnchangedByReason), Codes: map[string]int{}, undoHintsJSON: newUndoHintsJSON(plan)}
+	out := &undoJSON{Reporter: plan.Reporter.String(), Range: fmt.Sprintf("%d-%d", plan.From, plan.To), Ended: plan.NewListings.Total(), ContentsRestored: plan.RevisedListings.Total(), Reinstated: plan.LiftedListings.Total(),
+		Unchanged: plan.AlreadyUndone, SkippedByReason: maps.Clone(plan.UnchangedByReason), Codes: map[string]int{}, undoHintsJSON: newUndoHintsJSON(plan)}
 	for _, counts := range []client.CodeCount{plan.NewListings, plan.RevisedListings, plan.LiftedListings} {
 		for code, n := range counts {
 			out.Codes[fmt.Sprintf("%02d", code)] += n
@@ -42,16 +42,16 @@ func newUndoJSON(plan *client.UndoPlan) *undoJSON {
 
 // withoutChanges zeroes the counts, for a plan with nothing to do.
 func (out *undoJSON) withoutChanges() *undoJSON {
-	out.Ended, out.Restored, out.Returned = 0, 0, 0
+	out.Ended, out.ContentsRestored, out.Reinstated = 0, 0, 0
 	return out
 }
 
 // applyResult replaces the predicted counts with the actual result.
 func (out *undoJSON) applyResult(result client.UndoResult) {
-	out.Ended, out.Restored, out.Returned, out.Size = result.Ended, result.Restored, result.Reinstated, result.LedgerSize
+	out.Ended, out.ContentsRestored, out.Reinstated, out.Size = result.Ended, result.Restored, result.Reinstated, result.LedgerSize
 	out.Unchanged += result.Unchanged
 	for refusal, n := range result.Refused {
-		out.Left[refusal.String()] += n
+		out.SkippedByReason[refusal.String()] += n
 	}
 }
 
@@ -66,7 +66,7 @@ var unchangedReasons = []struct{ reason, english, chinese string }{
 	{"source", "came from another list (add --all-sources to undo that list too)", "来自其他名单（--all-sources 可一并撤回）"},
 }
 
-// print prints the planned changes, with the number of listings and their codes.
+// printPlan prints the planned changes, with the number of listings and their codes.
 func (o *undoOptions) print(w io.Writer, plan *client.UndoPlan) {
 	printLine := func(n int, noun, english, chinese string, counts client.CodeCount) {
 		if n > 0 {
@@ -166,12 +166,13 @@ func translateUndoError(err error) error {
 	return err
 }
 
-// printUndo prints the command that undoes an import.
+// printUndoCommand prints the command that undoes an import.
 func printUndo(w io.Writer, result client.ImportResult) {
 	if result.CanUndo {
 		fmt.Fprintf(w, inLocale("to take this back: %s\n", "如需撤回：%s\n"), result.UndoCommand())
 	}
 }
 
-// noteUndo is like printUndo, but writes to standard error. It is used after an interrupted import.
+// noteUndoCommand is like printUndoCommand, but writes to standard error. It is used after an
+// interrupted import.
 func noteUndo(cmd *cobra.Command, result client.ImportResult) { printUndo(cmd.ErrOrStderr(), result) }

@@ -107,8 +107,8 @@ func describeUnmetConditions(list []*apiv1.StatusRow, names []string, voters int
 }
 
 // sizeToReach returns the ledger size that the nodes must reach: the largest size among the leaders
-// and the named nodes, or among all nodes if names is empty. Other nodes are ignored, because a
-// node with extra leaves would otherwise block the wait forever.
+// and the named nodes, or among all nodes if names is empty. Other nodes are ignored: if one of
+// them had extra ledger entries (leaves), the wait would never end.
 func sizeToReach(list []*apiv1.StatusRow, names []string) (size uint64) {
 	for _, r := range list {
 		if len(names) == 0 || r.Role == "leader" || slices.Contains(names, r.Name) {
