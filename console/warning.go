@@ -18,7 +18,7 @@ type warningView struct {
 	Steps           []partnerStep
 	CanMarkAsSeen   bool    // the user can acknowledge the warning
 	AnswerForm      []field // empty if no answer is due
-	CanAskForHold   bool    // the user can ask the partner to withhold the money
+	CanAskForHold   bool    // the user can request a hold, in which the partner withholds the money
 	Error           *errorView
 }
 

@@ -18,7 +18,7 @@ import (
 type warningRow struct {
 	*apiv1.OrderWarning
 	StateText, RiskType, DirectionText, Result string
-	IsOurTurn                                  bool
+	IsOurTurn                                  bool // this institution has to answer
 }
 
 func (l locale) newWarningRow(w *apiv1.OrderWarning) warningRow {
@@ -58,7 +58,7 @@ func (c *Console) findWarnings(pc *pageContext) (warnings []*apiv1.OrderWarning,
 		case len(warnings) == maxPartnerRecords:
 			return errLimitReached
 		}
-		// Waits explains why the warning has not been delivered yet.
+		// Translate the reason why the warning is still undelivered.
 		warning.WaitsInChinese = cmp.Or(warning.WaitsInChinese, translatePartnerFault(warning.Waits))
 		warnings = append(warnings, warning)
 		return nil

@@ -100,7 +100,7 @@ func hostsOf(r Request) []string {
 	return slices.Compact(hosts)
 }
 
-// refuseUsedAddresses returns an error if another node already uses one of the requested addresses.
+// verifyAddressesUnused returns an error if another node already uses one of the requested addresses.
 // The ledger would accept such a node record, but the leader ignores records with a duplicate Raft
 // address.
 //
@@ -125,8 +125,8 @@ func refuseUsedAddresses(network *apiv1.NetworkResponse, terms Terms, r Request)
 	return nil
 }
 
-// CheckMove validates a node's new addresses. It returns an error if other machines cannot dial them
-// or another node already uses them.
+// CheckMove checks that a node can move to the addresses in record. It returns an error if other
+// machines cannot dial them or another node already uses them.
 func CheckMove(network *apiv1.NetworkResponse, record *risk.NodeRecord) error {
 	if err := checkAddresses(record.Raft, record.API, record.HTTP); err != nil {
 		return err

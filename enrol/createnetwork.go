@@ -44,8 +44,8 @@ type CreatedNetwork struct {
 	Profile string // the hub's client configuration
 }
 
-// networkName matches valid network names. The name appears in certificates and identifies the
-// network's ledger.
+// lowercaseNamePattern matches valid names for a new network, its hub and its first node. The
+// network's name appears in certificates and identifies the ledger.
 var networkName = regexp.MustCompile(`^` + dnsLabelPattern + `(\.` + dnsLabelPattern + `)*$`)
 
 func (o *CreateNetworkOptions) validate() error {
@@ -67,7 +67,7 @@ func (o *CreateNetworkOptions) validate() error {
 	return err
 }
 
-// A founder writes the first files of a network.
+// A networkWriter writes the first files of a network.
 type founder struct {
 	CreateNetworkOptions
 	dir           *stagedDir
@@ -248,7 +248,8 @@ func (f *founder) writeHub() error {
 	if err != nil {
 		return err
 	}
-	// Each line of openings.txt reveals the institution behind a reporter's pseudonym.
+	// The ledger knows institutions only by id. Each line of openings.txt gives the name for one id,
+	// and the salt needed to verify that name.
 	return f.writeAll(".", map[string][]byte{f.Institution + ".yaml": text,
 		"openings.txt": fmt.Appendf(nil, "%s %x %s\n", f.reporter, f.salt, f.Institution)})
 }

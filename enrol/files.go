@@ -16,7 +16,7 @@ const (
 	caKeyFile  = "ca.key"
 )
 
-// refuseExisting returns an error if dir exists, so that a node's keys are never overwritten.
+// verifyDirAbsent returns an error if dir exists, so that a node's keys are never overwritten.
 func refuseExisting(dir string) error {
 	if dir == "" {
 		return errors.New("dir: is missing; specify a directory that does not exist yet")
@@ -29,7 +29,7 @@ func refuseExisting(dir string) error {
 	return nil
 }
 
-// occupiedError means that the directory exists already.
+// dirExistsError means that the directory exists already.
 type occupiedError struct{ dir string }
 
 func (e *occupiedError) Error() string {
@@ -115,8 +115,8 @@ func (j *joiner) writeKeys(dir *stagedDir) error {
 	return errors.Join(dir.write("tls.key", tlsKey), dir.write("log.key", logKey))
 }
 
-// config returns the new node's configuration as YAML. Paths in it are relative to the
-// configuration file. config also sets j.reporter, the id under which the node's institution
+// buildConfig returns the new node's configuration as YAML. Paths in it are relative to the
+// configuration file. buildConfig also sets j.reporter, the id under which the node's institution
 // reports.
 func (j *joiner) config(a *admission) ([]byte, error) {
 	cfg := node.DefaultConfig()

@@ -28,7 +28,7 @@ type Hub struct {
 	// not know it. The id is written to the new node's configuration.
 	Reporter risk.ID
 
-	cachedTokenKeys *[]node.TokenKey // cached by Check; a pointer keeps Hub comparable
+	cachedTokenKeys *[]node.TokenKey // set by Check; a plain slice would stop callers from comparing Hubs with ==
 }
 
 // NewHub returns a Hub that signs with the keys of the client's profile.
@@ -121,7 +121,7 @@ func matchesEpochs(keys []node.TokenKey, epochs []uint32) bool {
 	return slices.EqualFunc(keys, epochs, func(k node.TokenKey, epoch uint32) bool { return uint32(k.Epoch) == epoch })
 }
 
-// tokenKeys fetches the token keys of the open epochs from the client's node.
+// tokenKeys fetches the token keys that are currently in use from the client's node.
 func (h *Hub) tokenKeys(ctx context.Context) ([]node.TokenKey, error) {
 	endpoint := h.Client.Endpoint()
 	conn, err := h.Client.Conn(endpoint)

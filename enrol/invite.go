@@ -20,9 +20,9 @@ import (
 
 // Terms are the parts of an invitation that the joining node (the joiner) cannot change.
 type Terms struct {
-	Name        string // the node's name
-	Institution string // the institution that owns the node
-	Suffrage    risk.Suffrage
+	Name        string        // the node's name
+	Institution string        // the institution that owns the node
+	Suffrage    risk.Suffrage // whether the node votes in Raft
 }
 
 // Request is a joiner's request, as shown to the hub's operator for approval.
@@ -59,13 +59,13 @@ type Offer struct {
 	// Advertise is the address at which the joiner reaches the listener.
 	Advertise string
 	TTL       time.Duration
-	// Approve asks the operator to approve a request. If Approve is nil, any joiner with the token is accepted. If it
-	// returns an error, the joiner is refused and the invitation ends.
+	// Approve asks the operator to approve a request. If Approve is nil, any joiner with the invitation's
+	// [Token] is accepted. If Approve returns an error, the joiner is refused and the invitation ends.
 	Approve func(context.Context, Request) error
 	// Issued, if set, is called with the node's certificate (PEM) before it is sent to the node.
 	Issued func(certificate []byte)
-	// Notice, if set, is called for each failed attempt. Connections that send no valid message, such as port
-	// scans, are reported at most once per noticeInterval.
+	// Notice, if set, is called with the error of each failed attempt to join. Connections that send no valid message,
+	// such as port scans, are reported at most once per noticeInterval.
 	Notice func(error)
 }
 
@@ -117,8 +117,8 @@ func Open(o Offer) (*Invitation, error) {
 		tls: &tls.Config{MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{pair}, SessionTicketsDisabled: true, NextProtos: []string{reporterProtocol}}}, nil
 }
 
-// maxNameRunes is one less than the limit for a certificate's common name (RFC 5280,
-// ub-common-name). A name of this length also fits in a node's record when encoded as UTF-8.
+// maxNameRunes keeps a name short enough for a certificate's common name (64 characters in RFC 5280)
+// and, encoded as UTF-8, for a node's record.
 const maxNameRunes = 63
 
 // isName reports whether text is a valid node or institution name. Names become path segments of
@@ -177,7 +177,7 @@ type session struct {
 	*Invitation
 	conn           *tls.Conn
 	address        string
-	stop           func() bool // after this call, conn stays open when the invitation ends
+	stop           func() bool // keeps conn open when the invitation ends; returns false if it is too late
 	isAttempt      bool        // whether an error counts toward maxWrongAttempts
 	endsInvitation bool        // whether an error ends the invitation
 	joinRequest    Request
@@ -274,7 +274,8 @@ func (s *session) readRequest() error {
 	return checkAddresses(r.Raft, r.API, r.HTTP)
 }
 
-// logKeyProofText returns the text that the joiner signs with its log key, to prove that it has the key.
+// logKeyProofText returns the text that the joiner signs to prove that it has the log key. The node will sign
+// ledger checkpoints with that key.
 func logKeyProofText(csr []byte) []byte { return append([]byte("risknet join log key\n"), csr...) }
 
 // approve asks the operator for approval. That can take a long time, so approve then checks that the joiner is still

@@ -28,11 +28,12 @@ type JoinOptions struct {
 	Dir string
 	// Raft, API and HTTP are the host:port addresses where the node listens and where others reach it.
 	Raft, API, HTTP string
-	// Tune may change the configuration before it is written.
+	// Tune, if set, is called to adjust the node's configuration before it is written.
 	Tune func(*node.Config)
 	// Dial opens the connection. If it is nil, a net.Dialer is used.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
-	// Waiting, if set, is called with the terms and the node's log key once the request is awaiting approval.
+	// Waiting, if set, is called once the request is awaiting approval. It receives the invitation's terms and
+	// the public key that will verify the node's ledger checkpoints.
 	Waiting func(Terms, risk.PublicKey)
 }
 
@@ -82,8 +83,10 @@ func (o *JoinOptions) check() error {
 	return refuseExisting(o.Dir)
 }
 
-// connect dials the inviter and verifies its certificate. The inviter limits its connections and drops silent ones
-// after proofTimeout, so connect waits longer than that for a free slot.
+// connect dials the inviter and verifies its certificate.
+//
+// The inviter accepts only a limited number of connections, and idle clients may hold all of them. It drops such
+// clients after proofTimeout, so the timeout here is longer than that.
 func (o *JoinOptions) connect(ctx context.Context) (*tls.Conn, error) {
 	dial := o.Dial
 	if dial == nil {
@@ -134,7 +137,7 @@ func verifyChain(leaf, ca *x509.Certificate, usage x509.ExtKeyUsage) error {
 	return err
 }
 
-// keys are the private keys of the new node. They are never sent.
+// nodeKeys are the private keys of the new node. They are never sent.
 type keys struct {
 	tls *ecdsa.PrivateKey
 	log ed25519.PrivateKey

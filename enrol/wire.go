@@ -18,7 +18,7 @@ import (
 //
 //	joiner:  hello     proof that the joiner knows the secret
 //	inviter: welcome   proof that the inviter knows the secret; the network's name, and the
-//	                   node's name, institution and suffrage
+//	                   node's name, institution and right to vote (suffrage)
 //	joiner:  request   certificate request, key for signing the ledger (log key), addresses
 //	inviter: approved  the operator has approved; nothing is written yet
 //	joiner:  ready     the joiner is still connected, and its keys are on disk
@@ -55,7 +55,7 @@ type request struct {
 
 type statusMessage struct {
 	Error string `json:"error,omitempty"`
-	Word  string `json:"word,omitempty"`
+	Word  string `json:"word,omitempty"` // statusApproved, statusReady or statusWritten
 }
 
 type admission struct {
@@ -76,8 +76,8 @@ type tokenKey struct {
 	Secret []byte `json:"secret"`
 }
 
-// reporterProtocol is a protocol name in the TLS handshake (ALPN). It signals support for the field
-// admission.Reporter. The first release of risknet neither offers nor accepts it.
+// reporterProtocol is the ALPN protocol name by which a peer announces that it supports the field
+// admission.Reporter. The first release of risknet neither offers nor accepts this name.
 const reporterProtocol = "risknet-join-reporter"
 
 const (

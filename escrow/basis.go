@@ -8,7 +8,8 @@ import (
 )
 
 // Listings holds a merchant's listings, and the other data that decides whether
-// the merchant's money may be kept in escrow.
+// the merchant's money may be kept in escrow. A listing is one institution's entry
+// about the merchant in the shared risk lists.
 type Listings struct {
 	All         []*risk.ListingDetail // listings under any of the merchant's tokens, in any state
 	Policy      *risk.Policy
@@ -18,8 +19,8 @@ type Listings struct {
 
 // canJustifyEscrow reports whether a listing can justify an escrow. The reported risk must endanger
 // prepaid money. The listing must also accuse its subject (not mark it as a victim), apply to
-// payment screening, and advise at least extra verification (step-up). Finally, the listing must not be
-// restricted by a complaint in a way that rules out delaying the merchant's money.
+// payment screening, and advise at least extra verification (step-up). Finally, it must still allow
+// delaying the merchant's money, which a complaint can rule out.
 func canJustifyEscrow(detail *risk.ListingDetail, now int64) bool {
 	return risk.EndangersPrepayments(detail.Listing.Item.Code) && detail.Body.Part != risk.CaseRoleVictim && detail.Body.Purposes&risk.PurposeScreening != 0 &&
 		detail.Body.Action >= risk.StepUp && detail.Listing.MayDelayMoneyAt(now)
@@ -44,7 +45,8 @@ func (l *Listings) weigh(withSuspended bool) risk.Weight {
 }
 
 func (l *Listings) suffices(weight risk.Weight) bool {
-	// Named means that the listings identify the merchant only by name. AtMost is the strictest advice allowed.
+	// weight.Named is set if the listings identify the merchant only by name.
+	// weight.AtMost is the strictest advice that they allow.
 	return !weight.Named && (weight.Authority || weight.Origins >= 2 && weight.AtMost >= risk.StepUp && !l.IsProtected)
 }
 
@@ -52,8 +54,8 @@ func (l *Listings) suffices(weight risk.Weight) bool {
 // independent sources (origins), report that the merchant endangers prepaid money.
 func (l *Listings) JustifiesEscrow() bool { return l.suffices(l.weigh(false)) }
 
-// ExpireAt returns the time at which the listings will stop permitting an escrow because too many
-// have expired. It returns zero if the listings do not permit one now.
+// ExpireAt returns the time when so many listings will have expired that the rest no longer justify
+// an escrow. It returns zero if the listings do not justify one now.
 func (l *Listings) ExpireAt() int64 {
 	if !l.JustifiesEscrow() {
 		return 0

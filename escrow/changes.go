@@ -5,7 +5,7 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// Admit validates a new event for a purchase order in escrow. If the event would change nothing,
+// Admit reports whether e may be recorded for a purchase order in escrow. If e would change nothing,
 // Admit returns false and no error, so that retries are safe. If the event moves money but has no
 // amount, Admit sets e.Amount to the order's remaining (open) amount.
 //
@@ -58,9 +58,9 @@ func (o *Order) admitPayment(e *Event, requiredState string) (bool, error) {
 
 func (o *Order) admitRefund(e *Event) (bool, error) {
 	earlier := o.find(Refunded, e.Reference)
-	// A hold is another institution's request to withhold the money. A refund that ended a hold has
-	// already reduced o.Open. The acquirer may be about to record that same refund here, so its
-	// amount counts as refundable.
+	// A hold is another institution's request to withhold the money. If a refund ended a hold, its
+	// amount has already been subtracted from o.Open. e may be that same refund, so add back the
+	// refunds that the escrow has not recorded yet.
 	refundable := o.Open + o.refundTotal() - o.escrowRefunds
 	switch {
 	case earlier != nil && (e.Amount == earlier.Amount || e.Amount == 0 && o.Open == 0), e.Amount == 0 && o.State == Refunded:

@@ -6,7 +6,7 @@
 // nodes with the same events have the same state, regardless of arrival order. The package never
 // reads the clock.
 //
-//   - basis.go: whether a merchant's listings permit an escrow
+//   - basis.go: whether the reports about a merchant (its listings) justify an escrow
 //   - escrow.go: the state of an escrow, and the sums of its orders
 //   - order.go: the state of an order
 //   - changes.go: which changes of an order are allowed
@@ -27,7 +27,7 @@ type Event = apiv1.EscrowEvent
 // The kinds of events about a whole escrow. These values are stored and must not change.
 const (
 	Start    = "start"
-	Rekey    = "rekey" // adds new tokens (keyed hashes) that identify the merchant
+	Rekey    = "rekey" // the hash key has changed; adds the merchant's new hashes (tokens)
 	Postpone = "keep"  // a person postponed the decision
 	Suspend  = "suspend"
 	Resume   = "resume"
@@ -81,10 +81,10 @@ const (
 
 // The reasons why a merchant's listings no longer justify an escrow.
 const (
-	ListingWithdrawn = "listing_withdrawn"
+	ListingWithdrawn = "listing_withdrawn" // ended early, but not as an error
 	ListingExpired   = "listing_expired"
-	ListingUndone    = "listing_undone"
-	ListingLifted    = "listing_lifted"
+	ListingUndone    = "listing_undone" // the report that created it was rolled back
+	ListingLifted    = "listing_lifted" // ended early because it was an error
 	ListingSuspended = "listing_suspended"
 	Complaint        = "complaint"
 	TooFewSources    = "too_few_origins" // too few independent sources remain
@@ -98,7 +98,7 @@ const (
 	TooLate      = "too_late"
 )
 
-// OtherInstitution stands for the buyer's institution if that institution has no node.
+// OtherInstitution replaces the name of a buyer's institution that has no node.
 const OtherInstitution = "other"
 
 const day = 24 * time.Hour
@@ -109,13 +109,13 @@ const (
 	DecideAfter = 30 * day
 	// DecisionReminderLead is how long before that deadline the acquirer is reminded to decide.
 	DecisionReminderLead = 3 * day
-	// ExpiryAhead is how long before the expiry of an escrow's listings the acquirer is warned.
+	// ExpiryAhead is how much advance warning the acquirer gets before an escrow's listings expire.
 	ExpiryAhead = 7 * day
 	// MaxPostponement is how far into the future a person can postpone the decision.
 	MaxPostponement = 90 * day
 	// MaxSuspension is how long the money stays in escrow while one of the required listings is
 	// suspended. A payout cannot be reversed, so the network's operator needs time to review
-	// the listing first. The same limit applies to a hold without a police or court order.
+	// the listing first. The value matches the longest hold allowed without a police or court document.
 	MaxSuspension = 72 * time.Hour
 	// Retention is how long an ended escrow with no open money is stored after its last event.
 	Retention = 180 * day

@@ -10,8 +10,7 @@ import (
 	"github.com/risknet/risknet/internal/bilingual"
 )
 
-// State is the state of an escrow, excluding its purchase orders. An order is "kept" while its
-// money is withheld from the merchant. Times are Unix milliseconds.
+// State is the state of an escrow, excluding its purchase orders. Times are Unix milliseconds.
 type State struct {
 	Start *Event
 	End   *Event // nil until it has ended
@@ -19,7 +18,7 @@ type State struct {
 	// that was used to compute the newest tokens.
 	Tokens   []*apiv1.AskedToken
 	Acquirer string
-	// DecideBy is the time by which a person has to decide whether the kept money goes to the
+	// DecideBy is the time by which a person has to decide whether the withheld money goes to the
 	// merchant or back to the buyers. If the deadline was postponed, PostponeReason explains why.
 	DecideBy       int64
 	PostponeReason string
@@ -63,7 +62,7 @@ func StateOf(events []*Event) *State {
 	return s
 }
 
-// NewTokens returns the elements of tokens that are not yet in s.Tokens.
+// NewTokens returns a copy of tokens without those that are already in s.Tokens.
 func (s *State) NewTokens(tokens []*apiv1.AskedToken) []*apiv1.AskedToken {
 	return slices.DeleteFunc(slices.Clone(tokens), func(t *apiv1.AskedToken) bool {
 		return slices.ContainsFunc(s.Tokens, func(known *apiv1.AskedToken) bool { return bytes.Equal(known.Token, t.Token) })
@@ -75,7 +74,8 @@ func (s *State) IsAbout(tokens []*apiv1.AskedToken) bool {
 	return len(s.NewTokens(tokens)) < len(tokens)
 }
 
-// HasEpoch reports whether any of s.Tokens was computed with the given epoch's key.
+// HasEpoch reports whether any of s.Tokens was computed with the given epoch's key. An epoch is
+// the numbered period in which one hash key is used.
 func (s *State) HasEpoch(epoch uint32) bool {
 	return slices.ContainsFunc(s.Tokens, func(t *apiv1.AskedToken) bool { return t.Epoch == epoch })
 }
@@ -90,9 +90,9 @@ func NewestToken(tokens []*apiv1.AskedToken) (newest *apiv1.AskedToken) {
 	return newest
 }
 
-// View returns the escrow with the sums of its orders. An event's Words field is free text: the
-// contract clause in a Start event, and the reason in an End event.
+// View returns the escrow with the sums of its orders.
 func (s *State) View(orders []*Order) *apiv1.Escrow {
+	// Words is an event's free text. It holds the contract clause in Start, and the reason in End.
 	view := &apiv1.Escrow{Id: s.Start.Escrow, State: Running, Token: NewestToken(s.Tokens), Code: s.Start.Code, Clause: s.Start.Words, StartedBy: s.Start.By, StartedAtMs: s.Start.AtMs,
 		DecideByMs: s.DecideBy, Words: s.PostponeReason, SuspendedUntilMs: s.SuspendedUntil, Orders: uint32(len(orders))}
 	if s.SuspendedUntil != 0 {
@@ -124,13 +124,13 @@ func (s *State) View(orders []*Order) *apiv1.Escrow {
 	return view
 }
 
-// NeedsDecision reports whether a person must now decide what to do with an escrow's kept orders.
+// NeedsDecision reports whether a person must now decide what to do with an escrow's withheld orders.
 // This period starts DecisionReminderLead before the deadline.
 func NeedsDecision(v *apiv1.Escrow, now int64) bool {
 	return v.State != Ended && v.KeptOrders > 0 && now >= v.DecideByMs-DecisionReminderLead.Milliseconds()
 }
 
-// ExpiresSoon reports whether the escrow's listings expire soon, which would make its kept orders
+// ExpiresSoon reports whether the escrow's listings expire soon, which would make its withheld orders
 // payable to the merchant.
 func ExpiresSoon(v *apiv1.Escrow, now int64) bool {
 	return v.ExpiresAtMs != 0 && v.KeptOrders > 0 && now >= v.ExpiresAtMs-ExpiryAhead.Milliseconds()
@@ -144,7 +144,7 @@ func (s *State) ValidateNotEnded() error {
 	return nil
 }
 
-// ValidateTakesOrders returns an error unless new orders can be added.
+// ValidateTakesOrders checks that the escrow accepts new orders. A suspended or ended one does not.
 func (s *State) ValidateTakesOrders() error {
 	if s.SuspendedUntil != 0 {
 		return bilingual.Errorf("清算机构已暂停该商户的名单记录，资金监管暂不接收新订单；新订单请照常结算",
@@ -169,7 +169,7 @@ func (s *State) ValidateDecision(now, expiresAt int64) error {
 	return s.ValidateNotEnded()
 }
 
-// ValidateUntil validates the new deadline of a postponed decision.
+// ValidateUntil checks that a decision may be postponed until the given time.
 func ValidateUntil(until, now int64) error {
 	if until <= now+DecisionReminderLead.Milliseconds() || until > now+(MaxPostponement+day).Milliseconds() { // one extra day, because a date means the end of that day
 		return bilingual.Errorf("请填写下次决定的日期：须在 %d 天之后、%d 天之内", "until: the next decision date must be more than %d and at most %d days ahead", int(DecisionReminderLead/day), int(MaxPostponement/day))

@@ -29,8 +29,8 @@ type Order struct {
 	// is usually recorded in the escrow too, so only the larger of holdRefunds and escrowRefunds
 	// counts.
 	holdRefunds int64
-	// lateReturns is the total amount of the holds that were marked as returned after they had
-	// ended. That money may also be recorded as a refund, so it is treated like holdRefunds.
+	// lateReturns is the money that went back to the buyer under a hold that had already ended.
+	// That money may also be recorded as a refund, so it is treated like holdRefunds.
 	lateReturns   int64
 	lateSurplus   int64 // the part of lateReturns that exceeded the order's open amount
 	escrowReturns int64 // sum of the returns that were recorded in the escrow
@@ -39,15 +39,15 @@ type Order struct {
 // FindAddEvent returns the event that added an order, and the events after it. It returns nil if the order was
 // not added, or was removed. The events must be sorted.
 func FindAddEvent(events []*Event) (add *Event, rest []*Event) {
-	isUntouched := true
+	noMoneyMoved := true
 	for i, e := range events {
 		switch {
 		case e.What == Add && add == nil:
-			add, rest, isUntouched = e, events[i+1:], true
-		case e.What == Remove && isUntouched && !slices.ContainsFunc(events[i+1:nextAdd(events, i)], movesMoney):
+			add, rest, noMoneyMoved = e, events[i+1:], true
+		case e.What == Remove && noMoneyMoved && !slices.ContainsFunc(events[i+1:nextAdd(events, i)], movesMoney):
 			add, rest = nil, nil
 		case movesMoney(e):
-			isUntouched = false
+			noMoneyMoved = false
 		}
 	}
 	return add, rest
@@ -92,9 +92,11 @@ func OrderOf(events []*Event, end *Event, holds []*apiv1.Hold) *Order {
 	return o
 }
 
-// lateExcess returns how much of the late returns may have been paid twice. It is zero if the
-// refunds and returns recorded in the escrow cover the late returns. Otherwise the buyer may have
-// received both a refund and a late return, so the recorded refunds count as excess.
+// lateExcess returns how much of the late returns may have been paid twice.
+//
+// The acquirer may also have recorded a late return in the escrow, as a refund or a return. If such
+// records add up to at least the late returns, they are taken to be the same money, and the result
+// is zero. Otherwise the buyer may have been paid both ways, so the recorded refunds count as excess.
 func (o *Order) lateExcess() int64 {
 	refunds, returns := max(0, o.escrowRefunds-o.holdRefunds), min(o.lateSurplus, o.escrowReturns)
 	if refunds+returns >= o.lateReturns {
@@ -110,8 +112,8 @@ func (o *Order) refundTotal() int64 { return max(o.escrowRefunds, o.holdRefunds+
 // such an event, Words records how the hold ended.
 func isLateReturn(e *Event) bool { return e.What == HoldReturned && e.Words != "" }
 
-// release records that the order's money is no longer withheld. Only the first release takes effect, so
-// that ToDo does not change while the settlement system is acting on it.
+// release records that the order's money is no longer withheld. Only the first release takes effect.
+// Otherwise the instruction to the settlement system (o.ToDo) could change while it is being carried out.
 func (o *Order) release(e *Event) {
 	if o.Release != nil || o.Open == 0 {
 		return
@@ -129,7 +131,7 @@ func (o *Order) release(e *Event) {
 	}
 }
 
-// find returns the applied event with the given kind and reference, or nil.
+// findAppliedEvent returns the applied event with the given kind and reference, or nil.
 func (o *Order) find(kind, reference string) *Event {
 	if i := slices.IndexFunc(o.applied, func(e *Event) bool { return e.What == kind && e.Reference == reference }); i >= 0 {
 		return o.applied[i]

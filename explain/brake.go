@@ -21,7 +21,7 @@ func explainBraked(e *apiv1.InboxEntry) []Text {
 		Textf("for the counts, run risknet rules brake", "统计数据见 risknet rules brake")}
 }
 
-// ruleList converts rule ids to a commaList. The ids are not translated.
+// ruleIDsAsCommaList converts rule ids to a commaList. The ids are not translated.
 func ruleList(rules []string) (list commaList) {
 	for _, id := range rules {
 		list = append(list, id)

@@ -39,10 +39,9 @@ type Effect struct {
 	Warnings []Text
 	// Set is the version of the rule set that the command activates, or 0. It is also 0 if the
 	// command only restores an earlier set.
-	//
+	Set uint32
 	// Trial is the result of replaying past payments against the new rule set or policy. It comes
 	// from the draft's author and is not verified.
-	Set   uint32
 	Trial string
 }
 
@@ -90,8 +89,8 @@ type Explainer struct {
 
 // Subject is an identifier that the signer expects to find in a draft.
 type Subject struct {
-	Text  string // as the signer typed it
-	Asked risk.TokenLookup
+	Text  string           // as the signer typed it
+	Asked risk.TokenLookup // the identifier in hashed form
 	// isFound is set once a command in the draft refers to the identifier.
 	isFound bool
 }
@@ -117,6 +116,7 @@ func (e *Explainer) Draft(ctx context.Context, draft *client.CommandDraft) ([]Ef
 	if err != nil {
 		return nil, err
 	}
+	// Auditors may cosign a draft that only decides complaints.
 	if err := draft.VerifyAllowingAuditors(id, e.institutions, wallclock.Now()); err != nil {
 		return nil, err
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// complaintNode finds a complaint and the listings of an identifier.
+// complaintFinder finds a complaint and the listings of an identifier.
 // [client.Client] implements it.
 type complaintNode interface {
 	Complaint(ctx context.Context, id string, size uint64) (*apiv1.Complaint, error)
@@ -34,7 +34,7 @@ func (e *Explainer) explainComplaints(ctx context.Context, effect *Effect, param
 			effect.addEffect("complaint %s", "申诉 %s", id)
 		}
 	case *risk.Undo:
-		effect.addEffect("undoes the changes that %[1]s made to listings in ledger leaves %[2]d to %[3]d: new listings end, and changed listings revert to their previous version; listings in this command: %[4]d",
+		effect.addEffect("undoes the changes that %[1]s made to listings in leaves %[2]d to %[3]d of the ledger: new listings end, and changed listings revert to their previous version; listings in this command: %[4]d",
 			"撤回%[1]s在账本第 %[2]d 至 %[3]d 条中对名单所做的变更：新增的记录终止，其余恢复原状；本命令涉及名单记录 %[4]d 条", e.NameInstitution(p.Reporter), p.From, p.To-1, len(p.Listings))
 		if p.IsAbuse {
 			effect.addEffect("marks these reports as abuse: each one counts as an error, and is refused if it is sent again", "认定为滥用：每条报送均计为误报，再次报送将被拒绝")
@@ -64,7 +64,7 @@ func (e *Explainer) explainAnswer(ctx context.Context, effect *Effect, answer ri
 		if err != nil {
 			return err
 		}
-		complaint = Textf("complaint %s about listing %s reported by %s, on the ground %s", "申诉 %s，名单记录 %s（报送机构：%s），理由：%s", answer.Complaint, c.Listing, e.NameInstitution(reporter), Keyword(c.Ground))
+		complaint = Textf("complaint %s about listing %s reported by %s (ground: %s)", "申诉 %s，名单记录 %s（报送机构：%s），理由：%s", answer.Complaint, c.Listing, e.NameInstitution(reporter), Keyword(c.Ground))
 		if err := e.markSubjectsFound(ctx, node, c.Listing); err != nil {
 			return err
 		}

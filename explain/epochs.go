@@ -42,8 +42,8 @@ func VerifyNodesHaveKey(nodes []*apiv1.StatusRow, epoch risk.Epoch, commitment r
 	return fmt.Errorf("token-keys: %s; copy the key to each of these nodes, restart them, and then open the epoch", strings.Join(reasons, "; "))
 }
 
-// EpochCommitment returns a node's commitment to the token key of an epoch. It returns false if the
-// node did not report one.
+// EpochCommitment returns the hash (commitment) of a node's token key for an epoch. It returns false
+// if the node did not report one.
 func EpochCommitment(n *apiv1.StatusRow, epoch risk.Epoch) (commitment []byte, ok bool) {
 	if len(n.TokenCommitments) != len(n.TokenEpochs) {
 		return nil, false
@@ -95,8 +95,8 @@ func VerifyNodesSupportProtocol(ctx context.Context, node Node, version uint32) 
 }
 
 // lostListings counts the listings that would be lost if their epoch were
-// closed. There is one for each reporter, and one for the test listings that
-// institutions use to check their integration (the conformance test).
+// closed. Each reporter's listings are counted separately. So are the listings of
+// the conformance test, with which institutions check their integration.
 type lostListings struct {
 	count      int
 	examples   []string // the first maxExampleListings listings
@@ -124,9 +124,9 @@ func (l *lostListings) String() string {
 // VerifyNoListingInEpoch returns an error if any listing in force still uses a token of the given
 // epoch.
 //
-// It does not matter whether the same identifier is also listed in the newer epoch, because only
-// the reporter can match the two tokens. Importing a list again removes its listings from the older
-// epoch.
+// A listing counts even if its identifier is also listed in the newer epoch. The two tokens differ,
+// and only the reporter can tell that they belong together. Importing a list again removes its
+// listings from the older epoch.
 func VerifyNoListingInEpoch(ctx context.Context, node Node, institutionNames []client.NamedCommitmentOpening, epoch uint32) error {
 	testListings, byReporter, now := lostListings{}, map[string]*lostListings{}, wallclock.Now()
 	err := node.Export(ctx, false, func(listing *apiv1.Listing) error {

@@ -12,7 +12,7 @@ import (
 )
 
 // NodeDownWarningSuffix is appended to a node's name to warn that the node was down when an epoch
-// was closed.
+// was closed. Any exceptions that the node stores only under that epoch are lost.
 const NodeDownWarningSuffix = " is down and could not be asked; exceptions that it keeps under the old epoch alone end with it"
 
 // VerifyExceptionsSurvive returns an error if closing the older epoch would end any exceptions. An
@@ -39,9 +39,10 @@ func VerifyExceptionsSurvive(ctx context.Context, node Node) (downNodes []string
 	return downNodes, nil
 }
 
-// VerifyNoExceptionIsLost returns an error if closing the older epoch would end any exceptions, or
-// if a node does not report how many of its exceptions would end. The nodes in exemptNodes do not
-// have to report a count. needlessExemptions lists the exempt nodes that reported one anyway.
+// VerifyNoExceptionIsLost returns an error if closing the older epoch would end any exceptions, like
+// [VerifyExceptionsSurvive]. It is stricter, because it also requires every node to report how many
+// of its exceptions would end. The nodes in exemptNodes do not have to report a count.
+// needlessExemptions lists the exempt nodes that reported one anyway.
 func VerifyNoExceptionIsLost(ctx context.Context, node Node, exemptNodes []string) (needlessExemptions []string, err error) {
 	nodes, laggingNodes, err := waitForStatus(ctx, node)
 	if err != nil {
@@ -121,7 +122,7 @@ const (
 	catchUpInterval = 200 * time.Millisecond
 )
 
-// waitForStatus waits until every running node has caught up with the longest ledger seen at the
+// waitForNodesToCatchUp waits until every running node has caught up with the longest ledger seen at the
 // start, and returns the status of all nodes. After catchUpTimeout it gives up and also returns the
 // names of the lagging nodes.
 func waitForStatus(ctx context.Context, node Node) (nodes []*apiv1.StatusRow, laggingNodes []string, err error) {

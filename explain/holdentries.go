@@ -31,11 +31,11 @@ func explainHoldEntry(e *apiv1.InboxEntry) (texts []Text) {
 	return texts
 }
 
-func explainComplaintOutcome(outcome string, isAnotherReporter bool) Text {
+func explainComplaintOutcome(outcome string, isListedByOtherInstitution bool) Text {
 	switch {
 	case outcome == risk.Lapsed.String():
 		return Textf("a listing of this merchant has ended, because its reporter did not answer a complaint", "报送机构未答复异议申诉，该商户的一条名单记录已失效")
-	case isAnotherReporter:
+	case isListedByOtherInstitution:
 		return Textf("a complaint has ended a listing of this merchant", "该商户的一条名单记录已因异议申诉解除")
 	case outcome == risk.Overturned.String():
 		return Textf("the hub has overturned your listing of this merchant", "清算机构已撤销贵机构对该商户的报送")

@@ -12,7 +12,7 @@ import (
 )
 
 // weightLossReasons explains why an institution's reports now carry less weight. It is keyed by the
-// Reason of a "word_lost_weight" entry. In that name, "word" means the institution's credibility.
+// Reason of the inbox entry that announces the loss.
 var weightLossReasons = map[string]Text{
 	risk.LostByComplaint.String():  Textf("a complaint was decided against you", "有申诉裁定贵机构报送有误"),
 	risk.LostByError.String():      Textf("one or more of your listings were lifted as errors", "贵机构报送的记录因误报被解除"),
@@ -29,6 +29,8 @@ func Entry(e *apiv1.InboxEntry) (texts []Text) {
 		return texts
 	}
 	isDone := e.State == "done"
+	// e.UndoFrom and e.UndoTo delimit the part of the ledger that created the entry's listings, such
+	// as an import. Both are zero if there is nothing to undo.
 	switch {
 	case strings.HasPrefix(e.What, "escrow_"):
 		return explainEscrow(e)
@@ -95,7 +97,7 @@ func formatShare(share uint32) string {
 }
 
 // UndoCommandOf returns the command line for undoing the listings in an open inbox
-// entry. It returns "" if the user may not undo any. Only the network's operator
+// entry. It returns "" if there is nothing that the user may undo. Only the network's operator
 // may undo another institution's listings.
 func UndoCommandOf(e *apiv1.InboxEntry) string {
 	if e.State == "done" || e.UndoFrom >= e.UndoTo || e.What == "reports_undone" || e.Reason == "undone" || e.Reporter != "" && e.What != "listings_doubted" {

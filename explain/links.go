@@ -25,7 +25,7 @@ func LinkReason(reason string) Text {
 
 // Link explains the state of a link. A link adds another merchant number to an existing fraud case.
 // The merchant's acquirer first confirms that the number belongs to the case (state "yes"). The hub (the
-// network's operator) then accepts ("enters") or refuses the link.
+// network's operator) then accepts the link (state "entered") or refuses it (state "refused").
 func Link(link *apiv1.MerchantLink) Text {
 	isHubView := link.Institution != "" // Institution is the acquirer that requests the link
 	switch state := link.State; {

@@ -9,7 +9,8 @@ import (
 )
 
 // VerifyEpochCanOpen returns an error if the network would refuse to open the epoch. An epoch is
-// the period during which one key is used to hash identifiers.
+// the period during which one key is used to hash identifiers. Errors start with "number", the
+// name of the command-line flag that selects the epoch.
 func VerifyEpochCanOpen(network *apiv1.NetworkResponse, epoch risk.Epoch) error {
 	openEpochs := network.Epochs
 	if len(openEpochs) == 0 {

@@ -3,9 +3,10 @@ package explain
 import apiv1 "github.com/risknet/risknet/api/v1"
 
 // Refusals describes the outcomes of a group of refused payments. All payments in a group were
-// refused by the same rule, or by listings with the same risk code. For
-// privacy, an institution reports a small count only as "few". GetFew returns the number of such
-// counts, which GetPayments does not include.
+// refused by the same rule, or by listings with the same risk code.
+//
+// For privacy, an institution with only a few such payments says "few" instead of a number. GetFew
+// counts these answers, and GetPayments is the sum of the others.
 func Refusals(r *apiv1.Refusals) Text {
 	total := Textf("%[1]s refusals like this", "同类拦截 %[1]s 笔", Payments(r.GetPayments()))
 	if r.GetPayments().GetPayments() == 1 && r.GetPayments().GetFew() == 0 {
@@ -52,7 +53,7 @@ func NetworkRefusals(r *apiv1.RefusalsResult) []Text {
 	if r == nil {
 		return nil
 	}
-	// r.Reach describes which payments were counted. TrialCoverage can format it, although this is not a trial.
+	// r.Reach describes which payments were counted. Rule trials use the same type, hence TrialCoverage.
 	lines := append([]Text{Textf("refused by members: %[1]s", "各成员机构的拦截：%[1]s", TrialCoverage(r.Reach))}, Gaps(r.Reach)...)
 	return append(lines, RefusalLines(r.Refusals)...)
 }

@@ -14,7 +14,8 @@ var causeTexts = map[string]Text{
 	"rules_replaced": Textf("another rule set is active now", "现已启用另一规则集"),
 }
 
-// ReleasedPayment lists the rules that stopped a payment and explains why it may now proceed.
+// ReleasedPayment lists the rules that stopped a single payment and explains why it may now proceed.
+// For a group of payments, see [ReleasedPayments].
 func ReleasedPayment(a *apiv1.Alert) Text {
 	return Textf("%[3]s %[1]s had stopped the payment, but %[2]s", "当时由规则 %[1]s 拦截，%[2]s", strings.Join(a.Rules, ", "), causeText(a.Cause), pluralize(len(a.Rules), "rule", "rules"))
 }

@@ -146,7 +146,7 @@ func (e *Explainer) trialResult(program *rules.Program) string {
 	return NotTried
 }
 
-// explainActivateCommand explains a command that activates a rule set on every node at once.
+// explainActivationEverywhere explains a command that activates a rule set on every node at once.
 func (e *Explainer) explainActivateCommand(ctx context.Context, effect *Effect, version uint32) error {
 	sets, err := e.node.RuleSets(ctx)
 	if err != nil {

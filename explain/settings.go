@@ -49,7 +49,8 @@ func (e *Explainer) explainPolicy(ctx context.Context, effect *Effect, after *ri
 	}
 	effect.addEffect("puts policy %d in force in place of %d: the new policy applies to every check in the network", "启用第 %d 版共享策略，取代第 %d 版：全网所有应答都按其计算", after.Version, before.Version)
 	effect.Does = append(effect.Does, PolicyChanges(before, after)...)
-	if effect.Trial = NotTried; e.trial != nil && e.trial.Set == PolicyHash(after).String() { // Set: the hash of the tested policy
+	// In a trial of a policy, e.trial.Set holds the hash of that policy.
+	if effect.Trial = NotTried; e.trial != nil && e.trial.Set == PolicyHash(after).String() {
 		effect.Trial = oneLine(e.trial.Text)
 	}
 	if after.Version != before.Version+1 {

@@ -14,14 +14,15 @@ func FormatMillionths(millionths uint32) string {
 	return strconv.FormatFloat(float64(millionths)/10_000, 'f', -1, 64) + "%"
 }
 
-// StoppedShare returns the share of all payments that pass today but would be stopped by the new
-// rules, in millionths. The figures come from a trial, which replays past payments against a rule
-// set.
+// StoppedShare returns how many more payments the new rules would stop, in millionths of all
+// payments. The figures come from a trial, which replays past payments against a rule set.
 //
 // It returns false if the trial covered no payments, or if members reported the stopped payments
 // only as "few".
 func StoppedShare(result *apiv1.TrialResult) (millionths uint32, ok bool) {
-	total, stopped := result.GetReach().GetPayments().GetPayments(), result.GetStopped().GetAll().GetAll() // Reach: all payments in the trial
+	// Reach covers every payment in the trial. The first GetAll selects the overall tally, and the
+	// second its count across all outcomes.
+	total, stopped := result.GetReach().GetPayments().GetPayments(), result.GetStopped().GetAll().GetAll()
 	if total == 0 || stopped.GetPayments() == 0 && stopped.GetFew() > 0 {
 		return 0, false
 	}
@@ -92,7 +93,7 @@ func (effect *Effect) addStopLimit(p *risk.SetRulesStage, previousVersion uint32
 		"允许比规则集 %[2]d 多拦截全部交易的 %[1]s；某节点超出时，造成超限的规则在该节点恢复原状", FormatMillionths(p.StopLimitPPM), previousVersion)
 }
 
-// addReplacement explains which rule set becomes active, and which one it replaces.
+// addRuleSetReplacement explains which rule set becomes active, and which one it replaces.
 func (effect *Effect) addReplacement(p *risk.SetRulesStage, name string, ruleCount int, previousVersion uint32) {
 	set := Textf("rule set %d (%q, %s)", "规则集 %d（%q，%s）", p.Version, name, countText(ruleCount, "rule", "条规则"))
 	if p.Stage == risk.RulesAtSomeInstitutions {

@@ -36,7 +36,7 @@ func explainStoppedShare(entry *apiv1.InboxEntry) []Text {
 	return append(texts, Textf("no change of lists or rules explains the increase, so it is probably an attack", "没有名单或规则变更能够解释，很可能是攻击"))
 }
 
-// explainDoubtedListings explains a member's claim that some listings stop too many payments. The claim
+// explainOverblockingClaim explains a member's claim that some listings stop too many payments. The claim
 // could be false, so the text marks it as unverified.
 func explainDoubtedListings(e *apiv1.InboxEntry) Text {
 	listings := countText(int(e.Count), "new listing", "条新增名单记录")

@@ -20,9 +20,9 @@ func Payments(c *apiv1.Count) Text {
 	return Textf("%s+few", "%s+少量", total)
 }
 
-// TrialCoverage describes the data that a trial covered (its reach): the number of payments, the
+// TrialCoverage describes the data that a trial covered: the number of payments, the
 // institutions and the period. A trial replays past payments against a rule set or
-// policy. Institutions with few or no payments ("quiet" ones) are counted separately.
+// policy. Institutions with few or no payments are counted separately, in reach.Quiet.
 func TrialCoverage(reach *apiv1.Reach) Text {
 	institutionsText := Textf("", "")
 	institutions, quietInstitutions := int(reach.GetInstitutions()), int(reach.GetQuiet())
@@ -40,7 +40,7 @@ func TrialCoverage(reach *apiv1.Reach) Text {
 	return Textf("%s payments%s, %s to %s%s", "%s 笔交易%s，%s 至 %s%s", Payments(reach.GetPayments()), institutionsText, formatTime(reach.GetFromMs()), formatTime(reach.GetToMs()), coverageText(reach))
 }
 
-// coverageText describes the percentage of all checks that a trial covers. It is empty if the trial
+// percentCoveredText describes the percentage of all checks that a trial covers. It is empty if the trial
 // covers them all.
 func coverageText(r *apiv1.Reach) Text {
 	if r.GetLeftOut() == 0 {
@@ -137,7 +137,7 @@ func Trial(result *apiv1.TrialResult) Text {
 	if result.GetUnknown() != nil { // policy trials also show how many were fraudulent
 		released = NewlyAllowed(result)
 	}
-	// The sentence that starts with "Of" states which payments the trial covered.
+	// The result reads "would stop ...; would let ... through. Of 1,000 payments at 3 institutions, ...".
 	return Textf("%s; %s. Of %s%s%s", "%s；%s。统计范围：%s%s%s", NewlyStopped(result), released, TrialCoverage(result.GetReach()), missingText(result.GetReach()), remarks)
 }
 

@@ -29,7 +29,7 @@ var (
 		{escrow.TooLate, "refused: the money has gone or will go back to the buyer", "未接受：资金已退回或将退回付款人"}}
 )
 
-// wordValue returns the Value function for a field that contains a protocol keyword, such as a state.
+// keywordValue returns the Value function for a field that contains a protocol keyword, such as a state.
 func wordValue[M any](words EnumValues, get func(M) string) func(M) Value {
 	return func(m M) Value { return Value{get(m), words.Text(get(m))} }
 }
@@ -93,7 +93,8 @@ var EscrowOrder = Table[escrowOrder]{
 	{"cursor", Always, "", "", plainValue(escrowOrder.GetCursor)},
 }
 
-// CustomerOrder describes the fields that the buyer's institution sees: the first six of EscrowOrder.
+// CustomerOrder describes an order as the buyer's institution sees it. It has the first six fields of
+// EscrowOrder.
 var CustomerOrder = EscrowOrder[:6:6]
 
 // Confirmation describes the fields of a delivery confirmation from the buyer's institution.

@@ -93,7 +93,8 @@ func (t Table[M]) Text(m M, name string) explain.Text {
 	return explain.Text{}
 }
 
-// Sheet returns the messages as rows, with one column per name. The first row holds the labels.
+// Sheet returns the messages as spreadsheet rows, with one column per name. The first row holds the
+// labels.
 func (t Table[M]) Sheet(messages []M, translate func(explain.Text) string, names ...string) [][]string {
 	sheet := make([][]string, 1+len(messages))
 	for _, name := range names {
@@ -186,10 +187,10 @@ type EnumValues []EnumValue
 
 // Text returns the label for name. An unknown name, such as one from a newer version, is returned
 // unchanged.
-func (w EnumValues) Text(name string) explain.Text {
-	for _, word := range w {
-		if word.Name == name {
-			return explain.Textf(word.English, word.Chinese)
+func (values EnumValues) Text(name string) explain.Text {
+	for _, value := range values {
+		if value.Name == name {
+			return explain.Textf(value.English, value.Chinese)
 		}
 	}
 	return explain.Textf("%s", "%s", explain.Keyword(name))

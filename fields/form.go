@@ -108,7 +108,7 @@ func setHours[M any](field func(M) *uint32) func(M, string) error {
 	}
 }
 
-// setCode returns a setter for a risk type. Non-numeric input becomes 0, which fails validation
+// setRiskType returns a setter for a risk type. Non-numeric input becomes 0, which fails validation
 // later.
 func setCode[M any](field func(M) *uint32) func(M, string) error {
 	return func(m M, text string) error {

@@ -75,6 +75,7 @@ var AcceptanceForm = Form[acceptanceRequest]{
 // ValidHoldRequest applies the node's validation to a hold request before it is sent.
 func ValidHoldRequest(req *apiv1.AskHoldRequest) error {
 	message := partner.NewHoldRequest(req)
+	// The node assigns the hold's id (About) and the time later, so validate with stand-ins.
 	message.About, message.AtMs = strings.Repeat("0", 2*partner.IDBytes), wallclock.Now().UnixMilli()
 	if _, ok := risk.RiskTypeOf(uint16(req.Code)); !ok {
 		return bilingual.Errorf("请选择风险类型", "code: %d must be the number of a risk type (risknet codes)", req.Code)

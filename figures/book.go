@@ -15,7 +15,7 @@ import (
 // Figure is the count and total amount of the payments that share the same [Dimensions], such as
 // channel, currency and scene. The scene is domestic, inbound or outbound.
 type Figure struct {
-	Words        // Words is an alias for Dimensions
+	Words        // the figure's Dimensions, embedded under their former name
 	Count  int64 `json:"count"`
 	Amount int64 `json:"amount"` // in minor units
 }

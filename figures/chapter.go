@@ -13,7 +13,7 @@ import (
 // an app or a QR code. In each table row, the field Line.Of holds the name of the rail or wallet.
 // The field is empty in a total row.
 
-// chapterChannels lists the channels in display order.
+// channelDisplayOrder lists the channels in display order.
 var chapterChannels = []string{"mini_program", "app", "code", "pos", "offline", "web", "transfer", "ecny", otherKey, ""}
 
 // chapterChannelNames holds display names for channels. Channels not listed here use
@@ -167,7 +167,7 @@ func newComparison(title string, lines []NamedLine) *Comparison {
 	return &Comparison{title, lines}
 }
 
-// namedWallets returns the foreign wallets with CNY payments this month, largest amount first.
+// foreignWalletLines returns the foreign wallets with CNY payments this month, largest amount first.
 func (m *Month) namedWallets(l Language) []NamedLine {
 	return yuanLines(m.ForeignWallets, func(line *Line) string {
 		brand := l.walletName(line.Of)

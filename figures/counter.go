@@ -34,7 +34,7 @@ type monthCounter struct {
 	daysByInstitution map[string]dayCounts
 	isComparable      bool // the same institutions reported in both months
 	tables            [tableCount]map[lineKey]*lineSums
-	launch            Launch
+	launch            Launch // the period that the sinceLaunch totals cover
 	// withWallets is the set of institutions that included wallet names in a day's inbound payments.
 	// withoutWallets is the set of those that omitted the names. Both cover this month and the
 	// previous one, and an institution can be in both.
@@ -124,8 +124,8 @@ func (c *monthCounter) recordWalletNames(d *Day) {
 	}
 }
 
-// areWalletsPartlyNamed reports whether any institution supplied wallet names on some days but not
-// on others. The month-on-month change of a wallet would then be misleading.
+// hasInconsistentWalletNames reports whether any institution supplied wallet names on some days but
+// not on others. The month-on-month change of a wallet would then be misleading.
 func (c *monthCounter) areWalletsPartlyNamed() bool {
 	for institution := range c.withWallets {
 		if c.withoutWallets[institution] {
@@ -137,6 +137,7 @@ func (c *monthCounter) areWalletsPartlyNamed() bool {
 
 func (c *monthCounter) fillTables(m *Month) {
 	m.Launch, m.walletsPartlyNamed = c.launch, c.areWalletsPartlyNamed()
+	// m.By is broken down by institution, m.Scenes by scenario, and m.Wallets by direction and country.
 	for table, lines := range [tableCount]*[]Line{allTable: &m.All, railTable: &m.Rails, railChannelTable: &m.RailChannels, foreignWalletTable: &m.ForeignWallets,
 		foreignWalletTotalTable: &m.AllForeignWallets, institutionTable: &m.By, scenarioTable: &m.Scenes, crossBorderTable: &m.Wallets} {
 		*lines = c.sortedLines(table)

@@ -57,15 +57,15 @@ var (
 		"付款码": "qr_dynamic", "qr": "qr_dynamic", "qr_code": "qr_dynamic", "code": "qr_dynamic"}
 )
 
-// normalizeWord looks up text in synonyms and then in words, ignoring case. It returns the
+// canonicalTerm looks up text in synonyms and then in knownTerms, ignoring case. It returns the
 // canonical spelling.
-func normalizeWord(text string, words, synonyms map[string]string) (word string, ok bool) {
-	word = risk.FoldWord(strings.TrimSpace(norm.NFKC.String(text)))
-	if synonym := synonyms[word]; synonym != "" {
+func normalizeWord(text string, knownTerms, synonyms map[string]string) (term string, ok bool) {
+	term = risk.FoldWord(strings.TrimSpace(norm.NFKC.String(text)))
+	if synonym := synonyms[term]; synonym != "" {
 		return synonym, true
 	}
-	_, ok = words[word]
-	return word, ok
+	_, ok = knownTerms[term]
+	return term, ok
 }
 
 // ParseRail parses the name of a clearing network. It accepts common synonyms.

@@ -54,7 +54,7 @@ func check(node *ask.Client, transaction string, amountFen int64, merchant strin
 		TransactionID: transaction, Amount: amountFen, Currency: "CNY",
 		Subjects: []ask.Subject{ask.Payee("merchant", merchant)},
 	})
-	if err != nil { // never treat a failed check as "allow"
+	if err != nil { // never treat a failed check as "allow"; step_up means to verify the payer again
 		return fmt.Sprintf("step_up, because %v", err)
 	}
 	text := fmt.Sprintf("%s, response code %s, decision %s", answer.Advice, answer.ResponseCode, answer.DecisionID)

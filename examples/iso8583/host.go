@@ -20,13 +20,13 @@ const maxLimitedAmount = 100_000
 
 // Response codes (DE 39), as UnionPay uses them. Only "00" approves a payment.
 const (
-	approved       = "00" // 承兑或交易成功
-	verifyPayer    = "01" // 查发卡方
-	badFormat      = "30" // 报文格式错误
-	notSupported   = "40" // 请求的功能尚不支持
-	noFunds        = "51" // 资金不足
-	suspectedFraud = "59" // 有作弊嫌疑
-	overLimit      = "61" // 超出金额限制
+	approved       = "00" // approved (承兑或交易成功)
+	verifyPayer    = "01" // refer to the card issuer (查发卡方)
+	badFormat      = "30" // format error (报文格式错误)
+	notSupported   = "40" // function not supported (请求的功能尚不支持)
+	noFunds        = "51" // insufficient funds (资金不足)
+	suspectedFraud = "59" // suspected fraud (有作弊嫌疑)
+	overLimit      = "61" // amount exceeds the limit (超出金额限制)
 )
 
 // host authorizes payments. It consults a risknet node first, and then the institution's existing

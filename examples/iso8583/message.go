@@ -29,20 +29,20 @@ var spec = func() *iso8583.MessageSpec {
 // payment holds the data elements that the response echoes from the request. Other data elements,
 // such as the PIN and the magnetic stripe, must not be echoed.
 type payment struct {
-	Card         string `iso8583:"2"`
-	Processing   string `iso8583:"3"`
-	Transmission string `iso8583:"7"` // UTC at Visa and Mastercard, Beijing time at UnionPay
-	Trace        string `iso8583:"11"`
-	LocalTime    string `iso8583:"12"`
-	LocalDate    string `iso8583:"13"`
-	Category     string `iso8583:"18"`
-	Country      string `iso8583:"19"` // ISO 3166 numeric
-	Acquirer     string `iso8583:"32"`
-	Forwarder    string `iso8583:"33"`
-	Reference    string `iso8583:"37"`
-	Terminal     string `iso8583:"41"`
-	Merchant     string `iso8583:"42"`
-	Currency     string `iso8583:"49"` // ISO 4217 numeric
+	Card           string `iso8583:"2"`
+	ProcessingCode string `iso8583:"3"`
+	Transmission   string `iso8583:"7"`  // time sent: UTC at Visa and Mastercard, Beijing time at UnionPay
+	Trace          string `iso8583:"11"` // system trace audit number
+	LocalTime      string `iso8583:"12"`
+	LocalDate      string `iso8583:"13"`
+	Category       string `iso8583:"18"` // merchant category code (MCC)
+	Country        string `iso8583:"19"` // ISO 3166 numeric
+	Acquirer       string `iso8583:"32"`
+	Forwarder      string `iso8583:"33"`
+	Reference      string `iso8583:"37"`
+	Terminal       string `iso8583:"41"`
+	Merchant       string `iso8583:"42"`
+	Currency       string `iso8583:"49"` // ISO 4217 numeric
 	// Amount is in minor units. Unmarshal stops at the first invalid field, so Amount comes last:
 	// the other fields can then be echoed even if the amount is invalid.
 	Amount int64 `iso8583:"4,keepzero"`
@@ -68,7 +68,7 @@ func readPayment(request *iso8583.Message) (p payment, err error) {
 // isPurchase reports whether the processing code starts with 00, which excludes refunds, inquiries
 // and the like. The library strips leading zeros, so the code is padded first.
 func (p *payment) isPurchase() bool {
-	return strings.HasPrefix(fmt.Sprintf("%06s", p.Processing), "00")
+	return strings.HasPrefix(fmt.Sprintf("%06s", p.ProcessingCode), "00")
 }
 
 // currencies maps the numeric ISO 4217 codes that this host supports to alphabetic codes.
@@ -97,7 +97,7 @@ func (p *payment) nodeRequest() ask.Payment {
 	return request
 }
 
-// verdict holds the data elements that the response adds.
+// responseFields holds the data elements that the response adds.
 type verdict struct {
 	Authorization string `iso8583:"38"` // only for approved payments
 	Code          string `iso8583:"39"`
