@@ -196,7 +196,7 @@ const (
 	aheadConfirmations = 3 // consecutive detections needed for the alarm, since a peer may just be lagging
 )
 
-// watchAhead periodically compares the local ledger with the network's while this node's data is
+// watchAheadOfNetwork periodically compares the local ledger with the network's while this node's data is
 // not up to date. It raises an alarm if the network is missing commands.
 func (r *recovery) watchAhead(ctx context.Context, checker *check.Checker) error {
 	var lastHead risk.Head

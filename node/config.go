@@ -14,9 +14,9 @@ type (
 	RaftConfig     = config.Raft
 	LimitsConfig   = config.Limits
 	LogConfig      = config.Log
-	DynamicsConfig = config.Velocity
+	DynamicsConfig = config.Velocity // counters of recent payments
 	RedisConfig    = config.Redis
-	WordsConfig    = config.Words
+	WordsConfig    = config.Words // custom values of payment fields
 )
 
 // ExampleConfig is a sample configuration file that documents every setting.

@@ -15,9 +15,11 @@ import (
 
 // A checkpoint is a signed statement of the size and root hash of a node's ledger. Each node is run
 // by an institution, such as a bank. Nodes of other institutions confirm the checkpoint by
-// cosigning it. After all voters are lost, a node needs a cosigned checkpoint to prove how much data
-// it has, but by then no other node may be left to sign one. So each node saves its latest cosigned
-// checkpoint to disk.
+// cosigning it.
+//
+// If all voters are lost, the network should be recovered from the survivor with the most data. A
+// survivor proves its ledger size with a cosigned checkpoint, but by then there may be no node left
+// to sign one. So each node saves its latest cosigned checkpoint to disk.
 
 // cosignedInterval is the minimum interval between writes of the file.
 const cosignedInterval = 10 * time.Second

@@ -10,9 +10,9 @@ import (
 )
 
 // In each round, a node asks other nodes to cosign its latest checkpoint, which is the size and
-// root hash of its ledger. If a leader gives a command a false timestamp, cosignatures from two
-// other institutions are enough to prove it. So a node asks only a few peers per round, even in a
-// large network.
+// root hash of its ledger. A cosignature includes the signer's current time, so it can expose a
+// leader that gave a command a false timestamp. Such a proof needs only two other institutions, so a
+// node asks only a few peers per round, even in a large network.
 const (
 	// maxPeersPerRound is the number of peers asked per round. Peers are chosen round-robin in id
 	// order, starting after the asking node, so the load is spread evenly.
@@ -72,7 +72,7 @@ func hasConflict(replies []cosignerReply) bool {
 	return slices.ContainsFunc(replies, func(r cosignerReply) bool { return r.conflict != nil })
 }
 
-// selectLines chooses the signature lines to serve: this node's own line, and up to
+// selectSignatureLines chooses the signature lines to serve: this node's own line, and up to
 // maxServedCosigners others. It first picks the newest line of each institution, because a proof of
 // a false timestamp needs signatures from several institutions. It fills any remaining places with
 // the newest of the other lines.

@@ -67,7 +67,7 @@ func decideStart(inAnchor, inData *incarnation, hasData, anchorHasNoPosition boo
 	return startPlan{number: inData.Number}, nil
 }
 
-// openIdentity reads the anchor and the incarnation files. It begins a new incarnation if the node
+// openIncarnation reads the anchor and the incarnation files. It begins a new incarnation if the node
 // must start with empty data.
 func (r *recovery) openIdentity() error {
 	if err := finishRejoin(&r.cfg, r.log); err != nil {
@@ -168,7 +168,7 @@ func newIncarnation(cfg *Config, self incarnation) error {
 	}
 	// After a crash here, the next start sees that the data is older than the anchor, and moves it
 	// aside.
-	fault.Point("node: new life anchored") // "life" means incarnation
+	fault.Point("node: new life anchored")
 	if err := removeSavedPosition(cfg.Anchor); err != nil {
 		return err
 	}

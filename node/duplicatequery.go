@@ -17,11 +17,13 @@ import (
 // add them. So a node that is not ready asks its peers whether they know of another process with
 // its id.
 
-// sendDuplicateQuery asks all known peers whether this node is running twice, and raises an alarm
-// if so. Each response contains a reading of the peer's logical clock, called a moment. lastMoments
-// holds the last one from each peer. The next request echoes it, to prove that this process was
-// still alive after that moment.
-func (r *recovery) sendDuplicateQuery(ctx context.Context, lastMoments map[nodeAddress]uint64) {
+// askPeersAboutClone asks all known peers whether this node is running twice, and raises an alarm
+// if so.
+//
+// A peer must be able to tell a clone from a process that has since exited. So each response
+// contains the peer's logical time, and the next request echoes it to prove that this process was
+// still alive after that time. peerClocks holds the last time received from each peer.
+func (r *recovery) sendDuplicateQuery(ctx context.Context, peerClocks map[nodeAddress]uint64) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 	var mu sync.Mutex
@@ -29,7 +31,7 @@ func (r *recovery) sendDuplicateQuery(ctx context.Context, lastMoments map[nodeA
 	var duplicateErr error
 	for _, address := range r.known.addresses() {
 		mu.Lock()
-		request := &apiv1.NodeStatusRequest{Node: r.id.String(), Process: r.process.String(), After: lastMoments[address]}
+		request := &apiv1.NodeStatusRequest{Node: r.id.String(), Process: r.process.String(), After: peerClocks[address]}
 		mu.Unlock()
 		wg.Go(func() {
 			conn, err := r.peers.dial(address)
@@ -42,7 +44,7 @@ func (r *recovery) sendDuplicateQuery(ctx context.Context, lastMoments map[nodeA
 			}
 			mu.Lock()
 			defer mu.Unlock()
-			if lastMoments[address] = resp.Moment; resp.Twice != "" { // Twice is the text of the alarm
+			if peerClocks[address] = resp.Moment; resp.Twice != "" { // alarm text, if this node runs twice
 				duplicateErr = errors.New(resp.Twice)
 			}
 		})
@@ -54,7 +56,7 @@ func (r *recovery) sendDuplicateQuery(ctx context.Context, lastMoments map[nodeA
 	r.cloneAlarm.Store(&duplicateErr)
 }
 
-// answerDuplicateQuery handles a request from sendDuplicateQuery.
+// answerCloneQuery handles a request from askPeersAboutClone.
 func (r *replication) answerDuplicateQuery(ctx context.Context, req *apiv1.NodeStatusRequest, resp *apiv1.NodeStatusResponse) {
 	grpcPeer, ok := peer.FromContext(ctx)
 	nodeIdentity, callerProcess := callerOf(ctx), parseProcess(req.Process)

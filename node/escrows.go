@@ -8,13 +8,13 @@ import (
 
 // openEscrows opens the escrow service. It shares a signing key and a clock with f.partners (the
 // service that puts payouts on hold), so f.partners must already be open.
-func (f *features) openEscrows(merchants *escrows.Network, ready func() error) (err error) {
+func (f *features) openEscrows(merchantFinder *escrows.Network, ready func() error) (err error) {
 	holds := f.partners
 	// holds.MembershipError returns an error if the institution has left the network.
-	f.escrows, err = escrows.Open(holds.Env, f.shared, escrows.Dependencies{Merchants: merchants, Inbox: f.inbox.Box, Holds: holds, Signer: holds.Signer, Ready: ready,
+	f.escrows, err = escrows.Open(holds.Env, f.shared, escrows.Dependencies{Merchants: merchantFinder, Inbox: f.inbox.Box, Holds: holds, Signer: holds.Signer, Ready: ready,
 		IsLive: func() bool { return holds.IsLive() && holds.MembershipError() == nil },
 		LedgerName: func() (string, error) {
-			net, err := merchants.Store.Network()
+			net, err := merchantFinder.Store.Network()
 			if err != nil || net == nil {
 				return "", errors.Join(err, errors.New("this node has not joined a network yet"))
 			}

@@ -26,8 +26,9 @@ import (
 // time is considered down.
 const peerQueryTimeout = time.Second
 
-// Witness returns the last log position that this node saw from the calling peer. The response also
-// includes this node's leader and ledger head.
+// Witness is the RPC that tells a peer how far its log had reached when this node last saw it. The
+// peer can then detect that it has lost data. The response also includes this node's leader and
+// ledger head.
 func (s *peerService) Witness(ctx context.Context, req *apiv1.WitnessRequest) (*apiv1.WitnessResponse, error) {
 	if err := s.access.requireOwnID(callerOf(ctx), req.Node); err != nil {
 		return nil, err
@@ -46,7 +47,8 @@ func (s *peerService) Witness(ctx context.Context, req *apiv1.WitnessRequest) (*
 	// Confirm the quorum now, because the last contact may be several seconds old.
 	_, _, err := s.replication.readIndex(ctx, 0)
 	// If the network has split in two, s.ready fails on every node, although both halves have a
-	// quorum. Report such a node as ready anyway.
+	// quorum. Report such a node as ready anyway, because findOtherLeader ignores nodes that are
+	// not ready and would no longer detect the split.
 	hasTwoNetworks := errors.Is(loadError(&s.replication.recovery.otherLeader), errTwoNetworks)
 	resp.Ready = err == nil && (hasTwoNetworks || s.ready() == nil)
 	head := s.replication.head()
@@ -56,7 +58,7 @@ func (s *peerService) Witness(ctx context.Context, req *apiv1.WitnessRequest) (*
 	return resp, nil
 }
 
-// peerEvidence is a peer's Witness response, together with the identity from the peer's
+// witnessReply is a peer's Witness response, together with the identity from the peer's
 // certificate.
 type peerEvidence struct {
 	*apiv1.WitnessResponse
@@ -90,7 +92,7 @@ func (e *peerEvidence) validate(self incarnation, now time.Time) error {
 // isEmpty reports whether the peer has never been part of a network.
 func (e *peerEvidence) isEmpty() bool { return e.Size == 0 && e.CurrentTerm == 0 }
 
-// gatherEvidence calls Witness at all addresses concurrently, and returns one response per node.
+// gatherWitnessReplies calls Witness at all addresses concurrently, and returns one response per node.
 // refused is the number of peers that rejected the call because they do not know this node.
 func gatherEvidence(ctx context.Context, p *peers, self risk.ID, addresses []nodeAddress) (evidence map[Identity]peerEvidence, refused int) {
 	ctx, cancel := context.WithTimeout(ctx, peerQueryTimeout)
@@ -254,7 +256,7 @@ func (r *recovery) handleUntrusted(ctx context.Context, untrusted *untrustedErro
 			wait = 5 * time.Second
 		} else if r.now().Sub(lastWarning) > 10*time.Second {
 			lastWarning = r.now()
-			// The log key "enough" holds the number of voters needed.
+			// Log the required ledger size, the voters needed and found, and advice for the operator.
 			r.log.Warn("waiting until a majority of the other voters has as much data as this node had", "leaves", untrusted.requiredLedgerSize, "enough", needed, "found", ready, "ignored", ignoredErr, "cure", adviceForTooFewVoters(len(ready) > 0))
 		}
 		if !env.Pause(ctx, wait) {
@@ -294,7 +296,7 @@ func (r *recovery) markUntrusted(reason error) {
 	}
 }
 
-// convertDamage converts a data corruption error into an untrustedError, which causes the node to
+// untrustedIfDamaged converts a data corruption error into an untrustedError, which causes the node to
 // be rebuilt from its peers.
 func (r *recovery) convertDamage(err error) error {
 	if errors.Is(err, store.ErrDamaged) || errors.Is(err, consensus.ErrDamaged) {

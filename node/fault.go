@@ -59,7 +59,7 @@ func (b *base) runFaultCommand(line string) string {
 func armCrash(text string) string {
 	space := strings.LastIndexByte(text, ' ')
 	if space < 0 {
-		return "crash: specify a crash point and a count N; the node crashes the Nth time it reaches that point (example: `crash store: cut committed 1`)"
+		return "crash: specify a crash point and a count N; the node crashes the Nth time it reaches that point (example: `crash store: after commit 1`, where the point is \"store: after commit\")"
 	}
 	count, err := strconv.Atoi(text[space+1:])
 	if err != nil || count < 1 {

@@ -39,7 +39,7 @@ type features struct {
 	env           *env.Env
 	checkService  func() *serving.Service // returns the same service each time, once the node is open
 	shared        *shared.Store           // nil until the state is open
-	closedDays    *closeddays.Keeper      // final daily payment totals; the Figures API
+	closedDays    *closeddays.Keeper      // serves final daily payment totals through the Figures API
 	cluster       *cluster.Service
 	lookback      *lookback.Keeper // nil if this node does not record past checks
 	stopped       *lookback.StoppedPayments

@@ -12,9 +12,9 @@ import (
 // reports a finding about a payment, such as confirmed_fraud. The callback receives the node's last
 // decision about the payment and the new finding.
 //
-// Rules can count a payer's payments that suggest a stolen card (payer.signs_7d). A finding can add
-// a payment to that count or remove it. The amount of a confirmed fraud is also removed from the
-// payer's usual amounts.
+// The rule variable payer.signs_7d counts a payer's payments that suggest a stolen card. A finding
+// can add a payment to that count or remove it. The amount of a confirmed fraud is also removed from
+// the payer's usual amounts.
 func newFindingRecorder(checker *check.Checker) func(d *apiv1.Decision, result string) {
 	return func(d *apiv1.Decision, result string) {
 		counters := checker.VelocityCounters()
@@ -36,13 +36,11 @@ func newFindingRecorder(checker *check.Checker) func(d *apiv1.Decision, result s
 	}
 }
 
-// stopReason returns why an answer stopped its payment. An amount rule is a rule that stops a
-// payment because of its amount.
+// stopReason reports whether an answer stopped its payment because of the amount or a listing.
 //
-// If the payer has proven their identity, an answer may allow the payment but still list the original
-// reasons for stopping it. ForAmount is set only if the final advice stops the payment. ByListing is
-// set regardless of the final advice, because a fraud is then attributed to the listed identifier
-// rather than to a stolen card.
+// An answer may list reasons to stop a payment and still allow it, because the payer has proven
+// their identity. In that case stop.ForAmount is false. But a listing still sets stop.ByListing, so
+// that a later fraud is blamed on the listed identifier and not on a stolen card.
 func stopReason(checker *check.Checker, answer *apiv1.CheckResponse) (stop blame.Stop) {
 	for _, r := range answer.GetReasons() {
 		if stopsPayment(r.Advice) {

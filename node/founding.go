@@ -107,8 +107,8 @@ func (r *recovery) saveFounded() {
 	}
 }
 
-// foundNetwork creates the network if this node is the founder, and adds the founding commands to the
-// ledger.
+// createNetworkIfFounder creates the network if this node is the founder, and adds the founding
+// commands to the ledger.
 func (r *recovery) foundNetwork(ctx context.Context, raft foundingRaft) error {
 	if err := r.bootstrap(ctx, raft); err != nil {
 		return err

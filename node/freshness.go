@@ -40,7 +40,7 @@ func (marks pendingMarks) lag(now time.Time) time.Duration {
 	return max(0, now.Sub(marks[0].at))
 }
 
-// reach removes the marks up to index, and returns the time of the last mark removed. It returns
+// removeUpTo removes the marks up to index, and returns the time of the last mark removed. It returns
 // false if it removed none.
 func (marks *pendingMarks) reach(index uint64) (at time.Time, ok bool) {
 	for len(*marks) > 0 && (*marks)[0].index <= index {

@@ -78,7 +78,7 @@ func (n *Node) readyz(w http.ResponseWriter, _ *http.Request) {
 	fmt.Fprintln(w, "ok")
 }
 
-// If the age of the data exceeds neverFresh, the node has never confirmed that its data is up to
+// If the age of the data exceeds neverConfirmedAge, the node has never confirmed that its data is up to
 // date.
 const neverFresh = 100 * 365 * 24 * time.Hour
 

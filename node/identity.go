@@ -87,8 +87,8 @@ func SigningKeyPEM(key ed25519.PrivateKey) ([]byte, error) { return identity.Key
 // LoadSigningKey reads an Ed25519 private key from a PKCS#8 PEM file.
 func LoadSigningKey(file string) (ed25519.PrivateKey, error) { return identity.LoadSigningKey(file) }
 
-// LogVerifier returns the public key that verifies a node's checkpoints (the signed size and hash
-// of the ledger). The key has the format of golang.org/x/mod/sumdb/note, which client profiles use.
+// LogVerifier returns a node's public key as text, for verifying the ledger checkpoints that the
+// node signs. The text has the format of golang.org/x/mod/sumdb/note, which client profiles use.
 // origin is the ledger's name, and is the same for all nodes of a network. The result is empty if
 // origin is invalid.
 func LogVerifier(origin string, key ed25519.PrivateKey) string {

@@ -26,7 +26,7 @@ type incarnation struct {
 
 const incarnationFile = "incarnation"
 
-// server returns the incarnation's raft server id. A node that has lost acknowledged entries must
+// raftServerID returns the incarnation's raft server id. A node that has lost acknowledged entries must
 // never reuse its old id, because its peers assume that this id still has those entries.
 func (i incarnation) server() string { return serverID(i.Node, i.Number) }
 
@@ -37,7 +37,7 @@ func serverID(node risk.ID, number uint64) string {
 	return fmt.Sprintf("%s+%d", node, number)
 }
 
-// splitServer splits a raft server id into a node id and an incarnation number.
+// parseServerID splits a raft server id into a node id and an incarnation number.
 func splitServer(server string) (node risk.ID, number uint64, err error) {
 	name, suffix, hasSuffix := strings.Cut(server, "+")
 	if node, err = risk.ParseID(name); err != nil {
@@ -103,16 +103,16 @@ func (i incarnation) write(dir string) error {
 	return env.WriteFile(filepath.Join(dir, incarnationFile), i.encode())
 }
 
-// nextNumber returns the number for a new incarnation: the Unix time in milliseconds, or last+1 if
+// nextIncarnationNumber returns the number for a new incarnation: the Unix time in milliseconds, or last+1 if
 // that is higher. Using the time gives a new number even to a node that has lost all its files.
 func nextNumber(last uint64, now time.Time) uint64 {
 	return max(last+1, uint64(now.UnixMilli()))
 }
 
-// If a node loses all its files and its clock is set back, nextNumber can return a lower number than
-// the node had before. The leader would never accept that number, and keeps trying to connect to the
-// lost, higher-numbered incarnation. The empty node learns the higher number from those connection
-// attempts.
+// If a node loses all its files and its clock is set back, nextIncarnationNumber can return a lower
+// number than the node had before. The leader would never accept that number, and keeps trying to
+// connect to the lost, higher-numbered incarnation. The empty node learns the higher number from
+// those connection attempts.
 
 // misdirectedConns records connections that are meant for another server.
 type misdirectedConns struct {

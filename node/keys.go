@@ -57,7 +57,7 @@ func FormatTokenKeys(keys []TokenKey) []byte {
 	return []byte(b.String())
 }
 
-// tokenKeysHeld returns the epoch and the commitment (hash) of each token key of this node. The
+// tokenKeyCommitments returns the epoch and the commitment (hash) of each token key of this node. The
 // commitments identify the keys without revealing them.
 func (n *Node) tokenKeysHeld() (epochs []uint32, commitments [][]byte) {
 	for _, k := range n.keys.Secrets() {

@@ -30,8 +30,8 @@ type leaderPoller struct {
 	pending pendingMarks
 	sent    uint64 // number of requests so far
 	running int    // requests whose goroutine has not delivered a response
-	// awaited has the send times of the latest requests, oldest first. A response removes its own request
-	// and all earlier ones, because their marks would add nothing.
+	// unansweredSendTimes has the send times of the latest requests, oldest first. A response removes
+	// its own request and all earlier ones, because their marks would add nothing.
 	awaited []time.Time
 	// roundTrip is the shortest time that the leader has taken to respond, or zero if unknown.
 	roundTrip time.Duration

@@ -56,7 +56,7 @@ func serversFor(nodes []*risk.NodeRecord, present []consensus.Server, incarnatio
 	return want, clashes
 }
 
-// askServers asks each node for its incarnation. The result is 0 for a node that does not answer.
+// fetchIncarnationNumbers asks each node for its incarnation. The result is 0 for a node that does not answer.
 func (r *replication) askServers(ctx context.Context, nodes []*risk.NodeRecord) []uint64 {
 	ctx, cancel := context.WithTimeout(ctx, nodeStatusTimeout)
 	defer cancel()

@@ -87,7 +87,7 @@ func (m *metrics) registerView(view *check.Checker, own *ownInstitution) {
 		func() float64 { return float64(len(view.RulesOff())) })
 	m.gauge("risknet_rules_braked", "Rules that this node has reverted to their previous version, because they stopped too many good payments.",
 		func() float64 { return float64(len(view.BrakedRules())) })
-	m.gauge("risknet_unenforced", "1 while this node's institution is not live: its answers must not be enforced.",
+	m.gauge("risknet_unenforced", "1 while this node's answers must not be enforced, because its institution is not fully admitted, is suspended or has left.",
 		func() float64 { return boolValue(own.stage.IsAdvisoryOnly()) })
 	m.gauge("risknet_filter_listings", "Tokens in the in-memory filter, which answers most checks.",
 		func() float64 { return float64(view.Stats().Tokens) })
@@ -138,9 +138,9 @@ func (m *metrics) registerDisk(d *disk) {
 // registerVelocity adds the metrics of the velocity counters.
 func (m *metrics) registerVelocity(view *check.Checker) {
 	m.gauge("risknet_dynamics_subjects", "Subjects whose payments this node remembers (velocity).",
-		func() float64 { return float64(view.Stats().Seen) })
+		func() float64 { return float64(view.Stats().Seen) }) // subjects in the counters
 	m.gauge("risknet_dynamics_lost_total", "Payments missing from the velocity counters, because another payment of the same subject was being counted at the same time.",
-		func() float64 { return float64(view.Stats().Unlearnt) })
+		func() float64 { return float64(view.Stats().Unlearnt) }) // uncounted payments
 	m.gauge("risknet_dynamics_reach_seconds", "Roughly how long the velocity counters remember a subject after its last payment. While there are fewer subjects than dynamics.subjects, the value is the time since counting began.",
 		func() float64 { return view.VelocityRetention().Seconds() })
 }
@@ -161,7 +161,8 @@ func (m *metrics) registerJournal(f *features) {
 		func() float64 { return float64(f.lookback.Stats().Alerts) })
 }
 
-// registerDecisions adds the metrics of the stored decisions.
+// registerDecisions adds the metrics of the stored decisions. Stats.Allowed covers the "allow"
+// answers, and Stats.Advised covers all stricter ones.
 func (m *metrics) registerDecisions(f *features) {
 	m.gauge("risknet_decisions_bytes", "Disk space of the stored answers; see decisions.bytes.",
 		func() float64 { return float64(f.answers.Stats().Bytes) })

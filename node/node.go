@@ -155,8 +155,8 @@ func (n *Node) openState() error {
 		return err
 	}
 	paymentCounters := n.openVelocity()
-	// The callback named Nobody detects placeholder identifiers. Room checks for free memory. Noted is
-	// called for each payment field with an unrecognized value.
+	// The checker calls back to detect placeholder identifiers such as "unknown", to test for free
+	// memory, and to count payment fields with unrecognized values.
 	n.checker, err = check.New(check.Config{Self: n.institution.reporter, Now: n.now, MaxAge: n.cfg.Stale.MaxAge, StaleAdvice: staleAdvice,
 		Dynamics: paymentCounters, Members: n.cachedMembers(), Alarm: n.recovery.alarm, Nobody: n.keys.NonIdentifyingNote, Products: n.keys.Products, Known: n.cfg.Words.Contains,
 		Room:              system.NewMemoryCheck(n.env.Memory()),
@@ -310,10 +310,10 @@ func (n *Node) AwaitLedger(ctx context.Context) error {
 // Leaf returns the encoded ledger entry at index.
 func (n *Node) Leaf(index uint64) ([]byte, error) { return n.store.Leaf(index) }
 
-// ImagesReceived returns how many snapshots this node has installed since it started.
+// ImagesReceived returns how many images (Raft snapshots) this node has installed since it started.
 func (n *Node) ImagesReceived() uint64 { return n.replication.raft.Stats().ImagesReceived }
 
-// Log returns the indexes of the first and last entries in this node's Raft log.
+// Log returns the index range of this node's Raft log. Both ends are inclusive.
 func (n *Node) Log() (first, last uint64) {
 	stats := n.replication.raft.Stats()
 	return stats.First, stats.Last

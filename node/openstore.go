@@ -12,11 +12,11 @@ import (
 // command and leaves the store empty. After an upgrade, openStore detects this and replaces the
 // store, so that the raft log is applied again from the beginning.
 func (n *Node) openStore() (err error) {
-	// The store calls OnCut after each transaction. It calls Lacks and Sum to avoid disk reads.
-	// Lacks reports whether a token definitely has no indexed listings. Sum returns a checksum of the
-	// token's index entries.
 	dir, options := filepath.Join(n.cfg.Data, "state"), store.Options{
-		Network: n.network, Logger: n.log, OnCut: n.applyStoreChanges, Lacks: n.isUnlisted, Sum: n.listingChecksum, OnRestore: n.reloadState, Room: n.disk.requireSpace}
+		Network: n.network, Logger: n.log,
+		OnCut: n.applyStoreChanges,                  // called after each transaction
+		Lacks: n.isUnlisted, Sum: n.listingChecksum, // in-memory lookups that save disk reads
+		OnRestore: n.reloadState, Room: n.disk.requireSpace}
 	if n.store, err = store.Open(dir, options); err != nil || !n.store.IgnoredAllCommands() {
 		return err
 	}

@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// habitGrowthInterval is how often the table of habits is allowed to grow. A habit is the usual
-	// range of a subject's payment amounts.
+	// habitGrowthInterval is how often to make room for more habits. A habit is the usual range of
+	// payment amounts of one subject, such as a card or a merchant.
 	habitGrowthInterval = time.Second
 	// memoryCheckInterval is how often to check that the counters retain as much history as the
 	// active rules need.

@@ -33,8 +33,8 @@ type peers struct {
 	conns map[nodeAddress]*grpc.ClientConn
 }
 
-func newPeers(creds *Credentials, reach consensus.Dialer) *peers {
-	return &peers{creds: creds, reach: reach, conns: map[nodeAddress]*grpc.ClientConn{}}
+func newPeers(creds *Credentials, dialer consensus.Dialer) *peers {
+	return &peers{creds: creds, reach: dialer, conns: map[nodeAddress]*grpc.ClientConn{}}
 }
 
 // nodeAddress is the API address of a node, with the node's name and institution.
@@ -176,14 +176,14 @@ func (s *peerService) ReadIndex(ctx context.Context, req *apiv1.ReadIndexRequest
 	if req.TimeMs != 0 {
 		s.replication.clocks.record(clockOwner{caller.Institution, caller.Name}, time.UnixMilli(req.TimeMs), s.replication.now())
 	}
-	common := s.replication.clocks.commonTime()
-	return &apiv1.ReadIndexResponse{Index: index, TimeMs: common.at.UnixMilli(), Clocks: uint32(common.clocks)}, nil
+	medianTime := s.replication.clocks.commonTime() // median of the voters' clocks
+	return &apiv1.ReadIndexResponse{Index: index, TimeMs: medianTime.at.UnixMilli(), Clocks: uint32(medianTime.clocks)}, nil
 }
 
 // readIndex returns the commit index, and the time derived from the nodes' clocks. The time is zero if
 // the leader runs a release that does not compare clocks. readIndex also sends this node's lag to the
 // leader; see importPace.
-func (r *replication) readIndex(ctx context.Context, lag time.Duration) (index uint64, common commonTime, err error) {
+func (r *replication) readIndex(ctx context.Context, lag time.Duration) (index uint64, medianTime commonTime, err error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 	index, err = r.raft.ReadIndex(ctx)
@@ -192,11 +192,11 @@ func (r *replication) readIndex(ctx context.Context, lag time.Duration) (index u
 	}
 	peer, err := r.leader()
 	if err != nil {
-		return 0, common, err
+		return 0, medianTime, err
 	}
 	resp, err := peer.ReadIndex(ctx, &apiv1.ReadIndexRequest{TimeMs: r.now().UnixMilli(), LagMs: uint32(min(lag, time.Hour).Milliseconds())})
 	if resp.GetTimeMs() != 0 {
-		common = commonTime{time.UnixMilli(resp.TimeMs), int(resp.Clocks)}
+		medianTime = commonTime{time.UnixMilli(resp.TimeMs), int(resp.Clocks)}
 	}
-	return resp.GetIndex(), common, err
+	return resp.GetIndex(), medianTime, err
 }

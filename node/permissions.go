@@ -19,9 +19,9 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// This file has the table that decides which callers may use which endpoints. The code calls an
-// endpoint a "door". A door is a gRPC method, an HTTP pattern, or one of the special doors below.
-// If a door is not in the table, all callers are refused.
+// This file has the table that decides which callers may use which parts of a node. Each row
+// guards one "door": a gRPC method, an HTTP pattern, the Raft or Redis port, or the right to send raw
+// identifiers. If a door is not in the table, all callers are refused.
 //
 // Callers are identified by their TLS certificates. The right to write a command to the ledger is
 // separate: it depends on the command's signing keys; see package risk.
@@ -73,7 +73,7 @@ type AccessScope uint8
 const (
 	no       AccessScope = iota // nobody
 	own                         // callers from the institution that runs this node
-	served                      // like own, plus institutions in the setting "serves"
+	served                      // like scopeOwn, plus institutions in the setting "serves"
 	all                         // callers from any institution
 	recorded                    // any node that is in the ledger's list of nodes
 )
@@ -157,8 +157,8 @@ var permissions = []Permission{
 	{"/risknet.v1.Inbox/WatchSubjects", own, own, no, own, no},
 
 	// A link connects a merchant to an earlier report about the same company. Only the merchant's
-	// institution may confirm a link. That institution's node forwards the answer, which only the
-	// hub's nodes accept.
+	// institution may confirm a link. Its node then sends the confirmation to the hub with
+	// PassLinks. Only the hub's nodes accept that call.
 	{"/risknet.v1.Links/WatchMerchants", own, own, no, own, no},
 	{"/risknet.v1.Links/ListLinks", own, own, no, own, no},
 	{"/risknet.v1.Links/AnswerLink", own, own, no, no, no},
@@ -281,7 +281,7 @@ var permissions = []Permission{
 // Roles lists the roles in the order of the table's columns.
 var Roles = []string{RoleHub, RoleMember, RoleAuditor, RoleOperator, RoleNode}
 
-// Extent returns the scope of a role for this door. An unknown role has no access.
+// Extent returns the [AccessScope] that this row grants to a role. An unknown role has no access.
 func (p *Permission) Extent(role string) AccessScope {
 	columns := [...]AccessScope{p.hub, p.member, p.auditor, p.operator, p.node}
 	if i := slices.Index(Roles, role); i >= 0 {
@@ -304,7 +304,7 @@ func (p *Permission) listener() listener {
 	}
 }
 
-// rolesAt returns the roles that may use at least one door of a listener.
+// rolesAllowedOnPort returns the roles that may use at least one door of a listener.
 func rolesAt(port listener) []string {
 	return slices.DeleteFunc(slices.Clone(Roles), func(role string) bool {
 		return !slices.ContainsFunc(permissions, func(p Permission) bool { return p.listener() == port && p.Extent(role) != no })

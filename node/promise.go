@@ -16,7 +16,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// promiseWithin is the time that a leader has to fulfill a promise.
+// promiseTimeLimit is the time that a leader has to fulfill a promise.
 //
 // Once a command is on the leader's disk, the leader signs a promise that the command will appear in
 // the ledger. It does not wait for other nodes. With the promise, a client can prove that its command
@@ -27,13 +27,13 @@ import (
 // in time, if the node's disk is lost, or if a snapshot replaces the node's log.
 const promiseWithin = 30 * time.Second
 
-// promise signs a promise for a command that the leader has stamped with the time at. It returns nil
+// promise signs a promise for a command, given the timestamp that the leader assigned. It returns nil
 // if this node cannot sign, or if that timestamp would keep the command out of the ledger. It also
 // returns nil if the command expires before the promise is due, because such a command might not
 // survive a leader change.
-func (r *replication) promise(signed *risk.Signed, at int64) []byte {
+func (r *replication) promise(signed *risk.Signed, stampedAt int64) []byte {
 	command, err := risk.DecodeCommand(signed.Header)
-	if err != nil || command.NotAfter < at+promiseWithin.Milliseconds() || command.Time > at+risk.MaxAheadMillis || command.Params.Kind() == risk.KindResetTime {
+	if err != nil || command.NotAfter < stampedAt+promiseWithin.Milliseconds() || command.Time > stampedAt+risk.MaxAheadMillis || command.Params.Kind() == risk.KindResetTime {
 		return nil
 	}
 	net, err := r.store.Network()
@@ -44,8 +44,8 @@ func (r *replication) promise(signed *risk.Signed, at int64) []byte {
 	if err != nil {
 		return nil
 	}
-	dueAt := at + promiseWithin.Milliseconds()
-	note, err := ledger.SignPromise(ledger.Promise{Origin: net.Origin, Command: ledger.Hash(signed.ID()), At: at, By: dueAt, NotAfter: command.NotAfter}, p.signer)
+	dueAt := stampedAt + promiseWithin.Milliseconds()
+	note, err := ledger.SignPromise(ledger.Promise{Origin: net.Origin, Command: ledger.Hash(signed.ID()), At: stampedAt, By: dueAt, NotAfter: command.NotAfter}, p.signer)
 	if err != nil {
 		return nil
 	}

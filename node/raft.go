@@ -35,17 +35,17 @@ func (r *replication) startRaft(listener net.Listener) error {
 		TrailingBytes:     r.cfg.Raft.TrailingBytes,
 		SnapshotThreshold: r.cfg.Raft.SnapshotThreshold,
 		SnapshotInterval:  r.cfg.Raft.SnapshotInterval,
-		Admit:             r.admitEntry,
+		Admit:             r.admitEntry, // validates each entry before it is appended
 		Permit:            r.validateConfigChange,
 		OnDropped:         r.onDropped,
 		Peer:              r.peerOf,
-		Vouch:             r.confirmLeader,
+		Vouch:             r.confirmLeader, // asks the voters before following a leader
 		OnMisdirected:     r.recovery.onMisdirected,
-		OnTerm:            r.recovery.persistTerm, // keeps a copy outside the data directory
-		Hold:              r.readOnlyReason,
-		Room:              r.disk.requireSpaceForState,
+		OnTerm:            r.recovery.persistTerm,      // keeps a copy outside the data directory
+		Hold:              r.readOnlyReason,            // pauses raft while it returns an error
+		Room:              r.disk.requireSpaceForState, // called before a snapshot is received
 		Unfit:             r.unfitToLead,
-		Placed:            r.cloneError, // Placed rejects a peer that may be a clone
+		Placed:            r.cloneError, // rejects a leader that may be a clone
 	}
 	if err := os.MkdirAll(cfg.Dir, 0o700); err != nil {
 		return fmt.Errorf("data: %w", err)

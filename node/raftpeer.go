@@ -60,7 +60,7 @@ func (p raftPeer) Key() string {
 	return p.identity.URI().String()
 }
 
-// SpeaksFor returns an error unless the server id belongs to this peer, according to the node
+// SpeaksFor verifies that this peer may use the given server id, according to the node
 // records. If the local node has no records yet, it accepts any id and verifies the received data by
 // other means.
 func (p raftPeer) SpeaksFor(server string) error {
@@ -88,14 +88,15 @@ func (p raftPeer) SpeaksFor(server string) error {
 	return fmt.Errorf("raft: the certificate of node %s (%s) does not match server %s", p.identity.Name, p.identity.Institution, server)
 }
 
-// newcomer is a node that peers have in their records. Its record may not have reached this node yet.
+// announcedNode is a node that peers have in their records. Its record may not have reached this node
+// yet.
 type newcomer struct {
 	node              risk.ID
 	institution, name string
 }
 
-// announcedNodes holds the newcomers reported by peers. It is needed when a newcomer becomes the
-// leader. This node must then accept the newcomer's messages in order to receive its record.
+// announcedNodes holds the nodes that peers have announced. It is needed when a new node becomes the
+// leader. This node must then accept that leader's messages in order to receive its record.
 type announcedNodes struct {
 	mu    sync.Mutex
 	nodes map[newcomer]bool
@@ -111,7 +112,8 @@ func (l *announcedNodes) has(k newcomer) bool {
 
 const learnInterval = 200 * time.Millisecond
 
-// learnNewcomersSoon asks the voters for newcomers in the background, at most once per learnInterval.
+// refreshAnnouncedNodes asks the voters for their node lists in the background, at most once per
+// learnInterval.
 func (r *replication) learnNewcomersSoon() {
 	l := &r.announcedNodes
 	l.mu.Lock()
@@ -121,14 +123,14 @@ func (r *replication) learnNewcomersSoon() {
 	}
 	l.busy = true
 	go func() {
-		newcomers := r.learnNewcomers()
+		announced := r.learnNewcomers()
 		l.mu.Lock()
 		defer l.mu.Unlock()
-		l.nodes, l.last, l.busy = newcomers, time.Now(), false
+		l.nodes, l.last, l.busy = announced, time.Now(), false
 	}()
 }
 
-// learnNewcomers returns the newcomers reported by at least half of the known voters.
+// fetchAnnouncedNodes returns the nodes announced by at least half of the known voters.
 func (r *replication) learnNewcomers() map[newcomer]bool {
 	voters := r.knownVoters()
 	nodeLists := make([][]*apiv1.Node, len(voters))
@@ -152,13 +154,13 @@ func (r *replication) learnNewcomers() map[newcomer]bool {
 			count[k]++
 		}
 	}
-	newcomers := map[newcomer]bool{}
+	announced := map[newcomer]bool{}
 	for k, votes := range count {
 		if votes >= max(1, (len(voters)+1)/2) {
-			newcomers[k] = true
+			announced[k] = true
 		}
 	}
-	return newcomers
+	return announced
 }
 
 // knownVoter is another voter in this node's raft configuration.

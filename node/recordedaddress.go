@@ -26,9 +26,9 @@ const (
 	natGracePeriod = 20 * time.Second
 )
 
-// watchRecord periodically verifies that this node is reachable at its recorded addresses, and that
+// watchRecordedAddresses periodically verifies that this node is reachable at its recorded addresses, and that
 // its certificate covers the recorded hosts. If not, peers cannot connect, so it raises an alarm.
-// While the node is not ready, watchRecord also asks the peers whether a second process is running
+// While the node is not ready, watchRecordedAddresses also asks the peers whether a second process is running
 // as this node.
 func (r *recovery) watchRecord(ctx context.Context, ownRecord func() *risk.NodeRecord, ready func() error) error {
 	if r.cfg.Reporter == "" {

@@ -18,16 +18,16 @@ import (
 // recovered, compare their last log positions (Prospect.Last). Choose the node with the highest term,
 // and break ties by the highest index. That node has every acknowledged command that still exists.
 type RecoverInfo struct {
-	Server string
-	consensus.Prospect
-	Size        uint64
-	Root        risk.Hash
-	Listings    uint64
-	Asked       PeerSurvey
-	MissingData MissingData // additional data that another node has proven it holds
-	ClaimedData MissingData // like MissingData, but not cosigned by a second institution
-	Record      Addresses   // from the node record
-	Listen      Addresses   // from the configuration
+	Server             string
+	consensus.Prospect // last positions of the raft log and the state
+	Size               uint64
+	Root               risk.Hash
+	Listings           uint64
+	Asked              PeerSurvey  // what the peers replied
+	MissingData        MissingData // additional data that another node has proven it holds
+	ClaimedData        MissingData // like MissingData, but not cosigned by a second institution
+	Record             Addresses   // this node's addresses according to its membership record
+	Listen             Addresses   // this node's addresses according to its configuration
 }
 
 // Addresses holds a node's network addresses.
@@ -169,7 +169,7 @@ func RecoverWith(ctx context.Context, cfg Config, o RecoverOptions, log *slog.Lo
 	return info, self.write(cfg.Anchor)
 }
 
-// refuseRecovery returns an error if this node must not become the only voter. The prefix "yes:"
+// checkRecoveryAllowed returns an error if this node must not become the only voter. The prefix "yes:"
 // refers to the flag --yes.
 func (a *PeerSurvey) refuseRecovery() error {
 	if a.Live {

@@ -155,7 +155,7 @@ func copyState(ctx context.Context, peerLedger *peerledger.SignedLedger, cfg *Co
 	return nil
 }
 
-// reservingFile rejects writes that would leave fewer than reserve bytes free on the disk. This
+// spaceCheckedFile rejects writes that would leave fewer than reserve bytes free on the disk. This
 // protects against a peer that sends too much data.
 type reservingFile struct {
 	*os.File

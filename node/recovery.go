@@ -23,7 +23,7 @@ type recovery struct {
 	disk  *disk
 	store *store.Store // nil until the store is open
 
-	self     incarnation // network, node, and the generation number of its data
+	self     incarnation // identifies this node and the current lifetime of its data
 	anchor   *anchor
 	known    *knownPeers
 	founding founding
@@ -37,7 +37,7 @@ type recovery struct {
 	cloneAlarm          atomic.Pointer[error] // alarm: two processes run as this node; see duplicatequery.go
 }
 
-// newRecovery must be called before the store is opened, because openIdentity may move the store's
+// newRecovery must be called before the store is opened, because openIncarnation may move the store's
 // directory.
 func newRecovery(b *base, disk *disk, founding []*risk.Signed) *recovery {
 	r := &recovery{base: b, disk: disk, damage: make(chan struct{}, 1),

@@ -9,8 +9,8 @@ import (
 	"github.com/risknet/risknet/node/serving"
 )
 
-// serveRedis answers Redis clients until the context ends. It does nothing if the listener is
-// closed.
+// serveRedis answers Redis clients until the context ends. It does nothing if no Redis address is
+// configured.
 func (n *Node) serveRedis(ctx context.Context) error {
 	if n.listeners.redis == nil {
 		return nil
@@ -50,7 +50,8 @@ func (n *Node) redisCaller(conn net.Conn) Identity {
 	return Identity{}
 }
 
-// cachedMembers returns the value of Members for [check.Config].
+// listedTokenCacheSize returns how many listed tokens the checker should cache. Only the Redis
+// port needs that cache.
 func (n *Node) cachedMembers() int {
 	if n.cfg.Listen.Redis == "" {
 		return 0

@@ -64,7 +64,7 @@ func (record *rejoinRecord) savedDir(cfg *Config) string {
 	return filepath.Join(cfg.Data, fmt.Sprintf("%s%013d", keptPrefix, record.Number))
 }
 
-// unreportedPath returns the path of the file that lists the commands to submit again.
+// missingCommandsPath returns the path of the file that lists the commands to submit again.
 func (record *rejoinRecord) unreportedPath(cfg *Config) string {
 	return filepath.Join(cfg.Data, fmt.Sprintf("unreported-%013d.ndjson", record.Number))
 }

@@ -30,7 +30,7 @@ type replication struct {
 	checker     *check.Checker
 	checkpoints *checkpoints // holds this node's signing key
 	secrets     []TokenKey
-	barredError func() error // fails if this node's institution must not lead
+	barredError func() error // fails if this node's institution has left the network
 
 	raft      *consensus.Replica
 	raftReady chan struct{} // closed when raft has started
@@ -47,8 +47,8 @@ type replication struct {
 }
 
 // newReplication requires an open store. Call startRaft to start replicating.
-func newReplication(b *base, rec *recovery, d *disk, s *store.Store, checker *check.Checker, checkpoints *checkpoints, secrets []TokenKey, barredError func() error) *replication {
-	r := &replication{base: b, recovery: rec, disk: d, store: s, checker: checker, checkpoints: checkpoints, secrets: secrets, barredError: barredError,
+func newReplication(b *base, rec *recovery, d *disk, s *store.Store, checker *check.Checker, checkpoints *checkpoints, secrets []TokenKey, membershipError func() error) *replication {
+	r := &replication{base: b, recovery: rec, disk: d, store: s, checker: checker, checkpoints: checkpoints, secrets: secrets, barredError: membershipError,
 		raftReady: make(chan struct{}), nodesChanged: make(chan struct{}, 1), dropped: make(chan struct{}, 1)}
 	r.clocks = &clocks{base: b, voters: r.knownVoters}
 	r.cloneDetector.logicalClock.Store(uint64(b.now().UnixNano())) // exceeds all values used before the restart
@@ -67,7 +67,7 @@ func (r *replication) signalNodesChanged() {
 }
 
 // unfitToLead returns an error if this node should not be the leader, because its clock is wrong or
-// its institution is barred from leading.
+// its institution has left the network.
 func (r *replication) unfitToLead() error {
 	if r.clocks.aheadNanos.Load() == 0 {
 		return r.barredError()

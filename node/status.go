@@ -13,9 +13,9 @@ func (n *Node) Status() *apiv1.NodeStatusResponse {
 	view, stats, position := n.checker.Load(), n.replication.raft.Stats(), n.store.Position()
 	digest := n.store.Digest()
 	epochs, commitments := n.tokenKeysHeld()
-	// An exception is the institution's custom advice for one identifier. ExceptionsLeftBehind
-	// counts the exceptions that are not yet hashed with the newest key. ExceptionsAlone means that
-	// this node has not yet been able to fetch exceptions from the institution's other nodes.
+	// An exception is the institution's custom advice for one identifier. The status reports how
+	// many exceptions are not yet hashed with the newest key, and whether this node has yet to fetch
+	// the exceptions from the institution's other nodes.
 	//
 	// Departure is "suspended" or "exited" if the institution has left the network.
 	return &apiv1.NodeStatusResponse{

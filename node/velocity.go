@@ -20,8 +20,8 @@ const (
 	velocityBytesPerPayment = 64
 	velocityBytesPerHabit   = 128
 
-	// memoryDivisor determines the default number of habits, which is chosen so that all counters
-	// together use 1/memoryDivisor of the node's memory.
+	// velocityMemoryDivisor determines the default number of habits, which is chosen so that all counters
+	// together use 1/velocityMemoryDivisor of the node's memory.
 	memoryDivisor = 8
 )
 

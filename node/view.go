@@ -47,7 +47,7 @@ func (n *Node) applyStoreChanges(changes store.TransactionChanges) {
 		batch.Protected = list
 	}
 	if changes.Time < n.checker.Load().Time {
-		n.replication.clockSetBack.Store(true) // a quorum of hub keys has set the ledger's time back
+		n.replication.clockSetBack.Store(true) // the network's operator has set the ledger's time back
 	}
 	if changes.InstitutionsChanged { // load first, so that answers from the new view use the new status
 		if err := n.institution.load(n.store); err != nil {
@@ -89,9 +89,10 @@ func (n *Node) listingChecksum(version uint64, k store.Key) (uint16, bool) {
 // BatchOf converts the changes of a transaction for package check. It omits rules and policy.
 func BatchOf(changes store.TransactionChanges) check.Batch { return serving.BatchOf(changes) }
 
-// refreshKeys loads the token keys. It stops the node if the key of an open epoch is missing, because
-// checks would miss the listings of this epoch. A node that is still catching up may continue without the
-// key, because the epoch may have been closed since. trackFreshness rechecks the keys later.
+// refreshKeys loads the token keys. It stops the node if a key that the network still uses is
+// missing, because payment checks could not find the listings hashed with that key. A node that is
+// still catching up may continue, because the key may have been retired since. trackFreshness
+// rechecks the keys later.
 func (n *Node) refreshKeys() {
 	if err := n.keys.Refresh(n.store); err != nil && n.checker.Age() <= n.cfg.Stale.MaxAge {
 		n.stop(err)

@@ -38,7 +38,7 @@ func (l *LastAlarms) RecordStatus(record *risk.NodeRecord, status *apiv1.NodeSta
 	l.nodes[record.Node] = node
 }
 
-// RemoveOthers forgets all nodes that are not in records.
+// RemoveOthers keeps the nodes in records and forgets all others.
 func (l *LastAlarms) RemoveOthers(records []*risk.NodeRecord) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -7,8 +7,8 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// EachStricterAnswer calls visit for the institution's stored answers whose advice was stricter
-// than "allow". It also visits answers that were "allow" only because the payer had proven their
+// EachStricterAnswer calls visit for each answer stricter than "allow" that the institution has
+// stored. It also visits answers that were "allow" only because the payer had proven their
 // identity. It covers the interval [from, to) in Unix milliseconds, newest first, and stops when
 // visit returns false.
 func (s *Service) EachStricterAnswer(ctx context.Context, from, to int64, visit func(*apiv1.Decision) bool) error {

@@ -28,8 +28,8 @@ const maxBatchSize = 1_000
 
 // ReportOutcomes records the outcomes of payments, such as charged_back, at all nodes of the
 // institution. Transaction ids are not unique, so this node first finds the stored answers for each
-// outcome's payment. It then forwards the outcomes with the ids of those answers, a form that nodes
-// of earlier releases understand too.
+// outcome's payment. It then forwards each outcome by answer id. Nodes of earlier releases
+// understand these ids too.
 func (s *Service) ReportOutcomes(ctx context.Context, req *apiv1.ReportOutcomesRequest) (*apiv1.ReportOutcomesResponse, error) {
 	caller, err := s.IdentifyRequester(ctx, req.Institution, req.ThisNode) // identifies and authorizes the caller
 	if err != nil {
@@ -59,14 +59,14 @@ func (s *Service) ReportOutcomes(ctx context.Context, req *apiv1.ReportOutcomesR
 	if err != nil {
 		return nil, err
 	}
-	missingReasons := make([]string, len(req.Outcomes)) // why this node has no answer, per outcome
+	notFoundMessages := make([]string, len(req.Outcomes)) // why this node has no answer, per outcome
 	for i, local := range localResults {
 		response.Results[i] = &apiv1.PaymentOutcomeResult{Decisions: local.Decisions}
 		if s.Archive == nil {
-			missingReasons[i] = status.Convert(ErrDecisionsOff).Message()
+			notFoundMessages[i] = status.Convert(ErrDecisionsOff).Message()
 		}
 		if _, isNotFound := errors.AsType[*decisions.NotFoundError](local.Err); isNotFound {
-			missingReasons[i] = local.Err.Error()
+			notFoundMessages[i] = local.Err.Error()
 		} else if local.Err != nil {
 			response.Results[i].Error = local.Err.Error()
 		}
@@ -79,7 +79,7 @@ func (s *Service) ReportOutcomes(ctx context.Context, req *apiv1.ReportOutcomesR
 	}
 	for i, result := range response.Results {
 		if result.Decisions == 0 && result.Error == "" {
-			result.Error = missingReasons[i]
+			result.Error = notFoundMessages[i]
 		}
 	}
 	return response, nil
