@@ -32,7 +32,7 @@ var ErrDecisionsOff = status.Error(codes.FailedPrecondition, "this node keeps no
 type Requester struct {
 	Institution  string // the caller sees only decisions of this institution
 	OnlyThisNode bool   // do not ask other nodes
-	IsNode       bool   // the caller is a node of the same institution
+	IsNode       bool   // the caller is another node, not a user
 }
 
 // IdentifyRequester identifies and authorizes the caller. Only a node may pass an institution other than its
@@ -154,8 +154,8 @@ func (s *Service) ListDecisions(ctx context.Context, req *apiv1.ListDecisionsReq
 	return merged, nil
 }
 
-// tokenizeSubject replaces the request's identifier with its keyed hashes (tokens), because the
-// identifier must not leave this node.
+// validateAndTokenize rejects unknown fields and replaces the request's identifier with its keyed
+// hashes (tokens). The identifier itself must not leave this node.
 func (s *Service) tokenizeSubject(ctx context.Context, req *apiv1.ListDecisionsRequest) error {
 	if err := wire.KnownFieldsOnly(req); err != nil {
 		return wire.Refuse(codes.InvalidArgument, err)

@@ -10,8 +10,8 @@ import (
 // If a new rule stops too many good payments, the node goes back to the previous version of that
 // rule. The rule is then called braked.
 
-// IDs of inbox entries. localEntryID covers the institution's own nodes. allInstitutionsEntryID covers all
-// institutions, and exists only at the hub, which publishes the rules.
+// IDs of the inbox entries that list braked rules. The local entry lists the rules braked by this
+// institution. The hub, which publishes the rules, has a second entry for all institutions.
 const (
 	localEntryID           = "rules-braked"
 	allInstitutionsEntryID = "members-braked"
@@ -24,8 +24,8 @@ const (
 	endedOutcome = "ended" // the rule set is no longer active
 )
 
-// updateEntry creates or updates an inbox entry from a report of braked rules. reportedAt is in
-// Unix milliseconds.
+// updateEntry creates or updates an inbox entry from a NoteBrakedRequest, which is a report of
+// braked rules. reportedAt is in Unix milliseconds.
 //
 // The entry is marked as needing action if the report adds a rule, concerns a different rule set,
 // or reopens the entry.

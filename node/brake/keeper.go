@@ -82,9 +82,12 @@ func New(e *env.Env, records *shared.Store, checker *check.Checker, state State,
 	return k, nil
 }
 
-// Follow starts watching the active rule set if batch contains rule sets. It also reapplies any
-// brakes saved for that set, so that they survive a restart. Follow runs after the checker has
-// processed the batch, on the goroutine that applies commands, so it must not block on disk I/O.
+// Follow keeps the brake up to date with a batch of changes to the replicated state. If the batch
+// contains rule sets, Follow starts watching the active one. It also reapplies any brakes saved for
+// that set, so that they survive a restart.
+//
+// Follow runs after the checker has processed the batch, on the goroutine that applies commands, so
+// it must not block on disk I/O.
 func (k *Keeper) Follow(batch *check.Batch) {
 	if k == nil || len(batch.Rules) == 0 {
 		return
@@ -196,6 +199,7 @@ func (k *Keeper) brakeRules(req brakeRequest) {
 	if watched != k.watched.Load() {
 		return
 	}
+	// MayStop is the number of additional stops tolerated per million payments.
 	record := &apiv1.BrakeRecord{RulesHash: watched.hash[:], Node: k.Config.Name, MayStop: watched.stopLimit, RulesVersion: watched.version, FormerVersion: watched.formerVersion}
 	if k.record != nil {
 		record.Rules = slices.Clone(k.record.Rules)
@@ -226,10 +230,9 @@ func ruleIDs(record *apiv1.BrakeRecord) (ids []string) {
 	return ids
 }
 
-// Finish saves the known payers at shutdown. If abandoned is set, it saves nothing, to simulate a
-// crash.
-func (k *Keeper) Finish(abandoned bool) error {
-	if k == nil || abandoned {
+// Finish saves the known payers at shutdown. If simulateCrash is set, it saves nothing.
+func (k *Keeper) Finish(simulateCrash bool) error {
+	if k == nil || simulateCrash {
 		return nil
 	}
 	return k.payers.save(k.Now())

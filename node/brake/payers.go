@@ -31,9 +31,9 @@ const (
 	saveInterval   = 10 * time.Minute
 	firstSaveDelay = time.Minute
 	// forgetCycleDays is how many days it takes to clear the whole table of payers, at one part per
-	// day. A payer may be remembered for at most check.IdleMillis after their last payment. The
-	// cycle is two days shorter: a new payer may enter the table up to a day late, and the second
-	// day is a safety margin.
+	// day. A payer must be forgotten within check.IdleMillis of their last payment. Two days are
+	// subtracted from that limit. One covers the day that a new payer may wait in payers.firstDay,
+	// and the other is a safety margin.
 	forgetCycleDays = check.IdleMillis/dayMillis - 2
 	dayMillis       = int64(24 * time.Hour / time.Millisecond)
 )
@@ -57,7 +57,7 @@ type payers struct {
 
 	// The following fields are owned by the saving goroutine.
 	savedAt        time.Time
-	forgottenUntil int64 // how far p.forget has progressed, in days since 1970
+	forgottenUntil int64 // in days since 1970; each day, one part of the table is cleared
 }
 
 // subjectKey returns the table key of a payer or payee. It is derived from the subject's first
@@ -110,7 +110,7 @@ func (p *payers) add(q *check.Query) {
 // not count, because their subject may never pay.
 func isPayment(p *risk.Payment) bool {
 	switch p.Phase {
-	case risk.PhaseIn:
+	case risk.PhaseIn: // the payment is in progress
 		return true
 	case risk.PhasePost:
 		return false
@@ -177,7 +177,7 @@ func (p *payers) open(e *env.Env) {
 	}
 }
 
-// read decodes the file. It contains the rule set hash, forgottenUntil, the known payers, a flag
+// read decodes the file. It contains the rule set hash, nextDayToClear, the known payers, a flag
 // byte and, if the flag is set, the first-day payers.
 func (p *payers) read() error {
 	file, err := os.Open(p.path)

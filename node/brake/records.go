@@ -16,14 +16,13 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Prefixes of record IDs. Each comment shows the rest of the ID, then the record's contents. HASH
-// and VERSION identify a rule set. A report (NoteBrakedRequest) tells the hub which rules a node
-// has braked, that is, reverted to their previous version.
+// Prefixes of record IDs. HASH and VERSION identify a rule set. A report (NoteBrakedRequest) tells
+// the hub which rules a node has braked, that is, reverted to their previous version.
 const (
-	brakedPrefix = "braked/"   // NODE/HASH: a BrakeRecord
-	offPrefix    = "off/"      // HASH: the brake is switched off for this set
-	unsentPrefix = "untold/"   // VERSION: a report queued for the hub
-	memberPrefix = "reported/" // VERSION/INSTITUTION: a report received by a hub node
+	brakedPrefix = "braked/"   // braked/NODE/HASH holds a BrakeRecord
+	offPrefix    = "off/"      // off/HASH exists if the brake is switched off for this set
+	unsentPrefix = "untold/"   // untold/VERSION holds a report queued for the hub
+	memberPrefix = "reported/" // reported/VERSION/INSTITUTION holds a report received by a hub node
 )
 
 // offRecordRetention is how long nodes remember that the brake was switched off. It exceeds the
@@ -53,9 +52,10 @@ func (k *Keeper) findRecord(hash risk.Hash) *apiv1.BrakeRecord {
 // AdjustBaseline adjusts b.FormerSet, the baseline against which the checker compares a new rule
 // set. It must be called before the checker sees the batch.
 //
-// If the node braked a rule of the former set, the new set may contain the same faulty rule, and
-// comparing the two sets would not reveal it. In that case the baseline remains the older set to
-// which the rule was reverted. A reactivated set keeps the baseline it had the first time.
+// Suppose the node braked a rule of set 2, reverting it to set 1. Set 3 may contain the same faulty
+// rule, and a comparison with set 2 would not reveal it. So the baseline remains set 1.
+//
+// A reactivated set keeps the baseline it had the first time.
 func (k *Keeper) AdjustBaseline(b *check.Batch) error {
 	if k == nil || len(b.Rules) == 0 {
 		return nil

@@ -15,8 +15,8 @@ import (
 )
 
 // GetBrake returns the state of the brake at this node. The brake reverts new rules that stop too
-// many legitimate payments. It counts only payers who have paid at this node before. NoPayers in
-// the response means that the node knows no such payer yet.
+// many legitimate payments. It counts only payers who have paid at this node before. Until the
+// node knows such a payer, the response has NoPayers set.
 func (k *Keeper) GetBrake(context.Context, *apiv1.GetBrakeRequest) (*apiv1.BrakeStatus, error) {
 	watched, now := k.watched.Load(), k.Now().UnixMilli()
 	resp := &apiv1.BrakeStatus{RulesVersion: watched.version, State: watched.state(now), NoPayers: k.payers.known.Load().IsEmpty()}

@@ -25,12 +25,12 @@ type watchedSet struct {
 	isOff         bool // the institution has switched the brake off for this set
 }
 
-// next returns the watchedSet to use after batch b. running is the checker's current program. If
-// nothing has changed, next returns w itself.
-func (w *watchedSet) next(b *check.Batch, running *rules.Program) *watchedSet {
+// afterBatch returns the watchedSet to use after b. activeRules holds the rules that the checker now
+// evaluates. If nothing has changed, afterBatch returns w itself.
+func (w *watchedSet) next(b *check.Batch, activeRules *rules.Program) *watchedSet {
 	next := &watchedSet{hash: sha256.Sum256(nil)}
-	if running != nil {
-		next.version, next.hash = running.Version, running.Hash()
+	if activeRules != nil {
+		next.version, next.hash = activeRules.Version, activeRules.Hash()
 	}
 	i := slices.IndexFunc(b.Rules, func(s check.RuleSet) bool { return s.Version == next.version && sha256.Sum256(s.Text) == next.hash })
 	switch {

@@ -89,7 +89,7 @@ func (k *Keeper) exchangeWith(ctx context.Context, node *risk.NodeRecord, exchan
 	if err != nil {
 		return err
 	}
-	client := apiv1.NewFiguresClient(conn)
+	client := apiv1.NewFiguresClient(conn) // Figures is the API for closed days
 	if _, err := offerDays(ctx, client, nil); err != nil {
 		return err
 	}
@@ -100,7 +100,7 @@ func (k *Keeper) exchangeWith(ctx context.Context, node *risk.NodeRecord, exchan
 		}
 		exchange.hasFetched = true
 	}
-	// EarlierTotalsDate is the earliest date that a closed day can have.
+	// List all days. No closed day is dated before EarlierTotalsDate.
 	files, err := k.days.latestVersions(risk.EarlierTotalsDate, tomorrow.Format(time.DateOnly), k.Institution())
 	if err != nil {
 		return err

@@ -77,7 +77,7 @@ func (f *dayFiles) put(day *apiv1.ClosedDay) (needsContent bool, err error) {
 
 // validateNew rejects a day if another user has already closed the same version. There are two
 // exceptions: a retry, recognized by its identical closing time, and a day that was merely
-// re-encrypted for other readers (Again is set).
+// re-encrypted for other readers. The Again field marks such a re-encrypted day.
 func (f *dayFiles) validateNew(institution string, days []*apiv1.ClosedDay) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()

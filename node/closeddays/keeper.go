@@ -102,8 +102,8 @@ func (k *Keeper) KeepDays(ctx context.Context, req *apiv1.KeepDaysRequest) (*api
 	return resp, nil
 }
 
-// maxUTCOffset is the UTC offset of the earliest time zone. A day cannot be closed before it has
-// ended in that zone.
+// maxUTCOffset is the offset of the time zone furthest ahead of UTC. A day cannot be closed before
+// it has ended in that zone.
 const maxUTCOffset = 14 * time.Hour
 
 func (k *Keeper) validateDay(i int, day *apiv1.ClosedDay) error {

@@ -29,7 +29,7 @@ type Service struct {
 	localStatus   func(context.Context, *apiv1.NodeStatusRequest) *apiv1.NodeStatusResponse
 	backupMu      sync.Mutex // one backup at a time
 	backups       *backupTracker
-	departures    departureIndex // events relevant to departed institutions
+	departures    departureIndex // for warnings about institutions that have left
 	countTimedOut atomic.Bool    // the last count of listings timed out
 }
 
@@ -51,8 +51,8 @@ func (s *Service) NodeStatus(ctx context.Context, req *apiv1.NodeStatusRequest) 
 const countKey = "risknet-count"
 
 // countTimeout is how long a status request waits for the listings to be counted. Counting ten
-// million listings takes 10 s. After a timeout, requests wait only a millisecond each until a count
-// is available again.
+// million listings takes 10 s. After a timeout, the wait drops to one millisecond. It returns to
+// countTimeout once a count arrives in time.
 const countTimeout = 300 * time.Millisecond
 
 // statusWithCount returns the status of this node. It includes the number of listings in force if the
@@ -119,6 +119,7 @@ func (s *Service) fetchRow(ctx context.Context, n *risk.NodeRecord) *apiv1.Statu
 	// counts the exceptions that are not yet hashed with the newest key. ExceptionsAlone means that
 	// the node has not yet been able to fetch exceptions from its institution's other nodes.
 	row.CertificateExpiresAtMs, row.ExceptionsLeftBehind = nodeStatus.CertificateExpiresAtMs, nodeStatus.ExceptionsLeftBehind
+	// AppliesProtocol is the newest protocol version that the node supports.
 	row.AppliesProtocol, row.ExceptionsAlone = nodeStatus.AppliesProtocol, nodeStatus.ExceptionsAlone
 	row.TokenCommitments, row.ReporterMissing = nodeStatus.TokenCommitments, nodeStatus.ReporterMissing
 	row.Alarms, row.InForce = nodeStatus.Alarms, nodeStatus.InForce

@@ -47,7 +47,7 @@ type departureIndex struct {
 	suspendedAt    map[risk.ID]uint64    // by the institution's reporter ID
 	openedAt       map[risk.Epoch]uint64 // by epoch (one generation of the key that hashes identifiers)
 	lastRevocation uint64
-	lastExpiry     map[risk.ID]int64 // latest expiry per reporter, including lifted listings
+	lastExpiry     map[risk.ID]int64 // when each reporter's last listing expires, even if it was lifted early
 }
 
 // ledgerScanTimeout limits how long one call scans the ledger. The next call resumes the scan.

@@ -41,7 +41,7 @@ const (
 	maxTotalBytes             = 64 << 20
 	maxRequestsPerInstitution = 50
 	sendTimeout               = 10 * time.Second
-	// requestRetention is how long hub nodes remember a request after it was decrypted.
+	// deletedIDRetention is how long hub nodes remember the id of a deleted request.
 	requestRetention = 180 * 24 * time.Hour
 )
 
@@ -168,6 +168,8 @@ func (s *Service) isHubNode() bool {
 	return err == nil && network != nil && s.Config.Reporter == network.Hub.String()
 }
 
+// KeepForHub stores a request until the hub's staff fetches it. Another institution's node calls it
+// while serving [Service.PassToHub].
 func (s *Service) KeepForHub(ctx context.Context, req *apiv1.PassToHubRequest) (*apiv1.PassToHubResponse, error) {
 	if !s.isHubNode() {
 		return nil, status.Error(codes.FailedPrecondition, "this node does not belong to the hub")

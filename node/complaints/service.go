@@ -29,7 +29,7 @@ import (
 type State interface {
 	Network() (*risk.Network, error)
 	Institutions() ([]*risk.Institution, error)
-	Complaint(risk.ID) (c *risk.Complaint, words [][]byte, err error)
+	Complaint(risk.ID) (c *risk.Complaint, sealedTexts [][]byte, err error)
 	Complaints(context.Context, func(*risk.Complaint)) error
 	Holidays() (risk.Holidays, error)
 	SealingKeys() ([]*risk.SealingKey, error)
@@ -42,8 +42,9 @@ type Inbox interface {
 	Put(id string, change func(*apiv1.InboxEntry) (needsAction bool)) error
 	RecordForwardedComplaints(complaints, listings []string) error
 	RecordProductRequest(product, acquirer string) error
-	// ForwardedComplaints returns the complaints that this institution has forwarded to the hub.
-	ForwardedComplaints() (complaints map[risk.ID]bool, waiting map[string]bool)
+	// ForwardedComplaints returns the complaints that this institution has forwarded to the hub. It
+	// also returns the ids of the listings whose complaints the hub has yet to file.
+	ForwardedComplaints() (complaints map[risk.ID]bool, pendingListings map[string]bool)
 }
 
 // Service reads complaints from the replicated state, and passes new complaints to the hub.
@@ -285,6 +286,9 @@ func (s *Service) newFilter(req *apiv1.ListComplaintsRequest, live liveReporters
 	}, nil
 }
 
+// SealingKeys returns what a client needs to prepare complaints: the public keys for encrypting
+// them, and the reporter of each requested listing. If a complaint about a listing would be
+// refused, the response also says why.
 func (s *Service) SealingKeys(ctx context.Context, req *apiv1.SealingKeysRequest) (*apiv1.SealingKeysResponse, error) {
 	keys, err := s.state.SealingKeys()
 	if err != nil {

@@ -49,8 +49,9 @@ type Config struct {
 	Serves []string `yaml:"serves"`
 	// The reporting id, 32 hex digits, of the institution that runs this node. The node uses it to
 	// find out whether the institution is live, that is, fully admitted. Until the institution is
-	// live, answers contain `"unenforced": true`, and the command line prints `"enforced": false`.
-	// If the id is missing, the node raises an alarm. The node does not send the id to anybody.
+	// live, answers contain `"unenforced": true`. The command line shows this as
+	// `"enforced": false`. If the id is missing, the node raises an alarm. The node does not send
+	// the id to anybody.
 	Reporter string `yaml:"reporter"`
 	// Turns gRPC reflection on. Leave it off in production.
 	Development bool `yaml:"development"`
@@ -67,7 +68,7 @@ type Config struct {
 	Limits  Limits  `yaml:"limits"`
 	Log     Log     `yaml:"log"`
 
-	Dynamics Velocity `yaml:"dynamics"`
+	Dynamics Velocity `yaml:"dynamics"` // node.yaml calls the velocity counters "dynamics"
 	Redis    Redis    `yaml:"redis"`
 	Words    Words    `yaml:"words"`
 
@@ -88,8 +89,8 @@ type Velocity struct {
 	Payments int `yaml:"payments"`
 	// Number of customer identifiers whose usual amounts the node remembers for half a year, in
 	// addition to `dynamics.subjects`. Each needs up to 44 bytes of memory after its first payment.
-	// With 0, the node picks the number so that this setting, `dynamics.subjects` and
-	// `dynamics.payments` together use an eighth of its memory.
+	// With 0, the node picks the number itself. It takes an eighth of its memory, subtracts what
+	// `dynamics.subjects` and `dynamics.payments` need, and uses the rest.
 	Habits int `yaml:"habits"`
 	// Saves subjects and payments in `data`, so that a restart loses at most one minute of history.
 	// A subject needs about 150 to 900 bytes on disk. With `false`, all counts start at 0 after

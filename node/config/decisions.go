@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// Decisions: the answers that the node stores for its own institution and for institutions in
-// `serves`. Stored answers have tokens instead of identifiers. If `decisions.keep` or
+// Decisions: the answers that the node stores for its own institution and for those listed in the
+// `serves` setting. Stored answers have tokens instead of identifiers. If `decisions.keep` or
 // `decisions.bytes` is 0, the node stores none.
 type Decisions struct {
 	// How long an answer is kept, 1h to 87600h. A chargeback can arrive four months after the

@@ -40,7 +40,7 @@ log_key: log.key
 
 # The reporting id, 32 hex digits, of the institution that runs this node. The node uses
 # it to find out whether the institution is live, that is, fully admitted. Until the
-# institution is live, answers contain "unenforced": true, and the command line prints
+# institution is live, answers contain "unenforced": true. The command line shows this as
 # "enforced": false. If the id is missing, the node raises an alarm. The node does not
 # send the id to anybody.
 #reporter: ffeeddccbbaa99887766554433221100
@@ -185,8 +185,8 @@ dynamics:
   #payments: 0
   # Number of customer identifiers whose usual amounts the node remembers for half a year,
   # in addition to dynamics.subjects. Each needs up to 44 bytes of memory after its first
-  # payment. With 0, the node picks the number so that this setting, dynamics.subjects and
-  # dynamics.payments together use an eighth of its memory.
+  # payment. With 0, the node picks the number itself. It takes an eighth of its memory,
+  # subtracts what dynamics.subjects and dynamics.payments need, and uses the rest.
   #habits: 0
   # Saves subjects and payments in data, so that a restart loses at most one minute of
   # history. A subject needs about 150 to 900 bytes on disk. With false, all counts start
@@ -213,9 +213,9 @@ words:
   # Country codes that are not in ISO 3166. Each is two capital letters.
   #country: []
 
-# The answers that the node stores for its own institution and for institutions in serves.
-# Stored answers have tokens instead of identifiers. If decisions.keep or decisions.bytes
-# is 0, the node stores none.
+# The answers that the node stores for its own institution and for those listed in the
+# serves setting. Stored answers have tokens instead of identifiers. If decisions.keep or
+# decisions.bytes is 0, the node stores none.
 decisions:
   # How long an answer is kept, 1h to 87600h. A chargeback can arrive four months after
   # the payment.

@@ -32,8 +32,8 @@ import (
 
 // Config holds the components shared with the gRPC server for the same services.
 type Config struct {
-	Before grpc.UnaryServerInterceptor // runs after a request is read, and calls the method
-	Arrive tap.ServerInHandle          // runs before a request is read; may be nil
+	Before grpc.UnaryServerInterceptor // interceptor that wraps each method call
+	Arrive tap.ServerInHandle          // hook that runs on arrival, before the body is read; may be nil
 	Codec  encoding.CodecV2
 	// AuthInfo converts TLS state the same way as the gRPC server's credentials.
 	AuthInfo func(tls.ConnectionState) credentials.AuthInfo

@@ -41,7 +41,7 @@ func rejectMajorUnits(path string, body []byte, message protoreflect.MessageDesc
 	return nil // unknown field; protojson reports it
 }
 
-// missingIDPattern matches a transaction ID of 0 or -1, which some clients send to mean "none".
+// placeholderIDPattern matches a transaction ID of 0 or -1, which some clients send to mean "none".
 var missingIDPattern = regexp.MustCompile(`("transaction(?:Id|_id)"\s*:\s*)(?:-1|0+(?:\.0+)?)(\s*[,}])`)
 
 // clearPlaceholderTransactionIDs replaces transaction IDs of 0 or -1 with null. protojson would

@@ -8,9 +8,9 @@ import (
 	"github.com/risknet/risknet/internal/recordlog"
 )
 
-// VisitAdvised calls visit for each of an institution's decisions in the Advised log, newest first.
-// That log holds the answers stricter than "allow". VisitAdvised covers the interval [from, to) in
-// Unix milliseconds, and stops when visit returns false. The decisions' Outcomes are not filled in.
+// VisitAdvised calls visit for an institution's answers that are stricter than "allow", newest
+// first. It reads them from the Advised log. It covers the interval [from, to) in Unix
+// milliseconds, and stops when visit returns false. The decisions' Outcomes are not filled in.
 func (a *Archive) VisitAdvised(ctx context.Context, institution string, from, to int64, visit func(*apiv1.Decision) bool) error {
 	institutionBytes := []byte(institution)
 	return a.logs.Advised.Scan(ctx, from, to, 0, func(_ recordlog.Position, _ int64, record []byte) bool {

@@ -9,7 +9,8 @@ import (
 )
 
 // Once a day, the hub (the institution that administers the network) asks how many payments the
-// active rules refused. The reply is called a daily answer.
+// active rules refused. The reply is called a daily answer, not to be confused with the answer to a
+// payment check.
 //
 // The Questions log stores each question from the hub together with its reply, as an AskedQuestion.
 // Daily answers are stored there too. They have their own index key, so that they do not count

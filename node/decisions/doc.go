@@ -5,7 +5,8 @@
 // There are four logs on disk, in the format of package recordlog. Each log has a separate disk
 // quota, so the many "allow" answers never displace other records:
 //
-//	allowed    "allow" answers, except those that resulted from an identity check
+//	allowed    "allow" answers, unless the payment was allowed only because the payer proved
+//	           their identity
 //	advised    all other answers
 //	outcomes   how payments ended
 //	questions  the hub's queries about past answers; the hub operates the network

@@ -178,7 +178,7 @@ func (e *encoder) writeFacts(name string, facts *rules.SubjectFacts) {
 	e.writeNumber(13, uint64(facts.Confidence))
 	e.writeNumber(14, uint64(facts.Origins))
 	e.writeFlag(15, facts.Authority)
-	if facts.AtMost != 0 {
+	if facts.AtMost != 0 { // the strictest advice that the listings permit
 		e.writeText(16, facts.AtMost.String())
 	}
 	counters := &facts.Moves

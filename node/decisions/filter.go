@@ -51,7 +51,7 @@ func ParseFilter(req *apiv1.ListDecisionsRequest, institution string) (*Filter, 
 	if f.belowID != "" {
 		id, err := ParseID(f.belowID)
 		if err != nil || id.String() != f.belowID {
-			return nil, bilingual.Errorf("翻页位置无法识别，请完整复制上一页给出的内容", "after: is not a complete cursor; copy the whole cursor of the previous page, or leave it out to start from the beginning")
+			return nil, bilingual.Errorf("翻页位置无法识别，请完整复制上一页给出的内容", "after: the value is not a complete cursor; copy the whole cursor of the previous page, or leave it out to start from the beginning")
 		}
 		f.to = min(f.to, id.Time()+1)
 	}

@@ -18,7 +18,7 @@ type gapRecorder struct {
 	log         *recordlog.Log
 	from        int64  // start of the next gap, in Unix ms
 	unrecorded  uint64 // missing answers not yet covered by a gap
-	countedLost uint64 // the log's Lost count when r.record last ran
+	countedLost uint64 // lost records that are already accounted for
 }
 
 // record writes a gap for the period up to end, if any answers are missing. The skipped argument is

@@ -22,7 +22,7 @@ type Options struct {
 	KeepAllowed time.Duration
 	Bytes       int64 // disk space for all logs
 	Now         func() time.Time
-	Hold        func() error // suspends writing while it returns an error
+	Hold        func() error // checks the disk space; writing pauses while it returns an error
 }
 
 // Logs holds a node's four logs. Allowed stores the checks that were answered with "allow", and
@@ -76,7 +76,7 @@ func Open(dir string, o Options) (*Logs, error) {
 func (l *Logs) unusedBytes() (bytes int64) {
 	for _, log := range []*recordlog.Log{l.Advised, l.Outcomes} {
 		stats := log.Stats()
-		bytes += max(0, stats.FullBytes-stats.Bytes)
+		bytes += max(0, stats.FullBytes-stats.Bytes) // FullBytes is the log's capacity
 	}
 	return bytes
 }

@@ -29,8 +29,8 @@ type Archive struct {
 	containsPersonalData func(string) bool
 	// OnFinding, if not nil, is called when a finding is reported. A finding is a later verdict on
 	// a payment, such as confirmed_fraud; approved and declined are not findings. The argument d is
-	// the payment's last answer, without the new finding. OnFinding is not called if d already has
-	// a more recent finding.
+	// the payment's last answer. Its Outcomes do not include the new finding yet. OnFinding is not
+	// called if d already has a more recent finding.
 	OnFinding func(d *apiv1.Decision, result string)
 
 	reportLock sync.Mutex    // prevents recording an outcome twice
@@ -55,7 +55,7 @@ const (
 	maxWork = 100_000
 	// decodeCost is the cost of decoding a record.
 	decodeCost = 20
-	// A search by time proceeds in short time slices. maxSliceWork is the work budget of one slice.
+	// A search by time proceeds in short windows. maxWindowWork is the work budget of one window.
 	maxSliceWork     = 20_000
 	firstSliceMillis = int64(16)
 	// maxRecordsPerKey is the maximum number of records to read for one key. Beyond that, the
@@ -287,23 +287,23 @@ func (s *search) findByOutcome(ctx context.Context) (isComplete bool, err error)
 	return true, nil
 }
 
-// findNewestFirst scans the logs backwards, one slice of time after another. The logs are only
-// roughly ordered by id, so it sorts the answers of each slice.
+// findNewestFirst scans the logs backwards, one time window after another. The logs are only
+// roughly ordered by id, so it sorts the answers of each window.
 func (s *search) findNewestFirst(ctx context.Context) error {
 	// Look up to a day into the future, in case the clock was set back.
 	now, oldest := s.archive.now()+1, s.oldestTime()
 	to := min(s.to, now+dayMillis)
-	for sliceMillis := max(firstSliceMillis, to-now); to > oldest; {
-		from := max(oldest, to-sliceMillis)
-		slice, stoppedAt, err := s.readSlice(ctx, from, to)
+	for windowMillis := max(firstSliceMillis, to-now); to > oldest; {
+		from := max(oldest, to-windowMillis)
+		window, stoppedAt, err := s.readSlice(ctx, from, to)
 		if err != nil {
 			return err
 		}
-		if stoppedAt > from { // too much work, so try a shorter slice
-			sliceMillis = max(1, (to-stoppedAt)/2)
+		if stoppedAt > from { // too much work, so try a shorter window
+			windowMillis = max(1, (to-stoppedAt)/2)
 			continue
 		}
-		s.found = append(s.found, slice.found...)
+		s.found = append(s.found, window.found...)
 		to = from
 		switch {
 		case to <= oldest:
@@ -312,9 +312,9 @@ func (s *search) findNewestFirst(ctx context.Context) error {
 			s.next = firstIDAt(to)
 			return nil
 		case to == now:
-			sliceMillis = firstSliceMillis
-		case slice.budget > maxSliceWork*9/10:
-			sliceMillis *= 4
+			windowMillis = firstSliceMillis
+		case window.budget > maxSliceWork*9/10:
+			windowMillis *= 4
 		}
 	}
 	return nil
@@ -335,27 +335,27 @@ func (s *search) oldestTime() int64 {
 	return max(s.from, oldest)
 }
 
-// readSlice reads and sorts the matching answers in [from, to). It reads backwards, so on success
-// stoppedAt equals from. If the work budget runs out, stoppedAt is later than from, and the slice
+// readWindow reads and sorts the matching answers in [from, to). It reads backwards, so on success
+// stoppedAt equals from. If the work budget runs out, stoppedAt is later than from, and the window
 // must be discarded.
-func (s *search) readSlice(ctx context.Context, from, to int64) (slice *search, stoppedAt int64, err error) {
-	slice = &search{Filter: s.Filter, archive: s.archive, budget: maxSliceWork}
+func (s *search) readSlice(ctx context.Context, from, to int64) (window *search, stoppedAt int64, err error) {
+	window = &search{Filter: s.Filter, archive: s.archive, budget: maxSliceWork}
 	stoppedAt = from
 	for _, log := range s.logs {
 		err := log.Scan(ctx, from, to, 0, func(_ recordlog.Position, recordTime int64, record []byte) bool {
-			slice.add(ctx, record)
-			if slice.budget <= 0 && to-from > 1 {
+			window.add(ctx, record)
+			if window.budget <= 0 && to-from > 1 {
 				stoppedAt = max(from+1, min(recordTime, to-1))
 			}
-			return slice.err == nil && stoppedAt == from
+			return window.err == nil && stoppedAt == from
 		})
-		if err = cmp.Or(err, slice.err); err != nil || stoppedAt > from {
-			return slice, stoppedAt, err
+		if err = cmp.Or(err, window.err); err != nil || stoppedAt > from {
+			return window, stoppedAt, err
 		}
 	}
-	s.budget -= maxSliceWork - slice.budget
-	slice.sort()
-	return slice, stoppedAt, nil
+	s.budget -= maxSliceWork - window.budget
+	window.sort()
+	return window, stoppedAt, nil
 }
 
 // firstIDAt returns the lowest possible id for a time. Used as a cursor, it selects the answers

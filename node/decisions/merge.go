@@ -30,7 +30,7 @@ func MergePages(pages []*apiv1.ListDecisionsResponse, limit int) *apiv1.ListDeci
 	for _, p := range pages {
 		merged.Next = max(merged.Next, p.Next)
 		merged.Decisions = append(merged.Decisions, p.Decisions...)
-		merged.LeftOut += p.LeftOut
+		merged.LeftOut += p.LeftOut // the number of answers that were never stored
 		// These three times say how far back answers are still stored. KeptFromMs covers all
 		// requested answers, AllowedFromMs the "allow" answers, and AdvisedFromMs the stricter
 		// answers.

@@ -107,7 +107,7 @@ func (a *Archive) Report(ctx context.Context, outcomes []*apiv1.PaymentOutcome, 
 // list of outcomes.
 type PeerAnswers struct {
 	Answers      [][]*apiv1.Decision // by index of the outcome; nil if there are no other nodes
-	Faults       map[int]string      // errors of other nodes, by index of the outcome
+	Faults       map[int]string      // error messages from other nodes, by index of the outcome
 	IsIncomplete bool                // at least one node has not sent its answers
 }
 
@@ -165,7 +165,7 @@ func (a *Archive) recordForAnswers(ctx context.Context, answers []*apiv1.Decisio
 	return count, nil
 }
 
-// preAuthorizationTime returns the time of an answer, or zero if the check was made after the
+// answerTimeIfBeforePayment returns the time of an answer, or zero if the check was made after the
 // payment.
 func preAuthorizationTime(d *apiv1.Decision) int64 {
 	if d.Payment.GetPhase() == risk.PhasePost.String() {

@@ -21,9 +21,9 @@ func identifiesPayment(o *apiv1.PaymentOutcome) bool {
 
 func hasPaymentTime(o *apiv1.PaymentOutcome) bool { return o.PaidFromMs != 0 || o.PaidToMs != 0 }
 
-// FindAnswersOf selects the answers that belong to an outcome's payment. All answers passed in must
-// have the outcome's transaction id. If several payments share that id, the outcome must specify
-// the payment's time or subjects.
+// FindAnswersOf returns the answers of the payment that outcome o refers to. It chooses among the
+// given answers, which must all have the outcome's transaction id. If several payments share that
+// id, the outcome must specify the payment's time or subjects.
 func FindAnswersOf(o *apiv1.PaymentOutcome, answers []*apiv1.Decision) ([]*apiv1.Decision, error) {
 	isContradicted := func(d *apiv1.Decision) bool {
 		return slices.ContainsFunc(o.Subjects, func(s *apiv1.Subject) bool { _, hasOtherSubject := d.MatchSubject(s); return hasOtherSubject })

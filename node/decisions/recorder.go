@@ -19,7 +19,7 @@ import (
 type Recorder struct {
 	node           NodeIDPrefix // the bytes of an id that identify this node
 	logs           *Logs        // nil if this node keeps no decisions
-	grantCostNanos int64        // see reservedUntil
+	grantCostNanos int64        // time that the rate limit allots to grantSize "allow" answers
 
 	// The padding keeps the frequently written fields below off the cache line of the read-only
 	// fields above.

@@ -11,8 +11,8 @@ import (
 )
 
 // WalkAdvised is like [Archive.Walk], but reads only the Advised log, which holds the answers
-// stricter than "allow". It passes each answer to the callback w.See, and ignores the callback
-// w.More. It returns the time of the oldest answer, or w.To if there was none.
+// stricter than "allow". It passes each answer to the visitor w.See. It never calls w.More, the
+// callback that can end a walk early. It returns the time of the oldest answer, or w.To if there was none.
 func (a *Archive) WalkAdvised(ctx context.Context, w *Walk) (since int64, err error) {
 	since = w.To
 	err = a.walkLog(ctx, w, a.logs.Advised, nil, func(d *apiv1.Decision) error {

@@ -15,11 +15,11 @@ import (
 type Walk struct {
 	Institution string
 	From, To    int64 // Unix ms: From <= time < To
-	// The callback See receives each decision, roughly newest first. The decisions' Outcomes are
-	// not filled in.
+	// See is the visitor. It receives each decision, roughly newest first. The decisions'
+	// Outcomes are not filled in.
 	See func(*apiv1.Decision) error
-	// The callback More is called periodically. Its argument reports progress: all answers since
-	// that time have been read. If More returns false, the walk ends.
+	// More reports whether the walk should continue. It is called periodically, with the time back
+	// to which all answers have been read.
 	More func(since int64) bool
 
 	sawOtherInstitution bool // set once the walk meets another institution's answer
@@ -47,9 +47,9 @@ func (a *Archive) LockWalk(ctx context.Context) (unlock func(), err error) {
 	}
 }
 
-// Walk calls w.See for the answers that w selects. Every stored answer from the returned time up to
-// w.To has been read. After a complete walk, that time is w.From, or the time of the oldest answer
-// if w.From is zero. If w.More ended the walk early, the time is later.
+// Walk calls w.See for the answers that w selects. It goes backwards from w.To, and returns the
+// time that it reached. After a complete walk, that time is w.From, or the time of the oldest
+// answer if w.From is zero. If w.More ended the walk early, the time is later.
 func (a *Archive) Walk(ctx context.Context, w *Walk) (since int64, err error) {
 	oldest := a.oldestAnswerTime()
 	since = min(w.To, a.now()+dayMillis) // look a day ahead, in case the clock was set back
@@ -118,8 +118,8 @@ func (a *Archive) oldestAnswerTime() int64 {
 	return oldest
 }
 
-// CompleteSince returns a time in Unix milliseconds. Only answers older than that time have been
-// removed. It returns zero if no answer was ever removed.
+// CompleteSince returns the time from which all stored answers are still kept, in Unix
+// milliseconds. It returns zero if no answer was ever removed.
 func (a *Archive) CompleteSince() int64 {
 	return max(retainedSince(a.logs.Allowed), retainedSince(a.logs.Advised))
 }

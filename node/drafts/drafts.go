@@ -64,7 +64,8 @@ const signatureDomain = "risknet/v1 drafts\x00"
 // remove one draft and add one draft. The response always lists all drafts.
 func (k *Keeper) KeepDrafts(ctx context.Context, req *apiv1.KeepDraftsRequest) (*apiv1.KeepDraftsResponse, error) {
 	call := &apiv1.DraftsCall{}
-	// "drafts are" begins the error message "drafts are only for holders of …".
+	// Read rejects unauthorized callers with "drafts are only for holders of …". It takes the first
+	// words of that message as an argument.
 	if err := hubcall.Read(k.keys, k.Now(), signatureDomain, "drafts are", req, call); err != nil {
 		return nil, err
 	}

@@ -9,7 +9,7 @@ import (
 
 // ErrCursor is the error for an invalid pagination cursor. Its text begins with the name of the
 // request field that holds the cursor, "after".
-var ErrCursor = errors.New("after: is not a complete cursor; copy the whole cursor of the previous page, or leave it out to start from the beginning")
+var ErrCursor = errors.New("after: the value is not a complete cursor; copy the whole cursor of the previous page, or leave it out to start from the beginning")
 
 // ParseOptional parses an optional field of a request. It returns the zero value for an empty field.
 func ParseOptional[T any](text string, parse func(string) (T, error)) (value T, err error) {

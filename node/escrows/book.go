@@ -17,7 +17,7 @@ import (
 	"github.com/risknet/risknet/node/wire"
 )
 
-// book is the in-memory state of escrows and their purchase orders. It is computed from the stored
+// escrowBook is the in-memory state of escrows and their purchase orders. It is computed from the stored
 // events and from the holds, which are other institutions' requests not to pay out an order. The
 // states and views that the book returns are immutable, so a caller can keep using them after
 // releasing the lock.
@@ -33,7 +33,7 @@ type book struct {
 	escrows        map[string]*storedEscrow // by id
 	orders         map[string]*storedOrder  // by order number; each order is in at most one escrow
 	staleOrders    map[string]bool          // orders whose state must be recomputed
-	unsaved        map[string]bool          // orders whose refunds saveRefundEvents must still store
+	unsaved        map[string]bool          // by order number; see saveRefundEvents
 	lastHoldChange uint64                   // most recently processed hold change
 	cursor         uint64
 	changed        chan struct{} // closed when an order next changes
@@ -197,8 +197,8 @@ func (b *book) computeOrder(number string) {
 
 // The following methods require the book to be locked.
 
-// lastAt returns the time of the latest event that concerns the same escrow or order as e. A new
-// event must get a later time.
+// latestEventTime returns the time of the latest event that concerns the same escrow or order as e.
+// A new event must get a later time.
 func (b *book) lastAt(e *escrow.Event) (latest int64) {
 	if stored := b.escrows[e.Escrow]; stored != nil && e.Order == "" {
 		latest = stored.lastAt
@@ -256,7 +256,7 @@ func (b *book) ordersAfter(cursor uint64, isWanted func(*escrow.Order) bool) (li
 	return list
 }
 
-// currentView returns the escrow in its API form, with the totals of its orders.
+// cachedView returns the escrow in its API form, with the totals of its orders.
 func (stored *storedEscrow) currentView() *apiv1.Escrow {
 	if stored.view == nil {
 		stored.view = stored.state.View(slices.Collect(maps.Values(stored.orders)))

@@ -32,7 +32,7 @@ const retryDelay = 3 * time.Second
 
 // confirmationID returns the id of a confirmation's record. The id is unambiguous because order
 // numbers contain no spaces.
-func confirmationID(partner, order string) string { return partner + " " + order }
+func confirmationID(acquirer, order string) string { return acquirer + " " + order }
 
 // signedHash returns the hash that a node signs for a confirmation. The same key also signs other
 // messages between institutions. The leading zero byte prevents confusion with those messages.
@@ -56,6 +56,7 @@ func (s *Service) confirmation(id string) *apiv1.DeliveryConfirmation {
 	return nil
 }
 
+// updatePendingIDs brings s.pendingIDs up to date with the changed records.
 func (s *Service) indexPending(records []shared.Record) {
 	for i := range records {
 		if decodeConfirmation(records[i].Value).GetState() == escrow.Waiting {
@@ -208,11 +209,11 @@ func (s *Service) send(ctx context.Context, acquirer string, ids []string) error
 }
 
 func (s *Service) signPending(ids []string) (req *apiv1.SendConfirmationsRequest, pending []*apiv1.DeliveryConfirmation, err error) {
-	origin, err := s.LedgerName() // also the name of the signing key
+	ledgerName, err := s.LedgerName() // also the name of the signing key
 	if err != nil {
 		return nil, nil, err
 	}
-	signer, err := s.Signer(origin)
+	signer, err := s.Signer(ledgerName)
 	if err != nil {
 		return nil, nil, err
 	}

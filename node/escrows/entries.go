@@ -12,7 +12,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// maxEndedAge is how long after an escrow ends an inbox entry about its end may still be created.
+// endNoticePeriod keeps old escrows out of the inbox. An escrow that ended longer ago than this gets
+// no entry about its end.
 const maxEndedAge = 7 * 24 * time.Hour
 
 // updateEntries creates, updates and closes the inbox entries of all escrows. Each call compares
@@ -28,6 +29,7 @@ func (s *Service) updateEntries() error {
 	var errs []error
 	now := s.now()
 	for _, v := range views {
+		// KeptOrders counts the orders whose money is still withheld.
 		errs = append(errs,
 			s.setTask("escrow-decide-", v, escrow.NeedsDecision(v, now), &apiv1.InboxEntry{What: "escrow_decide", Count: v.KeptOrders, DueMs: v.DecideByMs}),
 			s.setTask("escrow-expiring-", v, escrow.ExpiresSoon(v, now), &apiv1.InboxEntry{What: "escrow_expiring", Count: v.KeptOrders, DueMs: v.ExpiresAtMs}),
@@ -126,7 +128,7 @@ func (s *Service) updateSuggestions() error {
 	return errors.Join(errs...)
 }
 
-// isAboutWatchedSubject reports whether e concerns a merchant or customer of this institution.
+// isAboutOwnSubject reports whether e concerns a merchant or customer of this institution.
 // Entries about payments do not qualify, because the payee may be another institution's merchant.
 func isAboutWatchedSubject(e *apiv1.InboxEntry) bool {
 	return strings.HasPrefix(e.What, "subject_") || e.What == "escrow_possible"

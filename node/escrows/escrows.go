@@ -97,8 +97,8 @@ func (s *Service) rekey(stored *storedEscrow, event *escrow.Event) ([]*escrow.Ev
 			return nil, bilingual.Errorf("这不是该资金监管所针对的商户，请核对商户号", "merchant: this escrow belongs to a different merchant; check the merchant number")
 		}
 		// The new tokens and the escrow's tokens use different keys, so they cannot be compared.
-		// Instead, require listings that justify an escrow or are suspended. Otherwise a mistyped
-		// merchant number would look unlisted and end the escrow.
+		// A mistyped merchant number would look unlisted and end the escrow. So accept the number
+		// only if its listings justify an escrow or are suspended.
 		listings, _, err := s.Merchants.Listings(event.Tokens, s.now())
 		if err != nil {
 			return nil, err
@@ -235,7 +235,7 @@ func (s *Service) view(stored *storedEscrow) *apiv1.Escrow {
 	}
 	v = proto.CloneOf(v)
 	v.NeedsMerchant = s.mustReenterMerchantNumber(stored.state)
-	// Ignore errors here. followListings reads the same listings and reports any error.
+	// Ignore errors here. syncAllWithListings reads the same listings and reports any error.
 	if listings, _, err := s.Merchants.Listings(stored.state.Tokens, s.now()); err == nil && !v.NeedsMerchant {
 		v.ExpiresAtMs = listings.ExpireAt()
 	}

@@ -18,8 +18,8 @@ func (s *Service) states() (list []*escrow.State) {
 	return list
 }
 
-// followListings suspends, resumes and ends escrows as their merchants' listings change. Each node
-// does this independently.
+// syncAllWithListings suspends, resumes and ends escrows as their merchants' listings change. Each
+// node does this independently.
 func (s *Service) followListings() error {
 	var errs []error
 	for _, state := range s.states() {
@@ -28,8 +28,8 @@ func (s *Service) followListings() error {
 	return errors.Join(errs...)
 }
 
-// updateFromListings is like followListings, but for a single escrow. It prevents an API call from
-// acting on an escrow whose listing has just ended.
+// syncWithListingsByID is like syncAllWithListings, but for a single escrow. It prevents an API call
+// from acting on an escrow whose listing has just ended.
 func (s *Service) updateFromListings(id string) error {
 	s.book.lock()
 	stored, err := s.book.findEscrow(id)

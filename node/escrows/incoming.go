@@ -65,7 +65,7 @@ func (s *Service) acceptConfirmations(ctx context.Context, sender string, req *a
 			o, state := s.book.order(number), escrow.UnknownOrder
 			if isPaidBy(o, sender) {
 				e := &escrow.Event{Escrow: o.Escrow, Order: number, What: escrow.Confirmed, By: sender, Confirmation: req.Confirmations[i]}
-				isNew, err := o.Admit(e)
+				isNew, err := o.Admit(e) // validates e without storing it
 				if state = escrow.Accepted; err != nil {
 					state = escrow.TooLate
 				} else if isNew {

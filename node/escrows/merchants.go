@@ -24,14 +24,15 @@ import (
 // merchants. [Network] implements it.
 type Merchants interface {
 	// Identify returns the tokens of the merchant in a request, and the acquirer's code as the
-	// caller wrote it. scopesVersion is the version of the scopes that the caller used for its
-	// tokens; [Checks] validates it.
+	// caller wrote it. scopesVersion matters only if the caller computed the tokens itself. It
+	// tells [Checks] whether the caller knew all the kinds of ranges (scopes) that listings use.
 	Identify(ctx context.Context, merchant *apiv1.Subject, scopesVersion uint64) (tokens []*apiv1.AskedToken, acquirer string, err error)
 	// Listings returns the listings of tokens, and the ledger size at which they were read.
 	Listings(tokens []*apiv1.AskedToken, now int64) (listings *escrow.Listings, ledgerSize uint64, err error)
 	// Position returns the size of the ledger, and the number (epoch) of the newest token key.
 	Position() (ledgerSize uint64, newestEpoch uint32)
-	// AcquirerCode returns the acquirer's current code, which is used to list its merchants.
+	// AcquirerCode returns the acquirer's current code. Its merchants are blacklisted under that
+	// code.
 	AcquirerCode(acquirer string) string
 }
 
@@ -41,7 +42,7 @@ type Checks interface {
 	StrictestListingAdvice(context.Context, *apiv1.CheckRequest, identity.Identity) (strictest risk.Advice, size uint64, err error)
 }
 
-// Network finds merchants in the replicated state of a node.
+// Network implements [Merchants] by reading the network's replicated state.
 type Network struct {
 	Env     *env.Env
 	Store   *store.Store
@@ -137,9 +138,9 @@ func (n *Network) AcquirerCode(acquirer string) string {
 	return cmp.Or(code, normalized)
 }
 
-// identify returns an event with the tokens of one of the institution's own merchants. Ownership
-// cannot be fully verified, so identify rejects a merchant only if its acquirer code belongs to
-// another institution that runs a node.
+// newMerchantEvent returns an event with the tokens of one of the institution's own merchants.
+// Ownership cannot be fully verified, so a merchant is rejected only if its acquirer code belongs
+// to another institution that runs a node.
 func (s *Service) identify(ctx context.Context, merchant *apiv1.Subject, scopesVersion uint64) (*escrow.Event, error) {
 	tokens, acquirer, err := s.Merchants.Identify(ctx, merchant, scopesVersion)
 	if err != nil {

@@ -19,8 +19,6 @@ import (
 	"github.com/risknet/risknet/partner"
 )
 
-// Service.book is the in-memory state of all escrows and their orders.
-
 // AddEscrowOrders adds purchase orders to an escrow. If one order is rejected, none is added.
 func (s *Service) AddEscrowOrders(ctx context.Context, req *apiv1.AddEscrowOrdersRequest) (*apiv1.AddEscrowOrdersResponse, error) {
 	events, err := s.parseNewOrders(ctx, req)

@@ -162,7 +162,7 @@ func (s *Service) refresh(ctx context.Context) {
 	wg.Wait()
 }
 
-// change calls decide, then timestamps and saves the returned events. Changes on this node are
+// saveEvents calls decide, then timestamps and saves the returned events. Changes on this node are
 // serialized. While decide runs, s.book is locked and up to date.
 func (s *Service) change(decide func() ([]*escrow.Event, error)) error {
 	return s.events.Change(func() (records []shared.Record, err error) {
