@@ -279,7 +279,7 @@ func (network *testNetwork) testGrowthProofFails(t *testing.T) {
 	if err == nil {
 		_, err = VerifyProof(data, network.verifierOf(0))
 	}
-	if err == nil || !strings.Contains(err.Error(), "its history was changed") {
+	if err == nil || !strings.Contains(err.Error(), "history or this proof was changed") {
 		t.Errorf("wrong error for a forked ledger: %v", err)
 	}
 }

@@ -205,7 +205,7 @@ func TestRowsThatCannotBeAskedStandInTheirPlace(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := []string{"2 limit", "4 deny", "5 ip: ", "6 subject: the subject is missing", "7 amount: ", "8 the record has 5 fields", "9 currency: XXX", "10 deny"}
+	want := []string{"2 limit", "4 deny", "5 ip: ", "6 subject: is missing", "7 amount: ", "8 the record has 5 fields", "9 currency: XXX", "10 deny"}
 	if len(got) != len(want) {
 		t.Fatalf("got %q", got)
 	}

@@ -51,7 +51,7 @@ func TestContradictingUnitsAreRefused(t *testing.T) {
 		}
 	}
 	rows := readAll(t, strings.NewReader("ip,金额,单位\n203.0.113.7,5,元\n203.0.113.8,5,分\n203.0.113.9,5,万元\n"), RowOptions{Format: FormatCSV, Fields: []string{"ip", "amount"}})
-	if len(rows) != 3 || rows[0] != "203.0.113.7|5" || !strings.Contains(rows[1], "is in 分") || !strings.Contains(rows[2], "is in 万元") {
+	if len(rows) != 3 || rows[0] != "203.0.113.7|5" || !strings.Contains(rows[1], "the unit 分 differs") || !strings.Contains(rows[2], "the unit 万元 differs") {
 		t.Errorf("got %q", rows)
 	}
 }
