@@ -21,7 +21,7 @@ import (
 // [Box.Usage]. In memory, the messages take about three times as much space.
 const MaxBytes = 128 << 20
 
-// Hash identifies a message. It is the SHA-256 of its encoded bytes.
+// Hash is the SHA-256 of an encoded message. It identifies the message.
 type Hash = [sha256.Size]byte
 
 // Box stores the messages between an institution and its partners in a file. It is safe for
@@ -52,7 +52,8 @@ type Box struct {
 	changed            chan struct{} // closed on the next change
 }
 
-// thread contains the messages about one hold, warning or acceptance; see [Thread].
+// thread contains the messages about one hold, warning or acceptance. A hold stops the payout for
+// a purchase order, and a warning flags orders that look fraudulent. For acceptances, see [Open].
 type thread struct {
 	threadID   string
 	orders     []string          // the thread's keys in Box.orders
@@ -103,7 +104,8 @@ func Open(path string, incarnation uint64, now func() time.Time) (*Box, error) {
 	for _, t := range b.threads {
 		t.updateState(openedAt)
 		if last := t.list[len(t.list)-1]; !t.changedByTime() {
-			t.updateState(last.AtMs) // so that the first Tick reports deadlines that passed after this message
+			// Rewind to the last message, so that the first Tick reports any deadline that has passed since.
+			t.updateState(last.AtMs)
 		}
 	}
 	if err == nil {
@@ -116,8 +118,8 @@ func Open(path string, incarnation uint64, now func() time.Time) (*Box, error) {
 	return b, nil
 }
 
-// applyRecord applies a record read from the file. r.Life is the incarnation; see [Open]. r.Moved is the
-// id of a thread whose state changed because time passed.
+// applyRecord applies a record read from the file. In the record, the field Life holds the
+// incarnation; see [Open]. The field Moved holds the id of a thread that changed at a deadline.
 func (b *Box) applyRecord(r *apiv1.MessageRecord) error {
 	b.cursor, b.incarnation = max(b.cursor, r.Cursor), max(b.incarnation, r.Life)
 	if t := b.threads[r.Moved]; t != nil {
@@ -215,8 +217,8 @@ func (b *Box) addMessage(stored *storedMessage) *thread {
 	return t
 }
 
-// changedByTime reports whether a thread has changed since its last message, for example because a hold has
-// ended.
+// hasChangedSinceLastMessage reports whether a thread has changed without a new message, for example
+// because a hold has expired.
 func (t *thread) changedByTime() bool {
 	return !slices.ContainsFunc(t.messages, func(k *storedMessage) bool { return k.cursor == t.cursor })
 }
@@ -230,7 +232,8 @@ func (t *thread) updateState(now int64) {
 		if t.state, t.endedAt = w.State, w.EndedAtMs; t.endedAt == 0 {
 			t.nextChange = w.OpenUntil()
 		}
-	} else if t.list[0].What != partner.AllowInAdvance { // an answer whose request may never arrive
+	} else if t.list[0].What != partner.AllowInAdvance {
+		// The thread has answers but no request. Let it expire, because the request may never arrive.
 		t.endedAt = t.list[0].AtMs
 	}
 	switch {

@@ -14,11 +14,10 @@ import (
 // Thread contains the messages about one hold, warning or acceptance. A hold stops the payout for a
 // purchase order. An acceptance approves a partner's hold requests in advance, up to a limit.
 type Thread struct {
-	About    string
+	About    string // id of the thread
 	Cursor   uint64 // sequence number of the thread's last change
 	Messages []partner.Message
-	// Waiting is true if the partner has not yet signed a receipt for this institution's last
-	// message.
+	// Waiting is true while this institution's last message awaits the partner's receipt.
 	Waiting bool
 }
 
@@ -97,15 +96,14 @@ func (b *Box) Changed() <-chan struct{} {
 	return b.changed
 }
 
-// Has reports whether a message is stored.
+// Has reports whether the message with the given hash is stored, with or without a receipt.
 func (b *Box) Has(hash Hash) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.byHash[hash] != nil
 }
 
-// IsStored reports whether k's message is stored. If k has a receipt, the stored copy must also
-// have one.
+// IsStored is like [Box.Has], but if k has a receipt, the stored copy must also have one.
 func (b *Box) IsStored(k *apiv1.KeptMessage) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -222,25 +220,25 @@ func (b *Box) Usage(from, institution string) (holds, warnings, bytes, total int
 
 // WaitingSince returns the time of the oldest unanswered hold request to the institution, and the time of the
 // institution's oldest undelivered message. Each is in Unix milliseconds, or zero if nothing is waiting.
-func (b *Box) WaitingSince(institution string) (asked, undelivered int64) {
+func (b *Box) WaitingSince(institution string) (oldestRequestMs, oldestUndeliveredMs int64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, t := range b.threads {
-		if first := t.list[0]; t.state == partner.Asked && first.To == institution && (asked == 0 || first.AtMs < asked) {
-			asked = first.AtMs
+		if first := t.list[0]; t.state == partner.Asked && first.To == institution && (oldestRequestMs == 0 || first.AtMs < oldestRequestMs) {
+			oldestRequestMs = first.AtMs
 		}
 	}
 	for _, stored := range b.undelivered {
-		if stored.message.From == institution && (undelivered == 0 || stored.message.AtMs < undelivered) {
-			undelivered = stored.message.AtMs
+		if stored.message.From == institution && (oldestUndeliveredMs == 0 || stored.message.AtMs < oldestUndeliveredMs) {
+			oldestUndeliveredMs = stored.message.AtMs
 		}
 	}
-	return asked, undelivered
+	return oldestRequestMs, oldestUndeliveredMs
 }
 
 // WasDamaged reports whether the file was damaged when it was opened. If so, messages may have been lost.
 func (b *Box) WasDamaged() bool { return b.isDamaged }
 
-// HasDroppedAcceptances reports whether [Open] has deleted acceptances. Open does so if the node's
+// HasDroppedAcceptances reports whether [Open] has dropped the acceptances. Open does so if the node's
 // data was old or damaged, because such data may contain acceptances that were later withdrawn.
 func (b *Box) HasDroppedAcceptances() bool { return b.hasDeletedAcceptances }

@@ -65,7 +65,7 @@ func (s *Service) automaticPermission(thread []partner.Message) *apiv1.PartnerMe
 	return m
 }
 
-// hasEarlierHold reports whether the partner has made another request about the same order, and
+// hasCompetingRequest reports whether the partner has made another request about the same order, and
 // that request is either unanswered or has led to money being held. An acceptance covers only one
 // request per order.
 func (s *Service) hasEarlierHold(hold *partner.HoldState) bool {

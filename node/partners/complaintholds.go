@@ -26,7 +26,7 @@ type Complaints interface {
 }
 
 // complaintWindow is how long the affected holds can still be found after a complaint ends. The
-// search needs the listing's token, and a false listing's token is destroyed after this time.
+// search needs the merchant's token (keyed hash), which a cleared listing keeps only this long.
 const complaintWindow = risk.ClearedTokenRetentionDays * 24 * time.Hour
 
 // complaintHolds contains this institution's hold requests that are affected by a complaint against
@@ -47,7 +47,8 @@ func hasRecentlyEndedListing(c *risk.Complaint, now int64) bool {
 	return c != nil && slices.Contains([]risk.ComplaintState{risk.Conceded, risk.Overturned, risk.Lapsed}, c.State) && now-c.StateSince() < complaintWindow.Milliseconds()
 }
 
-// endedMerchantListings returns the ended merchant listings in the case disputed by c.
+// endedMerchantListings returns the merchant listings that have ended. It considers the listing
+// that c disputes, and the others in its case. A case consists of the listings from one report.
 func (s *Service) endedMerchantListings(c *risk.Complaint) (listings []*risk.ListingDetail, err error) {
 	disputed, err := s.Listing(c.Listing)
 	if err != nil || disputed == nil {
@@ -127,7 +128,9 @@ func (s *Service) findComplaintHolds(ctx context.Context, c *risk.Complaint) (af
 		isOpen, isSameMerchant := h.EndedAtMs == 0 && !h.Withdrawn, partner.SameMerchant(merchants, h.MerchantTokens)
 		switch {
 		case !isOpen && !h.Withdrawn, hasLost && h.Code != affected.code:
-		case hasLost && isSameMerchant && h.Reference == "" && h.Longer == "": // no police or court order, and no request for an extension
+			// The hold ended without a withdrawal, or it concerns a different risk.
+		case hasLost && isSameMerchant && h.Reference == "" && h.Longer == "":
+			// There is no police or court order (Reference), and no request for an extension (Longer).
 			affected.conceded = append(affected.conceded, h)
 		case !isOpen:
 		case hasLost && isSameMerchant:

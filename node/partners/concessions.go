@@ -29,7 +29,7 @@ import (
 // call WithdrawConcededHolds.
 const turnLength = 3 * time.Second
 
-// complaintScan is the private state of followComplaints.
+// complaintScan is the private state of handleNewComplaints.
 type complaintScan struct {
 	size       uint64  // size of the ledger at the last scan
 	reporter   risk.ID // the institution's reporter id at the last scan
@@ -44,7 +44,7 @@ type successfulComplaint struct {
 	isHandled bool
 }
 
-// followComplaints handles the complaints that have ended a listing since the last call.
+// handleNewComplaints handles the complaints that have ended a listing since the last call.
 func (s *Service) followComplaints(ctx context.Context, scan *complaintScan) error {
 	hasOwnHolds, earliestAdded := s.schedule.pollOwnHolds(s.Now().UnixMilli())
 	reporter := s.ReporterID()
@@ -113,7 +113,8 @@ func (s *Service) WithdrawConcededHolds(ctx context.Context, req *apiv1.Withdraw
 }
 
 // handleComplaint creates inbox entries for the holds that a complaint affects. If this institution
-// lost the complaint, it first withdraws the conceded holds.
+// lost the complaint, it first withdraws the conceded holds. Staff must review a hold if it may
+// concern a different merchant, or if this institution did not lose the complaint.
 func (s *Service) handleComplaint(ctx context.Context, c *risk.Complaint) (complaintHolds, error) {
 	affected, err := s.findComplaintHolds(ctx, c)
 	if err != nil {
@@ -125,10 +126,7 @@ func (s *Service) handleComplaint(ctx context.Context, c *risk.Complaint) (compl
 			return affected, err
 		}
 	}
-	// If we crash here, the next start finds the withdrawn holds again, and creates the entries.
-	//
-	// Two sets of holds are left for staff to review. For toReview, this institution did not lose
-	// the complaint. The holds in merchantUnknown may concern a different merchant.
+	// A crash here loses no entries, because the next start finds the withdrawn holds again.
 	return affected, errors.Join(s.putComplaintEntry("holds_conceded", c, affected, affected.conceded), s.putComplaintEntry("holds_kept", c, affected, affected.kept),
 		s.putComplaintEntry("holds_unmatched", c, affected, affected.merchantUnknown), s.putComplaintEntry("holds_doubted", c, affected, affected.toReview))
 }

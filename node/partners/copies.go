@@ -32,10 +32,9 @@ type copyProgress struct {
 	mu        sync.Mutex
 	cursors   map[risk.ID]uint64
 	readToEnd map[risk.ID]bool // nodes whose messages have all been copied at least once
-	// changed maps each node to the ids of the holds and warnings copied from it. A colleague
-	// may have requested the same hold at this node, so they must be examined for duplicates. They
-	// are examined only after all of that node's messages have been read, because a later page may
-	// contain more messages about them.
+	// changed maps each node to the ids of the holds and warnings copied from it. A copied
+	// hold may duplicate one that a colleague requested here. The search for duplicates waits until
+	// all of the other node's messages have been read, because a later page may change the hold.
 	changed map[risk.ID][]string
 }
 
@@ -107,7 +106,7 @@ func (s *Service) copyMessagesFromOwnNodes(ctx context.Context) {
 	}
 }
 
-// copyAll copies new messages from the institution's other nodes. Normally it reads each partner's
+// copyFromSiblingsAndPartners copies new messages from the institution's other nodes. Normally it reads each partner's
 // nodes only once after startup. While a node of this institution is down, it reads them on every
 // call, because that node may be the only one that received some of the partners' messages.
 func (s *Service) copyAll(ctx context.Context) error {
@@ -134,6 +133,7 @@ func ignoreUnreachable(err error) error {
 	return err
 }
 
+// copyMessagesFromNodes copies new messages from the nodes that satisfy isWanted, in parallel.
 func (s *Service) copyFrom(ctx context.Context, isWanted func(*risk.NodeRecord) bool) error {
 	nodes, err := s.Nodes()
 	if err != nil {

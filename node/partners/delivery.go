@@ -54,7 +54,7 @@ func (attempts *failedAttempts) reasonFor(threadID, institution string) error {
 	return cmp.Or(attempts.byTarget[threadID].reason, attempts.byTarget[institution].reason)
 }
 
-// reasonForWaiting returns the reason why a partner has not yet received the last message about a
+// deliveryDelayReason returns the reason why a partner has not yet received the last message about a
 // hold or warning. It returns nil while the delivery is under way. At first, only the node that
 // signed the message knows the reason, because no other node has tried to deliver it.
 func (s *Service) reasonForWaiting(threadID, institution string, t messages.Thread) error {
@@ -103,7 +103,7 @@ type deliveryProgress struct {
 	allSentAt time.Time // when all waiting messages were last sent
 }
 
-// deliverWaiting sends the pending messages to each partner whose next attempt is due. It sends
+// deliverPending sends the pending messages to each partner whose next attempt is due. It sends
 // them in the background, so that an unresponsive partner does not delay the others.
 func (s *Service) deliverWaiting(ctx context.Context) error {
 	undelivered, last := s.messageStore.UndeliveredSince(s.Institution(), s.sent.cursor)
@@ -253,7 +253,7 @@ func (s *Service) deliverBatch(ctx context.Context, to apiv1.PartnerNodesClient,
 	return noRoomErr, errors.Join(err, s.updateInboxEntries(changedThreads))
 }
 
-// currentSignature returns one of this institution's messages with a signature that a partner can
+// signAgainIfNeeded returns one of this institution's messages with a signature that a partner can
 // verify. If the node that signed the message has left the network or changed its key, this node
 // signs the message again.
 func (s *Service) currentSignature(signed *apiv1.SignedMessage) (*apiv1.SignedMessage, error) {

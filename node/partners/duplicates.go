@@ -18,9 +18,9 @@ import (
 // request, or if someone asks again at another node because the first node has stopped. The nodes
 // find duplicates when they copy messages from each other, and withdraw all but the oldest request.
 //
-// If the partner already holds money for one request, it will not hold more for a duplicate. Such
-// duplicates are harmless, so nodes do not withdraw them after copying. However, if the API call
-// that created a duplicate is still running, that call withdraws the duplicate before returning.
+// Once the partner holds money for one request, a duplicate is harmless, because the partner will
+// not hold more for it. Such a duplicate is withdrawn only if the API call that created it notices
+// it before returning.
 
 // isSameRequest reports whether two messages ask for the same hold.
 func isSameRequest(a, b *apiv1.PartnerMessage) bool {
@@ -37,6 +37,7 @@ func (s *Service) findSameRequests(m *apiv1.PartnerMessage) (openRequests []*par
 		}
 	}
 	slices.SortFunc(openRequests, func(a, b *partner.HoldState) int {
+		// min(Held, 1) is 1 if any money is held, and 0 otherwise.
 		return cmp.Or(cmp.Compare(min(b.Held, 1), min(a.Held, 1)), cmp.Compare(a.AskedAtMs, b.AskedAtMs), cmp.Compare(a.Id, b.Id))
 	})
 	return openRequests
@@ -71,7 +72,7 @@ func (s *Service) validateNoOpenRequest(m *apiv1.PartnerMessage) error {
 	return nil
 }
 
-// keepOneRequest withdraws the request m if a colleague's request takes precedence, and returns the
+// resolveConcurrentRequests withdraws the request m if a colleague's request takes precedence, and returns the
 // hold that remains.
 func (s *Service) keepOneRequest(m *apiv1.PartnerMessage) (*apiv1.Hold, error) {
 	s.addLock.Lock()

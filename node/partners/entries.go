@@ -54,7 +54,7 @@ func (s *Service) updateInboxEntries(changedThreads []string) error {
 	return errors.Join(errs...)
 }
 
-// updateHoldEntries updates the inbox entries about a single hold, as opposed to those about its
+// updateHoldEntryAndReminder updates the inbox entries about a single hold, as opposed to those about its
 // group.
 func (s *Service) updateHoldEntries(t messages.Thread, h *partner.HoldState) error {
 	hold := s.viewHold(t)
@@ -118,7 +118,8 @@ func entryDeadline(hold *apiv1.Hold, kind string) int64 {
 }
 
 // updateHoldEntry updates a hold's inbox entry, and closes the entry as soon as nobody has to act.
-// A hold in a group has an entry of its own only if a node running an older release created it.
+// For a hold that uses its group's entries, no entry is created, but an existing one is updated.
+// Older releases created such entries.
 func (s *Service) updateHoldEntry(hold *apiv1.Hold, waitsForPerson bool) error {
 	id, kind := "hold-"+hold.Id, holdEntryKind(hold, waitsForPerson)
 	if endedLongAgo(hold, s.Now().UnixMilli()) && s.Inbox.Get(id) == nil {
@@ -146,8 +147,8 @@ func (s *Service) updateHoldEntry(hold *apiv1.Hold, waitsForPerson bool) error {
 }
 
 // updateMistakenRequestEntries maintains one inbox entry for each partner that has requested holds
-// by mistake. NotTheirs counts these requests: the order does not exist, or the payer is not the
-// partner's customer.
+// by mistake. A request is mistaken if the order does not exist, or if the payer is not the
+// partner's customer. The number of such requests is in the field NotTheirs.
 func (s *Service) updateMistakenRequestEntries() error {
 	var errs []error
 	for name := range s.partnersToRecount.Range {

@@ -13,7 +13,7 @@ import (
 // A hold stops the payout for a purchase order. Holds that were requested together for one merchant
 // form a group, and share their inbox entries.
 
-// isInGroupEntry reports whether a hold is covered by the inbox entries of its group. A hold gets
+// usesGroupEntries reports whether a hold is covered by the inbox entries of its group. A hold gets
 // separate entries once the police or a court request an extension. h.Longer is the state of that
 // request, and is empty if there is none.
 func isInGroupEntry(h *apiv1.Hold) bool { return h.Group != "" && h.Longer == "" }
@@ -29,12 +29,12 @@ func (s *Service) updateGroupEntries(group string) error {
 	holds := selectHolds(allHolds, isInGroupEntry)
 	kind, relevantHolds := groupEntryKind(holds)
 	id, now := "holds-"+group, s.Now().UnixMilli()
-	endingErr := s.updateExpiryReminder(group, holds, len(allHolds))
+	reminderErr := s.updateExpiryReminder(group, holds, len(allHolds))
 	isOld := !slices.ContainsFunc(relevantHolds, func(h *apiv1.Hold) bool { return !endedLongAgo(h, now) })
 	if s.Inbox.Get(id) == nil && (kind == "" || isOld) {
-		return endingErr
+		return reminderErr
 	}
-	return errors.Join(endingErr, s.Inbox.Put(id, func(e *apiv1.InboxEntry) bool {
+	return errors.Join(reminderErr, s.Inbox.Put(id, func(e *apiv1.InboxEntry) bool {
 		if kind == "" {
 			e.State, e.DueMs = inbox.StateDone, 0
 			e.Outcome, e.Reason = commonState(holds)
@@ -69,6 +69,7 @@ func groupEntryKind(holds []*apiv1.Hold) (kind string, relevantHolds []*apiv1.Ho
 		return "", nil
 	}
 	isHeld := func(h *apiv1.Hold) bool { return h.Held != 0 && h.EndedAtMs == 0 }
+	// The first step that matches any hold decides. An empty kind means that it is too early to notify.
 	for _, step := range []struct {
 		kind    string
 		matches func(*apiv1.Hold) bool
@@ -104,7 +105,7 @@ func commonState(holds []*apiv1.Hold) (state, reason string) {
 	return state, reason
 }
 
-// describeHolds fills in an entry about a single hold or part of a group. groupSize is the size of
+// fillEntryFromHolds fills in an entry about a single hold or part of a group. groupSize is the size of
 // the whole group.
 func describeHolds(e *apiv1.InboxEntry, kind string, holds []*apiv1.Hold, groupSize int) {
 	first := holds[0]

@@ -61,7 +61,7 @@ func (s *Service) AnswerHold(ctx context.Context, req *apiv1.AnswerHoldRequest) 
 	if !slices.Contains([]string{partner.Allow, partner.Held, partner.Refused, partner.Released, partner.Returned}, req.Answer) {
 		return nil, status.Errorf(codes.InvalidArgument, "answer: %q must be allow, held, refused, released or returned", req.Answer)
 	}
-	// req.Said is the number of messages about the hold that the caller has seen.
+	// The field Said counts the messages about the hold that the caller has seen.
 	return s.addToHold(ctx, req.Id, req.Said, &apiv1.PartnerMessage{What: req.Answer, Amount: req.Amount, PaidBy: req.PaidBy, OrderAmount: req.OrderAmount, UntilMs: req.UntilMs, Reason: req.Reason, Words: req.Words})
 }
 
@@ -103,6 +103,7 @@ func (s *Service) addUnlessRepeated(ctx context.Context, id string, seenMessages
 	if message.What == partner.Held && message.UntilMs == 0 {
 		message.UntilMs = hold.DefaultEnd(message.AtMs)
 	}
+	// A return to the payer is late if the hold has already ended in the merchant's favor.
 	message.Late = message.What == partner.Returned && partner.WentToMerchant(&hold.Hold)
 	maskFreeText(message) // before any comparison, because stored messages are masked
 	if isRepeated(hold, t.Messages, message) {
@@ -297,7 +298,7 @@ func (s *Service) viewHold(t messages.Thread) *apiv1.Hold {
 	h := partner.HoldOf(t.Messages, s.Now().UnixMilli()).ViewFor(s.Institution())
 	h.Cursor, h.Delivered, h.Said = s.cursorFor(t.Cursor), !t.Waiting, uint32(len(t.Messages))
 	if h.Received && h.Group != "" && h.Held == 0 && s.wasHeldBefore(t.Messages[0].PartnerMessage) {
-		h.Group = ""
+		h.Group = "" // a repeated hold on an order must be answered separately from its group
 	}
 	if reason := s.reasonForWaiting(h.Id, h.Partner, t); reason != nil {
 		h.Waits, h.WaitsInChinese = reason.Error(), bilingual.Chinese(reason)
@@ -377,7 +378,7 @@ func (s *Service) listHolds(req *apiv1.ListHoldsRequest, complaintHoldIDs map[st
 	return response
 }
 
-// threads returns the threads that changed after cursor. A thread consists of all messages about
+// threadsFromCursor returns the threads that changed after cursor. A thread consists of all messages about
 // one hold or warning. If newestFirst is set, it instead returns the threads that changed before
 // cursor, newest first.
 func (s *Service) threads(cursor uint64, newestFirst bool, isWanted func(first *apiv1.PartnerMessage) bool) []messages.Thread {

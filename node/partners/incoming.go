@@ -34,7 +34,7 @@ type tryLaterError struct{ error }
 
 func tryLater(format string, args ...any) error { return tryLaterError{fmt.Errorf(format, args...)} }
 
-// delivery is the state of one DeliverMessages call from a partner's node.
+// incomingDelivery is the state of one DeliverMessages call from a partner's node.
 type delivery struct {
 	*Service
 	from                          string
@@ -113,9 +113,9 @@ func (d *delivery) accept(signed *apiv1.SignedMessage) (*apiv1.PartnerMessage, *
 	return message, receipt, err
 }
 
-// validateStorable returns an error if m cannot be stored. A partner may open new holds and
-// warnings only while it uses fewer bytes than the store has free. This always leaves some space
-// for other partners.
+// validateStorable returns an error if m cannot be stored. Once a partner's messages take up as
+// much space as remains free, the partner cannot open new holds or warnings. This always leaves some
+// space for other partners.
 func (d *delivery) validateStorable(m *apiv1.PartnerMessage) error {
 	now, storedMessages := d.Now().UnixMilli(), d.messageStore.Thread(m.About, d.Institution()).Messages
 	switch {
@@ -166,7 +166,7 @@ func (d *delivery) verify(signed *apiv1.SignedMessage) (*apiv1.PartnerMessage, e
 	return m, nil
 }
 
-// openMessage reads a message, and verifies its signature with the signer's node record. If the
+// decodeAndVerify reads a message, and verifies its signature with the signer's node record. If the
 // signer has no record, it returns only the message, without verifying the signature.
 func (s *Service) openMessage(signed *apiv1.SignedMessage) (*apiv1.PartnerMessage, *risk.NodeRecord, error) {
 	m, err := partner.Read(signed.GetMessage())

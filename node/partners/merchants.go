@@ -18,7 +18,7 @@ import (
 // A hold request asks a partner to stop the payout for an order. The request includes the order's
 // merchant, if known.
 
-// Answers provides the institution's stored answers to checks. Package answers implements it.
+// Answers provides the institution's stored answers to payment checks. Package answers implements it.
 type Answers interface {
 	AnswersAbout(ctx context.Context, siblings []*risk.NodeRecord, transactions []string) ([][]*apiv1.Decision, error)
 	NewestDecisionsAbout(ctx context.Context, siblings []*risk.NodeRecord, subject *apiv1.Subject) ([]*apiv1.Decision, error)
@@ -90,7 +90,7 @@ func (s *Service) reachableSiblings() ([]*risk.NodeRecord, error) {
 	return slices.DeleteFunc(siblings, func(n *risk.NodeRecord) bool { return !s.failures.nextAttempt(n.Node.String()).IsZero() }), err
 }
 
-// addOtherEpochs adds the tokens (keyed hashes) that a merchant has under other token keys. A token
+// addTokensUnderOtherKeys adds the tokens (keyed hashes) that a merchant has under other token keys. A token
 // cannot be converted from one key to another. However, checks and holds made while two keys were
 // in use contain both tokens, which shows that the tokens belong together.
 func (s *Service) addOtherEpochs(ctx context.Context, merchant []*apiv1.AskedToken, holds []*apiv1.Hold) ([]*apiv1.AskedToken, error) {

@@ -32,13 +32,13 @@ func (s *Service) ListPartners(_ context.Context, req *apiv1.ListPartnersRequest
 	return &apiv1.ListPartnersResponse{Partners: s.partnerRecords(names, "")}, nil
 }
 
-// partnerRecord returns the record of one partner. The record contains the partner's acceptances,
+// partnerSummary returns the summary of one partner. It contains the partner's acceptances,
 // and the results of the holds and warnings exchanged with the partner.
 func (s *Service) partnerRecord(name string) *apiv1.Partner {
 	return s.partnerRecords([]string{name}, name)[0]
 }
 
-// partnerRecords returns a record for each partner that appears in names or in a stored message.
+// partnerSummaries returns a summary for each partner that appears in names or in a stored message.
 // If onlyPartner is not empty, only that partner's messages are read.
 func (s *Service) partnerRecords(names []string, onlyPartner string) []*apiv1.Partner {
 	byName := map[string]*apiv1.Partner{}

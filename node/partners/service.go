@@ -1,8 +1,8 @@
 // Package partners exchanges holds and warnings with other institutions. A hold stops the payout
 // for a purchase order at a partner's request. A warning flags orders that look fraudulent.
-// Messages are signed with the node's log key, because the ledger links that key to the
-// institution's name. The keys that sign blacklist reports are unsuitable, because reporters must
-// remain pseudonymous.
+// A node signs messages with its log key, which also signs its ledger checkpoints. The ledger links
+// that key to the institution's name. The keys that sign blacklist reports are unsuitable, because
+// reporters must remain pseudonymous.
 //
 // - service.go: signs and stores the institution's messages
 // - holds.go, warnings.go: the API for the institution's staff and programs
@@ -343,7 +343,8 @@ func (s *Service) findNode(node string) (*risk.NodeRecord, error) {
 	return nil, nil
 }
 
-// withStatus adds a status code to an error of package partner.
+// partnerErrorToStatus adds a status code to an error of package partner. An error about the
+// field id means that the state of the hold or warning forbids the request.
 func withStatus(err error) error {
 	if strings.HasPrefix(err.Error(), "id: ") {
 		return wire.Refuse(codes.FailedPrecondition, err)

@@ -109,8 +109,7 @@ type SignedLedger struct {
 // IsCosigned reports whether another institution has signed the checkpoint.
 func (l *SignedLedger) IsCosigned() bool { return len(l.Cosigners) > 0 }
 
-// Open verifies that node signed the checkpoint, and collects the valid cosignatures of other
-// institutions.
+// Open is like [OpenSigned], but also collects the valid cosignatures of other institutions.
 func Open(note []byte, ledgerName string, nodes []*risk.NodeRecord, node *risk.NodeRecord) (*SignedLedger, error) {
 	head, err := OpenSigned(note, ledgerName, node)
 	if err != nil {
@@ -182,7 +181,7 @@ func (l *SignedLedger) Hashes(ctx context.Context) ledger.HashReader {
 func (l *SignedLedger) Leaf(ctx context.Context, index uint64) (*risk.Leaf, error) {
 	first := index / ledger.TileWidth * ledger.TileWidth
 	t := ledger.Tile{Level: ledger.Entries, Index: index / ledger.TileWidth, Width: int(min(ledger.TileWidth, l.Size-first))}
-	data, err := l.fetch(ctx, t.Path(), ledger.TileWidth*(2+ledger.MaxEntry))
+	data, err := l.fetch(ctx, t.Path(), ledger.TileWidth*(2+ledger.MaxEntry)) // each entry has a 2-byte length prefix
 	if err != nil {
 		return nil, err
 	}
@@ -200,7 +199,7 @@ func (l *SignedLedger) Leaf(ctx context.Context, index uint64) (*risk.Leaf, erro
 	return nil, fmt.Errorf("%s: leaf %d does not match the node's checkpoint", l.Node.Name, index)
 }
 
-// OpenSigned parses a checkpoint and verifies that node signed it.
+// OpenSigned parses a checkpoint and verifies that node signed it. It ignores cosignatures.
 func OpenSigned(note []byte, ledgerName string, node *risk.NodeRecord) (ledger.Checkpoint, error) {
 	verifier, err := ledger.NewVerifier(ledgerName, node.LogKey.Bytes[:])
 	if err != nil {

@@ -46,10 +46,12 @@ type Service struct {
 }
 
 // New returns a Service.
-func New(e *env.Env, state State, checker *check.Checker, acquirerCodes *serving.Permits, checks Checks) *Service {
-	return &Service{Env: e, state: state, checker: checker, acquirerCodes: acquirerCodes, checks: checks}
+func New(e *env.Env, state State, checker *check.Checker, acquirerPermits *serving.Permits, listingAdviser Checks) *Service {
+	return &Service{Env: e, state: state, checker: checker, acquirerCodes: acquirerPermits, checks: listingAdviser}
 }
 
+// currentTime returns the time in Unix ms. It is never before the ledger's time, even if this
+// node's clock is slow.
 func (s *Service) currentTime() int64 { return max(s.Now().UnixMilli(), s.checker.Load().Time) }
 
 // ListPermits returns the products and the permits to use them.

@@ -42,8 +42,8 @@ func (s *Service) ListChanges(req *apiv1.ListChangesRequest, stream grpc.ServerS
 		return env.InternalError(err)
 	}
 	reader.reputationAfterUndo = reader.reputation
-	// req.Again also asks which of these listings were re-reported later, so continue to the end of
-	// the ledger.
+	// If req.Again is set, the caller also wants to know which of these listings were reported again
+	// later. That requires reading to the end of the ledger.
 	if req.Again {
 		to = max(to, s.store.Head().Size)
 	}
@@ -75,7 +75,7 @@ type changeReader struct {
 	req          *apiv1.ListChangesRequest
 	reporter     risk.ID
 	hub          risk.ID
-	sources      []risk.Origin      // source lists of the reporter's first changes in the range
+	sources      []risk.Origin      // where the listings in the reporter's first command came from
 	skippedCount uint64             // changes skipped because of req.OneSource
 	authorByLeaf map[uint64]risk.ID // cache for endCause
 	undoPreview
@@ -99,22 +99,22 @@ func (reader *changeReader) findRange(stream grpc.ServerStream) (from, to uint64
 			return 0, 0, env.InternalError(err)
 		}
 	}
-	if firstLeaf := reader.store.LedgerFrom(); from < firstLeaf {
-		return 0, 0, status.Errorf(codes.Unavailable, "from: this node is still fetching the ledger entries before entry %d; retry later or use another node", firstLeaf)
+	if firstStoredLeaf := reader.store.LedgerFrom(); from < firstStoredLeaf {
+		return 0, 0, status.Errorf(codes.Unavailable, "from: this node is still fetching the ledger entries before entry %d; retry later or use another node", firstStoredLeaf)
 	}
 	return from, to, nil
 }
 
 // firstLeafSince returns the first leaf written at or after req.SinceMs.
 func (reader *changeReader) firstLeafSince(to uint64) (uint64, error) {
-	firstLeaf := reader.store.LedgerFrom()
+	firstStoredLeaf := reader.store.LedgerFrom()
 	var readErr error
 	isInPeriod := func(leaf uint64) bool {
 		decoded, err := reader.readLeaf(leaf)
 		readErr = cmp.Or(readErr, err)
 		return err != nil || decoded.At >= reader.req.SinceMs
 	}
-	from := firstLeaf + uint64(sort.Search(int(to-firstLeaf), func(i int) bool { return isInPeriod(firstLeaf + uint64(i)) }))
+	from := firstStoredLeaf + uint64(sort.Search(int(to-firstStoredLeaf), func(i int) bool { return isInPeriod(firstStoredLeaf + uint64(i)) }))
 	return from, readErr
 }
 
@@ -235,15 +235,15 @@ func sourceAndCode(command *risk.Command, id risk.ListingID, change risk.Status,
 	return command.Items[i].Origin, command.Items[i].Code
 }
 
-// describeState fills in a listing's current state, the leaf that holds its current content, and
-// its case. A case is a group of listings created by one report.
+// describeState fills in a listing's current state, its case and WordsLeaf. A case is a group of
+// listings created by one report. WordsLeaf is the leaf that holds the listing's current content.
 func (reader *changeReader) describeState(change *apiv1.ListingChange, listing *risk.Listing) error {
 	now := max(reader.Now().UnixMilli(), reader.checker.Load().Time)
 	state, contentItem := listing.StateAt(now), listing.Rev
 	if item := listing.ContentItem(); item != (risk.ItemID{}) {
 		contentItem = item
 	}
-	change.State, change.WordsLeaf = state.String(), contentItem.Leaf // WordsLeaf is the leaf with the current content
+	change.State, change.WordsLeaf = state.String(), contentItem.Leaf
 	if listing.Case != nil && len(listing.Case.Members) > 0 {
 		change.CaseId = listing.Case.ID().String()
 	}
@@ -259,7 +259,9 @@ func (reader *changeReader) describeState(change *apiv1.ListingChange, listing *
 // command that lifted it. listing.Cause points to that command.
 func (reader *changeReader) endCause(listing *risk.Listing, state risk.ListingState) (string, error) {
 	switch {
-	case listing.Dispute.Freed || listing.Dispute.Ends != 0 && listing.Item.Expiry == listing.Dispute.Ends: // Freed: a complaint ended the listing
+	// Freed means that a complaint ended the listing. Ends is the time at which the listing expires
+	// if its reporter does not answer a complaint.
+	case listing.Dispute.Freed || listing.Dispute.Ends != 0 && listing.Item.Expiry == listing.Dispute.Ends:
 		return "complaint", nil
 	case state == risk.Undone, state == risk.LiftedError && listing.Cause == risk.ItemID{}: // an ordinary lift would have set Cause
 		return "undo", nil

@@ -130,7 +130,7 @@ type pageBuilder struct {
 	now      int64
 	maxReads int
 
-	resp           apiv1.FindListingsResponse
+	resp           apiv1.FindListingsResponse // resp.Read counts the reads toward maxReads
 	size           int
 	weighedSubject store.Key   // the subject for which weight was computed
 	weight         risk.Weight // combined weight of weighedSubject's listings

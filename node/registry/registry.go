@@ -107,7 +107,7 @@ func (s *Service) Listings(ctx context.Context, req *apiv1.ListingsRequest) (*ap
 		if len(wantedToken.Token) != len(risk.Token{}) {
 			return nil, status.Error(codes.InvalidArgument, "tokens: each token must be 16 bytes long")
 		}
-		// Read the token's listings, including ended ones.
+		// StandingAt returns the token's listings, including ended ones.
 		records, _, err := reader.StandingAt(view.Version, kind, risk.Token(wantedToken.Token), now)
 		if err != nil {
 			return nil, env.InternalError(err)
@@ -216,8 +216,8 @@ func (s *Service) RuleSets(context.Context, *apiv1.RuleSetsRequest) (*apiv1.Rule
 	if err != nil {
 		return nil, env.InternalError(err)
 	}
-	// TookBack is the version that was rolled back in favor of the active set, or zero. MayStop
-	// limits the additional payments, per million, that a set may stop compared with its predecessor.
+	// The field TookBack is the version that was rolled back in favor of the active set, or zero.
+	// A set may stop more payments than its predecessor, but only up to MayStop more per million.
 	response := &apiv1.RuleSetsResponse{Active: head.Active, Running: s.checker.Load().ProgramVersion, ActiveSinceMs: activation.Since, TookBack: activation.TookBack, MayStop: staged.ActiveStopLimit}
 	if staged.Version != 0 {
 		response.Staged = &apiv1.StagedRules{Version: staged.Version, Stage: staged.Stage.String(), MayStop: staged.StopLimitPPM, SinceMs: staged.Since, Institutions: staged.Institutions}
@@ -261,7 +261,7 @@ func (s *Service) Policy(context.Context, *apiv1.PolicyRequest) (*apiv1.PolicyRe
 	return response, nil
 }
 
-// Lives returns the maximum lifetime of a listing for each risk code.
+// Lives returns the maximum listing lifetimes, one for each risk code.
 func (s *Service) Lives(context.Context, *apiv1.LivesRequest) (*apiv1.LivesResponse, error) {
 	lifetimes, err := s.store.MaxLifetimes()
 	if err != nil {

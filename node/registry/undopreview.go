@@ -49,8 +49,8 @@ func (reader *changeReader) readExtension(index uint64, leaf *risk.Leaf, extend 
 	return msg, nil
 }
 
-// recordForUndo adds a listing to olderListings if it predates the range. Otherwise it updates
-// reputationAfterUndo as if the listing were undone.
+// addToUndoPreview accounts for one changed listing. A listing that predates the range goes into
+// olderListings. Undoing a newer listing may affect the reporter's reputation.
 func (reader *changeReader) recordForUndo(change *apiv1.ListingChange, listing *risk.Listing) {
 	switch isFirstOfCase := listing.Case == nil || len(listing.Case.Members) == 0 || listing.Case.ID() == listing.ID; {
 	case listing.ID.Leaf < reader.from:

@@ -27,7 +27,7 @@ const (
 	alarmInterval       = 24 * time.Hour
 )
 
-// Keeper monitors and reloads a node's certificate.
+// Keeper keeps a node's TLS certificate up to date by reloading it when its files change.
 type Keeper struct {
 	*env.Env
 	creds *identity.Credentials

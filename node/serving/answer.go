@@ -71,11 +71,12 @@ func (s *Service) answer(ctx context.Context, scratch *checkScratch, request []b
 		} else if err != nil {
 			return status.Error(codes.InvalidArgument, err.Error())
 		}
-		// Listings are looked up by tokens, which are keyed hashes of identifiers. An IP address or
-		// a domain needs one token for each scope in use (a prefix length or a parent domain
-		// level). A listing that arrived during the check may have introduced a key or a scope.
-		// s.keys is updated before s.checker, so any such change is visible by now. Fail if a key is
-		// missing, and retry if the scopes changed.
+		// The check may have missed a listing that arrived meanwhile and uses a new key or scope.
+		// Fail if a key is missing, and retry if the scopes changed. s.keys is updated before
+		// s.checker, so any such change is visible by now.
+		//
+		// A key turns identifiers into tokens, by which listings are looked up. A scope is an IP
+		// prefix length or a parent domain level, and each scope needs its own token.
 		if err := s.keys.Err(); err != nil {
 			return status.Error(codes.Unavailable, err.Error())
 		}
@@ -89,7 +90,7 @@ func (s *Service) answer(ctx context.Context, scratch *checkScratch, request []b
 		scratch.unrecorded++
 	}
 	response.fill(&scratch.verdict, scratch.query.Foreign != nil)
-	response.message.Unenforced = s.config.Stage.IsAdvisoryOnly()
+	response.message.Unenforced = s.config.Stage.IsAdvisoryOnly() // for example, the institution is not live yet
 	if foreign := scratch.query.Foreign; foreign != nil {
 		response.message.OtherInstitution = foreignMessage(s.config.Institution, foreign)
 	}
@@ -112,7 +113,7 @@ func (s *Service) fillQuery(scratch *checkScratch, keys *KeyState) error {
 	q.Subjects, q.Notes, scratch.tokens = q.Subjects[:0], q.Notes[:0], scratch.tokens[:0]
 	q.Institution = scratch.caller.Institution
 	if q.Foreign = nil; !scratch.isServedCaller {
-		q.Foreign = &scratch.foreign
+		q.Foreign = &scratch.foreign // the caller is a client of another institution
 	}
 	var unread unreadableSubjects
 	for i := range decoded.subjects {

@@ -30,7 +30,8 @@ func (c *ResponseCodes) codeFor(advice risk.Advice, unenforced bool) string {
 // because those institutions store them at their own nodes.
 func (s *Service) recordDecision(scratch *checkScratch, response *reply) {
 	message, advice := &response.message, scratch.verdict.Advice
-	message.BrakedRules = scratch.verdict.BrakedRules // rules that were reverted for stopping too many payments
+	// A rule is "braked" if the node has reverted it for stopping too many payments.
+	message.BrakedRules = scratch.verdict.BrakedRules
 	message.ResponseCode = s.config.ResponseCodes.codeFor(advice, message.Unenforced)
 	if s.config.Decisions == nil || !scratch.isServedCaller || !s.config.Decisions.IsEnabled() {
 		return

@@ -33,9 +33,9 @@ func NewHistorical(ctx context.Context, st *store.Store, keys []TokenKey, asOf t
 	config := Config{Now: func() time.Time { return asOf }, Keys: NewKeys(keys, nil), Stage: &AnswerUsage{}, Metrics: NewMetrics(prometheus.NewRegistry()),
 		MaySendRaw: func(identity.Identity) error { return nil }, Record: func(*identity.Identity, *check.Query, *risk.Verdict) bool { return false }}
 	var err error
-	acceptAll := func(string, string) bool { return true } // accept any institution's custom field values
-	// check.Config.Nobody is the callback that detects placeholder values, such as "unknown".
-	if config.Checker, err = check.New(check.Config{Now: config.Now, Known: acceptAll, Nobody: config.Keys.NonIdentifyingNote, Products: config.Keys.Products}); err != nil {
+	isKnownValue := func(string, string) bool { return true } // accept any institution's custom field values
+	// The callback Nobody detects values that identify nobody, such as "unknown".
+	if config.Checker, err = check.New(check.Config{Now: config.Now, Known: isKnownValue, Nobody: config.Keys.NonIdentifyingNote, Products: config.Keys.Products}); err != nil {
 		return nil, err
 	}
 	if err := config.Keys.Refresh(st); err != nil {
@@ -81,9 +81,9 @@ func (h *Historical) AnswerAs(institution string) error {
 	return nil
 }
 
-// BrakeRules reverts the given rules to their versions in the previous rule set. A live node does
-// this automatically if a new rule stops too many payments. An id may have the form RULE@VERSION,
-// where VERSION is the rule set to revert to.
+// BrakeRules reverts the given rules to their versions in the previous rule set. A live node
+// "brakes" a new rule in this way if the rule stops too many payments. An id may have the form
+// RULE@VERSION, where VERSION is the rule set to revert to.
 func (h *Historical) BrakeRules(ruleIDs []string) error {
 	program := h.checks.checker.Load().Program
 	if len(ruleIDs) == 0 || program == nil {

@@ -38,7 +38,7 @@ func (k *Keys) Keyring(st *store.Store, isOwn bool) (*apiv1.KeyringResponse, err
 	return keyring, nil
 }
 
-// completeKeyring adapts a keyring to its client. A client of this node's institution also gets the scopes
+// adaptKeyringToClient adapts a keyring to its client. A client of this node's institution also gets the scopes
 // that only the institution's local overrides use. The upper bits of the keyring's ScopesVersion count
 // those scopes. For other clients, these bits are cleared.
 func (s *KeyState) completeKeyring(isOwn bool, keyring *apiv1.KeyringResponse) {

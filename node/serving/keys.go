@@ -37,7 +37,7 @@ type Keys struct {
 type KeyState struct {
 	Ring          *token.Keyring
 	Scopes        token.ScopesInUse
-	ScopesVersion uint64 // see risk.Scopes and ownScopesShift; at least 1
+	ScopesVersion uint64 // see risk.Scopes and overrideScopesShift; at least 1
 
 	keys                 []TokenKey
 	codes                *token.Codes // built from directory; nil if directory is empty
@@ -46,19 +46,19 @@ type KeyState struct {
 	nonIdentifyingTokens *nonIdentifyingTokens // tokens of values such as "unknown"
 }
 
-// KeyState.ScopesVersion combines two numbers. The lower ownScopesShift bits hold the ledger size
+// KeyState.ScopesVersion combines two numbers. The lower overrideScopesShift bits hold the ledger size
 // at the last change of the network's scopes, keys or institution codes. The upper bits count the
 // scopes that the institution's local overrides (exceptions) have ever used. The version stays
 // below 2^53, so that clients in any language can represent it.
 const ownScopesShift = 44
 
-// NewKeys returns a Keys for the node's token keys. Call Refresh before using it. ownScopes, which
+// NewKeys returns a Keys for the node's token keys. Call Refresh before using it. overrideScopes, which
 // may be nil, returns the scopes that the institution's local overrides have ever used.
-func NewKeys(secrets []TokenKey, ownScopes func() []risk.Scope) *Keys {
-	if ownScopes == nil {
-		ownScopes = func() []risk.Scope { return nil }
+func NewKeys(secrets []TokenKey, overrideScopes func() []risk.Scope) *Keys {
+	if overrideScopes == nil {
+		overrideScopes = func() []risk.Scope { return nil }
 	}
-	return &Keys{secrets: secrets, ownScopes: ownScopes}
+	return &Keys{secrets: secrets, ownScopes: overrideScopes}
 }
 
 // Secrets returns the token keys of the node.
@@ -170,15 +170,15 @@ func (s *KeyState) loadCodes(st *store.Store, previous *KeyState) error {
 	return nil
 }
 
-func (s *KeyState) addOwnScopes(ownScopes []risk.Scope) {
-	for _, scope := range ownScopes {
+func (s *KeyState) addOwnScopes(overrideScopes []risk.Scope) {
+	for _, scope := range overrideScopes {
 		s.Scopes.Set(scope)
 	}
-	s.ownScopes = ownScopes
-	s.ScopesVersion |= uint64(len(ownScopes)) << ownScopesShift
+	s.ownScopes = overrideScopes
+	s.ScopesVersion |= uint64(len(overrideScopes)) << ownScopesShift
 }
 
-// covers reports whether tokens computed at the given ScopesVersion cover all scopes in use. isOwn
+// coversAllScopes reports whether tokens computed at the given ScopesVersion cover all scopes in use. isOwn
 // is true if the caller belongs to the institution that runs this node. The tokens of other callers
 // need not cover the scopes of that institution's local overrides.
 func (s *KeyState) covers(version uint64, isOwn bool) bool {

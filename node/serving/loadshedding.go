@@ -56,7 +56,7 @@ const (
 	// To save that memory, a call whose deadline is more than maxTimeLeftForEarlyRefusal away is
 	// refused later, when it is dequeued.
 	maxTimeLeftForEarlyRefusal = 5 * time.Second
-	// callerCheckInterval is the number of checks in a batch between tests for cancellation.
+	// cancellationPollInterval is the number of checks in a batch between tests for cancellation.
 	callerCheckInterval = 8
 )
 

@@ -49,7 +49,7 @@ func (s *Service) decodeRequest(req *decodedRequest, request []byte) error {
 // validatePayment refuses implausible values, such as an unknown currency or a time in seconds.
 // Rules would silently fail to match such values, and let the payment pass.
 func (s *Service) validatePayment(req *decodedRequest) error {
-	p, customWords := &req.payment, &s.config.Words
+	p, customCodes := &req.payment, &s.config.Words
 	if p.Time != 0 {
 		if err := s.validateTime(p.Time); err != nil {
 			return err
@@ -59,13 +59,13 @@ func (s *Service) validatePayment(req *decodedRequest) error {
 		return nil
 	}
 	switch {
-	case !isKnownCode(p.Currency, risk.Currencies, customWords.Currency):
+	case !isKnownCode(p.Currency, risk.Currencies, customCodes.Currency):
 		return newFieldError("payment.currency", "币种 %q 不在 ISO 4217 中，请填写标准代码（如 CNY），或在 node.yaml 的 words.currency 中登记",
 			"%q is not an ISO 4217 currency code; use a standard code, or add this value to words.currency in node.yaml", p.Currency)
-	case !isKnownCode(p.Country, risk.Countries, customWords.Country):
+	case !isKnownCode(p.Country, risk.Countries, customCodes.Country):
 		return newFieldError("payment.country", "国家或地区 %q 不在 ISO 3166 中，请填写标准代码（如 CN），或在 node.yaml 的 words.country 中登记",
 			"%q is not an ISO 3166 country code; use a standard code, or add this value to words.country in node.yaml", p.Country)
-	case !isKnownCode(p.PayerCountry, risk.Countries, customWords.Country):
+	case !isKnownCode(p.PayerCountry, risk.Countries, customCodes.Country):
 		return newFieldError("payment.payer_country", "付款方国家或地区 %q 不在 ISO 3166 中，请填写标准代码（如 CN），或在 node.yaml 的 words.country 中登记",
 			"%q is not an ISO 3166 country code; use a standard code, or add this value to words.country in node.yaml", p.PayerCountry)
 	}
@@ -123,7 +123,7 @@ func (req *decodedRequest) readAmount() error {
 	return nil
 }
 
-// validateCodes validates the amount and the format of the currency, country and merchant category
+// validateAmountAndCodes validates the amount and the format of the currency, country and merchant category
 // codes. It converts lower case to upper case instead of refusing it, because a refused check
 // protects nobody. If matchesLastValidCodes is true, the currency and the countries were already validated
 // for an earlier payment.

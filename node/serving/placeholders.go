@@ -89,7 +89,7 @@ func (s *Service) notePayeeMissing(q *check.Query, decoded *decodedRequest, keys
 		}
 	}
 	if firstMissing >= 0 {
-		// Fails raises the advice to at least the rule set's advice for errors.
+		// With Fails set, the advice is at least as strict as the rule set's on_error advice.
 		s.addNote(q, "subjects.value", check.Note{Subject: firstMissing, Fails: true,
 			Text:   fmt.Sprintf("subjects[%d].value: this value is a placeholder, and the payee has no other identifier, so no listing was looked up; specify the payee's account, merchant or phone", firstMissing),
 			TextZH: fmt.Sprintf("第%d个主体的标识为占位符，且收款方没有其他标识，未查询名单；请提供收款方的账户、商户号或手机号", firstMissing+1)})
@@ -125,12 +125,12 @@ func countsAsMissing(reason token.NonIdentifyingReason) bool {
 // nonIdentifyingTokens holds the tokens of all known non-identifying values.
 type nonIdentifyingTokens struct {
 	reasons map[risk.TokenLookup]token.NonIdentifyingReason
-	// missing is a bitmap, indexed by missingBit, that has a bit set for each token that counts as
+	// missing is a bitmap, indexed by bitmapIndex, that has a bit set for each token that counts as
 	// missing. If a token's bit is clear, the map lookup can be skipped.
 	missing [1 << missingBits / 64]uint64
 }
 
-// missingBits is the width of an index into the bitmap. It keeps the bitmap at 8 KiB, so that it
+// bitmapIndexBits is the width of an index into the bitmap. It keeps the bitmap at 8 KiB, so that it
 // stays in the processor's cache.
 const missingBits = 16
 

@@ -19,7 +19,7 @@ type decodedRequest struct {
 	requestContent
 	lastValidCodes        risk.ValidPaymentCache // currency and country codes of the last valid payment
 	matchesLastValidCodes bool
-	layouts               [maxLayouts]subjectLayout // layouts of subjects in earlier requests, by position
+	layouts               [maxLayouts]subjectLayout // cache of decoded subjects from earlier requests, by position
 }
 
 // requestContent holds the fields that are reset for each request.
@@ -39,8 +39,8 @@ type requestContent struct {
 }
 
 // requestSubject is a subject of a request, such as the payee. value is normally its identifier. If
-// the caller sent tokens (keyed hashes) instead, they are requestContent.tokens[from:to]. If
-// unreadable is true, the caller could not parse the identifier, and value holds the explanation.
+// the caller sent tokens (keyed hashes) instead, they are requestContent.tokens[tokenStart:tokenEnd].
+// If unreadable is true, the caller could not parse the identifier, and value holds the explanation.
 type requestSubject struct {
 	kind       risk.Kind
 	role       risk.Role
@@ -50,7 +50,7 @@ type requestSubject struct {
 	from, to   int
 }
 
-// maxUnreadBytes is the maximum length of the field "unread", in which a caller explains why it
+// maxUnreadableReasonBytes is the maximum length of the field "unread", in which a caller explains why it
 // could not parse an identifier.
 const maxUnreadBytes = 255
 
