@@ -55,9 +55,9 @@ type JournalOptions struct {
 // journalCounts holds the journal's counters. Every transaction saves them.
 type journalCounts struct {
 	FirstNote, NextNote   uint64 // the journal has the notes in [first, next)
-	Joined                uint64 // notes in that range that were merged into newer ones
+	MergedNotes           uint64 `json:"Joined"` // notes in that range that were merged into newer ones
 	FirstAlert, NextAlert uint64
-	Begin                 uint64 // number of this journal's very first alert
+	InitialAlert          uint64 `json:"Begin"` // number of this journal's very first alert
 	Bytes                 int64
 	Cursor                uint64 // see Journal.Cursor
 	Rules                 string `json:",omitempty"` // see SetRules
@@ -97,7 +97,7 @@ func openJournal(dir string, o JournalOptions) (j *Journal, err error) {
 	}
 	j = &Journal{gen: gen, opts: o, changed: make(chan struct{})}
 	if err = gen.waitVerified(context.Background()); err == nil || errors.Is(err, errMerged) {
-		err = j.load() // tolerate missing data; missing alerts are counted as lost
+		err = j.load() // an unverified merge may have dropped data; missing alerts count as lost
 	}
 	if err == nil {
 		gen.markVerified()
@@ -112,7 +112,7 @@ func (j *Journal) load() (err error) {
 	defer j.gen.recoverBadgerPanic(&err)
 	j.version.Store(j.gen.db.MaxVersion())
 	first := max(1, j.opts.First)
-	counts := &journalCounts{FirstAlert: first, NextAlert: first, Begin: first}
+	counts := &journalCounts{FirstAlert: first, NextAlert: first, InitialAlert: first}
 	txn := j.gen.db.NewTransactionAt(j.version.Load(), false)
 	defer txn.Discard()
 	raw, err := get(txn, []byte(keyMeta))
@@ -150,7 +150,7 @@ func (j *Journal) Stats() JournalStats {
 	c := j.counts.Load()
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	return JournalStats{Notes: c.NextNote - c.FirstNote - c.Joined, Alerts: c.NextAlert - c.FirstAlert, Bytes: c.Bytes,
+	return JournalStats{Notes: c.NextNote - c.FirstNote - c.MergedNotes, Alerts: c.NextAlert - c.FirstAlert, Bytes: c.Bytes,
 		Oldest: j.oldest, Cursor: c.Cursor}
 }
 
@@ -255,7 +255,7 @@ func (t *journalTxn) remove(key []byte) error {
 
 func (t *journalTxn) put(n *PaymentNote) error {
 	payment := n.paymentKey()
-	first, err := t.joinOlderNote(n, payment)
+	firstCheck, err := t.joinOlderNote(n, payment)
 	if err != nil {
 		return err
 	}
@@ -271,7 +271,7 @@ func (t *journalTxn) put(n *PaymentNote) error {
 			return err
 		}
 	}
-	if err := t.setPaymentNote(payment, paymentNote{n.ID, first}); err != nil {
+	if err := t.setPaymentNote(payment, paymentNote{n.ID, firstCheck}); err != nil {
 		return err
 	}
 	return t.set(numberedKey(prefixNote, n.ID), n.encode())
@@ -292,13 +292,13 @@ func (t *journalTxn) expire(now int64) error {
 		if err := t.removeNote(t.counts.FirstNote, n); err != nil {
 			return err
 		}
-		if n == nil && t.counts.Joined > 0 {
-			t.counts.Joined--
+		if n == nil && t.counts.MergedNotes > 0 {
+			t.counts.MergedNotes--
 		}
 		t.counts.FirstNote++
 	}
 	if t.counts.FirstNote == t.counts.NextNote {
-		t.counts.Bytes, t.counts.Joined, t.oldest = 0, 0, 0
+		t.counts.Bytes, t.counts.MergedNotes, t.oldest = 0, 0, 0
 	}
 	return t.expireAlerts(now - o.Keep)
 }

@@ -46,7 +46,7 @@ const (
 // tables lists the first key byte of each record table, in sorted order.
 var tables = []byte("ABCDEFGKLMQRSTWcdehijklnoprstuvwy")
 
-// isSmall reports whether a table is also kept in memory. Every command reads these tables, and
+// isCachedTable reports whether a table is also kept in memory. Every command reads these tables, and
 // they do not grow with the number of listings.
 func isSmall(table byte) bool {
 	switch table {

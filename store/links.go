@@ -20,7 +20,7 @@ import (
 type link struct {
 	key        risk.ListingKey
 	to         risk.ListingID
-	version    uint64 // before this transaction; 0 if there was none
+	version    uint64 // badger version before this transaction; 0 if the link did not exist
 	exists     bool   // the link exists
 	isModified bool   // this transaction has written or removed it
 }
@@ -31,8 +31,8 @@ var linkHashSeed = maphash.MakeSeed()
 // linkSum returns a link's contribution to the checksum of all links of its token. A reader that
 // knows the checksum can detect missing or outdated links.
 func linkSum(key []byte, version uint64) uint16 {
-	var whole [risk.ListingKeyBytes + risk.ItemIDBytes + 8]byte
-	return uint16(maphash.Bytes(linkHashSeed, binary.BigEndian.AppendUint64(append(whole[:0], key...), version)))
+	var buffer [risk.ListingKeyBytes + risk.ItemIDBytes + 8]byte
+	return uint16(maphash.Bytes(linkHashSeed, binary.BigEndian.AppendUint64(append(buffer[:0], key...), version)))
 }
 
 func findLink(txn *badger.Txn, k risk.ListingKey) (link, error) {
@@ -75,21 +75,21 @@ func (c *stateTxn) link(k risk.ListingKey) (*link, error) {
 		c.linkPool = make([]link, 0, 128)
 	}
 	c.linkPool = append(c.linkPool, l)
-	at := &c.linkPool[len(c.linkPool)-1]
-	c.links[k] = at
+	pooledLink := &c.linkPool[len(c.linkPool)-1]
+	c.links[k] = pooledLink
 	if k.Beside != (risk.ListingID{}) {
 		plain := k
 		plain.Beside = risk.ListingID{}
-		c.beside[plain] = append(c.beside[plain], at)
+		c.beside[plain] = append(c.beside[plain], pooledLink)
 	}
-	return at, nil
+	return pooledLink, nil
 }
 
 // Beside returns the ids of the additional listings that share key k, in ascending order; see
 // risk.Case. The result includes listings added by this transaction.
 func (c *stateTxn) Beside(k risk.ListingKey) ([]risk.ListingID, error) {
 	version := c.store.committed.Load().version()
-	if none := c.store.opts.Lacks(version, Key{k.Kind, k.Token}); !none {
+	if isNewToken := c.store.opts.Lacks(version, Key{k.Kind, k.Token}); !isNewToken {
 		if err := c.readBeside(version, k); err != nil {
 			return nil, err
 		}
@@ -105,7 +105,7 @@ func (c *stateTxn) Beside(k risk.ListingKey) ([]risk.ListingID, error) {
 	return ids, nil
 }
 
-// readBeside reads the additional links of a key that were committed before this transaction.
+// readAdditionalLinks reads the additional links of a key that were committed before this transaction.
 func (c *stateTxn) readBeside(version uint64, k risk.ListingKey) error {
 	txn := c.meta.gen.db.NewTransactionAt(version, false)
 	defer txn.Discard()
@@ -144,7 +144,7 @@ func (c *stateTxn) Find(k risk.ListingKey) (risk.ListingID, bool, error) {
 	return l.to, true, nil
 }
 
-// committed returns the version on disk, or 0 if this transaction has changed the link.
+// committedVersion returns the version on disk, or 0 if this transaction has changed the link.
 func (l *link) committed() uint64 {
 	if l.isModified {
 		return 0
@@ -199,7 +199,7 @@ func (c *stateTxn) relink(ch *risk.Change) error {
 	return c.linkAgain((&risk.ListingDetail{Listing: *listing, Body: *content}).Key(), listing.ID)
 }
 
-// linkAgain rewrites a link if it points to the given listing.
+// rewriteLinkIfTarget rewrites a link if it points to the given listing.
 func (c *stateTxn) linkAgain(k risk.ListingKey, id risk.ListingID) error {
 	if l, err := c.link(k); err != nil || !l.exists || l.to != id {
 		return err
@@ -210,9 +210,9 @@ func (c *stateTxn) linkAgain(k risk.ListingKey, id risk.ListingID) error {
 // changedTokens returns the tokens of the links that this transaction has changed.
 func (c *stateTxn) changedTokens() (linked, unlinked []TokenChange) {
 	linked = make([]TokenChange, 0, len(c.modifiedLinks))
-	var room [risk.ListingKeyBytes + risk.ItemIDBytes]byte
+	var buffer [risk.ListingKeyBytes + risk.ItemIDBytes]byte
 	for _, l := range c.modifiedLinks {
-		raw := l.key.AppendTo(room[:0])
+		raw := l.key.AppendTo(buffer[:0])
 		t := TokenChange{Key: Key{l.key.Kind, l.key.Token}}
 		if l.version != 0 {
 			t.Delta -= linkSum(raw, l.version)

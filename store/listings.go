@@ -24,7 +24,7 @@ type listingScan struct {
 	bodies       *cursor
 	inlineBodies uint64 // number of bodies that are stored with their records
 
-	linked        []uint64 // linked listings not yet scanned; see place
+	linked        []uint64 // packed ids of the linked listings not yet scanned
 	keyed         *lthash.KeyedHasher
 	element       []byte          // reused buffer
 	links         lthash.Multiset // sum over the links: key, listing, version of its record
@@ -68,14 +68,14 @@ func (s *listingScan) attach(m *meta, txn *badger.Txn) error {
 
 func (s *listingScan) close() { s.bodies.close() }
 
-// place packs a listing id into a number that sorts like the listing's record key. The numbers are
+// packListingID packs a listing id into a number that sorts like the listing's record key. The numbers are
 // unique, because there are fewer than 2^48 leaves. A damaged link with a higher leaf number is
 // detected when the sums are compared.
 func place(id risk.ListingID) uint64 { return id.Leaf<<16 | uint64(id.Item) }
 
-// idAtPlace is the inverse of place.
-func idAtPlace(place uint64) risk.ListingID {
-	return risk.ListingID{Leaf: place >> 16, Item: uint16(place)}
+// unpackListingID is the inverse of packListingID.
+func idAtPlace(packedID uint64) risk.ListingID {
+	return risk.ListingID{Leaf: packedID >> 16, Item: uint16(packedID)}
 }
 
 func (s *listingScan) add(m *lthash.Multiset, key []byte, to risk.ListingID, version uint64) {
@@ -85,7 +85,7 @@ func (s *listingScan) add(m *lthash.Multiset, key []byte, to risk.ListingID, ver
 
 // verifyNext verifies the next listing.
 func (s *listingScan) verifyNext(id risk.ListingID, version uint64, raw []byte) error {
-	record, beside, err := splitListing(raw)
+	record, inlineBody, err := splitListing(raw)
 	if err != nil {
 		return fmt.Errorf("listing %s: %w", id, err)
 	}
@@ -93,7 +93,7 @@ func (s *listingScan) verifyNext(id risk.ListingID, version uint64, raw []byte) 
 	if err != nil {
 		return fmt.Errorf("listing %s: %w", id, err)
 	}
-	body, err := s.body(l, beside)
+	body, err := s.body(l, inlineBody)
 	if err != nil {
 		return err
 	}
@@ -115,14 +115,14 @@ func (s *listingScan) verifyNext(id risk.ListingID, version uint64, raw []byte) 
 }
 
 // body returns the body of a listing, and verifies that it belongs to the record.
-func (s *listingScan) body(l *risk.Listing, beside []byte) (body risk.Body, err error) {
+func (s *listingScan) body(l *risk.Listing, inlineBody []byte) (body risk.Body, err error) {
 	var raw []byte
-	if beside != nil && l.Rev != l.ID {
+	if inlineBody != nil && l.Rev != l.ID {
 		return body, fmt.Errorf("listing %s was revised, but is stored with its first body", l.ID)
 	}
-	if beside != nil {
+	if inlineBody != nil {
 		s.inlineBodies++
-		raw = beside
+		raw = inlineBody
 	} else if l.Rev == l.ID {
 		raw, err = s.bodies.get(bodyKey(l.ID))
 	} else {

@@ -26,7 +26,7 @@ type loader struct {
 	to     *sst.Writer
 	joined []byte // reused buffer for a listing
 
-	early *earlyScan // nil unless meta.imageHasStoredListings
+	early *earlyScan // verifies listings as they arrive; nil unless meta.imageHasStoredListings
 
 	extra []pair // derived data that is not written yet, in key order
 
@@ -91,7 +91,7 @@ func (l *loader) all(r *imageReader, head *imageHead) (err error) {
 	return err
 }
 
-// begin starts the workers; finishWorkers waits for them.
+// startWorkers starts the workers; finishWorkers waits for them.
 func (l *loader) begin() {
 	l.workers, l.work = make([]workerResult, runtime.GOMAXPROCS(0)), make(chan loadBatch, 4)
 	l.group, l.ctx = errgroup.WithContext(context.Background())
@@ -270,7 +270,7 @@ type workerResult struct {
 	others   [][]byte // index keys of due times, except for listings
 }
 
-// shortDue is the due time of a listing. It is compact, because the due times of a whole image are
+// listingDueTime is the due time of a listing. It is compact, because the due times of a whole image are
 // sorted in memory.
 type shortDue struct {
 	due  int64
@@ -287,7 +287,7 @@ func (d shortDue) sharesKeyWith(e shortDue) bool {
 	return d.due == e.due && d.leaf == e.leaf && d.item/dueGroupItems == e.item/dueGroupItems
 }
 
-// mergedDues is a set of sorted lists. They are merged lazily to avoid a copy, because they account
+// dueTimeMerger is a set of sorted lists. They are merged lazily to avoid a copy, because they account
 // for most of the memory needed to load an image.
 type mergedDues [][]shortDue
 
@@ -312,9 +312,9 @@ func (d shortDue) group() (key []byte, bit uint64) {
 }
 
 func (w *workerResult) all(work <-chan loadBatch) error {
-	e := lthash.NewHasher()
+	hasher := lthash.NewHasher()
 	for batch := range work {
-		if err := w.batch(batch, e); err != nil {
+		if err := w.batch(batch, hasher); err != nil {
 			return err
 		}
 	}
@@ -322,12 +322,12 @@ func (w *workerResult) all(work <-chan loadBatch) error {
 	return nil
 }
 
-func (w *workerResult) batch(batch loadBatch, e *lthash.Hasher) error {
+func (w *workerResult) batch(batch loadBatch, hasher *lthash.Hasher) error {
 	if batch.early != nil {
 		defer w.early.join(batch.early)
 	}
 	for _, p := range batch.records {
-		w.lanes.Add(e, p.key, p.value)
+		w.lanes.Add(hasher, p.key, p.value)
 		if p.key[0] == risk.TableListings && batch.early != nil {
 			batch.early.addListing(risk.ParseListingRecordKey(p.key), p.value, batch.bodies[0])
 			batch.bodies = batch.bodies[1:]
@@ -353,7 +353,7 @@ func (w *workerResult) batch(batch loadBatch, e *lthash.Hasher) error {
 	return nil
 }
 
-// check compares the parts with the image's header. The contents of links and bodies are checked
+// checkAgainstHeader compares the parts with the image's header. The contents of links and bodies are checked
 // later, by verify.
 func (l *loader) check(m *meta) error {
 	smallTableRecords := uint64(0)

@@ -84,9 +84,9 @@ type Alert struct {
 	Decision     string `json:",omitempty"` // id of the answer that had stopped the payment
 }
 
-// Examine compares a note (the record of a check) with the current state. It returns the resulting
-// alerts, and records in the note what the institution has been told. changed reports whether the
-// note was modified.
+// Examine is the callback of a journal search. It compares a note, the record of a check, with the
+// current state. It returns the resulting alerts, and records in the note what the institution has
+// been told. changed reports whether the note was modified.
 type Examine func(n *PaymentNote) (alerts []Alert, changed bool)
 
 // searchBatchSize is the number of notes examined before yielding to other writers.
@@ -261,7 +261,7 @@ func (j *Journal) Changed() <-chan struct{} {
 // were skipped because they had been removed or could not be read.
 func (j *Journal) Alerts(after uint64, limit int) (list []Alert, lost uint64, err error) {
 	c, end := j.counts.Load(), j.shown.Load()
-	from := max(after+1, c.Begin)
+	from := max(after+1, c.InitialAlert)
 	if from < c.FirstAlert {
 		lost, from = c.FirstAlert-from, c.FirstAlert
 	}

@@ -10,7 +10,7 @@ import (
 // or zero if there is none. Actions, also called measures, use the same values as advice.
 func (r *Reader) LatestAction(version uint64, id risk.ListingID, reporter risk.ID) (action risk.Advice, err error) {
 	err = r.gen.view(version, func(txn *badger.Txn) error {
-		key := append(id.AppendTo([]byte{risk.TableActs}), reporter[:]...)
+		key := append(id.AppendTo([]byte{risk.TableActs}), reporter[:]...) // the table of actions
 		raw, err := get(txn, key)
 		if err != nil || raw == nil {
 			return err

@@ -24,7 +24,7 @@ type Position struct {
 type meta struct {
 	position          Position
 	lastAt            int64       // latest time stamp of an entry, in Unix milliseconds
-	from              uint64      // first leaf, not counting those fetched later; see past.go
+	from              uint64      // first leaf on disk before any older leaves were fetched; see past.go
 	listings          uint64      // number of listings
 	links             uint64      // number of entries in the index of listings
 	smallTableRecords uint64      // number of records in the tables cached in memory
@@ -82,7 +82,8 @@ const firstProtocolWithFormat6 = 8
 // encode returns the stored form of m. All integers are big-endian.
 //
 //	u8 format
-//	u64 each: index, term, configuration index, lastAt, from, listings, links, smallTableRecords
+//	u64 each: index, term, configuration index, latestTimestamp, initialFirstLeaf, listings,
+//	          links, smallTableRecords
 //	lanes (2048 bytes)
 //	u32 length | edge
 //	u32 length | configuration

@@ -38,7 +38,7 @@ type PaymentNote struct {
 type NoteSubject struct {
 	Kind  risk.Kind
 	Role  risk.Role
-	Asked int
+	Asked int // number of its entries in PaymentNote.Asked
 }
 
 // NotifiedListing holds the details of a listing that were last sent to the institution.

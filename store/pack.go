@@ -37,7 +37,7 @@ const (
 	// maxPacksAtOnce is the maximum number of tiles that one transaction packs.
 	maxPacksAtOnce = 4
 
-	// packedHashes is the number of hashes below the root of a tile. They are deleted when the tile
+	// deletedHashesPerTile is the number of hashes below the root of a tile. They are deleted when the tile
 	// is packed.
 	packedHashes = 2*ledger.TileWidth - 2
 
@@ -161,7 +161,7 @@ func (c *stateTxn) packTile(tile uint64, leaves [][]byte) (done bool, err error)
 	return true, nil
 }
 
-// unpacked is a decoded pack.
+// unpackedTile is a decoded pack.
 type unpacked struct {
 	tile   uint64
 	leaves [][]byte

@@ -25,7 +25,6 @@ func (j *Journal) FindPaidTokens(kind risk.Kind, tokens []risk.Token) (indexes [
 		order[i] = uint32(i)
 	}
 	slices.SortFunc(order, func(a, b uint32) int { return bytes.Compare(tokens[a][:], tokens[b][:]) })
-	// j.gen is the journal's database.
 	err = j.gen.view(j.version.Load(), func(txn *badger.Txn) error {
 		it := txn.NewIterator(badger.IteratorOptions{Prefix: []byte{prefixToken, byte(kind)}})
 		defer it.Close()

@@ -28,13 +28,13 @@ func (s *Store) ReadChunk(before uint64) (*Chunk, error) {
 }
 
 func readChunk(m *meta, txn *badger.Txn, before uint64) (*Chunk, error) {
-	held := m.gen.from.Load()
-	if before <= held || before > m.head.Size {
-		return nil, fmt.Errorf("%w: leaves before %d were requested, but the available range is [%d, %d)", ErrNotHeld, before, held, m.head.Size)
+	firstStoredLeaf := m.gen.from.Load()
+	if before <= firstStoredLeaf || before > m.head.Size {
+		return nil, fmt.Errorf("%w: leaves before %d were requested, but the available range is [%d, %d)", ErrNotHeld, before, firstStoredLeaf, m.head.Size)
 	}
 	from, size := before, 0
 	var leaves [][]byte // from the last to the first
-	for tile := (before - 1) / ledger.TileWidth * ledger.TileWidth; from > max(tile, held); from-- {
+	for tile := (before - 1) / ledger.TileWidth * ledger.TileWidth; from > max(tile, firstStoredLeaf); from-- {
 		leaf, err := m.gen.leaf(txn, from-1)
 		if err != nil {
 			return nil, err
@@ -86,15 +86,15 @@ func (g *generation) addChunk(before uint64, c *Chunk) (err error) {
 	}
 	txn := g.db.NewTransactionAt(g.base, true)
 	defer txn.Discard()
-	trusted, err := ledger.EdgeAt(before, g.hashes(txn))
+	trustedEdge, err := ledger.EdgeAt(before, g.hashes(txn))
 	if err != nil {
 		return err
 	}
-	first, hashes, err := c.grow(&trusted)
+	startEdge, hashes, err := c.grow(&trustedEdge)
 	if err != nil {
 		return err
 	}
-	if err := putChunk(txn, before, c, &first, hashes); err != nil {
+	if err := putChunk(txn, before, c, &startEdge, hashes); err != nil {
 		return err
 	}
 	// If we crash here, the chunk is not stored, and is fetched again.
@@ -109,7 +109,7 @@ func (g *generation) addChunk(before uint64, c *Chunk) (err error) {
 	return nil
 }
 
-func putChunk(txn *badger.Txn, before uint64, c *Chunk, first *ledger.Edge, hashes []ledger.Hash) error {
+func putChunk(txn *badger.Txn, before uint64, c *Chunk, startEdge *ledger.Edge, hashes []ledger.Hash) error {
 	for i, leaf := range c.Leaves {
 		if err := txn.Set(numberedKey(prefixLeaf, c.From+uint64(i)), leaf); err != nil {
 			return err
@@ -121,7 +121,7 @@ func putChunk(txn *badger.Txn, before uint64, c *Chunk, first *ledger.Edge, hash
 			return err
 		}
 	}
-	for _, t := range first.Subtrees() {
+	for _, t := range startEdge.Subtrees() {
 		if err := txn.Set(numberedKey(prefixHash, ledger.StoredIndex(t.Level, t.N)), append([]byte(nil), t.Hash[:]...)); err != nil {
 			return err
 		}
@@ -129,7 +129,7 @@ func putChunk(txn *badger.Txn, before uint64, c *Chunk, first *ledger.Edge, hash
 	return txn.Set(numberedKey(prefixChunk, before), numberedKey(prefixChunk, c.From)[1:])
 }
 
-// ledgerFrom returns the index of the first leaf on disk. It starts at the installed image's leaf
+// findFirstStoredLeaf returns the index of the first leaf on disk. It starts at the installed image's leaf
 // and follows the chunks backward, using the start index that each one records. If a chunk was
 // lost, the search ends there, and the older chunks are fetched again.
 func ledgerFrom(m *meta, txn *badger.Txn) (uint64, error) {

@@ -49,7 +49,7 @@ func (n *PaymentNote) payee() Key {
 	return payee
 }
 
-// paymentNote is the value stored under a payment's key. The zero value means not found.
+// paymentIndexEntry is the value stored under a payment's key. The zero value means not found.
 type paymentNote struct {
 	id         uint64 // id of the payment's newest note
 	firstCheck int64  // time of the first check
@@ -100,7 +100,7 @@ func (t *journalTxn) joinOlderNote(n *PaymentNote, key []byte) (firstCheck int64
 	if err != nil || old == nil || !n.join(old) {
 		return n.At, err
 	}
-	t.counts.Joined++
+	t.counts.MergedNotes++
 	return p.firstCheck, t.removeNote(p.id, old)
 }
 
@@ -120,7 +120,7 @@ func (n *PaymentNote) join(old *PaymentNote) bool {
 		subjectLookups := other.Asked[start : start+s.Asked]
 		start += s.Asked
 		if !slices.ContainsFunc(subjectLookups, func(lookup risk.TokenLookup) bool { return !slices.Contains(latest.Asked, lookup) }) {
-			continue
+			continue // latest already has all lookups of this subject
 		}
 		for _, notified := range other.Told {
 			if int(notified.Subject) == i && !slices.ContainsFunc(listings, func(existing NotifiedListing) bool { return existing.Listing == notified.Listing }) {

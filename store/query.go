@@ -102,7 +102,7 @@ func addReputations(state risk.State, list []risk.ListingDetail) error {
 	return nil
 }
 
-// direct reads the state of one version from disk, including the small tables.
+// uncachedReader reads the state of one version from disk, including the small tables.
 type direct struct{ reader }
 
 func (d *direct) Record(key []byte) ([]byte, error) { return record(d.txn, key) }
@@ -170,7 +170,7 @@ func readLinkedListing(txn *badger.Txn, l *link) (*risk.ListingDetail, error) {
 
 // decodeListingDetail returns a listing from the value that is stored under its record's key.
 func decodeListingDetail(txn *badger.Txn, id risk.ListingID, raw []byte) (*risk.ListingDetail, error) {
-	record, beside, err := splitListing(raw)
+	record, inlineBody, err := splitListing(raw)
 	if err != nil {
 		return nil, err
 	}
@@ -179,8 +179,8 @@ func decodeListingDetail(txn *badger.Txn, id risk.ListingID, raw []byte) (*risk.
 		return nil, fmt.Errorf("%w: listing %s: %w", ErrDamaged, id, err)
 	}
 	var body risk.Body
-	if l.Rev == id && beside != nil {
-		body, err = risk.ReadBody(beside)
+	if l.Rev == id && inlineBody != nil {
+		body, err = risk.ReadBody(inlineBody)
 	} else {
 		body, err = readBody(txn, l.Rev)
 	}
@@ -232,7 +232,7 @@ func (s *Store) Network() (*risk.Network, error) { return risk.LoadNetwork(s.sta
 // Clock returns the network's time.
 func (s *Store) Clock() (risk.Clock, error) { return risk.LoadClock(s.state()) }
 
-// Epochs returns the token keys in use.
+// Epochs returns the open epochs. An epoch is the period in which one key is used to make tokens.
 func (s *Store) Epochs() (risk.Epochs, error) { return risk.LoadEpochs(s.state()) }
 
 // Policy returns the active sharing policy.
@@ -274,7 +274,7 @@ func (s *Store) Permit(product, acquirer string) (*risk.Permit, error) {
 // Products returns the products for which acquirers can get a permit.
 func (s *Store) Products() (*risk.Products, error) { return risk.LoadProducts(s.state()) }
 
-// Scopes returns the scopes in use.
+// Scopes returns the scopes in use. A scope is, for example, the length of an IP prefix.
 func (s *Store) Scopes() (risk.Scopes, error) { return risk.LoadScopes(s.state()) }
 
 // RulesHead returns the versions of the newest and of the active rule set.

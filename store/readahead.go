@@ -28,7 +28,7 @@ type readAheadState struct {
 // night's.
 const maxSkipped = 8
 
-// recordSearch updates the run after a listing had to be looked up.
+// updateRunAfterLookup updates the run after a listing had to be looked up.
 func (a *readAheadState) recordSearch(id risk.ListingID) {
 	isNear := id.Leaf == a.lastListing.Leaf && id.Item > a.lastListing.Item && id.Item-a.lastListing.Item <= maxSkipped
 	if !isNear && a.isInRun && a.skipped < maxSkipped {

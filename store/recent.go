@@ -45,7 +45,7 @@ func (c *stateTxn) read(key []byte) (raw []byte, version uint64, err error) {
 	return raw, version, err
 }
 
-// search reads a key from badger's tables.
+// readUncached reads a key from badger's tables.
 func (c *stateTxn) search(key []byte) (raw []byte, version uint64, err error) {
 	item, err := c.txn.Get(key)
 	if errors.Is(err, badger.ErrKeyNotFound) {

@@ -73,16 +73,16 @@ func (s *Store) replayBatch(leaves []Replayed) (done int, err error) {
 
 func (c *stateTxn) replay(r Replayed) error {
 	index := c.meta.edge.Size()
-	wrong := func(format string, args ...any) error {
+	leafErrorf := func(format string, args ...any) error {
 		return &ReplayError{Leaf: index, Reason: fmt.Sprintf(format, args...)}
 	}
 	leaf, err := risk.DecodeLeaf(r.Leaf)
 	if err != nil {
-		return wrong("the leaf cannot be decoded: %v", err)
+		return leafErrorf("the leaf cannot be decoded: %v", err)
 	}
 	command, err := risk.DecodeCommand(leaf.Header)
 	if err != nil {
-		return wrong("its command cannot be decoded: %v", err)
+		return leafErrorf("its command cannot be decoded: %v", err)
 	}
 	entry := &risk.Entry{At: leaf.At, Proposer: leaf.Proposer,
 		Signed: &risk.Signed{Header: leaf.Header, Signatures: leaf.Signatures, Bodies: r.Bodies}}
@@ -97,15 +97,15 @@ func (c *stateTxn) replay(r Replayed) error {
 	case err != nil:
 		return fmt.Errorf("leaf %d: %w", index, err)
 	case res.First != nil:
-		return wrong("the command was already applied as leaf %d", res.First.Leaf)
+		return leafErrorf("the command was already applied as leaf %d", res.First.Leaf)
 	case !res.Leaf:
-		return wrong("the command should not have produced a leaf: %v", res.Refusal)
+		return leafErrorf("the command should not have produced a leaf: %v", res.Refusal)
 	}
 	if difference := leafMismatch(leaf, &res, c.meta.lanes.Digest()); difference != "" {
-		return wrong("%s", difference)
+		return leafErrorf("%s", difference)
 	}
 	if !bytes.Equal(c.lastLeaf(entry, &res), r.Leaf) {
-		return wrong("its encoding is not canonical")
+		return leafErrorf("its encoding is not canonical")
 	}
 	return c.appendLeaf(entry, &res)
 }

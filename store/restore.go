@@ -19,7 +19,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// acceptable calls accept with the node records of a state.
+// checkNodeRecords calls accept with the node records of a state.
 func (m *meta) acceptable(accept func(nodes []*risk.NodeRecord) error) error {
 	nodes, err := m.nodes()
 	if err != nil {
@@ -39,8 +39,8 @@ func (s *Store) removeOldState(old *generation) {
 	}
 }
 
-// nextName returns the directory name for the next state, and removes any existing directory with
-// that name.
+// prepareNextStateName returns the directory name for the next state, and removes any existing
+// directory with that name.
 func (s *Store) nextName() (string, error) {
 	name, err := nameAfter(filepath.Base(s.committed.Load().gen.dir))
 	if err != nil {
@@ -161,7 +161,7 @@ func verifyListings(m *meta, txn *badger.Txn, early *earlyScan) error {
 	return scan.compareSums()
 }
 
-// listingPart verifies the listings in a range of leaves.
+// listingRangeVerifier verifies the listings in a range of leaves.
 type listingPart struct {
 	from, to uint64 // leaves
 	scan     listingScan

@@ -46,7 +46,7 @@ type verification struct {
 	done chan struct{}
 	err  error // valid after done is closed
 
-	once      sync.Once // verifies the digest once after errMerged
+	once      sync.Once // verifies the digest once after errMergedUnverified
 	digestErr error
 }
 
@@ -55,12 +55,12 @@ const unverifiedFile = "UNREAD"
 
 // markUnverified creates unverifiedFile if there are unverified tables. It returns true if the file
 // already existed, which means that an earlier process did not finish verifying.
-func markUnverified(dir string, unread int) (before bool, err error) {
+func markUnverified(dir string, unverifiedTables int) (markerExisted bool, err error) {
 	path := filepath.Join(dir, unverifiedFile)
 	if _, err := os.Stat(path); err == nil {
 		return true, nil
 	}
-	if unread == 0 {
+	if unverifiedTables == 0 {
 		return false, nil
 	}
 	if err := os.WriteFile(path, nil, 0o600); err != nil {
@@ -80,7 +80,7 @@ type tableRef struct {
 }
 
 var (
-	// errMerged means that badger has merged a table before it was verified.
+	// errMergedUnverified means that badger has merged a table before it was verified.
 	errMerged = errors.New("a table was merged into others before its checksums were verified")
 	errEnded  = errors.New("the state was closed before it was fully verified")
 )
@@ -150,12 +150,12 @@ func verifyBeforeOpen(dir string, options badger.Options, endsOnly bool) (rest [
 // startVerification starts the second step. Badger may merge and delete a table at any time, even a
 // damaged one, so all tables are pinned on disk until they are verified. If a table is already
 // gone, only the digest can show whether the state is valid.
-func (g *generation) startVerification(rest []tableRef, unread bool) {
+func (g *generation) startVerification(rest []tableRef, markerExisted bool) {
 	s := &verification{done: make(chan struct{})}
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	g.verification = s
 	if len(rest) == 0 {
-		if unread {
+		if markerExisted {
 			s.err = errMerged
 		}
 		close(s.done)
@@ -182,7 +182,7 @@ func (g *generation) startVerification(rest []tableRef, unread bool) {
 			return nil
 		})
 		switch {
-		case s.err == nil && unread:
+		case s.err == nil && markerExisted:
 			s.err = errMerged
 		case s.err == nil:
 			g.markVerified()

@@ -20,7 +20,7 @@ type Staging struct {
 	store *Store
 	dir   string // directory of the new state
 	in    *intake
-	into  roomy // wraps in with a check for free disk space
+	into  roomy // checks for free disk space, then writes to the pipe
 	end   sync.Once
 
 	head *imageHead // valid after in.done is closed
@@ -124,7 +124,7 @@ const (
 	intakeChunks = 4
 )
 
-// intake is a pipe that transfers an image in large pieces, so that the receiver and the goroutine
+// imagePipe is a pipe that transfers an image in large pieces, so that the receiver and the goroutine
 // that builds the state rarely wait for each other.
 type intake struct {
 	chunk  []byte        // the piece that is being filled

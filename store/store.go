@@ -41,9 +41,9 @@ type Options struct {
 	OnRestore func() error
 
 	// MemTableBytes is how much data badger collects in memory before it writes a table. Zero means
-	// 24 MiB. With a larger value, the table's write buffer would double from 60 MiB. With a
-	// smaller value, down to 18 MiB, a small node starts faster and its state is copied faster.
-	// Values below MinMemTableBytes are rejected.
+	// 24 MiB. Badger then builds each table in a 60 MiB buffer, which a larger value would double.
+	// With a smaller value, down to 18 MiB, a small node starts faster and its state is copied
+	// faster. Values below MinMemTableBytes are rejected.
 	MemTableBytes int64
 
 	// StateOnly is for an auditor who replays the ledger day by day. The store then keeps only the
@@ -160,8 +160,8 @@ const MinMemTableBytes = 10 << 20
 // earlier bodies.
 const memTableFloor = 18 << 20
 
-// current returns the name of the directory that contains the state. It creates the first such
-// directory if there is none.
+// currentStateName returns the name of the directory that contains the state. It creates the first
+// such directory if there is none.
 func (s *Store) current() (string, error) {
 	text, err := os.ReadFile(filepath.Join(s.dir, currentFile))
 	if errors.Is(err, os.ErrNotExist) {
@@ -309,26 +309,26 @@ func (s *Store) setState(m *meta) {
 	s.inForce.reset()
 }
 
-// newest runs a query at the newest version. If an image replaces the state meanwhile, it runs the
-// query again.
-func (s *Store) newest(answer func(m *meta, txn *badger.Txn) error) error {
+// queryNewest runs a query at the newest version. If an image replaces the state meanwhile, it runs
+// the query again.
+func (s *Store) newest(query func(m *meta, txn *badger.Txn) error) error {
 	return s.onNewest(func(m *meta) error {
-		return m.gen.view(m.version(), func(txn *badger.Txn) error { return answer(m, txn) })
+		return m.gen.view(m.version(), func(txn *badger.Txn) error { return query(m, txn) })
 	})
 }
 
-// scanNewest is like newest, but for a long query. The version is kept until the query ends, so the
-// query never runs twice.
-func (s *Store) scanNewest(answer func(m *meta, txn *badger.Txn) error) error {
+// scanNewest is like queryNewest, but for a long query. The version is kept until the query ends,
+// so the query never runs twice.
+func (s *Store) scanNewest(query func(m *meta, txn *badger.Txn) error) error {
 	return s.onNewest(func(m *meta) error {
-		return m.gen.scan(m.version(), func(txn *badger.Txn) error { return answer(m, txn) })
+		return m.gen.scan(m.version(), func(txn *badger.Txn) error { return query(m, txn) })
 	})
 }
 
-func (s *Store) onNewest(ask func(m *meta) error) error {
+func (s *Store) onNewest(query func(m *meta) error) error {
 	for {
 		m := s.committed.Load()
-		if err := ask(m); !errors.Is(err, ErrVersionGone) || s.committed.Load() == m {
+		if err := query(m); !errors.Is(err, ErrVersionGone) || s.committed.Load() == m {
 			return err
 		}
 	}
@@ -355,7 +355,7 @@ func (s *Store) Sync() error {
 // Close closes the state. Nothing may be applied afterwards.
 func (s *Store) Close() error {
 	s.closing.Do(func() {
-		s.inForce.mu.Lock() // so that no count begins afterwards
+		s.inForce.mu.Lock() // so that CountInForce starts no scan afterwards
 		defer s.inForce.mu.Unlock()
 		close(s.ending)
 	})

@@ -69,8 +69,8 @@ type stateTxn struct {
 	requiredRecords map[string]uint64                   // records that must exist, with their version or 0
 }
 
-// dueSlot returns a table's index in the arrays soonest and added. They have one element for each
-// table whose records have a due time, after which they may be deleted.
+// dueSlot returns a table's index in the arrays earliestDueTimes and addedDueTimes. They have one
+// element for each table whose records have a due time, after which they may be deleted.
 func dueSlot(table byte) int {
 	switch table {
 	case risk.TableListings:

@@ -73,13 +73,13 @@ func (v *verifier) all() error {
 	return nil
 }
 
-// tables verifies the tables on disk, bypassing badger's caches.
+// checkTableFiles verifies the tables on disk, bypassing badger's caches.
 func (v *verifier) tables() error {
 	g := v.meta.gen
 	return checkFiles(g.dir, g.db.Opts())
 }
 
-// position verifies that the position on disk is the same as in memory.
+// checkStoredPosition verifies that the position on disk is the same as in memory.
 func (v *verifier) position() error {
 	raw, err := get(v.txn, []byte(keyMeta))
 	if err != nil {
@@ -95,7 +95,8 @@ func (v *verifier) position() error {
 	return checkNoLostTxn(v.meta, v.txn)
 }
 
-// begin reads the links. The listings that they point to are verified with the other records.
+// startListingScan reads the links. The listings that they point to are verified with the other
+// records.
 func (v *verifier) begin() (err error) {
 	v.scan, err = scanListings(v.ctx, v.meta, v.txn)
 	return err
@@ -273,8 +274,8 @@ func (v *verifier) checkDueEntry(at int64, key []byte) error {
 	return nil
 }
 
-// leaves verifies this replica's leaves by rebuilding the tree from them. It compares each computed
-// hash with the stored one, and finally compares the root.
+// checkLedgerLeaves verifies this replica's leaves by rebuilding the tree from them. It compares
+// each computed hash with the stored one, and finally compares the root.
 func (v *verifier) leaves() error {
 	edge, err := ledger.EdgeAt(v.seen.LedgerFrom, v.meta.gen.hashes(v.txn))
 	if err != nil {
@@ -284,7 +285,7 @@ func (v *verifier) leaves() error {
 	defer leaves.close()
 	hashes := cursorAt(v.txn, numberedKey(prefixHash, ledger.StoredCount(edge.Size())))
 	defer hashes.close()
-	var grown []ledger.Hash
+	var newHashes []ledger.Hash
 	var pack *unpacked
 	for i := edge.Size(); i < v.meta.head.Size; i++ {
 		leaf, err := leaves.get(numberedKey(prefixLeaf, i))
@@ -302,8 +303,8 @@ func (v *verifier) leaves() error {
 		if err != nil || leaf == nil {
 			return damage("leaf %d is missing: %v", i, err)
 		}
-		grown = edge.Append(grown[:0], ledger.LeafHash(leaf))
-		for j, hash := range grown {
+		newHashes = edge.Append(newHashes[:0], ledger.LeafHash(leaf))
+		for j, hash := range newHashes {
 			if packed && j < tileLevel {
 				continue // the hash was deleted when the tile was packed
 			}

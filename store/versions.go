@@ -6,14 +6,14 @@ import (
 	"sync/atomic"
 )
 
-// A reader may use the last keptVersions versions, or fewer if their transactions were large. The
+// A reader may use the last maxKeptVersions versions, or fewer if their transactions were large. The
 // number is limited because badger must rewrite old values in every compaction while a reader may
 // need them. The limit is ample: an import commits a few dozen transactions per second, and a check
 // takes microseconds.
 const (
 	keptVersions  = 1024
 	leastVersions = 64
-	keptWrites    = 1 << 16 // limit on total writes; leastVersions versions are always kept
+	keptWrites    = 1 << 16 // limit on total writes; minKeptVersions versions are always kept
 )
 
 // keptVersion is a version that readers may still use.

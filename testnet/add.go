@@ -129,7 +129,7 @@ func (a *nodeAdder) prepare(ctx context.Context) (_ *Added, err error) {
 			return nil, err
 		}
 	}
-	a.currentStep = institutionOf(index) + " was being admitted"
+	a.currentStep = "admitting " + institutionOf(index)
 	// If we crash here, the next Add finds the node's directory and skips the join.
 	return added, a.finishSetup(ctx, added)
 }

@@ -40,7 +40,7 @@ type Demo struct {
 	title         explain.Text // of the current step
 	begin         time.Time
 	lastMessageAt time.Time     // time of the latest output
-	startDuration time.Duration // time taken to generate the nodes' keys
+	startDuration time.Duration // time until the first node was configured; shows the machine's speed
 	listedDomains []string
 	eventTimes    eventTimes // intervals of the simulated events; zero means defaultEventTimes
 	pastResults
@@ -223,24 +223,24 @@ func (d *Demo) report(ctx context.Context, institution string, domains []string)
 	return nil
 }
 
-func (d *Demo) importDomains(ctx context.Context, institution string, domains []string) (none client.ImportResult, err error) {
+func (d *Demo) importDomains(ctx context.Context, institution string, domains []string) (emptyResult client.ImportResult, err error) {
 	template := client.NewReport(risk.KindDomain, d.now())
 	if err := template.Set("code", "3"); err != nil { // the type of risk; see docs/codes.md
-		return none, err
+		return emptyResult, err
 	}
 	return d.importValues(ctx, institution, template, domains)
 }
 
 // importValues reports identifiers of one kind. All other fields come from the template.
-func (d *Demo) importValues(ctx context.Context, institution string, template client.Report, values []string) (none client.ImportResult, err error) {
+func (d *Demo) importValues(ctx context.Context, institution string, template client.Report, values []string) (emptyResult client.ImportResult, err error) {
 	c, err := d.net.Client(institution, "")
 	if err != nil {
-		return none, err
+		return emptyResult, err
 	}
 	defer c.Close()
 	r, err := d.reporter(ctx, c)
 	if err != nil {
-		return none, err
+		return emptyResult, err
 	}
 	return r.report(ctx, template, values...)
 }

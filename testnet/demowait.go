@@ -16,7 +16,7 @@ import (
 // long as the network makes progress.
 const (
 	checkInterval = time.Second
-	// maxChecksWithoutChange is the number of polls without progress after which a wait fails. Unlike
+	// maxPollsWithoutProgress is the number of polls without progress after which a wait fails. Unlike
 	// a timeout, a number of polls is unaffected by suspending the process.
 	maxChecksWithoutChange = 300
 	// firstMessageAfter is the delay before a wait prints its first message. The delay doubles with

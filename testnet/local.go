@@ -46,7 +46,7 @@ const localSubjects = 2048
 // The timeouts are long, so that a busy machine causes no elections and no failed calls. A test
 // that waits for an election or a timeout can set shorter ones with Options.Tune.
 func NewLocal(ctx context.Context, o Options, log *slog.Logger) (*Local, error) {
-	tune, setupTimer := o.Tune, &Demo{begin: time.Now()}
+	tune, setupTimer := o.Tune, &Demo{begin: time.Now()} // only for setTimeouts, which adapts to a slow machine
 	o.Tune = func(cfg *node.Config) {
 		setElectionTimeout(cfg, maxElectionTimeout)
 		cfg.Limits.SubmitWait, cfg.Limits.SizeWait, cfg.Limits.CheckWait = time.Minute, time.Minute, time.Minute
@@ -212,7 +212,7 @@ func (l *Local) AwaitReady(ctx context.Context, name string) error {
 	}
 }
 
-// until polls a condition until it is true or ctx is done.
+// pollUntil polls a condition until it is true or ctx is done.
 func (l *Local) until(ctx context.Context, condition func() bool) error {
 	for !condition() {
 		select {

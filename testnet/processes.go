@@ -44,7 +44,7 @@ type ProcessNode struct {
 	Raft        string `json:"raft,omitempty"` // empty if an older version created the network
 	API         string `json:"api"`
 	HTTP        string `json:"http"`
-	Resp        string `json:"resp"` // address of the Redis port; empty if disabled
+	Resp        string `json:"resp"` // address for the Redis protocol (RESP); empty if disabled
 	Data        string `json:"data"`
 	Config      string `json:"config"`
 }
@@ -432,7 +432,7 @@ func (p *Processes) CrashAt(name, point string, n int) error {
 	return p.fault(name, fmt.Sprintf("crash %s %d", point, n))
 }
 
-// fault sends a command to the node's fault control socket, and expects the reply "ok".
+// injectFault sends a command to the node's fault control socket, and expects the reply "ok".
 func (p *Processes) fault(name, command string) error {
 	n, err := p.Node(name)
 	if err != nil {

@@ -131,7 +131,7 @@ func (w *Writer) Finish() error {
 	return nil
 }
 
-// writeNew creates a file and syncs its content. The directory is synced later, when the manifest
+// createSyncedFile creates a file and syncs its content. The directory is synced later, when the manifest
 // is written.
 func writeNew(path string, data []byte) error {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)

@@ -116,7 +116,7 @@ var bugs = map[string]bug{
 		"if s.checker.Load().Head.Size == 0 {", "if false {",
 		"testnet", "NewLifeAnswersNothing"},
 	"a snapshot with a missing index entry is installed": {"store/restore.go",
-		"if err := errors.Join(verifyListings(m, txn, early), verifyRuleSets(txn), verifyProtections(txn), verifyCauses(txn), verifyEarlierVersions(txn)); err != nil {", "if err := error(nil); err != nil {",
+		"if err := errors.Join(verifyListings(m, txn, early), verifyRuleSets(txn), verifyProtections(txn), verifyTextRecords(txn), verifyEarlierVersions(txn)); err != nil {", "if err := error(nil); err != nil {",
 		"store", "WithoutALinkOrBody|Damaged"},
 }
 

@@ -103,7 +103,7 @@ var guards = map[string]bug{
 	"a snapshot must have a majority of its recorded voters": {"node/serverchanges.go",
 		"if 2*len(present) <= len(recordedVoters) {", "if false {", "node", "TestServersOfASnapshot"},
 	"a snapshot with unacceptable node records is refused": {"store/staging.go",
-		"if err = m.acceptable(accept); err != nil {", "if err = error(nil); err != nil {", "store", "TestImageThatIsNotAccepted"},
+		"if err = m.checkNodeRecords(accept); err != nil {", "if err = error(nil); err != nil {", "store", "TestImageThatIsNotAccepted"},
 	"a snapshot must have the announced configuration": {"store/restore.go",
 		"!bytes.Equal(at.Configuration, want.Configuration)", "!bytes.Equal(at.Configuration, at.Configuration)", "store", "TestImageThatIsNotAccepted"},
 	"a snapshot must match the state digest in its last leaf": {"store/imageread.go",
