@@ -9,21 +9,21 @@ import (
 // merchant and for its phone number. If a check matches several listings of a case, the answer
 // contains a single reason that mentions all matched subjects.
 
-// reasonMessages converts a verdict's reasons to API messages. If isSeparate is true, the listings
-// of a case are not merged. A caller from another institution needs one reason per listing, because
-// it applies its own overrides, and each override is about a single subject.
-func reasonMessages(reasons []risk.Reason, isSeparate bool) []*apiv1.Reason {
+// reasonMessages converts a verdict's reasons to API messages. If the caller belongs to another
+// institution, the listings of a case are not merged. That caller applies its own overrides, and
+// each override is about a single subject.
+func reasonMessages(reasons []risk.Reason, isForeignCaller bool) []*apiv1.Reason {
 	var messages []*apiv1.Reason
 	caseIndex := map[risk.ListingID]int(nil) // maps a case to its index in messages
 	for i := range reasons {
 		r := &reasons[i]
 		if r.Rule != "" || r.Case == nil || len(r.Case.Members) == 0 {
-			messages = append(messages, reasonMessage(r, isSeparate))
+			messages = append(messages, reasonMessage(r, isForeignCaller))
 			continue
 		}
 		id := r.Case.ID()
 		matched := &apiv1.Matched{Kind: r.Kind.String(), Role: r.Role.String(), Subject: int32(r.Subject), Listing: r.Listing.String()}
-		if index, seen := caseIndex[id]; seen && !isSeparate {
+		if index, seen := caseIndex[id]; seen && !isForeignCaller {
 			m := messages[index]
 			m.Matched = append(m.Matched, matched)
 			if advice, err := risk.ParseAdvice(m.Advice); err == nil {
@@ -35,7 +35,7 @@ func reasonMessages(reasons []risk.Reason, isSeparate bool) []*apiv1.Reason {
 			caseIndex = map[risk.ListingID]int{}
 		}
 		caseIndex[id] = len(messages)
-		m := reasonMessage(r, isSeparate)
+		m := reasonMessage(r, isForeignCaller)
 		m.CaseId, m.Matched = id.String(), []*apiv1.Matched{matched}
 		messages = append(messages, m)
 	}

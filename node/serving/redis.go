@@ -33,7 +33,7 @@ type Redis struct {
 type RedisConfig struct {
 	// CallerOf returns the identity in the peer's certificate.
 	CallerOf func(net.Conn) identity.Identity
-	// MayAsk returns an error if the peer is not allowed to send queries.
+	// MayAsk authorizes a query. It returns an error if the peer may not query the blacklist.
 	MayAsk func(net.Conn) error
 	// Info returns data for monitoring tools.
 	Info func() Info
@@ -57,8 +57,8 @@ const (
 	redisIdleTimeout     = 10 * time.Minute
 )
 
-// ListedTokenCacheSize is the number of listed tokens that a node caches if it serves Redis. A token is a keyed
-// hash of an identifier, and a member of the Redis set. Each token takes 20 bytes. See
+// ListedTokenCacheSize is the number of blacklisted tokens (keyed hashes of identifiers) that a node
+// caches to answer SISMEMBER. Each token takes 20 bytes. The cache is configured by
 // check.Config.Members.
 const ListedTokenCacheSize = 2 << 20
 
@@ -73,7 +73,7 @@ func NewRedis(checks *Service, config RedisConfig) *Redis {
 	return r
 }
 
-// upperCommandNames maps the usual spellings of frequent commands to upper case, to avoid an allocation.
+// upperCommandNames saves the allocation in strings.ToUpper for the most frequent commands.
 var upperCommandNames = map[string]string{"SISMEMBER": "SISMEMBER", "sismember": "SISMEMBER", "SMISMEMBER": "SMISMEMBER", "smismember": "SMISMEMBER",
 	"RISK.CHECK": "RISK.CHECK", "risk.check": "RISK.CHECK"}
 
@@ -220,16 +220,16 @@ func (r *Redis) lookupMembers(lookups []memberLookup) {
 	}
 	scratch.tokenStates = slices.Grow(scratch.tokenStates[:0], len(scratch.tokens))[:len(scratch.tokens)]
 	stale, err := r.checks.checker.LookupTokens(scratch.tokens, scratch.tokenStates)
-	// ScopesVersion changes whenever an identifier may need different tokens. scratch.tokens may then be
-	// incomplete; see Service.answer.
+	// If the way of computing tokens has changed meanwhile, ScopesVersion differs and scratch.tokens
+	// may be incomplete; see Service.answer.
 	isCurrent := err == nil && r.checks.keys.Err() == nil && r.checks.keys.Current().ScopesVersion == keys.ScopesVersion
 	for i := range lookups {
 		lookup := &lookups[i]
 		state := check.Unlisted
 		for j, tokenState := range scratch.tokenStates[firstToken:lookup.end] {
 			if tokenState == check.Listed && keys.whyNonIdentifying(lookup.kind, unsafeString(lookup.value), &scratch.tokens[firstToken+j]) != token.Identifying {
-				// The value is a placeholder or similar. Only some of its listings count, so leave
-				// the decision to isListed.
+				// Many people share this value, so only listings from the network's operator count.
+				// isListed checks who reported it.
 				tokenState = check.Undetermined
 			}
 			state = max(state, tokenState)
@@ -263,7 +263,7 @@ func (r *Redis) isListed(scratch *checkScratch, kind risk.Kind, value []byte) (b
 		}
 		scratch.decoded.subjects = append(scratch.decoded.subjects[:0], requestSubject{kind: kind, value: unsafeString(value)})
 		q.Payment, q.MaxAge, q.Notes, q.Origin = risk.Payment{}, 0, q.Notes[:0], scratch
-		q.Subjects = append(q.Subjects[:0], check.Subject{Kind: kind, Role: risk.RoleOther, Asked: tokens})
+		q.Subjects = append(q.Subjects[:0], check.Subject{Kind: kind, Role: risk.RoleOther, Asked: tokens}) // Asked is what to look up
 		listed, stale, err := r.checks.checker.Member(q, &scratch.verdict)
 		if err == nil {
 			err = r.checks.keys.Err() // see Service.answer

@@ -167,7 +167,7 @@ func (c *respConn) queue(txn *transaction, name string, args [][]byte) {
 	for _, arg := range args {
 		copied, txn.bytes = append(copied, append([]byte(nil), arg...)), txn.bytes+len(arg)
 	}
-	// The limit on values in one SMISMEMBER also applies to commands in one transaction.
+	// A transaction has the same limits as one SMISMEMBER, with each command counting as a value.
 	if txn.bytes > maxRedisCommandBytes || len(txn.queued) >= maxRedisBatchSize {
 		txn.failed = true
 		c.appendError(fmt.Sprintf("ERR the transaction is longer than %d commands or %d bytes", maxRedisBatchSize, maxRedisCommandBytes))
@@ -177,7 +177,7 @@ func (c *respConn) queue(txn *transaction, name string, args [][]byte) {
 	c.appendString("QUEUED")
 }
 
-// redisCommands is the set of commands that a transaction can contain.
+// queueableCommands is the set of commands that a transaction can contain.
 var redisCommands = map[string]bool{"PING": true, "ECHO": true, "SELECT": true, "CLIENT": true, "HELLO": true, "AUTH": true, "INFO": true,
 	"ROLE": true, "COMMAND": true, "CONFIG": true, "SISMEMBER": true, "SMISMEMBER": true, "RISK.CHECK": true}
 

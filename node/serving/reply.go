@@ -15,9 +15,9 @@ type reply struct {
 	id              decisions.IDText
 }
 
-// fill copies a verdict into the answer. If isSeparate is true, each listing gets its own
-// reason; see reasonMessages.
-func (r *reply) fill(v *risk.Verdict, isSeparate bool) {
+// fill copies a verdict into the answer. A caller from another institution gets one reason per
+// listing; see reasonMessages.
+func (r *reply) fill(v *risk.Verdict, isForeignCaller bool) {
 	m := &r.message
 	m.Reset()
 	r.root, r.rulesHash = v.Head.Root, v.RulesHash
@@ -39,17 +39,17 @@ func (r *reply) fill(v *risk.Verdict, isSeparate bool) {
 	for i := range v.Weights {
 		m.Weights = append(m.Weights, weightMessage(&v.Weights[i]))
 	}
-	m.Reasons = reasonMessages(v.Reasons, isSeparate)
+	m.Reasons = reasonMessages(v.Reasons, isForeignCaller)
 }
 
-// foreignMessage returns the part of the answer that other institutions need to apply their local
-// overrides (exceptions). institution is the name of the institution that runs this node.
+// foreignMessage returns the extra details for a caller from another institution. With them, the
+// caller can apply its own overrides. institution is the institution that runs this node.
 func foreignMessage(institution string, f *check.ForeignDetails) *apiv1.OtherInstitution {
 	m := &apiv1.OtherInstitution{Name: institution, OnError: f.OnError.String()}
 	for i := range f.Unlisted { // the reasons that would apply if no subject were listed
 		m.Unlisted = append(m.Unlisted, reasonMessage(&f.Unlisted[i], true))
 	}
-	for _, listing := range f.Standing { // the subjects' current listings
+	for _, listing := range f.Standing { // Standing holds the subjects' current listings
 		m.Standing = append(m.Standing, &apiv1.StandingListing{Token: listing.Token[:], Reporter: listing.Reporter.String(), ReportedAtMs: listing.ReportedAt, ReportedAtLeaf: listing.Leaf})
 	}
 	return m
@@ -64,14 +64,14 @@ func weightMessage(w *risk.SubjectWeight) *apiv1.Weight {
 func reasonMessage(r *risk.Reason, isForeign bool) *apiv1.Reason {
 	m := &apiv1.Reason{
 		Rule: r.Rule, Code: uint32(r.Code), Level: uint32(r.Level), Advice: r.Advice.String(),
-		// Exit tells a listed subject how to appeal.
+		// Exit holds the instructions for appealing against a listing.
 		Text: r.Text, TextZh: r.TextZH, Exit: wire.AppealInstructions(r.Exit), Subject: int32(r.Subject),
 		ExpiresAtMs: r.Expires, OfPayer: isForeign && r.AppliesToPayer,
 	}
 	if r.Rule == "" {
 		m.Listing, m.List, m.Role = r.Listing.String(), r.List.String(), r.Part.String()
 		m.Reporter, m.ReportedAtMs, m.State = r.Reporter.String(), r.ReportedAt, r.State.String()
-		m.Taken = wire.CountsByMeasure(&r.Taken) // Taken counts the actions that institutions took because of the listing
+		m.Taken = wire.CountsByMeasure(&r.Taken) // how often institutions acted on the listing, by type of action
 	}
 	return m
 }

@@ -128,7 +128,7 @@ func (c *respConn) fill() error {
 	return err
 }
 
-// answer answers all complete commands in c.data. It uses c.minSize to avoid re-parsing an
+// answer answers all complete commands in c.data. It uses c.minCommandSize to avoid re-parsing an
 // incomplete command after every read.
 func (c *respConn) answer(r *Redis) error {
 	if len(c.data)-c.answered < c.minSize {

@@ -46,7 +46,7 @@ func (m *Metrics) currentRuleCounts(view *check.View) *ruleCounts {
 	}
 }
 
-// RuleAnswers is a Prometheus collector for the number of answers per active rule.
+// RuleAnswers is a [prometheus.Collector]. It exports one counter of answers for each active rule.
 type RuleAnswers struct {
 	Metrics *Metrics
 	View    func() *check.View // returns the current view

@@ -55,8 +55,8 @@ func FillRules(b *check.Batch, st *store.Store, institution string) error {
 		return err
 	}
 	b.Rules, b.StopLimitPPM = sets, staged.ActiveStopLimit
-	// TookBack is nonzero if a rollback restored the active set. Such a set is never reverted
-	// automatically, so it needs no previous set.
+	// TookBack is the version that a rollback removed, or zero. A set that was restored by a rollback
+	// is never reverted automatically, so it needs no previous set.
 	if activation.Since != 0 && activation.TookBack == 0 {
 		setPreviousSet(b, activation.Since)
 	}
@@ -90,8 +90,8 @@ func fillStaged(b *check.Batch, st *store.Store, staged *risk.StagedRules, insti
 	return nil
 }
 
-// setPreviousSet sets b.FormerSet to the newest set whose text differs from the active set's. Two
-// versions have the same text if the same rules were published twice.
+// fillFormerSet stores the previous rule set in b.FormerSet. It skips versions that have the same
+// text as the active set, because the same rules may have been published twice.
 func setPreviousSet(b *check.Batch, since int64) {
 	b.FormerSet, b.ActiveSince = check.RuleSet{}, 0
 	for _, set := range b.Rules {
@@ -102,7 +102,7 @@ func setPreviousSet(b *check.Batch, since int64) {
 	}
 }
 
-// rulesOff returns the set's rules that are disabled at the given time.
+// disabledRules returns the set's rules that are disabled at the given time.
 func rulesOff(activation *risk.RulesActivation, set check.RuleSet, now int64) []check.RuleOff {
 	off := []check.RuleOff{}
 	for _, rule := range activation.RulesOffAt(sha256.Sum256(set.Text), now) {

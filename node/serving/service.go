@@ -16,21 +16,22 @@ import (
 // Config holds the dependencies of a [Service].
 type Config struct {
 	Institution string        // the institution that runs the node
-	Words       config.Words  // the institution's custom values for payment fields
+	Words       config.Words  // extra values that the institution allows in payment fields
 	CheckWait   time.Duration // maximum queueing time before a check is refused; zero means no limit
-	SizeWait    time.Duration // maximum wait for the ledger to reach a check's min_size
+	SizeWait    time.Duration // how long a check waits for the ledger to grow to the requested min_size
 	Now         func() time.Time
 
 	Checker *check.Checker
 	Keys    *Keys
-	Stage   *AnswerUsage // whether and how the institution may use answers
+	Stage   *AnswerUsage // what the institution's admission stage lets it do with answers
 	Metrics *Metrics
 
 	// CallerOf returns the identity in the caller's certificate.
 	CallerOf func(context.Context) identity.Identity
-	// IsServed reports whether the caller is treated as a client of the node's own institution.
+	// IsServed reports whether this node serves the caller as it serves its own institution's clients.
 	IsServed func(identity.Identity) bool
-	// MaySendRaw returns an error if a caller must send tokens (keyed hashes) instead of identifiers.
+	// MaySendRaw authorizes a caller to send plain identifiers. It returns an error if the caller
+	// must send tokens (keyed hashes) instead.
 	MaySendRaw func(identity.Identity) error
 	// Record adds an answer to the journal, so that the payment can be found if its payee is
 	// blacklisted later. It returns true if the answer could not be recorded. It must not retain
@@ -38,7 +39,7 @@ type Config struct {
 	Record func(*identity.Identity, *check.Query, *risk.Verdict) (dropped bool)
 	// Prefetch is called before a check. It warms the CPU cache for Record. It may be nil.
 	Prefetch func(*check.Query)
-	// Unrecorded is called after a request with the number of answers that Record dropped, if any.
+	// Unrecorded is called after a request in which Record dropped answers. It receives their number.
 	Unrecorded func(uint64)
 	// Payments counts payments. It may be nil.
 	Payments PaymentCounter

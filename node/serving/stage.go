@@ -7,9 +7,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// AnswerUsage describes how this node's institution may use answers, which depends on its admission
-// stage. An institution that is in its trial period (生产验证), is suspended, or has left the network
-// gets normal answers but must not act on them. The zero value permits enforcement and all purposes.
+// AnswerUsage holds this institution's permission to use answers. The permission depends on the
+// admission stage. An institution that is in its trial period (生产验证), is suspended, or has left
+// the network gets normal answers but must not act on them. The zero value permits enforcement and
+// all purposes.
 type AnswerUsage struct {
 	unenforced atomic.Bool
 	purposes   atomic.Uint32 // the allowed purposes; 0 means all

@@ -14,8 +14,8 @@ func Source(r *store.Reader) check.Source { return &source{r} }
 
 type source struct{ *store.Reader }
 
-// Standing returns a token's listings, including ended ones, and their checksum. The checker uses the
-// checksum to detect changes.
+// Standing implements [check.Source]. It returns all of a token's listings, including ended ones,
+// and a checksum with which the checker detects changes.
 func (s *source) Standing(version uint64, kind risk.Kind, token risk.Token) ([]risk.ListingDetail, check.ListingChecksum, error) {
 	return s.StandingAt(version, kind, token, 0)
 }
@@ -54,8 +54,8 @@ func toKeySums(list []store.TokenChange) []check.KeySum {
 	return keys
 }
 
-// WholeState returns a batch that initialises a checker from the store. A partially rolled out rule
-// set is included in shadow mode, so it does not affect answers.
+// WholeState returns the store's entire state as one batch, to initialise a checker. A partially
+// rolled out rule set is included in shadow mode, so it does not affect answers.
 func WholeState(st *store.Store) (check.Batch, error) { return StateForInstitution(st, "") }
 
 // StateForInstitution returns the state as it applies at the given institution. It differs from WholeState only in the
@@ -84,7 +84,7 @@ func StateForInstitution(st *store.Store, institution string) (check.Batch, erro
 	return batch, err
 }
 
-// Protections returns the subjects that are protected from being blocked by members' reports. The
+// Protections returns the protected subjects, which a member institution's report cannot block. The
 // slice is never nil, because in a check.Batch nil means "unchanged", and only an empty slice
 // removes the last protection.
 func Protections(st *store.Store) ([]*risk.ProtectionDetail, error) {

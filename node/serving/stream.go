@@ -131,10 +131,11 @@ func (q *streamQueue) next() (*queuedMessage, error) {
 	return m, nil
 }
 
-// isTooLate reports whether m has waited too long and must be refused. checksPerMessage is the
-// estimated number of checks in each queued message. A short queue never causes a refusal, because
-// the machine may only have stalled briefly. One message waiting behind m is also normal, because
-// clients send their next message before they receive a response.
+// hasWaitedTooLong reports whether m must be refused. checksPerMessage is the estimated number of
+// checks in each queued message.
+//
+// It returns false if few checks are queued, because the machine may only have stalled briefly. It
+// also returns false if only one message is behind m, because clients normally send one ahead.
 func (q *streamQueue) isTooLate(m *queuedMessage, checksPerMessage int) bool {
 	queuedBehind := q.waiting.Load()
 	return q.maxWait > 0 && queuedBehind > 1 && queuedBehind*int64(checksPerMessage) >= minQueueToShed && q.clock()-m.arrivedAt > int64(q.maxWait)

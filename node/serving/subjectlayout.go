@@ -6,9 +6,10 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// subjectLayout caches a decoded subject. Consecutive requests usually have the same subjects in
-// the same order, and differ only in the 16 bytes of each token. Comparing the other bytes is
-// cheaper than decoding them again. The zero value matches no subject.
+// subjectLayout caches the decoding of one subject of a request, such as the payer's card.
+// Consecutive requests usually have the same kinds of subject in the same order. Only the tokens,
+// the 16-byte hashes of the identifiers, differ. Comparing the other bytes is cheaper than decoding
+// them again. The zero value matches no subject.
 type subjectLayout struct {
 	encoded    [maxLayoutBytes]byte
 	size       int // bytes used in encoded

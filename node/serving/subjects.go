@@ -10,10 +10,10 @@ import (
 	"github.com/risknet/risknet/node/wire"
 )
 
-// Payer returns the subjects that identify the payer or the payer's device, with their tokens (keyed
-// hashes). If no subject identifies the device, Payer also returns any terminals and shops, because
-// they indicate the payer's location. A placeholder such as "null" gets no tokens, and an unreadable
-// identifier is an error.
+// Payer selects the subjects that identify the payer or the payer's device, and computes their tokens
+// (keyed hashes). If no subject identifies the device, it also selects any terminals and shops,
+// because they indicate the payer's location. A placeholder such as "null" gets no tokens, and an
+// unreadable identifier is an error.
 func (s *Service) Payer(caller identity.Identity, subjects []*apiv1.Subject) ([]check.Subject, error) {
 	request, err := (&apiv1.CheckRequest{Subjects: subjects}).MarshalVT()
 	if err != nil {

@@ -9,13 +9,14 @@ import (
 )
 
 // CoversAllListings reports whether the tokens (keyed hashes) of an old query can still find all
-// listings for its subjects. ledgerSize is the size of the ledger when the tokens were computed. It
-// returns false if the query might be missing a token for a newer listing. Such a listing could use a
-// different key, institution name, address prefix length or parent domain level.
+// listings for its subjects. ledgerSize is the size of the ledger when the tokens were computed.
+//
+// The old tokens can miss a newer listing if the key was replaced or an institution has gained
+// another name. They can also miss a listing for a whole address range or a parent domain.
 func (k *Keys) CoversAllListings(subjects []check.Subject, ledgerSize uint64) bool {
 	state := k.Current()
-	// The low bits of ScopesVersion hold the ledger size as of the last change to how tokens are
-	// computed.
+	// Tokens are complete if they were computed after the token scheme last changed. The low bits of
+	// ScopesVersion hold the ledger size at that change.
 	return ledgerSize >= state.ScopesVersion&(1<<ownScopesShift-1) || !slices.ContainsFunc(subjects, state.mayNeedMoreTokens)
 }
 

@@ -32,11 +32,11 @@ type unreadableSubjects struct {
 }
 
 // noteUnreadable adds a note about a subject whose identifier cannot be read.
-func (s *Service) noteUnreadable(q *check.Query, unread *unreadableSubjects, subjectIndex int, kind risk.Kind, err error) {
-	if unread.count++; unread.firstErr == nil {
-		unread.firstErr = unreadableError(subjectIndex, kind, err)
+func (s *Service) noteUnreadable(q *check.Query, unreadable *unreadableSubjects, subjectIndex int, kind risk.Kind, err error) {
+	if unreadable.count++; unreadable.firstErr == nil {
+		unreadable.firstErr = unreadableError(subjectIndex, kind, err)
 	}
-	// Setting Fails makes the answer at least as strict as the rule set's advice for errors.
+	// Fails marks the answer as unreliable, so the rule set's on_error advice becomes the minimum.
 	s.addNote(q, "subjects.value", check.Note{Subject: subjectIndex, Fails: true,
 		Text:   fmt.Sprintf("subjects[%d].value: this %s was not looked up: it %s", subjectIndex, kind, describeProblem(err)),
 		TextZH: fmt.Sprintf("第%d个主体的标识（%s）无法识别，未查询名单：%s", subjectIndex+1, kind.Chinese(), describeProblemInChinese(err))})
@@ -68,15 +68,15 @@ func describeProblemInChinese(err error) string {
 // handleNoSubjects refuses a query if none of its subjects is readable. If the query has no subjects
 // at all, it adds a note, because the caller probably forgot them. The note is omitted if the caller
 // set no_subjects.
-func (s *Service) handleNoSubjects(q *check.Query, unread *unreadableSubjects, allowNoSubjects bool) error {
+func (s *Service) handleNoSubjects(q *check.Query, unreadable *unreadableSubjects, allowNoSubjects bool) error {
 	switch {
-	case unread.count < len(q.Subjects) || len(q.Subjects) == 0 && allowNoSubjects:
+	case unreadable.count < len(q.Subjects) || len(q.Subjects) == 0 && allowNoSubjects:
 		return nil
 	case len(q.Subjects) > 0:
 		if s.isReplayingPast { // older releases answered such requests
 			return nil
 		}
-		return wire.Refuse(codes.InvalidArgument, unread.firstErr)
+		return wire.Refuse(codes.InvalidArgument, unreadable.firstErr)
 	}
 	s.addNote(q, "subjects", check.Note{Subject: -1, Fails: true,
 		Text:   "subjects: are missing, so no listing was looked up; specify the payer and the payee, or set no_subjects if the payment has none",

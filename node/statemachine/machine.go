@@ -18,7 +18,7 @@ type Machine struct {
 	// size and root of the snapshot's ledger. The field may be nil if the machine never receives
 	// snapshots.
 	ValidateSnapshot func(head risk.Head, nodes []*risk.NodeRecord) error
-	OnRefusal        func(err error) // called if installing a snapshot fails; may be nil
+	OnRefusal        func(err error) // called if a snapshot is refused or fails to install; may be nil
 }
 
 // New returns a Machine for s. onSync is called after the state is synced to disk. verifyServers
@@ -31,7 +31,7 @@ func New(s *store.Store, onSync func(), verifyServers func(consensus.Position, [
 // Position returns the position of the last applied entry.
 func (m *Machine) Position() consensus.Position { return ToConsensusPosition(m.store.Position()) }
 
-// LastAt returns the latest timestamp of any applied entry.
+// LastAt returns the time of the most recent change, the highest timestamp of any applied entry.
 func (m *Machine) LastAt() int64 { return m.store.LastAt() }
 
 // ApplyBatch applies entries in order.

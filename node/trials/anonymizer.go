@@ -18,8 +18,8 @@ import (
 // First, small counts are reported as "few", even if they are zero. Otherwise a rule that matches
 // only one payment would reveal whether that payment was made.
 //
-// Second, noise is added to all other counts. Its magnitude is roughly the number of payments to the
-// busiest payee. The difference between two counts then does not reveal whether a payee is included.
+// Second, noise is added to all other counts. The noise is about as large as the busiest payee's
+// share of the count, so comparing two counts does not reveal whether one includes a given payee.
 // The noise is derived from the payments and a secret, so repeating a question returns the same
 // result.
 //
@@ -35,7 +35,8 @@ const (
 	// maxRows limits how many rows of a breakdown show a number. The remaining rows are reported as
 	// "few".
 	maxRows = 30
-	// MaxAnswersPerDay is the maximum number of questions from the hub that a node answers in 24 hours.
+	// MaxAnswersPerDay limits how many questions a node answers in 24 hours. The questions come from
+	// the hub, the institution that operates the network.
 	MaxAnswersPerDay = 48
 )
 
@@ -51,7 +52,7 @@ func (a Anonymizer) AnonymizeTrial(result *apiv1.TrialResult, fromMillis int64) 
 	a.blurCount(result.Passing)
 	a.blurChange(result.Stopped)
 	a.blurChange(result.Released)
-	a.blurTallies(&result.Blind) // the rules that could not be tested
+	a.blurTallies(&result.Blind) // Blind lists the rules that could not be tested
 	a.blurCount(result.Unknown)
 }
 
@@ -65,16 +66,16 @@ func (a Anonymizer) AnonymizeHits(result *apiv1.HitsResult, fromMillis int64) {
 	}
 }
 
-// blurReach anonymizes a Reach, which describes the payments that a result covers. It hides node
-// names and the exact time of the oldest payment.
-func (a Anonymizer) blurReach(reach *apiv1.Reach, fromMillis int64) {
-	a.blurCount(reach.Payments)
-	reach.LeftOut = reach.LeftOut / roundTo * roundTo
-	if reach.Cut == "" { // the requested period was not cut short
-		reach.FromMs = fromMillis
+// blurCoverage anonymizes the description of which payments a result covers. It hides node names
+// and the exact time of the oldest payment.
+func (a Anonymizer) blurReach(coverage *apiv1.Reach, fromMillis int64) {
+	a.blurCount(coverage.Payments)
+	coverage.LeftOut = coverage.LeftOut / roundTo * roundTo // answers in the period that are not stored
+	if coverage.Cut == "" {                                 // the requested period was not cut short
+		coverage.FromMs = fromMillis
 	}
-	reach.FromMs = (reach.FromMs + minuteMillis - 1) / minuteMillis * minuteMillis
-	for _, missing := range reach.Missing {
+	coverage.FromMs = (coverage.FromMs + minuteMillis - 1) / minuteMillis * minuteMillis
+	for _, missing := range coverage.Missing {
 		missing.Name = "a node"
 	}
 }

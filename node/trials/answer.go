@@ -22,15 +22,15 @@ import (
 	"github.com/risknet/risknet/node/wire"
 )
 
-// hubDomain prefixes the signed bytes of a question, so that its signature cannot be replayed as a
-// ledger command.
+// signaturePrefix precedes the signed bytes of a question, so that its signature cannot be replayed
+// as a ledger command.
 const hubDomain = "risknet/v1 trials\x00"
 
 // verifyHubQuestion verifies that the hub signed a question recently, and returns the decoded
 // question. The hub is the institution that publishes the rules.
 func (s *Service) verifyHubQuestion(question *apiv1.HubQuestion) (*apiv1.HubCall, error) {
 	call := &apiv1.HubCall{}
-	// On failure, the error reads "questions to members are only for holders of …".
+	// The string literal is the start of the error message for a bad signature.
 	if err := hubcall.Read(s.state, s.Now(), hubDomain, "questions to members are", question, call); err != nil {
 		return nil, err
 	}
@@ -47,8 +47,8 @@ func (s *Service) verifyHubQuestion(question *apiv1.HubQuestion) (*apiv1.HubCall
 const dayMillis = int64(24 * 60 * 60 * 1000)
 
 // AnswerHub answers a question from the hub with noisy counts of this institution's payments. It
-// records both the question and the answer before responding. The hub displays errors after the
-// member's name, so some messages omit their subject.
+// records both the question and the answer before responding. Some errors start with a verb,
+// because the hub displays them after the member's name.
 func (s *Service) AnswerHub(ctx context.Context, question *apiv1.HubQuestion) (*apiv1.MembersAnswer, error) {
 	call, err := s.verifyHubQuestion(question)
 	if err != nil {

@@ -25,8 +25,8 @@ const (
 
 // AnswerHubDaily tells the hub how many payments each active rule has refused at this institution.
 // The hub is the institution that publishes the rules. The counts are anonymized by [Anonymizer], and
-// the answer is recorded before it is sent. The hub displays errors after the member's name, so some
-// messages omit their subject.
+// the answer is recorded before it is sent. Some errors start with a verb, because the hub displays
+// them after the member's name.
 func (s *Service) AnswerHubDaily(ctx context.Context, question *apiv1.HubQuestion) (*apiv1.RefusalsResult, error) {
 	call := &apiv1.HubCall{}
 	// Verify the hub's signature on the earlier question. On failure, the error reads "members'
@@ -105,8 +105,8 @@ func (a Anonymizer) blurRefusals(result *apiv1.RefusalsResult) {
 // blurOutcomes blurs a row's counts of fraudulent and legitimate payments. It removes both counts
 // if both are "few".
 //
-// It also removes both counts if a large count became "few", for example because one payee dominates
-// it. The hub interprets "few" as at most 19, and would otherwise compute a wrong fraud rate.
+// Blurring can also turn a large count into "few", for example if one payee dominates it. The hub
+// would read that as at most 19 and compute a wrong fraud rate, so both counts are removed then too.
 func (a Anonymizer) blurOutcomes(row *apiv1.Refusals) {
 	hasNumericCount := false
 	for _, outcomeCount := range []*apiv1.Count{row.Fraud, row.Good} {

@@ -76,7 +76,7 @@ func decodeFacts(msg *apiv1.Facts, facts *rules.SubjectFacts) {
 	for _, code := range msg.Codes[:min(len(msg.Codes), rules.MaxCodes)] {
 		facts.Codes = append(facts.Codes, uint16(code))
 	}
-	// facts.Moves holds the subject's payment counters and statistics on its usual amounts.
+	// Restore the subject's payment counters and usual amounts. Package rules calls them Moves.
 	copy(facts.Moves.Count[:], msg.Count)
 	copy(facts.Moves.Amount[:], msg.Amount)
 	copy(facts.Moves.Parties[:], msg.Parties)

@@ -24,15 +24,15 @@ type RuleHitCounter struct {
 	stagedRuleIndex map[string]uint16 // like ruleIndex, but keyed by both ID and ID@VERSION
 }
 
-// countedRule is a row of the result.
+// ruleRow identifies the rule in one row of the result.
 type countedRule struct {
 	name string
 	mode rules.Mode
 }
 
-// NewHits returns a counter for the rules of program. An answer from an earlier rule set version is
-// counted only for rules whose condition has not changed since. unchanged returns the IDs of those
-// rules for a given version.
+// NewHits returns a [RuleHitCounter] for the rules of program. An answer from an earlier rule set
+// version is counted only for rules whose condition has not changed since. unchanged returns the IDs
+// of those rules for a given version.
 func NewHits(program *rules.Program, unchanged func(version uint32) map[string]bool) *RuleHitCounter {
 	h := &RuleHitCounter{payments: newPayments(), program: program, unchangedRules: unchanged, unchangedByVersion: map[uint32]map[string]bool{}, ruleIndex: map[string]uint16{}}
 	for i, r := range program.Rules() {
@@ -57,7 +57,7 @@ func (h *RuleHitCounter) Add(decision *apiv1.Decision) error {
 	h.hitCodes = h.hitCodes[:0]
 	for _, r := range decision.Answer.GetReasons() {
 		if slices.Contains(decision.Answer.BrakedRules, r.Rule) {
-			continue // the node had reverted this rule for stopping too many payments
+			continue // a braked rule is one that the node reverted for stopping too many payments
 		}
 		if index, ok := h.ruleIndex[r.Rule]; ok && unchanged[r.Rule] {
 			h.hitCodes = append(h.hitCodes, index*hitCodesPerRule+uint16(parseAdvice(r.Advice)))
@@ -78,7 +78,7 @@ func (h *RuleHitCounter) Add(decision *apiv1.Decision) error {
 		}
 	}
 	if entry, _ := h.countPayment(decision, len(h.hitCodes) > 0); entry != nil {
-		// Here, a payment's rule list holds its hit codes.
+		// Store hit codes where a Trial would store rule indexes. Result decodes them.
 		entry.ruleListIndex = h.addRules(entry.ruleListIndex, h.hitCodes)
 	}
 	return nil

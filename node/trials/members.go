@@ -70,8 +70,8 @@ func (s *Service) AskMembers(ctx context.Context, question *apiv1.HubQuestion) (
 }
 
 // addMember adds a member's answer to result. A member with hardly any payments reports every count
-// as "few" to protect its payees. Such a member is only counted in Quiet, and any of its nodes that
-// did not respond are listed in Missing.
+// as "few" to protect its payees. Its counts are not merged. The result records only how many such
+// members there are, and which of their nodes did not respond.
 func addMember(result, answer *apiv1.MembersAnswer, name string) {
 	coverage := coverageOf(answer)
 	for _, missing := range coverage.GetMissing() {

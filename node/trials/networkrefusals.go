@@ -27,8 +27,8 @@ type Inbox interface {
 	After(cursor uint64, limit int, states []string) (list []*apiv1.InboxEntry, more bool)
 }
 
-// networkRefusals collects the member institutions' counts of refused payments. It is used at the
-// hub, which publishes the rules. Its records are shared among the hub's nodes.
+// memberRefusalCollector collects the member institutions' counts of refused payments. It is used
+// at the hub, which publishes the rules. Its records are shared among the hub's nodes.
 type networkRefusals struct {
 	inbox    Inbox
 	records  *shared.Set
@@ -47,17 +47,17 @@ type memberFailure struct {
 const (
 	// questionRecordID identifies the record that holds the hub's latest signed question.
 	questionRecordID = "question"
-	// memberPrefix is the ID prefix of the records that hold each member's latest answer.
+	// memberAnswerPrefix is the ID prefix of the records that hold each member's latest answer.
 	memberPrefix = "member/"
 
-	// memberInterval is how often each member is polled.
+	// memberPollInterval is how often each member is polled.
 	memberInterval   = 24 * time.Hour
 	memberRetryDelay = time.Hour
-	// memberRetention is how long a member's latest answer stays in the sum.
+	// memberAnswerRetention is how long a member's latest answer stays in the sum.
 	memberRetention = 7 * 24 * time.Hour
 	// pollCheckInterval is how often a hub node looks for members that are due to be polled.
 	pollCheckInterval = 10 * time.Minute
-	// maxUpdateWait is how long networkSum waits for an update to finish.
+	// maxUpdateWait is how long refreshAndSumMembers waits for an update to finish.
 	maxUpdateWait = 10 * time.Second
 	// maxSavedQuestionBytes is the size limit for a stored question. Questions that include a large rule
 	// set exceed it and are not stored.
@@ -67,9 +67,9 @@ const (
 // OpenMemberRefusals opens the shared records that store the members' refusal counts. The records are
 // empty except on hub nodes. Call it before [Service.Run].
 func (s *Service) OpenMemberRefusals(records *shared.Store, inbox Inbox) (err error) {
-	network := &networkRefusals{inbox: inbox, requests: make(chan chan struct{}), failures: map[string]memberFailure{}}
-	if network.records, err = records.Open(shared.Kind{Name: "refusals", MaxRecords: 10_000, MaxBytes: 256 << 20, TombstoneRetention: 2 * memberRetention}); err == nil {
-		s.memberRefusals = network
+	collector := &networkRefusals{inbox: inbox, requests: make(chan chan struct{}), failures: map[string]memberFailure{}}
+	if collector.records, err = records.Open(shared.Kind{Name: "refusals", MaxRecords: 10_000, MaxBytes: 256 << 20, TombstoneRetention: 2 * memberRetention}); err == nil {
+		s.memberRefusals = collector
 	}
 	return err
 }
@@ -130,12 +130,12 @@ func (s *Service) pollMembers(ctx context.Context) {
 
 // retryUnreachable makes the next update retry unreachable members immediately. It is called when a
 // user is waiting for the sum.
-func (network *networkRefusals) retryUnreachable() {
-	network.mu.Lock()
-	defer network.mu.Unlock()
-	for name, failure := range network.failures {
+func (collector *networkRefusals) retryUnreachable() {
+	collector.mu.Lock()
+	defer collector.mu.Unlock()
+	for name, failure := range collector.failures {
 		if failure.reason == unreachableReason {
-			network.failures[name] = memberFailure{reason: failure.reason}
+			collector.failures[name] = memberFailure{reason: failure.reason}
 		}
 	}
 }
@@ -174,17 +174,17 @@ func (s *Service) isDue(institution string) bool {
 
 // updateMember fetches and stores a member's refusal counts.
 func (s *Service) updateMember(ctx context.Context, nodes []*risk.NodeRecord, question *apiv1.HubQuestion) error {
-	network, name := s.memberRefusals, nodes[0].Institution
+	collector, name := s.memberRefusals, nodes[0].Institution
 	answer, err := askMember(ctx, s, nodes, func(node apiv1.TrialsClient) (*apiv1.RefusalsResult, error) {
 		return node.AnswerHubDaily(ctx, question)
 	})
-	network.mu.Lock()
+	collector.mu.Lock()
 	if err != nil {
-		network.failures[name] = memberFailure{missingReason(err), s.Now().Add(memberRetryDelay)}
+		collector.failures[name] = memberFailure{missingReason(err), s.Now().Add(memberRetryDelay)}
 	} else {
-		delete(network.failures, name)
+		delete(collector.failures, name)
 	}
-	network.mu.Unlock()
+	collector.mu.Unlock()
 	if err != nil {
 		return nil // sumMembers reports the failure
 	}
@@ -192,11 +192,11 @@ func (s *Service) updateMember(ctx context.Context, nodes []*risk.NodeRecord, qu
 	if err != nil {
 		return env.InternalError(err)
 	}
-	return network.records.Put(shared.Record{ID: memberPrefix + name, Value: string(data), EndsAt: s.Now().Add(memberRetention).UnixMilli()})
+	return collector.records.Put(shared.Record{ID: memberPrefix + name, Value: string(data), EndsAt: s.Now().Add(memberRetention).UnixMilli()})
 }
 
-// networkSum returns the refusal counts summed over all members, or nil if there is no saved
-// question. It first triggers an update and waits up to maxUpdateWait for it.
+// refreshAndSumMembers returns the refusal counts summed over all members, or nil if there is no
+// saved question. It first triggers an update and waits up to maxUpdateWait for it.
 func (s *Service) networkSum(ctx context.Context) (*apiv1.RefusalsResult, error) {
 	if s.savedQuestion() == nil {
 		return nil, nil
@@ -249,7 +249,7 @@ func (s *Service) sumMembers(members [][]*risk.NodeRecord) *apiv1.RefusalsResult
 		mergeRefusals(sum, memberResult)
 	}
 	for _, row := range sum.Refusals {
-		if row.Rule == "" { // members omit a row if its count is "few"
+		if row.Rule == "" { // a member that sent no row for this code counts as "few"
 			row.Payments.Few += sum.Reach.Institutions - membersByCode[row.Code]
 		}
 	}
@@ -296,7 +296,7 @@ func (s *Service) updateInbox(sum *apiv1.RefusalsResult) error {
 const (
 	// endedOutcome marks an entry whose rule has been changed or has become accurate again.
 	endedOutcome = "ended"
-	// maxEntries is a page size large enough to list the whole inbox.
+	// inboxPageSize is a page size large enough to list the whole inbox.
 	maxEntries = 1 << 20
 )
 

@@ -12,12 +12,11 @@ import (
 // to about 100 MiB.
 const MaxPayments = 1 << 20
 
-// payments is a set of payments built from recorded answers. A payment that was answered several
+// paymentSet holds the payments found in recorded answers. A payment that was answered several
 // times counts once.
 type payments struct {
 	// positions maps a payment's key to its index in entries. To save memory, payments that need no
-	// details get no entry. Their value is negative: it is the bitwise complement of their
-	// payeeGroup.
+	// details get no entry. For them the map holds ^payeeGroup, which is always negative.
 	positions map[uint64]int32
 	entries   []payment
 	// keysByDecision maps decision IDs to payment keys, for payments whose transaction ID collides
@@ -31,7 +30,7 @@ type payments struct {
 
 type payment struct {
 	key                           uint64
-	payee                         uint8       // see payeeGroup
+	payee                         uint8       // see the function payeeGroup
 	activeAdvice, candidateAdvice risk.Advice // strictest advice under the active and the candidate rule set
 	ruleListIndex                 uint32      // index in ruleLists: the active rules that stop the payment
 	candidateRuleListIndex        uint32      // the same for the candidate rules
@@ -154,7 +153,7 @@ func (p *payments) WantsOutcome(o *apiv1.PaymentOutcome) bool {
 	return ok && position >= 0
 }
 
-// SeeOutcome attaches an outcome to its payment. A payment keeps only its latest authorization
+// SeeOutcome records an outcome on its payment. A payment keeps only its latest authorization
 // result and its latest finding.
 func (p *payments) SeeOutcome(o *apiv1.PaymentOutcome) {
 	position, ok := p.positions[p.outcomeKey(o)]

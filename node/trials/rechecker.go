@@ -18,15 +18,15 @@ type Rechecker struct {
 	// suffice to find all current listings of its subjects. size is the ledger size at the time of
 	// the query.
 	coversAllListings func(subjects []check.Subject, size uint64) bool
-	// lookupCountedFacts returns the counters used by a rule set, or nil if the set is no longer
-	// stored. An example is payee.count_1h. No other counters were recorded while that set was
-	// active.
+	// lookupRecordedCounters returns the payment counters, such as payee.count_1h, that were
+	// recorded while a rule set was active. These are the counters that its rules read. It returns
+	// nil if the set is no longer stored.
 	lookupCountedFacts func(version uint32) *rules.NeededFacts
 
 	facts            rules.Facts
 	query            check.Query
 	verdict          risk.Verdict
-	programs         [2]*rules.Program                         // the last check's active rules and its fallbacks for reverted rules
+	programs         [2]*rules.Program                         // used by the last check: the active set, and the set that replaces reverted rules
 	missingFactRules map[uint32][]*rules.RulesWithMissingFacts // by the rule set version of the original answer
 
 	// An exception is the institution's own advice for an identifier. It can allow or stop
@@ -41,8 +41,8 @@ func (s *Service) NewRechecker(coversAllListings func([]check.Subject, uint64) b
 }
 
 // NewRechecker returns a [Rechecker] that uses the checker's current state.
-func NewRechecker(checker *check.Checker, coversAllListings func([]check.Subject, uint64) bool, lookupCountedFacts func(version uint32) *rules.NeededFacts) *Rechecker {
-	return &Rechecker{checker: checker, coversAllListings: coversAllListings, lookupCountedFacts: lookupCountedFacts}
+func NewRechecker(checker *check.Checker, coversAllListings func([]check.Subject, uint64) bool, lookupRecordedCounters func(version uint32) *rules.NeededFacts) *Rechecker {
+	return &Rechecker{checker: checker, coversAllListings: coversAllListings, lookupCountedFacts: lookupRecordedCounters}
 }
 
 // PaymentKey returns a hash of the transaction ID and the payee, which is the same for all answers
@@ -55,7 +55,8 @@ func (r *Rechecker) PaymentKey(decision *apiv1.Decision) uint64 {
 	return key
 }
 
-// Answer re-evaluates an earlier payment. The verdict and query are valid until the next call.
+// Answer returns the verdict that an earlier payment would get now. The verdict and query are valid
+// until the next call.
 //
 // Answer returns false if the result would be unreliable: the node's data is stale, the original
 // query was partly unreadable, or the stored decision is missing tokens or facts that are now
@@ -109,7 +110,7 @@ func (r *Rechecker) mayHaveNewException(answeredAt int64) bool {
 	return answeredAt <= r.newestExceptionAt && !r.coversAllListings(r.query.Subjects, 0)
 }
 
-// lookupCountedFacts returns the counters that a rule set reads, or nil if the set cannot be
+// lookupRecordedCounters returns the counters that a rule set reads, or nil if the set cannot be
 // loaded.
 func (s *Service) lookupCountedFacts(version uint32) *rules.NeededFacts {
 	source, _, err := s.state.RuleSource(version)

@@ -21,10 +21,9 @@ import (
 	"github.com/risknet/risknet/rules"
 )
 
-// A result's Reach describes the period, the payments and the nodes that the result covers.
-
 // CountRefusals counts the institution's refused payments, grouped by outcome and by the reason that
-// decided the answer. At the hub, it also returns the sum over all member institutions.
+// decided the answer. At the hub, it also returns the sum over all member institutions. The result's
+// Reach field says which period, payments and nodes were covered.
 func (s *Service) CountRefusals(ctx context.Context, req *apiv1.CountRefusalsRequest) (*apiv1.RefusalsResult, error) {
 	asker, err := s.answers.IdentifyRequester(ctx, req.Institution, req.ThisNode)
 	if err != nil {
@@ -82,7 +81,7 @@ func filterRefusals(r *apiv1.RefusalsResult, isWanted func(*apiv1.Refusals) bool
 	r.Refusals = slices.DeleteFunc(r.Refusals, func(row *apiv1.Refusals) bool { return !isWanted(row) })
 }
 
-// currentRowFilter returns a filter that accepts rows about listings, and rows about rules that
+// activeRulesFilter returns a filter that accepts rows about listings, and rows about rules that
 // still have the same condition in the active set.
 func (s *Service) currentRowFilter() func(*apiv1.Refusals) bool {
 	conditions := map[string]string{}
@@ -154,7 +153,7 @@ func (s *Service) countRefusals(ctx context.Context, asker answers.Requester) (*
 	return result, nil
 }
 
-// refusalCounter counts this node's refusals in the background, because counting millions takes
+// refusalJobQueue counts this node's refusals in the background, because counting millions takes
 // seconds. The result of a slow count is cached for a while.
 type refusalCounter struct {
 	mu     sync.Mutex
@@ -264,7 +263,7 @@ func (s *Service) countLocalRefusals(ctx context.Context, institution string) (*
 		if counter.isFull() {
 			return errMemoryLimit
 		}
-		return errors.Join(throttle.step(), counter.See(d))
+		return errors.Join(throttle.step(), counter.Add(d))
 	}}
 	if reach.FromMs, err = archive.WalkAdvised(ctx, walk); errors.Is(err, errMemoryLimit) {
 		reach.Cut, err = "room", nil // the period was cut short for lack of memory

@@ -51,7 +51,7 @@ func classifyRefusal(answer *apiv1.CheckResponse, conditions ruleConditions) (gr
 	}
 }
 
-// refusals counts refused payments by group. It is not safe for concurrent use.
+// refusalTally counts refused payments by group. It is not safe for concurrent use.
 type refusals struct {
 	payments
 	conditions               ruleConditions
@@ -67,8 +67,8 @@ func newRefusals(conditions ruleConditions) *refusals {
 // maxRefusalGroups is limited by the uint16 indexes in groupIndex.
 const maxRefusalGroups = 1 << 16
 
-// See counts an answer if it is a refusal.
-func (r *refusals) See(d *apiv1.Decision) error {
+// Add counts an answer if it is a refusal.
+func (r *refusals) Add(d *apiv1.Decision) error {
 	group, ok := classifyRefusal(d.Answer, r.conditions)
 	if !ok {
 		return nil

@@ -44,8 +44,8 @@ type Service struct {
 	refusals       *refusalCounter
 	memberRefusals *networkRefusals // nil until OpenMemberRefusals
 
-	// These count the hub's requests that are being answered. They count toward the daily limits,
-	// because an answer is recorded only when it is complete.
+	// The numbers of hub requests in progress. An answer is recorded only when it is complete, so
+	// the daily limits must include these requests too.
 	runningQuestions, runningDailyRequests atomic.Int32
 }
 
@@ -60,8 +60,7 @@ const (
 	maxExamples     = 100
 	// resultDeliveryTime is the extra time allowed for other nodes' results to arrive.
 	resultDeliveryTime = 5 * time.Second
-	// A trial alternates between running for trialWork and pausing for trialRest, to leave CPU time
-	// for checks.
+	// A trial alternates between running and pausing, to leave CPU time for checks.
 	trialWork = 5 * time.Millisecond
 	trialRest = trialWork
 )

@@ -33,8 +33,8 @@ type evaluator struct {
 	stoppedBy []uint16 // the rules that stopped the last payment
 }
 
-// untestableRules lists the rules that depend on unrecorded counters. It also counts the affected
-// payments.
+// untestableRules lists the rules that read a payment counter, such as payee.count_1h, that was not
+// recorded at the time. It also counts the affected payments.
 type untestableRules struct {
 	rules    []*rules.Rule
 	payments *apiv1.Count
@@ -46,10 +46,10 @@ type example struct {
 	*apiv1.TrialExample
 }
 
-// New returns a trial of a candidate rule set. active may be nil. lookupCountedFacts returns the
-// counters used by a rule set version, or nil if that version is no longer stored.
-func New(active, candidate *rules.Program, examples int, lookupCountedFacts func(version uint32) *rules.NeededFacts) *Trial {
-	return &Trial{payments: newPayments(), active: newEvaluator(active), candidate: newEvaluator(candidate), lookupCountedFacts: lookupCountedFacts, untestable: map[uint32]*untestableRules{}, maxExamples: examples}
+// New returns a trial of a candidate rule set. active may be nil. lookupRecordedCounters returns
+// the counters used by a rule set version, or nil if that version is no longer stored.
+func New(active, candidate *rules.Program, examples int, lookupRecordedCounters func(version uint32) *rules.NeededFacts) *Trial {
+	return &Trial{payments: newPayments(), active: newEvaluator(active), candidate: newEvaluator(candidate), lookupCountedFacts: lookupRecordedCounters, untestable: map[uint32]*untestableRules{}, maxExamples: examples}
 }
 
 func newEvaluator(p *rules.Program) evaluator {
@@ -62,8 +62,8 @@ func newEvaluator(p *rules.Program) evaluator {
 	return e
 }
 
-// isStopping reports whether an advice stops a payment. Keep this threshold in sync with the one in
-// package check and elsewhere.
+// isStopping reports whether an advice stops a payment. Other packages, such as check, compare with
+// risk.Observe directly and must use the same threshold.
 func isStopping(advice risk.Advice) bool { return advice > risk.Observe }
 
 // decide evaluates the rules and returns the stricter of their advice and baseAdvice.

@@ -31,11 +31,10 @@ type ledgerChanges struct {
 	hasNewRules      bool
 }
 
-// readChanges scans the leaves [from, to), but only the newest maxSearchedCommands. The keys of
-// imports are the listings of interest. readChanges maps each key to the import that last reported
-// it.
-func readChanges(ledger importrun.Leaves, from, to uint64, imports map[risk.ListingID]*importrun.Import) (*ledgerChanges, error) {
-	changes := &ledgerChanges{importByListing: imports, latestByReporter: map[risk.ID]*importrun.Import{}}
+// readChanges scans the leaves [from, to), but only the newest maxSearchedCommands. For each
+// listing that is already a key of importByListing, it stores the import that last reported it.
+func readChanges(ledger importrun.Leaves, from, to uint64, importByListing map[risk.ListingID]*importrun.Import) (*ledgerChanges, error) {
+	changes := &ledgerChanges{importByListing: importByListing, latestByReporter: map[risk.ID]*importrun.Import{}}
 	for index := max(from, to-min(to, maxSearchedCommands)); index < to; index++ {
 		leaf, command, err := importrun.Read(ledger, index)
 		if err != nil {
@@ -83,17 +82,17 @@ type cause struct {
 // findCause returns the cause that explains the most stopped payments. It considers only ledger
 // changes made since sinceMillis.
 func findCause(ledger importrun.Leaves, size uint64, sinceMillis int64, stops []stoppedPayment) (cause, error) {
-	imports := map[risk.ListingID]*importrun.Import{}
+	importByListing := map[risk.ListingID]*importrun.Import{}
 	for _, stop := range stops {
 		if stop.Listing != (risk.ListingID{}) {
-			imports[stop.Listing] = nil
+			importByListing[stop.Listing] = nil
 		}
 	}
 	from, err := searchLeaf(ledger, size, sinceMillis)
 	if err != nil {
 		return cause{}, err
 	}
-	changes, err := readChanges(ledger, from, size, imports)
+	changes, err := readChanges(ledger, from, size, importByListing)
 	if err != nil {
 		return cause{}, err
 	}
@@ -132,8 +131,8 @@ func (c *cause) shouldReplace(period *unusualPeriod, share float64) bool {
 	switch {
 	case c.reason == period.Reason && firstLeaf(c.importRun) == period.Import:
 		return false
-	// The recorded cause is not an import, and the share has since grown by less than 50%. The new
-	// import probably just lists payees whose payments were already being stopped.
+	// An import replaces another kind of cause only if the share has grown by at least 50%.
+	// Otherwise it probably just lists payees whose payments were already being stopped.
 	case c.importRun != nil && period.Import == 0 && 2*share < 3*period.Share:
 		return false
 	case firstLeaf(c.importRun) > period.Import:

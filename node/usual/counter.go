@@ -29,7 +29,7 @@ func (a *answerCounts) stopped() (n uint64) {
 	return n
 }
 
-// reliableTotal returns the number of answers, without the uncertain ones.
+// certainTotal returns the number of answers, without the uncertain ones.
 func (a *answerCounts) reliableTotal() (n uint64) {
 	for _, count := range a[:firstUncertain] {
 		n += count

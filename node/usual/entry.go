@@ -63,15 +63,16 @@ func (k *Keeper) updatePeriod(institution string, now int64, hist *history) erro
 	return k.reportRise(institution, spike, &mainCause)
 }
 
-// staleEntryStart returns the inbox entry's start time in Unix seconds if the entry is out of date,
-// and zero otherwise. An entry is out of date if its import has grown, or if the share of stopped
-// payments is now at least 1.5 times the share in the entry.
+// entryStartIfOutdated returns the inbox entry's start time in Unix seconds if the entry is out of
+// date, and zero otherwise. An entry is out of date if its import has grown, or if the share of
+// stopped payments is now at least 1.5 times the share in the entry.
 func (k *Keeper) staleEntryStart(institution string, period *unusualPeriod, mainCause *cause, recent lastHour) int64 {
 	e := k.inbox.Get(stoppedEntryID)
 	if institution != k.Institution() || e == nil || e.State == "done" || mainCause.reason != period.Reason || firstLeaf(mainCause.importRun) != period.Import {
 		return 0
 	}
 	start := e.SinceMs / 1000
+	// The entry's import occupies the ledger indexes [e.UndoFrom, e.UndoTo).
 	if mainCause.importRun != nil && e.UndoTo < mainCause.importRun.To || 2*hundredthsOfPercent(recent.sumSince(start).share()) >= 3*e.Share {
 		return start
 	}

@@ -19,6 +19,8 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
+// This file warns an institution about its own faulty import.
+//
 // A hint is a notice that a bulk import of listings is stopping unusually many payments. The
 // importing institution, called the reporter, should be warned. But other members know the reporter
 // only by a pseudonymous ID and cannot contact its nodes. So each node sends its hints to the hub,
@@ -119,7 +121,7 @@ func (k *Keeper) exchangeOnce(ctx context.Context) error {
 	if ownReporter.IsZero() && len(unsent) == 0 {
 		return nil
 	}
-	req, resp := &apiv1.ExchangeHintsRequest{Noticed: unsent}, (*apiv1.ExchangeHintsResponse)(nil)
+	req, resp := &apiv1.ExchangeHintsRequest{Noticed: unsent}, (*apiv1.ExchangeHintsResponse)(nil) // Noticed holds outgoing hints
 	if !ownReporter.IsZero() {
 		req.Reporter = ownReporter.String()
 	}
@@ -148,7 +150,7 @@ func (k *Keeper) exchangeOnce(ctx context.Context) error {
 	if err := k.hints.records.Remove(ids...); err != nil {
 		return err
 	}
-	for _, hint := range resp.GetAboutYou() {
+	for _, hint := range resp.GetAboutYou() { // hints about this institution's imports
 		if err := k.refreshSuspectEntry(ownReporter, hint.SinceMs, ""); err != nil {
 			return err
 		}
@@ -185,7 +187,8 @@ func (k *Keeper) refreshSuspectEntry(reporter risk.ID, unixMillis int64, reporte
 		return err
 	}
 	// run is nil if the import has not been replicated to this node yet. Keep trying for an hour. An
-	// import is finished once it has been idle for longer than MaxPauseBeforeRemovals.
+	// import is finished once it has been idle for longer than any pause allowed within an import.
+	// The longest such pause comes before its final commands, which remove listings.
 	k.hints.finishedImports[importKey] = run != nil && now-run.End > importrun.MaxPauseBeforeRemovals || now-unixMillis > time.Hour.Milliseconds()
 	return nil
 }

@@ -14,7 +14,7 @@ import (
 // Record ID prefixes. The prefix is followed by INSTITUTION/NODE, except that IDs with periodsPrefix
 // omit the node.
 const (
-	recentPrefix  = "recent/" // holds a lastHour
+	recentPrefix  = "recent/" // holds recentBuckets
 	hourPrefix    = "hour/"   // holds answerCounts; the ID ends with the start of the hour
 	stopsPrefix   = "stops/"  // holds a sample of recently stopped payments
 	periodsPrefix = "spells/" // holds a []unusualPeriod
@@ -69,7 +69,8 @@ func (k *Keeper) save(institution string, now int64) error {
 	return nil
 }
 
-// history holds an institution's past counts, summed over all its nodes.
+// history holds an institution's counts for the last week and the last hour, summed over all its
+// nodes.
 type history struct {
 	week
 	recent         lastHour

@@ -44,7 +44,8 @@ type Inbox interface {
 	Put(id string, change func(*apiv1.InboxEntry) (needsAction bool)) error
 }
 
-// Keeper compares the last hour's share of stopped payments with that of the preceding week.
+// Keeper keeps the payment counts and monitors them. It compares the last hour's share of stopped
+// payments with that of the preceding week.
 type Keeper struct {
 	apiv1.UnimplementedHintsServer
 	apiv1.UnimplementedCountsServer
@@ -89,7 +90,7 @@ const (
 	countInterval = time.Second
 	// countsPerComparison is the number of count intervals between two comparisons.
 	countsPerComparison = 5
-	// maxStops is the maximum number of stopped payments kept per institution.
+	// maxStoppedPayments is the maximum number of stopped payments kept per institution.
 	maxStops = 200
 )
 

@@ -60,7 +60,7 @@ type bucket struct {
 	counts
 }
 
-// lastHour holds the buckets of the last hour, oldest first.
+// recentBuckets holds the buckets of the last hour, oldest first.
 type lastHour []bucket
 
 // add appends the counts of the current second. It merges buckets older than two minutes into
@@ -108,8 +108,8 @@ type unusualPeriod struct {
 	To    int64   `json:"to"`
 	Limit float64 `json:"limit"` // threshold at which a share is unusual
 
-	// CountsBefore and UsualShare are the baseline that this period was compared with. The search
-	// for the next rise reuses them if too few payments were made outside unusual periods.
+	// CountsBefore and UsualShare describe the normal traffic before this period. findRise falls
+	// back on them if the last week has too few payments outside unusual periods.
 	CountsBefore counts  `json:"before,omitzero"`
 	UsualShare   float64 `json:"usual,omitempty"`
 
@@ -128,7 +128,8 @@ func (period *unusualPeriod) isOver(now int64) bool {
 // isNewNormal reports whether the period has lasted so long that its share now counts as usual.
 func (period *unusualPeriod) isNewNormal() bool { return period.To-period.From >= daySeconds }
 
-// week holds an institution's hourly counts and unusual periods of the last week, oldest first.
+// weekHistory holds an institution's hourly counts and unusual periods of the last week, oldest
+// first.
 type week struct {
 	hours   []hour
 	periods []unusualPeriod

@@ -42,7 +42,7 @@ func finishBlock(buf []byte, origin uint64, fileNumber, page uint32, writtenAt i
 	byteOrder.PutUint64(header[24:], uint64(writtenAt))
 	byteOrder.PutUint32(header[32:], uint32(len(data)))
 	byteOrder.PutUint32(header[36:], 0)
-	if check.IsPaymentsPortion(data) { // package check calls a block's data a portion
+	if check.IsPaymentsPortion(data) { // true if the data holds payments
 		byteOrder.PutUint32(header[36:], 1)
 	}
 	byteOrder.PutUint32(header[40:], crc32.Checksum(data, castagnoli))

@@ -4,8 +4,8 @@
 // Counters are kept per subject, such as a payer or payee. A payment check never waits for the
 // disk: it only marks its subjects as changed. The changed subjects are written out at least every
 // 30 seconds. Each record holds all of one subject's data, in a compact encoding. The files also
-// store each customer's usual amounts, and the recent payments, so that a payment that is checked
-// twice is counted once.
+// store each customer's usual amounts. Finally, they list the recent payments, to avoid counting a
+// payment again if it is checked twice.
 //
 // A memory-mapped file would be simpler, but has three drawbacks. A busy node would rewrite nearly
 // all pages every 30 seconds, a crash could leave a subject half written, and a full disk would

@@ -83,7 +83,7 @@ func (l *Log) logResult(restorer *check.Restorer, skipped skippedPages, totalByt
 		format string
 	}{
 		{skipped.damaged, "%d pages are damaged"}, {skipped.foreign, "%d pages belong to another node"}, {skipped.newer, "%d pages were written by a newer release"},
-		{restorer.Ahead, "%d records are dated in the future"},
+		{restorer.Ahead, "%d records are dated in the future"}, // ahead of the clock
 	} {
 		if loss.count > 0 {
 			reasons = append(reasons, fmt.Sprintf(loss.format, loss.count))

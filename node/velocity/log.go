@@ -22,10 +22,10 @@ type Options struct {
 	Logger *slog.Logger
 	// Origin identifies the node and its network. Data with a different origin is ignored.
 	Origin uint64
-	// Bytes is the approximate limit on the total size of the files. Zero means no limit.
+	// Bytes limits the total size of the files, approximately. Zero means no limit.
 	Bytes int64
-	// Hold, if not nil, returns an error while disk space is low. Nothing is written until it
-	// returns nil.
+	// Hold puts saving on hold for as long as it returns an error. It is used when disk space is
+	// low, and may be nil.
 	Hold func() error
 	Now  func() time.Time
 }
@@ -46,7 +46,7 @@ const (
 	// writes.
 	syncBytes = 1 << 20
 	// The counters are divided into groups. A pass writes every group once, whether changed or not,
-	// and is spread over at most savesPerFullCopy saves.
+	// and is spread over at most maxSavesPerPass saves.
 	savesPerFullCopy = 64
 	// groupsPerStep is the number of groups by which a pass advances at a time.
 	groupsPerStep = 16
@@ -189,7 +189,8 @@ func (l *Log) write(now int64, continuePass, writeAll bool) (written int64, err 
 	if writeAll || len(l.olderFiles) > maxOlderFiles || l.opts.Bytes > 0 && l.olderBytes+l.size > l.opts.Bytes/2 {
 		minGroups = groups
 	}
-	for end, maxWritten := l.nextGroup+minGroups, 2*written; continuePass && l.nextGroup < groups && (l.nextGroup <= end || written < maxWritten); {
+	// Advance by at least minGroups, and until the pass has written as many bytes as the changes took.
+	for minEndGroup, targetBytes := l.nextGroup+minGroups, 2*written; continuePass && l.nextGroup < groups && (l.nextGroup <= minEndGroup || written < targetBytes); {
 		to := min(l.nextGroup+groupsPerStep, groups)
 		for group := l.nextGroup; group < to; group++ {
 			l.counters.MarkGroupChanged(group)
