@@ -22,8 +22,8 @@ const (
 	AnswerWithin = 2 * time.Hour
 	// MaxHoldHours is the longest hold, in hours, without a police or court order.
 	MaxHoldHours = 72
-	// MaxOfficialHoldDuration is the maximum duration of a hold that cites a police or court order. It matches
-	// the period for which bank deposits can be frozen. The hold can be extended later.
+	// MaxOfficialHoldDuration is the maximum duration of a hold that cites a police or court order. Bank
+	// deposits can be frozen for the same period. The hold can be extended later.
 	MaxOfficialHoldDuration = 366 * 24 * time.Hour
 	// WarningAnswerPeriod is how long the receiver has to answer a warning.
 	WarningAnswerPeriod = 30 * 24 * time.Hour
@@ -44,7 +44,7 @@ const (
 	Ask      = "ask"      // asker: please hold this money
 	Withdraw = "withdraw" // asker: the hold is no longer needed
 	Extend   = "extend"   // asker: a police or court order extends the hold
-	Allow    = "allow"    // holder (internal): the request is approved
+	Allow    = "allow"    // holder, to itself: the request is approved
 	Held     = "held"     // holder: the money is held
 	Refused  = "refused"  // holder: the hold, or its extension, is refused
 	Released = "released" // holder: the merchant gets the money
@@ -82,7 +82,7 @@ const (
 	ToRelease     = "release"
 )
 
-// Refusals lists the reasons for refusing a hold, and Releases the reasons for releasing the money.
+// The valid reasons in a [Refused] message and in a [Released] message.
 var (
 	Refusals = []string{"already_settled", "no_balance", "unknown_order", "not_your_customer"}
 	Releases = []string{"delivered", "refunded", "cleared", "court"}
@@ -119,7 +119,7 @@ func Compare(a, b Message) int {
 // IsOpening reports whether the message begins a hold or a warning.
 func IsOpening(m *apiv1.PartnerMessage) bool { return m.What == Ask || m.What == Warn }
 
-// IsClosing reports whether a message ends a hold or warning, or refuses it.
+// IsClosing reports whether m refuses a hold, ends a hold or ends a warning.
 func IsClosing(m *apiv1.PartnerMessage) bool {
 	return slices.Contains([]string{Withdraw, Refused, Released, Returned, Confirmed, NotConfirmed}, m.What)
 }
@@ -131,8 +131,8 @@ func CanAddMessage(m *apiv1.PartnerMessage, count int) bool {
 	return count < MaxMessages || IsClosing(m) && count < 2*MaxMessages
 }
 
-// WaitsForAnswer reports whether an inbox entry is about a hold or warning for which the partner
-// expects an answer. The entry can be closed only by answering.
+// WaitsForAnswer reports whether the partner expects an answer to e, an entry in the staff's
+// inbox. Such an entry can be closed only by answering.
 func WaitsForAnswer(e *apiv1.InboxEntry) bool {
 	return slices.Contains([]string{"hold_asked", "hold_allowed", "hold_longer", "hold_withdrawn", "warning_received"}, e.GetWhat())
 }

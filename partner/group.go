@@ -32,8 +32,9 @@ func GroupOf(request *apiv1.PartnerMessage) string {
 	return hex.EncodeToString(sum[:IDBytes])
 }
 
-// Answerable returns the holds in a group that can still receive the given answer, which is [Allow]
-// or [Refused]. A request that was allowed can still be refused until the money is actually held.
+// Answerable filters a group, keeping the holds that can still receive the given answer. The answer
+// is [Allow] or [Refused]. A request that was allowed can still be refused until the money is
+// actually held.
 func Answerable(group []*apiv1.Hold, answer string) []*apiv1.Hold {
 	return slices.DeleteFunc(slices.Clone(group), func(h *apiv1.Hold) bool {
 		return !h.Received || h.State != Asked || answer == Allow && h.AllowedBy != ""

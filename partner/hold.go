@@ -12,15 +12,15 @@ import (
 // HoldState is the state of a hold, under which the merchant's institution withholds the money for
 // a purchase order. It is computed from the hold's messages and the current time.
 //
-// A police or court order can extend a hold. The embedded field Longer is the state of that
-// extension: [Asked], [Granted], [Refused] or empty.
+// A police or court order can extend a hold. The state of the extension is in Hold.Longer. It is
+// [Asked], [Granted] or [Refused], or empty if no extension was requested.
 type HoldState struct {
 	apiv1.Hold
 	// Asker is the institution that wants the money held. Holder is the institution that has the
 	// money.
 	Asker, Holder string
 
-	grantedTerms          terms  // the terms before the extension was requested
+	grantedTerms          terms  // restored if the extension is refused
 	refusedTerms          terms  // the terms of the last refused extension
 	latestEnd             int64  // latest end time that the holder may still choose
 	autoApprovedHours     uint32 // hours approved without a person's review; 0 means none
@@ -28,14 +28,13 @@ type HoldState struct {
 	isAllowedAfterRefusal bool   // a person has allowed the hold or extension after a refusal
 }
 
-// terms holds the end time of a hold, the police or court order that demands the hold, and
-// the approver.
+// terms records a hold's police or court order, its approver and its end time.
 type terms struct {
 	reference, allowedBy string
 	until                int64
 }
 
-// HoldOf returns the state of a hold at the time now. messages must be sorted. It returns nil if
+// HoldOf computes the state of a hold at the time now from its sorted messages. It returns nil if
 // the first message is not a request for a hold.
 func HoldOf(messages []Message, now int64) *HoldState {
 	if len(messages) == 0 || messages[0].What != Ask {
@@ -57,9 +56,8 @@ func HoldOf(messages []Message, now int64) *HoldState {
 	return h
 }
 
-// ValidateEffect returns an error if the encoded message has no effect on the hold because it
-// breaks a rule. messages must be sorted and contain the hold's full history, including the
-// encoded message.
+// ValidateEffect returns an error if [HoldOf] ignores the encoded message for breaking a rule.
+// messages must be sorted and contain the hold's full history, including the encoded message.
 func ValidateEffect(messages []Message, encoded []byte) error {
 	for i, m := range messages {
 		if i > 0 && bytes.Equal(m.Encoded, encoded) {
@@ -163,14 +161,14 @@ func (h *HoldState) WaitsForPerson() bool {
 	return h.AllowedBy == "" && (h.State == Asked || h.WantsLonger() && !h.Withdrawn)
 }
 
-// WantsLonger reports whether a request to extend the hold is still unanswered.
+// WantsLonger reports whether the asker has requested an extension and has no answer yet.
 func (h *HoldState) WantsLonger() bool { return h.isHeld() && h.Longer == Asked }
 
 // DefaultEnd returns the end time to use if the holder does not choose one. placedAt is when the
 // hold is placed.
 func (h *HoldState) DefaultEnd(placedAt int64) int64 {
 	switch {
-	case h.isHeld() && h.nextTask() != ToExtend: // the money is already held; a correction does not change the end time
+	case h.isHeld() && h.nextTask() != ToExtend: // a second Held message only corrects the first, so keep the end time
 		return h.HeldUntilMs
 	case h.isHeld() && h.Longer == Refused:
 		return h.refusedTerms.until
@@ -319,7 +317,7 @@ func (h *HoldState) recordHeld(m *apiv1.PartnerMessage) error {
 	switch {
 	case !h.isHeld():
 		h.latestEnd = latest
-	case h.Longer == Asked && m.UntilMs > h.HeldUntilMs && m.UntilMs < h.WantedUntilMs: // a superseded request is granted
+	case h.Longer == Asked && m.UntilMs > h.HeldUntilMs && m.UntilMs < h.WantedUntilMs: // the holder grants an earlier, shorter request
 		h.latestEnd, h.grantedTerms.until, h.AllowedBy = max(h.latestEnd, m.UntilMs), m.UntilMs, "" // the newer request is still unanswered
 	case (h.Longer == Asked || h.Longer == Refused) && m.UntilMs > h.HeldUntilMs:
 		if h.Longer == Refused {

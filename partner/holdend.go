@@ -10,9 +10,9 @@ import (
 // maxEndNotice limits how early staff are notified that a hold will end.
 const maxEndNotice = 7 * 24 * time.Hour
 
-// EndNoticeAt returns when to notify staff that a hold will end, in Unix milliseconds. That is the start of the last
+// EndNoticeAt returns the time of the notice that tells staff that a hold will end. That is the start of the last
 // third of the hold, but no earlier than seven days before its end. It returns 0 if no money is held, or if the hold
-// was withdrawn.
+// was withdrawn. The time is in Unix milliseconds.
 func EndNoticeAt(h *apiv1.Hold) int64 {
 	if h.State != Held && h.State != PartlyHeld || h.Withdrawn {
 		return 0

@@ -14,7 +14,7 @@ import (
 // hash of the merchant's identifier, and its epoch says which key was used.
 const MaxMerchantTokens = 16
 
-// MerchantTokens normalizes tokens for a hold request. It removes duplicates, sorts the newest epoch first, and keeps
+// MerchantTokens returns the tokens to send in a hold request. It removes duplicates, sorts the newest epoch first, and keeps
 // at most MaxMerchantTokens.
 func MerchantTokens(tokens []*apiv1.AskedToken) (unique []*apiv1.AskedToken) {
 	for _, t := range tokens {

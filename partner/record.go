@@ -2,16 +2,16 @@ package partner
 
 import apiv1 "github.com/risknet/risknet/api/v1"
 
-// AcceptanceID returns the id of the [AllowInAdvance] message for a partner institution and a currency. Ids
-// of holds and warnings never have this form, so a partner's message cannot replace an AllowInAdvance
-// message.
+// AcceptanceID returns the id of the advance approval for a partner institution and a currency; see
+// [AllowInAdvance]. Ids of holds and warnings never have this form, so a partner's message cannot
+// replace an approval.
 func AcceptanceID(partner, currency string) string { return partner + " " + currency }
 
-// Accepts reports whether a hold is approved automatically. accepted is an [AllowInAdvance]
+// Accepts reports whether an advance approval covers the hold. approval is an [AllowInAdvance]
 // message, which applies to requests made at or after its timestamp. The caller must limit the hold
-// to accepted.Hours.
-func Accepts(accepted *apiv1.PartnerMessage, h *HoldState) bool {
-	return accepted != nil && accepted.AtMs <= h.AskedAtMs && h.State == Asked && h.Reference == "" && accepted.Currency == h.Currency && h.Amount <= accepted.Amount
+// to approval.Hours.
+func Accepts(approval *apiv1.PartnerMessage, h *HoldState) bool {
+	return approval != nil && approval.AtMs <= h.AskedAtMs && h.State == Asked && h.Reference == "" && approval.Currency == h.Currency && h.Amount <= approval.Amount
 }
 
 // IsAskerError reports whether a hold was refused because the requesting institution made a mistake: the payer is not

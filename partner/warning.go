@@ -15,8 +15,8 @@ type WarningState struct {
 	Sender, Receiver string
 }
 
-// WarningOf returns the state of a warning at the time now. messages must be sorted. It returns nil
-// if the first message is not a warning.
+// WarningOf computes the state of a warning at the time now from its sorted messages. It returns
+// nil if the first message is not a warning.
 func WarningOf(messages []Message, now int64) *WarningState {
 	if len(messages) == 0 || messages[0].What != Warn {
 		return nil

@@ -68,7 +68,7 @@ func newNetwork(startMs int64, institutions []uint32, rules []byte, customers in
 		}
 	}()
 	n.store, err = store.Open(n.dir, store.Options{Logger: slog.New(slog.DiscardHandler), MemTableBytes: 16 << 20,
-		OnCut: func(changes store.TransactionChanges) {
+		OnCut: func(changes store.TransactionChanges) { // called after each commit
 			batch := n.batchOf(changes)
 			for _, m := range n.members {
 				m.checker.ApplyBatch(batch)
@@ -238,21 +238,22 @@ func (n *network) token(kind risk.Kind, number uint32) (risk.TokenLookup, error)
 
 // recordOutcome updates the payer's counters at m's node, once m knows whether the payment was a
 // fraud.
-func (n *network) recordOutcome(m *member, l loss) error {
+func (n *network) recordOutcome(m *member, payment loss) error {
 	outcome := blame.OutcomeGood
-	if l.Fraud {
+	if payment.Fraud {
 		outcome = blame.OutcomeFraud
 	}
-	customer, err := n.token(risk.KindAccount, l.Customer)
+	customer, err := n.token(risk.KindAccount, payment.Customer)
 	if err != nil {
 		return err
 	}
+	// Asked holds the tokens to look up.
 	payer := &check.Subject{Kind: risk.KindAccount, Role: risk.RolePayer, Asked: []risk.TokenLookup{customer}}
-	if looksStolen := blame.SuggestsStolenCard(l.stop, outcome); looksStolen != blame.SuggestsStolenCard(l.stop, blame.OutcomeUnknown) {
-		m.checker.VelocityCounters().SetStolenCardSign(payer, l.At, looksStolen)
+	if looksStolen := blame.SuggestsStolenCard(payment.stop, outcome); looksStolen != blame.SuggestsStolenCard(payment.stop, blame.OutcomeUnknown) {
+		m.checker.VelocityCounters().SetStolenCardSign(payer, payment.At, looksStolen)
 	}
-	if l.Fraud && l.hasPassed {
-		m.checker.VelocityCounters().SetFraud(payer, check.PassedPayment{At: l.At, Amount: l.Amount, Currency: currency}, true)
+	if payment.Fraud && payment.hasPassed {
+		m.checker.VelocityCounters().SetFraud(payer, check.PassedPayment{At: payment.At, Amount: payment.Amount, Currency: currency}, true)
 	}
 	return nil
 }

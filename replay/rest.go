@@ -29,10 +29,11 @@ func (n *network) setRestThreshold(institutions uint16) error {
 // recordStopped records a payment that was stopped because its terminal is blacklisted. It ignores
 // other payments.
 func (d *reportingDesk) recordStopped(m *member, p *Payment, verdict *risk.Verdict, outcomeKnownAt int64) {
-	isStoppedForPlace := slices.ContainsFunc(verdict.Reasons, func(r risk.Reason) bool {
+	// PlaceCode is the risk code for a place where stolen cards are used.
+	isStoppedForTerminal := slices.ContainsFunc(verdict.Reasons, func(r risk.Reason) bool {
 		return r.Rule == "" && r.Code == blame.PlaceCode && r.Advice > risk.Observe
 	})
-	if !isStoppedForPlace {
+	if !isStoppedForTerminal {
 		return
 	}
 	payerHistory := &m.query.Facts().ByRole[risk.RolePayer].Moves // counters of the payer's recent payments
@@ -114,6 +115,7 @@ func (n *network) placeListings(terminal uint32) ([]*risk.ListingDetail, error) 
 	if err != nil {
 		return nil, err
 	}
+	// Standing returns the token's listings, including ended ones.
 	listings, _, err := n.store.Reader().Standing(n.store.Version(), risk.KindTerminal, lookup.Token)
 	var places []*risk.ListingDetail
 	for i := range listings {

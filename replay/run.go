@@ -21,9 +21,9 @@ import (
 type Options struct {
 	Institutions  uint32        // customer c belongs to institution c % Institutions
 	Delay         time.Duration // time from a fraud until it is reported
-	Life          time.Duration // lifetime of a report under the baseline policies
+	Life          time.Duration // how long a report stays in force under the baseline policies
 	NoAmountRule  bool          // leave out the rule for large amounts
-	RestThreshold uint16        // institutions that must find no fraud to pause a listing; 0 disables
+	RestThreshold uint16        // a listing is paused once this many institutions find no fraud; 0 means never
 	WatchPayers   bool          // enable the rule that monitors a payer after a suspicious payment
 	Progress      func(payments int)
 
@@ -239,9 +239,9 @@ func (sim *simulation) replayPayments(ctx context.Context, n *network, payments 
 	return nil
 }
 
-// endDay makes the institutions report the listed terminals at which they have found no more fraud.
-// It runs once per day, before the first payment. It does nothing unless sim.desk and RestThreshold
-// are set.
+// reportCleanTerminalsDaily makes the institutions report the listed terminals at which they have
+// found no more fraud. It does so before the first payment of each day, and only if
+// sim.fraudReporter and RestThreshold are set.
 func (sim *simulation) endDay(n *network, at int64) error {
 	if sim.desk == nil || sim.options.RestThreshold == 0 || at/day == sim.today {
 		return nil
@@ -250,9 +250,9 @@ func (sim *simulation) endDay(n *network, at int64) error {
 	return sim.desk.reportCleanPlaces(n)
 }
 
-// recordOutcome passes a verdict to the reporting desk, if there is one. known is true if the
-// institution learns at once whether the payment is a fraud. In that case a fraud is reported here.
-// Otherwise the caller must report the returned loss after the delay.
+// recordOutcome passes a verdict to sim.fraudReporter, if it is set. If the institution learns at
+// once whether the payment is a fraud, known is true and any fraud is reported here. Otherwise the
+// caller must report a fraud after the delay.
 func (sim *simulation) recordOutcome(n *network, m *member, p *Payment, v *risk.Verdict) (l loss, known bool, err error) {
 	l.Payment, l.hasPassed = p, v.Advice <= risk.Observe
 	if sim.desk == nil {

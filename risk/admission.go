@@ -28,8 +28,8 @@ type ChangeStage struct {
 	To       Stage
 	Purposes Purpose // permitted uses of shared data; only for StageSigned
 	Proof    Hash    // hash of the conformance report; only for StageShadow
-	// Size and Root are set only for StageSigned. They show that the institution's node agrees with
-	// the hub: at this ledger size, both had this Merkle root.
+	// Size and Root are set only for StageSigned. They show that the institution's node has the same
+	// ledger as the hub. Root is the Merkle root that both computed for the first Size entries.
 	Size    uint64
 	Root    Hash
 	Comment string
@@ -94,8 +94,8 @@ var nextStages = map[Stage][]Stage{
 
 // needsThreshold is the set of stages that an institution can enter only with signatures from
 // [Network.Threshold] hub keys. This protects against a single stolen key. The other admission
-// steps need only one key. So does a quarantine, because it can be undone, but the return to
-// StageLive needs the threshold again.
+// steps need only one key. A quarantine also needs only one, because it can be undone. Returning
+// from quarantine to StageLive needs the full quorum.
 var needsThreshold = map[Stage]bool{StageSigned: true, StageLive: true, StageSuspended: true, StageExited: true}
 
 // stageAllows maps each stage to a function that reports whether an institution in that stage may

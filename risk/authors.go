@@ -2,7 +2,7 @@ package risk
 
 import "slices"
 
-// Authorship describes which institutions may send one kind of command.
+// Authorship is a row of the table of permissions. It says who may send one kind of command.
 type Authorship struct {
 	Kind   CommandKind
 	Roles  []InstitutionRole

@@ -20,9 +20,9 @@ type Evidence struct {
 // AppealInstructions explains how a listed person or merchant can appeal against the listing. The
 // law requires stating the procedure and the necessary documents.
 type AppealInstructions struct {
-	How    string
-	Papers string
-	Whom   string
+	How    string // the steps to take
+	Papers string // the documents to provide
+	Whom   string // the contact
 	Days   uint16 // days within which an appeal is answered
 }
 
@@ -41,7 +41,7 @@ type ListingBody struct {
 	Token Token
 	Epoch Epoch
 
-	Part       CaseRole
+	Part       CaseRole // the subject's role, such as suspect or victim
 	Category   string
 	Action     Advice // the action that the reporter recommends
 	Phases     uint8  // bit 1<<phase for each [Phase]; zero means all phases
@@ -50,16 +50,16 @@ type ListingBody struct {
 
 	OccurredFrom int64
 	OccurredTo   int64
-	Found        int64
-	Effective    int64
-	Review       int64
+	Found        int64 // when the risk was discovered
+	Effective    int64 // when the listing takes effect
+	Review       int64 // when the listing is due for review; zero for the default
 
 	Channel   string // PCAC code of the source; see [SourceChannels]
 	Reference string // the source's own number for the case
 	Tier      Tier
 	Handling  uint16 // PCAC code of the measure that the reporter has taken
 	Evidence  []Evidence
-	Exit      AppealInstructions
+	Exit      AppealInstructions // how the subject can get off the list
 	Note      string
 	NoteZH    string
 }

@@ -19,10 +19,12 @@ type CaseMember struct {
 
 // Case links a listing to the other listings of its case.
 //
-// In the listing's stored record, the case follows the [CountsByMeasure] counters. If there is a
-// case, the counters are written even if they are all zero. The listing's cause, dispute and
-// version history are stored with the case. The cause is the ID of a text that explains why the
-// listing was ended, suspended or resumed. The layout is:
+// The case is stored in the listing's record, after the [CountsByMeasure] counters. If there is a
+// case, the counters are written even if they are all zero.
+//
+// Three other fields of the listing share the encoding: its [Dispute], its [VersionHistory] and its
+// cause. The cause is the ID of a text that explains why the listing was ended, suspended or
+// resumed. The layout is:
 //
 //	u8 flags; flag 1 marks a parallel listing (the field Beside)
 //	with flag 2, the ID of the overriding report (the field Says): u64 leaf | u16 item
@@ -181,8 +183,8 @@ func (l *Listing) copyShared(source *Listing) {
 // target, which is the body of that listing.
 //
 // If target's identifier is a person's name, the advice is capped at [StepUp] (extra
-// authentication), because many people share a name. If only b's identifier is a name, Category and
-// Action are also taken from target.
+// authentication), because many people share a name. If b's identifier is a name and target's is
+// not, the copy gets the Category and Action of target.
 func (b *ListingBody) ForIdentifier(target *ListingBody) *ListingBody {
 	result := *b
 	result.Token, result.Epoch = target.Token, target.Epoch

@@ -1,9 +1,9 @@
 package risk
 
 // A listing is an entry in a shared [List]. A command that ends, suspends or resumes listings
-// explains why in free text. This explanation is called the cause. Several items of the command may
-// have an explanation, but only one is stored: the first that belongs to an accepted item. All
-// listings changed by the command refer to that cause.
+// explains why in free text. This explanation is called the cause. A command stores only one cause,
+// even if several of its items have one. It takes the cause from the first such item that is
+// accepted. All listings changed by the command refer to that cause.
 //
 // The network's operator can protect a subject, so that reports alone do not stop its payments. A
 // command that ends this protection also includes a cause.

@@ -7,10 +7,10 @@ import "time"
 // the body except the token (the hashed identifier). After [ClearedTokenRetentionDays], the token
 // is destroyed too.
 //
-// Three values, called the remains, are kept so that a repetition of the false report can be
-// recognised:
+// The network must still recognise the false report if it is sent again. So three values remain
+// after the body is destroyed. They are called the remains:
 //
-//   - the mark, which is a hash of the token, the reporter and the source
+//   - the mark, a fingerprint that hashes the token, the reporter and the source
 //   - four bytes of the hash of the reporter's reference number
 //   - the day of the last fraud
 //
@@ -21,9 +21,9 @@ import "time"
 // The remains are also written to the command's outcome in the ledger, because a later replay of
 // the ledger cannot compute them from the destroyed body.
 //
-// An [Undo] also destroys the text. The reporter may send an undone report again, so no remains are
-// needed, and the whole record is removed after [ClearedTokenRetentionDays]. If the undo flags the report as abuse,
-// the record stays.
+// An [Undo] also destroys the text. It needs no remains, because the reporter is allowed to send an
+// undone report again. The whole record is removed after [ClearedTokenRetentionDays], unless the
+// undo flags the report as abuse.
 const (
 	// ClearedTokenRetentionDays is the number of days for which a cleared listing keeps its token. Until the token
 	// is destroyed, the listing can still be looked up.
@@ -276,7 +276,7 @@ func (p *Erase) apply(s *stateMachine) error {
 		var out Outcome
 		var err error
 		if i < len(p.Listings) {
-			s.recordedRemains = s.recordedOutcome(i).Left
+			s.recordedRemains = s.recordedOutcome(i).Left // Left holds the remains
 			out, err = s.eraseListing(p.Listings[i])
 		} else {
 			out, err = s.eraseComplaint(p.Complaints[i-len(p.Listings)])
@@ -349,7 +349,7 @@ func (s *stateMachine) eraseComplaint(id ID) (Outcome, error) {
 		return Outcome{}, refuse(NotFound, "complaints", "no complaint %s", id)
 	}
 	for _, step := range c.Steps {
-		if err := s.dropCause(step.Words); err != nil {
+		if err := s.dropCause(step.Words); err != nil { // Words is the ID of the step's text
 			return Outcome{}, err
 		}
 	}

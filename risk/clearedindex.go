@@ -10,7 +10,8 @@ package risk
 // reject such an erasure before it enters the ledger; see [Erase.FindHidden].
 const firstProtocolKeepingIndexedListings = 8
 
-// linkCleared adds a cleared listing to the index, unless it would hide another listing there.
+// indexClearedListing adds a listing to the index after its text was destroyed. From protocol 8 on,
+// it does nothing if that would hide another listing.
 func (s *stateMachine) linkCleared(l *Listing, token Token) error {
 	if s.net.Protocol >= firstProtocolKeepingIndexedListings {
 		if _, wouldHide, err := s.findHiddenBy(l, token); err != nil || wouldHide {
@@ -88,9 +89,9 @@ func (s *stateMachine) findHiddenByErasure(id ListingID) (hidden ListingID, isFo
 	return s.findHiddenBy(l, computeMark(content.Token, l.Reporter, l.Item.Origin))
 }
 
-// wasHidden is called when a report matches an existing listing. During a ledger replay, it reports
-// whether the nodes originally missed that listing because an erasure had dropped it from the
-// index. A replay does not have the erased token, so it relies on the recorded outcome instead.
+// wasHidden reports whether an erasure had dropped the listing that a report matches from the index.
+// It is for ledger replays, which lack the erased token and so still find the listing. If the
+// recorded outcome is Created, the nodes did not find it originally.
 func (s *stateMachine) wasHidden() bool {
 	return s.recordedStatus == Created && s.net.Protocol >= firstProtocolWithComplaints && s.net.Protocol < firstProtocolKeepingIndexedListings
 }

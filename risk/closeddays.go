@@ -24,7 +24,7 @@ const (
 	dayCommitmentBytes = 4 + 2 + 32
 	// MaxDaysAtOnce is the maximum number of days that one command can close. It covers a leap year.
 	MaxDaysAtOnce = 366
-	// MaxDayAgeDays is the maximum age of a day that can still be closed or corrected.
+	// MaxDayAgeDays is how many days back an institution can close or correct its totals.
 	MaxDayAgeDays = 800
 )
 

@@ -148,6 +148,8 @@ func (c *Command) validate() error {
 			}
 		}
 	}
+	// Item operations form groups, each identified by its main operation. A command accepts one
+	// group, or no items if mainOp is zero.
 	mainOp := c.Params.Kind().spec().mainItemOp
 	for i := range c.Items {
 		if itemOperations[c.Items[i].Op].mainItemOp != mainOp {

@@ -10,7 +10,7 @@ type CommandKind uint8
 
 // The kinds of commands.
 const (
-	KindFoundNetwork  CommandKind = 1  // create a network; the first entry of its ledger
+	KindFoundNetwork  CommandKind = 1  // found (create) a network; the first entry of its ledger
 	KindAdmit         CommandKind = 2  // admit an institution under a pseudonymous reporting id
 	KindAddKey        CommandKind = 3  // add a key of an institution
 	KindRetireKey     CommandKind = 4  // retire a key of an institution
@@ -80,8 +80,9 @@ type commandSpec struct {
 	// network's operator. The required number was set when the network was created. See also
 	// [stateMachine.needsQuorum].
 	quorum bool
-	// Some commands carry a list of items, such as one item per report. Each item must have the
-	// operation mainItemOp, or one that may accompany it. Zero means that no items are allowed.
+	// Some commands carry a list of items, such as one item per report. mainItemOp selects the
+	// group of operations that the items may have; see itemOperations. For example, ItemPublish also
+	// permits ItemLift. Zero means that no items are allowed.
 	mainItemOp ItemOp
 }
 

@@ -114,17 +114,17 @@ func (s *stateMachine) findSameReport(first, n int) (*Listing, error) {
 }
 
 func (s *stateMachine) findSameCase(firstID ItemID, n int) (*Listing, error) {
-	parts, err := s.readParts(firstID, n)
+	identifiers, err := s.readParts(firstID, n)
 	if err == nil {
-		err = s.findCases(parts)
+		err = s.findCases(identifiers)
 	}
-	if err != nil || parts[0].current == nil || len(parts[0].current.members()) != n {
+	if err != nil || identifiers[0].current == nil || len(identifiers[0].current.members()) != n {
 		return nil, err
 	}
-	for i := range parts {
-		if isSame, err := s.hasSameContent(&parts[i], false); !isSame || !hasMember(parts[0].current.members(), parts[i].current.ID) {
+	for i := range identifiers {
+		if isSame, err := s.hasSameContent(&identifiers[i], false); !isSame || !hasMember(identifiers[0].current.members(), identifiers[i].current.ID) {
 			return nil, err
 		}
 	}
-	return parts[0].current, nil
+	return identifiers[0].current, nil
 }

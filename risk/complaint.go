@@ -19,16 +19,16 @@ const firstProtocolWithComplaints = 6
 const (
 	// AnswerDays is how long the reporter has to answer.
 	AnswerDays = 7
-	// LateDays is the time from a missed answer deadline to the end of the listing. During this
-	// time, the listing advises at most [StepUp], that is, extra authentication.
+	// LateDays is how late the reporter's answer may be before the listing ends. While the answer is
+	// late, the listing advises at most [StepUp], that is, extra authentication.
 	LateDays = 14
 	// PapersDays is how long the filer has to send supporting documents ("papers"). The reporter's
 	// deadline is postponed by the same time.
 	PapersDays = 7
 	// DecisionDays is how long the hub has to decide.
 	DecisionDays = 14
-	// HubLateDays is the grace period after the hub misses its deadline. After that, the listing
-	// advises at most [StepUp].
+	// HubLateDays is how late the hub's decision may be. After that, the listing advises at most
+	// [StepUp].
 	HubLateDays = 30
 	// RepeatComplaintDays is the waiting period after a complaint ends. During this period, a new
 	// complaint about the same listing is refused, unless the listing was revised.
@@ -155,7 +155,7 @@ type Complaint struct {
 	Basis    Basis  // zero unless the reporter insists on the listing
 	By       int64  // the deadline for the next answer; zero once closed
 	Ends     int64  // when the listing ends if nobody answers; zero if never
-	Papers   int64  // deadline for papers; zero if none were requested
+	Papers   int64  // deadline for supporting documents; zero if none were requested
 	Next     int64  // when sweepComplaints reads the record again
 	Seen     uint16 // the listing's revision count when the complaint was opened
 	Steps    []ComplaintStep
@@ -378,13 +378,13 @@ func (p *AnswerComplaints) read(r *reader) {
 // and To are Unix milliseconds, and To is exclusive.
 type Holiday struct{ From, To int64 }
 
-// Holidays lists the holidays ("closed periods") in time order. The hub sets them. The byte layout is:
+// Holidays lists the holidays in time order. The hub sets them. The byte layout is:
 //
 //	key:   'D'
 //	value: u8 n { i64 from | i64 to }
 type Holidays struct{ Periods []Holiday }
 
-// SetHolidays replaces the list of closed periods. Deadlines that were computed earlier do not
+// SetHolidays replaces the list of holidays. Deadlines that were computed earlier do not
 // change. The byte layout is:
 //
 //	u8 n { i64 from | i64 to }
@@ -411,7 +411,7 @@ func appendPeriods(dst []byte, periods []Holiday) []byte {
 func readPeriods(r *reader) []Holiday {
 	n := int(r.u8())
 	if n > MaxHolidays {
-		r.fail("the list has %d closed periods; at most %d are allowed", n, MaxHolidays)
+		r.fail("the list has %d holiday periods; at most %d are allowed", n, MaxHolidays)
 		return nil
 	}
 	periods := make([]Holiday, n)
@@ -421,14 +421,14 @@ func readPeriods(r *reader) []Holiday {
 	return periods
 }
 
-// LoadHolidays reads the closed periods. There are none before protocol 6.
+// LoadHolidays reads the holidays. There are none before protocol 6.
 func LoadHolidays(st State) (Holidays, error) {
 	d := Holidays{}
 	_, err := (&stateMachine{State: st}).load(d.key(), d.read)
 	return d, err
 }
 
-// AddDays returns the time that is the given number of days later. Closed periods do not count.
+// AddDays returns the time that is the given number of days later. Holidays do not count.
 func (d *Holidays) AddDays(from int64, days int) int64 {
 	t, remaining := from, int64(days)*dayMillis
 	for _, p := range d.Periods {
@@ -450,9 +450,9 @@ func (p *SetHolidays) apply(s *stateMachine) error {
 		switch {
 		case period.From < 0 || period.To > MaxTimeMillis || period.To <= period.From:
 			return refuse(BadField, "periods", "a period must end after it begins")
-		case period.To-period.From > MaxClosedMillis:
+		case period.To-period.From > MaxClosedMillis: // the longest holiday
 			return refuse(BadField, "periods", "a period may last at most %d days, so that people listed by mistake do not wait too long", MaxClosedMillis/dayMillis)
-		case i > 0 && period.From < p.Periods[i-1].To+ClosedApartMillis:
+		case i > 0 && period.From < p.Periods[i-1].To+ClosedApartMillis: // the shortest gap between holidays
 			return refuse(BadField, "periods", "periods must be in order, with at least %d days between them", ClosedApartMillis/dayMillis)
 		}
 	}

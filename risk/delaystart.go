@@ -98,7 +98,9 @@ func (s *stateMachine) findDelayStart(report *Item, kind Kind, body Body) (int64
 }
 
 // mayBeCredible reports whether b is strong enough to lead to [StepUp] by itself. A weaker report
-// starts no delay, because the delay might be over before a report with evidence arrives.
+// must not start the delay, because a delay is never restarted. It might already be over when a
+// report with evidence arrives.
+//
 // The replicated state depends on the result, so this function must stay the same even if
 // [Policy.Weigh] changes.
 func (p *Policy) mayBeCredible(b *ListingBody) bool {

@@ -7,7 +7,7 @@ package risk
 //	complaint 16 | i64 late | i64 ends | i64 expiry | u8 at_most | u8 flags (1 victim, 2 freed)
 type Dispute struct {
 	Complaint ID    // the newest complaint; zero if there was none
-	Late      int64 // when the advice is capped at step_up; zero if no complaint is open
+	Late      int64 // deadline after which the advice is at most step_up; zero if no complaint is open
 	Ends      int64 // when the listing ends if the reporter does not answer, or zero
 	Expiry    int64 // the expiry that the reporter set; zero if Ends is zero
 
@@ -53,9 +53,9 @@ func (l *Listing) IsLimitedToStepUpAt(t int64) bool {
 	return l.Dispute.Late != 0 && t >= l.Dispute.Late
 }
 
-// MayDelayMoneyAt reports whether complaints allow the listing to delay a settlement or justify an
-// escrow at time t. They do not if an answer to a complaint is overdue, or if the hub has capped
-// the advice below delay_settlement.
+// MayDelayMoneyAt reports whether the listing may still delay a settlement or justify an escrow at
+// time t, despite any complaints. It may not if an answer to a complaint is overdue, or if the hub
+// has capped the advice below delay_settlement.
 func (l *Listing) MayDelayMoneyAt(t int64) bool {
 	return !l.IsLimitedToStepUpAt(t) && (l.Dispute.AtMost == 0 || l.Dispute.AtMost >= DelaySettlement)
 }

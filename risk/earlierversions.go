@@ -61,7 +61,7 @@ func ReadEarlierVersion(key, value []byte) (*EarlierVersion, error) {
 // EarlierVersionKeyBytes is the length of the key of an [EarlierVersion].
 const EarlierVersionKeyBytes = 1 + ItemIDBytes + 8
 
-// EarlierVersionHasWords reports whether an encoded version owns a body; see
+// EarlierVersionHasWords reports whether an encoded version owns a body ("words"); see
 // [EarlierVersion.ReplacedBody]. It is used to count stored bodies.
 func EarlierVersionHasWords(value []byte) bool { return len(value) > 8 && value[8] != 0 }
 

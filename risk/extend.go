@@ -11,8 +11,8 @@ package risk
 // leaf's items, most significant bit first. Leaves are in ascending order, and no bitmap ends with
 // a zero byte.
 //
-// The outcome for a listing is [Extended], [Unchanged] or [Refused]. The ledger omits trailing
-// outcomes that repeat the previous outcome; see [AllOutcomes].
+// The outcome for a listing is [Extended], [Unchanged] or [Refused]. If the outcomes end with a run
+// of equal ones, the ledger stores only the first of that run; see [AllOutcomes].
 type Extend struct {
 	// Size and Time are the size of the ledger and the network's time when the author compared the
 	// listings. A listing is refused if its content may have changed since.

@@ -5,8 +5,8 @@ import (
 	"math"
 )
 
-// Act is a measure that an institution has taken because of a listing, such as denying a payment. A
-// listing is an entry on one of the shared lists; see [List].
+// Act pairs a listing with the measure that an institution has taken because of it, such as denying
+// a payment. A listing is an entry on one of the shared lists; see [List].
 type Act struct {
 	Target ListingID
 	Action Advice
@@ -213,7 +213,7 @@ func (s *stateMachine) removeMeasureRecords(listing *Listing, raw []byte, remova
 	if n == 0 {
 		return raw, nil
 	}
-	reporters, err := s.Takers(listing.ID, n)
+	reporters, err := s.Takers(listing.ID, n) // the institutions that took a measure
 	if err != nil {
 		return nil, err
 	}

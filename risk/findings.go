@@ -10,8 +10,8 @@ import (
 // listing was correct, and help the network's operator choose listings to review.
 //
 // A finding does not count as more evidence against the subject, because it is often based on the
-// listing alone. It does affect the reporter's reputation, which grows only if others confirm some
-// of the reports; see [GoodReportsPerConfirmation].
+// listing alone. But findings matter to the reporter. Its reputation grows only if other
+// institutions confirm some of its reports; see [GoodReportsPerConfirmation].
 
 // FindingResult is an institution's conclusion about a listing, or a measure that it took. The
 // value is one of the constants below, or a code from the table of the Payment & Clearing

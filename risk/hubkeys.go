@@ -18,7 +18,7 @@ import (
 type ReplaceHubKeys struct {
 	Until   int64 // when the consent expires
 	Keys    []PublicKey
-	Ended   []ID // the hub's current keys, which are all retired
+	Ended   []ID // the keys to retire, which must be all of the hub's current keys
 	Absent  []ID // nodes without consent; all of one institution
 	Consent []Consent
 }
@@ -93,10 +93,10 @@ func (p *ReplaceHubKeys) ConsentBytes(network Hash) []byte {
 	return p.appendSignedPart(append([]byte(domainHubKeys), network[:]...))
 }
 
-// verifyConsent verifies the nodes' consent. It must run together with the verification of the
-// command's signatures. Those signatures alone prove nothing, because the command supplies its own
-// keys. Refused commands are recorded in the ledger, so verifying the consent later would let
-// anybody add entries under the hub's name.
+// verifyConsent verifies the nodes' consent. It must run when the command's signatures are
+// verified, and not later in apply. The signatures alone prove nothing, because the command supplies
+// its own keys. A command that apply refuses is still recorded in the ledger, so anybody could add
+// entries under the hub's name.
 func (s *stateMachine) verifyConsent(p *ReplaceHubKeys) error {
 	message := p.ConsentBytes(s.net.ID)
 	var seen []ID

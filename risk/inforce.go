@@ -26,7 +26,7 @@ func InForceUntil(record []byte) int64 {
 	return l.Item.Expiry
 }
 
-// ReadRevision decodes only [Listing.Rev] from a listing's record.
+// ReadRevision decodes only [Listing.Rev], the ID of the current body, from a listing's record.
 func ReadRevision(record []byte) ItemID {
 	if len(record) < listingBytes {
 		return ItemID{}

@@ -32,7 +32,7 @@ const (
 // itemOperations describes each operation. It is indexed by [ItemOp].
 var itemOperations = [...]struct {
 	protocol   uint32 // the first protocol version with the operation
-	mainItemOp ItemOp // the main operation of the commands that may contain this operation
+	mainItemOp ItemOp // identifies the operation's group; a command contains only one group
 }{
 	ItemPublish: {1, ItemPublish}, ItemLift: {1, ItemPublish}, ItemSuspend: {2, ItemPublish}, ItemResume: {2, ItemPublish}, ItemAddIdentifier: {3, ItemPublish},
 	ItemProtect: {2, ItemProtect}, ItemUnprotect: {2, ItemProtect},
@@ -63,7 +63,7 @@ const (
 	OriginOwn       OriginKind = 1 // the reporter's own investigation
 	OriginAuthority OriginKind = 2 // a court, a regulator, a sanctions list
 	OriginCopy      OriginKind = 3 // a copy of another party's list
-	OriginLink      OriginKind = 4 // a listed merchant's other merchant number; see [LinkOrigin]
+	OriginLink      OriginKind = 4 // another number of a merchant that is listed; see [LinkOrigin]
 )
 
 var originNames = [...]string{OriginOwn: "own", OriginAuthority: "authority", OriginCopy: "copy", OriginLink: "link"}
@@ -167,7 +167,7 @@ type Item struct {
 	Level      Level
 	List       List
 	Expiry     int64
-	SourceDate int64 // date of the source; must advance to extend Expiry
+	SourceDate int64 // date of the source; a later Expiry needs a later SourceDate
 	Origin     Origin
 
 	Target ListingID

@@ -7,6 +7,9 @@ import (
 	"unicode"
 )
 
+// This file authorizes commands, and applies those that administer the network: its institutions,
+// keys, nodes, epochs, protocol version and time.
+
 func (s *stateMachine) authorize() error {
 	kind := s.cmd.Params.Kind()
 	if kind == KindFoundNetwork {

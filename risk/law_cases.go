@@ -7,8 +7,8 @@ import "slices"
 // and the rest are [ItemAddIdentifier]. The items are accepted or refused together, and count as
 // one report.
 //
-// A report continues a current case if its identifiers are a subset or a superset of the case's.
-// Then:
+// If a report's identifiers are a subset or a superset of a current case's, the report updates that
+// case instead of creating one. It is said to continue the case:
 //
 //   - New identifiers join the case, even if they were listed separately before.
 //   - An omitted identifier is withdrawn if the report is newer than the case. Otherwise it stays,
@@ -169,8 +169,8 @@ func (s *stateMachine) createPart(p *reportPart, l *Listing, members []CaseMembe
 // continueCase applies a report that continues current listings. base is the first part that has a
 // current listing.
 func (s *stateMachine) continueCase(parts []reportPart, base *reportPart, isReplay bool) error {
-	var caseListings []CaseMember   // all listings of the cases that the report continues
-	caseCount, ownCaseCount := 0, 0 // all cases, and those with OriginOwn
+	var caseListings []CaseMember         // all listings of the cases that the report continues
+	caseCount, firstHandCaseCount := 0, 0 // a first-hand case has OriginOwn
 	for i := range parts {
 		if previous := parts[i].current; previous != nil {
 			s.recordIfSuspended(previous, parts[i].id)
@@ -178,7 +178,7 @@ func (s *stateMachine) continueCase(parts []reportPart, base *reportPart, isRepl
 		if previous := parts[i].current; previous != nil && !hasMember(caseListings, previous.ID) {
 			caseListings = slices.Concat(caseListings, previous.members())
 			if caseCount++; previous.Item.Origin.Kind == OriginOwn {
-				ownCaseCount++
+				firstHandCaseCount++
 			}
 		}
 	}
@@ -225,7 +225,7 @@ func (s *stateMachine) continueCase(parts []reportPart, base *reportPart, isRepl
 	if err := s.saveParts(parts, &shared, members, renewed); err != nil {
 		return err
 	}
-	s.countMerged(ownCaseCount) // several reports were merged into one
+	s.countMerged(firstHandCaseCount) // several reports were merged into one
 	return s.saveOmitted(omitted, &shared, members, withdrawOmitted, parts[0].id)
 }
 

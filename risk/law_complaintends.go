@@ -37,9 +37,9 @@ func (s *stateMachine) closeListingComplaint(l *Listing, raw []byte, reason Lift
 }
 
 // reserveChangesTwice is for an operation that changes l twice. Each change also affects the rest
-// of l's case, which is the group of listings from the same report. The function checks that both
-// changes fit within the command's limit, but counts only the first; see
-// [stateMachine.reserveChanges]. The second is counted when it is made.
+// of l's case, which is the group of listings from the same report. A command may change at most
+// MaxIndirectChanges such listings. The function checks that there is room for both changes, and
+// reserves it for the first. The second calls [stateMachine.reserveChanges] when it is made.
 func (s *stateMachine) reserveChangesTwice(l *Listing) error {
 	n, err := s.countLinks(l.members())
 	if err != nil {

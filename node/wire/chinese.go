@@ -18,8 +18,8 @@ func AddChinese(answer *apiv1.CheckResponse) {
 	}
 }
 
-// addAppealInChinese adds the Chinese texts to an Exit, which tells a blacklisted subject how to
-// appeal: the steps (How), the documents (Papers) and the contact (Whom).
+// addAppealInChinese adds the Chinese texts to a listing's appeal instructions, which the API calls
+// an Exit. They consist of the steps (How), the documents (Papers) and the contact (Whom).
 func addAppealInChinese(exit *apiv1.Exit) {
 	if exit == nil || exit.HowZh != "" || exit.PapersZh != "" || exit.WhomZh != "" {
 		return
@@ -28,14 +28,15 @@ func addAppealInChinese(exit *apiv1.Exit) {
 	exit.HowZh, exit.PapersZh, exit.WhomZh = chinese.How, chinese.Papers, chinese.Whom
 }
 
-// weightInChinese returns the Chinese explanation of a weight (the credibility of a subject's
-// listings), or "" if this release does not know its advice.
+// weightInChinese returns the Chinese explanation of a weight. A weight rates how credible a
+// subject's listings are, and sets the strictest advice that they may give. The result is "" if this
+// release does not know that advice.
 func weightInChinese(weight *apiv1.Weight) string {
 	maxAdvice, err := risk.ParseAdvice(weight.AtMost)
 	if err != nil {
 		return ""
 	}
-	// Named and NameOnly both mean that the subject is identified only by its name.
+	// NameOnly, which package risk calls Named, means that only a name identifies the subject.
 	w := risk.Weight{Confidence: uint16(weight.Confidence), Origins: int(weight.Origins), Authority: weight.Authority,
 		Named: weight.NameOnly, ReviewDue: weight.ReviewDue, AtMost: maxAdvice, Policy: weight.Policy}
 	return w.Chinese()

@@ -71,12 +71,12 @@ func (c codec) Unmarshal(data mem.BufferSlice, v any) error {
 	return nil
 }
 
-// UnknownFields appears in the error of [KnownFieldsOnly]. Clients look for it to detect a node
-// that is too old for their request.
+// UnknownFields is part of the error text of [KnownFieldsOnly]. Clients search for it to detect a
+// node that is too old for their request.
 const UnknownFields = "fields that this node does not know"
 
-// KnownFieldsOnly returns an error if a message has unknown fields, so that the caller does not
-// wrongly assume that they took effect.
+// KnownFieldsOnly validates messages. It returns an error if one has unknown fields, so that the
+// sender does not assume that they took effect.
 func KnownFieldsOnly(messages ...protobuf.Message) error {
 	for _, m := range messages {
 		if unknown := m.ProtoReflect().GetUnknown(); len(unknown) > 0 {

@@ -22,8 +22,8 @@ func Listing(detail *risk.ListingDetail, now int64) *apiv1.Listing {
 		Note: body.Note, NoteZh: body.NoteZH, Revisions: uint32(listing.Revisions), EndedAtMs: listing.EndedAt,
 	}
 	if !listing.Dispute.Complaint.IsZero() {
-		// VerifiesFromMs is when the advice is capped at identity verification, if the complaint
-		// is still open by then.
+		// Late and VerifiesFromMs are the same deadline. If the complaint is still open at that
+		// time, the listing can no longer advise more than identity verification.
 		message.Complaint, message.VerifiesFromMs = listing.Dispute.Complaint.String(), listing.Dispute.Late
 	}
 	if !listing.Item.Origin.Ref.IsZero() {
@@ -55,7 +55,7 @@ func Outcomes(outcomes []risk.Outcome, leaf uint64) []*apiv1.Outcome {
 			m.Listing = risk.ItemID{Leaf: leaf, Item: uint16(i)}.String()
 		case risk.Refused:
 			m.Refusal = o.Refusal.String()
-		case risk.Kept:
+		case risk.Kept: // a document was accepted, so there is no listing id
 		case risk.Erased: // callers see an erased listing as lifted
 			m.Status, m.Listing = risk.Lifted.String(), o.Target.String()
 		case risk.TooManyListings:

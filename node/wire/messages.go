@@ -20,7 +20,8 @@ func Scope(s risk.Scope) *apiv1.Scope {
 	return &apiv1.Scope{Family: uint32(s.Family), Length: uint32(s.Length)}
 }
 
-// ScopeOf converts a message to a scope. A nil message yields the scope of an exact value.
+// ScopeOf is the inverse of [Scope]. For a nil message it returns the zero scope, which covers a
+// single identifier.
 func ScopeOf(m *apiv1.Scope) risk.Scope {
 	return risk.Scope{Family: risk.Family(m.GetFamily()), Length: uint8(m.GetLength())}
 }

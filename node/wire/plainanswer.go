@@ -6,8 +6,9 @@ import (
 	apiv1 "github.com/risknet/risknet/api/v1"
 )
 
-// Nearly all answers are plain: they allow a payment, and have no reasons or other details. This
-// file encodes them in one pass. The generated code needs two passes over all fields.
+// Nearly all answers to payment checks are plain: they allow the payment, and have no reasons or
+// other details. This file encodes them in one pass. The generated code needs two passes over all
+// fields.
 
 // maxPlainText limits the total length of a plain answer's strings and hashes.
 const maxPlainText = 120
