@@ -117,7 +117,7 @@ func TestChangedHubCommandIsNotSigned(t *testing.T) {
 	}
 	shownHash := shownValuesHash(t, web.get(200, "permits/change?act=refuse&product=app&acquirer=0103&reason=not_connected"))
 	page := web.post(400, "permits/change", append(refuseForm, "reason", "papers_missing", "read", shownHash)...)
-	wantTexts(t, page, "nothing is signed yet", "hand the papers that are missing to the hub")
+	wantTexts(t, page, "nothing is signed yet", "send the missing papers to the hub")
 	if len(node.sentCommands) != 0 {
 		t.Fatal("the command was signed although a value had changed")
 	}

@@ -54,9 +54,10 @@ func (s *stateMachine) applyWithTexts(n int, apply func(i int, text *TextRecord)
 	return s.applyItems(func(id ItemID, item *Item, body Body) (Outcome, error) {
 		if s.recorded != nil {
 			recorded := s.recordedOutcome(int(id.Item))
-			// Left holds the hashes that were kept when a listing's content was destroyed. A replay
-			// needs them, because it cannot compute them again.
-			if s.recordedRemains = recorded.Left; recorded.Status == Refused && body.Erased() {
+			// When a listing's content is destroyed, a few hashes of it remain. A ledger replay cannot
+			// compute them again, so it takes them from the recorded outcome.
+			s.recordedRemains = recorded.Left
+			if recorded.Status == Refused && body.Erased() {
 				return recorded, nil
 			}
 		}
@@ -95,6 +96,7 @@ func (s *stateMachine) fileComplaint(f *Filing, text *TextRecord) (Outcome, erro
 	if err := s.addOpenComplaints(s.cmd.Author, 1); err != nil {
 		return Outcome{}, err
 	}
+	// Seen is the listing's revision count at the time of filing. Words is the id of a step's text.
 	c := &Complaint{ID: f.Complaint, Listing: l.ID, Reporter: l.Reporter, Filer: s.cmd.Author, Ground: f.Ground, State: Open, Seen: l.Revisions,
 		Steps: []ComplaintStep{{Words: text.ID, At: s.now}}}
 	canAnswer, err := s.canAnswer(l.Reporter)
@@ -121,7 +123,7 @@ func (s *stateMachine) validateFiling(l *Listing, f *Filing) error {
 	case l.StateAt(s.now).Terminal():
 		return endedError(l.ID)
 	case l.Reporter == s.cmd.Author && !s.isHub():
-		return refuse(NotPermitted, "listing", "listing %s is your own; lift it", l.ID)
+		return refuse(NotPermitted, "listing", "listing %s is your own; lift it instead of filing a complaint", l.ID)
 	case l.Reporter == s.net.Hub && l.Item.Origin.Kind == OriginAuthority:
 		return refuse(NotPermitted, "listing", "listing %s comes from an authority's list; only that authority can change it", l.ID)
 	case l.Disputed():
@@ -183,19 +185,16 @@ func (s *stateMachine) canAnswer(reporter ID) (bool, error) {
 
 // enterState computes the deadlines for the complaint's new state. It saves the complaint, the
 // listing, and the listing's case, which is the group of listings from the same report.
-//
-// c.By is the deadline for the next answer. c.Ends is when the listing ends if the reporter does
-// not answer. c.Next is when sweepComplaints looks at the complaint again.
 func (s *stateMachine) enterState(c *Complaint, complaintRaw []byte, l *Listing, raw []byte) error {
 	holidays, err := LoadHolidays(s)
 	if err != nil {
 		return err
 	}
-	oldPurgeAt, oldNext := l.purgeAt(), c.Next
+	oldPurgeAt, oldNext := l.purgeAt(), c.Next // Next is when sweepComplaints revisits the complaint
 	switch c.State {
 	case Open:
-		c.By = holidays.AddDays(s.now, AnswerDays)
-		c.Ends = holidays.AddDays(c.By, LateDays)
+		c.By = holidays.AddDays(s.now, AnswerDays) // deadline for the next answer
+		c.Ends = holidays.AddDays(c.By, LateDays)  // without an answer, the listing ends then
 	case Confirmed, Referred:
 		c.By, c.Ends = holidays.AddDays(s.now, DecisionDays), 0
 	}
@@ -330,7 +329,7 @@ func (s *stateMachine) validateAnswer(a *ComplaintAnswer, c *Complaint, l *Listi
 	case (a.Act == ConfirmListing) != a.Basis.Valid():
 		return refuse(BadField, "basis", "a basis is required to confirm a listing, and is not allowed with any other act")
 	case a.Act != Amend && a.AtMost != 0 || a.AtMost != 0 && (!a.AtMost.Valid() || a.AtMost == Deny):
-		return refuse(BadField, "at_most", "this limit is allowed only when amending a listing, and must be milder than deny")
+		return refuse(BadField, "at_most", "a cap on the advice is allowed only when amending a listing, and must be milder than deny")
 	}
 	if transition.allowedParty != byHub || l.Reporter != s.net.Hub {
 		return nil
@@ -359,8 +358,9 @@ func (s *stateMachine) adjustDeadlinesForPapers(act ComplaintAct, c *Complaint, 
 		return err
 	}
 	oldPurgeAt, oldNext := l.purgeAt(), c.Next
-	if c.State = AwaitingDocuments; act == AskPapers {
-		c.Papers = holidays.AddDays(s.now, PapersDays)
+	if act == AskPapers {
+		c.State = AwaitingDocuments
+		c.Papers = holidays.AddDays(s.now, PapersDays) // deadline for sending the papers
 		added := c.Papers - s.now
 		c.By, c.Ends = c.By+added, c.Ends+added
 	} else {
@@ -417,7 +417,7 @@ func (s *stateMachine) applyDecision(a *ComplaintAnswer, c *Complaint, l *Listin
 	}
 	oldPurgeAt := l.purgeAt()
 	l.setDeadlines(0, 0)
-	l.Dispute.Freed = c.State == Conceded || c.State == Overturned
+	l.Dispute.Freed = c.State == Conceded || c.State == Overturned // the complaint ends the listing
 	if c.State == Mitigated {
 		l.Dispute.AtMost, l.Dispute.Victim = a.AtMost, a.AtMost == 0
 	}
@@ -431,7 +431,7 @@ func (s *stateMachine) applyDecision(a *ComplaintAnswer, c *Complaint, l *Listin
 	return Outcome{Status: Erased, Target: l.ID, Left: remains}, err
 }
 
-// endDisputed ends the listing after a successful complaint. If the ground is not_me (mistaken
+// endDisputedListing ends the listing after a successful complaint. If the ground is not_me (mistaken
 // identity), only this identifier is wrong, so the other listings of the case stay.
 func (s *stateMachine) endDisputed(c *Complaint, id ListingID) error {
 	l, raw, err := s.loadTarget(id)
@@ -452,15 +452,16 @@ func (s *stateMachine) endDisputed(c *Complaint, id ListingID) error {
 		}
 	}
 	oldPurgeAt := l.purgeAt()
-	if l.State = LiftedError; c.Ground == NoLongerApplies {
+	l.State = LiftedError
+	if c.Ground == NoLongerApplies {
 		l.State = Withdrawn
 	}
 	l.ChangedAt, l.EndedAt = s.now, s.now
 	return s.saveCase(l, raw, oldPurgeAt)
 }
 
-// clearFreed resets [Dispute.Freed], which marks a listing as ended by a complaint. It is called
-// for the listings that remain when a complaint ends only one listing of a case.
+// clearEndedByComplaint resets [Dispute.Freed]. It is called for the listings that remain when a
+// complaint ends only one listing of a case.
 func (s *stateMachine) clearFreed(id ListingID) error {
 	l, raw, err := s.loadMember(id)
 	if err != nil {

@@ -29,12 +29,10 @@ func (s *stateMachine) loadCurrent(id ListingID) (storedListing, bool, error) {
 // listing to update. If there is none, it sets the part's outcome to [Created],
 // [CreatedAdditional] or [TooManyListings]. The last means that the identifier already has too
 // many listings, so no new one is created.
-//
-// The local slices are indexed like parts. candidates holds the current listings of a part,
-// isIndexed is true if the index has any listing for the part, and refusals holds an error if the
-// part repeats a false report.
 func (s *stateMachine) findCases(parts []reportPart) error {
-	candidates, isIndexed, refusals := make([][]storedListing, len(parts)), make([]bool, len(parts)), make([]*Error, len(parts))
+	candidates := make([][]storedListing, len(parts)) // the current listings of each part
+	isIndexed := make([]bool, len(parts))             // the index has a listing for the part
+	refusals := make([]*Error, len(parts))            // set if the part repeats a false report
 	for i := range parts {
 		id, found, err := s.Find(parts[i].key)
 		if err != nil {
@@ -58,9 +56,7 @@ func (s *stateMachine) findCases(parts []reportPart) error {
 			}
 		}
 	}
-	// The first identifier is the subject of the case. If it repeats a false report, the whole
-	// report is refused. The other identifiers are not decisive on their own, because they can
-	// also belong to cases that were correct.
+	// Only the first identifier (the subject) decides. The others may also belong to correct cases.
 	if refusals[0] != nil || !slices.Contains(refusals, nil) {
 		return refusals[0]
 	}
@@ -133,8 +129,8 @@ func chooseCases(parts []reportPart, candidates [][]storedListing) (isExact bool
 	for i := range parts {
 		parts[i].current, parts[i].record = nil, nil
 	}
-	var containedCases [][]CaseMember // cases whose identifiers are all in the report
-	var containingCase []CaseMember   // the first case with all identifiers of the report
+	var subsetCases [][]CaseMember // cases whose identifiers are all in the report
+	var supersetCase []CaseMember  // the first case with all identifiers of the report
 	for i := range candidates {
 		for _, l := range candidates[i] {
 			members, sharedCount := l.members(), 0
@@ -148,16 +144,16 @@ func chooseCases(parts []reportPart, candidates [][]storedListing) (isExact bool
 				assignCaseListings(parts, candidates, members)
 				return true
 			case sharedCount == len(members):
-				containedCases = append(containedCases, members)
-			case sharedCount == len(parts) && containingCase == nil:
-				containingCase = members
+				subsetCases = append(subsetCases, members)
+			case sharedCount == len(parts) && supersetCase == nil:
+				supersetCase = members
 			}
 		}
 	}
-	if containingCase != nil {
-		containedCases = [][]CaseMember{containingCase}
+	if supersetCase != nil {
+		subsetCases = [][]CaseMember{supersetCase}
 	}
-	for _, members := range containedCases {
+	for _, members := range subsetCases {
 		assignCaseListings(parts, candidates, members)
 	}
 	return false

@@ -14,8 +14,8 @@ import (
 //
 // A listing's content is stored separately in its body, which can be erased. Erasure has two
 // phases. In phaseOnlyToken, only the token (the hashed identifier) is left. In phaseOnlyMark, the
-// token is destroyed too. Phase zero means that the body is intact. updateLinks reads no bodies, so
-// a replay of the ledger gives the same result after an erasure.
+// token is replaced by a hash of it, called a [Mark]. Phase zero means that the body is intact.
+// updateLinks reads no bodies, so a replay of the ledger gives the same result after an erasure.
 
 // Offsets of further fields in a listing's record; see [Listing].
 const (
@@ -193,7 +193,8 @@ func (s *stateMachine) syncLinkWithSource(link *Listing, raw []byte, source *Lis
 			link.State = Active
 		}
 		link.Item.Level, link.Item.SourceDate = source.Item.Level, source.Item.SourceDate
-		if link.setExpiry(source.Item.Expiry); string(link.appendTo(nil)) != string(raw) {
+		link.setExpiry(source.Item.Expiry)
+		if string(link.appendTo(nil)) != string(raw) {
 			link.ChangedAt = s.now
 			if err := s.extendCauseRetention(link); err != nil {
 				return err
@@ -237,8 +238,8 @@ func (s *stateMachine) eraseLink(link *Listing, raw []byte) error {
 	}
 	var commitment Hash
 	copy(commitment[:16], link.Item.Commitment[:])
-	commitment[remainsLength] = phaseOnlyMark // the byte after the remains holds the phase
+	commitment[remainsLength] = phaseOnlyMark // an erased listing stores its phase at this offset
 	mark := Token(commitment[:16])
-	bare := bareBody(mark, 0)
-	return s.replaceBodyWithBare(link, raw, commitment, &bare, mark)
+	placeholder := bareBody(mark, 0)
+	return s.replaceBodyWithBare(link, raw, commitment, &placeholder, mark)
 }

@@ -12,11 +12,11 @@ func (*Listings) apply(s *stateMachine) error {
 	if err := s.loadReportingState(s.cmd.Author); err != nil {
 		return err
 	}
-	var rest []Outcome // outcomes for the next items of the same report
+	var pendingOutcomes []Outcome // outcomes for the next items of the same report
 	err := s.applyItems(func(id ItemID, item *Item, body Body) (Outcome, error) {
-		if len(rest) > 0 {
-			out := rest[0]
-			rest = rest[1:]
+		if len(pendingOutcomes) > 0 {
+			out := pendingOutcomes[0]
+			pendingOutcomes = pendingOutcomes[1:]
 			return out, nil
 		}
 		n := s.countReportItems(int(id.Item))
@@ -31,7 +31,7 @@ func (*Listings) apply(s *stateMachine) error {
 			if err != nil {
 				return Outcome{}, err
 			}
-			rest = outcomes[1:]
+			pendingOutcomes = outcomes[1:]
 			return outcomes[0], nil
 		}
 		if s.recorded != nil {
@@ -43,7 +43,7 @@ func (*Listings) apply(s *stateMachine) error {
 		return err
 	}
 	s.recordDelayStarts()
-	return s.saveCause()
+	return s.saveCause() // the cause is the note that explains a lift, suspension or resumption
 }
 
 // loadReportingState reads the records that [stateMachine.validatePublication] and
@@ -254,13 +254,13 @@ func (s *stateMachine) extend(l *Listing, raw []byte, item *Item) error {
 	if err := s.reserveChanges(l); err != nil {
 		return err
 	}
-	due := l.purgeAt()
+	oldPurgeAt := l.purgeAt()
 	l.setExpiry(item.Expiry)
 	l.Item.SourceDate, l.ChangedAt = item.SourceDate, s.now
 	if err := s.extendCauseRetention(l); err != nil {
 		return err
 	}
-	if err := s.Put(Change{Key: l.key(), Old: raw, New: l.appendTo(nil), OldDue: due, NewDue: l.purgeAt()}); err != nil {
+	if err := s.Put(Change{Key: l.key(), Old: raw, New: l.appendTo(nil), OldDue: oldPurgeAt, NewDue: l.purgeAt()}); err != nil {
 		return err
 	}
 	return s.updateOthers(l, ItemID{})
@@ -277,18 +277,18 @@ func (s *stateMachine) revise(l *Listing, raw []byte, id ItemID, item *Item, bod
 	if err := s.replaceBody(l, id, body); err != nil {
 		return err
 	}
-	due := l.purgeAt()
+	oldPurgeAt := l.purgeAt()
 	s.countScope(l.Item.Scope, -1)
 	s.countScope(item.Scope, 1)
 	l.revise(item, id, renewed, s.now)
 	s.startSettlementDelay(l, id)
 	if l.Case != nil {
-		l.Case.Says = ItemID{}
+		l.Case.Says = ItemID{} // use the listing's own body again, not that of a later report
 	}
 	if err := s.extendCauseRetention(l); err != nil {
 		return err
 	}
-	if err := s.saveListing(l, raw, due); err != nil {
+	if err := s.saveListing(l, raw, oldPurgeAt); err != nil {
 		return err
 	}
 	return s.updateOthers(l, id)
@@ -334,8 +334,8 @@ func (s *stateMachine) lift(item *Item, body Body) (Outcome, error) {
 	if err := validateNote(body); err != nil {
 		return Outcome{}, err
 	}
-	onlyOne := item.Reason == LiftKeepingCase && s.net.Protocol >= ItemAddIdentifier.Protocol()
-	if item.Reason != LiftWithdrawn && item.Reason != LiftWrongReport && !onlyOne {
+	keepsRestOfCase := item.Reason == LiftKeepingCase && s.net.Protocol >= ItemAddIdentifier.Protocol()
+	if item.Reason != LiftWithdrawn && item.Reason != LiftWrongReport && !keepsRestOfCase {
 		return Outcome{}, refuse(BadField, "reason", "must be \"withdrawn\" or \"error\"; protocol 3 and later also allow \"alone\"")
 	}
 	l, raw, err := s.loadTarget(item.Target)
@@ -360,7 +360,7 @@ func (s *stateMachine) lift(item *Item, body Body) (Outcome, error) {
 	if canUndo {
 		defer s.startSavingVersions()()
 	}
-	if onlyOne {
+	if keepsRestOfCase {
 		return Outcome{Status: Lifted, Target: l.ID}, s.leaveCase(l, raw)
 	}
 	if err := s.endListing(l, raw, item.Reason); err != nil {
@@ -378,14 +378,14 @@ func (s *stateMachine) endListing(l *Listing, raw []byte, reason LiftReason) err
 	if err := s.reserveChanges(l); err != nil {
 		return err
 	}
-	due := l.purgeAt()
+	oldPurgeAt := l.purgeAt()
 	l.State = Withdrawn
 	if reason == LiftWrongReport {
 		l.State = LiftedError
 	}
 	l.ChangedAt, l.EndedAt = s.now, s.now
 	l.Cause = s.keepCauseUntil(l.purgeAt())
-	if err := s.saveListing(l, raw, due); err != nil {
+	if err := s.saveListing(l, raw, oldPurgeAt); err != nil {
 		return err
 	}
 	return s.updateOthers(l, ItemID{})

@@ -9,12 +9,13 @@ const firstProtocolNeedingNewEvidence = 3
 // ended by a complaint. If either body is missing, the two cannot be compared and the report is
 // accepted.
 //
-// A replay of the ledger never refuses a report that was originally accepted. s.recordedStatus
-// holds the original result. A replay cannot look up listings whose body has since been erased. It
-// may therefore find a different l, so it cannot repeat the comparison.
+// A ledger replay may find a different l, because it cannot look up listings that have since been
+// erased. So it skips the comparison for a report that was originally accepted.
 func (s *stateMachine) refuseWithoutNewEvidence(l *Listing, item *Item, body Body) error {
 	bothOwn := l.Item.Origin.Kind == OriginOwn && item.Origin.Kind == OriginOwn // all of the reporter's own lists count as one source
-	if s.recordedStatus != 0 && s.recordedStatus != Refused || s.net.Protocol < firstProtocolNeedingNewEvidence || l.State != LiftedError && !l.endsByComplaint() || l.Item.Origin != item.Origin && !bothOwn || body.Erased() {
+	differentSource := l.Item.Origin != item.Origin && !bothOwn
+	wasAccepted := s.recordedStatus != 0 && s.recordedStatus != Refused // only in a replay
+	if wasAccepted || s.net.Protocol < firstProtocolNeedingNewEvidence || l.State != LiftedError && !l.endsByComplaint() || differentSource || body.Erased() {
 		return nil
 	}
 	if l.erasurePhase() != 0 { // the body of l was erased; compare with the hashes that were kept
@@ -43,17 +44,17 @@ func repeatedReportError(l *Listing) error {
 	return refuse(Cleared, "reference", "listing %s with the same content was lifted as an error; provide the reference or the date of new evidence", l.ID)
 }
 
-// refuseRepeatInParallel calls refuseWithoutNewEvidence for each ended parallel listing under key.
-// If a reporter lists one subject several times, every listing after the first is a parallel
-// listing. The index's Beside method returns the parallel listings.
+// refuseRepeatOfParallelListing calls refuseWithoutNewEvidence for each ended parallel listing
+// under key. If a reporter lists one subject several times, every listing after the first is a
+// parallel listing.
 func (s *stateMachine) refuseRepeatInParallel(key ListingKey, item *Item, body Body) error {
 	index, ok := s.State.(parallelFinder)
 	if !ok || s.net.Protocol < firstProtocolNeedingNewEvidence {
 		return nil
 	}
-	ids, err := index.Beside(key)
-	for i := 0; i < len(ids) && err == nil; i++ {
-		l, isCurrent, loadErr := s.loadCurrent(ids[i])
+	parallelIDs, err := index.Beside(key)
+	for i := 0; i < len(parallelIDs) && err == nil; i++ {
+		l, isCurrent, loadErr := s.loadCurrent(parallelIDs[i])
 		if err = loadErr; err == nil && l.record != nil && !isCurrent {
 			err = s.refuseWithoutNewEvidence(l.Listing, item, body)
 		}

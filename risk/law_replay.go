@@ -38,7 +38,9 @@ func (s *stateMachine) replay(id ItemID, item *Item, body Body, recorded Outcome
 			return recorded, err
 		}
 	}
-	if recorded.Status == CreatedAdditional && s.net.Protocol >= firstProtocolWithSources { // the primary listing may be missing from the index
+	// Create an additional listing directly. The subject's first listing may be missing from the
+	// index during a replay, and publish would then not treat the new one as additional.
+	if recorded.Status == CreatedAdditional && s.net.Protocol >= firstProtocolWithSources {
 		if err := s.validatePublication(item); err != nil {
 			return Outcome{}, err
 		}
@@ -51,9 +53,10 @@ func (s *stateMachine) replay(id ItemID, item *Item, body Body, recorded Outcome
 	return s.publish(id, item, body)
 }
 
-// replayWithoutBody applies the recorded outcome if the target listing has no body, or is a
-// parallel listing (see [parallelFinder]). It reports whether it applied the outcome. If the item
-// supplies a new body, the listing is added back to the index.
+// replayOnUnindexedTarget applies the recorded outcome if the index may not lead to the target
+// listing. That happens if the target has no body, or is a parallel listing (see [parallelFinder]).
+// It reports whether it applied the outcome. If the item supplies a new body, the listing is added
+// back to the index.
 func (s *stateMachine) replayWithoutBody(id ItemID, item *Item, body Body, recorded Outcome) (bool, error) {
 	l, err := LoadListing(s, recorded.Target)
 	if err != nil || l == nil {
@@ -112,13 +115,13 @@ func (s *stateMachine) applyRecorded(id ItemID, item *Item, body Body, recorded 
 	case l.StateAt(s.now).Terminal():
 		return Outcome{}, refuse(Ended, "target", "listing %s has ended", recorded.Target)
 	}
-	same := slices.Equal(l.Item.appendContent(nil), item.appendContent(nil))
+	isContentUnchanged := slices.Equal(l.Item.appendContent(nil), item.appendContent(nil))
 	switch {
 	case recorded.Status == WasRenewed && !s.renewable(l, item):
 		return Outcome{}, refuse(BadField, "outcome", "listing %s cannot be renewed by this item", recorded.Target)
 	case hasReplacedBody(recorded.Status):
 		return recorded, s.revise(l, raw, id, item, body, recorded.Status == WasRenewed)
-	case !same || (recorded.Status == Extended) != l.extendedBy(item):
+	case !isContentUnchanged || (recorded.Status == Extended) != l.extendedBy(item):
 		return Outcome{}, refuse(BadField, "outcome", "the recorded outcome of listing %s is %s, but the item produces a different outcome", recorded.Target, recorded.Status)
 	case recorded.Status == Extended:
 		return recorded, s.extend(l, raw, item)

@@ -63,7 +63,7 @@ func (p *ActivateRules) apply(s *stateMachine) error {
 	return s.putInForce(&head, set, DefaultStopLimit)
 }
 
-// putInForce activates a rule set in place of the currently active set.
+// activateRuleSet replaces the active rule set with set.
 func (s *stateMachine) putInForce(head *RulesHead, set *RuleSet, stopLimit uint32) error {
 	if err := s.setRuleSetState(head.Active, RulesSuperseded, 0); err != nil {
 		return err
@@ -93,11 +93,11 @@ func (p *RollbackRules) apply(s *stateMachine) error {
 	case set == nil || set.Previous == 0:
 		return refuse(NotFound, "from", "no rule set was in force before this one; publish and activate another")
 	}
-	before, err := LoadRuleSet(s, set.Previous)
+	previousSet, err := LoadRuleSet(s, set.Previous)
 	if err != nil {
 		return err
 	}
-	return s.activateEarlier(&head, before)
+	return s.activateEarlier(&head, previousSet)
 }
 
 // setRuleSetState changes the state of a rule set. A nonzero previous is stored as the version of

@@ -25,15 +25,15 @@ func (s *ListingDetail) StateAt(t int64) ListingState {
 	return state
 }
 
-// renewable reports whether an item may renew a listing, without looking at their bodies. The item
+// mayRenew reports whether an item may renew a listing, without looking at their bodies. The item
 // needs a newer source date. A suspended listing cannot be renewed, because only the hub can resume
 // it.
 func (s *stateMachine) renewable(l *Listing, item *Item) bool {
 	return s.net.Protocol >= 2 && (l.State == Active || l.State == Renewed) && item.SourceDate > l.Item.SourceDate
 }
 
-// renews reports whether an item with changed content renews the listing rather than just revising
-// it.
+// isRenewal reports whether an item with changed content renews the listing rather than just
+// revising it.
 func (s *stateMachine) renews(l *Listing, item *Item, previous Body) (bool, error) {
 	if !s.renewable(l, item) {
 		return false, nil
@@ -45,7 +45,7 @@ func (s *stateMachine) renews(l *Listing, item *Item, previous Body) (bool, erro
 	return s.now >= l.reviewAt(body), nil
 }
 
-// suspend suspends or resumes a listing. Its expiry stays the same.
+// suspendOrResume suspends or resumes a listing. Its expiry stays the same.
 func (s *stateMachine) suspend(item *Item, body Body) (Outcome, error) {
 	if err := validateNote(body); err != nil {
 		return Outcome{}, err

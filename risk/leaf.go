@@ -12,12 +12,12 @@ const (
 	Extended  Status = 4 // the listing has a later expiry
 	Lifted    Status = 5
 	Refused   Status = 6 // the reason is in [Outcome.Refusal]
-	Kept      Status = 7 // a document was accepted
+	Kept      Status = 7 // a document, such as a rule set, was stored
 
 	// From protocol 2 on:
 	WasSuspended Status = 8
 	WasResumed   Status = 9
-	WasRenewed   Status = 10 // renewed with new evidence after the listing's review
+	WasRenewed   Status = 10 // renewed with new evidence after the listing became due for review
 	Noted        Status = 11 // a measure, a finding or a complaint step was saved
 
 	// From protocol 3 on:
@@ -75,7 +75,7 @@ type Outcome struct {
 	Status  Status
 	Refusal Refusal
 	Target  ListingID
-	Left    string
+	Left    string // the concatenated remains
 
 	DelayFrom int64 // from protocol 8 on; see [Listing.DelayFrom]
 }

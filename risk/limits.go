@@ -34,7 +34,7 @@ const (
 	// For [EarlierVersion] records, the limit grows by the number of versions that the command saves.
 	MaxRemovals = 64
 	// MaxActRemovals is the largest number of [MeasureRecord] entries that one command removes
-	// together with expired listings.
+	// together with expired listings. Each entry records an act taken because of a listing.
 	MaxActRemovals = 256
 	// MaxNameBytes is the maximum length of a name or an address.
 	MaxNameBytes = 255
@@ -46,9 +46,9 @@ const (
 	// that have not been removed yet. Every node keeps all protections in memory, so checks need no
 	// disk read or index for them.
 	MaxProtections = 4_096
-	// MaxCode is the largest risk code for merchants, from protocol 2 on. Listings are keyed by
-	// code and list, so MaxCode and [MaxPersonCode] also limit the number of listings that one
-	// reporter can create for one subject.
+	// MaxCode is the largest risk code for merchants, from protocol 2 on. A reporter could list one
+	// subject under every code, so MaxCode and [MaxPersonCode] also limit the number of its listings
+	// about that subject.
 	MaxCode = 999
 	// MaxListingsPerReporter is the largest number of listings that a check reads for one reporter
 	// and one subject. The check reads them sorted by list and code. Each reporter counts only
@@ -145,8 +145,8 @@ const (
 	// cooldown, turning the rule off for another MaxRuleOffMillis requires [Network.Threshold] hub
 	// keys.
 	RuleOffAgainMillis = int64(7 * 24 * time.Hour / time.Millisecond)
-	// MaxClosedMillis is the maximum length of a holiday period. ClosedApartMillis is the minimum
-	// gap between two holiday periods.
+	// Offices are closed during a holiday period. MaxClosedMillis is the maximum length of such a
+	// period, and ClosedApartMillis is the minimum gap between two of them.
 	MaxClosedMillis   = int64(14 * 24 * time.Hour / time.Millisecond)
 	ClosedApartMillis = int64(14 * 24 * time.Hour / time.Millisecond)
 	// MaxPermitMillis is the maximum lifetime of an acquirer's permission to use a product.

@@ -37,8 +37,8 @@ func (s *ListingDetail) SetSource(source *ListingDetail) {
 	s.Body.Part, s.Body.Purposes, s.Body.Phases = source.Body.Part, source.Body.Purposes, source.Body.Phases
 }
 
-// Report returns the listing that has the evidence: the source of a link, or else the listing
-// itself. Use it when counting reporters, because a link is not an additional report.
+// Report returns the report behind the listing. For a link, that is its source. Otherwise it is the
+// listing itself. Use it when counting reporters, because a link is not an additional report.
 func (s *ListingDetail) Report() *ListingDetail {
 	if s.Source != nil {
 		return s.Source

@@ -15,12 +15,16 @@ type MaxLifetime struct {
 //
 //	key:   'd'
 //	value: u16 n { u16 code | u16 days }
-type MaxLifetimes struct{ Longest []MaxLifetime }
+type MaxLifetimes struct {
+	Longest []MaxLifetime // the entries of the table
+}
 
 // SetMaxLifetimes is the command that replaces the table of maximum lifetimes. The byte layout is:
 //
 //	u16 n { u16 code | u16 days }
-type SetMaxLifetimes struct{ Lives []MaxLifetime }
+type SetMaxLifetimes struct {
+	Lives []MaxLifetime // the entries of the new table
+}
 
 // Kind returns [KindSetMaxLifetimes].
 func (*SetMaxLifetimes) Kind() CommandKind { return KindSetMaxLifetimes }

@@ -10,9 +10,9 @@ func MarkOf(token Token, reporter ID, origin Origin) Mark {
 	return Mark(computeMark(token, reporter, origin))
 }
 
-// Marks returns the marks of the listings that were erased by the operation that produced
-// o. If there are several marks, their listings belong to the same [Case]. Except after an
-// [Undo], the marks are in the order of [Case.Members].
+// Marks returns the marks of the erased listings in this outcome. If there are several marks, their
+// listings belong to the same [Case]. Except after an [Undo], the marks are in the order of
+// [Case.Members].
 func (o *Outcome) Marks() []Mark {
 	// o.Left holds one block of remainsLength bytes per listing. Each block begins with the mark.
 	marks := make([]Mark, len(o.Left)/remainsLength)

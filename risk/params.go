@@ -113,7 +113,7 @@ func ParseStage(name string) (Stage, error) {
 	return Stage(n), err
 }
 
-// Suffrage specifies whether a node counts toward the Raft quorum.
+// Suffrage specifies whether a node has a vote in Raft, and so counts toward the quorum.
 type Suffrage uint8
 
 // The values of Suffrage.

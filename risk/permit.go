@@ -238,7 +238,7 @@ func (p *Permit) applyChange(c *PermitChange, now int64) error {
 	case c.Act == 0 || c.Act >= permitActCount:
 		return refuse(BadField, "act", "must be grant, refuse or revoke")
 	case !isPossible:
-		return refuse(NothingToDo, "act", "%s is not open to %s, so nothing can be revoked; the state of the permission is %s", p.Product, p.Acquirer, state)
+		return refuse(NothingToDo, "act", "%s is not granted to %s, so nothing can be revoked; the state of the permission is %s", p.Product, p.Acquirer, state)
 	case c.Act == GrantPermit && (c.Until <= now || c.Until > now+MaxPermitMillis):
 		return refuse(BadExpiry, "until", "must be in the future, within three years")
 	case c.Act == GrantPermit && c.Reason != 0, c.Act != GrantPermit && !c.Reason.Valid():
@@ -246,7 +246,7 @@ func (p *Permit) applyChange(c *PermitChange, now int64) error {
 	case c.Act != GrantPermit && c.Until != 0:
 		return refuse(BadField, "until", "an expiry is allowed only when granting a permission")
 	case c.Act == GrantPermit && state == PermitGranted && p.Until == c.Until && p.Reason == 0:
-		return refuse(NothingToDo, "until", "%s is already open to %s until that time", p.Product, p.Acquirer)
+		return refuse(NothingToDo, "until", "%s is already granted to %s until that time", p.Product, p.Acquirer)
 	}
 	if c.Act != RefusePermit || state != PermitGranted { // a refused extension keeps the expiry
 		p.Until = c.Until

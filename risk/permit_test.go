@@ -134,7 +134,7 @@ func TestInvalidPermitChangesAreRefused(t *testing.T) {
 		"an unknown act":                {grant(func(c *PermitChange) { c.Act = permitActCount }), BadField, "grant, refuse or revoke"},
 		"a request":                     {grant(func(c *PermitChange) { c.Act, c.Until = AskPermit, 0 }), NotPermitted, "risknet permit ask"},
 		"no changes":                    {func(*testNetwork) []PermitChange { return nil }, NothingToDo, "no acquirer"},
-		"revoked without a grant":       {grant(func(c *PermitChange) { c.Act, c.Until, c.Reason = RevokePermit, 0, NotOffered }), NothingToDo, "is not open"},
+		"revoked without a grant":       {grant(func(c *PermitChange) { c.Act, c.Until, c.Reason = RevokePermit, 0, NotOffered }), NothingToDo, "is not granted"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			network := newNetworkWithCodes(t)

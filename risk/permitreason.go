@@ -27,12 +27,12 @@ var permitNextSteps = [permitReasonCount][2]string{
 	NotConnected:     {"connect your production systems to the risk-sharing network, then ask again", "请先将生产系统接入联防联控，再重新申请"},
 	AgreementMissing: {"sign the agreement of the product, then ask again", "请先签署该产品的协议，再重新申请"},
 	TestsMissing:     {"pass the tests of the product with its owner, then ask again", "请先与产品方完成联调测试，再重新申请"},
-	PapersMissing:    {"hand the papers that are missing to the hub, then ask again", "请向清算机构补齐材料，再重新申请"},
+	PapersMissing:    {"send the missing papers to the hub, then ask again", "请向清算机构补齐材料，再重新申请"},
 	FraudTooHigh:     {"bring down the fraud among your merchants, then ask again", "请先降低所拓展商户的欺诈率，再重新申请"},
-	FindingsOpen:     {"settle the open findings of inspections and the complaints about your merchants, then ask again", "请先处理完巡检发现的问题和针对商户的投诉，再重新申请"},
+	FindingsOpen:     {"resolve the open inspection findings and the complaints about your merchants, then ask again", "请先处理完巡检发现的问题和针对商户的投诉，再重新申请"},
 	NotInStanding:    {"the institution is quarantined or suspended; ask again when it is live", "该机构处于隔离或暂停状态，恢复后可重新申请"},
 	NotOffered:       {"the owner of the product does not offer it to this acquirer; talk to the owner", "产品方暂不向该收单机构开放，请联系产品方"},
-	GivenBack:        {"the acquirer has given it back; it may ask again at any time", "收单机构已主动退出，可随时重新申请"},
+	GivenBack:        {"the acquirer gave up the permission, and may ask again at any time", "收单机构已主动退出，可随时重新申请"},
 }
 
 func (r PermitReason) String() string { return nameOf(permitReasonNames[:], uint8(r), "reason") }

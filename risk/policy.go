@@ -32,17 +32,19 @@ type Policy struct {
 
 	// Cases lists the risk codes whose cases have a limited lifetime, counted from the first fraud.
 	// After that, the case is due for review, and only a later fraud starts a new case. See
-	// firstFrauds for cases with several reporters.
+	// hasCaseEnded for cases with several reporters.
 	Cases []CaseLife
 
-	// RestThreshold applies to places where stolen cards are used. Once this many institutions have
-	// reported [FoundClean], the case is "at rest" and stops no payments. Zero disables this. A
-	// nonzero value also caps the advice for such places and for skimming points at step_up, unless
-	// an authority is a source. The field exists from protocol 8 on.
+	// RestThreshold is the number of institutions that must report [FoundClean] for a place where
+	// stolen cards were used. Its case is then "at rest" and stops no payments. Zero means never.
+	// The field exists from protocol 8 on.
+	//
+	// A nonzero value has a second effect. Reports about such places and about skimming points then
+	// lead to step_up at most, unless an authority is a source.
 	RestThreshold uint16
 }
 
-// CaseLife is the number of days after which a case of one code ends.
+// CaseLife is the lifetime of the cases with one risk code.
 type CaseLife struct {
 	Code uint16
 	Days uint16
@@ -76,9 +78,11 @@ func DefaultPolicy() *Policy {
 	return p
 }
 
-// PolicyOf returns the built-in policy of a protocol. From protocol 3 on, a copied list alone can
-// lead to step_up, like an institution's own report. An institution imports a list because it wants
-// the listed payers to pass extra authentication. All copies count as one origin anyway.
+// PolicyOf returns the built-in policy for a protocol version.
+//
+// From protocol 3 on, a copied list alone can lead to step_up, like an institution's own report. An
+// institution imports a list because it wants the listed payers to pass extra authentication. All
+// copies count as one origin anyway.
 func PolicyOf(protocol uint32) *Policy {
 	p := DefaultPolicy()
 	if protocol >= 3 {
@@ -169,7 +173,7 @@ func (p *Policy) read(r *reader) {
 
 // Check returns an error if the policy is not valid.
 func (p *Policy) Check() error {
-	shares := append(slices.Concat(p.Tiers[:], p.Kinds[1:]), p.Copied, p.Name, p.Least, p.StepUp, p.Hold, p.Deny)
+	perMilleValues := append(slices.Concat(p.Tiers[:], p.Kinds[1:]), p.Copied, p.Name, p.Least, p.StepUp, p.Hold, p.Deny)
 	for i, c := range p.Cases {
 		switch {
 		case c.Days == 0:
@@ -179,8 +183,8 @@ func (p *Policy) Check() error {
 		}
 	}
 	switch {
-	case slices.Max(shares) > 1000:
-		return refuse(BadField, "policy", "the value %d is too large; weights, factors and thresholds are per mille, so the maximum is 1000", slices.Max(shares))
+	case slices.Max(perMilleValues) > 1000:
+		return refuse(BadField, "policy", "the value %d is too large; weights, factors and thresholds are per mille, so the maximum is 1000", slices.Max(perMilleValues))
 	case !slices.IsSorted(p.Tiers[:]):
 		return refuse(BadField, "tiers", "a higher tier of proof must not weigh less than a lower tier")
 	case p.StepUp > p.Hold || p.Hold > p.Deny:

@@ -22,12 +22,13 @@ var builtInProducts = []Product{
 	{"palm", "Palm payment", "刷掌支付"},
 }
 
-// Products holds the products that the hub added. They are in Entered, sorted by id. The record's
-// byte layout is:
+// Products holds the products that the hub added. The record's byte layout is:
 //
 //	key:   'G'
 //	value: as in [SetProducts]
-type Products struct{ Entered []Product }
+type Products struct {
+	Entered []Product // the added products, sorted by id
+}
 
 // SetProducts adds products, or renames products that were added earlier. Products cannot be
 // removed, because a later product with the same id would inherit their permissions. The command's
@@ -92,7 +93,7 @@ func (p *Products) ids() string {
 }
 
 // validate returns an error if the product cannot be added. No id may be a substring of another,
-// because risk rules test for a product with a substring search in a list of ids.
+// because risk rules receive all of an acquirer's product ids in one string and search it.
 func (p *Products) validate(product *Product) error {
 	isInvalidRune := func(r rune) bool { return r != '_' && (r < 'a' || r > 'z') && (r < '0' || r > '9') }
 	switch {

@@ -44,9 +44,8 @@ const (
 	tableSealingKey         = 'E'
 	tableFinding            = 'F'
 
-	tablePermit   = 'A' // this and the next two exist from protocol 7 on
-	tableProducts = 'G'
-
+	tablePermit    = 'A' // this group exists from protocol 7 on
+	tableProducts  = 'G'
 	tableClosedDay = 'M'
 
 	tableEarlierVersion = 'B' // this group exists from protocol 8 on
@@ -71,7 +70,7 @@ const (
 	TableReputations     = tableReputation
 	TablePolicy          = tablePolicy
 	TableMaxLifetimes    = tableMaxLifetimes
-	TableActs            = tableMeasure
+	TableActs            = tableMeasure // see [MeasureRecord]
 	TableProtections     = tableProtection
 
 	TableInstitutionCodes = tableInstitutionCodes

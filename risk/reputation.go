@@ -68,10 +68,10 @@ func (r *Reputation) GoodReports() uint64 {
 	return subtract(subtract(r.Reported, min(r.Errors, maxCounted)), r.UnconfirmedReports)
 }
 
-// maxCounted bounds reports and errors, so that multiplying them cannot overflow.
+// maxReputationCount bounds reports and errors, so that multiplying them cannot overflow.
 const maxCounted = 1 << 40
 
-// subtract returns a-b, or zero if b is larger.
+// saturatingSub returns a-b, or zero if b is larger.
 func subtract(a, b uint64) uint64 { return a - min(a, b) }
 
 // LoadReputation reads the reputation of a reporter. Without a record, all counts are zero.
@@ -128,7 +128,7 @@ func (s *stateMachine) countReports(reporter ID, reported, errors uint64) {
 func (s *stateMachine) countMerged(reports int) {
 	if reports > 1 && s.net.Protocol >= 2 {
 		s.mergedReports += uint64(reports - 1)
-		s.countReports(s.cmd.Author, 0, 0)
+		s.countReports(s.cmd.Author, 0, 0) // load the reputation, so that saveReputations updates it
 	}
 }
 
@@ -140,7 +140,7 @@ func (s *stateMachine) saveReputations() error {
 	for _, reporter := range reporters {
 		r := s.reputations[reporter]
 		if reporter == s.cmd.Author {
-			r.Reported = subtract(r.Reported, s.mergedReports) // the merged reports may predate the counter
+			r.Reported = subtract(r.Reported, s.mergedReports) // stop at zero: reports before protocol 2 were never counted
 			r.UnconfirmedReports = subtract(r.UnconfirmedReports, s.mergedReports)
 		}
 		if err := s.save(r.raw, &r.Reputation); err != nil {

@@ -23,10 +23,11 @@ const (
 	// reports within this period, they may cost only one error in total.
 	RetractionGraceDays = 7
 
-	// A nightly import often drops a few recent records, which withdraws their reports. So
-	// withdrawals are grouped into periods of withdrawalPeriodMillis, and each period costs at most
-	// one error. Normally the error is charged after minCountedWithdrawals withdrawals. A reporter
-	// that withdraws often is charged at the first withdrawal; see [Withdrawals.add].
+	// A nightly import often drops a few recent records, which withdraws their reports. Charging an
+	// error for each would be too harsh. So withdrawals are grouped into periods of
+	// withdrawalPeriodMillis, and each period costs at most one error. Normally the error is charged
+	// when the count reaches withdrawalErrorThreshold. A reporter that withdraws often is charged at
+	// the first withdrawal; see [Withdrawals.add].
 	//
 	// The period is shorter than a week, to deter weekly abuse. An institution that reports a
 	// competitor every Friday and then withdraws the report is charged an error every week.
@@ -41,7 +42,7 @@ const (
 
 	yearMillis         = 365 * dayMillis
 	importWindowMillis = dayMillis // reports at most this far from the first belong to its import
-	lossWindowMillis   = dayMillis // losses this close together can be merged
+	lossWindowMillis   = dayMillis // [WeightLoss] events this close together can be merged
 )
 
 // LostComplaints counts the complaints that the reporter has lost within a year. The year begins
@@ -58,8 +59,9 @@ func (c *LostComplaints) appendTo(dst []byte) []byte {
 
 func (c *LostComplaints) read(r *reader) { c.Since, c.Count, c.Errors = r.i64(), r.u32(), r.u64() }
 
-// TakenBackImport describes the last import whose reports were retracted. [Reputation] has one for
-// imports that were undone, and one for reports that were lifted as false. They are separate
+// TakenBackImport describes the last import whose reports were retracted ("taken back").
+//
+// [Reputation] has one for undone imports, and one for reports lifted as false. They are separate
 // because institutions lift single reports all year, and that must not make an undo cost more
 // errors.
 type TakenBackImport struct {

@@ -131,16 +131,18 @@ func (r Reputation) AfterUndo(l *Listing, now int64) Reputation {
 
 // countRetraction charges a report that is undone or lifted as an error. All retracted reports of
 // one imported file normally cost a single error together. That also holds if some are undone and
-// others are lifted. Undos and lifts are tracked separately: sameKind is the tracker for this
-// report, and otherKind is the other tracker.
-func (r *Reputation) countRetraction(sameKind, otherKind *TakenBackImport, l *Listing, now int64) {
-	errorCount := sameKind.countReport(l.ReportedAt, now)
-	if errorCount > 0 && !sameKind.CountsEachReport && otherKind.isSameImport(l.ReportedAt) && !otherKind.CountsEachReport {
-		sameKind.UncountedReports, errorCount = sameKind.UncountedReports+1, 0
+// others are lifted. Undos and lifts have separate trackers, and the report is recorded in
+// tracker.
+func (r *Reputation) countRetraction(tracker, otherTracker *TakenBackImport, l *Listing, now int64) {
+	errorCount := tracker.countReport(l.ReportedAt, now)
+	if errorCount > 0 && !tracker.CountsEachReport && otherTracker.isSameImport(l.ReportedAt) && !otherTracker.CountsEachReport {
+		tracker.UncountedReports, errorCount = tracker.UncountedReports+1, 0
 	}
-	if l.Disputed() && !sameKind.HasCountedComplaint { // an undo costs no less than conceding the complaint
-		sameKind.HasCountedComplaint = true
-		r.Errors = subtract(r.Errors, 1-errorCount) // charge the complaint instead of the import
+	if l.Disputed() && !tracker.HasCountedComplaint { // an undo costs no less than conceding the complaint
+		tracker.HasCountedComplaint = true
+		// Charge the complaint instead of the import. If errorCount is 0, the import's one error was
+		// charged earlier, so refund it.
+		r.Errors = subtract(r.Errors, 1-errorCount)
 		r.countLostComplaint(1, now)
 	} else {
 		r.Errors += errorCount

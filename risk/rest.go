@@ -66,9 +66,9 @@ func (p *Policy) isAtRest(l *Listing) bool {
 // used. These justify at most step_up, because most payments there are good. Stricter advice is
 // returned only if the remaining reports justify it on their own.
 func (p *Policy) capAdviceForPlaces(total *Weight, reports []reportWeight) Advice {
-	// AtMost is the strictest advice that a weight allows.
-	if p.RestThreshold == 0 || total.AtMost <= StepUp || total.Authority {
-		return total.AtMost
+	uncappedAdvice := total.AtMost
+	if p.RestThreshold == 0 || uncappedAdvice <= StepUp || total.Authority {
+		return uncappedAdvice
 	}
 	otherReports, otherWeight := make([]reportWeight, 0, len(reports)), Weight{}
 	for _, r := range reports {
@@ -77,7 +77,7 @@ func (p *Policy) capAdviceForPlaces(total *Weight, reports []reportWeight) Advic
 		}
 	}
 	if len(otherReports) == len(reports) {
-		return total.AtMost
+		return uncappedAdvice
 	}
 	p.combine(&otherWeight, otherReports)
 	return max(StepUp, p.strictestAdviceFor(&otherWeight))
@@ -92,8 +92,8 @@ func (s *stateMachine) validateCleanFinding(l *Listing) error {
 	return nil
 }
 
-// isCountedClean reports whether an institution's earlier finding is included in the listing's
-// [CleanCount].
+// cleanCountIncludes reports whether the listing's [CleanCount] includes an institution's earlier
+// finding.
 func (l *Listing) isCountedClean(earlier *FindingRecord) bool {
 	return earlier.Result == FoundClean && l.Clean.Since == l.ChangedAt && earlier.At >= l.ChangedAt
 }

@@ -105,7 +105,7 @@ func unknownTypeError(text string) error {
 		"%q is not a whole number from 0 to %d, nor the name of a risk type; run risknet codes for a list", text, MaxCode)
 }
 
-// codesByName maps a name, normalised by normaliseType, to its codes in ascending order.
+// codesByName maps a name, normalised by normaliseRiskTypeName, to its codes in ascending order.
 var codesByName = func() map[string][]uint16 {
 	names := map[string][]uint16{}
 	add := func(code uint16, name string) {
@@ -129,8 +129,8 @@ var codesByName = func() map[string][]uint16 {
 	return names
 }()
 
-// normaliseType removes spaces, and converts letters to lower case. It also converts full-width
-// characters to ASCII.
+// normaliseRiskTypeName removes spaces, and converts letters to lower case. It also converts
+// full-width characters to ASCII.
 func normaliseType(text string) string {
 	return strings.Map(func(r rune) rune {
 		if r >= 0xff01 && r <= 0xff5e { // the full-width forms of ASCII

@@ -17,7 +17,7 @@ const firstProtocolWithApproval = 5
 //	value: i64 since | u32 took_back | u8 n { hash 32 | text rule | i64 first | i64 until }
 type RulesActivation struct {
 	Since    int64     // zero if the set became active before protocol 5
-	TookBack uint32    // the rolled-back version; zero if none
+	TookBack uint32    // the version that a rollback replaced; zero if there was no rollback
 	Off      []RuleOff // most recently changed last
 }
 
@@ -199,10 +199,11 @@ func (p *RestoreRules) apply(s *stateMachine) error {
 // original predecessor, so another rollback goes further back.
 func (s *stateMachine) activateEarlier(head *RulesHead, target *RuleSet) error {
 	replaced := head.Active
-	if err := s.setRuleSetState(replaced, RulesRolledBack, 0); err != nil { // 0 keeps the set's predecessor
+	const keepPredecessor = 0
+	if err := s.setRuleSetState(replaced, RulesRolledBack, keepPredecessor); err != nil {
 		return err
 	}
-	if err := s.setRuleSetState(target.Version, RulesActive, 0); err != nil {
+	if err := s.setRuleSetState(target.Version, RulesActive, keepPredecessor); err != nil {
 		return err
 	}
 	oldHead := head.appendTo(nil)

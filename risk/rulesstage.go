@@ -106,7 +106,7 @@ func (r *StagedRules) read(in *reader) {
 	r.StopLimitPPM, r.Since, r.Institutions = in.u32(), in.i64(), in.names(MaxStagedInstitutions)
 }
 
-// IsInForceAt reports whether an institution runs the staged set in place of the active one.
+// IsInForceAt reports whether the staged set replaces the active one at an institution's nodes.
 func (r *StagedRules) IsInForceAt(institution string) bool {
 	return r.Stage == RulesAtSomeInstitutions && slices.Contains(r.Institutions, institution)
 }
@@ -208,8 +208,11 @@ func (p *SetRulesStage) validateSigners(s *stateMachine, set *RuleSet) error {
 	if p.Stage != RulesAtSomeInstitutions && p.Stage != RulesEverywhere {
 		return nil
 	}
-	if err := s.requireApproval(set, "add --draft FILE so that another key holder can sign"); err != nil || p.StopLimitPPM <= DefaultStopLimit || s.hubSigners() >= int(s.net.Threshold) {
+	if err := s.requireApproval(set, "add --draft FILE so that another key holder can sign"); err != nil {
 		return err
+	}
+	if p.StopLimitPPM <= DefaultStopLimit || s.hubSigners() >= int(s.net.Threshold) {
+		return nil
 	}
 	return refuse(NeedsCosigner, "may_stop", "a rule set that may stop more than 1%% of all payments needs %d hub keys, but only %d signed; add --draft FILE so that another key holder can sign", s.net.Threshold, s.hubSigners())
 }

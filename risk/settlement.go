@@ -29,8 +29,8 @@ func IsOnPayeesSide(kind Kind, role Role) bool {
 	return role == RolePayee || role == RoleOther && payeeKinds>>kind&1 == 1
 }
 
-// Prepayments is the combined effect of a payee's listings that warn of a risk
-// to prepaid money; see [EndangersPrepayments].
+// Prepayments says how to protect money that is prepaid to a payee. It is derived from the payee's
+// listings; see [EndangersPrepayments].
 type Prepayments struct {
 	WarnsPayer bool
 	Delays     bool  // the settlement is delayed
@@ -71,18 +71,18 @@ func (l *Listing) mayRepeat(other *Listing) bool {
 	return l.Reporter == other.Reporter || origin.Kind == OriginCopy || origin.Kind == OriginAuthority && origin == other.Item.Origin
 }
 
-// Measures combines the advice from each [Reason] of a payment check. It keeps the advice about the
-// payer separate from the advice about the payee's money. The zero value is ready to use.
+// Measures works out which measures to advise for a payment, from each [Reason] of its check. It
+// keeps the advice about the payer separate from the advice about the payee's money. The zero value
+// is ready to use.
 type Measures struct {
 	strictest, payer, money Advice
 	prepayments             Prepayments
 }
 
-// AddReason adds the advice of a reason. ofPayer is true if the reason concerns the payer; see
-// [Reason.AppliesToPayer].
-func (m *Measures) AddReason(advice Advice, ofPayer bool) {
+// AddReason adds the advice of a reason. For appliesToPayer, see [Reason.AppliesToPayer].
+func (m *Measures) AddReason(advice Advice, appliesToPayer bool) {
 	m.strictest = max(m.strictest, advice)
-	if ofPayer {
+	if appliesToPayer {
 		m.payer = max(m.payer, advice)
 	}
 	if advice.IsAboutMoney() {

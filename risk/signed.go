@@ -68,7 +68,7 @@ func (s *Signed) appendTo(dst []byte) []byte {
 	return s.appendRest(append(dst, codecVersion))
 }
 
-// appendRest appends everything except the version.
+// appendWithoutVersion appends the encoding without its version byte.
 func (s *Signed) appendRest(dst []byte) []byte {
 	return appendBodies(appendSignedHeader(dst, s.Header, s.Signatures), s.Bodies)
 }
@@ -81,7 +81,7 @@ func appendSignedHeader(dst, header []byte, signatures [][]byte) []byte {
 	return dst
 }
 
-// entryExtra is the number of bytes that an [Entry] adds to its signed command.
+// entryOverheadBytes is the number of bytes that an [Entry] adds to its signed command.
 const entryExtra = 24
 
 // DecodeSigned decodes a signed command. It does not decode the header.

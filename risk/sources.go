@@ -17,11 +17,11 @@ func (s *stateMachine) sameSource(l *Listing, item *Item) bool {
 	return s.net.Protocol < firstProtocolWithSources || l.Item.Origin == item.Origin
 }
 
-// canAssignSource reports whether item may update l, although their sources differ.
+// canFillMissingSource reports whether item may update l and supply the source name that l lacks.
 //
-// A reporter can maintain several lists itself ([OriginOwn]). Older programs did not record which
-// of these lists a listing came from, and left [Origin.Ref] empty. Such a listing may be updated by
-// the first report that specifies a list, unless the listing is part of a [Case].
+// A reporter can keep several lists of its own ([OriginOwn]). Older programs did not record the
+// list's name in [Origin.Ref]. The first report that names a list may update such a listing, unless
+// the listing is part of a [Case].
 func (s *stateMachine) canAssignSource(l *Listing, item *Item) bool {
 	return s.net.Protocol >= firstProtocolWithSources && item.Origin.Kind == OriginOwn && l.Item.Origin == Origin{Kind: OriginOwn} && item.Origin != l.Item.Origin &&
 		(l.Case == nil || len(l.Case.Members) == 0)

@@ -7,6 +7,6 @@ import "slices"
 // possibility.
 func (s Stage) Next() []Stage { return slices.Clone(nextStages[s]) }
 
-// NeedsThreshold reports whether moving to this stage needs signatures from several keys of the
-// network's operator.
+// NeedsThreshold reports whether moving to this stage needs signatures from [Network.Threshold]
+// keys of the network's operator.
 func (s Stage) NeedsThreshold() bool { return needsThreshold[s] }

@@ -19,6 +19,7 @@ type State interface {
 
 	// Find returns the newest listing with the given key, or false if there is none.
 	Find(ListingKey) (ListingID, bool, error)
+	// Link adds a listing to the index, and Unlink removes it.
 	Link(ListingKey, ListingID) error
 	Unlink(ListingKey, ListingID) error
 
@@ -55,7 +56,7 @@ type stateMachine struct {
 	recorded []Outcome // outcomes stored in the ledger; set only in a replay, see [Step]
 	outcomes []Outcome // one for each item, or for each other part of the command
 
-	suspended []uint16 // see [Result]
+	suspended []uint16 // see [Result.Suspended]
 
 	delayStarts []int64 // start of the settlement delay per item; nil if no report concerns prepayments
 	policy      *Policy // only set together with delayStarts
@@ -71,7 +72,7 @@ type stateMachine struct {
 
 	recordedRemains       string // the current item's [Outcome.Left]; set only in a replay
 	recordedStatus        Status // the current item's [Outcome.Status]; set only in a replay
-	bareBodies            uint16 // counts calls to replaceBodyWithBare, to number the new bodies
+	bareBodies            uint16 // counts the bodies that stand in for erased ones, to number them
 	authorHasFalseReports *bool  // whether the author's reputation has errors; nil until known
 
 	savesEarlierVersions bool // whether changing a listing saves an [EarlierVersion]

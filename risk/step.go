@@ -22,11 +22,14 @@ type Result struct {
 // Step applies one log entry to the state. It decodes the command, verifies the signatures, and
 // then makes the change. leaf is the ledger index that the command will get.
 //
-// The command usually becomes a leaf of the ledger, even if it is refused. It does not if it is
-// malformed, lacks a valid signature from a known key, or was already applied. Nor does a command
-// outside its validity period become a leaf. Its stored outcome may have been removed, so anybody
-// with a copy could otherwise fill the ledger with duplicates in the author's name. An error means
-// that the state cannot be read or written, or that this program is too old to continue.
+// The command usually becomes a leaf of the ledger, even if it is refused. A command stays out of
+// the ledger if it is malformed, lacks a valid signature from a known key, was already applied, or
+// is outside its validity period. Duplicates of an expired command cannot be detected, because its
+// stored outcome may have been removed. Anybody with a copy could otherwise fill the ledger in the
+// author's name.
+//
+// An error means that the state cannot be read or written, or that this program is too old to
+// continue.
 //
 // When the ledger is replayed, recorded holds the outcomes stored in the leaf. They stand in for
 // bodies that have since been destroyed. For a new leaf, recorded is nil.
@@ -44,7 +47,7 @@ func Step(st State, e *Entry, leaf uint64, recorded []Outcome) (Result, error) {
 	if err = s.validateProtocol(); err != nil {
 		return res.withRefusal(err)
 	}
-	retired, err := s.verify()
+	retiredKeyErr, err := s.verify()
 	if err != nil {
 		return res.withRefusal(err)
 	}
@@ -54,7 +57,7 @@ func Step(st State, e *Entry, leaf uint64, recorded []Outcome) (Result, error) {
 	if err = s.validateTime(); err != nil {
 		return res.withRefusal(err)
 	}
-	if err = retired; err == nil {
+	if err = retiredKeyErr; err == nil {
 		err = s.authorize()
 	}
 	if err == nil {
@@ -91,7 +94,7 @@ func Verify(st State, signed *Signed, at int64) (*Command, error) {
 	if err = s.validateProtocol(); err != nil {
 		return nil, err
 	}
-	retired, err := s.verify()
+	retiredKeyErr, err := s.verify()
 	if err != nil {
 		return nil, err
 	}
@@ -101,7 +104,7 @@ func Verify(st State, signed *Signed, at int64) (*Command, error) {
 	if err := s.validateTime(); err != nil {
 		return nil, err
 	}
-	return s.cmd, retired
+	return s.cmd, retiredKeyErr
 }
 
 // withRefusal stores err in the result if err is a refusal. Any other error is returned unchanged.
@@ -115,8 +118,8 @@ func (r *Result) withRefusal(err error) (Result, error) {
 }
 
 // verify checks the command's network id, bodies and signatures. If a signature is valid but its
-// key is retired, the refusal is returned in retired rather than in err.
-func (s *stateMachine) verify() (retired, err error) {
+// key is retired, the refusal is returned in retiredKeyErr rather than in err.
+func (s *stateMachine) verify() (retiredKeyErr, err error) {
 	switch {
 	case s.net == nil && s.cmd.Params.Kind() != KindFoundNetwork:
 		return nil, refuse(WrongNetwork, "network", "no network has been founded here; found or join one first")
@@ -155,10 +158,10 @@ func (s *stateMachine) verify() (retired, err error) {
 			return nil, refuse(BadSignature, "signatures", "the signature of key %s does not verify; sign the exact bytes that are sent", signer.Key)
 		}
 		if !key.InUse(s.now) {
-			retired = refuse(KeyRetired, "key", "key %s was retired; sign with an active key, or ask the hub to add a new key", signer.Key)
+			retiredKeyErr = refuse(KeyRetired, "key", "key %s was retired; sign with an active key, or ask the hub to add a new key", signer.Key)
 		}
 	}
-	return retired, nil
+	return retiredKeyErr, nil
 }
 
 func (s *stateMachine) signerKey(signer Signer) (*AuthorKey, error) {
@@ -306,7 +309,7 @@ func (s *stateMachine) sweepListings(now int64) error {
 	if err != nil {
 		return err
 	}
-	actRemovalsLeft, removed := MaxActRemovals, 0
+	measureRemovalsLeft, removed := MaxActRemovals, 0
 	for _, key := range keys {
 		l := &Listing{ID: ParseListingRecordKey(key)}
 		raw, err := s.load(key, l.read)
@@ -322,7 +325,7 @@ func (s *stateMachine) sweepListings(now int64) error {
 			}
 			continue
 		}
-		if gone, err := s.removeCase(l, raw, &actRemovalsLeft); err != nil || !gone {
+		if gone, err := s.removeCase(l, raw, &measureRemovalsLeft); err != nil || !gone {
 			return err
 		}
 		if removed += len(l.members()); removed >= MaxRemovals {

@@ -153,11 +153,12 @@ type TokenLookup struct {
 	Token Token
 }
 
-// PrimaryToken selects the token under which a node stores its own data about a subject, such as a
-// payer. lookups are all tokens that a check looks up for the subject. The first lookup must have
-// the subject's kind and the newest epoch. PrimaryToken returns the lookup with that kind and
-// epoch. If there are several, as for an IP address or a domain, it returns the one with the
-// narrowest scope.
+// PrimaryToken returns the token under which a node stores its own data about a subject, such as a
+// payer. This is the lookup with the subject's kind and the newest epoch. An IP address or a domain
+// can have several such lookups, and the narrowest scope wins.
+//
+// lookups holds all tokens that a check looks up for the subject. The first must have the subject's
+// kind and the newest epoch.
 func PrimaryToken(kind Kind, lookups []TokenLookup) *TokenLookup {
 	best := &lookups[0]
 	for i := range lookups {

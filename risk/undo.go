@@ -73,14 +73,14 @@ func (p *Undo) apply(s *stateMachine) error {
 	}
 	s.quarantined = author != nil && author.Stage == StageQuarantined
 	s.outcomes = make([]Outcome, len(p.Listings))
-	for _, restore := range []bool{false, true} {
+	for _, mayRestore := range []bool{false, true} { // the first pass only ends new listings
 		for i, id := range p.Listings {
 			if s.outcomes[i].Status != 0 {
 				continue
 			}
 			u := &listingUndo{stateMachine: s, Undo: p, recorded: s.recordedOutcome(i)}
 			s.recordedRemains = u.recorded.Left // hashes that outlive the destroyed content
-			out, err := u.undoListing(id, restore)
+			out, err := u.undoListing(id, mayRestore)
 			if refusal, ok := asRefusal(err); ok {
 				out, err = Outcome{Status: Refused, Refusal: refusal}, nil
 			}
@@ -101,7 +101,7 @@ type listingUndo struct {
 	caseListings []*undoneListing
 }
 
-// undoneListing is one listing of the case, with its earlier versions.
+// listingWithHistory is one listing of the case, with its earlier versions.
 type undoneListing struct {
 	storedListing
 	isNew        bool              // created within the range, so the undo ends it
@@ -341,7 +341,8 @@ func (u *listingUndo) hasNewerListingFromSameSource(key ListingKey, member *undo
 	}), err
 }
 
-// countReport counts an undone report against its reporter, and closes any complaint about it.
+// chargeReportAndConcede counts an undone report against its reporter, and concedes any complaint
+// about it.
 func (u *listingUndo) countReport(target *undoneListing) error {
 	countedListing := *target.Listing // a copy, because closing the complaint changes the listing
 	if countedListing.Disputed() {
@@ -393,7 +394,7 @@ func (u *listingUndo) endNewListings(leaveCase bool) (allRemains string, err err
 		if u.IsAbuse {
 			l.State = LiftedError
 		}
-		if u.IsAbuse && !leaveCase && len(allRemains) == 0 {
+		if u.IsAbuse && !leaveCase && len(allRemains) == 0 { // count the abuse only for the first listing
 			u.countAbuse(l)
 		}
 		if err := u.saveListing(l, member.record, oldPurgeAt); err != nil {

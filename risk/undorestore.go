@@ -11,8 +11,9 @@ func (u *listingUndo) restoreOlderListings(olderListings []*undoneListing) error
 			current = member.Listing
 		}
 	}
-	if len(olderListings) > 0 && current == nil && olderListings[0].Item.Origin.Kind == OriginOwn && olderListings[0].EndedAt-olderListings[0].ReportedAt < RetractionGraceDays*dayMillis {
-		u.countReports(u.Reporter, 1, 0) // add back the report that was subtracted when it was withdrawn
+	wasWithdrawn := len(olderListings) > 0 && current == nil
+	if wasWithdrawn && olderListings[0].Item.Origin.Kind == OriginOwn && olderListings[0].EndedAt-olderListings[0].ReportedAt < RetractionGraceDays*dayMillis {
+		u.countReports(u.Reporter, 1, 0) // an early withdrawal subtracted the report, so add it back
 	}
 	for _, member := range olderListings {
 		next := *member.previous

@@ -26,13 +26,13 @@ type Weight struct {
 
 // reportWeight is the contribution of one report.
 type reportWeight struct {
-	reporter ID
-	origin   Origin
-	weight   int64
-	hub      bool
-	named    bool
-	isLink   bool
-	isPlace  bool // about a skimming point or a place where stolen cards are used
+	reporter   ID
+	origin     Origin
+	weight     int64
+	isByHub    bool
+	isNameOnly bool
+	isLink     bool
+	isPlace    bool // about a skimming point or a place where stolen cards are used
 }
 
 // Weigh computes the confidence in a subject's listings at time now. The slice all must contain
@@ -79,13 +79,14 @@ func (p *Policy) Weigh(now int64, all []*ListingDetail) Weight {
 	}
 	p.combine(&w, weights)
 	w.AtMost = p.strictestAdviceFor(&w)
-	if w.AtMost = p.capAdviceForPlaces(&w, weights); unansweredWeight >= int64(p.StepUp) {
+	w.AtMost = p.capAdviceForPlaces(&w, weights)
+	if unansweredWeight >= int64(p.StepUp) {
 		w.AtMost = max(w.AtMost, StepUp)
 	}
 	return w
 }
 
-// weigh returns the weight of one report, per mille.
+// weighReport returns the weight of one report, per mille.
 func (p *Policy) weigh(now int64, s *ListingDetail, precision uint16) int64 {
 	tier := s.Body.Tier
 	if s.Body.Part == CaseRoleLinked {
@@ -142,19 +143,23 @@ func (s *ListingDetail) LastFraud() int64 { return max(s.limitDate(s.Body.Occurr
 func (s *ListingDetail) limitDate(at int64) int64 { return max(0, min(at, s.Listing.ChangedAt)) }
 
 // hasCaseEnded reports whether the case of a listing has ended; see [Policy.Cases].
+//
+// Frauds before the end of a case belong to that case, and a later fraud starts a new case. If a
+// case has several frauds, its lifetime counts from the second. That way, a single reporter cannot
+// end the case for everyone by claiming a false, early date.
 func (p *Policy) hasCaseEnded(now int64, s *ListingDetail, all []*ListingDetail) bool {
 	life := p.caseLife(s.Listing.Item.Code)
 	if life == 0 || s.Listing.Item.Origin.Kind == OriginAuthority {
 		return false
 	}
-	began := firstFrauds(s.Listing.Item.Code, all)
-	for len(began) > 0 {
-		start := began[0]
-		if len(began) > 1 && began[1] < start+life {
-			start = began[1]
+	fraudTimes := firstFrauds(s.Listing.Item.Code, all)
+	for len(fraudTimes) > 0 {
+		start := fraudTimes[0]
+		if len(fraudTimes) > 1 && fraudTimes[1] < start+life {
+			start = fraudTimes[1]
 		}
-		n, _ := slices.BinarySearch(began, start+life)
-		if began = began[n:]; s.FirstFraud() < start+life {
+		n, _ := slices.BinarySearch(fraudTimes, start+life)
+		if fraudTimes = fraudTimes[n:]; s.FirstFraud() < start+life {
 			return now >= start+life
 		}
 	}
@@ -162,9 +167,7 @@ func (p *Policy) hasCaseEnded(now int64, s *ListingDetail, all []*ListingDetail)
 }
 
 // firstFrauds returns the time of each reporter's first fraud with the given risk code, in
-// ascending order. Frauds before the end of a case belong to that case, and a later fraud starts a
-// new case. If a case has several frauds, its lifetime counts from the second. That way, a single
-// reporter cannot end the case for everyone by claiming a false, early date.
+// ascending order.
 func firstFrauds(code uint16, all []*ListingDetail) []int64 {
 	firsts := map[ID]int64{}
 	for _, s := range all {
@@ -199,8 +202,8 @@ func (p *Policy) combine(w *Weight, weights []reportWeight) {
 	w.Named = len(weights) > 0
 	onlyCopies := !slices.ContainsFunc(weights, func(v reportWeight) bool { return v.origin.Kind != OriginCopy })
 	for _, v := range weights {
-		w.Named = w.Named && v.named
-		w.Authority = w.Authority || v.hub && v.origin.Kind == OriginAuthority
+		w.Named = w.Named && v.isNameOnly
+		w.Authority = w.Authority || v.isByHub && v.origin.Kind == OriginAuthority
 		if slices.Contains(counted, v.reporter) || v.isLink && hasLink {
 			continue
 		}
@@ -220,19 +223,19 @@ func (p *Policy) combine(w *Weight, weights []reportWeight) {
 }
 
 func (p *Policy) strictestAdviceFor(w *Weight) Advice {
-	known := int(w.Confidence)
+	confidence := int(w.Confidence)
 	switch {
 	case w.Origins == 0:
 		return Observe
-	case w.Named && (w.Authority || known >= int(p.StepUp)):
+	case w.Named && (w.Authority || confidence >= int(p.StepUp)):
 		return StepUp
 	case w.Authority:
 		return Deny
-	case known < int(p.StepUp):
+	case confidence < int(p.StepUp):
 		return Observe
-	case w.Origins < 2 || known < int(p.Hold):
+	case w.Origins < 2 || confidence < int(p.Hold):
 		return StepUp
-	case known < int(p.Deny):
+	case confidence < int(p.Deny):
 		return HoldFunds
 	default:
 		return Deny

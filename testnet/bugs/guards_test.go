@@ -166,7 +166,7 @@ var guards = map[string]bug{
 	// Weighing: how the reports about a subject are combined into advice. The origin of a report is
 	// the source of its information.
 	"weighing: a single origin leads to step_up at most": {"risk/weigh.go",
-		"case w.Origins < 2 || known < int(p.Hold):", "case known < int(p.Hold):", "replay", "TestTenThousand"},
+		"case w.Origins < 2 || confidence < int(p.Hold):", "case confidence < int(p.Hold):", "replay", "TestTenThousand"},
 	"weighing: each origin counts once": {"risk/weigh.go",
 		"if !slices.Contains(origins, v.origin) {", "if true {", "replay", "TestFiveCopies"},
 	"weighing: a copied report adds no weight to an original": {"risk/weigh.go",
@@ -174,11 +174,11 @@ var guards = map[string]bug{
 	"weighing: each institution counts once": {"risk/weigh.go",
 		"if slices.Contains(counted, v.reporter) || v.isLink && hasLink {", "if v.isLink && hasLink {", "risk", "TestWeightOfReports"},
 	"weighing: only the hub can report for an authority": {"risk/weigh.go",
-		"w.Authority || v.hub && v.origin.Kind == OriginAuthority", "w.Authority || v.origin.Kind == OriginAuthority", "risk", "TestWeightOfReports"},
+		"w.Authority || v.isByHub && v.origin.Kind == OriginAuthority", "w.Authority || v.origin.Kind == OriginAuthority", "risk", "TestWeightOfReports"},
 	"weighing: a mostly wrong reporter cannot confirm a report": {"risk/weigh.go",
 		"if precision < p.Least {", "if false {", "risk", "TestWeightOfReports"},
 	"weighing: a case's lifetime begins with its second report": {"risk/weigh.go",
-		"if len(began) > 1 && began[1] < start+life {", "if false {", "risk", "TestACaseEnds"},
+		"if len(fraudTimes) > 1 && fraudTimes[1] < start+life {", "if false {", "risk", "TestACaseEnds"},
 	"weighing: a date cannot be later than its report": {"risk/weigh.go",
 		"return max(0, min(at, s.Listing.ChangedAt))", "return max(0, min(at, 1<<60))", "risk", "TestImpossibleDates"},
 	"weighing: the advice about a protected subject is limited": {"check/weigh.go",
