@@ -6,8 +6,8 @@ import (
 )
 
 // Vocabulary is the set of documented values ("words") for one payment field, such as the channel.
-// It is used to parse queries and to give hints to rule authors. Replicated data does not depend on
-// it, so a new release can add words.
+// It is used to parse queries and to give hints to rule authors. It does not affect the data that
+// nodes replicate, so a new release can add words.
 type Vocabulary struct {
 	words     []string
 	hashTable [64]string  // fast path; Has falls back to words after a collision

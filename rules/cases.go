@@ -11,7 +11,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Result is the outcome of one test in a test file for a rule set.
+// Result is the outcome of one test run by [RunTests].
 type Result struct {
 	Name string
 	Line int
@@ -29,10 +29,11 @@ type Result struct {
 //     listed: {payee: {level: 2, codes: [46], reporters: 2, black: true}}
 //     want: {advice: deny, rules: [payee-gambling], shadow: []}
 //
-// A subject of the payment is named by its role, such as payee, or by its kind, such as device. The
-// field "present" names the subjects that occur in the payment. "seen" sets the counters of their
-// earlier payments, and "listed" describes their listings. A listed subject is automatically
-// present. Its listing is also merged into [Facts.Any], the summary of all subjects.
+// A subject is a person or thing involved in a payment. A test refers to it by role, such as payee,
+// or by kind, such as device. The field "present" names the subjects that occur in the payment.
+// "seen" sets the counters of their earlier payments, and "listed" describes their listings (entries
+// on risk lists). A listed subject is automatically present. Its listing is also merged into
+// [Facts.Any], the summary of all subjects.
 //
 // A test passes if the advice is as wanted, exactly the wanted rules and shadow rules fire, and no
 // rule fails at run time. A shadow rule is evaluated, but does not change the advice.

@@ -31,7 +31,7 @@ type Program struct {
 	celPrograms func() ([]cel.Program, error)
 }
 
-// compiled is an executable rule. It is evaluated only if the index does not exclude it. The rule
+// compiledRule is an executable rule. It is evaluated only if the index does not exclude it. The rule
 // fires if all its guards are true and celProgram is nil or evaluates to true.
 type compiled struct {
 	*Rule
@@ -39,7 +39,7 @@ type compiled struct {
 	guard         []guard
 	celProgram    cel.Program // the whole condition in cel-go; nil if the guards suffice
 	needs         subjects    // the rule fires only if one of these is listed; 0 if no listing is needed
-	listingGroups []subjects  // like needs, but one set for each guard that requires a listing
+	listingGroups []subjects  // for each guard that requires a listing, the subjects that it tests
 	key           key
 	velocity      subjects // subjects whose velocity counters the rule reads
 	windows       uint8    // bit set of the time windows of those counters
@@ -48,7 +48,7 @@ type compiled struct {
 	products        bool // the rule reads the products of the payee's acquirer
 	stolenCardSigns bool // the rule reads signs that the payer's card is stolen
 
-	reads     wordSet // the wordFields that the rule reads
+	reads     wordSet // the enumerated fields that the rule reads, such as the channel
 	words     [len(wordFields)]*fieldUsage
 	allGuards []guard // all guards, including those that the index evaluates
 }
@@ -117,7 +117,7 @@ func (p *Program) Rules() []*Rule { return p.set.Rules }
 // OnError returns the advice to use if a rule fails to evaluate in the given phase.
 func (p *Program) OnError(phase risk.Phase) risk.Advice { return p.set.OnError[phaseOf(phase)] }
 
-// Closures returns the number of rules that run without cel-go.
+// Closures returns the number of rules that run as Go closures rather than in cel-go.
 func (p *Program) Closures() int {
 	n := 0
 	for _, r := range p.rules {
@@ -255,12 +255,12 @@ func (c *compiler) prepare(r *Rule, checked *cel.Ast) *compiled {
 	if guardsSuffice {
 		return rule
 	}
-	rest, err := c.env.Program(checked)
+	celProgram, err := c.env.Program(checked)
 	if err != nil {
 		c.errorAt(r, 0, "failed to prepare the expression for evaluation: %v", err)
 		return nil
 	}
-	rule.celProgram = rest
+	rule.celProgram = celProgram
 	return rule
 }
 

@@ -11,12 +11,14 @@ import (
 type Decision struct {
 	Advice  risk.Advice   // strictest advice of Fired and Failed; Allow if there is none
 	Fired   []*Rule       // rules that fired, in rule set order
-	Given   []risk.Advice // advice of each fired rule, after capping; see [Program.Decide]
+	Given   []risk.Advice // the advice given by each fired rule, after capping; see [Program.Decide]
 	Grounds []Grounds     // why each of those rules fired
 	Shadow  []*Rule       // shadow rules that fired or failed
 	Failed  []*Rule       // rules that failed to evaluate; their advice is [Program.OnError]
 
-	Unknown []UnknownWord // words neither documented nor used in a rule; see [Program.RuleAffectedByUnknownWords]
+	// Unknown holds values of fields such as the channel that are neither documented nor used in a
+	// rule. See [Program.RuleAffectedByUnknownWords].
+	Unknown []UnknownWord
 
 	cachedWords   risk.ValidPaymentCache // the last words that were standard for cachedProgram
 	cachedProgram *Program
@@ -56,9 +58,10 @@ func (d *Decision) markByWords(idx *index, f *Facts, isStandard bool, marked *bi
 
 // Decide evaluates the rules of the payment's phase. The phase defaults to [risk.PhaseIn].
 //
-// The policy caps the advice that a listing can justify, and this cap also applies to rules that
-// read the listing. If a rule has several conditions on listings, the lowest cap applies. So a rule
-// cannot strengthen an unconfirmed report, even by combining it with a confirmed one.
+// A listing is an entry on a risk list. The network's policy caps the advice that it can justify,
+// and a rule that reads the listing has the same cap. If a rule has several conditions on listings,
+// the lowest cap applies. So a rule cannot strengthen an unconfirmed report, even by combining it
+// with a confirmed one.
 //
 // Decide normally allocates nothing. It allocates if a rule runs in cel-go, or if one of the
 // payment's words is undocumented or spelled differently in a rule.
@@ -131,11 +134,11 @@ func (r *compiled) run(guards []guard, t *table, f *Facts) (bool, error) {
 	return value.Value() == true, nil
 }
 
-// addRule records a rule that fired or failed. If most is not zero, it caps the rule's advice.
-func (d *Decision) addRule(r *Rule, err error, onError, most risk.Advice, grounds Grounds) {
+// addRule records a rule that fired or failed. If adviceCap is not zero, it caps the rule's advice.
+func (d *Decision) addRule(r *Rule, err error, onError, adviceCap risk.Advice, grounds Grounds) {
 	advice := r.Advice
-	if most != 0 {
-		advice = min(advice, most)
+	if adviceCap != 0 {
+		advice = min(advice, adviceCap)
 	}
 	switch {
 	case r.Mode == Shadow:

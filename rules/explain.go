@@ -50,6 +50,7 @@ func (p *Program) Explain(f *Facts) ([]Trace, error) {
 	return traces, nil
 }
 
+// buildCostLimitedPrograms returns a cel-go program for each rule.
 func planMetered(environment *cel.Env, rules []*compiled) ([]cel.Program, error) {
 	programs := make([]cel.Program, len(rules))
 	for i, r := range rules {

@@ -16,7 +16,8 @@ const MaxCodes = 64
 // [Facts.Reset] and the index of a [Program] rely on these conditions:
 //
 //   - A SubjectFacts that is neither Present nor Listed is empty.
-//   - A SubjectFacts that is not Listed has only zeros, except for Present and Moves.
+//   - A SubjectFacts that is not Listed has only zeros, except for Present and the payment
+//     counters in Moves.
 //   - Any.Listed is true if any element of ByRole or ByKind is Listed.
 type Facts struct {
 	Payment risk.Payment
@@ -44,11 +45,11 @@ type SubjectFacts struct {
 	Own       bool        // this node's own institution is a reporter
 
 	// The policy computes these from the listings; see risk.Policy.
-	Confidence int // 0 to 1000
-	Origins    int // number of independent origins
-	Authority  bool
+	Confidence int         // 0 to 1000
+	Origins    int         // number of independent sources of the reports
+	Authority  bool        // one source is an authority, such as a court
 	Moves      Velocity    // payment counters; also set for unlisted subjects
-	AtMost     risk.Advice // cap on the advice of rules that rely on these listings; 0: no cap
+	AtMost     risk.Advice // strictest advice that a rule may give for these listings; 0 if unlimited
 }
 
 // Reset empties the facts for the next check, but keeps the memory of the code lists. It skips

@@ -48,7 +48,7 @@ func (reader *yamlReader) findYAMLChange(r *Rule, compiles bool) (offset int, me
 	return 0, reader.explainAlteredCondition(r.when)
 }
 
-// conditionPart matches a line that looks like code rather than prose.
+// codeLinePattern matches a line that looks like code rather than prose.
 var conditionPart = regexp.MustCompile(`^(?:[?:+*/%.<>=-]|in\b.*\[)|&&|\|\||[<>=!]=| [<>] |\b[a-z]+\.[a-z_0-9]*[a-z0-9]\b`)
 
 // findHidingComment finds a comment that hides the following lines of the condition.

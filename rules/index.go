@@ -44,7 +44,7 @@ type valueIndex struct {
 	nums  map[int64]*bitset
 }
 
-// needIndex holds the rules that fire only if one of these subjects is listed.
+// listingRequirement holds the rules that fire only if one of these subjects is listed.
 type needIndex struct {
 	needs subjects
 	rules bitset
@@ -64,8 +64,8 @@ type valueTest struct {
 	nums  []int64
 }
 
-// key holds the comparisons under which a rule could be indexed. chosen is the candidate that the
-// index uses, or nil.
+// indexKeyChoice holds the comparisons under which a rule could be indexed. chosen is the
+// candidate that the index uses, or nil.
 type key struct {
 	candidates []valueTest
 	chosen     *valueTest
@@ -188,13 +188,13 @@ func newIndex(rules []*compiled, phase risk.Phase, gates map[string]*gate) index
 	}
 	slices.SortFunc(sorted, order)
 	for _, g := range sorted {
-		behind := gateIndex{test: g.test}
+		entry := gateIndex{test: g.test}
 		for i, r := range x.rules {
 			if g.gatedRules[r] {
-				behind.rules.add(i)
+				entry.rules.add(i)
 			}
 		}
-		x.gates = append(x.gates, behind)
+		x.gates = append(x.gates, entry)
 	}
 	return x
 }
@@ -248,7 +248,7 @@ func (x *index) mark(keys []valueIndex, f *Facts, marked *bitset) {
 	}
 }
 
-// candidates updates marked to hold only the rules that might fire. On entry, marked must hold the
+// narrowToCandidates updates marked to hold only the rules that might fire. On entry, marked must hold the
 // rules that the payment's words do not exclude.
 func (x *index) candidates(f *Facts, listed subjects, marked *bitset) {
 	n := x.words
@@ -307,9 +307,9 @@ func conjuncts(e ast.Expr, list []ast.Expr) []ast.Expr {
 	return append(list, e)
 }
 
-// needs returns a set of subjects such that e can be true only if one of them is listed. It returns
-// zero if it cannot prove this: either e reads a fact that does not depend on listings, or e is
-// true when nothing is listed.
+// subjectsNeedingListing returns a set of subjects such that e can be true only if one of them is
+// listed. It returns zero if it cannot prove this: either e reads a fact that does not depend on
+// listings, or e is true when nothing is listed.
 func (c *closureCompiler) needs(e ast.Expr, guard flagFunc) subjects {
 	var about subjects
 	isProvable := true
@@ -329,8 +329,8 @@ func (c *closureCompiler) needs(e ast.Expr, guard flagFunc) subjects {
 	return about
 }
 
-// equality recognizes `fact == value`, `fact in [value, …]`, and `||` chains of such tests on the
-// same fact. For any other expression, it returns the zero value.
+// parseValueTest recognizes `fact == value`, `fact in [value, …]`, and `||` chains of such tests on
+// the same fact. For any other expression, it returns the zero value.
 func (c *closureCompiler) equality(e ast.Expr) (k valueTest) {
 	if e.Kind() != ast.CallKind {
 		return valueTest{}

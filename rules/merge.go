@@ -16,7 +16,7 @@ type Merged struct {
 	Source   []byte   // the whole text of the new set
 	Added    []string // ids of the rules that are new
 	Replaced []string // ids of the rules that replaced an existing rule
-	Same     []string // ids of the rules that were already in the set
+	Same     []string // ids of the rules that the set already had in identical form
 }
 
 // Merge adds rules to a set, preserving the set's comments, order, name, utc_offset and on_error.

@@ -22,10 +22,10 @@ type ruleWithMissingFacts struct {
 // FindRulesWithMissingFacts returns the rules of p that read facts which the node did not collect
 // in the past. The argument describes the facts that it did collect. Rules that never stop a
 // payment are omitted.
-func (p *Program) FindRulesWithMissingFacts(earlier *NeededFacts) *RulesWithMissingFacts {
+func (p *Program) FindRulesWithMissingFacts(collected *NeededFacts) *RulesWithMissingFacts {
 	result := &RulesWithMissingFacts{}
 	for _, r := range p.rules {
-		if r.Mode == Shadow || r.Advice <= risk.Observe || !r.readsUncollectedFacts(earlier) {
+		if r.Mode == Shadow || r.Advice <= risk.Observe || !r.readsUncollectedFacts(collected) {
 			continue
 		}
 		c, rule := &closureCompiler{ast: r.ast.NativeRep(), table: p.table}, ruleWithMissingFacts{Rule: r.Rule}

@@ -107,7 +107,7 @@ func (n *nameChecker) report(e ast.Expr, format string, args ...any) {
 	n.errorAt(n.rule, offset, format, args...)
 }
 
-// dotted returns the expression a.b.c as one name, and its first part.
+// dottedName returns the expression a.b.c as one name, and its first part.
 func dotted(e ast.Expr) (name string, root ast.Expr, ok bool) {
 	switch e.Kind() {
 	case ast.IdentKind:

@@ -30,9 +30,10 @@ func (r *compiled) grounds(listed subjects) Grounds {
 // without reading a listing or a velocity.
 func (g Grounds) UseOnlyPaymentFields() bool { return g == Grounds{} }
 
-// AreAbout reports whether the rule fired because of party. listedPart holds the subjects of party
-// that are listed. If the rule fired on listings, at least one must be about the party. If it fired
-// on payment counters alone, all of those counters must belong to the party.
-func (g Grounds) AreAbout(party, listedPart Party) bool {
-	return g.listed&listedPart.set != 0 || g.listed == 0 && g.velocity != 0 && g.velocity&^party.set == 0
+// AreAbout reports whether the rule fired because of party. listedSubjects is the subset of party
+// that is listed. The result is true in two cases:
+//   - the rule fired on listings, and at least one of them is about the party
+//   - the rule fired on payment counters alone, and all of them belong to the party
+func (g Grounds) AreAbout(party, listedSubjects Party) bool {
+	return g.listed&listedSubjects.set != 0 || g.listed == 0 && g.velocity != 0 && g.velocity&^party.set == 0
 }

@@ -8,8 +8,8 @@ import (
 
 // messageRewrites maps cel-go's most common error messages to clearer ones.
 var messageRewrites = []struct {
-	theirs *regexp.Regexp
-	ours   string
+	pattern     *regexp.Regexp
+	replacement string
 }{
 	{regexp.MustCompile(`^comprehension exceeds nesting limit$`), "loops cannot be nested; loop over one list at a time"},
 	{regexp.MustCompile(`^undeclared reference to '([^']*)'(?: \(in container ''\))?$`), "unknown function %q; a rule may call size, startsWith, endsWith, contains, exists, all, exists_one, filter and map"},
@@ -25,7 +25,7 @@ func clarifyMessage(message string) string {
 		return text
 	}
 	for _, m := range messageRewrites {
-		found := m.theirs.FindStringSubmatch(message)
+		found := m.pattern.FindStringSubmatch(message)
 		if found == nil {
 			continue
 		}
@@ -33,7 +33,7 @@ func clarifyMessage(message string) string {
 		for _, part := range found[1:] {
 			parts = append(parts, strings.Trim(part, "_@"))
 		}
-		return fmt.Sprintf(m.ours, parts...)
+		return fmt.Sprintf(m.replacement, parts...)
 	}
 	return strings.TrimPrefix(message, "Syntax error: ")
 }

@@ -21,8 +21,8 @@ const (
 	// tried on at least minSamplePayments.
 	maxSampleRuns     = 1_000_000
 	minSamplePayments = 400
-	// Slow trials use only 1/slowCaseRatio of the sample payments. These trials run a rule in the
-	// cel-go interpreter, or repeat a payment with each optional field blank.
+	// Two kinds of trial are slow: running a rule in the cel-go interpreter, and repeating a payment
+	// with each optional field blank. They use only one in every slowTrialInterval payments.
 	slowCaseRatio = 8
 )
 
@@ -141,7 +141,7 @@ func (v *review) reportStopRate(r *reviewedRule) {
 	}
 }
 
-// suggest returns a hint on correcting the rule. If the rule reads a listing fact, such as
+// suggestFix returns a hint on correcting the rule. If the rule reads a listing fact, such as
 // payee.level, the hint includes the fact's value for an unlisted subject.
 func (r *reviewedRule) suggest() string {
 	for _, f := range r.reads {

@@ -41,7 +41,7 @@ type Rule struct {
 	when *yaml.Node
 }
 
-// In reports whether the rule runs in a phase.
+// In reports whether the rule runs in the given phase.
 func (r *Rule) In(phase risk.Phase) bool { return r.Phases&(1<<phase) != 0 }
 
 // Set is a parsed rule set whose conditions have not been compiled.

@@ -13,7 +13,8 @@ type UnknownWord struct {
 	Word  string
 }
 
-// spelling holds the words of one payment that rules may spell differently, such as APP for app.
+// paymentSpellings holds the words of one payment that rules may spell differently, such as APP for
+// app.
 type spelling struct {
 	fields        wordSet // the fields that contain such a word
 	givenWords    [len(wordFields)]string

@@ -31,7 +31,7 @@ func (p *Program) removeRules(isRemoved func(*Rule) bool) *Program {
 		indexes = append(indexes, i)
 		clone := *r
 		// The index removes the guards that it evaluates itself, and records its choice in
-		// key.chosen. Reset both, because buildIndexes builds a new index.
+		// indexKey.chosen. Reset both, because buildIndexes builds a new index.
 		clone.guard, clone.key.chosen = slices.Clone(r.allGuards), nil
 		subset.rules = append(subset.rules, &clone)
 	}

@@ -32,7 +32,7 @@ type fact struct {
 	protocol          uint32   // first protocol in which rule sets may read it; 0 for any
 }
 
-// table holds all facts in documentation order, and indexes them by name.
+// factCatalog holds all facts in documentation order, and indexes them by name.
 type table struct {
 	facts  []*fact
 	byName map[string]*fact
@@ -121,7 +121,8 @@ func (t *table) addPayment(offset time.Duration) {
 }
 
 // addProducts adds the facts about the products of the payee's acquirer. No product id is a
-// substring of another, so a rule can safely test for a product with contains().
+// substring of another, so a rule can safely test for a product with contains(). Products are
+// granted by the hub, the institution that operates the network.
 func (t *table) addProducts() {
 	t.add(&fact{name: "payment.products", products: true, size: risk.MaxProducts * (risk.MaxProductIDBytes + 1),
 		doc: "ids of the products that the payee's acquirer may use, separated by spaces. Test for one with payment.products.contains(\"app\"). Empty if the acquirer is unknown",

@@ -6,18 +6,17 @@ import "github.com/risknet/risknet/risk"
 // past. A node collects some data, such as payment counters, only if an active rule needs it.
 // The argument describes what was collected. For payments from that time, the returned rules read
 // zeros, so their results may be wrong.
-func (p *Program) RulesWithUncollectedFacts(earlier *NeededFacts) (list []*Rule) {
+func (p *Program) RulesWithUncollectedFacts(collected *NeededFacts) (list []*Rule) {
 	for _, r := range p.rules {
-		if r.readsUncollectedFacts(earlier) {
+		if r.readsUncollectedFacts(collected) {
 			list = append(list, r.Rule)
 		}
 	}
 	return list
 }
 
-func (r *compiled) readsUncollectedFacts(earlier *NeededFacts) bool {
-	// StolenCardSigns are indications that the payer's card is stolen.
-	return r.velocity != 0 && !earlier.includes(r.velocity, r.windows) || r.products && !earlier.Products || r.stolenCardSigns && !earlier.StolenCardSigns
+func (r *compiled) readsUncollectedFacts(collected *NeededFacts) bool {
+	return r.velocity != 0 && !collected.includes(r.velocity, r.windows) || r.products && !collected.Products || r.stolenCardSigns && !collected.StolenCardSigns
 }
 
 // includes reports whether n covers the payment counters of all these subjects and time windows.

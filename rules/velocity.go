@@ -109,7 +109,8 @@ func (w *NeededFacts) Merge(o *NeededFacts) {
 // NeededFacts returns the facts that the node has to count or look up for this program.
 func (p *Program) NeededFacts() *NeededFacts { return &p.wants }
 
-// velocity returns the subjects and time windows of the payment counters that the expression reads.
+// countersRead returns the subjects and time windows of the payment counters that the expression
+// reads.
 func (c *closureCompiler) velocity() (set subjects, windows uint8) {
 	ast.PreOrderVisit(c.ast.Expr(), ast.NewExprVisitor(func(e ast.Expr) {
 		if f := c.fact(e); f != nil && f.velocity {

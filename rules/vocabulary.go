@@ -50,7 +50,7 @@ var countries = vocabulary{name: "valid ISO 3166 country code", description: `tw
 		"phl": "PH", "idn": "ID", "rus": "RU", "deu": "DE", "fra": "FR", "aus": "AU", "can": "CA"},
 	words: risk.Countries.Words()}
 
-// riskCodes are the merchant risk types of the Payment & Clearing Association of China.
+// merchantRiskCodes are the risk types of the Payment & Clearing Association of China.
 var riskCodes = sync.OnceValue(func() []int64 {
 	codes := []int64{99}
 	for code := int64(1); code <= 47; code++ {
@@ -106,8 +106,8 @@ func (v *vocabulary) suggest(word string) string {
 	return "use one of " + strings.Join(v.words, ", ")
 }
 
-// foldWord removes the differences between spellings of one word: letter case, separators and the
-// order of its parts.
+// fuzzyMatchKey removes the differences between spellings of one word: letter case, separators and
+// the order of its parts.
 func foldWord(word string) string {
 	parts := strings.FieldsFunc(strings.ToLower(word), func(r rune) bool { return r == '_' || r == '-' || r == ' ' })
 	slices.Sort(parts)

@@ -151,10 +151,9 @@ func (v *review) makesRedundant(other, r *reviewedRule) bool {
 
 // canAdviseAsMuch reports whether other's advice cap is at least as high as r's.
 //
-// A rule's advice is capped by the listings of the subjects that it tests; see
-// [Program.Decide]. listingGroups holds one group of such subjects per condition. A larger group
-// has more listings, so its cap cannot be lower. Therefore each group in other.listingGroups must
-// include a group in r.listingGroups.
+// Each condition on listings tests a group of subjects, and each group has a cap. The rule's cap is
+// the lowest of these; see [Program.Decide]. Adding subjects to a group never lowers its cap. So it
+// is enough that each of other's groups contains one of r's groups.
 func canAdviseAsMuch(other, r *reviewedRule) bool {
 	for _, otherGroup := range other.listingGroups {
 		if !slices.ContainsFunc(r.listingGroups, func(group subjects) bool { return otherGroup&subjectAny != 0 || group&^otherGroup == 0 }) {
@@ -187,8 +186,8 @@ func (v *review) implies(r, other *reviewedRule) bool {
 	return holds
 }
 
-// allowsMore reports whether, for some fact, k accepts a value that o rejects. In that case, k's
-// rule does not imply o's rule. This shortcut avoids a proof for most pairs in a large set.
+// acceptsValueRejectedBy reports whether, for some fact, k accepts a value that o rejects. If so,
+// k's rule does not imply o's rule. This shortcut avoids a proof for most pairs in a large set.
 func (k *key) allowsMore(o *key) bool {
 	for i := range k.candidates {
 		candidate := &k.candidates[i]

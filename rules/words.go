@@ -36,7 +36,7 @@ var wordFields = [...]wordField{
 // wordSet is a bit set of indexes into wordFields.
 type wordSet uint8
 
-// lexicon holds the words that a program's rules mention for one field.
+// mentionedWords holds the words that a program's rules mention for one field.
 type lexicon struct {
 	exactWords     map[string]bool // the words as the rules spell them
 	foldedWords    map[string]bool // the same words, normalised with [risk.FoldWord]
@@ -217,7 +217,7 @@ func (u *fieldUsage) prepareSpellings(field *wordField) {
 	u.candidates = slices.DeleteFunc(slices.Compact(u.candidates), func(word string) bool { return word == "" })
 }
 
-// collectWords builds the lexicon of each field.
+// collectWords builds the mentionedWords of each field.
 func (p *Program) collectWords() {
 	for i, field := range wordFields {
 		l := &p.words[i]

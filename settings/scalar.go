@@ -107,8 +107,8 @@ func setNumber(v reflect.Value, text string) error {
 	return nil
 }
 
-// expandExponent rewrites numbers such as 2e9 and 256.0, which template engines produce, as plain
-// integers. It leaves 1.000 unchanged, because that may mean a thousand.
+// floatToIntegerText rewrites numbers such as 2e9 and 256.0, which template engines produce, as
+// plain integers. It leaves 1.000 unchanged, because that may mean a thousand.
 func expandExponent(text string) string {
 	f, err := strconv.ParseFloat(text, 64)
 	if err != nil || f != math.Trunc(f) || math.Abs(f) >= 1<<53 || !strings.ContainsAny(text, "eE") && !strings.HasSuffix(text, ".0") {

@@ -46,8 +46,8 @@ type Key struct {
 	Token risk.Token
 }
 
-// TokenChange identifies a token whose listings have changed. Delta is the change in the checksum
-// of the token's links; see linkSum.
+// TokenChange identifies a token (a hashed identifier) whose listings have changed. The index
+// entries of each token have a checksum, and Delta is the change in that checksum; see linkSum.
 type TokenChange struct {
 	Key
 	Delta uint16
@@ -117,8 +117,8 @@ func (s *Store) applyBatch(entries []Entry, results []Applied) (done int, err er
 	return n, nil
 }
 
-// roomBytes and roomWrites are upper bounds on the bytes and keys that one command writes.
-// roomBytes excludes the size of the command itself.
+// maxBytesPerCommand and maxWritesPerCommand are upper bounds on the bytes and keys that one command
+// writes. maxBytesPerCommand excludes the size of the command itself.
 const (
 	roomBytes  = 3 << 19
 	roomWrites = 14_336
@@ -184,7 +184,7 @@ func (c *stateTxn) command(e *Entry, out *Applied) error {
 	return nil
 }
 
-// resetOf returns the new network time if the command was a successful ResetTime.
+// timeAfterReset returns the new network time if the command was a successful ResetTime.
 func resetOf(res *risk.Result) (int64, bool) {
 	if !res.Leaf || res.Refusal != nil {
 		return 0, false
@@ -196,7 +196,7 @@ func resetOf(res *risk.Result) (int64, bool) {
 	return p.Time, true
 }
 
-// lastLeaf returns the leaf of the command that was just applied.
+// encodeAppliedLeaf returns the leaf of the command that was just applied.
 func (c *stateTxn) lastLeaf(entry *risk.Entry, res *risk.Result) []byte {
 	l := risk.Leaf{Header: entry.Signed.Header, Signatures: entry.Signed.Signatures, At: entry.At,
 		Proposer: entry.Proposer, Outcomes: res.Outcomes, State: c.meta.lanes.Digest()}
@@ -229,9 +229,9 @@ func (c *stateTxn) appendLeaf(entry *risk.Entry, res *risk.Result) error {
 	return nil
 }
 
-// commit commits the transaction, and passes its changes to the OnCut callback. The position is
-// written in the same transaction as the data. So after a crash, either both are on disk or neither
-// is.
+// commit commits the transaction, and then reports its changes by calling [Options.OnCut]. The
+// position is written in the same transaction as the data. So after a crash, either both are on
+// disk or neither is.
 func (c *stateTxn) commit() error {
 	s, m := c.store, c.meta
 	if m.position.Index == s.committed.Load().position.Index {

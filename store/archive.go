@@ -21,8 +21,11 @@ import (
 // An archive is a backup of a replica. It contains an image (a snapshot of the state), followed by
 // the earlier ledger leaves in chunks, newest first.
 //
-//	"risknet archive 1\n" | u64 image | { u8 1 | u32 chunk } | u8 0 | u32 chunks |
-//	SHA-256 of all this
+//	archiveMagic
+//	u64 length | image
+//	u8 1 | u32 length | chunk    once per chunk
+//	u8 0 | u32 number of chunks
+//	SHA-256 of everything above
 const archiveMagic = "risknet archive 1\n"
 
 // ErrArchive means that an archive is damaged or forged.
@@ -98,7 +101,7 @@ func (w *imageWriter) copy(ctx context.Context, from io.Reader) {
 
 var errReplaced = errors.New("the state was replaced by a snapshot while the archive was being written; try again")
 
-// chunks writes the leaves that precede the image's last leaf, followed by the end marker. It
+// writeChunks writes the leaves that precede the image's last leaf, followed by the end marker. It
 // returns the number of the oldest leaf in the archive.
 func (w *imageWriter) chunks(ctx context.Context, s *Store, state *meta) (from uint64, err error) {
 	n := uint32(0)
@@ -204,7 +207,7 @@ func (r *archiveReader) take(n int) ([]byte, error) {
 	return part, nil
 }
 
-// begin reads everything before the image, and returns the size of the image.
+// readHeader reads everything before the image, and returns the size of the image.
 func (r *archiveReader) begin() (int64, error) {
 	head, err := r.take(len(archiveMagic) + 8)
 	if err != nil {
@@ -230,7 +233,7 @@ func (h *hashedReader) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// chunks adds the ledger to the state, and verifies the end marker.
+// readChunks adds the ledger to the state, and verifies the end marker.
 func (r *archiveReader) chunks(m *meta) error {
 	for n := uint32(0); ; n++ {
 		kind, err := r.take(1)

@@ -13,10 +13,10 @@ import (
 // is stored inline, under the record's key. This reduces the writes of an import by about a third,
 // and saves a lookup in each check. Where a body is stored does not affect the replicated data.
 //
-//	u16 record | record | salt | body (salt and body are omitted if stored separately)
+//	u16 length of record | record | salt | body (salt and body are omitted if stored separately)
 
 // maxInlineBodyBytes is the maximum length of an inline body. The body is rewritten whenever its
-// listing changes, and a command may change 512 listings; see roomBytes.
+// listing changes, and a command may change 512 listings; see maxBytesPerCommand.
 const maxInlineBodyBytes = 512
 
 func joinListing(record, body []byte) []byte {
@@ -40,7 +40,7 @@ func splitListing(raw []byte) (record, body []byte, err error) {
 	return raw[2:n:n], body, nil
 }
 
-// recordIn returns the record without a body. The digest of the state covers only this part.
+// stripInlineBody returns the record without a body. The digest of the state covers only this part.
 func recordIn(key, raw []byte) ([]byte, error) {
 	if key[0] != risk.TableListings {
 		return raw, nil
@@ -49,7 +49,7 @@ func recordIn(key, raw []byte) ([]byte, error) {
 	return record, err
 }
 
-// eachRecord calls visit with the record of an item, without a body.
+// visitItemRecord calls visit with the record of an item, without a body.
 func eachRecord(item *badger.Item, visit func(key, record []byte) error) error {
 	return item.Value(func(raw []byte) error {
 		record, err := recordIn(item.Key(), raw)
@@ -60,7 +60,7 @@ func eachRecord(item *badger.Item, visit func(key, record []byte) error) error {
 	})
 }
 
-// record returns the record stored under key, without a body, or nil if the key is not found.
+// getRecord returns the record stored under key, without a body, or nil if the key is not found.
 func record(txn *badger.Txn, key []byte) ([]byte, error) {
 	raw, err := get(txn, key)
 	if err != nil || raw == nil {
@@ -137,9 +137,8 @@ func (c *stateTxn) putListing(ch *risk.Change) error {
 		return err
 	}
 	if id := risk.ParseListingRecordKey(ch.Key); body != nil && risk.ReadRevision(ch.New) != id {
-		// The listing has a new body now, and only a risk.EarlierVersion still needs the old one. The old body
-		// gets its own key, so that it can be deleted with that record, without writing the listing
-		// again.
+		// The inline body has been replaced, and only a risk.EarlierVersion still needs it. Move it
+		// to its own key, so that deleting it later does not rewrite the listing.
 		if err := c.set(bodyKey(id), body); err != nil {
 			return err
 		}
@@ -159,7 +158,7 @@ func (c *stateTxn) listing(key []byte) (record, body []byte, err error) {
 	return splitListing(raw)
 }
 
-// writeCreated writes the pending listing, if any, without a body. It must be called before
+// flushPendingListing writes the pending listing, if any, without a body. It must be called before
 // anything that may read the listing.
 func (c *stateTxn) writeCreated() error {
 	pending := c.created
@@ -181,8 +180,8 @@ func (c *stateTxn) KeepBody(id risk.ItemID, b risk.Body) error {
 }
 
 // DropBody destroys a body. If the body is stored with a record, the record is written again
-// without it. The caller in package risk then updates the record, which brings the version of the
-// listing's link back in sync.
+// without it. That leaves a stale record version in the listing's index entry. The caller in
+// package risk updates the record next, which also refreshes the entry.
 func (c *stateTxn) DropBody(id risk.ItemID) error {
 	if err := c.writeCreated(); err != nil {
 		return err

@@ -18,7 +18,7 @@ func (s *Store) Complaint(id risk.ID) (c *risk.Complaint, texts [][]byte, err er
 		}
 		texts = make([][]byte, len(c.Steps))
 		for i, step := range c.Steps {
-			body, err := readBody(txn, step.Words) // Words refers to the stored text
+			body, err := readBody(txn, step.Words) // Words is the id of the text
 			if err != nil {
 				return err
 			}

@@ -107,9 +107,9 @@ func checkTables(dir string, manifest badger.Manifest, inManifest func(id uint64
 	})
 }
 
-// checkNew verifies that a directory without a manifest contains no database files. Badger creates
-// the manifest first, so such files mean that it was lost. Opening the directory would then delete
-// all tables.
+// checkNoDatabaseFiles verifies that a directory without a manifest contains no database files.
+// Badger creates the manifest first, so such files mean that it was lost. Opening the directory
+// would then delete all tables.
 func checkNew(dir string) error {
 	for _, pattern := range []string{"*.sst", "*.mem", "KEYREGISTRY"} {
 		if matches, _ := filepath.Glob(filepath.Join(dir, pattern)); len(matches) > 0 {

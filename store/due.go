@@ -14,9 +14,9 @@ import (
 )
 
 // The index of due times says when each record may be deleted. A report of 512 subjects makes 512
-// listings that end at the same time. Listings with the same ledger leaf and due time therefore
-// share a key, whose value is a bitmap of up to 64 listings. One key per listing would account for
-// a quarter of an import's writes.
+// listings that end at the same time. So listings share a key if they have the same due time and
+// were created by the same command (ledger leaf). The key's value is a bitmap of up to 64 listings.
+// One key per listing would account for a quarter of an import's writes.
 
 // dueEntry is one record in the index.
 type dueEntry struct {
@@ -196,9 +196,9 @@ func (c *stateTxn) isDropped(due int64, key []byte) bool {
 // Due returns the keys of records that may be deleted, sorted by due time and then by key. The
 // result includes entries that this transaction has added.
 //
-// c.soonest is a lower bound on the due times, so most calls return without reading the index. After
-// a read, Due sets the bound to the earliest due time found, because the caller may not delete all
-// of the returned records.
+// c.earliestDueTimes holds a lower bound on the due times, so most calls return without reading the
+// index. After a read, Due sets the bound to the earliest due time found, because the caller may
+// not delete all of the returned records.
 func (c *stateTxn) Due(table byte, now int64, limit int) ([][]byte, error) {
 	slot := dueSlot(table)
 	if now < c.soonest[slot] {
@@ -233,8 +233,8 @@ func (c *stateTxn) Due(table byte, now int64, limit int) ([][]byte, error) {
 }
 
 // committedDue reads the index as it was before this transaction, up to and including the first
-// entry that is not due yet. It starts at c.soonest to avoid the thousands of deleted keys before
-// that time, which badger would skip one by one.
+// entry that is not due yet. It starts at c.earliestDueTimes to avoid the thousands of deleted
+// keys before that time, which badger would skip one by one.
 func (c *stateTxn) committedDue(table byte, now int64, limit int) (found []dueEntry, err error) {
 	txn := c.meta.gen.db.NewTransactionAt(c.store.committed.Load().version(), false)
 	defer txn.Discard()

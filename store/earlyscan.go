@@ -16,7 +16,7 @@ import (
 type earlyScan struct {
 	scan      listingScan
 	state     *meta    // from the snapshot header
-	postponed []uint64 // ids of unverified listings, encoded by the function place
+	postponed []uint64 // packed ids of the unverified listings
 
 	hasMalformedLink bool
 }

@@ -22,8 +22,8 @@ func (s *Store) Listings(ctx context.Context, visit func(*risk.ListingDetail) er
 // A link is an index entry that points from a [risk.ListingKey] to the newest listing with that
 // key. Older listings with the same key are unlinked.
 //
-// Export scans the listings rather than the links. Links are sorted by token, so following them
-// would read a different disk block for nearly every listing.
+// Export scans the listings rather than the links. Links are sorted by the hash of the subject's
+// identifier, so following them would read a different disk block for nearly every listing.
 func (s *Store) Export(ctx context.Context, isWanted func(*risk.Listing) bool, visit func(*risk.ListingDetail) error) error {
 	return s.scanNewest(func(m *meta, txn *badger.Txn) error {
 		network, err := risk.LoadNetwork(&reader{meta: m})

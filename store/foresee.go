@@ -14,8 +14,8 @@ import (
 var errPreviewTooLarge = errors.New("this node's state is too far behind the log to predict the result; try again when it has caught up")
 
 // preview calls use with a write transaction that is never committed. Unlike a plain reader, a
-// transaction can search the index for all listings of a key. It also prefetches listings, which
-// speeds up reading them in storage order.
+// transaction can search the index for all listings with a given [risk.ListingKey]. It also
+// prefetches listings, which speeds up reading them in storage order.
 func (s *Store) preview(use func(*stateTxn, *meta) error) error {
 	return s.newest(func(m *meta, _ *badger.Txn) error {
 		scratch := &Store{opts: s.opts, hasher: lthash.NewHasher()} // shares no mutable state with Apply

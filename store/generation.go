@@ -26,7 +26,7 @@ type generation struct {
 	db  *badger.DB
 	dir string
 
-	// use is read-locked during a query, so that the database stays open. A query that arrives
+	// openMu is read-locked during a query, so that the database stays open. A query that arrives
 	// while the database is closing fails immediately.
 	use    sync.RWMutex
 	closed bool
@@ -42,23 +42,25 @@ type generation struct {
 	versions versions
 
 	packing  packing
-	unpacked atomic.Pointer[unpacked] // the tile that was unpacked last
+	unpacked atomic.Pointer[unpacked] // the group of ledger leaves that was decompressed last
 
 	verification *verification
 	choices      choiceCache
 }
 
-// compactors is the minimum that badger accepts, because compactors use a lot of memory. Each one
-// builds up to 13 tables at a time. A table's buffer contains its data twice, plain and compressed,
-// and four copies of a ledger leaf. Eight buffers stay allocated while there is work. All levels
-// share these buffers, so each grows to fit the largest table. That is also why tables have the
-// same size at every level.
+// compactors is the number of badger's compaction workers. We use the minimum that badger accepts,
+// because each worker needs a lot of memory: it builds up to 13 tables at a time.
+//
+// Each table is built in a buffer, which holds the data both plain and compressed. A ledger leaf
+// appears in it four times. Eight buffers stay allocated while there is work. All levels share
+// them, so every buffer grows to fit the largest table. We therefore use one table size for all
+// levels.
 const compactors = 2
 
 // tableBytes is the size of a table. Smaller tables would need more files, descriptors and memory
-// mappings. Tables twice as large would need a bigger buffer than a memtable does. With 24 MiB
-// tables, compaction would use fewer goroutines and slow the node less, but importing ten million
-// listings used 2.3 GB of memory. Tests use smaller tables.
+// mappings. Larger tables need more memory: at twice this size, a table's buffer is already bigger
+// than a memtable's. With 24 MiB tables, compaction uses fewer goroutines and slows the node less,
+// but importing ten million listings took 2.3 GB of memory. Tests use smaller tables.
 var tableBytes int64 = 4 << 20
 
 // badgerOptions returns the database options. Writes are not synced individually, because the Raft
@@ -102,11 +104,11 @@ func openGeneration(dir string, o Options) (g *generation, err error) {
 	// attempt extends the file, so look for empty files first.
 	empty := emptyFiles(dir)
 	options := badgerOptions(dir, o.MemTableBytes, o.Logger)
-	rest, err := verifyBeforeOpen(dir, options, o.StateOnly)
+	unverifiedTables, err := verifyBeforeOpen(dir, options, o.StateOnly)
 	if err != nil {
 		return nil, err
 	}
-	unread, err := markUnverified(dir, len(rest))
+	wasInterrupted, err := markUnverified(dir, len(unverifiedTables))
 	if err != nil {
 		return nil, err
 	}
@@ -122,7 +124,7 @@ func openGeneration(dir string, o Options) (g *generation, err error) {
 		return nil, openError(dir, err)
 	}
 	g.db = db
-	g.startVerification(rest, unread)
+	g.startVerification(unverifiedTables, wasInterrupted)
 	return g, nil
 }
 
@@ -168,8 +170,8 @@ func (g *generation) scan(version uint64, answer func(txn *badger.Txn) error) er
 	return g.view(version, answer)
 }
 
-// keep records a new version with its number of writes, and lets badger delete data that only older
-// versions need.
+// recordVersion records a new version with its number of writes, and lets badger delete data that
+// only older versions need.
 func (g *generation) keep(version uint64, writes int64) {
 	if oldest := g.versions.keep(version, writes); oldest > 0 {
 		g.db.SetDiscardTs(oldest - 1)

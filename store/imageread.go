@@ -27,7 +27,7 @@ type imageHead struct {
 	leaf    []byte
 	before  ledger.Edge
 
-	early *earlyScan // set by load if most listings are already verified
+	early *earlyScan // non-nil if most listings were verified while the image was received
 }
 
 // imageReader reads and verifies an image. The slices that it returns point into its read buffers
@@ -140,8 +140,8 @@ func (r *imageReader) head() (*imageHead, error) {
 	return h, h.check()
 }
 
-// check verifies that the header is consistent. Appending the last leaf to h.before must produce
-// the image's tree edge, and that leaf must contain the digest of the image's state.
+// check verifies that the header is consistent. Appending the last leaf to h.edgeBeforeLastLeaf
+// must produce the image's tree edge, and that leaf must contain the digest of the image's state.
 func (h *imageHead) check() error {
 	if len(h.leaf) == 0 {
 		var none Lanes
@@ -213,7 +213,7 @@ func (r *imageReader) end() error {
 	return badImage("it has extra data after its end")
 }
 
-// wellFormed reports whether a key has a known prefix and a length that is safe to parse.
+// isWellFormedKey reports whether a key has a known prefix and a length that is safe to parse.
 func wellFormed(key []byte) bool {
 	switch key[0] {
 	case prefixLink:

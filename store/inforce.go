@@ -9,7 +9,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// inForce counts the listings that are in force. Each applied command updates
+// inForceCounter counts the listings that are in force. Each applied command updates
 // the count, but listings also expire as time passes. Finding expired listings requires a full
 // scan, which takes about a second per million listings. So a recount runs only on demand, and for
 // no more than about 1% of the time.
