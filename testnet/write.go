@@ -29,7 +29,7 @@ type planWriter struct {
 	institutions map[string]*institution
 	order        []string // institution names, in the order of creation
 	logKeys      map[string]ed25519.PrivateKey
-	spareKey     ed25519.PrivateKey // the hub's third key
+	spareKey     ed25519.PrivateKey // spare signing key of the hub, the network's operator
 }
 
 func (w *planWriter) writeAuthority() error {
@@ -58,8 +58,8 @@ func (w *planWriter) createInstitutions() {
 	w.addInstitution(newInstitution(auditorName, risk.RoleAuditor, 1))
 }
 
-// writeProfiles writes a client profile for each institution, the hub's spare key and openings.txt.
-// No profile refers to the spare key.
+// writeProfiles writes a client profile for each institution, the hub's spare key, and the file
+// that maps pseudonyms to institutions. No profile refers to the spare key.
 func (w *planWriter) writeProfiles() error {
 	for _, name := range w.order {
 		if err := w.writeProfile(w.institutions[name]); err != nil {
@@ -101,7 +101,7 @@ func (w *planWriter) writeOpenings() error {
 	return write(filepath.Join(w.plan.Dir, "profiles", "openings.txt"), text.Bytes())
 }
 
-// addOpening appends an institution's line to openings.txt.
+// appendToOpeningsFile appends an institution's line to openings.txt.
 func (w *planWriter) addOpening(inst *institution) error {
 	file := filepath.Join(w.plan.Dir, "profiles", "openings.txt")
 	text, err := os.ReadFile(file)
@@ -290,7 +290,7 @@ func writeYAML(path string, fields map[string]any) error {
 	return write(path, text)
 }
 
-// names returns the profile names, sorted.
+// profileNames returns the profile names, sorted.
 func (p *Plan) names() []string {
 	var names []string
 	for name := range p.Profiles {

@@ -27,13 +27,13 @@ func removeGroupSeparators(number string) string {
 	}, number)
 }
 
-// isGap reports whether a character is a space or a dash of any width.
+// isSpaceOrDash reports whether a character is a space or a dash of any width.
 func isGap(r rune) bool {
 	return r == ' ' || r == '-' || r >= utf8.RuneSelf && unicode.In(r, unicode.Zs, unicode.Pd)
 }
 
-// card returns the digits of a card number (ISO/IEC 7812-1), and verifies the Luhn digit at the
-// end.
+// normaliseCard returns the digits of a card number (ISO/IEC 7812-1), and verifies the Luhn digit
+// at the end.
 func card(raw string) (string, error) {
 	number := removeGroupSeparators(norm.NFKC.String(raw))
 	if !isDigits(number) {
@@ -56,7 +56,8 @@ func card(raw string) (string, error) {
 	return number, nil
 }
 
-// account returns an IBAN (ISO 13616) without spaces, or "bank code/number", in upper case.
+// normaliseAccount returns an IBAN (ISO 13616) without spaces, or "bank code/number", in upper
+// case.
 func account(raw string) (string, error) {
 	raw = capitals(raw)
 	if slash := strings.IndexByte(raw, '/'); slash >= 0 {

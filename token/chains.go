@@ -8,9 +8,9 @@ import (
 )
 
 // chainAliases maps alternative names of blockchains to their short names. It supplements
-// [chainOf]. The name of an asset that exists on only one chain is also an alias. The first
-// release treated each alias as a separate chain, so a payment check looks up an address under
-// every alias.
+// [firstReleaseChains]. The name of an asset that exists on only one chain is also an alias. The
+// first release treated each alias as a separate chain, so a payment check looks up an address
+// under every alias.
 var chainAliases = map[string]string{
 	"btc-mainnet": "btc", "bitcoin-mainnet": "btc", "tron-mainnet": "tron", "trc-20": "tron", "usdt-trc20": "tron", "usdt-trc-20": "tron", "trc20-usdt": "tron",
 	"stellar": "xlm", "cardano": "ada", "cosmos": "atom", "cosmoshub": "atom", "toncoin": "ton", "spl": "sol",
@@ -30,7 +30,7 @@ var chains = func() map[string]bool {
 	for chain := range base58Versions {
 		set[chain] = true
 	}
-	delete(set, "") // chainOf maps multi-chain assets to ""
+	delete(set, "") // firstReleaseChains maps multi-chain assets to ""
 	return set
 }()
 

@@ -34,9 +34,9 @@ type institution struct {
 	names []string
 }
 
-// maxLookupNames limits the number of names under which one value is looked up. It keeps a check
-// within risk.MaxTokenLookups, even with the maximum number of subjects and hashing keys (epochs).
-// Two lookups are reserved for accounts: one with the branch code, and one as a card number.
+// maxLookupNames limits the number of names under which one value is looked up. A check may make
+// risk.MaxTokenLookups lookups, which are divided among its subjects and the hashing keys. Two are
+// subtracted because an account is also looked up under its branch code and as a card number.
 const maxLookupNames = risk.MaxTokenLookups/risk.MaxSubjects/risk.MaxLiveEpochs - 2
 
 // NewCodes indexes the directory as of now, in Unix milliseconds. It returns nil if the directory
@@ -172,8 +172,9 @@ func (c *Codes) StateOf(kind risk.Kind, value string) (CodeState, string) {
 	return CodeKnown, value[:slash]
 }
 
-// Current returns the main code of the institution with the given name. The name itself may be
-// retired. The result is empty if there is no such institution, or if its main code is retired.
+// Current returns the current main code of the institution with the given name, which may be a
+// retired name. The result is empty if there is no such institution, or if its main code is
+// retired.
 func (c *Codes) Current(kind risk.Kind, name string) string {
 	separator := "/"
 	if kind == risk.KindWallet {
@@ -286,8 +287,8 @@ func NormaliseCode(kinds risk.KindSet, raw string) (string, error) {
 	return name, nil
 }
 
-// UnknownCode returns the note to add to the answer of a check when an identifier's code is not in
-// the directory.
+// UnknownCode returns a note that says that an institution code is not in the directory. The note
+// is added to the answer of a check.
 func UnknownCode(kind risk.Kind, code string) string {
 	return fmt.Sprintf("no institution has the code %q, so this %s was looked up under that code only; run risknet institution code list to see all codes", code, kind)
 }

@@ -7,8 +7,8 @@ import "strings"
 func isMaskedOrRounded(value string) bool { return isMasked(value) || isRounded(value) }
 
 const (
-	// A value counts as masked if it has at least minAsterisks consecutive "*" or minX consecutive
-	// "x". Between two digits, one "x" fewer is enough.
+	// A value counts as masked if it has at least minAsterisks consecutive "*" or minMaskingXs
+	// consecutive "x". With a digit on both sides, as in 12xxx34, minMaskingXs-1 is enough.
 	minAsterisks = 2
 	minX         = 4
 )
@@ -58,8 +58,8 @@ func isRounded(value string) bool {
 	return plus > 1 && value[plus-1]|0x20 == 'e' && isDigits(value[plus+1:]) && isDigits(strings.Replace(value[:plus-1], ".", "", 1))
 }
 
-// minRepeated is the minimum length at which a run of identical digits counts as a placeholder.
-// Shorter runs can be real identifiers.
+// minRepeatedDigits is the minimum length at which a run of identical digits counts as a
+// placeholder. Shorter runs can be real identifiers.
 const minRepeated = 10
 
 // isRepeated reports whether digits is a long run of one digit, such as 111111111111111.

@@ -40,7 +40,7 @@ var (
 	errNumeric = &fault{"contains a domain name that ends in a number", "for an IP address, use the kind ip and write four decimal numbers separated by dots", "域名以数字结尾；如为 IP 地址，请按 IP 类型报送"}
 )
 
-// domain returns a name in lower case and ASCII, without the trailing dot. It also accepts
+// normaliseDomain returns a name in lower case and ASCII, without the trailing dot. It also accepts
 // single labels and public suffixes.
 func domain(raw string) (string, risk.Scope, error) {
 	name, labels, err := domainName(raw)
@@ -50,8 +50,8 @@ func domain(raw string) (string, risk.Scope, error) {
 	return name, risk.Scope{Family: risk.FamilyDomain, Length: labels}, nil
 }
 
-// domainName returns the normal form and the number of labels. It does not allocate if the name
-// is already in normal form, as nearly all names are.
+// normaliseDomainName returns the normal form and the number of labels. It does not allocate if the
+// name is already in normal form, as nearly all names are.
 func domainName(raw string) (name string, labels uint8, err error) {
 	if strings.HasPrefix(raw, ".") && len(raw) > 1 || strings.HasPrefix(raw, "*.") {
 		return "", 0, errDot

@@ -16,7 +16,7 @@ import (
 const newFormsProtocol = 3
 
 // firstReleaseForm normalises raw as the first release did. The caller must first pass raw through
-// readIdentifier.
+// validateInput.
 func firstReleaseForm(kind risk.Kind, raw string) (value string, scope risk.Scope, err error) {
 	if value, scope, err = normalisers[kind](raw); err != nil {
 		return "", risk.Scope{}, err
@@ -46,12 +46,12 @@ func NormaliseLegacy(kind risk.Kind, raw string) (Subject, error) {
 	return Subject{Kind: kind, Value: value, Scope: scope}, nil
 }
 
-// hasEarlierForms marks the kinds for which earlierForms can return values.
+// hasEarlierForms marks the kinds for which appendEarlierForms can return values.
 var hasEarlierForms = [risk.Kinds]bool{risk.KindDevice: true, risk.KindWallet: true, risk.KindPerson: true, risk.KindAccount: true}
 
-// earlierForms appends other spellings under which the first release may have listed s. It covers
-// only identifiers with a small number of possible spellings. The old form of the original input is
-// handled separately, in s.Former.
+// appendEarlierForms appends other spellings under which the first release may have listed s. It
+// covers only identifiers with a small number of possible spellings. The caller must also look up
+// s.Former, which is the input as the first release normalised it.
 func earlierForms(dst []string, s *Subject) []string {
 	switch s.Kind {
 	case risk.KindDevice:

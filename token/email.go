@@ -18,9 +18,9 @@ var (
 	errLiteral   = &fault{"has an IP address in brackets instead of a domain", "list the IP address with the kind ip", "@ 之后是 IP 地址，请按 IP 类型报送"}
 )
 
-// email returns an address with its domain in normal form. The part before the @ keeps its letter
-// case but loses unnecessary quotation marks. The quoted and unquoted spellings denote the same
-// mailbox (RFC 5321 section 4.1.2).
+// normaliseEmail returns an address with its domain in normal form. The part before the @ keeps its
+// letter case but loses unnecessary quotation marks. The quoted and unquoted spellings denote the
+// same mailbox (RFC 5321 section 4.1.2).
 func email(raw string) (string, error) {
 	local, host, err := splitMailbox(raw)
 	if err != nil {
@@ -84,7 +84,8 @@ func unquoted(inner string) string {
 	return b.String()
 }
 
-// closingQuote returns the position after the closing quotation mark, or -1 if there is none.
+// indexAfterClosingQuote returns the position after the closing quotation mark, or -1 if there is
+// none.
 func closingQuote(raw string) int {
 	for i := 1; i < len(raw); i++ {
 		switch raw[i] {

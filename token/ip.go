@@ -14,7 +14,7 @@ var (
 	errHostBits = &fault{"is a prefix with host bits set", "set the bits after the prefix to zero, or omit the prefix length", "网段的主机位应为零，请核对"}
 )
 
-// ip normalises an IP address or prefix. A single address becomes a /32 or /128 prefix. An
+// normaliseIP normalises an IP address or prefix. A single address becomes a /32 or /128 prefix. An
 // IPv4-mapped IPv6 address (::ffff:0:0/96, RFC 4291 section 2.5.5.2) is converted to IPv4.
 func ip(raw string) (string, risk.Scope, error) {
 	p, err := parseIP(raw)

@@ -67,7 +67,8 @@ func (r *Keyring) TokenForListing(kind risk.Kind, raw string) (risk.TokenLookup,
 	return r.ListSubject(subject), nil
 }
 
-// ListSubject is [Keyring.TokenForListing] for an identifier in normal form.
+// ListSubject returns the token under which to list s. It is [Keyring.TokenForListing] for an
+// identifier in normal form.
 func (r *Keyring) ListSubject(s Subject) risk.TokenLookup {
 	h := r.hashers[0]
 	return risk.TokenLookup{Kind: s.Kind, Scope: s.Scope, Epoch: h.epoch, Token: h.Token(s.Kind, r.listedAs(&s))}
@@ -87,9 +88,9 @@ func (r *Keyring) ListingTokens(s Subject) []risk.TokenLookup {
 	return appendTokens(r, nil, s.Kind, s.Scope, r.listedAs(&s))
 }
 
-// Marks returns the keyed hash of a name under each epoch in use, the newest first. These hashes,
-// called marks, are deterministic but cannot be guessed without the keys. A mark never equals the
-// token of an identifier.
+// Marks returns pseudonyms for a name, such as the name of an imported list. There is one for each
+// epoch in use, the newest first. Each is a keyed hash, so it is deterministic but cannot be
+// guessed without the keys. It never equals the token of an identifier.
 func (r *Keyring) Marks(name string) []risk.ID {
 	marks := make([]risk.ID, len(r.hashers))
 	for i, h := range r.hashers {
@@ -104,8 +105,8 @@ func (r *Keyring) ReplacedTokens(s Subject) []risk.TokenLookup {
 	if !r.newForms {
 		return r.ListingTokens(s)[1:]
 	}
-	now := r.ListSubject(s)
-	return slices.DeleteFunc(r.ExactTokens(s), func(a risk.TokenLookup) bool { return a == now })
+	newToken := r.ListSubject(s)
+	return slices.DeleteFunc(r.ExactTokens(s), func(a risk.TokenLookup) bool { return a == newToken })
 }
 
 // AppendLookups appends all tokens needed to check an identifier, for each epoch in use. Besides
@@ -116,7 +117,8 @@ func (r *Keyring) ReplacedTokens(s Subject) []risk.TokenLookup {
 //   - for an account whose number is a card number, the card;
 //   - for a value with an institution's code, the same value under its other codes (see [Codes]);
 //   - for a wallet identified by a phone number, the number with the country calling code;
-//   - the first release's normal form of raw, and of other spellings if there are only a few.
+//   - the first release's normal form of raw;
+//   - other spellings that the first release kept apart, such as a UUID in upper case.
 //
 // An ip prefix or domain is included only if inUse contains its prefix length or number of labels.
 //

@@ -7,12 +7,13 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// missingWords are the words that people and systems write for a missing value, in lower case.
+// missingValueWords are the words that people and systems write for a missing value, in lower case.
 var missingWords = newSet("null", "\\n", "nil", "none", "n/a", "n.a.", "#n/a", "unknown", "undefined", "unavailable", "not available",
 	"not applicable", "missing", "empty", "blank", "无", "空", "空白", "空值", "未知", "没有", "暂无", "不详", "不适用", "未提供", "未填写", "暂缺", "缺失", "无设备", "无数据", "无记录")
 
-// missingCellWords are further words that [IsMissing] accepts. They are separate from missingWords
-// because they can be real names, such as Nan, and real names must remain listable.
+// ambiguousMissingValueWords are further words that [IsMissing] accepts. They are separate from
+// missingValueWords because they can be real names, such as Nan, and real names must remain
+// listable.
 var missingCellWords = newSet("na", "nan", "nat")
 
 // maxMissingBytes is the longest text that IsMissing examines. All words above are shorter, even in

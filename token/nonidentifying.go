@@ -18,7 +18,7 @@ type NonIdentifyingReason uint8
 const (
 	Identifying  NonIdentifyingReason = iota // the identifier belongs to a single party
 	Placeholder                              // marks a missing value: NULL, zeros, 无
-	Unrouted                                 // a private address: 10.0.0.6, 127.0.0.1
+	Unrouted                                 // not routed on the internet: 10.0.0.6, 127.0.0.1
 	PublicSuffix                             // anybody can register a subdomain: com.cn, github.io
 	MailProvider                             // anybody can open a mailbox there: qq.com
 	numReasons
@@ -133,7 +133,8 @@ func HasPlausibleNumber(raw string) bool {
 	foundBits, previousBits := uint16(0), uint16(0)
 	for i := len(raw) - 1; i >= 0 && raw[i] != '/'; i-- {
 		currentBits := characterBits[raw[i]]
-		foundBits |= currentBits | previousBits&currentBits&markX<<1 // for two consecutive x, markX<<1 sets markMasked
+		// Two consecutive x count as a mask: if both have bitX, the shift turns it into bitMasked.
+		foundBits |= currentBits | previousBits&currentBits&markX<<1
 		previousBits = currentBits
 	}
 	digits := foundBits & (markX - 1)
@@ -145,7 +146,7 @@ const (
 	markMasked = markX << 1
 )
 
-// characterBits maps the digits to bits 0 to 9, x and X to markX, and * to markMasked.
+// characterBits maps the digits to bits 0 to 9, x and X to bitX, and * to bitMasked.
 var characterBits = func() (bits [256]uint16) {
 	for digit := range 10 {
 		bits['0'+digit] = 1 << digit

@@ -71,7 +71,8 @@ var nonIdentifyingValues = sync.OnceValue(func() (values []nonIdentifyingValue) 
 	for kind, s := range substitutes {
 		add(kind, strings.TrimSuffix(s.Value, "/32"))
 	}
-	// A check looks up only the prefix lengths in use, so add the substitute 0.0.0.0 at each length.
+	// Clients send 0.0.0.0 in place of a private address. They send only the prefix lengths in use,
+	// so add it at each length.
 	for length := 8; length < 32; length++ {
 		add(risk.KindIP, fmt.Sprintf("0.0.0.0/%d", length))
 	}
@@ -83,7 +84,7 @@ var nonIdentifyingValues = sync.OnceValue(func() (values []nonIdentifyingValue) 
 	return values
 })
 
-// SubjectForLookup returns the subject whose tokens a client should send in place of s.
+// SubjectForLookup returns s, or a standard placeholder for a client to look up in place of s.
 //
 // There are too many private addresses, masked numbers and acquirer/placeholder pairs to include in
 // [Keyring.NonIdentifyingTokens]. SubjectForLookup replaces each such value with one that

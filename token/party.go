@@ -29,7 +29,7 @@ var (
 	errCountry      = &fault{"does not begin with a country code", "use the two letters from ISO 3166-1, such as CN", "应以两位国家代码开头，如 CN"}
 )
 
-// company normalises a company identifier, which is a Chinese credit code (统一社会信用代码), a
+// normaliseCompany normalises a company identifier, which is a Chinese credit code (统一社会信用代码), a
 // country/register/number triple, or a name.
 func company(raw string) (string, error) {
 	raw = norm.NFKC.String(raw)
@@ -65,7 +65,7 @@ func company(raw string) (string, error) {
 // creditDigits lists the characters of a credit code by value, 0 to 30 (GB 32100-2015, section 4).
 const creditDigits = "0123456789ABCDEFGHJKLMNPQRTUWXY"
 
-// person normalises a personal identifier, which is a document number or a name.
+// normalisePerson normalises a personal identifier, which is a document number or a name.
 func person(raw string) (string, error) {
 	raw = norm.NFKC.String(raw)
 	if name, ok := cutNamePrefix(raw); ok {
@@ -90,8 +90,8 @@ func cutNamePrefix(raw string) (string, bool) {
 	return raw[n:], strings.EqualFold(raw[:n], namePrefix)
 }
 
-// chineseID verifies an identity number: region, date of birth, sequence number and check character
-// (ISO/IEC 7064 MOD 11-2, with X for ten; GB 11643-1999).
+// normaliseChineseID verifies an identity number: region, date of birth, sequence number and check
+// character (ISO/IEC 7064 MOD 11-2, with X for ten; GB 11643-1999).
 func chineseID(raw string) (string, error) {
 	number := strings.ToUpper(removeGroupSeparators(raw))
 	if len(number) != 18 || !isDigits(number[:17]) || !isDigit(number[17]) && number[17] != 'X' {
@@ -110,8 +110,8 @@ func chineseID(raw string) (string, error) {
 	return number, nil
 }
 
-// fullName normalises a name. It unifies character widths and compatibility forms (NFKC), folds
-// letter case, and removes invisible characters and extra spaces.
+// normaliseFullName normalises a name. It unifies character widths and compatibility forms (NFKC),
+// folds letter case, and removes invisible characters and extra spaces.
 func fullName(raw string) (string, error) {
 	name := raw
 	for range 2 { // a change of the letter case may require another normalisation
@@ -132,13 +132,13 @@ func dropInvisible(r rune) rune {
 	return r
 }
 
-// invisible reports whether a character has no visible form. Examples are joiners, direction marks,
-// soft hyphens, variation selectors and fillers.
+// isInvisible reports whether a character has no visible form. Examples are joiners, direction
+// marks, soft hyphens, variation selectors and fillers.
 func invisible(r rune) bool {
 	return unicode.In(r, unicode.Cf, unicode.Variation_Selector, unicode.Other_Default_Ignorable_Code_Point)
 }
 
-// registeredNumber normalises an identifier of the form country/register/number.
+// normaliseRegisteredNumber normalises an identifier of the form country/register/number.
 func registeredNumber(raw string, errFormat *fault) (string, error) {
 	parts, ok := splitAtSlashes(raw, 3)
 	if !ok {
@@ -154,7 +154,8 @@ func registeredNumber(raw string, errFormat *fault) (string, error) {
 	return parts[0] + "/" + parts[1] + "/" + number, nil
 }
 
-// acquirerNumber normalises a merchant, terminal or store to acquirer/number, in upper case.
+// normaliseAcquirerNumber normalises a merchant, terminal or store to acquirer/number, in upper
+// case.
 func acquirerNumber(raw string) (string, error) {
 	raw = capitals(raw)
 	if isPair(raw) {
@@ -167,10 +168,10 @@ func acquirerNumber(raw string) (string, error) {
 	return parts[0] + "/" + parts[1], nil
 }
 
-// opaque returns an identifier unchanged.
+// keepUnchanged returns an identifier unchanged.
 func opaque(raw string) (string, error) { return raw, nil }
 
-// capitals converts s to upper case and applies Unicode normalisation (NFKC). Call it before
+// toUpperNFKC converts s to upper case and applies Unicode normalisation (NFKC). Call it before
 // splitting at slashes, because NFKC can introduce a slash: ℀ becomes a/c.
 func capitals(s string) string {
 	firstLower := len(s) // index of the first lower-case letter
@@ -211,25 +212,25 @@ func isASCII(s string) bool {
 // text must be ASCII, with exactly one slash and no control characters. Spaces must be single and
 // must not begin or end a part.
 func isPair(s string) bool {
-	slash, gap := -1, true // gap is true where neither a space nor a slash is allowed
+	slash, atWordStart := -1, true // at the start, and after a space or a slash
 	for i := range len(s) {
 		switch c := s[i]; {
-		case c < ' ' || c >= utf8.RuneSelf || gap && (c == ' ' || c == '/'):
+		case c < ' ' || c >= utf8.RuneSelf || atWordStart && (c == ' ' || c == '/'):
 			return false
 		case c == '/' && slash >= 0:
 			return false
 		case c == '/':
-			slash, gap = i, true
+			slash, atWordStart = i, true
 		case c == ' ':
 			if i+1 < len(s) && s[i+1] == '/' {
 				return false
 			}
-			gap = true
+			atWordStart = true
 		default:
-			gap = false
+			atWordStart = false
 		}
 	}
-	return slash > 0 && !gap
+	return slash > 0 && !atWordStart
 }
 
 // splitAtSlashes splits s at each slash, and trims and collapses the spaces in each part. It

@@ -16,9 +16,9 @@ var (
 // E.164, and for a national prefix that people often leave in, such as the 0 in +44 (0)20.
 const maxPhoneDigits = 20
 
-// phone normalises a phone number to the E.164 form, such as +8613800138000. The input must begin
-// with + or 00. The only exception is a Chinese mobile number, which has 11 digits and begins with
-// 13 to 19. A North American number can look the same, so it must be written with its +.
+// normalisePhone normalises a phone number to the E.164 form, such as +8613800138000. The input
+// must begin with + or 00. The only exception is a Chinese mobile number, which has 11 digits and
+// begins with 13 to 19. A North American number can look the same, so it needs its +.
 func phone(raw string) (string, error) {
 	number, err := toInternationalForm(raw)
 	if err != nil {

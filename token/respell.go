@@ -119,7 +119,7 @@ func respellURL(raw string) (string, error) {
 	return scheme + "://" + lowerSharpS(rest[:hostEnd]) + rest[hostEnd:], nil
 }
 
-// normalisePayCode returns the normal form of a WeChat payment code. These codes are
+// normaliseWeChatPayCode returns the normal form of a WeChat payment code. These codes are
 // case-sensitive, but the URL normaliser would treat the code as a host name and lower-case it.
 func normalisePayCode(kind risk.Kind, raw string) (string, bool) {
 	if kind != risk.KindURL || raw[0]|0x20 != 'w' || len(raw) < len(payCodeScheme) || !strings.EqualFold(raw[:len(payCodeScheme)], payCodeScheme) {
@@ -166,8 +166,8 @@ func respellDevice(raw string) (string, error) {
 
 func isUUID(s string) bool { return isHexWith(s, "-", 8, 13, 18, 23) }
 
-// isHexWith reports whether a text consists of hex digits, except for a separator at each of the
-// given indexes.
+// isSeparatedHex reports whether a text consists of hex digits, except for a separator at each of
+// the given indexes.
 func isHexWith(s, separator string, separatorIndexes ...int) bool {
 	for i := range len(s) {
 		if len(separatorIndexes) > 0 && i == separatorIndexes[0] {

@@ -65,7 +65,7 @@ func isChineseLandline(digits string) bool {
 	}
 }
 
-// minPlanLength is the minimum length at which a number is validated against its country's
+// minLengthToValidate is the minimum length at which a number is validated against its country's
 // numbering plan. Shorter numbers are mostly absent from the plans, because they are service
 // numbers, such as the bank hotline +86 95588.
 const minPlanLength = 9

@@ -62,7 +62,7 @@ var addressNormalisers = map[string]func(addr string) (string, error){
 	"sol": solanaAddress, "ton": tonAddress, "tron": tronAddress, "xlm": stellarAddress, "xrp": rippleAddress,
 }
 
-// bech32Address verifies a Bech32 address (BIP 173) and returns it in lower case.
+// normaliseBech32Address verifies a Bech32 address (BIP 173) and returns it in lower case.
 func bech32Address(addr string) (string, error) {
 	separator := strings.LastIndexByte(addr, '1')
 	if separator <= 0 || len(addr)-separator < 8 {
@@ -78,8 +78,8 @@ func bech32Address(addr string) (string, error) {
 	return lower, nil
 }
 
-// cardanoAddress verifies a Bech32 address. It returns addresses in Cardano's legacy format
-// unverified.
+// normaliseCardanoAddress verifies a Bech32 address. It returns addresses in Cardano's legacy
+// format unverified.
 func cardanoAddress(addr string) (string, error) {
 	if lower := strings.ToLower(addr); strings.HasPrefix(lower, "addr") || strings.HasPrefix(lower, "stake") {
 		return bech32Address(addr)
@@ -87,7 +87,7 @@ func cardanoAddress(addr string) (string, error) {
 	return addr, nil
 }
 
-// solanaAddress verifies an address, which is a public key of 32 bytes in base 58.
+// normaliseSolanaAddress verifies an address, which is a public key of 32 bytes in base 58.
 func solanaAddress(addr string) (string, error) {
 	if key, ok := base58(addr); !ok || len(key) != 32 {
 		return "", errWalletForm
@@ -95,8 +95,8 @@ func solanaAddress(addr string) (string, error) {
 	return addr, nil
 }
 
-// tronAddress converts a hex-encoded 21-byte address to base 58. It leaves other forms for
-// firstReleaseForm to verify.
+// normaliseTronAddress converts a hex-encoded 21-byte address to base 58. It returns other forms
+// unchanged, and the general wallet normaliser verifies them.
 func tronAddress(addr string) (string, error) {
 	if len(addr) == 42 && addr[:2] == "41" {
 		if payload, err := hex.DecodeString(addr); err == nil {
@@ -109,8 +109,8 @@ func tronAddress(addr string) (string, error) {
 // rippleDigits are the digits of base 58 in the order that the XRP Ledger uses.
 const rippleDigits = "rpshnaf39wBUDNEGHJKLM4PQRST7VWXYZ2bcdeCg65jkm8oFqi1tuvAxyz"
 
-// rippleAddress verifies a classic address, or an address with a tag. The tag identifies one
-// customer of an exchange, so it stays in the normal form.
+// normaliseRippleAddress verifies a classic address, or an address with a tag. The tag identifies
+// one customer of an exchange, so it stays in the normal form.
 func rippleAddress(addr string) (string, error) {
 	digits := []byte(addr)
 	for i, c := range digits {
@@ -130,8 +130,8 @@ func rippleAddress(addr string) (string, error) {
 	return addr, nil
 }
 
-// stellarAddress verifies a base 32 address, which consists of a version, a key and a checksum (SEP
-// 23).
+// normaliseStellarAddress verifies a base 32 address, which consists of a version, a key and a
+// checksum (SEP 23).
 func stellarAddress(addr string) (string, error) {
 	upper := strings.ToUpper(addr)
 	data, err := base32.StdEncoding.WithPadding(base32.NoPadding).DecodeString(upper)

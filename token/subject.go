@@ -37,7 +37,7 @@ type Subject struct {
 	Former string
 }
 
-// Weak reports whether several parties can share this identifier.
+// Weak reports whether s is only weak evidence of identity, because several parties can share it.
 func (s Subject) Weak() bool { return Weak(s.Kind, s.Value) }
 
 func (s Subject) String() string { return fmt.Sprintf("%s (%s, withheld)", s.Kind, s.Scope) }
@@ -58,8 +58,8 @@ func Weak(kind risk.Kind, value string) bool {
 	return false
 }
 
-// normaliser returns the normal form of an identifier, or a *fault. The argument must be non-empty,
-// valid UTF-8 with no control characters and no leading or trailing spaces.
+// normaliser returns the normal form of an identifier, or an *identifierError. The argument must be
+// non-empty, valid UTF-8 with no control characters and no leading or trailing spaces.
 type normaliser func(raw string) (value string, scope risk.Scope, err error)
 
 var normalisers = [risk.Kinds]normaliser{
@@ -81,7 +81,7 @@ var normalisers = [risk.Kinds]normaliser{
 	risk.KindStore:       exact(acquirerNumber),
 }
 
-// exact returns a normaliser for a kind whose listings cover only the value itself.
+// withoutScope returns a normaliser for a kind whose listings cover only the value itself.
 func exact(normalise func(string) (string, error)) normaliser {
 	return func(raw string) (string, risk.Scope, error) {
 		value, err := normalise(raw)
@@ -104,7 +104,7 @@ func Normalise(kind risk.Kind, raw string) (Subject, error) {
 }
 
 // normalise stores the normal form of raw in s. The caller must first pass raw through
-// readIdentifier. The optional validate function rejects well-formed values that cannot exist.
+// validateInput. The optional validate function rejects well-formed values that cannot exist.
 func (s *Subject) normalise(raw string, validate func(value string) error) error {
 	respelled, err := respell(s.Kind, raw)
 	if err != nil {
@@ -135,8 +135,8 @@ func (s *Subject) normalise(raw string, validate func(value string) error) error
 	return nil
 }
 
-// laterForm normalises the values that the first release's normalisers would reject or corrupt. It
-// returns false for all other values.
+// normaliseSpecialCase normalises the values that the first release's normalisers would reject or
+// corrupt. It returns false for all other values.
 func laterForm(kind risk.Kind, respelled string) (string, bool) {
 	switch kind {
 	case risk.KindURL:
@@ -155,7 +155,7 @@ func (s *Subject) recordFormer(raw string) {
 	}
 }
 
-// readIdentifier validates the kind and the text of an identifier, and returns the trimmed text.
+// validateInput validates the kind and the text of an identifier, and returns the trimmed text.
 func readIdentifier(kind risk.Kind, raw string) (string, error) {
 	if !kind.Valid() {
 		return "", &risk.Error{Kind: risk.BadField, Field: "kind",
@@ -168,8 +168,8 @@ func readIdentifier(kind risk.Kind, raw string) (string, error) {
 	return raw, nil
 }
 
-// fault is an error in an identifier. It describes the problem and the remedy in English, and
-// both together in Chinese. All texts are constants, so they cannot leak the identifier.
+// identifierError is an error in an identifier. It describes the problem and the remedy in English,
+// and both together in Chinese. All texts are constants, so they cannot leak the identifier.
 type fault struct{ problem, remedy, chinese string }
 
 func (f *fault) Error() string { return f.problem + "; " + f.remedy }

@@ -58,7 +58,7 @@ func isScheme(s string) bool {
 	return s != ""
 }
 
-// authorityOf returns the host in normal form, with the port unless it is the default.
+// normaliseAuthority returns the host in normal form, with the port unless it is the default.
 func authorityOf(scheme, authority string) (string, error) {
 	authority = authority[strings.LastIndexByte(authority, '@')+1:]
 	host, port := authority, ""
@@ -117,8 +117,8 @@ func hostOf(value string) string {
 	return rest
 }
 
-// escape percent-encodes the characters that RFC 3986 does not allow in a path or query, and
-// decodes those that need no escape. A percent sign without two hex digits is encoded as well.
+// normaliseEscapes percent-encodes the characters that RFC 3986 does not allow in a path or query,
+// and decodes those that need no escape. A percent sign without two hex digits is encoded as well.
 func escape(s string) string {
 	const digits = "0123456789ABCDEF"
 	var out strings.Builder

@@ -18,7 +18,7 @@ var (
 	errEIP55             = &fault{"fails its checksum (EIP-55)", "check the characters, or write the address in lower case", "地址校验不通过，请核对字符及大小写"}
 )
 
-// chainOf maps the name of a blockchain or asset to the chain name used in listings. All
+// firstReleaseChains maps the name of a blockchain or asset to the chain name used in listings. All
 // Ethereum-compatible (EVM) chains map to eth, because a wallet has the same address on each. An
 // asset that exists on several chains maps to "", and its chain is inferred from the address. A name
 // that is not in the map is used as is, unless the address is an EVM address.
@@ -56,8 +56,9 @@ const litecoinOldScript, litecoinScript = "\x05", "\x32"
 // segwitPrefixes maps each chain to the prefix of its segregated witness (SegWit) addresses.
 var segwitPrefixes = map[string]string{"btc": "bc", "ltc": "ltc", "btg": "btg"}
 
-// wallet normalises a blockchain wallet to chain:address. It lower-cases the chain name, resolves
-// it with chainOf, and verifies and normalises the address according to the chain's rules.
+// normaliseWallet normalises a blockchain wallet to chain:address. It lower-cases the chain name,
+// resolves it with firstReleaseChains, and verifies and normalises the address according to the
+// chain's rules.
 func wallet(raw string) (string, error) {
 	chain, addr, hasChain := strings.Cut(raw, ":")
 	if !hasChain {
@@ -90,7 +91,7 @@ func isChainName(s string) bool {
 	return s != "" && len(s) <= 32 && strings.Trim(s, "abcdefghijklmnopqrstuvwxyz0123456789-") == ""
 }
 
-// chainByForm infers the chain from the format of an address. It returns "" unless the format is
+// inferChain infers the chain from the format of an address. It returns "" unless the format is
 // specific to one well-known chain.
 func chainByForm(addr string) string {
 	switch {
@@ -137,7 +138,8 @@ func normaliseChainAddress(chain, addr string) (string, error) {
 	return "", errWalletForm
 }
 
-// genericAddress validates only the characters of an address, and returns the address unchanged.
+// validateGenericAddress validates only the characters of an address, and returns the address
+// unchanged.
 func genericAddress(addr string) (string, error) {
 	for i := range len(addr) {
 		if c := addr[i]; !isUnreserved(c) && c != ':' && c != '/' && c != '+' && c != '=' {
@@ -158,9 +160,10 @@ func isEVM(addr string) bool {
 	return err == nil
 }
 
-// evmAddress returns an address in lower case. In a mixed-case address, the case encodes a
-// checksum (EIP-55), which evmAddress verifies. It hashes the lower-case digits with Keccak-256. A
-// letter must be upper case exactly when the corresponding hex digit of the hash is 8 or more.
+// normaliseEVMAddress returns an address in lower case. In a mixed-case address, the case encodes a
+// checksum (EIP-55), which normaliseEVMAddress verifies. It hashes the lower-case digits with
+// Keccak-256. A letter must be upper case exactly when the corresponding hex digit of the hash is 8
+// or more.
 func evmAddress(addr string) (string, error) {
 	if !isEVM(addr) {
 		return "", errWalletForm

@@ -109,8 +109,8 @@ func parseOperator(name string) (string, *walletOperator) {
 	return folded, nil
 }
 
-// WalletOperator returns the normalised name of a wallet operator, such as kplus for K PLUS, or ""
-// if the text cannot be such a name. isKnown reports whether the operator is built in.
+// WalletOperator normalises the name of a wallet operator, so that K PLUS becomes kplus. It returns
+// "" if the text cannot be such a name. isKnown reports whether the operator is built in.
 func WalletOperator(name string) (normal string, isKnown bool) {
 	normal, builtin := parseOperator(name)
 	return normal, builtin != nil

@@ -25,7 +25,7 @@ type way struct {
 	try  func(ctx context.Context, r *rig, point string) error
 }
 
-// ways lists the scenarios, from the cheapest.
+// crashScenarios lists the scenarios, from the cheapest.
 var ways = []way{
 	{"under load", crashLive},
 	{"in an election", crashElecting},
@@ -70,7 +70,7 @@ func (r *rig) firstWay(point string) int {
 	return 0
 }
 
-// crashPoints hits the points that were hit least so far, each in the way that
+// hitCrashPoints hits the points that were hit least so far, each in the way that
 // was found to reach it.
 func crashPoints(ctx context.Context, r *rig) error {
 	if len(r.points) == 0 {
@@ -103,7 +103,7 @@ func (n *network) settled(ctx context.Context) error {
 	return retryUntilOK(ctx, 50*time.Millisecond, func() error { return n.agreed(ctx) })
 }
 
-// pointsLeft reports whether a crash point lacks hits.
+// crashPointsNeedHits reports whether a crash point lacks hits.
 func pointsLeft(r *rig) bool {
 	_, more := r.leastHit()
 	return more

@@ -51,7 +51,7 @@ func crashDamaged(ctx context.Context, r *rig, point string) error {
 	return r.armed(ctx, name, point)
 }
 
-// oldBackup copies a voter's data while it is stopped, lets the network go on,
+// restoreOldData copies a voter's data while it is stopped, lets the network go on,
 // and puts the copy back: the node's past is lost, and it must not answer from
 // it as if it were fresh. The anchor stays where it is.
 func oldBackup(ctx context.Context, r *rig) error {
@@ -102,7 +102,7 @@ func lostData(ctx context.Context, r *rig) error {
 	return r.network.startProcess(name)
 }
 
-// swapped exchanges the data directories of two nodes. Both must see it and end;
+// swapDataDirs exchanges the data directories of two nodes. Both must see it and end;
 // then the mistake is undone.
 func swapped(ctx context.Context, r *rig) error {
 	pick := r.random.Perm(len(r.Nodes))
@@ -141,7 +141,7 @@ func (r *rig) swap(a, b string) error {
 	return nil
 }
 
-// damaged flips bits in the files of stopped nodes: of one or two, which must
+// damageFewNodes flips bits in the files of stopped nodes: of one or two, which must
 // come back by themselves.
 func damaged(_ context.Context, r *rig) error {
 	pick := r.random.Perm(len(r.Nodes))[:1+r.random.IntN(2)]
@@ -162,7 +162,7 @@ func damaged(_ context.Context, r *rig) error {
 	return nil
 }
 
-// damagedMost turns bits in the files of all nodes but one. What comes back by
+// damageMostNodes turns bits in the files of all nodes but one. What comes back by
 // itself is fine; what does not waits for a person, so the network is given up,
 // after it was seen that it does not answer wrong.
 func damagedMost(ctx context.Context, r *rig) error {

@@ -82,7 +82,7 @@ func fullDisk(ctx context.Context, r *rig) error {
 	return r.fill(ctx, smallReserve<<19)
 }
 
-// lastByte lets somebody else take the reserve too. The node may end, and is
+// fillDiskCompletely lets somebody else take the reserve too. The node may end, and is
 // started again when there is room; badger may end it by SIGBUS.
 func lastByte(ctx context.Context, r *rig) error {
 	if err := r.leadInTurn(ctx); err != nil {

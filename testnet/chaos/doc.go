@@ -2,8 +2,8 @@
 // keeps its invariants.
 //
 // TestMatrix builds risknet with crash points, which are named places where a process can be made
-// to kill itself. It starts networks of three and five nodes, and sends writes and checks while it
-// injects one fault after another. Each kind of fault is one row of the results page,
+// to kill itself. It starts networks of three and five nodes, and injects one fault after another
+// while clients write and query the blacklist. Each kind of fault is one row of the results page,
 // docs/results/reliability.md:
 //
 //	go test -tags chaos -timeout 6h ./testnet/chaos -run TestMatrix
@@ -16,7 +16,7 @@
 //	RISKNET_CHAOS_ROWS      names of the rows to measure, separated by commas (all)
 //	RISKNET_CHAOS_RUNS      number of runs of each row (20)
 //	RISKNET_CHAOS_RESULTS   results file (docs/results/reliability.jsonl)
-//	RISKNET_CHAOS_POINTS    comma-separated crash point prefixes, the part before ":" (all)
+//	RISKNET_CHAOS_POINTS    comma-separated crash point groups; "store" selects "store: …" (all)
 //	RISKNET_CHAOS_HITS      target number of crashes per crash point, including earlier results (50)
 //	RISKNET_CHAOS_PAGE      results page (docs/results/reliability.md)
 //	RISKNET_CHAOS_DIR       directory for the networks' files (the temporary directory)

@@ -16,7 +16,7 @@ const (
 	damage    = "damage/"
 )
 
-// elsewhere reports whether a row was measured in another room.
+// isFromOtherTest reports whether a row was measured in another room.
 func (r *Result) elsewhere() bool {
 	return strings.HasPrefix(r.Row, simulated) || strings.HasPrefix(r.Row, damage)
 }

@@ -91,7 +91,7 @@ func (l *load) awaitAcks(ctx context.Context, more int64) error {
 	})
 }
 
-// awaitBegunAfter waits until a command was acknowledged that was begun after a
+// awaitWriteStartedAfter waits until a command was acknowledged that was begun after a
 // moment, and says when that was.
 func (l *load) awaitBegunAfter(ctx context.Context, moment time.Time) (time.Time, error) {
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)

@@ -44,7 +44,7 @@ func tools(lines ...string) error {
 	return nil
 }
 
-// canNamespaces says why this machine cannot make network namespaces.
+// checkNamespaceSupport says why this machine cannot make network namespaces.
 func canNamespaces() error {
 	if os.Getuid() != 0 {
 		return errors.New("network namespaces need root")
@@ -59,7 +59,7 @@ func canNamespaces() error {
 	return nil
 }
 
-// inNamespaces puts each node of a row into a namespace.
+// createNamespaces puts each node of a row into a namespace.
 func inNamespaces(_ context.Context, _ *rig, s *networkOptions) (func(), error) {
 	undo := func() {
 		for i := range s.nodes {
@@ -118,7 +118,7 @@ func silence(ctx context.Context, edges []edge, d time.Duration) error {
 	return nil
 }
 
-// cutReal takes one or two nodes off the others, both ways, in the kernel.
+// partitionInKernel takes one or two nodes off the others, both ways, in the kernel.
 func cutReal(ctx context.Context, r *rig) error {
 	count := len(r.Nodes)
 	away := r.random.Perm(count)[:1+r.random.IntN(2)]

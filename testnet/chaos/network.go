@@ -45,7 +45,7 @@ type network struct {
 	clientsByNode  map[string]*client.Client // clients with the hub operator's identity
 	nextCrashPoint map[string]string         // by node: the crash point to enable at its next start
 	programs       map[string]string         // by node: a different binary to use at its next start
-	authors        []*client.Author
+	authors        []*client.Author          // one per node; they sign and send the test's commands
 	httpClient     *http.Client
 	runs           int
 
@@ -375,7 +375,7 @@ type nodeLog struct {
 	path        string
 	offset      int64
 	partialLine string
-	reopens     int // how often the node was reopened without a new process
+	reopens     int // how often the node restarted itself within the same process
 }
 
 // newLines returns the complete lines that were logged since the last call.
@@ -415,7 +415,7 @@ func (l *nodeLog) lastLines() string {
 	return strings.Join(lines[max(0, len(lines)-3):], " / ")
 }
 
-// hits counts how often nodes killed themselves at each crash point.
+// crashPointHits counts how often nodes killed themselves at each crash point.
 func (n *network) hits() map[string]int {
 	hits := map[string]int{}
 	for _, name := range n.names() {

@@ -15,7 +15,8 @@ import (
 	"github.com/risknet/risknet/client"
 )
 
-// releases maps the commit of each earlier release to the newest protocol version that it supports.
+// protocolByRelease maps the commit of each earlier release to the newest protocol version that it
+// supports.
 var releases = map[string]uint32{"13a3970": 2, "e40fe86b": 7}
 
 // checkReleasesAvailable returns an error if neither the binaries nor the sources of the releases are
@@ -74,8 +75,8 @@ func startOlderProgram(ctx context.Context, r *rig) error {
 	}
 	for deadline := time.Now().Add(r.randomDuration(5*time.Second, 15*time.Second)); time.Now().Before(deadline) && wait(ctx, 50*time.Millisecond); {
 		if status, err := r.nodeStatus(ctx, name); err == nil && status.Ready {
-			// AnswersShowAge is the invariant that a node's answers are truthful about the state of its data.
-			r.witness.Violate(AnswersShowAge, name, "the program of %s is ready on data of protocol %d", release, protocol)
+			// The node wrongly claims that its data is current, which violates AnswersShowAge.
+			r.witness.Violate(AnswersShowAge, name, "release %s became ready although it does not support protocol version %d", release, protocol)
 			break
 		}
 	}

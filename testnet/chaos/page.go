@@ -16,7 +16,7 @@ One command runs networks of real processes, injects faults, continuously verifi
 
     go test -tags chaos -timeout 6h ./testnet/chaos -run TestMatrix
 
-In every run, writers on several nodes publish and lift listings, and a reader on each node sends checks, with and without a minimum size. A fault is injected and then removed, and the network must recover within 30 s. Then every node is compared with every acknowledgement and with every other node. [DESIGN.md](../../DESIGN.md#how-a-node-survives) explains how nodes survive the faults.
+In every run, writers on several nodes add and remove blacklist entries (listings), and a reader on each node sends checks. Some checks require a minimum size of the ledger, the replicated log of commands. A fault is injected and then removed, and the network must recover within 30 s. Then every node is compared with every acknowledgement and with every other node. [DESIGN.md](../../DESIGN.md#how-a-node-survives) explains how nodes survive the faults.
 
 The aim is 20 runs of each fault, 50 hits of each crash point, 10 simulated cluster-days and 1,000 damaged files, without a violation. Results accumulate each time the command is run. A fault that is missing from the table, or has fewer runs, has not been fully measured yet.
 
@@ -24,14 +24,14 @@ The aim is 20 runs of each fault, 50 hits of each crash point, 10 simulated clus
 |---|---|
 | I1 | an acknowledged command is never lost, reordered or applied twice |
 | I2 | the applied index never decreases until the node is restarted or its state is reopened |
-| I3 | the same size means the same root and digest |
+| I3 | ledgers of the same size have the same Merkle root and state digest |
 | I4 | data and applied index agree after every crash: a node that has caught up has the same root, digest and listings as the others |
 | I5 | an answer is never based on a ledger smaller than the requested minimum size |
-| I6 | each answer reports its true head and age; an answer past the age limit is marked stale and carries the stale policy |
+| I6 | each answer reports the true ledger size, root and age of its data; if the data is too old, the answer is marked stale and its advice is at least as strict as the stale.advice setting |
 | I7 | a subject listed at size N is never reported as clear at size N or later, until its listing is lifted; a lifted listing never returns |
 | I8 | memory, disk, goroutines and descriptors are bounded |
 | I9 | healthy within 30 s after the fault ends |
-| I10 | heads only grow, and there are never two roots at one size |
+| I10 | the ledger only grows, and never has two different roots at one size |
 | LIN | per subject, writes and reads at the newest size are linearizable (porcupine) |
 | AVA | a node that the fault did not target answers every check |
 | UP | no process exits unexpectedly |
@@ -88,7 +88,7 @@ func writeFaultTable(page *strings.Builder, rows []Result) {
 
 // writeMeasurementTable writes the amount of load, the recovery times and the peak resource use.
 func writeMeasurementTable(page *strings.Builder, rows []Result) {
-	page.WriteString("\n## Load, recovery time and resource use\n\n| fault | acknowledged changes | answers verified | porcupine | healthy after p50 / max | resident MiB | goroutines | descriptors | disk MiB |\n|---|---|---|---|---|---|---|---|---|\n")
+	page.WriteString("\n## Load, recovery time and resource use\n\n| fault | acknowledged changes | answers verified | operations tested for linearizability | healthy after p50 / max | resident MiB | goroutines | descriptors | disk MiB |\n|---|---|---|---|---|---|---|---|---|\n")
 	for i := range rows {
 		r := &rows[i]
 		if r.Skipped != "" {

@@ -63,7 +63,7 @@ func crashRestoring(ctx context.Context, r *rig, point string) error {
 	return r.startNodes(ctx, name)
 }
 
-// twice runs a command of the program with a point armed, and again if it ended
+// crashAndRerun runs a command of the program with a point armed, and again if it ended
 // there.
 func (r *rig) twice(point string, args ...string) error {
 	for _, armed := range []string{point + "@1", ""} {

@@ -25,12 +25,14 @@ func rows() []row {
 		{name: "cut", description: "partition: a random node or two of five, both ways", options: fiveVoters, fault: partition},
 		{name: "cut-real", description: "partition in the kernel: a random node or two of five, both ways", options: fiveVoters, checkSupport: canNamespaces, prepare: inNamespaces, fault: cutReal},
 		{name: "cut-one-way", description: "partition in the kernel: single directions, also those of the leader", options: fiveVoters, checkSupport: canNamespaces, prepare: inNamespaces, fault: cutOneWay},
+		// An image is a Raft snapshot.
 		{name: "slow-image", description: "a slow link while an image is on its way", options: shortLog, checkSupport: canNamespaces, prepare: inNamespaces, fault: slowImage},
 		{name: "points", description: "SIGKILL at the named crash points", options: shortLog, needsMoreRuns: pointsLeft, fault: crashPoints},
 		{name: "old-backup", description: "an old copy of a voter's data is put back", options: threeVoters, fault: oldBackup},
 		{name: "recovered", description: "all nodes with a vote are lost, and an old backup is restored and recovered", options: networkOptions{nodes: 5, voters: 3}, fault: recoverOldBackup},
 		{name: "lost", description: "a voter's data is gone", options: threeVoters, fault: lostData},
 		{name: "swapped", description: "two nodes' data directories are exchanged", options: fiveVoters, fault: swapped},
+		// The next two rows flip bits.
 		{name: "damaged", description: "bits of a stopped node's files are turned, on one or two nodes of five", options: fiveVoters, fault: damaged},
 		{name: "damaged-most", description: "bits of stopped nodes' files are turned, on all nodes but one", options: threeVoters, fault: damagedMost},
 		{name: "full-disk", description: "a node's disk fills up until half of its reserve is left", options: threeVoters, checkSupport: canMount, prepare: onSmallDisk, fault: fullDisk},

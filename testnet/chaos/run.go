@@ -55,12 +55,12 @@ type rig struct {
 	hitGoal        int            // target number of hits per crash point
 	attempts       map[string]int // by crash point: attempts to hit it
 	hitCounts      map[string]int // by crash point: hits, including earlier results
-	wayByPoint     map[string]int // by crash point: index into ways of the method that hit it
+	wayByPoint     map[string]int // by crash point: the index in crashScenarios that hit it
 	toolHits       map[string]int // by crash point: hits in programs other than nodes
 	flips          []string       // descriptions of the bits flipped in files
 }
 
-// matrix holds the settings that are common to all rows of a test run.
+// rowRunner holds the settings that are common to all rows of a test run.
 type matrix struct {
 	program string
 	dir     string
@@ -153,7 +153,7 @@ func (m *matrix) injectAndVerify(ctx context.Context, faultRow *row, r *rig) err
 	if err := faultRow.fault(ctx, r); err != nil && ctx.Err() != nil {
 		return fmt.Errorf("during the fault: %w", err)
 	} else if err != nil {
-		r.witness.Violate(Heals, "", "the fault could not be made, or did not end: %v", err)
+		r.witness.Violate(Heals, "", "the fault could not be injected, or did not end: %v", err)
 		return nil
 	}
 	if r.abandoned {
@@ -199,7 +199,7 @@ func (m *matrix) closeNetwork(r *rig, keepFiles bool) error {
 	r.result.Broken = addCounts(r.result.Broken, broken)
 	r.result.Answers, r.result.Acked = r.result.Answers+answers, r.result.Acked+acks
 	r.result.Hits = addCounts(r.result.Hits, n.hits())
-	r.result.Peaks.Cover(n.peaks)
+	r.result.Peaks.Cover(n.peaks) // keep the larger values
 	for _, v := range violations {
 		m.logf("VIOLATION %s %s at %s: %s", v.Invariant, v.Node, v.At.Format(time.StampMilli), v.Text)
 	}

@@ -34,6 +34,7 @@ func (s *fixtureBuilder) fileComplaints() {
 	s.run("member-1", "", "complaint", "answer", decidedComplaint, "--confirm", "facts_checked", "--note", "fixture")
 	s.run("hub", "", "complaint", "decide", decidedComplaint, "--at-most", "observe", "--note", "fixture")
 
+	// Declare a holiday, which does not count towards the deadlines of complaints.
 	holidayStart := time.Now().AddDate(0, 0, 40)
 	s.run("hub", "", "complaint", "closed", holidayStart.Format(time.DateOnly)+".."+holidayStart.AddDate(0, 0, 7).Format(time.DateOnly))
 	erasedListing := s.reportDevice("fixture-erased", "--note", "fixture")

@@ -6,9 +6,9 @@
 //	go run ./testnet/frozen -program /tmp/risknet -release NAME
 //
 // The command starts a one-node network with the released program and exercises as many features as
-// possible. A second institution's node joins temporarily. Finally, the released program checks
-// each identifier in spellings.tsv, which lists identifiers in various spellings. The recording is
-// written to testdata/NAME:
+// possible. A second institution's node joins temporarily. Finally, the command queries the
+// blacklist for each line of spellings.tsv, which lists identifiers in various spellings. The
+// recording is written to testdata/NAME:
 //
 //	release.json       the time of the recording, the last alert, and the last acknowledged reports
 //	asked.ndjson       each identifier as it was typed, with the answers

@@ -65,7 +65,7 @@ func distinctKinds(subjects []subject) []string {
 	return slices.Compact(kinds)
 }
 
-// checkAll checks every spelling, and the device ids that the script reported or queried.
+// checkAll queries the blacklist for every spelling, and for the device ids of earlier steps.
 func (s *fixtureBuilder) checkAll() []CheckedIdentifier {
 	subjects, err := readSubjects()
 	if err != nil && s.err == nil {

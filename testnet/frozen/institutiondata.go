@@ -4,7 +4,7 @@ import (
 	"time"
 )
 
-// neighbourCode is the acquirer code of the second institution.
+// secondInstitutionCode is the acquirer code of the second institution.
 const neighbourCode = "0188"
 
 func (s *fixtureBuilder) addInstitutionCodes() {
@@ -22,8 +22,8 @@ func (s *fixtureBuilder) makePermits() {
 	s.run("hub", "", "permit", "revoke", "--product", "pay_score", "--acquirer", "0189", "--reason", "fraud_too_high", "--yes")
 }
 
-// reportCases reports two records with several identifiers each. Both records contain the same
-// person.
+// reportCases reports two cases that involve the same person. A case is a report with several
+// identifiers.
 func (s *fixtureBuilder) reportCases() {
 	s.run("member-1", `merchant,company,person,phone,note
 0188/4711,91350100M000100Y43,CN-ID/11010519491231002X,+86 138 0013 8000,fixture
@@ -32,7 +32,7 @@ func (s *fixtureBuilder) reportCases() {
 		"--column", "person=person", "--column", "phone=phone", "--column", "note=note", "-")
 }
 
-// identifiedPhone and identifiedDevice belong to a payer with a verified identity. listedIP is
+// verifiedPhone and verifiedDevice belong to a payer with a verified identity. listedIP is
 // blacklisted. A payment from it is challenged, unless the payer is verified.
 const (
 	identifiedPhone  = "+86 137 0013 7000"
@@ -64,10 +64,10 @@ func (s *fixtureBuilder) fillInbox() {
 	s.run(hubTellerProfile, "", "inbox", "done", "products_asked", "--by", "fixture")
 }
 
-// closedDay returns a date that has ended in every time zone.
+// pastDate returns a date that has ended in every time zone.
 func closedDay() string { return time.Now().AddDate(0, 0, -2).Format(time.DateOnly) }
 
-// closeDay submits an institution's payment totals for a day, and then corrects them.
+// submitDailyTotals submits an institution's payment totals for a day, and then corrects them.
 func (s *fixtureBuilder) closeDay(profile string) {
 	const header = "transaction_id,time,amount,currency,rail,channel,payer_country,result\n"
 	day := closedDay()

@@ -8,8 +8,8 @@ import (
 	"syscall"
 )
 
-// neighbourName is the name of a second institution, which goes through all admission stages and
-// runs its own node.
+// secondInstitutionName is the name of a second institution, which goes through all admission
+// stages and runs its own node.
 const neighbourName = "example"
 
 // addSecondInstitution admits the second institution and has it exchange requests with the hub.

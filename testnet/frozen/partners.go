@@ -7,8 +7,8 @@ import (
 )
 
 // exchangeHoldRequests has the hub and the second institution send each other hold requests and
-// warnings about orders. Some requests stay unanswered. The second institution's node must be
-// running.
+// warnings about orders. A hold request asks an acquirer not to pay out an order yet. Some requests
+// stay unanswered. The second institution's node must be running.
 func (s *fixtureBuilder) exchangeHoldRequests() {
 	s.run(hubTellerProfile, "", "partner", "accept", neighbourName, "--amount", "10000", "--currency", "CNY", "--hours", "24")
 	for _, order := range heldOrders {

@@ -13,8 +13,8 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// hubTellerProfile is the profile of a client program of the node's own institution. The node
-// records payment checks and sends alerts only for such clients.
+// hubAppProfile is the client profile for the hub's own applications. A node records payment
+// checks and sends alerts only for its own institution's clients.
 const hubTellerProfile = "teller"
 
 const rules = `name: fixture
@@ -35,8 +35,8 @@ rules:
     mode: shadow
 `
 
-// settings sets the configuration options that a test network normally leaves at their defaults,
-// so that tests can verify that later versions still accept every option.
+// nonDefaultSettings contains the configuration options that a test network normally leaves at
+// their defaults, so that tests can verify that later versions still accept every option.
 const settings = `development: true
 stale: {ask_every: 200ms, max_age: 40s, advice: step_up}
 disk: {reserve: 268435456, verify_every: 2h}
@@ -118,7 +118,7 @@ func (s *fixtureBuilder) editYAML(src, dst string, change func(fields map[string
 	}
 }
 
-// admitInstitutions creates hubTellerProfile, admits an institution with a Chinese name,
+// admitInstitutions creates hubAppProfile, admits an institution with a Chinese name,
 // and leaves four applicants in different admission stages.
 func (s *fixtureBuilder) admitInstitutions() {
 	s.run("", "", "ca", "issue", "--ca", s.networkPath("ca.pem"), "--ca-key", s.networkPath("ca.key"), "--role", "member",
@@ -154,8 +154,8 @@ func (s *fixtureBuilder) copyProfile(from, to string, changes map[string]string)
 	})
 }
 
-// reportAll reports every n-th identifier of spellings.tsv in all its spellings. Spellings that
-// the program considers distinct get separate listings.
+// reportEveryNth reports every n-th identifier of spellings.tsv in all its spellings. Spellings
+// that the program considers distinct get separate listings.
 func (s *fixtureBuilder) reportAll(profile, origin string, n int) {
 	subjects, err := readSubjects()
 	if err != nil {
@@ -186,7 +186,7 @@ func (s *fixtureBuilder) reportAll(profile, origin string, n int) {
 	}
 }
 
-// newEpoch adds a second key for hashing identifiers. The first key stays in use.
+// addTokenKey adds a second key for hashing identifiers. The first key stays in use.
 func (s *fixtureBuilder) newEpoch() {
 	keys := s.networkPath("nodes", "n1", "token.keys")
 	s.run("", "", "epoch", "new", "--number", "2", "--append", keys)
@@ -209,19 +209,19 @@ func (s *fixtureBuilder) changePolicy() {
 func (s *fixtureBuilder) makeListingsInEachState() {
 	report := s.reportDevice
 	inTwoSeconds := time.Now().Add(2 * time.Second).UTC().Format(time.RFC3339)
-	report(devicesInEachListingState[0], "--expires", "3s")
-	report(devicesInEachListingState[1], "--effective", time.Now().AddDate(0, 0, 90).UTC().Format(time.DateOnly), "--expires", "300d")
-	report(devicesInEachListingState[2], "--review", inTwoSeconds, "--source-date", "2026-01-01")
-	report(devicesInEachListingState[3], "--review", inTwoSeconds, "--source-date", "2026-01-01")
-	s.run("member-1", "", "list", "lift", report(devicesInEachListingState[4]), "--note", "fixture")
-	s.run("hub", "", "list", "lift", report(devicesInEachListingState[5]), "--reason", "error", "--note", "fixture")
-	s.run("hub", "", "list", "suspend", report(devicesInEachListingState[6]), "--note", "fixture")
-	resumed := report(devicesInEachListingState[7], "--role", "victim")
+	report(devicesInEachListingState[0], "--expires", "3s")                                                                            // ended
+	report(devicesInEachListingState[1], "--effective", time.Now().AddDate(0, 0, 90).UTC().Format(time.DateOnly), "--expires", "300d") // effective later
+	report(devicesInEachListingState[2], "--review", inTwoSeconds, "--source-date", "2026-01-01")                                      // review due
+	report(devicesInEachListingState[3], "--review", inTwoSeconds, "--source-date", "2026-01-01")                                      // renewed below
+	s.run("member-1", "", "list", "lift", report(devicesInEachListingState[4]), "--note", "fixture")                                   // withdrawn
+	s.run("hub", "", "list", "lift", report(devicesInEachListingState[5]), "--reason", "error", "--note", "fixture")                   // lifted as an error
+	s.run("hub", "", "list", "suspend", report(devicesInEachListingState[6]), "--note", "fixture")                                     // suspended
+	resumed := report(devicesInEachListingState[7], "--role", "victim")                                                                // resumed
 	s.run("hub", "", "list", "suspend", resumed, "--note", "fixture")
 	s.run("hub", "", "list", "resume", resumed, "--note", "fixture")
-	report(devicesInEachListingState[8])
+	report(devicesInEachListingState[8]) // revised
 	report(devicesInEachListingState[8], "--note", "something else", "--tier", "3", "--expires", "60d")
-	listing := report(devicesInEachListingState[9], "--level", "1")
+	listing := report(devicesInEachListingState[9], "--level", "1") // gets feedback
 	s.run("hub", "", "feedback", "--listing", listing, "--action", "hold_funds", "--result", "confirmed")
 	s.run("third", "", "feedback", "--listing", listing, "--action", "step_up")
 	s.pause(3 * time.Second)
@@ -245,8 +245,8 @@ func (s *fixtureBuilder) reportDevice(name string, args ...string) string {
 var devicesInEachListingState = []string{"fixture-ended", "fixture-effective-later", "fixture-review-due", "fixture-renewed", "fixture-withdrawn",
 	"fixture-error", "fixture-suspended", "fixture-resumed", "fixture-revised", "fixture-feedback"}
 
-// makeExceptions creates network-wide protections and local exceptions. Both override the effect of
-// listings.
+// makeExceptions overrides listings in two ways. A protection limits the advice about a subject on
+// all nodes. An exception replaces the advice on one institution's nodes.
 func (s *fixtureBuilder) makeExceptions() {
 	s.run("hub", "", "protect", "add", "--kind", "merchant", "--expires", "360d", "--covers", "示例", "--comment", "fixture", "0102/899000000009901")
 	s.run("hub", "", "protect", "add", "--kind", "device", "--expires", "300d", "--covers", "fixture", "--comment", "fixture", "6F1E2D3C-4B5A-4978-8A6B-5C4D3E2F1A0B")

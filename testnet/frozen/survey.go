@@ -28,7 +28,7 @@ const (
 	factAlert = "alert"
 )
 
-// readStateAsFacts creates a client from each of the two profile files, and calls survey.
+// dialAndSurvey creates a client from each of the two profile files, and calls survey.
 func readStateAsFacts(ctx context.Context, hub, localClient string) ([]Fact, error) {
 	var clients []*client.Client
 	for _, file := range []string{hub, localClient} {
@@ -58,7 +58,8 @@ func survey(ctx context.Context, hub, localClient *client.Client, now time.Time)
 	if s.addError(err); err == nil {
 		s.addFact("policy", client.WritePolicy(policy))
 	}
-	lifetimes, defaultDays, err := hub.Lives(ctx) // maximum lifetimes of listings, by risk type
+	// Lives returns the maximum lifetime of a listing for each risk code.
+	lifetimes, defaultDays, err := hub.Lives(ctx)
 	s.addError(err)
 	codes := []map[string]any{}
 	for _, lifetime := range lifetimes {

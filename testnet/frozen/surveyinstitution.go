@@ -47,7 +47,7 @@ func (s *surveyor) readComplaints() {
 		}
 		s.addMessage("complaint "+id, complaint)
 		for i, step := range complaint.Steps {
-			content, err := s.hub.Profile().DecryptContent(step.Words)
+			content, err := s.hub.Profile().DecryptContent(step.Words) // Words is the step's encrypted text
 			s.addError(err)
 			s.addFact(fmt.Sprintf("words %s %d", id, i), content)
 		}
@@ -70,9 +70,9 @@ func (s *surveyor) readPermits() {
 		s.addError(w.Err)
 		s.addFact(factForwardedRequest+" "+w.ID, map[string]any{"by": w.Institution, "product": w.Product, "acquirer": w.Acquirer})
 	}
-	forwarded, err := s.hub.PassedToHub(s.ctx)
+	forwardedRequests, err := s.hub.PassedToHub(s.ctx) // from other institutions
 	s.addError(err)
-	for _, p := range forwarded {
+	for _, p := range forwardedRequests {
 		s.addError(p.Err)
 		s.addFact(factForwardedRequest+" "+p.ID, map[string]any{"by": p.Institution, "text": string(p.Text)})
 	}
@@ -81,9 +81,9 @@ func (s *surveyor) readPermits() {
 // readDailyTotals records the submitted daily totals, and whether the ledger contains their hashes.
 func (s *surveyor) readDailyTotals(now time.Time) {
 	from, to := now.AddDate(-1, 0, 0).Format(time.DateOnly), now.Format(time.DateOnly)
-	days, err := s.hub.KeptDays(s.ctx, from, to, false)
+	encryptedDays, err := s.hub.KeptDays(s.ctx, from, to, false)
 	s.addError(err)
-	closedDays, unreadDays, err := client.DecryptDays(s.hub.Profile(), days)
+	closedDays, unreadDays, err := client.DecryptDays(s.hub.Profile(), encryptedDays)
 	s.addError(err)
 	for _, remark := range unreadDays {
 		s.addError(fmt.Errorf("failed to read a day's submitted totals: %+v", remark))

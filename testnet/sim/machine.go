@@ -258,7 +258,7 @@ func (m *machine) halt() error {
 	return l.err
 }
 
-// ended gives why the node stopped by itself; it is down from then on.
+// unexpectedExit gives why the node stopped by itself; it is down from then on.
 func (m *machine) ended() error {
 	if m.life == nil {
 		return nil

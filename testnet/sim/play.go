@@ -28,14 +28,14 @@ type Result struct {
 	Seed       uint64
 	Simulated  time.Duration
 	Violations []Violation
-	Story      string // log of the latest events
+	Story      string // the end of the event log, as text
 	Faults     map[string]int
 	Commands   int
 	Checks     int
 	Subjects   int // subjects whose history was tested for linearizability
 	Undecided  int // subjects for which that test timed out
 	Goroutines int
-	Size       uint64
+	Size       uint64 // largest ledger size reported to a client
 }
 
 // healLimit is the time that the network has to become healthy after all faults have ended.
@@ -209,7 +209,7 @@ func (w *World) expectNodeState(m *machine, words []string) error {
 }
 
 func (w *World) expectAnswer(m *machine, s *subject, listed bool) error {
-	c, err := w.dial("director", m.Institution, m)
+	c, err := w.dial("director" /* the client's host name */, m.Institution, m)
 	if err != nil {
 		return err
 	}

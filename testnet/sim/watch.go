@@ -20,7 +20,7 @@ type monitor struct {
 
 	clockSetBack time.Duration // total time by which clocks were set back
 	violations   []Violation
-	goroutines   int // highest number seen at one time
+	goroutines   int
 }
 
 // Violation records that an invariant did not hold. At is the fake time since the start.
@@ -38,8 +38,8 @@ type headHashes struct {
 	nodeName     string
 }
 
-// nodeProgress is the last observed position of a node. generation changes whenever the node is
-// restarted or reopened. Only then may the position decrease.
+// nodeProgress is the last observed position of a node. generation changes whenever the node
+// restarts, in a new process or in the same one. Only then may the position decrease.
 type nodeProgress struct {
 	generation    int
 	applied, size uint64
@@ -67,7 +67,7 @@ func (mon *monitor) checkNodes() {
 		}
 		if n := m.running(); n != nil {
 			status := n.Status()
-			// Combine the counts of starts and of reopenings into one number.
+			// Combine the process number and the restarts within that process.
 			generation := 1000*m.life.number + int(m.life.opens.Load())
 			mon.checkProgress(m.Name, generation, status.Size, status.Applied)
 			if alarms := strings.Join(status.Alarms, "; "); strings.Contains(alarms, "two networks run under one name") {

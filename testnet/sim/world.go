@@ -24,7 +24,7 @@ import (
 // testing/synctest bubble, and only one goroutine may control it.
 type World struct {
 	Plan   *testnet.Plan
-	Switch *Switch
+	Switch *Switch // carries the traffic between simulated hosts
 
 	log        *slog.Logger
 	random     *rand.Rand
@@ -201,7 +201,7 @@ func (w *World) checkHealthy() error {
 // voter, and cannot survive the loss of a voter until it has three.
 func (w *World) checkVoters() error {
 	for _, m := range w.machines {
-		if n := m.running(); n != nil && m.Voter && n.Status().Role == "follower" {
+		if n := m.running(); n != nil && m.Voter && n.Status().Role == "follower" { // here, a follower is a non-voter
 			return fmt.Errorf("%s is not a voter yet", m.Name)
 		}
 	}
@@ -209,8 +209,10 @@ func (w *World) checkVoters() error {
 }
 
 // dial returns a client that runs on the simulated host and has the institution's identity. If
-// target is not nil, the client sends its requests there. Commands may still fail over to other
-// nodes. Checks fail over only if target is nil or is the node in the institution's profile.
+// target is not nil, the client sends its requests there.
+//
+// The client can always resend a command to another node. It can resend a check only if target is
+// nil or the institution's default node.
 func (w *World) dial(host, institution string, target *machine) (*client.Client, error) {
 	profile, err := client.LoadProfile(w.Plan.Profiles[institution])
 	if err != nil {

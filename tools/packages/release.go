@@ -44,8 +44,8 @@ const readmeText = "The manual is in /usr/share/risknet/docs. Begin with install
 //go:embed files/risknet@.service
 var systemdUnit string
 
-// prepare runs the built program to obtain its version, example configuration, shell completions
-// and manual pages.
+// collectSupportFiles runs the built program to obtain its version, example configuration, shell
+// completions and manual pages.
 func (r *release) prepare() error {
 	programPath := r.programPath(runtime.GOOS + "/" + runtime.GOARCH)
 	output, err := runProgram(programPath, "version", "-o", "json")
@@ -90,8 +90,8 @@ func (r *release) prepare() error {
 	return r.addManPages(programPath)
 }
 
-// sharedFiles are installed under /usr/share/risknet with their repository paths, so that the links
-// between them keep working.
+// usrSharePatterns match the files to install under /usr/share/risknet. The files keep their
+// repository paths, so that the links between them keep working.
 var sharedFiles = []string{
 	"*.md", "docs/*.md", "docs/*/*.md", "docs/*/*.svg",
 	"monitoring/alerts.yml", "monitoring/dashboard.json", "monitoring/prometheus.yml",
