@@ -172,7 +172,8 @@ func firstFrauds(code uint16, all []*ListingDetail) []int64 {
 	firsts := map[ID]int64{}
 	for _, s := range all {
 		l := &s.Listing
-		if l.Item.Code != code || l.State == Withdrawn || l.State == LiftedError || s.Body.Part == CaseRoleVictim {
+		isRetracted := l.State == Withdrawn || l.State == LiftedError || l.State == Undone
+		if l.Item.Code != code || isRetracted || s.Body.Part == CaseRoleVictim {
 			continue
 		}
 		report := s.Report()

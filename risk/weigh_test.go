@@ -138,6 +138,8 @@ func TestACaseEndsForReview(t *testing.T) {
 		{27, []testReport{{by: "liar", tier: 3, code: skimmed, day: -20}}, 4, false},
 		// and one who withdrew has no say.
 		{28, []testReport{{by: "liar", code: skimmed, day: -20, change: func(s *ListingDetail) { s.Listing.State = Withdrawn }}}, 3, false},
+		// An undone report must not shorten the case either.
+		{28, []testReport{{by: "mistaken", code: skimmed, day: -20, change: func(s *ListingDetail) { s.Listing.State = Undone }}}, 3, false},
 	} {
 		t.Run(fmt.Sprintf("day %d with %d more", c.day, len(c.also)), func(t *testing.T) {
 			got := weighReports(c.day, append(c.also, case1...)...)
