@@ -45,8 +45,8 @@ const (
 	// maxEscrows and maxOrders limit what an institution stores, including ended escrows and their orders.
 	maxEscrows = 2_000
 	maxOrders  = 100_000
-	// maxEscrowEvents limits how often people can change one escrow. Ending the escrow is allowed
-	// even beyond this limit.
+	// maxEscrowEvents is the maximum number of changes that people can make to one escrow. An escrow
+	// at the limit can still be ended.
 	maxEscrowEvents = 200
 	// maxConfirmations is the maximum number of delivery confirmations stored by a buyer's institution.
 	maxConfirmations = 100_000
@@ -78,10 +78,10 @@ type Dependencies struct {
 	Merchants Merchants
 	Inbox     Inbox
 	Holds     Holds
-	// LedgerName returns the name of the network's ledger. Signer takes that name as origin and
-	// signs with the node's log key.
+	// LedgerName returns the name of the network's ledger.
 	LedgerName func() (string, error)
-	Signer     func(origin string) (ledger.Signer, error)
+	// Signer returns a signer that uses the node's log key. origin is the name of the ledger.
+	Signer func(origin string) (ledger.Signer, error)
 	// IsLive reports whether the hub has admitted the institution to live operation, and the
 	// institution has not left the network.
 	IsLive func() bool
@@ -105,7 +105,7 @@ type Service struct {
 
 	// Only Run uses the following fields.
 	inboxCursor uint64
-	// candidates holds the institution's listed merchants, which may need an escrow.
+	// escrowCandidates holds the institution's listed merchants, which may need an escrow.
 	// The key is the id of the merchant's "escrow_possible" inbox entry.
 	candidates map[string]*candidate
 }

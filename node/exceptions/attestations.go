@@ -16,9 +16,9 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// Payers extracts the payer and the device from the subjects of a request. It is implemented by
-// the payment check service.
+// Payers identifies the payer in a request. The payment check service implements it.
 type Payers interface {
+	// Payer returns the subjects that identify the payer and the device.
 	Payer(caller identity.Identity, subjects []*apiv1.Subject) ([]check.Subject, error)
 }
 
@@ -102,6 +102,7 @@ func (checks *IdentityChecks) parseExpiry(req *apiv1.IdentityCheck) (int64, erro
 // missingSubjectMessage explains why subjects do not identify both a payer and a device.
 func missingSubjectMessage(subjects []check.Subject) string {
 	isDevice := func(s check.Subject) bool { return s.IsPayersDevice() || s.IsPlace() }
+	// Asked holds a subject's tokens (hashes). A placeholder has none.
 	isPlaceholder := func(s check.Subject) bool { return len(s.Asked) == 0 }
 	switch {
 	case slices.ContainsFunc(subjects, isPlaceholder):

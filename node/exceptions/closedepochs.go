@@ -83,8 +83,8 @@ type closedEpochScan struct {
 }
 
 // scanClosedEpochs finds the obsolete tokens and the orphans among the unexpired exceptions. The
-// removals are attributed to the node with nodeNumber.
-func scanClosedEpochs(set *check.Exceptions, openEpochs []risk.Epoch, now int64, nodeNumber uint64) closedEpochScan {
+// removals are attributed to the node with nodeTiebreaker.
+func scanClosedEpochs(set *check.Exceptions, openEpochs []risk.Epoch, now int64, nodeTiebreaker uint64) closedEpochScan {
 	scan, oldest := closedEpochScan{nextExpiry: math.MaxInt64}, slices.Min(openEpochs)
 	if oldest == 1 {
 		return scan
@@ -98,8 +98,8 @@ func scanClosedEpochs(set *check.Exceptions, openEpochs []risk.Epoch, now int64,
 	for exception, tokenList := range tokens {
 		counts[contentKey(exception, exception.Epoch)] += len(tokenList)
 	}
-	// countUnmatched considers all exceptions with the same content as its argument. It returns
-	// how many have no counterpart in an open epoch.
+	// Exceptions with equal content form a group. countUnmatched returns the number of tokens in an
+	// exception's group that have no counterpart in an open epoch.
 	countUnmatched := func(exception *check.Exception) int {
 		matches := 0
 		for _, epoch := range openEpochs {
@@ -117,8 +117,10 @@ func scanClosedEpochs(set *check.Exceptions, openEpochs []risk.Epoch, now int64,
 			scan.nextExpiry = min(scan.nextExpiry, exception.Expires)
 			continue
 		}
+		// Changed is the time of the change, By is the node that made it, and Keep is when the record
+		// may be deleted.
 		scan.removals = append(scan.removals, check.ExceptionChange{Tokens: tokenList,
-			Exception: check.Exception{Kind: exception.Kind, Epoch: exception.Epoch, Changed: exception.Changed + 1, By: nodeNumber, Keep: exception.Keep}})
+			Exception: check.Exception{Kind: exception.Kind, Epoch: exception.Epoch, Changed: exception.Changed + 1, By: nodeTiebreaker, Keep: exception.Keep}})
 	}
 	for _, n := range orphansByContent {
 		scan.orphans += uint64(n)
@@ -130,8 +132,8 @@ func scanClosedEpochs(set *check.Exceptions, openEpochs []risk.Epoch, now int64,
 // Tokens of different epochs cannot be compared, so equal content is the only evidence that two
 // tokens may belong to the same identifier.
 //
-// An exception can accompany one of the institution's listings. Each new import may extend such an
-// exception, so the key omits its expiry.
+// An exception can be tied to one of the institution's blacklist entries (listings). The key omits
+// the expiry of such an exception, because each new import may extend it.
 func contentKey(e *check.Exception, epoch risk.Epoch) check.Exception {
 	if e.HasListing() {
 		return check.Exception{Kind: e.Kind, Epoch: epoch, Advice: e.Advice, Reporter: e.Reporter}

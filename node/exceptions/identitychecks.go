@@ -43,7 +43,7 @@ func NewIdentityChecks(e *env.Env, checker *check.Checker, payers Payers) (*Iden
 	return checks, nil
 }
 
-// maxIdentityMillis is the longest time for which an identity check is valid.
+// maxIdentityValidityMillis is the longest time for which an identity check is valid.
 const maxIdentityMillis = int64(24 * time.Hour / time.Millisecond)
 
 // cancel revokes a payer's identity checks. It also records a failed check under deviceKeys, which
@@ -57,8 +57,8 @@ func (checks *IdentityChecks) cancel(keys, deviceKeys []check.IdentityKey) (chan
 	return append(changes, deviceChanges...), hadValidCheck, err
 }
 
-// add records an identity check under keys and returns the changes that took effect. An identity
-// check can let a listed payer's payment pass. It covers only listings up to ledger index lastLeaf.
+// add records an identity check under keys and returns the changes that took effect. The identity
+// check can let a payer pay despite being listed, but only for listings up to ledger index lastLeaf.
 //
 // If expiresAt is zero, the identity checks stored under keys are revoked instead.
 func (checks *IdentityChecks) add(keys []check.IdentityKey, lastLeaf uint64, expiresAt int64) ([]check.ExceptionChange, error) {
@@ -143,8 +143,8 @@ func (checks *IdentityChecks) AnswerPeer(req *apiv1.IdentityChecksRequest, strea
 	if err := wire.KnownFieldsOnly(req); err != nil {
 		return status.Error(codes.InvalidArgument, err.Error())
 	}
-	if req.News != nil { // News holds new identity checks
-		if err := checks.merge(req.News); err != nil {
+	if newChecks := req.News; newChecks != nil {
+		if err := checks.merge(newChecks); err != nil {
 			return status.Error(codes.InvalidArgument, err.Error())
 		}
 		return nil

@@ -44,8 +44,8 @@ type Keeper struct {
 // starting without it would silently drop the institution's exceptions.
 //
 // onNewScopes is called when an exception introduces a new scope, such as a new IP prefix length.
-// It must reload the token keys, because that also reloads the scopes that checks look up. New does
-// not call it, because the node loads the keys afterward anyway.
+// It must make payment checks use that scope, by reloading the scopes along with the token keys.
+// New does not call it, because the node loads both afterward anyway.
 func New(e *env.Env, state State, checker *check.Checker, onNewScopes func()) (*Keeper, error) {
 	k := &Keeper{replicatedSet: newReplicatedSet(e, checker, "exceptions.log"), state: state}
 	k.publish, k.errorField, k.onNewScopes = checker.SetExceptions, "overrides", onNewScopes

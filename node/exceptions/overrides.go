@@ -21,8 +21,8 @@ import (
 // override.
 //
 // An exception is stored under tokens, which are keyed hashes of the identifier. Each hash key has
-// a number, called its epoch. An epoch is open while its key is in use. An apiv1.AskedListing holds
-// one token and its epoch.
+// a number, called its epoch. An epoch is open while its key is in use. Despite its name, an
+// apiv1.AskedListing is just a token and its epoch.
 
 const (
 	// maxOverrideBatch is the maximum number of exceptions in one message.
@@ -129,10 +129,10 @@ func tokenKey(kind risk.Kind, t *apiv1.AskedListing) check.Key {
 	return check.Key{Kind: kind, Token: risk.Token(t.Token)}
 }
 
-// changeEach calls edit for each override and applies the result atomically. edit appends to the
-// changeList and reports whether it changed anything. The response counts the overrides for which
-// edit returned true.
-func (k *Keeper) changeEach(overrides []*apiv1.Override, edit func(*check.Exceptions, int64, *apiv1.Override, check.Exception, *changeList) bool) (*apiv1.OverrideBatchResponse, error) {
+// applyOverrides calls edit for each override and applies the result atomically. edit receives a
+// template exception with the kind, time and node already set. It appends to changes and reports
+// whether it changed anything. The response counts the overrides for which edit returned true.
+func (k *Keeper) changeEach(overrides []*apiv1.Override, edit func(set *check.Exceptions, now int64, override *apiv1.Override, template check.Exception, changes *changeList) bool) (*apiv1.OverrideBatchResponse, error) {
 	response := &apiv1.OverrideBatchResponse{}
 	_, err := k.change(func(set *check.Exceptions, now int64) []check.ExceptionChange {
 		changes, changedAt := changeList{indexes: map[check.Exception]int{}}, now

@@ -108,7 +108,7 @@ func (k *Keeper) CopyOverrides(req *apiv1.ExceptionsRequest, stream grpc.ServerS
 	return stream.Send(lastPart)
 }
 
-// sendDiffering sends the exceptions that satisfy isWanted and whose bucket checksum differs from
+// sendDifferingBuckets sends the exceptions that satisfy isWanted and whose bucket checksum differs from
 // the checksum in req. It returns the last part for the caller to send. That part contains no
 // exceptions if all checksums match.
 func (s *replicatedSet) sendDiffering(req *apiv1.ExceptionsRequest, builder *partBuilder, isWanted func(*check.Exception, int64) bool, send func(*apiv1.ExceptionsPart) error) (lastPart *apiv1.ExceptionsPart, sums []uint64, err error) {

@@ -38,7 +38,7 @@ func newReplicatedSet(e *env.Env, checker *check.Checker, fileName string) *repl
 	return &replicatedSet{Env: e, checker: checker, onNewScopes: func() {}, set: checker.EmptyExceptions(), file: exceptionsFile{path: filepath.Join(e.Config.Data, fileName)}}
 }
 
-// maxExceptions is the maximum number of tokens. It allows for a million identifiers with two
+// maxExceptionTokens is the maximum number of tokens. It allows for a million identifiers with two
 // tokens each during a key rotation, plus another million tombstones and changed tokens.
 const maxExceptions = 3 << 20
 
@@ -90,7 +90,7 @@ func (s *replicatedSet) change(buildChanges func(set *check.Exceptions, now int6
 	return applied, nil
 }
 
-// nodeNumber returns this node's tiebreaker for changes with the same timestamp.
+// nodeTiebreaker returns this node's tiebreaker for changes with the same timestamp.
 func (s *replicatedSet) nodeNumber() uint64 { return binary.BigEndian.Uint64(s.ID[:8]) }
 
 func (s *replicatedSet) currentSet() *check.Exceptions {

@@ -45,10 +45,10 @@ const maxSkewMillis = risk.MaxAheadMillis
 // Read verifies request and decodes it into call. The request must be signed with a current key of
 // the hub, be for this network, and be recent.
 //
-// errPrefix is the subject and verb of the authentication error. For example, "drafts are" produces
+// subjectAndVerb begins the sentence in the authentication error. For example, "drafts are" produces
 // "drafts are only for holders of a current signing key of the hub".
-func Read(keys Keys, now time.Time, domain, errPrefix string, request Request, call Call) error {
-	network, err := verify(keys, now, domain, errPrefix, request)
+func Read(keys Keys, now time.Time, domain, subjectAndVerb string, request Request, call Call) error {
+	network, err := verify(keys, now, domain, subjectAndVerb, request)
 	if err != nil {
 		return err
 	}
@@ -64,7 +64,7 @@ func Read(keys Keys, now time.Time, domain, errPrefix string, request Request, c
 	return nil
 }
 
-func verify(keys Keys, now time.Time, domain, errPrefix string, request Request) (*risk.Network, error) {
+func verify(keys Keys, now time.Time, domain, subjectAndVerb string, request Request) (*risk.Network, error) {
 	network, err := keys.Network()
 	if err != nil {
 		return nil, env.InternalError(err)
@@ -80,7 +80,7 @@ func verify(keys Keys, now time.Time, domain, errPrefix string, request Request)
 		return k.Reporter == network.Hub && k.Public.ID().String() == request.GetKey() && k.InUse(now.UnixMilli())
 	})
 	if i < 0 || !ed25519.Verify(authorKeys[i].Public.Bytes[:], append([]byte(domain), request.GetCall()...), request.GetSignature()) {
-		return nil, status.Errorf(codes.Unauthenticated, "key: %s only for holders of a current signing key of the hub; set signing_key in your profile to such a key", errPrefix)
+		return nil, status.Errorf(codes.Unauthenticated, "key: %s only for holders of a current signing key of the hub; set signing_key in your profile to such a key", subjectAndVerb)
 	}
 	return network, nil
 }

@@ -83,7 +83,7 @@ func SummarizeCommand(index uint64, leaf *risk.Leaf, command *risk.Command) *Com
 type Import struct {
 	Reporter risk.ID
 	From, To uint64 // the leaves [From, To)
-	At, End  int64  // times of the first and the last command, in Unix ms
+	At, End  int64  // start and end time in Unix ms, taken from the first and last command
 	Listings int    // number of listings reported
 }
 

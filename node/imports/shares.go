@@ -15,10 +15,14 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
+// A subject is an entry of the imported blacklist. It is "paid" if it appeared in one of the
+// institution's recent payments.
+//
+// An apiv1.ImportShare holds the name of a list, its number of subjects, and its number of paid
+// subjects. An apiv1.KeptImport stores these numbers for an earlier import.
+
 const (
-	// A subject is an entry of the imported blacklist. It is "paid" if it appeared in one of the
-	// institution's recent payments. An import with fewer than minUnusualPaid paid subjects is
-	// never unusual.
+	// minUnusualPaid is the smallest number of paid subjects that can make an import unusual.
 	minUnusualPaid = 20
 	// unusualFactor is the factor by which an import must exceed earlier imports to count as
 	// unusual.
@@ -34,8 +38,7 @@ const (
 	maxListName  = 64
 )
 
-// JudgeImport reports whether a planned import has unusually many paid subjects. An ImportShare
-// holds the name of the list, its number of subjects, and its number of paid subjects.
+// JudgeImport reports whether a planned import has unusually many paid subjects.
 func (s *Service) JudgeImport(ctx context.Context, counts *apiv1.ImportShare) (*apiv1.JudgeImportResponse, error) {
 	if err := validateCounts(counts); err != nil {
 		return nil, err

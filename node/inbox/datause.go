@@ -10,7 +10,7 @@ import (
 	"github.com/risknet/risknet/risk"
 )
 
-// purposesEvents returns an event if the hub has changed this institution's permitted uses of the
+// permittedUseEvents returns an event if the hub has changed this institution's permitted uses of the
 // shared data.
 func (k *Keeper) purposesEvents(change *risk.SetPurposes, cause ledgerRange) []event {
 	if change.Reporter != k.reporterID() {
@@ -34,9 +34,9 @@ func purposeNames(purposes risk.Purpose) []string {
 	return strings.Split(purposes.String(), "+")
 }
 
-// maxKeyAge is how long an auditor's key counts as new and gets an inbox entry. It must not exceed
-// DoneRetention. Otherwise a closed entry would be deleted while the key still counts as new, and
-// would then be created again.
+// newKeyNoticePeriod is how long an auditor's key counts as new and gets an inbox entry. It must
+// not exceed DoneRetention. Otherwise a closed entry would be deleted while the key still counts as
+// new, and would then be created again.
 const maxKeyAge = 30 * 24 * time.Hour
 
 // auditorKeyEvents returns an event for each active auditor with a new encryption key. The
@@ -45,7 +45,7 @@ const maxKeyAge = 30 * 24 * time.Hour
 // The hub could forge such a key, because it admits auditors and can add signing keys for them. The
 // entry therefore asks the institution to confirm the key with the auditor.
 func (k *Keeper) auditorKeyEvents(view *check.View) (events []event, err error) {
-	keys, err := k.state.SealingKeys()
+	keys, err := k.state.SealingKeys() // the public encryption keys
 	if err != nil {
 		return nil, err
 	}

@@ -15,9 +15,11 @@ type knownImport struct {
 	importrun.Import
 	nextLeaf   uint64 // the next leaf that may belong to the import
 	isComplete bool   // no later command belongs to the import
-	// endedFrom caches the progress of hasImportEnded. None of the import's listings at or after this
-	// leaf is in force. The hub can resume suspended listings at any time, so the cache lasts for
-	// only one inbox update. It is valid if cachedInUpdate equals Keeper.updateCount.
+	// hasImportEnded scans the import backward, and saves its position in firstInactiveLeaf. From
+	// that leaf on, none of the import's listings is in force.
+	//
+	// The hub can resume suspended listings at any time. So the position is valid for only one
+	// inbox update, while cachedInUpdate equals Keeper.updateCount.
 	endedFrom      uint64
 	cachedInUpdate int
 	// subjects holds the institution's customers that are listed by this import and no other. It is
@@ -128,7 +130,7 @@ func (k *Keeper) hasImportEnded(view *check.View, imp *knownImport) (bool, error
 	return true, nil
 }
 
-// prepareImports runs at the start of each update of the inbox. It invalidates the results of
+// expireImportCache runs at the start of each update of the inbox. It invalidates the results of
 // hasImportEnded, and clears the import cache if it is too large.
 func (k *Keeper) prepareImports() {
 	k.updateCount++

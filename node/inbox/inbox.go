@@ -64,7 +64,7 @@ const (
 	MaxEntries = 20_000
 )
 
-// Box is an open inbox. It is safe for concurrent use.
+// Box holds the entries of an inbox. It is safe for concurrent use.
 type Box struct {
 	now          func() time.Time
 	path         string
@@ -214,7 +214,8 @@ func (b *Box) changedRecords(events []event) (records []shared.Record) {
 	}
 	for _, event := range firstEvents {
 		stored, entryPayments := updatedEntries[event.id], newPayments[event.id]
-		// Per-node counts never decrease, so a reset of the entry's count is stored as an offset.
+		// An entry's payment count is the sum of one counter per node. These counters never decrease,
+		// so a reset is stored as an offset to subtract from the sum.
 		stored.paymentsBeforeReset = b.countPayments(event.id) + entryPayments - stored.entry.Payments
 		r := b.entryRecord(stored)
 		r.IsDerived = event.isDerived

@@ -54,7 +54,7 @@ type Keeper struct {
 	alerts     Alerts
 	reporterID func() risk.ID // the institution's reporter id; zero if not known yet
 	wakeSignal chan struct{}  // makes Run update the inbox now; has capacity 1
-	// membersSignal notifies watchDepartures that institutions or nodes have changed. It has
+	// membershipChanged notifies watchDepartures that institutions or nodes have changed. It has
 	// capacity 1.
 	membersSignal chan struct{}
 
@@ -216,8 +216,8 @@ func (k *Keeper) findFirstRecentLeaf(size uint64) uint64 {
 // deadline.
 var reminderHours = map[string][]uint32{"complaint_waits": {6, 24, 48}, "hold_asked": {1}, "hold_allowed": {1}, "hold_longer": {6, 24}, "hold_ending": {6}}
 
-// remind flags entries again as their deadline approaches, unless someone is already working on
-// them. It also reloads complaints whose deadline has passed, because a missed deadline changes a
+// remind notifies the staff again as an entry's deadline approaches, unless someone is working on
+// it. remind also reloads complaints whose deadline has passed, because a missed deadline changes a
 // complaint's state.
 func (k *Keeper) remind(cause ledgerRange) error {
 	entries, _ := k.After(0, MaxEntries, nil)

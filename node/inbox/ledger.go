@@ -82,8 +82,8 @@ func (r ledgerRange) newEvent(id string, change func(*apiv1.InboxEntry) bool) ev
 	return event{id: id, change: change, isDerived: true, ledgerRange: r}
 }
 
-// If one command or import changes at most maxSeparateEntries listings, each listing gets a separate entry. Otherwise
-// the listings share one entry.
+// maxSeparateEntries is the maximum number of separate entries for one command or import. If it
+// changes more listings than that, they share one entry.
 const maxSeparateEntries = 20
 
 // ownListingEvents returns the events for a command in which another institution lifted, suspended
@@ -150,11 +150,11 @@ func (k *Keeper) groupByImport(ids []risk.ListingID) (map[*knownImport][]risk.Li
 	return idsByImport, nil
 }
 
-// importReportsEntryID returns the id of the entry shared by an import's listings. The entry is
+// ownImportEntryID returns the id of the entry shared by an import's listings. The entry is
 // used when another institution suspends or lifts many of them.
 func importReportsEntryID(imp *knownImport) string { return fmt.Sprint("reports-", imp.From) }
 
-// importReportsEvent returns an event that adds the listings in ids to the import's shared entry.
+// ownImportEvent returns an event that adds the listings in ids to the import's shared entry.
 // The entry suggests undoing the import only after the hub has suspended all remaining listings.
 // Before that, an undo would also end listings that are still in force.
 func (k *Keeper) importReportsEvent(entryKind string, ids []risk.ListingID, imp *knownImport, commandTime int64, cause ledgerRange) (event, error) {
@@ -323,8 +323,8 @@ func (k *Keeper) complaintEvents(id risk.ID, cause ledgerRange) ([]event, error)
 		e.Complaint, e.Listing, e.DueMs, e.Outcome = id.String(), complaint.Listing.String(), complaint.Due(now), ""
 		isLate := e.DueMs != 0 && now >= e.DueMs
 		if isLate {
-			// The next deadline is when the listing ends if the complaint remains unanswered. There
-			// is no such deadline while the complaint is waiting for the hub.
+			// If the complaint stays unanswered, the listing will end. That is the next deadline.
+			// There is no such deadline while the complaint is waiting for the hub.
 			e.DueMs = complaint.Ends
 		}
 		switch {

@@ -21,7 +21,7 @@ func importSubjectsEntryID(imp *knownImport) string {
 	return fmt.Sprint("subjects-", imp.From)
 }
 
-// isSharedByImport reports whether e is an import's shared entry. Such an entry lets the user undo
+// isImportSubjectsEntry reports whether e is an import's shared entry. Such an entry lets the user undo
 // the import, so UndoFrom and UndoTo hold the import's range in the ledger.
 func isSharedByImport(e *apiv1.InboxEntry) bool {
 	return e.UndoTo > 0 && (e.What == "subject_listed" || e.What == "subject_suspended" || e.What == "subject_cleared")
@@ -35,7 +35,7 @@ type importedSubjects struct {
 	settlement settlement          // the strictest settlement advice for any of them
 }
 
-// mergeSubjects updates the shared entries of imports that list many watched subjects. It returns
+// mergeIntoImportEntries updates the shared entries of imports that list many watched subjects. It returns
 // the subjects that those entries cover. These subjects need no separate entry.
 func (k *Keeper) mergeSubjects(view *check.View, changedSubjects map[store.Key]risk.Epoch, now int64) (map[store.Key]bool, error) {
 	byImport, reader := map[*knownImport]*importedSubjects{}, k.state.Reader()
@@ -137,7 +137,7 @@ func (k *Keeper) addSubjects(view *check.View, imp *knownImport, keys []store.Ke
 	return nil
 }
 
-// readSubjects adds to imp.subjects every watched subject that the import still lists.
+// rebuildImportSubjects adds to imp.subjects every watched subject that the import still lists.
 func (k *Keeper) readSubjects(view *check.View, imp *knownImport) error {
 	reader := k.state.Reader()
 	for index := imp.From; index < imp.To; index++ {
@@ -188,11 +188,11 @@ func (k *Keeper) importedSubjectsEvent(view *check.View, imp *knownImport, subje
 		}
 		clearUndone(e)
 		e.What, e.Kind, e.Code, e.Reason, e.Advice = entryKind, kind, uint32(subjects.newest.Listing.Item.Code), "", ""
-		settlementAdvice := settlement{}
+		newSettlement := settlement{}
 		if subjects.advice != 0 {
-			e.Advice, settlementAdvice = max(previousAdvice, subjects.advice).String(), entrySettlement(e).stricter(subjects.settlement)
+			e.Advice, newSettlement = max(previousAdvice, subjects.advice).String(), entrySettlement(e).stricter(subjects.settlement)
 		}
-		mustAct = settlementAdvice.writeTo(e) || mustAct
+		mustAct = newSettlement.writeTo(e) || mustAct
 		if e.Reporter = reporter.String(); reporter == k.reporterID() {
 			e.Reporter = ""
 		}

@@ -118,27 +118,27 @@ func (k *Keeper) isBulkCommand(index uint64) (bool, error) {
 // payees map. The caller must remove the entries in mergedIDs, because their payments have moved to
 // an import's shared entry.
 func (k *Keeper) passedPaymentEvents(payments []passedPayment, payees map[store.Key]*payeeEntry) (events []event, mergedIDs []string) {
-	listings, separateEntries := map[string]map[string]bool{}, map[string][]*apiv1.InboxEntry{} // both keyed by the shared entry's id
+	listingsByImport, payeeEntriesByImport := map[string]map[string]bool{}, map[string][]*apiv1.InboxEntry{} // keyed by importPaymentsEntryID
 	for _, p := range payments {
 		if p.reportedAt != 0 {
 			id := importPaymentsEntryID(p.reporter, p.reportedAt)
-			if listings[id] == nil {
-				listings[id] = map[string]bool{}
+			if listingsByImport[id] == nil {
+				listingsByImport[id] = map[string]bool{}
 			}
-			listings[id][p.Listing.String()] = true
+			listingsByImport[id][p.Listing.String()] = true
 		}
 	}
-	if len(listings) > 0 {
+	if len(listingsByImport) > 0 {
 		entries, _ := k.After(0, MaxEntries, nil)
 		for _, e := range entries {
-			if id := importPaymentsEntryID(e.Reporter, e.SinceMs); e.What == "payments_passed" && e.UndoTo == 0 && len(e.Listings) <= 1 && listings[id] != nil {
-				listings[id][e.Listing], separateEntries[id] = true, append(separateEntries[id], e)
+			if id := importPaymentsEntryID(e.Reporter, e.SinceMs); e.What == "payments_passed" && e.UndoTo == 0 && len(e.Listings) <= 1 && listingsByImport[id] != nil {
+				listingsByImport[id][e.Listing], payeeEntriesByImport[id] = true, append(payeeEntriesByImport[id], e)
 			}
 		}
 	}
 	for _, p := range payments {
 		listingEntryID, importEntryID := "payments-"+p.Listing.String(), importPaymentsEntryID(p.reporter, p.reportedAt)
-		inImportEntry := p.reportedAt != 0 && (k.Get(importEntryID) != nil || len(listings[importEntryID]) > maxSeparateEntries)
+		inImportEntry := p.reportedAt != 0 && (k.Get(importEntryID) != nil || len(listingsByImport[importEntryID]) > maxSeparateEntries)
 		payee := payees[p.payee()]
 		hasOtherListing := payee != nil && slices.ContainsFunc(payee.listings, func(id string) bool { return id != p.Listing.String() })
 		if e := k.Get(listingEntryID); !inImportEntry || hasOtherListing || e != nil && isHandled(e) {
@@ -146,12 +146,12 @@ func (k *Keeper) passedPaymentEvents(payments []passedPayment, payees map[store.
 			continue
 		}
 		events = append(events, p.newEvent(importEntryID, 1, true))
-		for _, e := range separateEntries[importEntryID] {
+		for _, e := range payeeEntriesByImport[importEntryID] {
 			if !isHandled(e) && removePayeeEntry(payees, e.Id) {
 				events, mergedIDs = append(events, p.newEvent(importEntryID, e.Payments, true)), append(mergedIDs, e.Id)
 			}
 		}
-		delete(separateEntries, importEntryID)
+		delete(payeeEntriesByImport, importEntryID)
 	}
 	return events, mergedIDs
 }

@@ -20,11 +20,12 @@ type storedEntry struct {
 	expiresAt           int64
 }
 
-// Each node keeps its payment count for an entry in a separate record. The record's id joins the
-// entry id and the node id with nodeSeparator.
+// Some entries count the payments that they concern. Each node stores the number of payments that
+// it found in a separate record. The record's id joins the entry id and the node id with
+// nodeSeparator.
 const nodeSeparator = "@"
 
-// countRecord returns the record that holds this node's payment count for an entry.
+// paymentCountRecord returns the record that holds this node's payment count for an entry.
 func (b *Box) countRecord(id string, payments uint32, endsAt int64) shared.Record {
 	return shared.Record{ID: id + nodeSeparator + b.node, Value: encode(&apiv1.InboxRecord{Payments: payments}), EndsAt: endsAt}
 }

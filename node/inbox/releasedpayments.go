@@ -5,7 +5,7 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// releasedEvents returns inbox events for stopped payments that may proceed after a rule
+// releasedPaymentEvents returns inbox events for stopped payments that may proceed after a rule
 // change. All payments released by one rule change share an entry, even if
 // different nodes found them.
 func releasedEvents(alerts []store.Alert) (events []event) {

@@ -7,7 +7,7 @@ import (
 	"github.com/risknet/risknet/store"
 )
 
-// settlement is the advice on whether to pay out a watched merchant's money. The zero value means
+// settlementAdvice says whether to pay out a watched merchant's money. The zero value means
 // no advice.
 type settlement struct {
 	advice risk.Advice

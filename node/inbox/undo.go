@@ -23,7 +23,7 @@ const ReasonUndone = "undone"
 type undoneReport struct {
 	reporter string      // empty for this institution's reports
 	undoneBy string      // "hub" or "reporter"; empty if unknown
-	measure  risk.Advice // from the institution's feedback on the listing
+	measure  risk.Advice // what this institution reported doing because of the listing
 	undoLeaf uint64      // index of the undo in the ledger
 }
 
@@ -39,8 +39,8 @@ func (k *Keeper) newUndoneReport(reporter, author risk.ID) undoneReport {
 	return report
 }
 
-// needsReversal reports whether the institution's published feedback on the listing mentions a
-// measure that must be reversed. Merely observing a subject needs no reversal.
+// needsReversal reports whether the institution's reported measure must be reversed.
+// Merely observing a subject needs no reversal.
 func (undone undoneReport) needsReversal() bool { return undone.measure > risk.Observe }
 
 // writeTo records in e the reporter, the author of the undo, and the measure to reverse.
@@ -181,8 +181,8 @@ func (k *Keeper) closeImportEntry(view *check.View, imp *knownImport, undone und
 	})}, nil
 }
 
-// closeUnlessActed closes an entry if nobody has acted on it. It reports whether the entry must be
-// reopened instead. needsReversal is true if the institution has published a measure.
+// closeOrRequestReopen closes an entry if nobody has acted on it. It reports whether the entry must be
+// reopened instead. needsReversal is true if the institution has reported taking a measure.
 func closeUnlessActed(e *apiv1.InboxEntry, needsReversal bool) bool {
 	if e.Acted || e.State == StateClaimed || e.State == StateDone || needsReversal {
 		return true

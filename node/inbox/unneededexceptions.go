@@ -58,7 +58,7 @@ func (k *Keeper) countUnneededExceptions(view *check.View, now int64) (maxCount 
 	return maxCount, nil
 }
 
-// lastEarlyEnd returns the latest time at which one of a subject's listings ended before its
+// latestEarlyRemovalTime returns the latest time at which one of a subject's listings ended before its
 // expiry. It returns zero if none ended early, or if the subject is still listed.
 func lastEarlyEnd(listings []risk.ListingDetail, now int64) (endedAt int64) {
 	for i := range listings {

@@ -49,7 +49,7 @@ type watchList struct {
 	localRecordCount int // records added by this node
 }
 
-// recordID is the parsed form of KIND/TIME/NODE/NUMBER.
+// watchRecordID is the parsed form of KIND/TIME/NODE/NUMBER.
 type recordID struct {
 	kind     risk.Kind
 	listTime int64
@@ -225,7 +225,7 @@ func (k *Keeper) wakeUp() {
 	}
 }
 
-// scheduleListedSubjects makes the next update recheck all listed subjects, because listings can
+// scheduleSubjectRecheck makes the next update recheck all listed subjects, because listings can
 // expire without any command.
 func (k *Keeper) scheduleListedSubjects() {
 	entries, _ := k.After(0, MaxEntries, nil)
@@ -370,7 +370,8 @@ func (k *Keeper) subjectEvents(view *check.View, key store.Key, epoch risk.Epoch
 			e.Action = measure.String()
 		}
 		if before.entryKind == "subject_cleared" {
-			e.Acted = e.Acted && e.State == StateNew // if the entry is unhandled, the measure still stands
+			// If the entry is still new, nobody has reversed the staff's earlier action.
+			e.Acted = e.Acted && e.State == StateNew
 		} else if isUndone && previous.Listing == before.listing {
 			return updateAfterUndo(e, undone, mustAct)
 		}

@@ -10,8 +10,8 @@ import (
 // An institution's weight is its credibility. It determines how much the institution's reports
 // count in checks. It drops when reports turn out to be wrong.
 
-// maxLossAge is the age beyond which a drop in weight produces no inbox entry. It keeps a new node
-// from announcing old drops.
+// weightDropNoticePeriod is the age beyond which a drop in weight produces no inbox entry.
+// It keeps a new node from announcing old drops.
 const maxLossAge = 30 * 24 * time.Hour
 
 // credibilityEvents returns an event if the institution's weight has dropped. Further drops on

@@ -1,6 +1,6 @@
 // Package ledgerhttp serves a node's ledger to other nodes, and fetches any missing part:
 //
-//   - server.go: serves the checkpoint, tiles, bodies and records over HTTP
+//   - server.go: serves the ledger and the replicated state over HTTP
 //   - backfill.go: fetches older ledger entries after a restore from a snapshot
 package ledgerhttp
 

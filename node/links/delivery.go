@@ -25,7 +25,7 @@ const (
 )
 
 // needsDelivery reports whether the institution's answer to a question must be sent to the hub. A
-// "yes" is resent until the hub decides, because a refusal arrives only as the response to a call.
+// "yes" is resent until the hub decides, because the hub reports a refusal only in its reply.
 // A "no" is sent only if it retracts a "yes".
 func needsDelivery(link *apiv1.MerchantLink) bool {
 	return link.Institution == "" && (link.State == stateYes || link.State == stateNo && !link.IsDelivered)
@@ -59,8 +59,8 @@ func (k *Keeper) deliverAnswers(ctx context.Context) {
 	}
 }
 
-// deliver sends answers to a node of the hub, and returns the node that it used. If hub is nil,
-// deliver first searches for such a node.
+// sendInBatches sends answers to a node of the hub, and returns the node that it used. If hub is nil,
+// sendInBatches first searches for such a node.
 func (k *Keeper) deliver(ctx context.Context, hub *risk.NodeRecord, answers []*apiv1.MerchantLink) (_ *risk.NodeRecord, err error) {
 	if hub == nil && !k.isHubNode() {
 		if hub, err = k.findHub(ctx); err != nil {
@@ -84,7 +84,7 @@ func (k *Keeper) deliver(ctx context.Context, hub *risk.NodeRecord, answers []*a
 	return hub, nil
 }
 
-// send sends answers to the given hub node. If hub is nil, the local node belongs to the hub and
+// sendBatch sends answers to the given hub node. If hub is nil, the local node belongs to the hub and
 // receives them itself.
 func (k *Keeper) send(ctx context.Context, hub *risk.NodeRecord, answers *apiv1.LinkList) (*apiv1.LinkList, error) {
 	ctx, cancel := context.WithTimeout(ctx, deliveryTimeout)

@@ -37,30 +37,30 @@ func (k *Keeper) currentListings() listingSnapshot {
 
 // findCase returns the listing of a link's credit code, or nil if the listing was removed. isKnown
 // is false if this node has not yet applied the command that created the listing.
-func (l listingSnapshot) findCase(link *apiv1.MerchantLink) (source *risk.ListingDetail, isKnown bool, err error) {
+func (l listingSnapshot) findCase(link *apiv1.MerchantLink) (caseListing *risk.ListingDetail, isKnown bool, err error) {
 	id, err := risk.ParseItemID(link.CaseListing)
 	if err != nil || id.Leaf >= l.view.Head.Size {
 		return nil, false, err
 	}
-	source, err = l.reader.ByID(l.view.Version, id)
-	return source, true, err
+	caseListing, err = l.reader.ByID(l.view.Version, id)
+	return caseListing, true, err
 }
 
 func (l listingSnapshot) isCurrent(detail *risk.ListingDetail) bool {
 	return detail != nil && !detail.Listing.StateAt(l.now).Terminal()
 }
 
-// findMerchantListing returns the current listing, if any, that links a merchant number to source's
+// findMerchantListing returns the current listing, if any, that links a merchant number to the
 // case. isReported is true if the case's reporter has already listed the number under the same risk
 // code, in this or another case.
-func (l listingSnapshot) findMerchantListing(number []byte, source *risk.ListingDetail) (link *risk.ListingDetail, isReported bool, err error) {
+func (l listingSnapshot) findMerchantListing(number []byte, caseListing *risk.ListingDetail) (link *risk.ListingDetail, isReported bool, err error) {
 	details, _, err := l.reader.StandingAt(l.view.Version, risk.KindMerchant, risk.Token(number), l.now)
 	for i := range details {
 		switch listing := &details[i].Listing; {
 		case !l.isCurrent(&details[i]):
-		case listing.Item.Origin == risk.LinkOrigin(source.Listing.ID):
+		case listing.Item.Origin == risk.LinkOrigin(caseListing.Listing.ID):
 			link = &details[i]
-		case !listing.IsMerchantLink() && listing.Reporter == source.Listing.Reporter && listing.Item.Code == source.Listing.Item.Code:
+		case !listing.IsMerchantLink() && listing.Reporter == caseListing.Listing.Reporter && listing.Item.Code == caseListing.Listing.Item.Code:
 			isReported = true
 		}
 	}
@@ -123,23 +123,23 @@ func (k *Keeper) newQuestion(m merchant, listing risk.ListingID) (*apiv1.Merchan
 		return nil, nil
 	}
 	snapshot := k.currentListings()
-	source, err := snapshot.reader.ByID(snapshot.view.Version, listing)
-	if err != nil || !snapshot.isCurrent(source) || !isSuspectCreditCode(source) {
+	caseListing, err := snapshot.reader.ByID(snapshot.view.Version, listing)
+	if err != nil || !snapshot.isCurrent(caseListing) || !isSuspectCreditCode(caseListing) {
 		return nil, err
 	}
-	if link, isReported, err := snapshot.findMerchantListing(m.number[:], source); err != nil || link != nil || isReported {
+	if link, isReported, err := snapshot.findMerchantListing(m.number[:], caseListing); err != nil || link != nil || isReported {
 		return nil, err
 	}
 	if owner, err := k.findOwner(m.acquirerCode(), k.Institution()); err != nil || owner == ownerOther {
 		return nil, err
 	}
-	return newLink(id, &apiv1.AskedToken{Epoch: uint32(m.epoch), Token: slices.Clone(m.number[:])}, m.acquirerCode(), source), nil
+	return newLink(id, &apiv1.AskedToken{Epoch: uint32(m.epoch), Token: slices.Clone(m.number[:])}, m.acquirerCode(), caseListing), nil
 }
 
-func newLink(id string, number *apiv1.AskedToken, acquirer string, source *risk.ListingDetail) *apiv1.MerchantLink {
+func newLink(id string, number *apiv1.AskedToken, acquirer string, caseListing *risk.ListingDetail) *apiv1.MerchantLink {
 	return &apiv1.MerchantLink{Id: id, State: stateAsked, Merchant: number, Acquirer: acquirer, IsDelivered: true,
-		Company:     &apiv1.AskedToken{Epoch: uint32(source.Body.Epoch), Token: slices.Clone(source.Body.Token[:])},
-		CaseListing: source.Listing.ID.String(), Code: uint32(source.Listing.Item.Code)}
+		Company:     &apiv1.AskedToken{Epoch: uint32(caseListing.Body.Epoch), Token: slices.Clone(caseListing.Body.Token[:])},
+		CaseListing: caseListing.Listing.ID.String(), Code: uint32(caseListing.Listing.Item.Code)}
 }
 
 // saveQuestions saves new questions. The caller must hold k.mu.
@@ -178,25 +178,25 @@ func (k *Keeper) updateLinks() error {
 
 func (k *Keeper) updateLink(link *apiv1.MerchantLink) error {
 	snapshot := k.currentListings()
-	source, isKnown, err := snapshot.findCase(link)
+	caseListing, isKnown, err := snapshot.findCase(link)
 	if err != nil || !isKnown {
 		return err
 	}
-	if !snapshot.isCurrent(source) {
-		if link.State == stateNo && source != nil && source.Listing.State == risk.Withdrawn {
+	if !snapshot.isCurrent(caseListing) {
+		if link.State == stateNo && caseListing != nil && caseListing.Listing.State == risk.Withdrawn {
 			return nil // keep the answer, because an undo can restore the case
 		}
 		return k.remove(link, "case_ended")
 	}
-	linkListing, isReported, err := snapshot.findMerchantListing(link.Merchant.Token, source)
+	linkListing, isReported, err := snapshot.findMerchantListing(link.Merchant.Token, caseListing)
 	if err != nil {
 		return err
 	}
 	before := proto.CloneOf(link)
-	switch enteredID, _ := risk.ParseItemID(link.Listing); { // zero if there is none
+	switch savedListingID, _ := risk.ParseItemID(link.Listing); { // zero if there is none
 	case linkListing != nil:
 		link.State, link.Listing, link.Reason = stateInLedger, linkListing.Listing.ID.String(), ""
-	case link.State == stateInLedger && enteredID.Leaf < snapshot.view.Head.Size:
+	case link.State == stateInLedger && savedListingID.Leaf < snapshot.view.Head.Size:
 		link.State, link.Reason = stateEnded, "link_ended"
 	case isReported && (link.State == stateAsked || link.State == stateYes):
 		return k.remove(link, "already_listed")

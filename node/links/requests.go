@@ -94,21 +94,21 @@ func (k *Keeper) requestFromAnswer(sender string, answer *apiv1.MerchantLink) (r
 		return previous, true, nil
 	}
 	snapshot := k.currentListings()
-	source, isKnown, err := snapshot.findCase(answer)
+	caseListing, isKnown, err := snapshot.findCase(answer)
 	if err != nil || !isKnown {
 		return nil, false, err
 	}
-	if !snapshot.isCurrent(source) || !isSuspectCreditCode(source) {
+	if !snapshot.isCurrent(caseListing) || !isSuspectCreditCode(caseListing) {
 		return &apiv1.MerchantLink{State: stateRefused, Reason: "no_case"}, false, nil
 	}
-	if _, isReported, err := snapshot.findMerchantListing(answer.Merchant.Token, source); err != nil || isReported {
+	if _, isReported, err := snapshot.findMerchantListing(answer.Merchant.Token, caseListing); err != nil || isReported {
 		return &apiv1.MerchantLink{State: stateRefused, Reason: "already_listed"}, false, err
 	}
 	owner, err := k.findOwner(answer.Acquirer, sender)
 	if err != nil || owner == ownerOther {
 		return &apiv1.MerchantLink{State: stateRefused, Reason: "not_your_merchant"}, false, err
 	}
-	request = newLink(id, &apiv1.AskedToken{Epoch: answer.Merchant.Epoch, Token: slices.Clone(answer.Merchant.Token)}, answer.Acquirer, source)
+	request = newLink(id, &apiv1.AskedToken{Epoch: answer.Merchant.Epoch, Token: slices.Clone(answer.Merchant.Token)}, answer.Acquirer, caseListing)
 	request.State, request.AnsweredMs, request.Version = stateYes, answer.AnsweredMs, previous.GetVersion()
 	request.Institution, request.IsOwnCode, request.Reason = sender, owner == ownerSame, previousEndReason(previous)
 	return request, true, nil

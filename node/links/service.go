@@ -40,7 +40,7 @@ func (k *Keeper) WatchMerchants(ctx context.Context, req *apiv1.WatchMerchantsRe
 		isRequestedMerchant[merchants[i].number] = true
 	}
 	k.merchants.Refresh(ctx)
-	if err := k.saveWatched(merchants, req.Anew); err != nil || len(merchants) == 0 { // if Anew is set, the old list is replaced
+	if err := k.saveWatched(merchants, req.Anew); err != nil || len(merchants) == 0 { // Anew means "replace the old list"
 		return &apiv1.LinkList{}, err
 	}
 	k.links.Refresh(ctx)

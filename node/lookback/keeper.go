@@ -114,8 +114,11 @@ func (k *Keeper) CountDropped(notes uint64) { k.dropped.Add(notes) }
 // fillNote copies data from a check into a note. The note shares no memory with the check.
 func fillNote(note *store.PaymentNote, q *check.Query, v *risk.Verdict) {
 	p := &q.Payment
-	// note.Asked holds all tokens that the check looked up. NoteSubject.Asked is one subject's token
-	// count. Told holds the listings in the answer. Size is the ledger size at the time of the check.
+	// Some fields of the note:
+	//   - Size: the ledger size at the time of the check
+	//   - Asked: all tokens that the check looked up
+	//   - Subjects[i].Asked: how many of those tokens belong to subject i
+	//   - Told: the listings in the answer
 	*note = store.PaymentNote{Transaction: strings.Clone(p.TransactionID[:min(len(p.TransactionID), maxTransactionIDBytes)]), Amount: p.Amount, Currency: strings.Clone(p.Currency),
 		Phase: p.Phase, Purpose: p.Purpose, Advice: v.Advice, Size: v.Head.Size,
 		Subjects: note.Subjects[:0], Asked: note.Asked[:0], Told: note.Told[:0]}

@@ -33,7 +33,7 @@ const (
 	notesPerStep  = 256
 )
 
-// classify records a large transaction as import activity, and marks the tokens of a small
+// classifyTransaction records a large transaction as import activity, and marks the tokens of a small
 // transaction as urgent. tx.Linked holds the tokens with a new or changed listing, and tx.Unlinked
 // holds the tokens that lost a listing.
 func (b *backlog) classify(tx *store.TransactionChanges, now time.Time) {

@@ -84,8 +84,10 @@ func (k *Keeper) HandleTransaction(tx *store.TransactionChanges) {
 	}
 }
 
-// Resume requests a full search unless the journal's cursor equals the given ledger size. The two
-// differ after a crash or a snapshot restore, when the node cannot know which listings changed.
+// Resume resumes the journal search at the given ledger size. If the journal's cursor differs from
+// that size, Resume requests a full search.
+//
+// The two differ after a crash or a snapshot restore, when the node cannot know which listings changed.
 func (k *Keeper) Resume(size uint64) {
 	if k != nil {
 		k.backlog.add(size, k.journal.Cursor() != size)
@@ -156,7 +158,7 @@ func (k *Keeper) search(ctx context.Context, keys map[store.Key]struct{}, examin
 	return k.journal.SetCursor(size)
 }
 
-// examiner re-runs the check recorded in a note and compares the answers. It is not safe for
+// noteExaminer re-runs the check recorded in a note and compares the answers. It is not safe for
 // concurrent use.
 type examiner struct {
 	keeper  *Keeper
@@ -252,9 +254,9 @@ func (k *Keeper) completeAlert(a *store.Alert, now int64) {
 	}
 }
 
-// mergeCase merges the elements of listings that are in the same case as the given id. A case is a
-// group of listings created by one report. The result has their strictest advice and most severe
-// level. It is nil if no element matches.
+// mergeListingsOfCase merges the elements of listings that are in the same case as the given id.
+// A case is a group of listings created by one report. The result has their strictest advice and
+// most severe level. It is nil if no element matches.
 func (e *examiner) mergeCase(listings []store.NotifiedListing, id risk.ListingID) *store.NotifiedListing {
 	var merged *store.NotifiedListing
 	for i := range listings {

@@ -144,7 +144,7 @@ func (s *StoppedPayments) rulesFingerprint() (string, error) {
 	return rules, nil
 }
 
-// candidate is a stopped payment that would now pass.
+// releasablePayment is a stopped payment that would now pass.
 type candidate struct {
 	*apiv1.Decision
 	payment store.PaymentKey

@@ -10,8 +10,8 @@ import (
 // ReadAsCredential is like [Read], but accepts a call signed up to maxAge ago. Such a call must not be
 // executed again. It serves only as a credential: the hub's nodes have no signing key, so they
 // present an old signed call to prove that they act for the hub.
-func ReadAsCredential(keys Keys, now time.Time, maxAge time.Duration, domain, errPrefix string, request Request, call Call) error {
-	network, err := verify(keys, now, domain, errPrefix, request)
+func ReadAsCredential(keys Keys, now time.Time, maxAge time.Duration, domain, subjectAndVerb string, request Request, call Call) error {
+	network, err := verify(keys, now, domain, subjectAndVerb, request)
 	if err != nil {
 		return err
 	}
